@@ -1,6 +1,6 @@
 import { defineConfig } from '@playwright/test'
-import { chromiumFlags, findChromium } from './scripts/chromium.mjs'
-import { placeFor } from './scripts/places.mjs'
+import { chromiumFlags, findChromium } from './setup/chromium.mjs'
+import { placeFor } from './setup/places.mjs'
 
 export default defineConfig({
   testDir: 'e2e',

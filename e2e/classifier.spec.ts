@@ -6,10 +6,10 @@ import { pictureOf } from '../src/app/base/pen.ts'
 import { trainedIn } from '../src/cluster/index.ts'
 import {
   buildModel,
+  buildTrainedModel,
   imagesOf,
   initialParameters,
   initialState,
-  modelOf,
   parseRunConfig,
   shapes10,
   speeches,
@@ -127,7 +127,7 @@ test('the same page with the model of a table has a form, which gives the answer
   const tryWith = async (label: string) => {
     const { layout } = agreeHere([table], { label, ignored: ['hospital'] })
     const config = parseRunConfig(tableRecipe(layout, 1))
-    const trained = trainedIn(config, initialParameters(modelOf({ ...config, ...imagesOf(config) }), 1)) as TableModel
+    const trained = trainedIn(config, initialParameters(buildTrainedModel({ ...config, ...imagesOf(config) }), 1)) as TableModel
     const file = info.outputPath(`${label}.html`)
     await writeFile(file, writePage(await readFile('dist/classifier.html', 'utf8'), trained))
     await page.goto(pathToFileURL(file).href)

@@ -1,5 +1,5 @@
 import { chromium } from '@playwright/test'
-import { chromiumFlags, findChromium } from '../scripts/chromium.mjs'
+import { chromiumFlags, findChromium } from '../setup/chromium.mjs'
 import { expect, Tab, test } from './lab-fixture.ts'
 
 const question = 'Why can’t we connect?'

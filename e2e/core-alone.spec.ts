@@ -23,7 +23,7 @@ async function copyCore(core: string): Promise<void> {
   const isCopied = (file: string) =>
     !/\.(test|fixture)\.tsx?$/.test(file) && !leftOut.includes(path.relative(root, file).replaceAll(path.sep, '/'))
   const files = (await readdir(root, { withFileTypes: true })).flatMap((entry) => (entry.isFile() ? entry.name : []))
-  for (const name of [...files, 'src', 'scripts', 'docs', 'examples', 'records', 'public/datasets/README.md'])
+  for (const name of [...files, 'src', 'scripts', 'setup', 'docs', 'examples', 'records', 'public/datasets/README.md'])
     await cp(path.join(root, name), path.join(core, name), { recursive: true, filter: isCopied })
   for (const name of ['node_modules', 'public/datasets/speeches']) await symlink(path.join(root, name), path.join(core, name), 'junction')
   await mkdir(path.join(core, 'src/extras'))

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type BrowserContext, chromium } from 'playwright'
-import { chromiumFlags, findChromium } from '../scripts/chromium.mjs'
 import { type MovingNetwork, openMovingNetwork } from '../scripts/test/moving-network.mts'
+import { chromiumFlags, findChromium } from '../setup/chromium.mjs'
 import { type LabServer, startServer } from '../src/cli/server/server.ts'
 import type { RunConfigInput } from '../src/engine/index.ts'
 import { expect, quickRun, Tab } from './lab-fixture.ts'

@@ -8,7 +8,7 @@ import { expect, type Tab } from './lab-fixture.ts'
 export async function inNode(shown: Pick<RunSummary, 'config'>): Promise<RunSummary> {
   const config = resolveStored(shown.config).config
   const backend = await openBackend(await chooseBackend(config.backend))
-  return (await simulate({ run: 'in Node', config, backend, place: { loadBackbone: ensureBackbone, sources: dataSources } })).summary
+  return (await simulate({ run: 'in Node', config, backend, dataAccess: { loadBackbone: ensureBackbone, sources: dataSources } })).summary
 }
 
 /** Checks that the tab's last run has the same result to the last bit, for the same bytes, as in Node. */

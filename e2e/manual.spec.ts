@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import type { AddressInfo } from 'node:net'
 import express from 'express'
-import { buildManual } from '../scripts/setup.mjs'
+import { buildManual } from '../setup/index.mjs'
 import { staticHeaders } from '../src/cli/server/headers.ts'
 import { violations } from './axe.ts'
 import { expect, test } from './lab-fixture.ts'

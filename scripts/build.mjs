@@ -3,7 +3,7 @@
 import { spawnSync } from 'node:child_process'
 import path from 'node:path'
 import { parseArgs } from 'node:util'
-import { completeBuild, projectFolder, runScript, setUp } from './setup.mjs'
+import { completeBuild, projectFolder, runScript, setUp } from '../setup/index.mjs'
 
 const flags = process.argv.slice(2)
 const { outDir = 'dist', help } = parseArgs({

@@ -1,6 +1,7 @@
 // `npm run demo`: set-up, then `lab run --recipe demo` with the same flags.
+
+import { runScript, setUp } from '../setup/index.mjs'
 import { runLab } from './run-lab.mjs'
-import { runScript, setUp } from './setup.mjs'
 
 await runScript(async () => {
   await setUp({ wideKernels: false, stream: process.stderr })

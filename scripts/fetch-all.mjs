@@ -1,9 +1,9 @@
 // `npm run fetch-all`: gets everything that the lab would get on first use, for a classroom without internet. Further data sets may be named, as in
 // `npm run fetch-all mnist`.
 import { spawnSync } from 'node:child_process'
-import { inProject } from './setup/files.mjs'
-import { allToolsets } from './setup/packages.mjs'
-import { runScript, SetupError, setUp } from './setup.mjs'
+import { inProject } from '../setup/files.mjs'
+import { runScript, SetupError, setUp } from '../setup/index.mjs'
+import { allToolsets } from '../setup/packages.mjs'
 
 await runScript(async () => {
   await setUp({ toolsets: allToolsets, build: true, manual: true })

@@ -1,7 +1,8 @@
 // `npm run -s lab -- ...`: installs packages if necessary, then runs the command, which prepares whatever else it needs. Set-up writes to stderr,
 // because stdout may be read by another program.
+
+import { runScript, setUp } from '../setup/index.mjs'
 import { runLab } from './run-lab.mjs'
-import { runScript, setUp } from './setup.mjs'
 
 await runScript(async () => {
   await setUp({ stream: process.stderr })

@@ -4,9 +4,9 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { cp } from 'node:fs/promises'
 import path from 'node:path'
+import { remove } from '../setup/files.mjs'
+import { filesIn, projectFolder, runScript, setUp } from '../setup/index.mjs'
 import { bundleLab } from './run-lab.mjs'
-import { remove } from './setup/files.mjs'
-import { filesIn, projectFolder, runScript, setUp } from './setup.mjs'
 
 const FONT = 'KaTeX_SansSerif-Regular.ttf'
 const lib = path.join(projectFolder, 'lib')
@@ -41,7 +41,7 @@ await runScript(async () => {
     banner: { js: "import { createRequire as requireFrom } from 'node:module'; const require = requireFrom(import.meta.url);" },
   })
   writeFileSync(path.join(lib, 'licenses.txt'), licensesOf(Object.keys(metafile.inputs)))
-  for (const file of ['src/library/tabswarm.d.ts', 'src/library/schema-settings.d.ts', 'scripts/playwright.d.mts']) copyForRequire(file)
+  for (const file of ['src/library/tabswarm.d.ts', 'src/library/schema-settings.d.ts', 'src/library/playwright.d.ts']) copyForRequire(file)
   // Programs can import every file of the package, and earlier releases had this one there.
   await cp(path.join(projectFolder, 'src/extras/experiments/figures', FONT), path.join(projectFolder, 'src/export', FONT))
 })

@@ -6,9 +6,9 @@ import { createRequire } from 'node:module'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
-import { projectFolder, SetupError } from './project.mjs'
-import { filesIn, hashOf, inProject, remove, renameWithRetries } from './setup/files.mjs'
-import { listSources } from './setup/pages.mjs'
+import { filesIn, hashOf, inProject, remove, renameWithRetries } from '../setup/files.mjs'
+import { listSources } from '../setup/pages.mjs'
+import { projectFolder, SetupError } from '../setup/project.mjs'
 
 /** The bundle in the npm package, which has no sources. pack.mjs creates it. */
 const packed = inProject('lib')
@@ -60,10 +60,13 @@ export async function bundleFolder() {
 /** The folder with a bundle of the current sources, which is built if necessary. */
 async function freshBundle() {
   const sources = listSources().filter((file) => !file.startsWith(inProject('src', 'app')) && !/\.(tsx|css)$/.test(file))
-  const name = hashOf([...sources, ...filesIn(inProject('scripts')), inProject('package-lock.json')]).slice(0, 16)
+  const name = hashOf([...sources, ...filesIn(inProject('scripts')), ...filesIn(inProject('setup')), inProject('package-lock.json')]).slice(
+    0,
+    16,
+  )
   const ready = inProject('.cache/lab', name)
   if (existsSync(ready)) return ready
-  const { placeFor } = await import('./places.mjs')
+  const { placeFor } = await import('../setup/places.mjs')
   const bundle = path.join(placeFor('.cache'), 'lab', name)
   if (!existsSync(bundle)) await build(bundle)
   return bundle

@@ -1,6 +1,7 @@
 // `npm start`: set-up, then `lab serve` with the same flags.
+
+import { runScript, setUp } from '../setup/index.mjs'
 import { runLab } from './run-lab.mjs'
-import { runScript, setUp } from './setup.mjs'
 
 await runScript(async () => {
   await setUp({ wideKernels: false })

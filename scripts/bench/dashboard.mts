@@ -8,7 +8,7 @@ import { gzipSync } from 'node:zlib'
 import type { CDPSession, Page } from 'playwright'
 import { DASHBOARD } from '../../src/cli/tabs/pages.ts'
 import { metricHeader, metricLines } from '../../src/cluster/index.ts'
-import { type MetricEvent, metricEvent, nextEvaluation, parseRunConfig } from '../../src/engine/index.ts'
+import { findNextEvaluation, type MetricEvent, metricEvent, parseRunConfig } from '../../src/engine/index.ts'
 import { openLab, readFlags } from '../harness.mts'
 
 const [{ workers, steps, seconds, smoothing }] = readFlags({ workers: 32, steps: 10_000, seconds: 15, smoothing: 'off' })
@@ -126,7 +126,7 @@ function metricsFile(): string {
   for (let step = 1; step <= steps; step++)
     for (let rank = 0; rank < workers; rank++) {
       events.push(stepEvent(rank, step))
-      if (step === steps || nextEvaluation(config, step - 1) === step) events.push(evaluationEvent(rank, step))
+      if (step === steps || findNextEvaluation(config, step - 1) === step) events.push(evaluationEvent(rank, step))
     }
   return metricLines(header, events)
 }

@@ -9,9 +9,9 @@ import { type AddressInfo, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import WebSocket from 'ws'
+import { setUp } from '../../setup/index.mjs'
 import { labScript } from '../../src/cli/system/paths.ts'
 import { readFlags, until } from '../harness.mts'
-import { setUp } from '../setup.mjs'
 
 const [{ 'reload-at': reloadAt, 'stop-at': stopAt }, settings] = readFlags({ 'reload-at': 2, 'stop-at': 100 })
 const out = mkdtempSync(path.join(tmpdir(), 'tabswarm-disturbed-'))

@@ -3,7 +3,7 @@
 import { averageArrays } from '../../src/p2p/exchange/average.ts'
 import { gather } from '../../src/p2p/exchange/gather.ts'
 import { Guard } from '../../src/p2p/exchange/guard.ts'
-import { type Phase, type Round, toEach } from '../../src/p2p/exchange/round.ts'
+import { addressToEach, type Phase, type Round } from '../../src/p2p/exchange/round.ts'
 import type { LinkModel } from '../../src/p2p/index.ts'
 import { type Arrival, SimulatedPeer } from '../../src/p2p/memory/simulated-time.ts'
 import { framingBytes } from '../../src/p2p/wire/chunks.ts'
@@ -79,7 +79,7 @@ export async function roundCost(options: RoundCostOptions): Promise<RoundCost> {
   const sources = typeof way === 'string' ? [] : transposed(way)
   const takePart = async (rank: number): Promise<void> => {
     const round: Round = { rank, size, roster: 1, number: 0, exchange: (phase) => exchange(rank, phase) }
-    if (typeof way !== 'string') await round.exchange({ send: toEach(way[rank], arrays), from: sources[rank], expect: null })
+    if (typeof way !== 'string') await round.exchange({ send: addressToEach(way[rank], arrays), from: sources[rank], expect: null })
     // Only gathers, because each worker would compute the same mean.
     else if (way === 'all-gather') await gather(round, arrays)
     else await averageArrays(round, arrays, way, new Guard(() => {}), {})

@@ -104,7 +104,7 @@ async function gradientSeconds(name: ModelName): Promise<number> {
     const network = { model: name, whitening: false, clipNorm: 0 }
     const config = parseRunConfig({ ...network, workers: 1, steps, batchSize: BATCH, trainImages: 320, testImages: 10, evaluateEvery: 0 })
     const before = ownSeconds()
-    await simulate({ run: 'scaling', config, backend, place: { openDataset: ensureDataset } })
+    await simulate({ run: 'scaling', config, backend, dataAccess: { openDataset: ensureDataset } })
     return ownSeconds() - before
   }
   const [few, many] = [10, 60]

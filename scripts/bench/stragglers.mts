@@ -4,13 +4,13 @@
 // three quarters of the time. That needs Linux.
 
 import { execFileSync } from 'node:child_process'
+import { setUp } from '../../setup/index.mjs'
 import { startServer } from '../../src/cli/server/server.ts'
 import { launchChromium, launchOptionsFor } from '../../src/cli/system/chromium.ts'
 import { secondsPerStep } from '../../src/cluster/limits/rehearsal.ts'
 import { batchSizesBySpeed, measureRunSpeed, resolve, sleep } from '../../src/engine/index.ts'
 import { batchSizeOf } from '../../src/engine/settings/batch-sizes.ts'
 import { beginTable, machine, readFlags, until } from '../harness.mts'
-import { setUp } from '../setup.mjs'
 
 const [{ steps }] = readFlags({ steps: 12 })
 const WARMUP = 2

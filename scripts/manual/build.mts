@@ -1,5 +1,5 @@
 /*
- * Has VitePress build the manual: tsx scripts/manual/build.mts FOLDER leaves it in FOLDER/.vitepress/dist. `buildManual` of setup.mjs calls this.
+ * Has VitePress build the manual: tsx scripts/manual/build.mts FOLDER leaves it in FOLDER/.vitepress/dist. `buildManual` of setup/manual.mjs calls this.
  * VitePress works on a copy of the pages, because it writes beside them, and the checkout may be read-only.
  */
 

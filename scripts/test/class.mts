@@ -4,10 +4,10 @@
 import { chromium, expect as expectSoon, type Page } from '@playwright/test'
 import { quickRun, Tab } from '../../e2e/lab-fixture.ts'
 import { FAR_HOST, giveName, mistyped, openClass, press, sendCode, startFarServer, visit } from '../../e2e/people.ts'
+import { chromiumFlags } from '../../setup/chromium.mjs'
+import { setUp } from '../../setup/index.mjs'
 import { messageOf } from '../../src/engine/index.ts'
-import { chromiumFlags } from '../chromium.mjs'
 import { beginTable, machine, readFlags, until } from '../harness.mts'
-import { setUp } from '../setup.mjs'
 
 const PUPILS = 8
 const [{ times, latency }] = readFlags({ times: 20, latency: 200 })

@@ -1,6 +1,6 @@
 // What tests need of a browser that Playwright cannot control. The browser takes commands of WebDriver (https://w3c.github.io/webdriver).
 import type { ChildProcess } from 'node:child_process'
-import { runScript } from '../setup.mjs'
+import { runScript } from '../../setup/index.mjs'
 
 /** A browser with one page. */
 export interface DrivenBrowser {

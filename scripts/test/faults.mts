@@ -3,10 +3,10 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Fault, faults, Swarm } from '../../e2e/faults.ts'
 import type { Tab } from '../../e2e/lab-fixture.ts'
+import { setUp } from '../../setup/index.mjs'
 import { launchChromium } from '../../src/cli/system/chromium.ts'
 import { medianOf, parseRunConfig } from '../../src/engine/index.ts'
 import { beginTable, readFlags } from '../harness.mts'
-import { setUp } from '../setup.mjs'
 import { missingFor } from './two-networks.mts'
 
 /** `limit`: seconds to recover in */

@@ -2,8 +2,8 @@
 // GPU. Lavapipe tests the kernels for hardware, and SwiftShader, which Chromium uses too, those for software.
 import { spawnSync } from 'node:child_process'
 import path from 'node:path'
-import { projectFolder, runScript, SetupError, setUp } from '../setup.mjs'
-import { driverEnvironment } from '../tools/gpu-drivers.mjs'
+import { driverEnvironment } from '../../setup/gpu-drivers.mjs'
+import { projectFolder, runScript, SetupError, setUp } from '../../setup/index.mjs'
 
 const drivers = ['lavapipe', 'swiftshader']
 

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { parseArgs } from 'node:util'
-import { filesIn, projectFolder, runScript, SetupError, seconds, setUp } from '../setup.mjs'
+import { filesIn, projectFolder, runScript, SetupError, seconds, setUp } from '../../setup/index.mjs'
 import { checkLab, InstalledLab, tryCommands, until } from './try-commands.mjs'
 
 const clean = mkdtempSync(path.join(tmpdir(), 'tabswarm-handing-on-'))

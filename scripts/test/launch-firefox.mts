@@ -7,7 +7,7 @@ import { connect, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
-import { SetupError } from '../setup.mjs'
+import { SetupError } from '../../setup/index.mjs'
 import { type DrivenBrowser, drivenBrowser, endWithProcess } from './driven-browser.mts'
 
 const SETTINGS = [

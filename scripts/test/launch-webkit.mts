@@ -5,7 +5,7 @@ import { createServer } from 'node:net'
 import { createInterface } from 'node:readline'
 import type { Readable } from 'node:stream'
 import { setTimeout as pause } from 'node:timers/promises'
-import { SetupError } from '../setup.mjs'
+import { SetupError } from '../../setup/index.mjs'
 import { type DrivenBrowser, drivenBrowser, endWithProcess } from './driven-browser.mts'
 
 const paths = { Navigate: 'url', ExecuteAsyncScript: 'execute/async' }

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { projectFolder } from '../setup.mjs'
+import { projectFolder } from '../../setup/index.mjs'
 
 /** Root may write everywhere, so then the tests run as nobody. */
 const somebodyElse = process.getuid?.() === 0 ? { uid: 65_534, gid: 65_534 } : {}
@@ -13,16 +13,7 @@ let project
 beforeAll(async () => {
   folder = await mkdtemp(path.join(tmpdir(), 'tabswarm-'))
   project = path.join(folder, 'project')
-  for (const name of [
-    'scripts/places.mjs',
-    'scripts/project.mjs',
-    'scripts/widen-kernels.mjs',
-    'scripts/setup.mjs',
-    'scripts/setup',
-    'scripts/chromium.mjs',
-    'node_modules/env-paths',
-    'node_modules/is-safe-filename',
-  ])
+  for (const name of ['setup', 'node_modules/env-paths', 'node_modules/is-safe-filename'])
     await cp(path.join(projectFolder, name), path.join(project, name), { recursive: true })
   const lock = { packages: { '': { devDependencies: { missing: '1' } }, 'node_modules/missing': { version: '1.0.0' } } }
   await writeFile(path.join(project, 'package-lock.json'), JSON.stringify(lock), { mode: 0o444 })
@@ -36,10 +27,10 @@ afterAll(async () => {
   await rm(folder, { recursive: true })
 })
 
-/** Runs a script beside `scripts` in a checkout that this user cannot write. */
+/** Runs a script in `setup` of a checkout that this user cannot write. */
 const run = (script) =>
   promisify(execFile)(process.execPath, ['--input-type=module', '--eval', script], {
-    cwd: path.join(project, 'scripts'),
+    cwd: path.join(project, 'setup'),
     env: { ...process.env, HOME: path.join(folder, 'home'), XDG_DATA_HOME: '' },
     ...somebodyElse,
   })
@@ -72,7 +63,7 @@ it.skipIf(process.platform === 'win32')(
 )
 
 it.skipIf(process.platform === 'win32')('says whose the checkout is, and what to do, if packages are missing there', async () => {
-  await expect(run(`import { runScript, setUp } from './setup.mjs'; await runScript(() => setUp())`)).rejects.toThrow(
+  await expect(run(`import { runScript, setUp } from './index.mjs'; await runScript(() => setUp())`)).rejects.toThrow(
     /Packages must be installed, but .*node_modules (belongs to \w+|is protected from changes)\. (Work in a copy|To make it yours)/,
   )
 })

@@ -8,9 +8,9 @@ import path from 'node:path'
 import { chromium } from 'playwright'
 import { root, simulate } from '../../e2e/command-line.ts'
 import { expect, quickRun, Tab } from '../../e2e/lab-fixture.ts'
+import { chromiumFlags } from '../../setup/chromium.mjs'
+import { runScript, SetupError, setUp } from '../../setup/index.mjs'
 import type { RunConfigInput } from '../../src/engine/index.ts'
-import { chromiumFlags } from '../chromium.mjs'
-import { runScript, SetupError, setUp } from '../setup.mjs'
 import { checkNeeds, openTwoNetworks } from './two-networks.mts'
 
 const PORT = 5173

@@ -2,7 +2,7 @@
 // The results of a stage's tests. Its reporter appends a line of JSON for each test that ends, so they can be read while it runs.
 import { appendFileSync } from 'node:fs'
 import { stripVTControlCharacters } from 'node:util'
-import { readTextOrNull } from '../setup/files.mjs'
+import { readTextOrNull } from '../../setup/files.mjs'
 
 /**
  * @typedef {object} TestResult

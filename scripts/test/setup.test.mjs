@@ -3,11 +3,11 @@ import fs from 'node:fs/promises'
 import { hostname, tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { inProject, remove, renameWithRetries } from '../setup/files.mjs'
-import { withLock } from '../setup/lock.mjs'
-import { planInstallation } from '../setup/packages.mjs'
-import { runProgram, runStep } from '../setup/steps.mjs'
-import { checkNode } from '../setup.mjs'
+import { inProject, remove, renameWithRetries } from '../../setup/files.mjs'
+import { checkNode } from '../../setup/index.mjs'
+import { withLock } from '../../setup/lock.mjs'
+import { planInstallation } from '../../setup/packages.mjs'
+import { runProgram, runStep } from '../../setup/steps.mjs'
 
 let folder
 beforeEach(async () => {

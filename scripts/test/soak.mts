@@ -4,7 +4,8 @@
  */
 import { parseArgs } from 'node:util'
 import { datasetLoader } from '../../src/cluster/index.ts'
-import { createRunWorker, type RunWorker } from '../../src/cluster/worker/run-worker.ts'
+import { createRunWorker } from '../../src/cluster/worker/run-worker.ts'
+import type { RunWorker } from '../../src/cluster/worker/types.ts'
 import {
   type AlgorithmConfig,
   chooseBackend,

@@ -1,7 +1,7 @@
 // @ts-check
 // The programs that `npm test` runs.
-import { inProject } from '../setup/files.mjs'
-import { configFlags } from '../setup/pages.mjs'
+import { inProject } from '../../setup/files.mjs'
+import { configFlags } from '../../setup/pages.mjs'
 
 /**
  * @typedef {object} Stage
@@ -30,7 +30,7 @@ export function listBatches({ groups, length, scenarios }) {
   const biome = [inPackages('@biomejs/biome/bin/biome'), 'check', '--error-on-warnings', '.']
   // TypeScript 7 is seven times as fast as version 5, which is installed too, because dependency-cruiser needs its API.
   const typeScript = [inPackages('typescript-7/bin/tsc'), '--noEmit']
-  const dependencyCruiser = [inPackages('dependency-cruiser/bin/dependency-cruise.mjs'), 'src', 'e2e', 'scripts']
+  const dependencyCruiser = [inPackages('dependency-cruiser/bin/dependency-cruise.mjs'), 'src', 'e2e', 'scripts', 'setup']
   const batches = [
     [
       { id: 'node', group: 'node', name: 'unit tests in Node', command: [...vitest, '--project=node'] },

@@ -2,7 +2,7 @@
 // Which tests each suite has. A unit test says itself that it is long, with `{ tags: 'long' }`, or for a whole file with Vitest's module tag.
 // Nearly all scenarios of the whole product are long, so there the short ones are tagged, with `@core`, and the longest with `@slow`.
 import { parseArgs } from 'node:util'
-import { SetupError } from '../project.mjs'
+import { SetupError } from '../../setup/project.mjs'
 
 /**
  * @typedef {'short' | 'long' | 'all'} Length

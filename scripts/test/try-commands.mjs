@@ -3,7 +3,7 @@ import { spawn, spawnSync } from 'node:child_process'
 import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
-import { projectFolder } from '../setup.mjs'
+import { projectFolder } from '../../setup/index.mjs'
 
 const START_LIMIT_MS = 60_000
 const COMMAND_LIMIT_MS = 180_000

@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { SetupError } from '../setup.mjs'
+import { SetupError } from '../../setup/index.mjs'
 
 const packages = { ip: 'iproute2', tc: 'iproute2', nft: 'nftables', turnserver: 'coturn' }
 

@@ -29,7 +29,7 @@ const accuracies = new Map<number, number>()
 const simulation = await createSimulation({
   run: 'compare',
   config,
-  place: { openDataset },
+  dataAccess: { openDataset },
   backend: await openBackend(await chooseBackend('simd')),
   onEvent(event) {
     if (event.type === 'evaluation' && event.rank === 0 && event.averagedAccuracy !== null)

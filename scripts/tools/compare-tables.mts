@@ -25,7 +25,7 @@ for (const split of splits) {
     run: split.id,
     config,
     backend,
-    place: { sources: [ownDataSource] },
+    dataAccess: { sources: [ownDataSource] },
     brought: shards,
     onInsight(insight) {
       if (insight.type === 'models') averaged = insight.averaged

@@ -28,7 +28,7 @@ for (const id of ['d-sum', 'gt-dsum', 'qg-dsum'] as const) {
     const simulation = await createSimulation({
       run: 'corrections',
       config: parseRunConfig({ ...data, ...training, alpha, seed, algorithm: { id, localSteps: LOCAL_STEPS } }),
-      place: { openDataset },
+      dataAccess: { openDataset },
       backend,
       onEvent(event) {
         if (event.type === 'evaluation') accuracy = event.averagedAccuracy ?? accuracy

@@ -148,7 +148,7 @@ async function accuracyOf(config: RunConfig, { deal, tested }: Task, rowsOf: Emb
     run: 'few-photos',
     config,
     backend,
-    place: { sources: [ownDataSource] },
+    dataAccess: { sources: [ownDataSource] },
     brought,
     onInsight(insight) {
       if (insight.type === 'models') weights = insight.averaged

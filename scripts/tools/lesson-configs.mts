@@ -5,7 +5,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { allLessons, cifarEditions, findLesson } from '../../src/app/lab/lessons/library/index.ts'
-import { configsOf } from '../../src/app/lab/lessons/schema.ts'
+import { listTrialConfigs } from '../../src/app/lab/lessons/schema.ts'
 import { parseRunConfig, storedConfig } from '../../src/engine/index.ts'
 
 const [folder, ...ids] = process.argv.slice(2)
@@ -16,7 +16,7 @@ for (const id of ids) {
   if (!lesson) throw new Error(`lesson: got ${id}; allowed: ${[...allLessons(), ...cifarEditions()].map((known) => known.id).join(', ')}`)
   const written = new Set<string>()
   for (const [i, step] of lesson.steps.entries())
-    for (const [j, config] of configsOf(lesson, step).entries()) {
+    for (const [j, config] of listTrialConfigs(lesson, step).entries()) {
       const json = JSON.stringify(storedConfig(parseRunConfig(config)), null, 2)
       if (!written.has(json)) writeFileSync(path.join(folder, `${id}-${i + 1}${'abcdef'[j]}.json`), `${json}\n`)
       written.add(json)

@@ -1,6 +1,6 @@
 // Prints the table of docs/guides/personalization.md: the runs of its lesson with three seeds.
 import { findLesson } from '../../src/app/lab/lessons/library/index.ts'
-import { configsOf } from '../../src/app/lab/lessons/schema.ts'
+import { listTrialConfigs } from '../../src/app/lab/lessons/schema.ts'
 import { ensureDataset } from '../../src/cli/datasets/prepare-dataset.ts'
 import { type RunSummary, simulate } from '../../src/cluster/index.ts'
 import { chooseBackend, meanOf, openBackend, parseRunConfig, type RunConfig } from '../../src/engine/index.ts'
@@ -14,7 +14,7 @@ async function cellOf(config: RunConfig): Promise<string> {
   const runs: RunSummary[] = []
   for (const seed of [1, 2, 3])
     runs.push(
-      (await simulate({ run: 'table', backend, place: { openDataset: ensureDataset }, config: { ...config, seed, evaluateEvery: 0 } }))
+      (await simulate({ run: 'table', backend, dataAccess: { openDataset: ensureDataset }, config: { ...config, seed, evaluateEvery: 0 } }))
         .summary,
     )
   const own = runs.map(({ personalizedAccuracy }) => 100 * Number(personalizedAccuracy?.mean))
@@ -25,6 +25,6 @@ async function cellOf(config: RunConfig): Promise<string> {
 const printRow = beginTable('', ...lesson.steps.map(({ title }) => title))
 for (const [i, { label }] of lesson.steps[0].trials.entries()) {
   const cells: string[] = []
-  for (const step of lesson.steps) cells.push(await cellOf(parseRunConfig(configsOf(lesson, step)[i])))
+  for (const step of lesson.steps) cells.push(await cellOf(parseRunConfig(listTrialConfigs(lesson, step)[i])))
   printRow(label, ...cells)
 }

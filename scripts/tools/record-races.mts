@@ -1,6 +1,6 @@
 // Records what the first screen shows before somebody presses Start: npx tsx scripts/tools/record-races.mts, two minutes on two cores.
 import { writeFileSync } from 'node:fs'
-import { ALPHAS, type Moment, raceConfig } from '../../src/app/lab/run/race.ts'
+import { ALPHAS, createRaceConfig, type Moment } from '../../src/app/lab/run/race.ts'
 import { simulate } from '../../src/cluster/index.ts'
 import { chooseBackend, openBackend, type RunConfig } from '../../src/engine/index.ts'
 
@@ -34,7 +34,7 @@ async function record(config: RunConfig): Promise<Moment[]> {
 
 const races = []
 for (const alpha of ALPHAS) {
-  races.push({ alpha, alone: await record(raceConfig(alpha, false)), together: await record(raceConfig(alpha, true)) })
+  races.push({ alpha, alone: await record(createRaceConfig(alpha, false)), together: await record(createRaceConfig(alpha, true)) })
   process.stdout.write(
     `alpha ${alpha}: alone ${races.at(-1)?.alone.at(-1)?.accuracy}, together ${races.at(-1)?.together.at(-1)?.accuracy}\n`,
   )

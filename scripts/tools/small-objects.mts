@@ -114,7 +114,7 @@ async function accuracyOf(config: RunConfig, pictures: Uint8Array[][]): Promise<
     run: 'small-objects',
     config,
     backend,
-    place: { sources: [ownDataSource] },
+    dataAccess: { sources: [ownDataSource] },
     brought: Array.from({ length: WORKERS }, (_, worker) => picked(worker * TAUGHT, (worker + 1) * TAUGHT)),
     onInsight(insight) {
       if (insight.type === 'models') weights = insight.averaged

@@ -12,21 +12,24 @@ export {
 export { type OnSave, withLast } from './checkpoint/checkpointing.ts'
 export { MAX_NPY_HEADER_BYTES, type NpyHeader, readNpyHeader } from './checkpoint/npy.ts'
 export { ZipWriter } from './checkpoint/zip.ts'
-export { type CoordinatorState, RunCoordinator } from './coordinator/coordinator.ts'
+export { RunCoordinator } from './coordinator/coordinator.ts'
+export type { CoordinatorState } from './coordinator/coordinator-state.ts'
 export {
   type About,
+  type Assignment,
+  declinesRun,
+  defaultAssignment,
   type ExtraAbout,
   type ExtraPlan,
   isActive,
-  keepsOut,
-  planOf,
   type RunStatus,
+  readRoomPlan,
   type ShownLesson,
   shownLesson,
 } from './coordinator/plan.ts'
-export { type HostRequest, perTab, type RoomExtra } from './coordinator/room-extras.ts'
+export { createOncePerTab, type HostRequest, type RoomExtra } from './coordinator/room-extras.ts'
 export { type Run, type RunPhase, RunRefused, type RunState, type SimulationState, type WorkerOfRun } from './coordinator/run.ts'
-export { type Assignment, asTheyCame, byPlace, lineUp } from './coordinator/workers.ts'
+export { listTrainingTabs, sortByAssignment } from './coordinator/workers.ts'
 export { type RetryHints, readRetryHints, TransientError, withBackoff } from './datasets/backoff.ts'
 export { checksumOf, datasetLoader, withFeatureSkew } from './datasets/dataset-loader.ts'
 export { fetchBackbone, filesAt, NOT_YET, PROGRESS_HEADER } from './datasets/fetch-backbone.ts'
@@ -42,10 +45,10 @@ export { meanEvaluationPoint, runQuadratic } from './reference/quadratic-run.ts'
 export {
   angleAmong,
   type Disagreement,
-  disagreementOf,
   disagreementsIn,
   dot,
   meanVector,
+  measureDisagreement,
   offsetsOf,
   type SketchEvent,
   type SketchedStep,
@@ -81,19 +84,21 @@ export {
 } from './results/result.ts'
 export { RunningSummary, type RunSummary, summarize } from './results/summary.ts'
 export { watchForWarnings } from './results/warnings.ts'
-export { type Cores, placeSimulation } from './simulation/placement.ts'
-export { type SavedWorkers, type SimulatedWorkerState, savedWorker, simulate } from './simulation/simulation.ts'
+export { placeSimulation } from './simulation/placement.ts'
+export { readSavedWorker, simulate } from './simulation/simulation.ts'
+export type { SavedWorkers, SimulatedWorkerState } from './simulation/types.ts'
 export type { SimulationResult } from './simulation/whole-run.ts'
 export type { AutomationState, LabAutomation } from './tab/automation.ts'
 export { type Faults, noFaults } from './tab/fault-injection.ts'
 export type { Platform } from './tab/platform.ts'
 export type { WorkerAlive, WorkerCommand, WorkerEvent } from './tab/protocol.ts'
-export { settingsIn } from './tab/settings-file.ts'
-export { bytesIn, type CheckpointStore } from './tab/stored-simulation.ts'
+export { readSettingsResponse } from './tab/settings-file.ts'
+export { type CheckpointStore, estimateBytes } from './tab/stored-simulation.ts'
 export { Tab, type TabLink } from './tab/tab.ts'
 export { TrainingWorker } from './tab/training-worker.ts'
-export type { KeptState, StateStore } from './tab/worker-states.ts'
+export type { StateStore, StoredState } from './tab/worker-states.ts'
 export { serveThread } from './threads/serve-thread.ts'
-export { type SimulationThread, type StartThread, ThreadLink } from './threads/thread-link.ts'
-export type { DataLoader, DataPlace, DataRequest, DataRun, DataSource, RunData } from './worker/data-loader.ts'
-export { mixingOf, spectralGapOf } from './worker/partners.ts'
+export { ThreadLink } from './threads/thread-link.ts'
+export type { Cores, SimulationThread, StartThread } from './threads/types.ts'
+export type { DataAccess, DataLoader, DataRequest, DataRun, DataSource, RunData } from './worker/data-loader.ts'
+export { computeSpectralGap, createMixingSchedule } from './worker/partners.ts'

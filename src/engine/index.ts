@@ -1,6 +1,6 @@
 export { equationsOf, letter, linesOf, ownMacroOf, ruleTextOf } from './algorithms/box.ts'
 export { ruleAlgorithm } from './algorithms/from-rule/algorithm.ts'
-export { type AlgorithmConfig, algorithms, findAlgorithm, optimizerOf, partnersOf, stepsPerRound } from './algorithms/index.ts'
+export { type AlgorithmConfig, algorithms, findAlgorithm, findPartnerKind, optimizerOf, stepsPerRound } from './algorithms/index.ts'
 export { pullOf } from './algorithms/pull.ts'
 export type { Algorithm, AlgorithmDefinition, AlgorithmParts, StepContext } from './algorithms/types.ts'
 export { directionOf, watchedStep } from './algorithms/watch.ts'
@@ -22,7 +22,7 @@ export {
   type WgslName,
 } from './backends/types.ts'
 export type { DispatchWork } from './backends/wgsl/estimate.ts'
-export { adviceIn, asSentence, LabError, messageOf, named, shortened, shown, WRONG_VALUE } from './base/errors.ts'
+export { adviceIn, asSentence, LabError, messageOf, named, quoteValue, shortened, WRONG_VALUE } from './base/errors.ts'
 export { LARGE_MODEL_SIZE, Memory } from './base/memory.ts'
 export {
   type Averaging,
@@ -212,10 +212,10 @@ export {
   compressedAlgorithmOf,
   evaluationCount,
   exchangeGraph,
+  findNextEvaluation,
+  findRoundEnd,
+  getQuickEvaluationSizes,
   isCompressed,
-  nextEvaluation,
-  quickSizesAt,
-  roundUp,
 } from './settings/rounds.ts'
 export { isPrivacySwitch, privacySwitches, standardName, standardValue, storedValue, switchedPrivacy } from './settings/versions/aliases.ts'
 export { behaviorOf, frontEndBehaviorOf } from './settings/versions/behavior.ts'
@@ -252,26 +252,26 @@ export {
 export { MAX_GRAPH_FILE_LENGTH, readGraph, topologyOf } from './topology/own-graph.ts'
 export { gapPerRound, spectralGap } from './topology/spectral-gap.ts'
 export {
+  averageWithNumbers,
   beginExchange,
   type Communicator,
   type DryRounds,
   exchangeVectors,
+  type FixedPointArray,
   RosterChanged,
   type RoundArray,
   type RoundTimes,
   type SentBytes,
   tradeCounted,
   type VectorShape,
-  type WholeArray,
-  withNumbers,
 } from './trainer/communicator.ts'
-export { noisyGradient } from './trainer/dp-sgd.ts'
+export { createStateFromModel, DeviceLoader, MODEL, type RunModel } from './trainer/device-loader.ts'
+export { computeNoisyGradient } from './trainer/dp-sgd.ts'
 export {
   type DatasetCopy,
   type EvaluationEvent,
   evaluationEvent,
   type FinishedEvent,
-  inOrder,
   type MetricEvent,
   measured,
   metricEvent,
@@ -279,38 +279,39 @@ export {
   type RefusedEvent,
   readMetricEvent,
   type StepEvent,
+  sortEvents,
   stepEvent,
   type ViewEvent,
   type WaitedFor,
 } from './trainer/events.ts'
 export {
-  balancedChoice,
+  countTrainedClients,
   type Insight,
   type JointPredictions,
   type LearningClients,
-  learnedIn,
   type Predictions,
   SHARD_SAMPLE,
   STRIP_IMAGES,
-  uniformChoice,
+  sampleBalanced,
+  sampleUniformly,
 } from './trainer/insight.ts'
-export { learningAtOnce, ownStepsPerRound, type Participation, participationAt } from './trainer/participation.ts'
-export { budgetOf, caveatsOf, hasPublicNoise } from './trainer/privacy-budget.ts'
-export { learningRateAt } from './trainer/schedule.ts'
+export { countActiveWorkers, countLocalSteps, findParticipation, type Participation } from './trainer/participation.ts'
+export { computePrivacyBudget, describePrivacyCaveats, hasPublicNoise } from './trainer/privacy-budget.ts'
+export { computeLearningRate } from './trainer/schedule.ts'
 export { SharedDevice } from './trainer/shared-device.ts'
 export { whyNoSketches } from './trainer/sketcher.ts'
 export {
   type AsGiven,
-  joinedWeights,
-  modelOf,
-  pictureShapeOf,
-  startingFrom,
+  buildTrainedModel,
+  getInputShape,
+  joinWeights,
+  listTensors,
+  readStartingSnapshot,
   type Tensor,
   type TrainedModel,
-  tensorsOf,
 } from './trainer/trained-model.ts'
-export { type Standing, Trainer, type TrainerParts } from './trainer/trainer.ts'
+export { Trainer } from './trainer/trainer.ts'
+export type { JoinKind, TrainerOptions } from './trainer/trainer-options.ts'
 export { WorkerBatches } from './trainer/worker-batches.ts'
 export type { WorkerData } from './trainer/worker-data.ts'
-export { MODEL, type RunModel, WorkerDevice, withModel } from './trainer/worker-device.ts'
 export type { Snapshot, WorkerState } from './trainer/worker-state.ts'

@@ -1,4 +1,4 @@
-/* The extras' work for a page's short-lived threads, by the name that `jobsIn` takes. */
+/* The extras' work for a page's short-lived threads, by the name that `connectJobGroup` takes. */
 
 import type { JobGroups } from '../app/lab/threads/job-thread.ts'
 

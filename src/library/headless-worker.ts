@@ -37,7 +37,7 @@ export class HeadlessWorker {
     const peerjs = peerjsSignaling(server, iceServers)
     const signaling = typeof document === 'undefined' ? { ...peerjs, isWorn: false } : peerjs
     this.tab = new Tab({ room, secret, name, signaling, storage, maxDialing }, { post, datasetsUrl }, extras)
-    this.tab.coordinator.say({ headless: true })
+    this.tab.coordinator.updateAbout({ headless: true })
   }
 
   /** Handles an event of the training worker. */
@@ -62,7 +62,7 @@ export class HeadlessWorker {
           if (one.type === 'step') this.progress = { step: one.step, loss: one.loss, sentBytes: one.payloadBytes + one.framingBytes }
         break
     }
-    this.tab.onWorker(event)
+    this.tab.onWorkerEvent(event)
   }
 
   /** A link without a room leads to the lobby. People who open that address on other computers are told that workers wait there. */

@@ -15,9 +15,10 @@ export {
   presenceSchema,
   VISITORS_PATH,
 } from './connection/visitors.ts'
-export { Exchange, type ExchangeOptions } from './exchange/exchange.ts'
-export { gatherPartners, gatherSteps } from './exchange/gather.ts'
-export type { Stall } from './exchange/patience.ts'
+export { Exchange } from './exchange/exchange.ts'
+export type { ExchangeOptions } from './exchange/exchange-options.ts'
+export { listGatherPartners, listGatherSteps } from './exchange/gather.ts'
+export type { Stall } from './exchange/stall-detector.ts'
 export { createMemoryNetwork, type MemoryNetwork } from './memory/memory-network.ts'
 export type { ClockState, LinkModel, SimulatedClock } from './memory/simulated-time.ts'
 export { legible, MAX_TABS } from './room/document.ts'

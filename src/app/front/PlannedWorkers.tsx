@@ -7,7 +7,7 @@ import { WorkerName } from '../dashboard/room/WorkerName.tsx'
 import { useSamples } from '../dashboard/shards/Samples.tsx'
 import { canReachOthers } from '../lab/room/room-on-screen.ts'
 import { swarmTexts } from '../lab/room/texts.ts'
-import { partitionChoiceOf, usePlannedShards } from '../lab/run/planned-shards.ts'
+import { getPartitionChoice, usePlannedShards } from '../lab/run/planned-shards.ts'
 import { useLab } from '../lab/store.ts'
 import { writeUrl } from '../lab/url-state.ts'
 import { mainJobTexts as words } from './texts.ts'
@@ -20,7 +20,7 @@ const IMAGES_PER_WORKER = 3
 /** The workers of the start page's run, each with some images and the class counts of its shard. */
 export function PlannedWorkers({ job }: { job: MainJobState }) {
   const { tabs, isAlone, draft } = job
-  const config = partitionChoiceOf(job.configAt(job.choice.length))
+  const config = getPartitionChoice(job.configAt(job.choice.length))
   const isReady = useLab(({ datasets }) => config.dataset === 'shapes10' || datasets[config.dataset]?.state === 'ready')
   const { shards } = usePlannedShards(isReady ? config : null)
   const samples = useSamples({ config, run: null }, isReady && config.workers <= MAX_SHOWN_WORKERS, IMAGES_PER_WORKER)

@@ -5,7 +5,7 @@ import { isEmbedded } from '../base/embedded.ts'
 import { hasCifar } from '../lab/lessons/edition.ts'
 import { editionOf, storyLesson } from '../lab/lessons/library/index.ts'
 import { openLesson } from '../lab/lessons/visit.ts'
-import { ALPHAS, positionOf, raceConfig } from '../lab/run/race.ts'
+import { ALPHAS, createRaceConfig, findSliderPosition } from '../lab/run/race.ts'
 import { useLab } from '../lab/store.ts'
 import { Curves } from './Curves.tsx'
 import { type Asked, askedPictures, useDealt, voiceOf } from './dealt.ts'
@@ -13,12 +13,12 @@ import { useLiveRace, useRecording } from './live-race.ts'
 import { Swarm } from './Swarm.tsx'
 import { front as words } from './texts.ts'
 
-const { steps } = raceConfig(1, true)
+const { steps } = createRaceConfig(1, true)
 
 /** That of a race under way, for those who come back. */
 function positionAtFirst(): number {
   const { run, replay } = useLab.getState()
-  return (run && !replay ? positionOf(run.config) : null) ?? 3
+  return (run && !replay ? findSliderPosition(run.config) : null) ?? 3
 }
 
 /** A tiny model on drawn shapes, learned alone and together: a recording to watch, and a race to start. */

@@ -1,17 +1,17 @@
 import { useEffect, useState } from 'react'
 import {
-  balancedChoice,
   type Examples,
   examplesAt,
   loadEvaluationSet,
   loadShardSample,
   partitionOf,
   STRIP_IMAGES,
+  sampleBalanced,
   shapes10,
 } from '../../engine/index.ts'
 import { bitmapUrl } from '../dashboard/shards/bitmap.ts'
-import { shownOf } from '../lab/run/planned-shards.ts'
-import { type Moment, raceConfig } from '../lab/run/race.ts'
+import { apportionSamples } from '../lab/run/planned-shards.ts'
+import { createRaceConfig, type Moment } from '../lab/run/race.ts'
 
 /** Pictures that are shown of each worker. */
 const SHOWN = 4
@@ -47,10 +47,10 @@ export function useDealt(alpha: number): Dealt | null {
 }
 
 async function deal(alpha: number): Promise<Dealt> {
-  const partition = await partitionOf(shapes10, raceConfig(alpha, true))
+  const partition = await partitionOf(shapes10, createRaceConfig(alpha, true))
   const own = await Promise.all(
     partition.counts.map(async (counts, worker) => {
-      const shown = shownOf(counts, SHOWN)
+      const shown = apportionSamples(counts, SHOWN)
       const images = await loadShardSample(shapes10, partition, worker, (label) => shown[label])
       return images.flatMap((some, label) => some.map((image) => ({ url: bitmapUrl(image, imageShape), label })))
     }),
@@ -60,9 +60,9 @@ async function deal(alpha: number): Promise<Dealt> {
 
 /** The test pictures that all workers of a race show each other's models, whatever α is. */
 export async function askedPictures(): Promise<Asked[]> {
-  const config = raceConfig(1, true)
+  const config = createRaceConfig(1, true)
   const test = await loadEvaluationSet(shapes10, config)
-  const { images, labels }: Examples = examplesAt(test, balancedChoice(test.labels, STRIP_IMAGES, config.seed))
+  const { images, labels }: Examples = examplesAt(test, sampleBalanced(test.labels, STRIP_IMAGES, config.seed))
   const size = images.length / labels.length
   return Array.from(labels, (label, i) => ({ url: bitmapUrl(images.subarray(i * size, (i + 1) * size), imageShape), label }))
 }

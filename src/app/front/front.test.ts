@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { simulate } from '../../cluster/index.ts'
 import { chooseBackend, openBackend, partitionOf, shapes10 } from '../../engine/index.ts'
-import { shownOf } from '../lab/run/planned-shards.ts'
-import { ALPHAS, type Moment, type Race, raceConfig } from '../lab/run/race.ts'
+import { apportionSamples } from '../lab/run/planned-shards.ts'
+import { ALPHAS, createRaceConfig, type Moment, type Race } from '../lab/run/race.ts'
 import { askedPictures, voiceOf } from './dealt.ts'
 import recorded from './recorded-races.json'
 
@@ -16,7 +16,7 @@ describe('the recorded races', () => {
     const takes: string[] = []
     await simulate({
       run: 'race',
-      config: { ...raceConfig(alpha, true), steps: first.step },
+      config: { ...createRaceConfig(alpha, true), steps: first.step },
       backend: await openBackend(await chooseBackend('simd')),
       onInsight(insight) {
         if (insight.type === 'predictions') takes[insight.rank] = insight.strip.classes.join('')
@@ -34,7 +34,7 @@ describe('the recorded races', () => {
 describe('what a worker says', () => {
   it('is about a class that it has never seen, and that it knows in the end', async () => {
     const { alpha, together } = races[3]
-    const { counts } = await partitionOf(shapes10, raceConfig(alpha, true))
+    const { counts } = await partitionOf(shapes10, createRaceConfig(alpha, true))
     const asked = await askedPictures()
     const before = voiceOf(together, together[0], { counts }, asked)
     const after = voiceOf(together, together.at(-1), { counts }, asked)
@@ -57,7 +57,7 @@ describe('what a worker says', () => {
 })
 
 it('four pictures stand for a shard as fairly as possible', () => {
-  expect(shownOf([100, 100, 100, 100, 0], 4)).toEqual([1, 1, 1, 1, 0])
-  expect(shownOf([300, 90, 0], 4)).toEqual([3, 1, 0])
-  expect(shownOf([5, 0, 0], 4)).toEqual([4, 0, 0])
+  expect(apportionSamples([100, 100, 100, 100, 0], 4)).toEqual([1, 1, 1, 1, 0])
+  expect(apportionSamples([300, 90, 0], 4)).toEqual([3, 1, 0])
+  expect(apportionSamples([5, 0, 0], 4)).toEqual([4, 0, 0])
 })

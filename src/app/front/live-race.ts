@@ -1,10 +1,10 @@
 import { useEffect, useMemo, useState } from 'react'
 import type { WorkerEvent } from '../../cluster/index.ts'
 import { isActive } from '../base/state.ts'
-import { useActions } from '../lab/actions.ts'
+import { useActions } from '../lab/actions-context.ts'
 import { useInsight } from '../lab/predictions/insight-store.ts'
 import { useLiveMetrics } from '../lab/run/live-metrics.ts'
-import { ALPHAS, type Moment, positionOf, type Race, raceConfig } from '../lab/run/race.ts'
+import { ALPHAS, createRaceConfig, findSliderPosition, type Moment, type Race } from '../lab/run/race.ts'
 import { useLab } from '../lab/store.ts'
 import { PageWorker } from '../lab/threads/page-worker.ts'
 import { MetricsStore } from '../record/metrics/metrics-store.ts'
@@ -35,14 +35,14 @@ export function useLiveRace(alpha: number): LiveRace {
   // biome-ignore lint/correctness/useExhaustiveDependencies: the metrics change in place, and the revision says when
   const together = useMemo(() => momentsOf(metrics, insight), [metrics, revision, insight])
   const config = run?.config
-  const position = useMemo(() => (config ? positionOf(config) : null), [config])
+  const position = useMemo(() => (config ? findSliderPosition(config) : null), [config])
   const recorded = () => recordedRace(alpha).alone.filter(({ step }) => step <= (together.at(-1)?.step ?? 0))
   return {
     race: position !== null && ALPHAS[position] === alpha ? { alone: begun ? alone : recorded(), together } : null,
     isActive: position !== null && isActive(run),
     start() {
       setAlone([])
-      const started = actions.start(raceConfig(alpha, true), true)
+      const started = actions.start(createRaceConfig(alpha, true), true)
       // A refusal is already on the screen.
       started.then(
         () => setBegun(raceAlone(alpha, setAlone)),
@@ -60,7 +60,7 @@ export function useLiveRace(alpha: number): LiveRace {
 function raceAlone(alpha: number, onMoments: (moments: Moment[]) => void): AbortController {
   const ending = new AbortController()
   const metrics = new MetricsStore()
-  const config = raceConfig(alpha, false)
+  const config = createRaceConfig(alpha, false)
   let finished = 0
   const onEvent = (event: WorkerEvent) => {
     if (event.type === 'ready') worker.post({ type: 'go' })

@@ -3,7 +3,7 @@
 import { useEffect, useMemo, useState } from 'react'
 import { backbone } from '../../engine/index.ts'
 import { plannedIn, type RunLength } from '../../library/index.ts'
-import { useActions } from '../lab/actions.ts'
+import { useActions } from '../lab/actions-context.ts'
 import { hasCifar } from '../lab/lessons/edition.ts'
 import { showChartsFor } from '../lab/page-actions.ts'
 import { withWorkers } from '../lab/run/check-run.ts'

@@ -4,21 +4,20 @@
  */
 
 import type { ComponentType } from 'react'
-import type { SimulatedWorkerState, Tab } from '../../cluster/index.ts'
-import type { Examples, RunConfig, RunConfigInput, TrainedModel } from '../../engine/index.ts'
+import type { Tab } from '../../cluster/index.ts'
+import type { RunConfig, TrainedModel } from '../../engine/index.ts'
 import type { ViewName } from '../base/state.ts'
 import type { MetricsStore } from '../record/metrics/metrics-store.ts'
 import type { KeptRun } from '../record/past-runs/kept-run.ts'
-import type { LabActions } from './actions.ts'
-import type { LessonPlace } from './lessons/place.ts'
-import type { SimulatedRun } from './run/simulated-run.ts'
-import type { LabState, ScreenName } from './store.ts'
+import type { LabActions, Launch, SimulationControls } from './action-types.ts'
+import type { LessonPosition } from './lessons/schema.ts'
+import type { PageState, ScreenName } from './page-state.ts'
 
 export interface PageExtra {
   screens?: readonly ExtraScreen[]
   views?: readonly ExtraView[]
-  /** What it adds to screens of the core, by place. */
-  parts?: { [Place in keyof Places]?: ExtraPart<Places[Place]> }
+  /** What it adds to screens of the core, by slot. */
+  parts?: { [Name in keyof SlotProps]?: ExtraPart<SlotProps[Name]> }
   fileTypes?: readonly FileType[]
   /** Called once, before the page chooses its screen and enters its room. An embedded page does neither. */
   beforeRoom?(): void
@@ -27,16 +26,16 @@ export interface PageExtra {
   /** Adds what a run needs of this extra. Returns undefined for a run that needs nothing. */
   beforeRun?(launch: Launch, tab: Tab): Promise<Launch> | undefined
   /** Whether the user is doing something here that strangers must not interrupt. */
-  isOccupied?(state: LabState): boolean
+  isOccupied?(state: PageState): boolean
   /** Whether the room has begun something of this extra, so that the page offers nothing else by itself. */
-  hasBegun?(state: LabState): boolean
+  hasBegun?(state: PageState): boolean
 }
 
 export interface Session {
   actions: LabActions
   tab: Tab
   /** Makes a simulated run that the dashboard does not show. */
-  runAside(): SimulatedRun
+  createBackgroundRun(): SimulationControls
 }
 
 /** Fills the page between header and dialogs. */
@@ -59,17 +58,17 @@ export interface ExtraView {
   name: ViewName
   label: string
   Content: ComponentType
-  when?(state: LabState): boolean
+  when?(state: PageState): boolean
 }
 
 export interface ExtraPart<Props> {
   Content: ComponentType<Props>
   /** Without it, the part is always there. */
-  when?(state: LabState, props: Props): boolean
+  when?(state: PageState, props: Props): boolean
 }
 
-/** The places of `Slot`, with what their parts are given. */
-export interface Places {
+/** The slots in the core's screens that extras can fill, each with the props that it passes. */
+export interface SlotProps {
   belowHeader: object
   headerButtons: object
   doors: object
@@ -84,9 +83,9 @@ export interface Places {
   belowCharts: object
   runButtons: { run: KeptRun }
   lessonMenu: object
-  lessonStep: { place: LessonPlace }
+  lessonStep: { place: LessonPosition }
   /** in place of the button that ends a lesson */
-  lessonEnd: { place: LessonPlace; variant: string }
+  lessonEnd: { place: LessonPosition; variant: string }
   /** `model` is null where this page does not have it. */
   modelExports: { config: RunConfig; model: { name: string; trained: TrainedModel } | null }
   dataExports: RunExports
@@ -108,21 +107,6 @@ export interface RunExports {
 export interface FileType {
   /** The type with the highest one is asked first. Those of the core are in shell/open-files.ts. */
   priority: number
-  takes(files: File[], state: LabState): boolean | Promise<boolean>
+  takes(files: File[], state: PageState): boolean | Promise<boolean>
   open(files: File[]): unknown
-}
-
-/** A run that is about to begin. */
-export interface Launch {
-  config: RunConfigInput
-  simulated: boolean
-  /** `agreed`: the tabs have agreed on its data already. `continued`: it continues saved workers. */
-  kind: 'new' | 'agreed' | 'continued'
-  saved?: SimulatedWorkerState[]
-  /** what each simulated worker brings */
-  brought?: Examples[]
-  /** the numbers of examples with which a continued run was trained, if they are known */
-  earlierShards?: number[][] | null
-  /** Starts it in the room, in place of the usual request to the host. */
-  startInRoom?(): Promise<void>
 }

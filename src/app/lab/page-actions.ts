@@ -12,7 +12,8 @@ import { pageTexts } from '../base/texts/page.ts'
 import type { XAxis } from '../record/charts/rows.ts'
 import type { Smoothing } from '../record/metrics/smoothing.ts'
 import type { KeptRun } from '../record/past-runs/kept-run.ts'
-import { addToLog, hasOwnData, type ScreenName, useLab } from './store.ts'
+import type { ScreenName } from './page-state.ts'
+import { addToLog, hasOwnData, useLab } from './store.ts'
 
 const set = useLab.setState
 
@@ -26,7 +27,7 @@ export const revealViews = (): void => set(isOneArea() ? { area: 'views' } : {})
 export const showAllControls = (allControls: boolean): void => set({ allControls })
 export const setSearch = (search: string | null): void => set({ search })
 export const openSearch = (): void => set(({ search }) => ({ screen: 'dashboard', area: 'run', search: search ?? '' }))
-export const showWhy = (asksWhy: boolean): void => set({ asksWhy })
+export const showConnectionHelp = (asksWhy: boolean): void => set({ asksWhy })
 export const dismissNotice = (): void => set({ notice: null })
 export const dismissUrlProblems = (): void => set({ urlProblems: [] })
 
@@ -41,10 +42,10 @@ export const setCores = (cores: number): void => set({ cores })
 export const setAxis = (xAxis: XAxis): void => set({ xAxis })
 export const setSmoothing = (smoothing: Smoothing): void => set({ smoothing })
 /** Remembers the algorithm from which somebody makes a rule of their own. */
-export const changeMethod = (changedFrom: AlgorithmConfig): void => set({ changedFrom })
+export const rememberBaseAlgorithm = (changedFrom: AlgorithmConfig): void => set({ changedFrom })
 
 /** Puts the settings of an earlier run into the form. */
-export function takeSettings({ config, simulated }: Pick<KeptRun, 'config' | 'simulated'>): void {
+export function copySettingsToForm({ config, simulated }: Pick<KeptRun, 'config' | 'simulated'>): void {
   // In a room, the number of workers is the number of tabs.
   set({ draft: simulated ? draftFor(config) : without(draftFor(beforeMeasuring(config)), 'workers'), simulated, settingsNotes: [] })
 }
@@ -53,10 +54,10 @@ export function takeSettings({ config, simulated }: Pick<KeptRun, 'config' | 'si
 export const offerUndo = (text: string, go: () => void): void => addToLog('info', text, { label: pageTexts.undo, go })
 
 /** Changes fields of a store, says so, and offers to bring back what they held. */
-export function changeWithUndo<State extends object>(store: StoreApi<State>, changes: Partial<State>, told: string): void {
+export function changeWithUndo<State extends object>(store: StoreApi<State>, changes: Partial<State>, notice: string): void {
   const before = Object.entries(store.getState()).filter(([field]) => field in changes)
   store.setState(changes)
-  offerUndo(told, () => store.setState(Object.fromEntries(before) as Partial<State>))
+  offerUndo(notice, () => store.setState(Object.fromEntries(before) as Partial<State>))
 }
 
 /** Removes an item from a list in a store, says so, and offers to put it back. What happens to the other items meanwhile stays. */
@@ -64,11 +65,11 @@ export function removeWithUndo<Field extends string, Item, State extends Record<
   store: StoreApi<State>,
   field: Field,
   item: Item,
-  told: string,
+  notice: string,
 ): void {
-  const place = store.getState()[field].indexOf(item)
-  if (place < 0) return
+  const index = store.getState()[field].indexOf(item)
+  if (index < 0) return
   const change = (changed: (items: readonly Item[]) => Item[]) => store.setState((state) => ({ ...state, [field]: changed(state[field]) }))
-  change((items) => items.toSpliced(place, 1))
-  offerUndo(told, () => change((items) => items.toSpliced(place, 0, item)))
+  change((items) => items.toSpliced(index, 1))
+  offerUndo(notice, () => change((items) => items.toSpliced(index, 0, item)))
 }

@@ -7,7 +7,7 @@ import { readRun } from '../record/past-runs/archive.ts'
 import { importedRun, replayedRun } from '../record/past-runs/kept-run.ts'
 import { readMetrics } from '../record/past-runs/metrics-file.ts'
 import { decodeLesson } from './lessons/code.ts'
-import { draftsAt } from './lessons/place.ts'
+import { listTrialDrafts } from './lessons/position.ts'
 import { readRunFile } from './past-runs/run-files.ts'
 import { parseUrl } from './url-state.ts'
 
@@ -43,7 +43,7 @@ describe('the page opens what releases have stored', () => {
   it('shared lessons, with the settings of their steps', () => {
     const lesson = decodeLesson(stored('41407ff/lesson.txt').toString().trim())
     expect(lesson).toMatchObject({ version: 1, title: 'Two workers' })
-    const [, tracking] = draftsAt({ lesson, step: 1, code: null })
+    const [, tracking] = listTrialDrafts({ lesson, step: 1, code: null })
     expect(draftOf(plannedIn(tracking))).toMatchObject({
       evaluateBetweenRounds: false,
       model: 'cnn-tiny',

@@ -1,5 +1,5 @@
 import type { RunResult } from '../../cluster/index.ts'
-import { bitsPerCharacter, countedIn, hasClients, modalityOf, nounsOf, partnersOf, taskOf } from '../../engine/index.ts'
+import { bitsPerCharacter, countedIn, findPartnerKind, hasClients, modalityOf, nounsOf, taskOf } from '../../engine/index.ts'
 import { fieldAdvice } from '../../library/index.ts'
 import { formatBits, formatBytes, formatCount, formatPercent, isolated } from '../base/format.ts'
 import { isActive, isSteered, type ShownRun } from '../base/state.ts'
@@ -11,14 +11,14 @@ import { isAgreement, latestResult } from '../record/metrics/latest.ts'
 import type { MetricsStore } from '../record/metrics/metrics-store.ts'
 import { shardTexts } from '../record/shard-texts.ts'
 import { pastRunTexts } from './past-runs/texts.ts'
-import { checkRun, simulatedWorkers, tabWorkers } from './run/check-run.ts'
+import { checkRun, countSimulatedWorkers, countTabWorkers } from './run/check-run.ts'
 import type { LabState } from './store.ts'
 
 type ShownLab = Pick<LabState, 'room' | 'run' | 'metrics' | 'draft' | 'simulated'> & Partial<Pick<LabState, 'replay' | 'lesson'>>
 
 /** Tells the user what is happening now and what to try next, in a sentence or two. During a lesson, only the lesson says what to try, and in a locked room only the host. */
-export function sentence({ room, run, replay, metrics, draft, simulated, lesson = null }: ShownLab): string {
-  if (replay?.example) return `${pastRunTexts.example.sentence} ${sentence({ room, run: null, metrics, draft, simulated })}`
+export function describeSituation({ room, run, replay, metrics, draft, simulated, lesson = null }: ShownLab): string {
+  if (replay?.example) return `${pastRunTexts.example.sentence} ${describeSituation({ room, run: null, metrics, draft, simulated })}`
   if (run?.phase === 'replay') return pastRunTexts.replay.sentence
   const needsRoom = run ? run.simulation === null : !simulated
   if (needsRoom && room.phase === 'removed')
@@ -30,24 +30,19 @@ export function sentence({ room, run, replay, metrics, draft, simulated, lesson 
       ? 'This tab has not found its room yet and keeps trying. Meanwhile, you can train simulated workers: choose “Simulated here”.'
       : 'Looking for other tabs in this room…'
   if (!isActive(run)) {
-    const { issues } = checkRun(draft, tabWorkers({ room, simulated }))
+    const { issues } = checkRun(draft, countTabWorkers({ room, simulated }))
     const wrong = Object.keys(issues)
     if (!simulated && wrong.length === 1 && wrong[0] === 'workers')
       return 'This algorithm does not work with as many workers as there are tabs in this room. Choose another algorithm, or “Simulated here” with fewer workers.'
     if (wrong.length > 0)
-      return `Fix before starting: ${wrong.map(fieldLabel).join(', ')}.${wrong.length === 1 ? ` ${adviceOn(wrong[0], issues)}` : ''}`
+      return `Fix before starting: ${wrong.map(fieldLabel).join(', ')}.${wrong.length === 1 ? ` ${adviseOnField(wrong[0], issues)}` : ''}`
   }
-  if (!run) return beforeRun(room, draft, simulatedWorkers({ draft, simulated }))
+  if (!run) return describeBeforeRun(room, draft, countSimulatedWorkers({ draft, simulated }))
   const self = room.tabs.find((tab) => tab.self)
   const worker = run.workers.find(({ id }) => id === self?.id)
   if (worker?.coming)
     return 'This tab is getting ready. In a few seconds it will start training with the others, from the mean of their models.'
-  if (self && isActive(run) && !run.simulation && !worker)
-    return self.sitsOut
-      ? 'The host has chosen this tab to sit out. It is watching the others train.'
-      : room.latecomers
-        ? 'This tab is watching. It will join as soon as there is a place for it, or in the next run.'
-        : 'This tab is watching. It will join the next run, because the host does not let latecomers in.'
+  if (self && isActive(run) && !run.simulation && !worker) return explainWatching(self.sitsOut, room)
   const givesTips = lesson === null && !isSteered(room)
   switch (run.phase) {
     case 'preparing':
@@ -55,11 +50,11 @@ export function sentence({ room, run, replay, metrics, draft, simulated, lesson 
         return `The simulated workers are getting ready, each with its own ${nounsOf(run.config.dataset).data} and the same starting model.`
       return `Every tab is loading its own ${nounsOf(run.config.dataset).data} and building the same starting model. Training begins when all are ready.`
     case 'running':
-      return duringRun(run, metrics, givesTips)
+      return describeProgress(run, metrics, givesTips)
     case 'paused':
       return `All workers have stopped at the same ${countedIn(run.config)}. Step trains one more round; Resume continues.`
     case 'finished':
-      return givesTips ? afterRun(run, freeTabs(room).length) : 'The run has finished.'
+      return givesTips ? suggestNextAction(run, freeTabs(room).length) : 'The run has finished.'
     case 'stopped':
       return `The run was stopped. The charts still show its results.${givesTips ? ' Change one setting and start again to compare.' : ''}`
     case 'failed':
@@ -70,10 +65,16 @@ export function sentence({ room, run, replay, metrics, draft, simulated, lesson 
   }
 }
 
-/** What a field needs, which may be out of sight. Its reasons stand beside it. */
-const adviceOn = (path: string, issues: Record<string, string>) => fieldAdvice(path, issues[path]).replace(/(?<=[.?!]) .*/s, '')
+function explainWatching(sitsOut: boolean, { latecomers }: LabState['room']): string {
+  if (sitsOut) return 'The host has chosen this tab to sit out. It is watching the others train.'
+  if (latecomers) return 'This tab is watching. It will join as soon as there is a place for it, or in the next run.'
+  return 'This tab is watching. It will join the next run, because the host does not let latecomers in.'
+}
 
-function beforeRun(room: LabState['room'], draft: LabState['draft'], simulated: number | null): string {
+/** What a field needs, which may be out of sight. Its reasons stand beside it. */
+const adviseOnField = (path: string, issues: Record<string, string>) => fieldAdvice(path, issues[path]).replace(/(?<=[.?!]) .*/s, '')
+
+function describeBeforeRun(room: LabState['room'], draft: LabState['draft'], simulated: number | null): string {
   const own = room.tabs.find((tab) => tab.self)
   const self = own ? isolated(own.name) : 'this tab'
   const tabs = freeTabs(room).length
@@ -89,8 +90,8 @@ function beforeRun(room: LabState['room'], draft: LabState['draft'], simulated: 
 }
 
 /** What Start would do now, in a few words. Null while the form is invalid, and when only another tab can start a run, with its own form. */
-export function startSummary({ room, draft, simulated }: Pick<LabState, 'room' | 'draft' | 'simulated'>): string | null {
-  const { config } = checkRun(draft, tabWorkers({ room, simulated }))
+export function summarizeNextRun({ room, draft, simulated }: Pick<LabState, 'room' | 'draft' | 'simulated'>): string | null {
+  const { config } = checkRun(draft, countTabWorkers({ room, simulated }))
   if (!config || (!simulated && isSteered(room))) return null
   const { workers, model, dataset, steps, clients, clientsPerRound } = config
   const who = hasClients(config)
@@ -105,21 +106,21 @@ const exchanging = {
   nobody: 'keeps what it learns to itself',
 }
 
-function duringRun({ config, workers, simulation }: ShownRun, metrics: MetricsStore, givesTips: boolean): string {
+function describeProgress({ config, workers, simulation }: ShownRun, metrics: MetricsStore, givesTips: boolean): string {
   const result = latestResult(metrics)
-  const partners = partnersOf(config)
+  const partners = findPartnerKind(config)
   const refused = workers.flatMap(({ name }, rank) => (metrics.refusalOf(rank) ? [name] : []))
   if (refused.length > 0)
     return `${fewNames(refused)} ${refused.length === 1 ? 'sends' : 'send'} impossible numbers. The other workers ignore them and keep training.`
   if (hasClients(config))
     return `In each round, ${formatCount(config.clientsPerRound)} of ${formatCount(config.clients)} clients learn from their own ${nounsOf(config.dataset).data}. Then the common model takes over what they have learned.`
   if (workers.length === 1)
-    return `One worker is training alone, so no bytes are sent.${givesTips ? ` ${moreWorkers(simulation)} and start again to see gossip.` : ''}`
+    return `One worker is training alone, so no bytes are sent.${givesTips ? ` ${suggestMoreWorkers(simulation)} and start again to see gossip.` : ''}`
   if (!result) return `Each worker trains on its own ${nounsOf(config.dataset).data} and ${exchanging[partners]}.`
   const task = taskOf(config)
-  if (task === 'language-modeling') return duringText(result)
+  if (task === 'language-modeling') return describeTextProgress(result)
   if (task === 'regression')
-    return `With ${formatBytes(result.sentBytes)} sent by each worker, R² is ${formatPercent((result.regression?.r2 ?? result.accuracy).mean)} on average. ${distanceText(result)}.`
+    return `With ${formatBytes(result.sentBytes)} sent by each worker, R² is ${formatPercent((result.regression?.r2 ?? result.accuracy).mean)} on average. ${describeDistance(result)}.`
   const { mean, worst, averaged } = result.accuracy
   const chance = chanceAmong(mean, result.tested?.fewest ?? ownTests(config))
   if (averaged !== null && result.averagedStep === result.step && averaged - mean > Math.max(0.05, chance))
@@ -127,28 +128,30 @@ function duringRun({ config, workers, simulation }: ShownRun, metrics: MetricsSt
   if (config.partition === 'dirichlet' && mean - worst > Math.max(0.08, chance))
     return `The worst worker is ${formatPercent(mean - worst)} below the mean. “${shardTexts.namedTitle}” shows which classes it misses.`
   if (partners === 'nobody')
-    return `Without sending a byte, the workers reach ${formatPercent(mean)} test accuracy on average. ${distanceText(result)}.`
+    return `Without sending a byte, the workers reach ${formatPercent(mean)} test accuracy on average. ${describeDistance(result)}.`
   const latest = result.averagedStep === result.step ? (averaged ?? mean) : mean
-  return `With ${formatBytes(result.sentBytes)} sent by each worker, test accuracy is ${formatPercent(latest)}. ${distanceText(result)}.`
+  return `With ${formatBytes(result.sentBytes)} sent by each worker, test accuracy is ${formatPercent(latest)}. ${describeDistance(result)}.`
 }
 
 /** At 3.5 bits the lab's models write syllables, at 3 about every third word exists, and further down most do. */
-function duringText({ loss }: RunResult): string {
+function describeTextProgress({ loss }: RunResult): string {
   const bits = bitsPerCharacter(loss.averaged ?? loss.mean)
-  const said = bits > 3.8 ? 'still babble' : bits > 2.7 ? 'write syllables and short words' : 'write words'
+  let said = 'write words'
+  if (bits > 2.7) said = 'write syllables and short words'
+  if (bits > 3.8) said = 'still babble'
   return `The models ${said}: they are wrong by ${formatBits(bits)} bits a character. “${pageTexts.views.writing}” shows what they write.`
 }
 
-const moreWorkers = (simulation: ShownRun['simulation']) => (simulation ? 'Choose more workers' : 'Open another tab')
+const suggestMoreWorkers = (simulation: ShownRun['simulation']) => (simulation ? 'Choose more workers' : 'Open another tab')
 
-const distanceText = ({ consensusDistance }: RunResult) =>
+const describeDistance = ({ consensusDistance }: RunResult) =>
   consensusDistance !== null && isAgreement(consensusDistance)
     ? 'After each round all models are equal, because every worker averages with every other'
     : 'The consensus distance shows how far apart the models are'
 
 /** The conclusion above the charts says what the run has shown, so this is only about what to do next. */
-function afterRun({ simulation, workers, config }: ShownRun, tabs: number): string {
+function suggestNextAction({ simulation, workers, config }: ShownRun, tabs: number): string {
   if (workers.length > 1 || hasClients(config)) return 'The run has finished. Change one setting and start again to compare.'
   if (!simulation && tabs > 1) return `The run has finished. Start again, and all ${tabs} tabs will train together.`
-  return `The run has finished. ${moreWorkers(simulation)} and start again to train together.`
+  return `The run has finished. ${suggestMoreWorkers(simulation)} and start again to train together.`
 }

@@ -13,25 +13,29 @@ export interface Status {
  * What a worker or a tab is doing.
  * @param waiting text that names the worker it is waiting for, if any
  */
-export function statusOf({ rank, tab, lost, coming, simulated }: Participant, run: ShownRun | null, waiting: string | null): Status {
-  if (rank !== null && run?.phase === 'replay') return plain(pageTexts.status.recorded)
+export function describeParticipant(
+  { rank, tab, lost, coming, simulated }: Participant,
+  run: ShownRun | null,
+  waiting: string | null,
+): Status {
+  if (rank !== null && run?.phase === 'replay') return createPlainStatus(pageTexts.status.recorded)
   if (!simulated) {
     if (!tab) return { text: pageTexts.status.lost, tone: 'lost' }
     if (lost && !coming) return { text: pageTexts.status.out, tone: 'lost' }
-    if (tab.preparing) return plain(stageText(tab.preparing.stage))
-    if (coming) return plain(pageTexts.status.coming)
-    if (tab.busy) return plain(pageTexts.status.busy)
-    if (rank === null && tab.isOccupied) return plain(pageTexts.status.occupied)
-    if (rank === null && tab.sitsOut) return plain(pageTexts.status.sitsOut)
+    if (tab.preparing) return createPlainStatus(stageText(tab.preparing.stage))
+    if (coming) return createPlainStatus(pageTexts.status.coming)
+    if (tab.busy) return createPlainStatus(pageTexts.status.busy)
+    if (rank === null && tab.isOccupied) return createPlainStatus(pageTexts.status.occupied)
+    if (rank === null && tab.sitsOut) return createPlainStatus(pageTexts.status.sitsOut)
   }
-  if (!run || (rank === null && run.simulation)) return plain(pageTexts.status.here)
-  if (rank === null) return plain(pageTexts.status.next)
-  if (simulated && run.phase === 'preparing') return plain(pageTexts.status.preparing)
+  if (!run || (rank === null && run.simulation)) return createPlainStatus(pageTexts.status.here)
+  if (rank === null) return createPlainStatus(pageTexts.status.next)
+  if (simulated && run.phase === 'preparing') return createPlainStatus(pageTexts.status.preparing)
   if (waiting) return { text: waiting, tone: 'waiting' }
-  return plain(phaseStatus[run.phase])
+  return createPlainStatus(phaseStatus[run.phase])
 }
 
-const plain = (text: string): Status => ({ text, tone: '' })
+const createPlainStatus = (text: string): Status => ({ text, tone: '' })
 
 const phaseStatus: Record<ShownRun['phase'], string> = {
   preparing: pageTexts.status.ready,

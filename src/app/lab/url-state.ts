@@ -36,8 +36,9 @@ import {
   without,
 } from '../../library/index.ts'
 import { connectionParameters, DEFAULT_ROOM, mendedLink, readRoomPlace, withoutTail } from '../../p2p/index.ts'
-import { parsePlace, writePlace } from './lessons/address.ts'
-import { draftsAt, type LessonPlace } from './lessons/place.ts'
+import { parseLessonPosition, writeLessonPosition } from './lessons/address.ts'
+import { listTrialDrafts } from './lessons/position.ts'
+import type { LessonPosition } from './lessons/schema.ts'
 
 /** What an address says: the query carries the configuration, the fragment the room and its secret. */
 export interface UrlState {
@@ -45,7 +46,7 @@ export interface UrlState {
   /** `simulated=true`: Start trains simulated workers in the tab itself */
   simulated: boolean
   /** `lesson=...&step=2`, or a lesson in the fragment; null outside of lessons */
-  lesson: LessonPlace | null
+  lesson: LessonPosition | null
   room: string
   secret: string
   /** what was wrong with the address; those parts are left at their defaults */
@@ -73,13 +74,15 @@ export function parseUrl(link: URL): UrlState {
   // The room belongs into the fragment, which no server gets to see, but people also type it like the other settings.
   const typedRoom = address.searchParams.get('room')
   if (typedRoom && !fragment.has('room')) fragment.set('room', typedRoom)
-  const lesson = parsePlace(address.searchParams, fragment, problems)
+  const lesson = parseLessonPosition(address.searchParams, fragment, problems)
   const own = parseSwitch('simulated', address.searchParams.get('simulated') ?? String(lesson?.lesson.simulated ?? false), problems)
   const simulated = own ?? false
   const typed = parseDraft(address.searchParams, simulated, problems)
   // A link to a lesson has no settings until somebody changes the form. Then the address contains all choices.
   const { draft, notes } =
-    lesson && Object.keys(typed).length === 0 ? { draft: draftsAt(lesson)[0], notes: [] } : ofVersion(address.searchParams, typed, problems)
+    lesson && Object.keys(typed).length === 0
+      ? { draft: listTrialDrafts(lesson)[0], notes: [] }
+      : applyVersionDefaults(address.searchParams, typed, problems)
   return { draft, simulated, lesson, ...readRoomPlace(fragment, problems), problems, notes }
 }
 
@@ -108,10 +111,10 @@ function parseDraft(query: URLSearchParams, simulated: boolean, problems: Config
       if (on !== null) draft[path] = on
     }
   }
-  return withPrivacySwitches(query, draft, problems)
+  return applyPrivacySwitches(query, draft, problems)
 }
 
-function withPrivacySwitches(query: URLSearchParams, draft: Draft, problems: ConfigIssue[]): Draft {
+function applyPrivacySwitches(query: URLSearchParams, draft: Draft, problems: ConfigIssue[]): Draft {
   let id = draft['privacy.id']
   for (const name of new Set([...query.keys()].filter(isPrivacySwitch))) {
     const isOn = parseSwitch(name, query.get(name) ?? '', problems)
@@ -124,7 +127,7 @@ function withPrivacySwitches(query: URLSearchParams, draft: Draft, problems: Con
 }
 
 /** A field that a link omits keeps the default from when the link was made. The form has today's defaults, so these become choices. */
-function ofVersion(query: URLSearchParams, typed: Draft, problems: ConfigIssue[]): Pick<UrlState, 'draft' | 'notes'> {
+function applyVersionDefaults(query: URLSearchParams, typed: Draft, problems: ConfigIssue[]): Pick<UrlState, 'draft' | 'notes'> {
   // Without any settings, the address is not a link to a run.
   if (Object.keys(typed).length === 0 && !query.has(VERSION) && !query.has('simulated')) return { draft: typed, notes: [] }
   const named = query.has(VERSION) ? withoutTail(query.get(VERSION) ?? '') : undefined
@@ -134,7 +137,7 @@ function ofVersion(query: URLSearchParams, typed: Draft, problems: ConfigIssue[]
       version: /^\s*\d/.test(named ?? '') && Number.isFinite(Number(named)) ? Number(named) : named,
     })
     const options = { frontEnd: 'form' } as const
-    const good = withoutBadFields(typed, problems, version)
+    const good = removeBadFields(typed, problems, version)
     const old = tryResolve(chosenIn(good), { ...options, version })
     // What its version ignores must not take effect today.
     const kept = valuesWhere(good, (path) => !old.unused.has(path) || isKept(old, path))
@@ -144,13 +147,14 @@ function ofVersion(query: URLSearchParams, typed: Draft, problems: ConfigIssue[]
     ]
     // A link for tabs does not know their number, which today's recipes follow.
     const originsIn = (version?: number) => tryResolve({ workers: MAX_WORKERS, ...old.chosen }, { ...options, version }).origins
-    const [then, today] = [originsIn(version), originsIn()]
+    const then = originsIn(version)
+    const today = originsIn()
     const forAnyRoom = valuesWhere(old.values, (path) => today[path] === 'workers' && then[path] !== 'workers')
     return { draft: { ...draftOf({ ...choicesFor(old.values, options, chosenIn(kept)), ...forAnyRoom }), ...kept }, notes: textsOf(notes) }
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error
     problems.push(...error.issues.map(({ message }) => ({ field: VERSION, message })))
-    return { draft: withoutBadFields(typed, problems), notes: [] }
+    return { draft: removeBadFields(typed, problems), notes: [] }
   }
 }
 
@@ -161,15 +165,15 @@ function parseSwitch(field: string, text: string, problems: ConfigIssue[]): bool
   return null
 }
 
-function withoutBadFields(draft: Draft, problems: ConfigIssue[], version?: number): Draft {
+function removeBadFields(draft: Draft, problems: ConfigIssue[], version?: number): Draft {
   const bad = tryResolve(chosenIn(draft), { frontEnd: 'form', version }).issues.filter(({ field }) => field in draft)
   problems.push(...bad)
-  return bad.length === 0 ? draft : withoutBadFields(without(draft, ...bad.map(({ field }) => field)), problems, version)
+  return bad.length === 0 ? draft : removeBadFields(without(draft, ...bad.map(({ field }) => field)), problems, version)
 }
 
 /** Divides the fields of a draft into those that an address can carry, and those with invalid values. */
 export function separateBadFields(draft: Draft): { good: Draft; bad: Draft } {
-  const good = withoutBadFields(draft, [])
+  const good = removeBadFields(draft, [])
   return { good, bad: Object.fromEntries(Object.entries(draft).filter(([path]) => !(path in good))) }
 }
 
@@ -178,7 +182,7 @@ export function writeUrl(base: URL, state: Pick<UrlState, 'draft' | 'simulated' 
   const url = new URL(base)
   const fragment = new URLSearchParams()
   url.search = ''
-  if (state.lesson) writePlace(state.lesson, url.searchParams, fragment)
+  if (state.lesson) writeLessonPosition(state.lesson, url.searchParams, fragment)
   const { draft, simulated, lesson } = state
   // The layout of a table says something about its rows, and is worked out anew for each run.
   const paths = [recipeField, ...activeFields(draft, draft.recipe ? ['valueBits'] : [])]

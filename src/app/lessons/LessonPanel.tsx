@@ -1,10 +1,10 @@
 import trackingRound from '../../../docs/figures/tracking-round.svg?no-inline'
 import { isEmbedded } from '../base/embedded.ts'
 import { isActive, isSteered } from '../base/state.ts'
-import { useStart } from '../dashboard/run/Controls.tsx'
-import { useActions } from '../lab/actions.ts'
-import { followsLesson, isForAll, type LessonPlace, mayLead, shownLessonOf, stepAt } from '../lab/lessons/place.ts'
-import { configsOf, minutesOf } from '../lab/lessons/schema.ts'
+import { useStart } from '../dashboard/run/use-start.ts'
+import { useActions } from '../lab/actions-context.ts'
+import { followsLesson, getLessonStep, isShownToRoom, mayLead, toShownLesson } from '../lab/lessons/position.ts'
+import { type LessonPosition, listTrialConfigs, minutesOf } from '../lab/lessons/schema.ts'
 import { lessonTexts } from '../lab/lessons/texts.ts'
 import { type Progress as LessonProgress, progressAt, type Variant } from '../lab/lessons/variants.ts'
 import { chooseTrial, chosenTrial, enterStep, isSimulated, leaveLesson } from '../lab/lessons/visit.ts'
@@ -41,12 +41,12 @@ function WayBack() {
   )
 }
 
-function OpenLesson({ place, heading }: { place: LessonPlace; heading: RefObject<HTMLHeadingElement | null> }) {
+function OpenLesson({ place, heading }: { place: LessonPosition; heading: RefObject<HTMLHeadingElement | null> }) {
   const follows = useLab(followsLesson)
   const progress = useProgress(place)
   const chosen = useChosenTrial(place)
   const { lesson, step: index } = place
-  const step = stepAt(place)
+  const step = getLessonStep(place)
   const count = lesson.steps.length
   const isIdle = useLab(({ run }) => !isActive(run))
   const isDone = isIdle && progress.tried[chosen] === true && progress.next === null
@@ -105,7 +105,7 @@ function OpenLesson({ place, heading }: { place: LessonPlace; heading: RefObject
   )
 }
 
-function useProgress(place: LessonPlace): LessonProgress {
+function useProgress(place: LessonPosition): LessonProgress {
   const run = useLab((state) => state.run)
   const simulated = useLab(() => isSimulated(place))
   const kept = useKeptRuns(({ runs }) => runs)
@@ -118,7 +118,7 @@ function useProgress(place: LessonPlace): LessonProgress {
 }
 
 /** Index of the trial whose settings are in the form. Comparing them takes a millisecond or two, too long for every change of the store. */
-function useChosenTrial(place: LessonPlace): number {
+function useChosenTrial(place: LessonPosition): number {
   const draft = useLab((state) => state.draft)
   const simulated = useLab((state) => state.simulated)
   const room = useLab((state) => state.room.lesson)
@@ -127,7 +127,7 @@ function useChosenTrial(place: LessonPlace): number {
 }
 
 /** Leads back to a run that was skipped. Without it, the comparisons of later steps would show something else. */
-function Missing({ place, variant: { step, trial, label } }: { place: LessonPlace; variant: Variant }) {
+function Missing({ place, variant: { step, trial, label } }: { place: LessonPosition; variant: Variant }) {
   const there = { ...place, step }
   const go = () => {
     enterStep(there)
@@ -167,7 +167,7 @@ function LessonConclusion({ text, progress: { next, missing } }: { text: string;
 }
 
 /** @param isDone all runs of the step have been run, so that going on is the main thing to do */
-function StepNavigation({ place, isDone }: { place: LessonPlace; isDone: boolean }) {
+function StepNavigation({ place, isDone }: { place: LessonPosition; isDone: boolean }) {
   const { step: index } = place
   const variant = isDone ? 'filled' : 'light'
   const count = place.lesson.steps.length
@@ -194,7 +194,7 @@ function StepNavigation({ place, isDone }: { place: LessonPlace; isDone: boolean
 }
 
 /** Moves the focus to the heading of a new step, and to the menu of lessons when the user leaves a lesson. Loading the page moves no focus. */
-function useHeadingFocus(place: LessonPlace | null) {
+function useHeadingFocus(place: LessonPosition | null) {
   const heading = useRef<HTMLHeadingElement>(null)
   const shown = useRef(place)
   useEffect(() => {
@@ -207,8 +207,8 @@ function useHeadingFocus(place: LessonPlace | null) {
   return heading
 }
 
-function Trials({ place, chosen, tried }: { place: LessonPlace; chosen: number; tried: readonly boolean[] }) {
-  const { trials } = stepAt(place)
+function Trials({ place, chosen, tried }: { place: LessonPosition; chosen: number; tried: readonly boolean[] }) {
+  const { trials } = getLessonStep(place)
   const follows = useLab(followsLesson)
   const active = useLab(({ run }) => isActive(run))
   return (
@@ -236,7 +236,7 @@ function Trials({ place, chosen, tried }: { place: LessonPlace; chosen: number; 
 }
 
 /** Starts the run, and leads from one that has been run to the next one of the step. */
-function StartButton({ place, chosen, progress: { tried, next } }: { place: LessonPlace; chosen: number; progress: LessonProgress }) {
+function StartButton({ place, chosen, progress: { tried, next } }: { place: LessonPosition; chosen: number; progress: LessonProgress }) {
   const { start, hint } = useStart()
   const active = useLab(({ run }) => isActive(run))
   const following = !active && tried[chosen] ? next : null
@@ -278,10 +278,10 @@ function OpenTab() {
 const { forAll: words } = lessonTexts
 
 /** Lets the host of a room show its lesson in every tab, and tells the others who leads. */
-function ForAll({ place }: { place: LessonPlace }) {
-  const { decide } = useActions()
+function ForAll({ place }: { place: LessonPosition }) {
+  const { changePlan } = useActions()
   const leads = useLab(mayLead)
-  const isShared = useLab(({ room }) => isForAll(place, room))
+  const isShared = useLab(({ room }) => isShownToRoom(place, room))
   const tabs = useLab(({ room }) => room.tabs.length)
   if (!isShared)
     return (
@@ -289,13 +289,13 @@ function ForAll({ place }: { place: LessonPlace }) {
         <Button
           variant="default"
           leftSection={<FolderPlusIcon />}
-          onClick={() => decide({ lesson: shownLessonOf(place, chosenTrial(place, useLab.getState())) })}
+          onClick={() => changePlan({ lesson: toShownLesson(place, chosenTrial(place, useLab.getState())) })}
         >
           {words.show}
         </Button>
       )
     )
-  const { workers } = configsOf(place.lesson, stepAt(place))[0]
+  const { workers } = listTrialConfigs(place.lesson, getLessonStep(place))[0]
   const difference =
     place.lesson.simulated &&
     tabs !== workers &&
@@ -304,7 +304,7 @@ function ForAll({ place }: { place: LessonPlace }) {
     <p className="note good" role={leads ? 'status' : undefined}>
       {leads ? words.leads(tabs) : words.follows}{' '}
       {leads && (
-        <button type="button" className="plain" onClick={() => decide({ lesson: null })}>
+        <button type="button" className="plain" onClick={() => changePlan({ lesson: null })}>
           {words.stop}
         </button>
       )}{' '}

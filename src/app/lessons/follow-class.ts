@@ -1,11 +1,11 @@
 import type { ShownLesson } from '../../cluster/index.ts'
 import { messageOf } from '../../engine/index.ts'
 import { isHost } from '../base/state.ts'
-import { isForAll, placeOf, shownLessonOf } from '../lab/lessons/place.ts'
+import { findShownPosition, isShownToRoom, toShownLesson } from '../lab/lessons/position.ts'
 import { lessonTexts } from '../lab/lessons/texts.ts'
 import { chooseTrial, chosenTrial, enterStep, leaveLesson } from '../lab/lessons/visit.ts'
 import { setSimulated, showScreen } from '../lab/page-actions.ts'
-import { keepsTo } from '../lab/room/home.ts'
+import { findProtectedActivity } from '../lab/room/home.ts'
 import { addToLog, type LabState, useLab } from '../lab/store.ts'
 
 /**
@@ -16,9 +16,9 @@ export function keepClassLesson(showLesson: (shown: ShownLesson | null) => void)
   return useLab.subscribe((state, before) => {
     const { room, lesson } = state
     if (isHost(room)) lead(showLesson, state, before)
-    else if (room.lesson !== before.room.lesson && !keepsTo(state)) follow(room.lesson, before)
+    else if (room.lesson !== before.room.lesson && !findProtectedActivity(state)) follow(room.lesson, before)
     // A lesson for all trains the room's tabs.
-    if (isForAll(lesson, room) && !isForAll(before.lesson, before.room)) setSimulated(false)
+    if (isShownToRoom(lesson, room) && !isShownToRoom(before.lesson, before.room)) setSimulated(false)
   })
 }
 
@@ -28,13 +28,13 @@ function lead(showLesson: (shown: ShownLesson | null) => void, state: LabState, 
   if (!lesson) return showLesson(null)
   const trial = chosenTrial(lesson, state)
   // With settings of its own in the form, the host is still at the last trial.
-  const shown = shownLessonOf(lesson, trial < 0 && lesson.step === room.lesson.step ? room.lesson.trial : trial)
+  const shown = toShownLesson(lesson, trial < 0 && lesson.step === room.lesson.step ? room.lesson.trial : trial)
   if (JSON.stringify(shown) !== JSON.stringify(room.lesson)) showLesson(shown)
 }
 
 function follow(shown: LabState['room']['lesson'], before: LabState): void {
   if (!shown) {
-    if (isForAll(before.lesson, before.room)) leaveLesson()
+    if (isShownToRoom(before.lesson, before.room)) leaveLesson()
     return
   }
   goToShown(shown)
@@ -43,10 +43,10 @@ function follow(shown: LabState['room']['lesson'], before: LabState): void {
 /** Opens the lesson that the host shows, at the host's step and settings. */
 export function goToShown(shown: ShownLesson): void {
   try {
-    const place = placeOf(shown)
+    const place = findShownPosition(shown)
     if (!place) throw new Error(lessonTexts.forAll.unknown)
     const { lesson, room } = useLab.getState()
-    if (!isForAll(lesson, { ...room, lesson: shown }) || lesson?.step !== shown.step) enterStep(place)
+    if (!isShownToRoom(lesson, { ...room, lesson: shown }) || lesson?.step !== shown.step) enterStep(place)
     chooseTrial(place, shown.trial)
     showScreen('dashboard')
   } catch (error) {

@@ -4,7 +4,7 @@ import { TrainingWorker, type WorkerCommand } from '../../cluster/index.ts'
 import { chooseBackend } from '../../engine/index.ts'
 import { dataSources } from '../../extras/data.ts'
 import { browserName } from '../lab/threads/browser-name.ts'
-import { fairShare, serveStarter, takeCores, threadsOf } from '../lab/threads/cores.ts'
+import { countFairShareOfCores, createThreadFactory, serveStarter, takeCores } from '../lab/threads/cores.ts'
 
 const THREAD = 'thread '
 
@@ -16,12 +16,12 @@ else {
     sources: dataSources,
     hasThreads: typeof Worker === 'function',
     memory: null,
-    threadsIn: threadsOf(() => new Worker(location.href, { name: THREAD + self.name })),
+    createThreadStarter: createThreadFactory(() => new Worker(location.href, { name: THREAD + self.name })),
     cores: navigator.hardwareConcurrency,
     takeCores,
-    fairShare,
+    countFairShareOfCores,
     // The library stores no training state in other people's sites.
     openStateStore: () => Promise.reject(new Error('nothing is stored')),
   })
-  self.onmessage = ({ data }: MessageEvent<WorkerCommand>) => worker.take(data)
+  self.onmessage = ({ data }: MessageEvent<WorkerCommand>) => worker.handleCommand(data)
 }

@@ -1,13 +1,13 @@
 import { classNotes, type RunResult, type WorkerOfRun } from '../../cluster/index.ts'
 import {
   bitsPerCharacter,
-  budgetOf,
-  caveatsOf,
+  computePrivacyBudget,
+  describePrivacyCaveats,
+  findPartnerKind,
   hasClients,
   isAttacker,
   isPersonalized,
   nounsOf,
-  partnersOf,
   predictsNumber,
   privacyUnitOf,
   type RunConfig,
@@ -93,7 +93,7 @@ export const chanceAmong = (accuracy: number, images: number, others = images) =
 
 /** Whether the workers train one model together, which their averaged model stands for. */
 const haveCommonModel = (config: RunConfig) =>
-  hasClients(config) || (config.workers > 1 && partnersOf(config) !== 'nobody' && config.attack === 'none')
+  hasClients(config) || (config.workers > 1 && findPartnerKind(config) !== 'nobody' && config.attack === 'none')
 
 const clientBytes = (metrics: MetricsStore) => figuresOf(metrics).serverBytes ?? 0
 
@@ -108,7 +108,8 @@ function result({ config, metrics }: EndedRun, { accuracy: { mean, worst, averag
   if (metrics.workers.size === 1) return `One worker, which trained alone, names ${percent(mean)} of new images right.`
   if (haveCommonModel(config) && averaged !== null)
     return `The averaged model names ${percent(averaged)} of new images right, for ${formatBytes(sentBytes)} sent by each worker.`
-  const how = partnersOf(config) === 'nobody' ? 'Without exchanging anything' : config.attack === 'none' ? 'At the end' : 'Under attack'
+  const how =
+    findPartnerKind(config) === 'nobody' ? 'Without exchanging anything' : config.attack === 'none' ? 'At the end' : 'Under attack'
   return `${how}, ${onAverage(mean)}, and the worst of them ${percent(worst)}.`
 }
 
@@ -245,12 +246,12 @@ function explanation(run: EndedRun, evaluation: RunResult, isCompared: boolean):
 /** How much a run with noise can have revealed; null without noise. */
 function privacyLoss({ config, metrics, simulated = false }: EndedRun): string | null {
   const one = privacyUnitOf(config)
-  const { epsilon = null, isPublic } = budgetOf(config, simulated, metrics.lastEvents()) ?? {}
+  const { epsilon = null, isPublic } = computePrivacyBudget(config, simulated, metrics.lastEvents()) ?? {}
   if (epsilon === Number.POSITIVE_INFINITY)
     return `There was too little noise to limit what the run can have revealed about any one ${one}.`
   return epsilon === null
     ? null
-    : `The run can have revealed at most ε = ${formatNumber(epsilon)} about any one ${one}${caveatsOf(config, isPublic)}.`
+    : `The run can have revealed at most ε = ${formatNumber(epsilon)} about any one ${one}${describePrivacyCaveats(config, isPublic)}.`
 }
 
 /** How well the common model serves the clients. */
@@ -284,7 +285,7 @@ function missingClass({ config, workers, shards, metrics }: EndedRun): string | 
   const least = unseen.reduce((least, one) => (one.accuracy < least.accuracy ? one : least))
   const seen = latest.workers.flatMap(({ rank, accuracies }) => (shards[rank]?.[least.label] ? [accuracies[least.label]] : []))
   const who = `${workers[least.rank]?.name ?? `Worker ${least.rank}`} never saw an image of “${names[least.label]}”`
-  if (least.accuracy >= 0.5 && partnersOf(config) !== 'nobody')
+  if (least.accuracy >= 0.5 && findPartnerKind(config) !== 'nobody')
     return `${who}, and still names ${percent(least.accuracy)} of them right: it learned that from the others.`
   if (Math.max(...seen) - least.accuracy < 0.25) return null
   return `${who}, and names ${least.accuracy === 0 ? 'none' : percent(least.accuracy)} of them right.`

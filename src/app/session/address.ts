@@ -1,10 +1,11 @@
 import type { Draft } from '../../library/index.ts'
 import { mendedLink } from '../../p2p/index.ts'
-import type { LessonPlace } from '../lab/lessons/place.ts'
+import type { LessonPosition } from '../lab/lessons/schema.ts'
 import { enterStep } from '../lab/lessons/visit.ts'
-import { roomOf } from '../lab/room/home.ts'
-import { isGreeting, simulateWhileAlone } from '../lab/run/first-settings.ts'
-import { type LabState, type ScreenName, useLab } from '../lab/store.ts'
+import type { ScreenName } from '../lab/page-state.ts'
+import { resolveRoom } from '../lab/room/home.ts'
+import { isInitialDraft, simulateWhileAlone } from '../lab/run/first-settings.ts'
+import { type LabState, useLab } from '../lab/store.ts'
 import { parseUrl, separateBadFields, type UrlState, writeUrl } from '../lab/url-state.ts'
 
 /** Time between a change and the new address, because browsers limit how often a page may change its address. */
@@ -50,7 +51,7 @@ export function keepAddress({ room, secret }: Pick<UrlState, 'room' | 'secret'>)
       const now = { draft, simulated, lesson, screen }
       const { good, bad } = separateBadFields(draft)
       // What nobody has chosen stays out of the address, so that a copy of it is one more worker.
-      const greets = isGreeting(draft) && simulated
+      const greets = isInitialDraft(draft) && simulated
       const chosen = greets ? { draft: {}, simulated: false } : { draft: good }
       const here = new URL(location.href)
       const url = screen === 'front' ? here : writeUrl(here, { ...now, ...chosen, room, secret })
@@ -75,7 +76,7 @@ export function keepAddress({ room, secret }: Pick<UrlState, 'room' | 'secret'>)
     const address = new URL(location.href)
     const { draft, simulated, lesson, ...asked } = parseUrl(address)
     const { room: here, meeting } = useLab.getState()
-    const there = roomOf(mendedLink(address), asked, meeting.through === null)
+    const there = resolveRoom(mendedLink(address), asked, meeting.through === null)
     // Browsers load nothing if only the fragment has changed, as with a link to another room.
     if (there.room !== here.name || there.secret !== here.secret) return location.reload()
     const screen = (history.state as EntryState | null)?.screen ?? 'dashboard'
@@ -96,7 +97,7 @@ export function keepAddress({ room, secret }: Pick<UrlState, 'room' | 'secret'>)
   }
 }
 
-const placeOf = (place: LessonPlace | null) => place && `${place.code ?? place.lesson.id} ${place.step}`
+const placeOf = (place: LessonPosition | null) => place && `${place.code ?? place.lesson.id} ${place.step}`
 
 /** The names of the settings that differ. */
 function changeBetween(a: Settings, b: Settings): string {

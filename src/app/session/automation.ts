@@ -12,8 +12,8 @@ import { type BackendChoice, resolveScripted, sleep, textsOf } from '../../engin
 import type { ShownRun } from '../base/state.ts'
 import type { Session } from '../lab/extras.ts'
 import { leaveFront } from '../lab/page-actions.ts'
-import { modelOnScreen, useInsight } from '../lab/predictions/insight-store.ts'
-import { checkRun, tabWorkers } from '../lab/run/check-run.ts'
+import { buildShownModel, useInsight } from '../lab/predictions/insight-store.ts'
+import { checkRun, countTabWorkers } from '../lab/run/check-run.ts'
 import { useLab } from '../lab/store.ts'
 import { endOf } from '../record/past-runs/kept-run.ts'
 import { simulatesForScripts } from './first-visit.ts'
@@ -38,7 +38,7 @@ export function automationOf({ actions, tab }: Session): LabAutomation {
     state: () => automationState(backends),
     async start(config, { simulated = simulatesForScripts(useLab.getState()) } = {}) {
       const { draft, room } = useLab.getState()
-      const workers = tabWorkers({ room, simulated })
+      const workers = countTabWorkers({ room, simulated })
       const form = checkRun(draft, workers)
       const scripted = config && resolveScripted(workers === null ? config : { ...config, workers }, { isSimulated: simulated })
       const chosen = scripted ? scripted.config : form.config
@@ -57,7 +57,7 @@ export function automationOf({ actions, tab }: Session): LabAutomation {
     },
     checkpoints: {
       restore(config) {
-        tab.coordinator.restore(config, config.workers)
+        tab.coordinator.startFromCheckpoint(config, config.workers)
         leaveFront()
       },
       hasWorker: (worker) => tab.coordinator.hasWorker(worker),
@@ -69,7 +69,7 @@ export function automationOf({ actions, tab }: Session): LabAutomation {
         const slice = (start: number, end: number) => ({
           arrayBuffer: async () => (await fetch(`${url}?start=${start}&end=${end}`)).arrayBuffer(),
         })
-        tab.coordinator.restoreOwn(await unpackWorker({ size, slice }), true)
+        tab.coordinator.restoreOwn(await unpackWorker({ size, slice }), { isMoved: true })
       },
     },
     pause: actions.pause,
@@ -77,7 +77,7 @@ export function automationOf({ actions, tab }: Session): LabAutomation {
     stepRound: actions.stepRound,
     stop: actions.stop,
     tunings: async (given = {}) => (await import('../lab/threads/tuning-store.ts')).mergeTunings(given),
-    misbehave: actions.misbehave,
+    misbehave: actions.injectFaults,
     metrics: (from = 0) => useLab.getState().metrics.eventsAfter(from),
     summary(): RunSummary | null {
       const { run, metrics, replay } = useLab.getState()
@@ -92,7 +92,7 @@ export function automationOf({ actions, tab }: Session): LabAutomation {
       const { models, run: insightRun } = useInsight.getState()
       const [last] = models.values()
       if (!run || run.id !== insightRun || !last) return null
-      return base64Of(writeSafetensors(modelOnScreen(run, which === 'own' ? last.own : last.averaged)))
+      return base64Of(writeSafetensors(buildShownModel(run, which === 'own' ? last.own : last.averaged)))
     },
     async links() {
       const links = await tab.room.measuredLinks()

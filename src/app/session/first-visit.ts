@@ -2,9 +2,9 @@ import { userDataOf } from '../../engine/index.ts'
 import { isActive, isSteered } from '../base/state.ts'
 import { browserStorage, keepsData, tabStorage } from '../base/storage.ts'
 import { leaveFront, showScreen, showView } from '../lab/page-actions.ts'
-import { keptRuns, recordingOf, useKeptRuns } from '../lab/past-runs/kept-runs.ts'
+import { loadRecording, loadStoredRuns, useKeptRuns } from '../lab/past-runs/kept-runs.ts'
 import { leaveReplay, openReplay } from '../lab/past-runs/replay.ts'
-import { greetWith, isGreeting, simulateWhileAlone } from '../lab/run/first-settings.ts'
+import { isInitialDraft, setInitialSettings, simulateWhileAlone } from '../lab/run/first-settings.ts'
 import { isRace } from '../lab/run/race.ts'
 import { addToLog, hasExtraBegun, hasOwnData, type LabState, useLab } from '../lab/store.ts'
 import type { ArchivedRun } from '../record/past-runs/archive.ts'
@@ -19,7 +19,7 @@ let isLaterVisit = false
 
 /** What a script's run uses if it does not say so. At later visits, scripts get this tab alone, as in every release, unless somebody has chosen otherwise. */
 export const simulatesForScripts = ({ simulated, draft }: Pick<LabState, 'simulated' | 'draft'>): boolean =>
-  simulated && !(isLaterVisit && isGreeting(draft))
+  simulated && !(isLaterVisit && isInitialDraft(draft))
 
 /**
  * A reloaded tab shows the run that it has shown before. Otherwise, if the address asks for nothing, the page begins where the last visit ended: with the
@@ -33,7 +33,7 @@ export async function greet(address: URL): Promise<void> {
       if (run !== before.run && isActive(run)) browserStorage.setItem(TRAINED_KEY, 'true')
     })
   const shownId = tabStorage.getItem(SHOWN_KEY)
-  const kept = await keptRuns()
+  const kept = await loadStoredRuns()
   useLab.subscribe(({ run }, before) => {
     if (run?.id === before.run?.id) return
     if (run) tabStorage.setItem(SHOWN_KEY, run.id)
@@ -52,7 +52,7 @@ export async function greet(address: URL): Promise<void> {
   onLateRuns((late) => {
     const { run, screen, draft } = useLab.getState()
     if (run || screen === 'front') return
-    const isUntouched = isGreeting(draft)
+    const isUntouched = isInitialDraft(draft)
     goOnWith(late)
     if (isUntouched) simulateWhileAlone()
   })
@@ -91,7 +91,7 @@ function onLateRuns(take: (runs: readonly ArchivedRun[]) => void): void {
 function beginWith(last: ArchivedRun, isShown: boolean): void {
   // People's own pictures and texts are gone.
   if (userDataOf(last.config)) return
-  if (!isRace(last.config)) greetWith(last.config)
+  if (!isRace(last.config)) setInitialSettings(last.config)
   if (!isShown) showAgain(last, true)
 }
 
@@ -102,7 +102,7 @@ function beginWith(last: ArchivedRun, isShown: boolean): void {
 function showAgain(last: ArchivedRun, alone: boolean): void {
   if (last.figures.steps * last.config.workers > MAX_STEPS) return
   afterEntering(() =>
-    recordingOf(last).then(
+    loadRecording(last).then(
       ({ metrics, insight }) => {
         const state = useLab.getState()
         const { run, room, screen, lesson, view } = state

@@ -2,7 +2,8 @@ import { formatDuration } from '../base/format.ts'
 import { isActive, type ShownRun } from '../base/state.ts'
 import { headerTexts } from '../base/texts/header.ts'
 import { pageTexts } from '../base/texts/page.ts'
-import { addToLog, type LabState, type ScreenName, useLab } from '../lab/store.ts'
+import type { ScreenName } from '../lab/page-state.ts'
+import { addToLog, type LabState, useLab } from '../lab/store.ts'
 
 /** Logs what happens in the room and in its runs. Returns a function that stops it. */
 export function narrate(): () => void {

@@ -14,21 +14,22 @@ import { endTransactionsWithPage } from '../base/database.ts'
 import { isActive } from '../base/state.ts'
 import { keepsData, storageProblem, tabStorage, watchFullStorage } from '../base/storage.ts'
 import { pageTexts } from '../base/texts/page.ts'
-import { Actions, NAME_KEY } from '../lab/actions.ts'
+import { createActions } from '../lab/actions.ts'
 import type { Session } from '../lab/extras.ts'
 import { chooseEdition } from '../lab/lessons/edition.ts'
 import { enterStep } from '../lab/lessons/visit.ts'
 import { setCores } from '../lab/page-actions.ts'
 import { watchInterrupted } from '../lab/past-runs/interrupted.ts'
-import { keepRuns } from '../lab/past-runs/keep-runs.ts'
-import { takeInsight } from '../lab/predictions/insight-store.ts'
+import { storeRunsAutomatically } from '../lab/past-runs/keep-runs.ts'
+import { addInsight } from '../lab/predictions/insight-store.ts'
 import { keepConnections } from '../lab/room/connections.ts'
-import { keepAnnounced, keepApart, roomOf } from '../lab/room/home.ts'
-import { leaveFaultsToLeader } from '../lab/room/lock.ts'
-import { canReachOthers, keepRoomOnScreen, showLinks } from '../lab/room/room-on-screen.ts'
+import { announcePresence, publishActivity, resolveRoom } from '../lab/room/home.ts'
+import { forbidFaultsInLockedRoom } from '../lab/room/lock.ts'
+import { NAME_KEY } from '../lab/room/room-actions.ts'
+import { canReachOthers, showLinks, syncRoomToStore } from '../lab/room/room-on-screen.ts'
 import { watchDatasets } from '../lab/run/data-sets.ts'
-import { giveWayToOwnTabs } from '../lab/run/own-tabs.ts'
-import { keepRunOnScreen } from '../lab/run/run-on-screen.ts'
+import { yieldToSiblingTabs } from '../lab/run/own-tabs.ts'
+import { syncRunToStore } from '../lab/run/run-on-screen.ts'
 import { SimulatedRun } from '../lab/run/simulated-run.ts'
 import { addToLog, useLab } from '../lab/store.ts'
 import { PageWorker } from '../lab/threads/page-worker.ts'
@@ -51,7 +52,7 @@ export async function startSession(inRoom: readonly RoomExtra[]): Promise<Sessio
   narrate()
   if (!keepsData()) addToLog('warning', pageTexts.keepsNothing)
   tellFullStorage()
-  keepRuns()
+  storeRunsAutomatically()
   for (const extra of useLab.getState().extras) extra.beforeRoom?.()
   watchInterrupted()
   keepScreenOn()
@@ -65,20 +66,20 @@ export async function startSession(inRoom: readonly RoomExtra[]): Promise<Sessio
   const tab = new Tab(options, { post: worker.post, datasetsUrl, openSwitchboard }, inRoom)
   const { room, coordinator } = tab
   const simulation = new SimulatedRun({ worker, datasetsUrl, setBusy: (busy) => coordinator.setBusy(busy) })
-  keepApart(tab)
-  giveWayToOwnTabs(simulation)
-  if (isAnnounced) keepAnnounced(address, tab)
-  keepRoomOnScreen(tab, place)
-  keepRunOnScreen(coordinator, simulation, () => showLinks(tab))
+  publishActivity(tab)
+  yieldToSiblingTabs(simulation)
+  if (isAnnounced) announcePresence(address, tab)
+  syncRoomToStore(tab, place)
+  syncRunToStore(coordinator, simulation, () => showLinks(tab))
   keepTitle()
   if (canReachOthers) keepConnections(room, iceServers)
   else useLab.setState(({ reach }) => ({ reach: { ...reach, device: { ...reach.device, server: 'no WebRTC' } } }))
   renewIceServers(async () => connectionOf(address, await loadSettings(address)).iceServers, room, iceServers)
   followPage(room)
-  const actions = new Actions(tab, simulation, worker, (room, secret) => isAnybodyIn(options.signaling, room, secret || ofServer))
-  keepClassLesson((lesson) => actions.decide({ lesson }))
-  leaveFaultsToLeader(actions)
-  return { actions, tab, runAside: () => new SimulatedRun({ worker, datasetsUrl }) }
+  const actions = createActions(tab, simulation, worker, (room, secret) => isAnybodyIn(options.signaling, room, secret || ofServer))
+  keepClassLesson((lesson) => actions.changePlan({ lesson }))
+  forbidFaultsInLockedRoom(actions)
+  return { actions, tab, createBackgroundRun: () => new SimulatedRun({ worker, datasetsUrl }) }
 }
 
 /** Starts the training worker of an embedded page, which simulates all its workers. Must be called only once per page, in place of `startSession`. */
@@ -90,17 +91,17 @@ export function startEmbeddedSession(inRoom: readonly RoomExtra[]): Session {
   useLab.setState({ draft, simulated: true, urlProblems: problems, settingsNotes: notes })
   narrate()
   // Lessons compare their runs.
-  keepRuns()
+  storeRunsAutomatically()
   const worker = startWorker(() => tab)
   const datasetsUrl = new URL('datasets/', address).href
   const alone = { room: DEFAULT_ROOM, secret: '', name: '', signaling: aloneSignaling, storage: tabStorage }
   const tab = new Tab(alone, { post: worker.post, datasetsUrl, openSwitchboard: () => null }, inRoom)
   const simulation = new SimulatedRun({ worker, datasetsUrl })
-  keepRunOnScreen(tab.coordinator, simulation, () => {})
+  syncRunToStore(tab.coordinator, simulation, () => {})
   return {
-    actions: new Actions(tab, simulation, worker, async () => false),
+    actions: createActions(tab, simulation, worker, async () => false),
     tab,
-    runAside: () => new SimulatedRun({ worker, datasetsUrl }),
+    createBackgroundRun: () => new SimulatedRun({ worker, datasetsUrl }),
   }
 }
 
@@ -109,7 +110,7 @@ async function findRoom(address: URL) {
   const settings = await loadSettings(address)
   const { server, own, iceServers, problems } = connectionOf(address, settings)
   const { draft, simulated, lesson, ...requested } = parseUrl(address)
-  const { room: name, secret, isHome } = roomOf(address, requested, own)
+  const { room: name, secret, isHome } = resolveRoom(address, requested, own)
   const place = { name, secret, isHome }
   // A copy of the plain address invites nobody. Browsers that store nothing find their home again only by the address.
   const inAddress = { room: isHome && own && keepsData() ? '' : name, secret }
@@ -151,7 +152,7 @@ function startWorker(tabOf: () => Tab): PageWorker {
       const { coordinator } = tabOf()
       const run = coordinator.getState().run?.id
       if (replaced) coordinator.onWorkerReplaced()
-      else if (run) coordinator.onWorker({ type: 'failed', run, message })
+      else if (run) coordinator.onWorkerEvent({ type: 'failed', run, message })
       if (replaced) tellSettings()
     },
     onSilence: () => addToLog('warning', pageTexts.workerSilent, { label: pageTexts.restartWorker, go: worker.restart }),
@@ -170,9 +171,9 @@ function tellFullStorage(): void {
 }
 
 function takeEvent(event: WorkerEvent, tab: Tab): void {
-  if (event.type === 'insight') return takeInsight(event.run, event.insight)
+  if (event.type === 'insight') return addInsight(event.run, event.insight)
   if (event.type === 'cores') return useLab.setState({ coresInUse: event.count })
-  tab.onWorker(event)
+  tab.onWorkerEvent(event)
   if (event.type !== 'tick') return
   showLinks(tab)
   // Only during a run does anything on screen depend on the time.

@@ -1,4 +1,4 @@
-import { settingsIn } from '../../cluster/index.ts'
+import { readSettingsResponse } from '../../cluster/index.ts'
 import { type LabSettings, SETTINGS_FILE } from '../../p2p/index.ts'
 import { addToLog } from '../lab/store.ts'
 
@@ -9,7 +9,7 @@ const LIMIT_MS = 15_000
 export async function loadSettings(page: URL): Promise<LabSettings> {
   try {
     const request = { cache: 'no-cache', signal: AbortSignal.timeout(LIMIT_MS) } as const
-    const { settings, problem } = await settingsIn(await fetch(new URL(SETTINGS_FILE, page), request))
+    const { settings, problem } = await readSettingsResponse(await fetch(new URL(SETTINGS_FILE, page), request))
     if (problem) addToLog('error', problem)
     return settings
   } catch {

@@ -8,11 +8,12 @@ import { Look } from '../base/widgets/Look.tsx'
 import { ReachDialog } from '../dashboard/room/ReachDialog.tsx'
 import { RemovedDialog } from '../dashboard/room/RemovedDialog.tsx'
 import { RunForm } from '../dashboard/run/RunForm.tsx'
-import { ActionsProvider, type LabActions } from '../lab/actions.ts'
+import type { LabActions } from '../lab/action-types.ts'
+import { ActionsProvider } from '../lab/actions-context.ts'
 import { lessonTexts } from '../lab/lessons/texts.ts'
 import { openSearch, revealViews, showArea, showScreen } from '../lab/page-actions.ts'
 import { Slot } from '../lab/Slot.tsx'
-import { addToLog, hasOwnData, screensOf, useLab } from '../lab/store.ts'
+import { addToLog, hasOwnData, listExtraScreens, useLab } from '../lab/store.ts'
 import { LessonPanel } from '../lessons/LessonPanel.tsx'
 import { DashboardPart } from './DashboardPart.tsx'
 import { Footer } from './Footer.tsx'
@@ -48,7 +49,7 @@ function Screen({ actions }: { actions: LabActions }) {
   const area = useArea()
   const dropping = useFileDrop(actions)
   const screen = useLab((state) => state.screen)
-  const ofExtra = useLab((state) => screensOf(state).find(({ name }) => name === screen))
+  const ofExtra = useLab((state) => listExtraScreens(state).find(({ name }) => name === screen))
   const isDashboard = screen === 'dashboard'
   const searches = useLab(({ search }) => search !== null)
   useSearchKeys()

@@ -4,15 +4,15 @@ import { isActive, isHost, type ShownRun } from '../base/state.ts'
 import { pageTexts } from '../base/texts/page.ts'
 import { ExportItems } from '../dashboard/past-runs/ExportItems.tsx'
 import { exportTexts } from '../dashboard/past-runs/texts.ts'
-import { useActions } from '../lab/actions.ts'
+import { useActions } from '../lab/actions-context.ts'
 import type { Exportable } from '../lab/extras.ts'
 import { useKeptRuns } from '../lab/past-runs/kept-runs.ts'
 import { pastRunTexts } from '../lab/past-runs/texts.ts'
 import { useTrained } from '../lab/predictions/insight-store.ts'
-import { isKeptApart, ownTabs } from '../lab/run/own-tabs.ts'
+import { isKeptApart, listSiblingTabs } from '../lab/run/own-tabs.ts'
 import { runTexts } from '../lab/run/texts.ts'
 import { Slot } from '../lab/Slot.tsx'
-import { sentence } from '../lab/sentence.ts'
+import { describeSituation } from '../lab/sentence.ts'
 import { useLab } from '../lab/store.ts'
 import { chartTexts } from '../record/charts/texts.ts'
 import { MetricsStore } from '../record/metrics/metrics-store.ts'
@@ -39,9 +39,9 @@ const SENTENCE_MS = 8_000
 const noMetrics = new MetricsStore()
 
 function Sentence() {
-  const now = useLab(sentence)
+  const now = useLab(describeSituation)
   // Whatever does not follow from the numbers changes at once.
-  const topic = useLab((state) => `${state.run?.id} ${sentence({ ...state, metrics: noMetrics })}`)
+  const topic = useLab((state) => `${state.run?.id} ${describeSituation({ ...state, metrics: noMetrics })}`)
   const text = useSteady(now, topic)
   return (
     <Box component="p" className="sentence" flex={1} miw={0} role="status">
@@ -68,7 +68,7 @@ function useSteady(value: string, topic: string): string {
 function TogetherButton() {
   const { trainTogether } = useActions()
   const isOffered = useLab(isKeptApart)
-  const tabs = useLab(({ room }) => 1 + ownTabs(room).length)
+  const tabs = useLab(({ room }) => 1 + listSiblingTabs(room).length)
   if (!isOffered) return null
   return (
     // A refusal is already in the log and on the screen.

@@ -5,13 +5,13 @@ import { useFetch } from '@mantine/hooks'
 import { MANUAL_INDEX, type ManualHeading, siteLinks } from '../base/site.ts'
 import { isActive } from '../base/state.ts'
 import { hasWords } from '../base/words.ts'
-import { useStart } from '../dashboard/run/Controls.tsx'
-import { useActions } from '../lab/actions.ts'
+import { useStart } from '../dashboard/run/use-start.ts'
+import { useActions } from '../lab/actions-context.ts'
 import type { ExtraView } from '../lab/extras.ts'
 import { hasCifar } from '../lab/lessons/edition.ts'
 import { allLessons, editionOf } from '../lab/lessons/library/index.ts'
 import { openLesson } from '../lab/lessons/visit.ts'
-import { revealViews, setSearch, showView, showWhy } from '../lab/page-actions.ts'
+import { revealViews, setSearch, showConnectionHelp, showView } from '../lab/page-actions.ts'
 import { useLab } from '../lab/store.ts'
 import { useViews } from './Views.tsx'
 
@@ -43,7 +43,7 @@ export default function FoundElsewhere({ search }: { search: string }) {
       { title: 'Start a run', more: 'train', go: start },
       { title: 'Stop the run', go: allowed && isTraining ? stop : null },
       ...useViews().map(entryOf),
-      { title: 'Check the connections', more: 'why webrtc firewall', go: () => showWhy(true) },
+      { title: 'Check the connections', more: 'why webrtc firewall', go: () => showConnectionHelp(true) },
       { title: 'Open the playground', href: siteLinks.Playground },
       { title: 'Test this device', more: 'gpu benchmark', href: 'device.html' },
     ],

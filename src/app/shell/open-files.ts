@@ -1,5 +1,5 @@
 import { cifarFilesAmong } from '../../engine/index.ts'
-import type { LabActions } from '../lab/actions.ts'
+import type { LabActions } from '../lab/action-types.ts'
 import type { FileType } from '../lab/extras.ts'
 import { importRun, isCheckpoint, isMetricsFile } from '../lab/past-runs/run-files.ts'
 import { useLab } from '../lab/store.ts'

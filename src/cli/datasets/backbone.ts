@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto'
 import { mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import path from 'node:path'
-import { renameWithRetries } from '../../../scripts/setup/files.mjs'
+import { renameWithRetries } from '../../../setup/files.mjs'
 import { backbone, LabError, messageOf, packBackbone } from '../../engine/index.ts'
 import { datasetsFolder, downloadsFolder, shownCommand } from '../system/paths.ts'
 import { progressLine } from '../system/progress.ts'

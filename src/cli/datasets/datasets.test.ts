@@ -418,7 +418,7 @@ it('repeats the benchmark with the characters of 3,400 people on made-up ones of
   const sizes = pieces.map((own) => own.reduce((sum, { count }) => sum + count, 0))
   expect(sizes.sort((a, b) => a - b)).toEqual(Array.from({ length: 25 }, (_, writer) => 2 * writer + 1))
   const backend = await openBackend(await chooseBackend('simd'))
-  const { summary } = await simulate({ run: 'characters', config, place: { openDataset: async () => dataset }, backend })
+  const { summary } = await simulate({ run: 'characters', config, dataAccess: { openDataset: async () => dataset }, backend })
   expect(summary).toMatchObject({ status: 'finished', steps: 1 })
 })
 

@@ -3,7 +3,7 @@
 import { statSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import path from 'node:path'
-import { withLock } from '../../../scripts/setup/lock.mjs'
+import { withLock } from '../../../setup/lock.mjs'
 import { TransientError, withBackoff } from '../../cluster/index.ts'
 import { LabError, type PublishedFile, sum } from '../../engine/index.ts'
 import { download } from './download.ts'

@@ -2,8 +2,8 @@
 
 import path from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { prepareSpeeches } from '../../../scripts/setup/speeches.mjs'
-import { logTo } from '../../../scripts/setup.mjs'
+import { logTo } from '../../../setup/index.mjs'
+import { prepareSpeeches } from '../../../setup/speeches.mjs'
 import {
   type Dataset,
   type DatasetManifest,

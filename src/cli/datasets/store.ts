@@ -1,7 +1,7 @@
 import { mkdir, readdir, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
-import { renameWithRetries } from '../../../scripts/setup/files.mjs'
-import { isAlive } from '../../../scripts/setup/lock.mjs'
+import { renameWithRetries } from '../../../setup/files.mjs'
+import { isAlive } from '../../../setup/lock.mjs'
 import { PART_BYTES, type PreparedDataset, preparedFileNames, storedFiles } from '../../engine/index.ts'
 
 const TEMPORARY = /^\.(?<name>.+)-preparing-(?<pid>\d+)$/

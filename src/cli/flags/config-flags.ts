@@ -15,13 +15,13 @@ import {
   parseJsonText,
   parseRunConfig,
   privacySwitches,
+  quoteValue,
   type Resolved,
   type ResolveOptions,
   type RunConfig,
   resolve,
   resolveStored,
   shortened,
-  shown,
   standardValue,
   TextError,
   tryResolve,
@@ -188,7 +188,7 @@ async function withLines(flags: Draft): Promise<Draft> {
       throw new ConfigError([
         {
           field: flagOf({ path }),
-          message: `got ${shown(value)}, which ${error.message}; allowed: a file with the lines of a rule, or these lines`,
+          message: `got ${quoteValue(value)}, which ${error.message}; allowed: a file with the lines of a rule, or these lines`,
         },
       ])
     }
@@ -222,7 +222,9 @@ async function readConfigFile(file: string): Promise<Resolved> {
     if (error instanceof ConfigError)
       throw new ConfigError(error.issues.map(({ field, message }) => ({ field: `${file}: ${field}`, message: issueText(field, message) })))
     if (!(error instanceof TextError)) throw error
-    throw new ConfigError([{ field: '--config', message: `got ${shown(file)}, which ${error.message}; allowed: the config.json of a run` }])
+    throw new ConfigError([
+      { field: '--config', message: `got ${quoteValue(file)}, which ${error.message}; allowed: the config.json of a run` },
+    ])
   }
 }
 

@@ -1,7 +1,7 @@
 /* Reads the files that flags and sweeps name in place of a choice, as in `--topology barbell.edgelist`. */
 
 import { existsSync } from 'node:fs'
-import { ConfigError, shown, TextError } from '../../engine/index.ts'
+import { ConfigError, quoteValue, TextError } from '../../engine/index.ts'
 import { type Draft, fieldAt, fileSettings } from '../../library/index.ts'
 import { readTextFile } from '../system/read-files.ts'
 import { meantInput } from '../system/user-paths.ts'
@@ -17,7 +17,7 @@ export async function withNamedFiles(draft: Draft, placeOf: (path: string) => st
     const [name, field] = [draft[path], fieldAt.get(path)]
     if (typeof name !== 'string' || (field?.kind === 'choice' && field.options.includes(name))) continue
     if (!/[./\\]/.test(name) && !existsSync(name)) continue
-    const refusal = (why: string) => new ConfigError([{ field: placeOf(path), message: `got ${shown(name)}${why}` }])
+    const refusal = (why: string) => new ConfigError([{ field: placeOf(path), message: `got ${quoteValue(name)}${why}` }])
     if (content in draft) throw refusal(`, and ${placeOf(content)} too; allowed: one of them`)
     const text = await readTextFile(meantInput(name), maxBytes).catch((error: unknown) => {
       throw error instanceof TextError ? refusal(`, which ${error.message}; allowed: a name, or ${expected}`) : error

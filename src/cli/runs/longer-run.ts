@@ -1,6 +1,6 @@
 /* `--resume` with more steps, epochs or rounds. */
 
-import { ConfigError, countedIn, learningRateAt, parseRunConfig, type RunConfig } from '../../engine/index.ts'
+import { ConfigError, computeLearningRate, countedIn, parseRunConfig, type RunConfig } from '../../engine/index.ts'
 import { numberIn } from '../../library/index.ts'
 
 export const lengthFlags = ['steps', 'epochs', 'rounds'] as const
@@ -22,7 +22,7 @@ export function continued(before: RunConfig, longer: RunConfig, done: number): {
   const frozenAt = before.steps - Math.round(before.freezeBatchNorm * before.steps)
   const config = frozenAt < done ? { ...longer, freezeBatchNorm: 1 - frozenAt / longer.steps } : longer
   const perEpoch = parseRunConfig({ ...before, epochs: 1, rounds: 0 }).steps
-  const rateAt = (run: RunConfig, step: number) => Number(learningRateAt(run, step, perEpoch).toPrecision(2))
+  const rateAt = (run: RunConfig, step: number) => Number(computeLearningRate(run, step, perEpoch).toPrecision(2))
   const notes = [
     `The run continues after ${unit} ${done}, and is now ${config.steps} ${unit}s long instead of ${before.steps}.`,
     config.schedule !== 'constant' &&

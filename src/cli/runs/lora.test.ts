@@ -3,19 +3,19 @@
 import { readFile } from 'node:fs/promises'
 import { describe, expect, it } from 'vitest'
 import { readSafetensors, trainedIn, workersFrom, writeSafetensors } from '../../cluster/index.ts'
-import { runModelOf } from '../../cluster/worker/run-model.ts'
+import { buildRunModel } from '../../cluster/worker/run-model.ts'
 import {
   type BackendName,
   byteTable,
   chooseBackend,
   imagesOf,
   type Lora,
+  listTensors,
   messageOf,
   openBackend,
   parseRunConfig,
   plainModelOf,
   sum,
-  tensorsOf,
 } from '../../engine/index.ts'
 import { writeOnnx } from '../../extras/models/export/onnx.ts'
 import { peftFiles } from '../../extras/models/export/peft.ts'
@@ -40,7 +40,7 @@ function madeUp(settings: Lora) {
   const config = parseRunConfig({ dataset: 'cifar10', model: 'dinov2-small', ...settings })
   const plain = plainModelOf(config)
   const weights = new Float32Array(plain.size)
-  for (const { name, values } of tensorsOf(plain, weights)) if (name !== 'head.bias') values.set(values.map((_, k) => wave(k, name)))
+  for (const { name, values } of listTensors(plain, weights)) if (name !== 'head.bias') values.set(values.map((_, k) => wave(k, name)))
   return { config, plain, weights, trained: trainedIn(config, weights) }
 }
 
@@ -53,7 +53,7 @@ describe.skipIf(!packed)('with the published weights', () => {
   ])('%s has the logits and gradients of PyTorch in case %i', async (name, index, tolerance) => {
     const { settings, logits, gradients } = cases[index]
     const { config, plain, weights } = madeUp(settings)
-    const { model } = await runModelOf(config, plain, weights, load)
+    const { model } = await buildRunModel(config, plain, weights, load)
     const runner = (await openBackend(await chooseBackend(name))).runner(model)
     const [x, g] = [runner.space.zeros(), runner.space.zeros()]
     x.write(weights)
@@ -61,7 +61,7 @@ describe.skipIf(!packed)('with the published weights', () => {
     const found = await runner.logits(x, batch, 'evaluation')
     const errors = numbers(logits).map((logit, k) => Math.abs(found[k] - logit))
     await runner.gradient(x, batch, g)
-    const tensors = tensorsOf(model, await g.read()).slice(0, -1)
+    const tensors = listTensors(model, await g.read()).slice(0, -1)
     expect(tensors.map(({ name }) => name)).toEqual(Object.keys(gradients))
     for (const { name, values } of tensors) {
       const [norm, product] = numbers(gradients[name])

@@ -3,12 +3,12 @@
 import { classNotes, type RunSummary, type Scores, testedOn } from '../../cluster/index.ts'
 import {
   bitsPerCharacter,
-  caveatsOf,
+  buildTrainedModel,
   countedIn,
   DELTA,
+  describePrivacyCaveats,
   imagesOf,
   isPersonalized,
-  modelOf,
   nounsOf,
   payloadKinds,
   privacyUnitOf,
@@ -23,7 +23,7 @@ export function resultTable(summary: RunSummary): string {
   const { config, loss, sentBytes, personalizedAccuracy } = summary
   const accuracy = summary.regression?.r2 ?? summary.accuracy
   const score = scores[taskOf(config)]
-  const text = score.field === 'loss' ? modelOf({ ...config, ...imagesOf(config) }) : null
+  const text = score.field === 'loss' ? buildTrainedModel({ ...config, ...imagesOf(config) }) : null
   const percent = (fraction: number | null) => (fraction === null ? '-' : `${(100 * fraction).toFixed(2)} %`)
   const megabytes = (bytes: number) => `${(bytes / 1e6).toFixed(2)} MB`
   const tested = testedOn(summary.tested, config)
@@ -79,7 +79,7 @@ export function resultTable(summary: RunSummary): string {
     ...(summary.epsilon === null
       ? []
       : [
-          `of one ${privacyUnitOf(config)}: epsilon ${summary.epsilon.toFixed(1)} with delta ${DELTA}${caveatsOf(config, summary.privacy?.isPublic)} (docs/guides/privacy.md)`,
+          `of one ${privacyUnitOf(config)}: epsilon ${summary.epsilon.toFixed(1)} with delta ${DELTA}${describePrivacyCaveats(config, summary.privacy?.isPublic)} (docs/guides/privacy.md)`,
         ]),
     ...(summary.warnings ?? []).map((warning) => `warning: ${warning}`),
     `${summary.status} after ${summary.steps} ${counted}${summary.steps === 1 ? '' : 's'} in ${summary.wallSeconds.toFixed(1)} s`,

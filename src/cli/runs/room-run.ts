@@ -1,7 +1,7 @@
 /* Follows a run in a room that this process has opened, of tabs or of workers without a browser, and takes its checkpoints. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { RunningSummary, type RunSummary, type SavedWorkers, type SimulatedWorkerState, savedWorker } from '../../cluster/index.ts'
+import { RunningSummary, type RunSummary, readSavedWorker, type SavedWorkers, type SimulatedWorkerState } from '../../cluster/index.ts'
 import { type BackendChoice, type MetricEvent, messageOf, type RunConfig } from '../../engine/index.ts'
 import { CheckpointSkipped, type RunRecorder } from './results.ts'
 
@@ -95,7 +95,7 @@ function restorerOf(room: OwnRoom, { workers }: RunConfig, saved?: SavedWorkers)
     for (; next < workers; next++) {
       const member = await memberWith(room, next)
       if (!member) return
-      await member.restoreOwn((await savedWorker(saved, next)) as SimulatedWorkerState)
+      await member.restoreOwn((await readSavedWorker(saved, next)) as SimulatedWorkerState)
     }
   }
 }

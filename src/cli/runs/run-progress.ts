@@ -2,8 +2,8 @@ import { findLimit, limitText, PaceMeter, type RunPace, secondsLeft, watchForWar
 import {
   bitsPerCharacter,
   countedIn,
+  countTrainedClients,
   type LearningClients,
-  learnedIn,
   type MetricEvent,
   type RunConfig,
   scores,
@@ -76,7 +76,7 @@ export class RunProgress {
     // A resumed run does not begin at 0.
     const slowest = this.steps.size < this.config.workers ? reported - 1 : reported
     const { steps, clientsPerRound } = this.config
-    const round = learnedIn(slowest, this.clients.values())
+    const round = countTrainedClients(slowest, this.clients.values())
     const clients = round ? `, ${round.learned} of ${clientsPerRound} clients` : ''
     const place = `${countedIn(this.config)} ${slowest} of ${steps}${clients}`
     const left = secondsLeft(this.config, slowest, this.seconds)

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import express, { type RequestHandler } from 'express'
-import { buildManual, logTo } from '../../../scripts/setup.mjs'
+import { buildManual, logTo } from '../../../setup/index.mjs'
 
 /** After this time, a reader gets a page with the progress, which asks again at once. */
 const MAX_SILENCE_MS = 2_000

@@ -1,10 +1,10 @@
-/* Starts Chromium for the commands, and tells other programs how to. scripts/chromium.mjs has the flags. */
+/* Starts Chromium for the commands, and tells other programs how to. setup/chromium.mjs has the flags. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Browser } from 'playwright'
-import { chromiumFlags, findChromium, gpuFlags, mayHaveGpu } from '../../../scripts/chromium.mjs'
-import type { BrowserChoice, LaunchOptions } from '../../../scripts/playwright.d.mts'
+import { chromiumFlags, findChromium, gpuFlags, mayHaveGpu } from '../../../setup/chromium.mjs'
 import { ConfigError } from '../../engine/index.ts'
+import type { BrowserChoice, LaunchOptions } from '../../library/playwright.d.ts'
 
 export const SOFTWARE_GPU_HELP = "give WebGPU Chromium's software adapter, even if there is a GPU"
 

@@ -2,7 +2,7 @@ import { existsSync, mkdtempSync, readFileSync, rmdirSync, symlinkSync, unlinkSy
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { placeFor, userData } from '../../../scripts/places.mjs'
+import { placeFor, userData } from '../../../setup/places.mjs'
 
 /** The root folder of the checkout, or of the installed npm package, whatever the working directory is. */
 export const projectFolder = fileURLToPath(new URL('../../..', import.meta.url))

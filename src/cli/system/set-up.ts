@@ -1,5 +1,5 @@
-import { installPackages } from '../../../scripts/setup/packages.mjs'
-import { logTo, setUp } from '../../../scripts/setup.mjs'
+import { logTo, setUp } from '../../../setup/index.mjs'
+import { installPackages } from '../../../setup/packages.mjs'
 import { messageOf } from '../../engine/index.ts'
 import { isPackage } from './paths.ts'
 

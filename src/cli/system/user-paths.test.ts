@@ -5,7 +5,7 @@ import path from 'node:path'
 import { promisify } from 'node:util'
 import { Command } from 'commander'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { placeFor } from '../../../scripts/places.mjs'
+import { placeFor } from '../../../setup/places.mjs'
 import { labScript, projectFolder, shellWord } from './paths.ts'
 import { takingPaths } from './user-paths.ts'
 

@@ -3,7 +3,7 @@ import { homedir } from 'node:os'
 import path from 'node:path'
 import { type Argument, type Command, InvalidArgumentError, Option } from 'commander'
 import { globSync } from 'tinyglobby'
-import { placeFor } from '../../../scripts/places.mjs'
+import { placeFor } from '../../../setup/places.mjs'
 import { byName } from '../../engine/index.ts'
 import { projectFolder, startFolder } from './paths.ts'
 

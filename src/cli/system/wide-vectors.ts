@@ -4,8 +4,8 @@
  */
 
 import { setFlagsFromString } from 'node:v8'
-import { hasWideKernels } from '../../../scripts/setup/kernels.mjs'
-import { SetupError } from '../../../scripts/setup.mjs'
+import { SetupError } from '../../../setup/index.mjs'
+import { hasWideKernels } from '../../../setup/kernels.mjs'
 
 /** V8 calls this experimental, so it is used only in the versions of Node in which the kernels were tested with it (docs/benchmarks.md). */
 const TESTED_NODES = [22, 24, 26]

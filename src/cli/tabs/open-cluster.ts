@@ -1,11 +1,11 @@
 /* `import … from 'tabswarm/playwright'`: checks what a program passes, and gives it a TabCluster in the manner of the library. */
 
 import type { Browser } from 'playwright'
-import type * as promised from '../../../scripts/playwright.d.mts'
-import { setUp } from '../../../scripts/setup.mjs'
+import { setUp } from '../../../setup/index.mjs'
 import { MAX_WORKERS, type RunConfig, userDataOf, usesBackbone, type Values } from '../../engine/index.ts'
 import { warnAbout, withNotes, withSettings } from '../../library/api/settings.ts'
 import { labAddress, runOf, unlessAborted, wrong } from '../../library/index.ts'
+import type * as promised from '../../library/playwright.d.ts'
 import type { RunEvent, Settings } from '../../library/tabswarm.d.ts'
 import { ensureBackbone } from '../datasets/backbone.ts'
 import { type DatasetProgress, ensureDataset } from '../datasets/prepare-dataset.ts'

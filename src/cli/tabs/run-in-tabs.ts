@@ -1,8 +1,8 @@
 /* `lab run` in a browser of its own: one run of a cluster, with progress on the terminal and files for the results. */
 
-import type { BrowserChoice } from '../../../scripts/playwright.d.mts'
 import { readSafetensors } from '../../cluster/index.ts'
 import { type BackendChoice, isPersonalized, type RunConfig, usesBackbone } from '../../engine/index.ts'
+import type { BrowserChoice } from '../../library/playwright.d.ts'
 import type { RunToTrain } from '../runs/planned-run.ts'
 import { type RecordedRun, SCREENSHOT_FILE } from '../runs/results.ts'
 import { launchChromium } from '../system/chromium.ts'

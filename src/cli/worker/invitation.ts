@@ -1,5 +1,5 @@
 import { isIP } from 'node:net'
-import { settingsIn } from '../../cluster/index.ts'
+import { readSettingsResponse } from '../../cluster/index.ts'
 import { ConfigError } from '../../engine/index.ts'
 import { type JoinedRoom, LINK_EXPECTED, roomAt } from '../../library/index.ts'
 import { type LabSettings, mendedLink, SETTINGS_FILE } from '../../p2p/index.ts'
@@ -55,7 +55,7 @@ async function visit(page: URL, tell: (sentence: string) => void, signal: AbortS
       const response = await fetch(new URL(SETTINGS_FILE, page), { signal: AbortSignal.timeout(ANSWER_LIMIT_MS) })
       // The lab refuses unknown host names, and its answer says which ones it accepts.
       if (response.status === 403) throw new ConfigError([{ field: '--join', message: (await response.text()).trim() }])
-      const { settings, problem } = await settingsIn(response)
+      const { settings, problem } = await readSettingsResponse(response)
       if (problem) tell(problem)
       return { page, settings }
     } catch (error) {

@@ -47,7 +47,7 @@ export async function runHeadless({ extras, config, shards, saved, progress, rec
     const unread: MetricEvent[] = []
     coordinator.onMetrics((events) => unread.push(...events))
     const room: OwnRoom = {
-      start: (isRestored) => (isRestored ? coordinator.restore(config, config.workers) : coordinator.start(config)),
+      start: (isRestored) => (isRestored ? coordinator.startFromCheckpoint(config, config.workers) : coordinator.start(config)),
       async look() {
         broken.signal.throwIfAborted()
         const { run, tabs } = coordinator.getState()

@@ -31,11 +31,11 @@ for (const { port, folder, keepsModel, hasOwnFiles } of workers) {
     hasThreads: true,
     cores: availableParallelism(),
     memory: null,
-    threadsIn: () => startThread,
+    createThreadStarter: () => startThread,
     ...(hasOwnFiles && { ownFiles: { openDataset: ensureDataset, loadBackbone: ensureBackbone } }),
     // The tab has already said how many cores this worker may use.
-    takeCores: async (most) => ({ count: most, giveBack() {} }),
-    fairShare: async () => Number.POSITIVE_INFINITY,
+    takeCores: async (most) => ({ count: most, release() {} }),
+    countFairShareOfCores: async () => Number.POSITIVE_INFINITY,
     openStateStore: folder === null ? () => Promise.reject(new Error('no folder')) : () => folderStateStore(folder),
   }
   const worker = new TrainingWorker((event, transfer = []) => {
@@ -43,5 +43,5 @@ for (const { port, folder, keepsModel, hasOwnFiles } of workers) {
     if (event.type !== 'insight' || event.insight.type === 'clients' || (keepsModel && event.insight.type === 'models'))
       port.postMessage(event, transfer)
   }, platform)
-  port.onmessage = ({ data }: MessageEvent<WorkerCommand>) => worker.take(data)
+  port.onmessage = ({ data }: MessageEvent<WorkerCommand>) => worker.handleCommand(data)
 }

@@ -1,4 +1,4 @@
-import { countedIn, learnedIn } from '../../engine/index.ts'
+import { countedIn, countTrainedClients } from '../../engine/index.ts'
 import type { HeadlessWorker } from '../../library/index.ts'
 
 /** How often the progress of a run is logged without a terminal. */
@@ -59,7 +59,7 @@ export class WorkerLog {
     const step = Math.min(...progress.map(({ step }) => step))
     const loss = progress.reduce((sum, { loss }) => sum + loss, 0) / progress.length
     const megabytes = progress.reduce((sum, { sentBytes }) => sum + sentBytes, 0) / 1e6
-    const round = learnedIn(
+    const round = countTrainedClients(
       step,
       this.workers.flatMap(({ clients }) => clients ?? []),
     )

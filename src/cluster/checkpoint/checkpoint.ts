@@ -16,7 +16,7 @@ import {
   yieldToMessages,
 } from '../../engine/index.ts'
 import { crc32, type LinkModel } from '../../p2p/index.ts'
-import type { SimulatedWorkerState } from '../simulation/simulation.ts'
+import type { SimulatedWorkerState } from '../simulation/types.ts'
 import { NPY_MAGIC, readNpyHeader } from './npy.ts'
 import { readDirectory, readEntry, ZipWriter } from './zip.ts'
 

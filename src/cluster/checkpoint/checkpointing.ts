@@ -1,6 +1,6 @@
 /* Periodic checkpointing of a simulation, for the page, `lab simulate` and sweeps. They differ only in where a checkpoint goes. */
 
-import type { SimulatedWorkerState, Simulation } from '../simulation/simulation.ts'
+import type { SimulatedWorkerState, Simulation } from '../simulation/types.ts'
 
 /** As in WholeRunOptions. Training continues once the last worker has been taken. */
 export type OnSave = (workers: AsyncIterable<SimulatedWorkerState>) => Promise<void>

@@ -10,7 +10,7 @@ import {
   type RunConfigInput,
   type WorkerState,
 } from '../../engine/index.ts'
-import { allSaved, createSimulation } from '../simulation/simulation.ts'
+import { createSimulation, saveAllWorkers } from '../simulation/simulation.ts'
 import { readCheckpoint, writeCheckpoint } from './checkpoint.ts'
 
 let backend: Backend
@@ -33,7 +33,7 @@ async function train(
     saved,
     backend,
     onEvent: (event) => events.push(event),
-    onPaused: () => pause?.meanwhile(() => allSaved(simulation)).then(() => simulation.runUntil(null)),
+    onPaused: () => pause?.meanwhile(() => saveAllWorkers(simulation)).then(() => simulation.runUntil(null)),
   })
   simulation.runUntil(pause?.step ?? null)
   await simulation.run()

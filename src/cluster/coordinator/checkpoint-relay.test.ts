@@ -19,7 +19,7 @@ it.each(['none', 'masks', 'noise'] as const)(
     await world.allReady(pages)
     vi.useRealTimers()
     const sendData = vi.spyOn(other.room, 'sendData')
-    const report = () => other.coordinator.onWorker({ type: 'saved', run: other.run, workers })
+    const report = () => other.coordinator.onWorkerEvent({ type: 'saved', run: other.run, workers })
 
     const own = other.coordinator.saveOwn()
     report()
@@ -46,7 +46,7 @@ async function until(condition: () => boolean): Promise<void> {
 
 it.each([0, 20, 45])('a checkpoint that is opened %i ms after another change of the room reaches its workers', async (ms) => {
   const [host, other] = await world.join(2)
-  host.coordinator.say({ browser: 'Firefox 150' })
+  host.coordinator.updateAbout({ browser: 'Firefox 150' })
   await world.settle(ms)
   const opened = host.coordinator.start(twoWorkers, states)
   await until(() => other.types().includes('restore'))
@@ -71,7 +71,7 @@ it('during a save, the host takes nothing from tabs that only watch, and keeps n
   expect(host.room.unfinishedBytes).toBe(0)
   admit.mockRestore()
 
-  for (const page of [host, worker]) page.coordinator.onWorker({ type: 'saved', run: page.run, workers: [states[page.rank]] })
+  for (const page of [host, worker]) page.coordinator.onWorkerEvent({ type: 'saved', run: page.run, workers: [states[page.rank]] })
   await until(() => written.mock.calls.length > 0)
   expect(written).toHaveBeenCalled()
   await Promise.all([saving, world.settle()])

@@ -6,16 +6,16 @@
 import { type RunConfigInput, sum } from '../../engine/index.ts'
 import { MAX_MESSAGE_BYTES, type PeerId, type Room } from '../../p2p/index.ts'
 import { joinedBytes, packWorker, readCheckpoint } from '../checkpoint/checkpoint.ts'
-import type { SimulatedWorkerState } from '../simulation/simulation.ts'
+import type { SimulatedWorkerState } from '../simulation/types.ts'
 import type { RunCoordinator } from './coordinator.ts'
-import { planOf } from './plan.ts'
+import { readRoomPlan } from './plan.ts'
 import { type Run, RunRefused } from './run.ts'
 
 /** Time without any progress. It is long enough for the slowest round. */
 const TIMEOUT_MS = 180_000
 
 /** @throws RunRefused if a packed worker does not fit into a message */
-function checkedSize(pieces: Uint8Array[]): number {
+function checkPackedSize(pieces: Uint8Array[]): number {
   const bytes = sum(pieces.map(({ length }) => length))
   if (bytes <= MAX_MESSAGE_BYTES) return bytes
   throw new RunRefused(
@@ -28,7 +28,7 @@ export class CheckpointRelay {
   private readonly arrived = new Map<PeerId, SimulatedWorkerState>()
   /** Null while the host waits for nothing. */
   private waiting: { check(): void; onProgress(): void; refuse(why: string): void } | null = null
-  private readonly waitingHere: ((worker: SimulatedWorkerState | null) => void)[] = []
+  private readonly ownStateWaiters: ((worker: SimulatedWorkerState | null) => void)[] = []
 
   constructor(
     private readonly room: Room,
@@ -36,13 +36,14 @@ export class CheckpointRelay {
   ) {
     room.receive('worker', {
       allowedBytes: (from) => (this.isAwaited(from) ? MAX_MESSAGE_BYTES : 0),
-      onArrival: (from, message) => void this.read(from, message),
-      onProgress: (from, fraction) => (room.isHost ? this.waiting?.onProgress() : coordinator.onArriving(from, 'checkpoint', fraction)),
+      onArrival: (from, message) => void this.receiveState(from, message),
+      onProgress: (from, fraction) =>
+        room.isHost ? this.waiting?.onProgress() : coordinator.onTransferProgress(from, 'checkpoint', fraction),
       onRefused: (_, reason) => this.waiting?.refuse(`The run was not saved: ${reason}. Simulated runs and lab run have no such limit.`),
     })
   }
 
-  /** On the host, as in Run. */
+  /** On the host: pauses the run, collects the states of all workers, and passes them to `write`. */
   async save(write: Parameters<Run['save']>[0]): Promise<void> {
     const { run, until, roster } = this.coordinator.getState()
     if (!this.room.isHost) throw new RunRefused('Only the host of the room can save its run.')
@@ -58,46 +59,46 @@ export class CheckpointRelay {
     try {
       await this.waitFor((phase) => phase === 'paused')
       this.arrived.clear()
-      this.coordinator.setSaving(true)
-      // The others cannot say that theirs are too large.
+      this.coordinator.setSaving({ isSaving: true })
+      // Other tabs cannot report that their states are too large to send, so the host checks its own.
       const { selfId } = this.room
       if (roster.members.length > 1 && roster.members.includes(selfId)) {
         await this.waitFor(() => this.arrived.has(selfId))
-        checkedSize(await packWorker(this.arrived.get(selfId) as SimulatedWorkerState))
+        checkPackedSize(await packWorker(this.arrived.get(selfId) as SimulatedWorkerState))
       }
       await this.waitFor(() => roster.members.every((id) => this.arrived.has(id)))
       await write(roster.members.flatMap((id) => this.arrived.get(id) ?? []))
     } finally {
       this.arrived.clear()
-      this.coordinator.setSaving(false)
+      this.coordinator.setSaving({ isSaving: false })
       if (until === null) await this.coordinator.resume().catch(() => {})
     }
   }
 
   /** On the host: starts a run in which every tab continues one of the workers. @throws RunRefused */
   async open(config: RunConfigInput, workers: readonly SimulatedWorkerState[]): Promise<void> {
-    this.coordinator.restore(config, workers.length)
+    this.coordinator.startFromCheckpoint(config, workers.length)
     const { roster } = this.coordinator.getState()
     for (const [rank, id] of roster?.members.entries() ?? [])
       if (id === this.room.selfId) this.coordinator.restoreOwn(workers[rank])
-      else await this.send(id, workers[rank])
+      else await this.sendState(id, workers[rank])
   }
 
   /** The host takes one state from each worker of a run that it saves. A worker takes one from the host, to continue from. */
   private isAwaited(from: PeerId): boolean {
     const state = this.room.getState()
-    const { run } = planOf(state)
+    const { run } = readRoomPlan(state)
     if (!run) return false
     const { members } = run.roster
     if (this.room.isHost) return run.saving && members.includes(from) && !this.arrived.has(from)
     return from === state.hostId && run.phase === 'preparing' && run.restored && members.includes(state.selfId)
   }
 
-  private async read(from: PeerId, message: ArrayBuffer): Promise<void> {
+  private async receiveState(from: PeerId, message: ArrayBuffer): Promise<void> {
     try {
       const { run, workers } = await readCheckpoint(new Blob([message]))
       if (run !== this.coordinator.getState().run?.id) return
-      if (this.room.isHost) this.take(from, workers[0])
+      if (this.room.isHost) this.addArrivedState(from, workers[0])
       else this.coordinator.restoreOwn(workers[0])
     } catch {
       this.room.accuse(from, 'it sent a worker that makes no sense')
@@ -105,29 +106,31 @@ export class CheckpointRelay {
   }
 
   /** Resolves with the next state that this page's own worker reports, for a program on this device; null if it has none. */
-  nextOwn(): Promise<SimulatedWorkerState | null> {
-    return new Promise((resolve) => this.waitingHere.push(resolve))
+  waitForOwnState(): Promise<SimulatedWorkerState | null> {
+    return new Promise((resolve) => this.ownStateWaiters.push(resolve))
   }
 
   /** Called with the state of this page's own worker. */
-  async takeOwn(worker: SimulatedWorkerState | null): Promise<void> {
+  async onOwnState(worker: SimulatedWorkerState | null): Promise<void> {
     const { hostId, selfId } = this.room.getState()
-    const here = this.waitingHere.shift()
-    if (here || !worker) here?.(worker)
-    else if (hostId === selfId) this.take(selfId, worker)
-    // Whatever a host asks for.
-    else if (hostId && this.coordinator.getState().run?.config.privacy.id === 'none') await this.send(hostId, worker)
+    const localWaiter = this.ownStateWaiters.shift()
+    if (localWaiter) return localWaiter(worker)
+    if (!worker || !hostId) return
+    if (hostId === selfId) return this.addArrivedState(selfId, worker)
+    // With secure aggregation or differential privacy, the state stays here even if the host asks.
+    const isUnprotected = this.coordinator.getState().run?.config.privacy.id === 'none'
+    if (isUnprotected) await this.sendState(hostId, worker)
   }
 
-  private take(from: PeerId, worker: SimulatedWorkerState): void {
+  private addArrivedState(from: PeerId, worker: SimulatedWorkerState): void {
     this.arrived.set(from, worker)
     this.waiting?.check()
   }
 
-  private async send(to: PeerId, worker: SimulatedWorkerState): Promise<void> {
+  private async sendState(to: PeerId, worker: SimulatedWorkerState): Promise<void> {
     const { run } = this.coordinator.getState()
     const pieces = await packWorker(worker, run?.id)
-    this.room.sendData(to, 'worker', joinedBytes(pieces, checkedSize(pieces)).buffer)
+    this.room.sendData(to, 'worker', joinedBytes(pieces, checkPackedSize(pieces)).buffer)
   }
 
   /** Resolves when the condition holds. Rejects when another run or roster makes that impossible, or after a timeout. */

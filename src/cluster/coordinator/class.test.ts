@@ -49,7 +49,7 @@ function withWorker(page: Page): Page {
         },
       },
       rosterChanged: (number) => new InterruptedRound(number),
-      onStalled: (stall) => coordinator.onWorker({ type: 'stalled', run: order.run, stall }),
+      onStalled: (stall) => coordinator.onWorkerEvent({ type: 'stalled', run: order.run, stall }),
     })
     setTimeout(() => page.ready(), 500)
   }

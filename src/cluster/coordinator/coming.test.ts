@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { backend, config, facts, freshWorld, phases } from './coordinator-world.fixture.ts'
-import { OwnWorker, type WorkerOrder } from './own-worker.ts'
-import { planOf, type RunStatus } from './plan.ts'
+import { type RunStatus, readRoomPlan } from './plan.ts'
+import { advanceWorker, initialWorkerState, type WorkerMachineEvent, type WorkerOrder } from './worker-machine.ts'
 
 const world = freshWorld()
 
@@ -33,7 +33,7 @@ describe('who comes into a run under way', () => {
     const late = await world.comeLate()
     expect(late.orders).toMatchObject([{ type: 'prepare', worker: 2, config: { workers: 2 } }])
     const shards = [...facts.shards, [3, 4]]
-    late.coordinator.onWorker({
+    late.coordinator.onWorkerEvent({
       type: 'ready',
       run: late.run,
       browser: '',
@@ -51,10 +51,10 @@ describe('who comes into a run under way', () => {
 
   it('only watches where the host wants it so, until it changes its mind', async () => {
     const [a] = await world.running(2)
-    a.coordinator.decide({ latecomers: false })
+    a.coordinator.changePlan({ latecomers: false })
     const late = await world.comeLate()
     expect(late.orders).toEqual([])
-    a.coordinator.decide({ latecomers: true })
+    a.coordinator.changePlan({ latecomers: true })
     await world.settle()
     expect(late.types()).toEqual(['prepare'])
   })
@@ -139,13 +139,13 @@ describe('who comes into a run under way', () => {
 describe('who holds up the run', () => {
   it('leaves it, and may come back', async () => {
     const [a, b, c] = await world.running(3)
-    c.coordinator.onWorker({ type: 'hello', backend: { name: 'simd', reason: '', adapter: null, hardware: false, selfTest: null } })
+    c.coordinator.onWorkerEvent({ type: 'hello', backend: { name: 'simd', reason: '', adapter: null, hardware: false, selfTest: null } })
     for (const page of [a, b])
-      page.coordinator.onWorker({ type: 'stalled', run: page.run, stall: { roster: 1, peers: [c.id], overdue: true, again: false } })
+      page.coordinator.onWorkerEvent({ type: 'stalled', run: page.run, stall: { roster: 1, peers: [c.id], overdue: true, again: false } })
     await world.settle()
     expect(a.state.message).toBe('The others have waited too long for Tab 3. The run goes on with 2 workers.')
     expect(c.types()).toEqual(['prepare', 'go', 'stop', 'prepare'])
-    for (const page of [a, b]) page.coordinator.onWorker({ type: 'stalled', run: page.run, stall: null })
+    for (const page of [a, b]) page.coordinator.onWorkerEvent({ type: 'stalled', run: page.run, stall: null })
     c.ready()
     await world.settle()
     expect(a.state).toMatchObject({ phase: 'running', roster: { number: 3, members: [a.id, b.id, c.id] } })
@@ -154,18 +154,29 @@ describe('who holds up the run', () => {
 
 it('begins again, and asks for a new roster, in a tab that has lost the room so briefly that it is still in the roster', async () => {
   const [a] = await world.running(2)
-  const status = planOf(a.room.getState()).run as RunStatus
+  const status = readRoomPlan(a.room.getState()).run as RunStatus
   const orders: WorkerOrder[] = []
-  const worker = new OwnWorker((order) => orders.push(order), a.id)
-  const ready = () => worker.take({ type: 'ready', run: status.run, browser: '', backend, ...facts }, true)
-  worker.follow({ ...status, phase: 'preparing' }, false)
+  let state = initialWorkerState
+  const dispatch = (event: WorkerMachineEvent) => {
+    const transition = advanceWorker(state, event, { selfId: a.id, nowMs: 0 })
+    state = transition.state
+    orders.push(...transition.orders)
+    return state.name
+  }
+  const follow = (status: RunStatus | null) => dispatch({ type: 'planChanged', status, isBusy: false })
+  const ready = () => {
+    dispatch({ type: 'ready', run: status.run, browser: '', backend, ...facts })
+    expect(dispatch({ type: 'check', isLinked: false })).toBe('linking')
+    expect(dispatch({ type: 'check', isLinked: true })).toBe('ready')
+  }
+  expect(follow({ ...status, phase: 'preparing' })).toBe('preparing')
   ready()
-  worker.follow(status, false)
-  worker.follow(null, false)
-  worker.follow(status, false)
+  expect(follow(status)).toBe('training')
+  expect(follow(null)).toBe('idle')
+  expect(follow(status)).toBe('preparing')
   expect(orders).toMatchObject([{ type: 'prepare' }, { type: 'go' }, { type: 'stop' }, { type: 'prepare', worker: 0, joins: true }])
   ready()
-  expect(worker.report?.renew).toEqual({ roster: 1, message: 'it lost the room for a moment, and is back.' })
+  expect(state.report?.renew).toEqual({ roster: 1, message: 'it lost the room for a moment, and is back.' })
 })
 
 describe('a worker that takes the place of one that died', () => {

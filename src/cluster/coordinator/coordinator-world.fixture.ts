@@ -7,8 +7,8 @@ import { RoomWorld as Rooms, run } from '../../p2p/room/room-world.fixture.ts'
 import { type FakeNetwork, slowNetwork } from '../../p2p/room/signaling.fixture.ts'
 import { finishedEvent, stepEvent } from '../results/events.fixture.ts'
 import { RunCoordinator } from './coordinator.ts'
-import type { WorkerOrder } from './own-worker.ts'
 import type { RoomExtra } from './room-extras.ts'
+import type { WorkerOrder } from './worker-machine.ts'
 
 export const backend = { name: 'wasm' as const, reason: 'test', adapter: null, hardware: false, selfTest: null }
 export const facts = { parameters: 66_730, shards: [[1, 2]], shardSize: 3, checksums: { shards: 1, weights: 2 } }
@@ -73,7 +73,7 @@ export class Page {
   }
 
   ready(checksums: typeof facts.checksums & { datasetOrder?: number } = facts.checksums, browser = 'Chrome 156', stepMs?: number): void {
-    this.coordinator.onWorker({ type: 'ready', run: this.run, browser, backend, ...facts, checksums, stepMs })
+    this.coordinator.onWorkerEvent({ type: 'ready', run: this.run, browser, backend, ...facts, checksums, stepMs })
   }
 
   train(steps: number): void {
@@ -85,7 +85,7 @@ export class Page {
     const limit = this.limit
     if (limit === null) return
     this.train(Math.max(0, limit - this.step))
-    this.coordinator.onWorker({ type: 'paused', run: this.run, step: this.step })
+    this.coordinator.onWorkerEvent({ type: 'paused', run: this.run, step: this.step })
   }
 
   get limit(): number | null {
@@ -98,7 +98,7 @@ export class Page {
   }
 
   metric(event: MetricEvent): void {
-    this.coordinator.onWorker({ type: 'metrics', run: this.run, events: [event] })
+    this.coordinator.onWorkerEvent({ type: 'metrics', run: this.run, events: [event] })
   }
 }
 
@@ -150,7 +150,7 @@ class CoordinatorWorld {
   enter(storage?: Map<string, string>): Page {
     const page = new Page(this.rooms, storage, this.extras)
     this.pages.push(page)
-    page.coordinator.onWorker({ type: 'hello', backend })
+    page.coordinator.onWorkerEvent({ type: 'hello', backend })
     return page
   }
 

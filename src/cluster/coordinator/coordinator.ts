@@ -1,93 +1,97 @@
 /*
- * What a page does about the runs of its room. Anybody can ask for something. The host decides, from the reports of all tabs, and writes its
- * decisions into the room's plan. Every page, including the host's, follows the plan with its own worker, so a new host can continue where the
- * former one stopped.
+ * A tab's part in the runs of its room. One tab is the host, and information goes in a circle:
+ *
+ *  1. Any tab asks the host to start, pause or stop a run (`askHost`).
+ *  2. The host writes its decision into the plan, which the room copies to all tabs (run-host.ts).
+ *  3. Every tab, including the host, makes its own worker follow the plan (own-worker.ts).
+ *  4. Every tab sends a report on its worker to the host, which decides again.
+ *
+ * Each tab also publishes an `About` of itself, such as its backend. plan.ts has all these schemas.
+ * Models and gradients do not pass through here: workers send them directly to each other.
  */
 
 import type { MetricEvent, RunConfigInput } from '../../engine/index.ts'
-import type { PeerId, Room, RoomState, Roster, TabStorage } from '../../p2p/index.ts'
-import type { SimulatedWorkerState } from '../simulation/simulation.ts'
-import { partnersOf } from '../worker/partners.ts'
+import type { PeerId, Room, TabStorage } from '../../p2p/index.ts'
+import type { SimulatedWorkerState } from '../simulation/types.ts'
+import type { WorkerEvent } from '../tab/protocol.ts'
 import { CheckpointRelay } from './checkpoint-relay.ts'
+import { type CoordinatorState, toRunState } from './coordinator-state.ts'
 import { HistoryRelay } from './history-relay.ts'
 import { MetricsRelay } from './metrics-relay.ts'
-import { OwnWorker, type WorkerNews, type WorkerOrder } from './own-worker.ts'
-import { type About, isActive, type RoomPlan, type RunAsk, type RunMessage, type RunStatus, readMessage, readWorkerBefore } from './plan.ts'
+import { OwnWorker } from './own-worker.ts'
+import { PendingRequests } from './pending-requests.ts'
+import { type About, isActive, type RoomPlan, type RunMessage, type RunRequest, readMessage } from './plan.ts'
 import { type RoomExtra, RoomFields } from './room-extras.ts'
-import { type Run, RunRefused, type RunState } from './run.ts'
+import { type Run, RunRefused } from './run.ts'
 import { RunHost } from './run-host.ts'
-import { rosterToCome, workerOf } from './workers.ts'
+import type { ThreadEvent, WorkerOrder } from './worker-machine.ts'
+import { predictRoster } from './workers.ts'
 
-const ANSWER_TIMEOUT_MS = 10_000
-/** Shortest time between two reports on the progress of preparing. */
-const PROGRESS_EVERY_MS = 1_000
-const WORKER_KEY = 'tabswarm-worker'
-
-/** An immutable snapshot of what this page knows about the runs of its room. */
-export interface CoordinatorState extends Omit<RoomPlan, 'run'> {
-  /** The run under way, or the last one; null without one. */
-  run: RunState | null
-  /** The workers that train now; null without a run. */
-  roster: Roster | null
-  /** True if this page trains in the run; otherwise it only watches. */
-  participates: boolean
-  /** The workers pause, or will pause, before this gradient step; null for no pause. */
-  until: number | null
-  /** What each tab in the room reports about itself. */
-  tabs: ReadonlyMap<PeerId, About>
-}
+/** The shortest time between two announcements of the progress in preparing. */
+const PROGRESS_INTERVAL_MS = 1_000
+const INVALID_MESSAGE = 'it sent a message about runs that makes no sense'
 
 export class RunCoordinator implements Run {
+  private readonly fields: RoomFields
+  private readonly host: RunHost
   private readonly worker: OwnWorker
+  private readonly requests: PendingRequests
   private readonly metrics: MetricsRelay
   private readonly history: HistoryRelay
-  private readonly historyHandlers = new Set<(events: MetricEvent[]) => void>()
-  private readonly host: RunHost
-  private readonly relay: CheckpointRelay
-  private readonly fields: RoomFields
-  private readonly flushListeners = new Set<() => void>()
+  private readonly checkpoints: CheckpointRelay
+
   private plan: RoomPlan
   private about: About
-  /** This page's worker simulates others. */
-  private isBusy = false
-  private toldProgressAtMs = Number.NEGATIVE_INFINITY
-  private progress: About['preparing'] = null
-  /** A run that is over and has been removed from this page. */
-  private forgotten: string | null = null
-  private wasHost = false
-  /** True if a connection to a partner was lost, and no new roster has been asked for since. */
-  private cut = false
-  private asks = new Map<number, { resolve(): void; reject(error: Error): void; timer: ReturnType<typeof setTimeout> }>()
-  private asked = 0
   private state: CoordinatorState
-  private stateListeners = new Set<(state: CoordinatorState) => void>()
-  private readonly unsubscribe: (() => void)[]
+  private wasHost = false
+  private isSimulating = false
+  private unpublishedProgress: About['preparing'] = null
+  private progressPublishedAtMs = Number.NEGATIVE_INFINITY
+  /** A run that is over, and that the user has cleared from this tab. */
+  private forgottenRunId: string | null = null
 
-  /** @param storage survives a reload of this tab, which then becomes the same worker again */
+  private readonly stateListeners = new Set<(state: CoordinatorState) => void>()
+  private readonly historyListeners = new Set<(events: MetricEvent[]) => void>()
+  private readonly flushListeners = new Set<() => void>()
+  private readonly roomSubscriptions: (() => void)[]
+
+  /**
+   * @param postOrder sends an order to this tab's training thread
+   * @param storage survives a reload of this tab, which then becomes the same worker again
+   * @param extras optional features, which add fields and requests of their own
+   */
   constructor(
     private readonly room: Room,
-    private readonly post: (order: WorkerOrder) => void,
-    private readonly storage?: TabStorage,
+    private readonly postOrder: (order: WorkerOrder) => void,
+    storage?: TabStorage,
     extras: readonly RoomExtra[] = [],
   ) {
     this.fields = new RoomFields(extras)
-    this.plan = this.fields.planOf({ phase: 'joining', plan: null })
-    this.about = { ...this.fields.aboutOf(null), before: readWorkerBefore(storage?.getItem(WORKER_KEY)) }
-    room.keepPlanWith(this.fields.keptPlan)
-    this.worker = new OwnWorker(post, room.selfId)
-    this.relay = new CheckpointRelay(room, this)
+    this.worker = new OwnWorker(room, postOrder, storage)
+    this.plan = this.fields.readPlan({ phase: 'joining', plan: null })
+    this.about = { ...this.fields.initialAbout, before: this.worker.readFormerIdentity() }
+    room.keepPlanWith(this.fields.restrictStandInPlan)
+    this.requests = new PendingRequests(room)
     this.metrics = new MetricsRelay(room)
-    this.history = new HistoryRelay(room, (events) => this.historyHandlers.forEach((handler) => handler(events)))
+    this.history = new HistoryRelay(room, (events) => this.historyListeners.forEach((listener) => listener(events)))
     this.metrics.onEvents((events) => this.history.add(events))
     this.host = new RunHost(room, this.metrics, this.fields)
-    this.state = this.snapshot(room.getState())
-    this.unsubscribe = [
-      room.subscribe(() => this.onRoom()),
+    this.checkpoints = new CheckpointRelay(room, this)
+    this.state = this.buildState()
+    this.roomSubscriptions = [
+      room.subscribe(() => this.onRoomChange()),
       room.onMessage((from, body) => this.onMessage(from, body)),
-      room.onLoss((id, reason) => this.host.onLoss(id, reason)),
+      room.onLoss((id, reason) => this.host.observer.lossReasons.set(id, reason)),
     ]
-    this.onRoom()
+    this.onRoomChange()
   }
+
+  close(): void {
+    for (const unsubscribe of this.roomSubscriptions) unsubscribe()
+    this.requests.close()
+  }
+
+  // --- watching the run ---
 
   getState = (): CoordinatorState => this.state
 
@@ -97,325 +101,271 @@ export class RunCoordinator implements Run {
     return () => this.stateListeners.delete(listener)
   }
 
-  /** Reports metrics of all workers, including this page's own. Their `rank` is the number of the worker: its rank at the start of the run. */
-  onMetrics(handler: (events: MetricEvent[]) => void): () => void {
-    return this.metrics.onEvents(handler)
+  /** Reports the metrics of all workers. Their `rank` is the worker's rank at the start of the run. */
+  onMetrics(listener: (events: MetricEvent[]) => void): () => void {
+    return this.metrics.onEvents(listener)
   }
 
-  /**
-   * Reports what was measured before this page joined the run under way, with some steps left out. Called once for such a run, some seconds later.
-   */
-  onHistory(handler: (events: MetricEvent[]) => void): () => void {
-    this.historyHandlers.add(handler)
-    return () => this.historyHandlers.delete(handler)
+  /** Reports once what was measured before this tab joined a run under way. */
+  onHistory(listener: (events: MetricEvent[]) => void): () => void {
+    this.historyListeners.add(listener)
+    return () => this.historyListeners.delete(listener)
   }
 
-  /** Calls the listener with every `flush`, for deadlines that must hold in a hidden page. */
+  /** Calls the listener with every `flush`. Unlike a timer, that keeps its pace in a hidden tab. */
   onFlush(listener: () => void): void {
     this.flushListeners.add(listener)
   }
 
-  // --- what a user wants; each of these rejects with RunRefused if the host refuses ---
-
-  /** Starts a run. `workers` in the configuration is replaced by the number of tabs in the room. Only the host can continue from saved workers. */
-  start = (config: RunConfigInput, saved?: SimulatedWorkerState[]): Promise<void> =>
-    saved ? this.relay.open(config, saved) : this.ask({ type: 'start', config })
-  pause = (): Promise<void> => this.ask({ type: 'pause' })
-  resume = (): Promise<void> => this.ask({ type: 'resume' })
-  stepRound = (): Promise<void> => this.ask({ type: 'stepRound' })
-  stop = (): Promise<void> => this.ask({ type: 'stop' })
-  save: Run['save'] = (write) => this.relay.save(write)
-
-  /**
-   * On the host: starts a run whose workers continue from saved states. Each waits for its state, which must be sent to its tab.
-   * @throws RunRefused
-   */
-  restore(config: RunConfigInput, workers: number): void {
-    if (!this.room.isHost || this.room.getState().standsIn) throw new RunRefused('Only the host can open a checkpoint for the room.')
-    const error = this.host.start(config, workers)
-    if (error) throw new RunRefused(error)
-  }
-
-  /** Whether this page trains the worker with this number. */
+  /** Whether this tab trains the worker with this number. */
   hasWorker(worker: number): boolean {
-    return this.worker.run !== null && this.plan.run?.workers[worker]?.id === this.room.selfId
+    return this.worker.runId !== null && this.plan.run?.workers[worker]?.id === this.room.selfId
   }
 
-  /** For a program on this device: the state of this page's worker, during a pause or after the run. It goes to no other tab. */
-  saveOwn(part?: number): Promise<SimulatedWorkerState | null> {
-    const saved = this.relay.nextOwn()
-    this.post({ type: 'save', part })
-    return saved
-  }
-
-  /** Tells how much has arrived from another tab of what this page's worker begins with. The host then knows that the worker is alive. */
-  onArriving(from: PeerId, stage: string, fraction: number): void {
-    this.progress = { stage, fraction }
-    this.host.awaited = fraction < 1 ? from : null
-  }
-
-  /** Gives this page's worker the state that it waits for. `isMoved`: nobody else has its vectors. */
-  restoreOwn(worker: SimulatedWorkerState, isMoved = false): void {
-    this.post({ type: 'restore', worker, isMoved })
-  }
-
-  /** On the host, during a pause: orders all workers to report their states, which their tabs then send. The order ends with the pause. */
-  setSaving(saving: boolean): void {
-    this.host.setSaving(saving)
-  }
-
-  /** Removes a run that is over, from this page only. */
-  reset(): void {
-    const { run } = this.plan
-    if (run && !isActive(run)) this.forgotten = run.run
-    this.changed()
-  }
-
-  /**
-   * Decides for all tabs who trains in the next run, whether latecomers do, which lesson everybody sees, or a field of an extra.
-   * @throws RoomError on a page that is not the host
-   */
-  decide(changes: Partial<Omit<RoomPlan, 'run'>>): void {
-    if (this.room.getState().standsIn) throw new RunRefused('Only the host can decide this for all tabs.')
-    this.host.change(changes)
-  }
-
-  // --- the page's duties ---
-
-  /**
-   * Marks this page as busy: its worker has other work, gets no orders, and is left out of runs that start meanwhile. In a room that another tab has
-   * locked, the page's own work gives way to these runs instead, so that nobody changes who takes part.
-   * @throws RunRefused while the worker takes part in a run
-   */
-  setBusy(busy: boolean): void {
-    const { run } = this.plan
-    const needed = run !== null && isActive(run) && (this.room.isHost || rosterToCome(run).members.includes(this.room.selfId))
-    if (busy && needed) throw new RunRefused('This tab takes part in a run of the room. Stop that first.')
-    if (busy) this.worker.stop()
-    this.isBusy = busy
-    this.tellBusy()
-  }
-
-  private tellBusy(): void {
-    const { locked, standsIn } = this.room.getState()
-    const busy = this.isBusy && (!locked || (this.room.isHost && !standsIn))
-    if (busy !== this.about.busy) this.say({ busy })
-  }
-
-  /** Tells all tabs something about this one, such as which browser it is in. */
-  say(about: Partial<About>): void {
-    this.about = { ...this.about, ...about }
-    this.room.say({ about: this.about })
-  }
-
-  /** Returns whether this tab may send data to this page's worker. */
+  /** Whether a tab has a worker in the run, and so may send frames to this one. */
   isWorker(id: PeerId): boolean {
     return this.plan.run?.workers.some((worker) => worker.id === id) ?? false
   }
 
-  onWorker(news: WorkerNews): void {
-    if (news.type === 'hello') return this.say({ backend: news.backend })
-    // The host waits for the workers and reports if one does not arrive.
-    if (news.type === 'saved')
-      return void this.relay.takeOwn((news.run === this.state.run?.id && news.workers?.[0]) || null).catch(() => {})
-    if (news.run !== this.worker.run) return
-    if (news.type === 'progress') {
-      this.progress = { stage: news.stage, fraction: news.fraction }
-      return
-    }
-    if (news.type === 'ready') this.say({ backend: news.backend, preparing: null })
-    if (news.type === 'metrics') this.metrics.take(news.events)
-    // Measurements must arrive before the decisions that follow from them.
-    if (news.type !== 'metrics' || news.events.some(({ type }) => type === 'finished')) this.metrics.send()
-    this.report(() => this.worker.take(news, this.linked))
-  }
+  // --- controlling the run; a refusal is a `RunRefused` ---
 
-  /** Called when this page's worker has died. Its replacement knows of no run. */
-  onWorkerReplaced(): void {
-    this.report(() => this.worker.onReplaced())
-  }
+  /** Starts a run with one worker for each free tab. Only the host can continue saved workers. */
+  start = (config: RunConfigInput, saved?: SimulatedWorkerState[]): Promise<void> =>
+    saved ? this.checkpoints.open(config, saved) : this.askHost({ type: 'start', config })
+  pause = (): Promise<void> => this.askHost({ type: 'pause' })
+  resume = (): Promise<void> => this.askHost({ type: 'resume' })
+  stepRound = (): Promise<void> => this.askHost({ type: 'stepRound' })
+  stop = (): Promise<void> => this.askHost({ type: 'stop' })
 
-  /** Sends collected metrics and checks deadlines. Must be called up to 4 times per second, from a worker's timer or messages. */
-  flush(): void {
-    const nowMs = performance.now()
-    if (this.progress && nowMs - this.toldProgressAtMs >= PROGRESS_EVERY_MS) {
-      this.toldProgressAtMs = nowMs
-      if (this.worker.run && !this.worker.report?.facts) this.say({ preparing: this.progress })
-      this.progress = null
-    }
-    this.metrics.send()
-    if (this.room.isHost) this.metrics.greet()
-    this.history.flush()
-    for (const listener of this.flushListeners) listener()
-    this.checkWorker()
-    this.host.consider()
-  }
-
-  close(): void {
-    for (const unsubscribe of this.unsubscribe) unsubscribe()
-    for (const { timer } of this.asks.values()) clearTimeout(timer)
-  }
-
-  /** Makes a change and tells the host if it affects the report on this page's worker. */
-  private report(change: () => void): void {
-    const before = this.worker.report
-    change()
-    if (this.worker.report !== before) this.room.say({ report: this.worker.report })
-    this.host.consider()
-  }
-
-  // --- asking and answering ---
-
-  /** Asks the host for something of the core or of an extra. @throws RunRefused */
-  async ask(ask: RunAsk | { type: string; [field: string]: unknown }): Promise<void> {
+  async askHost(request: RunRequest | { type: string; [field: string]: unknown }): Promise<void> {
     const { hostId } = this.room.getState()
     if (hostId === null) throw new RunRefused('This tab is not in the room yet. Wait a moment, then try again.')
-    if (this.room.isHost) {
-      const error = this.host.answer(hostId, ask)
-      if (error) throw new RunRefused(error)
-      return
+    const refusal = this.room.isHost
+      ? this.host.handleRequest(hostId, this.fields.parseRequest(request))
+      : await this.requests.send(hostId, request)
+    if (refusal !== null) throw new RunRefused(refusal)
+  }
+
+  /** On the host: changes who trains in the next run, or another part of the plan beside the run. */
+  changePlan(changes: Partial<Omit<RoomPlan, 'run'>>): void {
+    if (this.room.getState().standsIn) throw new RunRefused('Only the host can decide this for all tabs.')
+    this.host.changePlan(changes)
+  }
+
+  /** Clears a run that is over, from this tab only. */
+  forgetEndedRun(): void {
+    const { run } = this.plan
+    if (run && !isActive(run)) this.forgottenRunId = run.run
+    this.publishState()
+  }
+
+  /** A tab that only stands in for the absent owner of a locked room does not have these rights. */
+  private get hasHostRights(): boolean {
+    return this.room.isHost && !this.room.getState().standsIn
+  }
+
+  // --- checkpoints ---
+
+  save: Run['save'] = (write) => this.checkpoints.save(write)
+
+  /** On the host, during a pause: orders all tabs to send their workers' states, or ends that order. */
+  setSaving(order: { isSaving: boolean }): void {
+    this.host.setSaving(order)
+  }
+
+  /** On the host: starts a run whose workers each wait for `restoreOwn` in their tab. */
+  startFromCheckpoint(config: RunConfigInput, workerCount: number): void {
+    if (!this.hasHostRights) throw new RunRefused('Only the host can open a checkpoint for the room.')
+    const refusal = this.host.startRun(config, { type: 'checkpoint', workerCount }, this.room.selfId)
+    if (refusal) throw new RunRefused(refusal)
+  }
+
+  /**
+   * Returns the state of this tab's worker, during a pause or after the run.
+   * @param part only one part of the state, which needs less memory (engine/trainer/saving.ts)
+   */
+  saveOwn(part?: number): Promise<SimulatedWorkerState | null> {
+    const saved = this.checkpoints.waitForOwnState()
+    this.postOrder({ type: 'save', part })
+    return saved
+  }
+
+  /** Gives this tab's worker its saved state. With `isMoved`, the buffers are transferred, not copied. */
+  restoreOwn(worker: SimulatedWorkerState, { isMoved = false } = {}): void {
+    this.postOrder({ type: 'restore', worker, isMoved })
+  }
+
+  /** Called while a checkpoint or initial weights arrive, so that the host does not give up on this tab. */
+  onTransferProgress(from: PeerId, stage: string, fraction: number): void {
+    this.unpublishedProgress = { stage, fraction }
+    this.host.observer.weightsSender = fraction < 1 ? from : null
+  }
+
+  // --- what this tab publishes about itself ---
+
+  updateAbout(changes: Partial<About>): void {
+    this.about = { ...this.about, ...changes }
+    this.room.say({ about: this.about })
+  }
+
+  /** Reserves the training thread for a simulation, or frees it. New runs leave out a busy tab. */
+  setBusy(isSimulating: boolean): void {
+    if (isSimulating) {
+      if (this.isNeededInRun()) throw new RunRefused('This tab takes part in a run of the room. Stop that first.')
+      this.worker.dispatch({ type: 'leave' })
     }
-    const id = this.asked++
-    await new Promise<void>((resolve, reject) => {
-      const timer = setTimeout(() => this.answered(id, `${this.nameOf(hostId)} does not answer. Try again.`), ANSWER_TIMEOUT_MS)
-      this.asks.set(id, { resolve, reject, timer })
-      this.room.send(hostId, { type: 'ask', id, ask } satisfies RunMessage)
-    })
+    this.isSimulating = isSimulating
+    this.publishBusy()
   }
 
-  private answered(id: number, error: string | null): void {
-    const ask = this.asks.get(id)
-    this.asks.delete(id)
-    clearTimeout(ask?.timer)
-    if (error === null) ask?.resolve()
-    else ask?.reject(new RunRefused(error))
+  private isNeededInRun(): boolean {
+    const { run } = this.plan
+    if (!run || !isActive(run)) return false
+    return this.room.isHost || predictRoster(run).members.includes(this.room.selfId)
   }
 
+  /** In a room that another tab has locked, the host's runs end a simulation, so this tab counts as free. */
+  private publishBusy(): void {
+    const mayOptOut = !this.room.getState().locked || this.hasHostRights
+    const busy = this.isSimulating && mayOptOut
+    if (busy !== this.about.busy) this.updateAbout({ busy })
+  }
+
+  private publishProgressIfDue(): void {
+    const nowMs = performance.now()
+    if (!this.unpublishedProgress || nowMs - this.progressPublishedAtMs < PROGRESS_INTERVAL_MS) return
+    this.progressPublishedAtMs = nowMs
+    if (this.worker.isPreparing) this.updateAbout({ preparing: this.unpublishedProgress })
+    this.unpublishedProgress = null
+  }
+
+  // --- events of the training thread ---
+
+  onWorkerEvent(event: ThreadEvent | Extract<WorkerEvent, { type: 'hello' | 'progress' | 'saved' }>): void {
+    switch (event.type) {
+      case 'hello':
+        this.updateAbout({ backend: event.backend })
+        break
+      case 'saved': {
+        const states = event.run === this.state.run?.id ? event.workers : null
+        // If the state cannot be sent, the host reports that it is missing.
+        this.checkpoints.onOwnState(states?.[0] ?? null).catch(() => {})
+        break
+      }
+      case 'progress':
+        if (event.run === this.worker.runId) this.unpublishedProgress = { stage: event.stage, fraction: event.fraction }
+        break
+      default:
+        if (event.run === this.worker.runId) this.reportToHost(event)
+    }
+  }
+
+  private reportToHost(event: ThreadEvent): void {
+    if (event.type === 'ready') this.updateAbout({ backend: event.backend, preparing: null })
+    if (event.type === 'metrics') this.metrics.addOwnEvents(event.events)
+    // Metrics usually wait for `flush`, but they must not arrive after a report that follows them.
+    const changesReport = event.type !== 'metrics' || event.events.some(({ type }) => type === 'finished')
+    if (changesReport) this.metrics.send()
+    this.worker.dispatch(event)
+    if (event.type === 'ready') this.worker.check()
+    this.host.check()
+  }
+
+  /** Called when the training thread has crashed, and a new one has taken its place. */
+  onWorkerReplaced(): void {
+    this.worker.dispatch({ type: 'threadReplaced' })
+    this.host.check()
+  }
+
+  /** Sends collected metrics and checks deadlines. The tab calls it one to four times a second. */
+  flush(): void {
+    this.publishProgressIfDue()
+    this.metrics.send()
+    if (this.room.isHost) this.metrics.updateNewcomers()
+    this.history.flush()
+    for (const listener of this.flushListeners) listener()
+    this.worker.check()
+    this.host.check()
+  }
+
+  // --- events of the room ---
+
+  /** A new kind of message between a tab and the host needs a case here, and a schema in plan.ts. */
   private onMessage(from: PeerId, body: unknown): void {
     const message = readMessage(body)
-    if (message === 'new') return
-    if (!message || (message.type === 'ask' && !this.host.read(message.ask)))
-      return this.room.accuse(from, 'it sent a message about runs that makes no sense')
+    const isOfNewerRelease = message === 'new'
+    if (isOfNewerRelease) return
+    if (message === null) return this.room.accuse(from, INVALID_MESSAGE)
     switch (message.type) {
       case 'ask':
-        if (this.room.isHost)
-          this.room.send(from, { type: 'answer', id: message.id, error: this.host.answer(from, message.ask) } satisfies RunMessage)
-        break
+        return this.answerRequest(from, message.id, message.ask)
       case 'answer':
-        this.answered(message.id, message.error)
-        break
+        return this.requests.onAnswer(message.id, message.error)
       case 'metrics':
-        this.metrics.receive(from, message.run, message.events)
-        break
+        return this.metrics.receive(from, message.run, message.events)
       case 'askHistory':
-        this.history.answer(from, message.run)
-        break
-      case 'history':
-        if (!this.history.receive(from, message)) this.room.accuse(from, 'it sent metrics that cannot be')
-        break
+        return this.history.answer(from, message.run)
+      case 'history': {
+        const isValid = this.history.receive(from, message)
+        if (!isValid) this.room.accuse(from, 'it sent metrics that cannot be')
+        return
+      }
       default:
         message satisfies never
     }
   }
 
-  // --- the plan ---
+  private answerRequest(from: PeerId, id: number, request: unknown): void {
+    const parsed = this.fields.parseRequest(request)
+    if (parsed.kind === 'invalid') return this.room.accuse(from, INVALID_MESSAGE)
+    if (!this.room.isHost) return
+    const error = this.host.handleRequest(from, parsed)
+    this.room.send(from, { type: 'answer', id, error } satisfies RunMessage)
+  }
 
-  private onRoom(): void {
-    const state = this.room.getState()
-    const before = this.plan
-    this.plan = this.fields.planOf(state)
-    const { run } = this.plan
-    if (run && this.room.isHost && !this.wasHost) this.metrics.onMoved()
+  /** Called when tabs or links have come or gone, and when the plan, an `About` or a report has changed. */
+  private onRoomChange(): void {
+    this.publishBusy()
+    const previousStatus = this.plan.run
+    this.plan = this.fields.readPlan(this.room.getState())
+    const status = this.plan.run
+
+    const hasBecomeHost = this.room.isHost && !this.wasHost
     this.wasHost = this.room.isHost
-    this.tellBusy()
-    if (run !== before.run) this.follow(run, before.run)
-    if (state.phase !== 'joined') this.worker.stop()
-    this.checkWorker()
-    this.changed()
-    this.host.consider()
-  }
+    if (status && hasBecomeHost) this.metrics.onBecameHost()
 
-  private follow(run: RunStatus | null, before: RunStatus | null): void {
-    if (run?.run !== before?.run) {
+    const isAnotherRun = status?.run !== previousStatus?.run
+    if (isAnotherRun) {
+      const hasMissedStart = status?.phase === 'running' || status?.phase === 'paused'
       this.metrics.reset()
-      this.history.begin(run?.run, run?.phase === 'running' || run?.phase === 'paused')
+      this.history.begin(status?.run, hasMissedStart)
     }
-    // With a new run or roster, all rounds begin again anyway.
-    if (run?.run !== before?.run || run?.roster.number !== before?.roster.number) this.cut = false
-    if (run?.roster !== before?.roster || run?.coming !== before?.coming || run?.phase !== before?.phase) this.room.meet(this.partners())
-    const worker = run ? workerOf(run, this.room.selfId) : -1
-    if (run && worker >= 0 && run.workers !== before?.workers)
-      this.storage?.setItem(WORKER_KEY, JSON.stringify({ run: run.run, worker } satisfies About['before']))
-    this.report(() => this.worker.follow(run, this.about.busy))
+    // A tab that has lost the room has an empty plan, so this also stops its worker.
+    if (status !== previousStatus) this.worker.followPlan(status, { isBusy: this.about.busy })
+    this.worker.check()
+    this.host.check()
+    this.publishState()
   }
 
-  /** Returns the tabs with which this page's worker exchanges in the run, including those that it will need once all newcomers have joined. */
-  private partners(): PeerId[] {
-    const { run } = this.plan
-    if (!run || !isActive(run)) return []
-    const of = (roster: Roster) => partnersOf(run.config, roster, this.room.selfId)
-    return [...new Set([...of(run.roster), ...of(rosterToCome(run))])]
+  private publishState(): void {
+    const { run } = this.state
+    const next = this.buildState()
+    const hasLeftRoom = this.room.getState().phase === 'left'
+    // The run stays on screen, although it is no longer in this tab's plan.
+    this.state =
+      hasLeftRoom && run
+        ? { ...this.state, run: { ...run, phase: 'stopped', message: 'This tab has left the room.' }, tabs: next.tabs }
+        : next
+    for (const listener of this.stateListeners) listener(this.state)
   }
 
-  /** True if this page reaches all partners of its worker. If the worker is still joining, these are its future partners. */
-  private get linked(): boolean {
-    const { run } = this.plan
-    if (!run) return false
-    const { selfId } = this.room
-    const roster = run.roster.members.includes(selfId) ? run.roster : rosterToCome(run)
-    return this.room.reaches(partnersOf(run.config, roster, selfId))
-  }
-
-  /** Messages are lost with their connection. Once it is back, all workers must begin their round again. */
-  private checkWorker(): void {
-    const { run } = this.plan
-    if (!run || !this.worker.run) return
-    const linked = this.linked
-    this.report(() => {
-      this.worker.checkProgress(linked)
-      if (this.worker.report?.facts && !linked && run.roster.members.includes(this.room.selfId)) this.cut = true
-      if (!this.cut || !linked) return
-      this.cut = false
-      this.worker.renewRoster('its connection to another worker was lost, and is back.')
-    })
-  }
-
-  private nameOf = (id: PeerId | null): string => this.room.getState().tabs.find((member) => member.id === id)?.name ?? 'Another tab'
-
-  // --- the snapshot ---
-
-  private changed(): void {
-    this.state = this.snapshot(this.room.getState())
-    this.stateListeners.forEach((listener) => listener(this.state))
-  }
-
-  private snapshot(room: RoomState): CoordinatorState {
-    const { run: status, ...plan } = this.plan
-    const tabs = new Map(room.tabs.map(({ id, about }) => [id, this.fields.aboutOf(about)]))
-    if (room.phase === 'left' && this.state?.run)
-      return { ...this.state, run: { ...this.state.run, phase: 'stopped', message: 'This tab has left the room.' }, tabs }
-    if (!status || status.run === this.forgotten) return { run: null, roster: null, participates: false, until: null, tabs, ...plan }
-    const { run: id, config, phase, workers, roster, coming, until, message, facts } = status
-    return {
-      run: {
-        id,
-        config,
-        phase,
-        workers: workers.map((worker) => ({
-          ...worker,
-          lost: !roster.members.includes(worker.id),
-          coming: coming.some((other) => other.id === worker.id),
-        })),
-        shards: facts?.shards ?? null,
-        parameters: facts?.parameters ?? null,
-        message,
-        simulation: null,
-      },
-      roster,
-      participates: roster.members.includes(room.selfId) && this.worker.report?.run === id,
-      until,
-      tabs,
-      ...plan,
-    }
+  private buildState(): CoordinatorState {
+    const { run: status, ...restOfPlan } = this.plan
+    const tabs = new Map(this.room.getState().tabs.map(({ id, about }) => [id, this.fields.readAbout(about)]))
+    if (!status || status.run === this.forgottenRunId)
+      return { ...restOfPlan, tabs, run: null, roster: null, participates: false, until: null }
+    const { roster, until } = status
+    const participates = roster.members.includes(this.room.selfId) && this.worker.lastRunId === status.run
+    return { ...restOfPlan, tabs, run: toRunState(status), roster, participates, until }
   }
 }

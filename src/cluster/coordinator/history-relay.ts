@@ -3,17 +3,17 @@
  * in small parts, so that nobody's training has to wait.
  */
 
-import { inOrder, type MetricEvent } from '../../engine/index.ts'
+import { type MetricEvent, sortEvents } from '../../engine/index.ts'
 import { inParts, type PeerId, type Room } from '../../p2p/index.ts'
 import { readEvents } from './metrics-relay.ts'
-import { planOf, type RunMessage } from './plan.ts'
+import { type RunMessage, readRoomPlan } from './plan.ts'
 
 /** Training continues in the meantime, so each flush sends only one small part to each of a few tabs. */
 const PART = { maxItems: 250, maxBytes: 50_000 }
 const READERS_AT_ONCE = 4
 /** After this time without a part, a tab asks again, because the host may have changed. */
-const PATIENCE_MS = 5_000
-const MAX_ASKS = 6
+const RETRY_AFTER_MS = 5_000
+const MAX_REQUESTS = 6
 /** Largest number of events accepted. It leaves room for several answers of which only the last one was complete. */
 const MAX_EVENTS = 30_000
 /** Significant digits of numbers that are not whole: more than any chart shows. */
@@ -24,7 +24,7 @@ type HistoryPart = Extract<RunMessage, { type: 'history' }>
 export class HistoryRelay {
   private history = new RunHistory()
   /** Set if this page has missed the beginning of the run. `events` are those that it has received so far. */
-  private wanted: { run: string; from: PeerId | null; heardAtMs: number; asks: number; events: MetricEvent[] } | null = null
+  private pendingRequest: { run: string; from: PeerId | null; heardAtMs: number; asks: number; events: MetricEvent[] } | null = null
   /** Parts that have yet to be sent to each tab that has asked. */
   private readonly parts = new Map<PeerId, HistoryPart[]>()
 
@@ -37,7 +37,7 @@ export class HistoryRelay {
   begin(run: string | undefined, missed: boolean): void {
     this.history = new RunHistory()
     this.parts.clear()
-    this.wanted = run && missed ? { run, from: null, heardAtMs: Number.NEGATIVE_INFINITY, asks: 0, events: [] } : null
+    this.pendingRequest = run && missed ? { run, from: null, heardAtMs: Number.NEGATIVE_INFINITY, asks: 0, events: [] } : null
   }
 
   add(events: MetricEvent[]): void {
@@ -46,7 +46,7 @@ export class HistoryRelay {
 
   /** Must be called a few times per second. */
   flush(): void {
-    this.ask()
+    this.requestIfDue()
     for (const [id, parts] of [...this.parts].slice(0, READERS_AT_ONCE)) {
       const part = parts.shift()
       if (part) this.room.send(id, part)
@@ -54,57 +54,58 @@ export class HistoryRelay {
     }
   }
 
-  private ask(): void {
-    const wanted = this.wanted
-    if (!wanted || performance.now() - wanted.heardAtMs < PATIENCE_MS) return
+  private requestIfDue(): void {
+    const request = this.pendingRequest
+    if (!request || performance.now() - request.heardAtMs < RETRY_AFTER_MS) return
     const { hostId, formerHostId, selfId } = this.room.getState()
     const from = hostId === selfId ? formerHostId : hostId
-    if (from === null || wanted.asks === MAX_ASKS) return
+    if (from === null || request.asks === MAX_REQUESTS) return
     // A host with many newcomers continues where it was, so the events so far remain valid.
-    const events = from === wanted.from ? wanted.events : []
-    this.wanted = { ...wanted, from, heardAtMs: performance.now(), asks: wanted.asks + 1, events }
-    this.room.send(from, { type: 'askHistory', run: wanted.run } satisfies RunMessage)
+    const events = from === request.from ? request.events : []
+    this.pendingRequest = { ...request, from, heardAtMs: performance.now(), asks: request.asks + 1, events }
+    this.room.send(from, { type: 'askHistory', run: request.run } satisfies RunMessage)
   }
 
   /** Called when another tab has missed the beginning of the run. */
   answer(to: PeerId, run: string): void {
-    if (!this.parts.has(to) && planOf(this.room.getState()).run?.run === run) this.parts.set(to, partsOf(run, this.history.events()))
+    if (!this.parts.has(to) && readRoomPlan(this.room.getState()).run?.run === run)
+      this.parts.set(to, splitHistory(run, this.history.events()))
   }
 
   /** Handles a part. Returns false for one that no tab would send. */
   receive(from: PeerId, { run, fields, rows, last }: HistoryPart): boolean {
-    const wanted = this.wanted
-    const status = planOf(this.room.getState()).run
+    const request = this.pendingRequest
+    const status = readRoomPlan(this.room.getState()).run
     // A part of an earlier answer may arrive late.
-    if (!status || !wanted || wanted.from !== from || wanted.run !== run) return true
+    if (!status || !request || request.from !== from || request.run !== run) return true
     const sent = rows.map((row) => Object.fromEntries(fields.map((field, i) => [field, row[i]])))
     const events = readEvents(status, sent)
-    if (!events || wanted.events.length > MAX_EVENTS) return false
-    wanted.events.push(...events)
-    wanted.heardAtMs = performance.now()
+    if (!events || request.events.length > MAX_EVENTS) return false
+    request.events.push(...events)
+    request.heardAtMs = performance.now()
     if (!last) return true
-    this.wanted = null
-    const since = this.history.events()
+    this.pendingRequest = null
+    const liveEvents = this.history.events()
     this.history = new RunHistory()
-    this.add(inOrder([...wanted.events, ...since]))
-    this.onHistory(wanted.events)
+    this.add(sortEvents([...request.events, ...liveEvents]))
+    this.onHistory(request.events)
     return true
   }
 }
 
 /** Returns the events as tables, which contain the names of the fields only once. */
-export function partsOf(run: string, events: MetricEvent[]): HistoryPart[] {
+export function splitHistory(run: string, events: MetricEvent[]): HistoryPart[] {
   const parts: HistoryPart[] = []
   for (const type of new Set(events.map((event) => event.type))) {
     const ofType = events.filter((event) => event.type === type)
     const fields = Object.keys(ofType[0])
-    const rows = ofType.map((event) => fields.map((field) => rounded(event[field as keyof MetricEvent])))
+    const rows = ofType.map((event) => fields.map((field) => roundNumbers(event[field as keyof MetricEvent])))
     for (const some of inParts(rows, PART)) parts.push({ type: 'history', run, fields, rows: some, last: false })
   }
   return [...parts, { type: 'history', run, fields: [], rows: [], last: true }]
 }
 
-const rounded = (value: unknown): unknown =>
+const roundNumbers = (value: unknown): unknown =>
   JSON.parse(
     JSON.stringify(value, (_, part) => (typeof part === 'number' && !Number.isInteger(part) ? Number(part.toPrecision(DIGITS)) : part)),
   )
@@ -120,9 +121,9 @@ const MAX_OTHERS = 500
 
 /** All measurements of a run since it began. More and more steps are left out as the run grows. */
 export class RunHistory {
-  private readonly steps = new Sample(MAX_STEPS)
-  private readonly evaluations = new Sample(MAX_EVALUATIONS)
-  private readonly sketches = new Sample(MAX_SKETCHES)
+  private readonly steps = new ThinnedEvents(MAX_STEPS)
+  private readonly evaluations = new ThinnedEvents(MAX_EVALUATIONS)
+  private readonly sketches = new ThinnedEvents(MAX_SKETCHES)
   private others: MetricEvent[] = []
 
   add(event: MetricEvent): void {
@@ -138,13 +139,13 @@ export class RunHistory {
   }
 }
 
-type StepOf = Extract<MetricEvent, { type: 'step' | 'evaluation' | 'sketch' }>
+type EventWithStep = Extract<MetricEvent, { type: 'step' | 'evaluation' | 'sketch' }>
 
 /**
  * Events of some steps at about equal distances. Each of these steps has the events of all workers, because a mean over changing workers would jump.
  */
-class Sample {
-  private byStep = new Map<number, StepOf[]>()
+class ThinnedEvents {
+  private byStep = new Map<number, EventWithStep[]>()
   private count = 0
   /** The first step that is far enough from the last one kept. */
   private next = 0
@@ -152,17 +153,17 @@ class Sample {
 
   constructor(readonly limit: number) {}
 
-  add(event: StepOf): void {
-    let same = this.byStep.get(event.step)
-    if (!same) {
+  add(event: EventWithStep): void {
+    let eventsOfStep = this.byStep.get(event.step)
+    if (!eventsOfStep) {
       // The first worker to reach a step decides whether it is kept.
       if (event.step < this.next) return
-      same = []
-      this.byStep.set(event.step, same)
+      eventsOfStep = []
+      this.byStep.set(event.step, eventsOfStep)
       this.next = event.step + Math.max(1, this.distance)
     }
-    if (same.some(({ rank }) => rank === event.rank)) return
-    same.push(event)
+    if (eventsOfStep.some(({ rank }) => rank === event.rank)) return
+    eventsOfStep.push(event)
     if (++this.count > this.limit) this.thin()
   }
 

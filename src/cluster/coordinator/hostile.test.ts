@@ -6,7 +6,7 @@ import type { Room } from '../../p2p/index.ts'
 import type { Forger } from '../../p2p/room/room-world.fixture.ts'
 import { evaluationEvent, stepEvent } from '../results/events.fixture.ts'
 import { config, facts, freshWorld, type Page, phases } from './coordinator-world.fixture.ts'
-import { nothingSaid, planOf } from './plan.ts'
+import { initialAbout, readRoomPlan } from './plan.ts'
 
 type Message = Parameters<Forger['say']>[1]
 
@@ -102,7 +102,7 @@ async function scene(place: Place): Promise<{ pages: Page[]; forger: Forger }> {
   const [host] = pages
   const forger = await world.rooms.forger()
   if (place !== 'a stranger') await forger.join(host.room)
-  if (place === 'a watcher') host.coordinator.decide({ assignment: { order: [], sitOut: [forger.own.id] } })
+  if (place === 'a watcher') host.coordinator.changePlan({ assignment: { order: [], sitOut: [forger.own.id] } })
   if (place === 'one who was removed') host.room.dismiss(forger.own.id)
   await world.settle()
   await world.start(host)
@@ -148,7 +148,7 @@ describe.each<Place>(['a stranger', 'a watcher', 'a worker', 'one who was remove
     await host.coordinator.stop()
     await world.settle()
     expect(phases(pages)).toEqual(['stopped', 'stopped', 'stopped'])
-    host.coordinator.decide({ assignment: { order: [], sitOut: [forger.own.id] } })
+    host.coordinator.changePlan({ assignment: { order: [], sitOut: [forger.own.id] } })
     await world.start(host)
     expect(phases(pages)).toEqual(['preparing', 'preparing', 'preparing'])
     forger.leave()
@@ -168,13 +168,13 @@ it('a page with a newer version of the lab stays, and what only that version kno
   await say({ type: 'history', run: host.run, fields: ['type', 'rank'], rows: [['battery', rank]], last: true })
   await say({ type: 'wave', to: 'all' })
   await say({ type: 'ask', id: 1, ask: { type: 'fastForward', steps: 5 } })
-  await forger.say(host.room, { type: 'tab', tab: { ...tab, about: { ...nothingSaid, mood: 'good' } }, report: null })
+  await forger.say(host.room, { type: 'tab', tab: { ...tab, about: { ...initialAbout, mood: 'good' } }, report: null })
   await world.settle()
   expect(world.rooms.offenses[0]).toEqual([])
   expect(host.heard).toEqual([`step ${rank}`])
   const answer = forger.heard.get(host.id)?.findLast((message) => message.type === 'app' && 'error' in (message.body as object))
   expect(answer).toMatchObject({ body: { type: 'answer', id: 1, error: expect.stringMatching(/^The host has an older version/) } })
-  expect(host.state.tabs.get(forger.own.id)).toEqual(nothingSaid)
+  expect(host.state.tabs.get(forger.own.id)).toEqual(initialAbout)
 
   await say({ type: 'ask', id: 2, ask: { kind: 'start' } })
   expect(world.rooms.offenses[0]).toEqual([expect.stringMatching(/it sent a message about runs that makes no sense/)])
@@ -219,7 +219,7 @@ describe('a changed worker on a slow network', () => {
   }
 
   const blame = ({ coordinator, run }: Page, { id }: Page, again = false) =>
-    coordinator.onWorker({ type: 'stalled', run, stall: { roster: 1, peers: [id], overdue: true, again } })
+    coordinator.onWorkerEvent({ type: 'stalled', run, stall: { roster: 1, peers: [id], overdue: true, again } })
 
   it.each([2, 4])('that reports the last step delays a pause by 20 s at most; workers: %i', async (workers) => {
     const { pages, changed } = await underWay(workers)
@@ -287,7 +287,7 @@ describe('a changed worker on a slow network', () => {
     await world.settle(4_000)
     const [standIn, other] = pages[1].room.isHost ? [pages[1], pages[2]] : [pages[2], pages[1]]
     expect(other.state).toMatchObject({ phase: 'running', roster: { number: 2 } })
-    const plan = planOf(standIn.room.getState())
+    const plan = readRoomPlan(standIn.room.getState())
     standIn.room.decide({ ...plan, lesson: { id: 'mischief', code: null, step: 0, trial: 0 }, run: { ...plan.run, run: 'another-run' } })
     await world.settle(1_000)
     expect(other.state).toMatchObject({ lesson: null, phase: 'idle' })

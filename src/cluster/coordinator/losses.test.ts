@@ -118,7 +118,7 @@ it('blames nobody who was host until now for passing on what others have measure
 describe('a new view of the same workers', () => {
   it.each([0, 1])('is made when the device of one (%i) was lost, and everybody is told', async (which) => {
     const pages = await world.running(2)
-    pages[which].coordinator.onWorker({ type: 'renewRoster', run: pages[which].run, message: 'the device was lost.' })
+    pages[which].coordinator.onWorkerEvent({ type: 'renewRoster', run: pages[which].run, message: 'the device was lost.' })
     await world.settle()
     const message = `Tab ${which + 1}: the device was lost.`
     for (const page of pages) {
@@ -182,7 +182,9 @@ describe('whoever goes', () => {
         async (count, leavers, hostSitsOut) => {
           world.begin()
           let left = await world.join(count)
-          left[0].coordinator.decide({ assignment: { order: left.map(({ id }) => id).reverse(), sitOut: hostSitsOut ? [left[0].id] : [] } })
+          left[0].coordinator.changePlan({
+            assignment: { order: left.map(({ id }) => id).reverse(), sitOut: hostSitsOut ? [left[0].id] : [] },
+          })
           await world.start(left[0])
           await world.allReady(left)
           const workersLeft = () => left.filter((page) => page.state.participates)

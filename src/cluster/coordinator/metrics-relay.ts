@@ -6,16 +6,16 @@
 
 import { imagesOf, type MetricEvent, metricEvent, readMetricEvent, type StepEvent } from '../../engine/index.ts'
 import { inParts, isNewTo, type PeerId, type Room } from '../../p2p/index.ts'
-import { planOf, type RunMessage, type RunStatus } from './plan.ts'
-import { workerOf } from './workers.ts'
+import { type RunMessage, type RunStatus, readRoomPlan } from './plan.ts'
+import { findWorkerNumber } from './workers.ts'
 
 const EVENTS_PER_MESSAGE = 500
 /** Largest number of workers with which every tab receives every step. In larger runs only the host does. */
-const SMALL_RUN = 8
+const MAX_WORKERS_WITH_ALL_STEPS = 8
 /** With 40 workers, one step per second is passed on. */
 const PAUSE_MS_PER_WORKER = 25
 /** For this long after a change of host, the former host may still pass on metrics of others. They are ignored, but it is not accused. */
-const MOVING_MS = 10_000
+const HOST_CHANGE_GRACE_MS = 10_000
 
 export class MetricsRelay {
   private readonly handlers = new Set<(events: MetricEvent[]) => void>()
@@ -24,15 +24,15 @@ export class MetricsRelay {
   /** Number of gradient steps done, by worker. */
   private steps = new Map<number, number>()
   /** On the host: whether each step is passed on. `heldBack` has the last step of each worker that was not passed on. */
-  private chosen = new Map<number, boolean>()
-  private choseAtMs = Number.NEGATIVE_INFINITY
+  private relayedSteps = new Map<number, boolean>()
+  private relayedAtMs = Number.NEGATIVE_INFINITY
   private heldBack = new Map<number, StepEvent>()
   /** The last step event of each worker. */
   private latest = new Map<number, StepEvent>()
   /** On the host: the tabs present at the last check. `newcomers` are those that were new then. */
   private present = new Set<PeerId>()
   private newcomers: PeerId[] = []
-  private movedAtMs = Number.NEGATIVE_INFINITY
+  private becameHostAtMs = Number.NEGATIVE_INFINITY
 
   constructor(private readonly room: Room) {}
 
@@ -42,7 +42,7 @@ export class MetricsRelay {
   }
 
   /** Returns the number of gradient steps that a worker has reported. */
-  stepOf(worker: number): number {
+  getReportedStep(worker: number): number {
     return this.steps.get(worker) ?? 0
   }
 
@@ -50,8 +50,8 @@ export class MetricsRelay {
   reset(): void {
     this.outbox = []
     this.steps.clear()
-    this.chosen.clear()
-    this.choseAtMs = Number.NEGATIVE_INFINITY
+    this.relayedSteps.clear()
+    this.relayedAtMs = Number.NEGATIVE_INFINITY
     this.heldBack.clear()
     this.latest.clear()
   }
@@ -60,55 +60,56 @@ export class MetricsRelay {
    * Called on the host at intervals: tells newcomers how far each worker is. This is needed only during a pause, because otherwise the next step
    * tells them.
    */
-  greet(): void {
+  updateNewcomers(): void {
     const { tabs, selfId } = this.room.getState()
-    const { run } = planOf(this.room.getState())
+    const { run } = readRoomPlan(this.room.getState())
     // They joined before the last check, so they know the run by now.
     if (run?.phase === 'paused')
       for (const id of this.newcomers)
-        if (id !== selfId) for (const message of messagesOf(run.run, [...this.latest.values()])) this.room.send(id, message)
+        if (id !== selfId) for (const message of splitIntoMessages(run.run, [...this.latest.values()])) this.room.send(id, message)
     this.newcomers = tabs.flatMap(({ id }) => (this.present.has(id) ? [] : [id]))
     this.present = new Set(tabs.map(({ id }) => id))
   }
 
   /** Called when this page has become host during a run. */
-  onMoved(): void {
-    this.movedAtMs = performance.now()
+  onBecameHost(): void {
+    this.becameHostAtMs = performance.now()
   }
 
   /** Takes events of this page's own worker. */
-  take(events: MetricEvent[]): void {
-    this.count(events)
-    this.tell(events.filter((event) => !this.hearsFromHost(event)))
-    this.passOn(events)
+  addOwnEvents(events: MetricEvent[]): void {
+    this.recordSteps(events)
+    this.notifyHandlers(events.filter((event) => !this.isTakenFromHost(event)))
+    this.queueForSending(events)
   }
 
   /** Takes events from another tab. */
   receive(from: PeerId, id: string, events: readonly unknown[]): void {
-    const { run } = planOf(this.room.getState())
+    const { run } = readRoomPlan(this.room.getState())
     if (run?.run !== id) return
-    const own = workerOf(run, this.room.selfId)
-    const sender = workerOf(run, from)
-    const read = readEvents(run, events)
+    const ownWorker = findWorkerNumber(run, this.room.selfId)
+    const sender = findWorkerNumber(run, from)
+    const parsedEvents = readEvents(run, events)
     // A tab may report only its own worker; the host passes on the reports of all.
-    const isTheirs = (event: MetricEvent) => !this.room.isHost || event.rank === sender
-    const isMoving = performance.now() - this.movedAtMs < MOVING_MS
-    if (!read || !(isMoving || read.every(isTheirs))) return this.room.accuse(from, 'it sent metrics that cannot be')
-    const news = read.filter(isTheirs)
-    this.count(news)
-    this.tell(news.filter((event) => event.rank !== own || this.hearsFromHost(event)))
-    if (this.room.isHost) this.passOn(news)
+    const isAllowedFromSender = (event: MetricEvent) => !this.room.isHost || event.rank === sender
+    const hasHostJustChanged = performance.now() - this.becameHostAtMs < HOST_CHANGE_GRACE_MS
+    if (!parsedEvents || !(hasHostJustChanged || parsedEvents.every(isAllowedFromSender)))
+      return this.room.accuse(from, 'it sent metrics that cannot be')
+    const acceptedEvents = parsedEvents.filter(isAllowedFromSender)
+    this.recordSteps(acceptedEvents)
+    this.notifyHandlers(acceptedEvents.filter((event) => event.rank !== ownWorker || this.isTakenFromHost(event)))
+    if (this.room.isHost) this.queueForSending(acceptedEvents)
   }
 
   /** Sends the collected events. */
   send(): void {
     const state = this.room.getState()
-    const { run } = planOf(state)
+    const { run } = readRoomPlan(state)
     // After a change of host, the events wait for the channel to the new one. It accepts only those of this page's own worker.
     if (!run || !state.hostId || !this.room.reaches([state.hostId])) return
-    const own = workerOf(run, state.selfId)
-    const events = this.outbox.splice(0).filter(({ rank }) => this.room.isHost || rank === own)
-    for (const message of messagesOf(run.run, events)) {
+    const ownWorker = findWorkerNumber(run, state.selfId)
+    const events = this.outbox.splice(0).filter(({ rank }) => this.room.isHost || rank === ownWorker)
+    for (const message of splitIntoMessages(run.run, events)) {
       if (this.room.isHost) this.room.broadcast(message)
       else this.room.send(state.hostId, message)
     }
@@ -121,11 +122,11 @@ export class MetricsRelay {
     this.send()
   }
 
-  private count(events: MetricEvent[]): void {
-    for (const event of events) this.steps.set(event.rank, Math.max(this.stepOf(event.rank), stepOf(event)))
+  private recordSteps(events: MetricEvent[]): void {
+    for (const event of events) this.steps.set(event.rank, Math.max(this.getReportedStep(event.rank), readStep(event)))
   }
 
-  private tell(events: MetricEvent[]): void {
+  private notifyHandlers(events: MetricEvent[]): void {
     if (events.length > 0) this.handlers.forEach((handler) => handler(events))
   }
 
@@ -133,18 +134,18 @@ export class MetricsRelay {
    * If a tab receives only some steps of the others, it also takes its own worker's steps from the host. Otherwise a mean would be over one worker at
    * some steps and over all at others.
    */
-  private hearsFromHost({ type }: MetricEvent): boolean {
-    return type === 'step' && !this.room.isHost && this.workers > SMALL_RUN
+  private isTakenFromHost({ type }: MetricEvent): boolean {
+    return type === 'step' && !this.room.isHost && this.workerCount > MAX_WORKERS_WITH_ALL_STEPS
   }
 
-  private get workers(): number {
-    return planOf(this.room.getState()).run?.workers.length ?? 0
+  private get workerCount(): number {
+    return readRoomPlan(this.room.getState()).run?.workers.length ?? 0
   }
 
-  private passOn(events: MetricEvent[]): void {
+  private queueForSending(events: MetricEvent[]): void {
     for (const event of events) {
       if (event.type === 'step') this.latest.set(event.rank, event)
-      if (event.type === 'step' && this.room.isHost && !this.isChosen(event.step)) {
+      if (event.type === 'step' && this.room.isHost && !this.isRelayedStep(event.step)) {
         this.heldBack.set(event.rank, event)
         continue
       }
@@ -156,15 +157,15 @@ export class MetricsRelay {
   }
 
   /** Decided when the first worker has done a step, and then the same for all workers. */
-  private isChosen(step: number): boolean {
-    const workers = this.workers
-    if (workers <= SMALL_RUN) return true
-    let chosen = this.chosen.get(step)
+  private isRelayedStep(step: number): boolean {
+    const workers = this.workerCount
+    if (workers <= MAX_WORKERS_WITH_ALL_STEPS) return true
+    let chosen = this.relayedSteps.get(step)
     if (chosen === undefined) {
       const nowMs = performance.now()
-      chosen = nowMs - this.choseAtMs >= workers * PAUSE_MS_PER_WORKER
-      if (chosen) this.choseAtMs = nowMs
-      this.chosen.set(step, chosen)
+      chosen = nowMs - this.relayedAtMs >= workers * PAUSE_MS_PER_WORKER
+      if (chosen) this.relayedAtMs = nowMs
+      this.relayedSteps.set(step, chosen)
     }
     return chosen
   }
@@ -174,7 +175,7 @@ export class MetricsRelay {
 export function readEvents({ workers, config }: RunStatus, sent: readonly unknown[]): MetricEvent[] | null {
   const known = sent.filter((event) => !isNewTo(metricEvent, event))
   const events = known.map(readMetricEvent).filter((event) => event !== null)
-  if (events.length < known.length || events.some((event) => event.rank >= workers.length || stepOf(event) > config.steps)) return null
+  if (events.length < known.length || events.some((event) => event.rank >= workers.length || readStep(event) > config.steps)) return null
   // Classes that the run does not have are cut off, not refused: a host of an older version passes them on in good faith.
   const classes = imagesOf(config).classNames.length
   return events.map((event) =>
@@ -190,8 +191,8 @@ export function readEvents({ workers, config }: RunStatus, sent: readonly unknow
 }
 
 /** An evaluation has two numbers for each class, so it is not enough to limit the number of events. */
-const messagesOf = (run: string, events: MetricEvent[]): RunMessage[] =>
+const splitIntoMessages = (run: string, events: MetricEvent[]): RunMessage[] =>
   inParts(events, { maxItems: EVENTS_PER_MESSAGE }).map((part) => ({ type: 'metrics', run, events: part }))
 
 /** Returns the number of gradient steps that the worker had done at this event. */
-const stepOf = (event: MetricEvent): number => (event.type === 'finished' ? event.steps : event.step)
+const readStep = (event: MetricEvent): number => (event.type === 'finished' ? event.steps : event.step)

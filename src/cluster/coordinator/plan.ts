@@ -7,7 +7,6 @@
 import { z } from 'zod'
 import { backendNames, measured, parseRunConfig, userDataOf } from '../../engine/index.ts'
 import { isNewTo, MAX_TABS, type RoomState } from '../../p2p/index.ts'
-import { assignmentSchema, asTheyCame } from './workers.ts'
 
 const peerId = z.string().min(1).max(80)
 const text = z.string().max(2_000)
@@ -41,7 +40,7 @@ const runStatus = z
       .array(z.object({ id: peerId, name: z.string().max(60) }))
       .min(1)
       .max(MAX_TABS),
-    /** The workers that are left, in rank order. */
+    /** The workers that train now, in rank order. Its number rises with every change of membership. */
     roster: z.object({ number: count, members: z.array(peerId).min(1).max(MAX_TABS) }),
     /** Tabs that are preparing to join the run as workers. `since` is the number of the roster when they were asked to. */
     coming: z.array(z.object({ id: peerId, since: count })).max(MAX_TABS),
@@ -63,8 +62,8 @@ const runStatus = z
     facts: runFacts.nullable(),
   })
   .refine(({ workers, roster }) => {
-    const left = roster.members.map((id) => workers.findIndex((worker) => worker.id === id))
-    return left.every((worker, i) => worker > (left[i - 1] ?? -1))
+    const workerNumbers = roster.members.map((id) => workers.findIndex((worker) => worker.id === id))
+    return workerNumbers.every((worker, i) => worker > (workerNumbers[i - 1] ?? -1))
   }, 'the roster must contain workers, in order')
   .refine(
     ({ workers, roster, coming }) => coming.every(({ id }) => workers.some((worker) => worker.id === id) && !roster.members.includes(id)),
@@ -79,6 +78,19 @@ export const shownLesson = z.object({
   step: count.max(100),
   trial: count.max(100),
 })
+
+const peerIds = z.array(peerId).max(MAX_TABS)
+
+/**
+ * Decides which rank, and so which shard, each tab gets in the next run. Tabs in `order` come first, in that order. All others follow in the order in
+ * which they joined the room. Tabs in `sitOut` keep their position but only watch. Ids of tabs that have left do no harm.
+ */
+const assignmentSchema = z.object({ order: peerIds, sitOut: peerIds })
+
+export type Assignment = z.output<typeof assignmentSchema>
+
+/** All tabs take part, in the order in which they joined. */
+export const defaultAssignment: Assignment = { order: [], sitOut: [] }
 
 const plan = z.object({
   assignment: assignmentSchema,
@@ -178,11 +190,11 @@ export type About = z.output<typeof about> & ExtraAbout
 export interface ExtraPlan extends Record<never, never> {}
 export interface ExtraAbout extends Record<never, never> {}
 export type WorkerReport = z.output<typeof report>
-export type RunAsk = z.output<typeof ask>
+export type RunRequest = z.output<typeof ask>
 export type RunMessage = z.output<typeof message>
 
-const noPlan: z.output<typeof plan> = { assignment: asTheyCame, latecomers: true, lesson: null, run: null }
-export const nothingSaid: z.output<typeof about> = {
+const emptyPlan: z.output<typeof plan> = { assignment: defaultAssignment, latecomers: true, lesson: null, run: null }
+export const initialAbout: z.output<typeof about> = {
   backend: null,
   busy: false,
   before: null,
@@ -193,20 +205,23 @@ export const nothingSaid: z.output<typeof about> = {
 }
 
 /** Whether a tab stays out of runs with this data set that others start. */
-export const keepsOut = ({ keepsTo }: Pick<About, 'keepsTo'>, dataset: unknown): boolean =>
+export const declinesRun = ({ keepsTo }: Pick<About, 'keepsTo'>, dataset: unknown): boolean =>
   keepsTo !== null && keepsTo !== userDataOf({ dataset })?.brought
 
 export const isActive = ({ phase }: { phase: RunPhase }): boolean => phase === 'preparing' || phase === 'running' || phase === 'paused'
 
-const readPlan = reader(plan, noPlan)
+/** Whether a worker waits at this step or a later one, or has finished. */
+export const hasPaused = (report: WorkerReport | null, step: number): boolean => report?.finished || (report?.pausedAt ?? -1) >= step
+
+const parsePlan = createReader(plan, emptyPlan)
 /** Returns the host's decisions about runs. */
-export const planOf = ({ phase, plan }: Pick<RoomState, 'phase' | 'plan'>) => (phase === 'joined' ? readPlan(plan) : noPlan)
-export const readAbout = reader(about, nothingSaid)
-export const readReport = reader(report, null)
+export const readRoomPlan = ({ phase, plan }: Pick<RoomState, 'phase' | 'plan'>) => (phase === 'joined' ? parsePlan(plan) : emptyPlan)
+export const readAbout = createReader(about, initialAbout)
+export const readReport = createReader(report, null)
 /** Returns null for nonsense, and 'new' for a message of a kind that only extras or other versions know. */
-export const readMessage = kindReader(message)
+export const readMessage = createKindReader(message)
 /** Like `readMessage`. */
-export const readAsk = kindReader(ask)
+export const readRequest = createKindReader(ask)
 
 /** Reads which worker a tab was, as it has stored it for the time after a reload. */
 export function readWorkerBefore(json: string | null | undefined): About['before'] {
@@ -217,23 +232,23 @@ export function readWorkerBefore(json: string | null | undefined): About['before
   }
 }
 
-function kindReader<T>(schema: z.ZodType<T> & Parameters<typeof isNewTo>[0]): (value: unknown) => T | 'new' | null {
+function createKindReader<T>(schema: z.ZodType<T> & Parameters<typeof isNewTo>[0]): (value: unknown) => T | 'new' | null {
   return (value) => schema.safeParse(value).data ?? (isNewTo(schema, value) ? 'new' : null)
 }
 
-/** Returns a function that checks each object only once, and returns `otherwise` for invalid values. */
-export function reader<T, N>(schema: z.ZodType<T>, otherwise: N): (value: unknown) => T | N {
-  return remembered((value) => schema.safeParse(value).data ?? otherwise)
+/** Returns a function that checks each object only once, and returns `fallback` for invalid values. */
+export function createReader<T, N>(schema: z.ZodType<T>, fallback: N): (value: unknown) => T | N {
+  return memoizeByObject((value) => schema.safeParse(value).data ?? fallback)
 }
 
 /** Returns a function that computes its result only once for each object. */
-export function remembered<Value, Result>(compute: (value: Value) => Result): (value: Value) => Result {
-  const known = new WeakMap<object, Result>()
-  const ofOthers = {}
+export function memoizeByObject<Value, Result>(compute: (value: Value) => Result): (value: Value) => Result {
+  const results = new WeakMap<object, Result>()
+  const keyOfNonObjects = {}
   return (value) => {
     // Whatever is no object means the same to all schemas here.
-    const key = typeof value === 'object' && value !== null ? value : ofOthers
-    if (!known.has(key)) known.set(key, compute(value))
-    return known.get(key) as Result
+    const key = typeof value === 'object' && value !== null ? value : keyOfNonObjects
+    if (!results.has(key)) results.set(key, compute(value))
+    return results.get(key) as Result
   }
 }

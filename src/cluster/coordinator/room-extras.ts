@@ -4,10 +4,10 @@
  */
 
 import type { z } from 'zod'
-import type { DataChoice } from '../../engine/index.ts'
+import { type DataChoice, userDataOf } from '../../engine/index.ts'
 import type { RoomState } from '../../p2p/index.ts'
 import type { Tab } from '../tab/tab.ts'
-import { type About, planOf, type RoomPlan, readAbout, reader, remembered } from './plan.ts'
+import { type About, createReader, memoizeByObject, type RoomPlan, type RunRequest, readAbout, readRequest, readRoomPlan } from './plan.ts'
 
 export interface RoomExtra {
   /** What each tab says about itself. */
@@ -38,36 +38,61 @@ export interface HostRequest<Ask = unknown> {
   answer(ask: Ask, plan: RoomPlan): Partial<RoomPlan> | string
 }
 
+export type ParsedRequest =
+  | { kind: 'run'; request: RunRequest }
+  | { kind: 'extra'; request: unknown; handler: HostRequest }
+  /** It has a type that only newer releases know. */
+  | { kind: 'unknown' }
+  | { kind: 'invalid' }
+
 /** Reads the room's document with the fields of the core and of all extras. Each object is checked only once. */
 export class RoomFields {
-  readonly aboutOf: (said: unknown) => About
-  private readonly ofExtras: (decided: unknown) => Partial<RoomPlan>
+  readonly readAbout: (about: unknown) => About
+  private readonly readPlanOfExtras: (decided: unknown) => Partial<RoomPlan>
 
   constructor(readonly extras: readonly RoomExtra[]) {
-    const abouts = readerOf(extras.map(({ about }) => about))
-    this.aboutOf = remembered((said) => ({ ...abouts(said), ...readAbout(said) }) as About)
-    this.ofExtras = readerOf(extras.map(({ plan }) => plan))
+    const readAboutOfExtras = combineReaders(extras.map(({ about }) => about))
+    this.readAbout = memoizeByObject((about) => ({ ...readAboutOfExtras(about), ...readAbout(about) }) as About)
+    this.readPlanOfExtras = combineReaders(extras.map(({ plan }) => plan))
   }
 
-  planOf(state: Pick<RoomState, 'phase' | 'plan'>): RoomPlan {
-    return { ...this.ofExtras(state.phase === 'joined' ? state.plan : null), ...planOf(state) } as RoomPlan
+  get initialAbout(): About {
+    return this.readAbout(undefined)
+  }
+
+  readPlan(state: Pick<RoomState, 'phase' | 'plan'>): RoomPlan {
+    return { ...this.readPlanOfExtras(state.phase === 'joined' ? state.plan : null), ...readRoomPlan(state) } as RoomPlan
   }
 
   /** A tab that stands in as host of a locked room keeps the run going. It can start no other one, and decides nothing else. */
-  keptPlan = (owners: unknown, standIns: unknown): RoomPlan => {
-    const [kept, { run }] = [owners, standIns].map((plan) => this.planOf({ phase: 'joined', plan }))
-    return { ...kept, run: run && run.run === kept.run?.run ? { ...run, config: kept.run.config } : null }
+  restrictStandInPlan = (ownerPlan: unknown, standInPlan: unknown): RoomPlan => {
+    const plan = this.readPlan({ phase: 'joined', plan: ownerPlan })
+    const { run } = this.readPlan({ phase: 'joined', plan: standInPlan })
+    if (!run || run.run !== plan.run?.run) return { ...plan, run: null }
+    return { ...plan, run: { ...run, config: plan.run.config } }
   }
 
-  requestOf(type: string): HostRequest | undefined {
-    return this.extras.find(({ requests = {} }) => Object.hasOwn(requests, type))?.requests?.[type]
+  parseRequest(unchecked: unknown): ParsedRequest {
+    const request = readRequest(unchecked)
+    if (request === null) return { kind: 'invalid' }
+    if (request !== 'new') return { kind: 'run', request }
+    const { type } = unchecked as { type: string }
+    const handler = this.extras.find(({ requests = {} }) => Object.hasOwn(requests, type))?.requests?.[type]
+    if (!handler) return { kind: 'unknown' }
+    const { success, data } = handler.schema.safeParse(unchecked)
+    return success ? { kind: 'extra', request: data, handler } : { kind: 'invalid' }
+  }
+
+  /** For a run with user data, a tab must have enough of it, or a shard from a script. */
+  hasDataFor(run: DataChoice, about: About): boolean {
+    return !userDataOf(run) || about.hasShard || this.extras.some((extra) => extra.hasDataFor?.(run, about))
   }
 }
 
-function readerOf<Whole>(all: (Fields<Whole> | undefined)[]): (value: unknown) => Partial<Whole> {
-  const readers = all.flatMap((fields) => (fields ? [reader(fields.schema, fields.initial)] : []))
+function combineReaders<Whole>(all: (Fields<Whole> | undefined)[]): (value: unknown) => Partial<Whole> {
+  const readers = all.flatMap((fields) => (fields ? [createReader(fields.schema, fields.initial)] : []))
   return (value) => Object.assign({}, ...readers.map((read) => read(value)))
 }
 
 /** Returns a function that makes one thing for each tab, such as a relay, and returns the same one from then on. */
-export const perTab = <Thing>(make: (tab: InRoom) => Thing): ((tab: InRoom) => Thing) => remembered(make)
+export const createOncePerTab = <Thing>(make: (tab: InRoom) => Thing): ((tab: InRoom) => Thing) => memoizeByObject(make)

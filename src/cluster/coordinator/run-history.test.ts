@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import type { MetricEvent } from '../../engine/index.ts'
 import { evaluationEvent, stepEvent } from '../results/events.fixture.ts'
 import { freshWorld } from './coordinator-world.fixture.ts'
-import { partsOf, RunHistory } from './history-relay.ts'
+import { RunHistory, splitHistory } from './history-relay.ts'
 
 const world = freshWorld()
 
@@ -29,7 +29,7 @@ it('keeps no more of a long run than of a short one, from the first step to the 
     expect(steps - (kept.at(-1) ?? 0)).toBeLessThanOrEqual(Math.max(...gaps))
     expect(Math.max(...gaps)).toBeLessThanOrEqual(2 * Math.min(...gaps) + 1)
     expect(stepsOf(events, workers - 1)).toEqual(kept)
-    const parts = partsOf('a-long-run', events)
+    const parts = splitHistory('a-long-run', events)
     const sizes = parts.map((part) => JSON.stringify(part).length)
     expect(sizes.reduce((sum, size) => sum + size)).toBeLessThan(600_000)
     expect(Math.max(...sizes)).toBeLessThan(60_000)
@@ -41,7 +41,7 @@ it('sends evaluations of many classes in messages of the same size', () => {
   const evaluations = Array.from({ length: 1_000 }, (_, i) =>
     evaluationEvent(i % 4, 1 + Math.floor(i / 4), { classAccuracy, averagedClassAccuracy: classAccuracy }),
   )
-  const parts = partsOf('cifar100', evaluations)
+  const parts = splitHistory('cifar100', evaluations)
   expect(parts.flatMap(({ rows }) => rows)).toHaveLength(1_000)
   expect(Math.max(...parts.map((part) => JSON.stringify(part).length))).toBeLessThan(60_000)
 })

@@ -1,5 +1,5 @@
 import type { BackendChoice, RunConfig } from '../../engine/index.ts'
-import type { SimulatedWorkerState } from '../simulation/simulation.ts'
+import type { SimulatedWorkerState } from '../simulation/types.ts'
 
 /**
  * A run that somebody controls, wherever its workers are: in the tabs of a room (`RunCoordinator`), or all in this tab (`SimulatedRun` in the
@@ -27,7 +27,7 @@ export interface RunState {
   id: string
   config: RunConfig
   phase: RunPhase
-  /** Each worker keeps its place in this list when others leave. */
+  /** Each worker keeps its index in this list when others leave. */
   workers: WorkerOfRun[]
   /** `shards[worker][class]` is a number of images; null until the workers are ready. */
   shards: number[][] | null
@@ -41,7 +41,7 @@ export interface RunState {
 
 export type RunPhase = 'preparing' | 'running' | 'paused' | 'finished' | 'stopped' | 'failed'
 
-/** A place in a run. */
+/** A worker has a number and a shard. Over time, different tabs may train it. */
 export interface WorkerOfRun {
   /** The tab that trains for this worker, or the last one that did. */
   id: string

@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { createMemoryNetwork, Exchange, type PeerId, type Roster, type Stall, type Transport } from '../../p2p/index.ts'
 import { expectedMean, expectedMix, InterruptedRound, randomVectors, ringMatrix } from '../../p2p/memory/swarm.fixture.ts'
+import { findSilentMembers } from './host/silent.ts'
 import type { WorkerReport } from './plan.ts'
-import { silentMembers } from './silent.ts'
 
 beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())
@@ -119,7 +119,7 @@ class Swarm {
   }
 
   private decide(): void {
-    const silent = silentMembers(this.roster, (id) => ({ stalled: this.stalls.get(id) ?? null }) as WorkerReport)
+    const silent = findSilentMembers(this.roster, (id) => ({ stalled: this.stalls.get(id) ?? null }) as WorkerReport)
     if (!silent) return
     this.rosters.push({ number: this.roster.number + 1, members: this.roster.members.filter((id) => !silent.includes(id)) })
     for (const exchange of this.exchanges) exchange.changeRoster(this.roster)

@@ -43,9 +43,9 @@ describe('starting', () => {
 
   it('with saved workers needs as many tabs, and each waits for its state', async () => {
     const [a, b] = await world.join(2)
-    expect(() => b.coordinator.restore(config, 2)).toThrow('Only the host can open a checkpoint')
-    expect(() => a.coordinator.restore(config, 3)).toThrow('The checkpoint has 3 workers, and 2 of the tabs here would train.')
-    a.coordinator.restore(config, 2)
+    expect(() => b.coordinator.startFromCheckpoint(config, 2)).toThrow('Only the host can open a checkpoint')
+    expect(() => a.coordinator.startFromCheckpoint(config, 3)).toThrow('The checkpoint has 3 workers, and 2 of the tabs here would train.')
+    a.coordinator.startFromCheckpoint(config, 2)
     await world.settle()
     for (const page of [a, b]) expect(page.orders).toMatchObject([{ type: 'prepare', joins: false, restored: true }])
   })
@@ -75,7 +75,7 @@ describe('starting', () => {
   it('tells who failed to prepare, and stops the others', async () => {
     const [a, b, c] = await world.prepared(3)
     a.ready()
-    b.coordinator.onWorker({ type: 'failed', run: b.run, message: 'the data set cifar10 is not there' })
+    b.coordinator.onWorkerEvent({ type: 'failed', run: b.run, message: 'the data set cifar10 is not there' })
     await world.settle()
     expect(phases(world.pages)).toEqual(['failed', 'failed', 'failed'])
     expect(c.state.message).toBe('Tab 2: the data set cifar10 is not there')
@@ -134,12 +134,12 @@ describe('starting', () => {
 
   it('shows progress, and names those who make none', async () => {
     const [a, b] = await world.prepared(3)
-    b.coordinator.onWorker({ type: 'progress', run: b.run, stage: 'data', fraction: 0.5 })
+    b.coordinator.onWorkerEvent({ type: 'progress', run: b.run, stage: 'data', fraction: 0.5 })
     await world.settle()
     expect(a.state.tabs.get(b.id)?.preparing).toEqual({ stage: 'data', fraction: 0.5 })
     a.ready()
     await world.settle(50_000)
-    b.coordinator.onWorker({ type: 'progress', run: b.run, stage: 'data', fraction: 0.6 })
+    b.coordinator.onWorkerEvent({ type: 'progress', run: b.run, stage: 'data', fraction: 0.6 })
     await world.settle(11_000)
     expect(phases(world.pages)).toEqual(['failed', 'failed', 'failed'])
     expect(b.state.message).toMatch(/^Not ready, and no progress for 60 s: Tab 3\./)
@@ -182,7 +182,7 @@ describe('starting', () => {
     await expect(b.coordinator.start(config)).rejects.toThrow(
       'The room is locked: only whoever locked it, and is away for a moment, can start',
     )
-    expect(() => b.coordinator.decide({ latecomers: false })).toThrow('Only the host can decide this')
+    expect(() => b.coordinator.changePlan({ latecomers: false })).toThrow('Only the host can decide this')
     const refused = expect(c.coordinator.pause()).rejects.toThrow('is away for a moment, can start, pause or stop')
     await world.settle()
     await refused
@@ -204,9 +204,9 @@ describe('starting', () => {
 describe('a page whose user is doing something else', () => {
   it('is left out of what others start, even in a locked room, but not of its own run', async () => {
     const [a, b, c] = await world.join(3)
-    for (const page of world.pages) page.coordinator.onWorker({ type: 'hello', backend })
-    b.coordinator.say({ keepsTo: 'itself' })
-    c.coordinator.say({ keepsTo: 'pictures' })
+    for (const page of world.pages) page.coordinator.onWorkerEvent({ type: 'hello', backend })
+    b.coordinator.updateAbout({ keepsTo: 'itself' })
+    c.coordinator.updateAbout({ keepsTo: 'pictures' })
     a.room.setLocked(true)
     await world.settle()
     await world.start(a)
@@ -221,7 +221,7 @@ describe('a page whose user is doing something else', () => {
 
   it('refuses runs of others while it is host', async () => {
     const [a, b] = await world.join(2)
-    a.coordinator.say({ keepsTo: 'itself' })
+    a.coordinator.updateAbout({ keepsTo: 'itself' })
     const refused = expect(b.coordinator.start(config)).rejects.toThrow('Tab 1, the host of this room, is doing something else.')
     await world.settle()
     await refused
@@ -229,7 +229,7 @@ describe('a page whose user is doing something else', () => {
 })
 
 describe('a busy page', () => {
-  const hello = (page: Page) => page.coordinator.onWorker({ type: 'hello', backend })
+  const hello = (page: Page) => page.coordinator.onWorkerEvent({ type: 'hello', backend })
 
   it('takes part all the same if another tab has locked the room', async () => {
     const [a, b] = await world.join(2)
@@ -314,7 +314,7 @@ describe('a busy page', () => {
 describe('assigning the next run', () => {
   it('gives the ranks in that order; newcomers come last', async () => {
     const [a, b, c] = await world.join(3)
-    a.coordinator.decide({ assignment: { order: [c.id, a.id, b.id], sitOut: [] } })
+    a.coordinator.changePlan({ assignment: { order: [c.id, a.id, b.id], sitOut: [] } })
     const [d] = await world.join(1)
     await world.start(d)
     const ids = [c, a, b, d].map(({ id }) => id)
@@ -331,7 +331,7 @@ describe('assigning the next run', () => {
 
   it('lets tabs sit out: they watch, also the host, which still decides', async () => {
     const [a, b, c] = await world.join(3)
-    a.coordinator.decide({ assignment: { order: [a.id, b.id, c.id], sitOut: [a.id] } })
+    a.coordinator.changePlan({ assignment: { order: [a.id, b.id, c.id], sitOut: [a.id] } })
     await world.start(a)
     for (const page of world.pages) expect(page.state).toMatchObject({ roster: { members: [b.id, c.id] }, config: { workers: 2 } })
     expect(a.state.participates).toBe(false)
@@ -354,20 +354,20 @@ describe('assigning the next run', () => {
 
   it('ends a run whose host sat out when its last worker is gone', async () => {
     const [a, b] = await world.join(2)
-    a.coordinator.decide({ assignment: { order: [], sitOut: [a.id] } })
+    a.coordinator.changePlan({ assignment: { order: [], sitOut: [a.id] } })
     await world.start(a)
     await world.allReady([b])
     await world.leave(b)
     expect(a.state).toMatchObject({ phase: 'stopped', message: 'Tab 2 is gone: it left the room. No worker of the run is left.' })
     await expect(a.coordinator.start(config)).rejects.toThrow('Nobody would train: every tab sits out the next run, or is busy.')
-    a.coordinator.decide({ assignment: { order: [], sitOut: [] } })
+    a.coordinator.changePlan({ assignment: { order: [], sitOut: [] } })
     await world.start(a)
     expect(a.state).toMatchObject({ phase: 'preparing', roster: { members: [a.id] } })
   })
 
   it('is for the host only', async () => {
     const [a, b] = await world.join(2)
-    expect(() => b.coordinator.decide({ assignment: { order: [b.id, a.id], sitOut: [] } })).toThrow(
+    expect(() => b.coordinator.changePlan({ assignment: { order: [b.id, a.id], sitOut: [] } })).toThrow(
       'Only the host can decide what the room does',
     )
   })

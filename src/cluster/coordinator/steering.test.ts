@@ -32,7 +32,7 @@ describe('pausing', () => {
     for (const [rank, page] of [a, b].entries()) {
       page.train(4)
       const events = many.map((event) => ({ ...event, rank }))
-      page.coordinator.onWorker({ type: 'metrics', run: page.run, events })
+      page.coordinator.onWorkerEvent({ type: 'metrics', run: page.run, events })
     }
     await a.coordinator.pause()
     await world.settle()
@@ -43,13 +43,13 @@ describe('pausing', () => {
 
   it('is when the host may have every worker tell its state, and nobody comes in meanwhile', async () => {
     const [a, b] = await world.running(2)
-    a.coordinator.setSaving(true)
+    a.coordinator.setSaving({ isSaving: true })
     await a.coordinator.pause()
     await world.settle()
     for (const page of world.pages) page.trainToLimit()
     await world.settle()
     expect(b.types()).toEqual(['prepare', 'go', 'runUntil'])
-    a.coordinator.setSaving(true)
+    a.coordinator.setSaving({ isSaving: true })
     await world.settle()
     for (const page of [a, b]) expect(page.types().slice(3)).toEqual(['save'])
     const late = await world.comeLate()
@@ -123,7 +123,7 @@ describe('ending', () => {
     await world.settle()
     expect(phases(world.pages)).toEqual(['finished', 'finished'])
     expect(b.heard).toEqual(['finished 0', 'finished 1'])
-    b.coordinator.reset()
+    b.coordinator.forgetEndedRun()
     expect(phases(world.pages)).toEqual(['finished', 'idle'])
     await world.start(a)
     expect(phases(world.pages)).toEqual(['preparing', 'preparing'])
@@ -131,7 +131,7 @@ describe('ending', () => {
 
   it('stops when anybody asks, and tells who', async () => {
     const [a, b, c] = await world.running(3)
-    a.coordinator.reset()
+    a.coordinator.forgetEndedRun()
     expect(a.state.phase).toBe('running')
     const stopped = c.coordinator.stop()
     await world.settle()
@@ -144,7 +144,7 @@ describe('ending', () => {
   it('goes on without a worker that fails, and fails with the last one', async () => {
     const [a, b] = await world.running(2)
     const fail = async (page: typeof a) => {
-      page.coordinator.onWorker({ type: 'failed', run: page.run, message: 'the loss is NaN: training diverged' })
+      page.coordinator.onWorkerEvent({ type: 'failed', run: page.run, message: 'the loss is NaN: training diverged' })
       await world.settle()
     }
     await fail(b)

@@ -19,17 +19,17 @@ import {
   partitionOf,
   type RunConfig,
   SHARD_SAMPLE,
+  sampleUniformly,
   shapes10,
   shifted,
-  uniformChoice,
   userDataOf,
   type WorkerData,
 } from '../../engine/index.ts'
 import { crc32 } from '../../p2p/index.ts'
-import type { DataLoader, DataPlace } from '../worker/data-loader.ts'
+import type { DataAccess, DataLoader } from '../worker/data-loader.ts'
 
 /** Returns the loader of published data sets. Each is opened once for all workers. */
-export function datasetLoader({ openDataset, loadBackbone }: DataPlace = {}): DataLoader {
+export function datasetLoader({ openDataset, loadBackbone }: DataAccess = {}): DataLoader {
   const opened = new Map<string, Promise<Dataset>>([['shapes10', Promise.resolve(shapes10)]])
   return async ({ config, worker, onProgress }) => {
     const opening = opened.get(config.dataset) ?? (userDataOf(config) ? undefined : openDataset?.(config.dataset))
@@ -109,7 +109,7 @@ async function clientData(
     classes,
     table: byteTable(dataset.manifest),
     canFlip,
-    shard: images ? { images, labels } : await clients.examplesAt(uniformChoice(labels, SHARD_SAMPLE, config.seed, worker)),
+    shard: images ? { images, labels } : await clients.examplesAt(sampleUniformly(labels, SHARD_SAMPLE, config.seed, worker)),
     clients,
     shardSize: partition.shardSize,
     test: await loadEvaluationSet(dataset, config),

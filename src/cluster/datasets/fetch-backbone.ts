@@ -7,7 +7,7 @@ import { sha256 } from '@noble/hashes/sha2.js'
 import { bytesToHex } from '@noble/hashes/utils.js'
 import { type IDBPDatabase, openDB } from 'idb'
 import { backbone, LabError, messageOf, packBackbone, sleep } from '../../engine/index.ts'
-import type { DataPlace } from '../worker/data-loader.ts'
+import type { DataAccess } from '../worker/data-loader.ts'
 import { readRetryHints, TransientError, withBackoff } from './backoff.ts'
 import { browserDatasets } from './fetch-dataset.ts'
 
@@ -138,7 +138,7 @@ async function explainNotYet(response: Response, onBytes?: OnBytes): Promise<Lab
 }
 
 /** Data sets and the backbone as a lab's server offers them. */
-export const filesAt = (datasetsUrl: string): DataPlace => ({
+export const filesAt = (datasetsUrl: string): DataAccess => ({
   openDataset: browserDatasets(datasetsUrl),
   loadBackbone: () => fetchBackbone(datasetsUrl),
 })

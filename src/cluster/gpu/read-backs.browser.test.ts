@@ -6,7 +6,8 @@ import { chooseBackend, type MetricEvent, openBackend, type RunConfigInput } fro
 import { createMemoryNetwork } from '../../p2p/index.ts'
 import { datasetLoader } from '../datasets/dataset-loader.ts'
 import { createSimulation } from '../simulation/simulation.ts'
-import { createRunWorker, type Training } from '../worker/run-worker.ts'
+import { createRunWorker } from '../worker/run-worker.ts'
+import type { Training } from '../worker/types.ts'
 import { watchDriver } from './driver.fixture.ts'
 import { expectAsOnCpu, smallRun, trained, withBatchNorm } from './small-run.fixture.ts'
 

@@ -2,12 +2,12 @@
 
 import {
   chosenOf,
+  countActiveWorkers,
   dealtImages,
   evaluationCount,
+  findPartnerKind,
+  getQuickEvaluationSizes,
   hasClients,
-  learningAtOnce,
-  partnersOf,
-  quickSizesAt,
   type RunConfig,
   type RunSpeed,
   readLayout,
@@ -21,14 +21,14 @@ import { parametersOf, secondsPerStep } from './rehearsal.ts'
 const EVALUATING = 1 / 3
 /** What all tabs of one Chromium together send over WebRTC in a second while they train (docs/benchmarks.md). */
 const BROWSER_BITS_PER_SECOND = 8 * 14e6
-/** With rounds this rare, or workers this many, a rehearsal would take long. The first costs no time worth telling anyway. */
+/** With rounds this rare, or workers this many, a rehearsal would take long. With rare rounds, communication time is negligible. */
 const MAX_REHEARSED = { stepsPerRound: 200, workers: 32 }
 
 /** The number of images that all workers together learn from. For the same model, a run's cost is proportional to it. */
 export const imagesLearned = (config: RunConfig): number =>
   hasClients(config)
     ? (config.steps / roundsPerEpoch(config)) * dealtImages(config)
-    : (config.steps * learningAtOnce(config, config.workers) + config.fineTuneSteps * config.workers) * config.batchSize
+    : (config.steps * countActiveWorkers(config, config.workers) + config.fineTuneSteps * config.workers) * config.batchSize
 
 /** Every worker tests its own model, and all workers together test the averaged model. */
 function imagesEvaluated(config: RunConfig): number {
@@ -37,7 +37,7 @@ function imagesEvaluated(config: RunConfig): number {
   // A worker tests on the fifth of its own rows that it has set aside.
   const all = heldOutImages || (layout ? layout.rows / 5 / workers : config.testImages)
   const own = Math.min(all, ownModelTests || all)
-  const quick = quickSizesAt(config, config.steps / 4)
+  const quick = getQuickEvaluationSizes(config, config.steps / 4)
   const each = quick && Math.min(all, quick.averaged) + workers * Math.min(own, quick.own)
   const count = evaluationCount(config)
   return testViews * (each ? (count - 1) * each + all + workers * own : averagedEvaluations(config) * all + count * workers * own)
@@ -45,7 +45,7 @@ function imagesEvaluated(config: RunConfig): number {
 
 /** In gossip, evaluations get a tenth of the bytes. One sends a model to everybody, and a round about two, as far as they are not compressed. */
 function averagedEvaluations(config: RunConfig): number {
-  if (config.evaluateAveraged === 'always' || partnersOf(config) !== 'neighbors') return evaluationCount(config)
+  if (config.evaluateAveraged === 'always' || findPartnerKind(config) !== 'neighbors') return evaluationCount(config)
   const modelsSent = ((2 * config.steps) / stepsPerRound(config)) * (config.valueBits / 32)
   return Math.min(evaluationCount(config), 1 + Math.floor((0.1 * modelsSent) / config.workers))
 }

@@ -4,6 +4,7 @@
  */
 
 import {
+  buildTrainedModel,
   compressedAlgorithmOf,
   compressorsOf,
   findAlgorithm,
@@ -14,11 +15,10 @@ import {
   LabError,
   loadNeeds,
   Memory,
-  modelOf,
   plainVectors,
   type RunConfig,
 } from '../../engine/index.ts'
-import { gatherSteps } from '../../p2p/index.ts'
+import { listGatherSteps } from '../../p2p/index.ts'
 
 /** Bytes that a simulation on the CPU needs. */
 export interface MemoryNeeds {
@@ -47,7 +47,7 @@ async function memoryNeeds(config: RunConfig, threads: number): Promise<MemoryNe
   const { workers, batchSize, trainImages, testImages } = config
   const { plannedBytes, MAX_KERNEL_BYTES } = await loadNeeds()
   const images = imagesOf(config)
-  const model = modelOf({ ...config, ...images })
+  const model = buildTrainedModel({ ...config, ...images })
   const vector = 4 * model.size
   const imageBytes = images.imageShape.reduce((product, size) => product * size, 1)
   const { kept, evaluated } = vectorsOf(config)
@@ -146,7 +146,7 @@ const averagesOverAll = ({ algorithm, workers }: RunConfig): boolean => workers 
 function bytesUnderWay(config: RunConfig, vector: number): number {
   const { workers, aggregation, float16 } = config
   const sent = vector * (isCompressed(config) ? shareSent(config) : float16 ? 0.5 : 1)
-  const copies = aggregation === 'all-gather' ? gatherSteps(workers).reduce((sum, { parts }) => sum + parts, 0) : 2
+  const copies = aggregation === 'all-gather' ? listGatherSteps(workers).reduce((sum, { parts }) => sum + parts, 0) : 2
   return workers * copies * sent
 }
 

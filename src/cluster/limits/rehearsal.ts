@@ -1,10 +1,10 @@
 import {
   compressedAlgorithmOf,
   compressorsOf,
+  countLocalSteps,
+  findParticipation,
   hasSecureAggregation,
   isChanging,
-  ownStepsPerRound,
-  participationAt,
   plainModelOf,
   plainVectors,
   type RunConfig,
@@ -15,7 +15,7 @@ import {
 } from '../../engine/index.ts'
 import type { LinkModel } from '../../p2p/index.ts'
 import { runQuadratic } from '../reference/quadratic-run.ts'
-import { mixingOf } from '../worker/partners.ts'
+import { createMixingSchedule } from '../worker/partners.ts'
 
 export interface Rehearsal {
   config: RunConfig
@@ -47,7 +47,7 @@ export async function secondsPerStep({ config, gradientSeconds, linksFrom }: Reh
   const slower = (bitsPerSecond?: number) => bitsPerSecond && (bitsPerSecond * dimension) / parameters
   const place = { size: dimension, seed: config.seed, worker: 0 }
   const random = randomStream(config.seed, 'rehearsal')
-  const matrixAt = mixingOf(config)
+  const matrixAt = createMixingSchedule(config)
   const isGraphChanging = isChanging(config.topology) || config.participation < 1
   const { id: _, ...hyperparameters } = config.algorithm
   const times: number[] = []
@@ -64,7 +64,7 @@ export async function secondsPerStep({ config, gradientSeconds, linksFrom }: Reh
       hyperparameters,
       ...compressorsOf(config, place),
       matrices: Array.from({ length: isGraphChanging ? ROUNDS : 1 }, (_, round) => matrixAt(workers, round)),
-      exchange: { aggregation: config.aggregation, float16: config.float16, masked: hasSecureAggregation(config) },
+      exchange: { aggregation: config.aggregation, float16: config.float16, secureAggregation: hasSecureAggregation(config) },
       time: {
         gradientSeconds,
         linksFrom(rank) {
@@ -72,8 +72,8 @@ export async function secondsPerStep({ config, gradientSeconds, linksFrom }: Reh
           return { ...link, bitsPerSecond: slower(link.bitsPerSecond), downBitsPerSecond: slower(link.downBitsPerSecond) }
         },
       },
-      ownSteps: gradientSeconds.map((_, rank) => ownStepsPerRound(config, rank)),
-      participation: (rank, step) => participationAt(config, { rank, size: workers }, step),
+      ownSteps: gradientSeconds.map((_, rank) => countLocalSteps(config, rank)),
+      participation: (rank, step) => findParticipation(config, { rank, size: workers }, step),
       learningRate: new Array<number>(steps).fill(0.01),
       weightDecay: 0,
       initial: new Array<number>(dimension).fill(0),

@@ -9,14 +9,14 @@ import {
   imagesOf,
   initialParameters,
   initialState,
-  modelOf as modelFor,
+  listTensors,
+  buildTrainedModel as modelFor,
   openBackend,
   parseRunConfig,
   randomStream,
   shapes10,
   speeches,
   type TrainedModel,
-  tensorsOf,
 } from '../../engine/index.ts'
 import { modelsWithEveryLayer } from '../../engine/models/every-layer.fixture.ts'
 import { writeOnnx } from '../../extras/models/export/onnx.ts'
@@ -153,7 +153,7 @@ it.each(modelsWithEveryLayer)('$name gives the same logits in onnxruntime', asyn
   const expected = await runner.logits(at, { images, labels: new Uint8Array(2) }, 'evaluation')
 
   const g = new OnnxGraph(model.name)
-  const values = new Map(tensorsOf(model, weights).map(({ name, values }) => [name, values]))
+  const values = new Map(listTensors(model, weights).map(({ name, values }) => [name, values]))
   const name = writeLayers(g, model, values, g.node('Transpose', ['images'], { perm: [0, 3, 1, 2] }))
   const session = await InferenceSession.create(g.file({ name: 'images', shape: model.imageShape }, { name, shape: [model.classes] }, {}))
   const { [name]: logits } = await session.run({ images: new Tensor('float32', images, [2, ...model.imageShape]) })

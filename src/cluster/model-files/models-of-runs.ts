@@ -8,29 +8,29 @@ import {
   initialParameters,
   initialState,
   isPretrained,
-  joinedWeights,
+  joinWeights,
   LabError,
   type Lora,
+  listTensors,
   loraOf,
   MODEL,
   type Provenance,
   plainModelOf,
   productOf,
+  quoteValue,
   type RunConfig,
   readLayerGraph,
   readProvenance,
+  readStartingSnapshot,
   relaid,
-  shown,
-  startingFrom,
   sum,
   type TrainedModel,
-  tensorsOf,
   tensorsOfGraph,
   withGroups,
 } from '../../engine/index.ts'
 import { zeroPayload } from '../../p2p/index.ts'
-import type { SimulatedWorkerState } from '../simulation/simulation.ts'
-import { sharedOf } from '../worker/run-model.ts'
+import type { SimulatedWorkerState } from '../simulation/types.ts'
+import { extractSharedPart } from '../worker/run-model.ts'
 
 /** Returns the model that a run has trained: the weights, and what is known about the images. */
 export const trainedIn = (
@@ -70,8 +70,8 @@ export const countOfWeights = (layers: string): number =>
 export function importedIn(config: RunConfig, values: Float32Array): TrainedModel {
   const model = plainModelOf(config)
   const isWhole = values.length === model.size + model.stateSize
-  const start = isWhole ? new Float32Array(values.length) : joinedWeights(initialParameters(model, config.seed), initialState(model))
-  const places = new Map(tensorsOf(model, start).map(({ name, values }) => [name, values]))
+  const start = isWhole ? new Float32Array(values.length) : joinWeights(initialParameters(model, config.seed), initialState(model))
+  const places = new Map(listTensors(model, start).map(({ name, values }) => [name, values]))
   let end = 0
   for (const [name, shape] of originalTensors(config.layers)) {
     const size = productOf(shape)
@@ -104,12 +104,12 @@ export function workersFrom(trained: TrainedModel, config: RunConfig): Simulated
       `whitening: got ${config.whitening}, but the model in the file ${trained.whitening ? 'whitens its images' : 'does not whiten images'}; a run can only go on from its own kind`,
     )
   if (trained.layers !== undefined && trained.layers !== config.layers)
-    throw new LabError('model', `layers: got ${shown(config.layers)}; allowed: those of the file, ${trained.layers}`)
+    throw new LabError('model', `layers: got ${quoteValue(config.layers)}; allowed: those of the file, ${trained.layers}`)
   for (const [name, value] of Object.entries(isPretrained(config.model) ? loraOf(trained) : {}))
     if (value !== config[name as keyof Lora])
-      throw new LabError('model', `${name}: got ${shown(config[name as keyof Lora])}; allowed: that of the file, ${value}`)
-  const [plain, whole] = [plainModelOf(config), startingFrom(trained, config)]
-  const { parameters, state } = sharedOf(config, plain, whole)
+      throw new LabError('model', `${name}: got ${quoteValue(config[name as keyof Lora])}; allowed: that of the file, ${value}`)
+  const [plain, whole] = [plainModelOf(config), readStartingSnapshot(trained, config)]
+  const { parameters, state } = extractSharedPart(config, plain, whole)
   const personal = { state: whole.state && relaid(whole.state, plain.state, withGroups(plain, config).state) }
   return Array.from({ length: config.workers }, () => ({
     steps: 0,

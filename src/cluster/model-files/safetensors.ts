@@ -7,24 +7,24 @@ import { z } from 'zod'
 import {
   type AsGiven,
   backbone,
+  buildTrainedModel,
   formatOfLayout,
   IMPORT_LIMITS,
   imagesSchema,
   isPretrained,
   joinNames,
   LabError,
+  listTensors,
   loraOf,
   loraSettings,
   modalityOfModel,
   modelNames,
-  modelOf,
   readLayout,
   readProvenance,
   rowFormat,
   splitNames,
   type Tensor,
   type TrainedModel,
-  tensorsOf,
 } from '../../engine/index.ts'
 import { fromFloat16, toFloat16 } from '../../p2p/index.ts'
 
@@ -125,7 +125,7 @@ export function writeSafetensors(trained: TrainedModel, half = false): Uint8Arra
     mean: `${mean}`,
     std: `${std}`,
   }
-  return safetensorsOf(tensorsOf(modelOf(trained), weights), metadata, half)
+  return safetensorsOf(listTensors(buildTrainedModel(trained), weights), metadata, half)
 }
 
 export function safetensorsOf(tensors: Tensor[], metadata: Record<string, string | undefined>, half = false): Uint8Array<ArrayBuffer> {
@@ -174,9 +174,9 @@ export function readSafetensors(bytes: Uint8Array): TrainedModel {
   const provenance = readProvenance(written)
   if (written !== undefined && !provenance) throw new LabError('model', 'is damaged: its metadata have no valid provenance')
   const about = { ...metadata.data, ...lora?.data, ...(provenance && { provenance }) }
-  const model = modelOf(about)
+  const model = buildTrainedModel(about)
   const weights = new Float32Array(model.size + model.stateSize)
-  for (const { name: tensor, shape, values } of tensorsOf(model, weights)) {
+  for (const { name: tensor, shape, values } of listTensors(model, weights)) {
     const {
       dtype = '',
       shape: storedShape,

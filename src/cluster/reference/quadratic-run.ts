@@ -7,6 +7,7 @@ import {
   type Algorithm,
   type AlgorithmDefinition,
   type AlgorithmParts,
+  averageWithNumbers,
   type Backend,
   beginExchange,
   type Compressor,
@@ -21,7 +22,6 @@ import {
   scalarCount,
   tradeCounted,
   type Vector,
-  withNumbers,
 } from '../../engine/index.ts'
 import { createMemoryNetwork, Exchange, type ExchangeOptions, type LinkModel, type Roster, type SimulatedClock } from '../../p2p/index.ts'
 
@@ -40,7 +40,7 @@ export interface QuadraticRun {
   /** as in `AlgorithmParts` */
   pull?: number
   /** How vectors are sent, as in the options of the exchange. */
-  exchange?: Pick<ExchangeOptions, 'aggregation' | 'float16' | 'masked'>
+  exchange?: Pick<ExchangeOptions, 'aggregation' | 'float16' | 'secureAggregation'>
   /**
    * Times for the workers' simulated clocks: how long each takes for a gradient, and the properties of its links, by rank. By default nothing takes
    * time.
@@ -156,16 +156,16 @@ function createWorkers(
     const viewAt = (
       step: number,
       participation = run.participation?.(rank, step),
-      rests = participation?.own === false || isSlowAt(step),
+      isIdle = participation?.own === false || isSlowAt(step),
     ): StepContext => ({
       rank,
       size: run.workers,
       step,
       learningRate: run.learningRate[step],
       participation,
-      rests,
+      isIdle,
       async gradient(at) {
-        if (rests) return gradient.zero()
+        if (isIdle) return gradient.zero()
         const point = await at.read()
         const { curvature, minimizer } = run.problem
         gradient.write(point.map((p, d) => curvature[rank][d] * (p - minimizer[rank][d]) + decay * p))
@@ -183,15 +183,17 @@ function createWorkers(
       average(vectors, numbers) {
         const scalars = Object.keys(vectors).length * run.dimension
         count.averaged(scalars, scalars)
-        return exchangeVectors(vectors, (arrays) => withNumbers(arrays, numbers, (all) => exchange.average(all, participation?.ranks)))
+        return exchangeVectors(vectors, (arrays) =>
+          averageWithNumbers(arrays, numbers, (all) => exchange.average(all, participation?.ranks)),
+        )
       },
       async averageMessage(message, { kind = 'gradient', ...how } = {}) {
         const mean = await exchange.averageMessage(kind, message, { ...how, of: participation?.ranks })
         count.averaged(scalarCount(message), scalarCount(mean))
         return mean
       },
-      async averageRest(numbers) {
-        if (numbers) await withNumbers([], numbers, (all) => exchange.average(all, participation?.ranks))
+      async averageSideData(numbers) {
+        if (numbers) await averageWithNumbers([], numbers, (all) => exchange.average(all, participation?.ranks))
         return 1
       },
       mixMessages(messages, kinds) {

@@ -3,7 +3,7 @@
 import { expect, it } from 'vitest'
 import { parseRunConfig, type RunConfigInput, resolve } from '../../engine/index.ts'
 import { simd as backend, runCluster, smallNetwork } from '../worker/cluster.fixture.ts'
-import { disagreementOf, disagreementsIn, meanVector } from './disagreement.ts'
+import { disagreementsIn, meanVector, measureDisagreement } from './disagreement.ts'
 
 const small = { workers: 4, alpha: 0.05, steps: 40, batchSize: 16, trainImages: 2_000, testImages: 20, evaluateEvery: 0 }
 const run = (settings: RunConfigInput) => runCluster(parseRunConfig({ ...small, ...settings }))
@@ -25,7 +25,7 @@ it('sketches give the angle between the exact gradients, and the exact consensus
   const config = parseRunConfig({ ...small, steps: 15, weightDecay: 0, algorithm: { id: 'd-sum', beta: 0, localSteps: 4 } })
   const { disagreement, consensusDistance } = (await runCluster(config, [], { backendOf })).summary
   const means = gradients.map((own) => meanVector(own.slice(-10)))
-  const exact = disagreementOf(means.map((gradient, rank) => ({ rank, gradient, model: gradient, direction: gradient })))
+  const exact = measureDisagreement(means.map((gradient, rank) => ({ rank, gradient, model: gradient, direction: gradient })))
   expect(Math.abs(Number(disagreement?.gradientAngle) - Number(exact.gradientAngle))).toBeLessThan(5)
   expect(Math.abs(Number(disagreement?.sketchedDistance) / Number(consensusDistance) - 1)).toBeLessThan(0.1)
   // Plain SGD steps along its gradient, whatever gossip does.

@@ -50,7 +50,7 @@ export function offsetsOf(workers: readonly WorkerPull[]): Float32Array[] {
   return workers.map(({ model }) => model.map((value, k) => value - mean[k]))
 }
 
-export const disagreementOf = (workers: readonly WorkerPull[]): Disagreement => ({
+export const measureDisagreement = (workers: readonly WorkerPull[]): Disagreement => ({
   gradientAngle: angleAmong(workers.map(({ gradient }) => gradient)),
   directionAngle: angleAmong(workers.map(({ direction }) => direction)),
   sketchedDistance: Math.sqrt(meanOf(offsetsOf(workers).map((offset) => dot(offset, offset)))),
@@ -85,7 +85,7 @@ export function sketchedStepsIn(events: Iterable<MetricEvent>): SketchedStep[] {
         }))
         .filter(({ model, gradient, direction }) => [model, gradient, direction].every((sketch) => dot(sketch, sketch) < 1e60))
         .sort((a, b) => a.rank - b.rank)
-      const sketched = workers.length < 2 ? [] : [{ step, workers, ...disagreementOf(workers) }]
+      const sketched = workers.length < 2 ? [] : [{ step, workers, ...measureDisagreement(workers) }]
       known.set(all[0], { all, sketched })
       return sketched
     })

@@ -8,13 +8,13 @@ import {
   ConfigError,
   type MetricEvent,
   metricEvent,
+  quoteValue,
   readMetricEvent,
   readPastConfig,
   shortened,
-  shown,
   storedConfig,
 } from '../../engine/index.ts'
-import { spectralGapOf } from '../worker/partners.ts'
+import { computeSpectralGap } from '../worker/partners.ts'
 import type { SummaryFacts } from './summary.ts'
 
 /** Facts that the events do not contain. The dashboard knows them and writes them; files written by the command line lack them. */
@@ -42,7 +42,7 @@ export function metricHeader(
   { run, simulated, config }: Pick<SummaryFacts, 'run' | 'simulated' | 'config'>,
   known?: Omit<HeaderFacts, 'spectralGap'>,
 ): MetricHeader {
-  const facts = known && { facts: { ...known, spectralGap: spectralGapOf(config) } }
+  const facts = known && { facts: { ...known, spectralGap: computeSpectralGap(config) } }
   return { type: 'header', schema: 'tabswarm/metrics/1', run, simulated, config: storedConfig(config), ...facts }
 }
 
@@ -101,7 +101,7 @@ export function readMetricLine(line: string, number: number): MetricEvent {
 function wrongLine(number: number, line: string, schema: z.ZodType, value: unknown, expected: string): MetricsFileError {
   const issue = schema.safeParse(value, { reportInput: true }).error?.issues[0]
   if (issue && issue.path.length > 0 && issue.path[0] !== 'type')
-    return new MetricsFileError(`line ${number}: ${issue.path.join('.')}: got ${shown(issue.input)}; ${issue.message}`)
+    return new MetricsFileError(`line ${number}: ${issue.path.join('.')}: got ${quoteValue(issue.input)}; ${issue.message}`)
   const Reason = number === 1 ? NotMetricsError : MetricsFileError
   return new Reason(`line ${number}: got ${line === '' ? 'an empty line' : shortened(line)}; expected ${expected}`)
 }

@@ -2,15 +2,15 @@
 
 import {
   type BackendChoice,
-  budgetOf,
+  computePrivacyBudget,
   type DatasetCopy,
   type FinishedEvent,
+  findPartnerKind,
   hasClients,
   isAttacker,
   type MetricEvent,
   type PayloadByKind,
   type Provenance,
-  partnersOf,
   type RefusedEvent,
   type RunConfig,
   type SelfTest,
@@ -180,8 +180,8 @@ export function summarize(
   const evaluations = events.filter((event) => event.type === 'evaluation')
   const result = runResult(evaluations.filter(({ rank }) => !isAttacker(config, rank)))
   const finished = ofRank.flatMap((own) => own.findLast((event) => event.type === 'finished') ?? [])
-  const budget = budgetOf(config, simulated || wasSimulated, events)
-  const isGossipOnly = partnersOf(config) === 'neighbors' && events.some(({ type }) => type === 'view')
+  const budget = computePrivacyBudget(config, simulated || wasSimulated, events)
+  const isGossipOnly = findPartnerKind(config) === 'neighbors' && events.some(({ type }) => type === 'view')
   const disagreement = disagreementsIn(ofRank.flatMap((own) => own.findLast(({ type }) => type === 'sketch') ?? [])).at(-1)
   const furthest = Math.max(0, ...workers.map((worker) => worker.steps))
   return {

@@ -1,6 +1,6 @@
 /* What must hold in every run, as its evaluations show it. A run that breaks one of these still ends with a figure, so it has to say so. */
 
-import { type EvaluationEvent, isAttacker, type MetricEvent, medianOf, partnersOf, type RunConfig } from '../../engine/index.ts'
+import { type EvaluationEvent, findPartnerKind, isAttacker, type MetricEvent, medianOf, type RunConfig } from '../../engine/index.ts'
 
 /** Each limit is far above what rounding causes. */
 const invariants = [
@@ -19,7 +19,7 @@ export function warningsOf(config: RunConfig, evaluations: readonly EvaluationEv
   const step = evaluations.reduce((most, one) => Math.max(most, one.step), 0)
   const last = evaluations.filter((one) => one.step === step && !isAttacker(config, one.rank))
   const broken = invariants.flatMap(([field, limit, text]) => (last.some((one) => Number(one[field]) > limit) ? [text] : []))
-  if (2 * step < config.steps || partnersOf(config) === 'nobody') return broken
+  if (2 * step < config.steps || findPartnerKind(config) === 'nobody') return broken
   const gainOf = (score: number | null, { classAccuracy: { length } }: EvaluationEvent) =>
     ((score ?? Number.NaN) * length - 1) / (length - 1)
   const stuck = last.filter((one) => {

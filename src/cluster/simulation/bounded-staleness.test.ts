@@ -11,7 +11,7 @@ import {
 import { createMemoryNetwork } from '../../p2p/index.ts'
 import { uniformFrom } from '../../p2p/wire/messages.fixture.ts'
 import { datasetLoader } from '../datasets/dataset-loader.ts'
-import { stragglingBackend } from '../tab/fault-injection.ts'
+import { injectDelay } from '../tab/fault-injection.ts'
 import { createRunWorker } from '../worker/run-worker.ts'
 
 /** Number of seeds for the figures in docs/benchmarks.md, which `TABSWARM_STRAGGLERS=2 npx vitest run simulation/bounded-staleness` measures. */
@@ -44,7 +44,7 @@ async function runWithHiccups(input: RunConfigInput): Promise<{ seconds: number;
         roster: { number: 1, members: ids },
         transport: network.transport(self),
         load: datasetLoader(),
-        backend: stragglingBackend(backend, faults),
+        backend: injectDelay(backend, faults),
         renewRoster: () => {},
         onEvent: (event) => events.push(event),
       })

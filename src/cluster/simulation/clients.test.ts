@@ -3,8 +3,8 @@
 import { beforeAll, describe, expect, it, vi } from 'vitest'
 import {
   type Backend,
-  budgetOf,
   chooseBackend,
+  computePrivacyBudget,
   type FinishedEvent,
   type Insight,
   type MetricEvent,
@@ -15,7 +15,7 @@ import {
   shapes10,
   type WorkerState,
 } from '../../engine/index.ts'
-import { allSaved, createSimulation, simulate } from './simulation.ts'
+import { createSimulation, saveAllWorkers, simulate } from './simulation.ts'
 
 let backend: Backend
 beforeAll(async () => {
@@ -91,7 +91,7 @@ describe.each<RunConfigInput['algorithm'] & { id: string }>([
         saved: from,
         onEvent: (event) => events.push(event),
         onPaused: () =>
-          allSaved(simulation).then((workers) => {
+          saveAllWorkers(simulation).then((workers) => {
             saved = workers
             simulation.runUntil(null)
           }),
@@ -121,7 +121,13 @@ it.each<RunConfigInput>([
     }
     const dataset = { ...shapes10, isOnDisk, trainImages }
     const config = parseRunConfig({ ...many, algorithm: { id: 'fedavg' }, dataset: 'cifar10', workers: 2, ...input })
-    await simulate({ ...options, config, backend, place: { openDataset: async () => dataset }, onEvent: (event) => events.push(event) })
+    await simulate({
+      ...options,
+      config,
+      backend,
+      dataAccess: { openDataset: async () => dataset },
+      onEvent: (event) => events.push(event),
+    })
     const medians = events.flatMap((event) => (event.type === 'evaluation' ? event.clientsMedian : []))
     return { readLater, learned: { models: [...modelOf(events)], medians } }
   }
@@ -162,7 +168,8 @@ it('are hidden by noise, which is the same however many workers play them', asyn
   expect(modelOf(await train({ ...noisy, privacy: privacy(0.01, 2) }))).not.toEqual(one)
   expect(modelOf(await train({ ...noisy, privacy: privacy(0.02, 0.5) }))).not.toEqual(one)
   const config = (rounds: number) => parseRunConfig({ ...many, ...noisy, rounds })
-  const epsilonAfter = (step: number, run: RunConfig) => budgetOf(run, true, [{ type: 'step', rank: 0, step } as MetricEvent])?.epsilon
+  const epsilonAfter = (step: number, run: RunConfig) =>
+    computePrivacyBudget(run, true, [{ type: 'step', rank: 0, step } as MetricEvent])?.epsilon
   // Some client is the first to take part twice, and what it reveals is not averaged with what others do.
   expect(epsilonAfter(1, config(1))).toBeCloseTo(epsilonAfter(1, config(9)) ?? 0, 12)
   expect(epsilonAfter(9, config(9))).toBeGreaterThan(1.5 * (epsilonAfter(1, config(9)) ?? 0))

@@ -8,7 +8,8 @@ import { packWorker, unpackWorker } from '../checkpoint/checkpoint.ts'
 import { modelOfRun } from '../model-files/models-of-runs.ts'
 import { readSafetensors, writeSafetensors } from '../model-files/safetensors.ts'
 import { simd, smallNetwork } from '../worker/cluster.fixture.ts'
-import { allSaved, createSimulation, type SimulatedWorkerState } from './simulation.ts'
+import { createSimulation, saveAllWorkers } from './simulation.ts'
+import type { SimulatedWorkerState } from './types.ts'
 
 const features: object[] = [
   smallNetwork,
@@ -52,7 +53,9 @@ async function trained(config: RunConfig, saved?: SimulatedWorkerState[], until?
   })
   simulation.runUntil(until ?? null)
   await simulation.run()
-  const workers = await Promise.all((await allSaved(simulation)).map(async (worker) => unpackWorker(new Blob(await packWorker(worker)))))
+  const workers = await Promise.all(
+    (await saveAllWorkers(simulation)).map(async (worker) => unpackWorker(new Blob(await packWorker(worker)))),
+  )
   await simulation.dispose()
   return { ...found, workers }
 }

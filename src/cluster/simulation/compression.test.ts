@@ -16,7 +16,7 @@ import {
 } from '../../engine/index.ts'
 import { smallRun, trained, withBatchNorm } from '../gpu/small-run.fixture.ts'
 import { runQuadratic } from '../reference/quadratic-run.ts'
-import { mixingOf } from '../worker/partners.ts'
+import { createMixingSchedule } from '../worker/partners.ts'
 import { simulate } from './simulation.ts'
 
 let backend: Backend
@@ -71,7 +71,7 @@ describe('on quadratics whose optima differ', () => {
       ...compressorsOf(config, { size: dimension, seed: 1, worker: 0 }),
       definition: compressedAlgorithmOf(config),
       hyperparameters: config.algorithm,
-      matrices: (config.topology === 'base-2' ? [0, 1] : [0]).map((round) => mixingOf(config)(workers, round)),
+      matrices: (config.topology === 'base-2' ? [0, 1] : [0]).map((round) => createMixingSchedule(config)(workers, round)),
       exchange: { aggregation: config.aggregation },
     }
     await runQuadratic(run, { vectors: plainVectors }, async (step, all) => {

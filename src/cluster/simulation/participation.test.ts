@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { parseRunConfig, participantsOf, type RunConfigInput } from '../../engine/index.ts'
 import { twoWayTopologies } from '../../engine/topology/graphs.ts'
-import { mixingOf, spectralGapOf } from '../worker/partners.ts'
+import { computeSpectralGap, createMixingSchedule } from '../worker/partners.ts'
 
 const config = (input: RunConfigInput) => parseRunConfig({ workers: 6, participation: 0.5, ...input })
 
@@ -19,7 +19,7 @@ it('leaves a doubly stochastic matrix in gossip, in which the others keep what t
   for (const topology of twoWayTopologies) {
     const run = config({ topology, algorithm: { id: 'd-sum' } })
     for (let round = 0; round < 20; round++) {
-      const W = mixingOf(run)(6, round)
+      const W = createMixingSchedule(run)(6, round)
       const active = participantsOf(run, 6, round)
       for (const i of W.keys()) {
         expect(W[i].reduce((a, b) => a + b)).toBeCloseTo(1, 12)
@@ -32,8 +32,8 @@ it('leaves a doubly stochastic matrix in gossip, in which the others keep what t
 
 it('has no spectral gap, because that of the whole graph would promise too much', () => {
   const complete = { topology: 'complete', algorithm: { id: 'd-sum' } } as const
-  expect(spectralGapOf(config({ ...complete, participation: 1 }))).toBeCloseTo(1, 12)
-  expect(spectralGapOf(config(complete))).toBeNull()
+  expect(computeSpectralGap(config({ ...complete, participation: 1 }))).toBeCloseTo(1, 12)
+  expect(computeSpectralGap(config(complete))).toBeNull()
 })
 
 it.each<[RunConfigInput, RegExp]>([

@@ -12,17 +12,13 @@ import {
   workloadOf,
 } from '../../engine/index.ts'
 import { type MachineMemory, memoryLine } from '../limits/memory.ts'
-import { type StartThread, startBatchHelpers } from '../threads/thread-link.ts'
+import { startBatchHelpers } from '../threads/thread-link.ts'
 import { createThreadedSimulation } from '../threads/threaded-simulation.ts'
-import type { DataPlace } from '../worker/data-loader.ts'
-import { createSimulation, type Simulation, type SimulationOptions } from './simulation.ts'
+import type { Cores, StartThread } from '../threads/types.ts'
+import type { DataAccess } from '../worker/data-loader.ts'
+import { createSimulation } from './simulation.ts'
+import type { Simulation, SimulationOptions } from './types.ts'
 import { type SimulationResult, type WholeRunOptions, wholeRun } from './whole-run.ts'
-
-/** CPU cores that a worker computes on. */
-export interface Cores {
-  count: number
-  giveBack(): void
-}
 
 /** What a machine offers to a simulation. */
 export interface Machine {
@@ -34,13 +30,13 @@ export interface Machine {
   /** Makes the files of a data set ready, which each thread then opens itself. Absent if threads fetch them. */
   prepareDataset?(name: string): Promise<unknown>
   /** What workers need in the calling thread. Absent if that has to stay free, so that even a single worker gets another. */
-  here?: DataPlace
+  here?: DataAccess
   /** null if its size is not known */
   memory: MachineMemory | null
 }
 
 type Planned = Pick<SimulationOptions, 'config' | 'links' | 'signal' | 'onProgress'>
-type Options = Omit<SimulationOptions, 'config' | 'links' | 'backend' | 'place' | 'ports'>
+type Options = Omit<SimulationOptions, 'config' | 'links' | 'backend' | 'dataAccess' | 'ports'>
 
 export interface Placement {
   choice: BackendChoice
@@ -52,7 +48,7 @@ export interface Placement {
   create(options: Options): Promise<Simulation>
   /** Runs them from the beginning to the summary. A single worker shares its batches with the other threads. */
   simulate(options: Options & Omit<WholeRunOptions, 'config'>): Promise<SimulationResult>
-  giveBack(): void
+  release(): void
 }
 
 /**
@@ -71,10 +67,10 @@ export async function placeSimulation({ config, links, ...following }: Planned, 
   const wanted = isOnGpu(choice.name) ? 1 : useful
   const cores = await machine.takeCores?.(wanted)
   const threads = Math.max(1, cores?.count ?? wanted)
-  const giveBack = () => cores?.giveBack()
+  const release = () => cores?.release()
   const create = (options: Options) =>
     here && opened && threads === 1
-      ? createSimulation({ ...options, place: here, config, links, backend: opened })
+      ? createSimulation({ ...options, dataAccess: here, config, links, backend: opened })
       : createThreadedSimulation({ ...options, config, links, choice, threads, startThread })
   const simulate: Placement['simulate'] = ({ signal, ...options }) => {
     const helpers = opened && config.workers === 1 ? startBatchHelpers(opened, machine.maxThreads - 1, startThread) : null
@@ -85,9 +81,9 @@ export async function placeSimulation({ config, links, ...following }: Planned, 
     if (hasFiles(config)) await machine.prepareDataset?.(config.dataset)
     // Otherwise all threads would download it at once.
     if (isPretrained(config.model)) await here?.loadBackbone?.()
-    return { choice, threads, memoryNote, create, simulate, giveBack }
+    return { choice, threads, memoryNote, create, simulate, release }
   } catch (error) {
-    giveBack()
+    release()
     throw error
   }
 }

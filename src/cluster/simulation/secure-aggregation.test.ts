@@ -13,7 +13,8 @@ import {
 } from '../../engine/index.ts'
 import { createMemoryNetwork } from '../../p2p/index.ts'
 import { datasetLoader } from '../datasets/dataset-loader.ts'
-import { createRunWorker, type RunWorker } from '../worker/run-worker.ts'
+import { createRunWorker } from '../worker/run-worker.ts'
+import type { RunWorker } from '../worker/types.ts'
 
 let backend: Backend
 beforeAll(async () => {

@@ -5,86 +5,27 @@
 
 import {
   type Backend,
+  findRoundEnd,
   type Insight,
   isPersonalized,
-  type MetricEvent,
   modalityOf,
-  type RunConfig,
-  roundUp,
   SharedDevice,
   userDataOf,
-  type WorkerState,
   yieldToMessages,
 } from '../../engine/index.ts'
-import {
-  type ClockState,
-  createMemoryNetwork,
-  type LinkModel,
-  type MemoryNetwork,
-  type Roster,
-  type SimulatedClock,
-} from '../../p2p/index.ts'
+import { createMemoryNetwork, type MemoryNetwork, type Roster, type SimulatedClock } from '../../p2p/index.ts'
 import { mergedCounts, refuseMissingClass } from '../datasets/dataset-loader.ts'
-import { type DataPlace, type DataRun, type RunData, withData } from '../worker/data-loader.ts'
-import { createRunWorker, type RunWorker, type Training, type TrainingFacts } from '../worker/run-worker.ts'
-import { type SimulatedTime, type SimulationResult, wholeRun } from './whole-run.ts'
+import type { RunData } from '../worker/data-loader.ts'
+import { createRunWorker } from '../worker/run-worker.ts'
+import type { RunWorker, TrainingFacts } from '../worker/types.ts'
+import { withData } from '../worker/with-data.ts'
+import type { LocalSimulation, SavedWorkers, SimulatedTime, SimulatedWorkerState, Simulation, SimulationOptions } from './types.ts'
+import { type SimulationResult, wholeRun } from './whole-run.ts'
 
 /** If the workers' models of text have more parameters together, only the first worker shows its own. */
 const MAX_SHOWN = 4_000_000
 
 type ShownModels = Extract<Insight, { type: 'models' }>
-
-/** State of a simulated worker between two rounds, as plain data. */
-export interface SimulatedWorkerState extends WorkerState {
-  /** Set if time is simulated. */
-  clock?: ClockState
-}
-
-/** Workers of a checkpoint, by rank. A function is called for one worker after the other, because all together may be too large for the memory. */
-export type SavedWorkers = readonly SimulatedWorkerState[] | ((rank: number) => Promise<SimulatedWorkerState>)
-
-export interface SimulationOptions extends Pick<DataRun, 'brought'> {
-  run: string
-  config: RunConfig
-  /** By default, there is only the built-in data set. */
-  place?: DataPlace
-  backend: Backend
-  onEvent?(event: MetricEvent): void
-  onInsight?(insight: Insight): void
-  /** Called when all workers wait before this step (counted from 0) because of `runUntil`. */
-  onPaused?(step: number): void
-  onProgress?(stage: string, fraction: number): void
-  /** Properties of the simulated links between the workers. By default no time is simulated. */
-  links?: LinkModel
-  saved?: SavedWorkers
-  /** The port to the thread that has the worker, by rank; null for workers in this thread. By default all are in this thread. */
-  ports?: readonly (MessagePort | null)[]
-  /** With other threads: has `renewRoster` called in all of them. */
-  askForRoster?(message: string): void
-  signal?: AbortSignal
-}
-
-/** All workers of a run, ready to train, in this thread or in several. */
-export interface Simulation extends Training {
-  /** Pauses all workers before the same step: this one or, if a worker is beyond it already, the end of the next round. */
-  runUntil(step: number | null): void
-  /**
-   * Yields the states of the workers by rank, which another simulation can continue as `saved`. Allowed before and after the run, and during a pause,
-   * for which it waits. Each worker is copied when it is asked for, so the run must not continue before the last one. Throws if the run ends while it
-   * waits.
-   */
-  save(): AsyncGenerator<SimulatedWorkerState, void>
-  /** Undefined without `links`. */
-  simulatedTime(): SimulatedTime | undefined
-  dispose(): void | Promise<void>
-}
-
-/** A simulation with workers in this thread. The others, if there are any, are in other threads. */
-export interface LocalSimulation extends Simulation {
-  /** Also returns the step before which the workers will wait; Infinity for null. */
-  runUntil(step: number | null): number
-  renewRoster(message: string): void
-}
 
 /**
  * Runs a whole simulation in this process, from its beginning to its summary. The signal stops its training.
@@ -102,7 +43,7 @@ export function simulate({ signal, ...options }: SimulationOptions): Promise<Sim
 export async function createSimulation(options: SimulationOptions): Promise<LocalSimulation> {
   const workers = new WorkersHere(options)
   try {
-    await withData({ ...options, together: options }, options.place ?? {}, (data) => workers.prepare(data))
+    await withData({ ...options, together: options }, options.dataAccess ?? {}, (data) => workers.prepare(data))
     return workers
   } catch (error) {
     workers.dispose()
@@ -153,7 +94,7 @@ class WorkersHere implements LocalSimulation {
     const { run, config, backend, links, onEvent, onInsight, onPaused, onProgress } = this.options
     const self = this.roster.members[rank]
     const clock = this.network.clock(self)
-    const from = await savedWorker(this.options.saved, rank)
+    const from = await readSavedWorker(this.options.saved, rank)
     if (from?.clock) clock.restore(from.clock)
     return createRunWorker({
       run,
@@ -222,7 +163,7 @@ class WorkersHere implements LocalSimulation {
     if (step !== this.limit) {
       this.waiting.clear()
       // Only completed steps are counted: the furthest worker may be in its next step, and no worker can be beyond that.
-      const soonest = roundUp(this.options.config, Math.max(...this.workers.map(({ steps }) => steps)) + 1)
+      const soonest = findRoundEnd(this.options.config, Math.max(...this.workers.map(({ steps }) => steps)) + 1)
       this.limit = step === null ? null : Math.max(step, soonest)
       for (const worker of this.workers) worker.runUntil(this.limit)
     }
@@ -259,11 +200,11 @@ class WorkersHere implements LocalSimulation {
   }
 }
 
-export const savedWorker = async (saved: SavedWorkers | undefined, rank: number) =>
+export const readSavedWorker = async (saved: SavedWorkers | undefined, rank: number) =>
   typeof saved === 'function' ? saved(rank) : saved?.[rank]
 
 /** Returns the states of all workers at once, for callers that have the memory. */
-export async function allSaved(simulation: Pick<Simulation, 'save'>): Promise<SimulatedWorkerState[]> {
+export async function saveAllWorkers(simulation: Pick<Simulation, 'save'>): Promise<SimulatedWorkerState[]> {
   const workers: SimulatedWorkerState[] = []
   for await (const worker of simulation.save()) workers.push(worker)
   return workers

@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest'
 import {
   chooseBackend,
-  learningAtOnce,
+  countActiveWorkers,
+  countLocalSteps,
   type MetricEvent,
   openBackend,
-  ownStepsPerRound,
   parseRunConfig,
   type RunConfigInput,
 } from '../../engine/index.ts'
@@ -12,14 +12,14 @@ import { simulate } from './simulation.ts'
 
 const config = (input: RunConfigInput) =>
   parseRunConfig({ workers: 4, speedRatio: 4, algorithm: { id: 'fedavg', localSteps: 12 }, ...input })
-const ownSteps = (input: RunConfigInput = {}) => [0, 1, 2, 3].map((worker) => ownStepsPerRound(config(input), worker))
+const ownSteps = (input: RunConfigInput = {}) => [0, 1, 2, 3].map((worker) => countLocalSteps(config(input), worker))
 const descending = (numbers: number[]) => numbers.toSorted((a, b) => b - a)
 
 it('gives each worker the steps that it has time for, from all to a quarter of them, and at least one', () => {
   expect(descending(ownSteps())).toEqual([12, 6, 4, 3])
   expect(descending(ownSteps({ speedRatio: 100 }))).toEqual([12, 1, 1, 1])
   expect(ownSteps({ speedRatio: 1 })).toEqual([12, 12, 12, 12])
-  expect(learningAtOnce(config({}), 4)).toBeCloseTo((12 + 6 + 4 + 3) / 12, 12)
+  expect(countActiveWorkers(config({}), 4)).toBeCloseTo((12 + 6 + 4 + 3) / 12, 12)
 })
 
 it('draws from the seed who is how fast', () => {
@@ -45,7 +45,7 @@ it('lets the slower ones rest at the end of each round', async () => {
     onEvent: (event) => events.push(event),
   })
   for (let worker = 0; worker < 4; worker++) {
-    const own = ownStepsPerRound(run, worker)
+    const own = countLocalSteps(run, worker)
     const learned = events.flatMap((event) =>
       event.type === 'step' && event.rank === worker && !Number.isNaN(event.loss) ? [event.step] : [],
     )

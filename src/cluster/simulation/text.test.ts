@@ -51,7 +51,7 @@ async function run(change: RunConfigInput) {
   const result = await withEvents(simulate, {
     run: 'text',
     config,
-    place: { openDataset },
+    dataAccess: { openDataset },
     backend,
     onInsight: (said) => insights.push(said),
   })

@@ -1,16 +1,7 @@
 import type { BackendChoice, MetricEvent, RunConfig } from '../../engine/index.ts'
 import { Checkpointing, type OnSave } from '../checkpoint/checkpointing.ts'
 import { RunningSummary, type RunSummary } from '../results/summary.ts'
-import type { Simulation, SimulationOptions } from './simulation.ts'
-
-/** How long the run would take on the simulated network, measured by its slowest worker. */
-export interface SimulatedTime {
-  totalSeconds: number
-  /** Time for gradients, as measured on this computer. */
-  computingSeconds: number
-  /** Time spent waiting for messages from others. */
-  communicatingSeconds: number
-}
+import type { SimulatedTime, Simulation, SimulationOptions } from './types.ts'
 
 export interface SimulationResult {
   summary: RunSummary & { simulatedTime?: SimulatedTime }

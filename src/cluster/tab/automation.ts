@@ -30,7 +30,7 @@ export interface AutomationState {
     workers: number
     /** Gradient steps that the slowest of these workers has done. */
     step: number
-    /** How far the clients that this tab plays have come in a round that takes long. */
+    /** How far the clients that this tab simulates have come in a round that takes long. */
     clients: LearningClients[]
   } | null
 }

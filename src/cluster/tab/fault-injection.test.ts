@@ -3,7 +3,7 @@ import { chooseBackend, type MetricEvent, openBackend, parseRunConfig, type Step
 import { createMemoryNetwork, type PeerId, type Transport } from '../../p2p/index.ts'
 import { datasetLoader } from '../datasets/dataset-loader.ts'
 import { createRunWorker } from '../worker/run-worker.ts'
-import { type Faults, lossyTransport, noFaults, stragglingBackend } from './fault-injection.ts'
+import { type Faults, injectDelay, injectMessageLoss, noFaults } from './fault-injection.ts'
 
 /** Trains two workers, the second with trouble, and returns their events. If a message is lost, it is the first one of that worker. */
 async function runWith(faults: Faults): Promise<MetricEvent[]> {
@@ -29,9 +29,9 @@ async function runWith(faults: Faults): Promise<MetricEvent[]> {
         config,
         self,
         roster: { number: 1, members: ids },
-        transport: lossyTransport(network.transport(self), own, () => draws.shift() ?? 1),
+        transport: injectMessageLoss(network.transport(self), own, () => draws.shift() ?? 1),
         load: datasetLoader(),
-        backend: stragglingBackend(backend, own),
+        backend: injectDelay(backend, own),
         renewRoster: () => {},
         onEvent: (event) => events.push(event),
       })
@@ -64,7 +64,7 @@ function setUp(faults: Faults, draws: number[] = []) {
   const transport: Transport = { send: (to, message) => sent.push([to, message.byteLength]), onMessage: () => {} }
   return {
     sent,
-    lossy: lossyTransport(
+    lossy: injectMessageLoss(
       transport,
       () => faults,
       () => draws.shift() ?? 1,
@@ -72,7 +72,7 @@ function setUp(faults: Faults, draws: number[] = []) {
   }
 }
 
-describe('lossyTransport', () => {
+describe('injectMessageLoss', () => {
   beforeEach(() => void vi.useFakeTimers())
   afterEach(() => void vi.useRealTimers())
 

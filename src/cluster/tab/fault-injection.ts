@@ -14,11 +14,11 @@ export interface Faults {
 export const noFaults: Faults = { slowMs: 0, lossRate: 0 }
 
 /** Slows a backend down: each gradient first waits for `slowMs`, which may change during the run. */
-export function stragglingBackend(backend: Backend, faults: () => Faults): Backend {
+export function injectDelay(backend: Backend, faults: () => Faults): Backend {
   const { reopen } = backend
   return {
     ...backend,
-    reopen: reopen && (async () => stragglingBackend(await reopen(), faults)),
+    reopen: reopen && (async () => injectDelay(await reopen(), faults)),
     runner(model) {
       const runner = backend.runner(model)
       return {
@@ -40,9 +40,9 @@ const RETRANSMISSION_TIMEOUT_MS = 1_000
  * Simulates bad links: a message can be lost several times before it arrives. As in a data channel, later messages wait for it, so all of them arrive
  * in order, only later.
  */
-export function lossyTransport(transport: Transport, faults: () => Faults, random: () => number = Math.random): Transport {
+export function injectMessageLoss(transport: Transport, faults: () => Faults, random: () => number = Math.random): Transport {
   /** Settles when the last message on a link has been sent. Links without a delay have no entry. */
-  const lastOf = new Map<PeerId, Promise<void>>()
+  const lastDeliveries = new Map<PeerId, Promise<void>>()
   return {
     onMessage: (handler) => transport.onMessage(handler),
     waited: (messages) => transport.waited?.(messages),
@@ -50,13 +50,13 @@ export function lossyTransport(transport: Transport, faults: () => Faults, rando
       const { lossRate } = faults()
       let losses = 0
       while (lossRate > 0 && random() < lossRate) losses++
-      const before = lastOf.get(to)
+      const before = lastDeliveries.get(to)
       if (!before && losses === 0) return transport.send(to, message)
       const delivered = Promise.all([before, sleep(losses * RETRANSMISSION_TIMEOUT_MS)]).then(() => {
         transport.send(to, message)
-        if (lastOf.get(to) === delivered) lastOf.delete(to)
+        if (lastDeliveries.get(to) === delivered) lastDeliveries.delete(to)
       })
-      lastOf.set(to, delivered)
+      lastDeliveries.set(to, delivered)
     },
   }
 }

@@ -1,8 +1,7 @@
 import type { chooseBackend, TuningStore } from '../../engine/index.ts'
 import type { MachineMemory } from '../limits/memory.ts'
-import type { Cores } from '../simulation/placement.ts'
-import type { StartThread } from '../threads/thread-link.ts'
-import type { DataPlace, DataSource } from '../worker/data-loader.ts'
+import type { Cores, StartThread } from '../threads/types.ts'
+import type { DataAccess, DataSource } from '../worker/data-loader.ts'
 import type { CheckpointStore } from './stored-simulation.ts'
 import type { StateStore } from './worker-states.ts'
 
@@ -11,24 +10,24 @@ export interface Platform {
   /** Name and version, for sentences about the worker. */
   name: string
   chooseBackend: typeof chooseBackend
-  /** As in SelectorOptions. */
+  /** Whether this device uses the backend `simd` even if a run prefers `int16`. */
   keepsSimd?: boolean
   /** Where the results of autotuning outlive the worker. */
   tunings?: TuningStore
   hasThreads: boolean
-  /** null if nobody says */
+  /** Null if the browser does not tell. */
   memory: MachineMemory | null
-  threadsIn(datasetsUrl: string): StartThread
+  createThreadStarter(datasetsUrl: string): StartThread
   /** Where data sets and the backbone come from, if not from the address that a command names. */
-  ownFiles?: Pick<DataPlace, 'openDataset' | 'loadBackbone'>
+  ownFiles?: Pick<DataAccess, 'openDataset' | 'loadBackbone'>
   /** The kinds of data that extras add. */
   sources: readonly DataSource[]
   /** number of cores of the machine */
   cores: number
-  /** Takes up to `most` cores that no other worker uses, perhaps none. */
-  takeCores(most: number): Promise<Cores>
+  /** Takes up to `maxCount` cores that no other worker uses, perhaps none. */
+  takeCores(maxCount: number): Promise<Cores>
   /** Resolves with the number of cores that each worker training now may have, which is the same for all. */
-  fairShare(): Promise<number>
+  countFairShareOfCores(): Promise<number>
   /** Opens a place where the states of workers survive a crash. Rejects if there is none. */
   openStateStore(): Promise<StateStore>
   /** Opens the place where simulated runs survive the page; absent where none are simulated. Rejects if nothing can be stored. */

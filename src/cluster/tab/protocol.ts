@@ -1,7 +1,7 @@
 import type { BackendChoice, Examples, Insight, MetricEvent, RunConfig, WorkerState } from '../../engine/index.ts'
 import type { DirectLink, PeerId, Roster, Stall } from '../../p2p/index.ts'
-import type { SimulatedWorkerState } from '../simulation/simulation.ts'
-import type { TrainingFacts } from '../worker/run-worker.ts'
+import type { SimulatedWorkerState } from '../simulation/types.ts'
+import type { TrainingFacts } from '../worker/types.ts'
 import type { Faults } from './fault-injection.ts'
 
 /** Commands from the page to its training worker. Buffers are transferred. */
@@ -23,7 +23,7 @@ export type WorkerCommand =
       datasetsUrl: string
       /** Port to the shared worker that links the tabs of this browser; null if there is none. */
       switchboard: MessagePort | null
-      /** What this tab brings to a run with user data. It stays in this worker. */
+      /** This tab's examples in a run with user data. They are sent to no other tab. */
       brought?: Examples
     }
   /** The state that such a worker waits for. `isMoved`: nobody else has its vectors, so they are transferred. */
@@ -83,7 +83,7 @@ export type WorkerEvent =
   | { type: 'stored'; run: string; step: number }
   /** The simulated run could not be stored, which is said once. Training goes on. */
   | { type: 'unstored'; run: string; message: string }
-  /** This worker's device was lost and has been replaced. The members need a new roster to restore what they hold together. */
+  /** This worker's device was lost and has been replaced. The members need a new roster to repair their trackers and other common state. */
   | { type: 'renewRoster'; run: string; message: string }
   /** This worker has been waiting long for others; null when the wait is over. */
   | { type: 'stalled'; run: string; stall: Stall | null }

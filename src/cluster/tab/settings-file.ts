@@ -2,7 +2,7 @@ import { decodeText, parseJsonText, TextError } from '../../engine/index.ts'
 import { readSettings, SETTINGS_FILE } from '../../p2p/index.ts'
 
 /** Reads a host's answer to the request for tabswarm.json, which people write with any editor. Settings are empty if the host has no such file. */
-export async function settingsIn(response: Response): Promise<ReturnType<typeof readSettings>> {
+export async function readSettingsResponse(response: Response): Promise<ReturnType<typeof readSettings>> {
   // Some hosts answer with a page if a file is missing.
   if (!response.ok || response.headers.get('Content-Type')?.startsWith('text/html')) return { settings: {}, problem: null }
   const bytes = new Uint8Array(await response.arrayBuffer())

@@ -1,7 +1,8 @@
 import { expect, it, vi } from 'vitest'
 import { chooseBackend, type MetricEvent, openBackend, parseRunConfig } from '../../engine/index.ts'
-import { createSimulation, type Simulation, type SimulationOptions } from '../simulation/simulation.ts'
-import { type CheckpointStore, StoredSimulation, storedWorkers } from './stored-simulation.ts'
+import { createSimulation } from '../simulation/simulation.ts'
+import type { Simulation, SimulationOptions } from '../simulation/types.ts'
+import { type CheckpointStore, readStoredWorkers, StoredSimulation } from './stored-simulation.ts'
 
 const config = parseRunConfig({
   algorithm: { id: 'd-sum', localSteps: 2 },
@@ -63,11 +64,11 @@ it('a run is stored when it pauses, continues from there elsewhere with bitwise 
   expect(files.size).toBe(0)
 
   for (const step of written.keys()) {
-    const again = await simulation({ saved: await storedWorkers(store, 'stored', step) })
+    const again = await simulation({ saved: await readStoredWorkers(store, 'stored', step) })
     await again.workers.run()
     expect(again.results()).toEqual(results())
   }
-  await expect(storedWorkers(store, 'stored', 100)).rejects.toThrow('What was stored of this run is gone')
+  await expect(readStoredWorkers(store, 'stored', 100)).rejects.toThrow('What was stored of this run is gone')
 })
 
 /** A simulation that trains until `end` is called. */

@@ -6,7 +6,7 @@
 import { messageOf, type PieceReader, type RunConfig } from '../../engine/index.ts'
 import { checkpointPieces, openCheckpoint } from '../checkpoint/checkpoint.ts'
 import { Checkpointing } from '../checkpoint/checkpointing.ts'
-import type { SavedWorkers, SimulatedWorkerState, Simulation } from '../simulation/simulation.ts'
+import type { SavedWorkers, SimulatedWorkerState, Simulation } from '../simulation/types.ts'
 
 /** Most bytes that are stored of one run. While it is written, the save before is there as well. */
 const MAX_BYTES = 600_000_000
@@ -32,7 +32,7 @@ interface Listener {
 }
 
 /** Returns the workers of a stored run, which are read one by one. @throws CheckpointError */
-export async function storedWorkers(store: CheckpointStore | null, run: string, step: number): Promise<SavedWorkers> {
+export async function readStoredWorkers(store: CheckpointStore | null, run: string, step: number): Promise<SavedWorkers> {
   const file = await store?.read(run, step)
   if (!file) throw new Error('What was stored of this run is gone, so it cannot continue.')
   return (await openCheckpoint(file)).worker
@@ -40,7 +40,7 @@ export async function storedWorkers(store: CheckpointStore | null, run: string, 
 
 /** A simulation whose checkpoints go to a page's store. */
 export class StoredSimulation extends Checkpointing {
-  private over = false
+  private hasEnded = false
   private hasRefused = false
 
   constructor(
@@ -62,7 +62,7 @@ export class StoredSimulation extends Checkpointing {
   }
 
   override saveNoMore(): void {
-    this.over = true
+    this.hasEnded = true
     super.saveNoMore()
   }
 
@@ -71,9 +71,11 @@ export class StoredSimulation extends Checkpointing {
     if (first.done) return
     const { run, config } = this.about
     const { steps: step } = first.value
-    const bytes = config.workers * bytesIn(first.value)
+    const bytes = config.workers * estimateBytes(first.value)
     if (bytes > MAX_BYTES) {
-      this.refuse(`its ${config.workers} workers take ${megabytes(bytes)}, and the page stores at most ${megabytes(MAX_BYTES)} of a run`)
+      this.refuse(
+        `its ${config.workers} workers take ${formatMegabytes(bytes)}, and the page stores at most ${formatMegabytes(MAX_BYTES)} of a run`,
+      )
       return this.saveNoMore()
     }
     const next = () =>
@@ -95,24 +97,24 @@ export class StoredSimulation extends Checkpointing {
         { run, step, bytes },
         checkpointPieces({ run, simulated: true, config, workers, events: [], metrics: 0 }),
       )
-      if (!this.over) this.listener.onStored(step)
+      if (!this.hasEnded) this.listener.onStored(step)
     } catch (error) {
       this.refuse(messageOf(error))
     }
   }
 
   private refuse(why: string): void {
-    if (!this.over && !this.hasRefused) this.listener.onRefused(why)
+    if (!this.hasEnded && !this.hasRefused) this.listener.onRefused(why)
     this.hasRefused = true
   }
 }
 
-const megabytes = (bytes: number) => `${Math.round(bytes / 1e6)} MB`
+const formatMegabytes = (bytes: number) => `${Math.round(bytes / 1e6)} MB`
 
 /** Approximate size of a value, counting its typed arrays and texts. */
-export function bytesIn(value: unknown): number {
+export function estimateBytes(value: unknown): number {
   if (ArrayBuffer.isView(value)) return value.byteLength
   if (typeof value === 'string') return value.length
   if (typeof value !== 'object' || value === null) return 0
-  return Object.values(value).reduce<number>((sum, item) => sum + bytesIn(item), 0)
+  return Object.values(value).reduce<number>((sum, item) => sum + estimateBytes(item), 0)
 }

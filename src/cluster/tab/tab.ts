@@ -13,8 +13,9 @@ import {
 } from '../../p2p/index.ts'
 import { RunCoordinator } from '../coordinator/coordinator.ts'
 import type { RoomExtra } from '../coordinator/room-extras.ts'
+import type { WorkerOrder } from '../coordinator/worker-machine.ts'
 import type { WorkerCommand, WorkerEvent } from './protocol.ts'
-import { buffersOf } from './worker-states.ts'
+import { listTransferables } from './worker-states.ts'
 
 const FLUSH_MS = 250
 
@@ -35,29 +36,23 @@ export class Tab {
   readonly room: Room
   readonly coordinator: RunCoordinator
   /** Control bytes that this tab had sent when the run began. */
-  private controlAtStart = 0
+  private controlBytesAtStart = 0
   /** As last reported by the training worker. */
   directLinks: DirectLink[] = []
   private flushedAtMs = 0
   private shard: Examples | undefined
-  private examplesFor?: (config: RunConfig) => Examples | undefined
+  private getLocalExamples?: (config: RunConfig) => Examples | undefined
 
-  constructor(options: RoomOptions, { post, datasetsUrl, openSwitchboard }: TrainingPort, extras: readonly RoomExtra[]) {
+  constructor(
+    options: RoomOptions,
+    private readonly thread: TrainingPort,
+    extras: readonly RoomExtra[],
+  ) {
+    const { post, datasetsUrl } = thread
     this.room = new Room(options)
-    this.coordinator = new RunCoordinator(
-      this.room,
-      (order) => {
-        if (order.type === 'go') this.controlAtStart = this.sentControl()
-        if (order.type === 'restore' && order.isMoved) return post(order, buffersOf(order.worker))
-        if (order.type !== 'prepare') return post(order)
-        const switchboard = openSwitchboard?.() ?? null
-        const brought = userDataOf(order.config) && (this.shard ?? this.examplesFor?.(order.config))
-        post({ ...order, datasetsUrl, switchboard, brought }, switchboard ? [switchboard] : [])
-      },
-      options.storage,
-      extras,
-    )
-    if (datasetsUrl === '' || LOOPBACK.test(new URL(datasetsUrl).hostname)) this.coordinator.say({ isLocal: true })
+    this.coordinator = new RunCoordinator(this.room, (order) => this.postOrder(order), options.storage, extras)
+    const isOnServerMachine = datasetsUrl === '' || LOOPBACK.test(new URL(datasetsUrl).hostname)
+    if (isOnServerMachine) this.coordinator.updateAbout({ isLocal: true })
     this.room.receive('frame', {
       allowedBytes: (from) => (this.coordinator.isWorker(from) ? MAX_MESSAGE_BYTES : 0),
       onArrival: (from, message) => post({ type: 'frame', from, message }, [message]),
@@ -65,18 +60,37 @@ export class Tab {
     for (const extra of extras) extra.open?.(this)
   }
 
-  /** Sets what this tab's worker brings to runs with user data. */
-  offer(examplesFor: (config: RunConfig) => Examples | undefined): void {
-    this.examplesFor = examplesFor
+  /** Passes an order of the coordinator to the training thread, and adds what only the tab knows. */
+  private postOrder(order: WorkerOrder): void {
+    const { post, datasetsUrl, openSwitchboard } = this.thread
+    switch (order.type) {
+      case 'prepare': {
+        const switchboard = openSwitchboard?.() ?? null
+        const localExamples = userDataOf(order.config) && (this.shard ?? this.getLocalExamples?.(order.config))
+        return post({ ...order, datasetsUrl, switchboard, brought: localExamples }, switchboard ? [switchboard] : [])
+      }
+      case 'restore':
+        return post(order, order.isMoved ? listTransferables(order.worker) : [])
+      case 'go':
+        this.controlBytesAtStart = this.countControlBytes()
+        return post(order)
+      default:
+        return post(order)
+    }
+  }
+
+  /** Sets where this tab's worker gets its examples in runs with user data. */
+  offerExamples(getLocalExamples: (config: RunConfig) => Examples | undefined): void {
+    this.getLocalExamples = getLocalExamples
   }
 
   /** Takes a shard that `prepare` has made elsewhere, in place of what a user would add to this tab. */
   takeShard(shard: Examples): void {
     this.shard = shard
-    this.coordinator.say({ hasShard: true })
+    this.coordinator.updateAbout({ hasShard: true })
   }
 
-  /** Whether all tabs have taken one. */
+  /** Whether a script has given every tab its shard. */
   get haveShards(): boolean {
     return this.shard !== undefined && [...this.coordinator.getState().tabs.values()].every(({ hasShard }) => hasShard)
   }
@@ -94,7 +108,7 @@ export class Tab {
   }
 
   /** Handles all events of the training worker except those for the screen. */
-  onWorker(event: Exclude<WorkerEvent, { type: 'insight' | 'cores' }>): void {
+  onWorkerEvent(event: Exclude<WorkerEvent, { type: 'insight' | 'cores' }>): void {
     switch (event.type) {
       case 'frame':
         this.room.sendData(event.to, 'frame', event.message)
@@ -106,14 +120,14 @@ export class Tab {
         this.room.tick()
         break
       case 'metrics':
-        this.coordinator.onWorker({ ...event, events: event.events.map((one) => this.withControlBytes(one)) })
+        this.coordinator.onWorkerEvent({ ...event, events: event.events.map((one) => this.addControlBytes(one)) })
         break
       case 'stored':
       case 'unstored':
         // Only simulated runs are stored like this, and those have a listener of their own.
         break
       default:
-        this.coordinator.onWorker(event)
+        this.coordinator.onWorkerEvent(event)
     }
     if (performance.now() - this.flushedAtMs < FLUSH_MS) return
     this.flushedAtMs = performance.now()
@@ -124,14 +138,14 @@ export class Tab {
    * Adds the page's control bytes to a worker's last event. The worker counts only what its exchange sends; its page sees what else the links carry, such
    * as metrics.
    */
-  private withControlBytes(event: MetricEvent): MetricEvent {
+  private addControlBytes(event: MetricEvent): MetricEvent {
     if (event.type !== 'finished') return event
     // The count of a link is lost with it. The exchange's own count may then be larger.
-    const control = Math.max(event.sentBytes.control, this.sentControl() - this.controlAtStart)
+    const control = Math.max(event.sentBytes.control, this.countControlBytes() - this.controlBytesAtStart)
     return { ...event, sentBytes: { ...event.sentBytes, control } }
   }
 
-  private sentControl(): number {
+  private countControlBytes(): number {
     return this.links().reduce((sum, { counts }) => sum + counts.sent.control, 0)
   }
 }

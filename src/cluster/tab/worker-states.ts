@@ -1,35 +1,35 @@
 import type { WorkerState } from '../../engine/index.ts'
 
 /** Largest part of the training time that may be spent on saving. */
-const MAX_TIME = 0.01
+const MAX_SHARE_OF_TIME = 0.01
 const MIN_PAUSE_MS = 5_000
 /** States are deleted after this time if nobody continues their run. */
-const KEPT_MS = 3 * 24 * 3_600_000
+const RETENTION_MS = 3 * 24 * 3_600_000
 
-export interface KeptState {
+export interface StoredState {
   savedAt: number
   state: WorkerState
 }
 
 /** Stores the last states of a computer's workers by run and number. */
 export interface StateStore {
-  get(key: string): Promise<KeptState | undefined>
-  put(key: string, kept: KeptState): Promise<unknown>
+  get(key: string): Promise<StoredState | undefined>
+  put(key: string, stored: StoredState): Promise<unknown>
   delete(key: string): Promise<void>
   forgetBefore(time: number): Promise<unknown>
 }
 
 /** The memory of a state's vectors, which can move to another thread without a copy. */
-export const buffersOf = ({ algorithm }: WorkerState): ArrayBuffer[] => [
+export const listTransferables = ({ algorithm }: WorkerState): ArrayBuffer[] => [
   ...new Set(Object.values(algorithm.vectors).map(({ buffer }) => buffer as ArrayBuffer)),
 ]
 
 /** Used where nothing survives a crash. It is enough for a tab that slept. */
-function inMemory(): StateStore {
-  const states = new Map<string, KeptState>()
+function createMemoryStore(): StateStore {
+  const states = new Map<string, StoredState>()
   return {
     get: async (key) => states.get(key),
-    put: async (key, kept) => states.set(key, kept),
+    put: async (key, stored) => states.set(key, stored),
     delete: async (key) => void states.delete(key),
     forgetBefore: async () => {},
   }
@@ -42,7 +42,7 @@ export class WorkerStates {
   private tookMs = 0
 
   constructor(open: () => Promise<StateStore>) {
-    this.store = open().catch(inMemory)
+    this.store = open().catch(createMemoryStore)
   }
 
   /** Returns the stored state of this worker; null if there is none. */
@@ -52,13 +52,13 @@ export class WorkerStates {
   }
 
   /** Called between two rounds. Saves the state if enough time has passed since the last time. */
-  async keep(run: string, worker: number, save: () => Promise<WorkerState>): Promise<void> {
+  async saveIfDue(run: string, worker: number, save: () => Promise<WorkerState>): Promise<void> {
     const start = performance.now()
-    if (start - this.savedAtMs < Math.max(MIN_PAUSE_MS, this.tookMs / MAX_TIME)) return
+    if (start - this.savedAtMs < Math.max(MIN_PAUSE_MS, this.tookMs / MAX_SHARE_OF_TIME)) return
     const store = await this.store
-    const kept = { savedAt: Date.now(), state: await save() }
+    const stored = { savedAt: Date.now(), state: await save() }
     // The state has been copied, so training need not wait for the disk.
-    store.put(`${run}/${worker}`, kept).catch(() => {})
+    store.put(`${run}/${worker}`, stored).catch(() => {})
     this.savedAtMs = performance.now()
     this.tookMs = this.savedAtMs - start
   }
@@ -66,6 +66,6 @@ export class WorkerStates {
   /** Called when the run is over. Deletes its state, and old ones to which nobody came back. */
   async forget(run: string, worker: number): Promise<void> {
     const store = await this.store
-    await Promise.all([store.delete(`${run}/${worker}`), store.forgetBefore(Date.now() - KEPT_MS)]).catch(() => {})
+    await Promise.all([store.delete(`${run}/${worker}`), store.forgetBefore(Date.now() - RETENTION_MS)]).catch(() => {})
   }
 }

@@ -17,8 +17,9 @@ import {
   type ThreadPort,
   workloadOf,
 } from '../../engine/index.ts'
-import { createSimulation, type LocalSimulation, type SimulatedWorkerState, type SimulationOptions } from '../simulation/simulation.ts'
-import type { DataPlace } from '../worker/data-loader.ts'
+import { createSimulation } from '../simulation/simulation.ts'
+import type { LocalSimulation, SimulatedWorkerState, SimulationOptions } from '../simulation/types.ts'
+import type { DataAccess } from '../worker/data-loader.ts'
 
 /** Events are collected for this long, because their receiver shares the CPU with the workers. */
 const BATCH_MS = 100
@@ -42,8 +43,8 @@ export type ThreadFailure = Pick<LabError, 'kind' | 'message' | 'stack'>
 
 export type ThreadFunctions = ReturnType<typeof functionsOf>
 
-export function serveThread(port: ThreadPort, place: DataPlace, selecting?: SelectorOptions): void {
-  const all = Object.assign(functionsOf(place, selecting), ...(place.sources ?? []).map(({ inThreads }) => inThreads))
+export function serveThread(port: ThreadPort, dataAccess: DataAccess, selecting?: SelectorOptions): void {
+  const all = Object.assign(functionsOf(dataAccess, selecting), ...(dataAccess.sources ?? []).map(({ inThreads }) => inThreads))
   const keepingKind =
     (call: (...args: unknown[]) => unknown) =>
     async (...args: unknown[]) => {
@@ -56,7 +57,7 @@ export function serveThread(port: ThreadPort, place: DataPlace, selecting?: Sele
   expose(Object.fromEntries(Object.keys(all).map((name) => [name, keepingKind(all[name])])), port)
 }
 
-function functionsOf(place: DataPlace, selecting?: SelectorOptions) {
+function functionsOf(dataAccess: DataAccess, selecting?: SelectorOptions) {
   let helper: Awaited<ReturnType<typeof openHelper>>
   let simulation: LocalSimulation
   let reports: ReturnType<typeof reportsTo>
@@ -77,7 +78,7 @@ function functionsOf(place: DataPlace, selecting?: SelectorOptions) {
         chooseBackend: async (wish) => (wish === choice.name ? choice : chooseBackend(wish)),
       })
       simulation = await createSimulation({
-        place,
+        dataAccess,
         ...order,
         ...reports.handlers,
         backend: await backends.open(choice.name, workloadOf(config, links ? 1 : config.workers)),

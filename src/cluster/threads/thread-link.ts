@@ -3,15 +3,7 @@
 import { type Remote, wrap } from 'comlink'
 import { type Backend, LabError, type ThreadPort } from '../../engine/index.ts'
 import type { ThreadFailure, ThreadFunctions } from './serve-thread.ts'
-
-export interface SimulationThread {
-  port: ThreadPort
-  /** Ends the thread at once, whatever it is doing. */
-  end(): void | Promise<void>
-}
-
-/** Starts a thread. `onBroken` is called if it ends by itself. */
-export type StartThread = (onBroken: (error: Error) => void) => SimulationThread
+import type { SimulationThread, StartThread } from './types.ts'
 
 /** Comlink would wait forever for a thread that has died, and loses the kind of a LabError. Calls through this do neither. */
 export class ThreadLink<Functions = ThreadFunctions> {

@@ -3,13 +3,14 @@
 import { proxy, type Remote, transfer } from 'comlink'
 import type { BackendChoice } from '../../engine/index.ts'
 import { mergedCounts, refuseMissingClass } from '../datasets/dataset-loader.ts'
-import { type SimulatedWorkerState, type Simulation, type SimulationOptions, savedWorker } from '../simulation/simulation.ts'
-import type { SimulatedTime } from '../simulation/whole-run.ts'
-import type { TrainingFacts } from '../worker/run-worker.ts'
+import { readSavedWorker } from '../simulation/simulation.ts'
+import type { SimulatedTime, SimulatedWorkerState, Simulation, SimulationOptions } from '../simulation/types.ts'
+import type { TrainingFacts } from '../worker/types.ts'
 import type { ThreadFunctions, ThreadListener, ThreadOrder } from './serve-thread.ts'
-import { type StartThread, ThreadLink } from './thread-link.ts'
+import { ThreadLink } from './thread-link.ts'
+import type { StartThread } from './types.ts'
 
-export interface ThreadedSimulationOptions extends Omit<SimulationOptions, 'backend' | 'place' | 'ports'> {
+export interface ThreadedSimulationOptions extends Omit<SimulationOptions, 'backend' | 'dataAccess' | 'ports'> {
   /** The backend that each thread opens for itself. */
   choice: BackendChoice
   /** Number of threads, from 1 to config.workers. */
@@ -151,7 +152,7 @@ class WorkersInThreads implements Simulation {
 
   private savedWorker(rank: number): Promise<SimulatedWorkerState> {
     const worker = this.restored.then(async () => {
-      const saved = await savedWorker(this.options.saved, rank)
+      const saved = await readSavedWorker(this.options.saved, rank)
       if (saved) return saved
       throw new Error(`worker ${rank} was not saved`)
     })

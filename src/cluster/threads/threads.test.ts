@@ -4,7 +4,8 @@ import { beforeAll, describe, expect, it } from 'vitest'
 import { LabError, type MetricEvent, openBackend, parseRunConfig, type RunConfigInput } from '../../engine/index.ts'
 import { withLast } from '../checkpoint/checkpointing.ts'
 import { withEvents } from '../results/events.fixture.ts'
-import { allSaved, type SimulatedWorkerState } from '../simulation/simulation.ts'
+import { saveAllWorkers } from '../simulation/simulation.ts'
+import type { SimulatedWorkerState } from '../simulation/types.ts'
 import { serveThread } from './serve-thread.ts'
 import { createThreadedSimulation } from './threaded-simulation.ts'
 import { simulateInThreads } from './threads.fixture.ts'
@@ -134,7 +135,7 @@ describe('simulateInThreads', () => {
       const step = await pause()
       expect(step % 3).toBe(0)
       expect([...steps.values()]).toEqual([step, step, step, step, step])
-      expect((await allSaved(simulation)).map((worker) => worker.steps)).toEqual([step, step, step, step, step])
+      expect((await saveAllWorkers(simulation)).map((worker) => worker.steps)).toEqual([step, step, step, step, step])
       expect(await pause(), 'one round more').toBe(step + 3)
       simulation.runUntil(null)
     }

@@ -4,7 +4,8 @@ import { type Backend, chooseBackend, type MetricEvent, openBackend, type RunCon
 import { createMemoryNetwork } from '../../p2p/index.ts'
 import { datasetLoader } from '../datasets/dataset-loader.ts'
 import { summarize } from '../results/summary.ts'
-import { createRunWorker, type RunWorker, type RunWorkerOptions } from './run-worker.ts'
+import { createRunWorker } from './run-worker.ts'
+import type { RunWorker, RunWorkerOptions } from './types.ts'
 
 export const simd = await openBackend(await chooseBackend('simd'))
 

@@ -6,9 +6,7 @@
  */
 
 import type { Backend, Examples, OpenDataset, RunConfig, WorkerData, WorkerState } from '../../engine/index.ts'
-import { datasetLoader } from '../datasets/dataset-loader.ts'
-import type { Cores } from '../simulation/placement.ts'
-import type { StartThread } from '../threads/thread-link.ts'
+import type { Cores, StartThread } from '../threads/types.ts'
 
 export interface DataRequest {
   config: RunConfig
@@ -41,7 +39,7 @@ export interface DataRun {
 }
 
 /** What a thread offers for loading data. */
-export interface DataPlace {
+export interface DataAccess {
   /** Absent: there is only the built-in data set. */
   openDataset?: OpenDataset
   /** Resolves with the packed backbone, from wherever this program has it. @throws LabError `model` */
@@ -55,18 +53,7 @@ export interface DataPlace {
 
 export interface DataSource {
   isFor(config: RunConfig): boolean
-  open(run: DataRun, place: DataPlace): Promise<RunData>
+  open(run: DataRun, dataAccess: DataAccess): Promise<RunData>
   /** Functions that every further thread exposes, so that the source can call them there. */
   inThreads?: object
-}
-
-/** Opens the data of a run for as long as `prepare` takes. */
-export async function withData<Result>(run: DataRun, place: DataPlace, prepare: (data: RunData) => Promise<Result>): Promise<Result> {
-  const source = place.sources?.find(({ isFor }) => isFor(run.config))
-  const data = (await source?.open(run, place)) ?? { load: datasetLoader(place) }
-  try {
-    return await prepare(data)
-  } finally {
-    await data.close?.()
-  }
 }

@@ -8,19 +8,20 @@ import {
   commonParameters,
   type Insight,
   initialState,
-  joinedWeights,
+  joinWeights,
+  listTensors,
   type MetricEvent,
   openBackend,
   plainModelOf,
   type RunConfig,
   type RunConfigInput,
-  tensorsOf,
 } from '../../engine/index.ts'
 import { readCheckpoint, writeCheckpoint } from '../checkpoint/checkpoint.ts'
 import { smallRun } from '../gpu/small-run.fixture.ts'
 import { trainedIn, workersFrom } from '../model-files/models-of-runs.ts'
 import { summarize } from '../results/summary.ts'
-import { allSaved, createSimulation, type SimulatedWorkerState } from '../simulation/simulation.ts'
+import { createSimulation, saveAllWorkers } from '../simulation/simulation.ts'
+import type { SimulatedWorkerState } from '../simulation/types.ts'
 
 const fedavg = { id: 'fedavg', localSteps: 2 } as const
 const conv = { op: 'conv', out: 4, stride: 2 }
@@ -51,7 +52,7 @@ async function run(
       if (insight.type === 'models') models[insight.rank] = insight
     },
     async onPaused() {
-      workers = await allSaved(simulation)
+      workers = await saveAllWorkers(simulation)
       simulation.stop()
     },
   })
@@ -65,12 +66,12 @@ async function run(
 
 /** Names the tensors that differ. */
 function differences(config: RunConfig, ...both: Float32Array[]): string[] {
-  const [a, b] = both.map((weights) => tensorsOf(plainModelOf(config), weights))
+  const [a, b] = both.map((weights) => listTensors(plainModelOf(config), weights))
   return a.filter(({ values }, i) => String(values) !== String(b[i].values)).map(({ name }) => name)
 }
 
 const startOf = (config: RunConfig, seed = config.seed) =>
-  joinedWeights(commonParameters(plainModelOf(config), seed), initialState(plainModelOf(config)))
+  joinWeights(commonParameters(plainModelOf(config), seed), initialState(plainModelOf(config)))
 const HEAD = plainModelOf(configOf({})).parameters.slice(-2)
 const headNames = HEAD.map(({ name }) => name)
 

@@ -18,7 +18,8 @@ import {
   shapes10,
 } from '../../engine/index.ts'
 import { trainedIn, workersFrom } from '../model-files/models-of-runs.ts'
-import { allSaved, createSimulation, type SimulatedWorkerState } from '../simulation/simulation.ts'
+import { createSimulation, saveAllWorkers } from '../simulation/simulation.ts'
+import type { SimulatedWorkerState } from '../simulation/types.ts'
 
 const small: RunConfigInput = {
   workers: 3,
@@ -104,7 +105,7 @@ it('distances are from the model with which a run has begun, also if that was tr
       backend,
       saved,
       onPaused: async () => {
-        saved = await allSaved(simulation)
+        saved = await saveAllWorkers(simulation)
         simulation.stop()
       },
       onEvent: (event) => event.type === 'evaluation' && distances.push(event.distanceFromStart),

@@ -17,7 +17,8 @@ import {
 import { createMemoryNetwork } from '../../p2p/index.ts'
 import { datasetLoader } from '../datasets/dataset-loader.ts'
 import { simulate } from '../simulation/simulation.ts'
-import { createRunWorker, type RunWorker, type RunWorkerOptions } from './run-worker.ts'
+import { createRunWorker } from './run-worker.ts'
+import type { RunWorker, RunWorkerOptions } from './types.ts'
 
 let backend: Backend
 beforeAll(async () => {

@@ -6,7 +6,8 @@ import { createMemoryNetwork } from '../../p2p/index.ts'
 import { datasetLoader } from '../datasets/dataset-loader.ts'
 import { hashOfWeights } from '../model-files/models-of-runs.ts'
 import { simd } from './cluster.fixture.ts'
-import { createRunWorker, type RunWorkerOptions } from './run-worker.ts'
+import { createRunWorker } from './run-worker.ts'
+import type { RunWorkerOptions } from './types.ts'
 
 const width = Math.ceil(LARGE_MODEL_SIZE / 3_072)
 const graph: LayerGraph = {

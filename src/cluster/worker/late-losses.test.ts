@@ -1,6 +1,6 @@
 import { beforeAll, expect, it } from 'vitest'
 import { type Backend, chooseBackend, type MetricEvent, openBackend, parseRunConfig, type RunConfigInput } from '../../engine/index.ts'
-import { allSaved, createSimulation, simulate } from '../simulation/simulation.ts'
+import { createSimulation, saveAllWorkers, simulate } from '../simulation/simulation.ts'
 
 const STEPS_AHEAD = 3
 /** Turns of the event loop that a loss takes to arrive: more than a step takes. */
@@ -82,7 +82,7 @@ async function trainBroken(input: RunConfigInput): Promise<MetricEvent[]> {
   const small = { workers: 2, trainImages: 40, testImages: 10, batchSize: 2, steps: 3 }
   const options = { run: 'broken', config: parseRunConfig({ ...small, ...input }), backend }
   const sound = await createSimulation(options)
-  const saved = await allSaved(sound)
+  const saved = await saveAllWorkers(sound)
   sound.dispose()
   for (const worker of saved) worker.algorithm.vectors.model[0] = Number.NaN
   const broken = await createSimulation({ ...options, saved, onEvent: (event) => events.push(event) })

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { resolve } from '../../engine/index.ts'
 import { runCluster } from './cluster.fixture.ts'
-import { mixingOf } from './partners.ts'
+import { createMixingSchedule } from './partners.ts'
 
 const small = { model: 'logistic', trainImages: 100, testImages: 10, steps: 8, batchSize: 2, evaluateEvery: 0 }
 const configOf = (chosen: object) => resolve({ ...small, ...chosen }).config
@@ -45,6 +45,6 @@ it.each([
     'something has happened',
   ])
   expect(events.filter(({ type }) => type === 'finished')).toHaveLength(4)
-  expect(mixingOf(config)(3, 0)[0][2]).toBe(standIn === 'ring' ? 1 / 3 : 0)
-  expect(mixingOf(config)(4, 0)[1]).toEqual([1 / 4, 1 / 4, 1 / 4, 1 / 4])
+  expect(createMixingSchedule(config)(3, 0)[0][2]).toBe(standIn === 'ring' ? 1 / 3 : 0)
+  expect(createMixingSchedule(config)(4, 0)[1]).toEqual([1 / 4, 1 / 4, 1 / 4, 1 / 4])
 })

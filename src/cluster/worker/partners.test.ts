@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { mixingMatrix, parseRunConfig, type RunConfigInput, topologyOf } from '../../engine/index.ts'
 import { totalBytes } from '../../p2p/index.ts'
 import { members, swarm } from '../../p2p/memory/swarm.fixture.ts'
-import { partnersOf } from './partners.ts'
+import { listPartners } from './partners.ts'
 
 const runs: [name: string, size: number, config: RunConfigInput, most: number][] = [
   ['a ring', 12, { topology: 'ring' }, 11],
@@ -31,14 +31,14 @@ it.each(runs)('%s of %i: whoever anything is sent to is a partner', { tags: 'lon
   await Promise.all(exchanges.map((exchange) => exchange.settle(1)))
 
   for (const self of roster.members) {
-    const partners = partnersOf(config, roster, self)
+    const partners = listPartners(config, roster, self)
     expect(partners.length).toBeLessThanOrEqual(most)
     const ledger = net.ledger(self)
     for (const peer of ledger.peers()) if (totalBytes(ledger.link(peer).sent) > 0) expect(partners).toContain(peer)
-    for (const peer of partners) expect(partnersOf(config, roster, peer)).toContain(self)
+    for (const peer of partners) expect(listPartners(config, roster, peer)).toContain(self)
   }
 })
 
 it('a tab that only watches has none', () => {
-  expect(partnersOf(parseRunConfig({}), { number: 1, members: members(3) }, 'somebody')).toEqual([])
+  expect(listPartners(parseRunConfig({}), { number: 1, members: members(3) }, 'somebody')).toEqual([])
 })

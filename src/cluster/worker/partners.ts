@@ -6,10 +6,10 @@
 import {
   everyLink,
   findAlgorithm,
+  findPartnerKind,
   gapPerRound,
   isChanging,
   type MixingMatrix,
-  partnersOf as methodPartners,
   mixingMatrix,
   participantsOf,
   type RunConfig,
@@ -17,7 +17,7 @@ import {
   type Topology,
   topologyOf,
 } from '../../engine/index.ts'
-import { gatherPartners, type PeerId, type Roster } from '../../p2p/index.ts'
+import { listGatherPartners, type PeerId, type Roster } from '../../p2p/index.ts'
 
 /** Partners are cached by roster, because they are asked for often. */
 const partnersByRoster = new WeakMap<Roster, Map<PeerId, PeerId[]>>()
@@ -26,25 +26,25 @@ const partnersByRoster = new WeakMap<Roster, Map<PeerId, PeerId[]>>()
  * The other workers with which a worker exchanges anything in any round of a run. Only these need a channel to it. Empty if the worker is not in the
  * roster.
  */
-export function partnersOf(config: RunConfig, roster: Roster, self: PeerId): PeerId[] {
-  const ofRoster = partnersByRoster.get(roster) ?? new Map<PeerId, PeerId[]>()
-  partnersByRoster.set(roster, ofRoster)
-  const partners = ofRoster.get(self) ?? find(config, roster, self)
-  ofRoster.set(self, partners)
+export function listPartners(config: RunConfig, roster: Roster, self: PeerId): PeerId[] {
+  const partnersByPeer = partnersByRoster.get(roster) ?? new Map<PeerId, PeerId[]>()
+  partnersByRoster.set(roster, partnersByPeer)
+  const partners = partnersByPeer.get(self) ?? computePartners(config, roster, self)
+  partnersByPeer.set(self, partners)
   return partners
 }
 
-function find(config: RunConfig, { members }: Roster, self: PeerId): PeerId[] {
+function computePartners(config: RunConfig, { members }: Roster, self: PeerId): PeerId[] {
   const size = members.length
   const rank = members.indexOf(self)
   if (rank < 0) return []
   // Every run averages at least for evaluations and after a loss.
-  const ranks = new Set(gatherPartners(rank, size))
+  const ranks = new Set(listGatherPartners(rank, size))
   const add = (links: number[][]) =>
     links.forEach((targets, from) => {
       for (const to of targets) if (from === rank || to === rank) ranks.add(from + to - rank)
     })
-  if (methodPartners(config) === 'neighbors') add(everyLink(topologyFor(config, size), size))
+  if (findPartnerKind(config) === 'neighbors') add(everyLink(chooseTopology(config, size), size))
   if (config.aggregation === 'server') add(everyLink('star', size))
   return [...ranks].sort((a, b) => a - b).map((other) => members[other])
 }
@@ -58,7 +58,7 @@ export function refuseMissingTopology(config: RunConfig): void {
  * When workers have left or joined, the topology may not exist for their number: a torus of a prime number, or the user's own graph. Then they form
  * a ring, or a chain if the algorithm needs a tree. Null while it exists.
  */
-export function standInFor(config: RunConfig, size: number): 'ring' | 'chain' | null {
+export function findFallbackTopology(config: RunConfig, size: number): 'ring' | 'chain' | null {
   try {
     mixingMatrix(topologyOf(config), size)
     return null
@@ -67,7 +67,7 @@ export function standInFor(config: RunConfig, size: number): 'ring' | 'chain' | 
   }
 }
 
-const topologyFor = (config: RunConfig, size: number): Topology => standInFor(config, size) ?? topologyOf(config)
+const chooseTopology = (config: RunConfig, size: number): Topology => findFallbackTopology(config, size) ?? topologyOf(config)
 
 /** Cached, because it takes up to 0.2 s for 128 workers and the dashboard asks at every evaluation. */
 const gaps = new Map<string, number | null>()
@@ -76,44 +76,44 @@ const gaps = new Map<string, number | null>()
  * How much disagreement a gossip round removes: 1 - max(|lambda_2|, |lambda_N|) of the run's mixing matrix. If the graph changes every round, it is
  * the mean over the rounds. Null if the topology does not exist for this number of workers, or if only some of them take part in each round.
  */
-export function spectralGapOf(config: RunConfig): number | null {
+export function computeSpectralGap(config: RunConfig): number | null {
   const { algorithm, topology, graph, workers, participation } = config
   if (participation < 1) return null
   const lazily = findAlgorithm(algorithm)?.mixesLazily ?? false
   const key = `${topology} ${workers} ${lazily} ${graph}`
   if (!gaps.has(key)) {
-    const gap = () => (lazily ? spectralGap(mixingOf(config)(workers, 0)) : gapPerRound(topologyOf(config), workers))
-    gaps.set(key, standInFor(config, workers) ? null : gap())
+    const gap = () => (lazily ? spectralGap(createMixingSchedule(config)(workers, 0)) : gapPerRound(topologyOf(config), workers))
+    gaps.set(key, findFallbackTopology(config, workers) ? null : gap())
   }
   return gaps.get(key) ?? null
 }
 
 /** Returns the run's mixing matrix for a roster of this size and a gossip round. If the graph never changes, it is computed once for each size. */
-export function mixingOf(config: RunConfig): (size: number, round: number) => MixingMatrix {
+export function createMixingSchedule(config: RunConfig): (size: number, round: number) => MixingMatrix {
   const matrices = new Map<number, MixingMatrix>()
-  const matrixOf = (size: number) => {
-    const matrix = mixingMatrix(topologyFor(config, size), size)
-    return findAlgorithm(config.algorithm)?.mixesLazily ? lazy(matrix) : matrix
+  const buildFixedMatrix = (size: number) => {
+    const matrix = mixingMatrix(chooseTopology(config, size), size)
+    return findAlgorithm(config.algorithm)?.mixesLazily ? makeLazy(matrix) : matrix
   }
-  const whole = (size: number, round: number) => {
+  const getFullMatrix = (size: number, round: number) => {
     if (isChanging(config.topology)) return mixingMatrix(topologyOf(config), size, { seed: config.seed, round })
-    const matrix = matrices.get(size) ?? matrixOf(size)
+    const matrix = matrices.get(size) ?? buildFixedMatrix(size)
     matrices.set(size, matrix)
     return matrix
   }
-  if (config.participation === 1) return whole
-  return (size, round) => amongSome(whole(size, round), participantsOf(config, size, round))
+  if (config.participation === 1) return getFullMatrix
+  return (size, round) => restrictToParticipants(getFullMatrix(size, round), participantsOf(config, size, round))
 }
 
 /** The matrix of a round in which only these workers gossip. All others keep their vectors, and weights between them and others go to the diagonal. */
-function amongSome(matrix: MixingMatrix, ranks: readonly number[]): MixingMatrix {
+function restrictToParticipants(matrix: MixingMatrix, ranks: readonly number[]): MixingMatrix {
   const gossip = matrix.map((_, rank) => ranks.includes(rank))
   return matrix.map((row, i) => {
-    const kept = row.map((weight, j) => (i !== j && gossip[i] && gossip[j] ? weight : 0))
-    kept[i] = 1 - kept.reduce((sum, weight) => sum + weight, 0)
-    return kept
+    const weights = row.map((weight, j) => (i !== j && gossip[i] && gossip[j] ? weight : 0))
+    weights[i] = 1 - weights.reduce((sum, weight) => sum + weight, 0)
+    return weights
   })
 }
 
 /** (I + W) / 2 */
-const lazy = (matrix: MixingMatrix): MixingMatrix => matrix.map((row, i) => row.map((weight, j) => (weight + (i === j ? 1 : 0)) / 2))
+const makeLazy = (matrix: MixingMatrix): MixingMatrix => matrix.map((row, i) => row.map((weight, j) => (weight + (i === j ? 1 : 0)) / 2))

@@ -13,7 +13,8 @@ import {
 } from '../../engine/index.ts'
 import { createMemoryNetwork } from '../../p2p/index.ts'
 import { datasetLoader } from '../datasets/dataset-loader.ts'
-import { createRunWorker, type RunWorker, type RunWorkerOptions } from './run-worker.ts'
+import { createRunWorker } from './run-worker.ts'
+import type { RunWorker, RunWorkerOptions } from './types.ts'
 
 let backend: Backend
 beforeAll(async () => {

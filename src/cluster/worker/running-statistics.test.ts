@@ -2,7 +2,7 @@ import { beforeAll, describe, expect, it } from 'vitest'
 import { type Backend, chooseBackend, openBackend, parseRunConfig, type RunConfigInput } from '../../engine/index.ts'
 import { smallRun, trained, withBatchNorm } from '../gpu/small-run.fixture.ts'
 import { withEvents } from '../results/events.fixture.ts'
-import { allSaved, createSimulation, simulate } from '../simulation/simulation.ts'
+import { createSimulation, saveAllWorkers, simulate } from '../simulation/simulation.ts'
 
 /** Number of float values in the model, and in its running statistics. */
 const [PARAMETERS, STATE] = [272_474, 1_568]
@@ -58,7 +58,7 @@ describe('running statistics', () => {
       const config = parseRunConfig({ model: 'resnet20-bn', algorithm: { id: 'local' }, ...size, steps, freezeBatchNorm })
       const simulation = await createSimulation({ run: 'test', config, backend, onEvent() {} })
       await simulation.run()
-      const [saved] = await allSaved(simulation)
+      const [saved] = await saveAllWorkers(simulation)
       simulation.dispose()
       return saved
     }
@@ -104,7 +104,7 @@ describe('running statistics', () => {
         onEvent() {},
       })
       await simulation.run()
-      const saved = await allSaved(simulation)
+      const saved = await saveAllWorkers(simulation)
       simulation.dispose()
       return saved.map(({ modelState }) => modelState?.slice(0, 12 * 24))
     }

@@ -16,17 +16,17 @@ import {
   stepsPerRound,
 } from '../../engine/index.ts'
 import { DEFAULT_FRAME_BYTES, Exchange, type ExchangeOptions, MAX_MESSAGE_BYTES, type PeerId, type Roster } from '../../p2p/index.ts'
-import { mixingOf } from './partners.ts'
+import { createMixingSchedule } from './partners.ts'
 
 /** Only an imported model can be so large that its vectors, up to four in a frame, need more than the usual limit. */
-export const maxFrameBytesOf = (config: RunConfig): number =>
+export const computeMaxFrameBytes = (config: RunConfig): number =>
   Math.min(MAX_MESSAGE_BYTES, Math.max(DEFAULT_FRAME_BYTES, isImported(config) ? 16 * plainModelOf(config).size : 0))
 
 interface WorkerExchangeOptions extends Pick<ExchangeOptions, 'run' | 'self' | 'roster' | 'transport' | 'onStalled'> {
   config: RunConfig
   worker: number
-  /** Set for a worker that continues where another has stopped. */
-  heard?: ExchangeOptions['usualNorms'] & { refusals: Record<string, number> }
+  /** From a checkpoint: the usual norms of received vectors, and the counts of refused ones. */
+  savedGuardState?: ExchangeOptions['usualNorms'] & { refusals: Record<string, number> }
   /** Number of gradient steps that this worker has done. */
   stepsDone(): number
   onEvent(event: MetricEvent): void
@@ -35,47 +35,50 @@ interface WorkerExchangeOptions extends Pick<ExchangeOptions, 'run' | 'self' | '
 /** An exchange set up from a run's configuration. It reports refused messages as events. */
 export class WorkerExchange extends Exchange {
   private readonly refusals: Map<string, number>
-  /** True once when refusals have ended. They have left trackers and public copies wrong, which a new roster restores. */
+  /** Returns true once, a round after the last refused frame. Gradient trackers, and compressed gossip's copies of the neighbors' models, are then wrong until a new roster repairs them. */
   readonly needsRepair: () => boolean
-  private tellNextRoster = () => {}
+  private onNextRoster = () => {}
   private isClosed = false
 
-  constructor({ config, worker, heard, stepsDone, onEvent, ...place }: WorkerExchangeOptions) {
-    const matrixAt = mixingOf(config)
+  constructor({ config, worker, savedGuardState, stepsDone, onEvent, ...connection }: WorkerExchangeOptions) {
+    const getMixingMatrix = createMixingSchedule(config)
     /** Counted in gradient steps, on which all workers agree regardless of evaluations and interruptions. */
     const gossipRound = () => Math.floor(stepsDone() / stepsPerRound(config))
-    const refusals = new Map(Object.entries(heard?.refusals ?? {}))
+    const refusals = new Map(Object.entries(savedGuardState?.refusals ?? {}))
     const refused = { round: Number.POSITIVE_INFINITY }
     super({
-      ...place,
+      ...connection,
       aggregation: config.aggregation,
       float16: config.float16,
       maxStaleRounds: config.maxStaleRounds,
-      maxFrameBytes: maxFrameBytesOf(config),
-      masked: hasSecureAggregation(config),
+      maxFrameBytes: computeMaxFrameBytes(config),
+      secureAggregation: hasSecureAggregation(config),
       defence:
         config.defence === 'none'
           ? undefined
           : { rule: config.defence, expectedByzantine: (combined) => expectedByzantine(config, combined) },
-      sendingFactor: sendingFactor(config, worker),
+      attackScale: sendingFactor(config, worker),
       isLost: (from, to) =>
         isLost(config, gossipRound(), from, to) ||
-        (agreesOnLosses(config) && matrixAt(this.size, gossipRound())[from][to] !== 0 && isLost(config, gossipRound(), to, from)),
-      acknowledgesTrackers: agreesOnLosses(config),
-      usualNorms: heard,
+        (acknowledgesMessageLoss(config) &&
+          getMixingMatrix(this.size, gossipRound())[from][to] !== 0 &&
+          isLost(config, gossipRound(), to, from)),
+      acknowledgesTrackers: acknowledgesMessageLoss(config),
+      usualNorms: savedGuardState,
       onRefused(peer: PeerId, reason) {
         refused.round = gossipRound()
-        const sender = place.roster.members.indexOf(peer)
+        const sender = connection.roster.members.indexOf(peer)
         const count = (refusals.get(`${sender} ${reason}`) ?? 0) + 1
         refusals.set(`${sender} ${reason}`, count)
-        if (sender >= 0 && /^10*$/.test(String(count))) onEvent({ type: 'refused', rank: worker, step: stepsDone(), sender, reason, count })
+        const isPowerOfTen = /^10*$/.test(String(count))
+        if (sender >= 0 && isPowerOfTen) onEvent({ type: 'refused', rank: worker, step: stepsDone(), sender, reason, count })
       },
       rosterChanged: (number) => new RosterChanged(number),
-      mixing: (size) => matrixAt(size, gossipRound()),
+      mixing: (size) => getMixingMatrix(size, gossipRound()),
     })
     this.refusals = refusals
     const { partners, tracksSums } = findAlgorithm(config.algorithm) ?? {}
-    // What an attack does is the result of its experiment.
+    // The damage of a simulated attack is what its experiment measures, so it is not repaired.
     const isFragile = config.attack === 'none' && partners === 'neighbors' && (tracksSums || isCompressed(config))
     this.needsRepair = () => {
       const isOver = gossipRound() > refused.round + 1
@@ -88,10 +91,10 @@ export class WorkerExchange extends Exchange {
    * Asks for a new roster of the same members, so that they settle again, and resolves when it has arrived. Does nothing if a new roster is coming
    * anyway or none will come.
    */
-  renewed(ask: () => void): Promise<void> | undefined {
+  requestNewRoster(ask: () => void): Promise<void> | undefined {
     if (!this.settled || this.isClosed) return undefined
     const renewed = new Promise<void>((resolve) => {
-      this.tellNextRoster = resolve
+      this.onNextRoster = resolve
     })
     ask()
     return renewed
@@ -99,23 +102,23 @@ export class WorkerExchange extends Exchange {
 
   override changeRoster(roster: Roster): void {
     super.changeRoster(roster)
-    this.tellNextRoster()
+    this.onNextRoster()
   }
 
   override close(): void {
     this.isClosed = true
     super.close()
-    this.tellNextRoster()
+    this.onNextRoster()
   }
 
-  /** Returns what this worker has learned about the others, for a worker that continues in its place. */
-  heard(): NonNullable<WorkerExchangeOptions['heard']> {
+  /** Returns the usual norms of received vectors and the counts of refused ones, for a checkpoint. */
+  saveGuardState(): NonNullable<WorkerExchangeOptions['savedGuardState']> {
     return { ...this.usualNorms(), refusals: Object.fromEntries(this.refusals) }
   }
 }
 
 /** Whether a receiver tells of a loss, so that a link fails in both directions. The mixing matrix of an undirected graph then stays doubly stochastic. */
-export const agreesOnLosses = (config: RunConfig): boolean =>
+export const acknowledgesMessageLoss = (config: RunConfig): boolean =>
   config.dropRate > 0 && behaviorOf(config).losesBothDirections && Boolean(findAlgorithm(config.algorithm)?.tracksSums)
 
 /** Decides whether a message is lost. The result is the same in tabs, in the simulation with any number of threads, and after an interruption. */

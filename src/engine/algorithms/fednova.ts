@@ -47,7 +47,7 @@ export const fednova: AlgorithmDefinition<typeof hyperparameters.shape> = {
       model: x,
       async step(context) {
         x.add(-context.learningRate, await context.gradient(x))
-        if (!context.rests) taken.value++
+        if (!context.isIdle) taken.value++
         if ((context.step + 1) % localSteps !== 0) return
         // Workers send where K steps would have led, because what is averaged must be a model: it is kept for the case that a device is lost.
         const share = Float32Array.of(taken.value / localSteps)

@@ -126,5 +126,5 @@ export const optimizerOf = ({ algorithm, optimizer }: { algorithm: AlgorithmConf
   findAlgorithm(algorithm.id)?.ownOptimizer?.(algorithm) ?? optimizer
 
 /** Returns with whom the workers of a run exchange. */
-export const partnersOf = ({ algorithm }: { algorithm: AlgorithmConfig }): AlgorithmDefinition['partners'] =>
+export const findPartnerKind = ({ algorithm }: { algorithm: AlgorithmConfig }): AlgorithmDefinition['partners'] =>
   findAlgorithm(algorithm)?.partners ?? 'neighbors'

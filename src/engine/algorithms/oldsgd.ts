@@ -56,7 +56,7 @@ export const oldsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
         }
         await takeStep(x, await context.gradient(x), context)
         if ((context.step + 1) % localSteps !== 0 || !isMixing.value) return
-        await (endMix ?? context.mixRest)?.()
+        await (endMix ?? context.mixSideData)?.()
         isMixing.value = false
         x.add(-1, start).add(1, mixed)
       },

@@ -45,7 +45,7 @@ export const scaffold: AlgorithmDefinition<typeof hyperparameters.shape> = {
       async step(context) {
         const eta = context.learningRate
         const g = await context.gradient(x)
-        if (!context.rests) {
+        if (!context.isIdle) {
           x.add(-eta, g).add(eta, own).add(-eta, mean)
           etaSum.value += eta
         }

@@ -27,7 +27,7 @@ export interface StepContext {
   readonly step: number
   readonly learningRate: number
   /** whether this worker computes nothing in this step, because it does not take part in the round or is slower than others: its gradient is zero */
-  readonly rests?: boolean
+  readonly isIdle?: boolean
   /** Only if not everybody takes part in the rounds of a federated algorithm: the share of the workers that do, and whether this one does. */
   readonly participation?: { share: number; own: boolean }
   /** Returns the gradient of the next mini-batch's loss at a point, including weight decay. The vector is valid until the next call, and the algorithm may change it. */
@@ -50,9 +50,9 @@ export interface StepContext {
    * For a model that is not sent as it is: averages what would have traveled with it, its running statistics and these numbers. Resolves with this worker's
    * weight in the average, which is 1 in the mean over those that take part. Absent where nothing travels with a model.
    */
-  averageRest?(numbers?: Float32Array): Promise<number>
+  averageSideData?(numbers?: Float32Array): Promise<number>
   /** The same for gossip. */
-  mixRest?(): Promise<void>
+  mixSideData?(): Promise<void>
   /** Returns sum_j W_ij m_j for each message. All of them travel in one round. @param kinds by which their bytes are counted; default `model` */
   mixMessages(messages: readonly Message[], kinds?: readonly VectorKind[]): Promise<Message[]>
   /** Ranks that this worker sends to, ascending, without its own. */
@@ -182,7 +182,7 @@ export interface AlgorithmDefinition<H extends z.ZodRawShape = z.ZodRawShape> {
   /** whether its clients send something beside their models, which would get no noise, so that the lab refuses noise with clients */
   clientsSendMore?: true
   /**
-   * Whether it only sends sums of gradients, all taken at the common model. What others see behind masks then depends only on the noise of all workers
+   * Whether it only sends sums of gradients, all taken at the common model. What others see with secure aggregation then depends only on the noise of all workers
    * together, so they can share it. Absent: a worker's later gradients depend on its own earlier ones, so each needs the full noise.
    */
   sendsOnlySums?: true
@@ -208,7 +208,7 @@ export interface AlgorithmDefinition<H extends z.ZodRawShape = z.ZodRawShape> {
   }
   /** one sentence: why it allows no defense against attackers; absent: it allows all */
   whyNoRobustAggregation?: string
-  /** one sentence: why masks cannot hide what each worker sends to its averages; absent: they can */
+  /** one sentence: why secure aggregation cannot hide what each worker sends to its averages; absent: it can */
   whyNoSecureAggregation?: string
   /** the largest number of workers that it allows; absent: any */
   maxWorkers?: number

@@ -11,7 +11,7 @@ import type { Algorithm, Exchanged, StepContext } from './types.ts'
 export const marks = ['gradient', 'start', 'beforeRounds', 'afterRounds', 'end'] as const
 export type Mark = (typeof marks)[number]
 
-const rounds = ['mix', 'average', 'averageMessage', 'averageRest', 'mixRest', 'mixMessages', 'trade', 'tradeMessages'] as const
+const rounds = ['mix', 'average', 'averageMessage', 'averageSideData', 'mixSideData', 'mixMessages', 'trade', 'tradeMessages'] as const
 
 /** Takes a step. If a mark is noted several times, the last one counts. */
 export async function watchedStep(algorithm: Algorithm, context: StepContext, note: (mark: Mark, vector: Vector) => void): Promise<void> {

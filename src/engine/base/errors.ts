@@ -21,7 +21,7 @@ export function shortened(text: string): string {
 }
 
 /** Quotes a wrong value in a message, as the beginning of its JSON. */
-export function shown(value: unknown): string {
+export function quoteValue(value: unknown): string {
   if (value === undefined) return 'nothing'
   if (typeof value === 'bigint') return `the BigInt ${shortened(String(value))}`
   if (typeof value === 'string')

@@ -12,7 +12,7 @@ import { byteTable, type StoredImages } from '../data/stored-images.ts'
 import { buildModel, modelNames } from '../models/index.ts'
 import { initialParameters } from '../models/initialize.ts'
 import { mixingMatrix, topologyNames } from '../topology/graphs.ts'
-import { learningRateAt } from '../trainer/schedule.ts'
+import { computeLearningRate } from '../trainer/schedule.ts'
 import { withOtherMath } from './other-math.fixture.ts'
 import { randomStream } from './random.ts'
 
@@ -57,7 +57,7 @@ function shards(alpha: number) {
 function rates() {
   const config = { learningRate: 0.1, warmupEpochs: 2, warmupSteps: 0, steps: 900 }
   return (['constant', 'cosine', 'step'] as const).map((schedule) =>
-    upTo(900).map((step) => learningRateAt({ ...config, schedule }, step, 9)),
+    upTo(900).map((step) => computeLearningRate({ ...config, schedule }, step, 9)),
   )
 }
 

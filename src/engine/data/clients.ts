@@ -218,7 +218,11 @@ export async function sampleOfClients({ starts, examplesAt }: ClientShards, seed
  * Returns the clients that a worker plays in a round. If clients keep something between rounds, each always has the same worker; otherwise all workers get
  * about as many images.
  */
-export function turnsOf(drawn: readonly Turn[], { rank, size }: { rank: number; size: number }, keepWorkers: boolean): Turn[] {
+export function turnsOf(
+  drawn: readonly Turn[],
+  { rank, size }: { rank: number; size: number },
+  { keepWorkers }: { keepWorkers: boolean },
+): Turn[] {
   if (keepWorkers) return drawn.filter(({ client }) => client % size === rank)
   const loads = new Array<number>(size).fill(0)
   return [...drawn]

@@ -8,7 +8,7 @@
  * each character, a sixth if more follow, and the sign in the lowest bit.
  */
 
-import { shown } from '../base/errors.ts'
+import { quoteValue } from '../base/errors.ts'
 import { remembering } from '../base/remembering.ts'
 import { parseJsonText, TextError } from '../text/text-bytes.ts'
 
@@ -90,11 +90,11 @@ function checked(entries: unknown[]): OwnIndices {
 }
 
 function checkedList(list: unknown, what: string): number[] {
-  if (!Array.isArray(list) || list.length === 0) throw new TextError(`${what} is ${shown(list)}; allowed: ${EXPECTED}`)
+  if (!Array.isArray(list) || list.length === 0) throw new TextError(`${what} is ${quoteValue(list)}; allowed: ${EXPECTED}`)
   const seen = new Set<number>()
   for (const index of list) {
     if (!Number.isInteger(index) || index < 0 || index >= MAX_EXAMPLES)
-      throw new TextError(`${what} has ${shown(index)}; allowed: whole numbers from 0 to ${MAX_EXAMPLES - 1}`)
+      throw new TextError(`${what} has ${quoteValue(index)}; allowed: whole numbers from 0 to ${MAX_EXAMPLES - 1}`)
     if (seen.has(index)) throw new TextError(`${what} has the index ${index} twice; allowed: each once`)
     seen.add(index)
   }

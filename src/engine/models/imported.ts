@@ -6,7 +6,7 @@
  */
 
 import { z } from 'zod'
-import { LabError, shown } from '../base/errors.ts'
+import { LabError, quoteValue } from '../base/errors.ts'
 import { productOf } from '../base/sums.ts'
 import { imagenetColors } from '../data/dataset.ts'
 import { ModelBuilder, type Wire } from './builder.ts'
@@ -99,7 +99,7 @@ export function readLayerGraph(json = ''): LayerGraph {
   const { data, error } = graphSchema.safeParse(written)
   if (data) return data
   const { file, steps } = (written ?? {}) as Partial<LayerGraph>
-  if (typeof file === 'string' && !steps) throw refusal(`a link does not contain the imported model; open ${shown(file)} again`)
+  if (typeof file === 'string' && !steps) throw refusal(`a link does not contain the imported model; open ${quoteValue(file)} again`)
   const [{ path, message }] = error.issues
   throw refusal(`allowed: a list of layers, or what the lab has written for an ONNX file (${[...path, message].join(': ')})`)
 }

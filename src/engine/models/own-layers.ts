@@ -5,7 +5,7 @@
  */
 
 import { z } from 'zod'
-import { LabError, shown } from '../base/errors.ts'
+import { LabError, quoteValue } from '../base/errors.ts'
 import { allowedNames } from '../text/near-names.ts'
 import { ModelBuilder, type Wire } from './builder.ts'
 import { denseAsUsual, withHead } from './rows.ts'
@@ -54,11 +54,11 @@ function readLayers(json: string): OwnLayer[] {
   if (!Array.isArray(list) || list.length > MAX_LAYERS)
     throw refusal(`allowed: a list of up to ${MAX_LAYERS} layers in JSON, such as ${DEFAULT_LAYERS}`)
   return list.map((layer, i) => {
-    if (!ops.includes(layer?.op)) throw refusal(`layer ${i + 1}: op is ${shown(layer?.op)}; ${allowedNames(layer?.op, ops)}`)
+    if (!ops.includes(layer?.op)) throw refusal(`layer ${i + 1}: op is ${quoteValue(layer?.op)}; ${allowedNames(layer?.op, ops)}`)
     const { data, error } = layerSchema.safeParse(layer, { reportInput: true })
     if (data) return data
     const [{ path, input, message }] = error.issues
-    throw refusal(`layer ${i + 1}: ${path.length > 0 ? `${path[0].toString()} is ${shown(input)}; ` : ''}${message}`)
+    throw refusal(`layer ${i + 1}: ${path.length > 0 ? `${path[0].toString()} is ${quoteValue(input)}; ` : ''}${message}`)
   })
 }
 
@@ -72,14 +72,14 @@ export function ownLayers({ imageShape, classes }: DataShape, extras: ModelExtra
     const at = `layer ${i + 1}`
     const wireOf = (field: string, name: string | undefined) => {
       const wire = name === undefined ? last : wires.get(name)
-      if (wire === undefined) throw refusal(`${at}: ${field} is ${shown(name)}; ${allowedNames(name, [...wires.keys()])}`)
+      if (wire === undefined) throw refusal(`${at}: ${field} is ${quoteValue(name)}; ${allowedNames(name, [...wires.keys()])}`)
       unused.delete(wire)
       return wire
     }
     last = added(g, at, layer, wireOf('from', layer.from), wireOf)
     unused.set(last, at)
     if (layer.name !== undefined && wires.has(layer.name))
-      throw refusal(`${at}: name is ${shown(layer.name)}; allowed: one that no earlier layer has`)
+      throw refusal(`${at}: name is ${quoteValue(layer.name)}; allowed: one that no earlier layer has`)
     if (layer.name !== undefined) wires.set(layer.name, last)
   }
   unused.delete(last)

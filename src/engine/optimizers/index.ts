@@ -52,9 +52,9 @@ export function localStep(
     own && optimizer.id === 'sgd' ? momentumSgd(own, memory) : optimizers[optimizer.id].create(optimizer as never, parts)
   // Their gradient is zero, which is enough for SGD.
   const kept = constants.length > 0 && optimizer.id !== 'sgd' ? memory.scratch() : null
-  const take = async (x: Vector, g: Vector, { learningRate, rests }: { learningRate: number; rests?: boolean }) => {
+  const take = async (x: Vector, g: Vector, { learningRate, isIdle }: { learningRate: number; isIdle?: boolean }) => {
     // The zeros that a resting worker gets are no gradient, and must not count in its means.
-    if (rests) return
+    if (isIdle) return
     kept?.set(x)
     await step(x, g, learningRate)
     if (kept) for (const { offset, size } of constants) x.setPart(offset, kept, offset, size)

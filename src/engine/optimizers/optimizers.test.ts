@@ -23,9 +23,9 @@ function createWorker(optimizer: OptimizerConfig, weightDecay = 0.01, saved?: Re
   const take = localStep({ memory, optimizer, weightDecay, matrices })
   return {
     memory,
-    async step(gradient: number[], rests = false) {
+    async step(gradient: number[], isIdle = false) {
       g.write(Float32Array.from(gradient))
-      await take(model, g, { learningRate: 0.1, rests })
+      await take(model, g, { learningRate: 0.1, isIdle })
       return [...(await model.read())]
     },
   }

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { ConfigError } from '../settings/errors.ts'
 import { parseRunConfig } from '../settings/resolve.ts'
 import type { MetricEvent } from '../trainer/events.ts'
-import { budgetOf } from '../trainer/privacy-budget.ts'
+import { computePrivacyBudget } from '../trainer/privacy-budget.ts'
 import { deltaOf, epsilonOf } from './accountant.ts'
 
 describe('the accountant', () => {
@@ -23,9 +23,9 @@ describe('the accountant', () => {
     const config = parseRunConfig({ privacy: { id: 'noise', noise: 2 }, trainImages: 10_000, workers: 4, batchSize: 32 })
     const stepOf = (rank: number, step: number, epoch: number) => ({ type: 'step', rank, step, epoch }) as MetricEvent
     const epsilonAfter = (step: number, run: typeof config, epoch: number) =>
-      budgetOf(run, false, [stepOf(0, step, epoch)])?.epsilon ?? null
+      computePrivacyBudget(run, false, [stepOf(0, step, epoch)])?.epsilon ?? null
     // A fifth worker has images that another one has too.
-    expect(budgetOf(config, false, [stepOf(0, 78, 1), stepOf(4, 78, 1)])?.epsilon).toBe(epsilonOf(2, 2))
+    expect(computePrivacyBudget(config, false, [stepOf(0, 78, 1), stepOf(4, 78, 1)])?.epsilon).toBe(epsilonOf(2, 2))
     expect(epsilonAfter(78, config, 1)).toBe(epsilonOf(1, 2))
     expect(epsilonAfter(79, config, 79 / 78)).toBe(epsilonOf(2, 2))
     expect(epsilonAfter(0, config, 0)).toBe(0)

@@ -20,7 +20,7 @@ const ROUND = /^every\b/i
 const indentationOf = (line: string) => line.replace(/\t/g, '    ').search(/\S|$/)
 
 /**
- * The lines in plain letters, each with its own indentation. In the lines of a round, steps above names stay: there, they could be those of the round
+ * The lines in plain letters, each with its own indentation. In the lines of a round, time superscripts are preserved: there, they could be those of the round
  * or of its steps.
  */
 export function plainLines(lines: readonly string[]): string[] {

@@ -1,5 +1,5 @@
 import type { z } from 'zod'
-import { shown } from '../base/errors.ts'
+import { quoteValue } from '../base/errors.ts'
 import { allowedNames } from '../text/near-names.ts'
 import { standardValue } from './versions/aliases.ts'
 
@@ -22,7 +22,7 @@ export class ConfigError extends Error {
 /** An issue that begins with the wrong value. */
 export const issueAt = (field: string, value: unknown, why: string): ConfigIssue => ({
   field,
-  message: `got ${shown(standardValue(field, value))}; ${why}`,
+  message: `got ${quoteValue(standardValue(field, value))}; ${why}`,
 })
 
 export function schemaIssue(field: string, issue: z.core.$ZodIssue): ConfigIssue {

@@ -7,12 +7,12 @@ import { Memory } from '../base/memory.ts'
 import { createCompressor } from '../compression/index.ts'
 import type { RunConfigInput } from './fields/index.ts'
 import { parseRunConfig } from './resolve.ts'
-import { evaluationCount, exchangeGraph, nextEvaluation } from './rounds.ts'
+import { evaluationCount, exchangeGraph, findNextEvaluation } from './rounds.ts'
 
 function evaluations(input: RunConfigInput): number[] {
   const config = parseRunConfig(input)
   const found: number[] = []
-  for (let step = nextEvaluation(config, 0); step !== null; step = nextEvaluation(config, step)) found.push(step)
+  for (let step = findNextEvaluation(config, 0); step !== null; step = findNextEvaluation(config, step)) found.push(step)
   return found
 }
 
@@ -50,7 +50,8 @@ it('each multiple has one evaluation, at the first end of a round from there on,
       }
       expect(evaluations(input)).toEqual(expected)
       expect(evaluationCount(config)).toBe(expected.length + 1)
-      for (let after = 0; after < steps; after++) expect(nextEvaluation(config, after)).toBe(expected.find((step) => step > after) ?? null)
+      for (let after = 0; after < steps; after++)
+        expect(findNextEvaluation(config, after)).toBe(expected.find((step) => step > after) ?? null)
     }),
     { numRuns: 50 },
   )

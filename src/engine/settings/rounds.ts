@@ -1,5 +1,5 @@
 import { withCompression } from '../algorithms/compressed/updates.ts'
-import { findAlgorithm, partnersOf, stepsPerRound } from '../algorithms/index.ts'
+import { findAlgorithm, findPartnerKind, stepsPerRound } from '../algorithms/index.ts'
 import type { AlgorithmDefinition } from '../algorithms/types.ts'
 import { hasSecureAggregation } from '../protection/privacy.ts'
 import type { Topology } from '../topology/graphs.ts'
@@ -13,7 +13,7 @@ type Evaluations = Partial<Pick<RunConfig, 'privacy' | 'speedRatio' | 'quickEval
   Pick<RunConfig, 'steps' | 'evaluateEvery' | 'evaluateBetweenRounds'>
 
 /** Returns the number of steps at the end of the communication round that contains this step (counted from 0). */
-export function roundUp(config: Rounds, step: number): number {
+export function findRoundEnd(config: Rounds, step: number): number {
   const length = stepsPerRound(config)
   return Math.ceil(step / length) * length
 }
@@ -30,17 +30,18 @@ function evaluationGrid(config: Evaluations): number {
   return config.evaluateBetweenRounds && config.evaluateEvery >= length ? length : 1
 }
 
-export const isQuick = ({ quickEvaluations = false, evaluateEvery }: Evaluations): boolean => quickEvaluations && evaluateEvery > 0
+export const hasQuickEvaluations = ({ quickEvaluations = false, evaluateEvery }: Evaluations): boolean =>
+  quickEvaluations && evaluateEvery > 0
 
 /** The evaluations that `quickEvaluations` adds before the first regular one, each at the end of a round. */
 function earlyEvaluations(config: Evaluations): number[] {
-  const steps = new Set(isQuick(config) ? [0, 2, 6, 12, 24, 48, 96].map((step) => roundUp(config, step)) : [])
+  const steps = new Set(hasQuickEvaluations(config) ? [0, 2, 6, 12, 24, 48, 96].map((step) => findRoundEnd(config, step)) : [])
   return [...steps].filter((step) => 1.5 * step <= Math.min(config.evaluateEvery, config.steps))
 }
 
 /** On how many examples the averaged and each own model are tested at most, and each worker calibrates. Null for a full evaluation, such as the last. */
-export function quickSizesAt(config: RunConfig, step: number): { averaged: number; own: number; calibrated: number } | null {
-  if (!isQuick(config) || step >= config.steps) return null
+export function getQuickEvaluationSizes(config: RunConfig, step: number): { averaged: number; own: number; calibrated: number } | null {
+  if (!hasQuickEvaluations(config) || step >= config.steps) return null
   const averaged = 200 * Math.min(10, Math.ceil((1 + step * config.batchSize * config.workers) / 5_000))
   return { averaged, own: Math.max(50, Math.floor(averaged / config.workers)), calibrated: Math.ceil(48 / config.workers) }
 }
@@ -49,7 +50,7 @@ export function quickSizesAt(config: RunConfig, step: number): { averaged: numbe
  * The number of steps at the first evaluation after this many steps; null if only the one at the end of the run is left. With `evaluateEvery` 25 and
  * rounds of 4 steps, these are 28, 52, 76, 100, 128, ...
  */
-export function nextEvaluation(config: Evaluations, after: number): number | null {
+export function findNextEvaluation(config: Evaluations, after: number): number | null {
   const { evaluateEvery, steps } = config
   if (evaluateEvery === 0) return null
   const grid = evaluationGrid(config)
@@ -85,7 +86,7 @@ export function exchangeGraph({
   compressUpdates,
   valueBits = 32,
 }: Compressing & Pick<RunConfig, 'aggregation' | 'compressor' | 'topology'> & { valueBits?: number; graph?: string }): Topology | null {
-  const partners = partnersOf({ algorithm })
+  const partners = findPartnerKind({ algorithm })
   if (partners === 'nobody') return null
   if (partners === 'neighbors') return topologyOf({ topology, graph })
   if (aggregation === 'server') return 'star'

@@ -1,6 +1,6 @@
 /* Reads numbers as people type them, with a comma or a point, and says so if a text could mean two different numbers. */
 
-import { shown } from '../base/errors.ts'
+import { quoteValue } from '../base/errors.ts'
 
 /** The result of reading a number that a person has typed. */
 export interface TypedNumber {
@@ -46,8 +46,8 @@ export const numbersIn = (allowed: NumberRange): string =>
 /** Reads a number that must be allowed. `said` is what the user should know: why it is refused, or which of two meanings was taken. */
 export function readAllowed(typed: string, allowed: NumberRange): { value: number | null; said: string | null } {
   const { value, note } = readNumber(typed, allowed)
-  if (value !== null && isWithin(value, allowed)) return { value, said: note && `got ${shown(typed)}, ${note}` }
-  return { value: null, said: `got ${shown(typed)}; ${value === null && note ? note : `allowed: ${numbersIn(allowed)}`}` }
+  if (value !== null && isWithin(value, allowed)) return { value, said: note && `got ${quoteValue(typed)}, ${note}` }
+  return { value: null, said: `got ${quoteValue(typed)}; ${value === null && note ? note : `allowed: ${numbersIn(allowed)}`}` }
 }
 
 /** Matches a number whose groups of three digits are separated by something other than a comma or point; \s includes all kinds of spaces. */

@@ -3,7 +3,7 @@
  * undirected edges, `0>1;1>0` for directed ones, or the rows of a mixing matrix. Nothing is guessed in such a line, so stored graphs keep their meaning.
  */
 
-import { shown } from '../base/errors.ts'
+import { quoteValue } from '../base/errors.ts'
 import { TextError } from '../text/text-bytes.ts'
 
 /** As many as a run can have workers. */
@@ -68,7 +68,7 @@ function withoutHeader(lines: Line[]): Line[] {
   if (names[0] === '') return rest.map((line) => ({ ...line, cells: line.cells.slice(1) }))
   if (isRank(text) && text !== '0' && rest.every(({ cells }) => cells.length === 2)) {
     const { size } = new Set(rest.flatMap(({ cells }) => cells))
-    if (size !== Number(text)) throw new TextError(`its first line says ${shown(Number(text))} nodes, and its edges have ${size}`)
+    if (size !== Number(text)) throw new TextError(`its first line says ${quoteValue(Number(text))} nodes, and its edges have ${size}`)
     return rest
   }
   const countsColumns = names.length === rest.length && names.every((name, i) => name === String(i))
@@ -103,7 +103,7 @@ function edgeIn({ number, text, cells: [from, to, ...data] }: Line): Edge {
   // More numbers would be further edges whose line ends were lost.
   if (!isRank(from) || !isRank(to) || !(dict || (data.filter(isNumber).length < 2 && !text.includes('{'))))
     throw new TextError(
-      `line ${number} is ${shown(text)}; allowed: two nodes, numbered from 0, and the data of their edge; or a row of a matrix`,
+      `line ${number} is ${quoteValue(text)}; allowed: two nodes, numbered from 0, and the data of their edge; or a row of a matrix`,
     )
   const [i, j] = [Number(from), Number(to)]
   if (Math.max(i, j) >= MAX_NODES) throw new TextError(`line ${number} has the node ${Math.max(i, j)}; allowed: 0 to ${MAX_NODES - 1}`)
@@ -117,7 +117,7 @@ function rowsIn(lines: readonly Line[]): number[][] {
   return lines.map(({ cells }, i) => {
     if (cells.length !== size) throw new TextError(`row ${i} has ${cells.length} entries; allowed: ${size}, as many as there are rows`)
     const wrong = cells.findIndex((cell) => !(isNumber(cell) && Number(cell) >= 0 && Number(cell) <= 1))
-    if (wrong >= 0) throw new TextError(`row ${i} has ${shown(cells[wrong])} in column ${wrong}; allowed: weights from 0 to 1`)
+    if (wrong >= 0) throw new TextError(`row ${i} has ${quoteValue(cells[wrong])} in column ${wrong}; allowed: weights from 0 to 1`)
     return cells.map(Number)
   })
 }

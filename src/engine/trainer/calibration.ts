@@ -15,7 +15,7 @@ export interface CalibrationParts {
   runner: ModelRunner
   /** this worker's part of the images */
   examples: Examples
-  /** as in `StoredImages` */
+  /** Maps the bytes of each channel to normalized values. */
   table: Float32Array
   /** Replaces values by their mean over all workers. */
   average(values: Float32Array): Promise<void>
@@ -31,7 +31,7 @@ export async function calibrate(parts: CalibrationParts, at: Vector): Promise<vo
   for (const { layer, inputs } of model.nodes) {
     if (layer.op !== 'batch-norm' || layer.follow === 0) continue
     const channels = layer.mean.size
-    const moments = await momentsOf(upTo(model, inputs[0]), at, values, channels, parts)
+    const moments = await measureMoments(truncateModel(model, inputs[0]), at, values, channels, parts)
     if (layer.mean.group !== 'personal') await parts.average(moments)
     for (let c = 0; c < channels; c++) {
       values[layer.mean.offset + c] = moments[c]
@@ -42,9 +42,15 @@ export async function calibrate(parts: CalibrationParts, at: Vector): Promise<vo
 }
 
 /** Returns the mean of each channel of a model's output, followed by the mean squares. */
-async function momentsOf(model: Model, at: Vector, state: Float32Array, channels: number, parts: CalibrationParts): Promise<Float32Array> {
+async function measureMoments(
+  model: Model,
+  at: Vector,
+  state: Float32Array,
+  channels: number,
+  parts: CalibrationParts,
+): Promise<Float32Array> {
   const { images, labels } = parts.examples
-  const each = images.length / labels.length
+  const valuesPerImage = images.length / labels.length
   const sums = new Float64Array(2 * channels)
   let count = 0
   const runner = parts.backend.runner(model)
@@ -53,7 +59,11 @@ async function momentsOf(model: Model, at: Vector, state: Float32Array, channels
     for (let first = 0; first < labels.length; first += IMAGES_AT_ONCE) {
       await yieldToMessages()
       const end = Math.min(first + IMAGES_AT_ONCE, labels.length)
-      const stored = { bytes: images.subarray(first * each, end * each), crops: new Int8Array(3 * (end - first)), table: parts.table }
+      const stored = {
+        bytes: images.subarray(first * valuesPerImage, end * valuesPerImage),
+        crops: new Int8Array(3 * (end - first)),
+        table: parts.table,
+      }
       const output = await runner.logits(at, { images: stored, labels: labels.subarray(first, end) }, 'evaluation')
       addMoments(sums, output, channels)
       count += output.length / channels
@@ -75,7 +85,7 @@ function addMoments(sums: Float64Array, values: Float32Array, channels: number):
 const prefixes = new WeakMap<Model, Model[]>()
 
 /** The model that ends with this node. It is always the same object, so that workers in one process share what is compiled for it. */
-function upTo(model: Model, node: number): Model {
+function truncateModel(model: Model, node: number): Model {
   const known = prefixes.get(model) ?? []
   prefixes.set(model, known)
   known[node] ??= { ...model, nodes: model.nodes.slice(0, node + 1) }

@@ -1,10 +1,7 @@
 /*
- * A round of cross-device federated learning has many clients, of which a worker plays one after the other. Each begins with the common model, learns from its own images, and adds what it
- * would send to a sum, so that 10,000 clients need no more memory than 10.
+ * Cross-device federated learning. A round samples many clients, which the workers divide among themselves and simulate one after the other. Each client begins with the global model, trains on its own images, and adds its update to a sum, so that 10,000 clients need no more memory than 10.
  *
- * An algorithm is the same object as without clients. Where it asks for an average, a client's turn is over: what it wanted to average goes into the sum, and
- * the algorithm's memory becomes what it was before the turn. In the end, the algorithm takes one more step, as a worker that rests, and gets the average over
- * the clients of all workers. The sums are whole numbers, so the model is bitwise equal however many workers there are.
+ * The algorithm is the same object as without clients. Where it asks for an average, a client's *turn* is over: its vectors go into the sum, and the algorithm's memory is rolled back. Finally the algorithm takes the server's step, with a zero gradient and the average over all clients. Sums are in fixed point, so the model is bitwise equal for any number of workers.
  */
 
 import type { Exchanged, StepContext } from '../algorithms/types.ts'
@@ -14,97 +11,87 @@ import { meanOf, squaredDistance } from '../base/sums.ts'
 import type { Vector } from '../base/vector.ts'
 import { yieldToMessages } from '../base/yield.ts'
 import { createCompressor } from '../compression/index.ts'
-import { type ClientBatches, type Turn, turnsOf } from '../data/clients.ts'
+import { type Turn, turnsOf } from '../data/clients.ts'
 import { differentialPrivacyOf } from '../protection/privacy.ts'
 import { LAST_STEP, takeTurn } from './client-turn.ts'
-import type { RoundArray } from './communicator.ts'
-import type { Losses } from './losses.ts'
+import { averageWithNumbers, type RoundArray } from './communicator.ts'
 import type { RecoverableDevice } from './recoverable-device.ts'
-import type { StepContexts } from './step-contexts.ts'
-import type { Tally } from './tally.ts'
-import type { TrainerParts } from './trainer.ts'
+import type { StepContexts, StepParts } from './step-contexts.ts'
+import type { SimulatedClients } from './trainer-options.ts'
 
 /** value of 1 in a sum */
 const UNIT = 2 ** 32
 
-export interface PlayedClients {
-  batches: ClientBatches
-  /** whether clients with more images count more */
-  isWeighted: boolean
-  /** as `keptByClients` in AlgorithmDefinition */
-  kept: readonly string[]
-}
-
 /** Shorter rounds need no progress of their own. */
 const LONG_ROUND_MS = 2_000
-const TELL_EVERY_MS = 500
+const PROGRESS_INTERVAL_MS = 500
 
-type Kept = Record<string, Float32Array>
+type ClientStates = Record<string, Float32Array>
 
 /** What all clients of a round have in common, and what they add up. */
 interface Round {
   number: number
   context: StepContext
-  noise: ReturnType<typeof differentialPrivacyOf>
+  privacy: ReturnType<typeof differentialPrivacyOf>
   /** The share of a client in the sums. */
-  shareOf(turn: Turn): number
+  getShare(turn: Turn): number
   /** With clipping: the longest update, and the vectors with which a client begins, by what they hold. Those that are not here begin at zero. */
   clipping: { norm: number; start: { model: Float32Array } & Partial<Record<VectorKind, Float32Array | null>> } | null
   /** With compression: the common model. */
   common: Vector | null
-  sums: WholeSums
+  sums: FixedPointSums
   losses: Promise<number>[]
   /** what this round's clients keep until they take part again */
-  kept: Kept
+  kept: ClientStates
 }
 
 export class ClientRounds {
   /** what clients keep until they take part again, and the memory in which it is saved with the worker */
-  private keeping: { memory: unknown; clients: { value: Kept } } | null = null
+  private clientStates: { memory: unknown; clients: { value: ClientStates } } | null = null
+
+  /** Reused for every client's update. */
+  private readonly readBuffers = new Map<VectorKind, Float32Array>()
 
   constructor(
-    private readonly parts: Pick<TrainerParts, 'worker' | 'config' | 'communicator' | 'randomness' | 'onInsight'>,
-    private readonly played: PlayedClients,
-    private readonly device: RecoverableDevice,
+    private readonly parts: StepParts,
+    private readonly clients: SimulatedClients,
     private readonly contexts: StepContexts,
-    private readonly losses: Losses,
-    private readonly tally: Tally,
     private readonly isStopped: () => boolean,
   ) {}
 
-  /** To be called when workers come or go: others will play each client, and they know nothing of it. */
-  forget(): void {
-    this.clientsIn(this.device.now.memory).value = {}
+  /** To be called when workers come or go: clients then move to other workers, which do not have their states. */
+  forgetClientStates(): void {
+    this.getClientStates(this.parts.device.current.memory).value = {}
   }
 
-  /** Plays this worker's clients of a round, and takes the step that all of them make together. `loss` is their mean loss, null if there were none. */
-  async play(number: number): Promise<{ loss: Promise<number> | null }> {
-    const { batches, kept } = this.played
-    const { memory, runner } = this.device.now
-    const { config, communicator } = this.parts
-    const context = this.contexts.at(number)
-    const drawn = config.candidates > 0 ? await this.withHighestLoss(batches.asked(number, config.candidates)) : batches.drawn(number)
+  /** Trains this worker's clients of a round, and takes the step that all of them make together. `loss` is their mean loss, null if there were none. */
+  async trainRound(number: number): Promise<{ loss: Promise<number> | null }> {
+    const { batches, kept } = this.clients
+    const { memory, runner } = this.parts.device.current
+    const { config, communicator } = this.parts.options
+    const context = this.contexts.create(number)
+    const drawn = config.candidates > 0 ? await this.chooseByHighestLoss(batches.asked(number, config.candidates)) : batches.drawn(number)
     if (drawn.length === 0 && !differentialPrivacyOf(config)) return { loss: null }
 
-    const stored = this.clientsIn(memory)
+    const stored = this.getClientStates(memory)
     memory.mark()
     const state = runner.state && (await runner.state.read())
-    const round = await this.begin(number, context, drawn, state)
-    const backToCommon = () => {
+    const round = await this.beginRound(number, context, drawn, state)
+    const restoreGlobalModel = () => {
       memory.back()
       if (state) runner.state?.write(state)
     }
-    const turns = turnsOf(drawn, communicator, kept.length > 0)
-    const tell = this.progressOf(number, turns.length)
+    const turns = turnsOf(drawn, communicator, { keepWorkers: kept.length > 0 })
+    const reportProgress = this.createProgressReporter(number, turns.length)
     try {
       for (const [before, turn] of turns.entries()) {
         await yieldToMessages()
         if (this.isStopped()) return { loss: null }
-        backToCommon()
-        await this.playTurn(round, turn, stored.value, (fraction) => tell(before + fraction))
+        restoreGlobalModel()
+        await this.trainClient(round, turn, stored.value, (fraction) => reportProgress(before + fraction))
       }
     } finally {
-      backToCommon()
+      restoreGlobalModel()
       round.common?.dispose()
     }
     await this.takeServerStep(round, drawn.length)
@@ -113,92 +100,106 @@ export class ClientRounds {
     return { loss: losses.length === 0 ? null : Promise.all(losses).then(meanOf) }
   }
 
-  private async begin(number: number, context: StepContext, drawn: readonly Turn[], state: Float32Array | null): Promise<Round> {
-    const { config } = this.parts
-    const { algorithm, memory } = this.device.now
-    const noise = differentialPrivacyOf(config)
-    // With noise, no client may count more than others, and one without images counts as one that has learned nothing.
-    const weightOf = ({ images }: Turn) => (this.played.isWeighted && !noise ? images : 1)
-    const all = noise ? config.clientsPerRound : drawn.reduce((sum, turn) => sum + weightOf(turn), 0)
-    const norm = noise ? noise.clip : config.clipClients
+  private async beginRound(number: number, context: StepContext, drawn: readonly Turn[], state: Float32Array | null): Promise<Round> {
+    const { config } = this.parts.options
+    const { algorithm, memory } = this.parts.device.current
+    const privacy = differentialPrivacyOf(config)
+    // With differential privacy, no client may count more than others, and one without images counts as one that has learned nothing.
+    const getWeight = ({ images }: Turn) => (this.clients.isWeighted && !privacy ? images : 1)
+    const totalWeight = privacy ? config.clientsPerRound : drawn.reduce((sum, turn) => sum + getWeight(turn), 0)
+    const norm = privacy ? privacy.clip : config.clipClients
     return {
       number,
-      context: { ...context, participation: { share: (noise ? config.clientsPerRound : drawn.length) / config.clients, own: true } },
-      noise,
-      shareOf: (turn) => weightOf(turn) / all,
+      context: { ...context, participation: { share: (privacy ? config.clientsPerRound : drawn.length) / config.clients, own: true } },
+      privacy,
+      getShare: (turn) => getWeight(turn) / totalWeight,
       clipping: norm > 0 ? { norm, start: { model: await algorithm.model.read(), state } } : null,
       common: config.compressUpdates ? memory.space.zeros().set(algorithm.model) : null,
-      sums: new WholeSums(),
+      sums: new FixedPointSums(),
       losses: [],
       kept: {},
     }
   }
 
   /** @param stored what all clients have kept from earlier rounds */
-  private async playTurn(round: Round, turn: Turn, stored: Kept, onProgress: (fraction: number) => void): Promise<void> {
-    const { algorithm, memory } = this.device.now
-    const kept = this.played.kept.map((name) => ({ name, key: `${name} ${turn.client}` }))
+  private async trainClient(round: Round, turn: Turn, stored: ClientStates, onProgress: (fraction: number) => void): Promise<void> {
+    const { algorithm, memory } = this.parts.device.current
+    const kept = this.clients.kept.map((name) => ({ name, key: `${name} ${turn.client}` }))
     for (const { name, key } of kept)
       if (stored[key]) memory.known(name)?.write(stored[key])
       else memory.known(name)?.zero()
     const gradient: StepContext['gradient'] = async (at) => {
       const g = await round.context.gradient(at)
-      round.losses.push(this.losses.ofGradient())
+      round.losses.push(this.parts.losses.readLastLoss())
       return g
     }
-    let unclipped = 1
-    const steps = await this.played.batches.begin(turn.client, round.number)
+    let clippingFactor = 1
+    const steps = await this.clients.batches.begin(turn.client, round.number)
     await takeTurn(algorithm, { ...round.context, gradient }, steps, {
       send: async (vectors, numbers) => {
-        unclipped = await this.addUpdate(round, turn, vectors, numbers)
+        clippingFactor = await this.addUpdate(round, turn, vectors, numbers)
       },
       onStep: (done) => onProgress(done / steps),
     })
     for (const { name, key } of kept) {
       const own = await memory.known(name)?.read()
-      if (own) round.kept[key] = goBack(own, stored[key], unclipped)
+      if (own) round.kept[key] = scaleUpdate(own, stored[key], clippingFactor)
     }
   }
 
   /** Compresses and clips what a client sends, and adds it to the sums. Returns the share of its update that clipping has left. */
   private async addUpdate(round: Round, turn: Turn, vectors: Exchanged, numbers?: Float32Array): Promise<number> {
-    const { noise, common, clipping } = round
-    if (noise && numbers)
-      throw new Error(`${this.parts.config.algorithm.id} sends numbers that noise does not hide; name it in engine/protection/privacy.ts`)
-    const saved = common && vectors.model ? await this.compress(vectors.model, common, turn.client, round.number) : 0
-    const arrays = await this.contexts.copies(vectors)
-    const unclipped = clipping ? shareWithin(clipping.norm, arrays[0].values, clipping.start.model) : 1
-    if (clipping) for (const { kind, values } of arrays) goBack(values, clipping.start[kind], unclipped)
-    else this.contexts.check(round.number, arrays)
+    const { privacy, common, clipping } = round
+    if (privacy && numbers)
+      throw new Error(
+        `${this.parts.options.config.algorithm.id} sends numbers that noise does not hide; name it in engine/protection/privacy.ts`,
+      )
+    const savedScalars = common && vectors.model ? await this.compress(vectors.model, common, turn.client, round.number) : 0
+    const arrays = await this.readBack(vectors)
+    const clippingFactor = clipping ? computeClippingFactor(clipping.norm, arrays[0].values, clipping.start.model) : 1
+    if (clipping) for (const { kind, values } of arrays) scaleUpdate(values, clipping.start[kind], clippingFactor)
+    else this.parts.rounds.refuseDivergedModel(round.number, arrays)
     if (numbers) arrays.push({ kind: 'state', values: numbers })
-    round.sums.add(arrays, round.shareOf(turn))
+    round.sums.add(arrays, round.getShare(turn))
     const scalars = arrays.reduce((sum, { values }) => sum + values.length, 0)
-    this.tally.countAtServer(scalars - saved, scalars)
-    return unclipped
+    this.parts.counters.countServerScalars(scalars - savedScalars, scalars)
+    return clippingFactor
   }
 
-  /** The algorithm steps once more, as a worker that rests, and gets the average over the clients of all workers. */
-  private async takeServerStep({ number, context, noise, clipping, sums }: Round, drawn: number): Promise<void> {
-    const { config, communicator } = this.parts
-    // One worker adds the noise for all, and the model of those without images.
-    if (noise && clipping && communicator.rank === 0) {
-      const draw = normal(this.parts.randomness(number), (noise.noise * noise.clip) / config.clientsPerRound)
+  private async readBack(exchanged: Exchanged): Promise<RoundArray[]> {
+    const vectors = Object.entries(this.parts.modelState.attachTo(exchanged)) as [VectorKind, Vector][]
+    const arrays = await Promise.all(
+      vectors.map(async ([kind, vector]) => ({ kind, values: await vector.read(this.readBuffers.get(kind)) })),
+    )
+    for (const { kind, values } of arrays) this.readBuffers.set(kind, values)
+    return arrays
+  }
+
+  /** The algorithm steps once more, with a zero gradient, and gets the average over the clients of all workers. */
+  private async takeServerStep({ number, context, privacy, clipping, sums }: Round, drawn: number): Promise<void> {
+    const { config, communicator } = this.parts.options
+    // One worker adds the noise for all, and the unchanged model for each client without images.
+    if (privacy && clipping && communicator.rank === 0) {
+      const draw = normal(this.parts.options.randomness(number), (privacy.noise * privacy.clip) / config.clientsPerRound)
       const idle = 1 - drawn / config.clientsPerRound
       sums.add([{ kind: 'model', values: clipping.start.model.map((value) => idle * value + draw()) }], 1)
     }
-    // One that went astray has been left out, so its loss must not end the run.
-    if (clipping) this.losses.skip()
-    await this.device.now.algorithm.step({
+    // A client that has diverged has been left out, so its loss must not end the run.
+    if (clipping) this.parts.losses.skipLastCheck()
+    const { rounds, modelState } = this.parts
+    const replaceByClientMeans = async (arrays: RoundArray[]) => {
+      const ownSums = arrays.map(({ kind, values }, index) => ({ kind, whole: sums.at(index, values.length) }))
+      const means = await communicator.sumFixedPoint(ownSums)
+      for (const [index, { values }] of arrays.entries()) values.set(means[index])
+    }
+    await this.parts.device.current.algorithm.step({
       ...context,
       step: LAST_STEP,
-      rests: true,
+      isIdle: true,
       participation: context.participation && { ...context.participation, own: false },
-      gradient: async () => this.device.gradient.zero(),
+      gradient: async () => this.parts.device.gradient.zero(),
       average: (vectors, numbers) =>
-        this.contexts.exchangeWith(number, vectors, numbers, async (arrays) => {
-          const means = await communicator.addWhole(arrays.map(({ kind, values }, a) => ({ kind, whole: sums.at(a, values.length) })))
-          for (const [a, { values }] of arrays.entries()) values.set(means[a])
-        }),
+        rounds.runOnVectors(number, modelState.attachTo(vectors), (arrays) => averageWithNumbers(arrays, numbers, replaceByClientMeans)),
     })
   }
 
@@ -207,8 +208,8 @@ export class ClientRounds {
    * @returns how many floats that saves
    */
   private async compress(x: Vector, common: Vector, client: number, round: number): Promise<number> {
-    const { compressor, valueBits, seed } = this.parts.config
-    const place = { size: x.size, tensors: this.device.now.runner.model.parameters.map(({ size }) => size), seed, worker: client }
+    const { compressor, valueBits, seed } = this.parts.options.config
+    const place = { size: x.size, tensors: this.parts.device.current.runner.model.parameters.map(({ size }) => size), seed, worker: client }
     const sent = await createCompressor(compressor, place, valueBits).compress(x.add(-1, common), round)
     x.set(common).addMessage(1, sent)
     // The scales of quantized values count too.
@@ -216,32 +217,32 @@ export class ClientRounds {
     return Math.floor(x.size - scalarCount(sent) - scales)
   }
 
-  /** Returns what tells the page now and then how many clients have learned, if the round takes long. */
-  private progressOf(round: number, of: number): (learned: number) => void {
-    const { worker: rank, onInsight } = this.parts
+  /** Returns a function that reports now and then how many clients have trained, if the round takes long. */
+  private createProgressReporter(round: number, of: number): (learned: number) => void {
+    const { worker: rank, onInsight } = this.parts.options
     let nextMs = performance.now() + LONG_ROUND_MS
     return (learned) => {
       const nowMs = performance.now()
       if (nowMs < nextMs) return
-      nextMs = learned === of ? Number.POSITIVE_INFINITY : nowMs + TELL_EVERY_MS
+      nextMs = learned === of ? Number.POSITIVE_INFINITY : nowMs + PROGRESS_INTERVAL_MS
       onInsight?.({ type: 'clients', rank, round, learned, of })
     }
   }
 
-  /** Asks clients for the loss of the common model, and chooses those who have most to learn. */
-  private async withHighestLoss(asked: readonly Turn[]): Promise<Turn[]> {
-    const { config, communicator } = this.parts
-    const { algorithm, runner } = this.device.now
-    const whole = new Float64Array(asked.length)
-    for (const turn of turnsOf(asked, communicator, false)) {
+  /** Asks clients for the loss of the common model, and chooses those with the highest. */
+  private async chooseByHighestLoss(candidates: readonly Turn[]): Promise<Turn[]> {
+    const { config, communicator } = this.parts.options
+    const { algorithm, runner } = this.parts.device.current
+    const whole = new Float64Array(candidates.length)
+    for (const turn of turnsOf(candidates, communicator, { keepWorkers: false })) {
       await yieldToMessages()
       let loss = 0
-      for await (const batch of this.played.batches.unchanged(turn.client, runner.evaluationBatch))
+      for await (const batch of this.clients.batches.unchanged(turn.client, runner.evaluationBatch))
         loss += (await runner.evaluate(algorithm.model, batch)).lossSum
-      whole[asked.indexOf(turn)] = Math.round((loss / turn.images) * UNIT)
+      whole[candidates.indexOf(turn)] = Math.round((loss / turn.images) * UNIT)
     }
-    const [losses] = await communicator.addWhole([{ kind: 'evaluation', whole }])
-    return asked
+    const [losses] = await communicator.sumFixedPoint([{ kind: 'evaluation', whole }])
+    return candidates
       .map((turn, i) => ({ turn, loss: losses[i] }))
       .sort((a, b) => b.loss - a.loss || a.turn.client - b.turn.client)
       .slice(0, config.clientsPerRound)
@@ -249,25 +250,24 @@ export class ClientRounds {
       .sort((a, b) => a.client - b.client)
   }
 
-  private clientsIn(memory: TrainerMemory): { value: Kept } {
-    if (this.keeping?.memory !== memory) this.keeping = { memory, clients: memory.value<Kept>('clients', {}) }
-    return this.keeping.clients
+  private getClientStates(memory: TrainerMemory): { value: ClientStates } {
+    if (this.clientStates?.memory !== memory) this.clientStates = { memory, clients: memory.value<ClientStates>('clients', {}) }
+    return this.clientStates.clients
   }
 }
 
-type TrainerMemory = RecoverableDevice['now']['memory']
+type TrainerMemory = RecoverableDevice['current']['memory']
 
 /**
- * How much of a client's way from the common model may count, so that it is at most this long (McMahan et al. 2018). Nothing counts of a client whose
- * model is not finite.
+ * The factor that clips a client's update to this norm (McMahan et al. 2018). It is 0 for a model that is not finite.
  */
-function shareWithin(longest: number, model: Float32Array, start: Float32Array): number {
+function computeClippingFactor(maxNorm: number, model: Float32Array, start: Float32Array): number {
   const length = Math.sqrt(squaredDistance(model, start))
-  return Number.isFinite(length) ? Math.min(1, longest / length) : 0
+  return Number.isFinite(length) ? Math.min(1, maxNorm / length) : 0
 }
 
-/** Keeps only this share of the way on which values have come from `start`, or else from zero. */
-function goBack(values: Float32Array, start: Float32Array | null | undefined, share: number): Float32Array {
+/** values = start + share (values - start). Without `start`, that is zero. */
+function scaleUpdate(values: Float32Array, start: Float32Array | null | undefined, share: number): Float32Array {
   if (share === 1) return values
   for (let k = 0; k < values.length; k++) {
     const from = start ? start[k] : 0
@@ -278,7 +278,7 @@ function goBack(values: Float32Array, start: Float32Array | null | undefined, sh
 }
 
 /** Sums of arrays as whole numbers, in float64, which has them exactly. */
-class WholeSums {
+class FixedPointSums {
   private readonly sums: Float64Array[] = []
 
   add(arrays: readonly RoundArray[], share: number): void {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import type { Communicator, RoundArray } from './communicator.ts'
-import { weightedAverage } from './communicator.ts'
+import { averageWeighted } from './communicator.ts'
 
 /** Communicators of workers that average with each other. */
 function averaging(workers: number): Communicator[] {
@@ -21,7 +21,7 @@ function averaging(workers: number): Communicator[] {
 
 const averageOf = async (models: number[], weights: (number | undefined)[]) => {
   const arrays = models.map((value): RoundArray[] => [{ kind: 'model', values: Float32Array.of(value, 2 * value) }])
-  await Promise.all(averaging(models.length).map((communicator, i) => weightedAverage(communicator, arrays[i], weights[i])))
+  await Promise.all(averaging(models.length).map((communicator, i) => averageWeighted(communicator, arrays[i], weights[i])))
   return arrays.map(([{ values }]) => [...values])
 }
 

@@ -13,8 +13,8 @@ export interface RoundArray {
   values: Float32Array
 }
 
-/** Whole numbers that take part in a sum. Each stands for a value v as round(2^32 v), and their sums are below 2^53. */
-export interface WholeArray {
+/** Fixed-point numbers that take part in a sum. Each stands for a value v as round(2^32 v), and their sums are below 2^53. */
+export interface FixedPointArray {
   kind: VectorKind
   whole: Float64Array
 }
@@ -66,10 +66,11 @@ export interface Communicator {
   /**
    * Replaces v_i by the mean over all workers, or over those with the given ranks (the same list on all workers), summed in rank order. Rejects
    * like mix.
-   @param areKnown whether all workers know these arrays anyway, so that masks need not hide them */
-  average(arrays: RoundArray[], of?: readonly number[], areKnown?: boolean): Promise<void>
+   * With `isPublic`, all workers know these arrays anyway, so secure aggregation allows fewer than three ranks.
+   */
+  average(arrays: RoundArray[], ranks?: readonly number[], options?: { isPublic?: boolean }): Promise<void>
   /** Returns the values for which the sums over all workers stand. They are bitwise equal in any order. Rejects like mix. */
-  addWhole(parts: readonly WholeArray[]): Promise<Float32Array[]>
+  sumFixedPoint(parts: readonly FixedPointArray[]): Promise<Float32Array[]>
   /**
    * Returns the sum of all workers' messages in rank order, divided by their number, with bitwise equal results on every worker. Sparse messages give a
    * sparse one at the union of their positions. Blocks, which all have the same start and length, give a block. All others give a dense message.
@@ -112,7 +113,7 @@ export interface DryRounds extends Pick<Communicator, 'rank' | 'size'> {
   readonly round: number
   /** Resolves with the terms of sum_j W_ij v_j. In place of a neighbor whose message is lost, it names this worker. */
   dryMix(shapes: readonly VectorShape[]): Promise<{ rank: number; weight: number }[]>
-  dryAverage(shapes: readonly VectorShape[], of?: readonly number[]): Promise<void>
+  dryAverage(shapes: readonly VectorShape[], ranks?: readonly number[]): Promise<void>
 }
 
 /** The roster changed during a round, whose arrays are untouched. Call settle, then continue. */
@@ -148,7 +149,7 @@ export async function beginExchange(
 }
 
 /** Averages numbers in the same round as arrays, and replaces them by their means. */
-export async function withNumbers(
+export async function averageWithNumbers(
   arrays: RoundArray[],
   numbers: Float32Array | undefined,
   average: (arrays: RoundArray[]) => Promise<void>,
@@ -174,20 +175,20 @@ export async function tradeCounted(communicator: Communicator, messages: Readonl
 }
 
 /**
- * Replaces the arrays by their weighted mean over all workers, or over the ranks in `of`. The weights are sent too, because those of workers that
+ * Replaces the arrays by their weighted mean over all workers, or over these ranks. The weights are sent too, because those of workers that
  * have left must not count.
  */
-export async function weightedAverage(
+export async function averageWeighted(
   communicator: Communicator,
   arrays: RoundArray[],
   weight?: number,
-  of?: readonly number[],
+  ranks?: readonly number[],
 ): Promise<void> {
-  if (weight === undefined) return communicator.average(arrays, of)
+  if (weight === undefined) return communicator.average(arrays, ranks)
   // Like a model's state, weights are never rounded to float16.
   const mean: RoundArray = { kind: 'state', values: Float32Array.of(weight) }
   const scale = (factor: number) => arrays.forEach(({ values }) => values.forEach((value, k) => (values[k] = factor * value)))
   scale(weight)
-  await communicator.average([...arrays, mean], of)
+  await communicator.average([...arrays, mean], ranks)
   scale(1 / mean.values[0])
 }

@@ -10,20 +10,25 @@ import type { Batch } from '../data/stored-images.ts'
  * gets noise with a standard deviation of `noise` times `clip`. So nobody can tell from it whether an image was in the batch.
  */
 
-/** Writes (1/B) [ sum_b g_b min(1, clip / ||g_b||) + noise ] for a batch of B images; with `isBlind`, the noise alone. */
-export async function noisyGradient(
+/** Writes (1/B) [ sum_b g_b min(1, clip / ||g_b||) + noise ] for a batch of B images; with `isNoiseOnly`, the noise alone. */
+export async function computeNoisyGradient(
   runner: ModelRunner,
   at: Vector,
   batch: Batch,
   into: Vector,
-  { clip, deviation, random, isBlind }: { clip: number; isBlind?: boolean; deviation: number; random: Pick<RandomSource, 'uniform'> },
+  {
+    clip,
+    deviation,
+    random,
+    isNoiseOnly,
+  }: { clip: number; isNoiseOnly?: boolean; deviation: number; random: Pick<RandomSource, 'uniform'> },
 ): Promise<void> {
   const count = countOf(runner.model, batch)
   const sum = new Float32Array(into.size)
   const sumOnGpu = into.gpu?.zerosLike()
   for (let first = 0; first < count; first++) {
     await runner.gradient(at, partOf(runner.model, batch, { first, count: 1 }), into)
-    if (isBlind) break
+    if (isNoiseOnly) break
     if (sumOnGpu) {
       into.gpu?.addClippedTo(sumOnGpu, clip)
       continue

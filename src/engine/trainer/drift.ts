@@ -7,13 +7,13 @@ export interface EvaluatedModels {
 }
 
 /** The mean that a worker of this thread has kept last. */
-let keptLast: WeakRef<Float32Array> | null = null
+let lastMean: WeakRef<Float32Array> | null = null
 
 /** Returns an array with the same values that simulated workers can have in common: all have the same mean, bit by bit. */
-function shared(mean: Float32Array): Float32Array {
-  const kept = keptLast?.deref()
+function deduplicateMean(mean: Float32Array): Float32Array {
+  const kept = lastMean?.deref()
   if (kept?.length === mean.length && kept.every((value, i) => value === mean[i])) return kept
-  keptLast = new WeakRef(mean)
+  lastMean = new WeakRef(mean)
   return mean
 }
 
@@ -35,9 +35,11 @@ export class Drift {
    */
   next(own: Float32Array, mean: Float32Array, size: number): number | null {
     const { before } = this
-    this.before = { own, mean: shared(mean), size }
+    this.before = { own, mean: deduplicateMean(mean), size }
     if (before?.size !== size) return null
-    let [product, ownSquared, meanSquared] = [0, 0, 0]
+    let product = 0
+    let ownSquared = 0
+    let meanSquared = 0
     for (let i = 0; i < own.length; i++) {
       const update = own[i] - before.own[i]
       const meanUpdate = mean[i] - before.mean[i]

@@ -7,11 +7,11 @@ import type { Vector } from '../base/vector.ts'
 import type { Examples } from '../data/shard.ts'
 import type { RoundArray } from './communicator.ts'
 import type { ScoringParts } from './scoring.ts'
-import { toAverage } from './sparing-average.ts'
+import { asEvaluationArray } from './sparing-average.ts'
 
 /** What an evaluation compares: this worker's vectors on the host, and copies of them that are averaged over all workers. */
 export interface EvaluatedVectors {
-  /** `pull` is a sketch of how the public copies pull the model; empty without any */
+  /** `correction` is the gradient tracker minus the last gradient. `pull` is a sketch of the gossip step in compressed gossip, and otherwise empty. Both must sum to zero over the workers. */
   own: { model: Float32Array; state: Float32Array | null; correction: Float32Array | null; pull: number[] }
   /** `point` is the evaluation point, null if that is the model itself */
   mean: { model: RoundArray; point: RoundArray | null; state: RoundArray | null; correction: RoundArray | null }
@@ -19,53 +19,57 @@ export interface EvaluatedVectors {
 
 type Parts = Pick<ScoringParts, 'runner' | 'test'>
 
-export async function vectorsOf(parts: Parts, algorithm: Algorithm): Promise<EvaluatedVectors> {
+export async function readEvaluatedVectors(parts: Parts, algorithm: Algorithm): Promise<EvaluatedVectors> {
   const { state } = parts.runner
   const own = { model: await algorithm.model.read(), state: state && (await state.read()) }
-  const written = (write: (into: Vector) => void, read: (vector: Vector) => Promise<Float32Array>) =>
-    withVector(parts, (vector) => {
+  const writeAndRead = (write: (into: Vector) => void, read: (vector: Vector) => Promise<Float32Array>) =>
+    borrowVector(parts, (vector) => {
       write(vector)
       return read(vector)
     })
   const point = algorithm.evaluationPoint
-    ? await written(
+    ? await writeAndRead(
         (into) => algorithm.evaluationPoint?.(into),
         (vector) => vector.read(),
       )
     : null
   // Invariants hold for each entry, so a large model checks only some. All corrections would double what an evaluation sends.
   const stride = own.model.length > LARGE_MODEL_SIZE ? 101 : 1
-  const some = (vector: Vector) => (stride > 1 ? vector.sample(0, stride, Math.floor(vector.size / stride)) : vector.read())
-  const correction = algorithm.correction ? await written((into) => algorithm.correction?.(into), some) : null
-  const pull = algorithm.pullOfCopies && (await written(algorithm.pullOfCopies, some))
+  const readSample = (vector: Vector) => (stride > 1 ? vector.sample(0, stride, Math.floor(vector.size / stride)) : vector.read())
+  const correction = algorithm.correction ? await writeAndRead((into) => algorithm.correction?.(into), readSample) : null
+  const pull = algorithm.pullOfCopies && (await writeAndRead(algorithm.pullOfCopies, readSample))
   return {
-    own: { ...own, correction, pull: pull ? sketchOf(pull, stride > 1 ? await some(algorithm.model) : own.model) : [] },
+    own: { ...own, correction, pull: pull ? sketchPull(pull, stride > 1 ? await readSample(algorithm.model) : own.model) : [] },
     mean: {
-      model: toAverage(own.model.slice()),
-      point: point && toAverage(point),
-      state: own.state && toAverage(own.state.slice()),
-      correction: correction && toAverage(correction.slice()),
+      model: asEvaluationArray(own.model.slice()),
+      point: point && asEvaluationArray(point),
+      state: own.state && asEvaluationArray(own.state.slice()),
+      correction: correction && asEvaluationArray(correction.slice()),
     },
   }
 }
 
-/** The length of a pull, but no less than float32 can tell beside the model, followed by a few sums of its values: they cancel if the vectors do. */
-function sketchOf(pull: Float32Array, model: Float32Array): number[] {
+/** Returns the vector's norm, with a floor for rounding errors, and seven strided sums of its values. If the workers' vectors sum to zero, so do these. */
+function sketchPull(pull: Float32Array, model: Float32Array): number[] {
   const sums = new Array<number>(7).fill(0)
   for (let k = 0; k < pull.length; k++) sums[k % sums.length] += pull[k]
   return [Math.sqrt(squaredNorm(pull) + 1e-4 * squaredNorm(model)), ...sums]
 }
 
-/** What each worker adds to the sums from which `agreementOf` follows. */
-export const disagreementOf = ({ own, mean }: EvaluatedVectors) => ({
+/** What each worker adds to the sums from which `measureConsensus` follows. */
+export const listConsensusTerms = ({ own, mean }: EvaluatedVectors) => ({
   squaredDistance: [squaredDistance(own.model, mean.model.values)],
   squaredCorrection: [own.correction ? squaredNorm(own.correction) : 0],
   pull: own.pull,
 })
 
-/** How far models, statistics, trackers and public copies are from what they should be together. @param means of `disagreementOf` */
-export function agreementOf({ own, mean }: EvaluatedVectors, means: Record<keyof ReturnType<typeof disagreementOf>, Float32Array>) {
-  const [pullSize, pull] = [means.pull[0], means.pull.subarray(1)]
+/** How far models, statistics, trackers and public copies are from what they should be together. @param means of `listConsensusTerms` */
+export function measureConsensus(
+  { own, mean }: EvaluatedVectors,
+  means: Record<keyof ReturnType<typeof listConsensusTerms>, Float32Array>,
+) {
+  const pullSize = means.pull[0]
+  const pull = means.pull.subarray(1)
   return {
     consensusDistance: Math.sqrt(means.squaredDistance[0]),
     stateError:
@@ -75,15 +79,15 @@ export function agreementOf({ own, mean }: EvaluatedVectors, means: Record<keyof
   }
 }
 
-/** What is done last with these test images. */
-const turns = new WeakMap<Examples, Promise<unknown>>()
+/** The end of the queue of borrowers, for each test set. */
+const lastBorrowings = new WeakMap<Examples, Promise<unknown>>()
 
 /**
  * Lends a vector of zeros, after everything else with the same test images. Simulated workers share those and evaluate at the same time, so all
  * would need another vector at once.
  */
-export function withVector<T>({ runner, test }: Parts, work: (vector: Vector) => Promise<T>): Promise<T> {
-  const done = (turns.get(test) ?? Promise.resolve()).then(async () => {
+export function borrowVector<T>({ runner, test }: Parts, work: (vector: Vector) => Promise<T>): Promise<T> {
+  const done = (lastBorrowings.get(test) ?? Promise.resolve()).then(async () => {
     const vector = runner.space.zeros()
     try {
       return await work(vector)
@@ -91,7 +95,7 @@ export function withVector<T>({ runner, test }: Parts, work: (vector: Vector) =>
       vector.dispose()
     }
   })
-  turns.set(
+  lastBorrowings.set(
     test,
     done.catch(() => {}),
   )

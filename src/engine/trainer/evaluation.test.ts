@@ -13,7 +13,7 @@ import { initialParameters } from '../models/initialize.ts'
 import type { Communicator, SentBytes } from './communicator.ts'
 import { Drift } from './drift.ts'
 import { Evaluator, type JointEvaluation } from './evaluation.ts'
-import { balancedChoice, type Predictions } from './insight.ts'
+import { type Predictions, sampleBalanced } from './insight.ts'
 import { evaluateViews } from './test-time-augmentation.ts'
 
 const IMAGES = 70
@@ -47,19 +47,19 @@ function together(size: number, tell: (lengths: number[]) => void): Pick<Communi
 async function evaluated(name: BackendName, seeds: number[], sent: SentBytes | null = null, mostAlone?: number) {
   const backend = await openBackend({ name, reason: 'a test', adapter: null, hardware: false, selfTest: null })
   const test = await loadEvaluationSet(shapes10, { testImages: IMAGES, trainImages: 10, heldOutImages: 0 })
-  const strip = balancedChoice(test.labels, 12, 1)
+  const strip = sampleBalanced(test.labels, 12, 1)
   const start = initialParameters(model, 1)
   const workers = seeds.map((seed) => {
     const runner = backend.runner(model)
     const x = runner.space.zeros()
     x.write(initialParameters(model, seed))
-    return { runner, x, evaluator: new Evaluator({ runner, test, table, classes: CLASSES, strip, start, mostAlone }) }
+    return { runner, x, evaluator: new Evaluator({ runner, test, table, classes: CLASSES, strip, start, maxLocalExamples: mostAlone }) }
   })
   const averaged: number[] = []
   const communicators = together(seeds.length, (lengths) => averaged.push(...lengths))
   const results = await Promise.all(
     workers.map(({ x, evaluator }, rank) =>
-      evaluator.evaluate({ model: x } as unknown as Algorithm, communicators[rank] as unknown as Communicator, sent),
+      evaluator.evaluate({ model: x } as unknown as Algorithm, communicators[rank] as unknown as Communicator, { sentBytes: sent }),
     ),
   )
   return { test, strip, workers, results: results.map(ofImages), averaged }
@@ -242,7 +242,7 @@ describe('text', () => {
         const x = runner.space.zeros()
         x.write(initialParameters(gpt, 5))
         const evaluator = new Evaluator({ runner, test, table: byteTable(textFormat), classes: 2, strip: [0, 1] })
-        return evaluator.evaluate({ model: x } as unknown as Algorithm, communicator as unknown as Communicator, null)
+        return evaluator.evaluate({ model: x } as unknown as Algorithm, communicator as unknown as Communicator)
       }),
     )
     const runner = backend.runner(gpt)

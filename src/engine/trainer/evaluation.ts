@@ -1,4 +1,4 @@
-/* Measures how good the models are. Every worker tests its own, and all of them together test the mean of their models (joint-test.ts). */
+/* Every worker tests its local model, and all together test the averaged model (joint-test.ts). The *strip* is a few test images whose single predictions the dashboard shows. */
 
 import type { Algorithm } from '../algorithms/types.ts'
 import type { ModelRunner } from '../backends/types.ts'
@@ -7,16 +7,16 @@ import type { Vector } from '../base/vector.ts'
 import { type Examples, examplesAt } from '../data/shard.ts'
 import type { Communicator, SentBytes } from './communicator.ts'
 import { Drift, type EvaluatedModels } from './drift.ts'
-import { type EvaluatedVectors, vectorsOf } from './evaluated-vectors.ts'
+import { type EvaluatedVectors, readEvaluatedVectors } from './evaluated-vectors.ts'
 import type { EvaluationEvent } from './events.ts'
 import type { FineTuning } from './fine-tuning.ts'
 import type { JointPredictions } from './insight.ts'
 import { clientsNotTested, type JointTestParts, testAveraged, testClients } from './joint-test.ts'
-import { reweightedAccuracy } from './metrics.ts'
-import type { OwnTensors } from './own-tensors.ts'
-import { classifies, metricsOf, predictionsAt, scoreOf, supportOf } from './scoring.ts'
-import { averageWhatDiffers, toAverage } from './sparing-average.ts'
-import { joinedWeights } from './trained-model.ts'
+import { reweightAccuracy } from './metrics.ts'
+import type { PersonalTensors } from './personal-tensors.ts'
+import { computeMetrics, countSupport, isClassifier, scoreModel, selectPredictions } from './scoring.ts'
+import { asEvaluationArray, averageWhatDiffers } from './sparing-average.ts'
+import { joinWeights } from './trained-model.ts'
 import type { Snapshot } from './worker-state.ts'
 
 /** The result of an evaluation that all workers do together. */
@@ -28,7 +28,7 @@ export interface JointEvaluation {
   averaged: {
     /** its parameters, or the evaluation point if the algorithm has one; the same on every worker */
     parameters: Float32Array
-    /** as in `Insight` */
+    /** the weights of the local and the averaged model, as files have them */
     models: { own: Float32Array; averaged: Float32Array }
   } | null
 }
@@ -39,7 +39,7 @@ export interface EvaluatorParts extends JointTestParts {
   /** whether a calibration is only for the averaged model */
   keepsOwnState?: boolean
   /** on how many of the first test images a worker tests its own model; absent: on all */
-  mostAlone?: number
+  maxLocalExamples?: number
   /** this worker's distribution: its examples of each class, and with feature skew the test images as it would see them; or a test split of its own */
   local?: { counts: readonly number[]; test?: Examples; split?: Examples }
   /** the model with which the run began, from which distances are measured; absent: they are not */
@@ -47,12 +47,21 @@ export interface EvaluatorParts extends JointTestParts {
   /** from a saved worker: the models of its last evaluation */
   evaluated?: EvaluatedModels | null
   /** with parameter groups: what this worker has beside the shared tensors */
-  own?: Pick<OwnTensors, 'completed'>
+  personal?: Pick<PersonalTensors, 'completeModel'>
   /** Returns weights as in `TrainedModel`. By default, they are the parameters followed by the state. */
   weightsOf?(whole: Snapshot): Float32Array
 }
 
-type OwnResult = Awaited<ReturnType<Evaluator['testOwn']>>
+interface EvaluationOptions {
+  /** What this worker has sent so far. If given, the averaged model is left out when it would cost too much in comparison. */
+  sentBytes?: SentBytes | null
+  /** Measures BatchNorm's statistics for the averaged model. All models are then tested with them, and keep them. */
+  calibrate?(parameters: Vector): Promise<void>
+  /** Applied to the local model before it is tested. */
+  fineTune?: FineTuning
+}
+
+type LocalResult = Awaited<ReturnType<Evaluator['testLocalModel']>>
 
 export class Evaluator {
   private readonly parts: EvaluatorParts
@@ -65,18 +74,18 @@ export class Evaluator {
     const { model } = parts.runner
     // Of text, no single predictions are reported.
     this.parts = model.positions > 1 ? { ...parts, strip: [] } : parts
-    this.classifies = classifies(model)
+    this.classifies = isClassifier(model)
   }
 
-  /** The same on a part of the test examples, which begins with those of the strip. */
-  withFewer({ averaged, own }: { averaged: number; own: number }): Evaluator {
-    const { test, strip, local, mostAlone = own } = this.parts
+  /** Returns an evaluator for a part of the test examples, which begins with those of the strip. */
+  limitExamples({ averaged, own }: { averaged: number; own: number }): Evaluator {
+    const { test, strip, local, maxLocalExamples = own } = this.parts
     const positions = [...new Set([...strip, ...test.labels.subarray(0, averaged).keys()])].slice(0, averaged)
     const fewer = {
       test: examplesAt(test, positions),
       local: local?.test ? { ...local, test: examplesAt(local.test, positions) } : local,
       strip: [...strip.keys()],
-      mostAlone: Math.min(own, mostAlone),
+      maxLocalExamples: Math.min(own, maxLocalExamples),
     }
     return new Evaluator({ ...this.parts, ...fewer }, this.drift)
   }
@@ -86,68 +95,60 @@ export class Evaluator {
     return this.drift.last
   }
 
-  /**
-   * All workers in the roster must call this after the same step. Rejects with RosterChanged.
-   * @param sent what this worker has sent since the run began: the averaged model is left out if evaluations would send too much in comparison.
-   * null: never left out
-   * @param calibrate as in `OnDevice`. All models are then tested with the new statistics of the averaged one, and keep them
-   * @param fineTune what becomes of this worker's own model before it is tested
-   */
+  /** All workers in the roster must call this after the same step. Rejects with RosterChanged. */
   async evaluate(
     algorithm: Algorithm,
     communicator: Communicator,
-    sent: SentBytes | null,
-    calibrate?: (at: Vector) => Promise<void>,
-    fineTune?: FineTuning,
+    { sentBytes = null, calibrate, fineTune }: EvaluationOptions = {},
   ): Promise<JointEvaluation> {
     const { isCommon, start } = this.parts
-    const testsOwn = !isCommon || communicator.size === 1
-    const vectors = await vectorsOf(this.parts, algorithm)
+    const testsLocalModel = !isCommon || communicator.size === 1
+    const vectors = await readEvaluatedVectors(this.parts, algorithm)
     const { own, mean } = vectors
     const distanceFromStart = start ? Math.sqrt(squaredDistance(own.model, start)) : null
 
     // A calibration changes the statistics with which the own model is tested, so that test then comes after it.
-    let alone = testsOwn && !calibrate ? await this.testOwn(algorithm.model, fineTune) : null
+    let localResult = testsLocalModel && !calibrate ? await this.testLocalModel(algorithm.model, fineTune) : null
     const arrays = [mean.model, mean.point, calibrate ? null : mean.state, mean.correction].filter((array) => array !== null)
-    const isAveraged = await averageWhatDiffers(arrays, communicator, testsOwn ? sent : null)
+    const isAveraged = await averageWhatDiffers(arrays, communicator, testsLocalModel ? sentBytes : null)
     if (calibrate && isAveraged) await this.calibrate(vectors, calibrate)
-    if (testsOwn) alone ??= await this.testOwn(algorithm.model, fineTune)
+    if (testsLocalModel) localResult ??= await this.testLocalModel(algorithm.model, fineTune)
 
-    if (!isAveraged && alone)
+    if (!isAveraged && localResult)
       return {
-        scores: { ...alone.scores, ...notAveraged, distanceFromStart },
-        predictions: this.classifies ? { ...alone.predictions, averagedConfusion: null, averagedStrip: null } : null,
+        scores: { ...localResult.scores, ...notAveraged, distanceFromStart },
+        predictions: this.classifies ? { ...localResult.predictions, averagedConfusion: null, averagedStrip: null } : null,
         averaged: null,
       }
-    const { scores, ...others } = await this.withAveraged(vectors, communicator, alone)
+    const { scores, ...others } = await this.testAveragedModel(vectors, communicator, localResult)
     return { scores: { ...scores, distanceFromStart, ...(await testClients(this.parts, algorithm.model, communicator)) }, ...others }
   }
 
   /** Tests this worker's own model, or what fine-tuning makes of it. */
-  private async testOwn(model: Vector, fineTune?: FineTuning) {
-    if (fineTune) return fineTune((runner, at) => this.testAt(at, runner))
-    return { ...(await this.testAt(model, this.parts.runner)), tuned: null }
+  private async testLocalModel(model: Vector, fineTune?: FineTuning) {
+    if (fineTune) return fineTune((runner, at) => this.testModel(at, runner))
+    return { ...(await this.testModel(model, this.parts.runner)), tuned: null }
   }
 
-  private async testAt(model: Vector, runner: ModelRunner) {
+  private async testModel(model: Vector, runner: ModelRunner) {
     const parts = { ...this.parts, runner }
-    const { test, local, strip, classes, mostAlone = test.labels.length } = parts
-    const count = Math.min(mostAlone, test.labels.length)
+    const { test, local, strip, classes, maxLocalExamples = test.labels.length } = parts
+    const count = Math.min(maxLocalExamples, test.labels.length)
     const isWhole = count === test.labels.length
-    const score = await scoreOf(parts, model, 0, count)
-    const skewed = local?.test ? await scoreOf(parts, model, 0, count, local.test) : score
-    const ofSplit = local?.split && (await scoreOf(parts, model, 0, local.split.labels.length, local.split))
-    const personalizedAccuracy =
-      local && this.classifies
-        ? ofSplit
-          ? metricsOf(parts, ofSplit).accuracy
-          : reweightedAccuracy(metricsOf(parts, skewed).classAccuracy, supportOf(skewed.confusion, classes), local.counts)
-        : null
+    const score = await scoreModel(parts, model, 0, count)
+    const skewed = local?.test ? await scoreModel(parts, model, 0, count, local.test) : score
+    const ofSplit = local?.split && (await scoreModel(parts, model, 0, local.split.labels.length, local.split))
+    let personalizedAccuracy: number | null = null
+    if (local && this.classifies) {
+      personalizedAccuracy = ofSplit
+        ? computeMetrics(parts, ofSplit).accuracy
+        : reweightAccuracy(computeMetrics(parts, skewed).classAccuracy, countSupport(skewed.confusion, classes), local.counts)
+    }
     // The images of the strip may not be among the first.
-    const ofStrip = isWhole ? predictionsAt(score, strip) : await scoreOf(parts, model, 0, strip.length, examplesAt(test, strip))
+    const ofStrip = isWhole ? selectPredictions(score, strip) : await scoreModel(parts, model, 0, strip.length, examplesAt(test, strip))
     return {
       onAll: isWhole ? score : undefined,
-      scores: { ...metricsOf(parts, score), personalizedAccuracy },
+      scores: { ...computeMetrics(parts, score), personalizedAccuracy },
       predictions: { confusion: score.confusion, strip: { classes: ofStrip.classes, probabilities: ofStrip.probabilities } },
     }
   }
@@ -164,29 +165,29 @@ export class Evaluator {
       at.dispose()
     }
     const common = (await state?.read()) ?? null
-    mean.state = common && toAverage(common)
+    mean.state = common && asEvaluationArray(common)
     if (this.parts.keepsOwnState && own.state) state?.write(own.state)
     else own.state = common
   }
 
   /** Tests the averaged model. Its results stand for the own model's too, if that was not tested. */
-  private async withAveraged(vectors: EvaluatedVectors, communicator: Communicator, alone: OwnResult | null) {
+  private async testAveragedModel(vectors: EvaluatedVectors, communicator: Communicator, localResult: LocalResult | null) {
     const { own, mean } = vectors
     const parameters = (mean.point ?? mean.model).values
     // The average over a single worker is its own model, which has just been tested.
-    const known = communicator.size === 1 && !mean.point && !alone?.tuned ? alone?.onAll : undefined
+    const known = communicator.size === 1 && !mean.point && !localResult?.tuned ? localResult?.onAll : undefined
     const { score, strip, agreement } = await testAveraged(this.parts, vectors, communicator, known)
     const { confusion } = score
-    const metrics = metricsOf(this.parts, score)
+    const metrics = computeMetrics(this.parts, score)
     return {
       scores: {
-        ...(alone?.scores ?? { ...metrics, personalizedAccuracy: null }),
+        ...(localResult?.scores ?? { ...metrics, personalizedAccuracy: null }),
         averagedAccuracy: metrics.accuracy,
         averagedExamples: metrics.examples,
         averagedClassAccuracy: metrics.classAccuracy,
         averagedLoss: metrics.loss,
         averagedBalancedAccuracy: metrics.balancedAccuracy,
-        classSupport: this.classifies ? supportOf(confusion, this.parts.classes) : null,
+        classSupport: this.classifies ? countSupport(confusion, this.parts.classes) : null,
         averagedR2: metrics.r2,
         averagedRmse: metrics.rmse,
         averagedMae: metrics.mae,
@@ -194,24 +195,24 @@ export class Evaluator {
         drift: this.drift.next(own.model, mean.model.values, communicator.size),
       },
       predictions: this.classifies
-        ? { ...(alone?.predictions ?? { confusion, strip }), averagedConfusion: confusion, averagedStrip: strip }
+        ? { ...(localResult?.predictions ?? { confusion, strip }), averagedConfusion: confusion, averagedStrip: strip }
         : null,
       averaged: {
         parameters,
         models: {
-          own: this.weightsOf(alone?.tuned ?? (await this.completed(own.model, own.state))),
-          averaged: this.weightsOf(await this.completed(parameters, mean.state?.values ?? null)),
+          own: this.weightsOf(localResult?.tuned ?? (await this.addPersonalTensors(own.model, own.state))),
+          averaged: this.weightsOf(await this.addPersonalTensors(parameters, mean.state?.values ?? null)),
         },
       },
     }
   }
 
-  private async completed(parameters: Float32Array, state: Float32Array | null): Promise<Snapshot> {
-    return this.parts.own?.completed({ parameters, state }) ?? { parameters, state }
+  private async addPersonalTensors(parameters: Float32Array, state: Float32Array | null): Promise<Snapshot> {
+    return this.parts.personal?.completeModel({ parameters, state }) ?? { parameters, state }
   }
 
   private weightsOf(whole: Snapshot): Float32Array {
-    return this.parts.weightsOf?.(whole) ?? joinedWeights(whole.parameters, whole.state)
+    return this.parts.weightsOf?.(whole) ?? joinWeights(whole.parameters, whole.state)
   }
 }
 

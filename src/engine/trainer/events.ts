@@ -201,7 +201,7 @@ export type MetricEvent = z.output<typeof metricEvent>
 const order = { step: 0, sketch: 1, evaluation: 2, view: 3, refused: 4, finished: 5 }
 
 /** Sorts events in place: by step, then type, then rank. */
-export function inOrder(events: MetricEvent[]): MetricEvent[] {
+export function sortEvents(events: MetricEvent[]): MetricEvent[] {
   const stepOf = (event: MetricEvent) => (event.type === 'finished' ? Number.MAX_SAFE_INTEGER : event.step)
   return events.sort((a, b) => stepOf(a) - stepOf(b) || order[a.type] - order[b.type] || a.rank - b.rank)
 }

@@ -11,28 +11,35 @@ import { tensorsFor } from '../optimizers/index.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
 import { behaviorOf } from '../settings/versions/behavior.ts'
 import { finishGradient } from './gradient.ts'
-import { frozenModeAt } from './model-state.ts'
-import { plainSteps } from './own-tensors.ts'
-import type { OnDevice, Snapshot } from './worker-state.ts'
+import { getFrozenMode } from './model-state.ts'
+import { createLocalOptimizer } from './personal-tensors.ts'
+import type { DeviceObjects, Snapshot } from './worker-state.ts'
 
 /** Fine-tunes, tests the result, and leaves the worker as it was. */
 export type FineTuning = <T extends object>(test: (runner: ModelRunner, at: Vector) => Promise<T>) => Promise<T & { tuned: Snapshot }>
 
-export const fineTuning =
-  ({ algorithm, own, runner: plain }: OnDevice, config: RunConfig, batches: Batches, isStopped: () => boolean): FineTuning =>
+export const createFineTuning =
+  (
+    { algorithm, personal, runner: sharedRunner }: DeviceObjects,
+    config: RunConfig,
+    batches: Batches,
+    isStopped: () => boolean,
+  ): FineTuning =>
   async (test) => {
-    const [runner, start] = own ? [own.whole, own.join(algorithm.model)] : [plain, algorithm.model]
+    const runner = personal?.whole ?? sharedRunner
+    const start = personal?.join(algorithm.model) ?? algorithm.model
     const { model, space, state } = runner
     const { fineTuneSteps: steps, fineTuneRate, learningRate } = config
     const before = await state?.read()
     const memory = new Memory(space)
     try {
-      const [x, g] = [memory.vector('model', start), memory.scratch()]
-      const takeStep = plainSteps(config, memory, tensorsFor(model, behaviorOf(config), [undefined, 'personal']))
+      const x = memory.vector('model', start)
+      const g = memory.scratch()
+      const takeStep = createLocalOptimizer(config, memory, tensorsFor(model, behaviorOf(config), [undefined, 'personal']))
       const trained = model.size - sizeOfGroup(model.parameters, 'frozen')
       for (let step = 0; step < steps && !isStopped(); step++) {
         await yieldToMessages()
-        await runner.gradient(x, { ...batches.take(), mode: frozenModeAt(config, config.steps) }, g)
+        await runner.gradient(x, { ...batches.take(), mode: getFrozenMode(config, config.steps) }, g)
         if (!Number.isFinite(await runner.loss()))
           throw new LabError('diverged', `fineTuneRate: got ${fineTuneRate}, with which fine-tuning has diverged; take a smaller one`)
         await finishGradient(g, x, model, config)

@@ -26,7 +26,7 @@ export type Insight =
   /** sent at an evaluation: this worker's model and the averaged one, with weights as in TrainedModel */
   | { type: 'models'; rank: number; step: number; own: Float32Array; averaged: Float32Array }
 
-/** How many of the clients that a worker plays have learned, the current one as a fraction. Sent now and then in a round that takes long. */
+/** How many of the clients that a worker simulates have trained, the current one as a fraction. Sent now and then in a round that takes long. */
 export interface LearningClients {
   rank: number
   /** 0-based */
@@ -36,7 +36,10 @@ export interface LearningClients {
 }
 
 /** Sums up what workers have said about a round: how many clients have learned, also with parts of those under way. Null if there is nothing to tell. */
-export function learnedIn(round: number, workers: Iterable<LearningClients>): { learned: number; withParts: number; of: number } | null {
+export function countTrainedClients(
+  round: number,
+  workers: Iterable<LearningClients>,
+): { learned: number; withParts: number; of: number } | null {
   const sum = { learned: 0, withParts: 0, of: 0 }
   for (const worker of workers) {
     if (worker.round !== round) continue
@@ -58,7 +61,7 @@ export interface JointPredictions {
 }
 
 /** Chooses at most `count` images by the seed, equally many of each class give or take one. Returns their positions, sorted by class. */
-export function balancedChoice(labels: Uint8Array, count: number, seed: number): number[] {
+export function sampleBalanced(labels: Uint8Array, count: number, seed: number): number[] {
   const random = randomStream(seed, 'strip')
   const ofClass = new Map<number, number[]>()
   for (const position of shuffle([...labels.keys()], random)) {
@@ -69,12 +72,12 @@ export function balancedChoice(labels: Uint8Array, count: number, seed: number):
   const turns = Math.max(0, ...[...ofClass.values()].map(({ length }) => length))
   // Classes come in the order in which they first appear among the shuffled images, so chance decides which ones get one more.
   const inTurns = Array.from({ length: turns }, (_, turn) => [...ofClass.values()].flatMap((own) => own.slice(turn, turn + 1)))
-  return byClass(inTurns.flat().slice(0, count), labels)
+  return sortByClass(inTurns.flat().slice(0, count), labels)
 }
 
 /** Chooses at most `count` images, each with the same probability. Returns their positions, sorted by class. */
-export function uniformChoice(labels: Uint8Array, count: number, seed: number, rank: number): number[] {
-  return byClass(shuffle([...labels.keys()], randomStream(seed, 'sample', rank)).slice(0, count), labels)
+export function sampleUniformly(labels: Uint8Array, count: number, seed: number, rank: number): number[] {
+  return sortByClass(shuffle([...labels.keys()], randomStream(seed, 'sample', rank)).slice(0, count), labels)
 }
 
-const byClass = (positions: number[], labels: Uint8Array) => positions.sort((a, b) => labels[a] - labels[b] || a - b)
+const sortByClass = (positions: number[], labels: Uint8Array) => positions.sort((a, b) => labels[a] - labels[b] || a - b)

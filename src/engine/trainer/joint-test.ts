@@ -3,9 +3,9 @@
 import type { Vector } from '../base/vector.ts'
 import type { ClientSample } from '../data/clients.ts'
 import type { Communicator } from './communicator.ts'
-import { agreementOf, disagreementOf, type EvaluatedVectors, withVector } from './evaluated-vectors.ts'
-import { predictionsAt, type Score, type ScoringParts, scoreOf } from './scoring.ts'
-import { toAverage } from './sparing-average.ts'
+import { borrowVector, type EvaluatedVectors, listConsensusTerms, measureConsensus } from './evaluated-vectors.ts'
+import { type Score, type ScoringParts, scoreModel, selectPredictions } from './scoring.ts'
+import { asEvaluationArray } from './sparing-average.ts'
 
 export interface JointTestParts extends ScoringParts {
   /** positions of the test images whose predictions are reported one by one */
@@ -27,23 +27,23 @@ export async function testAveraged(parts: JointTestParts, vectors: EvaluatedVect
   const { own, mean } = vectors
   const { rank, size } = communicator
   const count = test.labels.length
-  const [first, end] = testIsOwn ? [0, count] : shareOf(count, rank, parts.firstTestsAll ? 1 : size)
+  const [first, end] = testIsOwn ? [0, count] : findTestRange(count, rank, parts.firstTestsAll ? 1 : size)
   const part =
     known ??
-    (await withVector(parts, async (averaged) => {
+    (await borrowVector(parts, async (averaged) => {
       averaged.write((mean.point ?? mean.model).values)
       if (mean.state) runner.state?.write(mean.state.values)
-      const score = await scoreOf(parts, averaged, first, end)
+      const score = await scoreModel(parts, averaged, first, end)
       if (own.state) runner.state?.write(own.state)
       return score
     }))
   // Each image of the strip is in the part of one worker only. The others add zeros for it, so the sum is that worker's prediction.
-  const ofStrip = predictionsAt(
+  const ofStrip = selectPredictions(
     part,
     parts.strip.map((position) => position - first),
   )
-  const disagreement = disagreementOf(vectors)
-  const means = await meansOf(communicator, {
+  const disagreement = listConsensusTerms(vectors)
+  const means = await averageLists(communicator, {
     lossSum: [part.lossSum],
     tested: [part.tested],
     ...disagreement,
@@ -53,7 +53,7 @@ export async function testAveraged(parts: JointTestParts, vectors: EvaluatedVect
     probabilities: testIsOwn ? [] : ofStrip.probabilities,
   })
   const summed = (mean: number) => mean * size
-  const counted = wholeSum(size)
+  const counted = recoverIntegerSum(size)
   return {
     score: {
       confusion: Uint32Array.from(means.confusion, counted),
@@ -62,7 +62,7 @@ export async function testAveraged(parts: JointTestParts, vectors: EvaluatedVect
       tested: counted(means.tested[0]),
     },
     strip: testIsOwn ? ofStrip : { classes: Uint8Array.from(means.classes, counted), probabilities: means.probabilities.map(summed) },
-    agreement: { ...agreementOf(vectors, means), distanceToMean: Math.sqrt(disagreement.squaredDistance[0]) },
+    agreement: { ...measureConsensus(vectors, means), distanceToMean: Math.sqrt(disagreement.squaredDistance[0]) },
   }
 }
 
@@ -73,30 +73,30 @@ export async function testClients(parts: JointTestParts, model: Vector, communic
   const { clients, runner } = parts
   if (!clients || runner.model.positions > 1) return clientsNotTested
   const { labels, owners } = clients
-  const [first, end] = shareOf(labels.length, communicator.rank, communicator.size)
-  const { classes } = await scoreOf(parts, model, first, end, clients)
+  const [first, end] = findTestRange(labels.length, communicator.rank, communicator.size)
+  const { classes } = await scoreModel(parts, model, first, end, clients)
   const right = new Float32Array(owners[owners.length - 1] + 1)
   for (let i = first; i < end; i++) if (classes[i - first] === labels[i]) right[owners[i]]++
-  await communicator.average([toAverage(right)])
+  await communicator.average([asEvaluationArray(right)])
   const own = new Uint32Array(right.length)
   for (const owner of owners) own[owner]++
-  const accuracies = right.map((mean, client) => wholeSum(communicator.size)(mean) / own[client]).sort()
+  const accuracies = right.map((mean, client) => recoverIntegerSum(communicator.size)(mean) / own[client]).sort()
   const below = (share: number) => accuracies[Math.floor(share * (accuracies.length - 1))]
   return { clientsLow: below(0.1), clientsMedian: below(0.5), clientsHigh: below(0.9) }
 }
 
 /** Where a worker's part of so many examples begins and ends. Workers beyond the testers get none. */
-const shareOf = (count: number, rank: number, testers: number) =>
-  [rank, rank + 1].map((place) => Math.min(count, Math.floor((place * count) / testers)))
+const findTestRange = (count: number, rank: number, testers: number) =>
+  [rank, rank + 1].map((boundary) => Math.min(count, Math.floor((boundary * count) / testers)))
 
 /** Of whole numbers below 2^24, the mean in float32 times the number of workers rounds to their sum. */
-const wholeSum = (workers: number) => (mean: number) => Math.round(mean * workers)
+const recoverIntegerSum = (workers: number) => (mean: number) => Math.round(mean * workers)
 
 /** Averages named lists of numbers over all workers in one round. They are sent one after the other, in the order of their names. */
-async function meansOf<Name extends string>(communicator: Communicator, lists: Record<Name, ArrayLike<number>>) {
+async function averageLists<Name extends string>(communicator: Communicator, lists: Record<Name, ArrayLike<number>>) {
   const entries = Object.entries<ArrayLike<number>>(lists)
   const all = Float32Array.from(entries.flatMap(([, list]) => Array.from(list)))
-  await communicator.average([toAverage(all)])
+  await communicator.average([asEvaluationArray(all)])
   const means = {} as Record<Name, Float32Array>
   let at = 0
   for (const [name, { length }] of entries) {

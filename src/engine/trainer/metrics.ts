@@ -3,17 +3,17 @@
 import { meanOf, sum } from '../base/sums.ts'
 
 /** The mean recall of the classes that have test examples. */
-export const balancedAccuracyOf = (recalls: readonly number[], support: readonly number[]): number =>
+export const computeBalancedAccuracy = (recalls: readonly number[], support: readonly number[]): number =>
   meanOf(recalls.filter((_, label) => support[label] > 0))
 
 /** The accuracy if classes were as frequent as in a shard. Null if none of its classes has test examples. */
-export function reweightedAccuracy(recalls: readonly number[], support: readonly number[], counts: readonly number[]): number | null {
+export function reweightAccuracy(recalls: readonly number[], support: readonly number[], counts: readonly number[]): number | null {
   const weights = recalls.map((_, label) => (support[label] > 0 ? counts[label] : 0))
   return sum(weights) > 0 ? sum(recalls.map((recall, label) => recall * weights[label])) / sum(weights) : null
 }
 
 /** Returns the sums of the targets, their squares, the squared errors and the absolute errors. */
-export function errorSums(targets: ArrayLike<number>, outputs: ArrayLike<number>): number[] {
+export function sumErrors(targets: ArrayLike<number>, outputs: ArrayLike<number>): number[] {
   const sums = [0, 0, 0, 0]
   for (let i = 0; i < targets.length; i++) {
     const error = outputs[i] - targets[i]
@@ -29,10 +29,10 @@ export function errorSums(targets: ArrayLike<number>, outputs: ArrayLike<number>
 const MIN_SPREAD = 1e-6
 
 /**
- * R², RMSE and MAE from `errorSums`. If all targets are equal, R² is 0, as in scikit-learn.
+ * R², RMSE and MAE from `sumErrors`. If all targets are equal, R² is 0, as in scikit-learn.
  * @param deviation by which the targets were divided
  */
-export function regressionMetrics([total, squares, squaredErrors, absoluteErrors]: readonly number[], count: number, deviation = 1) {
+export function computeRegressionMetrics([total, squares, squaredErrors, absoluteErrors]: readonly number[], count: number, deviation = 1) {
   const spread = squares - (total * total) / count
   return {
     r2: spread > MIN_SPREAD * squares ? 1 - squaredErrors / spread : 0,
@@ -45,7 +45,7 @@ export function regressionMetrics([total, squares, squaredErrors, absoluteErrors
  * For a target in a layout of version 1, whose classes are evenly spaced steps: the share of its variance that the predictions explain (R squared), or 0 if the mean would be
  * better. It takes the place of the accuracy.
  */
-export function explainedIn(confusion: readonly Uint32Array[]): number {
+export function computeExplainedVariance(confusion: readonly Uint32Array[]): number {
   const counts = confusion.map((row) => sum(row))
   const mean = sum(counts.map((count, step) => count * step)) / sum(counts)
   const squares = (weights: ArrayLike<number>, from: number) =>

@@ -29,30 +29,30 @@ export const hasPublicNoise = (config: RunConfig, isSimulated: boolean): boolean
  * run's seed. With clients, it is a limit for what was revealed about any client, and follows from the one that has taken part most often.
  * @param events at least the last step of each worker
  */
-export function budgetOf(config: RunConfig, isSimulated: boolean, events: readonly MetricEvent[]): PrivacyBudget | null {
+export function computePrivacyBudget(config: RunConfig, isSimulated: boolean, events: readonly MetricEvent[]): PrivacyBudget | null {
   const { noise } = differentialPrivacyOf(config) ?? {}
   if (!noise) return null
   const before = readProvenance(config.parent)?.privacy
-  const rho = (before?.rho ?? 0) + usesIn(events, config) / (2 * noise * noise)
+  const rho = (before?.rho ?? 0) + countMaxUses(events, config) / (2 * noise * noise)
   return { rho, epsilon: epsilonOf(2 * rho, 1), isPublic: hasPublicNoise(config, isSimulated) || Boolean(before?.isPublic) }
 }
 
 /** How often the most used example or client has been used. */
-function usesIn(events: readonly MetricEvent[], config: RunConfig): number {
-  const steps = events.reduce((most, event) => Math.max(most, event.type === 'finished' ? event.steps : event.step), 0)
-  if (hasClients(config)) return maxTurns(config, steps)
+function countMaxUses(events: readonly MetricEvent[], config: RunConfig): number {
+  const steps = events.reduce((max, event) => Math.max(max, event.type === 'finished' ? event.steps : event.step), 0)
+  if (hasClients(config)) return countMaxParticipations(config, steps)
   // Latecomers get their shards from another deal of the same data set, so their passes come on top.
-  const byDeal = new Map<number, number>()
+  const passesByPartition = new Map<number, number>()
   for (const event of events) {
-    const deal = userDataOf(config) ? 0 : Math.floor(event.rank / config.workers)
-    if (event.type === 'step') byDeal.set(deal, Math.max(byDeal.get(deal) ?? 0, Math.ceil(event.epoch)))
+    const partition = userDataOf(config) ? 0 : Math.floor(event.rank / config.workers)
+    if (event.type === 'step') passesByPartition.set(partition, Math.max(passesByPartition.get(partition) ?? 0, Math.ceil(event.epoch)))
   }
   // If no worker has said how small its shard is, it may be a single batch.
-  return sum(byDeal.values()) || steps
+  return sum(passesByPartition.values()) || steps
 }
 
 /** What must stand beside an epsilon; mostly nothing. */
-export function caveatsOf(config: RunConfig, isPublic?: boolean): string {
+export function describePrivacyCaveats(config: RunConfig, isPublic?: boolean): string {
   const parent = readProvenance(config.parent)
   const caveats = [
     isPublic && 'public noise: it follows from the seed, and hides nothing from whoever knows that',
@@ -61,17 +61,17 @@ export function caveatsOf(config: RunConfig, isPublic?: boolean): string {
   return caveats.length > 0 ? ` (${caveats.join('; ')})` : ''
 }
 
-function maxTurns({ clients, clientsPerRound, seed }: RunConfig, rounds: number): number {
+function countMaxParticipations({ clients, clientsPerRound, seed }: RunConfig, rounds: number): number {
   const key = `${clients} ${clientsPerRound} ${seed}`
-  if (counted.key !== key) counted = { key, times: new Uint32Array(clients), mostAfter: [0] }
-  const { times, mostAfter } = counted
+  if (participationCache.key !== key) participationCache = { key, times: new Uint32Array(clients), mostAfter: [0] }
+  const { times, mostAfter } = participationCache
   for (let round = mostAfter.length - 1; round < rounds; round++) {
-    let most = mostAfter[round]
-    for (const client of drawnClients({ clients, clientsPerRound, seed }, round)) most = Math.max(most, ++times[client])
-    mostAfter.push(most)
+    let max = mostAfter[round]
+    for (const client of drawnClients({ clients, clientsPerRound, seed }, round)) max = Math.max(max, ++times[client])
+    mostAfter.push(max)
   }
   return mostAfter[rounds]
 }
 
 /** How often the client that took part most often has done so, after each round. Pages ask again and again, also about earlier rounds. */
-let counted = { key: '', times: new Uint32Array(), mostAfter: [0] }
+let participationCache = { key: '', times: new Uint32Array(), mostAfter: [0] }

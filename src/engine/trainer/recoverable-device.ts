@@ -1,7 +1,7 @@
 import { RELAPSE_MS } from '../backends/gpu.ts'
 import { LabError } from '../base/errors.ts'
 import type { Vector } from '../base/vector.ts'
-import type { OnDevice, Recovery, Snapshot } from './worker-state.ts'
+import type { DeviceObjects, Recovery, Snapshot } from './worker-state.ts'
 
 /** Time between copies of the model to the host when no round brings it there. Steps since the last copy are lost with a device. */
 export const SNAPSHOT_MS = 1_000
@@ -20,13 +20,13 @@ export class RecoverableDevice {
 
   /** @param recovery null if the device cannot be lost */
   constructor(
-    private device: OnDevice,
+    private device: DeviceObjects,
     private readonly recovery: Recovery | null,
   ) {
     this.gradient = device.runner.space.zeros()
   }
 
-  get now(): OnDevice {
+  get current(): DeviceObjects {
     return this.device
   }
 
@@ -35,20 +35,20 @@ export class RecoverableDevice {
   }
 
   /** Returns true once whenever SNAPSHOT_MS have passed without a copy of the model. */
-  isCopyDue(): boolean {
+  isSnapshotDue(): boolean {
     if (!this.recovery || performance.now() - this.snapshotMs < SNAPSHOT_MS) return false
     this.snapshotMs = performance.now()
     return true
   }
 
   /** Copies the model and its state to the host. */
-  async copy(): Promise<Snapshot> {
+  async readSnapshot(): Promise<Snapshot> {
     const { algorithm, runner } = this.device
     const [parameters, state] = await Promise.all([algorithm.model.read(), runner.state?.read() ?? null])
     return { parameters, state }
   }
 
-  keep(snapshot: Snapshot): void {
+  keepSnapshot(snapshot: Snapshot): void {
     if (!this.recovery) return
     this.snapshot = snapshot
     this.snapshotMs = performance.now()
@@ -73,7 +73,7 @@ export class RecoverableDevice {
     this.moveTo(await replace(this.snapshot ?? start, reason))
   }
 
-  moveTo(device: OnDevice): void {
+  moveTo(device: DeviceObjects): void {
     this.dispose()
     this.device = device
     this.gradient = device.runner.space.zeros()

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest'
-import { learningRateAt } from './schedule.ts'
+import { computeLearningRate } from './schedule.ts'
 
 const base = { learningRate: 0.1, schedule: 'constant' as const, warmupEpochs: 0, warmupSteps: 0, steps: 800 }
 const at = (change: Partial<Omit<typeof base, 'schedule'>> & { schedule?: 'constant' | 'cosine' | 'step' | 'linear' }, step: number) =>
-  learningRateAt({ ...base, ...change }, step, 100)
+  computeLearningRate({ ...base, ...change }, step, 100)
 
-describe('learningRateAt', () => {
+describe('computeLearningRate', () => {
   it('is constant', () => expect([at({}, 0), at({}, 799)]).toEqual([0.1, 0.1]))
 
   it('follows the cosine per epoch, without restarts', () => {

@@ -10,13 +10,13 @@ import type { ViewCount } from '../data/stored-images.ts'
 import { charactersIn } from '../data/vocabulary.ts'
 import type { Model } from '../models/types.ts'
 import type { Predictions } from './insight.ts'
-import { balancedAccuracyOf, errorSums, explainedIn, regressionMetrics } from './metrics.ts'
+import { computeBalancedAccuracy, computeExplainedVariance, computeRegressionMetrics, sumErrors } from './metrics.ts'
 import { evaluateViews } from './test-time-augmentation.ts'
 
 export interface ScoringParts {
   runner: ModelRunner
   test: Examples
-  /** as in `StoredImages` */
+  /** Maps the bytes of each channel to normalized values. */
   table: Float32Array
   /** how often the network sees each test image, and whether it may be mirrored; absent: once */
   views?: { count: ViewCount; canFlip: boolean }
@@ -27,13 +27,14 @@ export interface ScoringParts {
 }
 
 /** The columns of a text's `confusion`: how many tokens of each author were predicted correctly, and how many were not. */
-export const [RIGHT, WRONG] = [0, 1]
+export const RIGHT = 0
+export const WRONG = 1
 
 /** A model's predictions for some images, their confusion matrix as in JointPredictions, and the sum of their cross-entropies in nats. */
 export interface Score extends Predictions {
   /** for text, with the columns RIGHT and WRONG */
   confusion: Uint32Array
-  /** for regression, as from `errorSums`; otherwise empty */
+  /** for regression, as from `sumErrors`; otherwise empty */
   errors: number[]
   lossSum: number
   /** number of images, or of characters */
@@ -41,19 +42,19 @@ export interface Score extends Predictions {
 }
 
 /** Tests a model on images from `start` up to `end`. */
-export async function scoreOf(parts: ScoringParts, at: Vector, start: number, end: number, test = parts.test): Promise<Score> {
+export async function scoreModel(parts: ScoringParts, at: Vector, start: number, end: number, test = parts.test): Promise<Score> {
   const { positions } = parts.runner.model
   if (positions > 1) return scoreText(parts, at, start, end, positions)
   const { runner, table, classes, views } = parts
   const confusion = new Uint32Array(classes * classes)
   const predicted = new Uint8Array(end - start)
   const probabilities = new Float32Array(end - start)
-  const each = test.images.length / test.labels.length
+  const valuesPerExample = test.images.length / test.labels.length
   let lossSum = 0
   for (let first = start; first < end; first += runner.evaluationBatch) {
     await yieldToMessages()
     const size = Math.min(runner.evaluationBatch, end - first)
-    const bytes = test.images.subarray(first * each, (first + size) * each)
+    const bytes = test.images.subarray(first * valuesPerExample, (first + size) * valuesPerExample)
     const images = { bytes, crops: new Int8Array(size * 3), table }
     const labels = test.labels.subarray(first, first + size)
     const result = await (views && views.count > 1
@@ -66,7 +67,7 @@ export async function scoreOf(parts: ScoringParts, at: Vector, start: number, en
     probabilities.set(result.probabilities, first - start)
     lossSum += result.lossSum
   }
-  const errors = test.targets ? errorSums(test.targets.subarray(start, end), probabilities) : []
+  const errors = test.targets ? sumErrors(test.targets.subarray(start, end), probabilities) : []
   return { confusion, errors, lossSum, tested: end - start, classes: predicted, probabilities }
 }
 
@@ -74,13 +75,14 @@ export async function scoreOf(parts: ScoringParts, at: Vector, start: number, en
 async function scoreText(parts: ScoringParts, at: Vector, start: number, end: number, context: number): Promise<Score> {
   const { runner, test, classes } = parts
   const confusion = new Uint32Array(classes * 2)
-  const each = test.images.length / test.labels.length
-  const together = Math.max(1, Math.floor(runner.evaluationBatch / stretchesIn(context)))
-  let [lossSum, tested] = [0, 0]
-  for (let first = start; first < end; first += together) {
+  const valuesPerExample = test.images.length / test.labels.length
+  const passagesPerBatch = Math.max(1, Math.floor(runner.evaluationBatch / stretchesIn(context)))
+  let lossSum = 0
+  let tested = 0
+  for (let first = start; first < end; first += passagesPerBatch) {
     await yieldToMessages()
-    const next = Math.min(first + together, end)
-    const batch = wholePassages(test.images.subarray(first * each, next * each), context)
+    const next = Math.min(first + passagesPerBatch, end)
+    const batch = wholePassages(test.images.subarray(first * valuesPerExample, next * valuesPerExample), context)
     const result = await runner.evaluate(at, batch)
     const predicted = batch.labels.length / (next - first)
     for (const [i, token] of batch.labels.entries()) {
@@ -94,7 +96,7 @@ async function scoreText(parts: ScoringParts, at: Vector, start: number, end: nu
 }
 
 /** Returns the predictions at these positions; 0 where there is none. */
-export function predictionsAt({ classes, probabilities }: Predictions, positions: number[]): Predictions {
+export function selectPredictions({ classes, probabilities }: Predictions, positions: number[]): Predictions {
   return {
     classes: Uint8Array.from(positions, (position) => classes[position] ?? 0),
     probabilities: Float32Array.from(positions, (position) => probabilities[position] ?? 0),
@@ -102,12 +104,12 @@ export function predictionsAt({ classes, probabilities }: Predictions, positions
 }
 
 /** Whether a model names classes. Others predict numbers or tokens. */
-export const classifies = ({ positions, extras }: Model): boolean => positions === 1 && !extras.number && !extras.regression
+export const isClassifier = ({ positions, extras }: Model): boolean => positions === 1 && !extras.number && !extras.regression
 
 /** The number of examples of each class. */
-export const supportOf = (confusion: Uint32Array, classes: number): number[] => rowsOf(confusion, classes).map((row) => sum(row))
+export const countSupport = (confusion: Uint32Array, classes: number): number[] => splitRows(confusion, classes).map((row) => sum(row))
 
-function rowsOf(confusion: Uint32Array, classes: number): Uint32Array[] {
+function splitRows(confusion: Uint32Array, classes: number): Uint32Array[] {
   const columns = confusion.length / classes
   return Array.from({ length: classes }, (_, label) => confusion.subarray(label * columns, (label + 1) * columns))
 }
@@ -116,18 +118,19 @@ function rowsOf(confusion: Uint32Array, classes: number): Uint32Array[] {
  * Returns the share of correct predictions, that of each class (0 for a class without images), and the mean cross-entropy. With text, every token
  * after the first of a passage is a prediction, and belongs to the passage's author; the loss is that of a character.
  */
-export function metricsOf({ runner: { model }, classes, targetDeviation }: ScoringParts, score: Omit<Score, keyof Predictions>) {
+export function computeMetrics({ runner: { model }, classes, targetDeviation }: ScoringParts, score: Omit<Score, keyof Predictions>) {
   const { confusion, errors, lossSum, tested } = score
   const loss = lossSum / tested
   if (errors.length > 0) {
-    const metrics = regressionMetrics(errors, tested, targetDeviation)
+    const metrics = computeRegressionMetrics(errors, tested, targetDeviation)
     return { accuracy: Math.max(0, metrics.r2), examples: tested, loss, classAccuracy: [], balancedAccuracy: null, ...metrics }
   }
-  const [rows, support] = [rowsOf(confusion, classes), supportOf(confusion, classes)]
+  const rows = splitRows(confusion, classes)
+  const support = countSupport(confusion, classes)
   const correct = rows.map((row, label) => row[model.positions > 1 ? RIGHT : label])
   const classAccuracy = correct.map((count, label) => relativeTo(count, support[label]))
-  const accuracy = model.extras.number ? explainedIn(rows) : sum(correct) / sum(confusion)
-  const balancedAccuracy = classifies(model) ? balancedAccuracyOf(classAccuracy, support) : null
+  const accuracy = model.extras.number ? computeExplainedVariance(rows) : sum(correct) / sum(confusion)
+  const balancedAccuracy = isClassifier(model) ? computeBalancedAccuracy(classAccuracy, support) : null
   const examples = Math.round(sum(confusion) / model.positions)
   return { accuracy, examples, loss, classAccuracy, balancedAccuracy, r2: null, rmse: null, mae: null }
 }

@@ -24,42 +24,42 @@ interface Posts {
 
 export class SharedDevice {
   private readonly rounds = new Map<number, Posts>()
-  private idle: Vector[] = []
+  private freeVectors: Vector[] = []
 
   /** Does `Communicator.mix` with vectors on the GPU. */
   mix(rounds: DryRounds, exchanged: Exchanged): Promise<void> {
-    return this.inRound(rounds, exchanged, 1, async (vectors, posts) => {
-      const terms = await rounds.dryMix(shapesOf(exchanged))
-      addUp(
+    return this.runRound(rounds, exchanged, 1, async (vectors, posts) => {
+      const terms = await rounds.dryMix(listShapes(exchanged))
+      writeWeightedSums(
         vectors,
-        terms.map(({ rank, weight }) => ({ ...postOf(posts, rank), weight })),
+        terms.map(({ rank, weight }) => ({ ...getPost(posts, rank), weight })),
       )
     })
   }
 
-  /** Does `weightedAverage` with vectors on the GPU. */
+  /** Does `averageWeighted` with vectors on the GPU. */
   average(rounds: DryRounds, exchanged: Exchanged, weight?: number, of?: readonly number[]): Promise<void> {
-    return this.inRound(rounds, exchanged, weight ?? 1, async (vectors, posts) => {
-      await rounds.dryAverage(shapesOf(exchanged).concat(weight === undefined ? [] : { kind: 'state', size: 1 }), of)
+    return this.runRound(rounds, exchanged, weight ?? 1, async (vectors, posts) => {
+      await rounds.dryAverage(listShapes(exchanged).concat(weight === undefined ? [] : { kind: 'state', size: 1 }), of)
       if (posts.means) return posts.means.forEach((mean, k) => void vectors[k].set(mean))
-      const parts = (of ?? [...Array(rounds.size).keys()]).map((rank) => postOf(posts, rank))
+      const parts = (of ?? [...Array(rounds.size).keys()]).map((rank) => getPost(posts, rank))
       const total = parts.reduce((sum, part) => sum + part.weight, 0)
-      addUp(
+      writeWeightedSums(
         vectors,
         parts.map((part) => ({ ...part, weight: part.weight / total })),
       )
-      posts.means = vectors.map((vector) => this.copyOf(vector))
+      posts.means = vectors.map((vector) => this.copyVector(vector))
     })
   }
 
   /** Frees all copies. To be called when the run ends, and with a new roster, whose rounds count from 0 on another device. */
   clear(): void {
-    for (const vector of [...this.idle, ...[...this.rounds.values()].flatMap(vectorsIn)]) vector.dispose()
-    this.idle = []
+    for (const vector of [...this.freeVectors, ...[...this.rounds.values()].flatMap(listVectors)]) vector.dispose()
+    this.freeVectors = []
     this.rounds.clear()
   }
 
-  private async inRound(
+  private async runRound(
     { round, rank, size }: DryRounds,
     exchanged: Exchanged,
     weight: number,
@@ -68,33 +68,33 @@ export class SharedDevice {
     const vectors = Object.values(exchanged)
     const posts = this.rounds.get(round) ?? { byRank: new Map(), remaining: size }
     this.rounds.set(round, posts)
-    posts.byRank.set(rank, { copies: vectors.map((vector) => this.copyOf(vector)), weight })
+    posts.byRank.set(rank, { copies: vectors.map((vector) => this.copyVector(vector)), weight })
     await work(vectors, posts)
     if (--posts.remaining > 0 || this.rounds.get(round) !== posts) return
     this.rounds.delete(round)
-    this.idle.push(...vectorsIn(posts))
+    this.freeVectors.push(...listVectors(posts))
   }
 
-  private copyOf(vector: Vector): Vector {
-    const at = this.idle.findLastIndex(({ size }) => size === vector.size)
-    const copy = at < 0 ? vector.gpu?.zerosLike() : this.idle.splice(at, 1)[0]
+  private copyVector(vector: Vector): Vector {
+    const at = this.freeVectors.findLastIndex(({ size }) => size === vector.size)
+    const copy = at < 0 ? vector.gpu?.zerosLike() : this.freeVectors.splice(at, 1)[0]
     if (!copy) throw new TypeError('expected a vector on a GPU')
     return copy.set(vector)
   }
 }
 
-const shapesOf = (exchanged: Exchanged): VectorShape[] =>
+const listShapes = (exchanged: Exchanged): VectorShape[] =>
   Object.entries(exchanged).map(([kind, { size }]) => ({ kind: kind as VectorKind, size }))
 
-const vectorsIn = ({ byRank, means = [] }: Posts) => [...byRank.values()].flatMap(({ copies }) => copies).concat(means)
+const listVectors = ({ byRank, means = [] }: Posts) => [...byRank.values()].flatMap(({ copies }) => copies).concat(means)
 
-function postOf({ byRank }: Posts, rank: number): Post {
+function getPost({ byRank }: Posts, rank: number): Post {
   const post = byRank.get(rank)
   if (!post) throw new RangeError(`worker ${rank} has posted no vectors in this round`)
   return post
 }
 
-function addUp(sums: readonly Vector[], terms: readonly Post[]): void {
+function writeWeightedSums(sums: readonly Vector[], terms: readonly Post[]): void {
   for (const sum of sums) sum.zero()
   for (const [k, sum] of sums.entries()) for (const { copies, weight } of terms) sum.add(weight, copies[k])
 }

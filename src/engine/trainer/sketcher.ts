@@ -10,7 +10,7 @@ import type { Vector } from '../base/vector.ts'
 import { userDataOf } from '../modalities/index.ts'
 import { hasClients } from '../settings/fields/clients.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
-import { roundUp } from '../settings/rounds.ts'
+import { findRoundEnd } from '../settings/rounds.ts'
 import type { SketchEvent } from './events.ts'
 
 /** Gradient and direction are means over this many steps, since one mini-batch is mostly noise. */
@@ -25,18 +25,18 @@ export function whyNoSketches(run: RunConfig): string | null {
 }
 
 /** The steps after which sketches are reported: the first two, and then ends of rounds that lie ever further apart. */
-export function sketchedSteps(run: RunConfig, parameters: number): number[] {
+export function listSketchedSteps(run: RunConfig, parameters: number): number[] {
   const affordable = Math.min(REPORTS.max, REPORTS.ofAllWorkers / run.workers, (parameters * run.steps) / REPORTS.valuesForEach)
   const count = Math.max(REPORTS.min, Math.floor(affordable))
-  const later = Array.from({ length: count }, (_, k) => roundUp(run, (run.steps * (k + 1) * (k + 1)) / (count * count)))
+  const later = Array.from({ length: count }, (_, k) => findRoundEnd(run, (run.steps * (k + 1) * (k + 1)) / (count * count)))
   return [...new Set([1, 2, ...later].map((step) => Math.min(step, run.steps)))].sort((a, b) => a - b)
 }
 
 export class Sketcher {
-  private readonly due: number[]
+  private readonly reportSteps: number[]
   private readonly seed: number
   /** Each has all sketches of a step. One is filled while the other waits for a read-back. */
-  private readonly sheets: Vector[]
+  private readonly buffers: Vector[]
   private unread: (() => Promise<void>) | null = null
   private reading: Promise<void> = Promise.resolve()
   /** Gradient and direction of the last steps, one after the other. They are saved with the worker, so a continued run reports the same. */
@@ -49,23 +49,23 @@ export class Sketcher {
     memory: Memory,
   ) {
     this.recent = memory.value('recent sketches', new Float32Array())
-    this.due = sketchedSteps(parts.config, algorithm.model.size)
+    this.reportSteps = listSketchedSteps(parts.config, algorithm.model.size)
     this.seed = randomStream(parts.config.seed, 'sketches').bits()
     const space = backend.vectors(marks.length * SKETCH_SIZE)
-    this.sheets = [space.zeros(), space.zeros()]
+    this.buffers = [space.zeros(), space.zeros()]
   }
 
   /** Takes the algorithm's step. Its sketches are read with the next loss, so that a GPU needs no read-back for them. */
   async step(plain: StepContext): Promise<void> {
     const context = { ...plain, gradient: (at: Vector) => plain.gradient(at).finally(() => void this.flush()) }
     const step = context.step + 1
-    if (!this.due.some((due) => due >= step && due < step + WINDOW)) return this.algorithm.step(context)
-    const [sheet] = this.sheets.reverse()
-    await watchedStep(this.algorithm, context, (mark, vector) => vector.sketchInto?.(sheet, marks.indexOf(mark) * SKETCH_SIZE, this.seed))
+    if (!this.reportSteps.some((due) => due >= step && due < step + WINDOW)) return this.algorithm.step(context)
+    const [buffer] = this.buffers.reverse()
+    await watchedStep(this.algorithm, context, (mark, vector) => vector.sketchInto?.(buffer, marks.indexOf(mark) * SKETCH_SIZE, this.seed))
     // If the device is lost, the trainer hears of it from the loss.
     this.unread = () =>
-      sheet.read().then(
-        (values) => this.take(step, values, context.learningRate),
+      buffer.read().then(
+        (values) => this.recordSketches(step, values, context.learningRate),
         () => {},
       )
   }
@@ -79,10 +79,10 @@ export class Sketcher {
 
   dispose(): void {
     this.unread = null
-    for (const sheet of this.sheets) sheet.dispose()
+    for (const buffer of this.buffers) buffer.dispose()
   }
 
-  private take(step: number, values: Float32Array, learningRate: number): void {
+  private recordSketches(step: number, values: Float32Array, learningRate: number): void {
     const entries = marks.map((mark, k) => [mark, values.subarray(k * SKETCH_SIZE, (k + 1) * SKETCH_SIZE)])
     const sketches: Record<Mark, Float32Array> = Object.fromEntries(entries)
     const each = 2 * SKETCH_SIZE
@@ -90,12 +90,12 @@ export class Sketcher {
     const recent = new Float32Array(each + kept.length)
     for (const [k, part] of [sketches.gradient, directionOf(sketches, learningRate), kept].entries()) recent.set(part, k * SKETCH_SIZE)
     this.recent.value = recent
-    if (!this.due.includes(step)) return
+    if (!this.reportSteps.includes(step)) return
     const mean = new Float32Array(each)
     for (let k = 0; k < recent.length; k++) mean[k % each] += (recent[k] * each) / recent.length
-    const [gradient, direction] = [mean.subarray(0, SKETCH_SIZE), mean.subarray(SKETCH_SIZE)].map(encoded)
-    this.parts.onEvent({ type: 'sketch', rank: this.parts.worker, step, model: encoded(sketches.beforeRounds), gradient, direction })
+    const [gradient, direction] = [mean.subarray(0, SKETCH_SIZE), mean.subarray(SKETCH_SIZE)].map(encodeSketch)
+    this.parts.onEvent({ type: 'sketch', rank: this.parts.worker, step, model: encodeSketch(sketches.beforeRounds), gradient, direction })
   }
 }
 
-const encoded = (sketch: Float32Array): string => btoa(String.fromCharCode(...new Uint8Array(sketch.slice().buffer)))
+const encodeSketch = (sketch: Float32Array): string => btoa(String.fromCharCode(...new Uint8Array(sketch.slice().buffer)))

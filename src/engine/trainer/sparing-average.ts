@@ -3,15 +3,20 @@
 import { sha256 } from '@noble/hashes/sha2.js'
 import type { Communicator, RoundArray, SentBytes } from './communicator.ts'
 
-export const toAverage = (values: Float32Array): RoundArray => ({ kind: 'evaluation', values })
+export const asEvaluationArray = (values: Float32Array): RoundArray => ({ kind: 'evaluation', values })
 
 /** Evaluations may send this share of the training bytes. */
 const MAX_SHARE = 0.1
 /** Bytes that each worker sends for every value of a mean (p2p/exchange/shares.ts). */
-const bytesPerValue = (workers: number) => ((workers <= 8 ? 2 : workers <= 64 ? 3 : 4) * 4 * (workers - 1)) / workers
+function estimateBytesPerValue(workers: number): number {
+  let hops = 4
+  if (workers <= 64) hops = 3
+  if (workers <= 8) hops = 2
+  return (hops * 4 * (workers - 1)) / workers
+}
 
 /** Number of bytes of each vector's sha256 that workers compare. */
-const PRINT_BYTES = 8
+const FINGERPRINT_BYTES = 8
 
 /**
  * Replaces each array by its mean over all workers. Arrays that are the same on all workers, like models after a global average, are not sent.
@@ -20,19 +25,19 @@ const PRINT_BYTES = 8
  */
 export async function averageWhatDiffers(arrays: RoundArray[], communicator: Communicator, sent: SentBytes | null): Promise<boolean> {
   const { size } = communicator
-  const prints = arrays.flatMap(({ values }) => [
-    ...sha256(new Uint8Array(values.buffer, values.byteOffset, values.byteLength)).subarray(0, PRINT_BYTES),
+  const fingerprints = arrays.flatMap(({ values }) => [
+    ...sha256(new Uint8Array(values.buffer, values.byteOffset, values.byteLength)).subarray(0, FINGERPRINT_BYTES),
   ])
-  const shared = Float32Array.from([...prints, ...prints.map((byte) => byte * byte), sent?.payload ?? 0, sent?.control ?? 0])
-  await communicator.average([toAverage(shared)])
+  const shared = Float32Array.from([...fingerprints, ...fingerprints.map((byte) => byte * byte), sent?.payload ?? 0, sent?.control ?? 0])
+  await communicator.average([asEvaluationArray(shared)])
   // Sums of up to 128 squared bytes are whole numbers below 2^24, so float32 means keep them exactly.
   const sums = Array.from(shared, (mean) => Math.round(mean * size))
-  const isSame = prints.map((_, i) => size * sums[prints.length + i] === sums[i] * sums[i])
-  const different = arrays.filter((_, a) => !isSame.slice(a * PRINT_BYTES, (a + 1) * PRINT_BYTES).every(Boolean))
+  const isSame = fingerprints.map((_, i) => size * sums[fingerprints.length + i] === sums[i] * sums[i])
+  const different = arrays.filter((_, a) => !isSame.slice(a * FINGERPRINT_BYTES, (a + 1) * FINGERPRINT_BYTES).every(Boolean))
   if (different.length === 0) return true
-  const [payload, control] = shared.subarray(2 * prints.length)
+  const [payload, control] = shared.subarray(2 * fingerprints.length)
   // The last evaluation always sends its models, so its bytes are counted in advance: hence the factor 2.
-  const expectedBytes = 2 * bytesPerValue(size) * different.reduce((sum, { values }) => sum + values.length, 0)
+  const expectedBytes = 2 * estimateBytesPerValue(size) * different.reduce((sum, { values }) => sum + values.length, 0)
   if (sent && control + expectedBytes > MAX_SHARE * payload) return false
   await communicator.average(different)
   return true

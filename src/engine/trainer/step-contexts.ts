@@ -1,240 +1,216 @@
-import { stepsPerRound } from '../algorithms/index.ts'
+/*
+ * Builds the `StepContext` through which an algorithm gets gradients and talks to other workers
+ * (algorithms/types.ts describes each function). To *mix* is to gossip with the neighbors, and to
+ * *average* is an all-reduce. *Vectors* are dense and on the device; *messages* may be compressed.
+ *
+ * Algorithms never see the model's *state*, which is BatchNorm's running statistics and the
+ * whitening filters. This file sends it along whenever they exchange the model.
+ */
+
 import type { Exchanged, SettlingContext, StepContext } from '../algorithms/types.ts'
-import type { ModelRunner } from '../backends/types.ts'
-import { scalarCount, type VectorKind } from '../base/message.ts'
+import { type Averaging, type Message, scalarCount, type VectorKind } from '../base/message.ts'
 import type { Vector } from '../base/vector.ts'
-import { dpSgdOf, shareOfNoise } from '../protection/privacy.ts'
-import { roundUp } from '../settings/rounds.ts'
-import { beginExchange, exchangeVectors, type RoundArray, tradeCounted, weightedAverage, withNumbers } from './communicator.ts'
-import { noisyGradient } from './dp-sgd.ts'
-import { finishGradient } from './gradient.ts'
-import type { Losses } from './losses.ts'
-import { frozenModeAt, type ModelState } from './model-state.ts'
-import { participationAt, restsAt } from './participation.ts'
+import type { BatchGradients } from './batch-gradients.ts'
+import { averageWeighted, averageWithNumbers, beginExchange, exchangeVectors, tradeCounted } from './communicator.ts'
+import type { Counters } from './counters.ts'
+import type { PendingLosses } from './losses.ts'
+import type { ModelState } from './model-state.ts'
+import { findParticipation, isIdleAt } from './participation.ts'
 import type { RecoverableDevice } from './recoverable-device.ts'
-import { learningRateAt } from './schedule.ts'
-import type { Tally } from './tally.ts'
-import type { TrainerParts } from './trainer.ts'
-import type { Snapshot } from './worker-state.ts'
+import type { ArrayRound, RoundRunner } from './round-runner.ts'
+import { computeLearningRate } from './schedule.ts'
+import type { TrainerOptions } from './trainer-options.ts'
 
-/** Creates the StepContext that a worker's algorithm gets at each step, with gradients and rounds that are timed and counted. */
+export interface StepParts {
+  options: TrainerOptions
+  device: RecoverableDevice
+  modelState: ModelState
+  gradients: BatchGradients
+  rounds: RoundRunner
+  losses: PendingLosses
+  counters: Counters
+}
+
+/** With partial participation, only some workers contribute to an average. All receive it. */
+interface Contributors {
+  /** Absent: all workers. */
+  ranks?: number[]
+  includesSelf: boolean
+}
+
 export class StepContexts {
-  /** time taken by the rounds of this step */
-  times = noTimes()
-  /** the model after the last global average, kept only for runs with masks; null before the first */
-  averaged: Snapshot | null = null
-  private readonly copied = new Map<VectorKind, Float32Array>()
-  /** Before this step, DP-SGD's gradients are pure noise. */
-  private blindUntil = 0
-  /** Ends a mixing that has begun. This must happen before anything else is exchanged; calling it again does nothing. */
-  endMix: () => Promise<void> = async () => {}
+  /** Ends the gossip round that `beginMix` has begun last. Calling it again does no harm. */
+  private pendingMix: (() => Promise<void>) | null = null
 
-  constructor(
-    private readonly parts: TrainerParts,
-    private readonly device: RecoverableDevice,
-    private readonly state: ModelState,
-    private readonly losses: Losses,
-    private readonly tally: Tally,
-  ) {}
+  constructor(private readonly parts: StepParts) {}
 
-  at(step: number): StepContext {
-    const { communicator, config, batches, worker } = this.parts
-    const participation = participationAt(config, communicator, step)
-    const rests = restsAt(config, { rank: communicator.rank, size: communicator.size, worker }, step)
-    const communicate = <T>(round: () => Promise<T>) => this.communicate(step, round)
-    const learningRate = learningRateAt(config, step, batches.batchesPerEpoch)
+  create(step: number): StepContext {
+    const { options, device, modelState, gradients, rounds } = this.parts
+    const { communicator, config, batches, worker } = options
+    const { rank, size } = communicator
+    const learningRate = computeLearningRate(config, step, batches.batchesPerEpoch)
+    const participation = findParticipation(config, communicator, step)
+    const contributors = { ranks: participation?.ranks, includesSelf: participation?.own ?? true }
+    const isIdle = isIdleAt(config, { rank, size, worker }, step)
     return {
-      rank: communicator.rank,
-      size: communicator.size,
+      rank,
+      size,
       step,
       learningRate,
       participation,
-      rests,
-      gradient: async (at) => {
-        const { gradient, now } = this.device
-        if (rests) return gradient.zero()
-        const compute = this.gradientOfBatch.bind(this, step)
-        await (now.own ? now.own.learn(at, gradient, learningRate, compute) : compute(now.runner, at, gradient))
-        return gradient
-      },
-      mix: (exchanged) => {
-        const [vectors, shared] = [this.state.beside(exchanged), this.sharedNow()]
-        if (shared) return this.timed(() => shared.device.mix(shared.rounds, vectors))
-        return this.exchange(step, vectors, (arrays) => communicator.mix(arrays))
-      },
-      beginMix: async (vectors) => {
-        const end = await beginExchange(vectors, async (arrays) => {
-          const endRound = await communicate(() => {
-            this.check(step, arrays)
-            return communicator.beginMix(arrays)
-          })
-          return () => communicate(endRound)
-        })
-        let ended: Promise<void> | null = null
-        this.endMix = () => {
-          ended ??= end()
-          return ended
-        }
-        return async () => {
-          await this.endMix()
-          // Running statistics have changed since the model was sent.
-          await this.mixState(step)
-        }
-      },
-      average: (exchanged, numbers) => {
-        const [vectors, shared] = [this.countedAtServer(exchanged, participation?.own), this.sharedNow()]
-        const [{ weight }, of] = [this.parts, participation?.ranks]
-        if (shared && !numbers && config.aggregation !== 'ring')
-          return this.timed(() => shared.device.average(shared.rounds, vectors, weight, of))
-        return this.exchangeWith(step, vectors, numbers, (arrays) => weightedAverage(communicator, arrays, weight, of))
-      },
-      averageMessage: async (message, { kind = 'gradient', ...how } = {}) => {
-        const mean = await communicate(() => communicator.averageMessage(kind, message, { ...how, of: participation?.ranks }))
-        this.tally.countAtServer(
-          participation?.own === false ? 0 : scalarCount(message),
-          this.parts.denseDown ? message.size : scalarCount(mean),
-        )
-        return mean
-      },
-      averageRest: async (numbers = new Float32Array()) => {
-        const { weight } = this.parts
-        const state = this.state.alone
-        if (!state && numbers.length === 0 && weight === undefined) return 1
-        // The weighted mean of 1 / weight is 1 over the mean weight.
-        const all = Float32Array.of(1 / (weight ?? 1), ...numbers)
-        const vectors = this.countedAtServer(state ? { state } : {}, participation?.own)
-        await this.exchangeWith(step, vectors, all, (arrays) => weightedAverage(communicator, arrays, weight, participation?.ranks))
-        numbers.set(all.subarray(1))
-        return weight === undefined ? 1 : weight * all[0]
-      },
-      mixRest: () => this.mixState(step, this.state.alone),
-      mixMessages: (messages, kinds) => communicate(() => communicator.mixMessages(kinds ?? 'model', messages)),
+      isIdle,
+      gradient: async (parameters) => (isIdle ? device.gradient.zero() : gradients.compute(parameters, step, learningRate)),
+
       neighbors: () => communicator.neighbors(),
       weights: () => communicator.weights(),
-      tradeMessages: (messages, kind = 'model') => communicate(() => communicator.tradeMessages(kind, messages)),
-      trade: async (messages) => {
-        const received = await communicate(() => tradeCounted(communicator, messages))
-        // Relayed sums do not contain the state, so it is gossiped along the same edges.
-        await this.mixState(step)
+      mix: (vectors) => this.mix(step, vectors),
+      beginMix: (vectors) => this.beginMix(step, vectors),
+      mixMessages: (messages, kinds) => rounds.run(step, () => communicator.mixMessages(kinds ?? 'model', messages)),
+      mixSideData: () => this.mixState(step, modelState.separatelySent),
+
+      average: (vectors, numbers) => this.average(step, contributors, vectors, numbers),
+      averageMessage: (message, averaging) => this.averageMessage(step, contributors, message, averaging),
+      averageSideData: (numbers) => this.averageSideData(step, contributors, numbers),
+
+      // To *trade* is to send each neighbor something else, and to get theirs uncombined.
+      tradeMessages: (messages, kind = 'model') => rounds.run(step, () => communicator.tradeMessages(kind, messages)),
+      trade: async (modelSums) => {
+        const received = await rounds.run(step, () => tradeCounted(communicator, modelSums))
+        // RelaySGD's sums of models lack the state, so that is gossiped along the same edges.
+        await this.mixState(step, device.current.runner.state)
         return received
       },
     }
   }
 
   /**
-   * For a worker that has been away, and does not remember which batches it has used since its state was stored. It skips all up to this step. It may
-   * have sent the next round too, so with DP-SGD it does not learn from that round's examples again.
+   * The context in which an algorithm repairs its state after workers have come or gone. There, all
+   * workers contribute equally to an average.
+   * @param averageOverStayed averages over the workers that were in the run before the change
    */
-  rejoinAt(step: number): void {
-    const { config, batches } = this.parts
-    batches.skipTo?.(step)
-    this.blindUntil = roundUp(config, step + 1) + config.maxStaleRounds * stepsPerRound(config)
-  }
-
-  /** Returns the context for a new roster. `averageOfStayed` averages over the workers that were in the previous one. */
-  settlingAt(step: number, averageOfStayed: (arrays: RoundArray[]) => Promise<void>): SettlingContext {
-    this.endMix = async () => {}
+  createForSettling(step: number, averageOverStayed: ArrayRound): SettlingContext {
+    const { options, modelState, rounds } = this.parts
+    this.pendingMix = null
     return {
-      ...this.at(step),
-      average: (vectors, numbers) =>
-        this.exchangeWith(step, this.countedAtServer(vectors), numbers, (arrays) => this.parts.communicator.average(arrays)),
-      makeCommon: (vectors) => this.exchange(step, this.state.beside(vectors), averageOfStayed),
+      ...this.create(step),
+      makeCommon: (vectors) => rounds.runOnVectors(step, modelState.attachTo(vectors), averageOverStayed),
+      average: (algorithmVectors, numbers) => {
+        const vectors = modelState.attachTo(algorithmVectors)
+        this.countServerTraffic(vectors, { includesSelf: true })
+        const averageEqually: ArrayRound = (arrays) => options.communicator.average(arrays)
+        return rounds.runOnVectors(step, vectors, (arrays) => averageWithNumbers(arrays, numbers, averageEqually))
+      },
     }
   }
 
-  /** What combines vectors on the GPU, if it can. After a lost device, the way through the host throws what the trainer needs to hear. */
-  private sharedNow(): TrainerParts['shared'] {
-    const { shared, communicator } = this.parts
-    return this.device.gradient.gpu && !this.device.isLost && communicator.settled ? shared : undefined
+  // --- gossip ---
+
+  private mix(step: number, algorithmVectors: Exchanged): Promise<void> {
+    const { options, modelState, rounds } = this.parts
+    const vectors = modelState.attachTo(algorithmVectors)
+    const sharedGpu = this.findSharedGpu()
+    if (sharedGpu) return rounds.measure(() => sharedGpu.device.mix(sharedGpu.rounds, vectors))
+    return rounds.runOnVectors(step, vectors, (arrays) => options.communicator.mix(arrays))
   }
 
-  /** Returns the vectors of an average. @param uploads whether this worker's part counts. Workers that rest only receive the average. */
-  private countedAtServer(exchanged: Exchanged, uploads = true): Exchanged {
-    const vectors = this.state.beside(exchanged)
-    const scalars = Object.values(vectors).reduce((sum, vector) => sum + vector.size, 0)
-    this.tally.countAtServer(uploads ? scalars : 0, scalars)
-    return vectors
-  }
-
-  /** Copies the vectors of an average to the host, for somebody else who averages them. The next call uses the memory again. */
-  async copies(exchanged: Exchanged): Promise<RoundArray[]> {
-    const vectors = Object.entries(this.state.beside(exchanged)) as [VectorKind, Vector][]
-    const arrays = await Promise.all(vectors.map(async ([kind, vector]) => ({ kind, values: await vector.read(this.copied.get(kind)) })))
-    for (const { kind, values } of arrays) this.copied.set(kind, values)
-    return arrays
-  }
-
-  /** Does a round with the vectors and numbers of an average. */
-  exchangeWith(step: number, vectors: Exchanged, numbers: Float32Array | undefined, round: (arrays: RoundArray[]) => Promise<void>) {
-    return this.exchange(step, this.state.beside(vectors), (arrays) => withNumbers(arrays, numbers, round))
-  }
-
-  /** Writes the gradient of the next batch. */
-  private async gradientOfBatch(step: number, runner: ModelRunner, at: Vector, into: Vector): Promise<void> {
-    const { config, communicator, randomness, batches } = this.parts
-    const batch = batches.take()
-    const noise = dpSgdOf(config)
-    const share = noise ? shareOfNoise(config, communicator.size) : 1
-    if (noise) {
-      const deviation = noise.noise * noise.clip * share
-      await noisyGradient(runner, at, batch, into, {
-        clip: noise.clip,
-        isBlind: step < this.blindUntil,
-        deviation,
-        random: randomness(step),
+  /** Overlaps communication with computing: sends now, and returns the function that receives and mixes. */
+  private async beginMix(step: number, vectors: Exchanged): Promise<() => Promise<void>> {
+    const { options, device, rounds } = this.parts
+    const receiveAndWriteBack = await beginExchange(vectors, async (arrays) => {
+      const receive = await rounds.run(step, () => {
+        rounds.refuseDivergedModel(step, arrays)
+        return options.communicator.beginMix(arrays)
       })
-    } else await runner.gradient(at, { ...batch, mode: frozenModeAt(config, step) }, into)
-    this.losses.renew()
-    // Only the sum over the workers has all of the noise, so nothing but linear maps may come before it.
-    await finishGradient(into, at, runner.model, share < 1 ? { ...config, clipNorm: 0 } : config)
-  }
-
-  private async mixState(step: number, state = this.device.now.runner.state): Promise<void> {
-    if (state) await exchangeVectors({ state }, (arrays) => this.communicate(step, () => this.parts.communicator.mix(arrays)))
-  }
-
-  /** Exchanges dense vectors. If the model is among them, it is on the host anyway, so the copy for a lost device costs nothing. */
-  private exchange(step: number, vectors: Exchanged, round: (arrays: RoundArray[]) => Promise<void>): Promise<void> {
-    const exchanged = exchangeVectors(vectors, async (arrays) => {
-      await this.communicate(step, () => {
-        this.check(step, arrays)
-        return round(arrays)
-      })
-      const parameters = valuesOf(arrays, 'model')
-      if (!parameters) return
-      const model = { parameters, state: valuesOf(arrays, 'state') }
-      this.device.keep(model)
-      if (this.parts.restartFrom) this.averaged = model
+      return () => rounds.run(step, receive)
     })
-    // The GPU is already sending the vectors. Asking for the loss now means waiting once instead of twice.
-    if (!this.losses.isKnown) void this.losses.ofGradient()
-    return exchanged
+    this.pendingMix = callOnlyOnce(receiveAndWriteBack)
+    return async () => {
+      await this.finishPendingMix()
+      // The running statistics have changed since the model was sent, so they get their own round.
+      await this.mixState(step, device.current.runner.state)
+    }
   }
 
-  /** Throws if the model is among these vectors and has diverged. */
-  check(step: number, arrays: readonly RoundArray[]): void {
-    const parameters = valuesOf(arrays, 'model')
-    if (parameters) this.losses.check(step, parameters, valuesOf(arrays, 'state'))
+  /** Only one round can be under way, so an evaluation or a calibration calls this first. */
+  async finishPendingMix(): Promise<void> {
+    await this.pendingMix?.()
   }
 
-  /** Does a round through the host. Waits for all losses first, so that a diverged model is not sent. */
-  private async communicate<T>(step: number, round: () => Promise<T>): Promise<T> {
-    await this.losses.know(step)
-    return this.timed(round)
+  private async mixState(step: number, state: Vector | null): Promise<void> {
+    const { options, rounds } = this.parts
+    if (state) await exchangeVectors({ state }, (arrays) => rounds.run(step, () => options.communicator.mix(arrays)))
   }
 
-  private async timed<T>(round: () => Promise<T>): Promise<T> {
-    const { communicator } = this.parts
-    const before = communicator.roundTimes()
-    const start = performance.now()
-    const result = await round()
-    const after = communicator.roundTimes()
-    this.times.exchangeMs += performance.now() - start
-    for (const part of ['writeMs', 'sendMs', 'waitMs', 'decodeMs'] as const) this.times[part] += after[part] - before[part]
-    return result
+  // --- all-reduce ---
+
+  /** @param numbers scalars of the algorithm, which are averaged in the same round */
+  private average(step: number, contributors: Contributors, algorithmVectors: Exchanged, numbers?: Float32Array): Promise<void> {
+    const { options, modelState, rounds } = this.parts
+    const { communicator, config, weight } = options
+    const vectors = modelState.attachTo(algorithmVectors)
+    this.countServerTraffic(vectors, contributors)
+
+    const sharedGpu = this.findSharedGpu()
+    const canStayOnGpu = !numbers && config.aggregation !== 'ring'
+    if (sharedGpu && canStayOnGpu)
+      return rounds.measure(() => sharedGpu.device.average(sharedGpu.rounds, vectors, weight, contributors.ranks))
+    const averageArrays: ArrayRound = (arrays) => averageWeighted(communicator, arrays, weight, contributors.ranks)
+    return rounds.runOnVectors(step, vectors, (arrays) => averageWithNumbers(arrays, numbers, averageArrays))
+  }
+
+  private async averageMessage(
+    step: number,
+    { ranks, includesSelf }: Contributors,
+    message: Message,
+    { kind = 'gradient', ...averaging }: Averaging & { kind?: VectorKind } = {},
+  ): Promise<Message> {
+    const { options, rounds, counters } = this.parts
+    const mean = await rounds.run(step, () => options.communicator.averageMessage(kind, message, { ...averaging, of: ranks }))
+    const uploaded = includesSelf ? scalarCount(message) : 0
+    const downloaded = options.denseDown ? message.size : scalarCount(mean)
+    counters.countServerScalars(uploaded, downloaded)
+    return mean
+  }
+
+  /**
+   * An algorithm that sends compressed updates sends no dense model. This averages the *side data*
+   * that would have traveled with one: the model's state, and the algorithm's scalars.
+   * @returns this worker's weight divided by the mean weight, with which it scales its update
+   */
+  private async averageSideData(step: number, contributors: Contributors, numbers: Float32Array = new Float32Array()): Promise<number> {
+    const { weight } = this.parts.options
+    const state = this.parts.modelState.separatelySent
+    const hasNothingToSend = !state && numbers.length === 0 && weight === undefined
+    if (hasNothingToSend) return 1
+    // The weighted mean of 1 / w is sum(w / w) / sum(w), which is 1 / mean(w).
+    const scalars = Float32Array.of(1 / (weight ?? 1), ...numbers)
+    await this.average(step, contributors, state ? { state } : {}, scalars)
+    const inverseMeanWeight = scalars[0]
+    numbers.set(scalars.subarray(1))
+    return weight === undefined ? 1 : weight * inverseMeanWeight
+  }
+
+  /** Counts what a parameter server would receive and send, which is how papers state their cost. */
+  private countServerTraffic(vectors: Exchanged, { includesSelf }: Contributors): void {
+    const scalars = Object.values(vectors).reduce((sum, vector) => sum + vector.size, 0)
+    this.parts.counters.countServerScalars(includesSelf ? scalars : 0, scalars)
+  }
+
+  /**
+   * Simulated workers on one GPU combine their vectors there, without reading them back. After a lost
+   * device or a new roster they take the usual path, which throws the error that starts recovery.
+   */
+  private findSharedGpu(): TrainerOptions['sharedGpu'] {
+    const { options, device } = this.parts
+    const isUsable = device.gradient.gpu && !device.isLost && options.communicator.settled
+    return isUsable ? options.sharedGpu : undefined
   }
 }
 
-export const noTimes = () => ({ exchangeMs: 0, writeMs: 0, sendMs: 0, waitMs: 0, decodeMs: 0 })
-
-const valuesOf = (arrays: readonly RoundArray[], kind: VectorKind) => arrays.find((array) => array.kind === kind)?.values ?? null
+function callOnlyOnce(work: () => Promise<void>): () => Promise<void> {
+  let result: Promise<void> | undefined
+  return () => {
+    result ??= work()
+    return result
+  }
+}

@@ -19,11 +19,11 @@ const shifted: View[] = [
   { crop: [-1, -1, 2], weight: 1 },
   { crop: [1, 1, 2], weight: 1 },
 ]
-const mirrored = ({ crop: [down, right, flags], weight }: View): View => ({ crop: [down, right, flags ^ 1], weight })
+const mirrorView = ({ crop: [down, right, flags], weight }: View): View => ({ crop: [down, right, flags ^ 1], weight })
 
-function viewsOf(count: ViewCount, canFlip: boolean): View[] {
+function listViews(count: ViewCount, canFlip: boolean): View[] {
   const views = count === 6 ? [straight, ...shifted] : [straight]
-  return count > 1 && canFlip ? [...views, ...views.map(mirrored)] : views
+  return count > 1 && canFlip ? [...views, ...views.map(mirrorView)] : views
 }
 
 /** Evaluates a batch by what the network says of several views of each image, as Keller Jordan does (arXiv 2404.00498). */
@@ -34,7 +34,7 @@ export async function evaluateViews(
   { count, canFlip }: { count: ViewCount; canFlip: boolean },
 ): Promise<EvaluationResult> {
   const { classes } = runner.model
-  const views = viewsOf(count, canFlip)
+  const views = listViews(count, canFlip)
   const weights = views.reduce((sum, { weight }) => sum + weight, 0)
   const all = new Float32Array(labels.length * classes)
   const together = Math.max(1, Math.floor(MAX_VIEWED / labels.length))

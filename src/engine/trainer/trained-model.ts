@@ -36,7 +36,7 @@ export interface TrainedModel extends ImagesOfRun, Partial<Lora> {
   weights: Float32Array
 }
 
-export const modelOf = ({
+export const buildTrainedModel = ({
   model,
   imageShape,
   classNames,
@@ -60,7 +60,7 @@ export const modelOf = ({
   )
 
 /** The shape in which a model should be shown pictures. */
-export const pictureShapeOf = ({ rowsFrom, imageShape }: TrainedModel): ImageShape => (rowsFrom ? backbone.input.imageShape : imageShape)
+export const getInputShape = ({ rowsFrom, imageShape }: TrainedModel): ImageShape => (rowsFrom ? backbone.input.imageShape : imageShape)
 
 export interface Tensor {
   name: string
@@ -69,7 +69,7 @@ export interface Tensor {
 }
 
 /** Returns the named parts of a model's weights. */
-export function tensorsOf(model: Model, weights: Float32Array): Tensor[] {
+export function listTensors(model: Model, weights: Float32Array): Tensor[] {
   const tensor = ({ name, size }: Parameter | StateSlot, offset: number, shape: number[]) => ({
     name,
     shape,
@@ -81,7 +81,7 @@ export function tensorsOf(model: Model, weights: Float32Array): Tensor[] {
   ]
 }
 
-export function joinedWeights(parameters: Float32Array, state: Float32Array | null): Float32Array {
+export function joinWeights(parameters: Float32Array, state: Float32Array | null): Float32Array {
   if (!state) return parameters
   const weights = new Float32Array(parameters.length + state.length)
   weights.set(parameters)
@@ -89,17 +89,17 @@ export function joinedWeights(parameters: Float32Array, state: Float32Array | nu
   return weights
 }
 
-const inputsOf = (layout?: TableLayout) =>
+const listInputs = (layout?: TableLayout) =>
   JSON.stringify([
     headOf(layout),
     layout?.columns.map((column) => [column.name, column.kind === 'category' ? column.categories : column.hasGaps]),
   ])
 
-const takes = (layout?: TableLayout) =>
+const describeInputs = (layout?: TableLayout) =>
   layout ? `predicts ${layout.label.name} from ${shortened(layout.columns.map(({ name }) => name).join(', '))}` : 'takes no table'
 
 /** Names the setting that scales own pictures for this model, if there is one. */
-function otherSize({ imageShape: [height, width, channels] }: TrainedModel, { dataset }: RunConfig): string {
+function suggestImageSize({ imageShape: [height, width, channels] }: TrainedModel, { dataset }: RunConfig): string {
   const size = pictureSizes.find((size) => size === height && size === width)
   return userDataOf({ dataset })?.settings.includes('pictureSize') && size && channels === 3 ? `; take pictureSize ${size}` : ''
 }
@@ -109,30 +109,31 @@ function otherSize({ imageShape: [height, width, channels] }: TrainedModel, { da
  * authors, of whom the model knows nothing.
  * @throws LabError `model` if the images have another shape
  */
-export function startingFrom(trained: TrainedModel, config: RunConfig): Snapshot {
+export function readStartingSnapshot(trained: TrainedModel, config: RunConfig): Snapshot {
   const { imageShape, classNames, layout, rowsFrom } = imagesOf(config)
   if (rowsFrom !== trained.rowsFrom)
     throw new LabError(
       'model',
       `startFrom: got ${config.startFrom}, but the trained model has learned ${trained.rowsFrom ? 'behind the pretrained backbone; allowed: backbone' : 'without the pretrained backbone; allowed: scratch'}`,
     )
-  if (inputsOf(layout) !== inputsOf(trained.layout))
+  if (listInputs(layout) !== listInputs(trained.layout))
     throw new LabError(
       'model',
-      `the trained model ${takes(trained.layout)}, and this run ${takes(layout)}; their columns and categories must be the same`,
+      `the trained model ${describeInputs(trained.layout)}, and this run ${describeInputs(layout)}; their columns and categories must be the same`,
     )
   if (String(imageShape) !== String(trained.imageShape))
     throw new LabError(
       'model',
-      `the trained model takes images of ${trained.imageShape.join(' x ')}, not ${imageShape.join(' x ')}${otherSize(trained, config)}`,
+      `the trained model takes images of ${trained.imageShape.join(' x ')}, not ${imageShape.join(' x ')}${suggestImageSize(trained, config)}`,
     )
-  const [before, model] = [modelOf(trained), modelOf({ ...trained, classNames })]
+  const before = buildTrainedModel(trained)
+  const model = buildTrainedModel({ ...trained, classNames })
   const state = model.stateSize > 0 ? trained.weights.slice(before.size) : null
   if (isTextModel(trained.model) || JSON.stringify(trained.classNames) === JSON.stringify(classNames))
     return { parameters: trained.weights.slice(0, model.size), state }
   const parameters = initialParameters(model, config.seed)
   const last = `${model.nodes.findLast(({ layer }) => 'weight' in layer)?.name}.`
-  const known = new Map(tensorsOf(before, trained.weights).map(({ name, values }) => [name, values]))
+  const known = new Map(listTensors(before, trained.weights).map(({ name, values }) => [name, values]))
   for (const { name, offset } of model.parameters) if (!name.startsWith(last)) parameters.set(known.get(name) ?? [], offset)
   return { parameters, state }
 }

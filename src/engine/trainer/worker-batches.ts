@@ -16,15 +16,15 @@ import type { RunConfig } from '../settings/fields/index.ts'
 import { plainModelOf } from '../settings/fields/model.ts'
 import { calibratedByEach } from '../settings/fields/training.ts'
 import { behaviorOf } from '../settings/versions/behavior.ts'
-import { type Communicator, weightedAverage } from './communicator.ts'
-import { balancedChoice, SHARD_SAMPLE, STRIP_IMAGES, uniformChoice } from './insight.ts'
-import type { TrainerParts } from './trainer.ts'
+import { averageWeighted, type Communicator } from './communicator.ts'
+import type { DeviceLoaderOptions } from './device-loader.ts'
+import { SHARD_SAMPLE, STRIP_IMAGES, sampleBalanced, sampleUniformly } from './insight.ts'
+import type { TrainerOptions } from './trainer-options.ts'
 import type { WorkerData } from './worker-data.ts'
-import type { WorkerDeviceOptions } from './worker-device.ts'
 import type { WorkerState } from './worker-state.ts'
 
 /** Number of images from which a worker estimates how its pixels are related. */
-const WHITENED_BY = 500
+const WHITENING_IMAGES = 500
 
 /** Whether workers with more images count more. With robust aggregation they do not: it compares models, and weights would make them incomparable. */
 function weighsWorkers(config: RunConfig): boolean {
@@ -38,8 +38,8 @@ export class WorkerBatches {
   private readonly shard: Examples
   private readonly batching
   /** Indices of the test images whose predictions are shown. */
-  readonly strip: number[]
-  /** As in TrainerParts. */
+  readonly previewIndices: number[]
+  /** This worker's weight in averages; undefined if all count the same. */
   readonly weight: number | undefined
 
   constructor(
@@ -49,7 +49,7 @@ export class WorkerBatches {
   ) {
     const { positions } = plainModelOf(config, data)
     this.shard = withCanary(config, worker, taughtExamples(config, worker, data.shard, data.classes))
-    this.strip = balancedChoice(data.test.labels, STRIP_IMAGES, config.seed)
+    this.previewIndices = sampleBalanced(data.test.labels, STRIP_IMAGES, config.seed)
     this.weight = weighsWorkers(config) && !data.clients ? this.shard.labels.length / data.shardSize : undefined
     this.batching = {
       ...config,
@@ -64,14 +64,14 @@ export class WorkerBatches {
   }
 
   /** @param saved where the batches of a continued worker were */
-  forTrainer(definition: AlgorithmDefinition, saved?: WorkerState['batches']) {
+  createTrainerOptions(definition: AlgorithmDefinition, saved?: WorkerState['batches']) {
     const { config, data, batching } = this
     const stream = (seed: number) => new BatchStream(this.shard, data.table, { ...batching, seed }, data.shardSize)
     const common = {
       weight: this.weight,
       fineTuningBatches: config.fineTuneSteps > 0 ? () => stream(config.seed + 1) : undefined,
       pixelProducts: config.whitening ? () => this.pixelProducts() : undefined,
-    } satisfies Partial<TrainerParts>
+    } satisfies Partial<TrainerOptions>
     if (data.clients) {
       const batches = new ClientBatches(data.clients, data.table, { ...batching, ...behaviorOf(config) })
       return { ...common, batches, clients: { batches, isWeighted: weighsWorkers(config), kept: definition.keptByClients ?? [] } }
@@ -82,32 +82,32 @@ export class WorkerBatches {
   }
 
   /** Undefined unless the run calibrates BatchNorm. */
-  calibration(model: Model, communicator: Communicator): WorkerDeviceOptions['calibration'] {
+  prepareCalibration(model: Model, communicator: Communicator): DeviceLoaderOptions['calibration'] {
     if (this.config.calibrationImages === 0 || !model.normalizes) return undefined
     return {
-      examples: examplesAt(this.shard, this.sample(calibratedByEach(this.config))),
-      average: (values) => weightedAverage(communicator, [{ kind: 'state', values }], this.weight),
+      examples: examplesAt(this.shard, this.samplePositions(calibratedByEach(this.config))),
+      average: (values) => averageWeighted(communicator, [{ kind: 'state', values }], this.weight),
     }
   }
 
   /** The examples that a page shows of the test set and of the shard. */
-  shown(): { strip: Examples; own: Examples } {
+  listPreviewExamples(): { strip: Examples; own: Examples } {
     const { shown, test } = this.data
-    const some = (part: 'test' | 'shard', { images, labels }: Examples, positions: number[]) =>
+    const select = (part: 'test' | 'shard', { images, labels }: Examples, positions: number[]) =>
       examplesAt({ images: shown?.[part].images ?? images, labels }, shown === null ? [] : positions)
-    return { strip: some('test', test, this.strip), own: some('shard', this.shard, this.sample(SHARD_SAMPLE)) }
+    return { strip: select('test', test, this.previewIndices), own: select('shard', this.shard, this.samplePositions(SHARD_SAMPLE)) }
   }
 
   private async pixelProducts(): Promise<Float32Array> {
     const { clients, table, imageShape } = this.data
     // With clients, all workers take the same images of theirs.
     const { images, labels } = clients
-      ? await clients.examplesAt(uniformChoice(clients.labels, WHITENED_BY, this.config.seed, 0))
-      : examplesAt(this.shard, this.sample(WHITENED_BY))
+      ? await clients.examplesAt(sampleUniformly(clients.labels, WHITENING_IMAGES, this.config.seed, 0))
+      : examplesAt(this.shard, this.samplePositions(WHITENING_IMAGES))
     return productsOf({ bytes: images, crops: new Int8Array(labels.length * 3), table }, imageShape)
   }
 
-  private sample(count: number): number[] {
-    return uniformChoice(this.shard.labels, count, this.config.seed, this.worker)
+  private samplePositions(count: number): number[] {
+    return sampleUniformly(this.shard.labels, count, this.config.seed, this.worker)
   }
 }

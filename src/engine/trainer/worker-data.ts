@@ -6,9 +6,9 @@ import type { WorkerState } from './worker-state.ts'
 
 /** What a worker learns from and is evaluated on. */
 export interface WorkerData extends DataShape {
-  /** As in StoredImages. */
+  /** Maps the bytes of each channel to normalized values. */
   table: Float32Array
-  /** As in ImageFormat. */
+  /** False if mirroring would change what an image means. */
   canFlip?: boolean
   /** With clients, the images of all of them, or only some to show if they stay in their file. */
   shard: Examples
@@ -17,13 +17,13 @@ export interface WorkerData extends DataShape {
   /** Number of images in an epoch, which is the same for all workers. */
   shardSize: number
   test: Examples
-  /** As in EvaluatorParts. */
+  /** For regression: the standard deviation by which the targets were divided. */
   targetDeviation?: number
   /** False if all workers have the same test images. */
   testIsOwn: boolean
   /** counts[worker][class]. A worker that knows only its own counts has 0 for the others. */
   counts: number[][]
-  /** As in EvaluatorParts. */
+  /** This worker's own distribution, for the personalized accuracy. */
   local?: { counts: number[]; test?: Examples; split?: Examples }
   /** Checksum of what must be the same for all workers. */
   checksum: number

@@ -3,14 +3,14 @@ import type { ModelRunner } from '../backends/types.ts'
 import type { Memory, Remembered } from '../base/memory.ts'
 import type { Vector } from '../base/vector.ts'
 import type { BatchPosition } from '../data/batches.ts'
+import type { Totals } from './counters.ts'
 import type { EvaluatedModels } from './drift.ts'
 import type { Evaluator } from './evaluation.ts'
-import type { OwnTensors, PersonalState } from './own-tensors.ts'
+import type { PersonalState, PersonalTensors } from './personal-tensors.ts'
 import type { Sketcher } from './sketcher.ts'
-import type { Totals } from './tally.ts'
 
 /** The part of a worker that lives on its backend's device. */
-export interface OnDevice {
+export interface DeviceObjects {
   runner: ModelRunner
   /** the algorithm's memory, which includes the model */
   memory: Memory
@@ -19,17 +19,23 @@ export interface OnDevice {
   /** takes the algorithm's steps, if the run has sketches */
   sketcher?: Sketcher
   /** Present with parameter groups. `runner` then has only the shared tensors. */
-  own?: OwnTensors
+  personal?: PersonalTensors
   /** Measures BatchNorm's statistics for a model again, by default with all other workers (calibration.ts). Absent if the run does not. */
-  calibrate?(at: Vector, isAlone?: boolean, maxExamples?: number): Promise<void>
-  /** as in `Backend` */
+  calibrate?(at: Vector, options?: CalibrationOptions): Promise<void>
+  /** False once the device is lost. */
   usable(): boolean
 }
 
-/** A copy of a model on the host, which remains when a device is lost. */
+export interface CalibrationOptions {
+  /** Uses only this worker's examples, and sends nothing. */
+  isLocal?: boolean
+  maxExamples?: number
+}
+
+/** A copy of a model in main memory, which remains when a device is lost. */
 export interface Snapshot {
   parameters: Float32Array
-  /** as in `ModelRunner`; null also for an initial model */
+  /** BatchNorm's statistics and whitening filters; null without any, and for an initial model */
   state: Float32Array | null
 }
 
@@ -38,7 +44,7 @@ export interface WorkerState {
   /** number of gradient steps so far */
   steps: number
   algorithm: Remembered
-  /** as in `ModelRunner` */
+  /** BatchNorm's statistics and whitening filters */
   modelState: Float32Array | null
   personal?: PersonalState
   /** models of the last evaluation, for the drift; null before the first */
@@ -58,11 +64,11 @@ export interface WorkerState {
 export interface Recovery {
   /** the model with which the run begins */
   start: Snapshot
-  /** as in `Backend` */
+  /** whether a GPU that is lost repeatedly is replaced by the CPU */
   fallsBack?: boolean
   /**
    * Creates a worker with this model on another device. Resolves when it is in a roster in which it has to settle. The reason is shown to the
    * user.
    */
-  replace(model: Snapshot, reason: string): Promise<OnDevice>
+  replace(model: Snapshot, reason: string): Promise<DeviceObjects>
 }

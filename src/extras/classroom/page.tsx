@@ -3,19 +3,20 @@ import { lazy } from 'react'
 import { isEmbedded } from '../../app/base/embedded.ts'
 import { pageTexts } from '../../app/base/texts/page.ts'
 import type { PageExtra } from '../../app/lab/extras.ts'
-import { stepAt } from '../../app/lab/lessons/place.ts'
+import { getLessonStep } from '../../app/lab/lessons/position.ts'
 import { isAssignment } from '../../app/lab/lessons/schema.ts'
-import { lazyOf } from '../../app/lab/Slot.tsx'
-import { type LabState, untilLab } from '../../app/lab/store.ts'
+import type { PageState } from '../../app/lab/page-state.ts'
+import { lazyExport } from '../../app/lab/Slot.tsx'
+import { waitForState } from '../../app/lab/store.ts'
 import { HeaderCode, LeadDoor } from './class/ClassDoor.tsx'
 import { isPupilIn, keepClass, leadsClass } from './class/leading.ts'
 import { openComposer } from './composer/open-composer.ts'
 
-declare module '../../app/lab/store.ts' {
+declare module '../../app/lab/page-state.ts' {
   interface Screens {
     class: true
   }
-  interface LabState {
+  interface PageState {
     /** a lesson is being written here */
     composing?: boolean
     /** the check of what students have handed in is on screen */
@@ -27,10 +28,10 @@ const words = { compose: 'Share as lessonâ€¦', check: 'Check what was handed inâ
 
 const handedIn = () => import('./assignments/handed-in.ts')
 const classStart = () => import('./class/ClassStart.tsx')
-const hasAssignment = ({ lesson }: LabState) => lesson !== null && isAssignment(lesson.lesson)
+const hasAssignment = ({ lesson }: PageState) => lesson !== null && isAssignment(lesson.lesson)
 
 export const classroomPage: PageExtra = {
-  screens: [{ name: 'class', title: pageTexts.views.class, Content: lazyOf(classStart, 'ClassStart'), waitsForOthers: true }],
+  screens: [{ name: 'class', title: pageTexts.views.class, Content: lazyExport(classStart, 'ClassStart'), waitsForOthers: true }],
   views: [
     { name: 'class', label: pageTexts.views.class, Content: lazy(() => import('./class/ClassView.tsx')) },
     {
@@ -43,10 +44,10 @@ export const classroomPage: PageExtra = {
   parts: {
     doors: { Content: LeadDoor },
     headerButtons: { Content: HeaderCode },
-    belowHeader: { Content: lazyOf(classStart, 'CodeBar'), when: ({ room, screen }) => leadsClass(room) && screen !== 'class' },
-    dialogs: { Content: lazyOf(() => import('./class/NameDialog.tsx'), 'NameDialog'), when: ({ room }) => isPupilIn(room) },
+    belowHeader: { Content: lazyExport(classStart, 'CodeBar'), when: ({ room, screen }) => leadsClass(room) && screen !== 'class' },
+    dialogs: { Content: lazyExport(() => import('./class/NameDialog.tsx'), 'NameDialog'), when: ({ room }) => isPupilIn(room) },
     aboveForm: {
-      Content: lazyOf(() => import('./composer/LessonComposer.tsx'), 'LessonComposer'),
+      Content: lazyExport(() => import('./composer/LessonComposer.tsx'), 'LessonComposer'),
       when: ({ composing }) => composing === true,
     },
     lessonMenu: {
@@ -58,8 +59,8 @@ export const classroomPage: PageExtra = {
       ),
     },
     lessonStep: {
-      Content: lazyOf(() => import('./assignments/Questions.tsx'), 'Questions'),
-      when: (_, { place }) => stepAt(place).questions.length > 0,
+      Content: lazyExport(() => import('./assignments/Questions.tsx'), 'Questions'),
+      when: (_, { place }) => getLessonStep(place).questions.length > 0,
     },
     // Leaving the lesson would also close what is to be handed in.
     lessonEnd: {
@@ -87,7 +88,7 @@ export const classroomPage: PageExtra = {
   start({ tab, actions }) {
     if (isEmbedded) return
     keepClass(actions)
-    void untilLab((state) => hasAssignment(state) || state.room.sharedRows !== null)
+    void waitForState((state) => hasAssignment(state) || state.room.sharedRows !== null)
       .then(() => import('./assignments/share-rows.ts'))
       .then(({ keepSharedRows }) => keepSharedRows(tab, actions))
   },

@@ -1,8 +1,8 @@
 /* A program in a room: it finds the room, brings its data, and follows the runs. To the others it is a tab like any other. */
 
-import { isActive, modelOfRun, type RunState, settingsIn, type Tab, type WorkerEvent } from '../../cluster/index.ts'
+import { isActive, modelOfRun, type RunState, readSettingsResponse, type Tab, type WorkerEvent } from '../../cluster/index.ts'
 import {
-  budgetOf,
+  computePrivacyBudget,
   type EvaluationEvent,
   isPersonalized,
   type MetricEvent,
@@ -72,7 +72,7 @@ async function findRoom(place: string | URL, lab: string | URL | null, signal?: 
   })
   // The lab says which names it accepts.
   if (answer.status === 403) throw new Error((await answer.text()).trim())
-  const { settings, problem } = await settingsIn(answer)
+  const { settings, problem } = await readSettingsResponse(answer)
   if (problem) throw new Error(problem)
   return roomAt(page, settings, 'room')
 }
@@ -266,7 +266,7 @@ class ProgramInRoom implements tabswarm.Room {
     const { run, participates } = coordinator.getState()
     if (run?.phase === 'preparing') this.lastSteps.clear()
     if (run?.phase === 'finished' && participates && headless.models && this.trained?.run !== run.id) {
-      const budget = budgetOf(run.config, false, [...this.lastSteps.values()])
+      const budget = computePrivacyBudget(run.config, false, [...this.lastSteps.values()])
       const model = modelOfRun(run.config, headless.models[isPersonalized(run.config) ? 'own' : 'averaged'], budget)
       this.keep(model)
       modelRelayOf(this.tab).share(modelOfRun(run.config, headless.models.averaged, budget))

@@ -2,10 +2,10 @@ import { classNotes, readSafetensors, runResult, testedOn, writeSafetensors } fr
 import {
   ConfigError,
   type EvaluationEvent,
+  getInputShape,
   imagesOf,
   LabError,
   modalityOfModel,
-  pictureShapeOf,
   type RunConfig,
   shortened,
   type TrainedModel,
@@ -59,7 +59,7 @@ export function outcomeOf(
 export const modelFrom = (trained: TrainedModel, environment: Environment): Model => ({
   async predict(input) {
     if (isTableModel(trained)) return predictRow(trained, input)
-    const shape = pictureShapeOf(trained)
+    const shape = getInputShape(trained)
     const pixels = checkedPicture(input, 'input')
     const picture = imageFor(pixels, shape)
     const probabilities = await classify(

@@ -4,8 +4,8 @@ import {
   describeRange,
   numbersIn,
   pathOfName,
+  quoteValue,
   readNumber,
-  shown,
   type TypedNumber,
   WRONG_VALUE,
 } from '../../engine/index.ts'
@@ -48,7 +48,7 @@ export function numberIn(path: string, typed: string | boolean): number | null {
 /** Tells the user how a number with two possible meanings was read. Null if there is nothing to say. */
 export function numberNote(path: string, typed: string | boolean): string | null {
   const { value, note } = readField(path, typed)
-  return value === null || note === null ? null : `got ${shown(typed)}, ${note}`
+  return value === null || note === null ? null : `got ${quoteValue(typed)}, ${note}`
 }
 
 /** The same note beside the field, which shows what was typed. */

@@ -9,9 +9,9 @@ import type { FrameArray } from '../wire/frame.ts'
 import { mean, meanOverSenders } from './combine.ts'
 import { gather } from './gather.ts'
 import type { Guard } from './guard.ts'
-import { ringAverage } from './ring-all-reduce.ts'
+import { averageByRing } from './ring-all-reduce.ts'
 import { averageRobustly } from './robust-aggregation.ts'
-import { type ExpectedArray, expectLike, othersIn, type Round, toEach } from './round.ts'
+import { addressToEach, type ExpectedArray, expectLike, listOtherRanks, type Round } from './round.ts'
 import { averageInShares } from './shares.ts'
 
 /**
@@ -32,7 +32,7 @@ import { averageInShares } from './shares.ts'
 export type Aggregation = 'all-gather' | 'server' | 'ring'
 
 /** Which mean a round computes. */
-export interface Mean extends Averaging {
+export interface MeanOptions extends Averaging {
   form?: ExpectedArray['form']
   /** the ranks that take part; absent: all */
   of?: readonly number[]
@@ -44,18 +44,18 @@ export async function averageArrays(
   arrays: FrameArray[],
   aggregation: Aggregation,
   guard: Guard,
-  how: Mean,
+  options: MeanOptions,
 ): Promise<Message[]> {
   if (arrays.some(({ kind }) => kind === 'evaluation')) return asMessages(await averageInShares(round, arrays))
   switch (aggregation) {
     case 'all-gather':
-      return allGatherAverage(round, arrays, guard, how)
+      return averageByAllGather(round, arrays, guard, options)
     case 'server':
-      return serverAverage(round, arrays, guard, how)
+      return averageByServer(round, arrays, guard, options)
     case 'ring': {
-      if (how.of || arrays.some(({ message }) => message.kind !== 'dense' || message.bits))
-        return allGatherAverage(round, arrays, guard, how)
-      return asMessages(await ringAverage(round, arrays, guard))
+      if (options.of || arrays.some(({ message }) => message.kind !== 'dense' || message.bits))
+        return averageByAllGather(round, arrays, guard, options)
+      return asMessages(await averageByRing(round, arrays, guard))
     }
     default:
       aggregation satisfies never
@@ -65,23 +65,23 @@ export async function averageArrays(
 
 const asMessages = (means: Float32Array[]) => means.map((values): Message => ({ kind: 'dense', size: values.length, values }))
 
-async function allGatherAverage(round: Round, arrays: FrameArray[], guard: Guard, how: Mean): Promise<Message[]> {
-  return meansOf(round, arrays, await gather(round, arrays, how.form, how.of), guard, how)
+async function averageByAllGather(round: Round, arrays: FrameArray[], guard: Guard, options: MeanOptions): Promise<Message[]> {
+  return computeMeans(round, arrays, await gather(round, arrays, options.form, options.of), guard, options)
 }
 
-async function serverAverage(round: Round, arrays: FrameArray[], guard: Guard, how: Mean): Promise<Message[]> {
-  const { form, of } = how
-  const others = othersIn(round)
+async function averageByServer(round: Round, arrays: FrameArray[], guard: Guard, options: MeanOptions): Promise<Message[]> {
+  const { form, of } = options
+  const others = listOtherRanks(round)
   if (round.rank === 0) {
     const from = of ? others.filter((rank) => of.includes(rank)) : others
     const arrived = await round.exchange({ send: new Map(), from, expect: expectLike(arrays, form) })
-    const exact = meansOf(round, arrays, arrived, guard, how)
-    const means = how.answer ? await Promise.all(exact.map(how.answer)) : exact
+    const exact = computeMeans(round, arrays, arrived, guard, options)
+    const means = options.answer ? await Promise.all(exact.map(options.answer)) : exact
     const answer = arrays.map(({ kind }, a) => ({ kind, message: means[a] }))
-    await round.exchange({ send: toEach(others, answer), from: [], expect: [] })
+    await round.exchange({ send: addressToEach(others, answer), from: [], expect: [] })
     return means
   }
-  await round.exchange({ send: !of || of.includes(round.rank) ? toEach([0], arrays) : new Map(), from: [], expect: [] })
+  await round.exchange({ send: !of || of.includes(round.rank) ? addressToEach([0], arrays) : new Map(), from: [], expect: [] })
   const arrived = await round.exchange({ send: new Map(), from: [0], expect: expectLike(arrays, form ?? 'float32') })
   // Without a usable answer, the worker continues with its own arrays.
   const answer = guard.admit(arrived, arrays, form === 'message').get(0) ?? arrays
@@ -90,16 +90,16 @@ async function serverAverage(round: Round, arrays: FrameArray[], guard: Guard, h
 }
 
 /** Returns the means over all workers in rank order. This worker's own arrays are rounded as the others read them. */
-function meansOf(
+function computeMeans(
   { rank, size }: Round,
   own: FrameArray[],
   arrived: ReadonlyMap<number, FrameArray[]>,
   guard: Guard,
-  { of, overSenders, form }: Mean,
+  { of, overSenders, form }: MeanOptions,
 ): Message[] {
   const ownPart = own.map(({ kind, message, float16 }) => ({ kind, message: asReceived(message, float16) }))
   const ranks = of ?? Array.from({ length: size }, (_, j) => j)
-  const admitted = guard.admitAll(new Map(ranks.map((j) => [j, j === rank ? ownPart : partFrom(arrived, j)])), form === 'message')
+  const admitted = guard.admitAll(new Map(ranks.map((j) => [j, j === rank ? ownPart : getPart(arrived, j)])), form === 'message')
   return own.map(({ message }, a) => {
     const messages = admitted.map((part) => part[a].message)
     if (guard.defence) return averageRobustly(messages, message.size, guard.defence)
@@ -108,7 +108,7 @@ function meansOf(
 }
 
 /** An exchange resolves only with the arrays of all ranks that it waited for, so none can be missing. */
-function partFrom(arrived: ReadonlyMap<number, FrameArray[]>, rank: number): FrameArray[] {
+function getPart(arrived: ReadonlyMap<number, FrameArray[]>, rank: number): FrameArray[] {
   const part = arrived.get(rank)
   if (!part) throw new RangeError(`no arrays from rank ${rank}`)
   return part

@@ -38,7 +38,7 @@ export function combine(messages: readonly Message[], size: number, weights: rea
 }
 
 /** Returns the result of `combine` for a row of W. Quantized messages are left to the backend's kernels, and stay in use. */
-export function mixOf(messages: readonly Message[], size: number, weights: readonly number[]): Message {
+export function mixMessages(messages: readonly Message[], size: number, weights: readonly number[]): Message {
   if (!messages.every(isCoded)) return combine(messages, size, weights)
   const mixed = lazyDense(size, () => addAll(new Float32Array(size), messages, weights))
   // Not enumerable, so that a copy with other values does not inherit them.

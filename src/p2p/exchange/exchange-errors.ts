@@ -34,7 +34,7 @@ export class ExchangeError extends Error {
   }
 }
 
-export function notAMember(self: PeerId, roster: Roster): ExchangeError {
+export function createNotAMemberError(self: PeerId, roster: Roster): ExchangeError {
   return new ExchangeError(
     'not-a-member',
     `${self} is not in roster ${roster.number} (${roster.members.join(', ')}); only members exchange`,

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import type { RoundArray } from '../../engine/index.ts'
 import { members, swarm } from '../memory/swarm.fixture.ts'
 import { totalBytes } from '../wire/ledger.ts'
-import { gatherPartners, gatherSteps } from './gather.ts'
+import { listGatherPartners, listGatherSteps } from './gather.ts'
 
 const SIZES = [1, 2, 7, 8, 9, 10, 12, 16, 17, 23, 40, 63, 64, 65, 100]
 
@@ -26,7 +26,7 @@ test.each(SIZES)(
     for (const [i, peer] of members(size).entries()) {
       const ledger = net.ledger(peer)
       expect(ledger.sent().payload).toBe((size - 1) * 4 * 7)
-      const partners = gatherPartners(i, size)
+      const partners = listGatherPartners(i, size)
       expect(partners.length).toBeLessThanOrEqual(Math.min(size - 1, size <= 64 ? 28 : 42))
       const used = ledger.peers().filter((other) => totalBytes(ledger.link(other).sent) + totalBytes(ledger.link(other).received) > 0)
       expect(used.sort()).toEqual(partners.map((j) => members(size)[j]).sort())
@@ -46,9 +46,9 @@ test.each([7, 20, 65])('%i workers: the mean of some reaches all, and nobody els
 })
 
 test('up to eight workers need one step', () => {
-  expect(gatherSteps(1)).toEqual([])
-  expect(gatherSteps(8)).toEqual([{ distances: [1, 2, 3, 4, 5, 6, 7], parts: 1 }])
-  expect(gatherSteps(20)).toEqual([
+  expect(listGatherSteps(1)).toEqual([])
+  expect(listGatherSteps(8)).toEqual([{ distances: [1, 2, 3, 4, 5, 6, 7], parts: 1 }])
+  expect(listGatherSteps(20)).toEqual([
     { distances: [1, 2, 3, 4, 5, 6, 7], parts: 1 },
     { distances: [8], parts: 8 },
     { distances: [16], parts: 4 },

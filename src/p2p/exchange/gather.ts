@@ -1,6 +1,8 @@
+/* All-gather: every worker gets the arrays of all others. */
+
 import type { FrameArray } from '../wire/frame.ts'
 import { DEFAULT_FRAME_BYTES } from '../wire/frame-layout.ts'
-import { type ExpectedArray, expectLike, type Round, toEach } from './round.ts'
+import { addressToEach, type ExpectedArray, expectLike, type Round } from './round.ts'
 
 /** Up to this many workers send directly to each other. With more, workers forward what they have received. */
 export const RADIX = 8
@@ -18,7 +20,7 @@ interface GatherStep {
  * its own. It then receives those of further ranks from the seven workers that are 8^p, 2 * 8^p, ... ranks away. Each worker sends and receives N - 1
  * parts in all, as if all sent directly to each other, but over at most 14 log_8 N links (Bruck et al. 1997, with radix 8).
  */
-export function gatherSteps(size: number): GatherStep[] {
+export function listGatherSteps(size: number): GatherStep[] {
   const steps: GatherStep[] = []
   for (let held = 1; held < size; held *= RADIX) {
     const distances = Array.from({ length: RADIX - 1 }, (_, j) => (j + 1) * held).filter((distance) => distance < size)
@@ -30,29 +32,29 @@ export function gatherSteps(size: number): GatherStep[] {
   return steps
 }
 
-/** Returns the ranks with which a worker exchanges frames in a gathering. */
-export function gatherPartners(rank: number, size: number): number[] {
-  const distances = gatherSteps(size).flatMap((step) => step.distances)
+/** Returns the ranks with which a worker exchanges frames in an all-gather. */
+export function listGatherPartners(rank: number, size: number): number[] {
+  const distances = listGatherSteps(size).flatMap((step) => step.distances)
   return [...new Set(distances.flatMap((distance) => [(rank + distance) % size, (rank + size - distance) % size]))]
 }
 
 /**
- * Returns the arrays of all workers, or only of those in `of`, by rank. This worker's own are returned unchanged. All workers must pass arrays of the
+ * Returns the arrays of all workers, or only of these ranks, by rank. This worker's own are returned unchanged. All workers must pass arrays of the
  * same kinds and sizes.
  */
 export async function gather(
   round: Round,
   own: FrameArray[],
   form?: ExpectedArray['form'],
-  of?: readonly number[],
+  ranks?: readonly number[],
 ): Promise<Map<number, FrameArray[]>> {
   const { rank, size } = round
   const expected = expectLike(own, form)
   const partBytes = expected.reduce((sum, array) => sum + 4 * array.size, 1)
   const partsAtOnce = Math.max(1, Math.floor(MAX_FRAME_BYTES / partBytes))
-  const isWanted = of ? (j: number) => of.includes(j) : () => true
+  const isWanted = ranks ? (j: number) => ranks.includes(j) : () => true
   const held = new Map(isWanted(rank) ? [[rank, own]] : [])
-  for (const step of gatherSteps(size)) {
+  for (const step of listGatherSteps(size)) {
     for (let first = 0; first < step.parts; first += partsAtOnce) {
       const end = Math.min(first + partsAtOnce, step.parts)
       /** The ranks whose arrays this rank sends now. */
@@ -60,12 +62,12 @@ export async function gather(
       const frame = partsFrom(rank).flatMap((j) => held.get(j) ?? [])
       const to = frame.length > 0 ? step.distances.map((distance) => (rank + size - distance) % size) : []
       const from = step.distances.map((distance) => (rank + distance) % size).filter((j) => partsFrom(j).length > 0)
-      const got = await round.exchange({
-        send: toEach(to, frame),
+      const received = await round.exchange({
+        send: addressToEach(to, frame),
         from: from.sort((a, b) => a - b),
         expect: (j) => partsFrom(j).flatMap(() => expected),
       })
-      for (const [source, arrays] of got) {
+      for (const [source, arrays] of received) {
         for (const [i, j] of partsFrom(source).entries()) held.set(j, arrays.slice(i * own.length, (i + 1) * own.length))
       }
     }

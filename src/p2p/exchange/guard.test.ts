@@ -16,7 +16,7 @@ const against = (expectedByzantine: number, rule: RobustAggregator['rule']): Rob
 function attacked(size: number, factor: number, options: SwarmOptions = {}) {
   const refused: [from: string, reason: RefusalReason][] = []
   const onRefused = (from: string, reason: RefusalReason) => void refused.push([from, reason])
-  const { exchanges } = swarm(size, { ...options, ofRank: (rank) => ({ onRefused, sendingFactor: rank === size - 1 ? factor : 1 }) })
+  const { exchanges } = swarm(size, { ...options, ofRank: (rank) => ({ onRefused, attackScale: rank === size - 1 ? factor : 1 }) })
   return { exchanges, refused }
 }
 

@@ -9,8 +9,8 @@ import type { RobustAggregator } from './robust-aggregation.ts'
 export type RefusalReason = 'not-finite' | 'too-large'
 
 /** Largest accepted norm, relative to the usual one. Vectors other than models are also accepted up to 10 times the norm of the model. */
-const PLAUSIBLE = 100
-const PLAUSIBLE_TO_MODEL = 10
+const MAX_NORM_RATIO = 100
+const MAX_RATIO_TO_MODEL = 10
 
 type Part = readonly FrameArray[]
 
@@ -47,19 +47,24 @@ export class Guard {
   }
 
   /** Returns the neighbors' parts that may be mixed with this worker's own. */
-  admitNeighbors<P extends Part>(all: ReadonlyMap<number, P>, own: Part = [], areChanges = false): Map<number, P> {
-    return this.admit(new Map([...all].filter(([rank]) => !this.isLost(rank))), own, areChanges)
+  admitNeighbors<P extends Part>(all: ReadonlyMap<number, P>, own: Part = [], areCompressed = false): Map<number, P> {
+    return this.admit(new Map([...all].filter(([rank]) => !this.isLost(rank))), own, areCompressed)
   }
 
   /** The same for parts that cannot get lost, such as a server's answer. */
-  admit<P extends Part>(arrived: ReadonlyMap<number, P>, own: Part, areChanges: boolean): Map<number, P> {
-    const refused = this.judge(new Map<number, Part>([[-1, own], ...arrived]), this.ofNeighbors, areChanges, normsOf(own).get('model'))
+  admit<P extends Part>(arrived: ReadonlyMap<number, P>, own: Part, areCompressed: boolean): Map<number, P> {
+    const refused = this.findRefusals(
+      new Map<number, Part>([[-1, own], ...arrived]),
+      this.ofNeighbors,
+      areCompressed,
+      computeSquaredNorms(own).get('model'),
+    )
     return new Map([...arrived].filter(([rank]) => !refused.has(rank)))
   }
 
   /** Returns the parts that may be averaged, in their order. All workers check the same parts, so they accept the same ones. */
-  admitAll<P extends Part>(parts: ReadonlyMap<number, P>, areChanges = false): P[] {
-    const refused = this.judge(parts, this.ofAll, areChanges)
+  admitAll<P extends Part>(parts: ReadonlyMap<number, P>, areCompressed = false): P[] {
+    const refused = this.findRefusals(parts, this.ofAll, areCompressed)
     return [...parts].flatMap(([rank, part]) => (refused.has(rank) ? [] : [part]))
   }
 
@@ -68,7 +73,7 @@ export class Guard {
    * sender is not to blame.
    */
   admitsSum(from: number, sum: Part, own: Part): boolean {
-    const admitted = isFinitePart(normsOf(sum)) || !isFinitePart(normsOf(own))
+    const admitted = isFinitePart(computeSquaredNorms(sum)) || !isFinitePart(computeSquaredNorms(own))
     if (!admitted) this.onRefused(from, 'not-finite')
     return admitted
   }
@@ -81,15 +86,18 @@ export class Guard {
     this.ofAll.clear()
   }
 
-  /** @param areChanges Compressed messages hold changes, which unlike models are not equally long on all workers. They all count as one kind. */
-  private judge(
+  /** @param areCompressed Compressed messages hold changes, which unlike models are not equally long on all workers. They all count as one kind. */
+  private findRefusals(
     parts: ReadonlyMap<number, Part>,
     usual: Map<string, number>,
-    areChanges: boolean,
+    areCompressed: boolean,
     ownModel?: number,
   ): Map<number, RefusalReason> {
     const norms = new Map(
-      [...parts].map(([rank, part]) => [rank, normsOf(areChanges ? part.map(({ message }) => ({ kind: 'residual', message })) : part)]),
+      [...parts].map(([rank, part]) => [
+        rank,
+        computeSquaredNorms(areCompressed ? part.map(({ message }) => ({ kind: 'residual', message })) : part),
+      ]),
     )
     const finite = [...norms.values()].filter(isFinitePart)
     const refused = new Map<number, RefusalReason>()
@@ -101,8 +109,8 @@ export class Guard {
     }
     const isPlausible = (norm: number, kind: VectorKind) =>
       // If most workers have sent only zeros, the usual norm is unknown.
-      norm <= PLAUSIBLE * PLAUSIBLE * (usual.get(kind) || Number.POSITIVE_INFINITY) ||
-      (kind !== 'model' && norm <= PLAUSIBLE_TO_MODEL * PLAUSIBLE_TO_MODEL * (usual.get('model') ?? 0))
+      norm <= MAX_NORM_RATIO * MAX_NORM_RATIO * (usual.get(kind) || Number.POSITIVE_INFINITY) ||
+      (kind !== 'model' && norm <= MAX_RATIO_TO_MODEL * MAX_RATIO_TO_MODEL * (usual.get('model') ?? 0))
     for (const [rank, part] of norms) {
       if (!isFinitePart(part)) refused.set(rank, 'not-finite')
       else if ([...part].some(([kind, norm]) => !isPlausible(norm, kind))) refused.set(rank, 'too-large')
@@ -124,7 +132,7 @@ function median(parts: readonly ReadonlyMap<VectorKind, number>[], kind: VectorK
 const knownNorms = new WeakMap<Message, number>()
 
 /** Returns squared norms by kind. */
-function normsOf(part: Part): Map<VectorKind, number> {
+function computeSquaredNorms(part: Part): Map<VectorKind, number> {
   const norms = new Map<VectorKind, number>()
   for (const { kind, message } of part) {
     const norm = knownNorms.get(message) ?? squaredNorm(message)
@@ -154,7 +162,10 @@ function squaredNorm(message: Message): number {
 
 /** Adds up four sums side by side, because a single sum would wait for each addition. */
 function sumOfSquares(values: Float32Array | Int8Array): number {
-  let [a, b, c, d] = [0, 0, 0, 0]
+  let a = 0
+  let b = 0
+  let c = 0
+  let d = 0
   const whole = values.length - (values.length % 4)
   for (let k = 0; k < whole; k += 4) {
     a += values[k] * values[k]

@@ -7,7 +7,7 @@ import type { PeerId } from '../wire/types.ts'
  */
 export type FrameSlot = `${number}.${number}` | `settle.${number}` | 'newest'
 
-export function slotOf(frame: Frame): FrameSlot {
+export function getSlot(frame: Frame): FrameSlot {
   return frame.type === 'settle' ? `settle.${frame.phase}` : `${frame.round}.${frame.phase}`
 }
 
@@ -27,40 +27,40 @@ export class Inbox {
   /** Stores a frame. Returns the reason if it was not stored. */
   put(slot: FrameSlot, arrived: Arrived, maxFrames: number): 'duplicate' | 'overflow' | null {
     const { from, frame, message } = arrived
-    let kept = this.peers.get(from)
-    if (!kept) {
-      kept = new Map()
-      this.peers.set(from, kept)
+    let frames = this.peers.get(from)
+    if (!frames) {
+      frames = new Map()
+      this.peers.set(from, frames)
     }
-    const key = keyOf(frame.roster, slot)
-    if (kept.has(key)) return 'duplicate'
-    const keptBytes = [...kept.values()].reduce((sum, other) => sum + other.message.byteLength, message.byteLength)
+    const key = createKey(frame.roster, slot)
+    if (frames.has(key)) return 'duplicate'
+    const storedBytes = [...frames.values()].reduce((sum, other) => sum + other.message.byteLength, message.byteLength)
     // There is room for the frame that is being gathered, and for one more of the largest size.
-    if (kept.size >= maxFrames || keptBytes > 2 * this.maxFrameBytes) return 'overflow'
-    kept.set(key, arrived)
+    if (frames.size >= maxFrames || storedBytes > 2 * this.maxFrameBytes) return 'overflow'
+    frames.set(key, arrived)
     return null
   }
 
   get(from: PeerId, roster: number, slot: FrameSlot): Arrived | undefined {
-    return this.peers.get(from)?.get(keyOf(roster, slot))
+    return this.peers.get(from)?.get(createKey(roster, slot))
   }
 
   /** Like `get`, but also removes the frame. */
   take(from: PeerId, roster: number, slot: FrameSlot): Arrived | undefined {
     const arrived = this.get(from, roster, slot)
-    this.peers.get(from)?.delete(keyOf(roster, slot))
+    this.peers.get(from)?.delete(createKey(roster, slot))
     return arrived
   }
 
   /** Removes all frames for which the test is true, and returns their number. */
   forget(test: (from: PeerId, frame: Frame) => boolean): number {
     let forgotten = 0
-    for (const [peer, kept] of this.peers) {
-      for (const [key, { from, frame }] of kept) if (test(from, frame) && kept.delete(key)) forgotten++
-      if (kept.size === 0) this.peers.delete(peer)
+    for (const [peer, frames] of this.peers) {
+      for (const [key, { from, frame }] of frames) if (test(from, frame) && frames.delete(key)) forgotten++
+      if (frames.size === 0) this.peers.delete(peer)
     }
     return forgotten
   }
 }
 
-const keyOf = (roster: number, slot: FrameSlot) => `${roster}/${slot}`
+const createKey = (roster: number, slot: FrameSlot) => `${roster}/${slot}`

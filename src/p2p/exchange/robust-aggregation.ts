@@ -31,7 +31,7 @@ export function mixRobustly(
 ): Float32Array {
   return defence.rule === 'clipping'
     ? clip(own, others, weights)
-    : centerOf([own, ...others], defence.rule, defence.expectedByzantine(others.length + 1))
+    : computeCenter([own, ...others], defence.rule, defence.expectedByzantine(others.length + 1))
 }
 
 /**
@@ -40,8 +40,8 @@ export function mixRobustly(
  */
 export function averageRobustly(messages: readonly Message[], size: number, defence: RobustAggregator): Message {
   const plain = mean(messages, size)
-  const vectors = messages.map((message) => valuesLike(plain, message))
-  const center = centerOf(vectors, defence.rule === 'clipping' ? 'median' : defence.rule, defence.expectedByzantine(vectors.length))
+  const vectors = messages.map((message) => alignValues(plain, message))
+  const center = computeCenter(vectors, defence.rule === 'clipping' ? 'median' : defence.rule, defence.expectedByzantine(vectors.length))
   const share = 1 / messages.length
   const values =
     defence.rule === 'clipping'
@@ -54,16 +54,16 @@ export function averageRobustly(messages: readonly Message[], size: number, defe
   return { ...plain, values } as Message
 }
 
-function centerOf(vectors: readonly Float32Array[], rule: Exclude<Rule, 'clipping'>, expectedByzantine: number): Float32Array {
+function computeCenter(vectors: readonly Float32Array[], rule: Exclude<Rule, 'clipping'>, expectedByzantine: number): Float32Array {
   switch (rule) {
     case 'trimmed-mean':
-      return middleMean(vectors, expectedByzantine)
+      return computeTrimmedMean(vectors, expectedByzantine)
     case 'median':
       return median(vectors)
     case 'krum':
-      return nearest(vectors, 1, expectedByzantine)
+      return averageByKrum(vectors, 1, expectedByzantine)
     case 'multi-krum':
-      return nearest(vectors, vectors.length - expectedByzantine, expectedByzantine)
+      return averageByKrum(vectors, vectors.length - expectedByzantine, expectedByzantine)
     case 'geometric-median':
       return geometricMedian(vectors)
     default:
@@ -72,10 +72,10 @@ function centerOf(vectors: readonly Float32Array[], rule: Exclude<Rule, 'clippin
 }
 
 /**
- * Returns the mean of the `most` vectors with the smallest sums of squared distances to their nearest neighbors, as many as are left without the
+ * Returns the mean of the `maxChosen` vectors with the smallest sums of squared distances to their nearest neighbors, as many as are left without the
  * attackers, the vector itself and one more.
  */
-function nearest(vectors: readonly Float32Array[], most: number, expectedByzantine: number): Float32Array {
+function averageByKrum(vectors: readonly Float32Array[], maxChosen: number, expectedByzantine: number): Float32Array {
   const others = Math.max(1, vectors.length - expectedByzantine - 2)
   const distances = vectors.map(() => new Array<number>(vectors.length).fill(0))
   for (let i = 1; i < vectors.length; i++) for (let j = 0; j < i; j++) distances[i][j] = distances[j][i] = distance(vectors[i], vectors[j])
@@ -86,7 +86,7 @@ function nearest(vectors: readonly Float32Array[], most: number, expectedByzanti
       .slice(0, others)
       .reduce((sum, far) => sum + far * far, 0),
   )
-  const chosen = [...vectors.keys()].sort((i, j) => scores[i] - scores[j] || i - j).slice(0, Math.max(1, most))
+  const chosen = [...vectors.keys()].sort((i, j) => scores[i] - scores[j] || i - j).slice(0, Math.max(1, maxChosen))
   // Adding in rank order gives bitwise equal results wherever the vectors have the same ranks.
   return weightedMean(
     vectors,
@@ -137,10 +137,10 @@ function distance(a: Float32Array, b: Float32Array): number {
 }
 
 /** Returns the middle value of each coordinate, or the mean of the middle two. */
-const median = (vectors: readonly Float32Array[]) => middleMean(vectors, (vectors.length - 1) >> 1)
+const median = (vectors: readonly Float32Array[]) => computeTrimmedMean(vectors, (vectors.length - 1) >> 1)
 
 /** Returns the mean of each coordinate without its `trimmed` largest and smallest values. */
-function middleMean(vectors: readonly Float32Array[], trimmed: number): Float32Array {
+function computeTrimmedMean(vectors: readonly Float32Array[], trimmed: number): Float32Array {
   const count = vectors.length
   const left = count - 2 * trimmed
   const result = new Float32Array(vectors[0].length)
@@ -160,7 +160,7 @@ function middleMean(vectors: readonly Float32Array[], trimmed: number): Float32A
 }
 
 /** Returns the message's values at the positions that `plain`, the mean of all messages, has. */
-function valuesLike(plain: Message, message: Message): Float32Array {
+function alignValues(plain: Message, message: Message): Float32Array {
   if (plain.kind === 'blocks' && message.kind === 'blocks') return message.values
   const whole = new Float32Array(message.size)
   addMessage(whole, message, 1)

@@ -39,12 +39,12 @@ export interface Round {
 }
 
 /** Assigns the same arrays to each of these ranks. */
-export function toEach(ranks: readonly number[], arrays: FrameArray[]): Map<number, FrameArray[]> {
+export function addressToEach(ranks: readonly number[], arrays: FrameArray[]): Map<number, FrameArray[]> {
   return new Map(ranks.map((rank) => [rank, arrays]))
 }
 
 /** Returns all ranks of a round except this worker's. */
-export function othersIn({ rank, size }: Round): number[] {
+export function listOtherRanks({ rank, size }: Round): number[] {
   return Array.from({ length: size }, (_, j) => j).filter((j) => j !== rank)
 }
 
@@ -54,13 +54,13 @@ export function expectLike(arrays: readonly FrameArray[], form?: ExpectedArray['
 }
 
 /** Returns an array that sends the whole vector. */
-export function denseArray(kind: VectorKind, values: Float32Array, float16 = false): FrameArray {
+export function createDenseArray(kind: VectorKind, values: Float32Array, float16 = false): FrameArray {
   const message: Message = { kind: 'dense', size: values.length, values }
   return float16 ? { kind, message, float16 } : { kind, message }
 }
 
 /** Returns the array with all values multiplied by a factor. */
-export function multiplied({ message, ...array }: FrameArray, factor: number): FrameArray {
+export function scaleArray({ message, ...array }: FrameArray, factor: number): FrameArray {
   switch (message.kind) {
     case 'dense':
     case 'sparse':
@@ -81,7 +81,7 @@ export function multiplied({ message, ...array }: FrameArray, factor: number): F
 }
 
 /** Returns the values of a dense message. Throws for other kinds, which an exchange of dense arrays never accepts. */
-export function valuesOf({ message }: FrameArray): Float32Array {
+export function getDenseValues({ message }: FrameArray): Float32Array {
   if (message.kind !== 'dense') throw new TypeError(`expected a dense message, got ${message.kind}`)
   return message.values
 }

@@ -1,18 +1,16 @@
-/* A round is one exchange between workers: each sends something, then waits for what the others send. */
+/* A round is one exchange between workers: each sends something, then waits for what the others send. Rounds are numbered from 0 within a *roster*, which is the numbered list of the workers that train. In a new roster, all first *settle*: they wait for each other, and exchange their step counts. */
 
 import type { RoundTimes } from '../../engine/index.ts'
-import { framingBytes } from '../wire/chunks.ts'
-import { encodeFrame, type Frame, type FrameArray, type RoundFrame, runHash, type SettleFrame } from '../wire/frame.ts'
-import { countByKind, countFrame } from '../wire/frame-count.ts'
-import { DEFAULT_FRAME_BYTES, ENTRY_BYTES, HEADER_BYTES, type RoundOperation } from '../wire/frame-layout.ts'
-import { addBytes, addPayload, zeroBytes, zeroPayload } from '../wire/ledger.ts'
+import { type Frame, type RoundFrame, runHash, type SettleFrame } from '../wire/frame.ts'
+import { DEFAULT_FRAME_BYTES, type RoundOperation } from '../wire/frame-layout.ts'
 import type { PeerId, Roster, Transport } from '../wire/types.ts'
-import { type DropReason, ExchangeError, notAMember } from './exchange-errors.ts'
-import { gatherSteps } from './gather.ts'
+import { createNotAMemberError, type DropReason, ExchangeError } from './exchange-errors.ts'
+import { listGatherSteps } from './gather.ts'
 import type { FrameSlot } from './inbox.ts'
-import { Patience, type Stall } from './patience.ts'
+import { Outbox } from './outbox.ts'
 import { Reception } from './reception.ts'
 import { fitsPhase, type Round } from './round.ts'
+import { type Stall, StallDetector } from './stall-detector.ts'
 
 export interface RoundsOptions {
   /** Id of the run. Frames of other runs are dropped. */
@@ -45,13 +43,13 @@ export class Rounds {
   private readonly reception: Reception
   private readonly runHash: number
   /** The current call. `failure` is the reason why it must not continue. */
-  private current: { failure: Error | null } | null = null
-  private ended: ExchangeError | null = null
+  private currentCall: { failure: Error | null } | null = null
+  private endError: ExchangeError | null = null
   private waitMs = 0
   private waitedFor: number | null = null
   private readonly waitedForMs = new Map<number, number>()
   /** Null if nobody listens for stalls. */
-  private readonly patience: Patience | null
+  private readonly stallDetector: StallDetector | null
 
   /** Starts to listen at once. Throws ExchangeError if `self` is not in the roster. */
   constructor(protected readonly options: RoundsOptions) {
@@ -67,10 +65,10 @@ export class Rounds {
       onWaited: (messages) => transport.waited?.(messages),
     })
     const missing = () => ({ roster: this.reception.roster.number, peers: this.waitingFor() })
-    this.patience = onStalled ? new Patience(missing, onStalled) : null
-    if (this.rank < 0) throw notAMember(self, roster)
+    this.stallDetector = onStalled ? new StallDetector(missing, onStalled) : null
+    if (this.rank < 0) throw createNotAMemberError(self, roster)
     transport.onMessage((from, message) => {
-      if (!this.ended) this.reception.receive(from, message)
+      if (!this.endError) this.reception.receive(from, message)
     })
   }
 
@@ -110,12 +108,12 @@ export class Rounds {
 
   /** Members whose frames are missing in the current call, in rank order. */
   waitingFor(): PeerId[] {
-    return this.reception.missing()
+    return this.reception.missingPeers()
   }
 
   /** Runs one communication round. */
-  protected perform<T>(operation: RoundOperation, work: (round: Round) => Promise<T>): Promise<T> {
-    return this.exclusively(false, async (throwIfInterrupted) => {
+  protected runRound<T>(operation: RoundOperation, work: (round: Round) => Promise<T>): Promise<T> {
+    return this.runExclusively({ isSettling: false }, async (throwIfInterrupted) => {
       const result = await work(this.startRound(operation, throwIfInterrupted))
       throwIfInterrupted()
       this.reception.endRound()
@@ -128,16 +126,16 @@ export class Rounds {
    * the meantime; then settle once more.
    */
   settle(step: number): Promise<number> {
-    return this.exclusively(true, async (throwIfInterrupted) => {
+    return this.runExclusively({ isSettling: true }, async (throwIfInterrupted) => {
       const { number: roster, members } = this.reception.roster
       const { rank, size, runHash: run } = this
-      const at = (distance: number) => members[(rank + distance + size) % size]
+      const findMember = (distance: number) => members[(rank + distance + size) % size]
       const isSettle = (frame: Frame): frame is SettleFrame => frame.type === 'settle'
       let furthest = step
-      for (const [phase, { distances }] of gatherSteps(size).entries()) {
-        const targets = distances.map((distance) => at(-distance))
+      for (const [phase, { distances }] of listGatherSteps(size).entries()) {
+        const targets = distances.map((distance) => findMember(-distance))
         this.outbox.send(targets, { type: 'settle', run, roster, phase, step: furthest })
-        const frames = await this.wait(`settle.${phase}`, distances.map(at), isSettle)
+        const frames = await this.wait(`settle.${phase}`, distances.map(findMember), isSettle)
         throwIfInterrupted()
         furthest = Math.max(furthest, ...frames.map((frame) => frame.step))
       }
@@ -151,30 +149,30 @@ export class Rounds {
    * roster have already sent in it. Ends the exchange if this worker is not a member.
    */
   changeRoster(roster: Roster): void {
-    if (this.ended || roster.number <= this.reception.roster.number) return
+    if (this.endError || roster.number <= this.reception.roster.number) return
     this.reception.changeRoster(roster)
-    if (this.rank < 0) this.end(notAMember(this.options.self, roster))
+    if (this.rank < 0) this.end(createNotAMemberError(this.options.self, roster))
     else this.interrupt(this.options.rosterChanged(roster.number))
   }
 
   /** Called when the worker pauses. Nobody may expect anything from it until its next call. */
   pause(): void {
-    this.patience?.pause()
+    this.stallDetector?.pause()
   }
 
   /** Rejects the current call and all later ones. */
   protected end(error: ExchangeError): void {
-    if (this.ended) return
-    this.ended = error
+    if (this.endError) return
+    this.endError = error
     this.reception.clear()
     this.interrupt(error)
   }
 
   /** Counts a wait for the worker whose frame arrived last. Latecomers are left out, because their numbers are not known here. */
   private countWait(ms: number): void {
-    const { lastCome } = this.reception
+    const { lastSender } = this.reception
     this.waitMs += ms
-    const rank = lastCome === null ? -1 : this.options.roster.members.indexOf(lastCome)
+    const rank = lastSender === null ? -1 : this.options.roster.members.indexOf(lastSender)
     if (rank < 0) return
     this.waitedFor = rank
     this.waitedForMs.set(rank, (this.waitedForMs.get(rank) ?? 0) + ms)
@@ -185,17 +183,17 @@ export class Rounds {
     sources: readonly PeerId[],
     fits: (frame: Frame, from: PeerId) => frame is F,
   ): Promise<F[]> {
-    const over = this.patience?.watch()
+    const stopWatching = this.stallDetector?.watch()
     try {
       return await this.reception.wait(slot, sources, fits)
     } finally {
-      over?.()
+      stopWatching?.()
     }
   }
 
   private interrupt(error: Error): void {
-    if (this.current) this.current.failure = error
-    this.current = null
+    if (this.currentCall) this.currentCall.failure = error
+    this.currentCall = null
     this.reception.interrupt(error)
   }
 
@@ -237,94 +235,27 @@ export class Rounds {
   }
 
   /** Allows only one call at a time. Passes on a check that throws if the roster has changed or the exchange has ended since the call began. */
-  private async exclusively<T>(toSettle: boolean, work: (throwIfInterrupted: () => void) => Promise<T>): Promise<T> {
-    if (this.ended) throw this.ended
-    if (this.current) throw new ExchangeError('busy', 'a round is under way; await it before the next call')
+  private async runExclusively<T>(
+    { isSettling }: { isSettling: boolean },
+    work: (throwIfInterrupted: () => void) => Promise<T>,
+  ): Promise<T> {
+    if (this.endError) throw this.endError
+    if (this.currentCall) throw new ExchangeError('busy', 'a round is under way; await it before the next call')
     const { settled, roster } = this.reception
-    if (!toSettle && !settled) throw this.options.rosterChanged(roster.number)
-    if (toSettle && settled)
+    if (!isSettling && !settled) throw this.options.rosterChanged(roster.number)
+    if (isSettling && settled)
       throw new ExchangeError('nothing-to-settle', `roster ${roster.number} is settled; settle only after the roster changed`)
     const call: { failure: Error | null } = { failure: null }
-    this.current = call
-    this.patience?.begin()
+    this.currentCall = call
+    this.stallDetector?.begin()
     try {
       const result = await work(() => {
         if (call.failure) throw call.failure
       })
-      this.patience?.end(!toSettle)
+      this.stallDetector?.end(!isSettling)
       return result
     } finally {
-      if (this.current === call) this.current = null
-    }
-  }
-}
-
-/** Encodes a worker's frames, passes them to the transport and counts them as the links do. */
-class Outbox {
-  readonly sent = zeroBytes()
-  readonly sentByKind = zeroPayload()
-  /** Time spent on writing frames, and on passing them to the transport, in milliseconds. */
-  writeMs = 0
-  sendMs = 0
-
-  constructor(
-    private readonly transport: Transport,
-    private readonly maxFrameBytes: number,
-    private readonly chunkBytes?: number,
-  ) {}
-
-  /** Sends the same frame to several peers. It is encoded only once. */
-  send(to: readonly PeerId[], frame: Frame, isCounted = true): void {
-    if (to.length === 0) return
-    const began = performance.now()
-    const message = encodeFrame(frame, this.maxFrameBytes)
-    const count = countFrame(message, framingBytes(message.byteLength, this.chunkBytes))
-    const byKind = countByKind(message)
-    for (let i = 0; isCounted && i < to.length; i++) {
-      addBytes(this.sent, count)
-      addPayload(this.sentByKind, byKind)
-    }
-    const start = performance.now()
-    this.writeMs += start - began
-    this.handOver(to, message)
-    this.sendMs += performance.now() - start
-  }
-
-  /** Counts a frame of dense float32 training vectors without writing it. */
-  countDense(arrays: readonly FrameArray[]): void {
-    const headers = HEADER_BYTES + ENTRY_BYTES * arrays.length
-    const payload = arrays.reduce((sum, { message }) => sum + 4 * message.size, 0)
-    addBytes(this.sent, { payload, framing: headers + framingBytes(headers + payload, this.chunkBytes), control: 0 })
-    for (const { kind, message } of arrays) if (kind !== 'evaluation') this.sentByKind[kind] += 4 * message.size
-  }
-
-  private handOver(to: readonly PeerId[], message: ArrayBuffer): void {
-    if (this.transport.sendToAll) {
-      this.transport.sendToAll(to, message)
-      return
-    }
-    // The transport takes ownership of a buffer, so all peers but the last get a copy.
-    to.forEach((peer, i) => {
-      this.transport.send(peer, i < to.length - 1 ? message.slice(0) : message)
-    })
-  }
-
-  /**
-   * Sends a frame to each rank; ranks with the same array object share one. Starts with the next rank and wraps around, so that when all send to all,
-   * no worker is the first receiver of all others.
-   */
-  sendEach(
-    members: readonly PeerId[],
-    rank: number,
-    arrays: ReadonlyMap<number, FrameArray[]>,
-    frameOf: (arrays: FrameArray[]) => Frame,
-    isCounted: boolean,
-  ): void {
-    const size = members.length
-    const ranks = [...arrays.keys()].sort((a, b) => ((a - rank + size) % size) - ((b - rank + size) % size))
-    for (const own of new Set(arrays.values())) {
-      const to = ranks.filter((j) => arrays.get(j) === own).map((j) => members[j])
-      this.send(to, frameOf(own), isCounted)
+      if (this.currentCall === call) this.currentCall = null
     }
   }
 }

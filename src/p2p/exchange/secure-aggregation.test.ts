@@ -4,7 +4,7 @@ import { createMemoryNetwork } from '../memory/memory-network.ts'
 import { members, swarm, values } from '../memory/swarm.fixture.ts'
 import { decodeFrame } from '../wire/frame.ts'
 import type { Transport } from '../wire/types.ts'
-import { valuesOf } from './round.ts'
+import { getDenseValues } from './round.ts'
 
 const arraysOf = (size: number) =>
   Array.from({ length: size }, (_, i): RoundArray[] => [
@@ -21,7 +21,7 @@ function tapped(size: number) {
       const decoded = decodeFrame(message.slice(0))
       const arrays = decoded.ok && decoded.frame.type === 'round' ? decoded.frame.arrays : []
       for (const array of arrays.filter(({ kind }) => kind === 'model')) {
-        const floats = valuesOf(array)
+        const floats = getDenseValues(array)
         sent.push({ from, words: new Uint32Array(floats.buffer, floats.byteOffset, floats.length) })
       }
       transport.send(to, message)
@@ -29,7 +29,7 @@ function tapped(size: number) {
     onMessage: (handler) => transport.onMessage(handler),
   })
   const world = swarm(size, {
-    masked: true,
+    secureAggregation: true,
     aggregation: 'server',
     ofRank: (rank) => ({ transport: tap(rank, network.transport(members(size)[rank])) }),
   })
@@ -38,13 +38,13 @@ function tapped(size: number) {
 
 describe('averages that hide what each worker sends', () => {
   test('a sum of one worker is refused', async () => {
-    await expect(swarm(1, { masked: true }).exchanges[0].average(arraysOf(1)[0])).rejects.toThrow('only 1 is left')
+    await expect(swarm(1, { secureAggregation: true }).exchanges[0].average(arraysOf(1)[0])).rejects.toThrow('only 1 is left')
   })
 
   test.each([3, 8, 9])('%i workers all get the mean, to the last bit the same with and without a server', async (size) => {
     const [shared, served] = [arraysOf(size), arraysOf(size)]
     for (const [arrays, aggregation] of [[shared, 'all-gather'] as const, [served, 'server'] as const]) {
-      const { exchanges } = swarm(size, { masked: true, aggregation })
+      const { exchanges } = swarm(size, { secureAggregation: true, aggregation })
       await Promise.all(exchanges.map((exchange, i) => exchange.average(arrays[i])))
     }
     for (const own of [...shared, ...served]) expect(own).toEqual(shared[0])
@@ -79,7 +79,7 @@ describe('averages that hide what each worker sends', () => {
   })
 
   test('a subset counts alone, and blocks stay blocks', async () => {
-    const { exchanges } = swarm(4, { masked: true })
+    const { exchanges } = swarm(4, { secureAggregation: true })
     const arrays = [1, 2, 30, 400].map((value): RoundArray[] => [{ kind: 'model', values: Float32Array.of(value) }])
     await Promise.all(exchanges.map((exchange, i) => exchange.average(arrays[i], [0, 1, 2])))
     expect(values(arrays)).toEqual([[11], [11], [11], [11]])
@@ -94,7 +94,7 @@ describe('averages that hide what each worker sends', () => {
   })
 
   test('two workers are too few', async () => {
-    const { exchanges } = swarm(2, { masked: true })
+    const { exchanges } = swarm(2, { secureAggregation: true })
     await expect(exchanges[0].average(arraysOf(2)[0])).rejects.toMatchObject({ kind: 'too-few-to-hide' })
   })
 })

@@ -3,17 +3,17 @@
  * from which both compute the same random numbers, the mask. The lower rank adds the mask to what it sends; the higher one subtracts it. So one
  * worker's part looks like noise, and in the sum of all parts the masks cancel out.
  *
- * To make them cancel exactly, values are sent as whole numbers (whole-numbers.ts).
+ * To make them cancel exactly, values are sent in fixed point (fixed-point.ts).
  */
 
 import type { Message } from '../../engine/index.ts'
 import type { FrameArray } from '../wire/frame.ts'
 import type { Aggregation } from './average.ts'
 import { ExchangeError } from './exchange-errors.ts'
-import { gatherPartners } from './gather.ts'
-import { denseArray, expectLike, othersIn, type Round, toEach, valuesOf } from './round.ts'
+import { addTo, asFloats, createFixedPointMean, splitIntoWords, UNIT, WORDS_PER_VALUE } from './fixed-point.ts'
+import { listGatherPartners } from './gather.ts'
+import { addressToEach, createDenseArray, expectLike, getDenseValues, listOtherRanks, type Round } from './round.ts'
 import { averageInShares } from './shares.ts'
-import { addTo, asFloats, meanOf, UNIT, WORDS, wordsOf } from './whole-numbers.ts'
 
 /** Larger values are reduced to this one, because the sum over 128 workers must stay below 2^31. */
 const MAX_MAGNITUDE = 2 ** 24
@@ -35,34 +35,34 @@ export class SecureAggregation {
     round: Round,
     arrays: readonly FrameArray[],
     aggregation: Aggregation,
-    of?: readonly number[],
-    areKnown = false,
+    ranks?: readonly number[],
+    isPublic = false,
   ): Promise<Message[]> {
     // With two workers, each could subtract its own part from the sum and see the other's.
-    const hidden = areKnown || !of ? round.size : of.length
-    if (hidden < 3)
+    const contributorCount = isPublic || !ranks ? round.size : ranks.length
+    if (contributorCount < 3)
       throw new ExchangeError(
         'too-few-to-hide',
-        `secure sums need at least 3 workers, and only ${hidden === 1 ? '1 is' : `${hidden} are`} left`,
+        `secure sums need at least 3 workers, and only ${contributorCount === 1 ? '1 is' : `${contributorCount} are`} left`,
       )
-    const takesPart = !of || of.includes(round.rank)
-    const parts = arrays.map(({ kind, message }) => ({ kind, words: partOf(valuesIn(message), takesPart) }))
-    await this.hide(
+    const takesPart = !ranks || ranks.includes(round.rank)
+    const parts = arrays.map(({ kind, message }) => ({ kind, words: encodeContribution(getMaskableValues(message), takesPart) }))
+    await this.addMasks(
       round,
       parts.map(({ words }) => words),
     )
-    const count = of?.length ?? round.size
-    const sent = parts.map(({ kind, words }) => denseArray(kind, asFloats(words)))
+    const count = ranks?.length ?? round.size
+    const sent = parts.map(({ kind, words }) => createDenseArray(kind, asFloats(words)))
     const means = await (aggregation === 'server'
       ? averageAtServer(round, sent, count)
-      : averageInShares(round, sent, WORDS, meanOf(count)))
+      : averageInShares(round, sent, WORDS_PER_VALUE, createFixedPointMean(count)))
     return arrays.map(({ message }, a) => ({ ...message, values: means[a] }) as Message)
   }
 
   /** Adds this worker's masks for the round. */
-  private async hide(round: Round, parts: readonly Uint32Array[]): Promise<void> {
+  private async addMasks(round: Round, parts: readonly Uint32Array[]): Promise<void> {
     const { roster, number, rank } = round
-    if (this.agreed?.roster !== roster) this.agreed = { roster, secrets: await agree(round) }
+    if (this.agreed?.roster !== roster) this.agreed = { roster, secrets: await agreeOnSecrets(round) }
     const zeros = new Uint8Array(parts.reduce((sum, part) => sum + part.byteLength, 0))
     for (const [partner, secret] of this.agreed.secrets) {
       // `view` is the roster, in the words of earlier releases, which must compute the same mask.
@@ -81,19 +81,19 @@ export class SecureAggregation {
  * and never through the host, which could read along if it replaced them. The graph of partners is connected, so with more than eight workers not
  * every two need a common secret.
  */
-async function agree(round: Round): Promise<Secrets> {
+async function agreeOnSecrets(round: Round): Promise<Secrets> {
   const { subtle } = globalThis.crypto
   if (!subtle)
     throw new ExchangeError('no-cryptography', 'secure sums need a page opened with https, or on localhost: browsers encrypt only there')
   const curve = { name: 'ECDH', namedCurve: 'P-256' }
   const own = await subtle.generateKey(curve, false, ['deriveBits'])
-  const publicKey = denseArray('evaluation', Float32Array.from(new Uint8Array(await subtle.exportKey('raw', own.publicKey))))
-  const partners = gatherPartners(round.rank, round.size).sort((a, b) => a - b)
+  const publicKey = createDenseArray('evaluation', Float32Array.from(new Uint8Array(await subtle.exportKey('raw', own.publicKey))))
+  const partners = listGatherPartners(round.rank, round.size).sort((a, b) => a - b)
   const expect = [{ kind: 'evaluation', size: PUBLIC_KEY_BYTES, form: 'float32' }] as const
-  const arrived = await round.exchange({ send: toEach(partners, [publicKey]), from: partners, expect })
+  const arrived = await round.exchange({ send: addressToEach(partners, [publicKey]), from: partners, expect })
   const secrets = await Promise.all(
     [...arrived].map(async ([partner, [array]]) => {
-      const theirs = await subtle.importKey('raw', Uint8Array.from(valuesOf(array)), curve, false, [])
+      const theirs = await subtle.importKey('raw', Uint8Array.from(getDenseValues(array)), curve, false, [])
       const shared = await subtle.deriveBits({ name: 'ECDH', public: theirs }, own.privateKey, 256)
       return [partner, await subtle.importKey('raw', shared, 'HKDF', false, ['deriveKey'])] as const
     }),
@@ -110,27 +110,27 @@ async function randomBytes(secret: CryptoKey, purpose: string, zeros: Uint8Array
 }
 
 async function averageAtServer(round: Round, own: FrameArray[], count: number): Promise<Float32Array[]> {
-  const others = othersIn(round)
+  const others = listOtherRanks(round)
   if (round.rank === 0) {
     const arrived = await round.exchange({ send: new Map(), from: others, expect: expectLike(own) })
-    const means = own.map((array, a) => meanOf(count)([array, ...[...arrived.values()].map((part) => part[a])]))
-    const answer = own.map(({ kind }, a) => denseArray(kind, means[a]))
-    await round.exchange({ send: toEach(others, answer), from: [], expect: [] })
+    const means = own.map((array, a) => createFixedPointMean(count)([array, ...[...arrived.values()].map((part) => part[a])]))
+    const answer = own.map(({ kind }, a) => createDenseArray(kind, means[a]))
+    await round.exchange({ send: addressToEach(others, answer), from: [], expect: [] })
     return means
   }
-  await round.exchange({ send: toEach([0], own), from: [], expect: [] })
-  const expect = expectLike(own).map((array) => ({ ...array, size: array.size / WORDS }))
+  await round.exchange({ send: addressToEach([0], own), from: [], expect: [] })
+  const expect = expectLike(own).map((array) => ({ ...array, size: array.size / WORDS_PER_VALUE }))
   const arrived = await round.exchange({ send: new Map(), from: [0], expect })
-  return (arrived.get(0) ?? []).map((array) => valuesOf(array).slice())
+  return (arrived.get(0) ?? []).map((array) => getDenseValues(array).slice())
 }
 
-function valuesIn(message: Message): Float32Array {
+function getMaskableValues(message: Message): Float32Array {
   if (message.kind === 'dense' || message.kind === 'blocks') return message.values
   throw new TypeError(`expected values at positions that all workers share, got a ${message.kind} message`)
 }
 
 /** Returns the values as words, or zeros for a worker that does not take part. */
-const partOf = (values: Float32Array, takesPart: boolean): Uint32Array =>
-  wordsOf(
+const encodeContribution = (values: Float32Array, takesPart: boolean): Uint32Array =>
+  splitIntoWords(
     Float64Array.from(values, (value) => (takesPart ? Math.round(Math.max(-MAX_MAGNITUDE, Math.min(MAX_MAGNITUDE, value)) * UNIT) : 0)),
   )

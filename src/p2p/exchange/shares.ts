@@ -1,41 +1,41 @@
 import type { FrameArray } from '../wire/frame.ts'
 import { mean } from './combine.ts'
 import { gather, RADIX } from './gather.ts'
-import { denseArray, expectLike, type Round, valuesOf } from './round.ts'
+import { createDenseArray, expectLike, getDenseValues, type Round } from './round.ts'
 
 /**
- * Computes the mean of dense arrays in shares: each worker computes an Nth of every array. First, all parts of a share are sent to the worker that
+ * Computes the mean of dense arrays in shares, by reduce-scatter and all-gather: each worker computes an Nth of every array. First, all parts of a share are sent to the worker that
  * computes it; then the means are gathered. Each worker sends about 2 D values if N <= 8, 3 D if N <= 64, and 4 D beyond that, instead of (N - 1) D.
- * It uses the links of a gathering. The bits are the same, because each value is still summed in rank order.
- * @param width number of places that a value takes in the arrays; it takes one in the mean
- * @param meanOf returns the mean of all workers' parts of a share, which are in rank order
+ * It uses the links of an all-gather, and its result is bitwise equal, because each value is still summed in rank order.
+ * @param width number of entries that a value takes in the arrays; it takes one in the mean
+ * @param averageParts returns the mean of all workers' parts of a share, which are in rank order
  */
 export async function averageInShares(
   round: Round,
   arrays: readonly FrameArray[],
   width = 1,
-  meanOf: (parts: readonly FrameArray[]) => Float32Array = plainMean,
+  averageParts: (parts: readonly FrameArray[]) => Float32Array = averageFloats,
 ): Promise<Float32Array[]> {
   const { size } = round
-  const shareOf = ({ message }: FrameArray) => Math.ceil(message.size / width / size)
+  const getShareLength = ({ message }: FrameArray) => Math.ceil(message.size / width / size)
   const shares = Array.from({ length: size }, (_, j) =>
-    arrays.map((array) => denseArray(array.kind, stretchOf(valuesOf(array), j, width * shareOf(array)))),
+    arrays.map((array) => createDenseArray(array.kind, sliceShare(getDenseValues(array), j, width * getShareLength(array)))),
   )
   const arrived = await distribute(round, shares)
-  const means = arrays.map(({ kind }, a) => denseArray(kind, meanOf(arrived.map((own) => own[a]))))
+  const means = arrays.map(({ kind }, a) => createDenseArray(kind, averageParts(arrived.map((own) => own[a]))))
   const gathered = await gather(round, means)
   return arrays.map((array, a) => {
     const values = new Float32Array(array.message.size / width)
     for (const [j, own] of gathered) {
-      const at = Math.min(j * shareOf(array), values.length)
-      values.set(valuesOf(own[a]).subarray(0, values.length - at), at)
+      const at = Math.min(j * getShareLength(array), values.length)
+      values.set(getDenseValues(own[a]).subarray(0, values.length - at), at)
     }
     return values
   })
 }
 
-/** Returns the stretch with this number, filled up with zeros at the end. The others are views, because simulated workers have many long vectors. */
-function stretchOf(values: Float32Array, number: number, length: number): Float32Array {
+/** Returns the share with this number, filled up with zeros at the end. The others are views, because simulated workers have many long vectors. */
+function sliceShare(values: Float32Array, number: number, length: number): Float32Array {
   const stretch = values.subarray(number * length, (number + 1) * length)
   if (stretch.length === length) return stretch
   const filled = new Float32Array(length)
@@ -43,8 +43,8 @@ function stretchOf(values: Float32Array, number: number, length: number): Float3
   return filled
 }
 
-const plainMean = (parts: readonly FrameArray[]) =>
-  valuesOf({
+const averageFloats = (parts: readonly FrameArray[]) =>
+  getDenseValues({
     kind: parts[0].kind,
     message: mean(
       parts.map(({ message }) => message),
@@ -72,13 +72,13 @@ async function distribute(round: Round, shares: readonly FrameArray[][]): Promis
         together.map(({ length, distances }) => [(rank + length) % size, distances.flatMap((distance) => held[distance])]),
       )
       const from = together.map(({ length }) => (rank + size - length) % size)
-      const got = await round.exchange({
+      const received = await round.exchange({
         send: sent,
         from: [...from].sort((a, b) => a - b),
         expect: expectLike(together[0].distances.flatMap((distance) => held[distance])),
       })
       together.forEach(({ distances }, i) => {
-        const frame = got.get(from[i]) ?? []
+        const frame = received.get(from[i]) ?? []
         const each = frame.length / count
         distances.forEach((distance, k) => {
           held[distance] = frame.slice(k * each, (k + 1) * each)

@@ -1,12 +1,13 @@
 /* Several workers that exchange over a network in memory, for tests of the exchange. */
 
 import type { RoundArray } from '../../engine/index.ts'
-import { Exchange, type ExchangeOptions } from '../exchange/exchange.ts'
+import { Exchange } from '../exchange/exchange.ts'
+import type { ExchangeOptions } from '../exchange/exchange-options.ts'
 import type { PeerId, Roster } from '../wire/types.ts'
 import { createMemoryNetwork, type MemoryNetworkOptions } from './memory-network.ts'
 
 export interface SwarmOptions
-  extends Partial<Pick<ExchangeOptions, 'mixing' | 'aggregation' | 'float16' | 'maxStaleRounds' | 'defence' | 'masked'>> {
+  extends Partial<Pick<ExchangeOptions, 'mixing' | 'aggregation' | 'float16' | 'maxStaleRounds' | 'defence' | 'secureAggregation'>> {
   network?: MemoryNetworkOptions
   /** Returns the options that only this worker has. */
   ofRank?(rank: number): Partial<ExchangeOptions>

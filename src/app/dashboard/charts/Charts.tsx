@@ -5,7 +5,7 @@ import { pageTexts } from '../../base/texts/page.ts'
 import { Choice } from '../../base/widgets/Choice.tsx'
 import { HelpMark } from '../../base/widgets/HelpMark.tsx'
 import { Part } from '../../base/widgets/Part.tsx'
-import { stepAt } from '../../lab/lessons/place.ts'
+import { getLessonStep } from '../../lab/lessons/position.ts'
 import { setAxis, setSmoothing } from '../../lab/page-actions.ts'
 import { endComparison, endComparisons } from '../../lab/past-runs/compare.ts'
 import { useKeptRuns } from '../../lab/past-runs/kept-runs.ts'
@@ -47,7 +47,7 @@ export function Charts({ only }: { only?: readonly string[] }) {
   const earlier = useEarlierRuns(task)
   const hasMany = useLab(({ run }) => run !== null && hasClients(run.config))
   const isPersonal = useLab(({ run, earlier }) => [run, ...earlier].some((one) => one && isPersonalized(one.config)))
-  const watched = useLab(({ lesson }) => (lesson ? stepAt(lesson).charts : undefined))
+  const watched = useLab(({ lesson }) => (lesson ? getLessonStep(lesson).charts : undefined))
   const charts = useMemo(() => {
     const all = chartsFor(task, hasMany, isPersonal && !hasMany)
     const first = (only ?? watched ?? []).flatMap((name) => namedChartsFor(task, hasMany).filter((chart) => chart.name === name))

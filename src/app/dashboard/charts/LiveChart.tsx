@@ -1,9 +1,9 @@
 import { memo, useMemo } from 'react'
-import { countedIn, nextEvaluation } from '../../../engine/index.ts'
+import { countedIn, findNextEvaluation } from '../../../engine/index.ts'
 import { isActive, isSteered, type ShownRun } from '../../base/state.ts'
 import { atStep } from '../../base/texts/labels.ts'
 import { pastRunTexts } from '../../lab/past-runs/texts.ts'
-import { simulatedWorkers } from '../../lab/run/check-run.ts'
+import { countSimulatedWorkers } from '../../lab/run/check-run.ts'
 import { useLiveMetrics, useStaleSeconds } from '../../lab/run/live-metrics.ts'
 import { type LabState, useLab } from '../../lab/store.ts'
 import { type Chart, drawnAs, workerLines } from '../../record/charts/chart.ts'
@@ -89,7 +89,7 @@ function whyEmpty(chart: Chart, state: LabState): string {
 
 function evaluationText({ phase, config }: ShownRun, { maxStep }: MetricsStore): string {
   if (phase === 'preparing') return chartTexts.emptyPreparing(countedIn(config))
-  const step = nextEvaluation(config, maxStep)
+  const step = findNextEvaluation(config, maxStep)
   return step === null ? chartTexts.emptyAtEnd : chartTexts.emptyEvaluation(atStep(config, step))
 }
 
@@ -116,7 +116,7 @@ export function emptyText({ run, room, simulated }: Pick<LabState, 'run' | 'room
 export function useWorkerLines(): ChartLine[] {
   const room = useLab((state) => state.room)
   const run = useLab((state) => state.run)
-  const planned = useLab(simulatedWorkers)
+  const planned = useLab(countSimulatedWorkers)
   const key = workersOf(room, run, planned)
     .map(({ name }) => name)
     .join('\n')

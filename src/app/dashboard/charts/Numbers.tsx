@@ -1,12 +1,12 @@
-import { spectralGapOf, testedOn } from '../../../cluster/index.ts'
+import { computeSpectralGap, testedOn } from '../../../cluster/index.ts'
 import {
-  budgetOf,
-  caveatsOf,
+  computePrivacyBudget,
+  describePrivacyCaveats,
+  findPartnerKind,
   hasClients,
   imagesOf,
   meanOf,
   named,
-  partnersOf,
   payloadKinds,
   privacyUnitOf,
   sum,
@@ -91,12 +91,12 @@ function factsOf(run: ShownRun, metrics: MetricsStore): Fact[] {
       name: 'Consensus distance',
       value: isAgreement(consensusDistance) ? chartTexts.agreement : `${formatNumber(consensusDistance)}${earlier}`,
     })
-  const budget = budgetOf(run.config, run.simulation !== null, metrics.lastEvents())
+  const budget = computePrivacyBudget(run.config, run.simulation !== null, metrics.lastEvents())
   if (budget)
     facts.push({
       name: chartTexts.epsilon(privacyUnitOf(run.config)),
       value: formatNumber(budget.epsilon),
-      note: caveatsOf(run.config, budget.isPublic),
+      note: describePrivacyCaveats(run.config, budget.isPublic),
     })
   facts.push({ name: 'Sent per worker', value: formatBytes(figures.sentBytes) }, ...partsOf(metrics), {
     name: 'Sent by all',
@@ -104,7 +104,7 @@ function factsOf(run: ShownRun, metrics: MetricsStore): Fact[] {
   })
   if (many && figures.serverBytes) facts.push({ name: chartTexts.sentByClients, value: formatBytes(figures.serverBytes) })
   if (run.parameters !== null) facts.push({ name: 'Model parameters', value: formatCount(run.parameters) })
-  const gap = partnersOf(run.config) === 'neighbors' ? spectralGapOf(run.config) : null
+  const gap = findPartnerKind(run.config) === 'neighbors' ? computeSpectralGap(run.config) : null
   if (gap !== null) facts.push({ name: capitalized(spectralGapName(run)), value: formatNumber(gap) })
   return facts
 }

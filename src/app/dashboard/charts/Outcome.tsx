@@ -4,18 +4,18 @@ import { Button, Group } from '@mantine/core'
 import { PlayIcon } from 'lucide-react'
 import { useMemo } from 'react'
 import type { RunResult } from '../../../cluster/index.ts'
-import { isPersonalized, partnersOf, type RunConfig, taskOf } from '../../../engine/index.ts'
+import { findPartnerKind, isPersonalized, type RunConfig, taskOf } from '../../../engine/index.ts'
 import { type Draft, without } from '../../../library/index.ts'
 import { formatPercent } from '../../base/format.ts'
 import { isSteered, type ShownRun } from '../../base/state.ts'
 import { atStep } from '../../base/texts/labels.ts'
-import { useActions } from '../../lab/actions.ts'
+import { useActions } from '../../lab/actions-context.ts'
 import { setDraft } from '../../lab/page-actions.ts'
 import { useKeptRuns } from '../../lab/past-runs/kept-runs.ts'
-import { shownEnd } from '../../lab/past-runs/replay.ts'
+import { getShownOutcome } from '../../lab/past-runs/replay.ts'
 import { useLiveMetrics } from '../../lab/run/live-metrics.ts'
 import { suggestNextRuns } from '../../lab/run/next-runs.ts'
-import { partitionChoiceOf, usePlannedShards } from '../../lab/run/planned-shards.ts'
+import { getPartitionChoice, usePlannedShards } from '../../lab/run/planned-shards.ts'
 import { runTexts } from '../../lab/run/texts.ts'
 import { useLab } from '../../lab/store.ts'
 import { freeTabs } from '../../record/cluster-view.ts'
@@ -56,7 +56,7 @@ function chooseHeadline(config: RunConfig, result: RunResult | null) {
   if (!result) return null
   const { step, averagedStep, accuracy, personalizedAccuracy } = result
   if (isPersonalized(config) && personalizedAccuracy) return { model: 'personal models', accuracy: personalizedAccuracy.mean, step }
-  if (accuracy.averaged === null || partnersOf(config) === 'nobody') return { model: 'local models', accuracy: accuracy.mean, step }
+  if (accuracy.averaged === null || findPartnerKind(config) === 'nobody') return { model: 'local models', accuracy: accuracy.mean, step }
   return { model: 'averaged model', accuracy: accuracy.averaged, step: averagedStep ?? step }
 }
 
@@ -65,11 +65,11 @@ const evaluationsOf = ({ evaluationCount }: MetricsStore) => evaluationCount
 /** What a run has shown, once it is over. The element is always there, because screen readers only announce what changes inside it. */
 export function Conclusion() {
   const run = useLab((state) => state.run)
-  const end = useLab(shownEnd)
+  const end = useLab(getShownOutcome)
   const earlier = useKeptRuns(({ runs }) => runs)
   const { metrics, revision } = useLiveMetrics(evaluationsOf)
   // Recordings may lack the shards, which follow from the settings.
-  const { shards: derived } = usePlannedShards(run && end && !run.shards ? partitionChoiceOf(run.config) : null)
+  const { shards: derived } = usePlannedShards(run && end && !run.shards ? getPartitionChoice(run.config) : null)
   // biome-ignore lint/correctness/useExhaustiveDependencies: the metrics change in place, and the revision says when
   const text = useMemo(
     () =>

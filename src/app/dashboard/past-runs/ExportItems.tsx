@@ -6,7 +6,7 @@ import { hasClients, isPersonalized, messageOf, type TrainedModel, taskOf } from
 import { commandOf, repetitionOf, sweepOf } from '../../../library/index.ts'
 import { download, fileNameOf } from '../../base/download.ts'
 import { CopyButton } from '../../base/widgets/CopyButton.tsx'
-import type { Exportable, Places, RunExports } from '../../lab/extras.ts'
+import type { Exportable, RunExports, SlotProps } from '../../lab/extras.ts'
 import { Slot } from '../../lab/Slot.tsx'
 import { addToLog, useLab } from '../../lab/store.ts'
 import { chartsFor } from '../../record/charts/index.ts'
@@ -19,7 +19,7 @@ interface ExportItemsProps {
   find(): KeptRun
   /** Called when a format is chosen. If it rejects, the error is logged for the user. */
   load(): Promise<Exportable>
-  model?: Places['modelExports']['model']
+  model?: SlotProps['modelExports']['model']
   /** whose model it is, if it is a personal one */
   owner?: string
   /** more items, which stand before the files */
@@ -141,7 +141,7 @@ function CopyItems({ find }: { find(): KeptRun }) {
   )
 }
 
-interface ModelItemProps extends Pick<Places['modelExports'], 'model'> {
+interface ModelItemProps extends Pick<SlotProps['modelExports'], 'model'> {
   save(name: string, trained: TrainedModel): unknown
   children: ReactNode
 }

@@ -2,7 +2,7 @@ import { formatDateTime, formatDuration } from '../../base/format.ts'
 import { headerTexts } from '../../base/texts/header.ts'
 import { atStep } from '../../base/texts/labels.ts'
 import { Choice } from '../../base/widgets/Choice.tsx'
-import { takeSettings } from '../../lab/page-actions.ts'
+import { copySettingsToForm } from '../../lab/page-actions.ts'
 import { useKeptRuns } from '../../lab/past-runs/kept-runs.ts'
 import { leaveReplay, playReplay, seekReplay, setReplaySpeed } from '../../lab/past-runs/replay.ts'
 import { pastRunTexts } from '../../lab/past-runs/texts.ts'
@@ -64,7 +64,7 @@ function Bar({ replay }: { replay: Replay }) {
       </p>
       <div className="replay-buttons">
         <Tooltip label={pastRunTexts.replay.settingsHint}>
-          <Button size="compact-xs" variant="default" onClick={() => takeSettings(replay.kept)}>
+          <Button size="compact-xs" variant="default" onClick={() => copySettingsToForm(replay.kept)}>
             {pastRunTexts.replay.settings}
           </Button>
         </Tooltip>

@@ -9,7 +9,7 @@ import { stepsText } from '../../base/texts/labels.ts'
 import { pageTexts } from '../../base/texts/page.ts'
 import { typedKey } from '../../base/widgets/typed-key.ts'
 import { toggleComparison } from '../../lab/past-runs/compare.ts'
-import { deleteRun, metricsOf, recordingOf, renameRun } from '../../lab/past-runs/kept-runs.ts'
+import { deleteRun, loadMetrics, loadRecording, renameRun } from '../../lab/past-runs/kept-runs.ts'
 import { watchReplay } from '../../lab/past-runs/replay.ts'
 import { pastRunTexts } from '../../lab/past-runs/texts.ts'
 import { Slot } from '../../lab/Slot.tsx'
@@ -89,7 +89,7 @@ function Buttons({ run }: { run: ArchivedRun }) {
   const compared = useLab((state) => state.earlier.some((other) => other.id === id))
   const full = useLab((state) => state.earlier.length >= MAX_COMPARED) && !compared
   const replay = async () => {
-    const recording = await showOpening(name, (watch) => recordingOf(run, watch))
+    const recording = await showOpening(name, (watch) => loadRecording(run, watch))
     if (recording) watchReplay(run, recording.metrics, recording.insight)
   }
   return (
@@ -117,7 +117,7 @@ function Buttons({ run }: { run: ArchivedRun }) {
           </ActionIcon>
         </Menu.Target>
         <Menu.Dropdown>
-          <ExportItems find={() => run} load={async () => ({ run, metrics: await metricsOf(run) })} />
+          <ExportItems find={() => run} load={async () => ({ run, metrics: await loadMetrics(run) })} />
         </Menu.Dropdown>
       </Menu>
       <RunAction label={pastRunTexts.keptRuns.delete(name)} onClick={() => logFailure(deleteRun(run))}>

@@ -7,7 +7,7 @@ import { type ReactNode, useEffect, useRef } from 'react'
 import { forgetsAfterAWeek } from '../../base/storage.ts'
 import { Card } from '../../base/widgets/Card.tsx'
 import { Part } from '../../base/widgets/Part.tsx'
-import { deleteRun, listRuns, undoDelete, useKeptRuns } from '../../lab/past-runs/kept-runs.ts'
+import { deleteRun, refreshStoredRuns, undoDelete, useKeptRuns } from '../../lab/past-runs/kept-runs.ts'
 import { pastRunTexts } from '../../lab/past-runs/texts.ts'
 import { RunRow } from './RunRow.tsx'
 
@@ -22,7 +22,7 @@ interface Opening {
 /** The runs that this browser has stored. They can be replayed, compared, renamed, exported and deleted. */
 export function Runs({ onOpen }: Opening) {
   // Other tabs of this browser add their runs to the same list.
-  useEffect(() => void listRuns(), [])
+  useEffect(() => void refreshStoredRuns(), [])
   const runs = useKeptRuns((state) => state.runs)
   const refusal = useKeptRuns((state) => state.refusal)
   const [count, setCount] = useState(PAGE)

@@ -4,7 +4,7 @@ import { formatCount } from '../../base/format.ts'
 import { Card } from '../../base/widgets/Card.tsx'
 import { ClassName } from '../../base/widgets/ClassName.tsx'
 import { Picture } from '../../base/widgets/Picture.tsx'
-import { picturesOf } from '../../lab/predictions/insight-store.ts'
+import { splitImages } from '../../lab/predictions/insight-store.ts'
 import { predictionTexts as words } from './texts.ts'
 
 interface Props {
@@ -26,7 +26,7 @@ export function OwnPictures({ pictures, shape, classes, name, shard }: Props) {
       help={words.ownHelp}
     >
       <Group component="ul" gap={8} mt={6} fz={11}>
-        {picturesOf(pictures).map(({ key, bytes, label }) => (
+        {splitImages(pictures).map(({ key, bytes, label }) => (
           <Stack component="li" key={key} gap={0} w={52} align="center">
             <Picture bytes={bytes} shape={shape} label={words.picture(classes[label])} />
             <ClassName name={classes[label]} />

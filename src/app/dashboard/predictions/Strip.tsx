@@ -5,7 +5,7 @@ import { Card } from '../../base/widgets/Card.tsx'
 import { ClassName } from '../../base/widgets/ClassName.tsx'
 import { Marker } from '../../base/widgets/Marker.tsx'
 import { Picture } from '../../base/widgets/Picture.tsx'
-import { picturesOf } from '../../lab/predictions/insight-store.ts'
+import { splitImages } from '../../lab/predictions/insight-store.ts'
 import { predictionTexts as words } from './texts.ts'
 
 interface Props {
@@ -24,7 +24,7 @@ export function Strip({ pictures, shape, predictions, classes, rank, name, alone
   return (
     <Card title={words.strip} unit={words.stripUnit} help={words.stripHelp}>
       <ul className="strip">
-        {picturesOf(pictures).map(({ key, bytes, label }, i) => (
+        {splitImages(pictures).map(({ key, bytes, label }, i) => (
           <Stack component="li" key={key} gap={0} align="center" miw={0}>
             <Picture bytes={bytes} shape={shape} label={words.picture(classes[label])} />
             <strong>

@@ -1,5 +1,5 @@
 import type { Disagreement } from '../../../cluster/index.ts'
-import { findAlgorithm, partnersOf, sum } from '../../../engine/index.ts'
+import { findAlgorithm, findPartnerKind, sum } from '../../../engine/index.ts'
 import { isEmbedded } from '../../base/embedded.ts'
 import { isActive, isSteered, type ShownRun } from '../../base/state.ts'
 import { atStep } from '../../base/texts/labels.ts'
@@ -64,5 +64,5 @@ function ofDirections({ gradientAngle, directionAngle }: Disagreement, { config 
   const tracks = findAlgorithm(config.algorithm)?.tracksSums && config.algorithm.trackingStrength !== 0
   if (directionAngle < ALIGNED) return tracks ? 'With tracking, all follow the mean gradient.' : 'All take nearly the same direction.'
   if (directionAngle < (gradientAngle ?? 0) - 15) return `${tracks ? 'Tracking' : 'The algorithm'} brings their directions closer together.`
-  return partnersOf(config) === 'nobody' ? 'Each goes its own way.' : 'Each goes its own way, and averaging pulls it back.'
+  return findPartnerKind(config) === 'nobody' ? 'Each goes its own way.' : 'Each goes its own way, and averaging pulls it back.'
 }

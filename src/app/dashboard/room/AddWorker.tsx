@@ -1,13 +1,13 @@
 import { Box, Button, Group, Stack } from '@mantine/core'
 import { setSimulated } from '../../lab/page-actions.ts'
-import { unlessHome } from '../../lab/room/home.ts'
-import { isGreeting } from '../../lab/run/first-settings.ts'
+import { omitHomeRoom } from '../../lab/room/home.ts'
+import { isInitialDraft } from '../../lab/run/first-settings.ts'
 import './add-worker.css'
 import { FolderPlusIcon, LinkIcon, SmartphoneIcon } from 'lucide-react'
 import { memo, useId, useMemo, useState } from 'react'
 import { encode } from 'uqr'
 import { CopyButton } from '../../base/widgets/CopyButton.tsx'
-import { type Invitation, invitationTo } from '../../lab/room/invitation.ts'
+import { createInvitation, type Invitation } from '../../lab/room/invitation.ts'
 import { canReachOthers } from '../../lab/room/room-on-screen.ts'
 import { swarmTexts } from '../../lab/room/texts.ts'
 import { type LabState, useLab } from '../../lab/store.ts'
@@ -53,7 +53,7 @@ export const AddWorker = memo(function AddWorker({ others = false }: { others?: 
             {swarmTexts.add.device}
           </Button>
         )}
-        <CopyButton value={invitationTo(new URL(copied), address)?.url.href ?? copied}>
+        <CopyButton value={createInvitation(new URL(copied), address)?.url.href ?? copied}>
           {({ copied: isDone, copy }) => (
             <Button variant="default" leftSection={<LinkIcon />} onClick={copy}>
               {isDone ? swarmTexts.add.copied : swarmTexts.add.copy}
@@ -75,20 +75,20 @@ export const AddWorker = memo(function AddWorker({ others = false }: { others?: 
 })
 
 /** Whether a copied link is about simulated workers. Before the first run of a newcomer, who has chosen nothing, it invites others to join. */
-const showsSimulation = ({ simulated, draft, run }: LabState) => simulated && (run !== null || !isGreeting(draft))
+const showsSimulation = ({ simulated, draft, run }: LabState) => simulated && (run !== null || !isInitialDraft(draft))
 
 /** A link with the form's settings: to this room and its tabs, or to simulated workers, for which nobody has to come here. */
 function useRoomLink(simulated: boolean): string {
   const room = useLab((state) => state.room)
   const draft = useLab((state) => state.draft)
-  const place = simulated ? unlessHome(room) : { room: room.name, secret: room.secret }
+  const place = simulated ? omitHomeRoom(room) : { room: room.name, secret: room.secret }
   return writeUrl(new URL(location.href), { draft, simulated, lesson: null, ...place }).href
 }
 
 /** A code to scan and an address for other devices, or why they cannot reach this room. */
 function DeviceCode({ link }: { link: string }) {
   const address = useLab((state) => state.meeting.address)
-  const invitation = invitationTo(new URL(link), address)
+  const invitation = createInvitation(new URL(link), address)
   return (
     <Stack className="small" gap={6} mt={10} align="center" ref={intoView}>
       {invitation && <QrCode text={invitation.url.href} />}

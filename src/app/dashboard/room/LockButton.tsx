@@ -2,7 +2,7 @@ import { ActionIcon, Button, Tooltip } from '@mantine/core'
 import { LockIcon, LockOpenIcon } from 'lucide-react'
 import { memo } from 'react'
 import { headerTexts } from '../../base/texts/header.ts'
-import { useActions } from '../../lab/actions.ts'
+import { useActions } from '../../lab/actions-context.ts'
 import { swarmTexts } from '../../lab/room/texts.ts'
 import { useLab } from '../../lab/store.ts'
 

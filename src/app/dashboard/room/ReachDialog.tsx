@@ -1,4 +1,4 @@
-import { showWhy } from '../../lab/page-actions.ts'
+import { showConnectionHelp } from '../../lab/page-actions.ts'
 import './reach-dialog.css'
 import { Box, Stack } from '@mantine/core'
 import { formatBytes, formatNumber } from '../../base/format.ts'
@@ -13,7 +13,7 @@ export function ReachDialog() {
   const open = useLab((state) => state.asksWhy)
   const isIn = useLab(({ room }) => room.phase !== 'connecting')
   return (
-    <Dialog opened={open} onClose={() => showWhy(false)} title={reachTexts.title} centered>
+    <Dialog opened={open} onClose={() => showConnectionHelp(false)} title={reachTexts.title} centered>
       <Device />
       {isIn && <Others />}
       <Details />

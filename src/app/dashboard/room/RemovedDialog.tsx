@@ -2,7 +2,7 @@ import { Button, Group } from '@mantine/core'
 import { useState } from 'react'
 import { pageTexts } from '../../base/texts/page.ts'
 import { Dialog } from '../../base/widgets/Dialog.tsx'
-import { useActions } from '../../lab/actions.ts'
+import { useActions } from '../../lab/actions-context.ts'
 import { useLab } from '../../lab/store.ts'
 
 /** Tells the user of a tab that the host has removed it, and how to come in again. */
@@ -23,7 +23,7 @@ export function RemovedDialog() {
         <Button variant="default" onClick={() => setRead(true)}>
           {pageTexts.removed.stay}
         </Button>
-        <Button onClick={actions.comeBack} data-autofocus>
+        <Button onClick={actions.reenterRoom} data-autofocus>
           {pageTexts.removed.comeBack}
         </Button>
       </Group>

@@ -11,12 +11,12 @@ import { atStep } from '../../base/texts/labels.ts'
 import { workerColor } from '../../base/theme.ts'
 import { webGpuAdvice } from '../../base/webgpu-advice.ts'
 import { typedKey } from '../../base/widgets/typed-key.ts'
-import { useActions } from '../../lab/actions.ts'
-import { showWhy } from '../../lab/page-actions.ts'
-import { invitationTo } from '../../lab/room/invitation.ts'
+import { useActions } from '../../lab/actions-context.ts'
+import { showConnectionHelp } from '../../lab/page-actions.ts'
+import { createInvitation } from '../../lab/room/invitation.ts'
 import { swarmTexts } from '../../lab/room/texts.ts'
 import { useRateText } from '../../lab/run/live-metrics.ts'
-import { statusOf } from '../../lab/status.ts'
+import { describeParticipant } from '../../lab/status.ts'
 import { useLab } from '../../lab/store.ts'
 import type { Participant } from '../../record/cluster-view.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
@@ -42,7 +42,7 @@ export function TabRow({ participant, run, metrics, waiting, detailed }: RowProp
   const rateText = useRateText()
   const worker = rank === null || !run ? undefined : metrics.workers.get(rank)
   const cores = useLab((state) => (isActive(run) ? state.coresInUse : null))
-  const status = statusOf(participant, run, waiting)
+  const status = describeParticipant(participant, run, waiting)
   const refusal = rank === null || !run ? undefined : metrics.refusalOf(rank)
   const rate = worker && run && !lost ? worker.imagesPerSecond(imagesPerStep(run.config, worker.rank)) : null
   // Simulated workers take turns, which is no waiting.
@@ -175,7 +175,7 @@ function ReachTag({ peer }: { peer: string }) {
       className={`tag ${kind === 'unreached' ? 'warn' : ''}`}
       aria-haspopup="dialog"
       title={reachTexts.title}
-      onClick={() => showWhy(true)}
+      onClick={() => showConnectionHelp(true)}
     >
       {reachTexts.tag[kind]}
     </button>
@@ -212,7 +212,7 @@ const GpuAdvice = memo(function GpuAdvice({ backend }: { backend: BackendChoice 
 /** The https address of this lab, or how to get one. */
 function ByHttps() {
   const { address, command } = useLab((state) => state.meeting)
-  const invitation = invitationTo(new URL(location.href), address)
+  const invitation = createInvitation(new URL(location.href), address)
   return invitation?.secure ? (
     <li>
       {swarmTexts.gpu.open} <a href={invitation.url.href}>{invitation.url.origin}</a>

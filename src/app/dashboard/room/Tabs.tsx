@@ -4,10 +4,10 @@ import { findingOf } from '../../base/reach.ts'
 import { isSteered, type ShownRun } from '../../base/state.ts'
 import { stageText } from '../../base/texts/header.ts'
 import { pageTexts } from '../../base/texts/page.ts'
-import { useActions } from '../../lab/actions.ts'
+import { useActions } from '../../lab/actions-context.ts'
 import { pastRunTexts } from '../../lab/past-runs/texts.ts'
 import { swarmTexts } from '../../lab/room/texts.ts'
-import { simulatedWorkers } from '../../lab/run/check-run.ts'
+import { countSimulatedWorkers } from '../../lab/run/check-run.ts'
 import { useLiveMetrics } from '../../lab/run/live-metrics.ts'
 import { useLab } from '../../lab/store.ts'
 import { type Participant, participants, waitingFor } from '../../record/cluster-view.ts'
@@ -44,7 +44,7 @@ export function Tabs({ isDetailed }: { isDetailed: boolean }) {
   const run = useLab((state) => state.run)
   const hasFaults = useLab(({ faults }) => faults.slowMs > 0 || faults.lossRate > 0)
   const { metrics } = useLiveMetrics()
-  const all = participants(room, run, useLab(simulatedWorkers)).filter(({ simulated }) => run || !simulated)
+  const all = participants(room, run, useLab(countSimulatedWorkers)).filter(({ simulated }) => run || !simulated)
   const workers = all.filter(({ rank }) => rank !== null)
   const unusual = all
     .filter(({ rank, tab }) => (rank === null || tab?.busy ? room.tabs.length > 1 : metrics.refusalOf(rank)))
@@ -100,7 +100,7 @@ const lossRates = [0, 0.05, 0.2, 0.5]
 
 /** Makes this tab slow or lets its messages get lost, on demand. A note about it stays visible when the choices are folded away. */
 const FaultInjection = memo(function FaultInjection() {
-  const { misbehave } = useActions()
+  const { injectFaults } = useActions()
   const faults = useLab((state) => state.faults)
   const [open, setOpen] = useState(false)
   const id = useId()
@@ -122,13 +122,13 @@ const FaultInjection = memo(function FaultInjection() {
           label={swarmTexts.faults.slow}
           value={faults.slowMs}
           data={slowdowns.map((ms) => ({ value: String(ms), label: swarmTexts.faults.slowBy(ms) }))}
-          onChange={({ currentTarget }) => misbehave({ ...faults, slowMs: Number(currentTarget.value) })}
+          onChange={({ currentTarget }) => injectFaults({ ...faults, slowMs: Number(currentTarget.value) })}
         />
         <NativeSelect
           label={swarmTexts.faults.loss}
           value={faults.lossRate}
           data={lossRates.map((rate) => ({ value: String(rate), label: swarmTexts.faults.lossRate(rate) }))}
-          onChange={({ currentTarget }) => misbehave({ ...faults, lossRate: Number(currentTarget.value) })}
+          onChange={({ currentTarget }) => injectFaults({ ...faults, lossRate: Number(currentTarget.value) })}
         />
       </Stack>
     </div>

@@ -1,5 +1,5 @@
 import { UnstyledButton } from '@mantine/core'
-import { showWhy } from '../../lab/page-actions.ts'
+import { showConnectionHelp } from '../../lab/page-actions.ts'
 import { reachTexts } from './reach-words.ts'
 
 /**
@@ -7,7 +7,7 @@ import { reachTexts } from './reach-words.ts'
  * @param plain looks like a link within a sentence. Otherwise it stands where nothing has failed, and asks no question.
  */
 export function WhyButton({ plain = false }: { plain?: boolean }) {
-  const ask = () => showWhy(true)
+  const ask = () => showConnectionHelp(true)
   return plain ? (
     <button type="button" className="plain" aria-haspopup="dialog" onClick={ask}>
       {reachTexts.title}

@@ -13,7 +13,7 @@ import { fieldLabel, fieldUnit, optionLabel, shortLabel } from '../../base/texts
 import { HelpMark } from '../../base/widgets/HelpMark.tsx'
 import { LazySelect } from '../../base/widgets/LazySelect.tsx'
 import { setField } from '../../lab/page-actions.ts'
-import { algorithmChoices, goodForOf, isFound } from '../../lab/run/algorithm-choices.ts'
+import { algorithmChoices, describePurpose, isFound } from '../../lab/run/algorithm-choices.ts'
 import { runTexts } from '../../lab/run/texts.ts'
 import { Slot } from '../../lab/Slot.tsx'
 import { useLab } from '../../lab/store.ts'
@@ -174,7 +174,7 @@ function Option({ value, label, checked }: ComboboxItem & { checked?: boolean })
     <span className="algorithm-option">
       <strong>{label}</strong>
       {checked && <CheckIcon size={13} />}
-      <span className="dim">{goodForOf(value)}</span>
+      <span className="dim">{describePurpose(value)}</span>
     </span>
   )
 }

@@ -4,9 +4,9 @@ import { type MouseEvent, useMemo } from 'react'
 import { shortened, tryResolve } from '../../../engine/index.ts'
 import { chosenIn, type FieldSpec, fieldValue, resolvedDraft, without } from '../../../library/index.ts'
 import { fieldLabel, optionLabel } from '../../base/texts/labels.ts'
-import { draftsAt } from '../../lab/lessons/place.ts'
+import { listTrialDrafts } from '../../lab/lessons/position.ts'
 import { resetField } from '../../lab/page-actions.ts'
-import { nextDraft, tabWorkers } from '../../lab/run/check-run.ts'
+import { countTabWorkers, nextDraft } from '../../lab/run/check-run.ts'
 import { runTexts } from '../../lab/run/texts.ts'
 import { useLab } from '../../lab/store.ts'
 import { methodOf } from '../../record/past-runs/kept-run.ts'
@@ -36,14 +36,14 @@ export function FieldOrigin({ field }: { field: FieldSpec }) {
 
 export function SettingsNotes() {
   // A tab that is alone is usually waiting for others, so it is not told what takes several workers.
-  const draft = useLab((state) => (tabWorkers(state) === 1 ? state.draft : nextDraft(state)))
+  const draft = useLab((state) => (countTabWorkers(state) === 1 ? state.draft : nextDraft(state)))
   const isSimulated = useLab((state) => state.simulated)
   const earlier = useLab((state) => state.settingsNotes)
   const lesson = useLab((state) => state.lesson)
   const notes = useMemo(() => {
     const { notes } = tryResolve(chosenIn(draft), { frontEnd: 'form', isSimulated, nameOf: (path) => `“${fieldLabel(path)}”` })
     // What a lesson has set is not the pupil's choice.
-    return notes.filter(({ field }) => !lesson || draftsAt(lesson).every((given) => given[field] !== draft[field]))
+    return notes.filter(({ field }) => !lesson || listTrialDrafts(lesson).every((given) => given[field] !== draft[field]))
   }, [draft, isSimulated, lesson])
   return (
     <div className="settings-notes" aria-live="polite">

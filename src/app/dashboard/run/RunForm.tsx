@@ -14,7 +14,7 @@ import { typedKey } from '../../base/widgets/typed-key.ts'
 import type { ControlName } from '../../lab/lessons/schema.ts'
 import { lessonTexts } from '../../lab/lessons/texts.ts'
 import { dismissUrlProblems, setCores, setSearch, setSimulated, showAllControls } from '../../lab/page-actions.ts'
-import { checkRun, nextDraft, tabWorkers } from '../../lab/run/check-run.ts'
+import { checkRun, countTabWorkers, nextDraft } from '../../lab/run/check-run.ts'
 import { findFields, isBasicField } from '../../lab/run/find-fields.ts'
 import { runTexts } from '../../lab/run/texts.ts'
 import { useLab } from '../../lab/store.ts'
@@ -28,7 +28,7 @@ import './form.css'
 export function RunForm() {
   const draft = useLab((state) => state.draft)
   const simulated = useLab((state) => state.simulated)
-  const tabs = useLab(tabWorkers)
+  const tabs = useLab(countTabWorkers)
   const next = useLab(nextDraft)
   const controls = useLab(({ lesson }) => lesson?.lesson.controls)
   const { issues } = useMemo(() => checkRun(draft, tabs), [draft, tabs])

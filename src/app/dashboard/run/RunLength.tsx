@@ -5,7 +5,7 @@ import { lengthIn, lengthsOf, withLength } from '../../../library/index.ts'
 import { Choice } from '../../base/widgets/Choice.tsx'
 import { HelpMark } from '../../base/widgets/HelpMark.tsx'
 import { setDraft, setField } from '../../lab/page-actions.ts'
-import { checkRun, tabWorkers } from '../../lab/run/check-run.ts'
+import { checkRun, countTabWorkers } from '../../lab/run/check-run.ts'
 import { runTexts } from '../../lab/run/texts.ts'
 import { useEstimate } from '../../lab/run/use-estimate.ts'
 import { Slot } from '../../lab/Slot.tsx'
@@ -15,7 +15,7 @@ const words = runTexts.length
 /** Offers a short and a full run, and says how long the chosen one will take on this device. Lessons choose their lengths themselves. */
 export function RunLength() {
   const draft = useLab((state) => state.draft)
-  const tabs = useLab(tabWorkers)
+  const tabs = useLab(countTabWorkers)
   const { config } = checkRun(draft, tabs)
   return (
     config && (

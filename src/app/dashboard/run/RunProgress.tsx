@@ -1,6 +1,6 @@
 import { Progress } from '@mantine/core'
 import { secondsLeft } from '../../../cluster/index.ts'
-import { learnedIn } from '../../../engine/index.ts'
+import { countTrainedClients } from '../../../engine/index.ts'
 import { formatCount, formatDuration } from '../../base/format.ts'
 import type { ShownRun } from '../../base/state.ts'
 import { headerTexts, stageText } from '../../base/texts/header.ts'
@@ -9,7 +9,7 @@ import { pageTexts } from '../../base/texts/page.ts'
 import { useInsight } from '../../lab/predictions/insight-store.ts'
 import { useLiveMetrics, useStaleSeconds } from '../../lab/run/live-metrics.ts'
 import { runTexts } from '../../lab/run/texts.ts'
-import { startSummary } from '../../lab/sentence.ts'
+import { summarizeNextRun } from '../../lab/sentence.ts'
 import { useLab } from '../../lab/store.ts'
 import { PhoneNote } from './PhoneNote.tsx'
 
@@ -18,7 +18,7 @@ export function RunProgress() {
   const run = useLab((state) => state.run)
   const { metrics } = useLiveMetrics()
   const staleSeconds = useStaleSeconds()
-  const next = useLab(startSummary)
+  const next = useLab(summarizeNextRun)
   const clients = useInsight(({ run: of, clients }) => (of === run?.id ? clients : none))
   const example = useLab(({ replay }) => replay?.example)
   // Of the weights of an imported model, by the tab that has least of them.
@@ -64,7 +64,7 @@ const none: Clients = new Map()
 
 /** How many clients have learned in a long round. In a room, this page only knows those that its own worker plays. */
 function roundUnderWay({ phase, simulation, config }: ShownRun, clients: Clients, step: number) {
-  const round = phase === 'running' ? learnedIn(step, clients.values()) : null
+  const round = phase === 'running' ? countTrainedClients(step, clients.values()) : null
   return round && simulation ? { ...round, of: config.clientsPerRound } : round
 }
 

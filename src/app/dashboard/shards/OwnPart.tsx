@@ -4,7 +4,7 @@ import { formatCount } from '../../base/format.ts'
 import { Card } from '../../base/widgets/Card.tsx'
 import { type Column, HeatTable, MAX_NUMBERED } from '../../base/widgets/HeatTable.tsx'
 import { useLiveMetrics } from '../../lab/run/live-metrics.ts'
-import { partitionChoiceOf } from '../../lab/run/planned-shards.ts'
+import { getPartitionChoice } from '../../lab/run/planned-shards.ts'
 import { useLab } from '../../lab/store.ts'
 import { latestByClass } from '../../record/metrics/latest.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
@@ -25,7 +25,7 @@ export function OwnPart() {
   const { metrics } = useLiveMetrics(evaluationsOf)
   // For text, the table with everybody's authors has room for all workers.
   const shown = run && run.workers.length > MAX_NUMBERED && taskOf(run.config) === 'classification' ? run : null
-  const samples = useOwnSamples(run?.id, shown && partitionChoiceOf(shown.config))
+  const samples = useOwnSamples(run?.id, shown && getPartitionChoice(shown.config))
   const rank = shown ? shown.workers.findIndex(({ id }) => id === self) : -1
   const shard = shown?.shards?.[rank]
   if (!shown || !shard) return null

@@ -1,7 +1,7 @@
 import { useEffect, useMemo, useState } from 'react'
 import { type ImageShape, shownImagesOf, userDataOf } from '../../../engine/index.ts'
 import { useInsight } from '../../lab/predictions/insight-store.ts'
-import { MAX_SAMPLES, type PlannedPartition, sampledShards, samplesFor } from '../../lab/run/planned-shards.ts'
+import { countSamples, MAX_SAMPLES, type PlannedPartition, sampleShards } from '../../lab/run/planned-shards.ts'
 import { useLab } from '../../lab/store.ts'
 import type { ShownPictures } from '../../record/predictions/recorded-insight.ts'
 import { bitmapUrl } from './bitmap.ts'
@@ -20,7 +20,7 @@ interface Props {
 
 /** Some of the images that a worker has of a class: the more of them, the more it has. */
 export function Samples({ of: images, rank, label, share }: Props) {
-  const shown = images[rank]?.[label]?.slice(0, samplesFor(share)) ?? []
+  const shown = images[rank]?.[label]?.slice(0, countSamples(share)) ?? []
   return (
     <span className="samples">
       {shown.map((url, i) => (
@@ -50,7 +50,7 @@ export function useSamples({ config, run }: Pick<Deal, 'config' | 'run'>, wanted
     if (!partition) return setSamples(none)
     let isCurrent = true
     const fetchSamples = () =>
-      sampledShards(partition, total).then(
+      sampleShards(partition, total).then(
         (images) => isCurrent && setSamples(linksTo(images, shownImagesOf(partition).imageShape)),
         // The table says what is missing, and does without images.
         () => isCurrent && setSamples(none),

@@ -8,7 +8,7 @@ import { Card } from '../../base/widgets/Card.tsx'
 import { Choice } from '../../base/widgets/Choice.tsx'
 import { type Column, HeatTable, MAX_NUMBERED } from '../../base/widgets/HeatTable.tsx'
 import { useLiveMetrics } from '../../lab/run/live-metrics.ts'
-import { type PlannedPartition, sampledTexts } from '../../lab/run/planned-shards.ts'
+import { type PlannedPartition, sampleTexts } from '../../lab/run/planned-shards.ts'
 import { Slot } from '../../lab/Slot.tsx'
 import { useLab } from '../../lab/store.ts'
 import { shortName, showsText } from '../../record/cluster-view.ts'
@@ -44,7 +44,7 @@ export function Shards() {
 }
 
 declare module '../../lab/extras.ts' {
-  interface Places {
+  interface SlotProps {
     /** in place of this card */
     shards: { deal: Deal; dataset: unknown }
   }
@@ -249,7 +249,7 @@ function useSnippets(config: PlannedPartition | null): string[] {
     let isCurrent = true
     const show = (texts: string[]) => isCurrent && setSnippets(texts)
     // The table says what is missing, and does without texts.
-    const timer = setTimeout(() => sampledTexts(partition).then(show, () => show(none)), SETTLED_MS)
+    const timer = setTimeout(() => sampleTexts(partition).then(show, () => show(none)), SETTLED_MS)
     return () => {
       isCurrent = false
       clearTimeout(timer)

@@ -1,11 +1,11 @@
 import { useState } from 'react'
 import { hasClients, userDataOf } from '../../../engine/index.ts'
 import { isActive, type ShownRun } from '../../base/state.ts'
-import { followsLesson } from '../../lab/lessons/place.ts'
+import { followsLesson } from '../../lab/lessons/position.ts'
 import { shownControls } from '../../lab/lessons/visit.ts'
 import { setDraft } from '../../lab/page-actions.ts'
-import { simulatedWorkers } from '../../lab/run/check-run.ts'
-import { type PlannedPartition, partitionChoiceOf, usePlannedPartition, usePlannedShards } from '../../lab/run/planned-shards.ts'
+import { countSimulatedWorkers } from '../../lab/run/check-run.ts'
+import { getPartitionChoice, type PlannedPartition, usePlannedPartition, usePlannedShards } from '../../lab/run/planned-shards.ts'
 import { useLab } from '../../lab/store.ts'
 import { ownRank, workersOf } from '../../record/cluster-view.ts'
 
@@ -30,7 +30,7 @@ export interface Deal {
 export function useDeal(): Deal {
   const run = useLab((state) => state.run)
   const room = useLab((state) => state.room)
-  const plannedWorkers = useLab(simulatedWorkers)
+  const plannedWorkers = useLab(countSimulatedWorkers)
   const planned = usePlannedPartition()
   const controls = useLab(shownControls)
   const follows = useLab(followsLesson)
@@ -40,7 +40,7 @@ export function useDeal(): Deal {
   const active: boolean = isActive(run)
   const isOutdated = run?.phase === 'replay' ? before === run.id : planned !== null && !isSameAs(run, planned)
   const shown = run && (active || !isOutdated) ? run : null
-  const config = shown ? partitionChoiceOf(shown.config) : planned
+  const config = shown ? getPartitionChoice(shown.config) : planned
   // Recordings may lack the shards, which follow from the settings. After a run they are known before the first move of the slider, so that the table
   // stays where it is.
   // Workers have the pictures of all clients, and what each client has follows from the settings.
@@ -68,4 +68,4 @@ export function useDeal(): Deal {
 }
 
 const isSameAs = (run: ShownRun | null, planned: PlannedPartition) =>
-  run !== null && JSON.stringify(partitionChoiceOf(run.config)) === JSON.stringify(planned)
+  run !== null && JSON.stringify(getPartitionChoice(run.config)) === JSON.stringify(planned)

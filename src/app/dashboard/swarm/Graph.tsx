@@ -2,7 +2,7 @@
 
 import { useElementSize } from '@mantine/hooks'
 import { type ReactNode, useEffect, useMemo, useRef, useState } from 'react'
-import { exchangeGraph, isChanging, partnersOf, type RunConfig } from '../../../engine/index.ts'
+import { exchangeGraph, findPartnerKind, isChanging, type RunConfig } from '../../../engine/index.ts'
 import { totalBytes } from '../../../p2p/index.ts'
 import { formatBytes } from '../../base/format.ts'
 import type { LinkBytes, ShownRun } from '../../base/state.ts'
@@ -105,7 +105,7 @@ function hint(config: RunConfig, workers: Participant[], present: PresentRound |
   if (workers.length === 1) return workers[0].simulated ? swarmTexts.aloneSimulatedHint : swarmTexts.aloneHint
   if (present) return swarmTexts.roundHint(present.number)
   if (isChanging(graph)) return swarmTexts.changingHint
-  return partnersOf(config) === 'neighbors' && isComplete(graph, workers) ? swarmTexts.completeHint : ''
+  return findPartnerKind(config) === 'neighbors' && isComplete(graph, workers) ? swarmTexts.completeHint : ''
 }
 
 interface LinkProps {

@@ -3,15 +3,15 @@
 import './swarm.css'
 import { Group, UnstyledButton } from '@mantine/core'
 import { useState } from 'react'
-import { exchangeGraph, hasClients, isAttacker, isOnGpu, partnersOf, type RunConfig, sum, taskOf } from '../../../engine/index.ts'
+import { exchangeGraph, findPartnerKind, hasClients, isAttacker, isOnGpu, type RunConfig, sum, taskOf } from '../../../engine/index.ts'
 import { plannedIn } from '../../../library/index.ts'
 import { classNamesOf } from '../../base/datasets.ts'
 import { optionLabel } from '../../base/texts/labels.ts'
 import { Card } from '../../base/widgets/Card.tsx'
 import { swarmTexts } from '../../lab/room/texts.ts'
-import { nextDraft, simulatedWorkers } from '../../lab/run/check-run.ts'
+import { countSimulatedWorkers, nextDraft } from '../../lab/run/check-run.ts'
 import { useLiveMetrics } from '../../lab/run/live-metrics.ts'
-import { statusOf } from '../../lab/status.ts'
+import { describeParticipant } from '../../lab/status.ts'
 import { useLab } from '../../lab/store.ts'
 import { isNextRunDifferent, workersOf } from '../../record/cluster-view.ts'
 import { departuresOf } from '../../record/departures.ts'
@@ -27,7 +27,7 @@ import { Tile, tileFor } from './Tile.tsx'
 export function Swarm() {
   const room = useLab((state) => state.room)
   const next = plannedIn(useLab(nextDraft))
-  const planned = useLab(simulatedWorkers)
+  const planned = useLab(countSimulatedWorkers)
   const deal = useDeal()
   const run = isNextRunDifferent(room, deal.run, next, planned) ? null : deal.run
   const config = run?.config ?? next
@@ -44,7 +44,7 @@ export function Swarm() {
   const [isDetailed, setIsDetailed] = useState(false)
   const accuracies = workers.map((_, rank) => (run ? findClassAccuracy(metrics.workers.get(rank), label) : undefined))
   const tiles = workers.map((worker, rank) => {
-    const { text, tone } = statusOf(worker, run, waitingText(worker, run, metrics, workers))
+    const { text, tone } = describeParticipant(worker, run, waitingText(worker, run, metrics, workers))
     const backend = worker.tab?.backend ?? run?.simulation?.backend
     const usual = isAttacker(config, rank) ? swarmTexts.attacks : backend && (isOnGpu(backend.name) ? 'GPU' : 'CPU')
     return (
@@ -118,6 +118,6 @@ function mostUneven(shards: number[][]): number {
 function exchangeLabel(config: RunConfig): string {
   const graph = exchangeGraph(config)
   if (graph === null) return swarmTexts.noExchange
-  if (partnersOf(config) === 'neighbors' || typeof graph !== 'string') return optionLabel(config.topology)
+  if (findPartnerKind(config) === 'neighbors' || typeof graph !== 'string') return optionLabel(config.topology)
   return swarmTexts.averagedOver[graph] ?? optionLabel(graph)
 }

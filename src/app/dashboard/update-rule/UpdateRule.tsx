@@ -16,9 +16,9 @@ import { formatPercent } from '../../base/format.ts'
 import { optionLabel } from '../../base/texts/labels.ts'
 import { Card } from '../../base/widgets/Card.tsx'
 import { Choice } from '../../base/widgets/Choice.tsx'
-import { changeMethod } from '../../lab/page-actions.ts'
+import { rememberBaseAlgorithm } from '../../lab/page-actions.ts'
 import { swarmTexts } from '../../lab/room/texts.ts'
-import { checkRun, tabWorkers } from '../../lab/run/check-run.ts'
+import { checkRun, countTabWorkers } from '../../lab/run/check-run.ts'
 import { useLiveMetrics } from '../../lab/run/live-metrics.ts'
 import { useLab } from '../../lab/store.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
@@ -45,7 +45,7 @@ type Notation = 'letters' | 'numbers'
 export default function UpdateRule() {
   const run = useLab((state) => state.run)
   const draft = useLab((state) => state.draft)
-  const workers = useLab(tabWorkers)
+  const workers = useLab(countTabWorkers)
   const isFormNewer = useLab(({ run, changedDuring }) => run !== null && changedDuring === run.id)
   const next = useMemo(() => checkRun(draft, workers).config, [draft, workers])
   // A rule that is being typed has mistakes at times, and stays on screen.
@@ -150,7 +150,7 @@ function MethodOf({ config, isNext, isEdited }: { config: RunConfig; isNext: boo
               onClick={() => {
                 // The button makes way for the editor, which takes over the focus.
                 flushSync(() => {
-                  changeMethod(algorithm)
+                  rememberBaseAlgorithm(algorithm)
                   setRule(rule)
                 })
                 document.querySelector<HTMLElement>('.own-rule textarea')?.focus()

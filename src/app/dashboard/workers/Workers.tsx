@@ -1,5 +1,5 @@
-import { mixingOf } from '../../../cluster/index.ts'
-import { findAlgorithm, hasClients, partnersOf, stepsPerRound } from '../../../engine/index.ts'
+import { createMixingSchedule } from '../../../cluster/index.ts'
+import { findAlgorithm, findPartnerKind, hasClients, stepsPerRound } from '../../../engine/index.ts'
 import { formatDuration, formatNumber } from '../../base/format.ts'
 import type { ShownRun } from '../../base/state.ts'
 import { atStep } from '../../base/texts/labels.ts'
@@ -132,9 +132,9 @@ function Invariant({ name, value, meaning, broken }: { name: string; value: stri
 
 /** The rows and columns of the mixing matrix of the remaining workers must each sum to 1. */
 function Weights({ run, step }: { run: ShownRun; step: number }) {
-  if (partnersOf(run.config) !== 'neighbors') return null
+  if (findPartnerKind(run.config) !== 'neighbors') return null
   const present = run.workers.filter(({ lost }) => !lost).length
-  const matrix = mixingOf(run.config)(present, Math.floor(step / stepsPerRound(run.config)))
+  const matrix = createMixingSchedule(run.config)(present, Math.floor(step / stepsPerRound(run.config)))
   const sums = [...matrix, ...matrix.map((_, j) => matrix.map((row) => row[j]))].map((weights) => weights.reduce((a, b) => a + b, 0))
   const error = Math.max(...sums.map((sum) => Math.abs(sum - 1)))
   return (

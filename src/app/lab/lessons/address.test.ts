@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { parseUrl, writeUrl } from '../url-state.ts'
 import { encodeLesson } from './code.ts'
 import { allLessons } from './library/index.ts'
-import { draftsAt } from './place.ts'
+import { listTrialDrafts } from './position.ts'
 
 const base = new URL('http://localhost:8080/')
 const room = { room: '', secret: '' }
@@ -10,7 +10,7 @@ const room = { room: '', secret: '' }
 it('opens a lesson at a step, with the configuration of the step', () => {
   const { lesson, draft, simulated, problems } = parseUrl(new URL('?lesson=what-non-iid-data-does&step=2', base))
   expect(lesson).toMatchObject({ step: 1, code: null, lesson: { title: 'What non-IID data does' } })
-  expect(lesson && draftsAt(lesson)[0]).toEqual(draft)
+  expect(lesson && listTrialDrafts(lesson)[0]).toEqual(draft)
   expect({ simulated, problems }).toEqual({ simulated: true, problems: [] })
 })
 
@@ -31,7 +31,7 @@ it('is read back as it was written, at every step, changed in the form or not', 
   for (const lesson of allLessons())
     for (const step of lesson.steps.keys()) {
       const place = { lesson, step, code: null }
-      for (const draft of draftsAt(place)) {
+      for (const draft of listTrialDrafts(place)) {
         const typed = { ...draft, seed: '7' }
         const read = parseUrl(writeUrl(base, { draft: typed, simulated: lesson.simulated, lesson: place, ...room }))
         expect(read).toMatchObject({ lesson: place, simulated: lesson.simulated, problems: [] })

@@ -1,26 +1,26 @@
 import { allowedNames, type ConfigIssue } from '../../../engine/index.ts'
 import { decodeLesson } from './code.ts'
 import { allLessons, findLesson } from './library/index.ts'
-import type { LessonPlace } from './place.ts'
+import type { LessonPosition } from './schema.ts'
 import { LessonError } from './schema.ts'
 
 /**
  * Finds the lesson that an address names, `?lesson=what-gossip-does&step=2`, or contains in its fragment. Never throws; `problems` says what had to
  * be left out.
  */
-export function parsePlace(query: URLSearchParams, fragment: URLSearchParams, problems: ConfigIssue[]): LessonPlace | null {
-  const place = findPlace(query.get('lesson'), fragment.get('lesson'), problems)
-  if (!place) return null
-  return { ...place, step: parseStep(query.get('step'), place.lesson.steps.length, problems) }
+export function parseLessonPosition(query: URLSearchParams, fragment: URLSearchParams, problems: ConfigIssue[]): LessonPosition | null {
+  const position = findLinkedLesson(query.get('lesson'), fragment.get('lesson'), problems)
+  if (!position) return null
+  return { ...position, step: parseStep(query.get('step'), position.lesson.steps.length, problems) }
 }
 
-export function writePlace({ lesson, step, code }: LessonPlace, query: URLSearchParams, fragment: URLSearchParams): void {
+export function writeLessonPosition({ lesson, step, code }: LessonPosition, query: URLSearchParams, fragment: URLSearchParams): void {
   if (code === null) query.set('lesson', lesson.id)
   else fragment.set('lesson', code)
   query.set('step', String(step + 1))
 }
 
-function findPlace(id: string | null, code: string | null, problems: ConfigIssue[]): Omit<LessonPlace, 'step'> | null {
+function findLinkedLesson(id: string | null, code: string | null, problems: ConfigIssue[]): Omit<LessonPosition, 'step'> | null {
   if (code !== null) {
     try {
       return { lesson: decodeLesson(code), code }

@@ -1,11 +1,12 @@
 /* Some lessons run on CIFAR-10 where it is at hand, and on the built-in shapes otherwise. This chooses between their two editions. */
 
+import type { ScreenName } from '../page-state.ts'
 import { isServed } from '../run/data-sets.ts'
-import { type LabState, type ScreenName, screensOf, useLab } from '../store.ts'
+import { type LabState, listExtraScreens, useLab } from '../store.ts'
 import { editionOf } from './library/index.ts'
 import { enterStep } from './visit.ts'
 
-const expectsOthers = (screen: ScreenName) => screensOf().some(({ name, waitsForOthers }) => name === screen && waitsForOthers)
+const expectsOthers = (screen: ScreenName) => listExtraScreens().some(({ name, waitsForOthers }) => name === screen && waitsForOthers)
 
 /** Files that were dropped into this browser are of no use to a class. */
 export const hasCifar = ({ datasets, room, screen }: LabState): boolean =>

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { parseRunConfig } from '../../../engine/index.ts'
-import { draftsAt } from './place.ts'
-import { configsOf, LessonError, parseLesson } from './schema.ts'
+import { listTrialDrafts } from './position.ts'
+import { LessonError, listTrialConfigs, parseLesson } from './schema.ts'
 
 const lesson = { id: 'a-lesson', title: 'A lesson', summary: 'About something', steps: [{ title: 'First', text: ['Read this.'] }] }
 
@@ -61,18 +61,21 @@ it('makes a configuration of lesson, step and trial, the last word being the tri
       { ...lesson.steps[0], config: { alpha: 2, steps: 20 }, trials: [{ label: 'Try', config: { alpha: 3, algorithm: { id: 'd-sum' } } }] },
     ],
   })
-  expect(configsOf({ version: 2, config }, steps[0])).toEqual([
+  expect(listTrialConfigs({ version: 2, config }, steps[0])).toEqual([
     parseRunConfig({ alpha: 3, steps: 20, seed: 1, algorithm: { id: 'd-sum' } }),
   ])
-  expect(draftsAt({ lesson: { ...parseLesson(lesson), config, steps }, step: 0, code: null })[0]).toMatchObject({ alpha: '3', steps: '20' })
+  expect(listTrialDrafts({ lesson: { ...parseLesson(lesson), config, steps }, step: 0, code: null })[0]).toMatchObject({
+    alpha: '3',
+    steps: '20',
+  })
 })
 
 it('finds a step without trials runnable by itself', () => {
   const { config, steps } = parseLesson({ ...lesson, config: { alpha: 7 } })
-  expect(configsOf({ version: 1, config }, steps[0]).map((part) => parseRunConfig(part).alpha)).toEqual([7])
+  expect(listTrialConfigs({ version: 1, config }, steps[0]).map((part) => parseRunConfig(part).alpha)).toEqual([7])
 })
 
 it('takes numbers as people type them', () => {
   const { version, config, steps } = parseLesson({ ...lesson, config: { learningRate: '0,005', algorithm: { id: 'gmc', beta: '0,5' } } })
-  expect(configsOf({ version, config }, steps[0])[0]).toMatchObject({ learningRate: 0.005, algorithm: { beta: 0.5 } })
+  expect(listTrialConfigs({ version, config }, steps[0])[0]).toMatchObject({ learningRate: 0.005, algorithm: { beta: 0.5 } })
 })

@@ -7,24 +7,24 @@ import {
   configFields,
   isText,
   isVersion,
+  quoteValue,
   type RunConfig,
   resolveStored,
   shortened,
-  shown,
   sum,
 } from '../../../engine/index.ts'
 import { issueText, withNumbers } from '../../../library/index.ts'
 import { viewNames } from '../../base/state.ts'
 import { xAxes } from '../../record/charts/rows.ts'
 
-function text(most: number) {
-  const allowed = `allowed: 1 to ${most} characters`
-  return z.string().trim().min(1, allowed).max(most, allowed)
+function text(max: number) {
+  const allowed = `allowed: 1 to ${max} characters`
+  return z.string().trim().min(1, allowed).max(max, allowed)
 }
 
-function listOf<Item extends z.ZodType>(item: Item, most: number, what: string) {
-  const allowed = `allowed: 1 to ${most} ${what}`
-  return z.array(item).min(1, allowed).max(most, allowed)
+function listOf<Item extends z.ZodType>(item: Item, max: number, what: string) {
+  const allowed = `allowed: 1 to ${max} ${what}`
+  return z.array(item).min(1, allowed).max(max, allowed)
 }
 
 /** Most characters of a configuration as JSON. A RunConfig with all fields takes about 500. */
@@ -143,16 +143,16 @@ export type Lesson = z.output<typeof lessonSchema>
 export type LessonInput = z.input<typeof lessonSchema>
 export type LessonStep = Lesson['steps'][number]
 
-export const questionsOf = ({ steps }: Pick<Lesson, 'steps'>): string[] => steps.flatMap(({ questions }) => questions)
+export const listQuestions = ({ steps }: Pick<Lesson, 'steps'>): string[] => steps.flatMap(({ questions }) => questions)
 
 /** Whether the lesson has something to hand in. */
 export const isAssignment = (lesson: Pick<Lesson, 'steps'>): boolean => lesson.steps.some(({ questions }) => questions.length > 0)
 
 /** About how long a lesson takes, in fives of minutes: reading 120 words a minute, a minute for each run or three with text, and three for each question. */
 export function minutesOf(lesson: Lesson): number {
-  const runs = lesson.steps.flatMap((step) => configsOf(lesson, step))
+  const runs = lesson.steps.flatMap((step) => listTrialConfigs(lesson, step))
   const words = lesson.steps.flatMap(({ text, watch = '', seen = '' }) => [...text, watch, seen].join(' ').split(' ')).length
-  const minutes = words / 120 + sum(runs.map(({ dataset }) => (isText(dataset) ? 3 : 1))) + 3 * questionsOf(lesson).length
+  const minutes = words / 120 + sum(runs.map(({ dataset }) => (isText(dataset) ? 3 : 1))) + 3 * listQuestions(lesson).length
   return 5 * Math.ceil(minutes / 5)
 }
 
@@ -175,7 +175,7 @@ export function parseLesson(input: unknown): Lesson {
 }
 
 /** The configurations of a step's trials. The step begins with the first. */
-export const configsOf = (...of: Parameters<typeof writtenIn>): RunConfig[] =>
+export const listTrialConfigs = (...of: Parameters<typeof writtenIn>): RunConfig[] =>
   writtenIn(...of).map((written) => resolveStored(written).config)
 
 function writtenIn({ version, config }: Pick<Lesson, 'version' | 'config'>, step: LessonStep): unknown[] {
@@ -195,6 +195,15 @@ function describeIssue(issue: z.core.$ZodIssue): ConfigIssue {
   if (issue.code === 'unrecognized_keys') return { field: shortened([...issue.path, issue.keys[0]].join('.')), message: 'unknown field' }
   if (issue.code === 'custom' && issue.params?.complete) return { field, message: issue.message }
   if (issue.code === 'invalid_value')
-    return { field, message: `got ${shown(issue.input)}; ${allowedNames(issue.input, issue.values.map(String))}` }
-  return { field, message: `got ${shown(issue.input)}; ${issue.message}` }
+    return { field, message: `got ${quoteValue(issue.input)}; ${allowedNames(issue.input, issue.values.map(String))}` }
+  return { field, message: `got ${quoteValue(issue.input)}; ${issue.message}` }
+}
+
+/** The lesson that this page shows, and the step in it. */
+export interface LessonPosition {
+  lesson: Lesson
+  /** index of the step */
+  step: number
+  /** the encoded lesson from the link; null for a lesson of the library */
+  code: string | null
 }

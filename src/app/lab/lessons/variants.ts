@@ -2,7 +2,8 @@ import type { RunConfig } from '../../../engine/index.ts'
 import { isActive, type ShownRun } from '../../base/state.ts'
 import type { KeptRun } from '../../record/past-runs/kept-run.ts'
 import { checkRun } from '../run/check-run.ts'
-import { draftsAt, type LessonPlace, stepAt } from './place.ts'
+import { getLessonStep, listTrialDrafts } from './position.ts'
+import type { LessonPosition } from './schema.ts'
 
 /** One of the runs that a lesson compares: that of a button, or of a step without buttons. */
 export interface Variant {
@@ -24,10 +25,10 @@ export interface TrialRun {
 }
 
 /** The runs of a step. */
-export function runsAt(place: LessonPlace): TrialRun[] {
-  const { title, trials } = stepAt(place)
-  return draftsAt(place).map((draft, trial) => ({
-    variant: { step: place.step, trial, label: trials[trial]?.label ?? title },
+export function findStepRuns(position: LessonPosition): TrialRun[] {
+  const { title, trials } = getLessonStep(position)
+  return listTrialDrafts(position).map((draft, trial) => ({
+    variant: { step: position.step, trial, label: trials[trial]?.label ?? title },
     config: checkRun(draft, null).config,
     isDraft: trials[trial]?.isDraft ?? false,
   }))
@@ -45,7 +46,7 @@ export interface Progress {
 
 /** @param kept the runs that the browser has kept, so that progress survives when the page is reloaded */
 export function progressAt(
-  place: LessonPlace,
+  position: LessonPosition,
   simulated: boolean,
   run: ShownRun | null,
   kept: readonly Pick<KeptRun, 'config' | 'end' | 'figures'>[],
@@ -58,12 +59,12 @@ export function progressAt(
   const begun = new Set([...finished, ...kept.filter(({ figures }) => figures.accuracy).map(({ config }) => keyOf(config))])
   if (isActive(run)) begun.add(keyOf(run.config))
   const variantsAt = (step: number) =>
-    runsAt({ ...place, step }).map(({ variant, config, isDraft }) => {
+    findStepRuns({ ...position, step }).map(({ variant, config, isDraft }) => {
       const key = config && keyOf(config)
       return { variant, isTried: key !== null && finished.has(key), isBegun: isDraft || (key !== null && begun.has(key)) }
     })
-  const here = variantsAt(place.step)
-  const before = Array.from({ length: place.step }, (_, step) => variantsAt(step)).flat()
+  const here = variantsAt(position.step)
+  const before = Array.from({ length: position.step }, (_, step) => variantsAt(step)).flat()
   return {
     tried: here.map(({ isTried }) => isTried),
     next: here.find(({ isBegun }) => !isBegun)?.variant ?? null,

@@ -1,8 +1,8 @@
 import { leaveFront } from '../page-actions.ts'
 import { checkRun } from '../run/check-run.ts'
 import { type LabState, useLab } from '../store.ts'
-import { draftsAt, isForAll, type LessonPlace, stepAt } from './place.ts'
-import type { ControlName, Lesson } from './schema.ts'
+import { getLessonStep, isShownToRoom, listTrialDrafts } from './position.ts'
+import type { ControlName, Lesson, LessonPosition } from './schema.ts'
 
 /**
  * Opens a lesson at its first step.
@@ -15,12 +15,18 @@ export function openLesson(lesson: Lesson, code: string | null = null): void {
 }
 
 /** Whether the lesson's runs use simulated workers in this tab. A lesson that the whole room sees uses the room's tabs instead. */
-export const isSimulated = (place: LessonPlace) => place.lesson.simulated && !isForAll(place, useLab.getState().room)
+export const isSimulated = (position: LessonPosition) => position.lesson.simulated && !isShownToRoom(position, useLab.getState().room)
 
 /** Applies the step's settings, axis and view. Does not stop a run. */
-export function enterStep(place: LessonPlace): void {
-  const { axis, view } = stepAt(place)
-  useLab.setState({ lesson: place, draft: draftsAt(place)[0], simulated: isSimulated(place), view, ...(axis && { xAxis: axis }) })
+export function enterStep(position: LessonPosition): void {
+  const { axis, view } = getLessonStep(position)
+  useLab.setState({
+    lesson: position,
+    draft: listTrialDrafts(position)[0],
+    simulated: isSimulated(position),
+    view,
+    ...(axis && { xAxis: axis }),
+  })
 }
 
 /** Leaves the lesson. Its settings stay in the form. */
@@ -29,17 +35,17 @@ export function leaveLesson(): void {
 }
 
 /** Puts the settings of a trial into the form. */
-export function chooseTrial(place: LessonPlace, trial: number): void {
-  useLab.setState({ draft: draftsAt(place)[trial], simulated: isSimulated(place) })
+export function chooseTrial(position: LessonPosition, trial: number): void {
+  useLab.setState({ draft: listTrialDrafts(position)[trial], simulated: isSimulated(position) })
 }
 
 /** Index of the trial whose settings are in the form; -1 if the form has other settings. */
-export function chosenTrial(place: LessonPlace, { draft, simulated }: Pick<LabState, 'draft' | 'simulated'>): number {
-  if (simulated !== isSimulated(place)) return -1
+export function chosenTrial(position: LessonPosition, { draft, simulated }: Pick<LabState, 'draft' | 'simulated'>): number {
+  if (simulated !== isSimulated(position)) return -1
   const workers = simulated ? null : 1
   const textOf = (of: typeof draft) => JSON.stringify(checkRun(of, workers).config)
   const typed = textOf(draft)
-  return draftsAt(place).findIndex((trial) => textOf(trial) === typed)
+  return listTrialDrafts(position).findIndex((trial) => textOf(trial) === typed)
 }
 
 /** The controls that a lesson leaves in sight; null for all. */

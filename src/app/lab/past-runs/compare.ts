@@ -6,14 +6,14 @@ import { MAX_COMPARED, withChosen, withPrevious } from '../../record/past-runs/e
 import { runTitle } from '../../record/past-runs/kept-run.ts'
 import { changeWithUndo } from '../page-actions.ts'
 import { addToLog, useLab } from '../store.ts'
-import { metricsOf } from './kept-runs.ts'
+import { loadMetrics } from './kept-runs.ts'
 import { pastRunTexts } from './texts.ts'
 
 /** Adds the lines of a stored run to the charts, or removes them. Rejects with a message for the user. */
 export async function toggleComparison(run: ArchivedRun): Promise<void> {
   const isCompared = useLab.getState().earlier.some(({ id }) => id === run.id)
   if (isCompared) return endComparison(run.id)
-  const metrics = await metricsOf(run)
+  const metrics = await loadMetrics(run)
   if (metrics.evaluationCount === 0) addToLog('warning', pastRunTexts.keptRuns.notEvaluated(run.name))
   else useLab.setState(({ earlier }) => ({ earlier: withChosen(earlier, run, metrics) }))
 }
@@ -24,7 +24,7 @@ export async function selectRuns(runs: readonly ArchivedRun[]): Promise<void> {
   useLab.setState(({ earlier }) => ({ earlier: earlier.filter(({ id }) => wanted.some((run) => run.id === id)) }))
   for (const run of wanted.toReversed()) {
     if (useLab.getState().earlier.some(({ id }) => id === run.id)) continue
-    const metrics = await metricsOf(run)
+    const metrics = await loadMetrics(run)
     useLab.setState(({ earlier }) => ({ earlier: withPrevious(earlier, run, metrics) }))
   }
 }

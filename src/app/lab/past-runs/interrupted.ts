@@ -1,37 +1,31 @@
 import { create } from 'zustand'
 import { isIdle, usableLocks } from '../../base/locks.ts'
 import { MetricsStore } from '../../record/metrics/metrics-store.ts'
-import type { ArchivedRun } from '../../record/past-runs/archive.ts'
+import type { InterruptedRun } from '../action-types.ts'
 import { useLab } from '../store.ts'
 import { openCheckpointStore, type StoredFile } from '../threads/checkpoint-store.ts'
-import { listRuns, useKeptRuns } from './kept-runs.ts'
+import { refreshStoredRuns, useKeptRuns } from './kept-runs.ts'
 
 /*
  * A simulated run ends with its page: when that is reloaded or closed, when it crashes, or when the browser needs its memory. Its workers and what it
  * has measured were stored until then, so the next page offers to continue it.
  */
 
-/** A run that can continue after a step. */
-export interface InterruptedRun {
-  run: ArchivedRun
-  step: number
-}
-
 /** The run that the page offers to continue. */
 export const useInterrupted = create<{ interrupted: InterruptedRun | null }>()(() => ({ interrupted: null }))
 
 /** What nobody has continued after this time is deleted. The run stays in the list of runs. */
-const KEPT_MS = 30 * 24 * 3_600_000
+const RETENTION_MS = 30 * 24 * 3_600_000
 const QUIET_MS = 60_000
 /** Only this many interrupted runs can continue, because each may take hundreds of megabytes. */
-const MAX_KEPT = 3
+const MAX_INTERRUPTED_RUNS = 3
 
 /** Looks for interrupted runs now, after a failure here, and when the user returns to this tab, because another one may have continued them. */
 export function watchInterrupted(): void {
-  const look = () => void findInterrupted().catch(() => useInterrupted.setState({ interrupted: null }))
-  useLab.subscribe(({ run }, before) => run !== before.run && run?.simulation && run.phase === 'failed' && look())
-  document.addEventListener('visibilitychange', () => !document.hidden && look())
-  look()
+  const refresh = () => void findInterrupted().catch(() => useInterrupted.setState({ interrupted: null }))
+  useLab.subscribe(({ run }, before) => run !== before.run && run?.simulation && run.phase === 'failed' && refresh())
+  document.addEventListener('visibilitychange', () => !document.hidden && refresh())
+  refresh()
 }
 
 /** Offers the newest interrupted run, and deletes what is not needed to continue any. Rejects if the browser stores nothing. */
@@ -41,7 +35,7 @@ export async function findInterrupted(): Promise<void> {
   const stored = [...new Set(files.map(({ run }) => run))]
   const hasLocks = (await usableLocks()) !== null
   const idle = await Promise.all(stored.map((run) => (hasLocks ? isIdle(run) : seemsIdle(files.find((file) => file.run === run)))))
-  await listRuns()
+  await refreshStoredRuns()
   const { runs } = useKeptRuns.getState()
   const found: InterruptedRun[] = []
   for (const id of stored.filter((_, i) => idle[i])) {
@@ -52,14 +46,15 @@ export async function findInterrupted(): Promise<void> {
     const complete = files.filter((file) => file.run === id && file.complete)
     // The metrics are stored a moment after the workers, so they may lack the steps before the newest file.
     const file = complete.find(({ step }) => run && step <= run.figures.steps) ?? complete[0]
-    if (run && run.end !== 'finished' && file && !isOld(file.storedAtMs) && found.length < MAX_KEPT) found.push({ run, step: file.step })
+    if (run && run.end !== 'finished' && file && !isOld(file.storedAtMs) && found.length < MAX_INTERRUPTED_RUNS)
+      found.push({ run, step: file.step })
     else await store.forget(id)
   }
   useInterrupted.setState({ interrupted: found[0] ?? null })
 }
 
 /** Nothing was stored before the lab existed. A device that says so had a wrong clock, as tablets have until the network tells them the time. */
-const isOld = (storedAtMs: number) => storedAtMs > Date.UTC(2026, 0) && Date.now() - storedAtMs > KEPT_MS
+const isOld = (storedAtMs: number) => storedAtMs > Date.UTC(2026, 0) && Date.now() - storedAtMs > RETENTION_MS
 
 /** Without locks, nobody knows whether another tab still trains a run. One that does stores it every few seconds. */
 function seemsIdle(newest: StoredFile | undefined): boolean {
@@ -77,7 +72,7 @@ export async function discardInterrupted({ run }: InterruptedRun): Promise<void>
 }
 
 /** The metrics up to a step. */
-export function upTo(metrics: MetricsStore, step: number): MetricsStore {
+export function truncateMetrics(metrics: MetricsStore, step: number): MetricsStore {
   const part = new MetricsStore()
   for (const event of metrics.events()) if (event.type !== 'finished' && (!('step' in event) || event.step <= step)) part.add(event)
   return part

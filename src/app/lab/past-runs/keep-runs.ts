@@ -1,51 +1,55 @@
 import { isActive } from '../../base/state.ts'
 import { askToKeep } from '../../base/storage.ts'
 import { keptRunOf } from '../../record/past-runs/kept-run.ts'
-import { insightOf, useInsight } from '../predictions/insight-store.ts'
+import { findInsight, useInsight } from '../predictions/insight-store.ts'
 import { useLab } from '../store.ts'
-import { keepRun, listRuns } from './kept-runs.ts'
-import { leaveRun } from './left-run.ts'
+import { refreshStoredRuns, storeRun } from './kept-runs.ts'
+import { stashRun } from './left-run.ts'
 
-let done: Promise<void> = Promise.resolve()
+let lastWrite: Promise<void> = Promise.resolve()
 
 /** Resolves when the runs that have ended so far are stored. */
-export const allRunsKept = (): Promise<void> => done
+export const waitUntilRunsStored = (): Promise<void> => lastWrite
 
 /**
  * Stores every run of this page when it ends, and again if metrics of other tabs or texts of its models arrive later. A simulated run is also stored
  * while it trains, whenever its workers are, because it ends with the page. Returns a function that stops it.
  */
-export function keepRuns(): () => void {
-  void listRuns()
+export function storeRunsAutomatically(): () => void {
+  void refreshStoredRuns()
   /** the last run that has ended, until it is stored */
-  let waiting: Parameters<typeof keepRun> | null = null
-  let kept = ''
-  const keep = () => {
+  let unstoredRun: Parameters<typeof storeRun> | null = null
+  let storedVersion = ''
+  const storeIfChanged = () => {
     const { run, metrics, room, replay } = useLab.getState()
     if (replay || !run || metrics.isEmpty) return
     const active: boolean = isActive(run)
     if (active && run.simulation?.storedStep === undefined) return
-    const insight = insightOf(run.id)
-    const now = JSON.stringify([run.id, active ? run.simulation?.storedStep : [metrics.takenCount, insight?.texts?.length]])
-    if (now === kept) return
-    kept = now
-    const parts: Parameters<typeof keepRun> = [keptRunOf(run, metrics, room, Date.now()), metrics, insight]
-    if (!active) waiting = parts
-    done = done
-      .then(() => keepRun(...parts))
+    const insight = findInsight(run.id)
+    const version = JSON.stringify([run.id, active ? run.simulation?.storedStep : [metrics.takenCount, insight?.texts?.length]])
+    if (version === storedVersion) return
+    storedVersion = version
+    const parts: Parameters<typeof storeRun> = [keptRunOf(run, metrics, room, Date.now()), metrics, insight]
+    if (!active) unstoredRun = parts
+    lastWrite = lastWrite
+      .then(() => storeRun(...parts))
       .catch(() => {})
       .then(() => {
-        if (waiting === parts) waiting = null
+        if (unstoredRun === parts) unstoredRun = null
       })
     // A question in the middle of a run would only disturb. The next run does not wait for its answer.
-    if (!active) done.then(askToKeep).catch(() => {})
+    if (!active) lastWrite.then(askToKeep).catch(() => {})
   }
   const leave = () => {
-    if (waiting) leaveRun(waiting[0], waiting[1])
+    if (unstoredRun) stashRun(unstoredRun[0], unstoredRun[1])
   }
   window.addEventListener('pagehide', leave)
-  const ends = [useLab.subscribe(keep), useInsight.subscribe(keep), () => window.removeEventListener('pagehide', leave)]
+  const cleanups = [
+    useLab.subscribe(storeIfChanged),
+    useInsight.subscribe(storeIfChanged),
+    () => window.removeEventListener('pagehide', leave),
+  ]
   return () => {
-    for (const end of ends) end()
+    for (const end of cleanups) end()
   }
 }

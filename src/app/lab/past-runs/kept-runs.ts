@@ -18,7 +18,7 @@ import { packMetrics, readMetrics, unpackResults } from '../../record/past-runs/
 import type { Watch } from '../../record/past-runs/opening.ts'
 import type { RecordedInsight } from '../../record/predictions/recorded-insight.ts'
 import { addToLog } from '../store.ts'
-import { takeLeftRun } from './left-run.ts'
+import { archiveStashedRun } from './left-run.ts'
 import { pastRunTexts } from './texts.ts'
 
 interface KeptRuns {
@@ -36,12 +36,12 @@ export const useKeptRuns = create<KeptRuns>()(() => ({ runs: null, refusal: null
 let opened: Promise<RunArchive> | null = null
 
 /** The archive of this browser, or one in memory if the browser refuses to store anything. */
-function archive(): Promise<RunArchive> {
+function getArchive(): Promise<RunArchive> {
   if (isEmbedded) opened ??= Promise.resolve(memoryArchive())
   opened ??= openArchive().then(
     async (archive) => {
-      await takeLeftRun(archive).catch(() => {})
-      return orInMemory(archive, tellNotKept)
+      await archiveStashedRun(archive).catch(() => {})
+      return orInMemory(archive, warnNotStored)
     },
     (error: unknown) => {
       void storageProblem(error).then((refusal) => useKeptRuns.setState({ refusal }))
@@ -54,23 +54,23 @@ function archive(): Promise<RunArchive> {
 /** Runs that could not be stored. A run under way is stored again and again, but its user needs to hear of this only once. */
 const refused = new Set<string>()
 
-async function tellNotKept({ id, name, packedBytes }: KeptRun & { packedBytes?: number }, error: unknown): Promise<void> {
+async function warnNotStored({ id, name, packedBytes }: KeptRun & { packedBytes?: number }, error: unknown): Promise<void> {
   if (refused.has(id)) return
   refused.add(id)
   addToLog('warning', pastRunTexts.keptRuns.notKept(name, await storageProblem(error, packedBytes)))
 }
 
 /** Reads the list again, because other tabs of this browser add to it as well. */
-export async function listRuns(): Promise<void> {
-  const { list } = await archive()
+export async function refreshStoredRuns(): Promise<void> {
+  const { list } = await getArchive()
   // Simulated runs are stored while they train, but until they end, they have no place in this list.
   const isUnderWay = await runsUnderWay()
   useKeptRuns.setState({ runs: (await list()).filter(({ id }) => !isUnderWay(id)) })
 }
 
 /** All stored runs, newest first. If the browser does not answer in time, those that are known. */
-export async function keptRuns(): Promise<readonly ArchivedRun[]> {
-  await answered(listRuns()).catch(() => {})
+export async function loadStoredRuns(): Promise<readonly ArchivedRun[]> {
+  await answered(refreshStoredRuns()).catch(() => {})
   return useKeptRuns.getState().runs ?? []
 }
 
@@ -78,61 +78,61 @@ export async function keptRuns(): Promise<readonly ArchivedRun[]> {
  * Stores a run, or updates it with metrics that arrived later. A name that the user has given it stays. Runs beyond the archive's limits are deleted,
  * which is logged.
  */
-export async function keepRun(run: KeptRun, metrics: MetricsStore, insight: RecordedInsight | null): Promise<void> {
+export async function storeRun(run: KeptRun, metrics: MetricsStore, insight: RecordedInsight | null): Promise<void> {
   try {
     const file = await packMetrics(headerOf(run), metrics)
-    const { list, put, remove } = await archive()
+    const { list, put, remove } = await getArchive()
     const before = (await list()).find(({ id }) => id === run.id)
     await put(updatedRun(run, before), { metrics: file, insight })
     const dropped = beyondLimits(await list())
     for (const { id } of dropped) await remove(id)
     if (dropped.length > 0) addToLog('warning', pastRunTexts.keptRuns.dropped(dropped.map(({ name }) => name)))
   } catch (error) {
-    void tellNotKept(run, error)
+    void warnNotStored(run, error)
   }
-  await listRuns()
+  await refreshStoredRuns()
 }
 
 /** The metrics of a stored run, and the predictions that its page showed. Rejects with a message for the user. */
-export async function recordingOf(run: ArchivedRun, watch?: Watch): Promise<{ metrics: MetricsStore; insight: RecordedInsight | null }> {
-  const { metrics, insight } = await filesOf(run)
+export async function loadRecording(run: ArchivedRun, watch?: Watch): Promise<{ metrics: MetricsStore; insight: RecordedInsight | null }> {
+  const { metrics, insight } = await loadRunFiles(run)
   return { metrics: (await readMetrics(new Blob([metrics]), watch)).metrics, insight }
 }
 
 /** The predictions that the page of a stored run showed. Rejects with a message for the user. */
-export const insightOf = async (run: ArchivedRun): Promise<RecordedInsight | null> => (await filesOf(run)).insight
+export const loadInsight = async (run: ArchivedRun): Promise<RecordedInsight | null> => (await loadRunFiles(run)).insight
 
-async function filesOf({ id, name }: ArchivedRun): Promise<RunFiles> {
-  const files = await (await archive()).files(id)
+async function loadRunFiles({ id, name }: ArchivedRun): Promise<RunFiles> {
+  const files = await (await getArchive()).files(id)
   if (!files) throw new Error(pastRunTexts.keptRuns.gone(name))
   return files
 }
 
 /** The metrics of a stored run. Rejects with a message for the user. */
-export const metricsOf = async (run: ArchivedRun): Promise<MetricsStore> => (await recordingOf(run)).metrics
+export const loadMetrics = async (run: ArchivedRun): Promise<MetricsStore> => (await loadRecording(run)).metrics
 
 /** The same with only the last of its steps, which is far quicker. */
-export const resultsOf = async (run: ArchivedRun): Promise<MetricsStore> => unpackResults((await filesOf(run)).metrics)
+export const loadResults = async (run: ArchivedRun): Promise<MetricsStore> => unpackResults((await loadRunFiles(run)).metrics)
 
 export async function renameRun(id: string, name: string): Promise<void> {
-  await (await archive()).rename(id, name)
-  await listRuns()
+  await (await getArchive()).rename(id, name)
+  await refreshStoredRuns()
 }
 
 /** Deletes a run. It can be restored until the next one is deleted. */
 export async function deleteRun(run: ArchivedRun): Promise<void> {
-  const { files, remove } = await archive()
+  const { files, remove } = await getArchive()
   const kept = await files(run.id)
   await remove(run.id)
   useKeptRuns.setState({ deleted: kept ? { run, files: kept } : null })
-  await listRuns()
+  await refreshStoredRuns()
 }
 
 /** Restores the run that was deleted last. */
 export async function undoDelete(): Promise<void> {
   const { deleted } = useKeptRuns.getState()
   if (!deleted) return
-  await (await archive()).put(deleted.run, deleted.files)
+  await (await getArchive()).put(deleted.run, deleted.files)
   useKeptRuns.setState({ deleted: null })
-  await listRuns()
+  await refreshStoredRuns()
 }

@@ -16,14 +16,14 @@ const LEFT_KEY = 'tabswarm-left-run'
 const MAX_EVENTS = 50_000
 
 /** Leaves a run that has ended to the next page, without its last predictions. */
-export function leaveRun(run: KeptRun, metrics: MetricsStore): void {
+export function stashRun(run: KeptRun, metrics: MetricsStore): void {
   if (metrics.eventCount > MAX_EVENTS) return
   const file = gzipSync(strToU8(metricLines(headerOf(run), metrics.events())), { level: 1 })
   browserStorage.setItem(LEFT_KEY, JSON.stringify({ run: { ...run, config: storedConfig(run.config) }, file: strFromU8(file, true) }))
 }
 
 /** Puts the run that the last page has left into the archive, unless it got there after all. */
-export async function takeLeftRun({ list, put }: RunArchive): Promise<void> {
+export async function archiveStashedRun({ list, put }: RunArchive): Promise<void> {
   const left = browserStorage.getItem(LEFT_KEY)
   if (left === null) return
   const { run, file } = JSON.parse(left)

@@ -60,10 +60,10 @@ export function seekReplay(seconds: number): void {
     if (!replay) return {}
     const { cursor } = replay
     const { duration } = cursor.recording
-    const place = Math.min(duration, Math.max(0, seconds))
-    cursor.seek(place)
-    const playing = replay.playing && place < duration
-    return { metrics: cursor.metrics, metricsVersion: metricsVersion + 1, replay: { ...replay, seconds: place, playing } }
+    const clampedSeconds = Math.min(duration, Math.max(0, seconds))
+    cursor.seek(clampedSeconds)
+    const playing = replay.playing && clampedSeconds < duration
+    return { metrics: cursor.metrics, metricsVersion: metricsVersion + 1, replay: { ...replay, seconds: clampedSeconds, playing } }
   })
 }
 
@@ -80,7 +80,7 @@ export function setReplaySpeed(speed: Speed): void {
 }
 
 /** How the run on screen ended. Null during a run, and in a recording before its end. */
-export function shownEnd({ run, replay }: LabState) {
+export function getShownOutcome({ run, replay }: Pick<LabState, 'run' | 'replay'>) {
   if (replay) return replay.seconds < replay.cursor.recording.duration ? null : replay.kept.end
   const phase = run?.phase
   return phase && !isActive(run) ? endOf(phase) : null

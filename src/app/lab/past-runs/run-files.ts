@@ -15,7 +15,7 @@ import { packMetrics, readMetrics } from '../../record/past-runs/metrics-file.ts
 import { showOpening } from '../../record/past-runs/opening.ts'
 import { changeWithUndo, leaveFront } from '../page-actions.ts'
 import { addToLog, useLab } from '../store.ts'
-import { insightOf, keepRun, listRuns, useKeptRuns } from './kept-runs.ts'
+import { loadInsight, refreshStoredRuns, storeRun, useKeptRuns } from './kept-runs.ts'
 import { watchReplay } from './replay.ts'
 import { pastRunTexts } from './texts.ts'
 
@@ -62,14 +62,14 @@ export async function importRun(file: File): Promise<void> {
     const read = await showOpening(file.name, (watch) => readMetrics(file, watch))
     if (!read) return
     const { header, metrics, cutOff } = read
-    await listRuns()
+    await refreshStoredRuns()
     const known = useKeptRuns.getState().runs?.find(({ id }) => id === header.run)
     const run = known ?? importedRun(header, metrics, file.lastModified)
     // Metrics files have no predictions, but a run that is stored already may have some.
-    const insight = known ? await insightOf(known) : null
+    const insight = known ? await loadInsight(known) : null
     if (cutOff) addToLog('warning', pastRunTexts.keptRuns.cutOff(file.name))
     // Packing a long run takes seconds, so the recording opens before that is done.
-    const keeping = known ? null : keepRun(run, metrics, null)
+    const keeping = known ? null : storeRun(run, metrics, null)
     try {
       watchReplay(run, metrics, insight)
     } finally {
@@ -91,11 +91,10 @@ export async function importRun(file: File): Promise<void> {
 export function openSettings(name: string, json: unknown): boolean {
   const file: { schema?: unknown; config?: unknown } = typeof json === 'object' && json !== null ? json : {}
   if (String(file.schema).startsWith('tabswarm/sweep')) throw new Error(pastRunTexts.keptRuns.isSweep)
-  const settings = String(file.schema).startsWith('tabswarm/summary/')
-    ? file.config
-    : ['dataset', 'algorithm', 'recipe'].some((key) => key in file)
-      ? file
-      : null
+  const isSummary = String(file.schema).startsWith('tabswarm/summary/')
+  const isConfig = ['dataset', 'algorithm', 'recipe'].some((key) => key in file)
+  if (!isSummary && !isConfig) return false
+  const settings = isSummary ? file.config : file
   if (!settings) return false
   const { config, notes } = isComplete(chosenOf(settings))
     ? { config: readPastConfig(settings), notes: [] }

@@ -1,6 +1,6 @@
 import { create } from 'zustand'
 import { modelOfRun } from '../../../cluster/index.ts'
-import { budgetOf, type Insight, isPersonalized, type LearningClients, type TrainedModel } from '../../../engine/index.ts'
+import { computePrivacyBudget, type Insight, isPersonalized, type LearningClients, type TrainedModel } from '../../../engine/index.ts'
 import { fileNameOf } from '../../base/download.ts'
 import type { ShownRun } from '../../base/state.ts'
 import { runTitle } from '../../record/past-runs/kept-run.ts'
@@ -13,7 +13,7 @@ interface InsightState {
   insight: RecordedInsight
   /** the models of the last evaluation, by rank; they are not recorded */
   models: ReadonlyMap<number, ShownModels>
-  /** how far the clients of a long round have come, by the rank of the worker that plays them */
+  /** how far the clients of a long round have come, by the rank of the worker that simulates them */
   clients: ReadonlyMap<number, LearningClients>
 }
 
@@ -23,7 +23,7 @@ export type ShownModels = Extract<Insight, { type: 'models' }>
 export const useInsight = create<InsightState>()(() => ({ run: null, insight: noInsight, models: new Map(), clients: new Map() }))
 
 /** Adds insight into a run. Insight into another run replaces everything from before. */
-export function takeInsight(run: string, insight: Insight): void {
+export function addInsight(run: string, insight: Insight): void {
   // Otherwise the page would say during a long round that there is no news.
   if (insight.type === 'clients') useLab.setState({ lastNewsMs: Date.now() })
   useInsight.setState((last) => {
@@ -43,11 +43,11 @@ export function addText(run: string, sample: TextSample): void {
 const ROUNDING = 1e-5
 
 /** The weights of a worker's own model; null if they equal those of the averaged one. */
-export const ownUnlessMean = ({ own, averaged }: ShownModels): Float32Array | null =>
+export const findDistinctLocalModel = ({ own, averaged }: ShownModels): Float32Array | null =>
   own.every((value, i) => Math.abs(value - averaged[i]) < ROUNDING) ? null : own
 
 /** The insight into a run; null if there is none. */
-export function insightOf(run: string): RecordedInsight | null {
+export function findInsight(run: string): RecordedInsight | null {
   const shown = useInsight.getState()
   return shown.run === run && shown.insight.pictures.size > 0 ? shown.insight : null
 }
@@ -59,14 +59,14 @@ interface OnePicture {
 }
 
 /** Splits images and labels into single pictures. The key is the picture's position. */
-export function picturesOf({ images, labels }: { images: Uint8Array; labels: Uint8Array }): OnePicture[] {
+export function splitImages({ images, labels }: { images: Uint8Array; labels: Uint8Array }): OnePicture[] {
   const size = images.length / labels.length
   return Array.from(labels, (label, i) => ({ key: `picture ${i}`, bytes: images.subarray(i * size, (i + 1) * size), label }))
 }
 
 /** A model of the run on screen, with the privacy budget that its metrics show. */
-export const modelOnScreen = ({ config, simulation }: ShownRun, weights: Float32Array): TrainedModel =>
-  modelOfRun(config, weights, budgetOf(config, simulation !== null, useLab.getState().metrics.lastEvents()))
+export const buildShownModel = ({ config, simulation }: ShownRun, weights: Float32Array): TrainedModel =>
+  modelOfRun(config, weights, computePrivacyBudget(config, simulation !== null, useLab.getState().metrics.lastEvents()))
 
 /** Returns everyone's model of a run's last evaluation, or with personalization a worker's own, and a name for its files. Null if this page does not have it. */
 export function useTrained(run: ShownRun | null): { trained: TrainedModel; name: string; rank: number } | null {
@@ -74,7 +74,7 @@ export function useTrained(run: ShownRun | null): { trained: TrainedModel; name:
   const model = useInsight((shown) => (run && shown.run === run.id ? shown.models.values().next().value : undefined))
   return run && model
     ? {
-        trained: modelOnScreen(run, isPersonalized(run.config) ? model.own : model.averaged),
+        trained: buildShownModel(run, isPersonalized(run.config) ? model.own : model.averaged),
         rank: model.rank,
         name: fileNameOf(runTitle(run.config), Date.now()),
       }

@@ -12,7 +12,7 @@ import {
   withInsight,
   withText,
 } from '../../record/predictions/recorded-insight.ts'
-import { addText, insightOf, takeInsight } from './insight-store.ts'
+import { addInsight, addText, findInsight } from './insight-store.ts'
 
 const pictures = (rank: number): KeptInsight => {
   const two = { images: Uint8Array.of(1, 2), labels: Uint8Array.of(0, 1) }
@@ -33,12 +33,12 @@ const recorded = (insights: KeptInsight[], maxBytes?: number) =>
   insights.reduce((insight, next) => withInsight(insight, next, maxBytes), noInsight)
 
 describe('what a training worker shows', () => {
-  beforeEach(() => takeInsight('a', pictures(0)))
+  beforeEach(() => addInsight('a', pictures(0)))
 
   it('is kept by worker and step, as it came', () => {
     const original = [predictions(1, 10), predictions(0, 10), predictions(1, 20)]
-    for (const insight of original) takeInsight('a', insight)
-    const insight = insightOf('a') ?? noInsight
+    for (const insight of original) addInsight('a', insight)
+    const insight = findInsight('a') ?? noInsight
     expect([...insight.pictures.keys()]).toEqual([0])
     expect([said(insight, 0, 9), said(insight, 0, 99), said(insight, 1, 19), said(insight, 1, 20)]).toEqual([undefined, 10, 10, 20])
     for (const { type: _, rank, step, ...all } of original) {
@@ -48,11 +48,11 @@ describe('what a training worker shows', () => {
   })
 
   it('goes when another run is shown', () => {
-    takeInsight('a', predictions(0, 10))
-    takeInsight('b', pictures(2))
-    expect(insightOf('a')).toBeNull()
-    expect([...(insightOf('b')?.pictures.keys() ?? [])]).toEqual([2])
-    expect(insightOf('b')?.evaluations).toEqual([])
+    addInsight('a', predictions(0, 10))
+    addInsight('b', pictures(2))
+    expect(findInsight('a')).toBeNull()
+    expect([...(findInsight('b')?.pictures.keys() ?? [])]).toEqual([2])
+    expect(findInsight('b')?.evaluations).toEqual([])
   })
 
   it('gives every cell of a confusion matrix back', () => {
@@ -86,7 +86,7 @@ describe('what a training worker shows', () => {
   it('has what the models of text have written, once for each evaluation, whichever page it is from', () => {
     for (const each of [sample(20, 0), sample(10, 0), sample(10, 0)]) addText('a', each)
     addText('b', sample(30, 0))
-    const own = insightOf('a') ?? noInsight
+    const own = findInsight('a') ?? noInsight
     expect(own.texts).toEqual([sample(10, 0), sample(20, 0)])
     const other = withText(recorded([pictures(1)]), sample(10, 1))
     expect(joinedInsight(own, other)?.texts).toEqual([sample(10, 0), sample(10, 1), sample(20, 0)])

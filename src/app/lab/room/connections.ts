@@ -2,8 +2,8 @@ import type { PeerId, Room } from '../../../p2p/index.ts'
 import type { OwnAddresses } from '../../base/reach.ts'
 import type { PeerView } from '../../base/state.ts'
 import { useLab } from '../store.ts'
-import { invitationTo } from './invitation.ts'
-import { keepEqual } from './room-view.ts'
+import { createInvitation } from './invitation.ts'
+import { reuseIfEqual } from './room-view.ts'
 
 const MEASURE_EVERY_MS = 1_000
 /** Used while “Why can’t we connect?” is closed, because each measurement makes the browser collect statistics about every channel. */
@@ -14,7 +14,8 @@ const FIND_EVERY_MS = 15_000
 export function keepConnections(room: Room, iceServers: RTCIceServer[]): void {
   const bytes = new Map<PeerId, { total: number; atMs: number }>()
   let addresses: OwnAddresses | null = null
-  let [measuredAtMs, foundAtMs] = [0, Number.NEGATIVE_INFINITY]
+  let measuredAtMs = 0
+  let foundAtMs = Number.NEGATIVE_INFINITY
 
   const rateOf = (peer: PeerId, total: number): number => {
     const nowMs = performance.now()
@@ -41,11 +42,11 @@ export function keepConnections(room: Room, iceServers: RTCIceServer[]): void {
       online: navigator.onLine,
       // If the signaling server also serves the pages, this tab has reached it already.
       localNetworkDenied: useLab.getState().meeting.through !== null && (await isLocalNetworkDenied(navigator.permissions)),
-      onlyHere: invitationTo(new URL(location.href), useLab.getState().meeting.address) === null,
+      onlyHere: createInvitation(new URL(location.href), useLab.getState().meeting.address) === null,
       hasRelay: iceServers.some(({ urls }) => /^turns?:/.test(String(urls))),
       addresses,
     }
-    useLab.setState(({ reach }) => ({ reach: keepEqual(reach, { device, peers }) }))
+    useLab.setState(({ reach }) => ({ reach: reuseIfEqual(reach, { device, peers }) }))
   }
 
   setInterval(() => {

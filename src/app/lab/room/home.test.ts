@@ -4,17 +4,17 @@ import { memberOf, roomWith } from '../../base/state.fixture.ts'
 import { findLesson } from '../lessons/library/index.ts'
 import { useLab } from '../store.ts'
 import { parseUrl } from '../url-state.ts'
-import { keepsTo, newCode, roomOf } from './home.ts'
+import { findProtectedActivity, generateRoomCode, resolveRoom } from './home.ts'
 
 const browser = () => {
   const kept = new Map<string, string>()
   return { getItem: (key: string) => kept.get(key) ?? null, setItem: (key: string, value: string) => void kept.set(key, value) }
 }
 
-const open = (link: string, storage = browser(), own = true) => roomOf(new URL(link), parseUrl(new URL(link)), own, storage)
+const open = (link: string, storage = browser(), own = true) => resolveRoom(new URL(link), parseUrl(new URL(link)), own, storage)
 
 it('codes of classes have three syllables, and differ', () => {
-  const codes = Array.from({ length: 50 }, () => newCode('class'))
+  const codes = Array.from({ length: 50 }, () => generateRoomCode('class'))
   for (const code of codes) expect(code).toMatch(/^([b-df-hj-np-tv-z][aeiou]){3}$/)
   expect(new Set(codes).size).toBeGreaterThan(45)
 })
@@ -49,7 +49,11 @@ it('keeps a tab that teaches or is in a lesson from strangers, but not from its 
   const state = { ...useLab.getInitialState(), room, extras: pageExtras }
   const lesson = findLesson('assignment-what-federated-learning-costs')
   const atWork = { ...state, lesson: lesson ? { lesson, step: 0, code: null } : null }
-  expect([keepsTo(state), keepsTo({ ...state, screen: 'teach' }), keepsTo(atWork)]).toEqual([null, 'pictures', 'itself'])
-  expect(keepsTo({ ...atWork, room: roomWith([memberOf('a', 0), memberOf('b', 1)]) })).toBeNull()
-  expect(keepsTo({ ...atWork, room: { ...room, name: 'tedavo' } })).toBeNull()
+  expect([findProtectedActivity(state), findProtectedActivity({ ...state, screen: 'teach' }), findProtectedActivity(atWork)]).toEqual([
+    null,
+    'pictures',
+    'itself',
+  ])
+  expect(findProtectedActivity({ ...atWork, room: roomWith([memberOf('a', 0), memberOf('b', 1)]) })).toBeNull()
+  expect(findProtectedActivity({ ...atWork, room: { ...room, name: 'tedavo' } })).toBeNull()
 })

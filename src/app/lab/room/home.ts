@@ -18,25 +18,25 @@ import {
 } from '../../../p2p/index.ts'
 import { isActive, type ShownRoom } from '../../base/state.ts'
 import { browserStorage, type SmallStorage } from '../../base/storage.ts'
-import { isForAll } from '../lessons/place.ts'
-import { addToLog, hasExtraBegun, type LabState, screensOf, useLab } from '../store.ts'
+import { isShownToRoom } from '../lessons/position.ts'
+import { addToLog, hasExtraBegun, type LabState, listExtraScreens, useLab } from '../store.ts'
 import { type UrlState, writeUrl } from '../url-state.ts'
-import { keepEqual } from './room-view.ts'
+import { reuseIfEqual } from './room-view.ts'
 import { swarmTexts } from './texts.ts'
 
 const keys = { home: 'tabswarm-home', secret: 'tabswarm-room-secret', browser: 'tabswarm-browser' }
 
-type RoomPlace = Pick<UrlState, 'room' | 'secret'>
+type RoomAddress = Pick<UrlState, 'room' | 'secret'>
 
 /** A name for a room that is easy to say, hear and type, such as “vulito”. */
-export function newCode(of: keyof typeof codeSyllables, { uniform } = secretStream()): string {
-  const any = (letters: string) => letters[Math.floor(uniform() * letters.length)]
-  return Array.from({ length: codeSyllables[of] }, () => any(codeLetters.consonants) + any(codeLetters.vowels)).join('')
+export function generateRoomCode(of: keyof typeof codeSyllables, { uniform } = secretStream()): string {
+  const pickLetter = (letters: string) => letters[Math.floor(uniform() * letters.length)]
+  return Array.from({ length: codeSyllables[of] }, () => pickLetter(codeLetters.consonants) + pickLetter(codeLetters.vowels)).join('')
 }
 
-type Kept = Omit<SmallStorage, 'removeItem'>
+type KeyValueStorage = Omit<SmallStorage, 'removeItem'>
 
-function keptOrMade(storage: Kept, key: string, make = () => bytesToHex(randomBytes(8))): string {
+function getOrCreate(storage: KeyValueStorage, key: string, make = () => bytesToHex(randomBytes(8))): string {
   if (!storage.getItem(key)) storage.setItem(key, make())
   return storage.getItem(key) ?? ''
 }
@@ -44,19 +44,25 @@ function keptOrMade(storage: Kept, key: string, make = () => bytesToHex(randomBy
 /**
  * The room that an address leads to. Everything on the server's own computer shares the lobby, so that scripts with several browsers form a cluster.
  * On a PeerServer that other sites use too, a code could be guessed, so there a home is the lobby with a secret.
- * @param own whether the PeerServer is that of these pages
+ * @param isOwnServer whether the PeerServer is that of these pages
  */
-export function roomOf(address: URL, asked: RoomPlace, own: boolean, storage: Kept = browserStorage): RoomPlace & { isHome: boolean } {
-  const home = own
-    ? { room: LOOPBACK.test(address.hostname) ? DEFAULT_ROOM : keptOrMade(storage, keys.home, () => newCode('home')), secret: '' }
-    : { room: DEFAULT_ROOM, secret: keptOrMade(storage, keys.secret) }
-  const namesLobby = own && /[?#&]room=lobby(&|#|$)/.test(address.href)
+export function resolveRoom(
+  address: URL,
+  asked: RoomAddress,
+  isOwnServer: boolean,
+  storage: KeyValueStorage = browserStorage,
+): RoomAddress & { isHome: boolean } {
+  const home = isOwnServer
+    ? { room: LOOPBACK.test(address.hostname) ? DEFAULT_ROOM : getOrCreate(storage, keys.home, () => generateRoomCode('home')), secret: '' }
+    : { room: DEFAULT_ROOM, secret: getOrCreate(storage, keys.secret) }
+  const namesLobby = isOwnServer && /[?#&]room=lobby(&|#|$)/.test(address.href)
   const { room, secret } = asked.room === DEFAULT_ROOM && asked.secret === '' && !namesLobby ? home : asked
   return { room, secret, isHome: room === home.room && secret === home.secret }
 }
 
 /** What a link says about the room if it invites nobody, as one to a lesson or to simulated workers does: nothing about a home. */
-export const unlessHome = ({ name, secret, isHome }: ShownRoom): RoomPlace => (isHome ? { room: '', secret: '' } : { room: name, secret })
+export const omitHomeRoom = ({ name, secret, isHome }: ShownRoom): RoomAddress =>
+  isHome ? { room: '', secret: '' } : { room: name, secret }
 
 /** Loads the page anew, in the room with this name, or at home if it is empty. */
 export function enterRoom(room: string): void {
@@ -70,42 +76,43 @@ export function enterLink(link: URL): void {
 }
 
 /** What a person is doing that a stranger must not interrupt. */
-function occupationOf(state: LabState): About['keepsTo'] {
+function findActivity(state: LabState): About['keepsTo'] {
   const { screen, lesson, room, replay, extras } = state
-  const isInLesson = lesson?.lesson.simulated && !isForAll(lesson, room)
+  const isInLesson = lesson?.lesson.simulated && !isShownToRoom(lesson, room)
   const isOccupied = isInLesson || (replay && !replay.unasked) || extras.some((extra) => extra.isOccupied?.(state))
-  return screensOf(state).find(({ name }) => name === screen)?.keepsTo ?? (isOccupied ? 'itself' : null)
+  return listExtraScreens(state).find(({ name }) => name === screen)?.keepsTo ?? (isOccupied ? 'itself' : null)
 }
 
 /** What this tab keeps to while strangers are in its room. Whoever has entered a class, or a room with a name, has chosen to be taken along. */
-export const keepsTo = (state: LabState): ReturnType<typeof occupationOf> =>
-  isSomebodysHome(state.room.name) && state.room.tabs.some(({ browser }) => browser === 'other') ? occupationOf(state) : null
+export const findProtectedActivity = (state: LabState): ReturnType<typeof findActivity> =>
+  isSomebodysHome(state.room.name) && state.room.tabs.some(({ browser }) => browser === 'other') ? findActivity(state) : null
 
 /** Tells the room which browser this tab is in, and when it keeps out of what others start. */
-export function keepApart({ coordinator }: Tab): void {
-  coordinator.say({ browser: keptOrMade(browserStorage, keys.browser) })
-  let told: ReturnType<typeof keepsTo> = null
+export function publishActivity({ coordinator }: Tab): void {
+  coordinator.updateAbout({ browser: getOrCreate(browserStorage, keys.browser) })
+  let published: ReturnType<typeof findProtectedActivity> = null
   useLab.subscribe(() => {
-    const now = keepsTo(useLab.getState())
-    if (now === told) return
-    told = now
-    coordinator.say({ keepsTo: now })
+    const now = findProtectedActivity(useLab.getState())
+    if (now === published) return
+    published = now
+    coordinator.updateAbout({ keepsTo: now })
   })
 }
 
-function doingOf(state: LabState): Presence['doing'] {
+function describePresence(state: LabState): Presence['doing'] {
   const { screen, room, run, lesson } = state
-  if (screen === 'front' || room.locked || lesson || hasExtraBegun(state) || occupationOf(state)) return 'wants no company'
+  if (screen === 'front' || room.locked || lesson || hasExtraBegun(state) || findActivity(state)) return 'wants no company'
   return isActive(run) ? 'training' : 'waiting'
 }
 
 /** Tells the server what this tab is doing. A newcomer is told once who else is there; later the page does not change by itself. */
-export function keepAnnounced(address: URL, { room }: Tab): void {
-  const browser = keptOrMade(browserStorage, keys.browser)
-  const say = (doing: Presence['doing']) => announce(address, { tab: room.selfId, browser, room: useLab.getState().room.name, doing })
+export function announcePresence(address: URL, { room }: Tab): void {
+  const browser = getOrCreate(browserStorage, keys.browser)
+  const sendPresence = (doing: Presence['doing']) =>
+    announce(address, { tab: room.selfId, browser, room: useLab.getState().room.name, doing })
   const refresh = async () => {
-    const company = await say(doingOf(useLab.getState()))
-    useLab.setState((state) => ({ company: keepEqual(state.company, company) }))
+    const company = await sendPresence(describePresence(useLab.getState()))
+    useLab.setState((state) => ({ company: reuseIfEqual(state.company, company) }))
     return company
   }
   const join = async () => {
@@ -119,6 +126,6 @@ export function keepAnnounced(address: URL, { room }: Tab): void {
     addToLog('info', swarmTexts.company.offer(company), { label: swarmTexts.company.join, go: () => void join() })
   })
   setInterval(refresh, ANNOUNCE_EVERY_MS)
-  useLab.subscribe((state, before) => doingOf(state) !== doingOf(before) && void refresh())
-  window.addEventListener('pagehide', () => void say('leaving'))
+  useLab.subscribe((state, before) => describePresence(state) !== describePresence(before) && void refresh())
+  window.addEventListener('pagehide', () => void sendPresence('leaving'))
 }

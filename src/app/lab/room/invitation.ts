@@ -12,7 +12,7 @@ export interface Invitation {
  * @param address the server's address for other devices, if it has named one
  * @returns null if other devices cannot reach this page
  */
-export function invitationTo(page: URL, address: string | undefined): Invitation | null {
+export function createInvitation(page: URL, address: string | undefined): Invitation | null {
   const url = address === undefined ? new URL(page) : new URL(address)
   if (LOOPBACK.test(url.hostname)) return null
   url.search = page.search

@@ -1,34 +1,34 @@
 import { expect, it } from 'vitest'
 import { noFaults } from '../../../cluster/index.ts'
 import { memberOf, roomWith } from '../../base/state.fixture.ts'
-import { Actions } from '../actions.ts'
+import { createActions } from '../actions.ts'
 import { useLab } from '../store.ts'
-import { leaveFaultsToLeader, lockFor, rememberLock } from './lock.ts'
+import { forbidFaultsInLockedRoom, rememberLock, updateLessonLock } from './lock.ts'
 
 it('a lesson locks the room until it ends, unless somebody has locked or unlocked it', () => {
   const lesson = { id: 'x', code: null, step: 0, trial: 0 }
   const free = roomWith([])
   const taught = { ...free, lesson, locked: true }
-  expect(lockFor(lesson, free)).toBe(true)
-  expect(lockFor({ ...lesson, step: 1 }, taught)).toBeNull()
-  expect(lockFor(null, taught)).toBe(false)
-  expect(lockFor(null, taught), 'only once').toBeNull()
+  expect(updateLessonLock(lesson, free)).toBe(true)
+  expect(updateLessonLock({ ...lesson, step: 1 }, taught)).toBeNull()
+  expect(updateLessonLock(null, taught)).toBe(false)
+  expect(updateLessonLock(null, taught), 'only once').toBeNull()
 
-  expect(lockFor(lesson, { ...free, locked: true }), 'locked before').toBeNull()
-  expect(lockFor(null, taught)).toBeNull()
+  expect(updateLessonLock(lesson, { ...free, locked: true }), 'locked before').toBeNull()
+  expect(updateLessonLock(null, taught)).toBeNull()
 
   for (const locked of [false, true]) {
-    expect(lockFor(lesson, free)).toBe(true)
+    expect(updateLessonLock(lesson, free)).toBe(true)
     rememberLock(locked, taught)
-    expect(lockFor(null, { ...taught, locked }), 'changed in between').toBeNull()
+    expect(updateLessonLock(null, { ...taught, locked }), 'changed in between').toBeNull()
   }
 })
 
 it('the worker of a pupil in a locked room is left without trouble', () => {
   const posted: unknown[] = []
-  const actions = new Actions({} as never, {} as never, { post: (command) => void posted.push(command) }, async () => null)
+  const actions = createActions({} as never, {} as never, { post: (command) => void posted.push(command) }, async () => null)
   useLab.setState({ room: { ...roomWith([memberOf('a', 0, { self: false }), memberOf('b', 1, { self: true })]), locked: true } })
-  leaveFaultsToLeader(actions)
-  actions.misbehave({ ...noFaults, slowMs: 500 })
+  forbidFaultsInLockedRoom(actions)
+  actions.injectFaults({ ...noFaults, slowMs: 500 })
   expect(posted.at(-1)).toEqual({ type: 'faults', faults: noFaults })
 })

@@ -4,7 +4,7 @@ import { noFaults, type ShownLesson } from '../../../cluster/index.ts'
 import { isSomebodysHome } from '../../../p2p/index.ts'
 import { isSteered, type ShownRoom } from '../../base/state.ts'
 import { tabStorage } from '../../base/storage.ts'
-import type { LabActions } from '../actions.ts'
+import type { LabActions } from '../action-types.ts'
 import { useLab } from '../store.ts'
 
 /** Storage key of the class that this tab has locked. If it reloads while nobody else is there, the room begins anew, and is locked again. */
@@ -25,7 +25,10 @@ export function rememberLock(locked: boolean, { name }: ShownRoom): void {
  * @param next the lesson that all tabs see from now on; null for none
  * @returns whether the room must be locked or unlocked for that; null if it stays as it is
  */
-export function lockFor(next: ShownLesson | null, { name, lesson, locked }: Pick<ShownRoom, 'name' | 'lesson' | 'locked'>): boolean | null {
+export function updateLessonLock(
+  next: ShownLesson | null,
+  { name, lesson, locked }: Pick<ShownRoom, 'name' | 'lesson' | 'locked'>,
+): boolean | null {
   if (next && !lesson && !locked) {
     tabStorage.setItem(LESSON_KEY, name)
     return true
@@ -35,6 +38,8 @@ export function lockFor(next: ShownLesson | null, { name, lesson, locked }: Pick
   return false
 }
 
-/** In a locked room, only its host may make a worker misbehave. */
-export const leaveFaultsToLeader = ({ misbehave }: Pick<LabActions, 'misbehave'>) =>
-  useLab.subscribe(({ room, faults }) => faults !== noFaults && isSteered(room) && misbehave(noFaults))
+/** In a locked room, only the host may inject faults. */
+export const forbidFaultsInLockedRoom = ({ injectFaults }: Pick<LabActions, 'injectFaults'>) =>
+  useLab.subscribe(({ room, faults }) => {
+    if (faults !== noFaults && isSteered(room)) injectFaults(noFaults)
+  })

@@ -1,7 +1,7 @@
 import type { Tab } from '../../../cluster/index.ts'
 import { atMostEvery } from '../../base/at-most-every.ts'
 import { addToLog, useLab } from '../store.ts'
-import { keepEqual, linkView, roomView } from './room-view.ts'
+import { buildLinkView, buildRoomView, reuseIfEqual } from './room-view.ts'
 
 const SHOW_EVERY_MS = 50
 
@@ -9,15 +9,15 @@ const SHOW_EVERY_MS = 50
 export const canReachOthers = typeof RTCPeerConnection === 'function'
 
 /** Keeps the state of the room in the store up to date. */
-export function keepRoomOnScreen({ room, coordinator }: Tab, place: Parameters<typeof roomView>[2]): void {
+export function syncRoomToStore({ room, coordinator }: Tab, address: Parameters<typeof buildRoomView>[2]): void {
   const showNow = () => {
-    const view = roomView(room.getState(), coordinator.getState(), place)
-    useLab.setState(({ room: before }) => ({ room: keepEqual(before, view) }))
+    const view = buildRoomView(room.getState(), coordinator.getState(), address)
+    useLab.setState(({ room: before }) => ({ room: reuseIfEqual(before, view) }))
   }
   const show = atMostEvery(SHOW_EVERY_MS, showNow)
-  let shown = urgentOf(coordinator)
+  let shown = serializeUrgentState(coordinator)
   coordinator.subscribe(() => {
-    const urgent = urgentOf(coordinator)
+    const urgent = serializeUrgentState(coordinator)
     if (urgent !== shown) showNow()
     shown = urgent
     show()
@@ -31,12 +31,12 @@ export function keepRoomOnScreen({ room, coordinator }: Tab, place: Parameters<t
  * What is shown at once: the phase, which needs the workers' current backends, and what the host decides with a click, because a checkbox would
  * otherwise jump back for a moment.
  */
-function urgentOf(coordinator: Tab['coordinator']): string {
+function serializeUrgentState(coordinator: Tab['coordinator']): string {
   const { run, assignment, latecomers } = coordinator.getState()
   return JSON.stringify([run?.phase, assignment, latecomers])
 }
 
 export function showLinks(tab: Tab): void {
-  const links = linkView(tab.links())
-  useLab.setState((before) => ({ links: keepEqual(before.links, links) }))
+  const links = buildLinkView(tab.links())
+  useLab.setState((before) => ({ links: reuseIfEqual(before.links, links) }))
 }

@@ -94,7 +94,10 @@ export const swarmTexts = {
     title: 'Inject faults into this tab',
     help: 'See how the swarm copes with a slow or badly connected worker. Runs take longer, but the results stay the same.',
     slow: 'Each gradient takes',
-    slowBy: (ms: number) => (ms === 0 ? 'no extra time' : ms < 1_000 ? `${ms} ms longer` : `${ms / 1_000} s longer`),
+    slowBy: (ms: number) => {
+      if (ms === 0) return 'no extra time'
+      return ms < 1_000 ? `${ms} ms longer` : `${ms / 1_000} s longer`
+    },
     loss: 'Messages it sends',
     lossRate: (rate: number) => (rate === 0 ? 'all arrive' : `${100 * rate} % get lost, and are sent again`),
     on: 'Faults are injected into this tab.',

@@ -17,15 +17,15 @@ import { inThread } from '../threads/job-thread.ts'
 import { runTexts } from './texts.ts'
 
 /** Data sets in this browser's own storage. They can be used even if the server lacks them. */
-const own = new Map<string, DatasetStatus>()
-let fromServer: Record<string, DatasetStatus> = {}
+const localStatuses = new Map<string, DatasetStatus>()
+let serverStatuses: Record<string, DatasetStatus> = {}
 let server: ReturnType<typeof followDatasets> | undefined
 
 /** Keeps the state of data sets in the store up to date, both the server's and this browser's. Returns a function that stops it. */
 export function watchDatasets(base: URL): () => void {
   listOpfsDatasets().then((names) => {
     for (const name of names)
-      setOwn(name, {
+      setLocalStatus(name, {
         title: isFormatName(name) ? datasetFormats[name].title : name,
         state: 'ready',
         fraction: 1,
@@ -34,13 +34,13 @@ export function watchDatasets(base: URL): () => void {
   })
   server = followDatasets(base, (statuses) => {
     for (const [name, status] of Object.entries(statuses)) {
-      if (status.state === 'ready' && fromServer[name]?.state === 'preparing') addToLog('info', `${status.title} is ready.`)
+      if (status.state === 'ready' && serverStatuses[name]?.state === 'preparing') addToLog('info', `${status.title} is ready.`)
       // Nobody may have asked for CIFAR-10. Where it is missed, the start page and the form say why.
-      if (status.state === 'unavailable' && fromServer[name]?.state === 'preparing')
+      if (status.state === 'unavailable' && serverStatuses[name]?.state === 'preparing')
         addToLog(name === 'cifar10' ? 'info' : 'warning', status.message)
     }
-    fromServer = statuses
-    show()
+    serverStatuses = statuses
+    publishStatuses()
   })
   return server.stop
 }
@@ -52,7 +52,7 @@ export async function requestDataset(name: string): Promise<void> {
 
 /** Resolves when the server has the backbone, or cannot get it. A run that began earlier would give up on its workers during a slow download. */
 export async function waitForBackbone(): Promise<void> {
-  const state = () => fromServer[backbone.folder]?.state
+  const state = () => serverStatuses[backbone.folder]?.state
   if (state() === 'on-demand') await requestDataset(backbone.folder)
   if (state() !== 'preparing') return
   addToLog('warning', runTexts.waitsForBackbone)
@@ -66,12 +66,12 @@ export async function waitForBackbone(): Promise<void> {
 }
 
 /** Whether other devices can get a data set too. */
-export const isServed = (name: string): boolean => fromServer[name]?.state === 'ready'
+export const isServed = (name: string): boolean => serverStatuses[name]?.state === 'ready'
 
 /** IDX files that wait until all four of their data set are there. */
-const waiting = new Map<string, File[]>()
+const pendingIdxFiles = new Map<string, File[]>()
 /** The last notice that asked for the others. */
-let request = ''
+let missingFilesNotice = ''
 
 /**
  * Prepares official files in this browser, with their progress on screen: an archive, a folder of CIFAR, or the four IDX files of a data set, which
@@ -87,7 +87,7 @@ export async function prepareFiles(files: readonly File[]): Promise<void> {
     const batches = cifarFilesAmong(files)
     return prepare(batches.length > 0 ? batches : files.slice(0, 1))
   }
-  useLab.setState(({ notice }) => ({ notice: notice?.text === request ? null : notice }))
+  useLab.setState(({ notice }) => ({ notice: notice?.text === missingFilesNotice ? null : notice }))
   const failures: unknown[] = []
   for (const [set, own] of bySet) await prepareIdxFiles(set, own).catch((error) => failures.push(error))
   if (failures.length > 0) throw failures[0]
@@ -97,15 +97,15 @@ export async function prepareFiles(files: readonly File[]): Promise<void> {
 async function prepareIdxFiles(set: string, files: readonly File[]): Promise<void> {
   // A file that comes again replaces the earlier one, because that may have been refused.
   const names = files.map(({ name }) => idxFileName(name))
-  const all = [...(waiting.get(set) ?? []).filter(({ name }) => !names.includes(idxFileName(name))), ...files]
-  waiting.set(set, all)
+  const all = [...(pendingIdxFiles.get(set) ?? []).filter(({ name }) => !names.includes(idxFileName(name))), ...files]
+  pendingIdxFiles.set(set, all)
   const missing = missingIdxFiles(all)
   if (missing.length > 0) {
-    request = runTexts.stillMissing(missing)
-    return addToLog('warning', request)
+    missingFilesNotice = runTexts.stillMissing(missing)
+    return addToLog('warning', missingFilesNotice)
   }
   await prepare(all)
-  waiting.delete(set)
+  pendingIdxFiles.delete(set)
 }
 
 async function prepare(files: readonly File[]): Promise<void> {
@@ -113,14 +113,14 @@ async function prepare(files: readonly File[]): Promise<void> {
   const chosen = plannedIn(useLab.getState().draft).dataset
   const show = ({ format, stage, fraction }: OpfsProgress) => {
     known = format
-    setOwn(format.name, { title: format.title, state: 'preparing', fraction, message: stages[stage] })
+    setLocalStatus(format.name, { title: format.title, state: 'preparing', fraction, message: stages[stage] })
   }
   // A page that the browser keeps for going back would keep the half-written data set from later pages.
   const left = new AbortController()
   window.addEventListener('pagehide', () => left.abort(), { once: true })
   try {
     const manifest = await inThread((jobs) => jobs.prepareDataset(files, chosen, proxy(show)), left.signal)
-    setOwn(manifest.name, { title: manifest.title, state: 'ready', fraction: 1, message: 'prepared in this browser' })
+    setLocalStatus(manifest.name, { title: manifest.title, state: 'ready', fraction: 1, message: 'prepared in this browser' })
     addToLog('info', `${manifest.title} is ready in this browser; other tabs of this browser have it too.`)
     // Only EMNIST comes in a ZIP file.
     if (/\.zip$/i.test(files[0].name) && manifest.name !== chosen) addToLog('info', runTexts.moreInArchive)
@@ -128,7 +128,7 @@ async function prepare(files: readonly File[]): Promise<void> {
     const message = messageOf(error)
     // TypeScript does not see that the callback assigns it.
     const format = known as OpfsProgress['format'] | null
-    if (format) setOwn(format.name, { title: format.title, state: 'unavailable', fraction: 0, message })
+    if (format) setLocalStatus(format.name, { title: format.title, state: 'unavailable', fraction: 0, message })
     addToLog('error', message)
     throw error
   }
@@ -136,13 +136,13 @@ async function prepare(files: readonly File[]): Promise<void> {
 
 const stages = { check: 'checking the files', unpack: 'unpacking', convert: 'converting', store: 'storing' }
 
-function setOwn(name: string, status: DatasetStatus): void {
-  own.set(name, status)
-  show()
+function setLocalStatus(name: string, status: DatasetStatus): void {
+  localStatuses.set(name, status)
+  publishStatuses()
 }
 
-function show(): void {
-  const shown = { ...fromServer }
-  for (const [name, status] of own) if (shown[name]?.state !== 'ready') shown[name] = status
+function publishStatuses(): void {
+  const shown = { ...serverStatuses }
+  for (const [name, status] of localStatuses) if (shown[name]?.state !== 'ready') shown[name] = status
   useLab.setState({ datasets: shown })
 }

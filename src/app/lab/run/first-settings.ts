@@ -11,14 +11,14 @@ import { useLab } from '../store.ts'
 const WORKERS = '6'
 
 /** The form's settings while nobody has chosen any. */
-let greeting: Draft = { workers: WORKERS }
-let hasGreeted = false
+let initialDraft: Draft = { workers: WORKERS }
+let hasSimulatedByDefault = false
 
-export const isGreeting = (draft: Draft): boolean => draft === greeting
+export const isInitialDraft = (draft: Draft): boolean => draft === initialDraft
 
 /** Begins with the settings of an earlier run. */
-export function greetWith(config: RunConfig): void {
-  greeting = { ...draftFor(config), workers: config.workers > 1 ? String(config.workers) : WORKERS }
+export function setInitialSettings(config: RunConfig): void {
+  initialDraft = { ...draftFor(config), workers: config.workers > 1 ? String(config.workers) : WORKERS }
 }
 
 /**
@@ -26,12 +26,12 @@ export function greetWith(config: RunConfig): void {
  * simulate. A stranger's tab has that effect only while the form is untouched.
  */
 export function simulateWhileAlone(): void {
-  hasGreeted = true
-  useLab.setState({ simulated: true, draft: greeting })
+  hasSimulatedByDefault = true
+  useLab.setState({ simulated: true, draft: initialDraft })
   stopWaiting()
   stopWaiting = useLab.subscribe(({ simulated, draft, lesson, room, run }) => {
-    if (!simulated || lesson || draft.workers !== greeting.workers) return stopWaiting()
-    const hasCompany = room.tabs.some(({ self, browser }) => !self && (browser === 'this' || (isGreeting(draft) && !isOwnRun(run))))
+    if (!simulated || lesson || draft.workers !== initialDraft.workers) return stopWaiting()
+    const hasCompany = room.tabs.some(({ self, browser }) => !self && (browser === 'this' || (isInitialDraft(draft) && !isOwnRun(run))))
     if (!hasCompany || isActive(run)) return
     stopWaiting()
     const { workers: _, ...others } = draft
@@ -45,7 +45,7 @@ const isOwnRun = (run: ShownRun | null) => run !== null && run.phase !== 'replay
 
 /** Puts the settings into the form with which this page began, if its address asked for nothing else. */
 export function restoreDefaults(): void {
-  if (hasGreeted && useLab.getState().room.tabs.length <= 1) simulateWhileAlone()
+  if (hasSimulatedByDefault && useLab.getState().room.tabs.length <= 1) simulateWhileAlone()
   else useLab.setState({ draft: {}, simulated: !canReachOthers })
 }
 

@@ -6,11 +6,11 @@ import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { useLab } from '../store.ts'
 
 /** Drawing takes CPU time from the training workers. The browser needs about three times as much again as is measured here. */
-const LIVE = { shortestPauseMs: 250, longestPauseMs: 2_000, rest: 60 }
+const LIVE = { shortestPauseMs: 250, longestPauseMs: 2_000, pausePerDrawingMs: 60 }
 /** A recording has the CPU to itself, and must follow the slider. Slow devices draw it less often, so that the page still answers. */
-const REPLAY = { shortestPauseMs: 100, longestPauseMs: 500, rest: 5 }
+const REPLAY = { shortestPauseMs: 100, longestPauseMs: 500, pausePerDrawingMs: 5 }
 /** The example for first visitors plays while the page is still opening, so it leaves most of the time to that. */
-const EXAMPLE = { shortestPauseMs: 250, longestPauseMs: 1_000, rest: 20 }
+const EXAMPLE = { shortestPauseMs: 250, longestPauseMs: 1_000, pausePerDrawingMs: 20 }
 /** If drawing takes longer than this, it continues in the next frame, so that the page stays responsive. */
 const FRAME_MS = 20
 
@@ -20,20 +20,20 @@ interface Snapshot {
 }
 
 /** The default revision, which changes with every event. */
-const allOf = (metrics: MetricsStore) => metrics.takenCount
+const countAllEvents = (metrics: MetricsStore) => metrics.takenCount
 
 /** The metrics of the run for one panel, which is drawn again when its revision has changed. */
-export function useLiveMetrics(revisionOf: (metrics: MetricsStore) => number = allOf): Snapshot {
+export function useLiveMetrics(revisionOf: (metrics: MetricsStore) => number = countAllEvents): Snapshot {
   const [snapshot, setSnapshot] = useState(() => takeSnapshot(revisionOf))
   useEffect(() => {
-    const draw = () => setSnapshot((before) => keepEqual(before, takeSnapshot(revisionOf)))
+    const draw = () => setSnapshot((before) => reuseSnapshot(before, takeSnapshot(revisionOf)))
     const stop = useLab.subscribe((state, before) => {
       if (state.metricsVersion !== before.metricsVersion || state.metrics !== before.metrics) drawSoon(draw)
     })
     // Metrics may have arrived between the first drawing and this subscription.
     drawSoon(draw)
     return () => {
-      waiting.delete(draw)
+      pendingDraws.delete(draw)
       stop()
     }
   }, [revisionOf])
@@ -43,18 +43,19 @@ export function useLiveMetrics(revisionOf: (metrics: MetricsStore) => number = a
 /**
  * Panels that need drawing. They are drawn together, because the browser's own work depends on the number of frames, hardly on what changes in them.
  */
-const waiting = new Set<() => void>()
+const pendingDraws = new Set<() => void>()
 let pause: ReturnType<typeof setTimeout> | null = null
 let frameRequested = false
 let endedAtMs = Number.NEGATIVE_INFINITY
 let tookMs = 0
 
 function drawSoon(draw: () => void): void {
-  waiting.add(draw)
+  pendingDraws.add(draw)
   if (pause !== null || frameRequested) return
   const { replay } = useLab.getState()
-  const { shortestPauseMs, longestPauseMs, rest } = replay ? (replay.example ? EXAMPLE : REPLAY) : LIVE
-  const pauseMs = Math.min(longestPauseMs, Math.max(shortestPauseMs, rest * tookMs))
+  const replayPace = replay?.example ? EXAMPLE : REPLAY
+  const { shortestPauseMs, longestPauseMs, pausePerDrawingMs } = replay ? replayPace : LIVE
+  const pauseMs = Math.min(longestPauseMs, Math.max(shortestPauseMs, pausePerDrawingMs * tookMs))
   tookMs = 0
   pause = setTimeout(drawNext, endedAtMs + pauseMs - performance.now())
 }
@@ -72,14 +73,14 @@ export function drawNext(): void {
 function drawWaiting(): void {
   frameRequested = false
   const startMs = performance.now()
-  for (const draw of waiting) {
-    waiting.delete(draw)
+  for (const draw of pendingDraws) {
+    pendingDraws.delete(draw)
     flushSync(draw)
     if (performance.now() - startMs > FRAME_MS) break
   }
   endedAtMs = performance.now()
   tookMs += endedAtMs - startMs
-  if (waiting.size > 0) drawNext()
+  if (pendingDraws.size > 0) drawNext()
 }
 
 function takeSnapshot(revisionOf: (metrics: MetricsStore) => number): Snapshot {
@@ -87,7 +88,8 @@ function takeSnapshot(revisionOf: (metrics: MetricsStore) => number): Snapshot {
   return { metrics, revision: revisionOf(metrics) }
 }
 
-const keepEqual = (before: Snapshot, now: Snapshot) => (before.metrics === now.metrics && before.revision === now.revision ? before : now)
+const reuseSnapshot = (before: Snapshot, now: Snapshot) =>
+  before.metrics === now.metrics && before.revision === now.revision ? before : now
 
 /**
  * Returns a function that says how fast the run on screen trains. For text, it counts characters, because an image of such a run is a stretch that
@@ -113,11 +115,11 @@ export function useStaleSeconds(): number | null {
     // Nobody knows yet how long a round of its clients takes.
     if (hasClients(run.config) && metrics.isEmpty) return null
     const silentMs = nowMs - lastNewsMs
-    return silentMs > STALE_MS + STALE_STEPS * stepMs(metrics) ? Math.floor(silentMs / 1_000) : null
+    return silentMs > STALE_MS + STALE_STEPS * findSlowestStepMs(metrics) ? Math.floor(silentMs / 1_000) : null
   })
 }
 
 /** Milliseconds that the slowest worker needed for its last step. */
-function stepMs(metrics: MetricsStore): number {
+function findSlowestStepMs(metrics: MetricsStore): number {
   return Math.max(0, ...metrics.ranked().map(({ steps }) => (steps.length > 0 ? steps.last('computeMs') + steps.last('exchangeMs') : 0)))
 }

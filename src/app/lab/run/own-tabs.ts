@@ -4,7 +4,7 @@
  */
 
 import { isActive, isSteered, type ShownRoom } from '../../base/state.ts'
-import { type LabState, untilLab, useLab } from '../store.ts'
+import { type LabState, useLab, waitForState } from '../store.ts'
 import { isRace } from './race.ts'
 import type { SimulatedRun } from './simulated-run.ts'
 
@@ -14,28 +14,28 @@ const CHANNEL = 'tabswarm-stop-simulating'
 const STOP_LIMIT_MS = 60_000
 
 /** The other tabs of this browser in the room. */
-export const ownTabs = (room: ShownRoom) => room.tabs.filter(({ self, browser }) => !self && browser === 'this')
+export const listSiblingTabs = (room: ShownRoom) => room.tabs.filter(({ self, browser }) => !self && browser === 'this')
 
 /** Whether a simulation, under way or planned, keeps tabs of this browser from training together. */
 export function isKeptApart({ room, run, simulated, lesson }: Pick<LabState, 'room' | 'run' | 'simulated' | 'lesson'>): boolean {
-  const others = ownTabs(room)
+  const others = listSiblingTabs(room)
   const isRoomTraining = isActive(run) && run.simulation === null
   if (others.length === 0 || lesson || isSteered(room) || isRoomTraining) return false
   return simulated || others.some(({ busy }) => busy)
 }
 
 /** Stops the simulated runs of this browser's tabs in the room, and resolves when they are free, or when that takes too long. */
-export function freeOwnTabs(): Promise<void> {
+export function stopSiblingSimulations(): Promise<void> {
   const busyTabs = ({ room }: LabState) => room.tabs.filter(({ self, browser, busy }) => busy && (self || browser === 'this'))
   // The listener of this page has a channel of its own, so it hears this too.
   const channel = new BroadcastChannel(CHANNEL)
   channel.postMessage(busyTabs(useLab.getState()).map(({ id }) => id))
   channel.close()
-  return untilLab((state) => busyTabs(state).length === 0, AbortSignal.timeout(STOP_LIMIT_MS))
+  return waitForState((state) => busyTabs(state).length === 0, AbortSignal.timeout(STOP_LIMIT_MS))
 }
 
 /** Lets the simulated run of this page give way to the other tabs of its browser. */
-export function giveWayToOwnTabs(simulation: SimulatedRun): void {
+export function yieldToSiblingTabs(simulation: SimulatedRun): void {
   new BroadcastChannel(CHANNEL).onmessage = ({ data: ids }: MessageEvent<string[]>) => {
     const self = useLab.getState().room.tabs.find((tab) => tab.self)
     if (self && ids.includes(self.id) && simulation.active) simulation.stop()
@@ -44,7 +44,7 @@ export function giveWayToOwnTabs(simulation: SimulatedRun): void {
   useLab.subscribe(({ room, run }, before) => {
     const race = simulation.getState()
     if (!race || race.id !== run?.id) return
-    if (ownTabs(room).length > ownTabs(before.room).length && isRace(race.config)) {
+    if (listSiblingTabs(room).length > listSiblingTabs(before.room).length && isRace(race.config)) {
       givenUp = race.id
       if (simulation.active) return simulation.stop()
     }

@@ -13,7 +13,7 @@ import {
   userDataOf,
 } from '../../../engine/index.ts'
 import { useLab } from '../store.ts'
-import { checkRun, tabWorkers } from './check-run.ts'
+import { checkRun, countTabWorkers } from './check-run.ts'
 
 type DatasetName = RunConfig['dataset']
 
@@ -40,16 +40,16 @@ const choiceFields = [
 ] as const
 export type PlannedPartition = Pick<RunConfig, (typeof choiceFields)[number]>
 
-export const partitionChoiceOf = (config: RunConfig): PlannedPartition =>
+export const getPartitionChoice = (config: RunConfig): PlannedPartition =>
   Object.fromEntries(choiceFields.map((name) => [name, config[name]])) as PlannedPartition
 
 /** The partition that the form describes for the next run; null while the form is invalid. */
 export function usePlannedPartition(): PlannedPartition | null {
   const draft = useLab((state) => state.draft)
-  const workers = useLab(tabWorkers)
+  const workers = useLab(countTabWorkers)
   return useMemo(() => {
     const { config } = checkRun(draft, workers)
-    return config && partitionChoiceOf(config)
+    return config && getPartitionChoice(config)
   }, [draft, workers])
 }
 
@@ -73,7 +73,7 @@ export function usePlannedShards(choice: PlannedPartition | null): PlannedShards
     let isCurrent = true
     const show = (shards: PlannedShards) => isCurrent && setPlanned(shards)
     // Workers keep their own pictures and texts, so there is no partition.
-    if (partition && !userDataOf(partition)) shardsOf(partition).then(show)
+    if (partition && !userDataOf(partition)) planShards(partition).then(show)
     else show(unknown)
     return () => {
       isCurrent = false
@@ -87,11 +87,11 @@ let latestPlan: { key: string; getPartition(): ReturnType<typeof partitionOf> } 
 /** Several views show the same partition. They share one draw, which can take half a second. */
 function planPartition(dataset: Dataset, choice: PlannedPartition) {
   const key = JSON.stringify(choice)
-  if (latestPlan?.key !== key) latestPlan = { key, getPartition: fetchedOnce(() => partitionOf(dataset, choice)) }
+  if (latestPlan?.key !== key) latestPlan = { key, getPartition: fetchOnce(() => partitionOf(dataset, choice)) }
   return latestPlan.getPartition()
 }
 
-async function shardsOf(choice: PlannedPartition): Promise<PlannedShards> {
+async function planShards(choice: PlannedPartition): Promise<PlannedShards> {
   try {
     const { counts } = await planPartition(await openDataset(choice.dataset), choice)
     return { shards: counts, problem: null }
@@ -106,10 +106,10 @@ async function shardsOf(choice: PlannedPartition): Promise<PlannedShards> {
 export const MAX_SAMPLES = 3
 
 /** How many images are shown where a worker has this share of the largest number in the table: the more it has, the more. */
-export const samplesFor = (share: number) => (share > 0 ? Math.max(1, Math.round(MAX_SAMPLES * share)) : 0)
+export const countSamples = (share: number) => (share > 0 ? Math.max(1, Math.round(MAX_SAMPLES * share)) : 0)
 
 /** How many images of each class stand for a worker's shard: each goes to the class that is still the most underrepresented. */
-export function shownOf(counts: readonly number[], total: number): number[] {
+export function apportionSamples(counts: readonly number[], total: number): number[] {
   const shown = counts.map(() => 0)
   for (let i = 0; i < total; i++) {
     const owed = counts.map((count, label) => count / (shown[label] + 1))
@@ -119,14 +119,14 @@ export function shownOf(counts: readonly number[], total: number): number[] {
 }
 
 /** Those images of each worker's shard that are shown, as `images[rank][class]`. @param total of each worker; by default, some of every class */
-export async function sampledShards(choice: PlannedPartition, total?: number): Promise<Uint8Array[][][]> {
+export async function sampleShards(choice: PlannedPartition, total?: number): Promise<Uint8Array[][][]> {
   const dataset = await openDataset(choice.dataset)
   const partition = await planPartition(dataset, choice)
   const { imageShape } = dataset.manifest
   const largest = Math.max(1, ...partition.counts.flat())
   return Promise.all(
     partition.counts.map(async (counts, rank) => {
-      const shown = total ? shownOf(counts, total) : counts.map((count) => samplesFor(count / largest))
+      const shown = total ? apportionSamples(counts, total) : counts.map((count) => countSamples(count / largest))
       const images = await loadShardSample(dataset, partition, rank, (label) => shown[label])
       return images.map((some) => some.map((image) => shifted(image, imageShape, choice.shift, { rank, workers: choice.workers })))
     }),
@@ -134,7 +134,7 @@ export async function sampledShards(choice: PlannedPartition, total?: number): P
 }
 
 /** Some words of each worker, by rank, from the middle of what it has of its main author. All speeches begin with the same salutation. */
-export async function sampledTexts(choice: PlannedPartition): Promise<string[]> {
+export async function sampleTexts(choice: PlannedPartition): Promise<string[]> {
   const dataset = await openDataset(choice.dataset)
   const partition = await planPartition(dataset, choice)
   const pieces = partition.pieces.map((own) =>
@@ -146,13 +146,13 @@ export async function sampledTexts(choice: PlannedPartition): Promise<string[]> 
   return Promise.all(
     pieces.map(async (_, rank) => {
       const [passage] = (await loadShardSample(dataset, { ...partition, pieces }, rank, () => 1)).flat()
-      return wholeWords(textOf(passage))
+      return trimPartialWords(textOf(passage))
     }),
   )
 }
 
 /** Leaves out the words that the ends of a passage cut in two. */
-const wholeWords = (passage: string) => passage.replace(/^\S*\s+|\s+\S*$/g, '')
+const trimPartialWords = (passage: string) => passage.replace(/^\S*\s+|\s+\S*$/g, '')
 
 /** Data sets by name. Record numbers, and owners where a partition needs them, are fetched only once. */
 const opened = new Map<DatasetName, Promise<Dataset>>()
@@ -163,7 +163,7 @@ function openDataset(name: DatasetName): Promise<Dataset> {
   const opening = (name === 'shapes10' ? Promise.resolve(shapes10) : browserDatasets(new URL('datasets/', location.href).href)(name)).then(
     async (dataset) => {
       const records = await dataset.trainRecords()
-      return { ...dataset, trainRecords: async () => records, trainOwners: dataset.trainOwners && fetchedOnce(dataset.trainOwners) }
+      return { ...dataset, trainRecords: async () => records, trainOwners: dataset.trainOwners && fetchOnce(dataset.trainOwners) }
     },
   )
   opened.set(name, opening)
@@ -173,7 +173,7 @@ function openDataset(name: DatasetName): Promise<Dataset> {
 }
 
 /** Calls `fetch` again only after a failure. */
-function fetchedOnce<Value>(fetch: () => Promise<Value>): () => Promise<Value> {
+function fetchOnce<Value>(fetch: () => Promise<Value>): () => Promise<Value> {
   let fetched: Promise<Value> | null = null
   return () => {
     fetched ??= fetch().catch((error: unknown) => {

@@ -24,7 +24,7 @@ export const ALPHAS = [100, 1, 0.4, 0.15, 0.05] as const
 
 const WORKERS = 6
 
-export const raceConfig = (alpha: number, isTogether: boolean): RunConfig =>
+export const createRaceConfig = (alpha: number, isTogether: boolean): RunConfig =>
   parseRunConfig({
     dataset: 'shapes10',
     workers: WORKERS,
@@ -41,10 +41,10 @@ export const raceConfig = (alpha: number, isTogether: boolean): RunConfig =>
   })
 
 /** Where the slider is for a run of this screen; null for any other run. */
-export function positionOf(config: RunConfig): number | null {
-  const position = ALPHAS.findIndex((alpha) => isSameConfig(raceConfig(alpha, true), config))
+export function findSliderPosition(config: RunConfig): number | null {
+  const position = ALPHAS.findIndex((alpha) => isSameConfig(createRaceConfig(alpha, true), config))
   return position < 0 ? null : position
 }
 
 /** Whether a run is that of the first screen, whose settings nobody has chosen. */
-export const isRace = (config: RunConfig): boolean => positionOf(config) !== null
+export const isRace = (config: RunConfig): boolean => findSliderPosition(config) !== null

@@ -1,4 +1,4 @@
-import { keepsOut, type RunCoordinator, type RunState, watchForWarnings } from '../../../cluster/index.ts'
+import { declinesRun, type RunCoordinator, type RunState, watchForWarnings } from '../../../cluster/index.ts'
 import {
   beforeMeasuring,
   isSameConfig,
@@ -13,11 +13,11 @@ import { isActive, type ShownRun } from '../../base/state.ts'
 import { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { compareWithNext } from '../past-runs/compare.ts'
 import { leaveReplay } from '../past-runs/replay.ts'
-import { takeInsight } from '../predictions/insight-store.ts'
-import { keepsTo } from '../room/home.ts'
-import { keepEqual } from '../room/room-view.ts'
+import { addInsight } from '../predictions/insight-store.ts'
+import { findProtectedActivity } from '../room/home.ts'
+import { reuseIfEqual } from '../room/room-view.ts'
 import { swarmTexts } from '../room/texts.ts'
-import { addToLog, screensOf, useLab } from '../store.ts'
+import { addToLog, listExtraScreens, useLab } from '../store.ts'
 import { checkRun, withWorkers } from './check-run.ts'
 import { drawNext } from './live-metrics.ts'
 import { isRace } from './race.ts'
@@ -28,19 +28,19 @@ import type { SimulatedRun } from './simulated-run.ts'
  * screen until a run begins.
  * @param onPhase is called after another phase has been shown
  */
-export function keepRunOnScreen(coordinator: RunCoordinator, simulated: SimulatedRun, onPhase: () => void): void {
+export function syncRunToStore(coordinator: RunCoordinator, simulated: SimulatedRun, onPhase: () => void): void {
   const show = (view: RunState | null) => {
     if (useLab.getState().replay) {
-      if (!isActive(view)) return showLater(view)
+      if (!isActive(view)) return showAfterReplay(view)
       leaveReplay()
     }
     const before = useLab.getState().run
-    const run = keepEqual(before, view && { ...view, notes: view.id === before?.id ? before.notes : showInForm(view) })
+    const run = reuseIfEqual(before, view && { ...view, notes: view.id === before?.id ? before.notes : showInForm(view) })
     if (run === before) return
     if (run?.id !== before?.id) {
       if (run && before) compareWithNext(before, useLab.getState().metrics)
       useLab.setState({ metrics: new MetricsStore(), metricsVersion: 0 })
-      if (isActive(run)) showItsScreen(run)
+      if (isActive(run)) showScreenOfRun(run)
     }
     useLab.setState({ run })
     if (run && run.phase !== before?.phase) {
@@ -53,9 +53,9 @@ export function keepRunOnScreen(coordinator: RunCoordinator, simulated: Simulate
   let ignored: string | null = null
   const showsRoom = () => !simulated.getState() && ignored === null
   simulated.listen({
-    onState: (state) => show(state ?? (ignored === null ? runOfRoom(coordinator) : null)),
-    onMetrics: takeMetrics,
-    onInsight: takeInsight,
+    onState: (state) => show(state ?? (ignored === null ? findRoomRun(coordinator) : null)),
+    onMetrics: addMetrics,
+    onInsight: addInsight,
   })
   let lastOfRoom: string | null = null
   coordinator.subscribe(({ run, participates }) => {
@@ -64,36 +64,36 @@ export function keepRunOnScreen(coordinator: RunCoordinator, simulated: Simulate
     lastOfRoom = run?.id ?? null
     const state = useLab.getState()
     if (!run || run.workers.some(({ id }) => state.room.tabs.some((tab) => tab.self && tab.id === id))) ignored = null
-    else if (begins) ignored = keepsOut({ keepsTo: keepsTo(state) }, run.config.dataset) ? run.id : null
+    else if (begins) ignored = declinesRun({ keepsTo: findProtectedActivity(state) }, run.config.dataset) ? run.id : null
     if (ignored !== null) return
     // In a locked room, the host's run takes this tab along, whatever it was doing.
     if (begins || (isTraining && participates)) simulated.forget(participates || undefined)
-    if (showsRoom()) show(runOfRoom(coordinator))
+    if (showsRoom()) show(findRoomRun(coordinator))
   })
   coordinator.onMetrics((events) => {
-    if (showsRoom()) takeMetrics(events)
+    if (showsRoom()) addMetrics(events)
   })
   coordinator.onHistory((events) => {
-    if (showsRoom()) takeHistory(events)
+    if (showsRoom()) addHistory(events)
   })
 }
 
 /** Takes this tab along when somebody starts another activity, wherever in the page it is. */
-function showItsScreen({ config, simulation }: ShownRun): void {
-  const own = screenFor(config)
+function showScreenOfRun({ config, simulation }: ShownRun): void {
+  const own = findExtraScreen(config)
   if (simulation || own?.hasOwnSettings) return
   if (own) return useLab.setState(({ screen }) => (screen === 'dashboard' ? {} : { screen: own.name }))
   useLab.setState(({ view, screen }) => {
-    const wasSimple = screensOf().some(({ name, hasOwnSettings }) => name === screen && hasOwnSettings)
+    const wasSimple = listExtraScreens().some(({ name, hasOwnSettings }) => name === screen && hasOwnSettings)
     return { screen: 'dashboard', view: wasSimple && modalityOf(config).showsEachModel ? 'predictions' : view }
   })
 }
 
 /** The screen of an extra on which such a run is followed; undefined for the dashboard. */
-const screenFor = (config: RunConfig) => screensOf().find(({ follows }) => follows?.(config))
+const findExtraScreen = (config: RunConfig) => listExtraScreens().find(({ follows }) => follows?.(config))
 
 /** The room's run. Null if it ended before this tab came, because this tab has no metrics of it. */
-function runOfRoom(coordinator: RunCoordinator): RunState | null {
+function findRoomRun(coordinator: RunCoordinator): RunState | null {
   const view = coordinator.getState().run
   const { room, run } = useLab.getState()
   const active: boolean = isActive(view)
@@ -103,7 +103,7 @@ function runOfRoom(coordinator: RunCoordinator): RunState | null {
 }
 
 /** Replaces the run that returns to the screen after the recording. */
-function showLater(view: RunState | null): void {
+function showAfterReplay(view: RunState | null): void {
   useLab.setState(({ replay }) => {
     if (!replay) return {}
     const { run, metrics } = replay.before
@@ -120,7 +120,7 @@ function showLater(view: RunState | null): void {
 function showInForm({ config, simulation }: ShownRun): string[] {
   // The first screen and some of extras choose their own settings, which do not belong in the form.
   if (simulation && isRace(config)) return []
-  const own = screenFor(config)
+  const own = findExtraScreen(config)
   if (own?.hasOwnSettings && (!simulation || useLab.getState().screen === own.name)) return []
   const { draft, settingsNotes } = useLab.getState()
   const simulated = simulation !== null
@@ -139,26 +139,26 @@ function showInForm({ config, simulation }: ShownRun): string[] {
 
 const watches = new WeakMap<MetricsStore, ReturnType<typeof watchForWarnings>>()
 
-function watchOf(metrics: MetricsStore, config: RunConfig) {
+function getWarningWatcher(metrics: MetricsStore, config: RunConfig) {
   const watch = watches.get(metrics) ?? watchForWarnings(config)
   watches.set(metrics, watch)
   return watch
 }
 
 /** Adds metrics to this page's run, even while a recording is on screen in its place. */
-export function takeMetrics(events: readonly MetricEvent[]): void {
+export function addMetrics(events: readonly MetricEvent[]): void {
   const { replay } = useLab.getState()
   const { metrics: own, run } = replay?.before ?? useLab.getState()
   for (const event of events) {
     if (event.type === 'refused' && own.refusalOf(event.sender)?.reason !== event.reason) logRefusal(event)
     own.add(event)
-    for (const warning of run ? watchOf(own, run.config)(event) : []) addToLog('warning', warning)
+    for (const warning of run ? getWarningWatcher(own, run.config)(event) : []) addToLog('warning', warning)
   }
   useLab.setState(({ metricsVersion }) => ({ metricsVersion: metricsVersion + 1, lastNewsMs: Date.now() }))
 }
 
 /** Adds metrics from before this page joined the run. */
-export function takeHistory(events: MetricEvent[]): void {
+export function addHistory(events: MetricEvent[]): void {
   useLab.setState(({ replay, metrics, metricsVersion }) =>
     replay
       ? { replay: { ...replay, before: { ...replay.before, metrics: replay.before.metrics.withEarlier(events) } } }

@@ -2,7 +2,7 @@ import { beforeEach, describe, expect, it } from 'vitest'
 import type { RunState, WorkerCommand } from '../../../cluster/index.ts'
 import { finishedEvent } from '../../../cluster/results/events.fixture.ts'
 import { type BackendChoice, parseRunConfig } from '../../../engine/index.ts'
-import type { RunNews } from '../threads/page-worker.ts'
+import type { WorkerRunEvent } from '../threads/page-worker.ts'
 import { SimulatedRun, type SimulatingPage } from './simulated-run.ts'
 
 const config = parseRunConfig({ workers: 3, steps: 12 })
@@ -21,11 +21,11 @@ let orders: WorkerCommand[]
 let busy: boolean[]
 let shown: (RunState | null)[]
 let run: SimulatedRun
-let followers: Map<string, (news: RunNews) => void>
+let followers: Map<string, (news: WorkerRunEvent) => void>
 const types = () => orders.map(({ type }) => type)
 /** Sends news of the current run, whose id is added here. */
-const tell = (news: RunNews extends infer T ? (T extends RunNews ? Omit<T, 'run'> : never) : never) =>
-  followers.get(run.getState()?.id ?? '')?.({ ...news, run: run.getState()?.id } as RunNews)
+const tell = (news: WorkerRunEvent extends infer T ? (T extends WorkerRunEvent ? Omit<T, 'run'> : never) : never) =>
+  followers.get(run.getState()?.id ?? '')?.({ ...news, run: run.getState()?.id } as WorkerRunEvent)
 
 beforeEach(() => {
   orders = []

@@ -1,13 +1,14 @@
 import { bytesToHex, randomBytes } from '@noble/hashes/utils.js'
-import { type Run, RunRefused, type RunState, type SimulatedWorkerState, type WorkerCommand } from '../../../cluster/index.ts'
-import { type Insight, isOnGpu, type MetricEvent, type RunConfig } from '../../../engine/index.ts'
+import { RunRefused, type RunState, type SimulatedWorkerState, type WorkerCommand } from '../../../cluster/index.ts'
+import { isOnGpu, type MetricEvent, type RunConfig } from '../../../engine/index.ts'
 import { takeRun } from '../../base/locks.ts'
 import { isActive } from '../../base/state.ts'
 import { simulatedWorkers } from '../../record/cluster-view.ts'
-import { forgetStored, type InterruptedRun } from '../past-runs/interrupted.ts'
+import type { InterruptedRun, SimulationControls, SimulationListener } from '../action-types.ts'
+import { forgetStored } from '../past-runs/interrupted.ts'
 import { pastRunTexts } from '../past-runs/texts.ts'
 import { addToLog } from '../store.ts'
-import type { PageWorker, RunNews } from '../threads/page-worker.ts'
+import type { PageWorker, WorkerRunEvent } from '../threads/page-worker.ts'
 
 export interface SimulatingPage {
   worker: Pick<PageWorker, 'post' | 'follow' | 'leave'>
@@ -21,21 +22,15 @@ export interface SimulatingPage {
 
 type SimulateCommand = Extract<WorkerCommand, { type: 'simulate' }>
 
-interface Listener {
-  onState(state: RunState | null): void
-  onMetrics(events: MetricEvent[]): void
-  onInsight(run: string, insight: Insight): void
-}
-
 /** A run of simulated workers in this tab's training worker. */
-export class SimulatedRun implements Run {
+export class SimulatedRun implements SimulationControls {
   private state: RunState | null = null
-  private finished = 0
+  private finishedWorkers = 0
   /** the user has asked for a pause, whether it has begun or not */
-  private pausing = false
+  private isPauseRequested = false
   /** Ends `save` with the states of all workers, or with null if the run is over first. */
-  private saving: ((workers: SimulatedWorkerState[] | null) => void) | null = null
-  private listener: Listener | null = null
+  private resolveSave: ((workers: SimulatedWorkerState[] | null) => void) | null = null
+  private listener: SimulationListener | null = null
   /** Lets other tabs of this browser continue the run. */
   private release: (() => void) | null = null
 
@@ -50,7 +45,7 @@ export class SimulatedRun implements Run {
     return isActive(this.state)
   }
 
-  listen(listener: Listener): void {
+  listen(listener: SimulationListener): void {
     this.listener = listener
   }
 
@@ -86,11 +81,11 @@ export class SimulatedRun implements Run {
     if (this.active) throw new RunRefused('A run is under way. Stop it first.')
     this.page.setBusy?.(true)
     if (this.state) this.page.worker.leave(this.state.id)
-    this.page.worker.follow(id, (news) => this.take(news))
-    this.finished = 0
-    this.pausing = false
-    this.saving?.(null)
-    this.set({
+    this.page.worker.follow(id, (event) => this.onWorkerEvent(event))
+    this.finishedWorkers = 0
+    this.isPauseRequested = false
+    this.resolveSave?.(null)
+    this.setState({
       id,
       config,
       phase: 'preparing',
@@ -110,7 +105,7 @@ export class SimulatedRun implements Run {
   }
 
   pause(): void {
-    if (!this.pausing) this.runUntil(0)
+    if (!this.isPauseRequested) this.runUntil(0)
   }
 
   resume(): void {
@@ -122,11 +117,11 @@ export class SimulatedRun implements Run {
   }
 
   async save(write: (workers: SimulatedWorkerState[]) => Promise<void>): Promise<void> {
-    this.refuseUnlessSteered()
-    const paused = this.pausing
+    this.requireControllable()
+    const paused = this.isPauseRequested
     if (!paused) this.page.worker.post({ type: 'runUntil', step: 0 })
     const saved = new Promise<SimulatedWorkerState[] | null>((resolve) => {
-      this.saving = resolve
+      this.resolveSave = resolve
     })
     this.page.worker.post({ type: 'save' })
     try {
@@ -134,7 +129,7 @@ export class SimulatedRun implements Run {
       if (!workers) throw new RunRefused('The run was over before it could be saved.')
       await write(workers)
     } finally {
-      this.saving = null
+      this.resolveSave = null
       if (!paused && this.active) this.page.worker.post({ type: 'runUntil', step: null })
     }
   }
@@ -143,7 +138,7 @@ export class SimulatedRun implements Run {
     this.page.worker.post({ type: 'stop' })
     // The worker deletes what is stored of a run at its end, and a run that is being prepared has no end.
     if (this.state?.phase === 'preparing') void forgetStored(this.state.id).catch(() => {})
-    this.change({ phase: 'stopped', simulation: { backend: null, ...this.state?.simulation, preparing: null } })
+    this.updateState({ phase: 'stopped', simulation: { backend: null, ...this.state?.simulation, preparing: null } })
   }
 
   /**
@@ -153,75 +148,75 @@ export class SimulatedRun implements Run {
   forget(givesWay = this.page.setBusy === undefined): void {
     if (!this.state || (this.active && !givesWay)) return
     this.page.worker.leave(this.state.id)
-    this.set(null)
+    this.setState(null)
   }
 
-  private take(news: RunNews): void {
+  private onWorkerEvent(event: WorkerRunEvent): void {
     const state = this.state
     if (!state) return
-    if (news.type === 'insight') return this.listener?.onInsight(news.run, news.insight)
-    if (news.type === 'metrics') return this.takeMetrics(state, news.events)
-    if (news.type === 'saved') return this.saving?.(news.workers)
+    if (event.type === 'insight') return this.listener?.onInsight(event.run, event.insight)
+    if (event.type === 'metrics') return this.onMetrics(state, event.events)
+    if (event.type === 'saved') return this.resolveSave?.(event.workers)
     if (!this.active) return
-    switch (news.type) {
+    switch (event.type) {
       case 'progress':
-        this.change({ simulation: { backend: null, preparing: { stage: news.stage, fraction: news.fraction } } })
+        this.updateState({ simulation: { backend: null, preparing: { stage: event.stage, fraction: event.fraction } } })
         break
       case 'ready': {
-        const { shards, parameters, backend } = news
+        const { shards, parameters, backend } = event
         this.page.worker.post({ type: 'go' })
-        this.change({ phase: 'running', shards, parameters, simulation: { backend, preparing: null } })
+        this.updateState({ phase: 'running', shards, parameters, simulation: { backend, preparing: null } })
         break
       }
       case 'paused':
         // Otherwise, the workers have only stopped to be saved.
-        if (this.pausing) this.change({ phase: 'paused' })
+        if (this.isPauseRequested) this.updateState({ phase: 'paused' })
         break
       case 'stored':
-        this.change({ simulation: { backend: null, preparing: null, ...state.simulation, storedStep: news.step } })
+        this.updateState({ simulation: { backend: null, preparing: null, ...state.simulation, storedStep: event.step } })
         break
       case 'unstored':
-        addToLog('warning', pastRunTexts.interrupted.notStored(news.message))
+        addToLog('warning', pastRunTexts.interrupted.notStored(event.message))
         break
       case 'renewRoster':
       case 'stalled':
         // The simulation handles these itself.
         break
       case 'failed':
-        this.change({ phase: 'failed', message: news.message })
+        this.updateState({ phase: 'failed', message: event.message })
         break
       default:
-        news satisfies never
+        event satisfies never
     }
   }
 
-  private takeMetrics(state: RunState, events: MetricEvent[]): void {
+  private onMetrics(state: RunState, events: MetricEvent[]): void {
     this.listener?.onMetrics(events)
     for (const event of events) {
-      if (event.type === 'view') this.change({ message: event.message })
-      if (event.type === 'finished' && ++this.finished === state.workers.length) this.change({ phase: 'finished' })
+      if (event.type === 'view') this.updateState({ message: event.message })
+      if (event.type === 'finished' && ++this.finishedWorkers === state.workers.length) this.updateState({ phase: 'finished' })
     }
   }
 
   /** Workers stop at the end of the current round if `step` has already passed, and never if it is null. */
   private runUntil(step: number | null): void {
-    this.refuseUnlessSteered()
-    this.pausing = step !== null
+    this.requireControllable()
+    this.isPauseRequested = step !== null
     this.page.worker.post({ type: 'runUntil', step })
-    this.change({ phase: 'running' })
+    this.updateState({ phase: 'running' })
   }
 
-  private refuseUnlessSteered(): void {
+  private requireControllable(): void {
     if (!this.active) throw new RunRefused('There is no run to steer. Start one first.')
     if (this.state?.phase === 'preparing') throw new RunRefused('The run is still being prepared. Wait until it runs.')
-    if (this.saving) throw new RunRefused('The run is being saved. Wait a moment.')
+    if (this.resolveSave) throw new RunRefused('The run is being saved. Wait a moment.')
   }
 
-  private change(changes: Partial<RunState>): void {
-    if (this.state) this.set({ ...this.state, ...changes })
+  private updateState(changes: Partial<RunState>): void {
+    if (this.state) this.setState({ ...this.state, ...changes })
   }
 
-  private set(state: RunState | null): void {
+  private setState(state: RunState | null): void {
     if (this.active && !isActive(state)) {
       this.page.setBusy?.(false)
       this.release?.()

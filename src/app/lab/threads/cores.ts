@@ -5,27 +5,27 @@ import { usableLocks } from '../../base/locks.ts'
 const LOCK = 'tabswarm core'
 
 /**
- * Reserves up to `most` of the cores that no other tab of this browser uses, which may be none. Without locks, other tabs cannot be seen, so it
- * reserves `most`.
+ * Reserves up to `maxCount` of the cores that no other tab of this browser uses, which may be none. Without locks, other tabs cannot be seen, so it
+ * reserves `maxCount`.
  */
-export async function takeCores(most: number): Promise<Cores> {
+export async function takeCores(maxCount: number): Promise<Cores> {
   const locks = await usableLocks()
-  if (!locks) return { count: most, giveBack() {} }
+  if (!locks) return { count: maxCount, release() {} }
   const taken: (() => void)[] = []
-  for (let core = 0; core < navigator.hardwareConcurrency && taken.length < most; core++) {
-    const release = await take(locks, `${LOCK} ${core}`)
+  for (let core = 0; core < navigator.hardwareConcurrency && taken.length < maxCount; core++) {
+    const release = await tryLock(locks, `${LOCK} ${core}`)
     if (release) taken.push(release)
   }
   return {
     count: taken.length,
-    giveBack() {
+    release() {
       for (const release of taken) release()
     },
   }
 }
 
 /** The number of cores per tab if all tabs of this browser that compute now got the same share. */
-export async function fairShare(): Promise<number> {
+export async function countFairShareOfCores(): Promise<number> {
   const locks = await usableLocks()
   if (!locks) return 1
   const { held = [] } = await locks.query()
@@ -34,7 +34,7 @@ export async function fairShare(): Promise<number> {
 }
 
 /** Returns a function that releases the lock; null if somebody else has it. */
-function take(locks: LockManager, name: string): Promise<(() => void) | null> {
+function tryLock(locks: LockManager, name: string): Promise<(() => void) | null> {
   return new Promise((resolve, reject) => {
     const hold = (lock: Lock | null) => (lock ? new Promise<void>(resolve) : resolve(null))
     locks.request(name, { ifAvailable: true }, hold).catch(reject)
@@ -42,7 +42,7 @@ function take(locks: LockManager, name: string): Promise<(() => void) | null> {
 }
 
 /** Starts threads in the browser. @param start starts a script that calls `serveStarter` */
-export const threadsOf =
+export const createThreadFactory =
   (start: () => Worker) =>
   (datasetsUrl: string): StartThread =>
   (onBroken) => {
@@ -53,7 +53,7 @@ export const threadsOf =
     return { port: worker, end: () => worker.terminate() }
   }
 
-/** Makes this thread serve the one that has started it with `threadsOf`. */
+/** Makes this thread serve the one that has started it with `createThreadFactory`. */
 export function serveStarter(sources: readonly DataSource[]): void {
   self.onmessage = ({ data: datasetsUrl }: MessageEvent<string>) => {
     self.onmessage = null

@@ -8,7 +8,7 @@ export type JobGroups = Record<string, () => Promise<{ jobs: object }>>
 /** Starts a thread of the page. All run the same script, so that the build has what they share only once. */
 export const startScript = (name: string): Worker => new Worker(new URL('../../thread.ts', import.meta.url), { type: 'module', name })
 
-export function jobsIn<Jobs>(group: string) {
+export function connectJobGroup<Jobs>(group: string) {
   type Job<Result> = (jobs: Remote<Jobs>) => Promise<Result>
 
   /** Comlink would wait forever for a thread that fails to load or dies, so its jobs reject then. */
@@ -37,4 +37,4 @@ export function jobsIn<Jobs>(group: string) {
   return { startThread, inThread }
 }
 
-export const { inThread } = jobsIn<typeof jobs>('core')
+export const { inThread } = connectJobGroup<typeof jobs>('core')

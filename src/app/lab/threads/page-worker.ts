@@ -5,14 +5,14 @@ import { startScript } from './job-thread.ts'
 /** A worker that dies again within this time is not replaced, because its replacement would die as well. */
 const RELAPSE_MS = 60_000
 /**
- * A worker is silent if it has said nothing between so many looks. They are counted, not timed: a page that slept looks once for all that time. A single
+ * A worker is silent if it has said nothing between so many checks. They are counted, not timed: a page that slept checks once for all that time. A single
  * step with a large batch may take half a minute on a slow phone.
  */
-const SILENT_LOOKS = 6
-const LOOK_EVERY_MS = 10_000
+const MAX_SILENT_CHECKS = 6
+const CHECK_INTERVAL_MS = 10_000
 
 /** The training worker's events about a run. */
-export type RunNews = Extract<WorkerEvent, { run: string }>
+export type WorkerRunEvent = Extract<WorkerEvent, { run: string }>
 
 interface Listener {
   /** Receives events that no follower takes. */
@@ -32,9 +32,9 @@ export class PageWorker {
   private diedAtMs = Number.NEGATIVE_INFINITY
   private readonly closing = new AbortController()
   /** since the worker's last message; starts with its first one, because loading it may take long */
-  private looks = Number.NEGATIVE_INFINITY
-  private readonly looking = setInterval(() => this.look(), LOOK_EVERY_MS)
-  private readonly followers = new Map<string, (news: RunNews) => void>()
+  private silentChecks = Number.NEGATIVE_INFINITY
+  private readonly silenceTimer = setInterval(() => this.checkSilence(), CHECK_INTERVAL_MS)
+  private readonly followers = new Map<string, (news: WorkerRunEvent) => void>()
 
   constructor(private readonly listener: Listener) {
     this.worker = this.start()
@@ -45,9 +45,9 @@ export class PageWorker {
 
   post = (command: WorkerCommand, transfer: Transferable[] = []): void => this.worker.postMessage(command, transfer)
 
-  /** Sends the events of this run to `take` only, until `leave` is called. */
-  follow(run: string, take: (news: RunNews) => void): void {
-    this.followers.set(run, take)
+  /** Sends the events of this run to the handler only, until `leave` is called. */
+  follow(run: string, handler: (news: WorkerRunEvent) => void): void {
+    this.followers.set(run, handler)
   }
 
   leave(run: string): void {
@@ -57,40 +57,40 @@ export class PageWorker {
   /** Ends the worker for good, with whatever it does. */
   close(): void {
     this.closing.abort()
-    clearInterval(this.looking)
+    clearInterval(this.silenceTimer)
     this.worker.terminate()
   }
 
   /** Replaces a worker that hangs. */
-  restart = (): void => this.onDeath(this.worker, 'it did not answer', true)
+  restart = (): void => this.onDeath(this.worker, 'it did not answer', { wasAlive: true })
 
   private start(): Worker {
     const worker = startScript('training')
     let isAlive = false
-    this.looks = Number.NEGATIVE_INFINITY
+    this.silentChecks = Number.NEGATIVE_INFINITY
     worker.onmessage = ({ data }: MessageEvent<WorkerEvent | WorkerAlive>) => {
       isAlive = true
-      this.looks = 0
-      if (data.type !== 'alive') return this.take(data)
-      void navigator.locks.request(data.lock, () => this.onDeath(worker, 'it ended without a word', true))
+      this.silentChecks = 0
+      if (data.type !== 'alive') return this.dispatchEvent(data)
+      void navigator.locks.request(data.lock, () => this.onDeath(worker, 'it ended without a word', { wasAlive: true }))
     }
-    worker.onerror = ({ message }) => this.onDeath(worker, message || 'its script could not be loaded', isAlive)
+    worker.onerror = ({ message }) => this.onDeath(worker, message || 'its script could not be loaded', { wasAlive: isAlive })
     return worker
   }
 
-  private look(): void {
-    if (++this.looks < SILENT_LOOKS) return
-    this.looks = 0
+  private checkSilence(): void {
+    if (++this.silentChecks < MAX_SILENT_CHECKS) return
+    this.silentChecks = 0
     this.listener.onSilence?.()
   }
 
-  private take(event: WorkerEvent): void {
+  private dispatchEvent(event: WorkerEvent): void {
     const follower = 'run' in event && this.followers.get(event.run)
     if (follower) follower(event)
     else this.listener.onEvent(event)
   }
 
-  private onDeath(worker: Worker, reason: string, wasAlive: boolean): void {
+  private onDeath(worker: Worker, reason: string, { wasAlive }: { wasAlive: boolean }): void {
     if (worker !== this.worker || this.closing.signal.aborted) return
     const nowMs = performance.now()
     const replaced = wasAlive && nowMs - this.diedAtMs >= RELAPSE_MS
@@ -99,6 +99,6 @@ export class PageWorker {
     if (replaced) this.worker = this.start()
     const message = pageTexts.workerDied(reason, replaced)
     this.listener.onDeath(message, replaced)
-    for (const [run, take] of this.followers) take({ type: 'failed', run, message })
+    for (const [run, handler] of this.followers) handler({ type: 'failed', run, message })
   }
 }

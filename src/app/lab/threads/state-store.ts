@@ -1,12 +1,12 @@
 import { type DBSchema, openDB } from 'idb'
-import type { KeptState, StateStore } from '../../../cluster/index.ts'
+import type { StateStore, StoredState } from '../../../cluster/index.ts'
 import { answered } from '../../base/database.ts'
 
 /** The state of a worker may have several megabytes. */
 const STATE_MS = 10_000
 
 interface Tables extends DBSchema {
-  states: { key: string; value: KeptState; indexes: { savedAt: number } }
+  states: { key: string; value: StoredState; indexes: { savedAt: number } }
 }
 
 /** Stores the state of workers in IndexedDB, where it survives the page and a crash. Each state is written completely or not at all. */

@@ -10,7 +10,7 @@ import { chooseBackend } from '../../../engine/index.ts'
 import { usableLocks } from '../../base/locks.ts'
 import { browserName } from './browser-name.ts'
 import { openCheckpointStore } from './checkpoint-store.ts'
-import { fairShare, takeCores, threadsOf } from './cores.ts'
+import { countFairShareOfCores, createThreadFactory, takeCores } from './cores.ts'
 import { browserStateStore } from './state-store.ts'
 import { browserTunings } from './tuning-store.ts'
 
@@ -24,14 +24,14 @@ export function serveTraining(sources: readonly DataSource[]): void {
     // In some browsers, a worker cannot start other workers.
     hasThreads: typeof Worker === 'function',
     memory: deviceMemory(),
-    threadsIn: threadsOf(() => new Worker(location.href, { type: 'module', name: 'helper' })),
+    createThreadStarter: createThreadFactory(() => new Worker(location.href, { type: 'module', name: 'helper' })),
     cores: navigator.hardwareConcurrency,
     takeCores,
-    fairShare,
+    countFairShareOfCores,
     openStateStore: browserStateStore,
     openCheckpointStore,
   })
-  self.onmessage = ({ data }: MessageEvent<WorkerCommand>) => worker.take(data)
+  self.onmessage = ({ data }: MessageEvent<WorkerCommand>) => worker.handleCommand(data)
 
   // The browser gives this lock to the page only when this worker is dead, not when it is busy.
   const lock = `tabswarm-worker ${performance.timeOrigin} ${Math.random()}`

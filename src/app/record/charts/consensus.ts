@@ -1,4 +1,4 @@
-import { partnersOf } from '../../../engine/index.ts'
+import { findPartnerKind } from '../../../engine/index.ts'
 import { formatNumber, formatPlace } from '../../base/format.ts'
 import { isAgreement } from '../metrics/latest.ts'
 import type { Chart } from './chart.ts'
@@ -36,7 +36,7 @@ export const consensus: Chart = {
     if (metrics.evaluationCount === 0) return null
     if (metrics.ranked().every(({ evaluations }) => evaluations.lastWith('consensusDistance') < 0))
       return 'Measured once training has sent enough to afford it, and at the end'
-    return partnersOf(config) === 'neighbors'
+    return findPartnerKind(config) === 'neighbors'
       ? 'All models are equal after each round, because every worker is a neighbor of every other. With four workers on a ring they differ.'
       : 'All models are equal after each round, because this algorithm averages over all workers.'
   },

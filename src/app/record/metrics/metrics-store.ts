@@ -3,12 +3,12 @@ import {
   type EvaluationEvent,
   evaluationEvent,
   type FinishedEvent,
-  inOrder,
   type MetricEvent,
   type PayloadKind,
   payloadKinds,
   type RefusedEvent,
   type StepEvent,
+  sortEvents,
   stepEvent,
   type ViewEvent,
 } from '../../../engine/index.ts'
@@ -274,13 +274,13 @@ export class MetricsStore {
 
   /** All events by step, then by rank, as exports need them. */
   sortedEvents(): MetricEvent[] {
-    return inOrder(this.events())
+    return sortEvents(this.events())
   }
 
   /** Returns a store that also has these earlier events of the run. */
   withEarlier(events: MetricEvent[]): MetricsStore {
     const whole = new MetricsStore()
-    for (const event of inOrder([...events, ...this.events()])) whole.add(event)
+    for (const event of sortEvents([...events, ...this.events()])) whole.add(event)
     return whole
   }
 

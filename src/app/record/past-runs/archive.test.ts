@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { finishedEvent, stepEvent } from '../../../cluster/results/events.fixture.ts'
-import { leaveRun, takeLeftRun } from '../../lab/past-runs/left-run.ts'
+import { archiveStashedRun, stashRun } from '../../lab/past-runs/left-run.ts'
 import { storeOf } from '../metrics/store.fixture.ts'
 import { beyondLimits, memoryArchive, orInMemory } from './archive.ts'
 import { archivedRun } from './finished-run.fixture.ts'
@@ -45,12 +45,12 @@ it('gets the end of a run from a page that closed before it was stored, once', a
   const archive = memoryArchive()
   await archive.put({ ...archivedRun('a', 1), end: 'stopped', name: 'my run' }, { metrics: new Uint8Array(1), insight: null })
   const metrics = storeOf([stepEvent(0, 160), finishedEvent(0, 160)])
-  leaveRun(archivedRun('a', 2), metrics)
-  await takeLeftRun(archive)
+  stashRun(archivedRun('a', 2), metrics)
+  await archiveStashedRun(archive)
   expect(await archive.list()).toMatchObject([{ id: 'a', end: 'finished', name: 'my run', endedAtMs: 2 }])
   const { metrics: file } = (await archive.files('a')) ?? {}
   expect((await readMetrics(new Blob(file ? [file] : []))).metrics.events()).toEqual(metrics.events())
   await archive.remove('a')
-  await takeLeftRun(archive)
+  await archiveStashedRun(archive)
   expect(await archive.list()).toEqual([])
 })

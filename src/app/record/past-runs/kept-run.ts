@@ -12,13 +12,13 @@ import {
 import {
   type AlgorithmConfig,
   type BackendChoice,
-  budgetOf,
-  caveatsOf,
+  computePrivacyBudget,
   DIVERGED,
+  describePrivacyCaveats,
   findAlgorithm,
+  findPartnerKind,
   hasClients,
   meanOf,
-  partnersOf,
   type RunConfig,
   scores,
   taskOf,
@@ -85,7 +85,7 @@ export function runTitle(config: RunConfig): string {
   const shards =
     { iid: 'IID', classes: `${classesPerWorker} classes each`, owners: 'by owner', 'own-indices': 'own indices' }[partition as string] ??
     `α ${alpha}`
-  const gossip = partnersOf({ algorithm }) === 'neighbors' && workers > 1 ? [topology] : []
+  const gossip = findPartnerKind({ algorithm }) === 'neighbors' && workers > 1 ? [topology] : []
   const who = hasClients(config) ? `${clients} clients` : `${workers} ${workers === 1 ? 'worker' : 'workers'}`
   const model = config.model === 'cnn-tiny' || userDataOf(config) ? [] : [shortLabel(config.model)]
   return [
@@ -211,8 +211,8 @@ export function replayedRun({ id, simulated, config, seats, backends, shards, pa
 
 /** A run's epsilon with what must stand beside it; null without noise. */
 export function epsilonText(config: RunConfig, simulated: boolean, metrics: MetricsStore): string | null {
-  const budget = budgetOf(config, simulated, metrics.lastEvents())
-  return budget && `${formatNumber(budget.epsilon)}${caveatsOf(config, budget.isPublic)}`
+  const budget = computePrivacyBudget(config, simulated, metrics.lastEvents())
+  return budget && `${formatNumber(budget.epsilon)}${describePrivacyCaveats(config, budget.isPublic)}`
 }
 
 /** The metrics of the averaged model beside its score, by name. */

@@ -1,5 +1,5 @@
 import { type MetricHeader, MetricsFileError, NotMetricsError, readMetricHeader, readMetricLine } from '../../../cluster/index.ts'
-import { shown, TextError, textStream, yieldToMessages } from '../../../engine/index.ts'
+import { quoteValue, TextError, textStream, yieldToMessages } from '../../../engine/index.ts'
 import { MetricsStore } from '../metrics/metrics-store.ts'
 import type { Watch } from './opening.ts'
 
@@ -99,7 +99,7 @@ async function unpacked(file: Blob, most: number, onProgress?: Watch['onProgress
   const begin = new Uint8Array(await file.slice(0, BEGIN_BYTES).arrayBuffer())
   const isGzip = begin[0] === 0x1f && begin[1] === 0x8b
   if (!isGzip && file.size > 0 && !begin.includes('{'.charCodeAt(0)))
-    throw new NotMetricsError(`got a file that begins with ${shown(String.fromCharCode(...begin))}; expected metrics.jsonl`)
+    throw new NotMetricsError(`got a file that begins with ${quoteValue(String.fromCharCode(...begin))}; expected metrics.jsonl`)
   const refuseMore = (bytes: number) => {
     if (bytes > most) throw new MetricsFileError(`got more than ${most} bytes, the most that can be shown`)
   }

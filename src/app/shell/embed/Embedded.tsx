@@ -3,7 +3,7 @@
 import { Button, Group, Stack } from '@mantine/core'
 import { PlayIcon, SquareIcon } from 'lucide-react'
 import { lazy, Suspense, useEffect, useState } from 'react'
-import { allowedNames, type ConfigIssue, shown, taskOf } from '../../../engine/index.ts'
+import { allowedNames, type ConfigIssue, quoteValue, taskOf } from '../../../engine/index.ts'
 import { readPageQuery } from '../../base/page-query.ts'
 import { isActive } from '../../base/state.ts'
 import { headerTexts } from '../../base/texts/header.ts'
@@ -11,11 +11,12 @@ import { AddressProblems } from '../../base/widgets/AddressProblems.tsx'
 import { Look } from '../../base/widgets/Look.tsx'
 import { Charts } from '../../dashboard/charts/Charts.tsx'
 import { Numbers } from '../../dashboard/charts/Numbers.tsx'
-import { useStart } from '../../dashboard/run/Controls.tsx'
 import { RunProgress } from '../../dashboard/run/RunProgress.tsx'
+import { useStart } from '../../dashboard/run/use-start.ts'
 import { Shards } from '../../dashboard/shards/Shards.tsx'
-import { ActionsProvider, type LabActions, useActions } from '../../lab/actions.ts'
-import { stepAt } from '../../lab/lessons/place.ts'
+import type { LabActions } from '../../lab/action-types.ts'
+import { ActionsProvider, useActions } from '../../lab/actions-context.ts'
+import { getLessonStep } from '../../lab/lessons/position.ts'
 import { isAssignment } from '../../lab/lessons/schema.ts'
 import { type LabState, useLab } from '../../lab/store.ts'
 import { LessonPanel } from '../../lessons/LessonPanel.tsx'
@@ -66,7 +67,7 @@ function askedChart(): { chart: string[] | null; problems: ConfigIssue[] } {
   const { draft } = useLab.getState()
   const names = chartsFor(taskOf(draft), Number(draft.clients) > 0).map((chart) => chart.name)
   if (name && names.includes(name)) return { chart: [name], problems: [] }
-  if (name) return { chart: [names[0]], problems: [{ field: 'embed', message: `got ${shown(name)}; ${allowedNames(name, names)}` }] }
+  if (name) return { chart: [names[0]], problems: [{ field: 'embed', message: `got ${quoteValue(name)}; ${allowedNames(name, names)}` }] }
   return { chart: hasSettings() ? [names[0]] : null, problems: [] }
 }
 
@@ -96,7 +97,7 @@ function Lesson() {
       <LessonPanel />
       <Stack gap={10}>
         <Suspense>{view !== 'charts' && Content && <Content />}</Suspense>
-        <Charts only={stepAt(place).charts ?? usualCharts} />
+        <Charts only={getLessonStep(place).charts ?? usualCharts} />
         <details>
           <summary>{words.more}</summary>
           <Shards />

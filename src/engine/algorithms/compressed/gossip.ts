@@ -57,7 +57,7 @@ export function compressedGossip(
                 )
             for (const [k, { take, vector }] of round.entries()) await take(vector, sent[k], mixed[k], context)
           }
-          await context.mixRest?.()
+          await context.mixSideData?.()
         },
       }),
     async onRosterChange(context) {

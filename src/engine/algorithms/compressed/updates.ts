@@ -48,7 +48,7 @@ function compressedAverages(algorithm: Algorithm, kinds: readonly VectorKind[], 
     async step(context) {
       let hasAveraged = false
       const average: StepContext['average'] = async (vectors, numbers) => {
-        const weight = (vectors.model && (await context.averageRest?.(numbers))) ?? 1
+        const weight = (vectors.model && (await context.averageSideData?.(numbers))) ?? 1
         for (const { kind, residual } of residuals) {
           const vector = vectors[kind]
           if (!vector) continue

@@ -4,7 +4,7 @@
  * The opcodes are those of Python's module `pickletools`, as far as dictionaries of lists, numbers, strings and NumPy arrays need them.
  */
 
-import { LabError, shown } from '../../base/errors.ts'
+import { LabError, quoteValue } from '../../base/errors.ts'
 import type { NamedBytes } from '../dataset.ts'
 
 /** Lists and tuples are arrays. Python's `bytes`, and the `str` of Python 2, are views into the file. */
@@ -179,7 +179,7 @@ class Machine {
 
   pushGlobal(moduleAndName: Pickled[]): void {
     const name = moduleAndName.map(pickledText).join('.')
-    if (!this.globals.includes(name)) this.fail(`the pickle names ${shown(name)}; allowed: ${this.globals.join(', ')}`)
+    if (!this.globals.includes(name)) this.fail(`the pickle names ${quoteValue(name)}; allowed: ${this.globals.join(', ')}`)
     this.push(new PickledGlobal(name))
   }
 

@@ -1,6 +1,6 @@
 /* Constraints on the data, its partition, and sampled clients. */
 
-import { shown } from '../../base/errors.ts'
+import { quoteValue } from '../../base/errors.ts'
 import { readLayout } from '../../data/layout.ts'
 import { ownIndicesOf } from '../../data/own-indices.ts'
 import { partitionNames } from '../../data/partition.ts'
@@ -47,7 +47,7 @@ export const ofData: Constraint[] = [
     if (has(run, 'classNames') && run.classNames.length < run.modality.minClasses)
       return `allowed with own images: 2 to ${MAX_CLASSES} names`
     const repeated = run.classNames.find((name, i, all) => all.indexOf(name) < i)
-    return repeated && `allowed: different names, and ${shown(repeated)} is there twice`
+    return repeated && `allowed: different names, and ${quoteValue(repeated)} is there twice`
   }),
   inapplicable('table', (run) => !has(run, 'table') && 'only tables have columns'),
   refused(

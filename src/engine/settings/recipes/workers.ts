@@ -3,7 +3,7 @@
  * more slowly. These rules make it follow their number. docs/reference/settings.md has the reasons, and docs/cifar10.md the trials.
  */
 
-import { findAlgorithm, partnersOf } from '../../algorithms/index.ts'
+import { findAlgorithm, findPartnerKind } from '../../algorithms/index.ts'
 import { isImported } from '../../models/imported.ts'
 import { isChanging } from '../../topology/graphs.ts'
 import { knownGapOf } from '../../topology/spectral-gap.ts'
@@ -40,7 +40,7 @@ export const forWorkers: Stage = (input) => {
   if (!(isNamed || (isImported(run) && hasMuon)) || run.workers <= TUNED_WORKERS || hasClients(run)) return []
   const tuned = suggested()
   const batchSize = batchFor(run, tuned.batchSize)
-  const gossips = partnersOf(run) === 'neighbors' && allowsKautz(run)
+  const gossips = findPartnerKind(run) === 'neighbors' && allowsKautz(run)
   const growth = (run.workers * batchSize) / (TUNED_WORKERS * tuned.batchSize)
   const forMuon = {
     // A tracker has the noise of the few small batches nearby. More momentum averages over the steps that gossip needs to bring the others.
@@ -68,7 +68,7 @@ function allowsKautz(run: RunConfig): boolean {
 function warningsOf(run: RunConfig, better: { batchSize: number; topology?: string }, { nameOf = writtenName }: StageInput): Note[] {
   const { workers, batchSize, epochs } = run
   const causes = {
-    topology: partnersOf(run) === 'neighbors' && whySlow(run),
+    topology: findPartnerKind(run) === 'neighbors' && whySlow(run),
     batchSize:
       (epochs > 0 && batchSize >= 2 * better.batchSize && `with ${workers} workers, the run has only ${run.steps} steps`) ||
       (2 * batchSize < better.batchSize && 'each worker’s gradient is very noisy'),

@@ -1,4 +1,4 @@
-import type { LessonPlace } from '../../../app/lab/lessons/place.ts'
+import type { LessonPosition } from '../../../app/lab/lessons/schema.ts'
 import { isAssignment } from '../../../app/lab/lessons/schema.ts'
 import { pastRunTexts } from '../../../app/lab/past-runs/texts.ts'
 import { useLab } from '../../../app/lab/store.ts'
@@ -31,7 +31,7 @@ export default function AssignmentView() {
   )
 }
 
-function OwnWork({ place }: { place: LessonPlace }) {
+function OwnWork({ place }: { place: LessonPosition }) {
   const rows = rowsOf(place.lesson)
   const results = useResults(rows)
   if (!results) return <p className="empty">{pastRunTexts.keptRuns.loading}</p>

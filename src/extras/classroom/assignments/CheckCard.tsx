@@ -7,7 +7,7 @@ import { Card } from '../../../app/base/widgets/Card.tsx'
 import { HeadedTable } from '../../../app/base/widgets/HeadedTable.tsx'
 import { SheetForms, saveSheet } from '../../../app/dashboard/past-runs/SheetForms.tsx'
 import { exportTexts } from '../../../app/dashboard/past-runs/texts.ts'
-import { questionsOf } from '../../../app/lab/lessons/schema.ts'
+import { listQuestions } from '../../../app/lab/lessons/schema.ts'
 import { answeredIn, answerIn, type Group as FileGroup, groupsOf, type Verdict, verdictsOf } from './check.ts'
 import type { HandedIn } from './file.ts'
 import { checkFiles, closeCheck, useHandedIn } from './handed-in.ts'
@@ -211,7 +211,7 @@ function Answers({ group: { lesson, files } }: { group: FileGroup }) {
   return (
     <details>
       <summary>{words.allAnswers}</summary>
-      {questionsOf(lesson).map((question) => (
+      {listQuestions(lesson).map((question) => (
         <section key={question} className="all-answers">
           <h4 dir="auto">{question}</h4>
           <dl>

@@ -1,11 +1,12 @@
 import { Stack, Textarea } from '@mantine/core'
-import { type LessonPlace, stepAt } from '../../../app/lab/lessons/place.ts'
+import { getLessonStep } from '../../../app/lab/lessons/position.ts'
+import type { LessonPosition } from '../../../app/lab/lessons/schema.ts'
 import { MAX_ANSWER_LENGTH, useAnswers } from './answers.ts'
 import { handInTexts } from './texts.ts'
 
 /** The questions of a lesson's step, with a field for each answer. */
-export function Questions({ place }: { place: LessonPlace }) {
-  const { questions } = stepAt(place)
+export function Questions({ place }: { place: LessonPosition }) {
+  const { questions } = getLessonStep(place)
   const { answerTo, answer } = useAnswers(place.lesson)
   if (questions.length === 0) return null
   return (

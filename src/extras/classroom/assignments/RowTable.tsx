@@ -4,8 +4,9 @@ import { formatBytes, formatDuration } from '../../../app/base/format.ts'
 import { isActive } from '../../../app/base/state.ts'
 import { Card } from '../../../app/base/widgets/Card.tsx'
 import { HeadedTable } from '../../../app/base/widgets/HeadedTable.tsx'
-import { useActions } from '../../../app/lab/actions.ts'
-import { type LessonPlace, mayLead } from '../../../app/lab/lessons/place.ts'
+import { useActions } from '../../../app/lab/actions-context.ts'
+import { mayLead } from '../../../app/lab/lessons/position.ts'
+import type { LessonPosition } from '../../../app/lab/lessons/schema.ts'
 import { useLiveMetrics } from '../../../app/lab/run/live-metrics.ts'
 import { useLab } from '../../../app/lab/store.ts'
 import { outcomeOf, type Results } from './results.ts'
@@ -16,7 +17,7 @@ import { handInTexts } from './texts.ts'
 const { table: words } = handInTexts
 
 interface Props {
-  place: LessonPlace
+  place: LessonPosition
   rows: readonly Row[]
   results: Results
 }
@@ -139,8 +140,8 @@ function RunMissing({ place, rows, results }: Props) {
           disabled={active}
           onClick={() => {
             // A former host may have left before the end.
-            actions.decide({ sharedRows: null })
-            actions.decide({ sharedRows: { id: lesson.id, code } })
+            actions.changePlan({ sharedRows: null })
+            actions.changePlan({ sharedRows: { id: lesson.id, code } })
           }}
         >
           {words.share(tabs)}

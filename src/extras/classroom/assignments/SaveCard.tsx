@@ -3,8 +3,8 @@ import { DownloadIcon, EyeIcon } from 'lucide-react'
 import { useEffect, useRef, useState } from 'react'
 import { download, fileNameOf } from '../../../app/base/download.ts'
 import { Card } from '../../../app/base/widgets/Card.tsx'
-import type { LessonPlace } from '../../../app/lab/lessons/place.ts'
-import { questionsOf } from '../../../app/lab/lessons/schema.ts'
+import type { LessonPosition } from '../../../app/lab/lessons/schema.ts'
+import { listQuestions } from '../../../app/lab/lessons/schema.ts'
 import { enterStep } from '../../../app/lab/lessons/visit.ts'
 import { useLab } from '../../../app/lab/store.ts'
 import { forgetStudent, useAnswers, useStudent } from './answers.ts'
@@ -21,7 +21,7 @@ const { save: words } = handInTexts
 const READ_WITHIN_MS = 60_000
 
 interface Props {
-  place: LessonPlace
+  place: LessonPosition
   rows: readonly Row[]
   results: Results
 }
@@ -45,7 +45,7 @@ export function SaveCard({ place, rows, results }: Props) {
       writtenAt: new Date().toISOString(),
       lesson,
       runs: rows.flatMap(({ key }) => results.get(key) ?? []),
-      answers: questionsOf(lesson).map((question) => ({ question, answer: answerTo(question) })),
+      answers: listQuestions(lesson).map((question) => ({ question, answer: answerTo(question) })),
     }
     return new Blob([handInPage(handIn, useLab.getState().meeting.command)], { type: 'text/html' })
   }

@@ -1,7 +1,7 @@
 import { useEffect } from 'react'
 import { create } from 'zustand'
 import { browserStorage } from '../../../app/base/storage.ts'
-import { type Lesson, questionsOf } from '../../../app/lab/lessons/schema.ts'
+import { type Lesson, listQuestions } from '../../../app/lab/lessons/schema.ts'
 import { offerUndo } from '../../../app/lab/page-actions.ts'
 import { handInTexts } from './texts.ts'
 
@@ -54,7 +54,7 @@ export function useAnswers(lesson: Pick<Lesson, 'id'>): {
 
 /** Clears the name and the answers to a lesson, for the next student at this computer. Can be undone. */
 export function forgetStudent(lesson: Lesson): void {
-  const keys = [NAME_KEY, ...questionsOf(lesson).map((question) => answerKey(lesson, question))]
+  const keys = [NAME_KEY, ...listQuestions(lesson).map((question) => answerKey(lesson, question))]
   const before = keys.map((key) => [key, textIn(useTexts.getState(), key)] as const)
   for (const key of keys) write(key, '')
   offerUndo(handInTexts.save.forgotten, () => {

@@ -1,5 +1,5 @@
 import { formatBytes } from '../../../app/base/format.ts'
-import { type Lesson, questionsOf } from '../../../app/lab/lessons/schema.ts'
+import { type Lesson, listQuestions } from '../../../app/lab/lessons/schema.ts'
 import { repetitionOf } from '../../../library/index.ts'
 import type { HandedIn } from './file.ts'
 import { engineOf, outcomeOf, type Results, type RowResult } from './results.ts'
@@ -35,7 +35,7 @@ export function groupsOf(files: readonly HandedIn[]): Group[] {
   const groups = new Map<string, Group>()
   for (const file of files) {
     const rows = rowsOf(file.lesson)
-    const key = JSON.stringify([rows.map(({ key }) => key), questionsOf(file.lesson)])
+    const key = JSON.stringify([rows.map(({ key }) => key), listQuestions(file.lesson)])
     const { files: before = [], ...group } = groups.get(key) ?? { key, lesson: file.lesson, rows }
     groups.set(key, { ...group, files: [...before, file] })
   }
@@ -124,7 +124,7 @@ function differencesBetween(result: RowResult, other: RowResult): string {
 
 /** How many questions have an answer. */
 export function answeredIn({ lesson, answers }: HandedIn): { answered: number; questions: number } {
-  const questions = questionsOf(lesson)
+  const questions = listQuestions(lesson)
   return { answered: questions.filter((question) => answerIn({ answers }, question) !== '').length, questions: questions.length }
 }
 

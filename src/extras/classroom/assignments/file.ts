@@ -2,7 +2,7 @@ import { sha256 } from '@noble/hashes/sha2.js'
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js'
 import { z } from 'zod'
 import { type Lesson, parseLesson } from '../../../app/lab/lessons/schema.ts'
-import { ConfigError, decodeText, messageOf, shown } from '../../../engine/index.ts'
+import { ConfigError, decodeText, messageOf, quoteValue } from '../../../engine/index.ts'
 import { MAX_ANSWER_LENGTH } from './answers.ts'
 import { type RowResult, readResult, resultSchema, toStore } from './results.ts'
 import { handInTexts } from './texts.ts'
@@ -81,7 +81,7 @@ export function handInOf(text: string): Omit<HandedIn, 'file'> {
   const result = handInSchema.safeParse(jsonIn(text.slice(from + BEGIN.length, to)), { reportInput: true })
   if (!result.success) {
     const { path, input, message } = result.error.issues[0]
-    throw new HandInError(`${path.join('.') || 'the facts at its end'}: got ${shown(input)}; ${message}`)
+    throw new HandInError(`${path.join('.') || 'the facts at its end'}: got ${quoteValue(input)}; ${message}`)
   }
   const { schema: _, lesson, runs, ...rest } = result.data
   const seal = SEAL.exec(text)

@@ -1,7 +1,7 @@
 import { classNamesOf } from '../../../app/base/datasets.ts'
 import { formatBytes, formatCount, formatDuration } from '../../../app/base/format.ts'
 import { pageTexts } from '../../../app/base/texts/page.ts'
-import { questionsOf } from '../../../app/lab/lessons/schema.ts'
+import { listQuestions } from '../../../app/lab/lessons/schema.ts'
 import { comparedFields } from '../../../app/record/past-runs/difference.ts'
 import { commandOf, repetitionOf } from '../../../library/index.ts'
 import { escapeText, svgOf } from '../../experiments/figures/drawing.ts'
@@ -59,7 +59,7 @@ function figures(rows: readonly Row[], results: Results, axis: FigureAxisName): 
 }
 
 const answers = ({ lesson, answers }: HandIn) =>
-  questionsOf(lesson)
+  listQuestions(lesson)
     .map((question) => {
       const answer = answerIn({ answers }, question)
       return `<h3>${escapeText(question)}</h3>\n<p class="${answer ? 'answer' : 'dim'}">${escapeText(answer || words.noAnswer)}</p>`

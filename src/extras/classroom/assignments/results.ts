@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'react'
 import { z } from 'zod'
-import { metricsOf, useKeptRuns } from '../../../app/lab/past-runs/kept-runs.ts'
+import { loadMetrics, useKeptRuns } from '../../../app/lab/past-runs/kept-runs.ts'
 import type { ArchivedRun } from '../../../app/record/past-runs/archive.ts'
 import { averagedCurveOf, hasDiverged, resultText } from '../../../app/record/past-runs/kept-run.ts'
 import { evaluationSchema, MAX_POINTS, scoresSchema } from '../../../cluster/index.ts'
@@ -78,7 +78,7 @@ function resultOf(run: ArchivedRun): Promise<RowResult> {
 }
 
 async function summed(run: ArchivedRun): Promise<RowResult> {
-  const metrics = await metricsOf(run)
+  const metrics = await loadMetrics(run)
   const { steps, seconds, sentBytes, serverBytes = 0, accuracy, loss } = run.figures
   return {
     run: run.id,

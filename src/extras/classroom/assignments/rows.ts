@@ -1,6 +1,6 @@
 import { fieldLabel } from '../../../app/base/texts/labels.ts'
 import type { Lesson } from '../../../app/lab/lessons/schema.ts'
-import { runsAt, type Variant } from '../../../app/lab/lessons/variants.ts'
+import { findStepRuns, type Variant } from '../../../app/lab/lessons/variants.ts'
 import { chartTexts } from '../../../app/record/charts/texts.ts'
 import type { ArchivedRun } from '../../../app/record/past-runs/archive.ts'
 import { type ComparedField, differingFields } from '../../../app/record/past-runs/difference.ts'
@@ -27,7 +27,7 @@ export function rowsOf(lesson: Lesson): readonly Row[] {
   if (before) return before
   const rows = new Map<string, Row>()
   for (const step of lesson.steps.keys())
-    for (const { variant, config, isDraft } of runsAt({ lesson, step, code: null }))
+    for (const { variant, config, isDraft } of findStepRuns({ lesson, step, code: null }))
       if (config && !isDraft && !rows.has(keyOf(config)))
         rows.set(keyOf(config), { ...variant, index: rows.size, key: keyOf(config), config })
   const all = [...rows.values()]

@@ -1,10 +1,10 @@
 import { create } from 'zustand'
 import { isActive, type ShownRoom, type ShownRun } from '../../../app/base/state.ts'
-import type { LabActions } from '../../../app/lab/actions.ts'
+import type { LabActions } from '../../../app/lab/action-types.ts'
 import type { Lesson } from '../../../app/lab/lessons/schema.ts'
 import { chooseTrial } from '../../../app/lab/lessons/visit.ts'
-import { keptRuns, useKeptRuns } from '../../../app/lab/past-runs/kept-runs.ts'
-import { untilLab, useLab } from '../../../app/lab/store.ts'
+import { loadStoredRuns, useKeptRuns } from '../../../app/lab/past-runs/kept-runs.ts'
+import { useLab, waitForState } from '../../../app/lab/store.ts'
 import { type Row, rowsOf, runOf } from './rows.ts'
 
 interface RowsUnderWay {
@@ -39,7 +39,7 @@ export async function runMissingRows(lesson: Lesson, actions: Pick<LabActions, '
   try {
     await endOfRun()
     for (;;) {
-      const kept = await keptRuns()
+      const kept = await loadStoredRuns()
       const missing = rowsOf(lesson).filter((row) => !tried.has(row.key) && !runOf(row, kept))
       if (missing.length === 0 || !isWanted()) return
       const row = freeRow(missing, useLab.getState().room)
@@ -74,7 +74,7 @@ export function freeRow(missing: readonly Row[], { tabs, sharedRows }: Pick<Show
 
 /** Resolves with the phase in which the run on screen has ended, or will end. */
 async function endOfRun(): Promise<ShownRun['phase']> {
-  await untilLab(({ run }) => !isActive(run))
+  await waitForState(({ run }) => !isActive(run))
   return useLab.getState().run?.phase ?? 'stopped'
 }
 

@@ -1,9 +1,9 @@
 import { isActive } from '../../../app/base/state.ts'
-import type { LabActions } from '../../../app/lab/actions.ts'
-import { placeOf } from '../../../app/lab/lessons/place.ts'
+import type { LabActions } from '../../../app/lab/action-types.ts'
+import { findShownPosition } from '../../../app/lab/lessons/position.ts'
 import { openLesson } from '../../../app/lab/lessons/visit.ts'
 import { leaveFront } from '../../../app/lab/page-actions.ts'
-import { keepRun, keptRuns } from '../../../app/lab/past-runs/kept-runs.ts'
+import { loadStoredRuns, storeRun } from '../../../app/lab/past-runs/kept-runs.ts'
 import { hasOwnData, useLab } from '../../../app/lab/store.ts'
 import { MetricsStore } from '../../../app/record/metrics/metrics-store.ts'
 import { headerOf, importedRun, keptRunOf } from '../../../app/record/past-runs/kept-run.ts'
@@ -23,7 +23,7 @@ const LATE_MS = 10_000
 /** Most bytes of a recording from another tab, once unpacked. */
 const MAX_UNPACKED = 20_000_000
 
-type Actions = Pick<LabActions, 'start' | 'stop' | 'decide'>
+type Actions = Pick<LabActions, 'start' | 'stop' | 'changePlan'>
 
 /** Takes part when the room shares the rows of an assignment. */
 export function keepSharedRows({ room, coordinator }: Tab, actions: Actions): void {
@@ -33,7 +33,7 @@ export function keepSharedRows({ room, coordinator }: Tab, actions: Actions): vo
     return !isWanted || takeRecording(file)
   })
   useRowsUnderWay.subscribe(({ row }, before) => {
-    if (row !== before.row) coordinator.say({ row: useLab.getState().room.sharedRows && row })
+    if (row !== before.row) coordinator.updateAbout({ row: useLab.getState().room.sharedRows && row })
   })
   useLab.subscribe(({ room, run }, before) => {
     const { sharedRows } = room
@@ -52,7 +52,7 @@ export function keepSharedRows({ room, coordinator }: Tab, actions: Actions): vo
 }
 
 async function takePart(shared: { id: string; code: string | null }, actions: Actions): Promise<void> {
-  const place = placeOf({ ...shared, step: 0, trial: 0 })
+  const place = findShownPosition({ ...shared, step: 0, trial: 0 })
   const { lesson, run, screen, room, replay } = useLab.getState()
   const isElsewhere =
     isActive(run) ||
@@ -65,7 +65,7 @@ async function takePart(shared: { id: string; code: string | null }, actions: Ac
   leaveFront()
   await runMissingRows(place.lesson, actions)
   const { tabs, sharedRows } = useLab.getState().room
-  if (sharedRows && tabs.some(({ self, host }) => self && host)) actions.decide({ sharedRows: null })
+  if (sharedRows && tabs.some(({ self, host }) => self && host)) actions.changePlan({ sharedRows: null })
 }
 
 /** Sends the run that has just finished to the others. */
@@ -94,9 +94,9 @@ async function takeRecording(file: Uint8Array<ArrayBuffer>): Promise<boolean> {
     const { lesson } = useLab.getState()
     const row = lesson && rowsOf(lesson.lesson).find(({ key }) => key === keyOf(header.config))
     // Another tab of this browser may have stored it already. Only runs that are missing are taken from others.
-    const kept = await keptRuns()
+    const kept = await loadStoredRuns()
     if (row && !runOf(row, kept) && kept.every(({ id }) => id !== header.run))
-      await keepRun(importedRun(header, metrics, Date.now()), metrics, null)
+      await storeRun(importedRun(header, metrics, Date.now()), metrics, null)
     return true
   } catch {
     return false

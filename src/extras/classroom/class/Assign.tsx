@@ -3,10 +3,10 @@ import { ArrowDownIcon, ArrowUpIcon } from 'lucide-react'
 import { type KeyboardEvent, useState } from 'react'
 import type { ShownTab } from '../../../app/base/state.ts'
 import { TabName, Tags } from '../../../app/dashboard/room/TabLines.tsx'
-import { useActions } from '../../../app/lab/actions.ts'
+import { useActions } from '../../../app/lab/actions-context.ts'
 import { useLab } from '../../../app/lab/store.ts'
 import { freeTabs } from '../../../app/record/cluster-view.ts'
-import { asTheyCame } from '../../../cluster/index.ts'
+import { defaultAssignment } from '../../../cluster/index.ts'
 import { classTexts } from './texts.ts'
 import { assignmentOf, moved, takingPart } from './tiles.ts'
 
@@ -19,11 +19,11 @@ export function Assign() {
   const ranks = new Map(freeTabs(room).map(({ id }, rank) => [id, rank]))
   const assignment = assignmentOf(tabs)
   const move = ({ id }: ShownTab, by: -1 | 1) => {
-    actions.decide({ assignment: moved(assignment, id, by) })
+    actions.changePlan({ assignment: moved(assignment, id, by) })
     setLastMoved(id)
   }
   const takePart = ({ id }: ShownTab, takesPart: boolean) => {
-    actions.decide({ assignment: takingPart(assignment, id, takesPart) })
+    actions.changePlan({ assignment: takingPart(assignment, id, takesPart) })
     setLastMoved(id)
   }
   const lastTab = tabs.find(({ id }) => id === lastMoved)
@@ -43,7 +43,7 @@ export function Assign() {
           />
         ))}
       </ol>
-      <Button variant="default" onClick={() => actions.decide({ assignment: asTheyCame })}>
+      <Button variant="default" onClick={() => actions.changePlan({ assignment: defaultAssignment })}>
         {classTexts.asTheyCame}
       </Button>
       <p className="visually-hidden" role="status">

@@ -4,12 +4,12 @@ import { BookOpenIcon, UsersRoundIcon } from 'lucide-react'
 import type { ReactNode } from 'react'
 import { isHost } from '../../../app/base/state.ts'
 import { DeviceNote, QrCode } from '../../../app/dashboard/room/AddWorker.tsx'
-import { useActions } from '../../../app/lab/actions.ts'
-import { shownLessonOf } from '../../../app/lab/lessons/place.ts'
+import { useActions } from '../../../app/lab/actions-context.ts'
+import { toShownLesson } from '../../../app/lab/lessons/position.ts'
 import type { Lesson } from '../../../app/lab/lessons/schema.ts'
 import { openLesson } from '../../../app/lab/lessons/visit.ts'
 import { leaveFront, showScreen } from '../../../app/lab/page-actions.ts'
-import { invitationTo } from '../../../app/lab/room/invitation.ts'
+import { createInvitation } from '../../../app/lab/room/invitation.ts'
 import { useLab } from '../../../app/lab/store.ts'
 import { writeUrl } from '../../../app/lab/url-state.ts'
 import { LessonChoice } from '../../../app/lessons/LessonMenu.tsx'
@@ -54,10 +54,10 @@ const Way = ({ text, go }: { text: string; go(): void }) => (
 )
 
 function Beginnings() {
-  const { decide } = useActions()
+  const { changePlan } = useActions()
   const show = (lesson: Lesson) => {
     openLesson(lesson)
-    decide({ lesson: shownLessonOf({ lesson, step: 0, code: null }, 0) })
+    changePlan({ lesson: toShownLesson({ lesson, step: 0, code: null }, 0) })
   }
   return (
     <SimpleGrid cols={{ base: 1, xs: 2 }} spacing={12}>
@@ -78,7 +78,7 @@ function ClassCode({ children }: { children?: ReactNode }) {
   const { name, secret } = useLab((state) => state.room)
   const address = useLab((state) => state.meeting.address)
   const link = writeUrl(new URL(location.href), { draft: {}, simulated: false, lesson: null, room: name, secret })
-  const invitation = invitationTo(link, address)
+  const invitation = createInvitation(link, address)
   return (
     <section className="class-code" aria-label={words.invite}>
       {invitation && <QrCode text={invitation.url.href} />}

@@ -2,8 +2,9 @@ import { classNamesOf } from '../../../app/base/datasets.ts'
 import { isHost, isSteered, type ShownRun, type ShownTab } from '../../../app/base/state.ts'
 import { pageTexts } from '../../../app/base/texts/page.ts'
 import { LockButton } from '../../../app/dashboard/room/LockButton.tsx'
-import { Controls, useStart } from '../../../app/dashboard/run/Controls.tsx'
-import { useActions } from '../../../app/lab/actions.ts'
+import { Controls } from '../../../app/dashboard/run/Controls.tsx'
+import { useStart } from '../../../app/dashboard/run/use-start.ts'
+import { useActions } from '../../../app/lab/actions-context.ts'
 import { useLiveMetrics } from '../../../app/lab/run/live-metrics.ts'
 import { useLab } from '../../../app/lab/store.ts'
 import { isText } from '../../../engine/index.ts'
@@ -70,7 +71,7 @@ function Outside() {
   return (
     <Stack align="center" gap={12} py={60} c="var(--dim)">
       <p>{classTexts.outside}</p>
-      <Button onClick={actions.comeBack}>{pageTexts.removed.comeBack}</Button>
+      <Button onClick={actions.reenterRoom}>{pageTexts.removed.comeBack}</Button>
     </Stack>
   )
 }
@@ -109,7 +110,7 @@ function ClassHead({ tiles, assigning, onAssign }: Props) {
                 size="xs"
                 label={classTexts.latecomers}
                 checked={latecomers}
-                onChange={(event) => actions.decide({ latecomers: event.currentTarget.checked })}
+                onChange={(event) => actions.changePlan({ latecomers: event.currentTarget.checked })}
               />
             </Tooltip>
             <LockButton labelled />

@@ -1,9 +1,9 @@
 import { create } from 'zustand'
 import { isHost, isSteered, type ShownRoom } from '../../../app/base/state.ts'
 import { tabStorage } from '../../../app/base/storage.ts'
-import type { LabActions } from '../../../app/lab/actions.ts'
+import type { LabActions } from '../../../app/lab/action-types.ts'
 import { leaveFront, showScreen } from '../../../app/lab/page-actions.ts'
-import { enterLink, enterRoom, newCode } from '../../../app/lab/room/home.ts'
+import { enterLink, enterRoom, generateRoomCode } from '../../../app/lab/room/home.ts'
 import { CLASS_KEY } from '../../../app/lab/room/lock.ts'
 import { hasOwnData, useLab } from '../../../app/lab/store.ts'
 import type { ConfigIssue } from '../../../engine/index.ts'
@@ -12,7 +12,7 @@ import { classTexts } from './texts.ts'
 
 /** Opens a room of its own for a class. No forgotten tab can be the host there, and only this tab can change anything. */
 export function openClass(): void {
-  const code = newCode('class')
+  const code = generateRoomCode('class')
   tabStorage.setItem(CLASS_KEY, code)
   hideCode(false)
   enterRoom(code)

@@ -1,6 +1,6 @@
 import { isActive, type ShownRoom, type ShownRun, type ShownTab } from '../../../app/base/state.ts'
 import { pageTexts } from '../../../app/base/texts/page.ts'
-import { type Status, statusOf } from '../../../app/lab/status.ts'
+import { describeParticipant, type Status } from '../../../app/lab/status.ts'
 import { freeTabs, type Participant, participants, waitingFor } from '../../../app/record/cluster-view.ts'
 import type { MetricsStore, WorkerMetrics } from '../../../app/record/metrics/metrics-store.ts'
 import type { Assignment } from '../../../cluster/index.ts'
@@ -67,7 +67,7 @@ export function tilesOf(room: ShownRoom, shown: ShownRun | null, metrics: Metric
       busy: tab?.busy ?? false,
       sitsOut: tab?.sitsOut ?? false,
       link: !tab || tab.self ? null : tab.link,
-      status: linkStatus(participant) ?? statusOf(participant, run, waitingText(participant, run, metrics, workers)),
+      status: linkStatus(participant) ?? describeParticipant(participant, run, waitingText(participant, run, metrics, workers)),
       device: tab?.backend ? deviceOf(tab.backend) : null,
       trains: run && rank !== null ? { step: worker?.step ?? 0, steps: run.config.steps, clients: run.config.clients } : null,
       imagesPerSecond: worker && run?.phase === 'running' && !lost ? worker.imagesPerSecond(imagesPerStep(run.config, worker.rank)) : null,

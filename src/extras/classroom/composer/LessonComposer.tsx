@@ -8,9 +8,9 @@ import { allLessons } from '../../../app/lab/lessons/library/index.ts'
 import { type ControlName, controlNames, type Lesson, LessonError, parseLesson } from '../../../app/lab/lessons/schema.ts'
 import { openLesson } from '../../../app/lab/lessons/visit.ts'
 import { setDraft } from '../../../app/lab/page-actions.ts'
-import { unlessHome } from '../../../app/lab/room/home.ts'
+import { omitHomeRoom } from '../../../app/lab/room/home.ts'
 import { swarmTexts } from '../../../app/lab/room/texts.ts'
-import { checkRun, tabWorkers } from '../../../app/lab/run/check-run.ts'
+import { checkRun, countTabWorkers } from '../../../app/lab/run/check-run.ts'
 import { runTexts } from '../../../app/lab/run/texts.ts'
 import { useLab } from '../../../app/lab/store.ts'
 import { writeUrl } from '../../../app/lab/url-state.ts'
@@ -139,7 +139,7 @@ const controlLabel = (name: ControlName) =>
 /** The configuration in the run form; null while it is invalid. */
 function useTakenConfig() {
   const draft = useLab((state) => state.draft)
-  const tabs = useLab(tabWorkers)
+  const tabs = useLab(countTabWorkers)
   return checkRun(draft, tabs).config
 }
 
@@ -257,7 +257,7 @@ function Share({ composition }: { composition: Composition }) {
     )
   const code = encodeLesson(lessonOf(composition))
   const place = { lesson, step: 0, code }
-  const link = () => writeUrl(new URL(location.href), { draft: {}, simulated: lesson.simulated, lesson: place, ...unlessHome(room) }).href
+  const link = () => writeUrl(new URL(location.href), { draft: {}, simulated: lesson.simulated, lesson: place, ...omitHomeRoom(room) }).href
   return (
     <Group gap={6}>
       <CopyButton value={link()}>

@@ -1,7 +1,7 @@
 import { expect, it, vi } from 'vitest'
 import { browserStorage } from '../../../app/base/storage.ts'
 import { decodeLesson, encodeLesson } from '../../../app/lab/lessons/code.ts'
-import { configsOf } from '../../../app/lab/lessons/schema.ts'
+import { listTrialConfigs } from '../../../app/lab/lessons/schema.ts'
 import { parseRunConfig } from '../../../engine/index.ts'
 import { type Composition, lessonOf, moveStep, useComposition } from './composition.ts'
 
@@ -49,7 +49,9 @@ it('becomes a lesson that a link can hold, and every configuration comes out as 
   expect(lesson.steps.map(({ view }) => view)).toEqual(['charts', 'workers'])
   expect(lesson.steps[1].trials.map(({ label }) => label)).toEqual(['Skewed', 'Usual'])
   for (const [i, { runs }] of composition.steps.entries())
-    expect(configsOf(lesson, lesson.steps[i]).map(parseRunConfig)).toEqual(runs.map(({ config }) => ({ ...config, backend: 'simd' })))
+    expect(listTrialConfigs(lesson, lesson.steps[i]).map(parseRunConfig)).toEqual(
+      runs.map(({ config }) => ({ ...config, backend: 'simd' })),
+    )
 })
 
 it('says the oldest version in which it means the same, so that earlier releases open it', () => {

@@ -3,7 +3,7 @@ import { create } from 'zustand'
 import { createJSONStorage, persist } from 'zustand/middleware'
 import type { ViewName } from '../../../app/base/state.ts'
 import { browserStorage } from '../../../app/base/storage.ts'
-import { type ControlName, configsOf, type Lesson, type LessonInput, type LessonStep } from '../../../app/lab/lessons/schema.ts'
+import { type ControlName, type Lesson, type LessonInput, type LessonStep, listTrialConfigs } from '../../../app/lab/lessons/schema.ts'
 import { changeWithUndo, removeWithUndo } from '../../../app/lab/page-actions.ts'
 import { useLab } from '../../../app/lab/store.ts'
 import {
@@ -95,7 +95,7 @@ export const compositionOf = (lesson: Lesson): Composition => ({
   controls: lesson.controls ?? [],
   steps: lesson.steps.map((step) => {
     const { title, text, watch = '', view, questions, trials, seen, axis, charts, tabs, links } = step
-    const runs = configsOf(lesson, step).map((config, i) => ({
+    const runs = listTrialConfigs(lesson, step).map((config, i) => ({
       label: trials[i]?.label ?? '',
       config,
       ...(trials[i]?.isDraft && { isDraft: true }),

@@ -3,10 +3,10 @@ import {
   buildModel,
   byteTable,
   chooseBackend,
+  computeNoisyGradient,
   imageBytes,
   initialParameters,
   type ModelRunner,
-  noisyGradient,
   openBackend,
   secretStream,
   shapes10,
@@ -67,7 +67,7 @@ async function seenGradient(runner: ModelRunner, at: Vector, picture: number, pr
         return await gradientOf(picture)
       case 'noise': {
         const { clip, noise } = NOISE
-        await noisyGradient(runner, at, await batchOf(picture), into, { clip, deviation: clip * noise, random: secretStream() })
+        await computeNoisyGradient(runner, at, await batchOf(picture), into, { clip, deviation: clip * noise, random: secretStream() })
         return await into.read()
       }
       case 'masks': {
@@ -95,7 +95,7 @@ async function secureAverage(gradients: Float32Array[]): Promise<Float32Array> {
         self,
         roster: { number: 1, members },
         transport: network.transport(self),
-        masked: true,
+        secureAggregation: true,
         mixing: () => [],
         rosterChanged: (roster) => new Error(`view ${roster}`),
       }),

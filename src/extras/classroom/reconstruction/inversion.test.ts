@@ -6,8 +6,8 @@ import {
   buildModel,
   byteTable,
   chooseBackend,
+  computeNoisyGradient,
   initialParameters,
-  noisyGradient,
   normalize,
   openBackend,
   randomStream,
@@ -32,7 +32,7 @@ test('an image comes back from its gradient, and does not from a noisy one', asy
   }
   await runner.gradient(at, batch, gradient)
   expect(await similarity()).toBeGreaterThan(0.7)
-  await noisyGradient(runner, at, batch, gradient, { clip: 10, deviation: 10, random: randomStream(1, 'noise') })
+  await computeNoisyGradient(runner, at, batch, gradient, { clip: 10, deviation: 10, random: randomStream(1, 'noise') })
   expect(await similarity()).toBeLessThan(0.2)
 })
 

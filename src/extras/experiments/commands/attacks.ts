@@ -177,7 +177,7 @@ async function tableIn(file: string, config: RunConfig): Promise<AttackTable | n
 async function accuracyOf(config: RunConfig, backend: Backend, signal: AbortSignal): Promise<AttackedRun['accuracy']> {
   try {
     const place = dataHere({ sources: [ownDataSource], signal })
-    const { summary } = await simulate({ run: randomUUID(), config, backend, place, signal })
+    const { summary } = await simulate({ run: randomUUID(), config, backend, dataAccess: place, signal })
     return summary.accuracy && { mean: summary.accuracy.mean, worst: summary.accuracy.worst }
   } catch (error) {
     if (error instanceof LabError && error.kind === 'diverged') return null

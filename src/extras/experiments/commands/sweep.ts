@@ -9,7 +9,7 @@ import { openBrowser } from '../../../cli/system/open-browser.ts'
 import { shellWord, shownCommand } from '../../../cli/system/paths.ts'
 import { makeReady } from '../../../cli/system/set-up.ts'
 import { usualPlace } from '../../../cli/system/user-paths.ts'
-import { ConfigError, shown, WHY_NO_QUEUE } from '../../../engine/index.ts'
+import { ConfigError, quoteValue, WHY_NO_QUEUE } from '../../../engine/index.ts'
 import { svgOf } from '../figures/drawing.ts'
 import { drawFigure, figureWidths, MAX_LINES } from '../figures/figure.ts'
 import { loadFont } from '../figures/font.ts'
@@ -110,9 +110,9 @@ function figureCommand(): Command {
     .action(async (folder: string, { out, x, width }: FigureFlags) => {
       const isPdf = /\.pdf$/i.test(out)
       if (!isPdf && !/\.svg$/i.test(out))
-        throw new ConfigError([{ field: '--out', message: `got ${shown(out)}; allowed: files ending in .pdf or .svg` }])
+        throw new ConfigError([{ field: '--out', message: `got ${quoteValue(out)}; allowed: files ending in .pdf or .svg` }])
       const [sweep, second] = await sweepsIn(folder)
-      if (second) throw new ResultsError(`got ${shown(folder)}, which contains several sweeps; expected the folder of one`)
+      if (second) throw new ResultsError(`got ${quoteValue(folder)}, which contains several sweeps; expected the folder of one`)
       const methods = methodsIn(sweep)
       if (methods.length === 0) throw new ResultsError(`no run in ${folder} has finished, so there is nothing to draw yet`)
       const { figure, caption, note } = figureOf(methods.slice(0, MAX_LINES), x)

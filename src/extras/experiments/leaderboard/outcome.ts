@@ -3,17 +3,17 @@
 import { z } from 'zod'
 import type { RunSummary } from '../../../cluster/index.ts'
 import {
+  buildTrainedModel,
   type ConfigIssue,
   calibratedByEach,
+  countActiveWorkers,
   imagesOf as dataShapeOf,
   differentialPrivacyOf,
   evaluationCount,
   hasClients,
-  learningAtOnce,
-  modelOf,
+  quoteValue,
   type RunConfig,
   readPastConfig,
-  shown,
   userDataOf,
 } from '../../../engine/index.ts'
 import type { RunRecord } from './record.ts'
@@ -45,7 +45,7 @@ export const reproducibleBackends: readonly RunConfig['backend'][] = ['simd', 'i
 /** The settings with which a run would give other bits on another machine, or the next time. */
 export function unrepeatableIn(config: RunConfig): ConfigIssue[] {
   const unless = (isWrong: boolean, field: string, got: unknown, allowed: string) =>
-    isWrong ? [{ field, message: `got ${shown(got)}; allowed in a record: ${allowed}` }] : []
+    isWrong ? [{ field, message: `got ${quoteValue(got)}; allowed in a record: ${allowed}` }] : []
   return [
     ...unless(userDataOf(config) !== undefined, 'dataset', config.dataset, 'a data set that everybody has'),
     ...unless(
@@ -75,22 +75,24 @@ export function settingsOf({ config, workers }: RunSummary): RunConfig {
 /** Why no record can be made of a run; empty if one can. */
 export function whyUnrepeatable({ summary, from }: Finished): ConfigIssue[] {
   if (summary.status !== 'finished')
-    return [{ field: 'status', message: `got ${shown(summary.status)}; allowed in a record: finished, because only a run’s end counts` }]
+    return [
+      { field: 'status', message: `got ${quoteValue(summary.status)}; allowed in a record: finished, because only a run’s end counts` },
+    ]
   const issues = unrepeatableIn(settingsOf(summary))
   if (!summary.simulated)
     issues.push({ field: 'simulated', message: 'got false; allowed in a record: true, because tabs can come and go during a run' })
-  if (from) issues.push({ field: 'from', message: `got ${shown(from)}; allowed in a record: no trained model to begin with` })
+  if (from) issues.push({ field: 'from', message: `got ${quoteValue(from)}; allowed in a record: no trained model to begin with` })
   return issues
 }
 
-const modelIn = (config: RunConfig) => modelOf({ ...config, ...dataShapeOf(config) })
+const modelIn = (config: RunConfig) => buildTrainedModel({ ...config, ...dataShapeOf(config) })
 const isCalibrated = (config: RunConfig) => config.calibrationImages > 0 && modelIn(config).normalizes !== undefined
 
 function imagesOf(config: RunConfig): number {
   const { steps, batchSize, workers } = config
   const calibrations = config.calibrateEvaluations ? evaluationCount(config) : 1
   const calibrated = isCalibrated(config) ? calibrations * workers * calibratedByEach(config) : 0
-  return Math.round(steps * batchSize * learningAtOnce(config, workers)) + calibrated
+  return Math.round(steps * batchSize * countActiveWorkers(config, workers)) + calibrated
 }
 
 const bytesOfAverage = ({ workers }: RunConfig, values: number) => 2 * (workers - 1) * Float32Array.BYTES_PER_ELEMENT * values

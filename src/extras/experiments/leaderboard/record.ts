@@ -7,10 +7,10 @@ import {
   ConfigError,
   isFormatName,
   type OpenDataset,
+  quoteValue,
   type RunConfig,
   resolveStored,
   schemaIssue,
-  shown,
   storedConfig,
 } from '../../../engine/index.ts'
 import { type Finished, outcomeOf, outcomeSchema, settingsOf, sha256Schema, unrepeatableIn, whyUnrepeatable } from './outcome.ts'
@@ -40,10 +40,10 @@ export interface RunRecord extends Omit<z.output<typeof fileSchema>, 'config'> {
 export function readRecord(json: unknown): RunRecord {
   const { schema } = Object(json) as { schema?: unknown }
   if (schema !== SCHEMA) {
-    const advice = /^tabswarm\/record\//.test(shown(schema).slice(1))
+    const advice = /^tabswarm\/record\//.test(quoteValue(schema).slice(1))
       ? 'Update Tabswarm to open what a newer one has written'
       : 'This is no record'
-    throw new ConfigError([{ field: 'schema', message: `got ${shown(schema)}; allowed: ${SCHEMA}. ${advice}` }])
+    throw new ConfigError([{ field: 'schema', message: `got ${quoteValue(schema)}; allowed: ${SCHEMA}. ${advice}` }])
   }
   const { data, error } = fileSchema.safeParse(json, { reportInput: true })
   if (error) throw new ConfigError(error.issues.map((issue) => schemaIssue(issue.path.join('.') || 'record', issue)))

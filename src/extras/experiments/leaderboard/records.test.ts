@@ -19,7 +19,12 @@ const MODEL_BYTES = 4 * 7_706
 
 async function run(input: RunConfigInput): Promise<RunSummary> {
   const backend = await openBackend(await chooseBackend('simd'))
-  const { summary } = await simulate({ run: 'test', config: parseRunConfig(input), backend, place: { openDataset: async () => shapes10 } })
+  const { summary } = await simulate({
+    run: 'test',
+    config: parseRunConfig(input),
+    backend,
+    dataAccess: { openDataset: async () => shapes10 },
+  })
   return summary
 }
 

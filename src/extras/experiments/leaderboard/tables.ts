@@ -1,14 +1,14 @@
 /* The rules of the tables in docs/cifar10.md. */
 
-import { mixingOf } from '../../../cluster/index.ts'
+import { createMixingSchedule } from '../../../cluster/index.ts'
 import {
   type ConfigIssue,
+  findPartnerKind,
   isPretrained,
   parseRunConfig,
-  partnersOf,
+  quoteValue,
   type RunConfig,
   type RunConfigInput,
-  shown,
 } from '../../../engine/index.ts'
 import { reproducibleBackends } from './outcome.ts'
 import type { RunRecord } from './record.ts'
@@ -50,8 +50,8 @@ const ROUNDS_LOOKED_AT = 32
 
 /** Whether a run gossips, and no worker ever sends to or hears from more than four others in doing so. */
 export function isSparseGossip(config: RunConfig): boolean {
-  if (partnersOf(config) !== 'neighbors') return false
-  const matrixAt = mixingOf(config)
+  if (findPartnerKind(config) !== 'neighbors') return false
+  const matrixAt = createMixingSchedule(config)
   const matrices = Array.from({ length: ROUNDS_LOOKED_AT }, (_, round) => matrixAt(config.workers, round))
   const areLinked = (i: number, j: number) => i !== j && matrices.some((W) => W[i][j] !== 0 || W[j][i] !== 0)
   return matrices[0].every((row, i) => row.filter((_, j) => areLinked(i, j)).length <= MAX_NEIGHBORS)
@@ -70,9 +70,9 @@ export function whyNoEntry({ config, result }: Pick<RunRecord, 'config' | 'resul
   const fixed = (Object.keys(task) as (keyof RunConfig)[]).filter((field) => !FREE.includes(field))
   const issues: ConfigIssue[] = fixed
     .filter((field) => JSON.stringify(config[field]) !== JSON.stringify(task[field]))
-    .map((field) => ({ field, message: `got ${shown(config[field])}; allowed: ${shown(task[field])}` }))
+    .map((field) => ({ field, message: `got ${quoteValue(config[field])}; allowed: ${quoteValue(task[field])}` }))
   if (!reproducibleBackends.includes(config.backend))
-    issues.push({ field: 'backend', message: `got ${shown(config.backend)}; allowed: ${reproducibleBackends.join(', ')}` })
+    issues.push({ field: 'backend', message: `got ${quoteValue(config.backend)}; allowed: ${reproducibleBackends.join(', ')}` })
   if (isPretrained(config.model)) issues.push({ field: 'model', message: `got ${config.model}; allowed: models that start from scratch` })
   if (result.accuracy < GOAL) issues.push({ field: 'accuracy', message: `got ${result.accuracy}; allowed: at least ${GOAL}` })
   return issues

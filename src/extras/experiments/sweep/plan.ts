@@ -9,12 +9,12 @@ import {
   type CorrectedDefault,
   correctedDefaults,
   findAlgorithm,
+  findPartnerKind,
   frontEndBehaviorOf,
   identityOf,
   isImported,
   isKept,
   isPrivacySwitch,
-  partnersOf,
   type Resolved,
   type ResolveOptions,
   type RunConfig,
@@ -186,7 +186,7 @@ class Planner {
     // A trial belongs to its row even if that is named by its length.
     const { settings } = length ? runs[0] : trial
     const tuned = Object.fromEntries(Object.entries(settings).filter(([path]) => path !== 'seed' && !(path in row.settings)))
-    const areApart = trial.config.workers > 1 && partnersOf(trial.config) === 'nobody'
+    const areApart = trial.config.workers > 1 && findPartnerKind(trial.config) === 'nobody'
     return { tuned, trial: { ...trial, settings }, runs, ...(this.growsGrids && areApart && { score: 'mean' }) }
   }
 

@@ -2,7 +2,7 @@
 
 import { z } from 'zod'
 import { evaluationSchema, scoresSchema } from '../../../cluster/index.ts'
-import { shown } from '../../../engine/index.ts'
+import { quoteValue } from '../../../engine/index.ts'
 
 /** Settings of a row or a run, with the names that they have in the sweep's file. */
 const settings = z.record(z.string(), z.union([z.string(), z.number(), z.boolean()]))
@@ -109,14 +109,14 @@ export function readSweepSummary(text: string): SweepSummary {
   try {
     value = JSON.parse(text)
   } catch {
-    throw new SweepSummaryError(`got ${text.trim() === '' ? 'an empty file' : shown(text.slice(0, 60))}; ${EXPECTED}`)
+    throw new SweepSummaryError(`got ${text.trim() === '' ? 'an empty file' : quoteValue(text.slice(0, 60))}; ${EXPECTED}`)
   }
   const schema = (value as { schema?: unknown } | null)?.schema
-  if (schema !== SCHEMA) throw new SweepSummaryError(`schema: got ${shown(schema)}; ${EXPECTED}`)
+  if (schema !== SCHEMA) throw new SweepSummaryError(`schema: got ${quoteValue(schema)}; ${EXPECTED}`)
   const result = summary.safeParse(value, { reportInput: true })
   if (result.success) return result.data
   const { path, input, message } = result.error.issues[0]
-  throw new SweepSummaryError(`${path.join('.')}: got ${shown(input)}; ${message}`)
+  throw new SweepSummaryError(`${path.join('.')}: got ${quoteValue(input)}; ${message}`)
 }
 
 const EXPECTED = `expected summary.json from the folder of a sweep, with the schema "${SCHEMA}"`

@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
-import { nodeCompilingFor } from '../../../../scripts/tools/gpu-drivers.mjs'
+import { nodeCompilingFor } from '../../../../setup/gpu-drivers.mjs'
 import {
   buildModel,
   type DispatchWork,

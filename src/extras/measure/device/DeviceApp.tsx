@@ -5,7 +5,7 @@ import { CopyButton } from '../../../app/base/widgets/CopyButton.tsx'
 import { HeadedTable } from '../../../app/base/widgets/HeadedTable.tsx'
 import { Page } from '../../../app/base/widgets/page.tsx'
 import { browserName } from '../../../app/lab/threads/browser-name.ts'
-import { jobsIn } from '../../../app/lab/threads/job-thread.ts'
+import { connectJobGroup } from '../../../app/lab/threads/job-thread.ts'
 import { messageOf, modelNames } from '../../../engine/index.ts'
 import { requestOf } from './address.ts'
 import type { DeviceSpeed, EngineSpeed } from './device-speed.ts'
@@ -179,7 +179,7 @@ function useMeasurement(request: MeasureRequest) {
   const start = () => {
     const next = new AbortController()
     const show = (speed: DeviceSpeed) => setMeasurement((current) => ({ ...current, speed }))
-    jobsIn<typeof jobs>('measure')
+    connectJobGroup<typeof jobs>('measure')
       .inThread((jobs) => jobs.measureDevice(request, proxy(show)), next.signal)
       .then(
         () => end(null),

@@ -1,4 +1,4 @@
-import { type ModelName, type NumberRange, readAllowed, shown } from '../../../engine/index.ts'
+import { type ModelName, type NumberRange, quoteValue, readAllowed } from '../../../engine/index.ts'
 import type { MeasureRequest } from './jobs.ts'
 
 const usual: MeasureRequest = { models: ['cnn', 'resnet20-gn', 'vit'], batch: 32, seconds: 3 }
@@ -19,7 +19,7 @@ export function requestOf(address: URLSearchParams, allowed: readonly ModelName[
   const known = models?.filter((name): name is ModelName => allowed.some((model) => model === name))
   if (known && known.length > 0) request.models = known
   for (const name of models ?? []) {
-    if (!allowed.some((model) => model === name)) problems.push(`models: got ${shown(name)}; allowed: ${allowed.join(', ')}`)
+    if (!allowed.some((model) => model === name)) problems.push(`models: got ${quoteValue(name)}; allowed: ${allowed.join(', ')}`)
   }
   return { request, problems }
 }

@@ -4,7 +4,7 @@ import { Card } from '../../../app/base/widgets/Card.tsx'
 import { linePath } from '../../../app/record/charts/drawing/frame.ts'
 import { PullArrows, PullFigures } from '../../../app/record/pull/Pull.tsx'
 import { type PlanePoint, scaled } from '../../../app/record/pull/plane.ts'
-import { disagreementOf } from '../../../cluster/index.ts'
+import { measureDisagreement } from '../../../cluster/index.ts'
 import { optimum, type QuadraticProblem } from '../quadratic/problem.ts'
 import type { Played } from './play.ts'
 import { EXTENT } from './scenes.ts'
@@ -27,7 +27,7 @@ interface Props {
 /** One algorithm's paths among the workers' bowls, and where the workers pull at a step. */
 export function Bowls({ bowls, played: { title, steps, paths, distance }, step, onMove }: Props) {
   const now = steps[step - 1]
-  const figures = disagreementOf(now)
+  const figures = measureDisagreement(now)
   const isAtRest = now.every(({ direction }) => Math.hypot(...direction) < AT_REST)
   const [x, y] = placeOf([EXTENT.x, EXTENT.y])
   return (

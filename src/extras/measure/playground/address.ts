@@ -1,10 +1,10 @@
-import { allowedNames, type ConfigIssue, readAllowed, shown } from '../../../engine/index.ts'
+import { allowedNames, type ConfigIssue, quoteValue, readAllowed } from '../../../engine/index.ts'
 import { EXTENT, presets, type Scene, sceneOf, sliders, topologies } from './scenes.ts'
 
 const choices: Record<string, string[]> = { show: Object.keys(presets), topology: Object.keys(topologies), tracking: ['true', 'false'] }
 
 function read(field: keyof Scene, text: string): { value: unknown; said?: string | null } {
-  const refused = (allowed: string) => ({ value: null, said: `got ${shown(text)}; ${allowed}` })
+  const refused = (allowed: string) => ({ value: null, said: `got ${quoteValue(text)}; ${allowed}` })
   if (field in choices)
     return choices[field].includes(text)
       ? { value: field === 'tracking' ? text === 'true' : text }

@@ -3,7 +3,15 @@
  * as a page's address and a command's flags write them.
  */
 
-import { allowedNames, ConfigError, type ConfigIssue, didYouMean, type NumberRange, readAllowed, shown } from '../../../engine/index.ts'
+import {
+  allowedNames,
+  ConfigError,
+  type ConfigIssue,
+  didYouMean,
+  type NumberRange,
+  quoteValue,
+  readAllowed,
+} from '../../../engine/index.ts'
 import { presetDimension, type QuadraticPreset, quadraticPresets } from './problem.ts'
 
 /** An algorithm of the quadratic experiment: an algorithm of the lab with the settings that set it apart from related ones. */
@@ -79,10 +87,10 @@ export function checkExperiment(
 ): { experiment: Experiment; issues: [] } | { experiment: null; issues: ConfigIssue[] } {
   const issues: ConfigIssue[] = []
   const preset = quadraticPresets.find((name) => name === (texts.preset ?? 'plane'))
-  if (!preset) issues.push({ field: 'preset', message: `got ${shown(texts.preset)}; ${allowedNames(texts.preset, quadraticPresets)}` })
+  if (!preset) issues.push({ field: 'preset', message: `got ${quoteValue(texts.preset)}; ${allowedNames(texts.preset, quadraticPresets)}` })
   const filled = { ...defaultTexts(preset ?? 'plane'), ...texts }
   const listed = <T>(field: 'methods' | 'k', value: T | null, allowed: string): T => {
-    if (value === null) issues.push({ field, message: `got ${shown(filled[field])}; allowed: ${allowed}` })
+    if (value === null) issues.push({ field, message: `got ${quoteValue(filled[field])}; allowed: ${allowed}` })
     return value as T
   }
   const number = (field: keyof typeof RANGES): number => {

@@ -1,7 +1,7 @@
 import { readFile, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { readTextFile } from '../../../cli/system/read-files.ts'
-import { parseJsonText, shown, TextError } from '../../../engine/index.ts'
+import { parseJsonText, quoteValue, TextError } from '../../../engine/index.ts'
 import type { ModelCaseFiles } from './model-case.ts'
 
 /** A reference file on disk, recognized by its format. */
@@ -25,7 +25,7 @@ export async function readCase(place: string): Promise<CaseFile> {
   const format = (json as { format?: unknown } | null)?.format
   if (format === 'reference-case/1') return { kind: 'trajectory', file, json }
   if (format === 'model-case/1') return { kind: 'model', folder: path.dirname(file) }
-  throw new CaseError(`${file}: format is ${shown(format)}; expected reference-case/1 or model-case/1`)
+  throw new CaseError(`${file}: format is ${quoteValue(format)}; expected reference-case/1 or model-case/1`)
 }
 
 /** Reads all files of a model case. @throws CaseError naming a file that is missing or incomplete */

@@ -1,7 +1,16 @@
 import { readFile, realpath, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { givenSettings } from '../../../cli/flags/config-flags.ts'
-import { ConfigError, isImported, isOnnxFile, LabError, messageOf, type RunConfig, readLayerGraph, shown } from '../../../engine/index.ts'
+import {
+  ConfigError,
+  isImported,
+  isOnnxFile,
+  LabError,
+  messageOf,
+  quoteValue,
+  type RunConfig,
+  readLayerGraph,
+} from '../../../engine/index.ts'
 import type { Imported } from '../import/index.ts'
 
 /** The model that --model names, if that is an ONNX file. */
@@ -39,7 +48,7 @@ export async function readOnnx(file: string, normalization?: string): Promise<Im
       if (path.dirname(own) !== path.dirname(other)) throw new Error('it is a link to another folder')
       return await bytesOf(other)
     } catch (error) {
-      throw new LabError('model', `has its weights in ${shown(name)}, which cannot be read (${messageOf(error)})`)
+      throw new LabError('model', `has its weights in ${quoteValue(name)}, which cannot be read (${messageOf(error)})`)
     }
   }
   const bytes = await bytesOf(file).catch((error: unknown) => {

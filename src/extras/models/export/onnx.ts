@@ -1,13 +1,13 @@
 /* Writes a trained model as an ONNX file, which other programs can run: Python, phones, other websites. */
 
 import {
+  buildTrainedModel,
   joinNames,
   LabError,
+  listTensors,
   modalities,
   modalityOfModel,
-  modelOf,
   type TrainedModel,
-  tensorsOf,
   usesBackbone,
 } from '../../../engine/index.ts'
 import { OnnxGraph } from './onnx-graph.ts'
@@ -27,12 +27,12 @@ export function writeOnnx(trained: TrainedModel): Uint8Array<ArrayBuffer> {
   const why = whyNoOnnx(trained)
   if (why) throw new LabError('model', `${why}; use the web page (--html)`)
   const { classNames, mean, std, layout } = trained
-  const model = modelOf(trained)
+  const model = buildTrainedModel(trained)
   const [height, width, channels] = model.imageShape
   const g = new OnnxGraph(trained.model)
   const byChannel = (values: number[]) => g.floats(values, [channels, 1, 1])
   const input = layout ? encodedCells(g, layout) : g.node('Div', [g.node('Sub', ['pixels', byChannel(mean)]), byChannel(std)])
-  const values = new Map(tensorsOf(model, trained.weights).map((tensor) => [tensor.name, tensor.values]))
+  const values = new Map(listTensors(model, trained.weights).map((tensor) => [tensor.name, tensor.values]))
   const logits = writeLayers(g, model, values, input)
   const metadata = { model: trained.model, classNames: joinNames(classNames, ',') }
   if (layout) return tableFile(g, logits, layout, metadata)

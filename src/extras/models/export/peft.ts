@@ -1,7 +1,16 @@
 /* A fine-tuned model as an adapter of Hugging Face's PEFT, for `Dinov2ForImageClassification`. */
 
 import { safetensorsOf, ZipWriter } from '../../../cluster/index.ts'
-import { backbone, hasAdapters, LabError, loraOf, modelOf, type Tensor, type TrainedModel, tensorsOf } from '../../../engine/index.ts'
+import {
+  backbone,
+  buildTrainedModel,
+  hasAdapters,
+  LabError,
+  listTensors,
+  loraOf,
+  type Tensor,
+  type TrainedModel,
+} from '../../../engine/index.ts'
 
 const PREFIX = 'base_model.model.'
 
@@ -11,7 +20,7 @@ export function peftFiles(trained: TrainedModel): Record<string, Uint8Array<Arra
     throw new LabError('model', `this ${trained.model} has no adapters for PEFT; allowed: ${backbone.name} with a LoRA rank above 0`)
   const { loraRank, loraAlpha, inputSize } = loraOf(trained)
   const modules = new Set<string>()
-  const tensors = tensorsOf(modelOf(trained), trained.weights).flatMap((tensor): Tensor | Tensor[] => {
+  const tensors = listTensors(buildTrainedModel(trained), trained.weights).flatMap((tensor): Tensor | Tensor[] => {
     if (tensor.name === 'head.bias') return { ...tensor, name: `${PREFIX}classifier.bias` }
     // That classifier also reads the mean of the patch tokens, which gets zeros.
     if (tensor.name === 'head.weight') return transposed(tensor, `${PREFIX}classifier.weight`, 2 * backbone.width)

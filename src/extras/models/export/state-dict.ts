@@ -2,16 +2,16 @@
 
 import { safetensorsOf } from '../../../cluster/index.ts'
 import {
+  buildTrainedModel,
   classesOfHead,
   headOfGraph,
   isImported,
-  modelOf,
+  listTensors,
   type OriginalTensor,
   productOf,
   readLayerGraph,
   type Tensor,
   type TrainedModel,
-  tensorsOf,
   tensorsOfGraph,
 } from '../../../engine/index.ts'
 
@@ -47,7 +47,7 @@ export const inOriginalLayout = (values: Float32Array, [, shape, order = []]: Or
 export function writeStateDict(trained: TrainedModel): Uint8Array<ArrayBuffer> {
   const graph = readLayerGraph(trained.layers)
   const head = headOfGraph(graph)
-  const own = new Map(tensorsOf(modelOf(trained), trained.weights).map(({ name, values }) => [name, values]))
+  const own = new Map(listTensors(buildTrainedModel(trained), trained.weights).map(({ name, values }) => [name, values]))
   const classes = trained.classNames.length
   const fresh = head && classesOfHead(head) !== classes ? head.tensors : []
   const tensors = tensorsOfGraph(graph).flatMap((tensor): Tensor[] => {

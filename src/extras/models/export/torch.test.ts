@@ -1,16 +1,16 @@
 import { expect, it } from 'vitest'
 import { trainedIn } from '../../../cluster/index.ts'
-import { initialParameters, initialState, joinedWeights, plainModelOf, resolve, tensorsOf } from '../../../engine/index.ts'
+import { initialParameters, initialState, joinWeights, listTensors, plainModelOf, resolve } from '../../../engine/index.ts'
 import { tensorsIn } from '../import/cases.fixture.ts'
 import { torchFiles } from './torch.ts'
 
 function exported(settings: object) {
   const { config } = resolve(settings)
   const model = plainModelOf(config)
-  const weights = joinedWeights(initialParameters(model, 1), initialState(model))
+  const weights = joinWeights(initialParameters(model, 1), initialState(model))
   const files = torchFiles(trainedIn(config, weights))
   return {
-    own: tensorsOf(model, weights),
+    own: listTensors(model, weights),
     module: files['model.py'] as string,
     tensors: tensorsIn(files['state_dict.safetensors'] as Uint8Array),
   }

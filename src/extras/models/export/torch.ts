@@ -5,14 +5,14 @@
 
 import { safetensorsOf } from '../../../cluster/index.ts'
 import {
+  buildTrainedModel,
   isImported,
   LabError,
+  listTensors,
   type Model,
   modalityOfModel,
-  modelOf,
   type Tensor,
   type TrainedModel,
-  tensorsOf,
   usesBackbone,
   WHITENED,
 } from '../../../engine/index.ts'
@@ -148,8 +148,8 @@ export function torchFiles(trained: TrainedModel): Record<string, string | Uint8
   )
   if (modalityOfModel(trained).whyNot.pixelSettings || usesBackbone(trained)) throw refusal
   const { classNames, imageShape, mean, std } = trained
-  const model = modelOf(trained)
-  const weights = new Map(tensorsOf(model, trained.weights).map((tensor) => [tensor.name, tensor]))
+  const model = buildTrainedModel(trained)
+  const weights = new Map(listTensors(model, trained.weights).map((tensor) => [tensor.name, tensor]))
   const [modules, lines, tensors]: [string[], string[], Tensor[]] = [[], [], []]
   for (const [i, node] of [...model.nodes.entries()].slice(1)) {
     const name = node.name.replace(/\W/g, '_')

@@ -4,12 +4,12 @@ import {
   type Backend,
   type Batch,
   buildModel,
-  joinedWeights,
-  modelOf,
+  buildTrainedModel,
+  joinWeights,
+  listTensors,
   readLayerGraph,
   resolve,
   type Tensor,
-  tensorsOf,
 } from '../../../engine/index.ts'
 import { permuted, writeStateDict } from '../export/state-dict.ts'
 import { importOnnx } from './index.ts'
@@ -44,7 +44,7 @@ export async function errorsAgainstPytorch(onnx: Uint8Array, computed: Uint8Arra
   const layers = JSON.stringify({ ...graph, steps: graph.steps.map((step) => (step.op === 'dropout' ? { ...step, rate: 0 } : step)) })
   const model = buildModel('own-layers', { imageShape: graph.input, classes: 10 }, { layers })
   // The legacy exporter changes the running statistics in its file.
-  for (const { name, values } of tensorsOf(modelOf(trained), trained.weights).slice(model.parameters.length))
+  for (const { name, values } of listTensors(buildTrainedModel(trained), trained.weights).slice(model.parameters.length))
     values.set(of(`state/${name}`).values)
   const labels = Uint8Array.from(of('labels').values)
   const batch: Batch = {
@@ -61,7 +61,7 @@ export async function errorsAgainstPytorch(onnx: Uint8Array, computed: Uint8Arra
     const evaluation = relative(await runner.logits(x, batch, 'evaluation'), 'eval_logits')
     const training = relative(await runner.logits(x, batch, 'training'), 'logits')
     await runner.gradient(x, batch, g)
-    const found = tensorsIn(writeStateDict({ ...trained, weights: joinedWeights(await g.read(), (await runner.state?.read()) ?? null) }))
+    const found = tensorsIn(writeStateDict({ ...trained, weights: joinWeights(await g.read(), (await runner.state?.read()) ?? null) }))
     const worst = (prefix: string) => {
       const all = [...expected.values()].filter(({ name }) => name.startsWith(prefix))
       // A bias before BatchNorm has the gradient zero.

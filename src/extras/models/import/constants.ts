@@ -1,6 +1,6 @@
 /* Constant folding. Exporters compute shapes, indices and the zeros of absent biases with ordinary nodes, whose results are known before any image is. */
 
-import { LabError, productOf, shown } from '../../../engine/index.ts'
+import { LabError, productOf, quoteValue } from '../../../engine/index.ts'
 import type { OnnxTensor } from './onnx-file.ts'
 
 export interface Constant {
@@ -52,7 +52,7 @@ export function readerOf({ name, shape, type, raw, listed }: OnnxTensor): (i: nu
   const [bytes, read] = readers[type] ?? []
   if (!read) throw unsupported(`has values of ONNX's type ${type}; allowed: floats of 16, 32 or 64 bits, and integers for shapes`)
   if ((raw ? raw.length / bytes : listed.length) !== productOf(shape))
-    throw unsupported(`is damaged: ${shown(name)} has no ${shape.slice(0, 9).join(' x ')} values`)
+    throw unsupported(`is damaged: ${quoteValue(name)} has no ${shape.slice(0, 9).join(' x ')} values`)
   const view = raw && new DataView(raw.buffer, raw.byteOffset, raw.length)
   return (i) => (view ? read(view, bytes * i) : type === HALF ? fromHalf(listed[i]) : listed[i])
 }

@@ -1,6 +1,6 @@
 /* The two ends of an ONNX graph: in which layout it takes its images, and which of its outputs are the logits. */
 
-import { type LayerGraph, named, shown } from '../../../engine/index.ts'
+import { type LayerGraph, named, quoteValue } from '../../../engine/index.ts'
 import { isWholeType, unsupported } from './constants.ts'
 import type { OnnxFile, OnnxNode } from './onnx-file.ts'
 import type { TrainingFacts } from './training-facts.ts'
@@ -28,7 +28,7 @@ export function inputOf({ inputs, initializers, nodes }: OnnxFile): ModelInput {
   const hasSides = [height, width].every((side) => Number.isInteger(side) && side >= 1 && side <= 1_024)
   if (free.length !== 1 || batch < 0 || sizes.length > 3 || !hasSides || (channels !== 1 && channels !== 3))
     throw unsupported(
-      `takes ${shown(free.map(({ shape }) => shape))}; allowed: one batch of images with fixed sides of up to 1024, and 1 or 3 channels, first or last. Square ones may be flattened`,
+      `takes ${quoteValue(free.map(({ shape }) => shape))}; allowed: one batch of images with fixed sides of up to 1024, and 1 or 3 channels, first or last. Square ones may be flattened`,
     )
   const [ofBatch, colors, ...sides] = imageView(0, axisOf(batch || SOME_BATCH, Number.POSITIVE_INFINITY), [height, width, channels]).axes
   const axes = [ofBatch, ...regrouped((hasChannelsLast ? [...sides, colors] : [colors, ...sides]).flat(), sizes)]

@@ -2,16 +2,16 @@ import { readFileSync } from 'node:fs'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { readSafetensors, writeSafetensors } from '../../../cluster/index.ts'
-import { maxFrameBytesOf } from '../../../cluster/worker/worker-exchange.ts'
+import { computeMaxFrameBytes } from '../../../cluster/worker/worker-exchange.ts'
 import { backendOf } from '../../../engine/backends/contract/target.fixture.ts'
 import {
+  buildTrainedModel,
   LabError,
-  modelOf,
+  listTensors,
   plainModelOf,
   readLayerGraph,
   resolve,
   storedConfig,
-  tensorsOf,
   tryResolve,
   withoutSteps,
 } from '../../../engine/index.ts'
@@ -115,7 +115,7 @@ describe('a run of an imported model', () => {
   it('may send longer frames than others only if its vectors need them', async () => {
     const { settings } = await open('mixed.good')
     const limitWith = (hidden: number) =>
-      maxFrameBytesOf(
+      computeMaxFrameBytes(
         resolve({ ...settings, layers: settings.layers.replace('"op":"dense","out":6,', `"op":"dense","out":${hidden},`) }).config,
       )
     expect(limitWith(6)).toBe(80 * 2 ** 20)
@@ -129,7 +129,7 @@ describe('a run of an imported model', () => {
     const trained = imported.startOf(resolve(imported.settings).config)
     const again = readSafetensors(writeSafetensors(trained))
     expect(writeStateDict(again)).toEqual(writeStateDict(trained))
-    expect(tensorsOf(modelOf(again), again.weights).map(({ name }) => name)).toContain('stem.1.running_var')
+    expect(listTensors(buildTrainedModel(again), again.weights).map(({ name }) => name)).toContain('stem.1.running_var')
   })
 })
 

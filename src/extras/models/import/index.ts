@@ -15,11 +15,11 @@ import {
   type LayerGraph,
   normalizations,
   type Provenance,
+  quoteValue,
   type RunConfig,
   readLayerGraph,
   readStatistics,
   STATISTICS_FORM,
-  shown,
   type TrainedModel,
 } from '../../../engine/index.ts'
 import { type ReadModel, type ReadOptions, readModel } from './read-model.ts'
@@ -52,7 +52,7 @@ export function normalizationOf(typed = 'dataset'): LayerGraph['normalization'] 
   if (Object.hasOwn(normalizations, typed)) return normalizations[typed]
   const statistics = readStatistics(typed)
   if (statistics) return statistics
-  throw new LabError('model', `normalization: got ${shown(typed)}; allowed: dataset, imagenet, none, or ${STATISTICS_FORM}`)
+  throw new LabError('model', `normalization: got ${quoteValue(typed)}; allowed: dataset, imagenet, none, or ${STATISTICS_FORM}`)
 }
 
 export function importedOf({ graph, values, notes }: ReadModel): Imported {
@@ -81,6 +81,6 @@ function aboutHead(graph: LayerGraph, config: RunConfig): string[] {
       `The model has ${classesOfHead(head)} classes and the data ${classNames.length}, so its head starts fresh: ${head.tensors?.map(([name]) => name).join(' and ')}.`,
     ]
   return head?.out === 1
-    ? [`The model’s single logit stands for the class ${shown(classNames[1])}, and is trained with the binary cross-entropy.`]
+    ? [`The model’s single logit stands for the class ${quoteValue(classNames[1])}, and is trained with the binary cross-entropy.`]
     : []
 }

@@ -3,7 +3,7 @@ import { InferenceSession, Tensor } from 'onnxruntime-web'
 import { afterAll, describe, expect, it } from 'vitest'
 import { readSafetensors, simulate, trainedIn, workersFrom, writeSafetensors } from '../../../cluster/index.ts'
 import { backendOf } from '../../../engine/backends/contract/target.fixture.ts'
-import { imagesOf, modelOf, readLayerGraph, resolve, storedConfig } from '../../../engine/index.ts'
+import { buildTrainedModel, imagesOf, readLayerGraph, resolve, storedConfig } from '../../../engine/index.ts'
 import { writeOnnx } from '../export/onnx.ts'
 import { permuted, writeStateDict } from '../export/state-dict.ts'
 import { tensorsIn } from './cases.fixture.ts'
@@ -139,7 +139,7 @@ it.each(['fine-tuned', 'norms', 'tied'])('onnxruntime computes the same with %s,
   const pixels = new Float32Array(3_072).map((_, i) => Math.sin(i * i) ** 2)
   const session = await InferenceSession.create(writeOnnx(model))
   const { probabilities } = await session.run({ pixels: new Tensor(permuted(pixels, [32, 32, 3], [2, 0, 1]), [1, 3, 32, 32]) })
-  const runner = (await backendOf('simd')).runner(modelOf(model))
+  const runner = (await backendOf('simd')).runner(buildTrainedModel(model))
   const x = runner.space.zeros()
   x.write(model.weights.subarray(0, x.size))
   runner.state?.write(model.weights.subarray(x.size))

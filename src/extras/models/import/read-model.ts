@@ -15,8 +15,8 @@ import {
   type OriginalTensor,
   openBackend,
   productOf,
+  quoteValue,
   type Step,
-  shown,
   tensorsOfGraph,
 } from '../../../engine/index.ts'
 import { permuted, UNNAMED } from '../export/state-dict.ts'
@@ -111,8 +111,8 @@ function checkTrainable(graph: LayerGraph, { advice, knowsTies }: TrainingFacts)
   const layouts = new Map<string, string>()
   for (const [name, , order] of graph.steps.flatMap(({ tensors = [] }) => tensors)) {
     if (layouts.has(name) && !knowsTies)
-      throw unsupported(`uses ${shown(name)} in several layers, which its exporter may have merged${advice}`)
-    if ((layouts.get(name) ?? String(order)) !== String(order)) throw unsupported(`uses ${shown(name)} both as it is and transposed`)
+      throw unsupported(`uses ${quoteValue(name)} in several layers, which its exporter may have merged${advice}`)
+    if ((layouts.get(name) ?? String(order)) !== String(order)) throw unsupported(`uses ${quoteValue(name)} both as it is and transposed`)
     layouts.set(name, String(order))
   }
   const head = headOfGraph(graph)
@@ -129,13 +129,16 @@ async function addExternalData(tensors: OnnxTensor[], readBeside: ReadOptions['r
   let bytes = 0
   for (const tensor of tensors.filter(({ external }) => external.has('location'))) {
     const [name = '', offset = '0', length] = ['location', 'offset', 'length'].map((key) => tensor.external.get(key))
-    if (!/^[^/\\:\0]+$/.test(name) || /^\.+$/.test(name)) throw unsupported(`has its weights in ${shown(name)}; allowed: a file beside it`)
-    if (!readBeside) throw unsupported(`has its weights in ${shown(name)}, which was not given. Export one file, with external_data=False`)
+    if (!/^[^/\\:\0]+$/.test(name) || /^\.+$/.test(name))
+      throw unsupported(`has its weights in ${quoteValue(name)}; allowed: a file beside it`)
+    if (!readBeside)
+      throw unsupported(`has its weights in ${quoteValue(name)}, which was not given. Export one file, with external_data=False`)
     const data = files.get(name) ?? (await readBeside(name))
     bytes += files.has(name) ? 0 : data.length
     if (bytes > MAX_ONNX_BYTES) throw unsupported(`has more than ${MAX_ONNX_BYTES} bytes in other files`)
     files.set(name, data)
-    if (!/^\d+$/.test(offset + (length ?? ''))) throw unsupported(`is damaged: ${shown(tensor.name)} has no place in ${shown(name)}`)
+    if (!/^\d+$/.test(offset + (length ?? '')))
+      throw unsupported(`is damaged: ${quoteValue(tensor.name)} has no place in ${quoteValue(name)}`)
     tensor.raw = data.subarray(Number(offset), length === undefined ? undefined : Number(offset) + Number(length))
   }
 }
@@ -144,6 +147,6 @@ async function addExternalData(tensors: OnnxTensor[], readBeside: ReadOptions['r
 function weightsIn(tensor: OnnxTensor, [name, shape, order = []]: OriginalTensor): Float32Array {
   const [valueAt, values] = [readerOf(tensor), new Float32Array(productOf(shape))]
   for (let i = 0; i < values.length; i++) values[i] = valueAt(i)
-  if (!values.every(Number.isFinite)) throw unsupported(`has a weight in ${shown(name)} that is no number`)
+  if (!values.every(Number.isFinite)) throw unsupported(`has a weight in ${quoteValue(name)} that is no number`)
   return permuted(values, shape, order)
 }

@@ -1,6 +1,6 @@
 /* Translates the nodes of an ONNX file into the steps of a graph, one after the other. */
 
-import { LabError, productOf, type Step, shortened, shown } from '../../../engine/index.ts'
+import { LabError, productOf, quoteValue, type Step, shortened } from '../../../engine/index.ts'
 import { arithmetic } from './arithmetic.ts'
 import { constantOf, folded, isWholeType, pointwiseOnConstants, unsupported } from './constants.ts'
 import { type ModelInput, neededNodes } from './ends.ts'
@@ -31,14 +31,14 @@ export function translate(file: OnnxFile, input: ModelInput, output: string, fac
   const valueNamed = (name: string): Value => {
     const tensor = initializers.get(name)
     const value = values.get(name) ?? (tensor && initialValueOf(tensor, facts))
-    if (!value) throw unsupported(`takes ${shown(name)}, which is not known`)
+    if (!value) throw unsupported(`takes ${quoteValue(name)}, which is not known`)
     // Reading a constant takes as long as making it.
     foldedValues += value.kind === 'constant' ? value.values.length : 0
     if (foldedValues > MAX_FOLDED_VALUES) throw unsupported(`is beyond the limit of ${MAX_FOLDED_VALUES} values in constants`)
     return value
   }
   for (const node of nodes)
-    inNode(`the node ${shown(node.name)} (${shortened(node.op)})`, () => {
+    inNode(`the node ${quoteValue(node.name)} (${shortened(node.op)})`, () => {
       const inputs = node.inputs.map((name) => (name === '' ? undefined : valueNamed(name)))
       const result = resultOf(new Call(node, inputs, readers.get(node.outputs[0]) ?? [], translation))
       for (const [i, value] of [result].flat().entries()) values.set(node.outputs[i], value)

@@ -1,6 +1,6 @@
 /* What a name in an ONNX graph stands for while the graph is translated, and what an operator is given to translate its node. */
 
-import { type OriginalTensor, productOf, type Step, shown } from '../../../engine/index.ts'
+import { type OriginalTensor, productOf, quoteValue, type Step } from '../../../engine/index.ts'
 import { UNNAMED } from '../export/state-dict.ts'
 import { type Constant, constant, constantOf, FLOAT, moved, unsupported } from './constants.ts'
 import type { OnnxNode, OnnxTensor } from './onnx-file.ts'
@@ -180,7 +180,7 @@ export class Call {
     if (input !== undefined && this.inputs[input]) return this.constant(input).values
     const value = this.node.attributes.get(name)
     if (value === undefined || Array.isArray(value)) return value
-    if (typeof value === 'string') throw unsupported(`has ${name} ${shown(value)}; allowed: numbers`)
+    if (typeof value === 'string') throw unsupported(`has ${name} ${quoteValue(value)}; allowed: numbers`)
     return constantOf(value).values
   }
 
@@ -192,7 +192,7 @@ export class Call {
   oneOf<Word extends string | number>(name: string, allowed: readonly Word[]): Word {
     const given = [this.node.attributes.get(name) ?? allowed[0]].flat()
     const word = allowed.find((one) => given.every((part) => part === one))
-    if (word === undefined) throw unsupported(`has ${name} ${shown(this.node.attributes.get(name))}; allowed: ${allowed.join(', ')}`)
+    if (word === undefined) throw unsupported(`has ${name} ${quoteValue(this.node.attributes.get(name))}; allowed: ${allowed.join(', ')}`)
     return word
   }
 

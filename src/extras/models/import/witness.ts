@@ -8,12 +8,12 @@ import {
   type Backend,
   buildModel,
   type LayerGraph,
+  listTensors,
   mixBits,
   type OriginalTensor,
   productOf,
   shortened,
   sum,
-  tensorsOf,
   tensorsOfGraph,
 } from '../../../engine/index.ts'
 import { inOriginalLayout, permuted } from '../export/state-dict.ts'
@@ -97,7 +97,7 @@ async function recomputed({ examples, gradients }: Witness, { graph, classes, ha
   const model = buildModel('own-layers', { imageShape: graph.input, classes }, { layers })
   const [tensors, trained] = [new Map(tensorsOfGraph(graph).map((tensor) => [tensor[0], tensor])), new Map(gradients)]
   const weights = new Float32Array(model.size + model.stateSize)
-  const places = tensorsOf(model, weights).map(({ name, values }) => ({ name, values, tensor: tensors.get(name) as OriginalTensor }))
+  const places = listTensors(model, weights).map(({ name, values }) => ({ name, values, tensor: tensors.get(name) as OriginalTensor }))
   for (const { name, values, tensor } of places) {
     values.set(valuesOf(tensor))
     // A head of zeros would hide all gradients before it.

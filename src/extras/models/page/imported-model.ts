@@ -1,10 +1,10 @@
 /* A PyTorch model that somebody has opened on this page. Its graph is in the form, and its weights stay here until a run hands them to its workers. */
 
 import { create } from 'zustand'
-import type { Launch } from '../../../app/lab/extras.ts'
+import type { Launch } from '../../../app/lab/action-types.ts'
 import { leaveFront, setField } from '../../../app/lab/page-actions.ts'
 import { addToLog } from '../../../app/lab/store.ts'
-import { jobsIn } from '../../../app/lab/threads/job-thread.ts'
+import { connectJobGroup } from '../../../app/lab/threads/job-thread.ts'
 import { importedIn, type Tab, workersFrom } from '../../../cluster/index.ts'
 import { messageOf, parseRunConfig, readLayerGraph } from '../../../engine/index.ts'
 import { type Imported, importedOf, normalizationOf } from '../import/index.ts'
@@ -31,7 +31,7 @@ export function openedAs(file: string, normalization?: string): Imported | null 
 export async function openOnnx(file: File, files: readonly File[]): Promise<void> {
   try {
     addToLog('info', importTexts.reading(file.name))
-    const read = await jobsIn<typeof jobs>('models').inThread((jobs) => jobs.readModel(file, files))
+    const read = await connectJobGroup<typeof jobs>('models').inThread((jobs) => jobs.readModel(file, files))
     opened = importedOf(read)
     useOpenedModel.setState({ read })
     for (const [path, value] of Object.entries(opened.settings)) setField(path, value)

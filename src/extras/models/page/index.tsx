@@ -2,7 +2,7 @@ import { Button } from '@mantine/core'
 import { DownloadIcon } from 'lucide-react'
 import { ModelItem } from '../../../app/dashboard/past-runs/ExportItems.tsx'
 import type { PageExtra } from '../../../app/lab/extras.ts'
-import { lazyOf } from '../../../app/lab/Slot.tsx'
+import { lazyExport } from '../../../app/lab/Slot.tsx'
 import { hasAdapters, isImported, isOnnxFile, modalityOf, type TrainedModel, usesBackbone } from '../../../engine/index.ts'
 
 const words = { peft: 'LoRA adapter for PEFT (.zip)', onnx: 'For onnxruntime (.onnx)' }
@@ -14,7 +14,7 @@ const onnxAmong = (files: File[]) => files.find(({ name }) => isOnnxFile(name))
 
 export const modelsPage: PageExtra = {
   parts: {
-    importedModel: { Content: lazyOf(() => import('./ImportedModel.tsx'), 'ImportedModel') },
+    importedModel: { Content: lazyExport(() => import('./ImportedModel.tsx'), 'ImportedModel') },
     modelExports: {
       Content: ({ config, model }) => (
         <>

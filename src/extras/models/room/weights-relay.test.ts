@@ -46,7 +46,7 @@ it.each([0, 2])(
 
 it('a host that does not train passes them on', async () => {
   const [host, opener, other] = await world.join(3)
-  host.coordinator.decide({ assignment: { ...host.state.assignment, sitOut: [host.id] } })
+  host.coordinator.changePlan({ assignment: { ...host.state.assignment, sitOut: [host.id] } })
   await start(opener)
   expect([host, opener, other].map(startsOf)).toEqual([[], [sha256], [sha256]])
 })

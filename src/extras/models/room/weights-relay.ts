@@ -7,12 +7,12 @@
 import { z } from 'zod'
 import {
   countOfWeights,
+  createOncePerTab,
   hashOfWeights,
   importedIn,
-  perTab,
-  planOf,
   type RoomExtra,
   type RunCoordinator,
+  readRoomPlan,
   workersFrom,
 } from '../../../cluster/index.ts'
 import { isImported, type RunConfig, type RunConfigInput, readProvenance } from '../../../engine/index.ts'
@@ -63,12 +63,12 @@ export class WeightsRelay {
   /** Starts a run of an imported model. Its workers get the weights from this tab, unless they have them. @throws RunRefused */
   start(config: RunConfigInput, weights: ImportedWeights): Promise<void> {
     this.held = weights
-    return this.coordinator.ask({ type: 'start', config, hasWeights: true })
+    return this.coordinator.askHost({ type: 'start', config, hasWeights: true })
   }
 
   private follow(): void {
     const state = this.room.getState()
-    const { run } = planOf(state)
+    const { run } = readRoomPlan(state)
     const isConcerned = this.room.isHost || run?.weightsFrom === state.selfId || run?.roster.members.includes(state.selfId)
     if (run?.phase !== 'preparing' || !run.weightsFrom || !isImported(run.config) || !isConcerned) {
       this.transfer = null
@@ -98,14 +98,14 @@ export class WeightsRelay {
 
   private giveToWorker(values: Float32Array): void {
     const { run, participates } = this.coordinator.getState()
-    if (run && participates) this.coordinator.restoreOwn(workersFrom(importedIn(run.config, values), run.config)[0], true)
+    if (run && participates) this.coordinator.restoreOwn(workersFrom(importedIn(run.config, values), run.config)[0], { isMoved: true })
   }
 
   private ask(source: PeerId | null): void {
     const { transfer } = this
     if (!transfer || !source || transfer.receivedBytes === transfer.weights.values.byteLength) return
     if (transfer.source !== source)
-      this.coordinator.onArriving(source, 'weights', transfer.receivedBytes / transfer.weights.values.byteLength)
+      this.coordinator.onTransferProgress(source, 'weights', transfer.receivedBytes / transfer.weights.values.byteLength)
     Object.assign(transfer, { source, askedAtMs: performance.now() })
     this.room.send(source, { type: 'askWeights', run: transfer.run, offset: transfer.receivedBytes } satisfies z.input<typeof request>)
   }
@@ -133,7 +133,7 @@ export class WeightsRelay {
     if (end > values.byteLength || (end === values.byteLength && hashOfWeights(values) !== hashIn(transfer.weights)))
       return this.room.accuse(from, 'it sent other weights than those of the run')
     transfer.receivedBytes = end
-    this.coordinator.onArriving(from, 'weights', end / values.byteLength)
+    this.coordinator.onTransferProgress(from, 'weights', end / values.byteLength)
     this.serve()
     if (end < values.byteLength) return this.ask(from)
     this.held = transfer.weights
@@ -141,6 +141,6 @@ export class WeightsRelay {
   }
 }
 
-export const weightsRelayOf = perTab(({ room, coordinator }) => new WeightsRelay(room, coordinator))
+export const weightsRelayOf = createOncePerTab(({ room, coordinator }) => new WeightsRelay(room, coordinator))
 
 export const modelsInRoom: RoomExtra = { open: weightsRelayOf }

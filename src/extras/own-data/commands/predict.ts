@@ -1,7 +1,7 @@
 import { Command } from 'commander'
 import { loadBackbone } from '../../../cli/datasets/backbone.ts'
 import { readModel } from '../../../cli/system/read-files.ts'
-import { examplesAt, type ImageShape, modalityOfModel, pictureShapeOf } from '../../../engine/index.ts'
+import { examplesAt, getInputShape, type ImageShape, modalityOfModel } from '../../../engine/index.ts'
 import { cutOffLine, leftOutLines } from '../images/image-folder.ts'
 import { classify } from '../inference/classify.ts'
 import { cropNotes } from '../pipeline/scale.ts'
@@ -27,7 +27,7 @@ export function predictCommand(): Command {
     const { classNames } = trained
     if (isTableModel(trained)) return predictRows(trained, paths, flags, (probabilities) => likeliestOf(classNames, probabilities))
     refuseTableFlags(flags, 'allowed only with the model of a table')
-    const { files, images } = await readAll(paths, pictureShapeOf(trained))
+    const { files, images } = await readAll(paths, getInputShape(trained))
     if (files.length === 0) return
     const probabilities = await classify(trained, modalityOfModel(trained).needsBackbone ? await embedFiles(files) : images, loadBackbone)
     const width = Math.max(...files.map(({ length }) => length))

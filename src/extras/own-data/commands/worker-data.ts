@@ -3,7 +3,7 @@
 import { concatBytes } from '@noble/hashes/utils.js'
 import type { Command } from 'commander'
 import type { Tab } from '../../../cluster/index.ts'
-import { ConfigError, imagesOf, pictureSizes, resolve, shown } from '../../../engine/index.ts'
+import { ConfigError, imagesOf, pictureSizes, quoteValue, resolve } from '../../../engine/index.ts'
 import { auditOf, bring } from '../library/bring.ts'
 import type { OwnData } from '../library/data.ts'
 import type { TableWords } from '../tables/table-words.ts'
@@ -40,7 +40,7 @@ export async function openWorkerData({ dataset, count, ...flags }: Record<string
 
 /** @throws ConfigError, LabError `dataset` */
 async function readOwnData(dataset: string, words: TableWords): Promise<OwnData> {
-  const refuse = (allowed: string) => new ConfigError([{ field: '--dataset', message: `got ${shown(dataset)}; allowed: ${allowed}` }])
+  const refuse = (allowed: string) => new ConfigError([{ field: '--dataset', message: `got ${quoteValue(dataset)}; allowed: ${allowed}` }])
   if (dataset.startsWith(TABLE)) {
     const wishes = wishesOf(words)
     const [table, another] = await readTables(dataset.slice(TABLE.length), wishes)

@@ -27,7 +27,7 @@ export function embedInThreads(packed: Uint8Array, cores: Cores, startThread: St
     }),
     end() {
       for (const thread of threads) void thread.end()
-      cores.giveBack()
+      cores.release()
     },
   }
 }

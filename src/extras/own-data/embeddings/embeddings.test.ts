@@ -33,14 +33,14 @@ async function run(input: RunConfigInput, more: { brought?: Examples[] } = {}) {
     run: 'photos',
     config,
     backend,
-    place: {
+    dataAccess: {
       sources: [ownDataSource],
       async loadBackbone() {
         counts.opened++
         return new Uint8Array()
       },
       threads: {
-        take: async () => ({ count: 2, giveBack: () => void counts.ended++ }),
+        take: async () => ({ count: 2, release: () => void counts.ended++ }),
         start() {
           const { port1, port2 } = new MessageChannel()
           expose({ openBackbone() {}, embed }, port2)

@@ -2,7 +2,7 @@
 
 import { sha256 } from '@noble/hashes/sha2.js'
 import { bytesToHex, concatBytes } from '@noble/hashes/utils.js'
-import type { DataPlace } from '../../../cluster/index.ts'
+import type { DataAccess } from '../../../cluster/index.ts'
 import {
   type Backend,
   backbone,
@@ -49,7 +49,7 @@ interface Embedding {
  * The network is opened only when an image is new, and stays open until `close`. `embed` rejects with the signal's reason.
  * @param total about how many images will come
  */
-export function openEmbedder(run: Embedding, place: DataPlace, total: number): { embed: EmbedAll; close(): Promise<void> } {
+export function openEmbedder(run: Embedding, place: DataAccess, total: number): { embed: EmbedAll; close(): Promise<void> } {
   const { known, shared } = caches[wantsGpu(run) ? 'gpu' : 'cpu']
   let opening: Promise<Embedders> | undefined
   const embed: EmbedAll = async (images, shape, onProgress) => {
@@ -90,7 +90,7 @@ const wantsGpu = ({ config, backend }: Embedding) =>
   Boolean(backend && (config?.backend === 'auto' ? backend.choice.hardware : config?.backend.startsWith('wgsl')))
 
 /** With `auto`, the CPU also embeds if the GPU fails its self-test. */
-async function openEmbedders(run: Embedding, { loadBackbone, threads, tell }: DataPlace, total: number): Promise<Embedders> {
+async function openEmbedders(run: Embedding, { loadBackbone, threads, tell }: DataAccess, total: number): Promise<Embedders> {
   if (!loadBackbone) throw new LabError('model', 'startFrom: got backbone, but there is no pretrained backbone here; allowed: scratch')
   const packed = await loadBackbone()
   if (run.backend && wantsGpu(run)) {
@@ -106,7 +106,7 @@ async function openEmbedders(run: Embedding, { loadBackbone, threads, tell }: Da
   const cores = await threads?.take(Math.min(MAX_EMBEDDING_THREADS, Math.ceil(total / MIN_FOR_THREAD)))
   tell?.(embeddingLine(total, Math.max(1, cores?.count ?? 1)))
   if (threads && cores && cores.count > 1) return embedInThreads(packed, cores, threads.start)
-  const end = () => cores?.giveBack()
+  const end = () => cores?.release()
   const here = await openBackbone(packed).catch((error) => {
     end()
     throw error

@@ -1,8 +1,8 @@
 import {
   type Backend,
+  buildTrainedModel,
   type Model,
   type ModelRunner,
-  modelOf,
   openCpu,
   type TrainedModel,
   type Vector,
@@ -25,7 +25,7 @@ export interface OpenModel {
 export async function openOnCpu(trained: TrainedModel, loadBackbone?: () => Promise<Uint8Array>): Promise<OpenModel> {
   opened ??= openCpu('to use a trained model')
   const backend = await opened
-  const plain = modelOf(trained)
+  const plain = buildTrainedModel(trained)
   if (plain.base && !loadBackbone) throw new Error(`${plain.name} needs the pretrained backbone`)
   const packed = plain.base && !inUse.has(plain) && (await loadBackbone?.())
   const model = inUse.get(plain) ?? (packed ? withBackbone(plain, packed) : plain)

@@ -9,16 +9,16 @@ import { classesAmong, examplesFor, type OwnData } from './data.ts'
 /** Tells a room what a tab without a page has: the outline of its table, or how many passages or images of each class. Call it once the tab has joined. */
 export async function bring(tab: Tab, data: OwnData): Promise<void> {
   const { room, coordinator } = tab
-  tab.offer((config) => examplesFor(data, config))
+  tab.offerExamples((config) => examplesFor(data, config))
   if (data.modality === 'tabular') return tableSumsOf(tab).bring(data.table)
-  if (data.modality === 'text') return coordinator.say({ passages: data.passages.length / PASSAGE_BYTES })
+  if (data.modality === 'text') return coordinator.updateAbout({ passages: data.passages.length / PASSAGE_BYTES })
   let counted = '[]'
   const count = () => {
     const { classes } = coordinator.getState()
     if (JSON.stringify(classes) === counted) return
     counted = JSON.stringify(classes)
     const countOf = (name: string) => data.labels.filter((label) => foldedName(label) === foldedName(name)).length
-    coordinator.say({ pictures: classes.map(({ key, name }) => ({ key, count: countOf(name) })) })
+    coordinator.updateAbout({ pictures: classes.map(({ key, name }) => ({ key, count: countOf(name) })) })
   }
   coordinator.subscribe(count)
   count()

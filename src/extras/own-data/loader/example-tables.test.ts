@@ -36,7 +36,7 @@ it('each made-up hospital does better together than alone', { timeout: 120_000 }
       run: 'hospitals',
       config,
       backend: await openBackend(await chooseBackend('simd')),
-      place: { sources: [ownDataSource] },
+      dataAccess: { sources: [ownDataSource] },
       brought: parts.map((part) => encodeTable(part, layout)),
       onInsight(insight) {
         if (insight.type === 'models') weights = insight.own

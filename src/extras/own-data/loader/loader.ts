@@ -2,8 +2,8 @@
 
 import {
   checksumOf,
+  type DataAccess,
   type DataLoader,
-  type DataPlace,
   type DataRequest,
   type DataRun,
   datasetLoader,
@@ -30,7 +30,7 @@ import { type EmbedAll, openEmbedder, withProgress } from '../embeddings/embeddi
 import { fingerprintOf } from '../pipeline/fingerprint.ts'
 import { splitExamples } from '../pipeline/split.ts'
 
-export function openOwnData(run: DataRun, place: DataPlace): RunData {
+export function openOwnData(run: DataRun, place: DataAccess): RunData {
   const { config, brought, together } = run
   const load: DataLoader = userDataOf(config)
     ? async (request) => ({ ...ownData(request, brought?.[request.worker] ?? undefined), loadWeights: place.loadBackbone })

@@ -24,7 +24,7 @@ async function train(choice: ColumnChoice, changes: RunConfigInput = {}) {
     run: 'own-tables',
     config,
     backend: await openBackend(await chooseBackend('simd')),
-    place: { sources: [ownDataSource] },
+    dataAccess: { sources: [ownDataSource] },
     brought: towns.map((town) => encodeTable(town, layout)),
     onInsight: (insight: Insight) => void insights.push(insight),
   })

@@ -38,7 +38,7 @@ async function train(tables: Table[], given: RunConfigInput = {}) {
   const { summary } = await simulate({
     run: 'pipeline',
     config,
-    place: { sources: [ownDataSource] },
+    dataAccess: { sources: [ownDataSource] },
     brought: shards,
     backend: await openBackend(await chooseBackend('simd')),
     onInsight(insight) {

@@ -1,5 +1,7 @@
 import { useMemo } from 'react'
-import { type LabActions, quietly, tellingRefusal, useActions } from '../../../app/lab/actions.ts'
+import type { LabActions } from '../../../app/lab/action-types.ts'
+import { useActions } from '../../../app/lab/actions-context.ts'
+import { logAndRethrow, logErrors } from '../../../app/lab/log-errors.ts'
 import { addToLog } from '../../../app/lab/store.ts'
 import { parentOf, workersFrom } from '../../../cluster/index.ts'
 import { parseRunConfig, type RunConfigInput, type TrainedModel } from '../../../engine/index.ts'
@@ -17,20 +19,20 @@ export function useDataActions() {
 const dataActionsOf = ({ tab, launch, start }: LabActions) => ({
   start,
 
-  nameClass: (key: string, name: string) => tellingRefusal(() => nameClass(tab.coordinator, key, name)),
-  removeClass: (key: string) => quietly(() => removeClass(tab.coordinator, key)),
-  chooseColumns: (choice: ColumnChoice) => quietly(() => chooseColumns(tab.coordinator, choice)),
+  nameClass: (key: string, name: string) => logAndRethrow(() => nameClass(tab.coordinator, key, name)),
+  removeClass: (key: string) => logErrors(() => removeClass(tab.coordinator, key)),
+  chooseColumns: (choice: ColumnChoice) => logErrors(() => chooseColumns(tab.coordinator, choice)),
 
   /** Starts a run with the usual settings for tables. */
   learnFromTables: (wishes: { model?: RunConfigInput['model']; isPrivate: boolean }) =>
-    tellingRefusal(async () => {
+    logAndRethrow(async () => {
       const { isSimulated } = useNextTables.getState()
       return launch({ config: await configureTables(tab, wishes), simulated: isSimulated, kind: 'agreed' })
     }),
 
   /** For the host: continues from a trained model in a run with `config.workers` tabs. */
   startFrom: (trained: TrainedModel, input: RunConfigInput) =>
-    tellingRefusal(() => {
+    logAndRethrow(() => {
       const config = parseRunConfig({ ...input, parent: parentOf(trained) })
       addToLog('info', 'If the model has learned from some of these examples before, its test results are too good: they are split anew.')
       return tab.coordinator.start(config, workersFrom(trained, config))

@@ -11,11 +11,11 @@ import { keepTextSamples } from './text/text-samples.ts'
 import { takeWriter } from './text/writing-store.ts'
 
 /** From now on, the page tells its room what it has of own data, keeps that for a reload, and takes the models that others have trained. */
-export function connectOwnData({ tab, runAside }: Session): void {
-  tab.offer(ownExamplesFor)
+export function connectOwnData({ tab, createBackgroundRun }: Session): void {
+  tab.offerExamples(ownExamplesFor)
   keepTextSamples()
   if (isEmbedded) return
-  void keepTeaching(tab, runAside())
+  void keepTeaching(tab, createBackgroundRun())
   keepOwnTexts(tab)
   keepTables(tab)
   const takers = { images: takeShared, embeddings: takeShared, text: takeWriter, tabular: takeTableModel }

@@ -7,9 +7,10 @@ import { Door } from '../../../app/base/widgets/Door.tsx'
 import { ModelItem } from '../../../app/dashboard/past-runs/ExportItems.tsx'
 import type { PageExtra } from '../../../app/lab/extras.ts'
 import { revealViews, showScreen } from '../../../app/lab/page-actions.ts'
-import { shownEnd } from '../../../app/lab/past-runs/replay.ts'
-import { lazyOf } from '../../../app/lab/Slot.tsx'
-import { hasOwnData, type LabState, untilLab, useLab } from '../../../app/lab/store.ts'
+import type { PageState } from '../../../app/lab/page-state.ts'
+import { getShownOutcome } from '../../../app/lab/past-runs/replay.ts'
+import { lazyExport } from '../../../app/lab/Slot.tsx'
+import { hasOwnData, useLab, waitForState } from '../../../app/lab/store.ts'
 import { showsText } from '../../../app/record/cluster-view.ts'
 import { asSentence, isText, modalityOf, type RunConfig, type TrainedModel, userDataOf } from '../../../engine/index.ts'
 import { embeddingLine, imagesToEmbed, MAX_EMBEDDING_THREADS } from '../embeddings/duration.ts'
@@ -19,14 +20,14 @@ import { OwnDataButtons } from './OwnDataButtons.tsx'
 import { savePageLater, TakeAlong } from './TakeAlong.tsx'
 import { hasStoredData } from './tab-store.ts'
 
-declare module '../../../app/lab/store.ts' {
+declare module '../../../app/lab/page-state.ts' {
   interface Screens {
     teach: true
     table: true
   }
 }
 declare module '../../../app/lab/extras.ts' {
-  interface Places {
+  interface SlotProps {
     /** beside the buttons that save the model of “Teach it together” */
     modelButtons: { name: string; trained: TrainedModel }
   }
@@ -53,11 +54,11 @@ async function openPacked(files: File[]) {
   waitingFiles.push(...files)
   showScreen('teach')
 }
-const collectsTexts = ({ draft }: LabState) => draft.dataset === 'own-texts'
+const collectsTexts = ({ draft }: PageState) => draft.dataset === 'own-texts'
 const isOfUse = (dataset: unknown) => userDataOf({ dataset }) !== undefined || isText(dataset)
 
 /** Whether this tab or another one in its room has begun anything with own data. */
-const isWanted = ({ screen, room, draft, run }: LabState) =>
+const isWanted = ({ screen, room, draft, run }: PageState) =>
   hasOwnData(screen) ||
   [draft.dataset, run?.config.dataset].some(isOfUse) ||
   room.classes.length > 0 ||
@@ -89,8 +90,8 @@ export const ownDataPage: PageExtra = {
     belowForm: { Content: OwnDataButtons },
     // Own images have their embeddings already.
     runLength: { Content: EmbeddingTime, when: (_, { config }) => modalityOf(config).needsBackbone && !userDataOf(config) },
-    belowCharts: { Content: TakeAlong, when: (state) => shownEnd(state) === 'finished' && !isText(state.run?.config.dataset) },
-    shards: { Content: lazyOf(textsCard, 'OwnTextsCard'), when: (_, { dataset }) => dataset === 'own-texts' },
+    belowCharts: { Content: TakeAlong, when: (state) => getShownOutcome(state) === 'finished' && !isText(state.run?.config.dataset) },
+    shards: { Content: lazyExport(textsCard, 'OwnTextsCard'), when: (_, { dataset }) => dataset === 'own-texts' },
     lessonMenu: {
       Content: () => (
         <Menu.Item onClick={() => showScreen('teach')}>
@@ -121,7 +122,7 @@ export const ownDataPage: PageExtra = {
   start(session) {
     let connecting: Promise<void> | undefined
     connect = () => (connecting ??= import('./connect.ts').then(({ connectOwnData }) => connectOwnData(session)))
-    void untilLab(isWanted).then(connect)
+    void waitForState(isWanted).then(connect)
     if (isEmbedded) return
     // A latecomer may be sent the model of a run that it has not seen.
     modelRelayOf(session.tab).listen(() => void connect())

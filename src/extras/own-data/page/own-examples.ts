@@ -1,4 +1,4 @@
-import type { Launch } from '../../../app/lab/extras.ts'
+import type { Launch } from '../../../app/lab/action-types.ts'
 import { pastRunTexts } from '../../../app/lab/past-runs/texts.ts'
 import { addToLog, useLab } from '../../../app/lab/store.ts'
 import { RunRefused, type Tab } from '../../../cluster/index.ts'

@@ -5,7 +5,7 @@ import { takeLock, takenLocks } from '../../../app/base/locks.ts'
 import { keepsData, storageProblem, tabStorage } from '../../../app/base/storage.ts'
 import { pageTexts } from '../../../app/base/texts/page.ts'
 import { addToLog } from '../../../app/lab/store.ts'
-import { bytesIn } from '../../../cluster/index.ts'
+import { estimateBytes } from '../../../cluster/index.ts'
 
 const TAB_KEY = 'tabswarm-pictures'
 /** What a closed tab has stored is deleted after this time, when another tab opens. */
@@ -72,7 +72,8 @@ export class TabStore<Value extends object> {
       this.hasRefused = false
     } catch (error) {
       // Where the browser blocks site data, the page has said so at its start.
-      if (!this.hasRefused && keepsData()) addToLog('warning', pageTexts.notStored(this.what, await storageProblem(error, bytesIn(value))))
+      if (!this.hasRefused && keepsData())
+        addToLog('warning', pageTexts.notStored(this.what, await storageProblem(error, estimateBytes(value))))
       this.hasRefused = true
     }
   }

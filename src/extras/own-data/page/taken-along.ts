@@ -1,10 +1,10 @@
 import { isActive, isSteered } from '../../../app/base/state.ts'
-import { keepsTo } from '../../../app/lab/room/home.ts'
+import { findProtectedActivity } from '../../../app/lab/room/home.ts'
 import { hasOwnData, type LabState } from '../../../app/lab/store.ts'
 /** Whether this tab may follow others who begin to collect images, texts or tables: if nothing would be lost from its screen, or its teacher leads. */
 export function mayBeTakenAlong(state: LabState): boolean {
   const { room, run, replay, lesson, extras, screen } = state
   const isFree =
     !isActive(run) && (!replay || replay.example) && !lesson && !extras.some((extra) => extra.isOccupied?.(state)) && !hasOwnData(screen)
-  return !keepsTo(state) && (isFree || isSteered(room))
+  return !findProtectedActivity(state) && (isFree || isSteered(room))
 }

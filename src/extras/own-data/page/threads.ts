@@ -1,9 +1,9 @@
 import { proxy } from 'comlink'
-import { jobsIn } from '../../../app/lab/threads/job-thread.ts'
+import { connectJobGroup } from '../../../app/lab/threads/job-thread.ts'
 import type { Exposure } from '../../../engine/index.ts'
 import type { jobs, WritingOrder } from './jobs.ts'
 
-export const { startThread, inThread } = jobsIn<typeof jobs>('own-data')
+export const { startThread, inThread } = connectJobGroup<typeof jobs>('own-data')
 
 /** Models write often, so their thread stays. */
 let writer: ReturnType<typeof startThread> | null = null

@@ -5,12 +5,12 @@
 
 import {
   BatchStream,
+  buildTrainedModel,
   byteTable,
   type Examples,
   examplesAt,
   imagesOf,
   initialParameters,
-  modelOf,
   type RunConfig,
   randomStream,
   shuffle,
@@ -67,7 +67,7 @@ export function validatedModel(sums: readonly bigint[]): { model: 'logistic' | '
 async function errorsOf(name: 'logistic' | 'mlp-ple', learned: Examples, held: Examples, config: RunConfig): Promise<number[]> {
   await yieldToMessages()
   const format = { ...imagesOf(config), model: name }
-  const model = modelOf(format)
+  const model = buildTrainedModel(format)
   const { length } = learned.labels
   const batches = new BatchStream(
     learned,

@@ -53,7 +53,7 @@ const choosingColumns: HostRequest<{ columns: ColumnChoice }> = {
 
 /** Decides for the room what is predicted from its tables, and from which columns. @throws RunRefused */
 export const chooseColumns = (coordinator: RunCoordinator, columns: ColumnChoice): Promise<void> =>
-  coordinator.ask({ type: 'chooseColumns', columns })
+  coordinator.askHost({ type: 'chooseColumns', columns })
 
 export const ownDataInRoom: RoomExtra = {
   about: {

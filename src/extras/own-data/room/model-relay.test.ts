@@ -37,7 +37,7 @@ async function teach(host: Page, workers: Equipped[], model = taught(0.5)): Prom
 }
 
 async function begin(host: Page, workers: Equipped[], run = own): Promise<void> {
-  for (const { page } of workers) page.coordinator.say({ pictures: [{ key: 'aaaaaaaa', count: 9 }] })
+  for (const { page } of workers) page.coordinator.updateAbout({ pictures: [{ key: 'aaaaaaaa', count: 9 }] })
   await world.settle(1_000)
   await host.coordinator.start(run)
   await world.settle(1_000)
@@ -64,7 +64,7 @@ it('takes no model from a tab that only watches, and removes a worker that sends
   worker.page.finish()
   await world.settle(2_000)
   watcher.relay.share(taught(9))
-  watcher.page.coordinator.say({ model: { run: worker.page.run, has: true } })
+  watcher.page.coordinator.updateAbout({ model: { run: worker.page.run, has: true } })
   await world.settle(1_000)
   watcher.room.sendData(host.page.id, 'model', writeSafetensors(taught(9)).buffer)
   worker.room.sendData(host.page.id, 'model', new Uint8Array(16).buffer)
@@ -111,7 +111,7 @@ it('gives the model to a page of an older version, which does not ask for it', a
   const [host, older] = await world.slowRoom(2, 1)
   const files: ArrayBuffer[] = []
   older.room.receive('model', { allowedBytes: () => Number.POSITIVE_INFINITY, onArrival: (_, file) => files.push(file) })
-  older.coordinator.say({ model: undefined })
+  older.coordinator.updateAbout({ model: undefined })
   await teach(host, [equip(host)])
   expect(files).toEqual([writeSafetensors(taught(0.5)).buffer])
 })

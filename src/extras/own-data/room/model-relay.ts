@@ -1,9 +1,9 @@
 import {
   type About,
-  perTab,
-  planOf,
+  createOncePerTab,
   type RunCoordinator,
   type RunStatus,
+  readRoomPlan,
   readSafetensors,
   writeSafetensors,
 } from '../../../cluster/index.ts'
@@ -48,7 +48,7 @@ export class ModelRelay {
 
   /** The room's latest run, if it is one with own data. */
   private get run(): RunStatus | null {
-    const { run } = planOf(this.room.getState())
+    const { run } = readRoomPlan(this.room.getState())
     return run && userDataOf(run.config) ? run : null
   }
 
@@ -96,7 +96,7 @@ export class ModelRelay {
     if (!file && run.roster.members.includes(selfId)) return
     if (this.said?.run !== run.run || this.said.has !== (file !== null)) {
       this.said = { run: run.run, has: file !== null }
-      this.coordinator.say({ model: this.said })
+      this.coordinator.updateAbout({ model: this.said })
     }
     if (!file) return
     const lacks = (id: PeerId) => {
@@ -116,4 +116,4 @@ export class ModelRelay {
   }
 }
 
-export const modelRelayOf = perTab(({ room, coordinator }) => new ModelRelay(room, coordinator))
+export const modelRelayOf = createOncePerTab(({ room, coordinator }) => new ModelRelay(room, coordinator))

@@ -15,11 +15,11 @@ it('a tab says the fields that tabs of earlier releases expect', async () => {
 it('a run with own texts needs a tab that has enough, and the others watch', async () => {
   const [a, b, c] = await world.join(3)
   const own = { ...config, dataset: 'own-texts' as const, model: 'gpt-tiny' as const }
-  b.coordinator.say({ passages: 4 })
+  b.coordinator.updateAbout({ passages: 4 })
   await world.settle()
   await expect(a.coordinator.start(own)).rejects.toThrow('To train, one tab needs at least 5 passages of text of its own.')
-  b.coordinator.say({ passages: 5 })
-  c.coordinator.say({ passages: 400 })
+  b.coordinator.updateAbout({ passages: 5 })
+  c.coordinator.updateAbout({ passages: 400 })
   await world.settle()
   await a.coordinator.start(own)
   await world.settle()

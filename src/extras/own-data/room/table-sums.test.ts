@@ -118,9 +118,9 @@ it('says when a tab leaves meanwhile, and agrees without it afterwards', async (
 it('sends no sums to a tab that may not start runs, or that asks for other tabs or columns than the room has', async () => {
   const pages = await room(3, 3)
   const send = vi.spyOn(pages[1].room, 'sendData')
-  pages[2].coordinator.say({ asksSums: { id: 'mine', about: 'only the second tab' } })
+  pages[2].coordinator.updateAbout({ asksSums: { id: 'mine', about: 'only the second tab' } })
   await world.settle(5_000)
-  pages[2].coordinator.say({ asksSums: null })
+  pages[2].coordinator.updateAbout({ asksSums: null })
   pages[0].room.setLocked(true)
   await world.settle(2_000)
   expect(await agreed(pages[2])).toBe('The room is locked: only its host can start runs.')

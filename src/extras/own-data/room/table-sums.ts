@@ -6,7 +6,15 @@
 
 import { sha256 } from '@noble/hashes/sha2.js'
 import { bytesToHex, randomBytes } from '@noble/hashes/utils.js'
-import { isActive, keepsOut, lineUp, perTab, planOf, type RunCoordinator, RunRefused } from '../../../cluster/index.ts'
+import {
+  createOncePerTab,
+  declinesRun,
+  isActive,
+  listTrainingTabs,
+  type RunCoordinator,
+  RunRefused,
+  readRoomPlan,
+} from '../../../cluster/index.ts'
 import {
   isWorthValidating,
   MIN_SECURE_AGGREGATION_WORKERS,
@@ -19,7 +27,7 @@ import {
   type TableLayout,
   tableRecipe,
 } from '../../../engine/index.ts'
-import { Exchange, gatherPartners, MAX_MESSAGE_BYTES, type PeerId, type Room } from '../../../p2p/index.ts'
+import { Exchange, listGatherPartners, MAX_MESSAGE_BYTES, type PeerId, type Room } from '../../../p2p/index.ts'
 import { configure } from '../pipeline/prepare.ts'
 import { noValidation, validationSums } from '../pipeline/validation.ts'
 import { encodeTable } from '../tables/encode.ts'
@@ -89,16 +97,16 @@ export class TableSums {
     const others = [...this.coordinator.getState().tabs].flatMap(([id, about]) => (id === this.room.selfId ? [] : (about.table ?? [])))
     const isTooLong = outline !== null && JSON.stringify([outline, others]).length > MAX_CHARACTERS
     this.table = isTooLong ? null : table
-    this.coordinator.say({ table: outline && !isTooLong ? { outline, canMask: globalThis.crypto.subtle !== undefined } : null })
+    this.coordinator.updateAbout({ table: outline && !isTooLong ? { outline, canMask: globalThis.crypto.subtle !== undefined } : null })
     if (isTooLong) throw new RunRefused(tooLong)
   }
 
   get tables(): RoomTables {
     const { tabs: abouts, assignment, columns } = this.coordinator.getState()
-    const here = lineUp(this.room.getState().tabs, assignment).flatMap(({ id, name }) => {
+    const here = listTrainingTabs(this.room.getState().tabs, assignment).flatMap(({ id, name }) => {
       const about = abouts.get(id)
       // A tab that simulates would be left out of the run, but its own screen still shows its table.
-      const isAway = !about?.table || keepsOut(about, modalities.tabular.user.dataset) || (about.busy && id !== this.room.selfId)
+      const isAway = !about?.table || declinesRun(about, modalities.tabular.user.dataset) || (about.busy && id !== this.room.selfId)
       return isAway || !about.table ? [] : [{ id, name, ...about.table }]
     })
     const isKnown = columns && here.some(({ outline }) => byNameIn(outline.columns)(columns.label))
@@ -138,7 +146,7 @@ export class TableSums {
       if (JSON.stringify(layout).length > MAX_CHARACTERS) throw new RunRefused(tooLong)
       return await use(layout, about)
     } finally {
-      this.coordinator.say({ asksSums: null })
+      this.coordinator.updateAbout({ asksSums: null })
     }
   }
 
@@ -158,7 +166,7 @@ export class TableSums {
           clearTimeout(timer)
           unsubscribe()
         }
-        this.coordinator.say({ asksSums: { id, ...asked } })
+        this.coordinator.updateAbout({ asksSums: { id, ...asked } })
       })
     } finally {
       stop()
@@ -176,7 +184,7 @@ export class TableSums {
   }
 
   private get hasRun(): boolean {
-    const { run } = planOf(this.room.getState())
+    const { run } = readRoomPlan(this.room.getState())
     return run !== null && isActive(run)
   }
 
@@ -212,7 +220,7 @@ export class TableSums {
     if (!wanted || (owners.includes(self) && !table)) return
     const own = table && owners.includes(self) ? table : { name: '', rows: 0, columns: [], notes: [] }
     const part = validation ? validated(own, validation, owners.indexOf(self)) : sumsOf(own, wanted)
-    const partners = gatherPartners(members.indexOf(self), members.length).map((rank) => members[rank])
+    const partners = listGatherPartners(members.indexOf(self), members.length).map((rank) => members[rank])
     let receive: Summing['receive'] = null
     const outboxes = new Map(partners.map((partner) => [partner, { frames: [] as ArrayBuffer[], sent: 0 }]))
     // Frames may be lost with their channel, so a new channel gets all of them again. The exchange drops those that it has had.
@@ -235,7 +243,7 @@ export class TableSums {
           receive = handler
         },
       },
-      masked: isMasked,
+      secureAggregation: isMasked,
       mixing: () => [],
       rosterChanged: (number) => new RosterChanged(number),
     })
@@ -275,4 +283,4 @@ async function validated(own: Table, { table, seed }: NonNullable<Asked['validat
 const tooLong = `The names of the columns and categories in this room are too long; allowed: ${MAX_CHARACTERS.toLocaleString('en-US')} characters of all tables together. Remove columns from the files.`
 
 /** Only tabs that bring a table or ask for sums take part, so it is made when it is first needed. */
-export const tableSumsOf = perTab(({ room, coordinator }) => new TableSums(room, coordinator))
+export const tableSumsOf = createOncePerTab(({ room, coordinator }) => new TableSums(room, coordinator))

@@ -11,7 +11,7 @@ describe('the classes that a room teaches', () => {
     const asked = [nameClass(a.coordinator, 'Rock', 'Rock'), nameClass(b.coordinator, 'Paper', ' Paper ')]
     await world.settle()
     await Promise.all(asked)
-    b.coordinator.say({ pictures: [{ key: 'Rock', count: 12 }] })
+    b.coordinator.updateAbout({ pictures: [{ key: 'Rock', count: 12 }] })
     const renamed = nameClass(c.coordinator, 'Rock', 'Stone')
     await world.settle()
     await renamed

@@ -72,7 +72,7 @@ export async function nameClass(coordinator: RunCoordinator, key: string, name: 
   // The host would reject the message if the name were too long.
   const problem = nameProblem(name)
   if (problem) throw new RunRefused(problem)
-  await coordinator.ask({ type: 'nameClass', key, name })
+  await coordinator.askHost({ type: 'nameClass', key, name })
 }
 
-export const removeClass = (coordinator: RunCoordinator, key: string): Promise<void> => coordinator.ask({ type: 'removeClass', key })
+export const removeClass = (coordinator: RunCoordinator, key: string): Promise<void> => coordinator.askHost({ type: 'removeClass', key })

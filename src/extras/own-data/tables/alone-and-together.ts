@@ -75,7 +75,7 @@ async function weightsAlone(config: RunConfig, table: Table, layout: TableLayout
     run: 'alone',
     config: parseRunConfig({ ...tableRecipe(layout, 1), ...own, trainImages: Math.max(10, imagesPerWorker(config)), evaluateEvery: 0 }),
     backend: await openBackend(await chooseBackend('simd')),
-    place: { sources: [ownDataSource] },
+    dataAccess: { sources: [ownDataSource] },
     brought: [encodeTable(table, layout)],
     onInsight(insight) {
       if (insight.type === 'models') weights = insight.own

@@ -7,10 +7,10 @@ import {
   didYouMean,
   meanOf,
   named,
+  quoteValue,
   randomStream,
   rowValue,
   shortened,
-  shown,
   shuffle,
   sum,
   type TableLayout,
@@ -186,7 +186,7 @@ export function auditSpellings(tables: readonly NamedOutline[], { label, columns
       const key = String(SYNONYMS.find((words) => words.test(bare)) ?? (letters.length > 5 ? letters.sort() : letters).join(''))
       const other = seen.get(key)
       seen.set(key, name)
-      return other === undefined ? [] : [`${shown(other)} and ${shown(name)}`]
+      return other === undefined ? [] : [`${quoteValue(other)} and ${quoteValue(name)}`]
     })
     if (pairs.length > 0) return [`In ${column.name}, these count as different: ${named(pairs)}. If they mean the same, spell them alike.`]
     const own = finders.map((find) => find(column.name)?.categories?.map(keyOfName) ?? [])

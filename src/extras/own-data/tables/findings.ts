@@ -2,9 +2,9 @@
 
 import {
   asSentence,
+  buildTrainedModel,
   type LaidOutColumn,
   meanOf,
-  modelOf,
   numberSteps,
   placesOf,
   predictsNumber,
@@ -38,7 +38,7 @@ export async function answersFor(trained: TableModel, table: Table): Promise<Row
 
 async function probabilitiesOf(trained: TableModel, rows: Uint8Array): Promise<Float32Array[]> {
   const all = await classify(trained, rows)
-  const { classes } = modelOf(trained)
+  const { classes } = buildTrainedModel(trained)
   return Array.from({ length: all.length / classes }, (_, row) => all.subarray(row * classes, (row + 1) * classes))
 }
 

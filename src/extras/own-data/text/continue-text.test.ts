@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { buildModel, initialParameters, modelOf, type TrainedModel, tokensOf } from '../../../engine/index.ts'
+import { buildModel, buildTrainedModel, initialParameters, type TrainedModel, tokensOf } from '../../../engine/index.ts'
 import { continueText, type WritingOptions } from './continue-text.ts'
 
 const model = buildModel('gpt-tiny', { imageShape: [1, 257, 1], classes: 2 })
@@ -49,7 +49,7 @@ it.each([
 })
 
 it('writes the same for the same seed, and something else for another', async () => {
-  const model = trained(initialParameters(modelOf(reciting('')), 3))
+  const model = trained(initialParameters(buildTrainedModel(reciting('')), 3))
   const texts = await Promise.all([1, 1, 2].map((seed) => written(model, 'My fellow citizens', 20, { seed })))
   expect(texts[1]).toEqual(texts[0])
   expect(texts[2]).not.toEqual(texts[0])

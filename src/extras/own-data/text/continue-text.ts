@@ -1,7 +1,7 @@
 import exp from '@stdlib/math-base-special-exp'
 import {
+  buildTrainedModel,
   LabError,
-  modelOf,
   randomStream,
   type TrainedModel,
   textOf,
@@ -43,7 +43,7 @@ export async function* continueText(
   beginning: string,
   { temperature = DEFAULT_TEMPERATURE, seed = 0 }: WritingOptions = {},
 ): AsyncGenerator<string> {
-  const model = modelOf(trained)
+  const model = buildTrainedModel(trained)
   const { name, positions } = model
   if (positions === 1) throw new LabError('model', `${name} learns images; only a model of text, such as gpt-tiny, can continue one`)
   if (!(temperature >= 0 && temperature <= MAX_TEMPERATURE))

@@ -1,6 +1,6 @@
 import exp from '@stdlib/math-base-special-exp'
 import ln from '@stdlib/math-base-special-ln'
-import { type Canary, type Exposure, modelOf, type TrainedModel, tokensOf } from '../../../engine/index.ts'
+import { buildTrainedModel, type Canary, type Exposure, type TrainedModel, tokensOf } from '../../../engine/index.ts'
 import { Stepwise } from './stepwise.ts'
 
 /** Every digit is a token of its own. */
@@ -11,7 +11,7 @@ const digits = tokensOf('0123456789')
  * after the secret's beginning (Carlini et al. 2019, The Secret Sharer).
  */
 export function exposureOf(trained: TrainedModel, { beginning, code }: Canary): Exposure {
-  const model = modelOf(trained)
+  const model = buildTrainedModel(trained)
   const stepwise = new Stepwise(model, trained.weights)
   /** Reads a token, and returns the probability of each digit after it. */
   const read = (token: number) => {

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { parseRunConfig, scores, type Task } from '../../../../engine/index.ts'
 import { compositionOf, lessonOf } from '../../../../extras/classroom/composer/composition.ts'
 import { namedChartsFor } from '../../../record/charts/index.ts'
-import { configsOf, isAssignment, type Lesson, minutesOf, parseLesson } from '../schema.ts'
+import { isAssignment, type Lesson, listTrialConfigs, minutesOf, parseLesson } from '../schema.ts'
 import { allLessons, cifarEditions, editionOf, findLesson, storyLesson } from './index.ts'
 
 it('has nineteen lessons, each with an address of its own', () => {
@@ -25,7 +25,7 @@ it('five of them run on CIFAR-10 where it is at hand, and say what was seen ther
 describe.each([...allLessons(), ...cifarEditions()])('$id', (lesson) => {
   it('runs on what is part of the lab, in a time that a class has', () => {
     for (const step of lesson.steps)
-      for (const config of configsOf(lesson, step).map(parseRunConfig)) {
+      for (const config of listTrialConfigs(lesson, step).map(parseRunConfig)) {
         // Only real photos show what the backbone knows. The lab's server prepares both by itself.
         expect(lesson.id === 'a-good-start' || cifarEditions().includes(lesson) ? ['cifar10'] : ['shapes10', 'speeches']).toContain(
           config.dataset,
@@ -42,7 +42,7 @@ describe.each([...allLessons(), ...cifarEditions()])('$id', (lesson) => {
     for (const step of lesson.steps) {
       expect(step.watch, step.title).toBeDefined()
       expect(step.seen !== undefined, step.title).toBe(!isAssignment(lesson))
-      const configs = configsOf(lesson, step).map((config) => JSON.stringify(parseRunConfig(config)))
+      const configs = listTrialConfigs(lesson, step).map((config) => JSON.stringify(parseRunConfig(config)))
       expect(new Set(configs).size).toBe(configs.length)
     }
   })
@@ -57,7 +57,7 @@ describe.each([...allLessons(), ...cifarEditions()])('$id', (lesson) => {
       expect(other.steps[i].trials.map(({ label, isDraft }) => [label, isDraft])).toEqual(
         trials.map(({ label, isDraft }) => [label, isDraft]),
       )
-      expect(configsOf(other, other.steps[i]).map(parseRunConfig)).toEqual(configsOf(lesson, step).map(parseRunConfig))
+      expect(listTrialConfigs(other, other.steps[i]).map(parseRunConfig)).toEqual(listTrialConfigs(lesson, step).map(parseRunConfig))
     }
   })
 
@@ -76,7 +76,7 @@ it.each(allLessons())('$id says for whom it is, and puts only charts first that 
 })
 
 it.each(['', '-cifar10'])('the tracking lesson%s has today’s GT-DSUM, and stored links keep theirs', (edition) => {
-  const algorithmIn = (lesson?: Lesson) => lesson && configsOf(lesson, lesson.steps[1])[0].algorithm
+  const algorithmIn = (lesson?: Lesson) => lesson && listTrialConfigs(lesson, lesson.steps[1])[0].algorithm
   expect(algorithmIn(findLesson(`gradient-tracking-2${edition}`))).toEqual(
     parseRunConfig({ algorithm: { id: 'gt-dsum', localSteps: 6 } }).algorithm,
   )

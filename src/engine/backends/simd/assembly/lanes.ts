@@ -1,4 +1,4 @@
-/** true in the module for 256-bit SIMD, whose loops scripts/widen-kernels.mjs has unrolled */
+/** true in the module for 256-bit SIMD, whose loops setup/widen-kernels.mjs has unrolled */
 export const IS_WIDE = false
 
 /** Stores the first `count` of four floats. */

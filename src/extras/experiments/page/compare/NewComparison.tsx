@@ -7,8 +7,8 @@ import { headerTexts } from '../../../../app/base/texts/header.ts'
 import { fieldLabel } from '../../../../app/base/texts/labels.ts'
 import { Card } from '../../../../app/base/widgets/Card.tsx'
 import { Choice } from '../../../../app/base/widgets/Choice.tsx'
-import { useActions } from '../../../../app/lab/actions.ts'
-import { checkRun, tabWorkers } from '../../../../app/lab/run/check-run.ts'
+import { useActions } from '../../../../app/lab/actions-context.ts'
+import { checkRun, countTabWorkers } from '../../../../app/lab/run/check-run.ts'
 import { useLab } from '../../../../app/lab/store.ts'
 import { fieldText } from '../../../../app/record/past-runs/difference.ts'
 import { runTitle } from '../../../../app/record/past-runs/kept-run.ts'
@@ -24,7 +24,7 @@ import { comparisonTexts as words } from './texts.ts'
 
 /** Varies the settings of the form. */
 export function NewComparison() {
-  const config = useLab((state) => checkRun(state.draft, tabWorkers(state)).config)
+  const config = useLab((state) => checkRun(state.draft, countTabWorkers(state)).config)
   const refusal = config ? userDataOf(config) && words.ownData : headerTexts.controls.invalidHint
   return (
     <Card

@@ -6,8 +6,8 @@ import { useEffect, useMemo, useRef } from 'react'
 import { isActive } from '../../../../app/base/state.ts'
 import { Card } from '../../../../app/base/widgets/Card.tsx'
 import { WhereChoice } from '../../../../app/dashboard/run/RunForm.tsx'
-import { useActions } from '../../../../app/lab/actions.ts'
-import { takeSettings } from '../../../../app/lab/page-actions.ts'
+import { useActions } from '../../../../app/lab/actions-context.ts'
+import { copySettingsToForm } from '../../../../app/lab/page-actions.ts'
 import { useKeptRuns } from '../../../../app/lab/past-runs/kept-runs.ts'
 import { useLab } from '../../../../app/lab/store.ts'
 import { freeTabs } from '../../../../app/record/cluster-view.ts'
@@ -135,7 +135,7 @@ function CloseButton({ first }: { first?: RunConfig }) {
   const close = () => {
     document.querySelector<HTMLElement>('.views [role=tab][aria-selected=true]')?.focus()
     closeComparison()
-    if (first) takeSettings({ config: first, simulated: true })
+    if (first) copySettingsToForm({ config: first, simulated: true })
   }
   return (
     <Button variant="default" onClick={close}>

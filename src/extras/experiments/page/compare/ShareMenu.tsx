@@ -4,7 +4,7 @@ import { download, fileNameOf } from '../../../../app/base/download.ts'
 import { CopyButton } from '../../../../app/base/widgets/CopyButton.tsx'
 import { saveSheet } from '../../../../app/dashboard/past-runs/SheetForms.tsx'
 import { exportTexts } from '../../../../app/dashboard/past-runs/texts.ts'
-import { metricsOf } from '../../../../app/lab/past-runs/kept-runs.ts'
+import { loadMetrics } from '../../../../app/lab/past-runs/kept-runs.ts'
 import { addToLog } from '../../../../app/lab/store.ts'
 import { saveTensorBoard } from '../../../../app/record/past-runs/tensorboard.ts'
 import { messageOf } from '../../../../engine/index.ts'
@@ -49,7 +49,7 @@ function Items({ comparison, name, curves, shown, own }: Props) {
   const link = linkWith(comparison, shown)
   const fits = link.length <= MAX_LINK
   const saveEvents = () => {
-    const runs = own.map(({ run, settings }) => ({ name: nameOf(settings), endedAtMs: run.endedAtMs, read: () => metricsOf(run) }))
+    const runs = own.map(({ run, settings }) => ({ name: nameOf(settings), endedAtMs: run.endedAtMs, read: () => loadMetrics(run) }))
     saveTensorBoard(file, runs).catch((error: unknown) => addToLog('error', messageOf(error)))
   }
   return (

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { keepRun, keptRuns } from '../../../../app/lab/past-runs/kept-runs.ts'
+import { loadStoredRuns, storeRun } from '../../../../app/lab/past-runs/kept-runs.ts'
 import { isBasicField } from '../../../../app/lab/run/find-fields.ts'
 import { MetricsStore } from '../../../../app/record/metrics/metrics-store.ts'
 import { importedRun } from '../../../../app/record/past-runs/kept-run.ts'
@@ -73,9 +73,9 @@ it('finds the results of a plan among the kept runs, and groups runs that were s
   for (const [i, { key, config }] of plan.rows.flatMap(({ choices }) => choices[0].runs).entries()) {
     const metrics = new MetricsStore()
     for (const event of (await runCluster(config)).events) metrics.add(event)
-    await keepRun(importedRun({ ...metricHeader({ run: key, simulated: true, config }), config }, metrics, i), metrics, null)
+    await storeRun(importedRun({ ...metricHeader({ run: key, simulated: true, config }), config }, metrics, i), metrics, null)
   }
-  const kept = await keptRuns()
+  const kept = await loadStoredRuns()
   expect(kept.map(({ end }) => end)).toEqual(new Array(4).fill('finished'))
   expect((await recordsFor(plan, false, kept)).size, 'times of the simulator are not those of tabs').toBe(0)
   const planned = curvesOfPlan(plan, await recordsFor(plan, true, kept))

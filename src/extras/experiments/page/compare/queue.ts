@@ -2,13 +2,13 @@
 
 import { takeLock } from '../../../../app/base/locks.ts'
 import { isActive } from '../../../../app/base/state.ts'
-import type { LabActions } from '../../../../app/lab/actions.ts'
+import type { LabActions } from '../../../../app/lab/action-types.ts'
 import { showView } from '../../../../app/lab/page-actions.ts'
 import { selectRuns } from '../../../../app/lab/past-runs/compare.ts'
 import { findInterrupted, useInterrupted } from '../../../../app/lab/past-runs/interrupted.ts'
-import { allRunsKept } from '../../../../app/lab/past-runs/keep-runs.ts'
-import { keptRuns } from '../../../../app/lab/past-runs/kept-runs.ts'
-import { addToLog, type LabState, untilLab, useLab } from '../../../../app/lab/store.ts'
+import { waitUntilRunsStored } from '../../../../app/lab/past-runs/keep-runs.ts'
+import { loadStoredRuns } from '../../../../app/lab/past-runs/kept-runs.ts'
+import { addToLog, type LabState, useLab, waitForState } from '../../../../app/lab/store.ts'
 import { freeTabs } from '../../../../app/record/cluster-view.ts'
 import { hasDiverged } from '../../../../app/record/past-runs/kept-run.ts'
 import { RunRefused } from '../../../../cluster/index.ts'
@@ -64,15 +64,15 @@ export async function runComparison(actions: Steering, { afterReload = false } =
 async function trainMissing(plan: SweepPlan, simulated: boolean, actions: Steering, signal: AbortSignal): Promise<void> {
   const tried = new Set<string>()
   for (;;) {
-    await allRunsKept()
-    const records = await recordsFor(plan, simulated, await keptRuns())
+    await waitUntilRunsStored()
+    const records = await recordsFor(plan, simulated, await loadStoredRuns())
     if (!useLab.getState().lesson) await selectRuns([...records.values()].map(({ run }) => run))
     const missing = wantedRuns(plan, records).filter(({ key }) => !records.has(key))
     const [next] = missing.filter(({ key }) => !tried.has(key)).sort((a, b) => a.turn - b.turn)
     if (!next) return missing.length > 0 ? addToLog('warning', comparisonTexts.uncounted) : undefined
     tried.add(next.key)
     const isSimulated = isSimulatedIn(plan, simulated, next.config)
-    await untilLab((state) => !isActive(state.run) && (isSimulated || hasTabsFor(plan, state)), signal)
+    await waitForState((state) => !isActive(state.run) && (isSimulated || hasTabsFor(plan, state)), signal)
     if (signal.aborted || !(await train(next, isSimulated, actions, signal))) return
   }
 }
@@ -89,19 +89,20 @@ async function train({ key, config }: PlannedRun, isSimulated: boolean, actions:
     await actions.continueRun(interrupted)
     showView('compare')
   } else await actions.start(config, isSimulated)
-  await untilLab(({ run }) => run?.id !== before || isActive(run))
-  await untilLab(({ run }) => !isActive(run), signal)
+  await waitForState(({ run }) => run?.id !== before || isActive(run))
+  await waitForState(({ run }) => !isActive(run), signal)
   const { run } = useLab.getState()
   if (run?.phase === 'failed') return hasDiverged({ end: 'failed', message: run.message })
   const isFinished = run?.phase === 'finished'
   if (isActive(run)) actions.stop()
-  if (isFinished) await untilLab(({ metrics }) => metrics.ranked().every(({ finished }) => finished), AbortSignal.timeout(LATE_METRICS_MS))
+  if (isFinished)
+    await waitForState(({ metrics }) => metrics.ranked().every(({ finished }) => finished), AbortSignal.timeout(LATE_METRICS_MS))
   return isFinished
 }
 
 /** The other tabs have gone on without the one that was reloaded. That run would not count, so it begins again. */
 async function stopDisturbed(plan: SweepPlan, actions: Steering, signal: AbortSignal): Promise<void> {
-  await untilLab((state) => hasTabsFor(plan, state), signal)
+  await waitForState((state) => hasTabsFor(plan, state), signal)
   // The room tells of its run after it has told of its tabs.
   await sleep(0)
   const { run } = useLab.getState()

@@ -2,7 +2,7 @@
 
 import { z } from 'zod'
 import { codeOf, valueIn } from '../../../../app/base/link-code.ts'
-import { shown } from '../../../../engine/index.ts'
+import { quoteValue } from '../../../../engine/index.ts'
 import type { SweepPlan } from '../../sweep/plan.ts'
 import { runRecordSchema } from '../../sweep/sweep-summary.ts'
 import { possibleChoices, type Records, type RunRecord } from '../../sweep/tuning.ts'
@@ -52,12 +52,12 @@ const refusal = (got: string) => new Error(`results of the link: got ${got}; all
 /** @throws Error if the code is cut, too large, or has runs that the plan does not */
 export function reportedIn(code: string, plan: SweepPlan): Records {
   const { data, error } = reportSchema.safeParse(valueIn(code, MOST, refusal), { reportInput: true })
-  if (error) throw refusal(`${shown(error.issues[0].input)} for ${error.issues[0].path.join('.')}`)
+  if (error) throw refusal(`${quoteValue(error.issues[0].input)} for ${error.issues[0].path.join('.')}`)
   const planned = plannedByKey(plan)
   return new Map(
     data.runs.map((run) => {
       const part = planned.get(run.key)
-      if (!part) throw refusal(`the run ${shown(run.key)}, which has other settings than the link`)
+      if (!part) throw refusal(`the run ${quoteValue(run.key)}, which has other settings than the link`)
       if (run.curve.some(({ epoch, sentBytes, seconds }) => epoch + sentBytes + seconds > MAX_NUMBER))
         throw refusal(`a number above ${MAX_NUMBER}`)
       return [run.key, { ...run, ...part, message: null }]

@@ -1,6 +1,6 @@
 /* The runs that the browser has kept, as the rows of a sweep's table. */
 
-import { resultsOf } from '../../../../app/lab/past-runs/kept-runs.ts'
+import { loadResults } from '../../../../app/lab/past-runs/kept-runs.ts'
 import { useLab } from '../../../../app/lab/store.ts'
 import type { ArchivedRun } from '../../../../app/record/past-runs/archive.ts'
 import { differingFields, namesAmong, runNames } from '../../../../app/record/past-runs/difference.ts'
@@ -33,7 +33,7 @@ function outcomeOf(run: ArchivedRun): Promise<Outcome | null> {
 }
 
 async function readOutcome(run: ArchivedRun): Promise<Outcome> {
-  const metrics = await resultsOf(run)
+  const metrics = await loadResults(run)
   const summary = summarize({ ...run, run: run.id }, run.end, metrics.lastEvents())
   const results = resultsIn(
     summary,

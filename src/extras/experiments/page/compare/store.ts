@@ -4,7 +4,7 @@ import { z } from 'zod'
 import { create } from 'zustand'
 import { formatBytes } from '../../../../app/base/format.ts'
 import { tabStorage } from '../../../../app/base/storage.ts'
-import { offerUndo, showView, takeSettings } from '../../../../app/lab/page-actions.ts'
+import { copySettingsToForm, offerUndo, showView } from '../../../../app/lab/page-actions.ts'
 import { addToLog, useLab } from '../../../../app/lab/store.ts'
 import { writeUrl } from '../../../../app/lab/url-state.ts'
 import type { KeptRun } from '../../../../app/record/past-runs/kept-run.ts'
@@ -50,7 +50,7 @@ export function closeComparison(): void {
 export function varyRun(run: KeptRun): void {
   if (useComparison.getState().comparison?.isRunning) return void addToLog('warning', comparisonTexts.busy)
   closeComparison()
-  takeSettings(run)
+  copySettingsToForm(run)
   showView('compare')
 }
 

@@ -1,7 +1,7 @@
 import { Button, CloseButton, Group, TextInput } from '@mantine/core'
 import { type FormEvent, type ReactNode, useEffect, useRef, useState } from 'react'
 import { isActive } from '../../../../app/base/state.ts'
-import { useActions } from '../../../../app/lab/actions.ts'
+import { useActions } from '../../../../app/lab/actions-context.ts'
 import { addToLog, useLab } from '../../../../app/lab/store.ts'
 import { runTitle } from '../../../../app/record/past-runs/kept-run.ts'
 import { type ConfigIssue, messageOf } from '../../../../engine/index.ts'

@@ -2,10 +2,10 @@
 
 import { download } from '../../../../app/base/download.ts'
 import { isActive } from '../../../../app/base/state.ts'
-import type { LabActions } from '../../../../app/lab/actions.ts'
+import type { LabActions } from '../../../../app/lab/action-types.ts'
 import { showView } from '../../../../app/lab/page-actions.ts'
 import { addToLog, useLab } from '../../../../app/lab/store.ts'
-import { jobsIn } from '../../../../app/lab/threads/job-thread.ts'
+import { connectJobGroup } from '../../../../app/lab/threads/job-thread.ts'
 import { type RunSummary, summarize } from '../../../../cluster/index.ts'
 import { messageOf } from '../../../../engine/index.ts'
 import { outcomeOf, verdictOf } from '../../leaderboard/outcome.ts'
@@ -14,7 +14,7 @@ import type { jobs } from './jobs.ts'
 import { closeRecord, type OpenedRecord, useRecord, type WantedRecord } from './shown-record.ts'
 
 const dataOf = (dataset: string) =>
-  jobsIn<typeof jobs>('experiments').inThread((jobs) => jobs.dataSha256(dataset, new URL('datasets/', location.href).href))
+  connectJobGroup<typeof jobs>('experiments').inThread((jobs) => jobs.dataSha256(dataset, new URL('datasets/', location.href).href))
 
 /** Downloads the record of a run. Rejects with a message for the user. */
 export async function saveRecord(run: WantedRecord, by: string): Promise<void> {

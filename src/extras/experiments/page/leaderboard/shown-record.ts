@@ -5,7 +5,7 @@ import { leaveFront, revealViews } from '../../../../app/lab/page-actions.ts'
 import type { MetricsStore } from '../../../../app/record/metrics/metrics-store.ts'
 import type { KeptRun } from '../../../../app/record/past-runs/kept-run.ts'
 import { summarize } from '../../../../cluster/index.ts'
-import { shown } from '../../../../engine/index.ts'
+import { quoteValue } from '../../../../engine/index.ts'
 import type { Finished, Verdict } from '../../leaderboard/outcome.ts'
 import type { RunRecord } from '../../leaderboard/record.ts'
 
@@ -36,7 +36,7 @@ export function askForRecord({ id, simulated, config, backends, end, from }: Kep
 }
 
 /** Whether this JSON says that it is a record, of whatever version. */
-export const isRecord = (json: unknown): boolean => /^"tabswarm\/record\//.test(shown(Object(json).schema))
+export const isRecord = (json: unknown): boolean => /^"tabswarm\/record\//.test(quoteValue(Object(json).schema))
 
 /** Shows what a record claims. Nothing is trained before the user asks for it. @throws ConfigError */
 export async function openRecord(json: unknown): Promise<void> {

@@ -9,12 +9,12 @@ import type { MetricsStore } from '../../../../app/record/metrics/metrics-store.
 import { settingsOf } from '../../../../app/record/past-runs/difference.ts'
 import { epsilonText, headerOf, type KeptRun, methodOf, moreMetrics, resultText } from '../../../../app/record/past-runs/kept-run.ts'
 import { shardTexts, shardTextsOf } from '../../../../app/record/shard-texts.ts'
-import { metricLines, spectralGapOf, summarize, testedOn } from '../../../../cluster/index.ts'
+import { computeSpectralGap, metricLines, summarize, testedOn } from '../../../../cluster/index.ts'
 import {
+  findPartnerKind,
   hasClients,
   isChanging,
   nounsOf,
-  partnersOf,
   payloadKinds,
   privacyUnitOf,
   type RunConfig,
@@ -79,7 +79,7 @@ function resultOf({ id, end, config, backends, simulated, parameters, seats }: K
   } = summarize({ run: id, simulated, config, backends }, end, metrics.lastEvents())
   const names = reportTexts.facts
   const results = chartTexts.results[taskOf(config)]
-  const gap = partnersOf(config) === 'neighbors' ? spectralGapOf(config) : null
+  const gap = findPartnerKind(config) === 'neighbors' ? computeSpectralGap(config) : null
   const backendNames = [...new Set(backends.flatMap((backend) => backend?.name ?? []))]
   const kinds = payloadKinds
     .filter((kind) => sentBytes.byKind[kind] > 0)

@@ -2,7 +2,7 @@ import { ActionIcon, Tooltip } from '@mantine/core'
 import { CheckIcon, TerminalIcon } from 'lucide-react'
 import { useEffect, useState } from 'react'
 import { CopyButton } from '../../../../app/base/widgets/CopyButton.tsx'
-import { settingsIn } from '../../../../cluster/index.ts'
+import { readSettingsResponse } from '../../../../cluster/index.ts'
 import type { RunConfig } from '../../../../engine/index.ts'
 import { commandOf, repetitionOf } from '../../../../library/index.ts'
 import { SETTINGS_FILE } from '../../../../p2p/index.ts'
@@ -50,7 +50,7 @@ export function useLabCommand(): string | undefined {
   const [command, setCommand] = useState<string>()
   useEffect(() => {
     asked ??= fetch(SETTINGS_FILE)
-      .then(settingsIn)
+      .then(readSettingsResponse)
       .then(({ settings }) => settings.command)
       // Without a server, the page belongs to a checkout.
       .catch(() => undefined)

@@ -1,4 +1,4 @@
-import { ConfigError, LabError, MAX_WORKERS, shown, sum, type TableLayout } from '../../../../engine/index.ts'
+import { ConfigError, LabError, MAX_WORKERS, quoteValue, sum, type TableLayout } from '../../../../engine/index.ts'
 import { counted, describeTables, type TableSource, tableSource } from '../../pipeline/table-source.ts'
 import { byNameIn, type Column, codesAmong, rowsAt, type Table, tablesByOwner } from '../../tables/table.ts'
 import type { TableWords } from '../../tables/table-words.ts'
@@ -28,7 +28,7 @@ export async function agreeOn(
   ]
   if (words.owners !== undefined && files.length > 1)
     throw new ConfigError([
-      { field: '--owners', message: `got ${shown(words.owners)}; allowed only with a single table. Of several, each is an owner's` },
+      { field: '--owners', message: `got ${quoteValue(words.owners)}; allowed only with a single table. Of several, each is an owner's` },
     ])
   const choice = choiceOf(words, files)
   const ownerColumn = (table: Table) => byNameIn(table.columns)(words.owners ?? '') as Column
@@ -61,6 +61,6 @@ export async function agreeOn(
 function ownersIn(column: Column): string[] {
   if (column.kind === 'category') return column.categories
   if (column.kind === 'number') return Array.from(new Set(column.values.filter((value) => !Number.isNaN(value)).sort()), String)
-  const message = `got ${shown(column.name)}, which has ${column.kind === 'date' ? 'dates' : 'no cells'}; allowed: a column with the names or numbers of owners`
+  const message = `got ${quoteValue(column.name)}, which has ${column.kind === 'date' ? 'dates' : 'no cells'}; allowed: a column with the names or numbers of owners`
   throw new ConfigError([{ field: '--owners', message }])
 }

@@ -8,7 +8,7 @@ import {
   didYouMean,
   joinNames,
   modalities,
-  shown,
+  quoteValue,
   splitNames,
   type TableLayout,
 } from '../../../../engine/index.ts'
@@ -74,7 +74,7 @@ export function wishesOf({ types, missing, notMissing, sheet }: TableWords): Rea
     const type = columnTypes.find((known) => known === typed?.toLowerCase())
     if (!type)
       throw new ConfigError([
-        { field: '--types', message: `got ${shown(pair)}; allowed: COLUMN=TYPE, with the types ${columnTypes.join(', ')}` },
+        { field: '--types', message: `got ${quoteValue(pair)}; allowed: COLUMN=TYPE, with the types ${columnTypes.join(', ')}` },
       ])
     return { name, type }
   })
@@ -85,7 +85,7 @@ export function wishesOf({ types, missing, notMissing, sheet }: TableWords): Rea
 export function refuseTableFlags(flags: Record<string, unknown>, allowed = 'allowed only with --dataset table:FILE'): void {
   const given = tableWords.filter((word) => word !== 'owners' && flags[word] !== undefined)
   if (given.length > 0)
-    throw new ConfigError(given.map((word) => ({ field: asFlag(word), message: `got ${shown(flags[word])}; ${allowed}` })))
+    throw new ConfigError(given.map((word) => ({ field: asFlag(word), message: `got ${quoteValue(flags[word])}; ${allowed}` })))
 }
 
 /** What an earlier run has chosen, unless the user chooses another label. */
@@ -110,7 +110,7 @@ export function choiceOf(words: TableWords, tables: readonly Table[]): ColumnCho
   const refuse = (word: keyof TableWords, message: string) => new ConfigError([{ field: asFlag(word), message }])
   const column = (word: keyof TableWords, typed: string) => {
     const found = find(typed)
-    if (!found) throw refuse(word, `got ${shown(typed)}; ${allowed}${didYouMean(typed, names)}`)
+    if (!found) throw refuse(word, `got ${quoteValue(typed)}; ${allowed}${didYouMean(typed, names)}`)
     return shortName(found.name)
   }
   // The name of a single column may have a comma.
@@ -123,13 +123,13 @@ export function choiceOf(words: TableWords, tables: readonly Table[]): ColumnCho
   }
   const { predict } = words
   if (predict !== undefined && !PREDICTED.includes(predict))
-    throw refuse('predict', `got ${shown(predict)}; ${allowedNames(predict, PREDICTED)}`)
+    throw refuse('predict', `got ${quoteValue(predict)}; ${allowedNames(predict, PREDICTED)}`)
   const label = column('label', words.label)
   for (const { name } of wishesOf(words).types ?? []) column('types', name)
   const owners = words.owners === undefined ? [] : [column('owners', words.owners)]
   const [ignored, kept] = [several('ignore'), several('columns')]
-  if (owners.includes(label)) throw refuse('owners', `got ${shown(label)}, which is the column to predict; allowed: any other`)
-  if (ignored.includes(label)) throw refuse('ignore', `got ${shown(label)}, which is the column to predict; allowed: any other`)
+  if (owners.includes(label)) throw refuse('owners', `got ${quoteValue(label)}, which is the column to predict; allowed: any other`)
+  if (ignored.includes(label)) throw refuse('ignore', `got ${quoteValue(label)}, which is the column to predict; allowed: any other`)
   const others = words.columns === undefined ? [] : names.filter((name) => !kept.includes(name))
   return { label, ...(predict && { isNumber: predict === 'number' }), ignored: [...owners, ...ignored, ...others], kept }
 }

@@ -4,7 +4,7 @@ import { existsSync, openAsBlob } from 'node:fs'
 import { readdir, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { meantInput } from '../../../../cli/system/user-paths.ts'
-import { byName, didYouMean, LabError, shown } from '../../../../engine/index.ts'
+import { byName, didYouMean, LabError, quoteValue } from '../../../../engine/index.ts'
 import { type ExampleTable, exampleTables } from '../../tables/examples.ts'
 import { type ReadOptions, readTable } from '../../tables/read/index.ts'
 import type { Table } from '../../tables/table.ts'
@@ -39,7 +39,7 @@ async function filesAt(place: string): Promise<string[]> {
   if (!entry) {
     const beside = (await readdir(path.dirname(place)).catch(() => [])).filter((name) => SPREADSHEET.test(name))
     const hint = didYouMean(path.basename(place), [...beside, ...exampleTables.map(({ name }) => name)])
-    throw new LabError('dataset', `there is no table ${shown(place)}; expected ${WHERE}${hint}`)
+    throw new LabError('dataset', `there is no table ${quoteValue(place)}; expected ${WHERE}${hint}`)
   }
   if (!entry.isDirectory()) return [place]
   const names = (await readdir(place)).filter((name) => SPREADSHEET.test(name) && !HIDDEN.test(name)).sort(byName)

@@ -3,7 +3,7 @@
 import type { Earlier } from '../../../../cli/extras.ts'
 import { givenSettings } from '../../../../cli/flags/config-flags.ts'
 import { progressLine } from '../../../../cli/system/progress.ts'
-import { ConfigError, predictsNumber, readLayout, readsAsIn5, shown, sum } from '../../../../engine/index.ts'
+import { ConfigError, predictsNumber, quoteValue, readLayout, readsAsIn5, sum } from '../../../../engine/index.ts'
 import { guessingScore, importantColumns, scoreOn, type TableModel, type TableScore } from '../../tables/findings.ts'
 import { rowsAt, type Table } from '../../tables/table.ts'
 import { type TableWords, tableWords } from '../../tables/table-words.ts'
@@ -49,7 +49,7 @@ export async function runOfTables(flags: Record<string, unknown>, { run, trained
     throw new ConfigError([
       {
         field: '--dataset',
-        message: `got ${shown(dataset)}, but the run began with other rows, columns or owners. Name the same files, with the same --owners, --missing, --types and --sheet`,
+        message: `got ${quoteValue(dataset)}, but the run began with other rows, columns or owners. Name the same files, with the same --owners, --missing, --types and --sheet`,
       },
     ])
   const workers = numberOf('workers')

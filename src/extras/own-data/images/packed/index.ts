@@ -3,7 +3,7 @@
  * lists their labels and owners. From there on, they are like the images of a folder.
  */
 
-import { byName, LabError, MAX_CLASS_NAME_LENGTH, MAX_CLASSES, messageOf, named, shown, TextError } from '../../../../engine/index.ts'
+import { byName, LabError, MAX_CLASS_NAME_LENGTH, MAX_CLASSES, messageOf, named, quoteValue, TextError } from '../../../../engine/index.ts'
 import { isSplit } from '../image-folder.ts'
 import { rangeOf } from './pixel-range.ts'
 import { bytesOf, newReserve, PACKED_LIMITS, type PackedFile, type PackedImages, type Reader } from './reader.ts'
@@ -49,7 +49,10 @@ export async function readPacked(folder: string, packed: readonly PackedFile[], 
     )
   const long = names.find(({ length }) => length > MAX_CLASS_NAME_LENGTH)
   if (long)
-    throw new LabError('dataset', `${folder} has the class ${shown(long)}; allowed: names of up to ${MAX_CLASS_NAME_LENGTH} characters`)
+    throw new LabError(
+      'dataset',
+      `${folder} has the class ${quoteValue(long)}; allowed: names of up to ${MAX_CLASS_NAME_LENGTH} characters`,
+    )
   const extents = parts.flatMap(({ extent }) => extent ?? [])
   const { range, note } = rangeOf(extents)
   return { parts, names, range, notes: extents.length > 0 ? [...notes, note] : notes }
@@ -75,7 +78,7 @@ async function readParts(
   if (ownersColumn !== undefined && !['.parquet', '.npz'].includes(format))
     throw new LabError(
       'dataset',
-      `owners: got ${shown(ownersColumn)}; allowed: a column of Parquet or an array of .npz, and ${files[0]} is neither`,
+      `owners: got ${quoteValue(ownersColumn)}; allowed: a column of Parquet or an array of .npz, and ${files[0]} is neither`,
     )
   const mayBeOwners = options.areFilesOwners && ownersColumn === undefined && format !== '.json'
   const areOwners =

@@ -1,6 +1,6 @@
 /* LEAF's JSON (Caldas et al. 2018), as for FEMNIST: `user_data` has each user's gray, square images in `x`, as flat lists, and their labels in `y`. */
 
-import { decodeText, shortened, shown, TextError } from '../../../../engine/index.ts'
+import { decodeText, quoteValue, shortened, TextError } from '../../../../engine/index.ts'
 import { extentOf, rangeOf } from './pixel-range.ts'
 import { bytesOf, imagesInArray, labelsFor, type PackedImages, type Reader } from './reader.ts'
 
@@ -23,7 +23,9 @@ export const readLeaf: Reader = async (file, reserve) => {
   const side = Math.sqrt(size)
   const wrong = rows.findIndex((row) => !Array.isArray(row) || row.length !== size || !Number.isInteger(side))
   if (wrong >= 0)
-    throw new TextError(`has ${shown(rows[wrong])} in x; allowed: gray, square images of one size, as flat lists of pixels like FEMNIST's`)
+    throw new TextError(
+      `has ${quoteValue(rows[wrong])} in x; allowed: gray, square images of one size, as flat lists of pixels like FEMNIST's`,
+    )
   reserve({ bytes: rows.length * size })
   const values = new Float64Array(rows.length * size)
   for (const [i, row] of rows.entries()) {

@@ -1,7 +1,16 @@
 /* NumPy's .npz, a ZIP file of arrays: `x_train` and `y_train` as in Keras, or `train_images` and `train_labels` as in MedMNIST. */
 
 import { MAX_NPY_HEADER_BYTES, type NpyHeader, readNpyHeader } from '../../../../cluster/index.ts'
-import { arrayGlobals, named, pickledArray, readPickle, shown, TextError, unpackZip, type ZippedFile } from '../../../../engine/index.ts'
+import {
+  arrayGlobals,
+  named,
+  pickledArray,
+  quoteValue,
+  readPickle,
+  TextError,
+  unpackZip,
+  type ZippedFile,
+} from '../../../../engine/index.ts'
 import { imagesInArray, labelsFor, type NumberArray, type PackedFile, type PackedImages, type Reader, type Reserve } from './reader.ts'
 
 const IMAGES = /(?:^|_)(?:x|images?|data)(?=_|$)/i
@@ -34,7 +43,8 @@ export const readNpz: Reader = async (file, reserve, ownersArray) => {
       `has the arrays ${named(names)}; allowed: x_train and y_train, train_images and train_labels, the same for test, or x and y`,
     )
   const unused = names.filter((name) => !parts.some(({ images, labels, owners }) => [images, labels, owners].includes(name)))
-  const read = (name: string) => arrays.get(name)?.() ?? Promise.reject(new TextError(`has no array ${shown(name)}, only ${named(names)}`))
+  const read = (name: string) =>
+    arrays.get(name)?.() ?? Promise.reject(new TextError(`has no array ${quoteValue(name)}, only ${named(names)}`))
   const all: PackedImages[] = []
   for (const { split, images, labels, owners } of parts) {
     const classes = await read(labels)
@@ -82,7 +92,7 @@ function classesIn({ name, shape: [rows, columns = 1], values, isFortranOrder }:
   return Array.from({ length: rows }, (_, row) => {
     const own = Array.from({ length: columns }, (_, column) => values[isFortranOrder ? row + column * rows : row * columns + column])
     if (own.includes(1) && own.filter(Boolean).length === 1) return own.indexOf(1)
-    throw new TextError(`has ${shown(own)} in row ${row} of ${name}; allowed: one class for each image, as a number or one-hot`)
+    throw new TextError(`has ${quoteValue(own)} in row ${row} of ${name}; allowed: one class for each image, as a number or one-hot`)
   })
 }
 
@@ -100,7 +110,7 @@ async function arraysIn({ path, content }: PackedFile, reserve: Reserve): Promis
   if (!(dict instanceof Map)) throw new TextError(`has Python objects in ${entries[0].path}; allowed: a dict of arrays`)
   const read = async (name: string) => {
     const array = pickledArray(dict.get(name))
-    if (!array?.bytes) throw new TextError(`has ${shown(name)}, which is no array of NumPy`)
+    if (!array?.bytes) throw new TextError(`has ${quoteValue(name)}, which is no array of NumPy`)
     // A copy, because numbers must be aligned in memory.
     return arrayOf(name, {
       ...array,
@@ -158,7 +168,9 @@ function arrayOf(name: string, npy: Npy): NamedArray {
 function checkType(name: string, { descr, shape, bytes }: Npy): void {
   const areNames = /^<U[1-9]\d{0,2}$/.test(descr) && shape.length === 1 && shape[0] <= 1_000_000
   if (!numberTypes.has(descr) && !areNames)
-    throw new TextError(`has ${name} of the type ${shown(descr)}; allowed: little-endian integers, float32, float64, and strings as labels`)
+    throw new TextError(
+      `has ${name} of the type ${quoteValue(descr)}; allowed: little-endian integers, float32, float64, and strings as labels`,
+    )
   const expected = shape.reduce((a, b) => a * b, Number(descr.slice(2)) * (areNames ? 4 : 1))
   if (bytes.length !== expected)
     throw new TextError(`is damaged: ${name} has ${bytes.length} bytes, and its shape (${shape.join(', ')}) needs ${expected}`)

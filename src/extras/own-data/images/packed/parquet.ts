@@ -6,7 +6,7 @@
 import { type FileMetaData, parquetMetadataAsync, parquetReadObjects, parquetSchema } from 'hyparquet'
 import { compressors } from 'hyparquet-compressors'
 import { z } from 'zod'
-import { LabError, messageOf, named, shown, TextError } from '../../../../engine/index.ts'
+import { LabError, messageOf, named, quoteValue, TextError } from '../../../../engine/index.ts'
 import { labelsFor, type Reader } from './reader.ts'
 
 /** A row group is in memory at once. `datasets` writes about 100 images into one. */
@@ -30,7 +30,7 @@ export const readParquet: Reader = async ({ path: name, content: pieces }, reser
 
   const { image, label, classNames, others } = columnsOf(metadata)
   if (ownersColumn !== undefined && ![...others, label].includes(ownersColumn))
-    throw new TextError(`has no column ${shown(ownersColumn)} for the owners; allowed: ${named([...others, label])}`)
+    throw new TextError(`has no column ${quoteValue(ownersColumn)} for the owners; allowed: ${named([...others, label])}`)
   const owners = ownersColumn === undefined ? undefined : labelsFor(starts[starts.length - 1], ownersColumn, await read(ownersColumn))
   const cells = await read(label)
   // `datasets` writes -1 where the labels of a test set are kept secret.
@@ -40,7 +40,7 @@ export const readParquet: Reader = async ({ path: name, content: pieces }, reser
     if (isMissing(cells[row])) return null
     const className = classNames ? classNames[Number(cell)] : cell
     if (className === undefined)
-      throw new TextError(`has the label ${shown(cell)} in row ${row}; allowed: 0 to ${Number(classNames?.length) - 1}`)
+      throw new TextError(`has the label ${quoteValue(cell)} in row ${row}; allowed: 0 to ${Number(classNames?.length) - 1}`)
     return className
   })
 

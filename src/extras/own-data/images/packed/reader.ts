@@ -1,6 +1,6 @@
 /* What a reader of a file with many images returns, and what all readers share. */
 
-import { type PieceReader, shown, TextError } from '../../../../engine/index.ts'
+import { type PieceReader, quoteValue, TextError } from '../../../../engine/index.ts'
 import type { Pixels } from '../../pipeline/scale.ts'
 import { type Extent, extentOf, type PixelRange } from './pixel-range.ts'
 
@@ -93,6 +93,6 @@ export function labelsFor(count: number, name: string, values: ArrayLike<unknown
   return Array.from(values, (value) => {
     if (Number.isInteger(value) || typeof value === 'bigint' || typeof value === 'boolean') return String(value)
     if (typeof value === 'string' && value.trim() !== '') return value.trim()
-    throw new TextError(`has the label ${shown(value)} in ${name}; allowed: whole numbers or names`)
+    throw new TextError(`has the label ${quoteValue(value)} in ${name}; allowed: whole numbers or names`)
   })
 }

@@ -1,5 +1,5 @@
 import { type Line, PEN, pictureOf, pointsOf } from '../../../../app/base/pen.ts'
-import { backbone, pictureShapeOf, pictureSizes, sleep } from '../../../../engine/index.ts'
+import { backbone, getInputShape, pictureSizes, sleep } from '../../../../engine/index.ts'
 import { openBackbone } from '../../embeddings/embed.ts'
 import { shapeOf } from '../../images/own-images.ts'
 import { shrunk } from '../../page/images/shrink.ts'
@@ -67,7 +67,7 @@ function backboneIn(base64: string): Uint8Array {
 /** Classifies pictures from the camera, from files, dropped on the page, or drawn there. */
 export function classifyPictures(trained: PageModel): void {
   const { classNames, network } = trained
-  const imageShape = pictureShapeOf(trained)
+  const imageShape = getInputShape(trained)
   const packed = network ? backboneIn(network) : undefined
   const looking = packed && trained.rowsFrom ? openBackbone(packed) : null
   const showProbabilities = addRows(classNames, find('#pictures .answers'))

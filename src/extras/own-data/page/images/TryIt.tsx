@@ -6,7 +6,7 @@ import { Picture } from '../../../../app/base/widgets/Picture.tsx'
 import { Slot } from '../../../../app/lab/Slot.tsx'
 import { addToLog, useLab } from '../../../../app/lab/store.ts'
 import { writeSafetensors } from '../../../../cluster/index.ts'
-import { type ImageShape, imageBytes, messageOf, pictureShapeOf, type TrainedModel, usesBackbone } from '../../../../engine/index.ts'
+import { getInputShape, type ImageShape, imageBytes, messageOf, type TrainedModel, usesBackbone } from '../../../../engine/index.ts'
 import { shapeOf } from '../../images/own-images.ts'
 import { savePage } from '../save-page.ts'
 import { PhotoNote } from './BackboneNote.tsx'
@@ -36,7 +36,7 @@ export function TryIt({ camera, onCamera }: Props) {
   const [taken, setPicture] = useState<Uint8Array | null>(null)
   const [drawing, setDrawing] = useState(false)
   // Another model may need images of another shape.
-  const shape = models ? pictureShapeOf(models.together) : undefined
+  const shape = models ? getInputShape(models.together) : undefined
   const hasPhotos = models?.together.rowsFrom !== undefined
   // The backbone takes any size.
   const picture = shape && (hasPhotos || taken?.length === imageBytes(shape)) ? taken : null

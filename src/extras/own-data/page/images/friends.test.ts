@@ -52,7 +52,7 @@ it('after five drawings of fish, this tab recognizes a house, which only its fri
   await simulate({
     run: 'friends',
     config,
-    place: { sources: [ownDataSource] },
+    dataAccess: { sources: [ownDataSource] },
     brought: [{ images, labels: new Uint8Array(drawn.length) }, ...picturesOfFriends(room, config)],
     backend: await openBackend(await chooseBackend('simd')),
     onInsight(insight) {

@@ -1,8 +1,8 @@
 import { atMostEvery } from '../../../../app/base/at-most-every.ts'
 import { isActive, type ShownRoom, type ShownRun } from '../../../../app/base/state.ts'
+import type { SimulationControls } from '../../../../app/lab/action-types.ts'
 import { leaveFront, showScreen } from '../../../../app/lab/page-actions.ts'
-import { modelOnScreen, ownUnlessMean, useInsight } from '../../../../app/lab/predictions/insight-store.ts'
-import type { SimulatedRun } from '../../../../app/lab/run/simulated-run.ts'
+import { buildShownModel, findDistinctLocalModel, useInsight } from '../../../../app/lab/predictions/insight-store.ts'
 import { addToLog, type LabState, useLab } from '../../../../app/lab/store.ts'
 import { inThread } from '../../../../app/lab/threads/job-thread.ts'
 import { imagesLearned, type RunCoordinator, type Tab } from '../../../../cluster/index.ts'
@@ -24,7 +24,7 @@ import { teachTexts } from './texts.ts'
 const REPORT_EVERY_MS = 400
 
 /** Tells the room how many pictures this tab has, but never which. Also collects the trained models, and stores both for a reload of the tab. */
-export async function keepTeaching(tab: Tab, solo: SimulatedRun): Promise<void> {
+export async function keepTeaching(tab: Tab, solo: SimulationControls): Promise<void> {
   const { coordinator } = tab
   useInsight.subscribe(takeModels)
   takeModels(useInsight.getState())
@@ -55,7 +55,10 @@ export async function keepTeaching(tab: Tab, solo: SimulatedRun): Promise<void> 
     if (kept.classes.length > 0) leaveFront()
   }
   const report = atMostEvery(REPORT_EVERY_MS, () => {
-    coordinator.say({ pictures: countsOf(useOwnPictures.getState().pictures, useLab.getState().room.classes), photos: photosSaid() })
+    coordinator.updateAbout({
+      pictures: countsOf(useOwnPictures.getState().pictures, useLab.getState().room.classes),
+      photos: photosSaid(),
+    })
   })
   const keep = () => {
     const { name, classes } = useLab.getState().room
@@ -94,7 +97,7 @@ export async function keepTeaching(tab: Tab, solo: SimulatedRun): Promise<void> 
       // Every device has a CPU.
       const large = parseRunConfig({ ...teachingRun(['one', 'another'], 1, 100, 64), workers: 1, backend: 'simd' })
       inThread((jobs) => jobs.measurePace(large, true)).then(
-        ({ speed }) => coordinator.say({ largePicturesSeconds: imagesLearned(large) * speed.secondsPerImage }),
+        ({ speed }) => coordinator.updateAbout({ largePicturesSeconds: imagesLearned(large) * speed.secondsPerImage }),
         // A device that cannot train on its CPU says nothing about its speed.
         () => {},
       )
@@ -120,7 +123,7 @@ const aloneIn = (config: RunConfig): RunConfig => ({
   evaluateEvery: 0,
 })
 
-function showSolo(solo: SimulatedRun): void {
+function showSolo(solo: SimulationControls): void {
   solo.listen({
     onState(run) {
       useLab.setState({ trainsAside: isActive(run) })
@@ -159,7 +162,7 @@ function takeModels({ run: id, models }: ReturnType<typeof useInsight.getState>)
   const { run } = useLab.getState()
   const last = [...models.values()].at(-1)
   if (!last || run?.id !== id || run.config.dataset !== 'own') return
-  useTaught.setState({ models: { together: modelOnScreen(run, last.averaged), own: ownUnlessMean(last), alone: null } })
+  useTaught.setState({ models: { together: buildShownModel(run, last.averaged), own: findDistinctLocalModel(last), alone: null } })
 }
 
 /** Takes the model of a run in which this tab did not train. A tab that was reloaded has it already, and its own ones too. */

@@ -1,6 +1,6 @@
 import { type RefObject, useEffect, useRef, useState } from 'react'
 import { isAppleMobile } from '../../../../app/base/webgpu-advice.ts'
-import { type Invitation, invitationTo } from '../../../../app/lab/room/invitation.ts'
+import { createInvitation, type Invitation } from '../../../../app/lab/room/invitation.ts'
 import { useLab } from '../../../../app/lab/store.ts'
 import { teachTexts } from './texts.ts'
 
@@ -95,7 +95,7 @@ const isMissing = (error: unknown) => ['NotFoundError', 'OverconstrainedError'].
 type Problem = Pick<Camera, 'message' | 'httpsAddress'>
 
 function cameraProblem(error: unknown): Problem {
-  if (!isSecureContext) return withoutHttps(navigator, invitationTo(new URL(location.href), useLab.getState().meeting.address))
+  if (!isSecureContext) return withoutHttps(navigator, createInvitation(new URL(location.href), useLab.getState().meeting.address))
   const { cameraRefused, noCamera, cameraBusy } = teachTexts
   return { message: nameOf(error) === 'NotAllowedError' ? cameraRefused : isMissing(error) ? noCamera : cameraBusy, httpsAddress: null }
 }

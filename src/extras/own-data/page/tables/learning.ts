@@ -2,7 +2,7 @@
 
 import { create } from 'zustand'
 import { isActive } from '../../../../app/base/state.ts'
-import { modelOnScreen, useInsight } from '../../../../app/lab/predictions/insight-store.ts'
+import { buildShownModel, useInsight } from '../../../../app/lab/predictions/insight-store.ts'
 import { addToLog, useLab } from '../../../../app/lab/store.ts'
 import type { Tab } from '../../../../cluster/index.ts'
 import { messageOf, sum } from '../../../../engine/index.ts'
@@ -35,7 +35,7 @@ export function keepTables(tab: Tab): void {
     if (run?.phase !== 'finished' || !isActive(before.run) || before.run.id !== run.id) return
     const own = useInsight.getState()
     const [last] = own.run === run.id ? own.models.values() : []
-    const trained = last && modelOnScreen(run, last.averaged)
+    const trained = last && buildShownModel(run, last.averaged)
     if (!trained || !isTableModel(trained)) return
     if (!run.simulation) modelRelayOf(tab).share(trained)
     const tables = tablesIn(run.simulation ? run.config.workers : null)

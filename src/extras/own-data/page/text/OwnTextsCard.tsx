@@ -1,4 +1,4 @@
-import type { Places } from '../../../../app/lab/extras.ts'
+import type { SlotProps } from '../../../../app/lab/extras.ts'
 import './own-texts.css'
 import { ActionIcon, Button, FileButton, Group, Stack, Textarea } from '@mantine/core'
 import { FileUpIcon, Trash2Icon, XIcon } from 'lucide-react'
@@ -8,7 +8,7 @@ import { pageTexts } from '../../../../app/base/texts/page.ts'
 import { Card } from '../../../../app/base/widgets/Card.tsx'
 import { WorkerName } from '../../../../app/dashboard/room/WorkerName.tsx'
 import type { Deal } from '../../../../app/dashboard/shards/use-deal.ts'
-import { simulatedWorkers } from '../../../../app/lab/run/check-run.ts'
+import { countSimulatedWorkers } from '../../../../app/lab/run/check-run.ts'
 import { addToLog, useLab } from '../../../../app/lab/store.ts'
 import { ownRank } from '../../../../app/record/cluster-view.ts'
 import { MIN_EXAMPLES } from '../../../../engine/index.ts'
@@ -24,7 +24,7 @@ export async function takeTextFiles(files: readonly File[]): Promise<void> {
 }
 
 /** Where people add texts of their own, and see how much the others have. During a run, and in a recording, only the latter is shown. */
-export function OwnTextsCard({ deal }: Places['shards']) {
+export function OwnTextsCard({ deal }: SlotProps['shards']) {
   const hasRun = useLab(({ run }) => run?.phase === 'replay' || isActive(run))
   return (
     <Card gap={10} title={words.title} help={words.help}>
@@ -37,7 +37,7 @@ export function OwnTextsCard({ deal }: Places['shards']) {
 function Collect() {
   const own = useOwnTexts()
   const passages = useMemo(() => countPassages(own), [own])
-  const workers = useLab(simulatedWorkers)
+  const workers = useLab(countSimulatedWorkers)
   const fewest = MIN_EXAMPLES * (workers ?? 1)
   return (
     <Stack gap={8}>

@@ -1,6 +1,6 @@
 import { beforeEach, expect, it, vi } from 'vitest'
 import { memberOf, roomWith, runWith } from '../../../../app/base/state.fixture.ts'
-import { takeInsight, useInsight } from '../../../../app/lab/predictions/insight-store.ts'
+import { addInsight, useInsight } from '../../../../app/lab/predictions/insight-store.ts'
 import { useLab } from '../../../../app/lab/store.ts'
 import { type Tab, trainedIn } from '../../../../cluster/index.ts'
 import { buildModel, parseRunConfig } from '../../../../engine/index.ts'
@@ -74,7 +74,7 @@ it('after a run of the room, workers share their model, and tabs without texts w
   const config = parseRunConfig({ dataset: 'own-texts', workers: 2 })
   const weights = new Float32Array(buildModel('gpt-tiny', { imageShape: [1, 1, 1], classes: 1 }).size).fill(0.5)
   useLab.setState({ run: runWith(['a', 'b'], 'running', { config }) })
-  takeInsight('r1', { type: 'models', rank: 0, step: 9, own: weights, averaged: weights })
+  addInsight('r1', { type: 'models', rank: 0, step: 9, own: weights, averaged: weights })
   useLab.setState({ run: runWith(['a', 'b'], 'finished', { config }) })
   expect(share).toHaveBeenCalledWith({
     ...trainedIn(config, weights),

@@ -2,7 +2,7 @@ import { atMostEvery } from '../../../../app/base/at-most-every.ts'
 import { isActive, type ShownRoom } from '../../../../app/base/state.ts'
 import { changeWithUndo, setSimulated } from '../../../../app/lab/page-actions.ts'
 import { leaveReplay } from '../../../../app/lab/past-runs/replay.ts'
-import { modelOnScreen, useInsight } from '../../../../app/lab/predictions/insight-store.ts'
+import { buildShownModel, useInsight } from '../../../../app/lab/predictions/insight-store.ts'
 import { type LabState, useLab } from '../../../../app/lab/store.ts'
 import type { Tab } from '../../../../cluster/index.ts'
 import { modelRelayOf } from '../../room/model-relay.ts'
@@ -24,7 +24,7 @@ export function keepOwnTexts(tab: Tab): void {
     if (run?.phase !== 'finished' || before.run?.phase === 'finished' || run.simulation || run.config.dataset !== 'own-texts') return
     const own = useInsight.getState()
     const [last] = own.run === run.id ? own.models.values() : []
-    if (last) modelRelayOf(tab).share(modelOnScreen(run, last.averaged))
+    if (last) modelRelayOf(tab).share(buildShownModel(run, last.averaged))
   })
 
   const tabStore = new TabStore<OwnTexts>(storeNames.texts, ownTextTexts.yours)
@@ -32,7 +32,7 @@ export function keepOwnTexts(tab: Tab): void {
   const tell = atMostEvery(REPORT_EVERY_MS, () => {
     // Texts from earlier stay here, and wait until this tab collects again.
     const passages = collects(useLab.getState()) ? countPassages(useOwnTexts.getState()) : null
-    if (passages !== told) coordinator.say({ passages })
+    if (passages !== told) coordinator.updateAbout({ passages })
     told = passages
   })
   const store = atMostEvery(REPORT_EVERY_MS, () => {

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { runWith } from '../../../../app/base/state.fixture.ts'
-import { takeInsight, useInsight } from '../../../../app/lab/predictions/insight-store.ts'
+import { addInsight, useInsight } from '../../../../app/lab/predictions/insight-store.ts'
 import { useLab } from '../../../../app/lab/store.ts'
 import { parseRunConfig } from '../../../../engine/index.ts'
 import { keepTextSamples } from './text-samples.ts'
@@ -17,7 +17,7 @@ const write: Parameters<typeof keepTextSamples>[0] = async ({ trained }, onWord)
 }
 
 const evaluate = (step: number, own: number, averaged: number) =>
-  takeInsight('r1', { type: 'models', rank: 0, step, own: Float32Array.of(own), averaged: Float32Array.of(averaged) })
+  addInsight('r1', { type: 'models', rank: 0, step, own: Float32Array.of(own), averaged: Float32Array.of(averaged) })
 const written = () => (useInsight.getState().insight.texts ?? []).map(({ step, own, averaged }) => [step, own, averaged])
 
 beforeEach(() => {

@@ -1,5 +1,5 @@
 import { isActive } from '../../../../app/base/state.ts'
-import { addText, ownUnlessMean, type ShownModels, useInsight } from '../../../../app/lab/predictions/insight-store.ts'
+import { addText, findDistinctLocalModel, type ShownModels, useInsight } from '../../../../app/lab/predictions/insight-store.ts'
 import { addToLog, useLab } from '../../../../app/lab/store.ts'
 import { trainedIn } from '../../../../cluster/index.ts'
 import { canaryOf, isText, messageOf, type RunConfig } from '../../../../engine/index.ts'
@@ -62,7 +62,7 @@ export function keepTextSamples(writeText = write): void {
       return { text, exposure }
     }
     try {
-      const own = ownUnlessMean(last)
+      const own = findDistinctLocalModel(last)
       const averaged = await continued(last.averaged)
       const alone = own && (await continued(own))
       const exposure = averaged.exposure && { own: alone?.exposure ?? null, averaged: averaged.exposure }

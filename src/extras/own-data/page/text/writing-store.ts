@@ -1,6 +1,6 @@
 import { create } from 'zustand'
 import { MAX_CHARACTERS } from '../../../../app/base/words.ts'
-import { takeInsight } from '../../../../app/lab/predictions/insight-store.ts'
+import { addInsight } from '../../../../app/lab/predictions/insight-store.ts'
 import { addToLog, useLab } from '../../../../app/lab/store.ts'
 import { isTextModel, LabError, messageOf, type TrainedModel } from '../../../../engine/index.ts'
 import { DEFAULT_TEMPERATURE } from '../../text/continue-text.ts'
@@ -65,6 +65,6 @@ export function takeWriter(trained: TrainedModel): void {
   const { run } = useLab.getState()
   const { weights } = trained
   if (run?.config.dataset === 'own-texts' && run.phase !== 'replay' && !run.simulation)
-    takeInsight(run.id, { type: 'models', rank: 0, step: run.config.steps, own: weights, averaged: weights })
+    addInsight(run.id, { type: 'models', rank: 0, step: run.config.steps, own: weights, averaged: weights })
   else openWriter(trained, words.everyone)
 }

@@ -3,7 +3,7 @@
  * the order of rows does not matter, and the file is read only once. A cell takes nine bytes meanwhile.
  */
 
-import { byName, named, shortened, shown } from '../../../../engine/index.ts'
+import { byName, named, quoteValue, shortened } from '../../../../engine/index.ts'
 import { type Column, type ColumnType, keyOfName, UNTICKED } from '../table.ts'
 import { type Cell, Form, isDate, isNumber, isTick, meaningOf, meansMissing, plainSpelling, textOf, withMonthFirst } from './cells.ts'
 import { Quantities } from './quantities.ts'
@@ -142,7 +142,7 @@ export class CellsOfColumn {
     const tick = first < 0 ? '' : (this.textAt(first, words) ?? '').toLowerCase()
     if (!isTick(tick) || !forms.includes(Form.empty)) return null
     if (forms.some((form, row) => form !== Form.empty && this.textAt(row, words)?.toLowerCase() !== tick)) return null
-    notes.push(`${shortened(name)} has only ${shown(tick)} and empty cells, so an empty one means no.`)
+    notes.push(`${shortened(name)} has only ${quoteValue(tick)} and empty cells, so an empty one means no.`)
     return { name, kind: 'category', categories: [UNTICKED, tick], codes: Int32Array.from(forms, (form) => Number(form !== Form.empty)) }
   }
 
@@ -245,7 +245,7 @@ export class CellsOfColumn {
     for (let row = 0; row < forms.length; row++) if (!fits(forms[row])) values[row] = Number.NaN
     if (strays > 0) {
       const what = strays === 1 ? `1 cell is no ${kind} and counts` : `${strays.toLocaleString('en-US')} cells are no ${kind}s and count`
-      const examples = [...strayTexts].slice(0, 3).map(shown)
+      const examples = [...strayTexts].slice(0, 3).map(quoteValue)
       notes.push(`In ${shortened(name)}, ${what} as missing: ${named(examples)}${strayTexts.size > 3 ? ' and others' : ''}.`)
     }
     return { name, kind, values }
@@ -278,7 +278,9 @@ export class CellsOfColumn {
     const singles = [...groups.values()].filter((group) => group.cells === 1).length
     if (!this.isKept && filled >= MIN_FOR_TEXT && 2 * singles > filled) return { name, kind: 'text' }
 
-    const changed = [...cells.keys()].filter((text) => spelled(text) !== text).map((text) => `${shown(text)} as ${shown(spelled(text))}`)
+    const changed = [...cells.keys()]
+      .filter((text) => spelled(text) !== text)
+      .map((text) => `${quoteValue(text)} as ${quoteValue(spelled(text))}`)
     if (changed.length > 0) notes.push(`In ${shortened(name)}, read ${named(changed)}.`)
     const sorted = [...groups.values()].sort((a, b) => byName(a.name, b.name))
     const codeOf = new Map(sorted.flatMap(({ spellings }, code) => spellings.map((text) => [text, code] as const)))

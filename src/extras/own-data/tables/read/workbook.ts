@@ -3,7 +3,7 @@
  * libraries for workbooks keep all of a sheet in memory first, as text and again as objects. Formulas count with the result that was saved.
  */
 
-import { allowedNames, shortened, shown, TextError, unpackZip, type ZippedFile } from '../../../../engine/index.ts'
+import { allowedNames, quoteValue, shortened, TextError, unpackZip, type ZippedFile } from '../../../../engine/index.ts'
 import { keyOfName, type Table } from '../table.ts'
 import type { Cell } from './cells.ts'
 import { Gatherer } from './gather.ts'
@@ -35,7 +35,7 @@ export async function readWorkbook(
   const names = sheets.map((sheet) => sheet.name)
   const { sheet: wanted } = wishes
   const chosen = sheets.filter((sheet) => (wanted === undefined ? !sheet.isHidden : keyOfName(sheet.name) === keyOfName(wanted)))
-  if (wanted !== undefined && chosen.length === 0) throw new TextError(`has no sheet ${shown(wanted)}; ${allowedNames(wanted, names)}`)
+  if (wanted !== undefined && chosen.length === 0) throw new TextError(`has no sheet ${quoteValue(wanted)}; ${allowedNames(wanted, names)}`)
   // A cover or a page of remarks is smaller than the table.
   const surveyed = await Promise.all(
     chosen.map(async (one) => ({ ...one, ...(wishes.isLegacy ? { size: one.part.size, merged: [] } : await survey(one.part)) })),
@@ -222,7 +222,7 @@ async function readRows(
 function columnOf(place: string): number {
   let column = 0
   for (let i = 0; place.charCodeAt(i) >= 65; i++) column = 26 * column + (place.charCodeAt(i) & 31)
-  if (column < 1 || column > LAST_COLUMN) throw new TextError(`is damaged: it has a cell ${shown(place)}. ${SAVE_AGAIN}`)
+  if (column < 1 || column > LAST_COLUMN) throw new TextError(`is damaged: it has a cell ${quoteValue(place)}. ${SAVE_AGAIN}`)
   return column - 1
 }
 

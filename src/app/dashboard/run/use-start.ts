@@ -1,0 +1,43 @@
+import { useMemo } from 'react'
+import { isActive, isSteered } from '../../base/state.ts'
+import { headerTexts } from '../../base/texts/header.ts'
+import { pageTexts } from '../../base/texts/page.ts'
+import { useActions } from '../../lab/actions-context.ts'
+import { checkRun, countTabWorkers } from '../../lab/run/check-run.ts'
+import { type LabState, useLab } from '../../lab/store.ts'
+
+interface StartControl {
+  /** Whether this tab may control runs. */
+  allowed: boolean
+  /** Starts a run with the form's settings; null while that is impossible. */
+  start: (() => void) | null
+  /** Why it is impossible; otherwise empty. */
+  hint: string
+}
+
+export function useStart(): StartControl {
+  const actions = useActions()
+  const isRunActive = useLab(({ run }) => isActive(run))
+  const refusal = useLab(explainRefusal)
+  const formValues = useLab(({ draft }) => draft)
+  const simulated = useLab((state) => state.simulated)
+  const workerCount = useLab(countTabWorkers)
+  const config = useMemo(() => checkRun(formValues, workerCount).config, [formValues, workerCount])
+
+  if (refusal) return { allowed: false, start: null, hint: refusal }
+  if (!config) return { allowed: true, start: null, hint: headerTexts.controls.invalidHint }
+  // If the host refuses, the action has already shown its reason.
+  const start = () => void actions.start(config, simulated).catch(() => {})
+  return { allowed: true, start: isRunActive ? null : start, hint: '' }
+}
+
+/** Why this tab may not control runs; null if it may. */
+function explainRefusal({ run, room, simulated }: LabState): string | null {
+  // A simulation concerns only this tab, so the room cannot forbid it.
+  const isSimulation = isActive(run) ? run.simulation !== null : simulated
+  if (isSimulation) return null
+  if (room.phase === 'removed') return pageTexts.removed.hint
+  const isInRoom = room.phase === 'open' || room.phase === 'offline'
+  if (!isInRoom) return headerTexts.controls.closedHint
+  return isSteered(room) ? headerTexts.controls.lockedHint : null
+}

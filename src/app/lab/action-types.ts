@@ -1,0 +1,90 @@
+/* What components and extras can ask of this tab. actions.ts implements it. */
+
+import type { Faults, Run, RunState, SimulatedWorkerState, Tab } from '../../cluster/index.ts'
+import type { Examples, Insight, MetricEvent, RunConfig, RunConfigInput } from '../../engine/index.ts'
+import type { PeerId } from '../../p2p/index.ts'
+import type { ArchivedRun } from '../record/past-runs/archive.ts'
+
+/** Refusals appear in the page's log. Functions that return a promise also reject with them. */
+export interface LabActions extends RunActions, RoomActions {
+  readonly tab: Tab
+  /** Whether anybody is in a room; null if that cannot be found out. Without a secret, the room is one of this server. */
+  isAnybodyIn(room: string, secret: string): Promise<boolean | null>
+  /** Prepares the official files of a data set in this browser. */
+  prepareFiles(files: readonly File[]): Promise<void>
+  /** Makes this tab's worker train slowly or lose messages on purpose, until the next call. */
+  injectFaults(faults: Faults): void
+}
+
+export interface RunActions {
+  /** Asks the host to start a run in the tabs of the room, or starts simulated workers in this tab. */
+  start(config: RunConfigInput, simulated?: boolean): Promise<void>
+  /** Starts any run, after the extras have added what it needs. It leaves logging to its caller. */
+  launch(request: Launch): Promise<void>
+  /** Stops the simulations in this browser's tabs, and starts the run that the form describes. */
+  trainTogether(simulated?: boolean): Promise<void>
+  pause(): void
+  resume(): void
+  /** Trains to the end of the next round, and pauses. */
+  stepRound(): void
+  stop(): void
+  /** Downloads a checkpoint of the run under way. */
+  saveRun(): Promise<void>
+  /** Continues a run from a checkpoint file. */
+  openRun(file: File): Promise<void>
+  /** Continues a simulation whose page was closed or reloaded. */
+  continueRun(interrupted: InterruptedRun): Promise<void>
+  /** Clears this tab's charts and resets the form. It stops no run, and can be undone. */
+  reset(): void
+}
+
+export interface RoomActions {
+  /** Names this tab. If another one has that name, it gets a number, so that nobody can pass for somebody else. */
+  rename(name: string): void
+  /** For the host. In a locked room, only the host controls runs. */
+  setLocked(locked: boolean): void
+  /** For the host: decides who trains in the next run, or which lesson all see. A lesson also locks the room. */
+  changePlan(changes: Parameters<Tab['coordinator']['changePlan']>[0]): void
+  /** For the host: removes a tab from the room for good. */
+  removeTab(id: PeerId): void
+  /** For the host: makes another tab the host. Only that tab can give the role back. */
+  makeHost(id: PeerId): void
+  /** For a removed tab: reloads the page, so that it enters as a new visitor. */
+  reenterRoom(): void
+}
+
+/** A run that is about to begin. */
+export interface Launch {
+  config: RunConfigInput
+  simulated: boolean
+  /** `agreed`: the tabs have agreed on its data already. `continued`: it continues saved workers. */
+  kind: 'new' | 'agreed' | 'continued'
+  saved?: SimulatedWorkerState[]
+  /** the user data of each simulated worker */
+  brought?: Examples[]
+  /** the numbers of examples with which a continued run was trained, if they are known */
+  earlierShards?: number[][] | null
+  /** Starts it in the room, in place of the usual request to the host. */
+  startInRoom?(): Promise<void>
+}
+
+/** A run that can continue after a step. */
+export interface InterruptedRun {
+  run: ArchivedRun
+  step: number
+}
+
+/** A run of simulated workers in this tab, as extras see it. run/simulated-run.ts implements it. */
+export interface SimulationControls extends Run {
+  readonly active: boolean
+  start(config: RunConfig, saved?: SimulatedWorkerState[], examplesByWorker?: Examples[]): void
+  getState(): RunState | null
+  listen(listener: SimulationListener): void
+  forget(): void
+}
+
+export interface SimulationListener {
+  onState(state: RunState | null): void
+  onMetrics(events: MetricEvent[]): void
+  onInsight(run: string, insight: Insight): void
+}

@@ -1,0 +1,58 @@
+/* Continues a run from a checkpoint, and puts its earlier metrics back into the charts. */
+
+import { RunRefused } from '../../../cluster/index.ts'
+import { takeRun } from '../../base/locks.ts'
+import { atStep } from '../../base/texts/labels.ts'
+import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
+import { noInsight } from '../../record/predictions/recorded-insight.ts'
+import type { InterruptedRun, Launch, RunActions } from '../action-types.ts'
+import { leaveFront } from '../page-actions.ts'
+import { useInsight } from '../predictions/insight-store.ts'
+import type { SimulatedRun } from '../run/simulated-run.ts'
+import { addToLog, useLab } from '../store.ts'
+import { truncateMetrics, useInterrupted } from './interrupted.ts'
+import { loadRecording } from './kept-runs.ts'
+import { readRunFile } from './run-files.ts'
+import { pastRunTexts } from './texts.ts'
+
+export async function continueFromFile(file: File, launch: RunActions['launch']): Promise<void> {
+  const { saved: checkpoint, metrics } = await readRunFile(file)
+  const { config, workers } = checkpoint
+  const simulated = checkpoint.simulated || useLab.getState().simulated
+  await launch({ config, simulated, kind: 'continued', saved: workers })
+  leaveFront()
+  showMetrics(metrics)
+  addToLog('info', pastRunTexts.checkpoint.opened(file.name, atStep(config, workers[0].steps)))
+}
+
+/** Continues a simulation from the checkpoint that the browser stored before its page was closed. */
+export async function continueInterrupted(
+  interrupted: InterruptedRun,
+  simulation: SimulatedRun,
+  applyExtras: (request: Launch) => Promise<Launch>,
+): Promise<void> {
+  const { run, step } = interrupted
+  const { metrics, insight } = await loadRecording(run)
+  const { brought: userExamples } = await applyExtras({ config: run.config, simulated: true, kind: 'continued', earlierShards: run.shards })
+  // All tabs of this browser offer the run, and a lock lets only one continue it.
+  const releaseLock = await takeRun(run.id)
+  if (!releaseLock) {
+    useInterrupted.setState({ interrupted: null })
+    throw new RunRefused(pastRunTexts.interrupted.elsewhere)
+  }
+  try {
+    simulation.continue(interrupted, releaseLock, userExamples)
+  } catch (error) {
+    releaseLock()
+    throw error
+  }
+  useInterrupted.setState({ interrupted: null })
+  // The steps after the checkpoint will be measured again.
+  showMetrics(truncateMetrics(metrics, step))
+  useInsight.setState({ run: run.id, insight: insight ?? noInsight, models: new Map(), clients: new Map() })
+  addToLog('info', pastRunTexts.checkpoint.opened(run.name, atStep(run.config, step)))
+}
+
+function showMetrics(metrics: MetricsStore): void {
+  useLab.setState(({ metricsVersion }) => ({ metrics, metricsVersion: metricsVersion + 1, view: 'charts' }))
+}

@@ -1,0 +1,46 @@
+import type { Tab } from '../../../cluster/index.ts'
+import { tabStorage } from '../../base/storage.ts'
+import type { RoomActions } from '../action-types.ts'
+import { logErrors } from '../log-errors.ts'
+import { useLab } from '../store.ts'
+import { rememberLock, updateLessonLock } from './lock.ts'
+
+/** Storage key of the name that the user gave this tab. The name lasts as long as the tab. */
+export const NAME_KEY = 'tabswarm-name'
+const MAX_NAME_LENGTH = 30
+
+export function createRoomActions({ room, coordinator }: Tab): RoomActions {
+  return {
+    rename(text) {
+      const wantedName = text.trim().slice(0, MAX_NAME_LENGTH)
+      if (wantedName === '') return
+      const name = makeNameUnique(wantedName)
+      tabStorage.setItem(NAME_KEY, name)
+      room.say({ name })
+    },
+    setLocked: (locked) =>
+      logErrors(() => {
+        room.setLocked(locked)
+        rememberLock(locked, useLab.getState().room)
+      }),
+    changePlan: (changes) =>
+      logErrors(() => {
+        const previousRoom = useLab.getState().room
+        coordinator.changePlan(changes)
+        if (changes.lesson === undefined) return
+        const locked = updateLessonLock(changes.lesson, previousRoom)
+        if (locked !== null) room.setLocked(locked)
+      }),
+    removeTab: (id) => logErrors(() => room.dismiss(id)),
+    makeHost: (id) => logErrors(() => room.handOver(id)),
+    reenterRoom: () => location.reload(),
+  }
+}
+
+function makeNameUnique(wantedName: string): string {
+  const { tabs } = useLab.getState().room
+  const isTaken = (name: string) => tabs.some((tab) => !tab.self && tab.name.toLowerCase() === name.toLowerCase())
+  let name = wantedName
+  for (let number = 2; isTaken(name); number++) name = `${wantedName} ${number}`
+  return name
+}

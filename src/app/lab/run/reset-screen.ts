@@ -1,0 +1,45 @@
+/* The Reset button, and the way to undo it. */
+
+import type { RunCoordinator } from '../../../cluster/index.ts'
+import { isActive } from '../../base/state.ts'
+import { headerTexts } from '../../base/texts/header.ts'
+import { keptRunOf } from '../../record/past-runs/kept-run.ts'
+import { enterStep } from '../lessons/visit.ts'
+import { offerUndo } from '../page-actions.ts'
+import { leaveReplay, openReplay } from '../past-runs/replay.ts'
+import { findInsight } from '../predictions/insight-store.ts'
+import { useLab } from '../store.ts'
+import { restoreDefaults } from './first-settings.ts'
+import type { SimulatedRun } from './simulated-run.ts'
+
+/** Clears the charts, and resets the form to its defaults or to the current step of a lesson. */
+export function resetScreen(coordinator: RunCoordinator, simulation: SimulatedRun): void {
+  const undo = rememberScreen()
+  leaveReplay()
+  coordinator.forgetEndedRun()
+  simulation.forget()
+  useLab.setState({ urlProblems: [], settingsNotes: [], earlier: [] })
+  const { lesson } = useLab.getState()
+  if (lesson) enterStep(lesson)
+  else restoreDefaults()
+  offerUndo(headerTexts.controls.wasReset, undo)
+}
+
+/** Returns a function that brings back the current settings, and the current results as a recording. */
+function rememberScreen(): () => void {
+  const { draft, simulated, urlProblems, earlier, view, xAxis } = useLab.getState()
+  const results = captureResults()
+  return () => {
+    if (results && !isActive(useLab.getState().run)) openReplay(results.run, results.metrics, results.insight)
+    useLab.setState({ draft, simulated, urlProblems, earlier, view, xAxis })
+  }
+}
+
+/** Null if the screen has no results, or only the example for first visitors. */
+function captureResults() {
+  const { run, metrics, room, replay } = useLab.getState()
+  if (replay?.example) return null
+  if (replay) return { run: replay.kept, metrics: replay.cursor.recording.whole, insight: replay.insight }
+  if (!run || metrics.isEmpty) return null
+  return { run: keptRunOf(run, metrics, room, Date.now()), metrics, insight: findInsight(run.id) }
+}

@@ -1,0 +1,47 @@
+/* What the host's rules get, as plain data, and what they return. */
+
+import type { PeerId } from '../../../p2p/index.ts'
+import type { RunStatus, WorkerReport } from '../plan.ts'
+import type { Candidate } from '../workers.ts'
+
+/** A worker in the roster, as the host sees it. */
+export interface Member {
+  id: PeerId
+  name: string
+  /** Its latest report on this run; null before the first. */
+  report: WorkerReport | null
+  /** The number of gradient steps that it has reported. */
+  step: number
+  /** The time since it last showed progress. */
+  silenceMs: number
+}
+
+/** What the host knows about its room at one moment. */
+export interface Observation {
+  hostId: PeerId
+  /** The gradient steps of the host's own worker. */
+  hostStep: number
+  /** In rank order. */
+  members: Member[]
+  presentTabs: ReadonlySet<PeerId>
+  /** Why tabs are gone, as sentences. */
+  lossReasons: ReadonlyMap<PeerId, string>
+  /** The reports on this run, also of tabs that are not in the roster. */
+  reports: ReadonlyMap<PeerId, WorkerReport>
+  /** The tabs that could join the run. */
+  candidates: readonly Candidate[]
+  /** The name of the tab that is still sending the run's initial weights to the host. */
+  weightsSenderName: string | null
+}
+
+export type StatusChange = Partial<RunStatus>
+
+/** A pure function that says what has to change in a run; null if nothing does. */
+export type Rule = (status: RunStatus, observation: Observation) => StatusChange | null
+
+/** How long workers may show no progress while they prepare or pause. Many may share one CPU. */
+export const computeSilenceLimitMs = (workerCount: number) => 60_000 + 5_000 * Math.max(0, workerCount - 8)
+
+export const formatWorkerCount = (count: number) => (count === 1 ? 'one worker' : `${count} workers`)
+
+export const formatNames = (tabs: readonly { name: string }[]) => tabs.map(({ name }) => name).join(', ')

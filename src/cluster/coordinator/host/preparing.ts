@@ -1,0 +1,43 @@
+/* The host's rules while the workers prepare. */
+
+import { missingClass } from '../../../engine/index.ts'
+import { mergedCounts } from '../../datasets/dataset-loader.ts'
+import type { RunStatus } from '../plan.ts'
+import { findWorkerNumber } from '../workers.ts'
+import { explainMismatchAmong } from './checksums.ts'
+import { computeSilenceLimitMs, formatNames, type Member, type Rule } from './observation.ts'
+import { shrinkSlowBatches } from './stragglers.ts'
+
+const isReady = ({ report }: Member, { roster }: RunStatus) => report?.since === roster.number && report.facts !== null
+
+/** Fails the run if a worker cannot prepare, or has made no progress for too long. */
+export const failIfUnprepared: Rule = (status, { members, weightsSenderName }) => {
+  const failed = members.find(({ report }) => report?.failure)
+  if (failed) return { phase: 'failed', message: `${failed.name}: ${failed.report?.failure}` }
+
+  const limitMs = computeSilenceLimitMs(members.length)
+  const stuck = members.filter((member) => !isReady(member, status) && member.silenceMs >= limitMs)
+  if (stuck.length === 0) return null
+  const problem = weightsSenderName
+    ? `${weightsSenderName} has the weights that this run begins with, and has sent none for ${limitMs / 1000} s`
+    : `Not ready, and no progress for ${limitMs / 1000} s: ${formatNames(stuck)}`
+  return { phase: 'failed', message: `${problem}. Reload or close such a tab, then start again.` }
+}
+
+/** Starts training once all workers are ready, and have the same partition and initial weights. */
+export const startWhenReady: Rule = (status, { members }) => {
+  const firstFacts = members[0].report?.facts
+  if (!firstFacts || !members.every((member) => isReady(member, status))) return null
+  const shards = mergeClassCounts(status, members)
+  const problem = explainMismatchAmong(members) ?? missingClass(status.config, shards)
+  if (problem !== null) return { phase: 'failed', message: problem }
+
+  const stepTimesMs = members.map(({ report }) => report?.stepMs)
+  return shrinkSlowBatches(status, stepTimesMs) ?? { phase: 'running', facts: { ...firstFacts, shards }, computers: undefined }
+}
+
+/** Adds these workers' examples per class to those of the run. With user data, each knows only its own. */
+export function mergeClassCounts(status: RunStatus, workers: Pick<Member, 'id' | 'report'>[]): number[][] {
+  const reported = workers.map(({ id, report }) => ({ worker: findWorkerNumber(status, id), counts: report?.facts?.shards ?? [] }))
+  return mergedCounts(reported, status.facts?.shards)
+}

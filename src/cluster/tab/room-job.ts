@@ -1,0 +1,180 @@
+/*
+ * This tab's worker in a run of the room. Its frames go through the page, which has the WebRTC
+ * channels, or over a direct link to the training thread of another tab in the same browser.
+ */
+
+import { type Backend, type Insight, type MetricEvent, sustainedStepMs, type WorkerState, workloadOf } from '../../engine/index.ts'
+import { DirectLinks, type PeerId, type Roster, type Transport } from '../../p2p/index.ts'
+import { createRunWorker } from '../worker/run-worker.ts'
+import type { RunWorker, RunWorkerOptions } from '../worker/types.ts'
+import { withData } from '../worker/with-data.ts'
+import { injectDelay, injectMessageLoss } from './fault-injection.ts'
+import type { WorkerCommand } from './protocol.ts'
+import { type JobTraining, type SelectedBackend, TrainingJob } from './training-job.ts'
+
+type StartingPoint = Pick<RunWorkerOptions, 'from' | 'joinsAs' | 'startIsUnknown'>
+
+export class RoomJob extends TrainingJob<Extract<WorkerCommand, { type: 'prepare' }>> {
+  private worker: RunWorker | null = null
+  private directLinks: DirectLinks | null = null
+  private frameHandler: ((from: PeerId, frame: ArrayBuffer) => void) | null = null
+  private checkpoint: WorkerState | null = null
+  private endWaitForCheckpoint: (() => void) | null = null
+
+  get directPeers(): readonly PeerId[] {
+    return this.directLinks?.peers ?? []
+  }
+
+  receiveFrame(from: PeerId, frame: ArrayBuffer): void {
+    this.frameHandler?.(from, frame)
+  }
+
+  /** The state may arrive before or after the preparation needs it. Only the first one counts. */
+  receiveCheckpoint(state: WorkerState): void {
+    this.checkpoint ??= state
+    this.endWaitForCheckpoint?.()
+  }
+
+  changeRoster(roster: Roster, reason: string): void {
+    this.worker?.changeRoster(roster, reason)
+  }
+
+  override stop(): void {
+    super.stop()
+    this.endWaitForCheckpoint?.()
+    this.directLinks?.close()
+    this.directLinks = null
+  }
+
+  protected override reportFailure(error: unknown): void {
+    const wasOnlyStopped = this.stopSignal.aborted && error === this.stopSignal.reason
+    if (!wasOnlyStopped) super.reportFailure(error)
+  }
+
+  protected async selectBackend(forced?: Backend): Promise<SelectedBackend> {
+    const { config, onProgress, signal } = this.createCommonOptions()
+    const { platform, maxThreads, backends } = this.resources
+    // The tabs of a machine share its GPU, which therefore has to beat the cores of all of them.
+    const cores = Math.min(platform.cores, maxThreads * config.workers)
+    const backend =
+      forced ?? (await backends.open(config.backend, workloadOf(config), { cores, sharers: config.workers, onProgress, signal }))
+    return { choice: backend.choice, prepareTraining: () => this.prepareTraining(backend) }
+  }
+
+  private async prepareTraining(backend: Backend): Promise<JobTraining> {
+    const { resources } = this
+    const { config, measures, datasetsUrl } = this.command
+    const transport = this.openTransport()
+    const stepMs = measures ? await this.measureStepMs(backend) : undefined
+    const worker = await this.createWorker(backend, transport, await this.findStartingPoint())
+    this.worker = worker
+    // The checkpoint's vectors are on the device now, and would stay in memory for the whole run.
+    if (this.checkpoint) this.checkpoint.algorithm = { vectors: {}, values: {} }
+    if (config.links === 'direct') await this.directLinks?.ready
+
+    const ownCore = await resources.platform.takeCores(1)
+    return {
+      facts: { ...worker.facts, stepMs },
+      run: () => resources.withBatchHelpers(backend, datasetsUrl, worker.run).finally(() => ownCore.release()),
+      runUntil: worker.runUntil,
+      stop: worker.stop,
+      saveWorkers: async (part) => [await worker.save(part)],
+      dispose() {
+        ownCore.release()
+        worker.dispose()
+      },
+    }
+  }
+
+  private async findStartingPoint(): Promise<StartingPoint> {
+    const { run, worker, joins, restored: beginsFromCheckpoint } = this.command
+    if (!joins) return beginsFromCheckpoint ? { from: await this.waitForCheckpoint() } : {}
+    // After a reload or a crash, the browser has the state that this worker stored last.
+    const storedState = await this.resources.storedStates.find(run, worker)
+    if (storedState) return { from: storedState, joinsAs: 'returned' }
+    return { joinsAs: 'new', startIsUnknown: beginsFromCheckpoint }
+  }
+
+  private async waitForCheckpoint(): Promise<WorkerState> {
+    while (!this.checkpoint) {
+      this.stopSignal.throwIfAborted()
+      await new Promise<void>((resolve) => {
+        this.endWaitForCheckpoint = resolve
+      })
+    }
+    return this.checkpoint
+  }
+
+  private createWorker(backend: Backend, transport: Transport, startingPoint: StartingPoint): Promise<RunWorker> {
+    const { page, resources } = this
+    const { run, self, roster, worker, datasetsUrl, brought: localExamples } = this.command
+    const commonOptions = this.createCommonOptions()
+    const getFaults = () => resources.injectedFaults
+    const options: Omit<RunWorkerOptions, 'load'> = {
+      ...commonOptions,
+      ...startingPoint,
+      self,
+      roster,
+      worker,
+      backend: injectDelay(backend, getFaults),
+      transport: injectMessageLoss(transport, getFaults),
+      onEvent: (event) => this.onMetric(event),
+      onInsight: (insight) => this.sendInsight(insight),
+      onRoundEnd: (save) => resources.storedStates.saveIfDue(run, worker, save),
+      renewRoster: (message) => page.post({ type: 'renewRoster', run, message }),
+      onStalled: (stall) => page.post({ type: 'stalled', run, stall }),
+      onFailure: (error) => this.reportFailure(error),
+    }
+    // User data is listed by worker, and this tab has only its own.
+    const examplesByWorker = localExamples && [...Array.from({ length: worker }, () => null), localExamples]
+    const dataRun = { ...commonOptions, backend, brought: examplesByWorker }
+    return withData(dataRun, resources.createDataAccess(datasetsUrl), ({ load }) => createRunWorker({ ...options, load }))
+  }
+
+  private openTransport(): Transport {
+    const { run, config, self, switchboard } = this.command
+    if (switchboard && !this.directLinks) {
+      const ledger = this.resources.directBytes
+      this.directLinks = new DirectLinks({ switchboard, run, self, ledger, onMessage: (from, frame) => this.receiveFrame(from, frame) })
+    }
+    return {
+      send: (to, message) => {
+        const wasSentDirectly = config.links === 'direct' && this.directLinks?.send(to, message)
+        if (!wasSentDirectly) this.page.post({ type: 'frame', to, message }, [message])
+      },
+      onMessage: (handler) => {
+        this.frameHandler = handler
+      },
+    }
+  }
+
+  /** Times a gradient step on all cores that this tab will train on. */
+  private async measureStepMs(backend: Backend): Promise<number> {
+    const { config, datasetsUrl } = this.command
+    const ownCore = await this.resources.platform.takeCores(1)
+    try {
+      return await this.resources.withBatchHelpers(backend, datasetsUrl, () => sustainedStepMs(backend, workloadOf(config)))
+    } finally {
+      ownCore.release()
+    }
+  }
+
+  private onMetric(event: MetricEvent): void {
+    const { run, worker } = this.command
+    if (event.type === 'finished') {
+      void this.resources.storedStates.forget(run, worker)
+      this.resources.reportDirectLinks(this.directPeers)
+    }
+    this.page.addMetric(run, event)
+  }
+
+  /** Sends images, predictions or weights for this tab's own dashboard. */
+  private sendInsight(insight: Insight): void {
+    const { run } = this.command
+    if (insight.type !== 'models') return this.page.post({ type: 'insight', run, insight })
+    // Structured cloning would copy the weights twice, so they are copied once and transferred.
+    const own = insight.own.slice()
+    const averaged = insight.averaged.slice()
+    this.page.post({ type: 'insight', run, insight: { ...insight, own, averaged } }, [own.buffer, averaged.buffer])
+  }
+}

@@ -1,0 +1,70 @@
+/* What the training thread keeps from one run to the next: backends, storage and the use of cores. */
+
+import { type Backend, BackendSelector } from '../../engine/index.ts'
+import { Ledger, type PeerId } from '../../p2p/index.ts'
+import { filesAt } from '../datasets/fetch-backbone.ts'
+import { startBatchHelpers } from '../threads/thread-link.ts'
+import type { DataAccess } from '../worker/data-loader.ts'
+import { noFaults } from './fault-injection.ts'
+import type { PagePort } from './page-port.ts'
+import type { Platform } from './platform.ts'
+import { WorkerStates } from './worker-states.ts'
+
+/** Each thread that prepares data needs memory of its own. */
+const MAX_DATA_THREADS_WITH_LITTLE_MEMORY = 2
+
+export class ThreadResources {
+  readonly backends: BackendSelector
+  readonly storedStates: WorkerStates
+  /** The bytes that all runs have exchanged with tabs of the same browser, past WebRTC. */
+  readonly directBytes = new Ledger()
+  injectedFaults = noFaults
+  maxCores = 1
+
+  constructor(
+    readonly platform: Platform,
+    private readonly page: PagePort,
+  ) {
+    this.backends = new BackendSelector(platform)
+    this.storedStates = new WorkerStates(platform.openStateStore)
+  }
+
+  get maxThreads(): number {
+    return this.platform.hasThreads ? this.maxCores : 1
+  }
+
+  /** Does the work while further threads compute parts of each batch, on this tab's share of the cores. */
+  async withBatchHelpers<Result>(backend: Backend, datasetsUrl: string, work: () => Promise<Result>): Promise<Result> {
+    const { platform } = this
+    const threadCount = backend.shareBatches ? Math.min(this.maxThreads, await platform.countFairShareOfCores()) : 1
+    const extraCores = await platform.takeCores(threadCount - 1)
+    const helpers = startBatchHelpers(backend, extraCores.count, platform.createThreadStarter(datasetsUrl))
+    this.page.post({ type: 'cores', count: 1 + extraCores.count })
+    try {
+      return await work()
+    } finally {
+      helpers.end()
+      extraCores.release()
+    }
+  }
+
+  createDataAccess(datasetsUrl: string): DataAccess {
+    const { platform } = this
+    // Only devices with little memory say how much they have.
+    const limit = platform.memory ? MAX_DATA_THREADS_WITH_LITTLE_MEMORY : Number.POSITIVE_INFINITY
+    const threads = {
+      take: (wanted: number) => platform.takeCores(Math.min(wanted, this.maxThreads, limit)),
+      start: platform.createThreadStarter(datasetsUrl),
+    }
+    const files = platform.ownFiles ?? filesAt(datasetsUrl)
+    return { ...files, sources: platform.sources, threads }
+  }
+
+  /** @param linkedPeers the tabs to which the current run has a direct link */
+  reportDirectLinks(linkedPeers: readonly PeerId[]): void {
+    const peers = new Set([...this.directBytes.peers(), ...linkedPeers])
+    if (peers.size === 0) return
+    const links = [...peers].map((peer) => ({ peer, counts: this.directBytes.link(peer), near: linkedPeers.includes(peer) }))
+    this.page.post({ type: 'directLinks', links })
+  }
+}

@@ -1,0 +1,138 @@
+/*
+ * One run in the training thread, from the command to prepare it until the next run replaces it.
+ * room-job.ts and simulation-job.ts add what differs between the two kinds of run.
+ */
+
+import {
+  type Backend,
+  type BackendChoice,
+  type Insight,
+  LabError,
+  type MetricEvent,
+  messageOf,
+  type RunConfig,
+} from '../../engine/index.ts'
+import type { SimulatedWorkerState } from '../simulation/types.ts'
+import type { Training } from '../worker/types.ts'
+import type { PagePort } from './page-port.ts'
+import type { ThreadResources } from './thread-resources.ts'
+import { listTransferables } from './worker-states.ts'
+
+export interface JobTraining extends Training {
+  /** Returns the states of all workers in this tab, once they have paused. */
+  saveWorkers(part?: number): Promise<SimulatedWorkerState[]>
+}
+
+/** A backend that has been chosen, and the function that prepares the workers on it. */
+export interface SelectedBackend {
+  choice: BackendChoice
+  prepareTraining(): Promise<JobTraining>
+}
+
+interface JobCommand {
+  run: string
+  config: RunConfig
+}
+
+export abstract class TrainingJob<Command extends JobCommand = JobCommand> {
+  private readonly stopController = new AbortController()
+  protected readonly stopSignal = this.stopController.signal
+  /** Null until the workers are prepared. */
+  private training: JobTraining | null = null
+  private trainingEnd: Promise<void> = Promise.resolve()
+  private isAbandoned = false
+
+  constructor(
+    protected readonly command: Command,
+    protected readonly page: PagePort,
+    protected readonly resources: ThreadResources,
+  ) {}
+
+  /** @param forced the backend to use instead of the one that the settings choose */
+  protected abstract selectBackend(forced?: Backend): Promise<SelectedBackend>
+
+  /** Tells the page `ready` or `failed`. */
+  async prepare(): Promise<void> {
+    if (this.isAbandoned) return
+    try {
+      const { choice, training } = await this.prepareOnBestBackend()
+      if (this.isAbandoned) return training.dispose()
+      this.training = training
+      const { selfTest, ...facts } = training.facts
+      const browser = this.resources.platform.name
+      this.page.post({ type: 'ready', run: this.command.run, browser, backend: { ...choice, selfTest }, ...facts })
+    } catch (error) {
+      this.reportFailure(error)
+    }
+  }
+
+  private async prepareOnBestBackend(): Promise<{ choice: BackendChoice; training: JobTraining }> {
+    const { config } = this.command
+    const preferred = await this.selectBackend()
+    try {
+      return { choice: preferred.choice, training: await preferred.prepareTraining() }
+    } catch (error) {
+      // A GPU that has passed its tests can still lack the memory for all workers, or get lost meanwhile.
+      const isAutomaticGpu = config.backend === 'auto' && preferred.choice.name === 'wgsl'
+      if (!isAutomaticGpu || !(error instanceof LabError) || error.kind !== 'backend') throw error
+      const cpu = await this.resources.backends.onCpu(config, `the GPU is of no use: ${error.message}`)
+      const fallback = await this.selectBackend(cpu)
+      return { choice: fallback.choice, training: await fallback.prepareTraining() }
+    }
+  }
+
+  start(): void {
+    if (!this.training) return
+    this.trainingEnd = this.training.run().then(
+      () => this.page.flushMetrics(),
+      (error) => this.reportFailure(error),
+    )
+  }
+
+  runUntil(step: number | null): void {
+    this.training?.runUntil(step)
+  }
+
+  /** Tells the page `saved`, with null in place of the states if they cannot be read. */
+  async sendStates(part?: number): Promise<void> {
+    const workers = this.training && (await this.training.saveWorkers(part).catch(() => null))
+    // Whoever saves in parts is short of memory, so these buffers are moved and not copied.
+    const transfer = part === undefined ? [] : workers?.flatMap(listTransferables)
+    this.page.post({ type: 'saved', run: this.command.run, workers }, transfer)
+  }
+
+  stop(): void {
+    this.stopController.abort()
+    this.training?.stop()
+  }
+
+  /** Stops the job because another one takes its place. It will not report `ready` any more. */
+  abandon(): void {
+    this.isAbandoned = true
+    this.stop()
+  }
+
+  async dispose(): Promise<void> {
+    await this.trainingEnd
+    this.training?.dispose()
+  }
+
+  protected reportFailure(error: unknown): void {
+    this.page.post({ type: 'failed', run: this.command.run, message: messageOf(error) })
+  }
+
+  /** The options that workers of both kinds get. Their callbacks forward everything to the page. */
+  protected createCommonOptions() {
+    const { run, config } = this.command
+    const { page } = this
+    return {
+      run,
+      config,
+      signal: this.stopSignal,
+      onEvent: (event: MetricEvent) => page.addMetric(run, event),
+      onInsight: (insight: Insight) => page.post({ type: 'insight', run, insight }),
+      onPaused: (step: number) => page.post({ type: 'paused', run, step }),
+      onProgress: (stage: string, fraction: number) => page.post({ type: 'progress', run, stage, fraction }),
+    }
+  }
+}

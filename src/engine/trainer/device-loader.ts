@@ -1,0 +1,164 @@
+import { pullOf } from '../algorithms/pull.ts'
+import type { AlgorithmDefinition } from '../algorithms/types.ts'
+import type { Backend, BackendChoice, ModelRunner, SelfTest } from '../backends/types.ts'
+import { Memory } from '../base/memory.ts'
+import { compressorsOf } from '../compression/index.ts'
+import { sampleOfClients } from '../data/clients.ts'
+import { examplesAt } from '../data/shard.ts'
+import { hasGroups } from '../models/groups.ts'
+import type { Model } from '../models/types.ts'
+import { tensorsFor } from '../optimizers/index.ts'
+import { differentialPrivacyOf, dpSgdOf } from '../protection/privacy.ts'
+import { batchSizeOf } from '../settings/batch-sizes.ts'
+import { hasClients } from '../settings/fields/clients.ts'
+import type { RunConfig } from '../settings/fields/index.ts'
+import { behaviorOf } from '../settings/versions/behavior.ts'
+import { isChanging } from '../topology/graphs.ts'
+import { type CalibrationParts, calibrate } from './calibration.ts'
+import { STEPS_IN_TURN } from './client-turn.ts'
+import { Evaluator } from './evaluation.ts'
+import type { SketchEvent } from './events.ts'
+import { keepsOwnState } from './model-state.ts'
+import { PersonalTensors } from './personal-tensors.ts'
+import { Sketcher, whyNoSketches } from './sketcher.ts'
+import type { WorkerData } from './worker-data.ts'
+import type { DeviceObjects, Snapshot, WorkerState } from './worker-state.ts'
+
+/** The name that algorithms use for the vector that they train. */
+export const MODEL = 'model'
+
+/** State of a worker that has not trained yet and only has a model. */
+export const createStateFromModel = ({ parameters, state }: Snapshot): WorkerPart => ({
+  algorithm: { vectors: { [MODEL]: parameters }, values: {} },
+  modelState: state,
+})
+
+/** The part of a worker's state that is copied to its device. */
+type WorkerPart = Pick<WorkerState, 'algorithm' | 'modelState'> & Partial<Pick<WorkerState, 'evaluated' | 'personal'>>
+
+export interface RunModel {
+  model: Model
+  /** its parameters at the beginning of the run */
+  start: Float32Array
+  /** Returns weights as files have them, from all parameters and state of `model`. */
+  weightsOf(whole: Snapshot): Float32Array
+}
+
+export interface DeviceLoaderOptions extends RunModel {
+  backend: Backend
+  config: RunConfig
+  definition: AlgorithmDefinition
+  worker: number
+  onEvent(event: SketchEvent): void
+  data: Pick<WorkerData, 'test' | 'testIsOwn' | 'table' | 'classes' | 'canFlip' | 'clients' | 'local'>
+  /** Present if the run calibrates BatchNorm. */
+  calibration?: Pick<CalibrationParts, 'examples' | 'average'>
+  /** Indices of the test images whose predictions are shown. */
+  previewIndices: number[]
+  /** The shared tensors with which the run began, if they are known. */
+  sharedStart: Float32Array | undefined
+}
+
+/** Puts a worker's model, algorithm and evaluator on its device, and on another one if that is lost. */
+export class DeviceLoader {
+  private backend: Backend
+  private personal?: PersonalTensors
+
+  constructor(private readonly options: DeviceLoaderOptions) {
+    this.backend = options.backend
+  }
+
+  get choice(): BackendChoice {
+    return this.backend.choice
+  }
+
+  get canBeReplaced(): boolean {
+    return this.backend.reopen !== undefined
+  }
+
+  async open(from: WorkerPart, onProgress?: (fraction: number) => void): Promise<{ device: DeviceObjects; selfTest: SelfTest | null }> {
+    const { config, definition, worker, data, previewIndices, start, sharedStart, weightsOf } = this.options
+    const whole = this.backend.runner(this.options.model)
+    const selfTest = await whole.prepare(dpSgdOf(config) ? 1 : batchSizeOf(config, worker), onProgress, config.testImages)
+    // A worker that begins again from a shared model keeps its personal tensors.
+    const personal = hasGroups(config)
+      ? new PersonalTensors(this.backend, whole, config, start, from.personal ?? (await this.personal?.saveOrRecall()))
+      : undefined
+    this.personal = personal
+    const runner = personal?.shared ?? whole
+    const { model } = runner
+    const memory = new Memory(runner.space, from.algorithm)
+    if (from.modelState) runner.state?.write(from.modelState)
+    const layout = { size: model.size, tensors: model.parameters.map(({ size }) => size), seed: config.seed, worker }
+    const turn = hasClients(config) ? { localSteps: STEPS_IN_TURN } : {}
+    const algorithm = definition.create(
+      { ...config.algorithm, ...turn },
+      {
+        model: memory.vector(MODEL),
+        memory,
+        ...compressorsOf(config, layout),
+        optimizer: config.optimizer,
+        weightDecay: config.weightDecay,
+        ...tensorsFor(model, behaviorOf(config)),
+        isGraphChanging: isChanging(config.topology) || config.participation < 1,
+        pull: pullOf(config),
+        steps: config.steps,
+      },
+    )
+    memory.restoreScratch()
+    const evaluator = new Evaluator({
+      runner,
+      ...data,
+      views: { count: config.testViews, canFlip: data.canFlip !== false },
+      strip: previewIndices,
+      isCommon: hasClients(config),
+      keepsOwnState: keepsOwnState(config),
+      firstTestsAll: config.personal !== 'none' && behaviorOf(config).firstTestsAveraged,
+      maxLocalExamples: config.ownModelTests || undefined,
+      // With differential privacy, the accuracy on training images must stay unknown.
+      clients: data.clients && !differentialPrivacyOf(config) ? await sampleOfClients(data.clients, config.seed) : undefined,
+      start: sharedStart,
+      personal,
+      weightsOf,
+      evaluated: from.evaluated,
+    })
+    const { backend } = this
+    const sketcher =
+      algorithm.model.sketchInto && !whyNoSketches(config) ? new Sketcher(this.options, algorithm, backend, memory) : undefined
+    return {
+      selfTest,
+      device: {
+        runner,
+        memory,
+        sketcher,
+        algorithm,
+        evaluator,
+        personal,
+        calibrate: this.createCalibration(whole, personal),
+        usable: backend.usable,
+      },
+    }
+  }
+
+  private createCalibration(runner: ModelRunner, personal?: PersonalTensors): DeviceObjects['calibrate'] {
+    const { backend } = this
+    const { calibration, data } = this.options
+    if (!calibration) return undefined
+    return async (parameters, { isLocal = false, maxExamples = Number.POSITIVE_INFINITY } = {}) => {
+      const available = calibration.examples.labels.length
+      const count = Math.min(maxExamples, available)
+      // The examples are sorted by class, so even spacing keeps the class proportions.
+      const positions = Array.from({ length: count }, (_, k) => Math.floor(((k + 0.5) * available) / count))
+      const examples = examplesAt(calibration.examples, positions)
+      const average = isLocal ? async () => {} : calibration.average
+      await calibrate({ examples, average, backend, runner, table: data.table }, personal?.join(parameters) ?? parameters)
+      personal?.shareState()
+    }
+  }
+
+  /** Continues the worker on another device after a loss, with the last copy of its model. */
+  async reopen(last: Snapshot): Promise<DeviceObjects> {
+    if (this.backend.reopen) this.backend = await this.backend.reopen()
+    return (await this.open(createStateFromModel(last))).device
+  }
+}

@@ -1,0 +1,123 @@
+/*
+ * What workers do when the roster has changed, because one has come, gone or lost its GPU. The
+ * round that was under way has been rejected with `RosterChanged`, and has changed no vector.
+ * Before training goes on, all members of the new roster *settle*:
+ *
+ *  1. They tell each other how they came into the roster, and agree on the step to continue from.
+ *  2. Workers without a current model get the mean model of those that stayed.
+ *  3. All get the same whitening filters and frozen BatchNorm statistics.
+ *  4. The algorithm restores its invariants, such as the sum of the gradient trackers.
+ */
+
+import { findPartnerKind } from '../algorithms/index.ts'
+import type { Communicator, RoundArray } from './communicator.ts'
+import { attempt } from './interruptions.ts'
+import type { JoinKind } from './trainer-options.ts'
+import type { TrainerParts } from './trainer-parts.ts'
+
+/** The index in this list is what workers send. */
+const joinKindsOnWire: readonly JoinKind[] = ['stayed', 'returned', 'new', 'recovered']
+
+interface Agreement {
+  /** By rank. */
+  joinKinds: JoinKind[]
+  /** The workers whose models count: those that stayed, or all if nobody did. */
+  stayedRanks: number[]
+  step: number
+  /** The first of these workers that has already reached that step. */
+  leadingRank: number
+}
+
+type Averaging = (arrays: RoundArray[]) => Promise<void>
+
+/** Begins again whenever the roster changes meanwhile. */
+export async function settleInRoster(parts: TrainerParts): Promise<void> {
+  await restartForSecureAggregation(parts)
+  while (!parts.progress.isStopped) {
+    const outcome = await attempt(parts, () => settleOnce(parts))
+    if (outcome !== 'interrupted') return
+  }
+}
+
+async function settleOnce(parts: TrainerParts): Promise<void> {
+  const { options, progress, device, modelState, gradients, contexts, clients } = parts
+  const { communicator, config } = options
+  await communicator.settle(progress.step)
+  const agreement = await agreeOnStep(communicator, progress)
+  progress.step = Math.min(agreement.step, config.steps)
+
+  const copyFromLeader = createAveraging(communicator, [agreement.leadingRank])
+  // With simulated clients, all workers hold identical state. Copy one, because averaging would round it.
+  const averageOverStayed = clients ? copyFromLeader : createAveraging(communicator, agreement.stayedRanks)
+  await handOutModel(parts, agreement, averageOverStayed)
+  await modelState.onRosterChange(progress.step, copyFromLeader)
+  if (progress.joinKind !== 'stayed') gradients.skipBatchesUntil(progress.step)
+
+  const context = contexts.createForSettling(progress.step, averageOverStayed)
+  clients?.forgetClientStates()
+  await device.current.algorithm.onRosterChange(clients ? { ...context, average: context.makeCommon } : context)
+  progress.joinKind = 'stayed'
+}
+
+/**
+ * With secure aggregation, no worker may send again what was in an unfinished sum: the difference
+ * between the two sums would reveal the lost worker's part. So all go back to their last common model.
+ */
+async function restartForSecureAggregation({ options, progress, device, modelState, rounds, losses }: TrainerParts): Promise<void> {
+  if (!options.restartFrom || progress.joinKind === 'new') return
+  const commonModel = await modelState.findLastCommonModel(progress.step, rounds.lastAveragedModel)
+  device.moveTo(await options.restartFrom(commonModel))
+  losses.discardPending()
+}
+
+async function agreeOnStep(communicator: Communicator, own: { joinKind: JoinKind; step: number }): Promise<Agreement> {
+  const [codes, steps] = await gatherIntegers(communicator, [joinKindsOnWire.indexOf(own.joinKind), own.step])
+  const joinKinds = codes.map((code) => joinKindsOnWire[code])
+  const allRanks = [...joinKinds.keys()]
+  const stayedRanks = joinKinds.includes('stayed') ? allRanks.filter((rank) => joinKinds[rank] === 'stayed') : allRanks
+  // A worker that has returned may have trained on alone, so its step does not count.
+  const step = Math.max(...stayedRanks.map((rank) => steps[rank]))
+  const leadingRank = stayedRanks.find((rank) => steps[rank] === step) ?? 0
+  return { joinKinds, stayedRanks, step, leadingRank }
+}
+
+/** An all-gather, done as an average in which each worker fills only the entry of its own rank. */
+async function gatherIntegers(communicator: Communicator, ownValues: number[]): Promise<number[][]> {
+  const { rank, size } = communicator
+  const arrays = ownValues.map((value): RoundArray => {
+    const values = new Float32Array(size)
+    values[rank] = value
+    return { kind: 'evaluation', values }
+  })
+  await communicator.average(arrays)
+  return arrays.map(({ values }) => Array.from(values, (mean) => Math.round(mean * size)))
+}
+
+/** With secure aggregation, only what all had in common is averaged here, so it counts as public. */
+function createAveraging(communicator: Communicator, ranks: number[]): Averaging {
+  const subset = ranks.length === communicator.size ? undefined : ranks
+  return (arrays) => communicator.average(arrays, subset, { isPublic: true })
+}
+
+async function handOutModel(
+  { options, device, clients }: TrainerParts,
+  { joinKinds, stayedRanks }: Agreement,
+  average: Averaging,
+): Promise<void> {
+  const needsModel = joinKinds.map((joinKind, rank) => {
+    if (clients || joinKind === 'new') return true
+    // A stale model would pull the others back, unless the workers never exchange.
+    const isStale = joinKind === 'returned' && !stayedRanks.includes(rank)
+    return isStale && findPartnerKind(options.config) !== 'nobody'
+  })
+  if (!needsModel.some(Boolean)) return
+
+  const { algorithm, runner } = device.current
+  const { parameters, state } = await device.readSnapshot()
+  const arrays: RoundArray[] = [{ kind: 'model', values: parameters }]
+  if (state) arrays.push({ kind: 'state', values: state })
+  await average(arrays)
+  if (!needsModel[options.communicator.rank]) return
+  algorithm.model.write(parameters)
+  if (state) runner.state?.write(state)
+}

@@ -1,0 +1,60 @@
+/* Pauses a worker, but only between two rounds: within one, its neighbors would wait for it. */
+
+import { stepsPerRound } from '../algorithms/index.ts'
+import { yieldToMessages } from '../base/yield.ts'
+import { attempt } from './interruptions.ts'
+import { saveForReturn } from './saving.ts'
+import { flushStepReports } from './step-reports.ts'
+import type { TrainerParts } from './trainer-parts.ts'
+
+export class PauseGate {
+  private pauseStep: number | null = null
+  private endSleep: (() => void) | null = null
+
+  constructor(private readonly parts: TrainerParts) {}
+
+  setPauseStep(step: number | null): void {
+    this.pauseStep = step
+    this.wake()
+  }
+
+  /** Makes a paused worker check again whether it has to wait. */
+  wake(): void {
+    this.endSleep?.()
+  }
+
+  /** Lets commands and frames in. Between two rounds, waits out a pause, and offers to save the worker. */
+  async waitForNextStep(): Promise<void> {
+    const { options, progress, counters } = this.parts
+    await yieldToMessages()
+    const isBetweenRounds = progress.step % stepsPerRound(options.config) === 0
+    if (!isBetweenRounds) return
+
+    const startedMs = performance.now()
+    while (this.mustPause()) {
+      const outcome = await attempt(this.parts, () => this.reportLastSteps())
+      // The pause may have been lifted while a GPU was being waited for.
+      if (outcome !== 'interrupted' && this.mustPause()) await this.sleep()
+    }
+    if (!progress.isStopped) await options.onRoundEnd?.(() => saveForReturn(this.parts))
+    counters.otherMs += performance.now() - startedMs
+  }
+
+  private mustPause(): boolean {
+    const { options, progress } = this.parts
+    const hasReachedPause = this.pauseStep !== null && progress.step >= this.pauseStep
+    return hasReachedPause && !progress.isStopped && options.communicator.settled
+  }
+
+  /** On a GPU, the last sketches would cost another read-back, so they wait for the next loss. */
+  private reportLastSteps(): Promise<void> {
+    return this.parts.device.gradient.gpu ? this.parts.losses.report() : flushStepReports(this.parts)
+  }
+
+  private sleep(): Promise<void> {
+    return new Promise((resolve) => {
+      this.endSleep = resolve
+      this.parts.options.onPaused?.(this.parts.progress.step)
+    })
+  }
+}

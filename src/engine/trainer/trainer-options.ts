@@ -1,0 +1,74 @@
+import type { RandomSource } from '../base/random.ts'
+import type { Batches } from '../data/batches.ts'
+import type { ClientBatches } from '../data/clients.ts'
+import type { RunConfig } from '../settings/fields/index.ts'
+import type { Communicator, DryRounds } from './communicator.ts'
+import type { DatasetCopy, MetricEvent } from './events.ts'
+import type { Insight } from './insight.ts'
+import type { SharedDevice } from './shared-device.ts'
+import type { DeviceObjects, Recovery, Snapshot, WorkerState } from './worker-state.ts'
+
+/** How a worker came into the current roster, which is the list of the workers that train now. */
+export type JoinKind =
+  /** It was in the previous roster, and has its whole state. */
+  | 'stayed'
+  /** It has been away, and has a stored state that the others have left behind. */
+  | 'returned'
+  /** It has no trained model. */
+  | 'new'
+  /** It has lost its GPU, and has a recent copy of its model, but no momentum or tracker. */
+  | 'recovered'
+
+/** In cross-device federated learning, each worker simulates many clients, one after the other. */
+export interface SimulatedClients {
+  batches: ClientBatches
+  /** Whether clients with more images count more. */
+  isWeighted: boolean
+  /** The names of the algorithm's vectors that a client keeps until it takes part again. */
+  kept: readonly string[]
+}
+
+export interface TrainerOptions {
+  /** The worker's number. Unlike its rank, that stays the same when others leave. */
+  worker: number
+  config: RunConfig
+  device: DeviceObjects
+  communicator: Communicator
+
+  batches: Batches
+  /** Begins the batches of local fine-tuning; absent if the run has none. */
+  fineTuningBatches?(): Batches
+  clients?: SimulatedClients
+  /** Present if the model whitens its input: the second moments of this worker's pixels. */
+  pixelProducts?(): Promise<Float32Array>
+  /** This worker's weight in averages, about 1 in the mean over all. Absent: all count the same. */
+  weight?: number
+  /** The source of the noise for differential privacy at a step. */
+  randomness(step: number): Pick<RandomSource, 'uniform'>
+  /** Present if simulated workers share one GPU, which then combines their vectors directly. */
+  sharedGpu?: { device: SharedDevice; rounds: DryRounds }
+
+  /** The saved state to continue from, whose vectors are already on the device. */
+  from?: WorkerState
+  /** Set for a worker that joins a run under way. */
+  joinsAs?: JoinKind
+  /** Null if the device cannot be lost. */
+  recovery: Recovery | null
+  /**
+   * Only with secure aggregation: sets the worker up anew with nothing but a model, by default the
+   * initial one. membership.ts says why.
+   */
+  restartFrom: ((model: Partial<Snapshot>) => Promise<DeviceObjects>) | null
+
+  /** For the communication cost: whether a server would answer sparse messages with a dense vector. */
+  denseDown: boolean
+  /** For the summary: the shard's examples per class. Absent for regression and with clients. */
+  classCounts?: readonly number[]
+  datasetCopy?: DatasetCopy
+
+  onEvent(event: MetricEvent): void
+  onInsight?(insight: Insight): void
+  onPaused?(step: number): void
+  /** Called between two rounds; training waits for it. `save` gives a state to return with after a reload. */
+  onRoundEnd?(save: () => Promise<WorkerState>): Promise<void> | void
+}

@@ -1,0 +1,66 @@
+/* The objects with which a `Trainer` works, and that it shares with the files that assist it. */
+
+import { LabError } from '../base/errors.ts'
+import { whyDiverged } from '../protection/attacks.ts'
+import { differentialPrivacyOf } from '../protection/privacy.ts'
+import { countedIn } from '../settings/fields/clients.ts'
+import { BatchGradients } from './batch-gradients.ts'
+import { ClientRounds } from './client-rounds.ts'
+import { Counters } from './counters.ts'
+import { PendingLosses } from './losses.ts'
+import { ModelState } from './model-state.ts'
+import { RecoverableDevice } from './recoverable-device.ts'
+import { MetricReporter } from './reports.ts'
+import { RoundRunner } from './round-runner.ts'
+import { StepContexts, type StepParts } from './step-contexts.ts'
+import type { JoinKind, TrainerOptions } from './trainer-options.ts'
+
+export interface TrainerParts extends StepParts {
+  progress: {
+    /** The number of gradient steps so far, which is also the index of the next one. */
+    step: number
+    joinKind: JoinKind
+    isStopped: boolean
+  }
+  contexts: StepContexts
+  reporter: MetricReporter
+  /** Null unless the run simulates clients. */
+  clients: ClientRounds | null
+}
+
+export function createTrainerParts(options: TrainerOptions): TrainerParts {
+  const { from: savedState, joinsAs = 'stayed' } = options
+  const hasSecureAggregation = options.restartFrom !== null
+  // A returned worker has trained its model alone, and a secure sum with few others would reveal it.
+  const joinKind = hasSecureAggregation && joinsAs === 'returned' ? 'new' : joinsAs
+  const progress = { step: savedState?.steps ?? 0, joinKind, isStopped: false }
+
+  const device = new RecoverableDevice(options.device, options.recovery)
+  const counters = new Counters(options.communicator, savedState?.totals)
+  const losses = createPendingLosses(options, device)
+  const modelState = new ModelState(options, device)
+  const gradients = new BatchGradients(options, device, losses)
+  const rounds = new RoundRunner(options, device, losses)
+  if (savedState && hasSecureAggregation && joinKind === 'stayed')
+    rounds.lastAveragedModel = { parameters: savedState.algorithm.vectors.model, state: savedState.modelState }
+
+  const stepParts = { options, device, counters, losses, modelState, gradients, rounds }
+  const contexts = new StepContexts(stepParts)
+  const clients = options.clients ? new ClientRounds(stepParts, options.clients, contexts, () => progress.isStopped) : null
+  return { ...stepParts, progress, contexts, clients, reporter: new MetricReporter(options, counters) }
+}
+
+function createPendingLosses({ worker, config }: TrainerOptions, device: RecoverableDevice): PendingLosses {
+  return new PendingLosses({
+    async readLoss() {
+      const loss = await device.current.runner.loss()
+      // With differential privacy, nobody may learn a loss, not even that it has ended the run.
+      return differentialPrivacyOf(config) ? 0 : loss
+    },
+    createDivergenceError(step, loss) {
+      const symptom =
+        loss === undefined ? `the model of worker ${worker} has values that are not finite` : `the loss of worker ${worker} is ${loss}`
+      return new LabError('diverged', `${symptom} at ${countedIn(config)} ${step}: ${whyDiverged(config)}`)
+    },
+  })
+}

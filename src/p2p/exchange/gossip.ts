@@ -1,0 +1,100 @@
+/* One gossip round: worker i replaces its vector by sum_j W_ij v_j, where W is the mixing matrix. */
+
+import type { Message } from '../../engine/index.ts'
+import { asReceived } from '../wire/codec.ts'
+import type { FrameArray } from '../wire/frame.ts'
+import { mixMessages } from './combine.ts'
+import { ExchangeError } from './exchange-errors.ts'
+import type { ExchangeOptions } from './exchange-options.ts'
+import type { Guard } from './guard.ts'
+import { mixRobustly } from './robust-aggregation.ts'
+import { addressToEach, createDenseArray, type ExpectedArray, expectLike, getDenseValues, type Round } from './round.ts'
+
+/** A worker's edges in the graph of one round. */
+export interface Neighborhood {
+  /** The worker's row of W. */
+  weights: number[]
+  /** The other ranks from which it receives, where W_ij != 0, ascending. */
+  sources: number[]
+  /** The other ranks to which it sends, where W_ji != 0, ascending. */
+  targets: number[]
+  /** Added to the weight of its own gradient tracker, so that lost messages keep the trackers' sum. */
+  trackerCorrection: number
+}
+
+/** @throws ExchangeError `mixing-matrix` if W is not `size` x `size` */
+export function findNeighborhood(
+  { mixing, isLost, acknowledgesTrackers }: ExchangeOptions,
+  { rank, size, round }: { rank: number; size: number; round: number },
+): Neighborhood {
+  const matrix = mixing(size, round)
+  if (matrix.length !== size || matrix.some((row) => row.length !== size))
+    throw new ExchangeError(
+      'mixing-matrix',
+      `expected a mixing matrix of ${size} x ${size}, got rows of ${matrix.map((row) => row.length)}`,
+    )
+  const others = [...matrix.keys()].filter((j) => j !== rank)
+  const sources = others.filter((j) => matrix[rank][j] !== 0)
+  const targets = others.filter((j) => matrix[j][rank] !== 0)
+  let trackerCorrection = 0
+  if (acknowledgesTrackers && isLost) {
+    // The worker keeps the share that did not reach a neighbor.
+    for (const j of targets) if (isLost(rank, j)) trackerCorrection += matrix[j][rank]
+    // `gossip` substitutes its own vector for a missing one. For the tracker, this takes that back.
+    for (const j of sources) if (isLost(j, rank)) trackerCorrection -= matrix[rank][j]
+  }
+  return { weights: matrix[rank], sources, targets, trackerCorrection }
+}
+
+interface GossipInput {
+  arrays: FrameArray[]
+  /** What the neighbors receive: the same arrays, unless this worker simulates an attack. */
+  outgoing: FrameArray[]
+  form?: ExpectedArray['form']
+}
+
+/**
+ * Sends one frame to each neighbor, waits for theirs, and returns the mix of each array, added in
+ * rank order. If a neighbor's frame is lost or refused, the worker uses its own arrays instead.
+ */
+export async function gossip(
+  round: Round,
+  neighborhood: Neighborhood,
+  guard: Guard,
+  { arrays, outgoing, form }: GossipInput,
+): Promise<Message[]> {
+  const { weights, sources, targets, trackerCorrection } = neighborhood
+  const arrived = await round.exchange({ send: addressToEach(targets, outgoing), from: sources, expect: expectLike(arrays, form) })
+  const ownRounded = arrays.map(({ kind, message, float16 }) => ({ kind, message: asReceived(message, float16) }))
+  const admitted = guard.admitNeighbors(arrived, ownRounded, form === 'message')
+  const ranks = [...weights.keys()].filter((j) => weights[j] !== 0 || (j === round.rank && trackerCorrection !== 0))
+
+  const mixArray = ({ kind, message }: FrameArray, index: number): Message => {
+    if (guard.defence) {
+      const neighborValues = [...admitted.values()].map((frame) => getDenseValues(frame[index]))
+      const neighborWeights = [...admitted.keys()].map((j) => weights[j])
+      const values = mixRobustly(getDenseValues(ownRounded[index]), neighborValues, neighborWeights, guard.defence)
+      return createDenseArray(kind, values).message
+    }
+    const ownWeight = weights[round.rank] + (kind === 'tracker' ? trackerCorrection : 0)
+    const terms = ranks.map((j) => (admitted.get(j) ?? ownRounded)[index].message)
+    const termWeights = ranks.map((j) => (j === round.rank ? ownWeight : weights[j]))
+    return mixMessages(terms, message.size, termWeights)
+  }
+  return arrays.map((array, index) => {
+    const mixed = mixArray(array, index)
+    if (array.float16) addRoundingError({ kind: array.kind, message: mixed }, array, ownRounded[index])
+    return mixed
+  })
+}
+
+/**
+ * With q = float16(v), a worker computes sum_j W_ij q_j + (v_i - q_i). That preserves the sum over
+ * all workers, and updates that are too small for float16 are not lost.
+ */
+function addRoundingError(mixed: FrameArray, exact: FrameArray, rounded: FrameArray): void {
+  const sums = getDenseValues(mixed)
+  const exactValues = getDenseValues(exact)
+  const roundedValues = getDenseValues(rounded)
+  for (let k = 0; k < sums.length; k++) sums[k] += exactValues[k] - roundedValues[k]
+}
