@@ -8,7 +8,7 @@ const engine = [
   ...['rules', 'optimizers', 'algorithms', 'protection', 'settings', 'selection', 'trainer'],
 ]
 const p2p = ['wire', 'exchange', '(memory|connection|room)']
-const app = ['base', 'record', 'lab', 'dashboard', 'lessons', 'front', 'session', 'shell']
+const app = ['base', 'record', 'lab', 'dashboard', 'lessons', 'front', 'session', 'shell', 'api']
 const extras = ['own-data', 'models', 'experiments', '(classroom|measure)']
 
 /** These put the core and the extras together: the page, the command, their threads, and the library's public functions. */
@@ -44,6 +44,11 @@ module.exports = {
     ...inOrder('src/app', app),
     ...inOrder('src/extras', extras),
     forbid('core-without-extras', { path: '^src/(?!extras/)', pathNot: [tests, ...entryPoints] }, { path: '^src/extras/' }),
+    forbid(
+      'extras-through-the-api-of-app',
+      { path: '^src/extras/', pathNot: tests },
+      { path: '^src/app/', pathNot: ['^src/app/api/', '[.]css$'] },
+    ),
     forbid('nobody-imports-entry-points', { path: '^src/(?!extras/)', pathNot: [tests, ...entryPoints] }, { path: entryPoints }),
     forbid('lists-only-for-entry-points', { path: '^src/extras/[^/]+/', pathNot: tests }, { path: '^src/extras/[^/]+$' }),
     // A new folder needs its place in the order. A file that took another one from the engine's index would hide a cycle.

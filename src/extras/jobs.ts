@@ -1,6 +1,6 @@
 /* The extras' work for a page's short-lived threads, by the name that `connectJobGroup` takes. */
 
-import type { JobGroups } from '../app/lab/threads/job-thread.ts'
+import type { JobGroups } from '../app/api/threads.ts'
 
 export const extraJobs: JobGroups = {
   'own-data': () => import('./own-data/page/jobs.ts'),

@@ -1,6 +1,6 @@
 import { Stack, Textarea } from '@mantine/core'
-import { getLessonStep } from '../../../app/lab/lessons/position.ts'
-import type { LessonPosition } from '../../../app/lab/lessons/schema.ts'
+import type { LessonPosition } from '../../../app/api/lessons.ts'
+import { getLessonStep } from '../../../app/api/lessons.ts'
 import { MAX_ANSWER_LENGTH, useAnswers } from './answers.ts'
 import { handInTexts } from './texts.ts'
 

@@ -1,8 +1,8 @@
 import { useEffect } from 'react'
 import { create } from 'zustand'
-import { browserStorage } from '../../../app/base/storage.ts'
-import { type Lesson, listQuestions } from '../../../app/lab/lessons/schema.ts'
-import { offerUndo } from '../../../app/lab/page-actions.ts'
+import { browserStorage } from '../../../app/api/base.ts'
+import { offerUndo } from '../../../app/api/lab.ts'
+import { type Lesson, listQuestions } from '../../../app/api/lessons.ts'
 import { handInTexts } from './texts.ts'
 
 /*

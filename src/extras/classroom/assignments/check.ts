@@ -1,5 +1,5 @@
-import { formatBytes } from '../../../app/base/format.ts'
-import { type Lesson, listQuestions } from '../../../app/lab/lessons/schema.ts'
+import { formatBytes } from '../../../app/api/base.ts'
+import { type Lesson, listQuestions } from '../../../app/api/lessons.ts'
 import { repetitionOf } from '../../../library/index.ts'
 import type { HandedIn } from './file.ts'
 import { engineOf, outcomeOf, type Results, type RowResult } from './results.ts'

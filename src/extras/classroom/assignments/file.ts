@@ -1,7 +1,7 @@
 import { sha256 } from '@noble/hashes/sha2.js'
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js'
 import { z } from 'zod'
-import { type Lesson, parseLesson } from '../../../app/lab/lessons/schema.ts'
+import { type Lesson, parseLesson } from '../../../app/api/lessons.ts'
 import { ConfigError, decodeText, messageOf, quoteValue } from '../../../engine/index.ts'
 import { MAX_ANSWER_LENGTH } from './answers.ts'
 import { type RowResult, readResult, resultSchema, toStore } from './results.ts'

@@ -1,10 +1,9 @@
 import { create } from 'zustand'
-import { isActive, type ShownRoom, type ShownRun } from '../../../app/base/state.ts'
-import type { LabActions } from '../../../app/lab/action-types.ts'
-import type { Lesson } from '../../../app/lab/lessons/schema.ts'
-import { chooseTrial } from '../../../app/lab/lessons/visit.ts'
-import { loadStoredRuns, useKeptRuns } from '../../../app/lab/past-runs/kept-runs.ts'
-import { useLab, waitForState } from '../../../app/lab/store.ts'
+import { isActive, type ShownRoom, type ShownRun } from '../../../app/api/base.ts'
+import type { LabActions } from '../../../app/api/lab.ts'
+import { loadStoredRuns, useKeptRuns, useLab, waitForState } from '../../../app/api/lab.ts'
+import type { Lesson } from '../../../app/api/lessons.ts'
+import { chooseTrial } from '../../../app/api/lessons.ts'
 import { type Row, rowsOf, runOf } from './rows.ts'
 
 interface RowsUnderWay {

@@ -1,4 +1,4 @@
-import { formatCount, isolated } from '../../../app/base/format.ts'
+import { formatCount, isolated } from '../../../app/api/base.ts'
 
 const runs = (count: number) => `${formatCount(count)} ${count === 1 ? 'run' : 'runs'}`
 

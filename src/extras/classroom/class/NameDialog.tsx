@@ -1,10 +1,8 @@
 import { Button, Group, TextInput } from '@mantine/core'
 import { useState } from 'react'
-import { tabStorage } from '../../../app/base/storage.ts'
-import { pageTexts } from '../../../app/base/texts/page.ts'
-import { Dialog } from '../../../app/base/widgets/Dialog.tsx'
-import { useActions } from '../../../app/lab/actions-context.ts'
-import { useLab } from '../../../app/lab/store.ts'
+import { pageTexts, tabStorage } from '../../../app/api/base.ts'
+import { useActions, useLab } from '../../../app/api/lab.ts'
+import { Dialog } from '../../../app/api/widgets.ts'
 import { isPupilIn } from './leading.ts'
 import { classTexts as words } from './texts.ts'
 

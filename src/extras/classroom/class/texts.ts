@@ -1,4 +1,4 @@
-import { capitalized, formatCount, isolated } from '../../../app/base/format.ts'
+import { capitalized, formatCount, isolated } from '../../../app/api/base.ts'
 import { nounsOf } from '../../../engine/index.ts'
 
 export const classTexts = {

@@ -1,20 +1,20 @@
 import { ActionIcon, Button, Divider, Group, MultiSelect, NativeSelect, Stack, Textarea, TextInput } from '@mantine/core'
 import { ArrowDownIcon, ArrowUpIcon, LinkIcon } from 'lucide-react'
 import { useEffect, useId, useRef } from 'react'
-import { fieldLabel } from '../../../app/base/texts/labels.ts'
-import { CopyButton } from '../../../app/base/widgets/CopyButton.tsx'
-import { encodeLesson } from '../../../app/lab/lessons/code.ts'
-import { allLessons } from '../../../app/lab/lessons/library/index.ts'
-import { type ControlName, controlNames, type Lesson, LessonError, parseLesson } from '../../../app/lab/lessons/schema.ts'
-import { openLesson } from '../../../app/lab/lessons/visit.ts'
-import { setDraft } from '../../../app/lab/page-actions.ts'
-import { omitHomeRoom } from '../../../app/lab/room/home.ts'
-import { swarmTexts } from '../../../app/lab/room/texts.ts'
-import { checkRun, countTabWorkers } from '../../../app/lab/run/check-run.ts'
-import { runTexts } from '../../../app/lab/run/texts.ts'
-import { useLab } from '../../../app/lab/store.ts'
-import { writeUrl } from '../../../app/lab/url-state.ts'
-import { differenceText } from '../../../app/record/past-runs/difference.ts'
+import { fieldLabel } from '../../../app/api/base.ts'
+import { checkRun, countTabWorkers, omitHomeRoom, runTexts, setDraft, swarmTexts, useLab, writeUrl } from '../../../app/api/lab.ts'
+import {
+  allLessons,
+  type ControlName,
+  controlNames,
+  encodeLesson,
+  type Lesson,
+  LessonError,
+  openLesson,
+  parseLesson,
+} from '../../../app/api/lessons.ts'
+import { differenceText } from '../../../app/api/records.ts'
+import { CopyButton } from '../../../app/api/widgets.ts'
 import { parseRunConfig } from '../../../engine/index.ts'
 import { draftFor } from '../../../library/index.ts'
 import { composedIssue } from './composed-field.ts'

@@ -1,4 +1,4 @@
-import { fieldLabel } from '../../../app/base/texts/labels.ts'
+import { fieldLabel } from '../../../app/api/base.ts'
 import type { ConfigIssue } from '../../../engine/index.ts'
 import { fieldAdvice } from '../../../library/index.ts'
 import { composerTexts } from './texts.ts'

@@ -1,11 +1,10 @@
 import { bytesToHex, randomBytes } from '@noble/hashes/utils.js'
 import { create } from 'zustand'
 import { createJSONStorage, persist } from 'zustand/middleware'
-import type { ViewName } from '../../../app/base/state.ts'
-import { browserStorage } from '../../../app/base/storage.ts'
-import { type ControlName, type Lesson, type LessonInput, type LessonStep, listTrialConfigs } from '../../../app/lab/lessons/schema.ts'
-import { changeWithUndo, removeWithUndo } from '../../../app/lab/page-actions.ts'
-import { useLab } from '../../../app/lab/store.ts'
+import type { ViewName } from '../../../app/api/base.ts'
+import { browserStorage } from '../../../app/api/base.ts'
+import { changeWithUndo, removeWithUndo, useLab } from '../../../app/api/lab.ts'
+import { type ControlName, type Lesson, type LessonInput, type LessonStep, listTrialConfigs } from '../../../app/api/lessons.ts'
 import {
   chosenOf,
   differences,

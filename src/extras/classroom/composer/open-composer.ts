@@ -1,3 +1,3 @@
-import { useLab } from '../../../app/lab/store.ts'
+import { useLab } from '../../../app/api/lab.ts'
 
 export const openComposer = () => useLab.setState({ composing: true, area: 'run' })

@@ -1,4 +1,4 @@
-import { formatCount } from '../../../app/base/format.ts'
+import { formatCount } from '../../../app/api/base.ts'
 
 export const composerTexts = {
   title: 'Share as lesson',

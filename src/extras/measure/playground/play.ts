@@ -1,6 +1,6 @@
 /* Runs one of the lab's algorithms on the playground's bowls, over the real exchange. */
 
-import type { PlanePoint } from '../../../app/record/pull/plane.ts'
+import type { PlanePoint } from '../../../app/api/charts.ts'
 import { runQuadratic, type WorkerPull } from '../../../cluster/index.ts'
 import {
   type Algorithm,

@@ -1,4 +1,4 @@
-import { Page, showPage } from '../../../app/base/widgets/page.tsx'
+import { Page, showPage } from '../../../app/api/side-page.ts'
 import { type Backend, chooseBackend, openBackend } from '../../../engine/index.ts'
 import type { VerifyPort } from './case-result.ts'
 import { verifyModelCase } from './model-case.ts'

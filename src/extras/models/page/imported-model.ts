@@ -1,10 +1,9 @@
 /* A PyTorch model that somebody has opened on this page. Its graph is in the form, and its weights stay here until a run hands them to its workers. */
 
 import { create } from 'zustand'
-import type { Launch } from '../../../app/lab/action-types.ts'
-import { leaveFront, setField } from '../../../app/lab/page-actions.ts'
-import { addToLog } from '../../../app/lab/store.ts'
-import { connectJobGroup } from '../../../app/lab/threads/job-thread.ts'
+import type { Launch } from '../../../app/api/lab.ts'
+import { addToLog, leaveFront, setField } from '../../../app/api/lab.ts'
+import { connectJobGroup } from '../../../app/api/threads.ts'
 import { importedIn, type Tab, workersFrom } from '../../../cluster/index.ts'
 import { messageOf, parseRunConfig, readLayerGraph } from '../../../engine/index.ts'
 import { type Imported, importedOf, normalizationOf } from '../import/index.ts'

@@ -1,8 +1,8 @@
 import { Button } from '@mantine/core'
 import { DownloadIcon } from 'lucide-react'
-import { ModelItem } from '../../../app/dashboard/past-runs/ExportItems.tsx'
-import type { PageExtra } from '../../../app/lab/extras.ts'
-import { lazyExport } from '../../../app/lab/Slot.tsx'
+import { ModelItem } from '../../../app/api/dashboard.ts'
+import type { PageExtra } from '../../../app/api/lab.ts'
+import { lazyExport } from '../../../app/api/lab.ts'
 import { hasAdapters, isImported, isOnnxFile, modalityOf, type TrainedModel, usesBackbone } from '../../../engine/index.ts'
 
 const words = { peft: 'LoRA adapter for PEFT (.zip)', onnx: 'For onnxruntime (.onnx)' }

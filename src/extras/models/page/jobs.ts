@@ -1,5 +1,5 @@
 import { transfer } from 'comlink'
-import { formatBytes } from '../../../app/base/format.ts'
+import { formatBytes } from '../../../app/api/base.ts'
 import { MAX_ONNX_BYTES, type ReadModel, readModel } from '../import/read-model.ts'
 import { importTexts } from './texts.ts'
 

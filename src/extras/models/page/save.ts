@@ -1,7 +1,7 @@
 /* A file of its own, so that the first page does without the protobuf library. */
 
-import { download } from '../../../app/base/download.ts'
-import { addToLog } from '../../../app/lab/store.ts'
+import { download } from '../../../app/api/base.ts'
+import { addToLog } from '../../../app/api/lab.ts'
 import { messageOf, type TrainedModel } from '../../../engine/index.ts'
 import { writeOnnx } from '../export/onnx.ts'
 import { peftZip } from '../export/peft.ts'

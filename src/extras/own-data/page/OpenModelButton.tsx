@@ -1,6 +1,6 @@
 import { Button, FileButton } from '@mantine/core'
 import { FileUpIcon } from 'lucide-react'
-import { addToLog } from '../../../app/lab/store.ts'
+import { addToLog } from '../../../app/api/lab.ts'
 import { readSafetensors } from '../../../cluster/index.ts'
 import { LabError, type TrainedModel } from '../../../engine/index.ts'
 import { teachTexts as words } from './images/texts.ts'

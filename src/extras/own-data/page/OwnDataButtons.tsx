@@ -1,10 +1,8 @@
 import { Button, Stack, Tooltip } from '@mantine/core'
 import { FileUpIcon, PencilIcon, Table2Icon, UsersRoundIcon } from 'lucide-react'
 import type { ReactNode } from 'react'
-import { isActive, isSteered } from '../../../app/base/state.ts'
-import { showScreen } from '../../../app/lab/page-actions.ts'
-import { prepareWriting } from '../../../app/lab/run/first-settings.ts'
-import { useLab } from '../../../app/lab/store.ts'
+import { isActive, isSteered } from '../../../app/api/base.ts'
+import { prepareWriting, showScreen, useLab } from '../../../app/api/lab.ts'
 import { entryTexts } from './entry-texts.ts'
 
 /**

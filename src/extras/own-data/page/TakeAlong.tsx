@@ -1,7 +1,6 @@
 import { Button, Group } from '@mantine/core'
 import { DownloadIcon } from 'lucide-react'
-import { useTrained } from '../../../app/lab/predictions/insight-store.ts'
-import { useLab } from '../../../app/lab/store.ts'
+import { useLab, useTrained } from '../../../app/api/lab.ts'
 import { nounsOf, type TrainedModel } from '../../../engine/index.ts'
 
 const hints = {

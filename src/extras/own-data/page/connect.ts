@@ -1,5 +1,5 @@
-import { isEmbedded } from '../../../app/base/embedded.ts'
-import type { Session } from '../../../app/lab/extras.ts'
+import { isEmbedded } from '../../../app/api/base.ts'
+import type { Session } from '../../../app/api/lab.ts'
 import { modalityOfModel } from '../../../engine/index.ts'
 import { modelRelayOf } from '../room/model-relay.ts'
 import type { TableModel } from '../tables/findings.ts'

@@ -1,7 +1,7 @@
 /* Work with own data that would keep a page waiting. See app/lab/threads/jobs.ts. */
 
 import { transfer } from 'comlink'
-import { inWords } from '../../../app/base/words.ts'
+import { inWords } from '../../../app/api/base.ts'
 import { fetchBackbone } from '../../../cluster/index.ts'
 import type { Canary, ImageShape, TrainedModel } from '../../../engine/index.ts'
 import { type Embed, openBackbone } from '../embeddings/embed.ts'

@@ -1,6 +1,5 @@
-import type { Launch } from '../../../app/lab/action-types.ts'
-import { pastRunTexts } from '../../../app/lab/past-runs/texts.ts'
-import { addToLog, useLab } from '../../../app/lab/store.ts'
+import type { Launch } from '../../../app/api/lab.ts'
+import { addToLog, pastRunTexts, useLab } from '../../../app/api/lab.ts'
 import { RunRefused, type Tab } from '../../../cluster/index.ts'
 import {
   type Examples,

@@ -1,5 +1,5 @@
-import { download } from '../../../app/base/download.ts'
-import { addToLog } from '../../../app/lab/store.ts'
+import { download } from '../../../app/api/base.ts'
+import { addToLog } from '../../../app/api/lab.ts'
 import { fetchBackbone } from '../../../cluster/index.ts'
 import { messageOf, type TrainedModel, usesBackbone } from '../../../engine/index.ts'
 import { writePage } from '../inference/write-page.ts'

@@ -1,10 +1,7 @@
 import { bytesToHex, randomBytes } from '@noble/hashes/utils.js'
 import { type DBSchema, openDB } from 'idb'
-import { completed } from '../../../app/base/database.ts'
-import { takeLock, takenLocks } from '../../../app/base/locks.ts'
-import { keepsData, storageProblem, tabStorage } from '../../../app/base/storage.ts'
-import { pageTexts } from '../../../app/base/texts/page.ts'
-import { addToLog } from '../../../app/lab/store.ts'
+import { completed, keepsData, pageTexts, storageProblem, tabStorage, takeLock, takenLocks } from '../../../app/api/base.ts'
+import { addToLog } from '../../../app/api/lab.ts'
 import { estimateBytes } from '../../../cluster/index.ts'
 
 const TAB_KEY = 'tabswarm-pictures'

@@ -1,6 +1,5 @@
-import { isActive, isSteered } from '../../../app/base/state.ts'
-import { findProtectedActivity } from '../../../app/lab/room/home.ts'
-import { hasOwnData, type LabState } from '../../../app/lab/store.ts'
+import { isActive, isSteered } from '../../../app/api/base.ts'
+import { findProtectedActivity, hasOwnData, type LabState } from '../../../app/api/lab.ts'
 /** Whether this tab may follow others who begin to collect images, texts or tables: if nothing would be lost from its screen, or its teacher leads. */
 export function mayBeTakenAlong(state: LabState): boolean {
   const { room, run, replay, lesson, extras, screen } = state

@@ -1,5 +1,5 @@
 import { proxy } from 'comlink'
-import { connectJobGroup } from '../../../app/lab/threads/job-thread.ts'
+import { connectJobGroup } from '../../../app/api/threads.ts'
 import type { Exposure } from '../../../engine/index.ts'
 import type { jobs, WritingOrder } from './jobs.ts'
 

@@ -1,8 +1,6 @@
 import { useEffect, useState } from 'react'
-import { isActive } from '../../../../app/base/state.ts'
-import { roughly } from '../../../../app/lab/run/texts.ts'
-import { useEstimate } from '../../../../app/lab/run/use-estimate.ts'
-import { useLab } from '../../../../app/lab/store.ts'
+import { isActive } from '../../../../app/api/base.ts'
+import { roughly, useEstimate, useLab } from '../../../../app/api/lab.ts'
 import { type RunConfig, speedKeyOf } from '../../../../engine/index.ts'
 import { useComparison } from './store.ts'
 

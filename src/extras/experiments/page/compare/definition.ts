@@ -1,7 +1,6 @@
 /* From what somebody has ticked to the file of a sweep, and from that file to its plan. */
 
-import { algorithmChoices } from '../../../../app/lab/run/algorithm-choices.ts'
-import { isBasicField } from '../../../../app/lab/run/find-fields.ts'
+import { algorithmChoices, isBasicField } from '../../../../app/api/lab.ts'
 import { ConfigError, isImported, isKept, LabError, type RunConfig, readAllowed, userDataOf } from '../../../../engine/index.ts'
 import {
   askedFields,

@@ -1,16 +1,20 @@
 /* Trains the missing runs of this tab's comparison, one after the other. They are ordinary runs, which the page shows and keeps. */
 
-import { takeLock } from '../../../../app/base/locks.ts'
-import { isActive } from '../../../../app/base/state.ts'
-import type { LabActions } from '../../../../app/lab/action-types.ts'
-import { showView } from '../../../../app/lab/page-actions.ts'
-import { selectRuns } from '../../../../app/lab/past-runs/compare.ts'
-import { findInterrupted, useInterrupted } from '../../../../app/lab/past-runs/interrupted.ts'
-import { waitUntilRunsStored } from '../../../../app/lab/past-runs/keep-runs.ts'
-import { loadStoredRuns } from '../../../../app/lab/past-runs/kept-runs.ts'
-import { addToLog, type LabState, useLab, waitForState } from '../../../../app/lab/store.ts'
-import { freeTabs } from '../../../../app/record/cluster-view.ts'
-import { hasDiverged } from '../../../../app/record/past-runs/kept-run.ts'
+import { isActive, takeLock } from '../../../../app/api/base.ts'
+import type { LabActions } from '../../../../app/api/lab.ts'
+import {
+  addToLog,
+  findInterrupted,
+  type LabState,
+  loadStoredRuns,
+  selectRuns,
+  showView,
+  useInterrupted,
+  useLab,
+  waitForState,
+  waitUntilRunsStored,
+} from '../../../../app/api/lab.ts'
+import { freeTabs, hasDiverged } from '../../../../app/api/records.ts'
 import { RunRefused } from '../../../../cluster/index.ts'
 import { messageOf, sleep } from '../../../../engine/index.ts'
 import { keyOf, type PlannedRun, type SweepPlan } from '../../sweep/plan.ts'

@@ -1,7 +1,7 @@
 /* The results that a link to a comparison carries. Table and verdict are computed from them, so a link has no text of its own besides its sweep. */
 
 import { z } from 'zod'
-import { codeOf, valueIn } from '../../../../app/base/link-code.ts'
+import { codeOf, valueIn } from '../../../../app/api/base.ts'
 import { quoteValue } from '../../../../engine/index.ts'
 import type { SweepPlan } from '../../sweep/plan.ts'
 import { runRecordSchema } from '../../sweep/sweep-summary.ts'

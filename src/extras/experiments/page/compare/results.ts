@@ -1,11 +1,8 @@
 /* The runs that the browser has kept, as the rows of a sweep's table. */
 
-import { loadResults } from '../../../../app/lab/past-runs/kept-runs.ts'
-import { useLab } from '../../../../app/lab/store.ts'
-import type { ArchivedRun } from '../../../../app/record/past-runs/archive.ts'
-import { differingFields, namesAmong, runNames } from '../../../../app/record/past-runs/difference.ts'
-import { hasDiverged } from '../../../../app/record/past-runs/kept-run.ts'
-import { runLooks } from '../../../../app/record/past-runs/looks.ts'
+import { loadResults, useLab } from '../../../../app/api/lab.ts'
+import type { ArchivedRun } from '../../../../app/api/records.ts'
+import { differingFields, hasDiverged, namesAmong, runLooks, runNames } from '../../../../app/api/records.ts'
 import { averagedCurve, summarize } from '../../../../cluster/index.ts'
 import { hasClients, type RunConfig, userDataOf } from '../../../../engine/index.ts'
 import { overSeeds } from '../../figures/methods.ts'

@@ -2,12 +2,9 @@
 
 import { z } from 'zod'
 import { create } from 'zustand'
-import { formatBytes } from '../../../../app/base/format.ts'
-import { tabStorage } from '../../../../app/base/storage.ts'
-import { copySettingsToForm, offerUndo, showView } from '../../../../app/lab/page-actions.ts'
-import { addToLog, useLab } from '../../../../app/lab/store.ts'
-import { writeUrl } from '../../../../app/lab/url-state.ts'
-import type { KeptRun } from '../../../../app/record/past-runs/kept-run.ts'
+import { formatBytes, tabStorage } from '../../../../app/api/base.ts'
+import { addToLog, copySettingsToForm, offerUndo, showView, useLab, writeUrl } from '../../../../app/api/lab.ts'
+import type { KeptRun } from '../../../../app/api/records.ts'
 import { decodeText, messageOf } from '../../../../engine/index.ts'
 import { comparisonTexts } from './texts.ts'
 

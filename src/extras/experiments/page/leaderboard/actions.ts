@@ -1,11 +1,9 @@
 /* Saves and checks the record that the dashboard shows. */
 
-import { download } from '../../../../app/base/download.ts'
-import { isActive } from '../../../../app/base/state.ts'
-import type { LabActions } from '../../../../app/lab/action-types.ts'
-import { showView } from '../../../../app/lab/page-actions.ts'
-import { addToLog, useLab } from '../../../../app/lab/store.ts'
-import { connectJobGroup } from '../../../../app/lab/threads/job-thread.ts'
+import { download, isActive } from '../../../../app/api/base.ts'
+import type { LabActions } from '../../../../app/api/lab.ts'
+import { addToLog, showView, useLab } from '../../../../app/api/lab.ts'
+import { connectJobGroup } from '../../../../app/api/threads.ts'
 import { type RunSummary, summarize } from '../../../../cluster/index.ts'
 import { messageOf } from '../../../../engine/index.ts'
 import { outcomeOf, verdictOf } from '../../leaderboard/outcome.ts'

@@ -1,9 +1,8 @@
 /* Which record the dashboard shows above its views. The first visit loads only this; what reads and judges records comes when one is shown. */
 
 import { create } from 'zustand'
-import { leaveFront, revealViews } from '../../../../app/lab/page-actions.ts'
-import type { MetricsStore } from '../../../../app/record/metrics/metrics-store.ts'
-import type { KeptRun } from '../../../../app/record/past-runs/kept-run.ts'
+import { leaveFront, revealViews } from '../../../../app/api/lab.ts'
+import type { KeptRun, MetricsStore } from '../../../../app/api/records.ts'
 import { summarize } from '../../../../cluster/index.ts'
 import { quoteValue } from '../../../../engine/index.ts'
 import type { Finished, Verdict } from '../../leaderboard/outcome.ts'

@@ -1,4 +1,4 @@
-import { formatBytes, formatCount, isolated } from '../../../../app/base/format.ts'
+import { formatBytes, formatCount, isolated } from '../../../../app/api/base.ts'
 import type { Outcome } from '../../leaderboard/outcome.ts'
 
 export const recordTexts = {

@@ -1,14 +1,28 @@
-import { classNamesOf } from '../../../../app/base/datasets.ts'
-import { fileNameOf } from '../../../../app/base/download.ts'
-import { formatBytes, formatCount, formatDuration, formatNumber, formatPercent } from '../../../../app/base/format.ts'
-import { atStep } from '../../../../app/base/texts/labels.ts'
-import { pageTexts } from '../../../../app/base/texts/page.ts'
-import { chartTexts } from '../../../../app/record/charts/texts.ts'
-import { latestByClass } from '../../../../app/record/metrics/latest.ts'
-import type { MetricsStore } from '../../../../app/record/metrics/metrics-store.ts'
-import { settingsOf } from '../../../../app/record/past-runs/difference.ts'
-import { epsilonText, headerOf, type KeptRun, methodOf, moreMetrics, resultText } from '../../../../app/record/past-runs/kept-run.ts'
-import { shardTexts, shardTextsOf } from '../../../../app/record/shard-texts.ts'
+import {
+  atStep,
+  classNamesOf,
+  fileNameOf,
+  formatBytes,
+  formatCount,
+  formatDuration,
+  formatNumber,
+  formatPercent,
+  pageTexts,
+} from '../../../../app/api/base.ts'
+import { chartTexts } from '../../../../app/api/charts.ts'
+import type { MetricsStore } from '../../../../app/api/records.ts'
+import {
+  epsilonText,
+  headerOf,
+  type KeptRun,
+  latestByClass,
+  methodOf,
+  moreMetrics,
+  resultText,
+  settingsOf,
+  shardTexts,
+  shardTextsOf,
+} from '../../../../app/api/records.ts'
 import { computeSpectralGap, metricLines, summarize, testedOn } from '../../../../cluster/index.ts'
 import {
   findPartnerKind,

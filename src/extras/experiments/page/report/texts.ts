@@ -1,5 +1,5 @@
-import { capitalized } from '../../../../app/base/format.ts'
-import { chartTexts } from '../../../../app/record/charts/texts.ts'
+import { capitalized } from '../../../../app/api/base.ts'
+import { chartTexts } from '../../../../app/api/charts.ts'
 import type { Nouns } from '../../../../engine/index.ts'
 /** The report of a run. */
 export const reportTexts = {

@@ -1,7 +1,7 @@
 import { ActionIcon, Tooltip } from '@mantine/core'
 import { CheckIcon, TerminalIcon } from 'lucide-react'
 import { useEffect, useState } from 'react'
-import { CopyButton } from '../../../../app/base/widgets/CopyButton.tsx'
+import { CopyButton } from '../../../../app/api/widgets.ts'
 import { readSettingsResponse } from '../../../../cluster/index.ts'
 import type { RunConfig } from '../../../../engine/index.ts'
 import { commandOf, repetitionOf } from '../../../../library/index.ts'

@@ -1,7 +1,7 @@
 /* The table of a comparison: a row for each combination of settings, with means over its seeds. Its marks are the legend of the plots. */
 
-import { formatBits, formatDuration, formatPercent } from '../../../../app/base/format.ts'
-import { Marker } from '../../../../app/base/widgets/Marker.tsx'
+import { formatBits, formatDuration, formatPercent } from '../../../../app/api/base.ts'
+import { Marker } from '../../../../app/api/widgets.ts'
 import { bitsPerCharacter, isText, meanOf } from '../../../../engine/index.ts'
 import { axisLabelOf } from '../../figures/methods.ts'
 import { settingNames, settingsText } from '../../sweep/table.ts'

@@ -1,4 +1,4 @@
-import { showPage } from '../../../../app/base/widgets/page.tsx'
+import { showPage } from '../../../../app/api/side-page.ts'
 import { SweepApp } from './SweepApp.tsx'
 import { texts } from './texts.ts'
 

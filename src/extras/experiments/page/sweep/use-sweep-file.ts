@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'react'
-import { tabStorage } from '../../../../app/base/storage.ts'
+import { tabStorage } from '../../../../app/api/base.ts'
 import { decodeText, messageOf } from '../../../../engine/index.ts'
 import { FOLLOWED_SWEEP, readSweepSummary, type SweepSummary } from '../../sweep/sweep-summary.ts'
 import { texts } from './texts.ts'

@@ -1,7 +1,6 @@
 import '../../../../app/dashboard/run/form.css'
 import { Button, Checkbox, Slider, Stack, TextInput } from '@mantine/core'
-import { Choice } from '../../../../app/base/widgets/Choice.tsx'
-import { Marker } from '../../../../app/base/widgets/Marker.tsx'
+import { Choice, Marker } from '../../../../app/api/widgets.ts'
 import { adviceIn, type ConfigIssue, readNumber } from '../../../../engine/index.ts'
 import { defaultTexts, type Experiment, type ExperimentText, experimentNote, quadraticMethodIds, quadraticMethods } from '../experiment.ts'
 import type { QuadraticPreset } from '../problem.ts'

@@ -1,5 +1,5 @@
-import { readPageQuery } from '../../../../app/base/page-query.ts'
-import { showPage } from '../../../../app/base/widgets/page.tsx'
+import { readPageQuery } from '../../../../app/api/base.ts'
+import { showPage } from '../../../../app/api/side-page.ts'
 import { Playground } from '../../playground/Playground.tsx'
 import { experimentFields } from '../experiment.ts'
 import { QuadraticApp } from './QuadraticApp.tsx'

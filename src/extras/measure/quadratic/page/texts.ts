@@ -1,4 +1,4 @@
-import { formatNumber } from '../../../../app/base/format.ts'
+import { formatNumber } from '../../../../app/api/base.ts'
 import { type Milestones, milestonesOf } from '../curve.ts'
 import { type Experiment, type QuadraticMethodId, quadraticMethods } from '../experiment.ts'
 import type { QuadraticPreset } from '../problem.ts'

@@ -1,4 +1,4 @@
-import { type Line, PEN, pictureOf, pointsOf } from '../../../../app/base/pen.ts'
+import { type Line, PEN, pictureOf, pointsOf } from '../../../../app/api/base.ts'
 import { backbone, getInputShape, pictureSizes, sleep } from '../../../../engine/index.ts'
 import { openBackbone } from '../../embeddings/embed.ts'
 import { shapeOf } from '../../images/own-images.ts'

@@ -1,4 +1,4 @@
-import { inWords, MAX_CHARACTERS } from '../../../../app/base/words.ts'
+import { inWords, MAX_CHARACTERS } from '../../../../app/api/base.ts'
 import { isTextModel } from '../../../../engine/index.ts'
 import { writingTexts as words } from '../../page/text/texts.ts'
 import { isTableModel } from '../../tables/findings.ts'

@@ -1,6 +1,5 @@
 import { Progress } from '@mantine/core'
-import { requestDataset } from '../../../../app/lab/run/data-sets.ts'
-import { useLab } from '../../../../app/lab/store.ts'
+import { requestDataset, useLab } from '../../../../app/api/lab.ts'
 import { asSentence, backbone } from '../../../../engine/index.ts'
 import { openPhotos, usePhotos } from './embeddings.ts'
 import { teachTexts } from './texts.ts'

@@ -1,7 +1,6 @@
 import { Button, SimpleGrid, Stack } from '@mantine/core'
 import { type KeyboardEvent, type PointerEvent, useRef, useState } from 'react'
-import { type Line, PEN, pictureOf, pointsOf } from '../../../../app/base/pen.ts'
-import { pageTexts } from '../../../../app/base/texts/page.ts'
+import { type Line, PEN, pageTexts, pictureOf, pointsOf } from '../../../../app/api/base.ts'
 import { drawers } from './drawings.ts'
 import { largestPicture } from './own-images.ts'
 import { teachTexts as words } from './texts.ts'

@@ -1,4 +1,4 @@
-import { useLab } from '../../../../app/lab/store.ts'
+import { useLab } from '../../../../app/api/lab.ts'
 import { isTextModel, LabError, type TrainedModel } from '../../../../engine/index.ts'
 import { keyFor } from '../../room/taught-classes.ts'
 import { useDataActions } from '../actions.ts'

@@ -1,4 +1,4 @@
-import { type Line, pictureOf } from '../../../../app/base/pen.ts'
+import { type Line, pictureOf } from '../../../../app/api/base.ts'
 import { randomStream } from '../../../../engine/index.ts'
 import { largestPicture } from './own-images.ts'
 

@@ -1,5 +1,5 @@
-import { isActive } from '../../../../app/base/state.ts'
-import { type LabState, useLab } from '../../../../app/lab/store.ts'
+import { isActive } from '../../../../app/api/base.ts'
+import { type LabState, useLab } from '../../../../app/api/lab.ts'
 import type { About } from '../../../../cluster/index.ts'
 import { backbone } from '../../../../engine/index.ts'
 import { openPhotos, rowOf, rows, usePhotos } from './embeddings.ts'

@@ -1,4 +1,4 @@
-import type { ShownRoom, ShownTab } from '../../../../app/base/state.ts'
+import type { ShownRoom, ShownTab } from '../../../../app/api/base.ts'
 import type { Examples, RunConfig } from '../../../../engine/index.ts'
 import { ownFormatOf } from '../../../../engine/index.ts'
 import { drawingsOf } from './drawings.ts'

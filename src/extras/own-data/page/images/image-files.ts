@@ -1,4 +1,4 @@
-import { addToLog } from '../../../../app/lab/store.ts'
+import { addToLog } from '../../../../app/api/lab.ts'
 import { decodeText, unpackZip } from '../../../../engine/index.ts'
 import { cutOffLine, HEIC_BYTES, isHeic, isOfSystem, type LeftOut, leftOutLines } from '../../images/image-folder.ts'
 import { mayNameClasses, type SideFile } from '../../images/image-labels.ts'

@@ -1,6 +1,5 @@
 import { create } from 'zustand'
-import { removeWithUndo } from '../../../../app/lab/page-actions.ts'
-import { useLab } from '../../../../app/lab/store.ts'
+import { removeWithUndo, useLab } from '../../../../app/api/lab.ts'
 import {
   backbone,
   type Examples,

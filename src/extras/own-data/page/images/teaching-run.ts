@@ -1,4 +1,4 @@
-import type { LabState } from '../../../../app/lab/store.ts'
+import type { LabState } from '../../../../app/api/lab.ts'
 import {
   epochOf,
   loraOf,

@@ -1,10 +1,16 @@
-import { atMostEvery } from '../../../../app/base/at-most-every.ts'
-import { isActive, type ShownRoom, type ShownRun } from '../../../../app/base/state.ts'
-import type { SimulationControls } from '../../../../app/lab/action-types.ts'
-import { leaveFront, showScreen } from '../../../../app/lab/page-actions.ts'
-import { buildShownModel, findDistinctLocalModel, useInsight } from '../../../../app/lab/predictions/insight-store.ts'
-import { addToLog, type LabState, useLab } from '../../../../app/lab/store.ts'
-import { inThread } from '../../../../app/lab/threads/job-thread.ts'
+import { atMostEvery, isActive, type ShownRoom, type ShownRun } from '../../../../app/api/base.ts'
+import type { SimulationControls } from '../../../../app/api/lab.ts'
+import {
+  addToLog,
+  buildShownModel,
+  findDistinctLocalModel,
+  type LabState,
+  leaveFront,
+  showScreen,
+  useInsight,
+  useLab,
+} from '../../../../app/api/lab.ts'
+import { inThread } from '../../../../app/api/threads.ts'
 import { imagesLearned, type RunCoordinator, type Tab } from '../../../../cluster/index.ts'
 import { messageOf, parseRunConfig, type RunConfig, type TrainedModel } from '../../../../engine/index.ts'
 import { DEFAULT_ROOM } from '../../../../p2p/index.ts'

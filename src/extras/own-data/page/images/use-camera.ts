@@ -1,7 +1,6 @@
 import { type RefObject, useEffect, useRef, useState } from 'react'
-import { isAppleMobile } from '../../../../app/base/webgpu-advice.ts'
-import { createInvitation, type Invitation } from '../../../../app/lab/room/invitation.ts'
-import { useLab } from '../../../../app/lab/store.ts'
+import { isAppleMobile } from '../../../../app/api/base.ts'
+import { createInvitation, type Invitation, useLab } from '../../../../app/api/lab.ts'
 import { teachTexts } from './texts.ts'
 
 interface Camera {

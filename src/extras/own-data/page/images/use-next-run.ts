@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'react'
-import { isSteered } from '../../../../app/base/state.ts'
-import { useLab } from '../../../../app/lab/store.ts'
+import { isSteered } from '../../../../app/api/base.ts'
+import { useLab } from '../../../../app/api/lab.ts'
 import { isPretrained, type TrainedModel } from '../../../../engine/index.ts'
 import { useDataActions } from '../actions.ts'
 import { mayUsePhotos, photosSaid } from './embedding.ts'

@@ -1,9 +1,8 @@
 /* What this page has learned from tables, and what it keeps of its own one for a reload. */
 
 import { create } from 'zustand'
-import { isActive } from '../../../../app/base/state.ts'
-import { buildShownModel, useInsight } from '../../../../app/lab/predictions/insight-store.ts'
-import { addToLog, useLab } from '../../../../app/lab/store.ts'
+import { isActive } from '../../../../app/api/base.ts'
+import { addToLog, buildShownModel, useInsight, useLab } from '../../../../app/api/lab.ts'
 import type { Tab } from '../../../../cluster/index.ts'
 import { messageOf, sum } from '../../../../engine/index.ts'
 import { modelRelayOf } from '../../room/model-relay.ts'

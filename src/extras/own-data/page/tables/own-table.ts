@@ -2,9 +2,8 @@
 
 import { proxy } from 'comlink'
 import { create } from 'zustand'
-import { isActive } from '../../../../app/base/state.ts'
-import { changeWithUndo, showScreen } from '../../../../app/lab/page-actions.ts'
-import { useLab } from '../../../../app/lab/store.ts'
+import { isActive } from '../../../../app/api/base.ts'
+import { changeWithUndo, showScreen, useLab } from '../../../../app/api/lab.ts'
 import { byName, type Examples, messageOf, type RunConfig, readLayout } from '../../../../engine/index.ts'
 import { encodeTable } from '../../tables/encode.ts'
 import type { ExampleTable } from '../../tables/examples.ts'

@@ -1,8 +1,7 @@
 /* The tables of the next run, as this page shows them: those of the room's tabs, or the parts of its own one while no other tab brings any. */
 
 import { create } from 'zustand'
-import { showScreen } from '../../../../app/lab/page-actions.ts'
-import { addToLog, useLab } from '../../../../app/lab/store.ts'
+import { addToLog, showScreen, useLab } from '../../../../app/api/lab.ts'
 import { RunRefused, type Tab } from '../../../../cluster/index.ts'
 import {
   MIN_SECURE_AGGREGATION_WORKERS,

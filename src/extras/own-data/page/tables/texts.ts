@@ -1,4 +1,4 @@
-import { formatCount, formatNumber, isolated } from '../../../../app/base/format.ts'
+import { formatCount, formatNumber, isolated } from '../../../../app/api/base.ts'
 import { DEFAULT_EPSILON, MAX_COLUMNS } from '../../../../engine/index.ts'
 import type { Comparison } from '../../tables/alone-and-together.ts'
 import { MIN_OF_CATEGORY } from '../../tables/outline.ts'

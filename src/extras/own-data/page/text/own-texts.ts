@@ -1,5 +1,5 @@
 import { create } from 'zustand'
-import { offerUndo, removeWithUndo } from '../../../../app/lab/page-actions.ts'
+import { offerUndo, removeWithUndo } from '../../../../app/api/lab.ts'
 import { asSentence, type Examples, LabError, named, PASSAGE_BYTES, passagesIn, unpackZip } from '../../../../engine/index.ts'
 import { isOfSystem } from '../../images/image-folder.ts'
 import { formatOf, guessedTextLines, type LeftOutText, leftOutTextLines, openText } from '../../text/text-files.ts'

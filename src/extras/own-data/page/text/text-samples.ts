@@ -1,6 +1,5 @@
-import { isActive } from '../../../../app/base/state.ts'
-import { addText, findDistinctLocalModel, type ShownModels, useInsight } from '../../../../app/lab/predictions/insight-store.ts'
-import { addToLog, useLab } from '../../../../app/lab/store.ts'
+import { isActive } from '../../../../app/api/base.ts'
+import { addText, addToLog, findDistinctLocalModel, type ShownModels, useInsight, useLab } from '../../../../app/api/lab.ts'
 import { trainedIn } from '../../../../cluster/index.ts'
 import { canaryOf, isText, messageOf, type RunConfig } from '../../../../engine/index.ts'
 import { DEFAULT_TEMPERATURE } from '../../text/continue-text.ts'

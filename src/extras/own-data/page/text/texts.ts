@@ -1,4 +1,4 @@
-import { formatCount, isolated } from '../../../../app/base/format.ts'
+import { formatCount, isolated } from '../../../../app/api/base.ts'
 import type { Exposure } from '../../../../engine/index.ts'
 
 /** What models of text write. */

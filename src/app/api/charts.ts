@@ -1,0 +1,11 @@
+/* For extras: the line charts, and the arrows that show how workers disagree. */
+
+export { accuracy } from '../record/charts/accuracy.ts'
+export { linePath } from '../record/charts/drawing/frame.ts'
+export { LineChartCard, loadDrawing } from '../record/charts/drawing/LineChartCard.tsx'
+export type { ChartLine } from '../record/charts/drawing/props.ts'
+export { resetAxes } from '../record/charts/drawing/shared-axis.ts'
+export { type ChartRow, highKey, lowKey } from '../record/charts/rows.ts'
+export { chartTexts } from '../record/charts/texts.ts'
+export { PullArrows, PullFigures } from '../record/pull/Pull.tsx'
+export { type PlanePoint, scaled } from '../record/pull/plane.ts'

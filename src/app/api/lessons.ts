@@ -1,0 +1,21 @@
+/* For extras: lessons as data, and the position in them. */
+
+export { decodeLesson, encodeLesson } from '../lab/lessons/code.ts'
+export { allLessons } from '../lab/lessons/library/index.ts'
+export { findShownPosition, getLessonStep, mayLead, toShownLesson } from '../lab/lessons/position.ts'
+export {
+  type ControlName,
+  controlNames,
+  isAssignment,
+  type Lesson,
+  LessonError,
+  type LessonInput,
+  type LessonPosition,
+  type LessonStep,
+  listQuestions,
+  listTrialConfigs,
+  parseLesson,
+} from '../lab/lessons/schema.ts'
+export { lessonTexts } from '../lab/lessons/texts.ts'
+export { findStepRuns, type Variant } from '../lab/lessons/variants.ts'
+export { chooseTrial, enterStep, openLesson } from '../lab/lessons/visit.ts'

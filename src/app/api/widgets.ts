@@ -1,0 +1,16 @@
+/* For extras: the shared React components and colors. */
+
+export { workerColor } from '../base/theme.ts'
+export { AddressProblems } from '../base/widgets/AddressProblems.tsx'
+export { Card } from '../base/widgets/Card.tsx'
+export { Choice } from '../base/widgets/Choice.tsx'
+export { ClassName } from '../base/widgets/ClassName.tsx'
+export { CopyButton } from '../base/widgets/CopyButton.tsx'
+export { Dialog } from '../base/widgets/Dialog.tsx'
+export { Door } from '../base/widgets/Door.tsx'
+export { HelpMark } from '../base/widgets/HelpMark.tsx'
+export { LazySelect } from '../base/widgets/LazySelect.tsx'
+export { Marker, Marks } from '../base/widgets/Marker.tsx'
+export { Part } from '../base/widgets/Part.tsx'
+export { Picture } from '../base/widgets/Picture.tsx'
+export { typedKey } from '../base/widgets/typed-key.ts'
