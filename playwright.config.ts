@@ -11,7 +11,8 @@ export default defineConfig({
   fullyParallel: true,
   forbidOnly: Boolean(process.env.CI),
   timeout: 10 * 60_000,
-  // Opening a page takes a second, but ten times as long or more on a machine that is busy with others.
+  // Opening a page takes a second, but ten times as long or more on a machine that is busy with
+  // others.
   expect: { timeout: 60_000 },
   reporter: 'list',
   use: {
@@ -23,11 +24,13 @@ export default defineConfig({
         ...chromiumFlags,
         // Another name of this computer, as other devices have.
         '--host-resolver-rules=MAP lab.test 127.0.0.1',
-        // A camera that shows a green picture that moves. Only tests with the permission can use it.
+        // A camera that shows a green picture that moves. Only tests with the permission can use
+        // it.
         '--use-fake-device-for-media-stream',
       ],
     },
-    // Animations take the CPU from the tabs that train. newcomer.spec.ts and pull.spec.ts have them.
+    // Animations take the CPU from the tabs that train. newcomer.spec.ts and pull.spec.ts have
+    // them.
     contextOptions: { reducedMotion: 'reduce' },
     screenshot: 'only-on-failure',
     trace: 'off',

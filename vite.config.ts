@@ -34,7 +34,11 @@ export default defineConfig({
   worker: {
     format: 'es',
     plugins: () => [unsharedEntries(), zodWithoutEval()],
-    rolldownOptions: { checks, treeshake, output: { codeSplitting: { groups: [sharedInWorkers] } } },
+    rolldownOptions: {
+      checks,
+      treeshake,
+      output: { codeSplitting: { groups: [sharedInWorkers] } },
+    },
   },
   build: {
     target: 'es2023',

@@ -7,18 +7,33 @@ import { chromiumFlags, findChromium } from './setup/chromium.mjs'
 import { canWrite } from './setup/index.mjs'
 import { placeFor } from './setup/places.mjs'
 
-const reactPackages = ['react', 'react/jsx-dev-runtime', 'react-dom/client', 'react-error-boundary', 'zustand', 'zustand/react/shallow']
+const reactPackages = [
+  'react',
+  'react/jsx-dev-runtime',
+  'react-dom/client',
+  'react-error-boundary',
+  'zustand',
+  'zustand/react/shallow',
+]
 const seedProperties = 'scripts/test/seed-properties.mjs'
 const isLongFile = (file: string) => /^\/\/ @module-tag long$/m.test(readFileSync(file, 'utf8'))
 /** Vitest would load these files only to find that `npm test` wants none of their tests. */
-const leftOut = process.env.TABSWARM_TEST_LENGTH === 'short' ? globSync('{src,scripts}/**/*.test.*{s,sx}').filter(isLongFile) : []
+const leftOut =
+  process.env.TABSWARM_TEST_LENGTH === 'short'
+    ? globSync('{src,scripts}/**/*.test.*{s,sx}').filter(isLongFile)
+    : []
 const usualCache = 'node_modules/.vite'
-/** The longest tests take seconds, but a hundred times as long on a machine that is busy with others. */
+/**
+ * The longest tests take seconds, but a hundred times as long on a machine that is busy with
+ * others.
+ */
 const TEST_TIMEOUT_MS = 600_000
 /** Lavapipe takes seconds to compile each kernel. */
 const DRIVER_TEST_TIMEOUT_MS = 900_000
 
-/** The WebGPU engine's browser tests, but in Node on a Vulkan driver of `npm run test:gpu-drivers`. */
+/**
+ * The WebGPU engine's browser tests, but in Node on a Vulkan driver of `npm run test:gpu-drivers`.
+ */
 const onGpuDriver = {
   extends: true as const,
   test: {
@@ -73,12 +88,22 @@ export default defineConfig({
             enabled: true,
             headless: true,
             screenshotFailures: false,
-            provider: playwright({ launchOptions: { executablePath: findChromium() ?? undefined, args: chromiumFlags } }),
+            provider: playwright({
+              launchOptions: { executablePath: findChromium() ?? undefined, args: chromiumFlags },
+            }),
             instances: [{ browser: 'chromium' }],
           },
         },
         optimizeDeps: {
-          include: [...workerPackages, '@noble/hashes/hmac.js', 'zod', 'fast-check', 'peerjs', 'file-selector', ...reactPackages],
+          include: [
+            ...workerPackages,
+            '@noble/hashes/hmac.js',
+            'zod',
+            'fast-check',
+            'peerjs',
+            'file-selector',
+            ...reactPackages,
+          ],
         },
       },
     ],

@@ -2,13 +2,21 @@ import type { Locator, Page } from '@playwright/test'
 import { expectPrintable, violations } from './axe.ts'
 import { expect, quickRun, test } from './lab-fixture.ts'
 
-/** Checks that contrast themes, which replace all backgrounds, show which of several buttons is chosen. */
+/**
+ * Checks that contrast themes, which replace all backgrounds, show which of several buttons is
+ * chosen.
+ */
 async function expectChoicesInForcedColors(page: Page): Promise<void> {
   await page.emulateMedia({ forcedColors: 'active' })
   const backgrounds = (locator: Locator) =>
-    locator.evaluateAll((elements) => elements.map((element) => getComputedStyle(element).backgroundColor))
+    locator.evaluateAll((elements) =>
+      elements.map((element) => getComputedStyle(element).backgroundColor),
+    )
   for (const [chosen, other] of [
-    [page.locator('.choice label:has(:checked)'), page.locator('.choice label:not(:has(:checked))')],
+    [
+      page.locator('.choice label:has(:checked)'),
+      page.locator('.choice label:not(:has(:checked))'),
+    ],
     [page.getByRole('tab', { selected: true }), page.getByRole('tab', { selected: false })],
   ]) {
     const others = await backgrounds(other)
@@ -18,12 +26,20 @@ async function expectChoicesInForcedColors(page: Page): Promise<void> {
   await page.emulateMedia({ forcedColors: 'none' })
 }
 
-/** Types a new name of a class with an input method, whose Enter confirms the signs and must not yet rename the class. */
+/**
+ * Types a new name of a class with an input method, whose Enter confirms the signs and must not yet
+ * rename the class.
+ */
 async function expectNameFromInputMethod(page: Page, before: string, after: string): Promise<void> {
   await page.getByRole('textbox', { name: `Name of class ${before}` }).selectText()
   const browser = await page.context().newCDPSession(page)
-  await browser.send('Input.imeSetComposition', { text: after, selectionStart: after.length, selectionEnd: after.length })
-  // An input method gets the key first. The page only sees that one was pressed, with the key code 229.
+  await browser.send('Input.imeSetComposition', {
+    text: after,
+    selectionStart: after.length,
+    selectionEnd: after.length,
+  })
+  // An input method gets the key first. The page only sees that one was pressed, with the key code
+  // 229.
   await page.keyboard.press('Enter')
   await page.keyboard.press('Escape')
   await expect(page.getByRole('textbox', { name: `Name of class ${before}` })).toBeFocused()
@@ -37,7 +53,8 @@ test('axe finds nothing serious on the dashboard: before a run, in every view, i
 }) => {
   const [tab] = await openTabs(1)
   const { page } = tab
-  const expectNothingSerious = async (what: string, part?: string) => expect.soft(await violations(page, part), what).toEqual([])
+  const expectNothingSerious = async (what: string, part?: string) =>
+    expect.soft(await violations(page, part), what).toEqual([])
   await expectNothingSerious('before a run')
   await tab.start({ ...quickRun, workers: 3, steps: 10, evaluateEvery: 5 }, { simulated: true })
   await tab.waitForPhase('finished')
@@ -61,7 +78,9 @@ test('axe finds nothing serious on the dashboard: before a run, in every view, i
   await expectNothingSerious('list of algorithms', '[role=listbox]')
   await page.keyboard.press('Escape')
   await page.getByRole('button', { name: 'Bring your own texts' }).click()
-  await page.getByLabel('Text files of your own').setInputFiles({ name: 'a.txt', mimeType: 'text/plain', buffer: Buffer.from('A text') })
+  await page
+    .getByLabel('Text files of your own')
+    .setInputFiles({ name: 'a.txt', mimeType: 'text/plain', buffer: Buffer.from('A text') })
   await expect(page.getByRole('button', { name: 'Remove a.txt' })).toBeVisible()
   await expectNothingSerious('own texts', '[role=tabpanel]')
 
@@ -83,7 +102,10 @@ test('axe finds nothing serious on the dashboard: before a run, in every view, i
     await expectNothingSerious(`phone: ${area}`)
   }
   await page.getByRole('navigation').getByRole('button', { name: 'Run' }).click()
-  await page.getByRole('region', { name: 'Lesson', exact: true }).getByRole('button', { name: 'Leave lesson' }).click()
+  await page
+    .getByRole('region', { name: 'Lesson', exact: true })
+    .getByRole('button', { name: 'Leave lesson' })
+    .click()
   await page.getByRole('button', { name: 'Bring your own pictures' }).click()
   await page.getByRole('button', { name: 'Cat · Dog' }).click()
   await expect(page.getByRole('textbox', { name: 'Name of class Dog' })).toBeVisible()
@@ -91,7 +113,10 @@ test('axe finds nothing serious on the dashboard: before a run, in every view, i
   await expectNameFromInputMethod(page, 'Dog', '山田')
 })
 
-test('axe finds nothing serious on the page that verifies reference cases', async ({ page, server }) => {
+test('axe finds nothing serious on the page that verifies reference cases', async ({
+  page,
+  server,
+}) => {
   await page.goto(new URL('verify.html', server.url).href)
   await page.waitForLoadState('networkidle')
   expect(await violations(page)).toEqual([])

@@ -6,7 +6,8 @@ import { expect, test } from './lab-fixture.ts'
 const run =
   '--dataset cifar10 --partition dirichlet --alpha 0.5 --model cnn-tiny --topology ring --algorithm d-sum --local-steps 1 --batch-size 16 --learning-rate 0.02 --backend simd'
 const inTabs = '--workers 8 --train-images 800 --test-images 200 --steps 6 --evaluate-every 3'
-const learning = '--workers 3 --train-images 10000 --test-images 1000 --steps 150 --evaluate-every 0'
+const learning =
+  '--workers 3 --train-images 10000 --test-images 1000 --steps 150 --evaluate-every 0'
 
 test('eight tabs of one browser train on real CIFAR-10, and the simulation gives the same parameters to the last bit @slow', async () => {
   test.skip(!hasCifar, 'CIFAR-10 is neither prepared nor at hand')
@@ -38,7 +39,14 @@ test('three workers learn real CIFAR-10', async () => {
 
 /** Runs a command with --json, and resolves with the summary on its last line. */
 async function lab(command: 'run' | 'simulate', flags: string, out: string): Promise<RunSummary> {
-  const { code, output, errors } = await runLab(command, ...run.split(' '), ...flags.split(' '), '--json', '--out', out)
+  const { code, output, errors } = await runLab(
+    command,
+    ...run.split(' '),
+    ...flags.split(' '),
+    '--json',
+    '--out',
+    out,
+  )
   expect(code, errors).toBe(0)
   return JSON.parse(output.trimEnd().split('\n').at(-1) ?? '')
 }

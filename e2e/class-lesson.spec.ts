@@ -6,7 +6,9 @@ async function tryToTakeOver(pupil: Tab): Promise<void> {
   await page.bringToFront()
   await page.getByRole('button', { name: 'Leave lesson' }).click()
   await expect(page.getByRole('banner').getByRole('button', { name: 'Start' })).toBeDisabled()
-  await expect(page.getByRole('button', { name: /^Bring your own|^Write together|misbehave$/ })).toHaveCount(0)
+  await expect(
+    page.getByRole('button', { name: /^Bring your own|^Write together|misbehave$/ }),
+  ).toHaveCount(0)
   await expect(page.getByRole('button', { name: 'Back to the lesson' })).toBeVisible()
   const name = page.getByRole('textbox', { name: 'Name of this tab' })
   await page.getByRole('button', { name: 'Details' }).click()
@@ -27,27 +29,38 @@ test('a teacher leads a whole class through a lesson: everybody sees the text, t
   test.setTimeout(240_000)
   const tabs = await openTabs(10, '', 3)
   const [teacher, pupil, third] = tabs
-  const lessonOf = (tab: typeof teacher) => tab.page.getByRole('region', { name: 'Lesson', exact: true })
+  const lessonOf = (tab: typeof teacher) =>
+    tab.page.getByRole('region', { name: 'Lesson', exact: true })
   await teacher.page.getByRole('button', { name: 'Lessons' }).click()
   await teacher.page.getByRole('menuitem', { name: /What non-IID data does/ }).click()
   await lessonOf(teacher).getByRole('button', { name: 'Show this lesson in every tab' }).click()
   await expect(lessonOf(teacher)).toContainText('All 10 tabs show this lesson')
   await expect(lessonOf(pupil).getByRole('heading', { level: 3 })).toHaveText(/Nearly even shards/)
-  await expect(lessonOf(pupil).getByRole('button', { name: /Start|Next/ }), 'the teacher leads').toHaveCount(0)
+  await expect(
+    lessonOf(pupil).getByRole('button', { name: /Start|Next/ }),
+    'the teacher leads',
+  ).toHaveCount(0)
   await expect(pupil.page.getByRole('banner').getByRole('button', { name: 'Start' })).toBeDisabled()
 
   await lessonOf(teacher).getByRole('button', { name: 'Next' }).click()
   await lessonOf(teacher)
     .getByRole('button', { name: /α = 0.1/ })
     .click()
-  await expect(lessonOf(pupil).getByRole('heading', { level: 3 })).toHaveText(/Make the data non-IID/)
-  await expect(lessonOf(pupil).getByRole('button', { name: /α = 0.1/ })).toHaveAttribute('aria-pressed', 'true')
+  await expect(lessonOf(pupil).getByRole('heading', { level: 3 })).toHaveText(
+    /Make the data non-IID/,
+  )
+  await expect(lessonOf(pupil).getByRole('button', { name: /α = 0.1/ })).toHaveAttribute(
+    'aria-pressed',
+    'true',
+  )
   await tryToTakeOver(pupil)
   await expect(lessonOf(third)).toBeVisible()
   // Eight steps show everything that this test is about.
   await teacher.page.getByRole('button', { name: 'Show all controls' }).click()
   await teacher.page.getByRole('textbox', { name: 'Steps per worker' }).fill('8')
-  await pupil.showsNextRun(() => lessonOf(teacher).getByRole('button', { name: 'Start this run' }).click())
+  await pupil.showsNextRun(() =>
+    lessonOf(teacher).getByRole('button', { name: 'Start this run' }).click(),
+  )
   await pupil.waitForPhase('finished')
   expect((await pupil.state()).run).toMatchObject({ simulated: false, workers: 10 })
   const own = pupil.page.getByRole('region', { name: 'Your part: tab 1 2' }).getByRole('table')
@@ -57,5 +70,8 @@ test('a teacher leads a whole class through a lesson: everybody sees the text, t
   await lessonOf(teacher).getByRole('button', { name: 'Stop showing it' }).click()
   await expect(lessonOf(third)).toHaveCount(0)
   await expect(lessonOf(teacher)).toBeVisible()
-  await expect(third.page.getByRole('banner').getByRole('button', { name: 'Start' }), 'the lock ends with the lesson').toBeEnabled()
+  await expect(
+    third.page.getByRole('banner').getByRole('button', { name: 'Start' }),
+    'the lock ends with the lesson',
+  ).toBeEnabled()
 })

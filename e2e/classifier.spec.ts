@@ -36,19 +36,34 @@ test('the page that people take along gives the answers of the lab, from a disk,
   page.on('pageerror', (error) => problems.push(error.message))
   await context.setOffline(true)
 
-  /** Opens a page with a model of these classes, and gives it the picture. @returns the bars, and the lab's answers from the likeliest to the least likely */
+  /**
+   * Opens a page with a model of these classes, and gives it the picture.
+   * @returns the bars, and the lab's answers from the likeliest to the least likely
+   */
   const tryWith = async (classNames: string[]) => {
-    const model = buildModel('fast-bn', { ...shapes10.manifest, classes: classNames.length }, { whitening: true })
+    const model = buildModel(
+      'fast-bn',
+      { ...shapes10.manifest, classes: classNames.length },
+      { whitening: true },
+    )
     const state = initialState(model).map((value, i) => value || Math.sin(i))
     const weights = Float32Array.from([...initialParameters(model, 1), ...state])
-    const trained = trainedIn({ dataset: 'own', model: 'fast-bn', whitening: true, classNames, pictureSize: 32 }, weights)
+    const trained = trainedIn(
+      { dataset: 'own', model: 'fast-bn', whitening: true, classNames, pictureSize: 32 },
+      weights,
+    )
     const file = info.outputPath(`${classNames.length}.html`)
     await writeFile(file, writePage(await readFile('dist/classifier.html', 'utf8'), trained))
     await page.goto(pathToFileURL(file).href)
     await page.getByRole('button', { name: 'Use the camera' }).click()
     await expect(page.getByRole('status')).toContainText('There is no camera here')
-    await page.getByLabel('Choose a picture').setInputFiles({ name: 'shape.png', mimeType: 'image/png', buffer: picture })
-    const answers = Array.from(await classify(trained, images), (probability, i) => [classNames[i], probability] as const)
+    await page
+      .getByLabel('Choose a picture')
+      .setInputFiles({ name: 'shape.png', mimeType: 'image/png', buffer: picture })
+    const answers = Array.from(
+      await classify(trained, images),
+      (probability, i) => [classNames[i], probability] as const,
+    )
     const likeliest = answers.toSorted(([, a], [, b]) => b - a)
     await expect(page.getByRole('status')).toContainText(`This looks like ${likeliest[0][0]}`)
     const bars = await page
@@ -66,17 +81,28 @@ test('the page that people take along gives the answers of the lab, from a disk,
   const paper = page.getByRole('img', { name: 'Paper to draw on' })
   await paper.click()
   const dot = await classify(many.trained, pictureOf([[[0.5, 0.5]]], 32))
-  await expect(page.getByRole('status')).toContainText(`This looks like thing ${dot.indexOf(Math.max(...dot))}`)
-  const [first] = await page.getByRole('progressbar').evaluateAll((all) => all.map((bar) => (bar as HTMLProgressElement).value))
+  await expect(page.getByRole('status')).toContainText(
+    `This looks like thing ${dot.indexOf(Math.max(...dot))}`,
+  )
+  const [first] = await page
+    .getByRole('progressbar')
+    .evaluateAll((all) => all.map((bar) => (bar as HTMLProgressElement).value))
   expect(first, 'a dot in the middle, as the lab draws it').toBeCloseTo(Math.max(...dot), 3)
   expect(problems).toEqual([])
 })
 
-test('the same page with a model of text writes what the lab would write, until it is stopped', async ({ page, context }, info) => {
-  // The model has learned nothing, so it writes babble. That shows as well that the page computes like the lab.
+test('the same page with a model of text writes what the lab would write, until it is stopped', async ({
+  page,
+  context,
+}, info) => {
+  // The model has learned nothing, so it writes babble. That shows as well that the page computes
+  // like the lab.
   const trained = trainedIn(
     { dataset: 'speeches', model: 'gpt-tiny', classNames: [], pictureSize: 32 },
-    initialParameters(buildModel('gpt-tiny', { ...speeches, classes: speeches.classNames.length }), 1),
+    initialParameters(
+      buildModel('gpt-tiny', { ...speeches, classes: speeches.classNames.length }),
+      1,
+    ),
   )
   const file = info.outputPath('speeches.html')
   const template = await readFile('dist/classifier.html', 'utf8')
@@ -103,31 +129,49 @@ test('the same page with a model of text writes what the lab would write, until 
   await expect(page.getByRole('status')).toHaveText(/^The model has written [\d,]+ characters\.$/)
   const written = await text.inputValue()
   // The page shows characters that nobody can see as U+FFFD.
-  expect(written.slice(0, 68)).toBe(`We must ${expected.replace(/[^\P{C}\n]/gu, '\u{FFFD}')}`.slice(0, 68))
+  expect(written.slice(0, 68)).toBe(
+    `We must ${expected.replace(/[^\P{C}\n]/gu, '\u{FFFD}')}`.slice(0, 68),
+  )
   await page.getByRole('button', { name: 'Go on' }).click()
   await expect.poll(() => text.inputValue()).not.toBe(written)
   expect(await text.inputValue()).toContain(written)
   expect(problems).toEqual([])
 })
 
-test('the same page with the model of a table has a form, which gives the answers of the lab', async ({ page, context }, info) => {
+test('the same page with the model of a table has a form, which gives the answers of the lab', async ({
+  page,
+  context,
+}, info) => {
   const strange = '</script><img src=x>'
-  const csv = (await (await exampleTables[0].file()).text()).replace('smoker', strange).replaceAll(',heart,', ',<b>heart,')
+  const csv = (await (await exampleTables[0].file()).text())
+    .replace('smoker', strange)
+    .replaceAll(',heart,', ',<b>heart,')
   const table = await readTable(new Blob([csv]), 'hospitals')
-  const typed = await readTable(new Blob(['age,creatinine,diagnosis,admitted\n81,1.75,<b>heart,2024-03-01']), 'typed')
+  const typed = await readTable(
+    new Blob(['age,creatinine,diagnosis,admitted\n81,1.75,<b>heart,2024-03-01']),
+    'typed',
+  )
   const problems: string[] = []
   page.on('pageerror', (error) => problems.push(error.message))
   page.on('request', (request) =>
-    request.url().startsWith('file:') && request.isNavigationRequest() ? null : problems.push(request.url()),
+    request.url().startsWith('file:') && request.isNavigationRequest()
+      ? null
+      : problems.push(request.url()),
   )
   await context.setOffline(true)
   const status = page.getByRole('status')
 
-  /** Opens a page with a model that has learned nothing, and fills in the row. @returns the lab's answer */
+  /**
+   * Opens a page with a model that has learned nothing, and fills in the row.
+   * @returns the lab's answer
+   */
   const tryWith = async (label: string) => {
     const { layout } = agreeHere([table], { label, ignored: ['hospital'] })
     const config = parseRunConfig(tableRecipe(layout, 1))
-    const trained = trainedIn(config, initialParameters(buildTrainedModel({ ...config, ...imagesOf(config) }), 1)) as TableModel
+    const trained = trainedIn(
+      config,
+      initialParameters(buildTrainedModel({ ...config, ...imagesOf(config) }), 1),
+    ) as TableModel
     const file = info.outputPath(`${label}.html`)
     await writeFile(file, writePage(await readFile('dist/classifier.html', 'utf8'), trained))
     await page.goto(pathToFileURL(file).href)
@@ -144,12 +188,16 @@ test('the same page with the model of a table has a form, which gives the answer
   }
 
   const { layout, answer } = await tryWith('days in hospital')
-  await expect(status).toHaveText(`About ${'number' in answer && roundedFor(answer.number, layout)}`)
+  await expect(status).toHaveText(
+    `About ${'number' in answer && roundedFor(answer.number, layout)}`,
+  )
   await expect(page.getByRole('progressbar')).toHaveCount(0)
 
   await page.setViewportSize({ width: 390, height: 700 })
   const ofClass = await tryWith('readmitted')
-  const probabilities = await page.getByRole('progressbar').evaluateAll((all) => all.map((bar) => (bar as HTMLProgressElement).value))
+  const probabilities = await page
+    .getByRole('progressbar')
+    .evaluateAll((all) => all.map((bar) => (bar as HTMLProgressElement).value))
   expect({ probabilities }).toEqual(ofClass.answer)
   await expect(page.getByLabel(strange)).toBeVisible()
 

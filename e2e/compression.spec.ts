@@ -3,7 +3,15 @@ import { expect, quickRun, test } from './lab-fixture.ts'
 
 const compressed: RunConfigInput = {
   ...quickRun,
-  ...{ model: 'fast-bn', backend: 'simd', workers: 3, steps: 4, batchSize: 2, testImages: 12, calibrationImages: 12 },
+  ...{
+    model: 'fast-bn',
+    backend: 'simd',
+    workers: 3,
+    steps: 4,
+    batchSize: 2,
+    testImages: 12,
+    calibrationImages: 12,
+  },
   compressUpdates: true,
   compressor: { id: 'chunk-top-k', ratio: 0.05 },
 }
@@ -16,18 +24,36 @@ test('tabs with compressed updates and a calibration end as the simulation does,
     await tab.showsNextRun(() => tab.start({ ...compressed, ...config }, { simulated }))
     await tab.waitForPhase('finished')
     const summary = await tab.summary()
-    return { hash: summary?.parametersSha256, accuracy: summary?.accuracy, payload: summary?.sentBytes.payload }
+    return {
+      hash: summary?.parametersSha256,
+      accuracy: summary?.accuracy,
+      payload: summary?.sentBytes.payload,
+    }
   }
   for (const config of [
-    { algorithm: { id: 'd-muon' }, steps: 2, freezeBatchNorm: 0.5, valueBits: 1, aggregation: 'server', compressDownlink: true },
-    { algorithm: { id: 'diloco', localSteps: 2 }, valueBits: 1, aggregation: 'server', compressDownlink: true },
+    {
+      algorithm: { id: 'd-muon' },
+      steps: 2,
+      freezeBatchNorm: 0.5,
+      valueBits: 1,
+      aggregation: 'server',
+      compressDownlink: true,
+    },
+    {
+      algorithm: { id: 'diloco', localSteps: 2 },
+      valueBits: 1,
+      aggregation: 'server',
+      compressDownlink: true,
+    },
     { algorithm: { id: 'qg-dsum', localSteps: 2 }, valueBits: 2 },
   ] as RunConfigInput[]) {
     const inTabs = await ended(config, false)
     // A single dense model has 2 MB.
     expect(inTabs.payload).toBeLessThan(400_000)
     const uncounted = async () =>
-      (await tab.links()).map(({ sent, measured }) => (measured?.sent ?? 0) - sent.payload - sent.framing - sent.control)
+      (await tab.links()).map(
+        ({ sent, measured }) => (measured?.sent ?? 0) - sent.payload - sent.framing - sent.control,
+      )
     await expect.poll(uncounted).toEqual([0, 0])
     expect(await ended(config, true)).toEqual(inTabs)
   }

@@ -4,14 +4,22 @@ import { expect, Tab, test } from './lab-fixture.ts'
 
 const question = 'Why can’t we connect?'
 
-/** Runs in a page. Keeps both sides from learning each other's address, which has the same effect as a firewall between them. */
+/**
+ * Runs in a page. Keeps both sides from learning each other's address, which has the same effect as
+ * a firewall between them.
+ */
 function loseAddresses(): void {
   RTCPeerConnection.prototype.addIceCandidate = async () => {}
   Object.defineProperty(RTCPeerConnection.prototype, 'onicecandidate', { set() {} })
 }
 
 const cutOff = [
-  { what: 'one that no packet gets to', inPage: loseAddresses, flags: [], says: 'The networks keep these devices apart.' },
+  {
+    what: 'one that no packet gets to',
+    inPage: loseAddresses,
+    flags: [],
+    says: 'The networks keep these devices apart.',
+  },
   {
     what: 'one that hides its addresses',
     inPage: () => {},
@@ -21,11 +29,17 @@ const cutOff = [
   },
 ]
 
-test('browsers that are cut off from the room are told what would help', async ({ openTabs, server }) => {
+test('browsers that are cut off from the room are told what would help', async ({
+  openTabs,
+  server,
+}) => {
   await openTabs(1, '', 0)
   await Promise.all(
     cutOff.map(async ({ what, inPage, flags, says }) => {
-      const browser = await chromium.launch({ executablePath: findChromium() ?? undefined, args: [...chromiumFlags, ...flags] })
+      const browser = await chromium.launch({
+        executablePath: findChromium() ?? undefined,
+        args: [...chromiumFlags, ...flags],
+      })
       try {
         const { page } = new Tab(await browser.newPage())
         await page.addInitScript(inPage)

@@ -21,12 +21,18 @@ async function countClicks(page: Page): Promise<() => Promise<number>> {
 
 async function shared(page: Page, item: RegExp): Promise<string> {
   await button(page, 'Share').press('Enter')
-  const [download] = await Promise.all([page.waitForEvent('download'), page.getByRole('menuitem', { name: item }).press('Enter')])
+  const [download] = await Promise.all([
+    page.waitForEvent('download'),
+    page.getByRole('menuitem', { name: item }).press('Enter'),
+  ])
   await expect(page.getByRole('menu')).toHaveCount(0)
   return download.path()
 }
 
-test('one click leads from the first screen with two tabs to ResNet20 on CIFAR-10', async ({ browser, server }) => {
+test('one click leads from the first screen with two tabs to ResNet20 on CIFAR-10', async ({
+  browser,
+  server,
+}) => {
   test.skip(!hasCifar, 'CIFAR-10 is neither prepared nor at hand')
   expect((await runLab('datasets', 'cifar10')).code).toBe(0)
   const context = await browser.newContext()
@@ -43,11 +49,21 @@ test('one click leads from the first screen with two tabs to ResNet20 on CIFAR-1
   expect(await clicks()).toBe(1)
   expect(await tabs[0].summary()).toMatchObject({
     simulated: false,
-    config: { dataset: 'cifar10', model: 'resnet20-bn', workers: 2, alpha: 0.1, compressUpdates: true },
+    config: {
+      dataset: 'cifar10',
+      model: 'resnet20-bn',
+      workers: 2,
+      alpha: 0.1,
+      compressUpdates: true,
+    },
   })
   await expect(tabs[0].page.getByRole('banner')).toContainText(/about .* left/)
-  const early = (await tabs[0].metrics()).filter((event) => 'step' in event && event.step <= 2 && event.rank === 0)
-  expect(early.map(({ type }) => type).join(' ')).toBe('evaluation step sketch step sketch evaluation')
+  const early = (await tabs[0].metrics()).filter(
+    (event) => 'step' in event && event.step <= 2 && event.rank === 0,
+  )
+  expect(early.map(({ type }) => type).join(' ')).toBe(
+    'evaluation step sketch step sketch evaluation',
+  )
   await expect(page.getByRole('slider', { name: /^Test accuracy/ })).toBeVisible()
   await expect(page.locator('.pull > svg .pull-direction')).toHaveCount(2)
   await expect(page.getByText('This graph is complete')).toBeVisible()
@@ -59,12 +75,25 @@ test('one click leads from the first screen with two tabs to ResNet20 on CIFAR-1
   await context.close()
 })
 
-test('the start page waits for CIFAR-10, asks before it trains anything else, and can try again', async ({ browser, server }) => {
+test('the start page waits for CIFAR-10, asks before it trains anything else, and can try again', async ({
+  browser,
+  server,
+}) => {
   const tab = new Tab(await browser.newPage())
   const { page } = tab
   let state = 'preparing'
   await page.route('**/api/datasets', (route) =>
-    route.fulfill({ json: { cifar10: { title: 'CIFAR-10', state, fraction: 0.4, message: 'no network', canRequest: true } } }),
+    route.fulfill({
+      json: {
+        cifar10: {
+          title: 'CIFAR-10',
+          state,
+          fraction: 0.4,
+          message: 'no network',
+          canRequest: true,
+        },
+      },
+    }),
   )
   await page.route('**/api/datasets/cifar10', (route) => {
     state = 'preparing'
@@ -77,7 +106,9 @@ test('the start page waits for CIFAR-10, asks before it trains anything else, an
   await button(page, 'Train 4 workers here').press('Enter')
   await expect(button(page, 'Waiting for the data. Cancel')).toBeFocused()
   state = 'unavailable'
-  await expect(page.getByRole('alert')).toContainText('CIFAR-10 did not arrive, so nothing was started')
+  await expect(page.getByRole('alert')).toContainText(
+    'CIFAR-10 did not arrive, so nothing was started',
+  )
   await page.getByText('how to bring a copy').click()
   await expect(page.getByRole('link', { name: 'cifar-10-binary.tar.gz' })).toBeVisible()
   expect(await violations(page)).toEqual([])
@@ -89,11 +120,18 @@ test('the start page waits for CIFAR-10, asks before it trains anything else, an
   await button(page, 'Train 4 workers here').click()
   await expect
     .poll(async () => (await tab.summary())?.config)
-    .toMatchObject({ dataset: 'shapes10', model: 'resnet20-bn', steps: 48, algorithm: { id: 'gt-dsum' } })
+    .toMatchObject({
+      dataset: 'shapes10',
+      model: 'resnet20-bn',
+      steps: 48,
+      algorithm: { id: 'gt-dsum' },
+    })
   await page.close()
 })
 
-test('a finished run shows its accuracy, and one click trains a control in the same tabs beside its curve', async ({ openTabs }) => {
+test('a finished run shows its accuracy, and one click trains a control in the same tabs beside its curve', async ({
+  openTabs,
+}) => {
   const [tab] = await openTabs(2, '?recipe=demo&model=cnn-tiny&steps=3&ownModelTests=50&v=8', 1)
   const { page } = tab
   const train = async (name: string) => {
@@ -102,11 +140,22 @@ test('a finished run shows its accuracy, and one click trains a control in the s
     return tab.summary()
   }
   const first = await train('Start')
-  await expect(page.locator('.outcome-accuracy strong')).toHaveText(`${(100 * Number(first?.accuracy?.averaged)).toFixed(1)} %`)
-  await expect(page.getByRole('img', { name: /% of them right/ }), 'five images of a class are too few').toHaveCount(0)
+  await expect(page.locator('.outcome-accuracy strong')).toHaveText(
+    `${(100 * Number(first?.accuracy?.averaged)).toFixed(1)} %`,
+  )
+  await expect(
+    page.getByRole('img', { name: /% of them right/ }),
+    'five images of a class are too few',
+  ).toHaveCount(0)
   await expect(button(page, 'The full run')).toBeVisible()
-  expect(await train('The same without tracking')).toMatchObject({ simulated: false, config: { steps: 3, algorithm: { id: 'd-psgd' } } })
-  expect(await train('The same on IID shards')).toMatchObject({ simulated: false, config: { steps: 3, partition: 'iid' } })
+  expect(await train('The same without tracking')).toMatchObject({
+    simulated: false,
+    config: { steps: 3, algorithm: { id: 'd-psgd' } },
+  })
+  expect(await train('The same on IID shards')).toMatchObject({
+    simulated: false,
+    config: { steps: 3, partition: 'iid' },
+  })
   await expect(page.locator('.earlier-runs li')).toHaveCount(2)
 })
 
@@ -116,14 +165,29 @@ test('a page whose scripts are not found says what to do', async ({ page, server
   await expect(page.getByText(/add a slash to the path/)).toBeVisible()
 })
 
-test('the main settings and the main view are in sight; plots share zoom and cursor, and fill the window', async ({ openTabs }) => {
+test('the main settings and the main view are in sight; plots share zoom and cursor, and fill the window', async ({
+  openTabs,
+}) => {
   const [tab] = await openTabs(1, '?simulated=true&v=7')
   const { page } = tab
   await tab.start({ ...quickRun, workers: 4, steps: 40 }, { simulated: true })
   await tab.waitForPhase('finished')
-  for (const name of ['Data set', 'Model', 'Dirichlet α', 'Algorithm', 'Topology', 'Compression', 'Steps per worker', 'Learning rate'])
-    await expect(page.locator('input').and(page.getByLabel(name, { exact: true }))).toBeInViewport({ ratio: 1 })
-  const [accuracy, bytes] = [/^Test accuracy/, /^Bytes sent/].map((name) => page.getByRole('slider', { name }))
+  for (const name of [
+    'Data set',
+    'Model',
+    'Dirichlet α',
+    'Algorithm',
+    'Topology',
+    'Compression',
+    'Steps per worker',
+    'Learning rate',
+  ])
+    await expect(page.locator('input').and(page.getByLabel(name, { exact: true }))).toBeInViewport({
+      ratio: 1,
+    })
+  const [accuracy, bytes] = [/^Test accuracy/, /^Bytes sent/].map((name) =>
+    page.getByRole('slider', { name }),
+  )
   for (const name of ['Test accuracy', 'Accuracy against MB', 'Swarm', 'Where they pull'])
     await expect(page.getByRole('region', { name, exact: true })).toBeInViewport({ ratio: 1 })
   await expect(page.locator('.conclusion')).not.toBeEmpty()
@@ -144,7 +208,9 @@ test('the main settings and the main view are in sight; plots share zoom and cur
 
   const fill = button(page, 'Fill the window with “Test accuracy”')
   await fill.press('Enter')
-  await expect.poll(async () => (await page.getByRole('dialog').getByRole('slider').boundingBox())?.height).toBeGreaterThan(600)
+  await expect
+    .poll(async () => (await page.getByRole('dialog').getByRole('slider').boundingBox())?.height)
+    .toBeGreaterThan(600)
   await page.keyboard.press('Escape')
   await expect(fill).toBeFocused()
 
@@ -181,11 +247,15 @@ test('three clicks compare two algorithms with three seeds in real tabs; it surv
   const { table } = JSON.parse(await readFile(`${out}/summary.json`, 'utf8'))
   const rows = page.getByRole('region', { name: 'Results by row' }).locator('tbody tr')
   for (const i of [0, 1]) {
-    const [mean, low, high] = [table[i].accuracy.mean, ...table[i].accuracy.interval].map((value) => (100 * value).toFixed(1))
+    const [mean, low, high] = [table[i].accuracy.mean, ...table[i].accuracy.interval].map((value) =>
+      (100 * value).toFixed(1),
+    )
     await expect(rows.nth(i)).toContainText(`${mean} %${low} to ${high}`)
   }
   expect((await runLab('export', out, '--tensorboard', events)).code).toBe(0)
-  const zipped = Object.keys(unzipSync(await readFile(await shared(page, /TensorBoard/)))).map((file) => file.split('/')[0])
+  const zipped = Object.keys(unzipSync(await readFile(await shared(page, /TensorBoard/)))).map(
+    (file) => file.split('/')[0],
+  )
   expect(zipped).toHaveLength(6)
   expect(zipped.sort()).toEqual((await readdir(events)).sort())
   await button(page, 'Sort and filter').click()
@@ -198,7 +268,10 @@ test('a comparison with controls is made by keyboard, cancelled, and finished by
   context,
   browser,
 }) => {
-  const [tab] = await openTabs(1, '?simulated=true&workers=2&steps=40&batchSize=8&trainImages=400&testImages=50&v=7')
+  const [tab] = await openTabs(
+    1,
+    '?simulated=true&workers=2&steps=40&batchSize=8&trainImages=400&testImages=50&v=7',
+  )
   const { page } = tab
   await page.getByRole('tab', { name: 'Charts' }).press('ArrowRight')
   await page.getByRole('combobox', { name: 'Setting to vary' }).selectOption('Dirichlet α')
@@ -206,7 +279,8 @@ test('a comparison with controls is made by keyboard, cancelled, and finished by
   await typed.fill('-2')
   await expect(page.getByRole('alert').filter({ hasText: 'alpha: got -2' })).toBeVisible()
   await typed.fill('0.2')
-  for (const name of ['IID', 'Centralized', 'No communication']) await page.getByRole('checkbox', { name }).press('Space')
+  for (const name of ['IID', 'Centralized', 'No communication'])
+    await page.getByRole('checkbox', { name }).press('Space')
   await page.getByRole('radio', { name: '3' }).press('ArrowLeft')
   await button(page, 'Start 10 runs').press('Enter')
   await button(page, 'Cancel').press('Enter')

@@ -7,14 +7,25 @@ import type { RunConfigInput } from '../src/engine/index.ts'
 import { expect, quickRun, Tab } from './lab-fixture.ts'
 
 const TABS = 3
-/** A step of a run to which something is done takes so long: it is under way when the fault comes, and when it is over. */
+/**
+ * A step of a run to which something is done takes so long: it is under way when the fault comes,
+ * and when it is over.
+ */
 const PACE_MS = 500
 const STEPS = 120
 /** The step under way may end without those who are gone, the one after the next may not. */
 const FURTHER = 2
 const POLL_MS = 200
 const NETWORK_NEWS_MS = 4_000
-const run: RunConfigInput = { ...quickRun, testImages: 20, steps: STEPS, batchSize: 2, evaluateEvery: 0, topology: 'ring', backend: 'simd' }
+const run: RunConfigInput = {
+  ...quickRun,
+  testImages: 20,
+  steps: STEPS,
+  batchSize: 2,
+  evaluateEvery: 0,
+  topology: 'ring',
+  backend: 'simd',
+}
 const ROOM_SECRET = 'faults'
 
 export interface Fault {
@@ -26,7 +37,10 @@ export interface Fault {
   steps?: number
   /** between two of them: what comes back sooner is given up */
   restMs?: number
-  /** its last tab is in a browser of its own, or even in a network of its own, for which it takes Linux and root */
+  /**
+   * its last tab is in a browser of its own, or even in a network of its own, for which it takes
+   * Linux and root
+   */
   apart?: 'browser' | 'network'
   /** Does it. All tabs that the swarm has afterwards should train. */
   strike(swarm: Swarm): Promise<void>
@@ -53,12 +67,14 @@ export class Swarm {
     while (this.tabs.length > TABS) await this.close(this.tabs[TABS])
     if (this.fault.apart === 'network' && !this.network) {
       this.network = await openMovingNetwork(String(findChromium()), this.#server.port)
-      // Browsers give up what they are loading when they hear that this computer has another network.
+      // Browsers give up what they are loading when they hear that this computer has another
+      // network.
       await sleep(NETWORK_NEWS_MS)
     }
     while (this.tabs.length < TABS - 1) await this.open()
     if (this.tabs.length < TABS) await (this.fault.apart ? this.#openApart() : this.open())
-    for (const tab of this.tabs) await expect.poll(() => tab.memberCount(), { timeout: this.limitMs }).toBe(TABS)
+    for (const tab of this.tabs)
+      await expect.poll(() => tab.memberCount(), { timeout: this.limitMs }).toBe(TABS)
     await this.misbehave({})
     const goesOn = (await this.tabs[0].state()).run?.phase === 'running'
     if (!goesOn) await this.tabs[0].start({ ...run, ...this.fault.config })
@@ -68,7 +84,9 @@ export class Swarm {
 
   async open(context = this.context, url = this.#server?.url ?? ''): Promise<void> {
     const tab = new Tab(await context.newPage())
-    await tab.page.addInitScript(() => Object.defineProperty(document, 'hidden', { value: true, configurable: true }))
+    await tab.page.addInitScript(() =>
+      Object.defineProperty(document, 'hidden', { value: true, configurable: true }),
+    )
     await tab.page.goto(url, { waitUntil: 'commit' })
     this.tabs.push(tab)
   }
@@ -79,12 +97,17 @@ export class Swarm {
   }
 
   /** Every tab is slow, for the run to last. */
-  async misbehave({ slowMs = this.fault.paceMs ?? PACE_MS, lossRate = 0 }, tabs: readonly Tab[] = this.tabs): Promise<void> {
-    for (const { page } of tabs) await page.evaluate((injected) => window.lab.misbehave(injected), { slowMs, lossRate })
+  async misbehave(
+    { slowMs = this.fault.paceMs ?? PACE_MS, lossRate = 0 },
+    tabs: readonly Tab[] = this.tabs,
+  ): Promise<void> {
+    for (const { page } of tabs)
+      await page.evaluate((injected) => window.lab.misbehave(injected), { slowMs, lossRate })
   }
 
   async host(): Promise<Tab> {
-    for (const tab of this.tabs) if ((await tab.state()).room.members.some(({ self, host }) => self && host)) return tab
+    for (const tab of this.tabs)
+      if ((await tab.state()).room.members.some(({ self, host }) => self && host)) return tab
     throw new Error('no tab is host')
   }
 
@@ -93,7 +116,10 @@ export class Swarm {
     return this.tabs.findLast((tab) => tab !== host) ?? host
   }
 
-  /** Resolves when these tabs, and no others, train, and have done so many steps more than anybody has now. */
+  /**
+   * Resolves when these tabs, and no others, train, and have done so many steps more than anybody
+   * has now.
+   */
   async goOn(steps = FURTHER, tabs: readonly Tab[] = this.tabs, from?: number): Promise<void> {
     const target = (from ?? (await this.furthest(tabs))) + steps
     for (const tab of tabs)
@@ -118,7 +144,9 @@ export class Swarm {
   async finish(): Promise<void> {
     await this.misbehave({ slowMs: 0 })
     for (const tab of this.tabs) await tab.waitForPhase('finished', this.limitMs)
-    const [first, ...others] = await Promise.all(this.tabs.map(async (tab) => (await tab.summary())?.parametersSha256))
+    const [first, ...others] = await Promise.all(
+      this.tabs.map(async (tab) => (await tab.summary())?.parametersSha256),
+    )
     expect(first).toBeTruthy()
     for (const other of others) expect(other).toBe(first)
   }
@@ -138,15 +166,24 @@ export class Swarm {
 
   async #openApart(): Promise<void> {
     const { port = 0, url } = this.#server ?? {}
-    const { chromium: executablePath, flags } = this.network ?? { chromium: findChromium() ?? undefined, flags: [] }
-    const server = await chromium.launchServer({ executablePath, args: [...chromiumFlags, ...flags] })
+    const { chromium: executablePath, flags } = this.network ?? {
+      chromium: findChromium() ?? undefined,
+      flags: [],
+    }
+    const server = await chromium.launchServer({
+      executablePath,
+      args: [...chromiumFlags, ...flags],
+    })
     const browser = await chromium.connect(server.wsEndpoint())
     this.apart = { pid: server.process().pid ?? 0, close: () => server.kill() }
     await this.open(await browser.newContext(), this.network ? `http://localhost:${port}/` : url)
   }
 }
 
-/** A computer that sleeps: nothing of its browser runs, and nobody gets an answer. The others go on meanwhile. */
+/**
+ * A computer that sleeps: nothing of its browser runs, and nobody gets an answer. The others go on
+ * meanwhile.
+ */
 const sleeps = (ms: number) => async (swarm: Swarm) => {
   const { pid } = swarm.apart ?? {}
   if (!pid) throw new Error('only a browser of its own can sleep')
@@ -168,8 +205,15 @@ const loses = (lossRate: number) => (swarm: Swarm) => swarm.misbehave({ lossRate
 export const faults: Fault[] = [
   { name: 'worker closed', strike: async (swarm) => swarm.close(await swarm.worker()) },
   { name: 'host closed', strike: async (swarm) => swarm.close(await swarm.host()) },
-  { name: 'worker reloaded', strike: async (swarm) => void (await (await swarm.worker()).page.reload({ waitUntil: 'commit' })) },
-  { name: 'host reloaded', strike: async (swarm) => void (await (await swarm.host()).page.reload({ waitUntil: 'commit' })) },
+  {
+    name: 'worker reloaded',
+    strike: async (swarm) =>
+      void (await (await swarm.worker()).page.reload({ waitUntil: 'commit' })),
+  },
+  {
+    name: 'host reloaded',
+    strike: async (swarm) => void (await (await swarm.host()).page.reload({ waitUntil: 'commit' })),
+  },
   { name: 'joined mid-run', strike: async (swarm) => swarm.open() },
   { name: 'asleep for 20 s', paceMs: 1_500, apart: 'browser', strike: sleeps(20_000) },
   { name: 'asleep for 2 minutes', paceMs: 2_500, apart: 'browser', strike: sleeps(120_000) },
@@ -227,13 +271,17 @@ export const faults: Fault[] = [
     async strike(swarm) {
       const { page } = await swarm.worker()
       const session = await page.context().newCDPSession(page)
-      await session.send('Storage.overrideQuotaForOrigin', { origin: new URL(page.url()).origin, quotaSize: 1 })
+      await session.send('Storage.overrideQuotaForOrigin', {
+        origin: new URL(page.url()).origin,
+        quotaSize: 1,
+      })
       await page.addInitScript(() => {
         const refuse = () => {
           throw new DOMException('refused', 'SecurityError')
         }
         indexedDB.open = refuse
-        for (const name of ['localStorage', 'sessionStorage']) Object.defineProperty(window, name, { get: refuse })
+        for (const name of ['localStorage', 'sessionStorage'])
+          Object.defineProperty(window, name, { get: refuse })
       })
       await page.reload({ waitUntil: 'commit' })
     },

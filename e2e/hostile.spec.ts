@@ -7,7 +7,9 @@ test('a signaling server that sits between two tabs is found out', async ({ cont
   const mallory = await context.newPage()
   const relay = new WebSocketServer({ port: 0, host: '127.0.0.1' })
   const sockets = new Map<string, WebSocket>()
-  await mallory.exposeFunction('deliver', (to: string, message: unknown) => sockets.get(to)?.send(JSON.stringify(message)))
+  await mallory.exposeFunction('deliver', (to: string, message: unknown) =>
+    sockets.get(to)?.send(JSON.stringify(message)),
+  )
   await mallory.goto('about:blank')
   await mallory.evaluate(sitBetween)
   // Behaves like PeerServer, except that all offers and answers go to Mallory.
@@ -23,7 +25,9 @@ test('a signaling server that sits between two tabs is found out', async ({ cont
       const message = JSON.parse(String(data))
       if (message.type !== 'HEARTBEAT')
         // This fails while the pages are being closed, because the tabs still try to connect.
-        mallory.evaluate((message) => Reflect.get(globalThis, 'take')(message), { ...message, src: id }).catch(() => {})
+        mallory
+          .evaluate((message) => Reflect.get(globalThis, 'take')(message), { ...message, src: id })
+          .catch(() => {})
     })
   })
   try {
@@ -33,7 +37,9 @@ test('a signaling server that sits between two tabs is found out', async ({ cont
     await first.page.goto(address)
     await expect.poll(() => first.memberCount()).toBe(1)
     await second.page.goto(address)
-    await expect.poll(async () => (await second.state()).room.message).toContain('somebody sits between the two tabs')
+    await expect
+      .poll(async () => (await second.state()).room.message)
+      .toContain('somebody sits between the two tabs')
     expect(await mallory.evaluate(() => Reflect.get(globalThis, 'passedOn'))).toBeGreaterThan(0)
     expect(await first.memberCount()).toBe(1)
     expect((await second.state()).room.phase).toBe('connecting')
@@ -49,7 +55,12 @@ function sitBetween(): void {
     type: string
     src: string
     dst: string
-    payload: { connectionId: string; label: string; sdp: RTCSessionDescriptionInit; candidate: RTCIceCandidateInit }
+    payload: {
+      connectionId: string
+      label: string
+      sdp: RTCSessionDescriptionInit
+      candidate: RTCIceCandidateInit
+    }
   }
   const deliver = Reflect.get(globalThis, 'deliver') as (to: string, message: unknown) => void
   const ways = new Map<string, { src: string; near: RTCPeerConnection; far: RTCPeerConnection }>()
@@ -73,7 +84,12 @@ function sitBetween(): void {
       const tell = (connection: RTCPeerConnection, to: string, from: string) => {
         connection.onicecandidate = ({ candidate }) =>
           candidate &&
-          deliver(to, { type: 'CANDIDATE', src: from, dst: to, payload: { candidate: candidate.toJSON(), type: 'data', connectionId } })
+          deliver(to, {
+            type: 'CANDIDATE',
+            src: from,
+            dst: to,
+            payload: { candidate: candidate.toJSON(), type: 'data', connectionId },
+          })
       }
       tell(near, src, dst)
       tell(far, dst, src)
@@ -82,22 +98,34 @@ function sitBetween(): void {
         pass(event.channel, channel)
         pass(channel, event.channel)
       }
-      // Called before anything is awaited, because candidates that arrive before the offer is set would be lost.
+      // Called before anything is awaited, because candidates that arrive before the offer is set
+      // would be lost.
       const taken = near.setRemoteDescription(payload.sdp)
       await far.setLocalDescription(await far.createOffer())
       deliver(dst, { type, src, dst, payload: { ...payload, sdp: far.localDescription?.toJSON() } })
       await taken
       await near.setLocalDescription(await near.createAnswer())
-      deliver(src, { type: 'ANSWER', src: dst, dst: src, payload: { sdp: near.localDescription?.toJSON(), type: 'data', connectionId } })
+      deliver(src, {
+        type: 'ANSWER',
+        src: dst,
+        dst: src,
+        payload: { sdp: near.localDescription?.toJSON(), type: 'data', connectionId },
+      })
     }
     const way = ways.get(connectionId)
     if (type === 'ANSWER') await way?.far.setRemoteDescription(payload.sdp)
-    if (type === 'CANDIDATE') await (way?.src === src ? way.near : way?.far)?.addIceCandidate(payload.candidate).catch(() => {})
+    if (type === 'CANDIDATE')
+      await (way?.src === src ? way.near : way?.far)
+        ?.addIceCandidate(payload.candidate)
+        .catch(() => {})
   }
   Object.assign(globalThis, { take })
 }
 
-test('a tab that floods the host is cut off and named, and the others train on', async ({ openTabs, context }) => {
+test('a tab that floods the host is cut off and named, and the others train on', async ({
+  openTabs,
+  context,
+}) => {
   await context.addInitScript(keepChannels)
   const tabs = await openTabs(3, '', 1)
   const [host, second, third] = tabs
@@ -111,7 +139,9 @@ test('a tab that floods the host is cut off and named, and the others train on',
   await host.waitForPhase('finished')
   await second.waitForPhase('finished')
   expect((await second.summary())?.parametersSha256).toBe((await host.summary())?.parametersSha256)
-  expect(await logOf(host.page)).toMatch(/Mallory \d+ was cut off: it flooded this tab with messages\./)
+  expect(await logOf(host.page)).toMatch(
+    /Mallory \d+ was cut off: it flooded this tab with messages\./,
+  )
 })
 
 async function logOf(page: Page): Promise<string | null> {
@@ -131,7 +161,10 @@ function keepChannels(): void {
   Object.assign(globalThis, { channels })
 }
 
-/** Runs in a page. Sends a new name as often as possible, bypassing the lab's own code. Resolves with the number of messages. */
+/**
+ * Runs in a page. Sends a new name as often as possible, bypassing the lab's own code. Resolves
+ * with the number of messages.
+ */
 async function flood(): Promise<number> {
   const channels = Reflect.get(globalThis, 'channels') as RTCDataChannel[]
   const open = channels.filter(({ readyState }) => readyState === 'open')

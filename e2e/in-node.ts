@@ -4,14 +4,27 @@ import { chooseBackend, openBackend, resolveStored } from '../src/engine/index.t
 import { dataSources } from '../src/extras/data.ts'
 import { expect, type Tab } from './lab-fixture.ts'
 
-/** Computes a run in Node, in one thread. The tests in src/cluster/threads show that more threads give the same result. */
+/**
+ * Computes a run in Node, in one thread. The tests in src/cluster/threads show that more threads
+ * give the same result.
+ */
 export async function inNode(shown: Pick<RunSummary, 'config'>): Promise<RunSummary> {
   const config = resolveStored(shown.config).config
   const backend = await openBackend(await chooseBackend(config.backend))
-  return (await simulate({ run: 'in Node', config, backend, dataAccess: { loadBackbone: ensureBackbone, sources: dataSources } })).summary
+  return (
+    await simulate({
+      run: 'in Node',
+      config,
+      backend,
+      dataAccess: { loadBackbone: ensureBackbone, sources: dataSources },
+    })
+  ).summary
 }
 
-/** Checks that the tab's last run has the same result to the last bit, for the same bytes, as in Node. */
+/**
+ * Checks that the tab's last run has the same result to the last bit, for the same bytes, as in
+ * Node.
+ */
 export async function expectSameInNode(tab: Tab, what: string): Promise<void> {
   const shown = await tab.summary()
   if (!shown) throw new Error(`${what}: the tab shows no run`)

@@ -15,7 +15,8 @@ function interrupted(args: string[], signal: NodeJS.Signals) {
 
 test('a run in tabs goes on after Ctrl-C and SIGTERM, and ends with the simulator’s model @slow', async () => {
   const out = test.info().outputPath('results')
-  const flags = '--workers 2 --algorithm gt-muon --value-bits 4 --steps 600 --train-images 200 --test-images 10 --batch-size 4'
+  const flags =
+    '--workers 2 --algorithm gt-muon --value-bits 4 --steps 600 --train-images 200 --test-images 10 --batch-size 4'
   const settings = [...`${flags} --evaluate-every 0 --backend simd --json --out`.split(' '), out]
   const { code, output, errors } = await interrupted(['run', ...settings], 'SIGINT')
   expect(code, errors).toBe(130)
@@ -24,41 +25,66 @@ test('a run in tabs goes on after Ctrl-C and SIGTERM, and ends with the simulato
   expect(summary.status).toBe('stopped')
   expect(summary.steps).toBeGreaterThan(0)
   const folder = path.join(out, (await readdir(out))[0])
-  expect(await readdir(folder)).toEqual(['config.json', 'dashboard.png', 'metrics.jsonl', 'saved-run.npz', 'summary.json'])
+  expect(await readdir(folder)).toEqual([
+    'config.json',
+    'dashboard.png',
+    'metrics.jsonl',
+    'saved-run.npz',
+    'summary.json',
+  ])
 
   const resume = ['run', '--resume', folder, '--json']
   expect((await interrupted(resume, 'SIGTERM')).code).toBe(130)
   const resumed = await startLab(resume).ended
   expect(resumed.code, resumed.errors).toBe(0)
-  const { parametersSha256, sentBytes } = JSON.parse((await startLab(['simulate', ...settings]).ended).output)
-  expect(JSON.parse(resumed.output)).toMatchObject({ run: summary.run, parametersSha256, sentBytes: { payload: sentBytes.payload } })
+  const { parametersSha256, sentBytes } = JSON.parse(
+    (await startLab(['simulate', ...settings]).ended).output,
+  )
+  expect(JSON.parse(resumed.output)).toMatchObject({
+    run: summary.run,
+    parametersSha256,
+    sentBytes: { payload: sentBytes.payload },
+  })
 })
 
-const endless = 'simulate --steps 1000000 --train-images 200 --test-images 10 --batch-size 4 --evaluate-every 0 --threads 1 --out'.split(
-  ' ',
-)
+const endless =
+  'simulate --steps 1000000 --train-images 200 --test-images 10 --batch-size 4 --evaluate-every 0 --threads 1 --out'.split(
+    ' ',
+  )
 
 test('SIGTERM to npm leaves a checkpoint and no orphan', async () => {
   test.skip(process.platform === 'win32', 'Windows has no SIGTERM')
   const out = test.info().outputPath('results')
-  const npm = spawn('npm', ['run', '-s', 'lab', '--', ...endless, out], { cwd: root, stdio: ['ignore', 'ignore', 'pipe'] })
-  npm.stderr.on('data', (text) => !npm.killed && String(text).includes('run: training') && npm.kill())
+  const npm = spawn('npm', ['run', '-s', 'lab', '--', ...endless, out], {
+    cwd: root,
+    stdio: ['ignore', 'ignore', 'pipe'],
+  })
+  npm.stderr.on(
+    'data',
+    (text) => !npm.killed && String(text).includes('run: training') && npm.kill(),
+  )
   // An orphan would keep the pipe open.
   await once(npm, 'close')
   const folder = path.join(out, (await readdir(out))[0])
   expect(await readdir(folder)).toContain('saved-run.npz')
-  expect(JSON.parse(await readFile(path.join(folder, 'summary.json'), 'utf8')).status).toBe('stopped')
+  expect(JSON.parse(await readFile(path.join(folder, 'summary.json'), 'utf8')).status).toBe(
+    'stopped',
+  )
 })
 
 test('a run whose output goes elsewhere outlives its terminal', async () => {
   test.skip(process.platform === 'win32', 'Windows has no nohup')
-  const { code, errors } = await interrupted([...endless.with(2, '300'), test.info().outputPath('results')], 'SIGHUP')
+  const { code, errors } = await interrupted(
+    [...endless.with(2, '300'), test.info().outputPath('results')],
+    'SIGHUP',
+  )
   expect(code, errors).toBe(0)
 })
 
 test('a simulation goes on after Ctrl-C and after kill -9, and ends as if nothing had been', async () => {
   const out = test.info().outputPath('results')
-  const flags = '--workers 3 --steps 200 --train-images 200 --test-images 10 --batch-size 4 --evaluate-every 50 --backend simd --json'
+  const flags =
+    '--workers 3 --steps 200 --train-images 200 --test-images 10 --batch-size 4 --evaluate-every 50 --backend simd --json'
   const simulate = ['simulate', ...flags.split(' '), '--out', out]
   const stopped = await interrupted([...simulate, '--threads', '2'], 'SIGINT')
   expect(stopped.code, stopped.errors).toBe(130)
@@ -73,9 +99,17 @@ test('a simulation goes on after Ctrl-C and after kill -9, and ends as if nothin
 
   const whole = await startLab(simulate).ended
   const { parametersSha256, sentBytes, accuracy } = JSON.parse(whole.output)
-  expect(JSON.parse(resumed.output)).toMatchObject({ status: 'finished', steps: 200, parametersSha256, sentBytes, accuracy })
+  expect(JSON.parse(resumed.output)).toMatchObject({
+    status: 'finished',
+    steps: 200,
+    parametersSha256,
+    sentBytes,
+    accuracy,
+  })
   const [, second] = (await readdir(out)).sort()
-  const [cut, uncut] = await Promise.all([name, second].map((run) => metricsOf(path.join(out, run))))
+  const [cut, uncut] = await Promise.all(
+    [name, second].map((run) => metricsOf(path.join(out, run))),
+  )
   expect(cut).toEqual(uncut)
   expect(await readdir(folder)).toEqual([
     'config.json',
@@ -89,8 +123,11 @@ test('a simulation goes on after Ctrl-C and after kill -9, and ends as if nothin
 
 /** The events of all workers without times, sorted, because their order depends on threads. */
 async function metricsOf(folder: string): Promise<string[]> {
-  const [, ...lines] = (await readFile(path.join(folder, 'metrics.jsonl'), 'utf8')).trimEnd().split('\n')
-  const untimed = (key: string, value: unknown) => (/seconds|imagesPerSecond|Ms$|^waitedFor$/.test(key) ? undefined : value)
+  const [, ...lines] = (await readFile(path.join(folder, 'metrics.jsonl'), 'utf8'))
+    .trimEnd()
+    .split('\n')
+  const untimed = (key: string, value: unknown) =>
+    /seconds|imagesPerSecond|Ms$|^waitedFor$/.test(key) ? undefined : value
   return lines.map((line) => JSON.stringify(JSON.parse(line), untimed)).sort()
 }
 
@@ -98,11 +135,16 @@ test('the command that Ctrl-C prints for a table of one’s own goes on with it'
   const [out, table] = ['results', 'plants.csv'].map((name) => test.info().outputPath(name))
   const rows = Array.from(
     { length: 90 },
-    (_, i) => `${(i * 7) % 31},${i % 11 ? (i * 5) % 17 : -999},${i % 2 ? 'fern' : 'birch'},${'abc'[i % 3]}`,
+    (_, i) =>
+      `${(i * 7) % 31},${i % 11 ? (i * 5) % 17 : -999},${i % 2 ? 'fern' : 'birch'},${'abc'[i % 3]}`,
   )
   await writeFile(table, ['height,width,kind,garden', ...rows].join('\n'))
-  const flags = '--label kind --owners garden --missing=-999 --steps 100000 --evaluate-every 0 --json'
-  const stopped = await interrupted(['simulate', '--dataset', `table:${table}`, ...flags.split(' '), '--out', out], 'SIGINT')
+  const flags =
+    '--label kind --owners garden --missing=-999 --steps 100000 --evaluate-every 0 --json'
+  const stopped = await interrupted(
+    ['simulate', '--dataset', `table:${table}`, ...flags.split(' '), '--out', out],
+    'SIGINT',
+  )
   const [, command] = /to go on: npm run lab -- (.*)/.exec(stopped.errors) ?? []
   const resumed = await interrupted([...command.replaceAll("'", '').split(' '), '--json'], 'SIGINT')
   expect(resumed.code, resumed.errors).toBe(130)

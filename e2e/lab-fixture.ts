@@ -18,25 +18,29 @@ export const quickRun: RunConfigInput = {
 }
 
 /**
- * Together, these use every kernel of the backend int16. On the command line, they need `--algorithm gt-muon`. Without a version, a page would train
- * them with the Muon of version 1, and the command line with today's.
+ * Together, these use every kernel of the backend int16. On the command line, they need
+ * `--algorithm gt-muon`. Without a version, a page would train them with the Muon of version 1, and
+ * the command line with today's.
  */
-export const int16Runs = (['vit', 'resnet20-bn'] as const).map((model): RunConfigInput & { version: number } => ({
-  ...quickRun,
-  version: CONFIG_VERSION,
-  algorithm: { id: 'gt-muon' },
-  model,
-  backend: 'int16',
-  workers: 2,
-  steps: 2,
-  testImages: 10,
-}))
+export const int16Runs = (['vit', 'resnet20-bn'] as const).map(
+  (model): RunConfigInput & { version: number } => ({
+    ...quickRun,
+    version: CONFIG_VERSION,
+    algorithm: { id: 'gt-muon' },
+    model,
+    backend: 'int16',
+    workers: 2,
+    steps: 2,
+    testImages: 10,
+  }),
+)
 
 interface LabFixtures {
   server: LabServer
   /**
-   * Opens `count` tabs of one room, one after the other, and waits until each sees all others. Only the first `watched` tabs draw. The others
-   * act like hidden tabs, which leaves the CPU to the tests.
+   * Opens `count` tabs of one room, one after the other, and waits until each sees all others. Only
+   * the first `watched` tabs draw. The others act like hidden tabs, which leaves the CPU to the
+   * tests.
    */
   openTabs(count: number, query?: string, watched?: number): Promise<Tab[]>
 }
@@ -66,14 +70,20 @@ export class Tab {
   }
 
   start(config: RunConfigInput, options: { simulated?: boolean } = {}): Promise<void> {
-    return this.page.evaluate(([config, options]) => window.lab.start(config, options), [config, options] as const)
+    return this.page.evaluate(([config, options]) => window.lab.start(config, options), [
+      config,
+      options,
+    ] as const)
   }
 
   call(name: 'pause' | 'resume' | 'stepRound' | 'stop'): Promise<void> {
     return this.page.evaluate((name) => window.lab[name](), name)
   }
 
-  /** Makes each step of this tab take longer, and so the whole run. That gives a test time to act, and leaves the CPU to the pages. */
+  /**
+   * Makes each step of this tab take longer, and so the whole run. That gives a test time to act,
+   * and leaves the CPU to the pages.
+   */
   slowDown(slowMs: number): Promise<void> {
     return this.page.evaluate((slowMs) => window.lab.misbehave({ slowMs, lossRate: 0 }), slowMs)
   }
@@ -81,7 +91,10 @@ export class Tab {
   /** Downloads the current run, so that it can continue later. */
   async saveRun(file: string): Promise<void> {
     await openMoreExports(this.page)
-    const [saved] = await Promise.all([this.page.waitForEvent('download'), this.page.getByText('Save checkpoint').click()])
+    const [saved] = await Promise.all([
+      this.page.waitForEvent('download'),
+      this.page.getByText('Save checkpoint').click(),
+    ])
     await saved.saveAs(file)
   }
 
@@ -95,7 +108,9 @@ export class Tab {
   /** Continues a run from a file of `saveRun`, and waits for its end. */
   async finishRun(file: string): Promise<ReturnType<LabAutomation['summary']>> {
     await this.page.getByRole('tab', { name: 'Runs' }).click()
-    await this.showsNextRun(() => this.page.locator('input[type=file][accept*=npz]').setInputFiles(file))
+    await this.showsNextRun(() =>
+      this.page.locator('input[type=file][accept*=npz]').setInputFiles(file),
+    )
     await this.waitForPhase('finished')
     return this.summary()
   }
@@ -108,7 +123,9 @@ export class Tab {
     return this.page.evaluate(() => window.lab.links())
   }
 
-  /** Waits until this page's run is in a phase. If the run fails, the test fails with its message. */
+  /**
+   * Waits until this page's run is in a phase. If the run fails, the test fails with its message.
+   */
   async waitForPhase(phase: string, timeoutMs = 300_000): Promise<void> {
     const describePhase = async () => {
       const { run } = await this.state()
@@ -119,18 +136,28 @@ export class Tab {
 
   async waitForStep(step: number, timeoutMs = 300_000): Promise<void> {
     await expect
-      .poll(async () => (await this.state()).run?.step ?? 0, { timeout: timeoutMs, intervals: [200] })
+      .poll(async () => (await this.state()).run?.step ?? 0, {
+        timeout: timeoutMs,
+        intervals: [200],
+      })
       .toBeGreaterThanOrEqual(step)
   }
 
-  /** The number of tabs to which this tab has an open link, including itself; 0 before it is in a room. */
+  /**
+   * The number of tabs to which this tab has an open link, including itself; 0 before it is in a
+   * room.
+   */
   async memberCount(): Promise<number> {
     return linkedTabs(await stateOf(this.page))
   }
 }
 
 /** Returns what the browser has stored in a table of one of the lab's databases. */
-export const entriesIn = (page: Page, database: string, table: string): Promise<{ pictures?: unknown[] }[]> =>
+export const entriesIn = (
+  page: Page,
+  database: string,
+  table: string,
+): Promise<{ pictures?: unknown[] }[]> =>
   page.evaluate(
     ([database, table]) =>
       new Promise<{ pictures?: unknown[] }[]>((resolve) => {
@@ -144,27 +171,50 @@ export const entriesIn = (page: Page, database: string, table: string): Promise<
     [database, table],
   )
 
-/** Opens more tabs of a room, one after the other, and waits until each sees all others. See `openTabs`. */
-async function openMore(context: BrowserContext, address: string, tabs: Tab[], count: number, watched = count): Promise<void> {
+/**
+ * Opens more tabs of a room, one after the other, and waits until each sees all others. See
+ * `openTabs`.
+ */
+async function openMore(
+  context: BrowserContext,
+  address: string,
+  tabs: Tab[],
+  count: number,
+  watched = count,
+): Promise<void> {
   const beside = tabs.map(({ page }) => page)
-  await openLinkedTabs(context, address, { count, drawn: watched, beside, onPage: (page) => tabs.push(new Tab(page)) })
-}
-
-/** Without this, the page would show the example for first visitors, and simulate its first run. Only one test is about that. */
-function beNoFirstVisitor(context: BrowserContext): Promise<unknown> {
-  return context.addInitScript(() => {
-    if (location.protocol !== 'about:' && window === top) localStorage.setItem('tabswarm-has-trained', 'true')
+  await openLinkedTabs(context, address, {
+    count,
+    drawn: watched,
+    beside,
+    onPage: (page) => tabs.push(new Tab(page)),
   })
 }
 
 /**
- * A room that the tests of a file use one after the other, because opening a tab takes longer than most runs. Returns its tabs, which are there when
- * a test begins. After a test that has failed, the next one gets a new room.
+ * Without this, the page would show the example for first visitors, and simulate its first run.
+ * Only one test is about that.
+ */
+function beNoFirstVisitor(context: BrowserContext): Promise<unknown> {
+  return context.addInitScript(() => {
+    if (location.protocol !== 'about:' && window === top)
+      localStorage.setItem('tabswarm-has-trained', 'true')
+  })
+}
+
+/**
+ * A room that the tests of a file use one after the other, because opening a tab takes longer than
+ * most runs. Returns its tabs, which are there when a test begins. After a test that has failed,
+ * the next one gets a new room.
  * @param prepare called before the first tab is opened
  */
 export function shareRoom(
   count: number,
-  { watched = count, query = '', prepare = async (_: BrowserContext): Promise<unknown> => null } = {},
+  {
+    watched = count,
+    query = '',
+    prepare = async (_: BrowserContext): Promise<unknown> => null,
+  } = {},
 ) {
   const tabs: Tab[] = []
   let close = async () => {}
@@ -215,7 +265,13 @@ export async function openMoreExports(page: Page, name = 'Export'): Promise<void
   await page.getByRole('menuitem', { name: /^More/ }).click()
 }
 
-/** `auto` only considers hardware adapters, so this makes the software adapter look like one to a training worker. */
+/**
+ * `auto` only considers hardware adapters, so this makes the software adapter look like one to a
+ * training worker.
+ */
 export async function passOffAsHardware(worker: Worker): Promise<void> {
-  await worker.evaluate(() => void Object.defineProperty(GPUAdapterInfo.prototype, 'isFallbackAdapter', { value: false }))
+  await worker.evaluate(
+    () =>
+      void Object.defineProperty(GPUAdapterInfo.prototype, 'isFallbackAdapter', { value: false }),
+  )
 }

@@ -15,11 +15,15 @@ async function runToTheEnd(tab: Tab) {
   return summary
 }
 
-test('a lesson is found in the list, gone through with real runs, reloaded in between, and finished', async ({ openTabs }) => {
+test('a lesson is found in the list, gone through with real runs, reloaded in between, and finished', async ({
+  openTabs,
+}) => {
   const [tab] = await openTabs(1, '?lesson=alchemy')
   const { page } = tab
   const panel = panelOf(tab)
-  await expect(page.getByRole('alert')).toContainText('lesson: got "alchemy"; allowed: what-gossip-averaging-does, what-non-iid-data-does')
+  await expect(page.getByRole('alert')).toContainText(
+    'lesson: got "alchemy"; allowed: what-gossip-averaging-does, what-non-iid-data-does',
+  )
   await page.getByRole('button', { name: 'Lessons' }).click()
   await expect(page.getByRole('menuitem').filter({ hasText: /^\d\./ })).toHaveCount(9)
   await page.getByRole('menuitem', { name: /What gossip averaging does/ }).click()
@@ -40,7 +44,9 @@ test('a lesson is found in the list, gone through with real runs, reloaded in be
   await expect(panel.getByRole('heading', { name: /Gossip on a ring/ })).toBeFocused()
   await steps.fill('9')
   const ring = await runToTheEnd(tab)
-  await expect(page.getByRole('region', { name: 'Earlier runs' }).getByRole('listitem')).toHaveText([/Local/])
+  await expect(page.getByRole('region', { name: 'Earlier runs' }).getByRole('listitem')).toHaveText(
+    [/Local/],
+  )
   expect(ring.consensusDistance).toBeLessThan(alone.consensusDistance ?? 0)
 
   await panel.getByRole('button', { name: 'Next' }).click()
@@ -67,7 +73,9 @@ test('a lesson is found in the list, gone through with real runs, reloaded in be
   await expect(page).not.toHaveURL(/lesson=/)
 })
 
-test('the story of label skew ends with three curves, and with workers that name the classes again @slow', async ({ openTabs }) => {
+test('the story of label skew ends with three curves, and with workers that name the classes again @slow', async ({
+  openTabs,
+}) => {
   const [tab] = await openTabs(1, '?lesson=label-skew-and-its-cure&step=1')
   const accuracies: number[] = []
   for (const step of [1, 2, 3]) {
@@ -79,11 +87,15 @@ test('the story of label skew ends with three curves, and with workers that name
   const [even, skewed, cured] = accuracies
   expect(skewed).toBeLessThan(even - 0.05)
   expect(cured).toBeGreaterThan(even - 0.01)
-  await expect(tab.page.getByRole('region', { name: 'Earlier runs' }).getByRole('listitem')).toHaveCount(2)
+  await expect(
+    tab.page.getByRole('region', { name: 'Earlier runs' }).getByRole('listitem'),
+  ).toHaveCount(2)
   await expect(tab.page.getByRole('region', { name: /can name/ })).toBeVisible()
 })
 
-test('lessons move to CIFAR-10 where it is at hand, from a plain link and from the menu', async ({ openTabs }) => {
+test('lessons move to CIFAR-10 where it is at hand, from a plain link and from the menu', async ({
+  openTabs,
+}) => {
   test.skip(!hasCifar, 'CIFAR-10 is neither prepared nor at hand')
   expect((await runLab('datasets', 'cifar10')).code).toBe(0)
   const [{ page }] = await openTabs(1, '?lesson=label-skew-and-its-cure')
@@ -94,9 +106,23 @@ test('lessons move to CIFAR-10 where it is at hand, from a plain link and from t
   await expect(page).toHaveURL(/lesson=gradient-tracking-2-cifar10/)
 })
 
-test('a teacher writes a lesson in the dashboard, and its link opens it elsewhere', async ({ openTabs, browser, server }) => {
-  const query = new URLSearchParams({ trainImages: '600', testImages: '100', steps: '30', batchSize: '8', workers: '3', simulated: 'true' })
-  const [teacher] = await openTabs(1, `?${query}&evaluateEvery=10&learningRate=0.02&backend=simd&alpha=7`)
+test('a teacher writes a lesson in the dashboard, and its link opens it elsewhere', async ({
+  openTabs,
+  browser,
+  server,
+}) => {
+  const query = new URLSearchParams({
+    trainImages: '600',
+    testImages: '100',
+    steps: '30',
+    batchSize: '8',
+    workers: '3',
+    simulated: 'true',
+  })
+  const [teacher] = await openTabs(
+    1,
+    `?${query}&evaluateEvery=10&learningRate=0.02&backend=simd&alpha=7`,
+  )
   const { page } = teacher
   await page.getByRole('button', { name: 'Lessons' }).click()
   await page.getByRole('menuitem', { name: 'Share as lesson…' }).click()
@@ -126,15 +152,22 @@ test('a teacher writes a lesson in the dashboard, and its link opens it elsewher
   await student.goto(link)
   const panel = student.getByRole('region', { name: 'Lesson', exact: true })
   await expect(panel.getByRole('heading', { name: 'Three workers' })).toBeVisible()
-  await expect(panel.getByRole('paragraph').filter({ hasText: /Press Start|Then think/ })).toHaveCount(2)
+  await expect(
+    panel.getByRole('paragraph').filter({ hasText: /Press Start|Then think/ }),
+  ).toHaveCount(2)
   await panel.getByRole('textbox', { name: 'Which one learns more?' }).fill('The even one.')
   await panel.getByRole('button', { name: 'Skewed' }).click()
   await expect(student.getByRole('textbox', { name: 'Dirichlet α' })).toHaveValue('0.2')
   await expect(student).toHaveURL(/[?&]alpha=0\.2/)
   await student.reload()
-  await expect(panel.getByRole('button', { name: 'Skewed' })).toHaveAttribute('aria-pressed', 'true')
+  await expect(panel.getByRole('button', { name: 'Skewed' })).toHaveAttribute(
+    'aria-pressed',
+    'true',
+  )
   await panel.getByRole('button', { name: 'Start this run' }).click()
-  await expect(panel.getByRole('button', { name: /Skewed \(tried\)/ })).toBeVisible({ timeout: 120_000 })
+  await expect(panel.getByRole('button', { name: /Skewed \(tried\)/ })).toBeVisible({
+    timeout: 120_000,
+  })
   await panel.getByText('Read the conclusion anyway').click()
   await expect(panel.getByText('Even shards teach more.')).toBeVisible()
   await elsewhere.close()
@@ -171,8 +204,10 @@ test('three tabs share the runs of an assignment, and what one of them hands in 
   const answer = student.page.getByRole('textbox', { name: 'What does α do?' })
   await answer.fill('It deals the pictures.')
   await teacher.page.getByRole('button', { name: 'Share among 3 tabs' }).click()
-  for (const { page } of [teacher, second, student]) await expect(page.getByText('All 4 runs are done.')).toBeVisible({ timeout: 120_000 })
-  for (const tab of [teacher, second, student]) expect((await tab.state()).run, 'each tab has trained').toMatchObject({ simulated: true })
+  for (const { page } of [teacher, second, student])
+    await expect(page.getByText('All 4 runs are done.')).toBeVisible({ timeout: 120_000 })
+  for (const tab of [teacher, second, student])
+    expect((await tab.state()).run, 'each tab has trained').toMatchObject({ simulated: true })
 
   await student.page.reload()
   await expect(answer).toHaveValue('It deals the pictures.')
@@ -186,22 +221,40 @@ test('three tabs share the runs of an assignment, and what one of them hands in 
     student.page.getByRole('button', { name: 'Save file to hand in' }).click(),
   ])
   expect(download.suggestedFilename()).toMatch(/^tabswarm Ada Homework .*\.html$/)
-  const [honest, edited, essay] = ['ada.html', 'eve.html', 'essay.html'].map((name) => info.outputPath(name))
+  const [honest, edited, essay] = ['ada.html', 'eve.html', 'essay.html'].map((name) =>
+    info.outputPath(name),
+  )
   await download.saveAs(honest)
   const handedIn = await readFile(honest, 'utf8')
   await writeFile(
     edited,
-    handedIn.replaceAll('Ada', 'Eve').replace(/("accuracy":\{"mean":[\d.]+,"worst":[\d.]+,"averaged":)[\d.]+/, '$10.999'),
+    handedIn
+      .replaceAll('Ada', 'Eve')
+      .replace(/("accuracy":\{"mean":[\d.]+,"worst":[\d.]+,"averaged":)[\d.]+/, '$10.999'),
   )
   await writeFile(essay, '<p>I had no time.')
   await elsewhere.close()
 
   await teacher.page.getByRole('button', { name: 'Lessons' }).click()
   await teacher.page.getByRole('menuitem', { name: 'Check what was handed in…' }).click()
-  await teacher.page.locator('input[type=file][accept*=html][multiple]').setInputFiles([honest, edited, essay])
+  await teacher.page
+    .locator('input[type=file][accept*=html][multiple]')
+    .setInputFiles([honest, edited, essay])
   const check = teacher.page.getByRole('region', { name: 'Check', exact: true })
   await expect(check.getByRole('alert')).toHaveText(/^essay.html: expected the page/)
-  await expect(check.getByRole('row', { name: /^Ada/ }).getByRole('cell')).toHaveText(['1 of 1', 'same', 'same', 'same', 'same'])
-  await expect(check.getByRole('row', { name: /^Eve edited/ }).getByRole('cell')).toHaveText(['1 of 1', 'differs', 'same', 'same', 'same'])
+  await expect(check.getByRole('row', { name: /^Ada/ }).getByRole('cell')).toHaveText([
+    '1 of 1',
+    'same',
+    'same',
+    'same',
+    'same',
+  ])
+  await expect(check.getByRole('row', { name: /^Eve edited/ }).getByRole('cell')).toHaveText([
+    '1 of 1',
+    'differs',
+    'same',
+    'same',
+    'same',
+  ])
   await expect(check.getByText(/Eve, “α = 100”: accuracy 99.9 % instead of/)).toBeVisible()
 })

@@ -9,13 +9,17 @@ import { root } from './command-line.ts'
 import { quickRun, Tab } from './lab-fixture.ts'
 import { FAR_HOST, openClass, visit } from './people.ts'
 
-/** `npm run test:handing-on` names an installed package, and the address at which it serves the lab. */
+/**
+ * `npm run test:handing-on` names an installed package, and the address at which it serves the lab.
+ */
 const { INSTALLED_LAB, INSTALLED_IN = root } = process.env
 
 let lab: { url: string; close?(): Promise<void> }
 /** Somebody else's site, which answers with the page in its query. */
 const site = createServer((request, response) => {
-  response.setHeader('Content-Type', 'text/html').end(new URL(request.url ?? '', 'http://site').searchParams.get('page') ?? '')
+  response
+    .setHeader('Content-Type', 'text/html')
+    .end(new URL(request.url ?? '', 'http://site').searchParams.get('page') ?? '')
 })
 const addressOf = (page: string, host = FAR_HOST) =>
   `http://${host}:${(site.address() as AddressInfo).port}/?${new URLSearchParams({ page })}`
@@ -30,17 +34,23 @@ test.afterAll(async () => {
   await lab.close?.()
 })
 
-test('the examples of the manual print the same in Node and in a page of another site @slow', async ({ page }) => {
+test('the examples of the manual print the same in Node and in a page of another site @slow', async ({
+  page,
+}) => {
   const imports = JSON.stringify({ imports: { tabswarm: `${lab.url}library/tabswarm.js` } })
   await page.goto(addressOf(`<script type="importmap">${imports}</script>`))
   const examples = examplesIn('js', lab.url)
   expect(examples).toHaveLength(printed.length)
   for (const [i, code] of examples.entries()) {
     // The program must also end by itself.
-    const { stdout, stderr } = await promisify(execFile)(process.execPath, ['--input-type=module', '--eval', code], {
-      cwd: INSTALLED_IN,
-      timeout: 200_000,
-    })
+    const { stdout, stderr } = await promisify(execFile)(
+      process.execPath,
+      ['--input-type=module', '--eval', code],
+      {
+        cwd: INSTALLED_IN,
+        timeout: 200_000,
+      },
+    )
     expect(stdout.trim(), stderr).toMatch(printed[i])
     const inPage = await page.evaluate(async (code) => {
       const lines: string[] = []
@@ -53,7 +63,10 @@ test('the examples of the manual print the same in Node and in a page of another
   }
 })
 
-test('a page of 30 lines on another site joins a class, and ends with the model of the teacher', async ({ browser, page }) => {
+test('a page of 30 lines on another site joins a class, and ends with the model of the teacher', async ({
+  browser,
+  page,
+}) => {
   const [html] = examplesIn('html', lab.url)
   expect(html.trim().split('\n').length).toBeLessThanOrEqual(30)
   const teacher = new Tab(await visit(browser, `http://${FAR_HOST}:${new URL(lab.url).port}/`))
@@ -64,8 +77,12 @@ test('a page of 30 lines on another site joins a class, and ends with the model 
   await expect(page.getByRole('status')).toContainText('room: got "no such code!"; allowed:')
   await page.getByLabel('Code of the class').fill(code)
   await page.keyboard.press('Enter')
-  await expect(page.getByRole('status')).toHaveText('In the class, with 2 tabs. The teacher starts.')
-  await expect.poll(async () => (await teacher.state()).room.members.map(({ name }) => name)).toContain('Guest')
+  await expect(page.getByRole('status')).toHaveText(
+    'In the class, with 2 tabs. The teacher starts.',
+  )
+  await expect
+    .poll(async () => (await teacher.state()).room.members.map(({ name }) => name))
+    .toContain('Guest')
   await teacher.start(quickRun, { simulated: false })
   await teacher.waitForPhase('finished')
   const summary = await teacher.summary()
@@ -85,19 +102,39 @@ test('the lab’s server gives nothing to a site that it was not told of', async
         ),
       `${lab.url}${file}`,
     )
-  expect([await read('library/tabswarm.js'), await read('tabswarm.json')]).toEqual(['refused', 'refused'])
+  expect([await read('library/tabswarm.js'), await read('tabswarm.json')]).toEqual([
+    'refused',
+    'refused',
+  ])
 })
 
-test('a library that was moved away from its lab takes data sets from the lab that it is told of', async ({ page }) => {
+test('a library that was moved away from its lab takes data sets from the lab that it is told of', async ({
+  page,
+}) => {
   await page.route('**/moved/*.js', async (route) =>
-    route.fulfill({ response: await route.fetch({ url: `${lab.url}library/${route.request().url().split('/').at(-1)}` }) }),
+    route.fulfill({
+      response: await route.fetch({
+        url: `${lab.url}library/${route.request().url().split('/').at(-1)}`,
+      }),
+    }),
   )
   await page.goto(addressOf(''))
-  test.skip(!(await fetch(`${lab.url}datasets/speeches/manifest.json`)).ok, 'set-up could not get the speeches')
+  test.skip(
+    !(await fetch(`${lab.url}datasets/speeches/manifest.json`)).ok,
+    'set-up could not get the speeches',
+  )
   const outcome = (lab?: string) =>
     page.evaluate(async (lab) => {
       const { simulate } = await import(`${location.origin}/moved/tabswarm.js`)
-      const settings = { dataset: 'speeches', workers: 2, steps: 1, batchSize: 2, trainImages: 100, testImages: 10, backend: 'simd' }
+      const settings = {
+        dataset: 'speeches',
+        workers: 2,
+        steps: 1,
+        batchSize: 2,
+        trainImages: 100,
+        testImages: 10,
+        backend: 'simd',
+      }
       return simulate(settings, { lab }).then(() => 'trained', String)
     }, lab)
   expect(await outcome()).toMatch(/^Error: /)

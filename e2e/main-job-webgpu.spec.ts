@@ -1,11 +1,17 @@
-/* The main recipes in real tabs on WebGPU: GT-Muon with quantized gossip and sketches over WebRTC. The same run on the CPU is the reference. */
+/*
+ * The main recipes in real tabs on WebGPU: GT-Muon with quantized gossip and sketches over WebRTC.
+ * The same run on the CPU is the reference.
+ */
 
 import { CONFIG_VERSION, type MetricEvent, type RunConfigInput } from '../src/engine/index.ts'
 import { expect, passOffAsHardware, shareRoom, test } from './lab-fixture.ts'
 
 const tabs = shareRoom(2, { watched: 1 })
 
-/** Tiny batches, because the software adapter is slow. The last three of the four steps have a frozen BatchNorm. */
+/**
+ * Tiny batches, because the software adapter is slow. The last three of the four steps have a
+ * frozen BatchNorm.
+ */
 const resnet = {
   version: CONFIG_VERSION,
   recipe: 'cifar10-resnet20',
@@ -21,11 +27,16 @@ const resnet = {
 }
 const vit = { ...resnet, recipe: 'cifar10-vit', steps: 2, batchSize: 1, calibrationImages: 0 }
 const block = [{ op: 'conv', out: 16, stride: 2 }, { op: 'batch-norm' }, { op: 'relu' }]
-const smallNetwork = { ...resnet, model: 'own-layers', layers: JSON.stringify([...block, ...block, { op: 'mean-pool' }]) }
+const smallNetwork = {
+  ...resnet,
+  model: 'own-layers',
+  layers: JSON.stringify([...block, ...block, { op: 'mean-pool' }]),
+}
 
 /**
- * Relative differences from the CPU. The first gradient differs by about 1e-6. Muon and quantization then amplify rounding errors: with
- * BatchNorm, later gradients differ by up to 3.4 %, and losses by up to 0.5 %.
+ * Relative differences from the CPU. The first gradient differs by about 1e-6. Muon and
+ * quantization then amplify rounding errors: with BatchNorm, later gradients differ by up to 3.4 %
+ * , and losses by up to 0.5 % .
  */
 const tolerances = { firstGradient: 1e-3, gradients: 0.15, trainingLosses: 0.02, testLosses: 0.02 }
 type Measure = keyof typeof tolerances
@@ -37,7 +48,10 @@ async function train(settings: object, backend: RunConfigInput['backend']) {
   for (const tab of tabs) await tab.waitForPhase('finished', 540_000)
   const [summary, otherSummary] = await Promise.all(tabs.map((tab) => tab.summary()))
   if (!summary) throw new Error('a finished run has no summary')
-  expect(summary).toMatchObject({ simulated: false, config: { algorithm: { id: 'gt-muon' }, compressUpdates: true, valueBits: 4 } })
+  expect(summary).toMatchObject({
+    simulated: false,
+    config: { algorithm: { id: 'gt-muon' }, compressUpdates: true, valueBits: 4 },
+  })
   expect(otherSummary?.parametersSha256).toBe(summary.parametersSha256)
   return { summary, measures: collectMeasures(await host.metrics()) }
 }
@@ -52,19 +66,27 @@ function collectMeasures(metrics: MetricEvent[]): Record<Measure, number[]> {
     firstGradient: sketches.filter(({ step }) => step === 1).flatMap(decodeGradient),
     gradients: sketches.flatMap(decodeGradient),
     trainingLosses: events.flatMap((event) => (event.type === 'step' ? event.loss : [])),
-    testLosses: events.flatMap((event) => (event.type === 'evaluation' ? [event.loss, event.averagedLoss ?? 0] : [])),
+    testLosses: events.flatMap((event) =>
+      event.type === 'evaluation' ? [event.loss, event.averagedLoss ?? 0] : [],
+    ),
   }
 }
 
 /** Trains on the CPU and then on this backend, and returns the summary of the second run. */
-async function expectAsOnCpu(settings: object, backend: RunConfigInput['backend'], compared = allMeasures) {
+async function expectAsOnCpu(
+  settings: object,
+  backend: RunConfigInput['backend'],
+  compared = allMeasures,
+) {
   const onCpu = await train(settings, 'simd')
   const { summary, measures } = await train(settings, backend)
   expect(summary.sentBytes.byKind).toEqual(onCpu.summary.sentBytes.byKind)
   for (const name of compared) {
     const expected = onCpu.measures[name]
     const differences = expected.map((value, i) => measures[name][i] - value)
-    expect.soft(Math.hypot(...differences) / Math.hypot(...expected), name).toBeLessThan(tolerances[name])
+    expect
+      .soft(Math.hypot(...differences) / Math.hypot(...expected), name)
+      .toBeLessThan(tolerances[name])
   }
   return summary
 }
@@ -77,20 +99,29 @@ test('two tabs train a small network on wgsl as on the CPU, and the dashboard sh
   for (const { selfTest } of summary.workers) expect(selfTest?.gradient).toBeLessThan(1e-2)
   const [{ measured, sentByKind }] = await tabs[0].links()
   expect(sentByKind.tracker).toBeGreaterThan(0)
-  expect(measured?.sent, 'what WebRTC has counted').toBeGreaterThan(sentByKind.tracker + sentByKind.model)
+  expect(measured?.sent, 'what WebRTC has counted').toBeGreaterThan(
+    sentByKind.tracker + sentByKind.model,
+  )
 
   await tabs[0].page.getByRole('button', { name: 'Details' }).click()
   const line = tabs[0].page.locator('.member-backend').first()
-  for (const text of ['wgsl', 'self-test passed', /software/i]) await expect(line).toContainText(text)
+  for (const text of ['wgsl', 'self-test passed', /software/i])
+    await expect(line).toContainText(text)
 })
 
 test('two tabs train ResNet20 on wgsl as on the CPU, through the freeze of BatchNorm', async () => {
   const summary = await expectAsOnCpu(resnet, 'wgsl')
-  expect(summary).toMatchObject({ config: { model: 'resnet20-bn', freezeBatchNorm: 0.75 }, workers: [onWgsl, onWgsl] })
+  expect(summary).toMatchObject({
+    config: { model: 'resnet20-bn', freezeBatchNorm: 0.75 },
+    workers: [onWgsl, onWgsl],
+  })
 })
 
 test('two tabs train the ViT on wgsl as on the CPU', async () => {
-  expect(await expectAsOnCpu(vit, 'wgsl')).toMatchObject({ config: { model: 'vit' }, workers: [onWgsl, onWgsl] })
+  expect(await expectAsOnCpu(vit, 'wgsl')).toMatchObject({
+    config: { model: 'vit' },
+    workers: [onWgsl, onWgsl],
+  })
 })
 
 test('two tabs train a small network on the webgpu backend of TensorFlow.js as on the CPU', async () => {
@@ -102,15 +133,20 @@ test('two tabs train a small network on the webgpu backend of TensorFlow.js as o
 // This test comes last, because it changes what `auto` chooses in the second tab.
 test('a tab on the CPU and a tab on the GPU train as two on the CPU do', async () => {
   const [host, gpuTab] = tabs
-  // A long run makes the tab measure its GPU. The stored result is then changed, so that the GPU wins after a reload.
+  // A long run makes the tab measure its GPU. The stored result is then changed, so that the GPU
+  // wins after a reload.
   await passOffAsHardware(gpuTab.page.workers()[0])
-  await host.showsNextRun(() => host.start({ ...smallNetwork, steps: 1_000_000, backend: 'auto' } as RunConfigInput))
+  await host.showsNextRun(() =>
+    host.start({ ...smallNetwork, steps: 1_000_000, backend: 'auto' } as RunConfigInput),
+  )
   await host.waitForPhase('running')
   await host.call('stop')
   for (const tab of tabs) await tab.waitForPhase('stopped')
   await gpuTab.page.evaluate(async () => {
     for (const [key, tuning] of Object.entries(await window.lab.tunings()))
-      await window.lab.tunings({ [key]: { ...(tuning as object), cpuMs: 1e6, measuredAtMs: Date.now() } })
+      await window.lab.tunings({
+        [key]: { ...(tuning as object), cpuMs: 1e6, measuredAtMs: Date.now() },
+      })
   })
   const [worker] = await Promise.all([gpuTab.page.waitForEvent('worker'), gpuTab.page.reload()])
   await passOffAsHardware(worker)

@@ -5,7 +5,8 @@ import { asFlag } from '../src/library/index.ts'
 import { hasCifar, runLab } from './command-line.ts'
 import { expect, Tab, test } from './lab-fixture.ts'
 
-// What the lab is for: tabs that train ResNet20 or a ViT on non-IID CIFAR, chosen with a few clicks.
+// What the lab is for: tabs that train ResNet20 or a ViT on non-IID CIFAR, chosen with a few
+// clicks.
 
 const banner = (page: Page) => page.getByRole('banner')
 
@@ -29,7 +30,11 @@ const COMPARED_STEPS = 6
 
 const listFirstLosses = (events: MetricEvent[]) =>
   events
-    .flatMap((event) => (event.type === 'step' && event.step <= COMPARED_STEPS ? `${event.rank} ${event.step} ${event.loss}` : []))
+    .flatMap((event) =>
+      event.type === 'step' && event.step <= COMPARED_STEPS
+        ? `${event.rank} ${event.step} ${event.loss}`
+        : [],
+    )
     .sort()
 
 for (const { model, option } of [
@@ -48,20 +53,30 @@ for (const { model, option } of [
     await choose(page, 'Data set', /^CIFAR-10$/)
     await choose(page, 'Model', option)
     await expect(page.getByRole('radio', { name: 'Short' })).toBeChecked()
-    await expect(page.getByText(/^This run takes about \d+ (seconds|minutes|hours) on this device’s CPU/)).toBeVisible()
+    await expect(
+      page.getByText(/^This run takes about \d+ (seconds|minutes|hours) on this device’s CPU/),
+    ).toBeVisible()
     await expect(page.locator('.field:has([name=alpha])')).toContainText(/\d\.\d classes/)
     await page.getByText(/^Full/).click()
     await expect(banner(page)).toContainText(`${(10 * config.steps).toLocaleString('en')} steps`)
     await page.getByText('Short', { exact: true }).click()
     await page.getByRole('button', { name: 'Start', exact: true }).click()
 
-    await expect.poll(async () => listFirstLosses(await first.metrics()), { timeout: 300_000 }).toHaveLength(4 * COMPARED_STEPS)
+    await expect
+      .poll(async () => listFirstLosses(await first.metrics()), { timeout: 300_000 })
+      .toHaveLength(4 * COMPARED_STEPS)
     await first.call('stop')
     for (const tab of [first, ...others]) await tab.waitForPhase('stopped')
     expect((await first.summary())?.config).toMatchObject(config)
 
-    // The whole epoch takes minutes. With the rate of another model, the ViT diverges long before the first evaluation.
-    const simulated = await simulateUntilEvaluated({ dataset: 'cifar10', model, workers: 4, ownModelTests: 10 })
+    // The whole epoch takes minutes. With the rate of another model, the ViT diverges long before
+    // the first evaluation.
+    const simulated = await simulateUntilEvaluated({
+      dataset: 'cifar10',
+      model,
+      workers: 4,
+      ownModelTests: 10,
+    })
     expect(listFirstLosses(await first.metrics())).toEqual(listFirstLosses(simulated.events))
     expect(simulated.accuracy).toBeGreaterThan(0.15)
   })
@@ -80,9 +95,14 @@ test('a tab that opens during the race trains with the first one after one click
   const second = new Tab(await context.newPage())
   await second.page.goto(server.url)
   await expect(first.page.getByRole('button', { name: 'Train in 2 tabs' })).toBeVisible()
-  await expect(banner(second.page)).toContainText('Start: 2 workers, Tiny CNN on Shapes-10, 200 steps')
+  await expect(banner(second.page)).toContainText(
+    'Start: 2 workers, Tiny CNN on Shapes-10, 200 steps',
+  )
   await second.page.getByRole('button', { name: 'Start', exact: true }).click()
-  for (const tab of [first, second]) await expect.poll(async () => (await tab.state()).run).toMatchObject({ simulated: false, workers: 2 })
+  for (const tab of [first, second])
+    await expect
+      .poll(async () => (await tab.state()).run)
+      .toMatchObject({ simulated: false, workers: 2 })
   expect((await first.summary())?.config).toMatchObject(parseRunConfig({ workers: 2 }))
   expect([...first.problems, ...second.problems]).toEqual([])
   await context.close()
@@ -100,14 +120,22 @@ test('a simulation that somebody has started gives way to a second tab only on r
 
   const second = new Tab(await context.newPage())
   await second.page.goto(server.url)
-  await expect(second.page.getByRole('contentinfo')).toContainText('Another tab of this browser is busy with simulated workers')
+  await expect(second.page.getByRole('contentinfo')).toContainText(
+    'Another tab of this browser is busy with simulated workers',
+  )
   expect((await first.state()).run).toMatchObject({ simulated: true, phase: 'paused' })
   await second.page.getByRole('button', { name: 'Train in 2 tabs' }).click()
-  for (const tab of [first, second]) await expect.poll(async () => (await tab.state()).run).toMatchObject({ simulated: false, workers: 2 })
+  for (const tab of [first, second])
+    await expect
+      .poll(async () => (await tab.state()).run)
+      .toMatchObject({ simulated: false, workers: 2 })
   await expect(second.page.getByRole('button', { name: 'Train in 2 tabs' })).toHaveCount(0)
 })
 
-test('what a newcomer has chosen while alone is what the tabs train when a second one opens', async ({ context, server }) => {
+test('what a newcomer has chosen while alone is what the tabs train when a second one opens', async ({
+  context,
+  server,
+}) => {
   const page = await context.newPage()
   await page.goto(server.url)
   await choose(page, 'Model', /ViT/)
@@ -119,7 +147,13 @@ test('what a newcomer has chosen while alone is what the tabs train when a secon
 test('the form follows a fifth tab, warns of a poor graph, and the tabs train what it shows, as the simulator does @slow', async ({
   openTabs,
 }) => {
-  const small = { dataset: 'shapes10', trainImages: 400, testImages: 10, steps: 3, calibrationImages: 10 }
+  const small = {
+    dataset: 'shapes10',
+    trainImages: 400,
+    testImages: 10,
+    steps: 3,
+    calibrationImages: 10,
+  }
   const chosen = { recipe: 'cifar10-resnet20', backend: 'int16', ...small }
   const query = `?${new URLSearchParams({ ...chosen, v: 8 } as never)}`
   const [first] = await openTabs(4, query, 1)
@@ -137,8 +171,12 @@ test('the form follows a fifth tab, warns of a poor graph, and the tabs train wh
   await page.getByRole('button', { name: 'Start', exact: true }).click()
   await first.waitForPhase('finished')
 
-  const flags = Object.entries({ ...chosen, workers: 5 }).map(([name, value]) => `${asFlag(name)}=${value}`)
-  const { config, parametersSha256 } = JSON.parse((await runLab('simulate', ...flags, '--json', '--out', test.info().outputPath())).output)
+  const flags = Object.entries({ ...chosen, workers: 5 }).map(
+    ([name, value]) => `${asFlag(name)}=${value}`,
+  )
+  const { config, parametersSha256 } = JSON.parse(
+    (await runLab('simulate', ...flags, '--json', '--out', test.info().outputPath())).output,
+  )
   expect(config).toMatchObject({ topology: 'kautz', trainerVersion: 8 })
   expect(await first.summary()).toMatchObject({ config, parametersSha256 })
 })

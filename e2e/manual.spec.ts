@@ -6,7 +6,10 @@ import { staticHeaders } from '../src/cli/server/headers.ts'
 import { violations } from './axe.ts'
 import { expect, test } from './lab-fixture.ts'
 
-test('the lab leads to its manual, which keeps the lab’s dark colors, and fits a phone', async ({ openTabs, context }) => {
+test('the lab leads to its manual, which keeps the lab’s dark colors, and fits a phone', async ({
+  openTabs,
+  context,
+}) => {
   const [{ page }] = await openTabs(1)
   await page.getByRole('button', { name: /dark/i }).click()
   // The first request waits for the build.
@@ -17,15 +20,25 @@ test('the lab leads to its manual, which keeps the lab’s dark colors, and fits
   await expect(manual.locator('html')).toHaveClass(/dark/)
   await manual.setViewportSize({ width: 390, height: 844 })
   await manual.getByRole('main').getByRole('link', { name: 'The dashboard', exact: true }).click()
-  await expect(manual.getByRole('main').getByRole('img').first()).toHaveJSProperty('naturalWidth', 1440)
+  await expect(manual.getByRole('main').getByRole('img').first()).toHaveJSProperty(
+    'naturalWidth',
+    1440,
+  )
   expect(await manual.evaluate(() => document.documentElement.scrollWidth)).toBeLessThanOrEqual(390)
   expect(await violations(manual)).toEqual([])
   await manual.getByRole('link', { name: 'Tabswarm', exact: true }).click()
-  await expect(manual.getByRole('heading', { name: 'Three uses' })).toHaveAttribute('id', 'three-uses')
+  await expect(manual.getByRole('heading', { name: 'Three uses' })).toHaveAttribute(
+    'id',
+    'three-uses',
+  )
 })
 
-test('below a path, and without any other host, the manual has its search, formulas and earlier addresses', async ({ browser }) => {
-  const files = express.static(await buildManual(), { setHeaders: (response) => response.set(staticHeaders) })
+test('below a path, and without any other host, the manual has its search, formulas and earlier addresses', async ({
+  browser,
+}) => {
+  const files = express.static(await buildManual(), {
+    setHeaders: (response) => response.set(staticHeaders),
+  })
   const host = express().use('/a/lab/manual', files).listen(0, '127.0.0.1')
   await once(host, 'listening')
   const lab = `http://127.0.0.1:${(host.address() as AddressInfo).port}/a/lab/`
@@ -44,14 +57,22 @@ test('below a path, and without any other host, the manual has its search, formu
     await page.getByRole('link', { name: 'Concepts > Gossip and the spectral gap' }).click()
     await expect(page).toHaveURL(`${lab}manual/docs/concepts.html#gossip-and-the-spectral-gap`)
     await expect(page.locator('.katex-display').nth(1)).toBeInViewport()
-    for (const [name, href] of Object.entries({ Lab: '', Hosting: 'manual/docs/guides/hosting.html', Tabswarm: 'manual/index.html' }))
-      await expect(page.getByRole('link', { name, exact: true })).toHaveJSProperty('href', lab + href)
+    for (const [name, href] of Object.entries({
+      Lab: '',
+      Hosting: 'manual/docs/guides/hosting.html',
+      Tabswarm: 'manual/index.html',
+    }))
+      await expect(page.getByRole('link', { name, exact: true })).toHaveJSProperty(
+        'href',
+        lab + href,
+      )
     expect(await violations(page)).toEqual([])
     expect(problems).toEqual([])
     for (const [before, now] of Object.entries({
       'records.html': 'cifar10.html#leaderboard',
       'guides/assignments.html#what-to-expect': 'guides/teaching.html#assignments',
-      'reference/files.html#the-trainers-version': 'reference/compatibility.html#the-trainers-version',
+      'reference/files.html#the-trainers-version':
+        'reference/compatibility.html#the-trainers-version',
     })) {
       await page.goto(`${lab}manual/docs/${before}`)
       await expect(page).toHaveURL(`${lab}manual/docs/${now}`)

@@ -1,7 +1,10 @@
 import { violations } from './axe.ts'
 import { expect, quickRun, test } from './lab-fixture.ts'
 
-test('on a phone, the untouched first screen names the time, and a copy of its address is one more worker', async ({ browser, server }) => {
+test('on a phone, the untouched first screen names the time, and a copy of its address is one more worker', async ({
+  browser,
+  server,
+}) => {
   const context = await browser.newContext({ viewport: { width: 390, height: 844 } })
   const page = await context.newPage()
   await page.goto(server.url)
@@ -16,7 +19,16 @@ test('on a phone, the untouched first screen names the time, and a copy of its a
 
 test('every page has the same navigation, which leads to the lessons', async ({ page, server }) => {
   const pages = page.getByRole('navigation', { name: 'Pages' })
-  for (const name of ['index', 'quadratic', 'sweep', 'device', 'reconstruction', 'verify', 'classifier', 'manual/docs/index']) {
+  for (const name of [
+    'index',
+    'quadratic',
+    'sweep',
+    'device',
+    'reconstruction',
+    'verify',
+    'classifier',
+    'manual/docs/index',
+  ]) {
     // The manual's first request waits for its build.
     await page.goto(`${server.url}${name}.html`, { timeout: 300_000 })
     await expect(pages, name).toHaveText(/^\s*Lab\s*Playground\s*Lessons\s*Manual\s*$/)
@@ -33,7 +45,9 @@ test('one search finds settings, lessons, actions and the manual', async ({ open
   await page.keyboard.type('momentum')
   await expect(page.getByRole('textbox', { name: /Momentum/ }).first()).toBeVisible()
   await expect(page.getByRole('region', { name: 'Lessons' })).toContainText('heavy ball')
-  await expect(page.getByRole('region', { name: 'Manual' }).getByRole('link').first()).toHaveAttribute('href', /^manual\/.*#.*momentum/)
+  await expect(
+    page.getByRole('region', { name: 'Manual' }).getByRole('link').first(),
+  ).toHaveAttribute('href', /^manual\/.*#.*momentum/)
   expect(await violations(page)).toEqual([])
   await page.keyboard.press('Escape')
   await page.getByRole('textbox', { name: 'Learning rate' }).press('Control+k')

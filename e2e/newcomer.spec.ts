@@ -40,7 +40,9 @@ test('a newcomer opens the page, which is under 1 MB, brings a second tab, sees 
   const [first] = await openTabs(1, `?${query}`)
   const { page } = first
   await expect(page.getByRole('contentinfo')).toContainText('You are Tab 1, the only worker here.')
-  await expect(page.getByRole('banner')).toContainText('Start: 1 worker, Tiny CNN on Shapes-10, 80 steps')
+  await expect(page.getByRole('banner')).toContainText(
+    'Start: 1 worker, Tiny CNN on Shapes-10, 80 steps',
+  )
   await page.waitForLoadState('networkidle')
   context.off('requestfinished', remember)
   await expectLight(loaded)
@@ -54,10 +56,14 @@ test('a newcomer opens the page, which is under 1 MB, brings a second tab, sees 
   await page.getByRole('button', { name: 'Start', exact: true }).click()
   await first.waitForPhase('finished')
   await second.waitForPhase('finished')
-  const averaged = (await first.metrics()).flatMap((event) => (event.type === 'evaluation' ? (event.averagedAccuracy ?? []) : []))
+  const averaged = (await first.metrics()).flatMap((event) =>
+    event.type === 'evaluation' ? (event.averagedAccuracy ?? []) : [],
+  )
   expect(averaged.at(-1)).toBeGreaterThan(averaged[0])
   const shown = `${(100 * averaged[averaged.length - 1]).toFixed(1)} %`
-  await expect(page.getByRole('group', { name: /^Test accuracy at step 80: .*avg\. model/ })).toHaveAccessibleName(new RegExp(shown))
+  await expect(
+    page.getByRole('group', { name: /^Test accuracy at step 80: .*avg\. model/ }),
+  ).toHaveAccessibleName(new RegExp(shown))
   const conclusion = `The averaged model names ${Math.round(100 * averaged[averaged.length - 1])} % of new images right`
   await expect(second.page.getByRole('status').filter({ hasText: conclusion })).toBeVisible()
 
@@ -67,12 +73,16 @@ test('a newcomer opens the page, which is under 1 MB, brings a second tab, sees 
   await openMoreExports(page)
   await page.getByRole('menuitem', { name: 'Copy as command' }).click()
   await expect(page.getByRole('menuitem', { name: 'Command copied' })).toBeVisible()
-  expect(await page.evaluate(() => navigator.clipboard.readText())).toMatch(/^node scripts\/lab\.mjs simulate .*--steps 80/)
+  expect(await page.evaluate(() => navigator.clipboard.readText())).toMatch(
+    /^node scripts\/lab\.mjs simulate .*--steps 80/,
+  )
   await page.keyboard.press('Escape')
   await expect(page.getByRole('menu')).toHaveCount(0)
   const third = new Tab(await context.newPage())
   await third.page.goto(link)
-  await expect(third.page.getByRole('banner')).toContainText('Start: 3 workers, Tiny CNN on Shapes-10, 80 steps')
+  await expect(third.page.getByRole('banner')).toContainText(
+    'Start: 3 workers, Tiny CNN on Shapes-10, 80 steps',
+  )
   await expect(third.page.getByRole('textbox', { name: 'Dirichlet α' })).toHaveValue('100')
   await third.page.close()
   await second.page.close()
@@ -90,17 +100,23 @@ test('a first visitor starts a race, and the next visit begins with it; others w
   await first.goto(server.url)
   await expect(race(first)).toBeVisible()
   await expect(first.getByText(/I have never seen a|!$/)).toBeVisible()
-  const besideTheDoor = first.getByRole('button').or(first.getByRole('slider')).and(first.locator(':not(.main-job *)'))
+  const besideTheDoor = first
+    .getByRole('button')
+    .or(first.getByRole('slider'))
+    .and(first.locator(':not(.main-job *)'))
   expect(await besideTheDoor.count()).toBeLessThanOrEqual(8)
   await second.goto(server.url)
-  for (const page of [first, second]) await expect(page.getByRole('button', { name: 'Train in 2 tabs' })).toBeVisible()
+  for (const page of [first, second])
+    await expect(page.getByRole('button', { name: 'Train in 2 tabs' })).toBeVisible()
   await first.close()
 
   await second.reload()
   await second.getByRole('slider').press('ArrowRight')
   await second.getByRole('button', { name: 'Start' }).click()
   const tab = new Tab(second)
-  await expect.poll(async () => (await tab.state()).run).toMatchObject({ simulated: true, workers: 6 })
+  await expect
+    .poll(async () => (await tab.state()).run)
+    .toMatchObject({ simulated: true, workers: 6 })
   await tab.waitForStep(10)
   await second.getByRole('button', { name: 'Lab', exact: true }).click()
   await expect(second.getByRole('group', { name: /^Test accuracy/ })).toBeVisible()
@@ -114,10 +130,18 @@ test('a first visitor starts a race, and the next visit begins with it; others w
   await second.waitForURL('about:blank')
   await second.goto(server.url)
   await expect(banner(second)).toContainText('Start: 6 simulated workers')
-  await expect.poll(async () => (await tab.state()).run).toMatchObject({ id: run?.id, phase: 'replay' })
-  expect((await tab.state()).run?.step, 'nothing that was on screen is lost').toBeGreaterThanOrEqual(run?.step ?? 1)
+  await expect
+    .poll(async () => (await tab.state()).run)
+    .toMatchObject({ id: run?.id, phase: 'replay' })
+  expect(
+    (await tab.state()).run?.step,
+    'nothing that was on screen is lost',
+  ).toBeGreaterThanOrEqual(run?.step ?? 1)
   await second.keyboard.press('Tab')
-  await expect(second.getByRole('button', { name: 'Skip to the charts' }), 'the keyboard starts at the top').toBeFocused()
+  await expect(
+    second.getByRole('button', { name: 'Skip to the charts' }),
+    'the keyboard starts at the top',
+  ).toBeFocused()
   // A reload does not make these settings a choice, so tabs that come are still the workers.
   await expect(second).not.toHaveURL(/simulated=true/)
   await second.reload()
@@ -127,7 +151,10 @@ test('a first visitor starts a race, and the next visit begins with it; others w
   await context.close()
 })
 
-test('what a first visitor has drawn is there after a reload, though the clock of the tablet was wrong', async ({ browser, server }) => {
+test('what a first visitor has drawn is there after a reload, though the clock of the tablet was wrong', async ({
+  browser,
+  server,
+}) => {
   const context = await browser.newContext()
   const page = await context.newPage()
   await page.clock.setSystemTime(new Date('2020-01-01T00:03:00Z'))
@@ -148,7 +175,9 @@ test('what a first visitor has drawn is there after a reload, though the clock o
   await expect(paper.locator('polyline')).toHaveCount(1)
   await page.getByRole('button', { name: 'Add', exact: true }).click()
   await expect(page.getByText('1 picture', { exact: true }).first()).toBeVisible()
-  await expect.poll(async () => (await entriesIn(page, 'tabswarm-own-pictures', 'tabs'))[0]?.pictures?.length).toBe(1)
+  await expect
+    .poll(async () => (await entriesIn(page, 'tabswarm-own-pictures', 'tabs'))[0]?.pictures?.length)
+    .toBe(1)
 
   await page.clock.setSystemTime(new Date())
   await page.reload()
@@ -160,14 +189,19 @@ test('what a first visitor has drawn is there after a reload, though the clock o
 test('the form loses no setting and says what is wrong beside each field; its run can be read by keyboard and exported', async ({
   openTabs,
 }) => {
-  const [tab] = await openTabs(1, '?batchSize=32&trainImages=300&testImages=50&evaluateEvery=40&backend=simd')
+  const [tab] = await openTabs(
+    1,
+    '?batchSize=32&trainImages=300&testImages=50&evaluateEvery=40&backend=simd',
+  )
   const { page } = tab
   const start = page.getByRole('button', { name: 'Start', exact: true }).first()
   const steps = page.getByRole('textbox', { name: 'Steps per worker' })
   const alpha = page.getByRole('textbox', { name: 'Dirichlet α' })
   const algorithm = page.getByRole('combobox', { name: 'Algorithm' })
   await alpha.fill('-1')
-  await expect(page.getByText('Enter a number from 0.001 to 1,000,000.', { exact: true })).toBeVisible()
+  await expect(
+    page.getByText('Enter a number from 0.001 to 1,000,000.', { exact: true }),
+  ).toBeVisible()
   await expect(start).toBeDisabled()
   await alpha.fill('0.3')
   await expect(page).toHaveURL(/alpha=0\.3/)
@@ -191,7 +225,9 @@ test('the form loses no setting and says what is wrong beside each field; its ru
   await expect(page).not.toHaveURL(/steps=/)
   await page.reload()
   await expect(steps).toHaveValue('many')
-  await expect(page.getByText('Enter a whole number from 1 to 1,000,000.', { exact: true })).toBeVisible()
+  await expect(
+    page.getByText('Enter a whole number from 1 to 1,000,000.', { exact: true }),
+  ).toBeVisible()
   await steps.fill('80')
   const batchSize = page.getByRole('textbox', { name: 'Batch size' })
   await expect(batchSize, 'six settings are enough at first').toHaveCount(0)
@@ -207,21 +243,33 @@ test('the form loses no setting and says what is wrong beside each field; its ru
 
   await start.click()
   await tab.waitForPhase('finished')
-  // A single worker spreads its batches over all cores as soon as the threads are ready, which must not change the result.
+  // A single worker spreads its batches over all cores as soon as the threads are ready, which must
+  // not change the result.
   await expectSameInNode(tab, 'a tab that trains alone')
-  const reader = page.getByRole('slider', { name: 'Training loss: use the arrow keys to read the values' })
+  const reader = page.getByRole('slider', {
+    name: 'Training loss: use the arrow keys to read the values',
+  })
   await reader.press('Home')
   await reader.press('ArrowRight')
   await expect(reader).toHaveAttribute('aria-valuetext', /^2 steps: .* \d\.\d+$/)
-  await expect(page.getByRole('region', { name: 'Training loss' }).locator('.tooltip')).toContainText('step 2')
+  await expect(
+    page.getByRole('region', { name: 'Training loss' }).locator('.tooltip'),
+  ).toContainText('step 2')
 
   await openMoreExports(page)
-  const [download] = await Promise.all([page.waitForEvent('download'), page.getByText('JSON Lines').click()])
+  const [download] = await Promise.all([
+    page.waitForEvent('download'),
+    page.getByText('JSON Lines').click(),
+  ])
   const lines = (await readFile(await download.path(), 'utf8'))
     .trimEnd()
     .split('\n')
     .map((line) => JSON.parse(line))
-  expect(lines[0]).toMatchObject({ type: 'header', schema: 'tabswarm/metrics/1', config: { alpha: 0.3, steps: 80 } })
+  expect(lines[0]).toMatchObject({
+    type: 'header',
+    schema: 'tabswarm/metrics/1',
+    config: { alpha: 0.3, steps: 80 },
+  })
   expect(lines.filter((line) => line.type === 'step')).toHaveLength(80)
 
   const method = page.getByRole('tab', { name: 'Update rule' })
@@ -233,10 +281,14 @@ test('the form loses no setting and says what is wrong beside each field; its ru
   await page.reload()
   await method.click()
   await expect.poll(async () => (await tab.state()).run?.phase).toBe('replay')
-  await expect(rule, 'the recording of the last run does not take its place').toHaveValue('x = mix(x) - eta g')
+  await expect(rule, 'the recording of the last run does not take its place').toHaveValue(
+    'x = mix(x) - eta g',
+  )
   const visitor = await page.context().newPage()
   await visitor.goto(page.url())
-  await expect(visitor.getByRole('textbox', { name: 'What each worker does' })).toHaveValue('x = mix(x) - eta g')
+  await expect(visitor.getByRole('textbox', { name: 'What each worker does' })).toHaveValue(
+    'x = mix(x) - eta g',
+  )
 })
 
 test('a page begins without storage that does not answer, and shows the last run later, but changes nothing that somebody has typed', async ({
@@ -263,7 +315,9 @@ test('a page begins without storage that does not answer, and shows the last run
         new Promise<void>((resolve) => {
           const opening = indexedDB.open('tabswarm-runs')
           opening.onsuccess = () => {
-            const store = opening.result.transaction(['runs', 'metrics'], 'readwrite').objectStore('runs')
+            const store = opening.result
+              .transaction(['runs', 'metrics'], 'readwrite')
+              .objectStore('runs')
             document.title = 'writes'
             const goOn = () => {
               if (document.title === 'writes') store.count().onsuccess = goOn

@@ -7,7 +7,10 @@ import { expect, Tab, test } from './lab-fixture.ts'
 import { press, visit } from './people.ts'
 import { countSent, recordSent } from './sent-bytes.ts'
 
-/** The rows of the made-up hospitals, each with the header and without the column that names the hospital. */
+/**
+ * The rows of the made-up hospitals, each with the header and without the column that names the
+ * hospital.
+ */
 async function hospitals(): Promise<string[][][]> {
   const [header, ...rows] = (await (await exampleTables[0].file()).text())
     .trim()
@@ -19,10 +22,15 @@ async function hospitals(): Promise<string[][][]> {
   )
 }
 
-/** A table as German Excel saves it, with a title, other capitals and another order, and a column that the others lack. */
+/**
+ * A table as German Excel saves it, with a title, other capitals and another order, and a column
+ * that the others lack.
+ */
 function inGerman([header, ...rows]: string[][]): Buffer {
   const cell = (text: string) =>
-    text === '' ? 'k.A.' : text.replace(/^(\d+)\.(\d+)$/, '$1,$2').replace(/^(\d{4})-(\d\d)-(\d\d)$/, '$3.$2.$1')
+    text === ''
+      ? 'k.A.'
+      : text.replace(/^(\d+)\.(\d+)$/, '$1,$2').replace(/^(\d{4})-(\d\d)-(\d\d)$/, '$3.$2.$1')
   const lines = [
     ['Übersicht für 2024'],
     [],
@@ -31,7 +39,12 @@ function inGerman([header, ...rows]: string[][]): Buffer {
     [],
   ]
   const width = header.length + 1
-  return Buffer.from(lines.map((cells) => `${[...cells, ...new Array(width - cells.length).fill('')].join(';')}\r\n`).join(''), 'latin1')
+  return Buffer.from(
+    lines
+      .map((cells) => `${[...cells, ...new Array(width - cells.length).fill('')].join(';')}\r\n`)
+      .join(''),
+    'latin1',
+  )
 }
 
 const chooser = (page: Page) => page.getByLabel('Choose a CSV or Excel file')
@@ -42,13 +55,21 @@ test('three people learn from a table each, of which no row leaves them, and get
   server,
 }, testInfo) => {
   const [first, second, third] = await hospitals()
-  const contents = [first.join('\n'), inGerman(second), third.map((row) => row.join('\t')).join('\n')]
+  const contents = [
+    first.join('\n'),
+    inGerman(second),
+    third.map((row) => row.join('\t')).join('\n'),
+  ]
   const files = ['a.csv', 'b.csv', 'c.tsv'].map((name) => testInfo.outputPath(name))
   for (const [i, file] of files.entries()) await writeFile(file, contents[i])
 
   const tabs: Tab[] = []
   for (let i = 0; i < 4; i++) {
-    tabs.push(new Tab(await visit(browser, `${server.url}#room=wards`, (page) => page.addInitScript(recordSent))))
+    tabs.push(
+      new Tab(
+        await visit(browser, `${server.url}#room=wards`, (page) => page.addInitScript(recordSent)),
+      ),
+    )
     await expect.poll(() => tabs[i].memberCount()).toBe(i + 1)
   }
   const [ada, ben, cem, eve] = tabs.map(({ page }) => page)
@@ -63,7 +84,9 @@ test('three people learn from a table each, of which no row leaves them, and get
     document.body.dispatchEvent(new ClipboardEvent('paste', { clipboardData, bubbles: true }))
   }, String(contents[2]))
   await expect(part(eve, 'Training').getByText(/^\d+ rows$/)).toHaveCount(3)
-  await expect(part(eve, 'Columns')).toContainText('Größe is in the table of Tab 2, but not in that of Tab 1 and Tab 3.')
+  await expect(part(eve, 'Columns')).toContainText(
+    'Größe is in the table of Tab 2, but not in that of Tab 1 and Tab 3.',
+  )
   await expect(part(ben, 'Columns')).toContainText(/admitted 2024-01-\d\d to 2024-12-\d\d/)
   await expect(part(ada, 'Training')).toContainText('Sums and models are masked')
 
@@ -106,7 +129,9 @@ test('three people learn from a table each, of which no row leaves them, and get
     await page.getByRole('combobox', { name: 'admission' }).selectOption('emergency')
     await expect(part(page, 'Predicted readmitted').getByRole('status')).toHaveText('yes')
   }
-  await expect(part(eve, 'Predicted readmitted')).toHaveText((await part(ada, 'Predicted readmitted').textContent()) ?? '')
+  await expect(part(eve, 'Predicted readmitted')).toHaveText(
+    (await part(ada, 'Predicted readmitted').textContent()) ?? '',
+  )
   const [saved] = await Promise.all([eve.waitForEvent('download'), press(eve, 'Web page')])
   expect(await readFile(await saved.path(), 'utf8')).toContain('"name":"readmitted"')
 
@@ -121,12 +146,18 @@ test('three people learn from a table each, of which no row leaves them, and get
   }
 })
 
-test('somebody alone tries the hospitals on a phone, then another method on the dashboard', async ({ openTabs }, testInfo) => {
+test('somebody alone tries the hospitals on a phone, then another method on the dashboard', async ({
+  openTabs,
+}, testInfo) => {
   const [tab] = await openTabs(1)
   const { page } = tab
   await press(page, 'Bring your own table')
   await page.setViewportSize({ width: 390, height: 844 })
-  await chooser(page).setInputFiles({ name: 'scan.csv', mimeType: 'text/csv', buffer: Buffer.from('%PDF-1.7\n') })
+  await chooser(page).setInputFiles({
+    name: 'scan.csv',
+    mimeType: 'text/csv',
+    buffer: Buffer.from('%PDF-1.7\n'),
+  })
   await expect(part(page, 'Your table').getByRole('alert')).toContainText('scan.csv is a PDF file.')
   await press(page, /^Three hospitals/)
   await expect(part(page, 'Your table')).toContainText('Made up by the lab')
@@ -134,7 +165,11 @@ test('somebody alone tries the hospitals on a phone, then another method on the 
   await press(page, 'Train together')
   const verdict = page.getByText(/^Each table alone is off by [\d.]+ on “days in hospital”/)
   await expect(verdict).toBeInViewport({ timeout: 120_000 })
-  expect(await page.evaluate(() => Math.max(...[...document.querySelectorAll('html, main')].map((one) => one.scrollWidth)))).toBe(390)
+  expect(
+    await page.evaluate(() =>
+      Math.max(...[...document.querySelectorAll('html, main')].map((one) => one.scrollWidth)),
+    ),
+  ).toBe(390)
   expect(await violations(page)).toEqual([])
   const simulated = await simulate(
     { dataset: 'table:hospitals' as 'own-table' },

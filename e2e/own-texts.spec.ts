@@ -6,23 +6,34 @@ import { countSent, recordSent } from './sent-bytes.ts'
 
 /** A long text without repetitions, so that every piece of it would give it away. */
 const storyOf = (who: string, sentences: number) =>
-  Array.from({ length: sentences }, (_, i) => `On day ${i * 7919} ${who} counted ${i * i + 17} ships, and wrote it down für später.`).join(
-    '\n',
-  )
+  Array.from(
+    { length: sentences },
+    (_, i) =>
+      `On day ${i * 7919} ${who} counted ${i * i + 17} ships, and wrote it down für später.`,
+  ).join('\n')
 const [diary, letters] = [storyOf('Ada', 60), storyOf('Ben', 150)]
 
-/** Short pieces that follow each other, of the text itself and of its tokens: a page that sends any two lines would send one of them. */
+/**
+ * Short pieces that follow each other, of the text itself and of its tokens: a page that sends any
+ * two lines would send one of them.
+ */
 function piecesOf(text: string): string[] {
   const whole = [Buffer.from(text), Buffer.from(tokensOf(text))]
   return whole.flatMap((bytes) =>
-    Array.from({ length: Math.floor(bytes.length / 16) }, (_, i) => bytes.subarray(i * 16, (i + 1) * 16).toString('latin1')),
+    Array.from({ length: Math.floor(bytes.length / 16) }, (_, i) =>
+      bytes.subarray(i * 16, (i + 1) * 16).toString('latin1'),
+    ),
   )
 }
 
 const typed = (page: Page) => page.getByRole('textbox', { name: 'Paste or type a text' })
 const card = ({ page }: Tab) => page.getByRole('region', { name: 'Your own texts' })
-/** What the browser keeps of all tabs for a reload. It stores a change a moment after the page shows it. */
-const stored = async ({ page }: Tab) => JSON.stringify(await entriesIn(page, 'tabswarm-own-texts', 'tabs'))
+/**
+ * What the browser keeps of all tabs for a reload. It stores a change a moment after the page shows
+ * it.
+ */
+const stored = async ({ page }: Tab) =>
+  JSON.stringify(await entriesIn(page, 'tabswarm-own-texts', 'tabs'))
 
 /** Drops a folder on the page, as a person does. Events made by a script cannot have folders. */
 async function dropFolder(page: Page, folder: string): Promise<void> {
@@ -46,7 +57,11 @@ test('two tabs teach a model to write from their own texts, of which nothing lea
   const folder = testInfo.outputPath('diary')
   await mkdir(`${folder}/old`, { recursive: true })
   await writeFile(`${folder}/last-page.txt`, 'And the last page of the diary.')
-  await writeFile(`${folder}/old/letter.txt`, 'Liebe Gr\xfc\xdfe aus K\xf6ln, sch\xf6ne \xc4pfel f\xfcr dich.', 'latin1')
+  await writeFile(
+    `${folder}/old/letter.txt`,
+    'Liebe Gr\xfc\xdfe aus K\xf6ln, sch\xf6ne \xc4pfel f\xfcr dich.',
+    'latin1',
+  )
   await writeFile(`${folder}/beach.jpg`, Uint8Array.of(0xff, 0xd8, 0xff, 0xe0, 0, 16))
   await dropFolder(ada.page, folder)
   await expect(card(ada).getByText('diary/last-page.txt')).toBeVisible()
@@ -58,10 +73,20 @@ test('two tabs teach a model to write from their own texts, of which nothing lea
   // The other tab is asked to add some, too.
   await expect(ben.page.getByText('is collecting texts')).toBeVisible()
   await ben.page.getByLabel('Text files of your own').setInputFiles([
-    { name: 'letters.md', mimeType: 'text/markdown', buffer: Buffer.from(`\ufeff${letters}`, 'utf16le') },
-    { name: 'photo.txt', mimeType: 'text/plain', buffer: Buffer.from([0x89, 0x50, 0x4e, 0x47, 0, 0, 0, 13]) },
+    {
+      name: 'letters.md',
+      mimeType: 'text/markdown',
+      buffer: Buffer.from(`\ufeff${letters}`, 'utf16le'),
+    },
+    {
+      name: 'photo.txt',
+      mimeType: 'text/plain',
+      buffer: Buffer.from([0x89, 0x50, 0x4e, 0x47, 0, 0, 0, 13]),
+    },
   ])
-  await expect(ben.page.getByText('Left out photo.txt, which is not a text file.').first()).toBeVisible()
+  await expect(
+    ben.page.getByText('Left out photo.txt, which is not a text file.').first(),
+  ).toBeVisible()
   await expect(
     card(ada)
       .getByRole('region', { name: 'Who has how much' })
@@ -114,13 +139,19 @@ test('two tabs teach a model to write from their own texts, of which nothing lea
     ada.page.waitForEvent('download'),
     ada.page.getByRole('menuitem', { name: 'Model (.safetensors)' }).click(),
   ])
-  const file = { name: 'ours.safetensors', mimeType: '', buffer: await readFile(await saved.path()) }
+  const file = {
+    name: 'ours.safetensors',
+    mimeType: '',
+    buffer: await readFile(await saved.path()),
+  }
   await ben.page.getByRole('tab', { name: 'Writing' }).click()
   await ben.page.getByLabel('safetensors file of a model').setInputFiles(file)
   await expect(ben.page.getByRole('combobox', { name: 'Whose model' })).toHaveValue('opened')
   await ben.page.getByRole('textbox', { name: 'How the text begins' }).fill('On day ')
   await ben.page.getByRole('button', { name: 'Go on' }).click()
-  await expect(ben.page.getByRole('region', { name: 'What the model has written' })).toHaveText(/^On day .{20}/s)
+  await expect(ben.page.getByRole('region', { name: 'What the model has written' })).toHaveText(
+    /^On day .{20}/s,
+  )
 
   await card(ben).getByRole('button', { name: 'Remove my texts' }).click()
   await expect(card(ben).getByRole('status')).toContainText('You have 0 passages.')

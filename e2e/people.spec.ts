@@ -24,9 +24,14 @@ test('four people on one server do four things without noticing each other; one 
   const teaches = await visit(browser, server.address)
   await press(teaches, 'Teach it your pictures')
   await press(teaches, /^Cat/)
-  const studies = await visit(browser, `${server.address}?lesson=assignment-what-federated-learning-costs`)
+  const studies = await visit(
+    browser,
+    `${server.address}?lesson=assignment-what-federated-learning-costs`,
+  )
   const trains = await visit(browser, `${server.address}?steps=6&batchSize=4&testImages=20&v=5`)
-  const [looking, teaching, studying, training] = [looks, teaches, studies, trains].map((page) => new Tab(page))
+  const [looking, teaching, studying, training] = [looks, teaches, studies, trains].map(
+    (page) => new Tab(page),
+  )
   await press(trains, 'Start')
   await training.waitForPhase('finished')
   for (const tab of [looking, teaching, studying])
@@ -34,9 +39,13 @@ test('four people on one server do four things without noticing each other; one 
   await expect(teaches.getByRole('textbox', { name: 'Name of class Dog' })).toBeVisible()
   await expect(lessonOf(studies)).toBeVisible()
   await expect(looks.getByRole('button', { name: 'Lead a class' })).toBeVisible()
-  for (const { page } of [looking, teaching, studying, training]) await expect(page.getByText('Join them?')).toHaveCount(0)
+  for (const { page } of [looking, teaching, studying, training])
+    await expect(page.getByText('Join them?')).toHaveCount(0)
   await teaches.goBack()
-  await expect(teaches.getByRole('button', { name: 'Lead a class' }), 'Back leads to the first screen').toBeVisible()
+  await expect(
+    teaches.getByRole('button', { name: 'Lead a class' }),
+    'Back leads to the first screen',
+  ).toBeVisible()
 
   // Only the one who trains welcomes company.
   await looks.reload()
@@ -72,7 +81,9 @@ test('pupils get into a class however they type its code, and wait; the code sta
   const ada = await visit(browser, server.address)
   await press(ada, 'I have a code')
   await sendCode(ada, mistyped(code))
-  await expect(ada.getByRole('alert')).toHaveText(`Nobody is in “${mistyped(code)}”. Check the code.`)
+  await expect(ada.getByRole('alert')).toHaveText(
+    `Nobody is in “${mistyped(code)}”. Check the code.`,
+  )
   await sendCode(ada, 'the class!')
   await expect(ada.getByRole('alert')).toContainText('It has six letters')
   await sendCode(ada, ` ${code.toUpperCase().replaceAll('O', '0').replace(/^(..)/, '$1 ')}`)
@@ -83,7 +94,9 @@ test('pupils get into a class however they type its code, and wait; the code sta
   expect(await violations(teacher)).toEqual([])
 
   await press(teacher, 'Show a lesson')
-  await teacher.getByRole('menuitem', { name: /What non-IID data does.*For everyone, about 10 minutes/ }).click()
+  await teacher
+    .getByRole('menuitem', { name: /What non-IID data does.*For everyone, about 10 minutes/ })
+    .click()
   await expect(lessonOf(ada).getByRole('heading', { level: 3 })).toHaveText(/Nearly even shards/)
   await expect(invitation.getByRole('img', { name: /^QR code/ })).toBeVisible()
 
@@ -91,7 +104,9 @@ test('pupils get into a class however they type its code, and wait; the code sta
   const ben = await visit(browser, server.address)
   await expect(ben.getByRole('button', { name: 'Lead a class' })).toBeVisible()
   await ben.goto(`${server.address}#room=${mistyped(code)}`)
-  await expect(ben.getByRole('heading', { name: `Nobody is in “${mistyped(code)}”. Check the code.` })).toBeVisible()
+  await expect(
+    ben.getByRole('heading', { name: `Nobody is in “${mistyped(code)}”. Check the code.` }),
+  ).toBeVisible()
   await sendCode(ben, `Come in: ${server.address}#room=${code}.`)
   await giveName(ben, 'Ben')
   await expect(lessonOf(ben)).toBeVisible()

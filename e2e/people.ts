@@ -1,4 +1,7 @@
-/* What people do who share a server. Each has a browser of their own, and opens it by a name, as on another computer. */
+/*
+ * What people do who share a server. Each has a browser of their own, and opens it by a name, as on
+ * another computer.
+ */
 
 import { type Browser, expect, type Page } from '@playwright/test'
 import { startServer } from '../src/cli/server/server.ts'
@@ -11,8 +14,15 @@ export async function startFarServer() {
   return { address: server.urlAt(FAR_HOST), close: server.close }
 }
 
-/** Somebody opens an address in a browser that has never seen the lab. @param prepare called before that */
-export async function visit(browser: Browser, address: string, prepare = async (_: Page): Promise<unknown> => null): Promise<Page> {
+/**
+ * Somebody opens an address in a browser that has never seen the lab.
+ * @param prepare called before that
+ */
+export async function visit(
+  browser: Browser,
+  address: string,
+  prepare = async (_: Page): Promise<unknown> => null,
+): Promise<Page> {
   const page = await (await browser.newContext({ reducedMotion: 'reduce' })).newPage()
   await prepare(page)
   await page.goto(address)
@@ -29,7 +39,12 @@ export const press = (page: Page, name: string | RegExp): Promise<void> =>
 export async function openClass(teacher: Page): Promise<string> {
   await press(teacher, 'Lead a class')
   await press(teacher, 'I am the teacher')
-  return (await teacher.getByRole('region', { name: 'Join this class' }).locator('strong').textContent()) ?? ''
+  return (
+    (await teacher
+      .getByRole('region', { name: 'Join this class' })
+      .locator('strong')
+      .textContent()) ?? ''
+  )
 }
 
 /** Pastes a code or a link into the field that is open, and sends it. */
@@ -41,8 +56,11 @@ export async function sendCode(pupil: Page, code: string): Promise<void> {
 export async function giveName(pupil: Page, name: string): Promise<void> {
   await pupil.getByRole('textbox', { name: 'What is your name?' }).fill(name)
   await pupil.keyboard.press('Enter')
-  await expect(pupil.getByRole('banner').first()).toContainText(`you are ${name}`, { timeout: 60_000 })
+  await expect(pupil.getByRole('banner').first()).toContainText(`you are ${name}`, {
+    timeout: 60_000,
+  })
 }
 
 /** The same code with another last letter. */
-export const mistyped = (code: string): string => code.slice(0, -1) + (code.endsWith('a') ? 'e' : 'a')
+export const mistyped = (code: string): string =>
+  code.slice(0, -1) + (code.endsWith('a') ? 'e' : 'a')

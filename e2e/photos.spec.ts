@@ -33,18 +33,28 @@ async function cifarPhotos(names: string[], count: number) {
   const dataset = await ensureDataset('cifar10')
   const { classNames, trainClassCounts } = dataset.manifest
   const photo = async (name: string, i: number) => {
-    const pixels = await dataset.trainImages(sum(trainClassCounts.slice(0, classNames.indexOf(name))) + i, 1)
+    const pixels = await dataset.trainImages(
+      sum(trainClassCounts.slice(0, classNames.indexOf(name))) + i,
+      1,
+    )
     const buffer = await sharp(pixels, { raw: { width: 32, height: 32, channels: 3 } })
       .resize(480)
       .png()
       .toBuffer()
     return { name: `${name}${i}.png`, mimeType: 'image/png', buffer }
   }
-  return Promise.all(names.map((name) => Promise.all(Array.from({ length: count }, (_, i) => photo(name, i)))))
+  return Promise.all(
+    names.map((name) => Promise.all(Array.from({ length: count }, (_, i) => photo(name, i)))),
+  )
 }
 
-test('five tabs teach three things with ten photos each, behind the photo network @slow', async ({ context, openTabs }, info) => {
-  const cifar = (await findFileDataset(datasetsFolder, 'cifar10')) ?? (await findUsualSource(cifarFormats.cifar10))
+test('five tabs teach three things with ten photos each, behind the photo network @slow', async ({
+  context,
+  openTabs,
+}, info) => {
+  const cifar =
+    (await findFileDataset(datasetsFolder, 'cifar10')) ??
+    (await findUsualSource(cifarFormats.cifar10))
   test.skip(!cifar, 'CIFAR-10 is neither prepared nor at hand')
   await ensureBackbone().catch((error) => test.skip(true, messageOf(error)))
   const photos = await cifarPhotos(THINGS, TAUGHT + TRIED)
@@ -65,7 +75,9 @@ test('five tabs teach three things with ten photos each, behind the photo networ
     await expect(watching.getByRole('textbox', { name: `Name of class ${name}` })).toBeVisible()
   }
   // Six photos for each tab, of one thing or two.
-  const taught = THINGS.flatMap((name, label) => photos[label].slice(0, TAUGHT).map((file) => ({ name, file })))
+  const taught = THINGS.flatMap((name, label) =>
+    photos[label].slice(0, TAUGHT).map((file) => ({ name, file })),
+  )
   for (const [i, { name, file }] of taught.entries())
     await tabs[Math.floor(i / 6)].page.getByLabel(`Picture files of ${name}`).setInputFiles(file)
   await expect(first.getByRole('row', { name: /^all/ })).toHaveText(/10.*10.*10/)
@@ -76,7 +88,10 @@ test('five tabs teach three things with ten photos each, behind the photo networ
 
   await watching.bringToFront()
   const offline = await context.newPage()
-  const [download] = await Promise.all([watching.waitForEvent('download'), press(watching, 'Web page')])
+  const [download] = await Promise.all([
+    watching.waitForEvent('download'),
+    press(watching, 'Web page'),
+  ])
   await download.saveAs(info.outputPath('things.html'))
   await offline.goto(pathToFileURL(info.outputPath('things.html')).href)
   await expect(offline.getByText('DINOv2 by Meta AI')).toBeVisible()
@@ -95,7 +110,10 @@ test('five tabs teach three things with ten photos each, behind the photo networ
   expect(downloads, 'for all tabs of a browser, and after a reload').toBe(1)
 })
 
-test('two tabs fine-tune with LoRA and personal heads as Node does, and export their models @slow', async ({ context, openTabs }, info) => {
+test('two tabs fine-tune with LoRA and personal heads as Node does, and export their models @slow', async ({
+  context,
+  openTabs,
+}, info) => {
   await ensureBackbone().catch((error) => test.skip(true, messageOf(error)))
   const [tab] = await openTabs(2, '', 1)
   const { page } = tab
@@ -115,11 +133,16 @@ test('two tabs fine-tune with LoRA and personal heads as Node does, and export t
   await expect(page.getByRole('heading', { name: 'Personalized accuracy' })).toBeVisible()
   const exported = async (item: string) => {
     await openMoreExports(page)
-    const [download] = await Promise.all([page.waitForEvent('download'), page.getByRole('menuitem', { name: item }).click()])
+    const [download] = await Promise.all([
+      page.waitForEvent('download'),
+      page.getByRole('menuitem', { name: item }).click(),
+    ])
     await download.saveAs(info.outputPath(download.suggestedFilename()))
     return info.outputPath(download.suggestedFilename())
   }
-  expect(await readFile(await exported('LoRA adapter for PEFT'), 'latin1')).toMatch(/^PK.*adapter_config.json.*"peft_type": "LORA"/s)
+  expect(await readFile(await exported('LoRA adapter for PEFT'), 'latin1')).toMatch(
+    /^PK.*adapter_config.json.*"peft_type": "LORA"/s,
+  )
   const file = await exported('Page that names images')
   const offline = await context.newPage()
   await offline.goto(pathToFileURL(file).href)

@@ -10,8 +10,18 @@ import { launch, launchOptions, openCluster } from '../src/cli/tabs/open-cluster
 import { ConfigError } from '../src/engine/index.ts'
 import { root, runLab } from './command-line.ts'
 
-const tiny = { steps: 10, trainImages: 200, testImages: 20, batchSize: 4, evaluateEvery: 5, algorithm: 'd-sum', backend: 'simd' }
-const tinyFlags = '--workers 2 --steps 2 --train-images 80 --test-images 10 --batch-size 2'.split(' ')
+const tiny = {
+  steps: 10,
+  trainImages: 200,
+  testImages: 20,
+  batchSize: 4,
+  evaluateEvery: 5,
+  algorithm: 'd-sum',
+  backend: 'simd',
+}
+const tinyFlags = '--workers 2 --steps 2 --train-images 80 --test-images 10 --batch-size 2'.split(
+  ' ',
+)
 const example = path.join(root, 'examples/playwright.mjs')
 
 const isServed = (url: string) => fetch(url).then(Boolean, () => false)
@@ -20,13 +30,22 @@ const isPng = (file: Buffer) => file.subarray(1, 4).toString() === 'PNG'
 test('the example trains, takes a screenshot and ends by itself, and the manual shows it as it is', async () => {
   const cwd = test.info().outputPath()
   await mkdir(cwd, { recursive: true })
-  const { stdout } = await promisify(execFile)(process.execPath, [example], { cwd, timeout: 500_000 })
-  expect(stdout).toMatch(/^step 20: .* 0\.\d+\nstep 40: .* 0\.\d+\nfinished: the averaged model has 0\.\d+, after [1-9]\d+ bytes\n$/)
+  const { stdout } = await promisify(execFile)(process.execPath, [example], {
+    cwd,
+    timeout: 500_000,
+  })
+  expect(stdout).toMatch(
+    /^step 20: .* 0\.\d+\nstep 40: .* 0\.\d+\nfinished: the averaged model has 0\.\d+, after [1-9]\d+ bytes\n$/,
+  )
   expect(isPng(await readFile(path.join(cwd, 'dashboard.png')))).toBe(true)
-  expect(await readFile(path.join(root, 'docs/guides/playwright.md'), 'utf8')).toContain(await readFile(example, 'utf8'))
+  expect(await readFile(path.join(root, 'docs/guides/playwright.md'), 'utf8')).toContain(
+    await readFile(example, 'utf8'),
+  )
 })
 
-test('a cluster trains again and again, also after a run was refused or left, and leaves nothing open', async ({ browser }) => {
+test('a cluster trains again and again, also after a run was refused or left, and leaves nothing open', async ({
+  browser,
+}) => {
   const contexts = browser.contexts().length
   const cluster = await openCluster(browser, { tabs: 2 })
   try {
@@ -35,18 +54,33 @@ test('a cluster trains again and again, also after a run was refused or left, an
     for await (const event of run) if (event.type === 'step') steps[event.rank].push(event.step)
     const { summary, model } = await run
     expect(steps).toEqual(Array(2).fill([1, 2, 3, 4, 5, 6, 7, 8, 9, 10]))
-    expect(summary).toMatchObject({ status: 'finished', simulated: false, config: { workers: 2, algorithm: { id: 'd-sum' } } })
-    expect(await cluster.pages[0].evaluate(() => window.lab.summary()?.config)).toEqual(summary.config)
-    const prediction = await model?.predict({ width: 32, height: 32, data: new Uint8Array(3 * 32 * 32) })
+    expect(summary).toMatchObject({
+      status: 'finished',
+      simulated: false,
+      config: { workers: 2, algorithm: { id: 'd-sum' } },
+    })
+    expect(await cluster.pages[0].evaluate(() => window.lab.summary()?.config)).toEqual(
+      summary.config,
+    )
+    const prediction = await model?.predict({
+      width: 32,
+      height: 32,
+      data: new Uint8Array(3 * 32 * 32),
+    })
     expect(Object.keys(prediction?.probabilities ?? {})).toHaveLength(10)
 
-    await expect(cluster.train({ workers: 3 })).rejects.toThrow('workers: got 3; allowed: 2, one for each tab')
+    await expect(cluster.train({ workers: 3 })).rejects.toThrow(
+      'workers: got 3; allowed: 2, one for each tab',
+    )
     await expect(cluster.train({ model: 'vgg' })).rejects.toThrow(/model: got "vgg"; allowed: /)
     await expect(cluster.train({ dataset: 'own' })).rejects.toThrow(ConfigError)
     const left = cluster.train({ ...tiny, steps: 100_000 })
     for await (const event of left) if (event.type === 'step') break
 
-    const [again, other] = await Promise.all([cluster.train(tiny), cluster.train({ ...tiny, seed: 7 })])
+    const [again, other] = await Promise.all([
+      cluster.train(tiny),
+      cluster.train({ ...tiny, seed: 7 }),
+    ])
     await expect(left).rejects.toThrow('the loop over this run was left')
     expect(again.summary.run).not.toBe(summary.run)
     expect(again.summary.parametersSha256).toBe(summary.parametersSha256)
@@ -56,7 +90,8 @@ test('a cluster trains again and again, also after a run was refused or left, an
 
     expect(await isServed(cluster.url)).toBe(true)
     const closeWhileTraining = async () => {
-      for await (const _ of cluster.train({ ...tiny, steps: 100_000 })) await cluster[Symbol.asyncDispose]()
+      for await (const _ of cluster.train({ ...tiny, steps: 100_000 }))
+        await cluster[Symbol.asyncDispose]()
     }
     await expect(closeWhileTraining()).rejects.toThrow('the cluster has been closed')
   } finally {
@@ -72,7 +107,9 @@ test('a cluster uses a lab that is running, and leaves it running', async ({ bro
   const contexts = browser.contexts().length
   const server = await startServer()
   try {
-    await expect(openCluster(browser, { lab: `${server.url}elsewhere/` })).rejects.toThrow(/could not load .*HTTP 404/)
+    await expect(openCluster(browser, { lab: `${server.url}elsewhere/` })).rejects.toThrow(
+      /could not load .*HTTP 404/,
+    )
     const cluster = await openCluster(browser, { tabs: 1, lab: server.url })
     expect(cluster.pages[0].url()).toContain(server.url)
     expect((await cluster.train(tiny)).summary.status).toBe('finished')
@@ -97,31 +134,50 @@ test('wrong arguments are named, with what is allowed', async ({ browser }) => {
     [{ signal: 5 }, 'signal: got 5; allowed: an AbortSignal'],
     [3, 'options: got 3; allowed: an object with tabs'],
   ]
-  for (const [options, message] of wrongOptions) await expect(openCluster(browser, options as object)).rejects.toThrow(message)
-  await expect(openCluster(undefined as unknown as Browser)).rejects.toThrow('browser: got nothing; allowed: an open browser')
-  await expect(openCluster(browser, { signal: AbortSignal.abort(new Error('enough')) })).rejects.toThrow('enough')
-  expect(() => launchOptions({ headless: true } as object)).toThrow('options: got "headless"; allowed: headed, softwareGpu')
-  await expect(launch({ headed: 'yes' } as object)).rejects.toThrow('headed: got "yes"; allowed: true, false')
+  for (const [options, message] of wrongOptions)
+    await expect(openCluster(browser, options as object)).rejects.toThrow(message)
+  await expect(openCluster(undefined as unknown as Browser)).rejects.toThrow(
+    'browser: got nothing; allowed: an open browser',
+  )
+  await expect(
+    openCluster(browser, { signal: AbortSignal.abort(new Error('enough')) }),
+  ).rejects.toThrow('enough')
+  expect(() => launchOptions({ headless: true } as object)).toThrow(
+    'options: got "headless"; allowed: headed, softwareGpu',
+  )
+  await expect(launch({ headed: 'yes' } as object)).rejects.toThrow(
+    'headed: got "yes"; allowed: true, false',
+  )
 })
 
 test('with the flags for a GPU, tabs train on WebGPU and give a screenshot, also on a machine without one', async () => {
-  const server = await chromium.launchServer({ executablePath: findChromium() ?? undefined, args: gpuFlags(), host: '127.0.0.1' })
+  const server = await chromium.launchServer({
+    executablePath: findChromium() ?? undefined,
+    args: gpuFlags(),
+    host: '127.0.0.1',
+  })
   try {
     // Only the last of these switches counts, so it must name all that Playwright wants.
     for (const name of ['--enable-features=', '--disable-features=']) {
-      const lists = server.process().spawnargs.flatMap((flag) => (flag.startsWith(name) ? [flag.split(/[=,]/)] : []))
+      const lists = server
+        .process()
+        .spawnargs.flatMap((flag) => (flag.startsWith(name) ? [flag.split(/[=,]/)] : []))
       expect(lists.at(-1)).toEqual(expect.arrayContaining(lists[0]))
     }
   } finally {
     await server.close()
   }
-  // As `launch()` and the commands start it on a machine with a GPU, because these flags alone hang on some Vulkan drivers.
+  // As `launch()` and the commands start it on a machine with a GPU, because these flags alone hang
+  // on some Vulkan drivers.
   const browser = await launchChromium({}, { options: { ...launchOptions(), args: gpuFlags() } })
   try {
     const cluster = await openCluster(browser, { tabs: 1 })
     try {
       const { summary } = await cluster.train({ ...tiny, steps: 2, backend: 'wgsl' })
-      expect(summary).toMatchObject({ status: 'finished', workers: [{ backend: 'wgsl', adapter: expect.any(String) }] })
+      expect(summary).toMatchObject({
+        status: 'finished',
+        workers: [{ backend: 'wgsl', adapter: expect.any(String) }],
+      })
       expect(isPng(await cluster.screenshot())).toBe(true)
     } finally {
       await cluster.close()
@@ -134,7 +190,10 @@ test('with the flags for a GPU, tabs train on WebGPU and give a screenshot, also
 test('a Chromium whose GPU process never answers is replaced by one that draws', async () => {
   test.skip(process.platform !== 'linux', 'only Linux gets Vulkan')
   // This makes the GPU process wait for a debugger.
-  const browser = await launchChromium({}, { options: { ...launchOptions(), args: [...gpuFlags(), '--gpu-startup-dialog'] } })
+  const browser = await launchChromium(
+    {},
+    { options: { ...launchOptions(), args: [...gpuFlags(), '--gpu-startup-dialog'] } },
+  )
   try {
     expect(isPng(await (await browser.newPage()).screenshot())).toBe(true)
   } finally {
@@ -149,7 +208,9 @@ test('the results of autotuning outlive a cluster', async ({ browser }) => {
   await first.train({ ...tiny, steps: 2 }).finally(() => first.close())
   const second = await openCluster(browser, { tabs: 1 })
   await second.train({ ...tiny, steps: 2 })
-  expect(await second.pages[0].evaluate(() => window.lab.tunings()).finally(() => second.close())).toMatchObject(tuning)
+  expect(
+    await second.pages[0].evaluate(() => window.lab.tunings()).finally(() => second.close()),
+  ).toMatchObject(tuning)
 })
 
 test('only Linux gets flags for Vulkan, and no system is forced to the software adapter', () => {
@@ -165,19 +226,36 @@ test('only Linux gets flags for Vulkan, and no system is forced to the software 
 
 test('lab run says what each tab computes with, and auto passes over the software adapter', async () => {
   const out = test.info().outputPath('results')
-  const { code, output, errors } = await runLab('run', ...tinyFlags, '--software-gpu', '--json', '--out', out)
+  const { code, output, errors } = await runLab(
+    'run',
+    ...tinyFlags,
+    '--software-gpu',
+    '--json',
+    '--out',
+    out,
+  )
   expect(code, errors).toBe(0)
-  for (const rank of [0, 1]) expect(errors).toContain(`run: worker ${rank}: backend simd, WebGPU adapter google swiftshader (software)\n`)
+  for (const rank of [0, 1])
+    expect(errors).toContain(
+      `run: worker ${rank}: backend simd, WebGPU adapter google swiftshader (software)\n`,
+    )
   expect(errors.indexOf('run: worker 1')).toBeLessThan(errors.indexOf('run: training'))
   expect(JSON.parse(output).status).toBe('finished')
   const [folder] = await readdir(out)
-  expect(await readdir(path.join(out, folder))).toEqual(expect.arrayContaining(['dashboard.png', 'model.safetensors']))
+  expect(await readdir(path.join(out, folder))).toEqual(
+    expect.arrayContaining(['dashboard.png', 'model.safetensors']),
+  )
 })
 
 test('lab run --headed says that it needs a display', async () => {
   test.skip(process.platform !== 'linux', 'other systems always have one')
   const env = { ...process.env, DISPLAY: '', WAYLAND_DISPLAY: '' }
-  await expect(promisify(execFile)(process.execPath, ['scripts/lab.mjs', 'run', '--headed'], { cwd: root, env })).rejects.toMatchObject({
+  await expect(
+    promisify(execFile)(process.execPath, ['scripts/lab.mjs', 'run', '--headed'], {
+      cwd: root,
+      env,
+    }),
+  ).rejects.toMatchObject({
     code: 1,
     stderr: expect.stringContaining('--headed: needs a display'),
   })

@@ -3,7 +3,10 @@ import { expect, Tab, test } from './lab-fixture.ts'
 
 // Does the screen show what gossip and gradient tracking do?
 
-test.use({ viewport: { width: 1440, height: 900 }, contextOptions: { reducedMotion: 'no-preference' } })
+test.use({
+  viewport: { width: 1440, height: 900 },
+  contextOptions: { reducedMotion: 'no-preference' },
+})
 
 const job = {
   model: 'cnn-tiny',
@@ -17,7 +20,10 @@ const job = {
 } as const
 const tracked = { ...job, algorithm: { id: 'gt-muon' } }
 
-/** Trains, and returns the printed angle between the directions, and how well the bold arrows line up, from 0 to 1. */
+/**
+ * Trains, and returns the printed angle between the directions, and how well the bold arrows line
+ * up, from 0 to 1.
+ */
 async function drawnAfter(tab: Tab, settings: Parameters<Tab['start']>[0]) {
   await tab.showsNextRun(() => tab.start(settings))
   await tab.waitForPhase('finished')
@@ -25,15 +31,17 @@ async function drawnAfter(tab: Tab, settings: Parameters<Tab['start']>[0]) {
   const angle = Math.round(Number((await tab.summary())?.disagreement?.directionAngle))
   await expect(card.getByRole('heading')).toContainText(`step ${settings.steps}`)
   await expect(card.locator('[data-of=direction] dd')).toHaveText(`${angle}°`)
-  const alignment = await card.locator('.pull > svg .pull-direction').evaluateAll((arrows: SVGGElement[]) => {
-    const turns = arrows.map((arrow) => arrow.transform.baseVal.getItem(1).matrix)
-    return (
-      Math.hypot(
-        turns.reduce((sum, { a }) => sum + a, 0),
-        turns.reduce((sum, { b }) => sum + b, 0),
-      ) / turns.length
-    )
-  })
+  const alignment = await card
+    .locator('.pull > svg .pull-direction')
+    .evaluateAll((arrows: SVGGElement[]) => {
+      const turns = arrows.map((arrow) => arrow.transform.baseVal.getItem(1).matrix)
+      return (
+        Math.hypot(
+          turns.reduce((sum, { a }) => sum + a, 0),
+          turns.reduce((sum, { b }) => sum + b, 0),
+        ) / turns.length
+      )
+    })
   return { angle, alignment }
 }
 
@@ -42,27 +50,43 @@ test('in real tabs, the bold arrows line up with tracking and fan out without, a
 }) => {
   const tabs = await openTabs(4, '', 1)
   const [first] = tabs
-  const [early, late] = [await drawnAfter(first, { ...tracked, steps: 1 }), await drawnAfter(first, tracked)]
+  const [early, late] = [
+    await drawnAfter(first, { ...tracked, steps: 1 }),
+    await drawnAfter(first, tracked),
+  ]
   expect(late.angle).toBeLessThan(Math.min(45, early.angle - 15))
   expect(late.alignment).toBeGreaterThan(0.85)
-  const without = await drawnAfter(first, { ...job, algorithm: { id: 'd-psgd' }, optimizer: { id: 'muon' } })
+  const without = await drawnAfter(first, {
+    ...job,
+    algorithm: { id: 'd-psgd' },
+    optimizer: { id: 'muon' },
+  })
   expect(without.angle).toBeGreaterThan(85)
   expect(without.alignment).toBeLessThan(0.6)
   expect((await drawnAfter(first, { ...tracked, alpha: 100, steps: 5 })).angle).toBeLessThan(45)
 
   const { page } = first
   await first.slowDown(100)
-  await first.showsNextRun(() => first.start({ ...tracked, partition: 'classes', classesPerWorker: 3, steps: 10_000 }))
+  await first.showsNextRun(() =>
+    first.start({ ...tracked, partition: 'classes', classesPerWorker: 3, steps: 10_000 }),
+  )
   await first.waitForStep(11)
   await page.getByRole('combobox', { name: 'Class to follow' }).selectOption('rows')
-  await expect(page.getByRole('img', { name: /^Tab .* of rows, names \d+ % of them right/ })).toHaveCount(4)
+  await expect(
+    page.getByRole('img', { name: /^Tab .* of rows, names \d+ % of them right/ }),
+  ).toHaveCount(4)
   await tabs[3].page.close()
-  await expect(page.getByRole('region', { name: 'Test accuracy', exact: true })).toContainText(/Tab 4 left: nobody has .* now/)
+  await expect(page.getByRole('region', { name: 'Test accuracy', exact: true })).toContainText(
+    /Tab 4 left: nobody has .* now/,
+  )
   await expect(page.locator('.pull > svg .pull-direction')).toHaveCount(3)
   await first.call('stop')
 })
 
-test('the recording plays without a data set, can be scrubbed, and leads to the same run', async ({ browser, server }) => {
+test('the recording plays without a data set, can be scrubbed, and leads to the same run', async ({
+  browser,
+  server,
+}) => {
   const tab = new Tab(await browser.newPage())
   const { page } = tab
   await page.route('**/api/datasets', (route) => route.fulfill({ json: {} }))
@@ -73,22 +97,31 @@ test('the recording plays without a data set, can be scrubbed, and leads to the 
   await dialog.getByRole('slider', { name: 'Moment' }).press('Home')
   await expect(dialog).toContainText('step 1 of')
   await page.keyboard.press('End')
-  await expect(dialog.getByRole('region', { name: 'With gradient tracking' })).toContainText(/8\d\.\d % accuracy/)
+  await expect(dialog.getByRole('region', { name: 'With gradient tracking' })).toContainText(
+    /8\d\.\d % accuracy/,
+  )
   expect(await violations(page)).toEqual([])
   await dialog.getByRole('button', { name: 'Run this in your tabs' }).click()
-  await expect.poll(async () => (await tab.summary())?.config).toMatchObject({ model: 'resnet20-bn', dataset: 'shapes10', epochs: 10 })
+  await expect
+    .poll(async () => (await tab.summary())?.config)
+    .toMatchObject({ model: 'resnet20-bn', dataset: 'shapes10', epochs: 10 })
   expect(tab.problems).toEqual([])
   await page.close()
 })
 
-test('the playground follows pointer and keyboard, and its address restores it', async ({ server, page }) => {
+test('the playground follows pointer and keyboard, and its address restores it', async ({
+  server,
+  page,
+}) => {
   const { problems } = new Tab(page)
   await page.goto(`${server.url}quadratic.html?skew=7`)
   await expect(page.getByRole('alert')).toContainText('skew: got "7"; allowed')
   const side = page.getByRole('region', { name: 'D-SUM', exact: true })
   const result = side.getByText(/from the optimum/)
   const before = String(await result.textContent())
-  await side.getByRole('slider', { name: 'Minimum of worker 1' }).dragTo(side.getByText('start'), { force: true })
+  await side
+    .getByRole('slider', { name: 'Minimum of worker 1' })
+    .dragTo(side.getByText('start'), { force: true })
   await expect(result).not.toHaveText(before)
   await side.getByRole('slider', { name: 'Minimum of worker 0' }).press('ArrowRight')
   await page.getByRole('switch', { name: 'Tracking' }).press('Space')

@@ -2,14 +2,19 @@ import { violations } from './axe.ts'
 import { runLab } from './command-line.ts'
 import { expect, test } from './lab-fixture.ts'
 
-test('the quadratic page draws the ways, follows its controls, and keeps its state in the address', async ({ server, page }) => {
+test('the quadratic page draws the ways, follows its controls, and keeps its state in the address', async ({
+  server,
+  page,
+}) => {
   const problems: string[] = []
   page.on('pageerror', (error) => problems.push(error.message))
   page.on('console', (message) => {
     if (message.type() === 'error') problems.push(message.text())
   })
   await page.goto(new URL('quadratic.html?beta=2&steps=200', server.url).href)
-  await expect(page.getByRole('alert')).toContainText('beta: got "2"; allowed: numbers, at least 0, below 1')
+  await expect(page.getByRole('alert')).toContainText(
+    'beta: got "2"; allowed: numbers, at least 0, below 1',
+  )
   await page.getByRole('button', { name: 'Dismiss' }).click()
   await expect(page.getByRole('status')).toContainText('At k = 1 GMC settles')
   await expect(page.getByRole('img', { name: /GMC ends at/ })).toBeVisible()
@@ -32,11 +37,27 @@ test('the quadratic page draws the ways, follows its controls, and keeps its sta
 })
 
 test('lab quadratic prints one line of JSON, and names what it cannot use', async () => {
-  const { code, output, errors } = await runLab('quadratic', '--steps', '50', '--methods', 'gmc,dmsgd', '--k', '1,2', '--json')
+  const { code, output, errors } = await runLab(
+    'quadratic',
+    '--steps',
+    '50',
+    '--methods',
+    'gmc,dmsgd',
+    '--k',
+    '1,2',
+    '--json',
+  )
   expect(code, errors).toBe(0)
   const result = JSON.parse(output)
-  expect(result).toMatchObject({ schema: 'tabswarm/quadratic/1', workers: 2, dimension: 2, experiment: { k: [1, 2], steps: 50 } })
-  expect(result.curves.map(({ method, k }: { method: string; k: number | null }) => [method, k])).toEqual([
+  expect(result).toMatchObject({
+    schema: 'tabswarm/quadratic/1',
+    workers: 2,
+    dimension: 2,
+    experiment: { k: [1, 2], steps: 50 },
+  })
+  expect(
+    result.curves.map(({ method, k }: { method: string; k: number | null }) => [method, k]),
+  ).toEqual([
     ['dmsgd', null],
     ['gmc', 1],
     ['gmc', 2],

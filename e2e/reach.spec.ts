@@ -8,7 +8,9 @@ import { expect, quickRun, Tab, test } from './lab-fixture.ts'
 
 test.use({ ignoreHTTPSErrors: true })
 
-/** Opens a page of the lab, and waits until it sees `members` tabs in its room, including itself. */
+/**
+ * Opens a page of the lab, and waits until it sees `members` tabs in its room, including itself.
+ */
 async function join(context: BrowserContext, url: string, members: number): Promise<Tab> {
   const tab = new Tab(await context.newPage())
   await tab.page.goto(url)
@@ -26,24 +28,36 @@ async function trainTogether(tabs: Tab[]): Promise<void> {
   expect(first?.sentBytes.payload).toBeGreaterThan(0)
 }
 
-test('tabs meet over https and wss, and train; a page by plain http says what it lacks and joins them', async ({ context }) => {
+test('tabs meet over https and wss, and train; a page by plain http says what it lacks and joins them', async ({
+  context,
+}) => {
   const folder = await mkdtemp(path.join(tmpdir(), 'tabswarm-'))
   const { host, certificate } = await openLan('127.0.0.1', path.join(folder, 'lan.pem'))
-  const server = await startServer({ host, certificate, publicHost: '192.0.2.7', allow: ['lab.test'] })
+  const server = await startServer({
+    host,
+    certificate,
+    publicHost: '192.0.2.7',
+    allow: ['lab.test'],
+  })
   try {
     expect(server.url).toMatch(/^https:/)
     const tabs = [await join(context, server.url, 1), await join(context, server.url, 2)]
     expect(await tabs[0].page.evaluate(() => isSecureContext)).toBe(true)
 
-    // `lab.test` stands for this computer, but the browser does not treat it as local. So http is not a secure context, as on a phone.
+    // `lab.test` stands for this computer, but the browser does not treat it as local. So http is
+    // not a secure context, as on a phone.
     const plain = await join(context, `http://lab.test:${server.port}/#room=lobby`, 3)
     await plain.page.getByRole('button', { name: 'Details' }).click()
     await plain.page.getByRole('button', { name: 'Why not on the GPU?' }).click()
     await expect(plain.page.getByText(/came by plain http/)).toBeVisible()
-    await expect(plain.page.getByRole('link', { name: `https://192.0.2.7:${server.port}` })).toBeVisible()
+    await expect(
+      plain.page.getByRole('link', { name: `https://192.0.2.7:${server.port}` }),
+    ).toBeVisible()
     const add = plain.page.getByRole('region', { name: 'Add a worker' })
     await add.getByRole('button', { name: 'Phone or laptop' }).click()
-    await expect(add.getByRole('img', { name: /^QR code of https:\/\/192\.0\.2\.7:/ })).toBeVisible()
+    await expect(
+      add.getByRole('img', { name: /^QR code of https:\/\/192\.0\.2\.7:/ }),
+    ).toBeVisible()
     await trainTogether([...tabs, plain])
     for (const { problems } of [...tabs, plain]) expect(problems).toEqual([])
   } finally {
@@ -77,7 +91,9 @@ test('a worker more: another tab of this room, or simulated ones here; a phone o
   await expect(first.page.getByText(/^Start: 7 simulated workers,/)).toBeVisible()
   await context.grantPermissions(['clipboard-read', 'clipboard-write'])
   await add.getByRole('button', { name: 'Copy link' }).click()
-  expect(await first.page.evaluate(() => navigator.clipboard.readText())).toMatch(/\?workers=7&simulated=true&v=\d+/)
+  expect(await first.page.evaluate(() => navigator.clipboard.readText())).toMatch(
+    /\?workers=7&simulated=true&v=\d+/,
+  )
   // Adding a tab switches back from simulated workers to those of the room.
   await add.getByRole('button', { name: 'Another tab' }).click()
   await expect(first.page.getByText(/^Start: 3 workers,/)).toBeVisible()

@@ -10,10 +10,19 @@ import { root, runLab } from './command-line.ts'
 
 const readme = readFileSync(path.join(root, 'README.md'), 'utf8')
 const blocksIn = (language: string) =>
-  [...readme.matchAll(/^```(\w+)\n(.*?)^```/gms)].flatMap(([, kind, code]) => (kind === language ? code : []))
+  [...readme.matchAll(/^```(\w+)\n(.*?)^```/gms)].flatMap(([, kind, code]) =>
+    kind === language ? code : [],
+  )
 const commands = blocksIn('sh').flatMap((block) => block.trim().replace(/ +#.*/g, '').split('\n'))
 
-const shortened = { steps: 2, batchSize: 2, trainImages: 80, testImages: 10, calibrationImages: 8, evaluateEvery: 0 }
+const shortened = {
+  steps: 2,
+  batchSize: 2,
+  trainImages: 80,
+  testImages: 10,
+  calibrationImages: 8,
+  evaluateEvery: 0,
+}
 const shortFlags = Object.entries(shortened).map(([name, value]) => `${asFlag(name)} ${value}`)
 /** A folder that does not exist keeps the lab from every download of a data set. */
 const env = { ...process.env, TABSWARM_DATASETS: path.join(root, 'no-such-folder') }
@@ -29,7 +38,11 @@ for (const [i, command] of commands.entries()) {
     })
   else
     test(`README: “${command}” trains in four tabs${command === 'npm run demo' ? ' @core' : ''}`, async () => {
-      const flags = [command.startsWith('npm') ? '--' : '', ...shortFlags, `--out "${test.info().outputPath()}"`]
+      const flags = [
+        command.startsWith('npm') ? '--' : '',
+        ...shortFlags,
+        `--out "${test.info().outputPath()}"`,
+      ]
       const output = await run(`${command} ${flags.join(' ')}`)
       expect(output.match(/^ +[1-4] +[\d.]+ % +[\d.]+ MB {2}[a-z]+/gm)).toHaveLength(4)
       expect(output).toMatch(/built-in images.*\n.* run --recipe cifar10-resnet20/)
@@ -40,7 +53,9 @@ for (const [i, command] of commands.entries()) {
 test('README: “npm start” serves the start page', async ({ page }) => {
   expect(commands).toContain('npm start')
   // Without npm, which would not pass the signal on.
-  const [, script] = JSON.parse(readFileSync(path.join(root, 'package.json'), 'utf8')).scripts.start.split(' ')
+  const [, script] = JSON.parse(
+    readFileSync(path.join(root, 'package.json'), 'utf8'),
+  ).scripts.start.split(' ')
   const server = spawn(process.execPath, [script, '--port', '0', '--no-open'], { cwd: root, env })
   const output: string[] = []
   server.stdout.on('data', (chunk) => output.push(String(chunk)))
@@ -59,12 +74,25 @@ test('README: the library’s example prints its evaluations', async () => {
   const [program] = blocksIn('js')
   expect(program).not.toContain('cifar')
   const short = program.replace('simulate({', `simulate({ ...${JSON.stringify(shortened)},`)
-  const { stdout } = await promisify(execFile)(process.execPath, ['--input-type=module', '--eval', short], { cwd: root, env })
+  const { stdout } = await promisify(execFile)(
+    process.execPath,
+    ['--input-type=module', '--eval', short],
+    { cwd: root, env },
+  )
   expect(stripVTControlCharacters(stdout)).toMatch(/^2 [\d.]+ \d+$/m)
 })
 
 test('the whole demo reaches 90 % in every worker, whose own main classes are at most half of all', async () => {
-  const { output } = await runLab('simulate', '--recipe', 'demo', '--evaluate-every', '0', '--json', '--out', test.info().outputPath())
+  const { output } = await runLab(
+    'simulate',
+    '--recipe',
+    'demo',
+    '--evaluate-every',
+    '0',
+    '--json',
+    '--out',
+    test.info().outputPath(),
+  )
   const { workers } = JSON.parse(output)
   expect(workers).toHaveLength(4)
   for (const { accuracy, mainClasses } of workers) {

@@ -1,7 +1,10 @@
 import { violations } from './axe.ts'
 import { expect, test } from './lab-fixture.ts'
 
-test('a picture is found from its gradient, and neither from a sum behind masks nor through noise @slow', async ({ server, page }) => {
+test('a picture is found from its gradient, and neither from a sum behind masks nor through noise @slow', async ({
+  server,
+  page,
+}) => {
   const problems: string[] = []
   page.on('pageerror', (error) => problems.push(error.message))
   await page.goto(new URL('reconstruction.html', server.url).href)
@@ -13,13 +16,17 @@ test('a picture is found from its gradient, and neither from a sum behind masks 
   }
   expect(await likeness('None')).toBeGreaterThan(0.8)
   expect(await likeness('Masks')).toBeLessThan(0.5)
-  // The noise is new each time, and two smooth pictures that have nothing to do with each other can be alike by more than 0.2.
+  // The noise is new each time, and two smooth pictures that have nothing to do with each other can
+  // be alike by more than 0.2.
   expect(await likeness('Noise')).toBeLessThan(0.5)
   expect(await violations(page)).toEqual([])
   expect(problems).toEqual([])
 })
 
-/** Runs in the page. The correlation between its two pictures, which does not depend on brightness and contrast. */
+/**
+ * Runs in the page. The correlation between its two pictures, which does not depend on brightness
+ * and contrast.
+ */
 function correlationOfPictures(): number {
   const [a, b] = [...document.querySelectorAll('canvas')].map((canvas) => {
     const data = canvas.getContext('2d')?.getImageData(0, 0, 32, 32).data ?? []

@@ -11,7 +11,13 @@ import { expect, quickRun, shareRoom, Tab, test } from './lab-fixture.ts'
 /** The largest relative difference that is allowed between the ledger and the browser's count. */
 const TOLERANCE = 0.03
 
-const base: RunConfigInput = { ...quickRun, steps: 6, evaluateEvery: 3, topology: 'chain', backend: 'simd' }
+const base: RunConfigInput = {
+  ...quickRun,
+  steps: 6,
+  evaluateEvery: 3,
+  topology: 'chain',
+  backend: 'simd',
+}
 const tabs = shareRoom(3, { watched: 2 })
 /** Lets a tab start a run, and waits until all have finished it. */
 async function train(starter: Tab, run: RunConfigInput): Promise<void> {
@@ -32,14 +38,20 @@ test('where all is well, “Connections” says how each tab is reached, by keyb
   const question = 'Why can’t we connect?'
   await second.page.bringToFront()
   await second.page.getByRole('button', { name: 'Details' }).press('Enter')
-  const why = second.page.getByRole('region', { name: 'Swarm' }).getByRole('button', { name: 'Connections' })
+  const why = second.page
+    .getByRole('region', { name: 'Swarm' })
+    .getByRole('button', { name: 'Connections' })
   await why.focus()
   await second.page.keyboard.press('Enter')
   const dialog = second.page.getByRole('dialog', { name: question })
-  await expect(dialog.getByText('Only tabs on this computer can join: the lab was started for it alone.')).toBeVisible()
+  await expect(
+    dialog.getByText('Only tabs on this computer can join: the lab was started for it alone.'),
+  ).toBeVisible()
   // Opening the dialog connects this tab to all others. Before, it only had a channel to the host.
   await expect(dialog.getByText('Connected directly.')).toHaveCount(2)
-  await expect(dialog.getByRole('listitem').filter({ hasText: 'Tab 3' }).first()).toContainText('ms round trip')
+  await expect(dialog.getByRole('listitem').filter({ hasText: 'Tab 3' }).first()).toContainText(
+    'ms round trip',
+  )
   expect(await third.links()).toHaveLength(2)
   await second.page.keyboard.press('Escape')
   await expect(dialog).toBeHidden()
@@ -49,8 +61,13 @@ test('where all is well, “Connections” says how each tab is reached, by keyb
 
 test('tabs train together, every dashboard shows all workers, and tells the bytes by kind and link, also without a mouse @core', async () => {
   const [first, second, third] = tabs
-  expect((await first.state()).room.members.map((member) => member.host)).toEqual([true, false, false])
-  // Any tab can start a run. Here it is one that is not host. The vectors are so long that they are sent in several parts.
+  expect((await first.state()).room.members.map((member) => member.host)).toEqual([
+    true,
+    false,
+    false,
+  ])
+  // Any tab can start a run. Here it is one that is not host. The vectors are so long that they are
+  // sent in several parts.
   await train(third, { ...base, model: 'cnn', algorithm: { id: 'gt-dsum', localSteps: 3 } })
   const summaries = await Promise.all(tabs.map((tab) => tab.summary()))
   for (const summary of summaries) {
@@ -61,21 +78,27 @@ test('tabs train together, every dashboard shows all workers, and tells the byte
   }
   for (const tab of tabs) {
     const steps = (await tab.metrics()).filter((event) => event.type === 'step')
-    for (const rank of [0, 1, 2]) expect(steps.filter((event) => event.rank === rank)).toHaveLength(6)
+    for (const rank of [0, 1, 2])
+      expect(steps.filter((event) => event.rank === rank)).toHaveLength(6)
   }
-  // In two rounds, each of the four directed links of a chain carries three vectors of 66,730 parameters of 4 bytes.
+  // In two rounds, each of the four directed links of a chain carries three vectors of 66,730
+  // parameters of 4 bytes.
   const each = 4 * 2 * 66_730 * 4
   const { payload, byKind } = summaries[0]?.sentBytes ?? {}
   expect(byKind).toMatchObject({ model: each, momentum: each, tracker: each })
   expect(payload).toBe(3 * each)
   const { members } = (await first.state()).room
   const paidFor = (await first.links()).filter((link) => link.sent.payload > 0)
-  expect(members.filter(({ id }) => paidFor.some(({ peer }) => peer === id)).map(({ name }) => name)).toEqual(['Tab 2'])
+  expect(
+    members.filter(({ id }) => paidFor.some(({ peer }) => peer === id)).map(({ name }) => name),
+  ).toEqual(['Tab 2'])
   await expectSameInNode(first, 'gradient tracking')
 
   const { page } = first
   await page.bringToFront()
-  await expect(page.getByText('models 711.8 kB, momentum 711.8 kB, trackers 711.8 kB, headers ')).toBeVisible()
+  await expect(
+    page.getByText('models 711.8 kB, momentum 711.8 kB, trackers 711.8 kB, headers '),
+  ).toBeVisible()
   await page.getByRole('button', { name: 'Details' }).press('Enter')
   await page.getByText('Bytes between this tab and the others').press('Enter')
   for (const way of ['to', 'from']) {
@@ -97,10 +120,14 @@ test('tabs train together, every dashboard shows all workers, and tells the byte
   )
   expect(own[0]).not.toBe(own[1])
   await page.getByRole('tab', { name: 'Workers' }).click()
-  await expect(page.getByRole('region', { name: 'Where the time goes' })).toContainText(/ \d+ % of the time/)
+  await expect(page.getByRole('region', { name: 'Where the time goes' })).toContainText(
+    / \d+ % of the time/,
+  )
 })
 
-test('a rule that is typed in one tab trains in all, and its link brings it to somebody else', async ({ browser }) => {
+test('a rule that is typed in one tab trains in all, and its link brings it to somebody else', async ({
+  browser,
+}) => {
   const [, second, third] = tabs
   const { page } = second
   await page.bringToFront()
@@ -112,7 +139,9 @@ test('a rule that is typed in one tab trains in all, and its link brings it to s
   await expect(page.getByRole('tabpanel').getByText('Line 3: “v” has no value.')).toBeVisible()
   const rule = 'u = beta u + g\nx = mix(x) - eta (u - c)\nc = mix(c - u) + u\nbeta = 0.8'
   await editor.fill(rule)
-  await expect(page.getByRole('tabpanel').getByText('2 vectors after every step, to every neighbor.')).toBeVisible()
+  await expect(
+    page.getByRole('tabpanel').getByText('2 vectors after every step, to every neighbor.'),
+  ).toBeVisible()
 
   // The address follows the form a moment later.
   await expect(page).toHaveURL(/mix%28c\+-\+u%29/)
@@ -129,15 +158,30 @@ test('a rule that is typed in one tab trains in all, and its link brings it to s
   const visitor = await browser.newPage()
   await visitor.goto(link)
   await visitor.getByRole('tab', { name: 'Update rule' }).click()
-  await expect(visitor.getByRole('tabpanel').getByRole('textbox', { name: 'What each worker does' })).toHaveValue(rule)
+  await expect(
+    visitor.getByRole('tabpanel').getByRole('textbox', { name: 'What each worker does' }),
+  ).toHaveValue(rule)
   await visitor.close()
 })
 
 const exchanges: Record<string, RunConfigInput> = {
   'sparse all-gather': { algorithm: { id: 'gmc' }, compressor: { id: 'top-k', ratio: 0.02 } },
-  'averages behind masks': { algorithm: { id: 'pr-sgd-m', localSteps: 2 }, privacy: { id: 'masks' } },
-  'sums of many clients': { algorithm: { id: 'scaffold' }, clients: 40, clientsPerRound: 9, localEpochs: 2 },
-  'direct links over skewed shards': { links: 'direct', algorithm: { id: 'd-sum', localSteps: 3 }, partition: 'dirichlet', alpha: 0.05 },
+  'averages behind masks': {
+    algorithm: { id: 'pr-sgd-m', localSteps: 2 },
+    privacy: { id: 'masks' },
+  },
+  'sums of many clients': {
+    algorithm: { id: 'scaffold' },
+    clients: 40,
+    clientsPerRound: 9,
+    localEpochs: 2,
+  },
+  'direct links over skewed shards': {
+    links: 'direct',
+    algorithm: { id: 'd-sum', localSteps: 3 },
+    partition: 'dirichlet',
+    alpha: 0.05,
+  },
 }
 
 test('tabs and Node agree to the last bit for each kind of exchange, and the ledger of every link with the browser’s own statistics @core', async () => {
@@ -145,18 +189,22 @@ test('tabs and Node agree to the last bit for each kind of exchange, and the led
     const before = await Promise.all(tabs.map(paid))
     await train(tabs[1], { ...base, ...change })
     await expectSameInNode(tabs[0], what)
-    // The worker counts the bytes that its exchange sends, and the page those that its links carry. Both must agree.
+    // The worker counts the bytes that its exchange sends, and the page those that its links carry.
+    // Both must agree.
     const isDirect = change.links === 'direct'
     const workers = (await tabs[0].summary())?.workers ?? []
     for (const [rank, tab] of tabs.entries()) {
       const { webRtc, direct } = await paid(tab)
-      const throughWebRtc = Object.fromEntries(payloadKinds.map((kind) => [kind, webRtc[kind] - before[rank].webRtc[kind]]))
+      const throughWebRtc = Object.fromEntries(
+        payloadKinds.map((kind) => [kind, webRtc[kind] - before[rank].webRtc[kind]]),
+      )
       expect(isDirect ? direct : throughWebRtc, what).toEqual(workers[rank].sentBytes.byKind)
       if (isDirect) expect(sum(Object.values(throughWebRtc)), what).toBe(0)
     }
   }
   for (const tab of tabs) {
-    for (const difference of (await tab.links()).flatMap(differences)) expect(difference).toBeLessThanOrEqual(TOLERANCE)
+    for (const difference of (await tab.links()).flatMap(differences))
+      expect(difference).toBeLessThanOrEqual(TOLERANCE)
     // Once all bytes have arrived, the two counts are equal.
     await expect.poll(async () => (await tab.links()).flatMap(differences)).toEqual([0, 0, 0, 0])
   }
@@ -165,7 +213,13 @@ test('tabs and Node agree to the last bit for each kind of exchange, and the led
 test('noise is truly random in tabs, so two runs differ, but all tabs of a run still have the same model', async () => {
   const hashes: (string | null | undefined)[] = []
   for (const tab of [tabs[0], tabs[1]]) {
-    await train(tab, { ...base, steps: 2, evaluateEvery: 2, algorithm: { id: 'dmsgd' }, privacy: { id: 'masks-and-noise' } })
+    await train(tab, {
+      ...base,
+      steps: 2,
+      evaluateEvery: 2,
+      algorithm: { id: 'dmsgd' },
+      privacy: { id: 'masks-and-noise' },
+    })
     const summaries = await Promise.all(tabs.map((each) => each.summary()))
     expect(new Set(summaries.map((summary) => summary?.parametersSha256)).size).toBe(1)
     hashes.push(summaries[0]?.parametersSha256)
@@ -177,16 +231,32 @@ test('noise is truly random in tabs, so two runs differ, but all tabs of a run s
 })
 
 const engines: Record<string, RunConfigInput> = {
-  'gradient tracking with momentum that stays': { algorithm: { id: 'gt-dsum', s: 1, momentumChanges: 'each-round' } },
-  'sparse through a server': { algorithm: { id: 'def-a' }, compressor: { id: 'sampled-top-k', ratio: 0.02 }, aggregation: 'server' },
+  'gradient tracking with momentum that stays': {
+    algorithm: { id: 'gt-dsum', s: 1, momentumChanges: 'each-round' },
+  },
+  'sparse through a server': {
+    algorithm: { id: 'def-a' },
+    compressor: { id: 'sampled-top-k', ratio: 0.02 },
+    aggregation: 'server',
+  },
   'averages weighed by the number of images': {
     algorithm: { id: 'fedadam', localSteps: 2 },
     partition: 'dirichlet-uneven',
     shift: 'rotation',
   },
-  'workers of different speed': { algorithm: { id: 'fednova', localSteps: 3 }, speedRatio: 3, partition: 'dirichlet-uneven' },
+  'workers of different speed': {
+    algorithm: { id: 'fednova', localSteps: 3 },
+    speedRatio: 3,
+    partition: 'dirichlet-uneven',
+  },
   'steps of AdamW': { algorithm: { id: 'diloco', localSteps: 2 }, optimizer: { id: 'adamw' } },
-  'running statistics beside the model': { model: 'resnet20-bn', workers: 2, algorithm: { id: 'd-psgd' }, steps: 1, testImages: 10 },
+  'running statistics beside the model': {
+    model: 'resnet20-bn',
+    workers: 2,
+    algorithm: { id: 'd-psgd' },
+    steps: 1,
+    testImages: 10,
+  },
   attention: { model: 'vit', workers: 2, trainImages: 20, steps: 1, testImages: 10 },
   tfjs: { backend: 'wasm' },
 }
@@ -221,7 +291,12 @@ test('a run that its host has saved goes on in as many tabs, and ends as it woul
   await third.call('resume')
   await allFinish()
   const { parametersSha256, accuracy } = (await host.summary()) ?? {}
-  expect(await host.finishRun(file)).toMatchObject({ status: 'finished', simulated: false, parametersSha256, accuracy })
+  expect(await host.finishRun(file)).toMatchObject({
+    status: 'finished',
+    simulated: false,
+    parametersSha256,
+    accuracy,
+  })
   await other.waitForPhase('finished')
   expect(await other.summary()).toMatchObject({ parametersSha256 })
   expect((await host.metrics()).filter((event) => event.type === 'step')).toHaveLength(3 * 30)
@@ -229,13 +304,19 @@ test('a run that its host has saved goes on in as many tabs, and ends as it woul
 
 test('a tab that simulates is left out of what the room starts, and is stopped by nobody else', async () => {
   const [first, second, third] = tabs
-  await third.showsNextRun(() => third.start({ ...base, workers: 4, steps: 2_000, evaluateEvery: 0 }, { simulated: true }))
+  await third.showsNextRun(() =>
+    third.start({ ...base, workers: 4, steps: 2_000, evaluateEvery: 0 }, { simulated: true }),
+  )
   await third.waitForStep(1)
   await third.call('pause')
   await third.waitForPhase('paused')
   for (const { page } of [first, second]) await page.getByRole('tab', { name: 'Charts' }).click()
   for (const tab of [first, second])
-    await expect(tab.page.getByRole('region', { name: 'Swarm' }).getByText('running its own simulated workers')).toHaveCount(1)
+    await expect(
+      tab.page
+        .getByRole('region', { name: 'Swarm' })
+        .getByText('running its own simulated workers'),
+    ).toHaveCount(1)
   await first.showsNextRun(() => second.start({ ...quickRun, steps: 5 }))
   await first.waitForPhase('finished')
   await second.waitForPhase('finished')
@@ -250,7 +331,15 @@ test('a tab that simulates is left out of what the room starts, and is stopped b
 
 test('a worker without a browser trains with tabs to the last bit, and after kill -9 comes back to its place in the run', async () => {
   const [tab] = tabs
-  const args = ['worker', '--join', labAddress(), '--name', 'gpu-box', '--state', test.info().outputPath('state')]
+  const args = [
+    'worker',
+    '--join',
+    labAddress(),
+    '--name',
+    'gpu-box',
+    '--state',
+    test.info().outputPath('state'),
+  ]
   const { child } = startLab(args)
   await expectInRoom(4)
   const row = tab.page.getByRole('listitem').filter({ hasText: 'gpu-box' })
@@ -261,7 +350,9 @@ test('a worker without a browser trains with tabs to the last bit, and after kil
   await expectSameInNode(tab, 'three tabs and a worker without a browser')
 
   await tab.slowDown(1_000)
-  await tab.showsNextRun(() => tab.start({ ...base, topology: 'ring', steps: 120, evaluateEvery: 0 }))
+  await tab.showsNextRun(() =>
+    tab.start({ ...base, topology: 'ring', steps: 120, evaluateEvery: 0 }),
+  )
   await tab.waitForStep(3)
   await kill(child)
   let log = ''
@@ -295,10 +386,14 @@ test('only who can read the lab’s settings finds its lobby, and a web page fro
 
   // This page has another origin, and no policy that limits its connections.
   const page = await context.newPage()
-  await page.route('http://elsewhere.test/', (route) => route.fulfill({ contentType: 'text/html', body: '<title>elsewhere</title>' }))
+  await page.route('http://elsewhere.test/', (route) =>
+    route.fulfill({ contentType: 'text/html', body: '<title>elsewhere</title>' }),
+  )
   await page.goto('http://elsewhere.test/')
   const tried = await page.evaluate(async (lab) => {
-    const socket = new WebSocket(`${lab.replace('http', 'ws')}peer/peerjs?key=peerjs&id=intruder&token=t&version=1`)
+    const socket = new WebSocket(
+      `${lab.replace('http', 'ws')}peer/peerjs?key=peerjs&id=intruder&token=t&version=1`,
+    )
     const opened = new Promise((resolve) => {
       socket.onopen = () => resolve('opened')
       socket.onerror = () => resolve('refused')
@@ -323,11 +418,16 @@ async function kill(child: ChildProcess): Promise<void> {
   await once(child, 'exit')
 }
 
-/** What a tab has sent through its channels in all runs so far, and directly to other tabs of its browser in the last one. */
+/**
+ * What a tab has sent through its channels in all runs so far, and directly to other tabs of its
+ * browser in the last one.
+ */
 async function paid(tab: Tab): Promise<{ webRtc: PayloadByKind; direct: PayloadByKind }> {
   const links = await tab.links()
   const total = (of: (link: AutomationLink, kind: keyof PayloadByKind) => number) =>
-    Object.fromEntries(payloadKinds.map((kind) => [kind, sum(links.map((link) => of(link, kind)))])) as unknown as PayloadByKind
+    Object.fromEntries(
+      payloadKinds.map((kind) => [kind, sum(links.map((link) => of(link, kind)))]),
+    ) as unknown as PayloadByKind
   return {
     webRtc: total(({ sentByKind }, kind) => sentByKind[kind]),
     direct: total(({ direct }, kind) => direct?.sentByKind[kind] ?? 0),
@@ -336,7 +436,9 @@ async function paid(tab: Tab): Promise<{ webRtc: PayloadByKind; direct: PayloadB
 
 const sum = (values: number[]) => values.reduce((total, value) => total + value, 0)
 
-/** The relative differences between the ledger and the browser's count, for sent and received bytes. */
+/**
+ * The relative differences between the ledger and the browser's count, for sent and received bytes.
+ */
 function differences({ sent, received, measured }: AutomationLink): number[] {
   if (!measured) throw new Error('the browser tells nothing about the channel')
   return [

@@ -2,9 +2,18 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { expect, openMoreExports, quickRun, Tab, test } from './lab-fixture.ts'
 
 const query = `?${new URLSearchParams({ simulated: 'true', workers: '2', backend: 'simd' })}`
-const short = { ...quickRun, workers: 2, trainImages: 200, testImages: 50, steps: 12, evaluateEvery: 4 }
+const short = {
+  ...quickRun,
+  workers: 2,
+  trainImages: 200,
+  testImages: 50,
+  steps: 12,
+  evaluateEvery: 4,
+}
 
-test('a run is kept over a reload, replayed by keyboard, renamed, reported, deleted and brought back', async ({ openTabs }) => {
+test('a run is kept over a reload, replayed by keyboard, renamed, reported, deleted and brought back', async ({
+  openTabs,
+}) => {
   const [tab] = await openTabs(1, query)
   const { page } = tab
   await tab.start(short, { simulated: true })
@@ -16,11 +25,14 @@ test('a run is kept over a reload, replayed by keyboard, renamed, reported, dele
 
   await page.reload()
   await page.getByRole('tab', { name: 'Runs' }).click()
-  // The window is so low that the list must be scrolled. Opening a recording must scroll back to the top.
+  // The window is so low that the list must be scrolled. Opening a recording must scroll back to
+  // the top.
   const size = page.viewportSize() ?? { width: 1280, height: 720 }
   await page.setViewportSize({ ...size, height: 200 })
   await row.getByRole('button', { name: /^Replay/ }).click()
-  await expect.poll(() => page.locator('.views-column').evaluate(({ scrollTop }) => scrollTop)).toBe(0)
+  await expect
+    .poll(() => page.locator('.views-column').evaluate(({ scrollTop }) => scrollTop))
+    .toBe(0)
   await page.setViewportSize(size)
   const slider = page.getByRole('slider', { name: 'Position in the recording' })
   await expect(slider).toBeFocused()
@@ -46,7 +58,9 @@ test('a run is kept over a reload, replayed by keyboard, renamed, reported, dele
   await expect.poll(() => tab.summary()).toEqual(before)
   await page.getByRole('tab', { name: 'Charts' }).click()
   await page.getByText('Has', { exact: true }).click()
-  await expect(page.getByRole('region', { name: 'Images by class and worker' }).getByRole('columnheader')).toHaveCount(3)
+  await expect(
+    page.getByRole('region', { name: 'Images by class and worker' }).getByRole('columnheader'),
+  ).toHaveCount(3)
   await page.getByRole('button', { name: 'Leave recording' }).press('Enter')
   await expect(slider).toHaveCount(0)
   expect((await tab.state()).run).toBeNull()
@@ -56,11 +70,15 @@ test('a run is kept over a reload, replayed by keyboard, renamed, reported, dele
   await name.fill('My <b>first</b> run')
   await name.press('Enter')
   await openMoreExports(page, 'Export “My <b>first</b> run”')
-  const [download] = await Promise.all([page.waitForEvent('download'), page.getByRole('menuitem', { name: /^Report/ }).click()])
+  const [download] = await Promise.all([
+    page.waitForEvent('download'),
+    page.getByRole('menuitem', { name: /^Report/ }).click(),
+  ])
   const report = await page.context().newPage()
   await report.setContent(await readFile(await download.path(), 'utf8'))
   await expect(report.getByRole('heading', { level: 1 })).toHaveText('My <b>first</b> run')
-  // Two workers on a ring differ before each round, so there is a chart of the consensus distance too.
+  // Two workers on a ring differ before each round, so there is a chart of the consensus distance
+  // too.
   await expect(report.locator('figure')).toHaveCount(6)
   await expect(report.locator('figure').filter({ hasText: 'avg. model' })).toHaveCount(2)
   await report.close()
@@ -80,7 +98,10 @@ test('where the browser blocks site data, the tab trains all the same; a run sta
   // This is the browser's setting "Sites are not allowed to save data on your device".
   const profile = testInfo.outputPath('profile')
   await mkdir(`${profile}/Default`, { recursive: true })
-  await writeFile(`${profile}/Default/Preferences`, JSON.stringify({ profile: { default_content_setting_values: { cookies: 2 } } }))
+  await writeFile(
+    `${profile}/Default/Preferences`,
+    JSON.stringify({ profile: { default_content_setting_values: { cookies: 2 } } }),
+  )
   const browser = await playwright.chromium.launchPersistentContext(profile, launchOptions)
   const tab = new Tab(await browser.newPage())
   const { page } = tab
@@ -92,7 +113,10 @@ test('where the browser blocks site data, the tab trains all the same; a run sta
   await tab.start({ ...short, workers: 1, links: 'direct' })
   await tab.waitForPhase('finished')
   await openMoreExports(page)
-  const [download] = await Promise.all([page.waitForEvent('download'), page.getByText('JSON Lines').click()])
+  const [download] = await Promise.all([
+    page.waitForEvent('download'),
+    page.getByText('JSON Lines').click(),
+  ])
   const lines = await readFile(await download.path())
   await page.getByRole('tab', { name: 'Runs' }).click()
   await expect(page.getByText('Runs are lost when you close this page')).toBeVisible()
@@ -102,8 +126,14 @@ test('where the browser blocks site data, the tab trains all the same; a run sta
   await page.getByRole('tab', { name: 'Runs' }).click()
   await expect(page.getByText('No runs yet')).toBeVisible()
   const input = page.locator('input[type=file]')
-  await input.setInputFiles({ name: 'broken.jsonl', mimeType: 'application/jsonl', buffer: Buffer.from('nonsense\n') })
-  await expect(page.getByRole('alert').first()).toContainText('broken.jsonl is not a recorded run. Choose a metrics.jsonl file.')
+  await input.setInputFiles({
+    name: 'broken.jsonl',
+    mimeType: 'application/jsonl',
+    buffer: Buffer.from('nonsense\n'),
+  })
+  await expect(page.getByRole('alert').first()).toContainText(
+    'broken.jsonl is not a recorded run. Choose a metrics.jsonl file.',
+  )
   await input.setInputFiles({ name: 'metrics.jsonl', mimeType: 'application/jsonl', buffer: lines })
   await expect(page.getByRole('region', { name: 'Recording' })).toContainText('1 worker')
   await page.getByRole('tab', { name: 'Predictions' }).click()

@@ -29,9 +29,15 @@ test('the page of a sweep refuses a wrong file, shows table and curves, sorts by
   })
   await page.goto(new URL('sweep.html', server.url).href)
   const open = (name: string, content: unknown) =>
-    page.locator('input[type=file]').setInputFiles({ name, mimeType: 'application/json', buffer: Buffer.from(JSON.stringify(content)) })
+    page.locator('input[type=file]').setInputFiles({
+      name,
+      mimeType: 'application/json',
+      buffer: Buffer.from(JSON.stringify(content)),
+    })
   await open('other.json', { schema: 'tabswarm/summary/1' })
-  await expect(page.getByRole('alert')).toContainText('other.json: schema: got "tabswarm/summary/1"; expected summary.json')
+  await expect(page.getByRole('alert')).toContainText(
+    'other.json: schema: got "tabswarm/summary/1"; expected summary.json',
+  )
   await open('summary.json', sweepUnderWay)
   await expect(page.getByRole('alert')).toHaveCount(0)
   await expect(page.getByRole('status')).toContainText('5 of 7 done')
@@ -42,7 +48,10 @@ test('the page of a sweep refuses a wrong file, shows table and curves, sorts by
   await expect(first).toContainText('D-SUM')
   const heading = page.getByRole('button', { name: 'Averaged model', exact: true })
   await heading.press('Enter')
-  await expect(page.getByRole('columnheader', { name: 'Averaged model' })).toHaveAttribute('aria-sort', 'descending')
+  await expect(page.getByRole('columnheader', { name: 'Averaged model' })).toHaveAttribute(
+    'aria-sort',
+    'descending',
+  )
   await expect(first).toContainText('GT-DSUM')
 
   await page.reload()
@@ -66,7 +75,9 @@ test('the page of a sweep refuses a wrong file, shows table and curves, sorts by
   await figure.press('Enter')
   const dialog = page.getByRole('dialog', { name: 'Figure for a paper' })
   await dialog.getByRole('combobox', { name: 'Horizontal axis' }).selectOption('MB sent')
-  await expect(dialog.getByRole('img', { name: /^Test accuracy .* on Shapes-10 .* means over 2 seeds/ })).toBeVisible()
+  await expect(
+    dialog.getByRole('img', { name: /^Test accuracy .* on Shapes-10 .* means over 2 seeds/ }),
+  ).toBeVisible()
   const { name, path: pdf } = await saved(page, 'PDF')
   expect(name).toMatch(/^tabswarm two of three .*\.pdf$/)
   expect(await readFile(pdf, 'latin1')).toMatch(/^%PDF-1\.4\n/)
@@ -79,7 +90,8 @@ test('the page of a sweep refuses a wrong file, shows table and curves, sorts by
 
 test('the page follows a sweep that goes on', async ({ page }) => {
   const sweep = await mkdtemp(path.join(tmpdir(), 'tabswarm-followed-'))
-  const write = (summary: SweepSummary) => writeFile(path.join(sweep, 'summary.json'), JSON.stringify(summary))
+  const write = (summary: SweepSummary) =>
+    writeFile(path.join(sweep, 'summary.json'), JSON.stringify(summary))
   const server = await startServer({ routes: sweepRoutes(sweep) })
   try {
     await page.goto(new URL('sweep.html?follow', server.url).href)

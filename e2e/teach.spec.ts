@@ -13,7 +13,9 @@ import { countSent, recordSent } from './sent-bytes.ts'
 test.use({ permissions: ['camera'] })
 
 const bring = (page: Page, color: keyof typeof colors, count: number, seed: number) =>
-  page.getByLabel(`Picture files of ${color}`).setInputFiles(Array.from({ length: count }, (_, i) => sheet(color, seed + i)))
+  page
+    .getByLabel(`Picture files of ${color}`)
+    .setInputFiles(Array.from({ length: count }, (_, i) => sheet(color, seed + i)))
 
 /** Puts a blue picture on the clipboard, as if it had been copied in another program. */
 async function copyPicture(page: Page): Promise<void> {
@@ -24,13 +26,19 @@ async function copyPicture(page: Page): Promise<void> {
     if (!context) throw new Error('no canvas')
     context.fillStyle = 'rgb(40 60 190)'
     context.fillRect(0, 0, 64, 64)
-    await navigator.clipboard.write([new ClipboardItem({ 'image/png': await canvas.convertToBlob() })])
+    await navigator.clipboard.write([
+      new ClipboardItem({ 'image/png': await canvas.convertToBlob() }),
+    ])
   })
 }
 
-const saying = (page: Page, who: string) => page.getByRole('region', { name: who }).locator('.answer-said')
+const saying = (page: Page, who: string) =>
+  page.getByRole('region', { name: who }).locator('.answer-said')
 
-/** Checks that the model of all tabs knows all three colors, and the one of this tab's own pictures does not. */
+/**
+ * Checks that the model of all tabs knows all three colors, and the one of this tab's own pictures
+ * does not.
+ */
 async function expectBetterTogether(page: Page): Promise<void> {
   const alone: (string | null)[] = []
   for (const color of ['Red', 'Blue'] as const) {
@@ -52,12 +60,16 @@ async function expectSameAnswersOffline(page: Page, file: string): Promise<void>
   const together = page.getByRole('region', { name: 'Taught together' })
   await expect(together.locator('.answer-said')).toHaveText('Blue')
   const answers = await together.getByRole('listitem').locator('.number').allTextContents()
-  const [download] = await Promise.all([page.waitForEvent('download'), page.getByRole('button', { name: 'Web page' }).click()])
+  const [download] = await Promise.all([
+    page.waitForEvent('download'),
+    page.getByRole('button', { name: 'Web page' }).click(),
+  ])
   await download.saveAs(file)
   const offline = await page.context().newPage()
   await offline.goto(pathToFileURL(file).href)
   await offline.getByLabel('Choose a picture').setInputFiles(sheet('Blue', 901))
-  for (const answer of new Set(answers)) await expect(offline.locator('.answers:visible')).toContainText(answer)
+  for (const answer of new Set(answers))
+    await expect(offline.locator('.answers:visible')).toContainText(answer)
   await expect(offline.locator('.answers .first')).toHaveText('Blue')
   await offline.close()
 }
@@ -65,10 +77,16 @@ async function expectSameAnswersOffline(page: Page, file: string): Promise<void>
 /** Downloads the card about the last answer, and looks for the picture on it. */
 async function expectCard(page: Page): Promise<void> {
   await page.bringToFront()
-  const [download] = await Promise.all([page.waitForEvent('download'), page.getByRole('button', { name: 'Card', exact: true }).click()])
+  const [download] = await Promise.all([
+    page.waitForEvent('download'),
+    page.getByRole('button', { name: 'Card', exact: true }).click(),
+  ])
   const card = sharp(await download.path())
   expect(await card.metadata()).toMatchObject({ format: 'png', width: 960, height: 480 })
-  const [red, green, blue] = await card.extract({ left: 200, top: 200, width: 1, height: 1 }).raw().toBuffer()
+  const [red, green, blue] = await card
+    .extract({ left: 200, top: 200, width: 1, height: 1 })
+    .raw()
+    .toBuffer()
   expect(blue, 'the blue picture').toBeGreaterThan(Math.max(red, green))
 }
 
@@ -129,7 +147,8 @@ test('a room teaches a model what no tab could have taught it, and no picture le
   await projector.getByLabel('A picture to try').setInputFiles(sheet('Blue', 902))
   await expect(saying(projector, 'Your model')).toHaveText('Blue')
 
-  // The host comes back without the model, and somebody who has missed everything gets it all the same.
+  // The host comes back without the model, and somebody who has missed everything gets it all the
+  // same.
   await projector.reload()
   const [, , , , late] = await openTabs(1)
   await late.page.bringToFront()
@@ -142,7 +161,8 @@ test('a room teaches a model what no tab could have taught it, and no picture le
   await expectCard(first)
 
   await expectNoPictureSent(first, second)
-  // Requests carry no pictures either: they ask for files or say that the tab is there, and are too short for one.
+  // Requests carry no pictures either: they ask for files or say that the tab is there, and are too
+  // short for one.
   const online = asked.filter((request) => /^https?:/.test(request.url()))
   expect(online.length).toBeGreaterThan(10)
   for (const request of online) {
@@ -183,7 +203,10 @@ test('somebody alone teaches a model from a folder, and goes on from its file af
   await expect(blue).toHaveCount(10)
   await page.getByRole('button', { name: 'Train', exact: true }).click()
   await tab.waitForPhase('finished')
-  const [download] = await Promise.all([page.waitForEvent('download'), page.getByRole('button', { name: 'safetensors' }).click()])
+  const [download] = await Promise.all([
+    page.waitForEvent('download'),
+    page.getByRole('button', { name: 'safetensors' }).click(),
+  ])
   const file = info.outputPath('papers.safetensors')
   await download.saveAs(file)
 
@@ -195,24 +218,34 @@ test('somebody alone teaches a model from a folder, and goes on from its file af
     { dataset: 'speeches', model: 'gpt-tiny', classNames: [], pictureSize: 32 },
     new Float32Array(buildModel('gpt-tiny', { imageShape: [1, 257, 1], classes: 43 }).size),
   )
-  await page
-    .getByLabel('safetensors file of a model')
-    .setInputFiles({ name: 'speeches.safetensors', mimeType: '', buffer: Buffer.from(writeSafetensors(ofText)) })
-  await expect(page.getByText('speeches.safetensors has the model gpt-tiny, which learns text')).toBeVisible()
+  await page.getByLabel('safetensors file of a model').setInputFiles({
+    name: 'speeches.safetensors',
+    mimeType: '',
+    buffer: Buffer.from(writeSafetensors(ofText)),
+  })
+  await expect(
+    page.getByText('speeches.safetensors has the model gpt-tiny, which learns text'),
+  ).toBeVisible()
   await page.getByLabel('safetensors file of a model').setInputFiles(file)
   await page.getByLabel('A picture to try').setInputFiles(sheet('Blue', 900))
   await expect(saying(page, 'Your model')).toHaveText('Blue')
   await expect(page.getByText('Training will continue from papers.safetensors.')).toBeVisible()
   await page.getByRole('button', { name: 'Train', exact: true }).click()
   await tab.waitForPhase('finished')
-  // The loss is small from the first step on, because training continues from the model in the file.
+  // The loss is small from the first step on, because training continues from the model in the
+  // file.
   const [first] = (await tab.metrics()).filter((event) => event.type === 'step')
   expect(first.loss).toBeLessThan(0.3)
 
   // A duplicate of the tab starts without pictures, and leaves those of the original alone.
-  const [copy] = await Promise.all([context.waitForEvent('page'), page.evaluate(() => void window.open(location.href))])
+  const [copy] = await Promise.all([
+    context.waitForEvent('page'),
+    page.evaluate(() => void window.open(location.href)),
+  ])
   await bring(copy, 'Blue', 1, 950)
-  await expect(copy.getByRole('list', { name: 'Your pictures of Blue' }).getByRole('listitem')).toHaveCount(1)
+  await expect(
+    copy.getByRole('list', { name: 'Your pictures of Blue' }).getByRole('listitem'),
+  ).toHaveCount(1)
   await page.reload()
   await expect(blue).toHaveCount(10)
 })

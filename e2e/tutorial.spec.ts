@@ -5,7 +5,9 @@ import { expect, test } from './lab-fixture.ts'
 
 test.use({ viewport: { width: 1440, height: 900 } })
 
-test('the tutorial ends in a difference that its seeds decide, and its command runs as it is printed @slow', async ({ openTabs }) => {
+test('the tutorial ends in a difference that its seeds decide, and its command runs as it is printed @slow', async ({
+  openTabs,
+}) => {
   test.skip(!hasCifar, 'CIFAR-10 is neither prepared nor at hand')
   test.setTimeout(15 * 60_000)
   const text = await readFile(path.join(root, 'docs/tutorials/first-comparison.md'), 'utf8')
@@ -14,7 +16,10 @@ test('the tutorial ends in a difference that its seeds decide, and its command r
   const [, command] = /^node scripts\/lab\.mjs (.*)$/m.exec(text) ?? []
   const { code, output, errors } = await startLab(command.split(' '), undefined, cwd).ended
   expect(code, errors).toBe(0)
-  expect(Number(/averaged model ([\d.]+) %/.exec(output)?.[1]), 'twice the accuracy of guessing').toBeGreaterThan(20)
+  expect(
+    Number(/averaged model ([\d.]+) %/.exec(output)?.[1]),
+    'twice the accuracy of guessing',
+  ).toBeGreaterThan(20)
 
   const [tab] = await openTabs(4, '', 1)
   const { page } = tab
@@ -26,7 +31,8 @@ test('the tutorial ends in a difference that its seeds decide, and its command r
   await page.getByRole('tab', { name: 'Compare' }).click()
   await page.getByText('Simulated here').click()
   const form = page.getByRole('region', { name: 'New comparison' })
-  for (const label of ['QG-GUTm', '5', 'Start 10 runs']) await form.getByText(label, { exact: true }).click()
+  for (const label of ['QG-GUTm', '5', 'Start 10 runs'])
+    await form.getByText(label, { exact: true }).click()
   await expect(page.getByText('10 of 10 runs done')).toBeVisible({ timeout: 10 * 60_000 })
   await expect(page.getByText(/over 5 paired seeds/)).toContainText('“QG-GUTm” is ahead of “D-SUM”')
   // The tutorial's figure.

@@ -13,7 +13,12 @@ import { expect, type Tab, test } from './lab-fixture.ts'
 import { press } from './people.ts'
 
 async function hashOf(...words: string[]): Promise<string> {
-  const { code, output, errors } = await runLab(...words, '--json', '--out', test.info().outputPath('results'))
+  const { code, output, errors } = await runLab(
+    ...words,
+    '--json',
+    '--out',
+    test.info().outputPath('results'),
+  )
   expect(code, errors).toBe(0)
   return JSON.parse(output).parametersSha256
 }
@@ -24,7 +29,9 @@ async function hashInLibrary(settings: object, data: unknown): Promise<string> {
   const program = `
     const [settings, data] = JSON.parse(fs.readFileSync(process.argv[1], 'utf8'), (_, value) => value?.type === 'Buffer' ? Buffer.from(value) : value)
     ;(async () => { for await (const event of require('tabswarm').simulate(settings, { data: data ?? undefined })) if (event.type === 'finished') console.log(event.parametersSha256) })()`
-  return (await promisify(execFile)(process.execPath, ['--eval', program, file], { cwd: root })).stdout.split('\n')[0]
+  return (
+    await promisify(execFile)(process.execPath, ['--eval', program, file], { cwd: root })
+  ).stdout.split('\n')[0]
 }
 
 const part = (page: Page, name: string) => page.getByRole('region', { name, exact: true })
@@ -55,18 +62,35 @@ async function bring({ page }: Tab, file: string): Promise<void> {
 
 test('a graph and a partition from files give one model in lab simulate, lab run and the library', async () => {
   const { integer } = randomStream(1, 'shards')
-  const shards = [0, 1, 2].map((rank) => Array.from({ length: 20 + 10 * rank }, (_, i) => 200 * i + 3 * integer(60) + rank).reverse())
+  const shards = [0, 1, 2].map((rank) =>
+    Array.from({ length: 20 + 10 * rank }, (_, i) => 200 * i + 3 * integer(60) + rank).reverse(),
+  )
   const [graph, indices] = ['0.5,0.1,0.4\n0.5,0.5,0\n0,0.4,0.6\n', JSON.stringify(shards)]
-  const [topology, partition] = ['weights.csv', 'clients.json'].map((name) => test.info().outputPath(name))
+  const [topology, partition] = ['weights.csv', 'clients.json'].map((name) =>
+    test.info().outputPath(name),
+  )
   await Promise.all([writeFile(topology, graph), writeFile(partition, indices)])
-  const flags = ['--topology', topology, '--partition', partition, ...'--steps 8 --batch-size 4 --test-images 20 --backend simd'.split(' ')]
+  const flags = [
+    '--topology',
+    topology,
+    '--partition',
+    partition,
+    ...'--steps 8 --batch-size 4 --test-images 20 --backend simd'.split(' '),
+  ]
   const own = { topology: 'own-graph', graph, partition: 'own-indices', indices }
   const hash = await hashOf('simulate', ...flags)
   expect(await hashOf('run', ...flags)).toBe(hash)
-  expect(await hashInLibrary({ ...own, steps: 8, batchSize: 4, testImages: 20, backend: 'simd' }, undefined)).toBe(hash)
+  expect(
+    await hashInLibrary(
+      { ...own, steps: 8, batchSize: 4, testImages: 20, backend: 'simd' },
+      undefined,
+    ),
+  ).toBe(hash)
 })
 
-test('a folder of PNG files gives one model in the page, lab simulate, lab run and the library', async ({ openTabs }) => {
+test('a folder of PNG files gives one model in the page, lab simulate, lab run and the library', async ({
+  openTabs,
+}) => {
   const folder = test.info().outputPath('tiles')
   const { integer } = randomStream(1, 'tiles')
   const data = { inputs: [] as object[], labels: [] as string[] }
@@ -74,14 +98,22 @@ test('a folder of PNG files gives one model in the page, lab simulate, lab run a
     await mkdir(path.join(folder, name), { recursive: true })
     for (let i = 0; i < 10; i++) {
       const [width, height] = [20 + 23 * i, 25 + integer(200)]
-      const pixels = Buffer.from(Array.from({ length: 3 * width * height }, () => 60 * label + integer(190)))
-      await sharp(pixels, { raw: { width, height, channels: 3 } }).toFile(path.join(folder, name, `${i}.png`))
+      const pixels = Buffer.from(
+        Array.from({ length: 3 * width * height }, () => 60 * label + integer(190)),
+      )
+      await sharp(pixels, { raw: { width, height, channels: 3 } }).toFile(
+        path.join(folder, name, `${i}.png`),
+      )
       data.inputs.push({ width, height, data: pixels })
       data.labels.push(name)
     }
   }
   const settings = { workers: 2, steps: 10, batchSize: 4, backend: 'simd' } as const
-  const flags = ['--dataset', `folder:${folder}`, ...'--workers 2 --steps 10 --batch-size 4 --backend simd'.split(' ')]
+  const flags = [
+    '--dataset',
+    `folder:${folder}`,
+    ...'--workers 2 --steps 10 --batch-size 4 --backend simd'.split(' '),
+  ]
   const hash = await hashOf('simulate', ...flags)
   expect([await hashOf('run', ...flags), await hashInLibrary(settings, data)]).toEqual([hash, hash])
   const left = await readdir(test.info().outputPath('results'), { recursive: true })
@@ -90,16 +122,31 @@ test('a folder of PNG files gives one model in the page, lab simulate, lab run a
   const [tab] = await openTabs(1)
   await press(tab.page, 'Bring your own pictures')
   await tab.page.getByLabel('Folder', { exact: true }).setInputFiles(folder)
-  await expect(tab.page.getByRole('list', { name: 'Your pictures of light' }).getByRole('listitem')).toHaveCount(10)
+  await expect(
+    tab.page.getByRole('list', { name: 'Your pictures of light' }).getByRole('listitem'),
+  ).toHaveCount(10)
   await expect(tab.page.getByText(/Cropped \d+ of 20 images/).first()).toBeVisible()
-  await tab.start({ ...settings, dataset: 'own', classNames: ['dark', 'light'], trainImages: 16, pipelineVersion: 6 }, { simulated: true })
+  await tab.start(
+    {
+      ...settings,
+      dataset: 'own',
+      classNames: ['dark', 'light'],
+      trainImages: 16,
+      pipelineVersion: 6,
+    },
+    { simulated: true },
+  )
   await tab.waitForPhase('finished')
   expect((await tab.summary())?.parametersSha256).toBe(hash)
 })
 
-test('a CSV file gives one MLP in the page, lab simulate, lab run and the library @slow', async ({ openTabs }) => {
+test('a CSV file gives one MLP in the page, lab simulate, lab run and the library @slow', async ({
+  openTabs,
+}) => {
   const towns = [flats(330), flats(300)]
-  const file = await csvOf(towns.flatMap((rows, town) => rows.map((row) => ({ town: 'AB'[town], ...row }))))
+  const file = await csvOf(
+    towns.flatMap((rows, town) => rows.map((row) => ({ town: 'AB'[town], ...row }))),
+  )
   const [tab] = await openTabs(1)
   const { page } = tab
   await press(page, 'Bring your own table')
@@ -112,15 +159,23 @@ test('a CSV file gives one MLP in the page, lab simulate, lab run and the librar
   await expect(part(page, 'Columns')).not.toContainText('district counts as an amount')
   await page.getByLabel('Divide the rows').selectOption('By town')
   await press(page, 'Train together')
-  await expect(part(page, 'Alone and together')).toContainText(/R² 9\d\.\d %RMSE/, { timeout: 120_000 })
+  await expect(part(page, 'Alone and together')).toContainText(/R² 9\d\.\d %RMSE/, {
+    timeout: 120_000,
+  })
   await expect(part(page, 'Training')).toContainText('The model is mlp-ple')
   expect(await violations(page)).toEqual([])
   const hash = (await tab.summary())?.parametersSha256
   await press(page, /^See what it cost/)
   await expect(page.getByRole('heading', { name: 'Test R²' })).toBeVisible()
-  await expect(page.getByRole('main')).not.toContainText(/accuracy|images\/s/i, { useInnerText: true })
+  await expect(page.getByRole('main')).not.toContainText(/accuracy|images\/s/i, {
+    useInnerText: true,
+  })
 
-  const flags = ['--dataset', `table:${file}`, ...'--label rent --owners town --types district=category'.split(' ')]
+  const flags = [
+    '--dataset',
+    `table:${file}`,
+    ...'--label rent --owners town --types district=category'.split(' '),
+  ]
   const data = towns.map((rows) => ({
     inputs: rows.map(({ rent: _, ...row }) => row),
     labels: rows.map(({ rent }) => rent),
@@ -143,17 +198,41 @@ test('three tabs train on a table each with secure aggregation and DP, and then 
   await page.getByRole('checkbox', { name: 'Differential privacy' }).check()
   await press(page, 'Train together')
   for (const tab of tabs)
-    await expect(part(tab.page, 'Alone and together')).toContainText(/Privacy loss per row \(ε\) (3\.9|4)/, { timeout: 120_000 })
-  expect((await tabs[2].summary())?.config).toMatchObject({ workers: 3, model: 'logistic', privacy: { id: 'masks-and-noise' } })
+    await expect(part(tab.page, 'Alone and together')).toContainText(
+      /Privacy loss per row \(ε\) (3\.9|4)/,
+      { timeout: 120_000 },
+    )
+  expect((await tabs[2].summary())?.config).toMatchObject({
+    workers: 3,
+    model: 'logistic',
+    privacy: { id: 'masks-and-noise' },
+  })
 
-  const worker = startLab(['worker', '--join', page.url(), '--dataset', `table:${files[3]}`, '--cores', '1'])
+  const worker = startLab([
+    'worker',
+    '--join',
+    page.url(),
+    '--dataset',
+    `table:${files[3]}`,
+    '--cores',
+    '1',
+  ])
   try {
     await expect(part(page, 'Training').getByText(/^\d+ rows$/)).toHaveCount(4, { timeout: 60_000 })
     await page.getByRole('checkbox', { name: 'Differential privacy' }).uncheck()
     await tabs[0].showsNextRun(() => press(page, 'Train again'))
     await tabs[0].waitForPhase('finished')
-    const parametersSha256 = await hashOf('simulate', '--dataset', `table:${files}`, '--label', 'rent')
-    expect(await tabs[0].summary()).toMatchObject({ config: { workers: 4, model: 'mlp-ple' }, parametersSha256 })
+    const parametersSha256 = await hashOf(
+      'simulate',
+      '--dataset',
+      `table:${files}`,
+      '--label',
+      'rent',
+    )
+    expect(await tabs[0].summary()).toMatchObject({
+      config: { workers: 4, model: 'mlp-ple' },
+      parametersSha256,
+    })
   } finally {
     worker.child.kill('SIGINT')
     await worker.ended

@@ -1,4 +1,12 @@
-import { chmodSync, cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  chmodSync,
+  cpSync,
+  existsSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import path from 'node:path'
 import { runLab } from './command-line.ts'
 import { expect, test } from './lab-fixture.ts'
@@ -29,7 +37,13 @@ function smallestCases(): Case[] {
 
 test('lab verify reproduces a reference case of each algorithm on WebGPU, in Chromium behind the same command', async () => {
   const picked = smallestCases()
-  const { code, output, errors } = await runLab('verify', '--backend', 'webgpu', '--software-gpu', ...picked.map(({ file }) => file))
+  const { code, output, errors } = await runLab(
+    'verify',
+    '--backend',
+    'webgpu',
+    '--software-gpu',
+    ...picked.map(({ file }) => file),
+  )
   expect(code, output + errors).toBe(0)
   expect(errors).toContain('backend: webgpu on')
   const passed = [...output.matchAll(/^passed {2}([^:]+):/gm)].map(([, id]) => id)

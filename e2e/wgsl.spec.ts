@@ -14,8 +14,11 @@ for (const { device, broken, reason } of [
     await worker.evaluate((broken) => {
       const { createShaderModule } = GPUDevice.prototype
       GPUDevice.prototype.createShaderModule = function (shader) {
-        // A broken device ends each kernel at once, which also spares the software adapter most of the time that it takes to compile them.
-        const code = broken ? shader.code.replaceAll(/fn main\([^{]*\{/g, '$& if (true) { return; }') : shader.code
+        // A broken device ends each kernel at once, which also spares the software adapter most of
+        // the time that it takes to compile them.
+        const code = broken
+          ? shader.code.replaceAll(/fn main\([^{]*\{/g, '$& if (true) { return; }')
+          : shader.code
         return createShaderModule.call(this, { ...shader, code })
       }
     }, broken)

@@ -5,7 +5,10 @@ import { base64Of, readSafetensors } from '../src/cluster/index.ts'
 import { expect, openMoreExports, test } from './lab-fixture.ts'
 
 // Set-up gets them from npm's registry, if it can.
-test.skip(!existsSync('public/datasets/speeches/manifest.json'), 'the speeches could not be downloaded')
+test.skip(
+  !existsSync('public/datasets/speeches/manifest.json'),
+  'the speeches could not be downloaded',
+)
 
 test('two tabs learn to write together, and continue what somebody types', async ({ openTabs }) => {
   const [tab, other] = await openTabs(2, '', 1)
@@ -49,7 +52,10 @@ test('two tabs learn to write together, and continue what somebody types', async
   // Everyone's model, as a file and as a page.
   const save = async (item: string) => {
     await openMoreExports(page)
-    const [saved] = await Promise.all([page.waitForEvent('download'), page.getByRole('menuitem', { name: item }).click()])
+    const [saved] = await Promise.all([
+      page.waitForEvent('download'),
+      page.getByRole('menuitem', { name: item }).click(),
+    ])
     return readFile(await saved.path())
   }
   const trained = readSafetensors(await save('Model (.safetensors)'))

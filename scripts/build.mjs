@@ -1,5 +1,5 @@
-// `npm run build`: the lab with its manual. Vite itself would empty `dist` first, under a server that may be running, so without flags this builds as
-// `npm start` does.
+// `npm run build`: the lab with its manual. Vite itself would empty `dist` first, under a server
+// that may be running, so without flags this builds as `npm start` does.
 import { spawnSync } from 'node:child_process'
 import path from 'node:path'
 import { parseArgs } from 'node:util'
@@ -14,6 +14,7 @@ const vite = path.join(projectFolder, 'node_modules/vite/bin/vite.js')
 
 await runScript(async () => {
   if (flags.length === 0) return setUp({ build: true, manual: true })
-  process.exitCode = spawnSync(process.execPath, [vite, 'build', ...flags], { stdio: 'inherit' }).status ?? 1
+  process.exitCode =
+    spawnSync(process.execPath, [vite, 'build', ...flags], { stdio: 'inherit' }).status ?? 1
   if (process.exitCode === 0 && !help) await completeBuild(outDir, console.log)
 })

@@ -1,5 +1,5 @@
-// `npm run -s lab -- ...`: installs packages if necessary, then runs the command, which prepares whatever else it needs. Set-up writes to stderr,
-// because stdout may be read by another program.
+// `npm run -s lab -- ...`: installs packages if necessary, then runs the command, which prepares
+// whatever else it needs. Set-up writes to stderr, because stdout may be read by another program.
 
 import { runScript, setUp } from '../setup/index.mjs'
 import { runLab } from './run-lab.mjs'

@@ -1,6 +1,8 @@
-// Builds the content of the npm package, so that users need not build anything. npm runs this script as `prepack` for `npm pack`, and as `prepare`
-// when somebody installs the lab from a git address. npm also runs `prepare` for `npm ci` and `npm link` in a checkout, where there is nothing to
-// pack. It can be recognized by npm_package_resolved, which only contains the folder's path if the folder becomes a package.
+// Builds the content of the npm package, so that users need not build anything. npm runs this
+// script as `prepack` for `npm pack`, and as `prepare` when somebody installs the lab from a git
+// address. npm also runs `prepare` for `npm ci` and `npm link` in a checkout, where there is
+// nothing to pack. It can be recognized by npm_package_resolved, which only contains the folder's
+// path if the folder becomes a package.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { cp } from 'node:fs/promises'
 import path from 'node:path'
@@ -11,8 +13,9 @@ import { bundleLab } from './run-lab.mjs'
 const FONT = 'KaTeX_SansSerif-Regular.ttf'
 const lib = path.join(projectFolder, 'lib')
 /**
- * Packages that are not part of the bundle, because they are large or differ between systems. npm installs those that are optional dependencies. For
- * the others, src/cli/main.ts tells users what to install.
+ * Packages that are not part of the bundle, because they are large or differ between systems. npm
+ * installs those that are optional dependencies. For the others, src/cli/main.ts tells users what
+ * to install.
  */
 const leftOut = [
   '@electric-sql/pglite',
@@ -38,28 +41,50 @@ await runScript(async () => {
     legalComments: 'none',
     metafile: true,
     // CommonJS packages in the bundle call `require` for Node's own modules.
-    banner: { js: "import { createRequire as requireFrom } from 'node:module'; const require = requireFrom(import.meta.url);" },
+    banner: {
+      js: "import { createRequire as requireFrom } from 'node:module'; const require = requireFrom(import.meta.url);",
+    },
   })
   writeFileSync(path.join(lib, 'licenses.txt'), licensesOf(Object.keys(metafile.inputs)))
-  for (const file of ['src/library/tabswarm.d.ts', 'src/library/schema-settings.d.ts', 'src/library/playwright.d.ts']) copyForRequire(file)
+  for (const file of [
+    'src/library/tabswarm.d.ts',
+    'src/library/schema-settings.d.ts',
+    'src/library/playwright.d.ts',
+  ])
+    copyForRequire(file)
   // Programs can import every file of the package, and earlier releases had this one there.
-  await cp(path.join(projectFolder, 'src/extras/experiments/figures', FONT), path.join(projectFolder, 'src/export', FONT))
+  await cp(
+    path.join(projectFolder, 'src/extras/experiments/figures', FONT),
+    path.join(projectFolder, 'src/export', FONT),
+  )
 })
 
-/** Before version 5.8, TypeScript lets CommonJS use only types whose file says that they are CommonJS. */
+/**
+ * Before version 5.8, TypeScript lets CommonJS use only types whose file says that they are
+ * CommonJS.
+ */
 function copyForRequire(file) {
-  const types = readFileSync(path.join(projectFolder, file), 'utf8').replaceAll(/from '\..*\/([\w-]+)\.d\.ts'/g, "from './$1.d.cts'")
+  const types = readFileSync(path.join(projectFolder, file), 'utf8').replaceAll(
+    /from '\..*\/([\w-]+)\.d\.ts'/g,
+    "from './$1.d.cts'",
+  )
   writeFileSync(path.join(lib, path.basename(file).replace(/m?ts$/, 'cts')), types)
 }
 
 /** The licenses of all packages to which these files belong. */
 function licensesOf(files) {
-  const folders = files.flatMap((file) => /^(?:.*\/)?node_modules\/(?:@[^/]+\/)?[^/]+/.exec(file)?.[0] ?? [])
+  const folders = files.flatMap(
+    (file) => /^(?:.*\/)?node_modules\/(?:@[^/]+\/)?[^/]+/.exec(file)?.[0] ?? [],
+  )
   return [...new Set(folders)]
     .sort()
     .map((folder) => {
-      const { name, version, license } = JSON.parse(readFileSync(path.join(projectFolder, folder, 'package.json'), 'utf8'))
-      const text = filesIn(path.join(projectFolder, folder)).find((file) => /^(licen[cs]e|copying)(\.\w+)?$/i.test(path.basename(file)))
+      const { name, version, license } = JSON.parse(
+        readFileSync(path.join(projectFolder, folder, 'package.json'), 'utf8'),
+      )
+      const text = filesIn(path.join(projectFolder, folder)).find((file) =>
+        /^(licen[cs]e|copying)(\.\w+)?$/i.test(path.basename(file)),
+      )
       return `${name} ${version}: ${license}\n\n${text ? readFileSync(text, 'utf8').trim() : ''}\n`
     })
     .join(`\n${'-'.repeat(80)}\n\n`)

@@ -1,4 +1,5 @@
-// Runs the command line from a bundle of a few files, because Node takes four times as long to load hundreds of sources.
+// Runs the command line from a bundle of a few files, because Node takes four times as long to load
+// hundreds of sources.
 import { execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, readdirSync, statSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
@@ -35,7 +36,8 @@ export async function runLab(args) {
 
 /** @param {keyof typeof entryPoints} entry */
 export async function load(entry) {
-  // Threads inherit the folder, so they need not hash the sources again, and have the same code even if those change.
+  // Threads inherit the folder, so they need not hash the sources again, and have the same code
+  // even if those change.
   const folder = getEnvironmentData(BUNDLE_KEY) ?? (await bundleFolder())
   setEnvironmentData(BUNDLE_KEY, folder)
   return import(pathToFileURL(path.join(folder, `${entry}.js`)).href)
@@ -45,7 +47,9 @@ export async function load(entry) {
 export function loadNow(entry) {
   const program = `import(${JSON.stringify(import.meta.url)}).then(async (lab) => process.stdout.write(await lab.bundleFolder()))`
   const isPacked = existsSync(packed) && !existsSync(inProject(entryPoints.main))
-  const folder = isPacked ? packed : execFileSync(process.execPath, ['--eval', program], { encoding: 'utf8' })
+  const folder = isPacked
+    ? packed
+    : execFileSync(process.execPath, ['--eval', program], { encoding: 'utf8' })
   return createRequire(import.meta.url)(path.join(folder, `${entry}.js`))
 }
 
@@ -59,11 +63,15 @@ export async function bundleFolder() {
 
 /** The folder with a bundle of the current sources, which is built if necessary. */
 async function freshBundle() {
-  const sources = listSources().filter((file) => !file.startsWith(inProject('src', 'app')) && !/\.(tsx|css)$/.test(file))
-  const name = hashOf([...sources, ...filesIn(inProject('scripts')), ...filesIn(inProject('setup')), inProject('package-lock.json')]).slice(
-    0,
-    16,
+  const sources = listSources().filter(
+    (file) => !file.startsWith(inProject('src', 'app')) && !/\.(tsx|css)$/.test(file),
   )
+  const name = hashOf([
+    ...sources,
+    ...filesIn(inProject('scripts')),
+    ...filesIn(inProject('setup')),
+    inProject('package-lock.json'),
+  ]).slice(0, 16)
   const ready = inProject('.cache/lab', name)
   if (existsSync(ready)) return ready
   const { placeFor } = await import('../setup/places.mjs')
@@ -93,14 +101,23 @@ async function build(bundle) {
 }
 
 /**
- * @param {import('esbuild').BuildOptions & { outdir: string, runsIn?: string }} options `runsIn` is the folder from which the bundle will run
+ * @param {import('esbuild').BuildOptions & { outdir: string, runsIn?: string }} options `runsIn` is
+ * the folder from which the bundle will run
  */
-export async function bundleLab({ outdir, runsIn = outdir, external = [], plugins = [], ...options }) {
+export async function bundleLab({
+  outdir,
+  runsIn = outdir,
+  external = [],
+  plugins = [],
+  ...options
+}) {
   const { build } = await import('esbuild')
   return build({
     absWorkingDir: projectFolder,
     // A lab without its extras has fewer.
-    entryPoints: Object.fromEntries(Object.entries(entryPoints).filter(([, file]) => existsSync(inProject(file)))),
+    entryPoints: Object.fromEntries(
+      Object.entries(entryPoints).filter(([, file]) => existsSync(inProject(file))),
+    ),
     outdir,
     bundle: true,
     splitting: true,
@@ -114,7 +131,10 @@ export async function bundleLab({ outdir, runsIn = outdir, external = [], plugin
   })
 }
 
-/** Bundles only zod and @stdlib, which consist of hundreds of small files that every thread would load. */
+/**
+ * Bundles only zod and @stdlib, which consist of hundreds of small files that every thread would
+ * load.
+ */
 const mostPackagesExternal = {
   name: 'most-packages-external',
   setup: ({ onResolve }) =>
@@ -124,7 +144,10 @@ const mostPackagesExternal = {
     }),
 }
 
-/** Replaces `import.meta.url`, so that modules still find files beside their source when they run from the bundle. */
+/**
+ * Replaces `import.meta.url`, so that modules still find files beside their source when they run
+ * from the bundle.
+ */
 const placesOfSources = (folder) => ({
   name: 'places-of-sources',
   setup: ({ onLoad }) =>
@@ -134,7 +157,9 @@ const placesOfSources = (folder) => ({
       const text = await readFile(file, 'utf8')
       // A bundle in the user's own folder may be reached through links, or lie on another drive.
       const isInProject = folder.startsWith(projectFolder)
-      const url = isInProject ? `new URL('${place}', import.meta.url).href` : JSON.stringify(pathToFileURL(file).href)
+      const url = isInProject
+        ? `new URL('${place}', import.meta.url).href`
+        : JSON.stringify(pathToFileURL(file).href)
       return {
         contents: text.replaceAll('import.meta.url', url),
         loader: file.endsWith('.ts') ? 'ts' : 'js',

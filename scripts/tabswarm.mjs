@@ -1,6 +1,7 @@
 #!/usr/bin/env node
 import { checkNode, runScript } from '../setup/index.mjs'
-// The command `tabswarm` of the npm package. It has the same commands as `lab`; without one, it serves the lab.
+// The command `tabswarm` of the npm package. It has the same commands as `lab`; without one, it
+// serves the lab.
 import { runLab } from './run-lab.mjs'
 
 await runScript(async () => {

@@ -1,6 +1,7 @@
 // @ts-check
-// `npm test`: sets everything up, and runs the stages of a suite (test/suites.mjs). A stage's own output goes to a log, which is printed only
-// if it fails. The last line is `N passed, N failed`, followed by `, N skipped` if there are any.
+// `npm test`: sets everything up, and runs the stages of a suite (test/suites.mjs). A stage's own
+// output goes to a log, which is printed only if it fails. The last line is `N passed, N failed`,
+// followed by `, N skipped` if there are any.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { closeSync, mkdirSync, mkdtempSync, openSync, readFileSync } from 'node:fs'
@@ -9,7 +10,15 @@ import path from 'node:path'
 import { inProject, remove } from '../setup/files.mjs'
 import { canWrite, projectFolder, runScript, SetupError, seconds, setUp } from '../setup/index.mjs'
 import { allToolsets } from '../setup/packages.mjs'
-import { addRunnerFailure, createFailure, formatCounts, formatFailures, formatSlowest, hasFailed, readResults } from './test/results.mjs'
+import {
+  addRunnerFailure,
+  createFailure,
+  formatCounts,
+  formatFailures,
+  formatSlowest,
+  hasFailed,
+  readResults,
+} from './test/results.mjs'
 import { listBatches } from './test/stages.mjs'
 import { chooseSuite } from './test/suites.mjs'
 
@@ -19,7 +28,9 @@ import { chooseSuite } from './test/suites.mjs'
 
 const MAX_LOG_LINES_SHOWN = 300
 const usualFolder = inProject('.cache/test-reports')
-const reportsFolder = canWrite(usualFolder) ? usualFolder : mkdtempSync(path.join(tmpdir(), 'tabswarm-reports-'))
+const reportsFolder = canWrite(usualFolder)
+  ? usualFolder
+  : mkdtempSync(path.join(tmpdir(), 'tabswarm-reports-'))
 
 await runScript(async () => {
   const suite = chooseSuite(process.argv.slice(2))
@@ -36,7 +47,11 @@ await runScript(async () => {
  */
 async function setUpFor({ groups }) {
   const build = groups.includes('e2e')
-  const needs = { build, chromium: build || groups.includes('browser'), speeches: build || groups.includes('node') }
+  const needs = {
+    build,
+    chromium: build || groups.includes('browser'),
+    speeches: build || groups.includes('node'),
+  }
   try {
     const { chromium } = await setUp({ ...needs, toolsets: allToolsets })
     if (chromium) process.env.TABSWARM_CHROMIUM = chromium
@@ -54,7 +69,10 @@ async function runSuite(suite) {
   mkdirSync(reportsFolder, { recursive: true })
   const startedAt = performance.now()
   const batches = listBatches(suite)
-  const progress = setInterval(() => showProgress(batches.flat(), startedAt), chooseProgressInterval(suite))
+  const progress = setInterval(
+    () => showProgress(batches.flat(), startedAt),
+    chooseProgressInterval(suite),
+  )
   const results = []
   for (const batch of batches) {
     const resultsByStage = await Promise.all(batch.map((stage) => runStage(stage, suite)))
@@ -63,7 +81,9 @@ async function runSuite(suite) {
   clearInterval(progress)
   const testResults = readResultsOf(batches.flat())
   if (testResults.length > 0) print('The slowest tests:', ...formatSlowest(testResults))
-  print(`${seconds(startedAt)} after set-up. Logs, durations and the names of skipped tests are in ${reportsFolder}`)
+  print(
+    `${seconds(startedAt)} after set-up. Logs, durations and the names of skipped tests are in ${reportsFolder}`,
+  )
   return results
 }
 
@@ -75,8 +95,15 @@ async function runStage({ id, group, name, command }, { length }) {
   const startedAt = performance.now()
   const logFile = path.join(reportsFolder, `${id}.log`)
   const log = openSync(logFile, 'w')
-  const env = { ...process.env, TABSWARM_TEST_REPORT: findResultsFile(id), TABSWARM_TEST_LENGTH: length }
-  const [code, signal] = await once(spawn(process.execPath, command, { cwd: projectFolder, stdio: ['ignore', log, log], env }), 'exit')
+  const env = {
+    ...process.env,
+    TABSWARM_TEST_REPORT: findResultsFile(id),
+    TABSWARM_TEST_LENGTH: length,
+  }
+  const [code, signal] = await once(
+    spawn(process.execPath, command, { cwd: projectFolder, stdio: ['ignore', log, log], env }),
+    'exit',
+  )
   closeSync(log)
 
   const reported = readResults(findResultsFile(id))
@@ -85,7 +112,9 @@ async function runStage({ id, group, name, command }, { length }) {
   const results = addRunnerFailure(reported, { name, exitCode: signal ?? code })
   const isFailure = results.some(hasFailed)
   if (isFailure) print(...readFileSync(logFile, 'utf8').split('\n').slice(-MAX_LOG_LINES_SHOWN))
-  print(`${isFailure ? 'FAILED' : 'ok    '}  ${name}: ${formatCounts(results)}, ${seconds(startedAt)}`)
+  print(
+    `${isFailure ? 'FAILED' : 'ok    '}  ${name}: ${formatCounts(results)}, ${seconds(startedAt)}`,
+  )
   return results
 }
 
@@ -100,7 +129,8 @@ function readResultsOf(stages) {
 }
 
 /**
- * In a terminal, each line of progress replaces the one before. A log keeps them all, so it gets few.
+ * In a terminal, each line of progress replaces the one before. A log keeps them all, so it gets
+ * few.
  * @param {Suite} suite
  */
 function chooseProgressInterval({ length }) {

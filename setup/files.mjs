@@ -1,6 +1,6 @@
 // @ts-check
-// The file operations of set-up. Removing and copying are asynchronous: in Node 23 to 24.13, `rmSync` crashes or does nothing on Windows if the path
-// is not ASCII.
+// The file operations of set-up. Removing and copying are asynchronous: in Node 23 to 24.13,
+// `rmSync` crashes or does nothing on Windows if the path is not ASCII.
 import { createHash } from 'node:crypto'
 import { readdirSync, readFileSync } from 'node:fs'
 import fs from 'node:fs/promises'
@@ -16,10 +16,12 @@ const RENAME_PAUSES_MS = [20, 50, 100, 200, 500, 1_000, 2_000, 4_000, 8_000]
 export const inProject = (...names) => path.join(projectFolder, ...names)
 
 /** @param {string} fileOrFolder which need not exist */
-export const remove = (fileOrFolder) => fs.rm(fileOrFolder, { recursive: true, force: true, maxRetries: 5 })
+export const remove = (fileOrFolder) =>
+  fs.rm(fileOrFolder, { recursive: true, force: true, maxRetries: 5 })
 
 /**
- * Renames a file or folder. On Windows, it tries again while a virus scanner reads what has just been written.
+ * Renames a file or folder. On Windows, it tries again while a virus scanner reads what has just
+ * been written.
  * @param {string} from
  * @param {string} to
  */
@@ -82,12 +84,17 @@ export const stampFile = (folder) => path.join(folder, '.tabswarm-build')
 export const readStamp = (folder) => readTextOrNull(stampFile(folder))
 
 /**
- * Copies a built folder, unless the copy is current. The stamp comes last, so that an interrupted copy is made again.
+ * Copies a built folder, unless the copy is current. The stamp comes last, so that an interrupted
+ * copy is made again.
  * @param {string} from
  * @param {string} to
  */
 export async function copyBuiltFolder(from, to) {
   if (readStamp(to) === readStamp(from)) return
-  await fs.cp(from, to, { recursive: true, dereference: true, filter: (file) => file !== stampFile(from) })
+  await fs.cp(from, to, {
+    recursive: true,
+    dereference: true,
+    filter: (file) => file !== stampFile(from),
+  })
   await fs.cp(stampFile(from), stampFile(to))
 }

@@ -1,6 +1,7 @@
 // @ts-check
-// Set-up shared by `npm start`, `npm test` and `npm run lab`. Each asks only for what it needs, and a step whose result is current does nothing. The
-// steps are in the folder `setup`. They only use Node's own modules, because a fresh clone has no packages.
+// Set-up shared by `npm start`, `npm test` and `npm run lab`. Each asks only for what it needs, and
+// a step whose result is current does nothing. The steps are in the folder `setup`. They only use
+// Node's own modules, because a fresh clone has no packages.
 import path from 'node:path'
 import { ensureChromium } from './chromium.mjs'
 import { copyBuiltFolder } from './files.mjs'
@@ -23,28 +24,40 @@ export { addManual, canWrite, projectFolder, SetupError, seconds }
  * @typedef {object} Wanted
  * @property {boolean} [packages] the lab's packages and its kernels; default: true
  * @property {readonly import('./packages.mjs').Toolset[]} [toolsets] further packages
- * @property {boolean} [wideKernels] the kernels for training in Node with 256-bit SIMD; default: as `packages`
+ * @property {boolean} [wideKernels] the kernels for training in Node with 256-bit SIMD; default: as
+ * `packages`
  * @property {boolean} [speeches] that data set, if there is a network
  * @property {boolean} [chromium]
  * @property {boolean} [build] the pages
- * @property {boolean} [manual] whether the build gets the manual and the speeches, as a static host or a package needs it
+ * @property {boolean} [manual] whether the build gets the manual and the speeches, as a static host
+ * or a package needs it
  * @property {NodeJS.WriteStream} [stream] where progress is written
  */
 
 /**
- * Prepares what is wanted, unless it is ready already. Resolves with the path of Chromium, if that is wanted.
+ * Prepares what is wanted, unless it is ready already. Resolves with the path of Chromium, if that
+ * is wanted.
  * @param {Wanted} wanted
  * @throws SetupError
  */
 export async function setUp(wanted = {}) {
-  const { packages = true, toolsets = [], wideKernels = packages, manual = false, stream = process.stdout } = wanted
+  const {
+    packages = true,
+    toolsets = [],
+    wideKernels = packages,
+    manual = false,
+    stream = process.stdout,
+  } = wanted
   const log = logTo(stream)
   checkNode({ builds: packages })
   if (packages) {
     await installPackages(toolsets, log)
     const { prepareOwnFolder } = await import('./places.mjs')
     const ownFolder = prepareOwnFolder()
-    if (ownFolder) log(`${reasonAgainst(projectFolder)}. What the lab builds and keeps for you goes to ${ownFolder}`)
+    if (ownFolder)
+      log(
+        `${reasonAgainst(projectFolder)}. What the lab builds and keeps for you goes to ${ownFolder}`,
+      )
     await compileKernels(log)
   }
   if (wideKernels) await compileWideKernels(log)
@@ -91,13 +104,18 @@ export async function runScript(main) {
   }
 }
 
-/** Vite's bundler has no binary for Node 21 and 22.0 to 22.11. The packed lab is built already, so it runs there too. */
+/**
+ * Vite's bundler has no binary for Node 21 and 22.0 to 22.11. The packed lab is built already, so
+ * it runs there too.
+ */
 export function checkNode({ version = process.versions.node, builds = true } = {}) {
   const [major, minor] = version.split('.').map(Number)
   const isTooOld = major < 20 || (major === 20 && minor < 19)
   const lacksBundler = major === 21 || (major === 22 && minor < 12)
   if (isTooOld || (builds && lacksBundler))
-    throw new SetupError(`This is Node ${version}; allowed: 20.19 or a later 20, and 22.12 or newer. Get Node 24 from https://nodejs.org.`)
+    throw new SetupError(
+      `This is Node ${version}; allowed: 20.19 or a later 20, and 22.12 or newer. Get Node 24 from https://nodejs.org.`,
+    )
 }
 
 /** @param {Log} log */
@@ -105,7 +123,8 @@ function findBrowser(log) {
   const startedAt = performance.now()
   try {
     const executable = ensureChromium(log)
-    if (performance.now() - startedAt > 1_000) log(`Chromium is ${executable}, ${seconds(startedAt)}`)
+    if (performance.now() - startedAt > 1_000)
+      log(`Chromium is ${executable}, ${seconds(startedAt)}`)
     return executable
   } catch (error) {
     throw new SetupError(/** @type {Error} */ (error).message)

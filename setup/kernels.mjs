@@ -3,7 +3,15 @@
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { filesIn, hashOf, inProject, readStamp, remove, renameWithRetries, stampFile } from './files.mjs'
+import {
+  filesIn,
+  hashOf,
+  inProject,
+  readStamp,
+  remove,
+  renameWithRetries,
+  stampFile,
+} from './files.mjs'
 import { canWrite, refusal } from './project.mjs'
 import { runProgram, runStep } from './steps.mjs'
 import { widen } from './widen-kernels.mjs'
@@ -17,18 +25,26 @@ const variants = [
 ]
 const wideFiles = variants.map(({ name }) => path.join(kernelsFolder, `${name}-wide.wasm`))
 
-/** The compiler is WebAssembly itself, and runs so briefly that V8 would spend more time on optimizing it than it gains. */
+/**
+ * The compiler is WebAssembly itself, and runs so briefly that V8 would spend more time on
+ * optimizing it than it gains.
+ */
 const WITHOUT_TIER_UP = `data:text/javascript,import v8 from 'node:v8'; v8.setFlagsFromString('--no-wasm-tier-up --no-wasm-dynamic-tiering')`
 
 /** @param {import('./steps.mjs').Log} log */
 export async function compileKernels(log) {
-  const tools = ['setup/kernels.mjs', 'setup/widen-kernels.mjs', 'node_modules/assemblyscript/package.json']
+  const tools = [
+    'setup/kernels.mjs',
+    'setup/widen-kernels.mjs',
+    'node_modules/assemblyscript/package.json',
+  ]
   const stamp = hashOf([...filesIn(sourceFolder), ...tools.map((file) => inProject(file))])
   if (readStamp(kernelsFolder) === stamp) return
   if (!canWrite(kernelsFolder)) throw refusal('The kernels must be compiled', kernelsFolder)
   mkdirSync(kernelsFolder, { recursive: true })
   await Promise.all(wideFiles.map(remove))
-  const compileAll = () => Promise.all(variants.map(({ name, features }) => compile(name, sourceFolder, features)))
+  const compileAll = () =>
+    Promise.all(variants.map(({ name, features }) => compile(name, sourceFolder, features)))
   await runStep('compiling the kernels', log, compileAll)
   writeFileSync(stampFile(kernelsFolder), stamp)
 }
@@ -36,15 +52,18 @@ export async function compileKernels(log) {
 export const hasWideKernels = () => wideFiles.every((file) => existsSync(file))
 
 /**
- * The kernels for 256-bit SIMD only make training in Node faster, so pages and read-only checkouts do without them.
+ * The kernels for 256-bit SIMD only make training in Node faster, so pages and read-only checkouts
+ * do without them.
  * @param {import('./steps.mjs').Log} log
  */
 export async function compileWideKernels(log) {
   if (hasWideKernels() || !canWrite(kernelsFolder)) return
   const widened = mkdtempSync(path.join(tmpdir(), 'tabswarm-kernels-'))
   try {
-    for (const file of filesIn(sourceFolder)) writeFileSync(path.join(widened, path.basename(file)), widen(readFileSync(file, 'utf8')))
-    const compileAll = () => Promise.all(variants.map(({ name, features }) => compile(`${name}-wide`, widened, features)))
+    for (const file of filesIn(sourceFolder))
+      writeFileSync(path.join(widened, path.basename(file)), widen(readFileSync(file, 'utf8')))
+    const compileAll = () =>
+      Promise.all(variants.map(({ name, features }) => compile(`${name}-wide`, widened, features)))
     await runStep('compiling the kernels for 256-bit SIMD', log, compileAll)
   } finally {
     await remove(widened)
@@ -60,14 +79,34 @@ export async function compileWideKernels(log) {
 async function compile(name, sources, features) {
   const temporary = path.join(kernelsFolder, `${name}-${process.pid}`)
   // Without --enable-source-maps, the compiler starts a second Node that has it.
-  const compiler = ['--enable-source-maps', '--import', WITHOUT_TIER_UP, inProject('node_modules/assemblyscript/bin/asc.js')]
-  const flags = ['-O3', '--noAssert', '--runtime', 'minimal', '--disableWarning', '112', '--enable', features]
-  // The compiler also writes the kernels' TypeScript declarations, beside a loader that is not needed.
+  const compiler = [
+    '--enable-source-maps',
+    '--import',
+    WITHOUT_TIER_UP,
+    inProject('node_modules/assemblyscript/bin/asc.js'),
+  ]
+  const flags = [
+    '-O3',
+    '--noAssert',
+    '--runtime',
+    'minimal',
+    '--disableWarning',
+    '112',
+    '--enable',
+    features,
+  ]
+  // The compiler also writes the kernels' TypeScript declarations, beside a loader that is not
+  // needed.
   const hasDeclarations = name === 'kernels'
   if (hasDeclarations) flags.push('--bindings', 'esm')
   const files = ['index.ts', '--baseDir', sources, '--outFile', `${temporary}.wasm`]
-  await runProgram(process.execPath, [...compiler, ...files, ...flags], 'The kernels could not be compiled.')
+  await runProgram(
+    process.execPath,
+    [...compiler, ...files, ...flags],
+    'The kernels could not be compiled.',
+  )
   await renameWithRetries(`${temporary}.wasm`, path.join(kernelsFolder, `${name}.wasm`))
-  if (hasDeclarations) await renameWithRetries(`${temporary}.d.ts`, path.join(kernelsFolder, 'kernels.d.ts'))
+  if (hasDeclarations)
+    await renameWithRetries(`${temporary}.d.ts`, path.join(kernelsFolder, 'kernels.d.ts'))
   await remove(`${temporary}.js`)
 }

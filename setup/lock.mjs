@@ -1,6 +1,7 @@
 // @ts-check
-// Lets one process at a time download or install something, while the others wait. The lock is a lease: a file that its holder keeps touching. A
-// process id alone would not do, because a restarted container gives the id of the killed process to the next one.
+// Lets one process at a time download or install something, while the others wait. The lock is a
+// lease: a file that its holder keeps touching. A process id alone would not do, because a
+// restarted container gives the id of the killed process to the next one.
 import { randomUUID } from 'node:crypto'
 import { mkdirSync, statSync, unlinkSync, writeFileSync } from 'node:fs'
 import { utimes } from 'node:fs/promises'
@@ -10,13 +11,19 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { errorCode, readTextOrNull } from './files.mjs'
 
 const TICK_MS = 500
-/** Waiters count their own ticks instead of reading the clock, so a laptop's sleep expires no lock. */
+/**
+ * Waiters count their own ticks instead of reading the clock, so a laptop's sleep expires no lock.
+ */
 const EXPIRY_TICKS = 30
 
-/** @typedef {{ onWait?: () => void, signal?: AbortSignal, tickMs?: number }} LockOptions `onWait` is called at each tick while another holds the lock */
+/**
+ * @typedef {{ onWait?: () => void, signal?: AbortSignal, tickMs?: number }} LockOptions `onWait` is
+ * called at each tick while another holds the lock
+ */
 
 /**
- * Runs `action` when nobody else holds the lock. The action should first check whether the previous holder has done its work.
+ * Runs `action` when nobody else holds the lock. The action should first check whether the previous
+ * holder has done its work.
  * @template Result
  * @param {string} lockFile
  * @param {() => Promise<Result>} action

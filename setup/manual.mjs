@@ -1,8 +1,18 @@
 // @ts-check
-// Builds the manual with VitePress, apart from the lab, so that neither `npm start` nor a run waits for it.
+// Builds the manual with VitePress, apart from the lab, so that neither `npm start` nor a run waits
+// for it.
 import { existsSync, readdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
-import { copyBuiltFolder, filesIn, hashOf, inProject, readStamp, remove, renameWithRetries, stampFile } from './files.mjs'
+import {
+  copyBuiltFolder,
+  filesIn,
+  hashOf,
+  inProject,
+  readStamp,
+  remove,
+  renameWithRetries,
+  stampFile,
+} from './files.mjs'
 import { withLock } from './lock.mjs'
 import { installPackages } from './packages.mjs'
 import { projectFolder } from './project.mjs'
@@ -22,7 +32,11 @@ export async function buildManual(log = () => {}) {
   const build = async () => {
     if (readStamp(folder) === stamp) return
     try {
-      await runProgram(process.execPath, ['--import', 'tsx', 'scripts/manual/build.mts', temporary], 'The manual could not be built.')
+      await runProgram(
+        process.execPath,
+        ['--import', 'tsx', 'scripts/manual/build.mts', temporary],
+        'The manual could not be built.',
+      )
       const built = path.join(temporary, '.vitepress/dist')
       writeFileSync(stampFile(built), stamp)
       await remove(folder)
@@ -49,5 +63,7 @@ export const listManualSources = () =>
   [
     ...['docs', 'scripts/manual'].flatMap((folder) => filesIn(inProject(folder))),
     ...readdirSync(projectFolder).flatMap((name) => (name.endsWith('.md') ? inProject(name) : [])),
-    ...['app/base/site.ts', 'app/base/widgets/Logo.tsx', 'extras/models/tabswarm_export.py'].map((file) => inProject('src', file)),
+    ...['app/base/site.ts', 'app/base/widgets/Logo.tsx', 'extras/models/tabswarm_export.py'].map(
+      (file) => inProject('src', file),
+    ),
   ].filter((file) => existsSync(file))

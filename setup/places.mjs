@@ -1,14 +1,27 @@
-// Where the lab writes: into its own folder or, if that belongs to another user or is on a read-only disk, into one of this user's own, which has the
-// same subfolders. This file needs packages, so set-up loads it only when they are installed.
+// Where the lab writes: into its own folder or, if that belongs to another user or is on a
+// read-only disk, into one of this user's own, which has the same subfolders. This file needs
+// packages, so set-up loads it only when they are installed.
 import { createHash } from 'node:crypto'
-import { existsSync, lstatSync, mkdirSync, readdirSync, symlinkSync, unlinkSync, writeFileSync } from 'node:fs'
+import {
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  readdirSync,
+  symlinkSync,
+  unlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import path from 'node:path'
 import envPaths from 'env-paths'
 import { canWrite, projectFolder, SetupError } from './project.mjs'
 
 /** The user's data of the lab, for files that must outlive this process. */
 export const userData = envPaths('tabswarm', { suffix: '' }).data
-const ownFolder = path.join(userData, 'checkouts', createHash('sha256').update(projectFolder).digest('hex').slice(0, 12))
+const ownFolder = path.join(
+  userData,
+  'checkouts',
+  createHash('sha256').update(projectFolder).digest('hex').slice(0, 12),
+)
 
 /**
  * The place for a folder that the lab writes, such as `dist`.
@@ -20,19 +33,23 @@ export function placeFor(name) {
 }
 
 /**
- * Makes the user's own folder ready, if one is needed: what is built there finds its packages, and prepared data sets need not be prepared again.
+ * Makes the user's own folder ready, if one is needed: what is built there finds its packages, and
+ * prepared data sets need not be prepared again.
  * @returns {string | null} the folder if it was just made
  */
 export function prepareOwnFolder() {
-  if (['.cache', 'dist', 'public/datasets'].every((name) => canWrite(path.join(projectFolder, name)))) return null
+  if (
+    ['.cache', 'dist', 'public/datasets'].every((name) => canWrite(path.join(projectFolder, name)))
+  )
+    return null
   const isNew = !existsSync(ownFolder)
   try {
     mkdirSync(path.join(ownFolder, 'public/datasets'), { recursive: true })
     writeFileSync(path.join(ownFolder, 'package.json'), '{ "type": "module" }\n')
     link('node_modules')
-    for (const { name } of readdirSync(path.join(projectFolder, 'public/datasets'), { withFileTypes: true }).filter((one) =>
-      one.isDirectory(),
-    ))
+    for (const { name } of readdirSync(path.join(projectFolder, 'public/datasets'), {
+      withFileTypes: true,
+    }).filter((one) => one.isDirectory()))
       link(`public/datasets/${name}`)
   } catch (error) {
     throw new SetupError(
@@ -51,5 +68,8 @@ export function link(name) {
   symlinkSync(path.join(projectFolder, name), place, 'junction')
 }
 
-/** The scripts and styles of earlier builds, which the server still gives to pages that were opened before a rebuild. */
+/**
+ * The scripts and styles of earlier builds, which the server still gives to pages that were opened
+ * before a rebuild.
+ */
 export const FORMER_ASSETS = '.cache/former-assets'

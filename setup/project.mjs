@@ -1,5 +1,16 @@
-// The project's folder, and whether this user may write there. It only uses Node's own modules, because set-up runs before packages are installed.
-import { accessSync, closeSync, constants, existsSync, mkdtempSync, openSync, readFileSync, rmdirSync, statSync } from 'node:fs'
+// The project's folder, and whether this user may write there. It only uses Node's own modules,
+// because set-up runs before packages are installed.
+import {
+  accessSync,
+  closeSync,
+  constants,
+  existsSync,
+  mkdtempSync,
+  openSync,
+  readFileSync,
+  rmdirSync,
+  statSync,
+} from 'node:fs'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 
@@ -23,11 +34,16 @@ function whyNotWritable(place) {
     if (process.platform === 'win32') tryToWrite(place)
     return null
   } catch ({ code }) {
-    return code === 'ENOENT' && path.dirname(place) !== place ? whyNotWritable(path.dirname(place)) : code
+    return code === 'ENOENT' && path.dirname(place) !== place
+      ? whyNotWritable(path.dirname(place))
+      : code
   }
 }
 
-/** Throws the system's error unless this user may write this file or folder, which must exist. Changes nothing. */
+/**
+ * Throws the system's error unless this user may write this file or folder, which must exist.
+ * Changes nothing.
+ */
 export function tryToWrite(place) {
   if (statSync(place).isDirectory()) rmdirSync(mkdtempSync(path.join(place, '.tabswarm-')))
   else closeSync(openSync(place, 'r+'))
@@ -38,7 +54,9 @@ export function refusal(what, place) {
   const folder = JSON.stringify(path.resolve(projectFolder))
   const me = process.getuid?.()
   const isMine = whyNotWritable(place) !== 'EROFS' && statSync(projectFolder).uid === me
-  const advice = isMine ? `To make it yours: sudo chown -R ${me} ${folder}` : `Work in a copy of your own: cp -r ${folder} ~/tabswarm`
+  const advice = isMine
+    ? `To make it yours: sudo chown -R ${me} ${folder}`
+    : `Work in a copy of your own: cp -r ${folder} ~/tabswarm`
   return new SetupError(`${what}, but ${reasonAgainst(place)}. ${advice}`)
 }
 
@@ -48,7 +66,9 @@ export function reasonAgainst(folder) {
   if (whyNotWritable(place) === 'EROFS') return `${place} is on a read-only disk`
   const { uid } = statSync(place)
   if (uid === process.getuid?.()) return `${place} is protected from changes`
-  const users = (existsSync('/etc/passwd') ? readFileSync('/etc/passwd', 'utf8') : '').split('\n').map((line) => line.split(':'))
+  const users = (existsSync('/etc/passwd') ? readFileSync('/etc/passwd', 'utf8') : '')
+    .split('\n')
+    .map((line) => line.split(':'))
   const [owner] = users.find((fields) => fields[2] === String(uid)) ?? [`user ${uid}`]
   return `${place} belongs to ${owner}`
 }

@@ -17,7 +17,10 @@ const HEARTBEAT_MS = 5_000
 export async function runStep(title, log, work) {
   const startedAt = performance.now()
   log(title)
-  const heartbeat = setInterval(() => log(`still ${title}, ${Math.round((performance.now() - startedAt) / 1000)} s`), HEARTBEAT_MS)
+  const heartbeat = setInterval(
+    () => log(`still ${title}, ${Math.round((performance.now() - startedAt) / 1000)} s`),
+    HEARTBEAT_MS,
+  )
   try {
     return await work()
   } finally {
@@ -33,18 +36,29 @@ export async function runStep(title, log, work) {
  * @returns {Promise<void>}
  */
 export function runProgram(command, args, failure, { cwd = projectFolder } = {}) {
-  // `npm run` passes the user's setting on in this variable, which a nested npm then refuses with EALLOWSCRIPTS (npm/cli#9912).
-  const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => name.toLowerCase() !== 'npm_config_allow_scripts'))
+  // `npm run` passes the user's setting on in this variable, which a nested npm then refuses with
+  // EALLOWSCRIPTS (npm/cli#9912).
+  const env = Object.fromEntries(
+    Object.entries(process.env).filter(
+      ([name]) => name.toLowerCase() !== 'npm_config_allow_scripts',
+    ),
+  )
   /** @type {import('node:child_process').SpawnOptions} */
   const options = { cwd, env, stdio: ['ignore', 'pipe', 'pipe'] }
-  // On Windows, npm is a script for the shell, and Node warns of separate arguments for a shell (DEP0190).
+  // On Windows, npm is a script for the shell, and Node warns of separate arguments for a shell
+  // (DEP0190).
   const needsShell = process.platform === 'win32' && command === 'npm'
-  const child = needsShell ? spawn([command, ...args].join(' '), { ...options, shell: true }) : spawn(command, args, options)
+  const child = needsShell
+    ? spawn([command, ...args].join(' '), { ...options, shell: true })
+    : spawn(command, args, options)
   /** @type {Buffer[]} */
   const output = []
-  for (const stream of [child.stdout, child.stderr]) stream?.on('data', (chunk) => output.push(chunk))
+  for (const stream of [child.stdout, child.stderr])
+    stream?.on('data', (chunk) => output.push(chunk))
   return new Promise((resolve, reject) => {
-    child.on('error', (error) => reject(new SetupError(`${failure} (${command}: ${error.message})`)))
+    child.on('error', (error) =>
+      reject(new SetupError(`${failure} (${command}: ${error.message})`)),
+    )
     child.on('close', (code, signal) => {
       if (code === 0) return resolve()
       process.stderr.write(Buffer.concat(output))

@@ -1,4 +1,5 @@
-// Runs workers without a browser, in the same way as `lab worker`. class.mts starts this program, and asks it for measurements.
+// Runs workers without a browser, in the same way as `lab worker`. class.mts starts this program,
+// and asks it for measurements.
 import { RTCDataChannel } from 'node-datachannel/polyfill'
 import { joinRoom, linksOf, ownSeconds } from '../harness.mts'
 

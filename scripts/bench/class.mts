@@ -1,6 +1,7 @@
 // Measures a class of many tabs in one room, while they join, wait and train:
 //   npx tsx scripts/bench/class.mts [--browser-tabs 1] [--processes 2] [--steps 20] [--idle 20] [--profile FOLDER] [TABS ...]
-// The first tabs, including the host, are real ones in Chromium. The others run the same code in Node, over real data channels.
+// The first tabs, including the host, are real ones in Chromium. The others run the same code in
+// Node, over real data channels.
 
 import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'
@@ -14,8 +15,18 @@ import type { RunConfigInput } from '../../src/engine/index.ts'
 import { beginProfile, beginTable, browserSeconds, openLab, readFlags, until } from '../harness.mts'
 import type { ClassPart, PartState } from './class-member.mts'
 
-/** `browser-tabs`: how many are real ones; `processes`: of Node, for all others; `idle`: seconds for which the idle room is measured; `profile`: a folder */
-const [flags, sizes] = readFlags({ 'browser-tabs': 1, processes: cpus().length, steps: 20, idle: 20, dataset: 'cifar10', profile: '' })
+/**
+ * `browser-tabs`: how many are real ones; `processes`: of Node, for all others; `idle`: seconds for
+ * which the idle room is measured; `profile`: a folder
+ */
+const [flags, sizes] = readFlags({
+  'browser-tabs': 1,
+  processes: cpus().length,
+  steps: 20,
+  idle: 20,
+  dataset: 'cifar10',
+  profile: '',
+})
 const { 'browser-tabs': browserTabs, processes, steps, idle: idleS } = flags
 const config = {
   dataset: flags.dataset,
@@ -52,9 +63,19 @@ interface TraceEvent {
 if (flags.dataset !== 'shapes10') await ensureDataset(flags.dataset)
 const joining = ['all in', 'kB', 'messages']
 const idling = ['idle: CPU', 'messages']
-const training = ['ready', 'a step', 'its CPU', 'kB', 'messages', 'lost', 'host silent', 'longest task']
+const training = [
+  'ready',
+  'a step',
+  'its CPU',
+  'kB',
+  'messages',
+  'lost',
+  'host silent',
+  'longest task',
+]
 const printRow = beginTable('tabs', ...joining, ...idling, ...training)
-for (const size of sizes.length > 0 ? sizes.map(Number) : [4, 8, 16, 40]) printRow(size, ...(await train(size)))
+for (const size of sizes.length > 0 ? sizes.map(Number) : [4, 8, 16, 40])
+  printRow(size, ...(await train(size)))
 process.exit()
 
 async function train(size: number): Promise<string[]> {
@@ -78,7 +99,10 @@ async function train(size: number): Promise<string[]> {
     const others = size - Math.min(size, browserTabs)
     const startMs = performance.now()
     for (let i = 0; i < Math.min(processes, others); i++) {
-      const part: ClassPart = { link, workers: Math.floor((others + i) / Math.min(processes, others)) }
+      const part: ClassPart = {
+        link,
+        workers: Math.floor((others + i) / Math.min(processes, others)),
+      }
       const profile = flags.profile ? ['--cpu-prof', '--cpu-prof-dir', flags.profile] : []
       parts.push(
         fork(fileURLToPath(new URL('class-member.mts', import.meta.url)), [JSON.stringify(part)], {
@@ -102,11 +126,15 @@ async function train(size: number): Promise<string[]> {
       return window.lab.start(config)
     }, config)
     await browser.startTracing(host, { categories: ['toplevel'] })
-    const endProfile = flags.profile ? await beginProfile(host, path.join(flags.profile, `host-of-${size}.cpuprofile`)) : null
+    const endProfile = flags.profile
+      ? await beginProfile(host, path.join(flags.profile, `host-of-${size}.cpuprofile`))
+      : null
     const askedMs = performance.now()
     await until(async () => (await stateOf(host))?.run?.phase !== 'preparing')
     const runningMs = performance.now()
-    await until(async () => ['finished', 'failed', 'stopped'].includes((await stateOf(host))?.run?.phase ?? ''))
+    await until(async () =>
+      ['finished', 'failed', 'stopped'].includes((await stateOf(host))?.run?.phase ?? ''),
+    )
     const stepMs = (performance.now() - runningMs) / steps
     const state = await stateOf(host)
     if (state?.run?.phase !== 'finished') throw new Error(state?.run?.message)
@@ -138,7 +166,10 @@ async function train(size: number): Promise<string[]> {
   }
 }
 
-/** Runs in the page before the lab's own code. Counts messages, and measures how long the page does not react. */
+/**
+ * Runs in the page before the lab's own code. Counts messages, and measures how long the page does
+ * not react.
+ */
 function watch(timerMs: number): void {
   const page = globalThis as unknown as Watched
   page.sent = { messages: 0, bytes: 0 }
@@ -157,12 +188,21 @@ function watch(timerMs: number): void {
   }, timerMs)
 }
 
-/** CPU time of the longest task of a page's main thread. Unlike `silentMs`, it does not depend on other load on the machine. */
+/**
+ * CPU time of the longest task of a page's main thread. Unlike `silentMs`, it does not depend on
+ * other load on the machine.
+ */
 function longestTaskMs(trace: Buffer): number {
   const { traceEvents }: { traceEvents: TraceEvent[] } = JSON.parse(trace.toString())
   const threadOf = ({ pid, tid }: TraceEvent) => `${pid} ${tid}`
-  const pages = new Set(traceEvents.filter(({ args }) => args?.name === 'CrRendererMain').map(threadOf))
-  return traceEvents.reduce((longest, event) => (pages.has(threadOf(event)) ? Math.max(longest, (event.tdur ?? 0) / 1_000) : longest), 0)
+  const pages = new Set(
+    traceEvents.filter(({ args }) => args?.name === 'CrRendererMain').map(threadOf),
+  )
+  return traceEvents.reduce(
+    (longest, event) =>
+      pages.has(threadOf(event)) ? Math.max(longest, (event.tdur ?? 0) / 1_000) : longest,
+    0,
+  )
 }
 
 /** Everything that the tabs have sent and computed so far. */
@@ -177,7 +217,8 @@ async function measure(browser: Browser, pages: Page[], parts: ChildProcess[]): 
     return (await once(part, 'message'))[0]
   })
   const states = await Promise.all([...ofPages, ...ofParts])
-  const sum = (of: (state: PartState) => number) => states.reduce((total, state) => total + of(state), 0)
+  const sum = (of: (state: PartState) => number) =>
+    states.reduce((total, state) => total + of(state), 0)
   return {
     members: states.flatMap(({ members }) => members),
     messages: sum(({ messages }) => messages),

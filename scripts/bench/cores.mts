@@ -1,5 +1,5 @@
-// Measures how much faster "Simulated here" is on all cores than on one, in turns in the same Chromium. With --workers 1, it measures a tab that
-// trains alone:
+// Measures how much faster "Simulated here" is on all cores than on one, in turns in the same
+// Chromium. With --workers 1, it measures a tab that trains alone:
 //   npx tsx scripts/bench/cores.mts [--workers 8] [--model cnn] [--batch-size 16] [--steps 250] [--turns 3]
 import type { RunConfigInput } from '../../src/engine/index.ts'
 import { openLab, readFlags } from '../harness.mts'
@@ -30,14 +30,16 @@ for (let turn = 0; turn < flags.turns; turn++)
     await page.getByRole('option', { name: new RegExp(`^(all )?${count}$`) }).click()
     seconds.get(count)?.push(await train())
   }
-for (const [count, all] of seconds) console.log(`${count} of ${counts[1]} cores: ${all.map((one) => one.toFixed(1)).join(', ')} s`)
+for (const [count, all] of seconds)
+  console.log(`${count} of ${counts[1]} cores: ${all.map((one) => one.toFixed(1)).join(', ')} s`)
 const [one, several] = counts.map((count) => Math.min(...(seconds.get(count) ?? [])))
 console.log(`${(one / several).toFixed(2)} times as fast`)
 await end()
 
 /**
- * Trains once. Resolves with the seconds for all steps at the pace between a quarter and four fifths of them, because the browser still optimizes the
- * code at first. It seldom asks how far the run is, because asking ten times a second slows the training down.
+ * Trains once. Resolves with the seconds for all steps at the pace between a quarter and four
+ * fifths of them, because the browser still optimizes the code at first. It seldom asks how far the
+ * run is, because asking ten times a second slows the training down.
  */
 function train(): Promise<number> {
   return page.evaluate(async (config) => {
@@ -45,12 +47,15 @@ function train(): Promise<number> {
     await lab.start(config as RunConfigInput, { simulated: config.workers > 1 })
     const reached: { step: number; ms: number }[] = []
     for (const share of [0.25, 0.8]) {
-      while ((lab.state().run?.step ?? 0) < share * config.steps) await new Promise((resolve) => setTimeout(resolve, 1_000))
+      while ((lab.state().run?.step ?? 0) < share * config.steps)
+        await new Promise((resolve) => setTimeout(resolve, 1_000))
       reached.push({ step: lab.state().run?.step ?? 0, ms: performance.now() })
     }
-    while (lab.state().run?.phase !== 'finished') await new Promise((resolve) => setTimeout(resolve, 1_000))
+    while (lab.state().run?.phase !== 'finished')
+      await new Promise((resolve) => setTimeout(resolve, 1_000))
     const [from, to] = reached
-    if (to.step === from.step) throw new Error(`--steps: got ${config.steps}, which are over too soon to be measured`)
+    if (to.step === from.step)
+      throw new Error(`--steps: got ${config.steps}, which are over too soon to be measured`)
     return ((to.ms - from.ms) / (to.step - from.step)) * (config.steps / 1_000)
   }, config)
 }

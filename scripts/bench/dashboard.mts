@@ -1,17 +1,28 @@
-// Measures how soon the dashboard can be used, and how well it keeps up with a long run of many workers:
-// npx tsx scripts/bench/dashboard.mts [--workers 32] [--steps 10000] [--seconds 15]
+// Measures how soon the dashboard can be used, and how well it keeps up with a long run of many
+// workers: npx tsx scripts/bench/dashboard.mts [--workers 32] [--steps 10000] [--seconds 15]
 // [--smoothing off|moderate|strong]
-// It replays the last fifth of an artificial run of that size in the built lab, and prints measurements of each view. Then it trains as many
-// simulated workers in the page, and measures their charts.
+// It replays the last fifth of an artificial run of that size in the built lab, and prints
+// measurements of each view. Then it trains as many simulated workers in the page, and measures
+// their charts.
 
 import { gzipSync } from 'node:zlib'
 import type { CDPSession, Page } from 'playwright'
 import { DASHBOARD } from '../../src/cli/tabs/pages.ts'
 import { metricHeader, metricLines } from '../../src/cluster/index.ts'
-import { findNextEvaluation, type MetricEvent, metricEvent, parseRunConfig } from '../../src/engine/index.ts'
+import {
+  findNextEvaluation,
+  type MetricEvent,
+  metricEvent,
+  parseRunConfig,
+} from '../../src/engine/index.ts'
 import { openLab, readFlags } from '../harness.mts'
 
-const [{ workers, steps, seconds, smoothing }] = readFlags({ workers: 32, steps: 10_000, seconds: 15, smoothing: 'off' })
+const [{ workers, steps, seconds, smoothing }] = readFlags({
+  workers: 32,
+  steps: 10_000,
+  seconds: 15,
+  smoothing: 'off',
+})
 
 const EVALUATE_EVERY = 100
 const SECONDS_PER_STEP = 0.05
@@ -20,7 +31,11 @@ const MODEL_BYTES = 266_920
 const WARM_UP_MS = 2_000
 
 const { server, browser, end } = await openLab()
-const page = await browser.newPage({ baseURL: server.url, viewport: DASHBOARD, reducedMotion: 'reduce' })
+const page = await browser.newPage({
+  baseURL: server.url,
+  viewport: DASHBOARD,
+  reducedMotion: 'reduce',
+})
 const session = await page.context().newCDPSession(page)
 await page.addInitScript(() => {
   const watched = globalThis as unknown as Watched
@@ -37,7 +52,9 @@ print('until Start can be pressed', { seconds: openMs / 1_000 })
 await page.getByRole('tab', { name: 'Runs' }).click()
 const file = gzipSync(metricsFile(), { level: 1 })
 const importMs = await timed(async () => {
-  await page.locator('input[type=file]').setInputFiles({ name: 'metrics.jsonl.gz', mimeType: 'application/gzip', buffer: file })
+  await page
+    .locator('input[type=file]')
+    .setInputFiles({ name: 'metrics.jsonl.gz', mimeType: 'application/gzip', buffer: file })
   await page.getByRole('region', { name: 'Recording' }).waitFor({ timeout: 300_000 })
 })
 const jumps = await measured(page, () => jumpTo(page, 0.8))
@@ -71,7 +88,9 @@ async function timed(action: () => Promise<void>): Promise<number> {
   return performance.now() - startMs
 }
 
-/** Measures during an action how often the screen changes, and how many tasks take more than 50 ms. */
+/**
+ * Measures during an action how often the screen changes, and how many tasks take more than 50 ms.
+ */
 async function measured(page: Page, action: () => Promise<void>) {
   const drawn = await page.evaluateHandle(() => {
     ;(globalThis as unknown as Watched).longTasks = []
@@ -90,7 +109,11 @@ async function measured(page: Page, action: () => Promise<void>) {
   await page.waitForTimeout(100)
   const { updates } = await drawn.jsonValue()
   const longTasks = await page.evaluate(() => (globalThis as unknown as Watched).longTasks)
-  return { changesPerSecond: (1_000 * updates) / ms, longTasks: longTasks.length, longestTaskMs: Math.max(0, ...longTasks) }
+  return {
+    changesPerSecond: (1_000 * updates) / ms,
+    longTasks: longTasks.length,
+    longestTaskMs: Math.max(0, ...longTasks),
+  }
 }
 
 async function jumpTo(page: Page, fraction: number): Promise<void> {
@@ -112,21 +135,31 @@ async function startTraining(page: Page): Promise<void> {
   await page.waitForFunction(() => window.lab?.state().run?.phase === 'running')
 }
 
-/** Megabytes that the page uses after a garbage collection, for JavaScript, typed arrays and the document. Its threads are not included. */
+/**
+ * Megabytes that the page uses after a garbage collection, for JavaScript, typed arrays and the
+ * document. Its threads are not included.
+ */
 async function memory(session: CDPSession): Promise<number> {
   await session.send('HeapProfiler.collectGarbage')
-  const { usedSize, embedderHeapUsedSize, backingStorageSize } = await session.send('Runtime.getHeapUsage')
+  const { usedSize, embedderHeapUsedSize, backingStorageSize } =
+    await session.send('Runtime.getHeapUsage')
   return (usedSize + embedderHeapUsedSize + backingStorageSize) / 1e6
 }
 
 function metricsFile(): string {
-  const config = parseRunConfig({ workers, steps, evaluateEvery: EVALUATE_EVERY, algorithm: { id: 'd-sum' } })
+  const config = parseRunConfig({
+    workers,
+    steps,
+    evaluateEvery: EVALUATE_EVERY,
+    algorithm: { id: 'd-sum' },
+  })
   const header = metricHeader({ run: 'dashboard-bench', simulated: true, config })
   const events: MetricEvent[] = []
   for (let step = 1; step <= steps; step++)
     for (let rank = 0; rank < workers; rank++) {
       events.push(stepEvent(rank, step))
-      if (step === steps || findNextEvaluation(config, step - 1) === step) events.push(evaluationEvent(rank, step))
+      if (step === steps || findNextEvaluation(config, step - 1) === step)
+        events.push(evaluationEvent(rank, step))
     }
   return metricLines(header, events)
 }
@@ -176,8 +209,12 @@ function evaluationEvent(rank: number, step: number): MetricEvent {
     loss: 1 - accuracy,
     averagedAccuracy: 0.85 - 0.7 * Math.exp(-step / 2_500),
     averagedLoss: 0.3,
-    classAccuracy: Array.from({ length: CLASSES }, (_, c) => Math.min(1, Math.max(0, accuracy + 0.1 * wave(c, step)))),
-    averagedClassAccuracy: Array.from({ length: CLASSES }, (_, c) => Math.min(1, Math.max(0, 0.8 + 0.1 * wave(c, step)))),
+    classAccuracy: Array.from({ length: CLASSES }, (_, c) =>
+      Math.min(1, Math.max(0, accuracy + 0.1 * wave(c, step))),
+    ),
+    averagedClassAccuracy: Array.from({ length: CLASSES }, (_, c) =>
+      Math.min(1, Math.max(0, 0.8 + 0.1 * wave(c, step))),
+    ),
     consensusDistance: 2 / Math.sqrt(step),
     drift: 0.5 + 0.3 * wave(rank, step),
     trackerError: null,

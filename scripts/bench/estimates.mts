@@ -1,4 +1,5 @@
-// Compares the times that the page names with those that its runs take, from the click to the result. All run in one fresh profile, in this order.
+// Compares the times that the page names with those that its runs take, from the click to the
+// result. All run in one fresh profile, in this order.
 //   npx tsx scripts/bench/estimates.mts [--tabs 1] [--short]
 
 import { beginTable, openLab, readFlags } from '../harness.mts'
@@ -9,10 +10,23 @@ const context = await browser.newContext()
 context.setDefaultTimeout(2 * 3_600_000)
 for (let tab = 0; tab < tabs; tab++) await (await context.newPage()).goto(server.url)
 const [page] = context.pages()
-const printRow = beginTable('job', 'named, in seconds', 'taken', 'ratio', 'last accuracy', 'its hash')
+const printRow = beginTable(
+  'job',
+  'named, in seconds',
+  'taken',
+  'ratio',
+  'last accuracy',
+  'its hash',
+)
 
-async function measure(job: string, estimate: RegExp, start: RegExp, result: string): Promise<void> {
-  const [, count, unit] = /about (\d+) (\w)/.exec(String(await page.getByText(estimate).textContent())) ?? []
+async function measure(
+  job: string,
+  estimate: RegExp,
+  start: RegExp,
+  result: string,
+): Promise<void> {
+  const [, count, unit] =
+    /about (\d+) (\w)/.exec(String(await page.getByText(estimate).textContent())) ?? []
   const named = Number(count) * 60 ** 'smh'.indexOf(unit)
   const beganMs = performance.now()
   await page.getByRole('button', { name: start }).click()
@@ -20,7 +34,14 @@ async function measure(job: string, estimate: RegExp, start: RegExp, result: str
   await page.getByText(result, { exact: true }).waitFor()
   const taken = (performance.now() - beganMs) / 1_000
   const last = await page.evaluate(() => window.lab.summary())
-  printRow(job, named, taken.toFixed(0), (named / taken).toFixed(2), String(last?.accuracy?.averaged), String(last?.parametersSha256))
+  printRow(
+    job,
+    named,
+    taken.toFixed(0),
+    (named / taken).toFixed(2),
+    String(last?.accuracy?.averaged),
+    String(last?.parametersSha256),
+  )
 }
 
 for (const length of short ? ['Short'] : ['Short', 'Full']) {
@@ -29,9 +50,14 @@ for (const length of short ? ['Short'] : ['Short', 'Full']) {
   await measure(`main job, ${length.toLowerCase()}`, estimate, /^Train/, 'Finished')
   await page.getByRole('button', { name: 'First screen' }).click()
 }
-if (short) printRow('main job, full', String(await page.getByText(/^Full: /).textContent()), 'not run')
+if (short)
+  printRow('main job, full', String(await page.getByText(/^Full: /).textContent()), 'not run')
 await page.goto(`${server.url}?simulated=${tabs === 1}&v=8`)
 await page.getByRole('tab', { name: 'Compare' }).click()
-for (const label of ['GT-DSUM', '5']) await page.getByRole('region', { name: 'New comparison' }).getByText(label, { exact: true }).click()
+for (const label of ['GT-DSUM', '5'])
+  await page
+    .getByRole('region', { name: 'New comparison' })
+    .getByText(label, { exact: true })
+    .click()
 await measure('ten runs of the tiny CNN', / to go$/, /^Start 10 runs/, '10 of 10 runs done')
 await end()

@@ -1,17 +1,28 @@
-// How much of a step would a GPU work? Real tabs exchange messages of the real size over WebRTC, but their dispatches are replaced by their estimated
-// time on one GPU that all share. It needs `npm run gpu-drivers`. Settings follow as JSON:
+// How much of a step would a GPU work? Real tabs exchange messages of the real size over WebRTC,
+// but their dispatches are replaced by their estimated time on one GPU that all share. It needs
+// `npm run gpu-drivers`. Settings follow as JSON:
 //   npx tsx scripts/bench/gpu-share.mts [--tabs 4] [--steps 100] [--gpu "Radeon 780M"] [--recipe cifar10-resnet20] '{"valueBits":2}' ...
 
 import { openCluster } from '../../src/cli/tabs/open-cluster.ts'
 import { parametersOf } from '../../src/cluster/limits/rehearsal.ts'
 import { chosenOf, type MetricEvent, meanOf, resolve, sum } from '../../src/engine/index.ts'
-import { estimateStep, estimateVectorKernel, gpus } from '../../src/extras/measure/bench/gpu-estimate.ts'
+import {
+  estimateStep,
+  estimateVectorKernel,
+  gpus,
+} from '../../src/extras/measure/bench/gpu-estimate.ts'
 import { beginTable, machine, openLab, readFlags } from '../harness.mts'
 import { pretendGpu } from './pretend-gpu.mjs'
 
-const [{ tabs, steps, gpu: name, recipe }, variants] = readFlags({ tabs: 4, steps: 100, gpu: 'Radeon 780M', recipe: 'cifar10-resnet20' })
+const [{ tabs, steps, gpu: name, recipe }, variants] = readFlags({
+  tabs: 4,
+  steps: 100,
+  gpu: 'Radeon 780M',
+  recipe: 'cifar10-resnet20',
+})
 const gpu = gpus.find((known) => known.name === name)
-if (!gpu) throw new Error(`--gpu: got "${name}"; allowed: ${gpus.map((known) => known.name).join(', ')}`)
+if (!gpu)
+  throw new Error(`--gpu: got "${name}"; allowed: ${gpus.map((known) => known.name).join(', ')}`)
 type Step = Extract<MetricEvent, { type: 'step' }>
 const WARMUP = 20
 const phases = ['computeMs', 'encodeMs', 'sendMs', 'waitMs', 'decodeMs', 'mixMs'] as const
@@ -34,10 +45,25 @@ const printRow = beginTable(
 )
 for (const variant of variants.length > 0 ? variants : ['{}']) {
   // Shaders that a run needs only later would fail their self-test, so it never comes that far.
-  const settings = { recipe, ...JSON.parse(variant), workers: tabs, backend: 'wgsl', steps: 100_000, evaluateEvery: 0 }
+  const settings = {
+    recipe,
+    ...JSON.parse(variant),
+    workers: tabs,
+    backend: 'wgsl',
+    steps: 100_000,
+    evaluateEvery: 0,
+  }
   const { config } = resolve(chosenOf(settings))
-  const estimates = await estimateStep({ backend: 'wgsl', model: config.model, batch: config.batchSize, workers: 1 })
-  const times = { stepMs: estimates[gpus.indexOf(gpu)].ms, vectorMs: estimateVectorKernel(gpu, parametersOf(config)) }
+  const estimates = await estimateStep({
+    backend: 'wgsl',
+    model: config.model,
+    batch: config.batchSize,
+    workers: 1,
+  })
+  const times = {
+    stepMs: estimates[gpus.indexOf(gpu)].ms,
+    vectorMs: estimateVectorKernel(gpu, parametersOf(config)),
+  }
   const cluster = await openCluster(lab.browser, { tabs })
   const events: Step[] = []
   let gpuMs = 0
@@ -45,13 +71,18 @@ for (const variant of variants.length > 0 ? variants : ['{}']) {
   for await (const event of cluster.train({ ...settings, batchSize: 2, testImages: 10 })) {
     if (event.type !== 'step') continue
     const threads = cluster.pages.flatMap((page) => page.workers())
-    if (events.push(event as Step) === 1) await Promise.all(threads.map((thread) => thread.evaluate(pretendGpu, times)))
+    if (events.push(event as Step) === 1)
+      await Promise.all(threads.map((thread) => thread.evaluate(pretendGpu, times)))
     if (events.filter(({ step }) => step === WARMUP + steps).length < tabs) continue
-    gpuMs = sum(await Promise.all(threads.map((thread) => thread.evaluate<number>('self.gpuMsPerStep ?? 0'))))
+    gpuMs = sum(
+      await Promise.all(threads.map((thread) => thread.evaluate<number>('self.gpuMsPerStep ?? 0'))),
+    )
     break
   }
   await cluster.close()
-  const [first, last] = [WARMUP, WARMUP + steps].map((at) => events.filter(({ step }) => step === at))
+  const [first, last] = [WARMUP, WARMUP + steps].map((at) =>
+    events.filter(({ step }) => step === at),
+  )
   const perStep = (of: (event: Step) => number) => (sum(last.map(of)) - sum(first.map(of))) / steps
   const stepMs = (1_000 * perStep(({ seconds }) => seconds)) / tabs
   const counted = events.filter(({ step }) => step > WARMUP && step <= WARMUP + steps)

@@ -1,4 +1,5 @@
-// Trains imported models on one core, in turns with PyTorch in both of its layouts, and with the built-in model of the same name if there is one:
+// Trains imported models on one core, in turns with PyTorch in both of its layouts, and with the
+// built-in model of the same name if there is one:
 //   npx tsx scripts/bench/imported.mts [--python python3] [--turns 3] [--seconds 2] [--models resnet18,vgg11-bn]
 // It prints images a second as CSV, a line for each turn.
 
@@ -10,17 +11,31 @@ import { createInterface } from 'node:readline'
 import { projectFolder } from '../../src/cli/system/paths.ts'
 import { widenVectors } from '../../src/cli/system/wide-vectors.ts'
 import { trialBatch } from '../../src/engine/backends/trial-data.ts'
-import { chooseBackend, labLoop, openBackend, plainModelOf, resolve, stepMsOf } from '../../src/engine/index.ts'
+import {
+  chooseBackend,
+  labLoop,
+  openBackend,
+  plainModelOf,
+  resolve,
+  stepMsOf,
+} from '../../src/engine/index.ts'
 import { modelsWithRecipe } from '../../src/engine/settings/recipes/model.ts'
 import { importOnnx } from '../../src/extras/models/import/index.ts'
 import { machine, readFlags } from '../harness.mts'
 
-const [flags] = readFlags({ python: 'python3', turns: 3, seconds: 2, models: 'resnet18,resnet18-gn,vgg11-bn,mobilenet-v2,resnet20-bn' })
+const [flags] = readFlags({
+  python: 'python3',
+  turns: 3,
+  seconds: 2,
+  models: 'resnet18,resnet18-gn,vgg11-bn,mobilenet-v2,resnet20-bn',
+})
 const BATCH = 32
 
 widenVectors()
 const backend = await openBackend(await chooseBackend('simd'))
-const python = spawn(flags.python, [path.join(projectFolder, 'docs/compare/imported.py')], { stdio: ['pipe', 'pipe', 'inherit'] })
+const python = spawn(flags.python, [path.join(projectFolder, 'docs/compare/imported.py')], {
+  stdio: ['pipe', 'pipe', 'inherit'],
+})
 const answers = createInterface(python.stdout)[Symbol.asyncIterator]()
 const folder = await mkdtemp(path.join(tmpdir(), 'tabswarm-imported-'))
 try {
@@ -37,8 +52,11 @@ async function measure(name: string): Promise<void> {
   const { settings } = await importOnnx(await readFile(file), { name })
   for (let turn = 1; turn <= flags.turns; turn++) {
     const speeds = [await imagesPerSecond(settings)]
-    for (const layout of ['contiguous_format', 'channels_last']) speeds.push(Number(await ask('train', name, layout, BATCH, flags.seconds)))
-    const builtIn = modelsWithRecipe.some((model) => model === name) ? await imagesPerSecond({ model: name, whitening: false }) : undefined
+    for (const layout of ['contiguous_format', 'channels_last'])
+      speeds.push(Number(await ask('train', name, layout, BATCH, flags.seconds)))
+    const builtIn = modelsWithRecipe.some((model) => model === name)
+      ? await imagesPerSecond({ model: name, whitening: false })
+      : undefined
     console.log([name, turn, ...[...speeds, builtIn].map((speed) => speed?.toFixed(1))].join())
   }
 }

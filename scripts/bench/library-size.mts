@@ -1,5 +1,5 @@
-// What a page downloads to train a network on the CPU and on WebGPU: with the lab's library, with TensorFlow.js and with jax-js. All are minified
-// by the same bundler, and counted with gzip.
+// What a page downloads to train a network on the CPU and on WebGPU: with the lab's library, with
+// TensorFlow.js and with jax-js. All are minified by the same bundler, and counted with gzip.
 import { readFileSync } from 'node:fs'
 import { gzipSync } from 'node:zlib'
 import { build } from 'esbuild'
@@ -28,8 +28,12 @@ const downloads = {
       import '@tensorflow/tfjs-backend-webgpu'`),
     readFileSync('node_modules/@tensorflow/tfjs-backend-wasm/dist/tfjs-backend-wasm-simd.wasm'),
   ],
-  'jax-js': [await bundleOf("export { init, jit, lax, nn, numpy, tree, valueAndGrad } from '@jax-js/jax'")],
+  'jax-js': [
+    await bundleOf("export { init, jit, lax, nn, numpy, tree, valueAndGrad } from '@jax-js/jax'"),
+  ],
 }
 
 for (const [name, files] of Object.entries(downloads))
-  console.log(`${name}: ${Math.round(files.reduce((bytes, file) => bytes + gzipSync(file).length, 0) / 1000)} kB`)
+  console.log(
+    `${name}: ${Math.round(files.reduce((bytes, file) => bytes + gzipSync(file).length, 0) / 1000)} kB`,
+  )

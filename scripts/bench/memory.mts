@@ -1,6 +1,6 @@
 /**
- * Compares the memory of simulations with what `lab simulate` says before they begin, and writes docs/results/memory.csv. Linux only, several
- * minutes: npx tsx scripts/bench/memory.mts
+ * Compares the memory of simulations with what `lab simulate` says before they begin, and writes
+ * docs/results/memory.csv. Linux only, several minutes: npx tsx scripts/bench/memory.mts
  */
 
 import { spawn } from 'node:child_process'
@@ -13,7 +13,8 @@ import { labScript } from '../../src/cli/system/paths.ts'
 import { csvOf } from '../../src/library/index.ts'
 
 const file = fileURLToPath(new URL('../../docs/results/memory.csv', import.meta.url))
-const COMMON = '--threads 2 --steps 2 --local-steps 1 --test-images 10 --batch-size 8 --evaluate-every 0'
+const COMMON =
+  '--threads 2 --steps 2 --local-steps 1 --test-images 10 --batch-size 8 --evaluate-every 0'
 const RUNS = [
   '--workers 2',
   '--workers 32',
@@ -29,12 +30,19 @@ const RUNS = [
   '--dataset speeches --workers 8 --model gpt-small --batch-size 1',
 ]
 
-/** Runs a simulation. Returns what it said that it needs, and the largest memory that the whole process had, in GB. */
+/**
+ * Runs a simulation. Returns what it said that it needs, and the largest memory that the whole
+ * process had, in GB.
+ */
 async function measure(flags: string): Promise<[string, string]> {
   const out = await mkdtemp(path.join(tmpdir(), 'tabswarm-memory-'))
-  const child = spawn(process.execPath, [labScript, 'simulate', '--out', out, ...`${COMMON} ${flags}`.split(' ')], {
-    stdio: ['ignore', 'ignore', 'pipe'],
-  })
+  const child = spawn(
+    process.execPath,
+    [labScript, 'simulate', '--out', out, ...`${COMMON} ${flags}`.split(' ')],
+    {
+      stdio: ['ignore', 'ignore', 'pipe'],
+    },
+  )
   let told = ''
   child.stderr.on('data', (text) => {
     told += text
@@ -46,7 +54,10 @@ async function measure(flags: string): Promise<[string, string]> {
     await pause(100)
   }
   await rm(out, { recursive: true })
-  return [/needs about ([\d.]+) GB/.exec(told)?.[1] ?? 'refused', ((mostKib * 1024) / 1e9).toPrecision(2)]
+  return [
+    /needs about ([\d.]+) GB/.exec(told)?.[1] ?? 'refused',
+    ((mostKib * 1024) / 1e9).toPrecision(2),
+  ]
 }
 
 const rows = [['command', 'predicted, GB', 'measured, GB', 'processor']]

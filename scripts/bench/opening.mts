@@ -6,7 +6,10 @@ import { DASHBOARD } from '../../src/cli/tabs/pages.ts'
 import { medianOf } from '../../src/engine/index.ts'
 import { beginProfile, machine, readFlags, serveLab } from '../harness.mts'
 
-/** `path`: what to open, such as `/?lesson=...`; `profile`: a file for a profile of the page's main thread, for the browser's developer tools */
+/**
+ * `path`: what to open, such as `/?lesson=...`; `profile`: a file for a profile of the page's main
+ * thread, for the browser's developer tools
+ */
 const [flags] = readFlags({ times: 7, path: '/', profile: '' })
 
 /** The page has opened when its main thread has worked less than a tenth of this time. */
@@ -26,7 +29,8 @@ try {
   const second: Opening[] = []
   let version = ''
   for (let time = 0; time < flags.times; time++) {
-    // Chromium keeps compiled scripts in memory for all of its windows, so each time needs a browser of its own.
+    // Chromium keeps compiled scripts in memory for all of its windows, so each time needs a
+    // browser of its own.
     const browser: Browser = await launchChromium({ softwareGpu: true })
     version = browser.version()
     const context = await browser.newContext({ viewport: DASHBOARD })
@@ -44,7 +48,8 @@ process.exit()
 async function open(context: BrowserContext, profile?: string): Promise<Opening> {
   const page = await context.newPage()
   const session = await context.newCDPSession(page)
-  // Counts time in which the thread really ran, so that other programs disturb the measurement less.
+  // Counts time in which the thread really ran, so that other programs disturb the measurement
+  // less.
   await session.send('Performance.enable', { timeDomain: 'threadTicks' })
   const endProfile = profile ? await beginProfile(page, profile) : null
   const metrics = async () => {
@@ -71,7 +76,10 @@ async function open(context: BrowserContext, profile?: string): Promise<Opening>
   }
 }
 
-/** Forwards connections to the lab, and counts the bytes that the lab sends: to pages, workers and sockets alike. */
+/**
+ * Forwards connections to the lab, and counts the bytes that the lab sends: to pages, workers and
+ * sockets alike.
+ */
 async function countingWire(port: number) {
   const wire = { port: 0, sentBytes: 0 }
   const door = createServer((visitor) => {

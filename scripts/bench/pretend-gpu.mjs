@@ -1,6 +1,7 @@
 /**
- * Runs in a tab's training thread. From then on, dispatches and copies are recorded but empty, results are zeros, and they arrive when one GPU would
- * have them that works off the submissions of all tabs in their order. Playwright sends this function as text, so it uses nothing from outside.
+ * Runs in a tab's training thread. From then on, dispatches and copies are recorded but empty,
+ * results are zeros, and they arrive when one GPU would have them that works off the submissions of
+ * all tabs in their order. Playwright sends this function as text, so it uses nothing from outside.
  */
 export function pretendGpu({ stepMs, vectorMs }) {
   const { setBindGroup, dispatchWorkgroups } = GPUComputePassEncoder.prototype
@@ -43,7 +44,9 @@ export function pretendGpu({ stepMs, vectorMs }) {
     // Earlier jobs of other tabs may become known during the wait.
     while (own) {
       const queue = jobs.filter(({ atMs }) => atMs <= own.atMs).sort((a, b) => a.atMs - b.atMs)
-      const leftMs = queue.reduce((endMs, { atMs, ms }) => Math.max(endMs, atMs) + ms, 0) - (performance.timeOrigin + performance.now())
+      const leftMs =
+        queue.reduce((endMs, { atMs, ms }) => Math.max(endMs, atMs) + ms, 0) -
+        (performance.timeOrigin + performance.now())
       if (leftMs <= 0) return
       await new Promise((resolve) => setTimeout(resolve, Math.ceil(leftMs)))
     }

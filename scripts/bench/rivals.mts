@@ -1,11 +1,12 @@
 /**
- * Gives the same rounds of federated averaging to the lab, Flower, pfl-research, BlazeFL and plain PyTorch, in turns. Linux only:
+ * Gives the same rounds of federated averaging to the lab, Flower, pfl-research, BlazeFL and plain
+ * PyTorch, in turns. Linux only:
  *
  *     sh docs/compare/rivals/install.sh ../rivals
  *     npx tsx scripts/bench/rivals.mts ../rivals --turns 2 --cores 2 --out docs/results/rivals.csv     ten minutes
  *
- * `--turns 1 --cores 2 --tasks pfl --programs simd,fma,pytorch` measures less, and the lab's other engine too. The program `narrow` is `simd`
- * without wide vectors, as in a tab.
+ * `--turns 1 --cores 2 --tasks pfl --programs simd,fma,pytorch` measures less, and the lab's other
+ * engine too. The program `narrow` is `simd` without wide vectors, as in a tab.
  */
 
 import { execFile, spawn } from 'node:child_process'
@@ -31,7 +32,10 @@ const common = {
   evaluateEvery: 0,
 } satisfies RunConfigInput
 
-/** The settings of `lab paper pfl-cifar10` and `lab paper niid-bench`, the second with one local epoch instead of ten. */
+/**
+ * The settings of `lab paper pfl-cifar10` and `lab paper niid-bench`, the second with one local
+ * epoch instead of ten.
+ */
 const tasks: Record<string, RunConfigInput> = {
   pfl: {
     ...common,
@@ -62,7 +66,12 @@ const tasks: Record<string, RunConfigInput> = {
 const MAX_RUN_MS = 600_000
 const engines = ['simd', 'narrow', 'fma', 'int16']
 const rivals = ['pytorch', 'blazefl', 'pfl', 'flower']
-const ENVIRONMENT = { FLWR_TELEMETRY_ENABLED: '0', FLWR_DISABLE_UPDATE_CHECK: '1', RAY_USAGE_STATS_ENABLED: '0', GLOO_SOCKET_IFNAME: 'lo' }
+const ENVIRONMENT = {
+  FLWR_TELEMETRY_ENABLED: '0',
+  FLWR_DISABLE_UPDATE_CHECK: '1',
+  RAY_USAGE_STATS_ENABLED: '0',
+  GLOO_SOCKET_IFNAME: 'lo',
+}
 
 /** `ends`: the second, on any clock, at which each round ended */
 type Outcome = { ends: number[]; accuracy: number; megabytes: number }
@@ -91,11 +100,22 @@ for (const task of chosenTasks) {
     for (let turn = 1; turn <= flags.turns; turn++)
       for (const cores of flags.cores.split(',').map(Number))
         for (const program of chosenPrograms) {
-          const { ends, accuracy, megabytes } = await (engines.includes(program) ? inLab : inPython)(program, folder, cores)
-          if (ends.length !== config.rounds) throw new Error(`${program} reported ${ends.length} rounds instead of ${config.rounds}`)
+          const { ends, accuracy, megabytes } = await (engines.includes(program)
+            ? inLab
+            : inPython)(program, folder, cores)
+          if (ends.length !== config.rounds)
+            throw new Error(`${program} reported ${ends.length} rounds instead of ${config.rounds}`)
           // The first round does not count, because programs start their threads and compile in it.
           const seconds = (ends[ends.length - 1] - ends[0]) / (ends.length - 1)
-          rows.push([task, cores, program, turn, seconds.toFixed(2), Math.round(megabytes), accuracy.toFixed(3)])
+          rows.push([
+            task,
+            cores,
+            program,
+            turn,
+            seconds.toFixed(2),
+            Math.round(megabytes),
+            accuracy.toFixed(3),
+          ])
           printRow(...rows[rows.length - 1])
           if (flags.out) await writeFile(flags.out, csvOf([header, ...rows], { lineEnd: '\n' }))
         }
@@ -107,14 +127,25 @@ for (const task of chosenTasks) {
 function chosen(flag: 'tasks' | 'programs', allowed: string[]): string[] {
   const names = flags[flag].split(',')
   const unknown = names.find((name) => !allowed.includes(name))
-  if (unknown !== undefined) throw new Error(`--${flag}: got "${unknown}"; allowed: ${allowed.join(', ')}`)
+  if (unknown !== undefined)
+    throw new Error(`--${flag}: got "${unknown}"; allowed: ${allowed.join(', ')}`)
   return names
 }
 
 async function inLab(engine: string, folder: string, cores: number): Promise<Outcome> {
   const out = await mkdtemp(path.join(folder, 'results-'))
-  const [backend, env] = engine === 'narrow' ? ['simd', { TABSWARM_WIDE_VECTORS: '0' }] : [engine, {}]
-  const settings = ['--config', path.join(folder, 'config.json'), '--backend', backend, '--workers', `${cores}`, '--threads', `${cores}`]
+  const [backend, env] =
+    engine === 'narrow' ? ['simd', { TABSWARM_WIDE_VECTORS: '0' }] : [engine, {}]
+  const settings = [
+    '--config',
+    path.join(folder, 'config.json'),
+    '--backend',
+    backend,
+    '--workers',
+    `${cores}`,
+    '--threads',
+    `${cores}`,
+  ]
   const { printed, megabytes } = await run(
     [process.execPath, labScript, 'simulate', ...settings, '--out', out, '--json'],
     folder,
@@ -126,14 +157,28 @@ async function inLab(engine: string, folder: string, cores: number): Promise<Out
     .trim()
     .split('\n')
     .map((line) => JSON.parse(line))
-  const ends = events.filter(({ type, rank }) => type === 'step' && rank === 0).map(({ seconds }) => seconds)
+  const ends = events
+    .filter(({ type, rank }) => type === 'step' && rank === 0)
+    .map(({ seconds }) => seconds)
   return { ends, accuracy: lastObject(printed).accuracy.averaged, megabytes }
 }
 
 async function inPython(rival: string, folder: string, cores: number): Promise<Outcome> {
-  const program = fileURLToPath(new URL(`../../docs/compare/rivals/with_${rival}.py`, import.meta.url))
-  const torchrun = ['-m', 'torch.distributed.run', '--standalone', '--local-addr=127.0.0.1', `--nproc-per-node=${cores}`]
-  const words = [path.resolve(installed, 'bin/python'), ...(rival === 'pfl' && cores > 1 ? torchrun : []), program]
+  const program = fileURLToPath(
+    new URL(`../../docs/compare/rivals/with_${rival}.py`, import.meta.url),
+  )
+  const torchrun = [
+    '-m',
+    'torch.distributed.run',
+    '--standalone',
+    '--local-addr=127.0.0.1',
+    `--nproc-per-node=${cores}`,
+  ]
+  const words = [
+    path.resolve(installed, 'bin/python'),
+    ...(rival === 'pfl' && cores > 1 ? torchrun : []),
+    program,
+  ]
   const { printed, megabytes } = await run(words, folder, cores)
   return { ...lastObject(printed), megabytes }
 }
@@ -142,9 +187,24 @@ function lastObject(printed: string) {
   return JSON.parse(printed.split('\n').findLast((line) => line.startsWith('{')) ?? '')
 }
 
-/** Runs a program on the first cores. Returns what it printed, and the most memory that all its processes had together. */
-async function run(words: string[], folder: string, cores: number, ownEnv = {}): Promise<{ printed: string; megabytes: number }> {
-  const env = { ...process.env, ...ENVIRONMENT, ...ownEnv, TASK: folder, CORES: `${cores}`, PYTHONDONTWRITEBYTECODE: '1' }
+/**
+ * Runs a program on the first cores. Returns what it printed, and the most memory that all its
+ * processes had together.
+ */
+async function run(
+  words: string[],
+  folder: string,
+  cores: number,
+  ownEnv = {},
+): Promise<{ printed: string; megabytes: number }> {
+  const env = {
+    ...process.env,
+    ...ENVIRONMENT,
+    ...ownEnv,
+    TASK: folder,
+    CORES: `${cores}`,
+    PYTHONDONTWRITEBYTECODE: '1',
+  }
   const child = spawn('taskset', ['--cpu-list', `0-${cores - 1}`, ...words], {
     env,
     timeout: MAX_RUN_MS,
@@ -157,14 +217,18 @@ async function run(words: string[], folder: string, cores: number, ownEnv = {}):
     await pause(1_000)
   }
   const [printed, complaints] = await streams
-  if (child.exitCode !== 0) throw new Error(`${words.join(' ')} failed:\n${complaints.slice(-3_000)}`)
+  if (child.exitCode !== 0)
+    throw new Error(`${words.join(' ')} failed:\n${complaints.slice(-3_000)}`)
   return { printed, megabytes: (mostKib * 1024) / 1e6 }
 }
 
 /** Adds up proportional set sizes, so memory that several processes share counts once. */
 async function kibOfTree(root: string): Promise<number> {
   const { stdout } = await promisify(execFile)('ps', ['-eo', 'pid=,ppid='])
-  const processes = Array.from(stdout.matchAll(/(\d+) +(\d+)/g), ([, pid, parent]) => ({ pid, parent }))
+  const processes = Array.from(stdout.matchAll(/(\d+) +(\d+)/g), ([, pid, parent]) => ({
+    pid,
+    parent,
+  }))
   const tree = [root]
   let kib = 0
   for (const member of tree) {

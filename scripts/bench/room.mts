@@ -1,6 +1,8 @@
-// Measures how long the tabs of a large room need to agree on host and members, in one process over a network in memory:
+// Measures how long the tabs of a large room need to agree on host and members, in one process over
+// a network in memory:
 //   npx tsx --expose-gc scripts/bench/room.mts [TABS ...]
-// First all tabs join at once, then a tenth of them leaves at once, and then the host vanishes without saying goodbye.
+// First all tabs join at once, then a tenth of them leaves at once, and then the host vanishes
+// without saying goodbye.
 import { Room } from '../../src/p2p/index.ts'
 import { FakeNetwork, type FakePage } from '../../src/p2p/room/signaling.fixture.ts'
 import { beginTable, ownSeconds, readFlags, until } from '../harness.mts'
@@ -21,7 +23,11 @@ for (const size of sizes.length > 0 ? sizes.map(Number) : [4, 8, 16, 40, 200, 1_
     const host = tabs.find(({ room }) => room.isHost)
     const wanted = tabs.length
     return (
-      host !== undefined && tabs.every(({ room }) => room.getState().hostId === host.room.selfId && room.getState().tabs.length === wanted)
+      host !== undefined &&
+      tabs.every(
+        ({ room }) =>
+          room.getState().hostId === host.room.selfId && room.getState().tabs.length === wanted,
+      )
     )
   }
   const measure = async (act: () => void): Promise<string> => {
@@ -30,7 +36,9 @@ for (const size of sizes.length > 0 ? sizes.map(Number) : [4, 8, 16, 40, 200, 1_
     const start = performance.now()
     act()
     await until(agreed, 50)
-    const times = [(performance.now() - start) / 1e3, ownSeconds() - cpu].map((seconds) => seconds.toFixed(1))
+    const times = [(performance.now() - start) / 1e3, ownSeconds() - cpu].map((seconds) =>
+      seconds.toFixed(1),
+    )
     return [...times, ((network.messagesSent - sent) / tabs.length).toFixed(0)].join(', ')
   }
 

@@ -9,7 +9,9 @@ import { type Arrival, SimulatedPeer } from '../../src/p2p/memory/simulated-time
 import { framingBytes } from '../../src/p2p/wire/chunks.ts'
 import { type FrameArray, frameLength } from '../../src/p2p/wire/frame.ts'
 
-/** How vectors travel in a round: to each worker's neighbors, or as in one of the ways to average. */
+/**
+ * How vectors travel in a round: to each worker's neighbors, or as in one of the ways to average.
+ */
 export type RoundWay = readonly number[][] | 'all-gather' | 'server' | 'ring'
 
 export interface RoundCostOptions {
@@ -33,11 +35,19 @@ export interface RoundCost {
 }
 
 /**
- * Predicts the cost of a round with many workers from the lab's own ways to exchange, lengths of frames and simulated clocks. Nothing is encoded or
- * mixed, so a thousand workers take only seconds. If coding takes no time, the clocks are the same as those of the network in memory.
+ * Predicts the cost of a round with many workers from the lab's own ways to exchange, lengths of
+ * frames and simulated clocks. Nothing is encoded or mixed, so a thousand workers take only
+ * seconds. If coding takes no time, the clocks are the same as those of the network in memory.
  */
 export async function roundCost(options: RoundCostOptions): Promise<RoundCost> {
-  const { size, way, arrays, networks, computingSeconds = 0, codingSecondsPerByte = { made: 0, read: 0 } } = options
+  const {
+    size,
+    way,
+    arrays,
+    networks,
+    computingSeconds = 0,
+    codingSecondsPerByte = { made: 0, read: 0 },
+  } = options
   const workers = Array.from({ length: size }, (_, rank) => ({
     clocks: networks.map((links) => new SimulatedPeer(String(rank), () => links, 0)),
     sentBytes: 0,
@@ -78,8 +88,19 @@ export async function roundCost(options: RoundCostOptions): Promise<RoundCost> {
   const exchange = together(size, pass)
   const sources = typeof way === 'string' ? [] : transposed(way)
   const takePart = async (rank: number): Promise<void> => {
-    const round: Round = { rank, size, roster: 1, number: 0, exchange: (phase) => exchange(rank, phase) }
-    if (typeof way !== 'string') await round.exchange({ send: addressToEach(way[rank], arrays), from: sources[rank], expect: null })
+    const round: Round = {
+      rank,
+      size,
+      roster: 1,
+      number: 0,
+      exchange: (phase) => exchange(rank, phase),
+    }
+    if (typeof way !== 'string')
+      await round.exchange({
+        send: addressToEach(way[rank], arrays),
+        from: sources[rank],
+        expect: null,
+      })
     // Only gathers, because each worker would compute the same mean.
     else if (way === 'all-gather') await gather(round, arrays)
     else await averageArrays(round, arrays, way, new Guard(() => {}), {})

@@ -1,4 +1,5 @@
-// Writes the section "Scaling" of docs/benchmarks.md and its table of costs, from times measured on a machine.
+// Writes the section "Scaling" of docs/benchmarks.md and its table of costs, from times measured on
+// a machine.
 
 import { Matrix, SingularValueDecomposition } from 'ml-matrix'
 import {
@@ -50,7 +51,10 @@ export interface PageFacts {
 
 const SIZES = [4, 16, 64, 256, 1_024]
 const MAX_SIZE = SIZES[SIZES.length - 1]
-/** The most workers for which the page says how fast they agree. For more, this takes minutes to compute. */
+/**
+ * The most workers for which the page says how fast they agree. For more, this takes minutes to
+ * compute.
+ */
 const MAX_AGREEING = 256
 const KEPT = 0.01
 
@@ -60,8 +64,16 @@ const networks: { name: string; says: string; links: LinkModel }[] = [
     says: '20 Mbit/s up, 100 Mbit/s down, 20 ms',
     links: { bitsPerSecond: 20e6, downBitsPerSecond: 100e6, latencyMs: 20 },
   },
-  { name: 'on a campus', says: '100 Mbit/s, 3 ms', links: { bitsPerSecond: 100e6, downBitsPerSecond: 100e6, latencyMs: 3 } },
-  { name: 'in a data center', says: '10 Gbit/s, 0.1 ms', links: { bitsPerSecond: 10e9, downBitsPerSecond: 10e9, latencyMs: 0.1 } },
+  {
+    name: 'on a campus',
+    says: '100 Mbit/s, 3 ms',
+    links: { bitsPerSecond: 100e6, downBitsPerSecond: 100e6, latencyMs: 3 },
+  },
+  {
+    name: 'in a data center',
+    says: '10 Gbit/s, 0.1 ms',
+    links: { bitsPerSecond: 10e9, downBitsPerSecond: 10e9, latencyMs: 0.1 },
+  },
 ]
 const HOME = 0
 
@@ -70,7 +82,9 @@ interface Row {
   name: string
   way(workers: number): RoundWay
   sent: FrameArray[]
-  /** rounds until the differences between models have shrunk to a tenth; null if no models are sent */
+  /**
+   * rounds until the differences between models have shrunk to a tenth; null if no models are sent
+   */
   roundsToAgree(workers: number): number | null
 }
 
@@ -84,9 +98,17 @@ export function withSection(page: string, section: string): string {
 }
 
 /** @returns the section in Markdown, and the content of `COSTS_FILE` */
-export async function scalingTexts({ model, batch, times, peers, machine }: PageFacts): Promise<{ section: string; csv: string }> {
+export async function scalingTexts({
+  model,
+  batch,
+  times,
+  peers,
+  machine,
+}: PageFacts): Promise<{ section: string; csv: string }> {
   const { size } = buildModel(model, shapes10.manifest)
-  const sent: FrameArray[] = [{ kind: 'model', message: { kind: 'dense', size, values: new Float32Array(size) } }]
+  const sent: FrameArray[] = [
+    { kind: 'model', message: { kind: 'dense', size, values: new Float32Array(size) } },
+  ]
   const once = () => 1
   const rows: Row[] = [
     ...topologyNames.map((name) => ({
@@ -110,13 +132,19 @@ export async function scalingTexts({ model, batch, times, peers, machine }: Page
     process.stderr.write(`${name}\n`)
     const options = { arrays: sent, networks: networks.map(({ links }) => links), ...times }
     const own: RoundCost[] = []
-    for (const workers of SIZES) own.push(await roundCost({ ...options, size: workers, way: way(workers) }))
+    for (const workers of SIZES)
+      own.push(await roundCost({ ...options, size: workers, way: way(workers) }))
     costs.push(own)
   }
   const agreeing = rows.map(({ name, roundsToAgree }, row) =>
     SIZES.filter((workers) => workers <= MAX_AGREEING).map((workers, column) => {
       const rounds = roundsToAgree(workers)
-      return { name, rounds, seconds: rounds === null ? Number.POSITIVE_INFINITY : rounds * costs[row][column].seconds[HOME] }
+      return {
+        name,
+        rounds,
+        seconds:
+          rounds === null ? Number.POSITIVE_INFINITY : rounds * costs[row][column].seconds[HOME],
+      }
     }),
   )
   /** Rows with the same values are combined into one. */
@@ -137,13 +165,17 @@ export async function scalingTexts({ model, batch, times, peers, machine }: Page
     [
       ['per round', 'exchange', ...SIZES.map((workers) => `${workers} workers`)],
       ...costLines('bytes of the worker that sends most', ({ sentBytes }) => megabytes(sentBytes)),
-      ...networks.flatMap(({ name, says }, i) => costLines(`time ${name} (${says})`, ({ seconds }) => duration(seconds[i]))),
+      ...networks.flatMap(({ name, says }, i) =>
+        costLines(`time ${name} (${says})`, ({ seconds }) => duration(seconds[i])),
+      ),
     ],
     { lineEnd: '\n' },
   )
   const agreement = markdownTable(
     ['workers', ...SIZES.slice(0, agreeing[0].length).map(count)],
-    linesOf(agreeing, ({ rounds, seconds }) => (rounds === null ? '' : `${count(rounds)}: ${duration(seconds)}`)),
+    linesOf(agreeing, ({ rounds, seconds }) =>
+      rounds === null ? '' : `${count(rounds)}: ${duration(seconds)}`,
+    ),
   )
 
   const section = `## Scaling
@@ -162,7 +194,9 @@ ${measuredText(peers)}
 }
 
 function conclusions(costs: RoundCost[][]): string {
-  const [ring, complete] = (['ring', 'complete'] as const).map((name) => topologyNames.indexOf(name))
+  const [ring, complete] = (['ring', 'complete'] as const).map((name) =>
+    topologyNames.indexOf(name),
+  )
   const last = SIZES.length - 1
   const home = (row: number, column: number) => duration(costs[row][column].seconds[HOME])
   return [
@@ -180,56 +214,89 @@ function measuredText({ peers, model, cores, ...round }: PeersMeasured): string 
   return `**Real connections cost more.** ${peers} workers without a browser trained \`${model}\` on a ring, over WebRTC on this machine. A round took ${duration(round.seconds)}, and ${duration(round.processorSeconds)} of CPU time in all; computing and encoding alone predict ${duration(round.predictedSeconds)} and ${duration(round.predictedProcessorSeconds)}. The rest goes into encryption, packets, the room and its metrics.${others}`
 }
 
-/** The largest entries of a random vector. Their positions are random too, which affects how short they can be encoded. */
+/**
+ * The largest entries of a random vector. Their positions are random too, which affects how short
+ * they can be encoded.
+ */
 async function largest(size: number): Promise<FrameArray[]> {
   const vector = plainVectors(size).zeros()
   const random = randomStream(1, 'scaling')
   vector.write(Float32Array.from({ length: size }, () => random.uniform() - 0.5))
-  return [{ kind: 'gradient', message: await exactTopK(Math.round(KEPT * size)).compress(vector, 0) }]
+  return [
+    { kind: 'gradient', message: await exactTopK(Math.round(KEPT * size)).compress(vector, 0) },
+  ]
 }
 
 /** Rounds until the differences between models have shrunk to a tenth. */
 function gossipRounds(topology: TopologyName, workers: number): number {
-  if (topology === 'kautz') return roundsByPowers(new Matrix(mixingMatrix(topology, workers)).sub(1 / workers))
+  if (topology === 'kautz')
+    return roundsByPowers(new Matrix(mixingMatrix(topology, workers)).sub(1 / workers))
   const gap = gapPerRound(topology, workers)
   // All have the exact mean after a whole sequence, but not before.
-  return gap === 1 ? periodOf(topology, workers) : Math.max(1, Math.ceil(Math.log(0.1) / Math.log(1 - gap)))
+  return gap === 1
+    ? periodOf(topology, workers)
+    : Math.max(1, Math.ceil(Math.log(0.1) / Math.log(1 - gap)))
 }
 
-/** The eigenvalues of a matrix that is not normal only tell how fast its late rounds mix, so this takes the spectral norms of its powers. */
+/**
+ * The eigenvalues of a matrix that is not normal only tell how fast its late rounds mix, so this
+ * takes the spectral norms of its powers.
+ */
 function roundsByPowers(centered: Matrix): number {
   let rounds = 1
-  for (let power = centered; new SingularValueDecomposition(power).norm2 > 0.1; power = power.mmul(centered)) rounds++
+  for (
+    let power = centered;
+    new SingularValueDecomposition(power).norm2 > 0.1;
+    power = power.mmul(centered)
+  )
+    rounds++
   return rounds
 }
 
-/** Compares topologies where the number of workers is no power of two, and so agreement is harder. */
+/**
+ * Compares topologies where the number of workers is no power of two, and so agreement is harder.
+ */
 function sameBytesText(): string {
   const sizes = [6, 24, 30]
-  const rows = (['ring', 'random-matching', 'one-peer-exponential', 'base-2'] as const).map((name) => [
-    `\`${name}\``,
-    ...sizes.map((workers) => `${(100 * distanceLeft(name, workers, periodOf('base-2', workers))).toFixed(0)} %`),
-  ])
+  const rows = (['ring', 'random-matching', 'one-peer-exponential', 'base-2'] as const).map(
+    (name) => [
+      `\`${name}\``,
+      ...sizes.map(
+        (workers) =>
+          `${(100 * distanceLeft(name, workers, periodOf('base-2', workers))).toFixed(0)} %`,
+      ),
+    ],
+  )
   const times = sizes.map((workers) => `${periodOf('base-2', workers)} times (${workers} workers)`)
   return `**Of these graphs, only \`base-2\` gives any number of workers the exact mean.** This much of the differences is left after each worker has sent its model ${new Intl.ListFormat('en-US', { type: 'disjunction' }).format(times)}. With \`base-2\` it sends a little less, because it sometimes has no partner.
 
 ${markdownTable(['workers', ...sizes.map(count)], rows)}`
 }
 
-/** The share of the distance that is left on average, from any start, when each worker has sent so many models. */
+/**
+ * The share of the distance that is left on average, from any start, when each worker has sent so
+ * many models.
+ */
 function distanceLeft(topology: TopologyName, workers: number, models: number): number {
   if (topology === 'random-matching') return (1 - gapPerRound(topology, workers)) ** models
   const rounds = models / graphOf(topology, workers)[0].length
-  const mixed = Array.from({ length: rounds }, (_, round) => new Matrix(mixingMatrix(topology, workers, { seed: 0, round }))).reduce(
-    (before, W) => W.mmul(before),
-    Matrix.eye(workers),
-  )
+  const mixed = Array.from(
+    { length: rounds },
+    (_, round) => new Matrix(mixingMatrix(topology, workers, { seed: 0, round })),
+  ).reduce((before, W) => W.mmul(before), Matrix.eye(workers))
   return mixed.sub(1 / workers).norm() / Math.sqrt(workers - 1)
 }
 
 function duration(seconds: number): string {
   if (seconds < 0.9995) return `${Number((1_000 * seconds).toPrecision(2))} ms`
-  const [unit, length] = seconds < 120 ? ['s', 1] : seconds < 7_200 ? ['min', 60] : seconds < 172_800 ? ['h', 3_600] : ['days', 86_400]
+  const [unit, length] =
+    seconds < 120
+      ? ['s', 1]
+      : seconds < 7_200
+        ? ['min', 60]
+        : seconds < 172_800
+          ? ['h', 3_600]
+          : ['days', 86_400]
   return `${Number((seconds / Number(length)).toPrecision(2))} ${unit}`
 }
 

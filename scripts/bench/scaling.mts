@@ -1,6 +1,7 @@
 /**
- * Writes the section "Scaling" of docs/benchmarks.md: what a round costs with 4 to 1,024 workers. It uses the lab's own byte counts and simulated clocks,
- * and times measured on this machine. It also trains real peers, to compare them with the prediction. `npm run scaling -- --help`
+ * Writes the section "Scaling" of docs/benchmarks.md: what a round costs with 4 to 1,024 workers.
+ * It uses the lab's own byte counts and simulated clocks, and times measured on this machine. It
+ * also trains real peers, to compare them with the prediction. `npm run scaling -- --help`
  */
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { availableParallelism, cpus } from 'node:os'
@@ -25,7 +26,13 @@ import { addMessage } from '../../src/p2p/exchange/combine.ts'
 import { decodeFrame, encodeFrame, type RoundFrame } from '../../src/p2p/wire/frame.ts'
 import { joinRoom, linksOf, ownSeconds, readFlags, until } from '../harness.mts'
 import { roundCost } from './round-cost.ts'
-import { COSTS_FILE, type MachineTimes, type PeersMeasured, scalingTexts, withSection } from './scaling-page.mts'
+import {
+  COSTS_FILE,
+  type MachineTimes,
+  type PeersMeasured,
+  scalingTexts,
+  withSection,
+} from './scaling-page.mts'
 
 const BATCH = 32
 const TRIES = 5
@@ -59,7 +66,13 @@ const steps = numberOf('steps', 5, 10_000)
 
 const times = await timesOf(model, flags['compute-ms'], flags['coding-ms'])
 const measured = await trainPeers(await timesOf(PEERS_MODEL))
-const { section, csv } = await scalingTexts({ model, batch: BATCH, times, peers: measured, machine: machine() })
+const { section, csv } = await scalingTexts({
+  model,
+  batch: BATCH,
+  times,
+  peers: measured,
+  machine: machine(),
+})
 const costsFile = path.join(path.dirname(flags.out), COSTS_FILE)
 await mkdir(path.dirname(costsFile), { recursive: true })
 await writeFile(costsFile, csv)
@@ -74,27 +87,39 @@ function refuse(flag: keyof typeof flags, allowed: string): never {
 
 function numberOf(flag: keyof typeof flags, least: number, most: number): number {
   const value = Number(flags[flag])
-  return Number.isInteger(value) && value >= least && value <= most ? value : refuse(flag, `a whole number from ${least} to ${most}`)
+  return Number.isInteger(value) && value >= least && value <= most
+    ? value
+    : refuse(flag, `a whole number from ${least} to ${most}`)
 }
 
 function machine(): string {
   return `${cpus()[0].model.trim()}, ${availableParallelism()} cores, Node ${process.versions.node}`
 }
 
-/** How long one core of this machine takes to compute a gradient, and to encode and decode messages. */
-async function timesOf(name: ModelName, computeMs?: string, codingMs?: string): Promise<MachineTimes> {
+/**
+ * How long one core of this machine takes to compute a gradient, and to encode and decode messages.
+ */
+async function timesOf(
+  name: ModelName,
+  computeMs?: string,
+  codingMs?: string,
+): Promise<MachineTimes> {
   const secondsIn = (flag: 'compute-ms' | 'coding-ms', text: string) =>
-    Number(text) >= 0 && text.trim() !== '' ? Number(text) / 1_000 : refuse(flag, 'a number of milliseconds, 0 or more')
+    Number(text) >= 0 && text.trim() !== ''
+      ? Number(text) / 1_000
+      : refuse(flag, 'a number of milliseconds, 0 or more')
   const perByte = codingMs === undefined ? undefined : secondsIn('coding-ms', codingMs) / 1e6
   return {
-    computingSeconds: computeMs === undefined ? await gradientSeconds(name) : secondsIn('compute-ms', computeMs),
-    codingSecondsPerByte: perByte === undefined ? codingSecondsPerByte(name) : { made: perByte, read: perByte },
+    computingSeconds:
+      computeMs === undefined ? await gradientSeconds(name) : secondsIn('compute-ms', computeMs),
+    codingSecondsPerByte:
+      perByte === undefined ? codingSecondsPerByte(name) : { made: perByte, read: perByte },
   }
 }
 
 /**
- * Measures CPU time, because other programs hardly affect it. The time of a few steps is subtracted from that of many, so that the work before
- * and after them does not count.
+ * Measures CPU time, because other programs hardly affect it. The time of a few steps is subtracted
+ * from that of many, so that the work before and after them does not count.
  */
 async function gradientSeconds(name: ModelName): Promise<number> {
   process.stderr.write(`measuring ${name}\n`)
@@ -102,7 +127,15 @@ async function gradientSeconds(name: ModelName): Promise<number> {
   const secondsOf = async (steps: number) => {
     // The network as published: without the whitening and clipping of its recipe.
     const network = { model: name, whitening: false, clipNorm: 0 }
-    const config = parseRunConfig({ ...network, workers: 1, steps, batchSize: BATCH, trainImages: 320, testImages: 10, evaluateEvery: 0 })
+    const config = parseRunConfig({
+      ...network,
+      workers: 1,
+      steps,
+      batchSize: BATCH,
+      trainImages: 320,
+      testImages: 10,
+      evaluateEvery: 0,
+    })
     const before = ownSeconds()
     await simulate({ run: 'scaling', config, backend, dataAccess: { openDataset: ensureDataset } })
     return ownSeconds() - before
@@ -110,14 +143,27 @@ async function gradientSeconds(name: ModelName): Promise<number> {
   const [few, many] = [10, 60]
   const tries: number[] = []
   // One more try than needed, because the first is slower, until the code is compiled.
-  for (let i = 0; i <= TRIES; i++) tries.push(((await secondsOf(many)) - (await secondsOf(few))) / (many - few))
+  for (let i = 0; i <= TRIES; i++)
+    tries.push(((await secondsOf(many)) - (await secondsOf(few))) / (many - few))
   return medianOf(tries)
 }
 
 function codingSecondsPerByte(name: ModelName): MachineTimes['codingSecondsPerByte'] {
   const { size } = buildModel(name, shapes10.manifest)
-  const message: Message = { kind: 'dense', size, values: Float32Array.from({ length: size }, (_, i) => i / size) }
-  const frame: RoundFrame = { type: 'round', run: 1, roster: 1, round: 1, phase: 0, operation: 'mix', arrays: [{ kind: 'model', message }] }
+  const message: Message = {
+    kind: 'dense',
+    size,
+    values: Float32Array.from({ length: size }, (_, i) => i / size),
+  }
+  const frame: RoundFrame = {
+    type: 'round',
+    run: 1,
+    roster: 1,
+    round: 1,
+    phase: 0,
+    operation: 'mix',
+    arrays: [{ kind: 'model', message }],
+  }
   const bytes = encodeFrame(frame)
   const sum = new Float32Array(size)
   const perByte = (work: () => void) => {
@@ -130,13 +176,19 @@ function codingSecondsPerByte(name: ModelName): MachineTimes['codingSecondsPerBy
   }
   const read = () => {
     const decoded = decodeFrame(bytes)
-    if (decoded.ok && decoded.frame.type === 'round') addMessage(sum, decoded.frame.arrays[0].message, 0.5)
+    if (decoded.ok && decoded.frame.type === 'round')
+      addMessage(sum, decoded.frame.arrays[0].message, 0.5)
   }
   return { made: perByte(() => encodeFrame(frame)), read: perByte(read) }
 }
 
-/** Trains workers without a browser in a ring on this machine. They use real WebRTC and a real room. */
-async function trainPeers({ computingSeconds, codingSecondsPerByte: { made, read } }: MachineTimes): Promise<PeersMeasured> {
+/**
+ * Trains workers without a browser in a ring on this machine. They use real WebRTC and a real room.
+ */
+async function trainPeers({
+  computingSeconds,
+  codingSecondsPerByte: { made, read },
+}: MachineTimes): Promise<PeersMeasured> {
   const cores = availableParallelism()
   const { size } = buildModel(PEERS_MODEL, shapes10.manifest)
   // All peers share the cores, so each takes this many times as long.

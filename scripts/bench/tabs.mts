@@ -1,4 +1,5 @@
-// Gives the same run to real tabs and to the simulator, in turns, both with 128-bit SIMD. What follows `--` goes to both commands:
+// Gives the same run to real tabs and to the simulator, in turns, both with 128-bit SIMD. What
+// follows `--` goes to both commands:
 //   npx tsx scripts/bench/tabs.mts [--turns 3] [--steps 100] -- --model resnet20-bn --algorithm gt-dsum
 
 import { execFile } from 'node:child_process'
@@ -19,16 +20,28 @@ console.log(machine())
 const printRow = beginTable('turn', 'images/s in tabs', 'simulated', 'ratio', 'MB sent')
 for (let turn = 1; turn <= turns; turn++) {
   const [real, simulated] = [await measure('run'), await measure('simulate')]
-  if (real.hash !== simulated.hash) throw new Error(`tabs gave ${real.hash}, and the simulator ${simulated.hash}`)
-  printRow(turn, real.speed.toFixed(0), simulated.speed.toFixed(0), (real.speed / simulated.speed).toFixed(2), real.megabytes.toFixed(0))
+  if (real.hash !== simulated.hash)
+    throw new Error(`tabs gave ${real.hash}, and the simulator ${simulated.hash}`)
+  printRow(
+    turn,
+    real.speed.toFixed(0),
+    simulated.speed.toFixed(0),
+    (real.speed / simulated.speed).toFixed(2),
+    real.megabytes.toFixed(0),
+  )
 }
 
 async function measure(command: 'run' | 'simulate') {
   const out = await mkdtemp(path.join(tmpdir(), 'tabswarm-tabs-'))
   try {
-    const flags = `--dataset cifar10 --steps ${steps} --evaluate-every 0 --test-images 20 --json`.split(' ')
+    const flags =
+      `--dataset cifar10 --steps ${steps} --evaluate-every 0 --test-images 20 --json`.split(' ')
     const env = { ...process.env, TABSWARM_WIDE_VECTORS: '0' }
-    const { stdout } = await promisify(execFile)(process.execPath, [labScript, command, ...flags, ...settings, '--out', out], { env })
+    const { stdout } = await promisify(execFile)(
+      process.execPath,
+      [labScript, command, ...flags, ...settings, '--out', out],
+      { env },
+    )
     const { config, parametersSha256: hash, sentBytes }: RunSummary = JSON.parse(stdout)
     const lines = await readFile(path.join(out, (await readdir(out))[0], 'metrics.jsonl'), 'utf8')
     const events = lines
@@ -36,9 +49,17 @@ async function measure(command: 'run' | 'simulate') {
       .split('\n')
       .map((line): MetricEvent => JSON.parse(line))
     const endOf = (step: number) =>
-      Math.max(...events.flatMap((event) => (event.type === 'step' && event.step === step ? event.seconds : [])))
+      Math.max(
+        ...events.flatMap((event) =>
+          event.type === 'step' && event.step === step ? event.seconds : [],
+        ),
+      )
     const images = (steps - warmup) * config.batchSize * config.workers
-    return { speed: images / (endOf(steps) - endOf(warmup)), hash, megabytes: sentBytes.payload / 1e6 }
+    return {
+      speed: images / (endOf(steps) - endOf(warmup)),
+      hash,
+      megabytes: sentBytes.payload / 1e6,
+    }
   } finally {
     await rm(out, { recursive: true })
   }

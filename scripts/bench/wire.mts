@@ -1,4 +1,5 @@
-// Measures a step of gossip over WebRTC and over direct links. For comparison, plain data channels carry the same bytes between the same tabs:
+// Measures a step of gossip over WebRTC and over direct links. For comparison, plain data channels
+// carry the same bytes between the same tabs:
 //   npx tsx scripts/bench/wire.mts [--tabs 4] [--model cnn] [--steps 40] [--turns 3]
 
 import { DASHBOARD, openTabs } from '../../src/cli/tabs/pages.ts'
@@ -25,7 +26,10 @@ const pages = await openTabs(context, server.url, { count: tabs, drawn: 1 })
 interface Cost {
   /** time per round, or per step without computing the gradient */
   exchangeMs: number
-  /** CPU time of all the browser's processes per round or step, which depends less on other load on the machine */
+  /**
+   * CPU time of all the browser's processes per round or step, which depends less on other load on
+   * the machine
+   */
   processorMs: number
 }
 const costs: Record<'bare' | 'webrtc' | 'direct', Cost[]> = { bare: [], webrtc: [], direct: [] }
@@ -34,9 +38,12 @@ const { bytes } = await train('direct')
 await linkBarely(bytes)
 for (let turn = 0; turn < turns; turn++) {
   costs.bare.push(await costOf(exchangeBarely))
-  for (const links of ['webrtc', 'direct'] as const) costs[links].push(await costOf(async () => (await train(links)).exchangeMs))
+  for (const links of ['webrtc', 'direct'] as const)
+    costs[links].push(await costOf(async () => (await train(links)).exchangeMs))
 }
-console.log(`${tabs} tabs in a ring, each sends ${bytes} bytes to two others; milliseconds of a round`)
+console.log(
+  `${tabs} tabs in a ring, each sends ${bytes} bytes to two others; milliseconds of a round`,
+)
 for (const [links, all] of Object.entries(costs)) {
   const parts = (['exchangeMs', 'processorMs'] as const).map((part) => {
     const times = all.map((cost) => cost[part])
@@ -92,21 +99,35 @@ async function linkBarely(bytes: number): Promise<void> {
   for (const [i, page] of pages.entries()) {
     const next = (i + 1) % tabs
     const offer = await page.evaluate((peer) => (globalThis as BarePage).bare.offer(peer), next)
-    const answer = await pages[next].evaluate(([peer, offer]) => (globalThis as BarePage).bare.answer(peer, offer), [i, offer] as const)
-    await page.evaluate(([peer, answer]) => (globalThis as BarePage).bare.accept(peer, answer), [next, answer] as const)
+    const answer = await pages[next].evaluate(
+      ([peer, offer]) => (globalThis as BarePage).bare.answer(peer, offer),
+      [i, offer] as const,
+    )
+    await page.evaluate(([peer, answer]) => (globalThis as BarePage).bare.accept(peer, answer), [
+      next,
+      answer,
+    ] as const)
   }
-  for (const page of pages) await page.waitForFunction(() => (globalThis as BarePage).bare.isReady())
+  for (const page of pages)
+    await page.waitForFunction(() => (globalThis as BarePage).bare.isReady())
 }
 
 async function exchangeBarely(): Promise<number> {
-  const all = await Promise.all(pages.map((page) => page.evaluate((rounds) => (globalThis as BarePage).bare.exchange(rounds), steps)))
+  const all = await Promise.all(
+    pages.map((page) =>
+      page.evaluate((rounds) => (globalThis as BarePage).bare.exchange(rounds), steps),
+    ),
+  )
   return Math.max(...all)
 }
 
 /** Runs in each page, so it cannot use anything outside of this function. */
 function layBareChannels(bytes: number): void {
   const CHUNK_BYTES = 65_536
-  const links = new Map<number, { connection: RTCPeerConnection; channel: RTCDataChannel | null; received: number }>()
+  const links = new Map<
+    number,
+    { connection: RTCPeerConnection; channel: RTCDataChannel | null; received: number }
+  >()
   let wake = () => {}
   let expected = 0
   const open = (peer: number) => {
@@ -125,7 +146,8 @@ function layBareChannels(bytes: number): void {
   }
   const described = async (connection: RTCPeerConnection) => {
     await connection.setLocalDescription()
-    while (connection.iceGatheringState !== 'complete') await new Promise((resolve) => setTimeout(resolve, 20))
+    while (connection.iceGatheringState !== 'complete')
+      await new Promise((resolve) => setTimeout(resolve, 20))
     return connection.localDescription?.toJSON() as RTCSessionDescriptionInit
   }
   const bare: Bare = {
@@ -141,14 +163,17 @@ function layBareChannels(bytes: number): void {
       return described(connection)
     },
     accept: async (peer, answer) => links.get(peer)?.connection.setRemoteDescription(answer),
-    isReady: () => links.size === 2 && [...links.values()].every(({ channel }) => channel?.readyState === 'open'),
+    isReady: () =>
+      links.size === 2 &&
+      [...links.values()].every(({ channel }) => channel?.readyState === 'open'),
     async exchange(rounds) {
       const vector = new Uint8Array(bytes)
       const startMs = performance.now()
       for (let round = 0; round < rounds; round++) {
         expected += bytes
         for (const { channel } of links.values())
-          for (let at = 0; at < bytes; at += CHUNK_BYTES) channel?.send(vector.subarray(at, at + CHUNK_BYTES))
+          for (let at = 0; at < bytes; at += CHUNK_BYTES)
+            channel?.send(vector.subarray(at, at + CHUNK_BYTES))
         while ([...links.values()].some(({ received }) => received < expected))
           await new Promise<void>((resolve) => {
             wake = resolve

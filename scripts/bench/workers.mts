@@ -1,18 +1,24 @@
-// How long does the main job take on devices with a core each, which share 100 Mbit/s equally? It measures gradient and optimizer here, rehearses
-// the rounds by the simulator's clock, and prints CSV. Evaluations and the codec are left out.
+// How long does the main job take on devices with a core each, which share 100 Mbit/s equally? It
+// measures gradient and optimizer here, rehearses the rounds by the simulator's clock, and prints
+// CSV. Evaluations and the codec are left out.
 //   npx tsx scripts/bench/workers.mts > docs/results/workers-time.csv
 
 import { secondsPerStep } from '../../src/cluster/limits/rehearsal.ts'
 import { measureRunSpeed, resolve } from '../../src/engine/index.ts'
 
-const configOf = (workers: number) => resolve({ recipe: 'cifar10-resnet20', backend: 'int16', workers }).config
+const configOf = (workers: number) =>
+  resolve({ recipe: 'cifar10-resnet20', backend: 'int16', workers }).config
 const { secondsPerImage, secondsPerUpdate } = await measureRunSpeed(configOf(4))
 console.log('workers,computingSeconds,seconds')
 for (const workers of [1, 2, 4, 8, 16, 30]) {
   const config = configOf(workers)
   const computing = config.batchSize * secondsPerImage + secondsPerUpdate
   const link = { latencyMs: 5, bitsPerSecond: 100e6 / workers, downBitsPerSecond: 100e6 / workers }
-  const step = await secondsPerStep({ config, gradientSeconds: new Array(workers).fill(computing), linksFrom: () => link })
+  const step = await secondsPerStep({
+    config,
+    gradientSeconds: new Array(workers).fill(computing),
+    linksFrom: () => link,
+  })
   console.log([workers, computing * config.steps, step * config.steps].map(Math.round).join())
 }
 process.exit()

@@ -1,6 +1,7 @@
 /*
- * Has VitePress build the manual: tsx scripts/manual/build.mts FOLDER leaves it in FOLDER/.vitepress/dist. `buildManual` of setup/manual.mjs calls this.
- * VitePress works on a copy of the pages, because it writes beside them, and the checkout may be read-only.
+ * Has VitePress build the manual: tsx scripts/manual/build.mts FOLDER leaves it in
+ * FOLDER/.vitepress/dist. `buildManual` of setup/manual.mjs calls this. VitePress works on a copy
+ * of the pages, because it writes beside them, and the checkout may be read-only.
  */
 
 import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
@@ -18,7 +19,8 @@ function write(file: string, text: string): void {
   writeFileSync(path.join(root, file), text)
 }
 
-const isDownload = (file: string) => /\.(png|gif|svg|csv|yaml)$|tabswarm_export\.py$/.test(file) && existsSync(file)
+const isDownload = (file: string) =>
+  /\.(png|gif|svg|csv|yaml)$|tabswarm_export\.py$/.test(file) && existsSync(file)
 
 const all = pages()
 for (const page of all) {
@@ -30,7 +32,10 @@ for (const page of all) {
     cpSync(file, path.join(root, 'public', file))
     return `[${label}](/${file})${/\.(py|yaml)$/.test(file) ? '{download}' : ''}`
   }
-  write(asIndex(page), readFileSync(page, 'utf8').replaceAll(/\[([^[\]]*)\]\((?!\w+:)([^)#]+)([^)]*)\)/g, linked))
+  write(
+    asIndex(page),
+    readFileSync(page, 'utf8').replaceAll(/\[([^[\]]*)\]\((?!\w+:)([^)#]+)([^)]*)\)/g, linked),
+  )
 }
 
 // A refresh would lose the anchor. The script keeps it if the new page has it too.

@@ -1,4 +1,6 @@
-/* The manual's configuration of VitePress. Version 2 is the first whose pages work under any path. */
+/*
+ * The manual's configuration of VitePress. Version 2 is the first whose pages work under any path.
+ */
 
 import { hash } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
@@ -22,7 +24,11 @@ const withScriptsInFiles = (html: string, page: string, outDir: string) =>
 
 const redirectsOf = (page: string) =>
   Object.entries(movedSections[page] ?? {}).map(
-    ([anchor, now]): HeadConfig => ['script', {}, `if (location.hash === '#${anchor}') location.replace('${hrefOf(page, now)}')`],
+    ([anchor, now]): HeadConfig => [
+      'script',
+      {},
+      `if (location.hash === '#${anchor}') location.replace('${hrefOf(page, now)}')`,
+    ],
   )
 
 export default (logo: string) =>
@@ -36,10 +42,24 @@ export default (logo: string) =>
       anchor: { slugify: slug },
       theme: { light: 'github-light-high-contrast', dark: 'github-dark-high-contrast' },
       config: (markdown) =>
-        void markdown.use(tex, { render: (formula: string, displayMode: boolean) => katex.renderToString(formula, { displayMode }) }),
+        void markdown.use(tex, {
+          render: (formula: string, displayMode: boolean) =>
+            katex.renderToString(formula, { displayMode }),
+        }),
     },
-    themeConfig: { siteTitle: `${logo}Tabswarm`, sidebar: sidebar(), outline: [2, 3], search: { provider: 'local' } },
+    themeConfig: {
+      siteTitle: `${logo}Tabswarm`,
+      sidebar: sidebar(),
+      outline: [2, 3],
+      search: { provider: 'local' },
+    },
     transformHead: ({ page }) => redirectsOf(page.replaceAll(/^docs\/|\.md$/g, '')),
-    transformHtml: (html, page, { siteConfig }) => withScriptsInFiles(html, page, siteConfig.outDir),
-    vite: { build: { chunkSizeWarningLimit: 1_000, rolldownOptions: { checks: { bundlerTimings: false } } } },
+    transformHtml: (html, page, { siteConfig }) =>
+      withScriptsInFiles(html, page, siteConfig.outDir),
+    vite: {
+      build: {
+        chunkSizeWarningLimit: 1_000,
+        rolldownOptions: { checks: { bundlerTimings: false } },
+      },
+    },
   })

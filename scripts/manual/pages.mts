@@ -31,23 +31,33 @@ export const movedPages = {
 
 /** Sections of earlier releases that have left a page which still exists. */
 export const movedSections: Record<string, Record<string, string>> = {
-  benchmarks: { 'testing-without-a-gpu': 'internals/extending#testing-without-a-gpu', features: 'reference/flower#features' },
+  benchmarks: {
+    'testing-without-a-gpu': 'internals/extending#testing-without-a-gpu',
+    features: 'reference/flower#features',
+  },
   'guides/own-images': { 'the-model': 'guides/resnet-vit#use-the-trained-model' },
-  'guides/pytorch': { speed: 'benchmarks#imported-models', 'a-built-in-model-in-pytorch': 'guides/resnet-vit#use-the-trained-model' },
+  'guides/pytorch': {
+    speed: 'benchmarks#imported-models',
+    'a-built-in-model-in-pytorch': 'guides/resnet-vit#use-the-trained-model',
+  },
   'internals/architecture': { 'decisions-worth-knowing': 'internals/decisions#reproducibility' },
   'reference/communication': { 'batchnorm-calibration': 'guides/resnet-vit#batchnorm-calibration' },
   'reference/files': { 'the-trainers-version': 'reference/compatibility#the-trainers-version' },
 }
 
 /** A place of these two lists, as a link from a served page. */
-export const hrefOf = (from: string, to: string) => path.posix.relative(path.posix.dirname(from), to.replace('#', '.html#'))
+export const hrefOf = (from: string, to: string) =>
+  path.posix.relative(path.posix.dirname(from), to.replace('#', '.html#'))
 
 export const proseOf = (page: string) => readFileSync(page, 'utf8').replaceAll(/^```.*?^```/gms, '')
 
 /** With the anchors that GitHub gives them, so that one link works there and here. */
 export function headingsOf(page: string) {
   const slugger = new Slugger()
-  return [...proseOf(page).matchAll(/^#+ (.*)$/gm)].map(([, text]) => ({ text: text.replaceAll('`', ''), id: slugger.slug(text) }))
+  return [...proseOf(page).matchAll(/^#+ (.*)$/gm)].map(([, text]) => ({
+    text: text.replaceAll('`', ''),
+    id: slugger.slug(text),
+  }))
 }
 
 /** For the search of the lab itself. */
@@ -61,12 +71,18 @@ export const allHeadings = (): ManualHeading[] =>
       })),
     )
 
-/** The side navigation is the manual's index: a group for each heading, and an entry for each row of its table. */
+/**
+ * The side navigation is the manual's index: a group for each heading, and an entry for each row of
+ * its table.
+ */
 export const sidebar = () =>
   proseOf('docs/README.md')
     .split(/^## /m)
     .slice(1)
     .map((part) => ({
       text: part.split('\n')[0].trim(),
-      items: [...part.matchAll(/^\| \[(.+?)\]\((.+?)\)/gm)].map(([, text, page]) => ({ text, link: `/docs/${page}` })),
+      items: [...part.matchAll(/^\| \[(.+?)\]\((.+?)\)/gm)].map(([, text, page]) => ({
+        text,
+        link: `/docs/${page}`,
+      })),
     }))

@@ -9,9 +9,22 @@ import './theme.css'
 
 // The router of VitePress leaves links with a target to the browser.
 const linkOf = ([name, href]: string[]) =>
-  h('a', { href: `${withBase('/')}../${href}`, target: '_self', 'aria-current': name === 'Manual' }, name)
+  h(
+    'a',
+    { href: `${withBase('/')}../${href}`, target: '_self', 'aria-current': name === 'Manual' },
+    name,
+  )
 
-// The built links are relative to the first page, and hydration keeps them. The key has them made anew on the next one.
-const navigation = () => h('nav', { key: useRoute().path, class: 'site-nav', 'aria-label': 'Pages' }, Object.entries(siteLinks).map(linkOf))
+// The built links are relative to the first page, and hydration keeps them. The key has them made
+// anew on the next one.
+const navigation = () =>
+  h(
+    'nav',
+    { key: useRoute().path, class: 'site-nav', 'aria-label': 'Pages' },
+    Object.entries(siteLinks).map(linkOf),
+  )
 
-export default { extends: theme, Layout: () => h(theme.Layout, null, { 'nav-bar-content-after': navigation }) }
+export default {
+  extends: theme,
+  Layout: () => h(theme.Layout, null, { 'nav-bar-content-after': navigation }),
+}

@@ -1,4 +1,5 @@
-// Lets the distribution's Firefox and Chromium train together in one room, and compares the result with that of `lab simulate`:
+// Lets the distribution's Firefox and Chromium train together in one room, and compares the result
+// with that of `lab simulate`:
 //   npm run test:firefox [-- TIMES]
 
 import path from 'node:path'
@@ -17,7 +18,11 @@ const times = Number(process.argv[2] ?? 1)
 await runChecks(async (ok) => {
   const server = await serveLab()
   const out = path.join(root, 'test-results/firefox')
-  const { parametersSha256: expected } = await simulate(config, '--algorithm d-sum --local-steps 1', out)
+  const { parametersSha256: expected } = await simulate(
+    config,
+    '--algorithm d-sum --local-steps 1',
+    out,
+  )
   const address = `${server.url}?simulated=false#room=both`
   for (let time = 1; time <= times; time++) {
     const firefox = await launchFirefox()
@@ -32,14 +37,18 @@ await runChecks(async (ok) => {
     await tab.start(config)
     await tab.waitForPhase('finished')
     expect((await tab.summary())?.parametersSha256).toBe(expected)
-    await expect.poll(() => firefox.evaluate('lab.summary()?.parametersSha256'), { timeout: 60_000 }).toBe(expected)
+    await expect
+      .poll(() => firefox.evaluate('lab.summary()?.parametersSha256'), { timeout: 60_000 })
+      .toBe(expected)
     ok(
       `${time}/${times}: Firefox ${firefox.version} and Chromium ${chromium.version()} trained together: ${expected?.slice(0, 12)}…, as simulated`,
     )
     for (const run of int16Runs) {
       const { parametersSha256 } = await simulate(run, '--algorithm gt-muon', out)
       await tab.start(run)
-      await expect.poll(() => firefox.evaluate('lab.summary()?.parametersSha256'), { timeout: 120_000 }).toBe(parametersSha256)
+      await expect
+        .poll(() => firefox.evaluate('lab.summary()?.parametersSha256'), { timeout: 120_000 })
+        .toBe(parametersSha256)
       await tab.waitForPhase('finished')
       ok(`the same with ${run.model} on int16`)
     }

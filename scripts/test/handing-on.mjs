@@ -1,18 +1,41 @@
-// `npm run test:handing-on [-- --node-image NAME]`: tries every way to distribute the lab, each in a clean folder: as an npm package, from its git
-// address, as a container, and as static files. NAME replaces the base image of the container.
+// `npm run test:handing-on [-- --node-image NAME]`: tries every way to distribute the lab, each in
+// a clean folder: as an npm package, from its git address, as a container, and as static files.
+// NAME replaces the base image of the container.
 import { spawnSync } from 'node:child_process'
-import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import {
+  copyFileSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { parseArgs } from 'node:util'
-import { filesIn, projectFolder, runScript, SetupError, seconds, setUp } from '../../setup/index.mjs'
+import {
+  filesIn,
+  projectFolder,
+  runScript,
+  SetupError,
+  seconds,
+  setUp,
+} from '../../setup/index.mjs'
 import { checkLab, InstalledLab, tryCommands, until } from './try-commands.mjs'
 
 const clean = mkdtempSync(path.join(tmpdir(), 'tabswarm-handing-on-'))
-/** Environment variables without those of this checkout, of npm, and of this user's own installations. */
+/**
+ * Environment variables without those of this checkout, of npm, and of this user's own
+ * installations.
+ */
 const cleanEnv = {
-  ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^(npm_|TABSWARM_|XDG_|INIT_CWD$|NODE_PATH$)/i.test(name))),
+  ...Object.fromEntries(
+    Object.entries(process.env).filter(
+      ([name]) => !/^(npm_|TABSWARM_|XDG_|INIT_CWD$|NODE_PATH$)/i.test(name),
+    ),
+  ),
   HOME: clean,
   CI: '1',
 }
@@ -24,7 +47,8 @@ await runScript(async () => {
     process.stdout.write(`\n== ${name}\n`)
     const startedAt = performance.now()
     const note = await work().then(
-      (skipped) => (skipped ? `skipped  ${name}: ${skipped}` : `ok       ${name}, ${seconds(startedAt)}`),
+      (skipped) =>
+        skipped ? `skipped  ${name}: ${skipped}` : `ok       ${name}, ${seconds(startedAt)}`,
       (error) => {
         process.exitCode = 1
         return `FAILED   ${name}: ${error.message}`
@@ -40,7 +64,9 @@ await runScript(async () => {
     await stage('npm package without optional packages', () => tryWithoutOptional(tarball))
     await stage('git address', tryGitAddress)
     await stage('container', () => tryContainer(tarball, nodeImage))
-    await stage('static files, below a path and without headers', async () => runSpec('static-host'))
+    await stage('static files, below a path and without headers', async () =>
+      runSpec('static-host'),
+    )
   } finally {
     rmSync(clean, { recursive: true, force: true })
   }
@@ -64,12 +90,17 @@ function pack() {
 
 async function tryPackage(tarball) {
   const lab = install('package', tarball)
-  process.stdout.write(`${megabytes(statSync(tarball).size)} to hand on, ${sizeOf(lab)} installed\n`)
+  process.stdout.write(
+    `${megabytes(statSync(tarball).size)} to hand on, ${sizeOf(lab)} installed\n`,
+  )
   await tryCommands(lab)
   await tryLibrary(lab)
   tryPlaywright(lab)
   // The path must be relative, as users type it, because npx would execute an absolute one.
-  run('npx', ['--yes', `./${path.basename(tarball)}`, 'algorithms'], { cwd: path.dirname(tarball), output: true })
+  run('npx', ['--yes', `./${path.basename(tarball)}`, 'algorithms'], {
+    cwd: path.dirname(tarball),
+    output: true,
+  })
 }
 
 async function tryWithoutOptional(tarball) {
@@ -90,17 +121,27 @@ async function tryGitAddress() {
   await tryLibrary(lab)
 }
 
-/** Checks the types of a program that imports the installed library, and runs the manual's examples with it in Node and in Chromium. */
+/**
+ * Checks the types of a program that imports the installed library, and runs the manual's examples
+ * with it in Node and in Chromium.
+ */
 async function tryLibrary(lab) {
   const program = `import { simulate } from 'tabswarm'
     const { value }: { value: string | number } = await (await simulate({ workers: 2 })).predict([1])
     // @ts-expect-error
     simulate({ workers: 'two' })`
   checkTypes(lab, program)
-  await lab.whileServed((url) => runSpec('library', { INSTALLED_LAB: url, INSTALLED_IN: lab.folder }), '--allow', 'lab.test')
+  await lab.whileServed(
+    (url) => runSpec('library', { INSTALLED_LAB: url, INSTALLED_IN: lab.folder }),
+    '--allow',
+    'lab.test',
+  )
 }
 
-/** Checks the types of a program that imports `tabswarm/playwright`, and runs a copy of the package's example. */
+/**
+ * Checks the types of a program that imports `tabswarm/playwright`, and runs a copy of the
+ * package's example.
+ */
 function tryPlaywright(lab) {
   const program = `import { chromium } from 'playwright'
     import { launchOptions, openCluster } from 'tabswarm/playwright'
@@ -109,7 +150,14 @@ function tryPlaywright(lab) {
     // @ts-expect-error
     cluster.train({ steps: 'two' })`
   // Playwright's types need those of Node.
-  checkTypes(lab, program, '--typeRoots', path.join(projectFolder, 'node_modules/@types'), '--types', 'node')
+  checkTypes(
+    lab,
+    program,
+    '--typeRoots',
+    path.join(projectFolder, 'node_modules/@types'),
+    '--types',
+    'node',
+  )
   copyFileSync(lab.file('node_modules/tabswarm/examples/playwright.mjs'), lab.file('example.mjs'))
   const output = run(process.execPath, ['example.mjs'], { cwd: lab.folder, output: true })
   if (!/^finished: /m.test(output)) throw new Error(`the example for Playwright said ${output}`)
@@ -118,12 +166,19 @@ function tryPlaywright(lab) {
 function checkTypes(lab, program, ...flags) {
   writeFileSync(lab.file('typed.mts'), program)
   const tsc = path.join(projectFolder, 'node_modules/typescript/bin/tsc')
-  run(process.execPath, [tsc, ...'--noEmit --strict --module nodenext --target es2022 typed.mts'.split(' '), ...flags], { cwd: lab.folder })
+  run(
+    process.execPath,
+    [tsc, ...'--noEmit --strict --module nodenext --target es2022 typed.mts'.split(' '), ...flags],
+    { cwd: lab.folder },
+  )
 }
 
 function runSpec(name, env = {}) {
   const playwright = path.join(projectFolder, 'node_modules/@playwright/test/cli.js')
-  run(process.execPath, [playwright, 'test', `e2e/${name}`], { cwd: projectFolder, env: { ...process.env, ...env } })
+  run(process.execPath, [playwright, 'test', `e2e/${name}`], {
+    cwd: projectFolder,
+    env: { ...process.env, ...env },
+  })
 }
 
 function install(name, source, ...flags) {
@@ -135,7 +190,9 @@ function install(name, source, ...flags) {
 }
 
 function sizeOf({ folder }) {
-  return megabytes(filesIn(path.join(folder, 'node_modules')).reduce((sum, file) => sum + statSync(file).size, 0))
+  return megabytes(
+    filesIn(path.join(folder, 'node_modules')).reduce((sum, file) => sum + statSync(file).size, 0),
+  )
 }
 
 async function tryContainer(tarball, nodeImage) {
@@ -145,7 +202,11 @@ async function tryContainer(tarball, nodeImage) {
   const file = path.join(projectFolder, 'Containerfile')
   const podman = (...args) => run('podman', args, { output: true, env: process.env }).trim()
   const base = nodeImage ? ['--build-arg', `NODE=${nodeImage}`] : []
-  run('podman', ['build', '--quiet', '--format', 'docker', '--tag', image, '--file', file, ...base, folder], { env: process.env })
+  run(
+    'podman',
+    ['build', '--quiet', '--format', 'docker', '--tag', image, '--file', file, ...base, folder],
+    { env: process.env },
+  )
   podman('run', '--detach', '--rm', '--name', name, '--publish', '127.0.0.1::5173', image)
   try {
     const url = `http://${podman('port', name, '5173')}/`
@@ -163,8 +224,13 @@ async function tryContainer(tarball, nodeImage) {
 }
 
 function run(command, args, { cwd = clean, env = cleanEnv, output = false } = {}) {
-  const { status, stdout, error } = spawnSync(command, args, { cwd, env, stdio: ['ignore', output ? 'pipe' : 'inherit', 'inherit'] })
-  if (status !== 0) throw new Error(`${command} ${args.join(' ')} ended with ${error?.message ?? status}`)
+  const { status, stdout, error } = spawnSync(command, args, {
+    cwd,
+    env,
+    stdio: ['ignore', output ? 'pipe' : 'inherit', 'inherit'],
+  })
+  if (status !== 0)
+    throw new Error(`${command} ${args.join(' ')} ended with ${error?.message ?? status}`)
   return output ? stdout.toString() : ''
 }
 

@@ -1,5 +1,6 @@
-// Controls the distribution's Firefox through Marionette, its own protocol (https://firefox-source-docs.mozilla.org/testing/marionette/Protocol.html).
-// Under WebDriver BiDi, Firefox sometimes blocks for good when one worker starts another.
+// Controls the distribution's Firefox through Marionette, its own protocol
+// (https://firefox-source-docs.mozilla.org/testing/marionette/Protocol.html). Under WebDriver BiDi,
+// Firefox sometimes blocks for good when one worker starts another.
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -22,12 +23,20 @@ const SETTINGS = [
  * @throws SetupError if it is not installed
  */
 export async function launchFirefox(): Promise<DrivenBrowser> {
-  const executable = ['firefox-esr', 'firefox'].find((name) => spawnSync(name, ['--version']).status === 0)
+  const executable = ['firefox-esr', 'firefox'].find(
+    (name) => spawnSync(name, ['--version']).status === 0,
+  )
   if (!executable) throw new SetupError('This test needs Firefox: sudo apt install firefox-esr')
   const profile = mkdtempSync(path.join(tmpdir(), 'tabswarm-firefox-'))
   writeFileSync(path.join(profile, 'user.js'), SETTINGS.join('\n'))
-  const firefox = spawn(executable, ['--headless', '--no-remote', '--profile', profile, '--marionette'], { stdio: 'ignore' })
-  const close = endWithProcess([firefox], () => rmSync(profile, { recursive: true, force: true, maxRetries: 5 }))
+  const firefox = spawn(
+    executable,
+    ['--headless', '--no-remote', '--profile', profile, '--marionette'],
+    { stdio: 'ignore' },
+  )
+  const close = endWithProcess([firefox], () =>
+    rmSync(profile, { recursive: true, force: true, maxRetries: 5 }),
+  )
 
   // Firefox writes the port there when it listens.
   const portFile = path.join(profile, 'MarionetteActivePort')
@@ -38,13 +47,22 @@ export async function launchFirefox(): Promise<DrivenBrowser> {
   const socket = connect(Number(readFileSync(portFile, 'utf8')), '127.0.0.1')
   await once(socket, 'connect')
   const command = marionette(socket)
-  const { capabilities } = (await command('NewSession', {})) as { capabilities: { browserVersion: string } }
-  return drivenBrowser(capabilities.browserVersion, async (name, parameters) => (await command(name, parameters)).value, close)
+  const { capabilities } = (await command('NewSession', {})) as {
+    capabilities: { browserVersion: string }
+  }
+  return drivenBrowser(
+    capabilities.browserVersion,
+    async (name, parameters) => (await command(name, parameters)).value,
+    close,
+  )
 }
 
 type Answer = { value?: unknown }
 
-/** Each message is its length in bytes, a colon, and JSON: [0, id, command, parameters], or [1, id, error, result]. */
+/**
+ * Each message is its length in bytes, a colon, and JSON: [0, id, command, parameters], or [1, id,
+ * error, result].
+ */
 function marionette(socket: Socket): (name: string, parameters: object) => Promise<Answer> {
   const waiting = new Map<number, { resolve(result: Answer): void; reject(error: Error): void }>()
   const take = (message: unknown) => {

@@ -1,4 +1,5 @@
-// The links of the README and the manual lead somewhere, and so do the references to the manual in the source.
+// The links of the README and the manual lead somewhere, and so do the references to the manual in
+// the source.
 
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
@@ -19,8 +20,15 @@ const filesIn = (folder, ending) =>
 
 const manual = filesIn('docs', /\.md$/)
 const extras = filesIn('src/extras', /^[\w-]+.README\.md$/)
-const pages = [...readdirSync(root).filter((name) => name.endsWith('.md')), ...manual, ...extras, 'public/datasets/README.md']
-const isDead = ({ file, anchor }) => !existsSync(path.join(root, file)) || (anchor && !headingsOf(file).some(({ id }) => id === anchor))
+const pages = [
+  ...readdirSync(root).filter((name) => name.endsWith('.md')),
+  ...manual,
+  ...extras,
+  'public/datasets/README.md',
+]
+const isDead = ({ file, anchor }) =>
+  !existsSync(path.join(root, file)) ||
+  (anchor && !headingsOf(file).some(({ id }) => id === anchor))
 
 /** The links of a page within the project, each as a path from the root and an anchor. */
 const linksOf = (page) =>
@@ -34,8 +42,12 @@ it.each(pages)('all links of %s lead to a file and a heading', (page) => {
 })
 
 it('every earlier address leads to a heading', () => {
-  const targets = [movedPages, ...Object.values(movedSections)].flatMap(Object.values).map((to) => to.split('#'))
-  expect(targets.filter(([page, anchor]) => isDead({ file: `docs/${page}.md`, anchor }))).toEqual([])
+  const targets = [movedPages, ...Object.values(movedSections)]
+    .flatMap(Object.values)
+    .map((to) => to.split('#'))
+  expect(targets.filter(([page, anchor]) => isDead({ file: `docs/${page}.md`, anchor }))).toEqual(
+    [],
+  )
 })
 
 it('the index of the manual links to every page', () => {
@@ -43,23 +55,43 @@ it('the index of the manual links to every page', () => {
   expect(manual.filter((page) => !linked.has(page))).toEqual([])
 })
 
-it.each(Object.entries(resultFiles()))('%s has the results of the raw data: npx tsx scripts/tools/headlines.mts', (file, text) => {
-  expect(read(file)).toBe(text)
-})
+it.each(Object.entries(resultFiles()))(
+  '%s has the results of the raw data: npx tsx scripts/tools/headlines.mts',
+  (file, text) => {
+    expect(read(file)).toBe(text)
+  },
+)
 
 it('the appendix of the results is what lab report writes', { tags: 'long' }, async () => {
   const { page } = reportOf(await sweepsIn(path.join(root, 'docs/results')), 'figures', false)
   expect(read('docs/results.md')).toContain(page)
 })
 
-const tuned = ['GT-DSUM', 'PR-SGD-Momentum', 'GMC', 'GMC+', 'QG-GUTm', 'FedAvg (local SGD)', 'GT-Muon']
+const tuned = [
+  'GT-DSUM',
+  'PR-SGD-Momentum',
+  'GMC',
+  'GMC+',
+  'QG-GUTm',
+  'FedAvg (local SGD)',
+  'GT-Muon',
+]
 
-it.each([...tuned.map((title) => ['resnet20-bn', title]), ...['D-SUM', ...tuned].map((title) => ['vit', title])])(
+it.each([
+  ...tuned.map((title) => ['resnet20-bn', title]),
+  ...['D-SUM', ...tuned].map((title) => ['vit', title]),
+])(
   '%s with %s has by default what the manual’s table has tuned',
   { tags: 'long' },
   (model, title) => {
-    const { dataset, algorithm, learningRate, freezeBatchNorm, calibrationImages } = rowsOf(model).find(({ name }) => name === title).config
-    expect(parseRunConfig({ dataset, model, algorithm })).toMatchObject({ learningRate, freezeBatchNorm, calibrationImages })
+    const { dataset, algorithm, learningRate, freezeBatchNorm, calibrationImages } = rowsOf(
+      model,
+    ).find(({ name }) => name === title).config
+    expect(parseRunConfig({ dataset, model, algorithm })).toMatchObject({
+      learningRate,
+      freezeBatchNorm,
+      calibrationImages,
+    })
   },
 )
 
@@ -74,5 +106,7 @@ it('the source names only pages that exist', () => {
 it('the architecture fits on a short page, and every extra begins with ten lines', () => {
   expect(read('docs/internals/architecture.md').split(/\s+/).length).toBeLessThanOrEqual(1_200)
   const folders = readdirSync(path.join(root, 'src/extras')).filter((name) => !name.includes('.'))
-  expect(folders.map((name) => read(`src/extras/${name}/README.md`).trimEnd().split('\n').length)).toEqual(folders.map(() => 10))
+  expect(
+    folders.map((name) => read(`src/extras/${name}/README.md`).trimEnd().split('\n').length),
+  ).toEqual(folders.map(() => 10))
 })

@@ -1,4 +1,5 @@
-// A network with one computer in it, which can lose it or get another address there. Linux, as root.
+// A network with one computer in it, which can lose it or get another address there. Linux, as
+// root.
 import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { connect, createServer } from 'node:net'
@@ -30,7 +31,9 @@ export async function openMovingNetwork(chromium: string, port: number): Promise
   const here = `ts${id}`
   // Eight addresses for each process, so that several can run at once.
   const place = (process.pid + 97 * opened) % 8_192
-  const [here4, first, second] = [1, 2, 3].map((last) => `10.78.${place >> 5}.${(place & 31) * 8 + last}`)
+  const [here4, first, second] = [1, 2, 3].map(
+    (last) => `10.78.${place >> 5}.${(place & 31) * 8 + last}`,
+  )
   const folder = mkdtempSync(path.join(tmpdir(), 'tabswarm-network-'))
   const close = () => {
     closeNetwork(name)

@@ -15,15 +15,22 @@ beforeAll(async () => {
   project = path.join(folder, 'project')
   for (const name of ['setup', 'node_modules/env-paths', 'node_modules/is-safe-filename'])
     await cp(path.join(projectFolder, name), path.join(project, name), { recursive: true })
-  const lock = { packages: { '': { devDependencies: { missing: '1' } }, 'node_modules/missing': { version: '1.0.0' } } }
+  const lock = {
+    packages: {
+      '': { devDependencies: { missing: '1' } },
+      'node_modules/missing': { version: '1.0.0' },
+    },
+  }
   await writeFile(path.join(project, 'package-lock.json'), JSON.stringify(lock), { mode: 0o444 })
   await mkdir(path.join(project, 'public/datasets/cifar10'), { recursive: true })
   await mkdir(path.join(folder, 'home'))
   await chmod(path.join(folder, 'home'), 0o777)
-  for (const place of ['project/public/datasets', 'project/node_modules', 'project', '']) await chmod(path.join(folder, place), 0o555)
+  for (const place of ['project/public/datasets', 'project/node_modules', 'project', ''])
+    await chmod(path.join(folder, place), 0o555)
 })
 afterAll(async () => {
-  for (const place of ['', 'project', 'project/node_modules', 'project/public/datasets']) await chmod(path.join(folder, place), 0o755)
+  for (const place of ['', 'project', 'project/node_modules', 'project/public/datasets'])
+    await chmod(path.join(folder, place), 0o755)
   await rm(folder, { recursive: true })
 })
 
@@ -62,8 +69,13 @@ it.skipIf(process.platform === 'win32')(
   },
 )
 
-it.skipIf(process.platform === 'win32')('says whose the checkout is, and what to do, if packages are missing there', async () => {
-  await expect(run(`import { runScript, setUp } from './index.mjs'; await runScript(() => setUp())`)).rejects.toThrow(
-    /Packages must be installed, but .*node_modules (belongs to \w+|is protected from changes)\. (Work in a copy|To make it yours)/,
-  )
-})
+it.skipIf(process.platform === 'win32')(
+  'says whose the checkout is, and what to do, if packages are missing there',
+  async () => {
+    await expect(
+      run(`import { runScript, setUp } from './index.mjs'; await runScript(() => setUp())`),
+    ).rejects.toThrow(
+      /Packages must be installed, but .*node_modules (belongs to \w+|is protected from changes)\. (Work in a copy|To make it yours)/,
+    )
+  },
+)

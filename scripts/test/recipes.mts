@@ -1,7 +1,8 @@
 /*
- * `npm run test:recipes`: no model diverges or stays at chance with the settings that it comes with. Trains every model of images on real CIFAR-10
- * with one algorithm of each family, on all cores, and evaluates on held-out training images. `--model` and `--algorithm` choose some, with commas
- * between them; `--dataset cifar100` takes the first 5,000 images of CIFAR-100.
+ * `npm run test:recipes`: no model diverges or stays at chance with the settings that it comes
+ * with. Trains every model of images on real CIFAR-10 with one algorithm of each family, on all
+ * cores, and evaluates on held-out training images. `--model` and `--algorithm` choose some, with
+ * commas between them; `--dataset cifar100` takes the first 5,000 images of CIFAR-100.
  */
 
 import { execFile } from 'node:child_process'
@@ -32,12 +33,22 @@ const datasets: Record<string, { flags: string; minAccuracy: number }> = {
   cifar100: { flags: '--train-images 5000', minAccuracy: 0.03 },
 }
 
-/** The models with a recipe and cnn-leaf are the slow ones. They get the whole schedule within a few thousand images, which small batches only make less stable. */
+/**
+ * The models with a recipe and cnn-leaf are the slow ones. They get the whole schedule within a few
+ * thousand images, which small batches only make less stable.
+ */
 const SHORTENED = '--steps 48 --batch-size 16'
 const PRETRAINED = '--steps 16 --batch-size 16 --input-size 42'
-const COMMON = '--workers 4 --held-out-images 500 --own-model-tests 16 --evaluate-every 0 --threads 1 --json'
+const COMMON =
+  '--workers 4 --held-out-images 500 --own-model-tests 16 --evaluate-every 0 --threads 1 --json'
 
-const { values } = parseArgs({ options: { model: { type: 'string' }, algorithm: { type: 'string' }, dataset: { type: 'string' } } })
+const { values } = parseArgs({
+  options: {
+    model: { type: 'string' },
+    algorithm: { type: 'string' },
+    dataset: { type: 'string' },
+  },
+})
 
 function chosen(flag: keyof typeof values, all: readonly string[]): readonly string[] {
   const names = values[flag]?.split(',') ?? all
@@ -47,10 +58,15 @@ function chosen(flag: keyof typeof values, all: readonly string[]): readonly str
   process.exit(2)
 }
 
-/** Orthogonalizing its matrix of 4,096 x 2,048 at every step takes more than an hour. Naming the model runs these too. */
-const isTooSlow = (model: string, family: string) => model === 'cnn-leaf' && family.includes('muon') && values.model === undefined
+/**
+ * Orthogonalizing its matrix of 4,096 x 2,048 at every step takes more than an hour. Naming the
+ * model runs these too.
+ */
+const isTooSlow = (model: string, family: string) =>
+  model === 'cnn-leaf' && family.includes('muon') && values.model === undefined
 
-const isRefused = (model: string, family: string) => model === 'dinov2-small' && family === 'muon-sgd'
+const isRefused = (model: string, family: string) =>
+  model === 'dinov2-small' && family === 'muon-sgd'
 
 const [dataset] = chosen('dataset', Object.keys(datasets))
 const runs = chosen('model', modelsFor({ dataset })).flatMap((model) =>
@@ -59,23 +75,38 @@ const runs = chosen('model', modelsFor({ dataset })).flatMap((model) =>
     .map((family) => ({ model, family })),
 )
 const out = await mkdtemp(path.join(tmpdir(), 'tabswarm-recipes-'))
-const lab = (...args: string[]) => promisify(execFile)(process.execPath, [path.join(projectFolder, 'scripts/lab.mjs'), ...args])
+const lab = (...args: string[]) =>
+  promisify(execFile)(process.execPath, [path.join(projectFolder, 'scripts/lab.mjs'), ...args])
 
 /** Returns whether the model has learned. */
 async function check({ model, family }: (typeof runs)[number]): Promise<boolean> {
   const { flags, minAccuracy } = datasets[dataset]
   const length =
-    model === 'dinov2-small' ? PRETRAINED : modelsWithRecipe.some((name) => name === model) || model === 'cnn-leaf' ? SHORTENED : ''
-  const args = `--dataset ${dataset} --model ${model} ${families[family]} ${flags} ${length} ${COMMON}`.split(/ +/)
+    model === 'dinov2-small'
+      ? PRETRAINED
+      : modelsWithRecipe.some((name) => name === model) || model === 'cnn-leaf'
+        ? SHORTENED
+        : ''
+  const args =
+    `--dataset ${dataset} --model ${model} ${families[family]} ${flags} ${length} ${COMMON}`.split(
+      / +/,
+    )
   const [accuracy, said] = await lab('simulate', ...args, '--out', out).then(
     ({ stdout }): [number, string] => {
-      const { accuracy, wallSeconds } = JSON.parse(stdout.trimEnd().split('\n').at(-1) ?? '') as RunSummary
+      const { accuracy, wallSeconds } = JSON.parse(
+        stdout.trimEnd().split('\n').at(-1) ?? '',
+      ) as RunSummary
       const averaged = accuracy?.averaged ?? 0
       return [averaged, `${(100 * averaged).toFixed(1)} % in ${Math.round(wallSeconds)} s`]
     },
-    ({ stderr }: { stderr: string }): [number, string] => [0, stderr.trimEnd().split('\n').at(-1) ?? ''],
+    ({ stderr }: { stderr: string }): [number, string] => [
+      0,
+      stderr.trimEnd().split('\n').at(-1) ?? '',
+    ],
   )
-  process.stdout.write(`${accuracy >= minAccuracy ? 'ok    ' : 'FAILED'}  ${model} with ${family}: ${said}\n`)
+  process.stdout.write(
+    `${accuracy >= minAccuracy ? 'ok    ' : 'FAILED'}  ${model} with ${family}: ${said}\n`,
+  )
   return accuracy >= minAccuracy
 }
 

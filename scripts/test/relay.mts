@@ -1,5 +1,6 @@
-// Starts two real browsers in networks that cannot reach each other. Both must say so. After the lab is started again with --relay, they must train
-// together, first over UDP, and then over TCP while UDP is blocked.
+// Starts two real browsers in networks that cannot reach each other. Both must say so. After the
+// lab is started again with --relay, they must train together, first over UDP, and then over TCP
+// while UDP is blocked.
 //   npm run test:relay
 // This needs Linux, root and coturn. Screenshots of the dashboard are in test-results/relay.
 import { type ChildProcess, spawn } from 'node:child_process'
@@ -22,12 +23,23 @@ await runScript(async () => {
   checkNeeds('ip', 'nft', 'turnserver')
   const { chromium: executable } = await setUp({ chromium: true, build: true })
   const { sides, between, blockUdp } = openTwoNetworks(String(executable))
-  const { parametersSha256: expected } = await simulate(config, '--algorithm d-sum --local-steps 1', pictures)
+  const { parametersSha256: expected } = await simulate(
+    config,
+    '--algorithm d-sum --local-steps 1',
+    pictures,
+  )
   const lab = await startLab(between, '--lan')
-  const browsers = await Promise.all(sides.map(({ chromium: executablePath }) => chromium.launch({ executablePath, args: chromiumFlags })))
+  const browsers = await Promise.all(
+    sides.map(({ chromium: executablePath }) =>
+      chromium.launch({ executablePath, args: chromiumFlags }),
+    ),
+  )
   const tabs: Tab[] = []
   for (const [index, browser] of browsers.entries()) {
-    const context = await browser.newContext({ ignoreHTTPSErrors: true, viewport: { width: 1280, height: 900 } })
+    const context = await browser.newContext({
+      ignoreHTTPSErrors: true,
+      viewport: { width: 1280, height: 900 },
+    })
     const tab = new Tab(await context.newPage())
     tabs.push(tab)
     await tab.page.goto(`https://${sides[index].labAddress}:${PORT}/?simulated=false`)
@@ -42,7 +54,9 @@ await runScript(async () => {
   await train(tabs, 'udp', expected)
 
   const stranger = new Tab(await tabs[0].page.context().newPage())
-  await stranger.page.goto(`${tabs[0].page.url().replace(/[?#].*/, '')}?ice=turn:somebody:wrong@${sides[0].labAddress}:${RELAY_PORT}`)
+  await stranger.page.goto(
+    `${tabs[0].page.url().replace(/[?#].*/, '')}?ice=turn:somebody:wrong@${sides[0].labAddress}:${RELAY_PORT}`,
+  )
   await showReason(stranger, 'The relay does not accept this tab’s password.')
   await stranger.page.close()
   say('a wrong password is named')
@@ -59,7 +73,17 @@ process.exit()
 async function startLab([program, ...args]: string[], flag: string): Promise<ChildProcess> {
   const lab = spawn(
     program,
-    [...args, process.execPath, 'scripts/lab.mjs', 'serve', flag, '--port', String(PORT), '--no-open', '--no-photo-network'],
+    [
+      ...args,
+      process.execPath,
+      'scripts/lab.mjs',
+      'serve',
+      flag,
+      '--port',
+      String(PORT),
+      '--no-open',
+      '--no-photo-network',
+    ],
     {
       cwd: root,
       stdio: ['ignore', 'pipe', 'inherit'],
@@ -79,7 +103,8 @@ async function end(lab: ChildProcess): Promise<void> {
 
 /** Opens “Why can’t we connect?”, and waits until it shows this text. */
 async function showReason({ page }: Tab, text: string): Promise<void> {
-  for (const details of await page.getByRole('button', { name: 'Details', expanded: false }).all()) await details.click()
+  for (const details of await page.getByRole('button', { name: 'Details', expanded: false }).all())
+    await details.click()
   await page
     .getByRole('button', { name: /^Why can’t we connect|^Connections$/ })
     .first()
@@ -90,7 +115,8 @@ async function showReason({ page }: Tab, text: string): Promise<void> {
 }
 
 async function train(tabs: Tab[], protocol: string, expected: string | null): Promise<void> {
-  for (const tab of tabs) await expect.poll(() => tab.memberCount(), { timeout: 120_000 }).toBe(tabs.length)
+  for (const tab of tabs)
+    await expect.poll(() => tab.memberCount(), { timeout: 120_000 }).toBe(tabs.length)
   await tabs[0].start(config)
   for (const tab of tabs) await tab.waitForPhase('finished')
   for (const tab of tabs) {
@@ -100,7 +126,9 @@ async function train(tabs: Tab[], protocol: string, expected: string | null): Pr
     await expect(tab.page.getByRole('button', { name: 'via relay' })).toBeVisible()
   }
   await showReason(tabs[0], 'Connected through a relay.')
-  say(`they trained through a relay over ${protocol.toUpperCase()}: ${expected?.slice(0, 12)}…, as simulated`)
+  say(
+    `they trained through a relay over ${protocol.toUpperCase()}: ${expected?.slice(0, 12)}…, as simulated`,
+  )
 }
 
 function say(what: string): void {

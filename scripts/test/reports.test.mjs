@@ -3,7 +3,13 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { beforeEach, expect, it, vi } from 'vitest'
 import PlaywrightReport from './playwright-report.mjs'
-import { addRunnerFailure, formatCounts, formatFailures, formatSlowest, readResults } from './results.mjs'
+import {
+  addRunnerFailure,
+  formatCounts,
+  formatFailures,
+  formatSlowest,
+  readResults,
+} from './results.mjs'
 import VitestReport from './vitest-report.mjs'
 
 beforeEach(() => {
@@ -46,7 +52,12 @@ it('a file or hook that fails, a test that never ends, and an error outside of t
   report.onTestCaseResult(tests[0])
   report.onTestRunEnd(
     [broken, module('sums.test.ts', [], tests, [hook])],
-    [{ message: 'nobody caught this', stack: 'Error: nobody\n at node_modules/src/a.js:1\n at f (/lab/src/engine/x.ts:3:9)' }],
+    [
+      {
+        message: 'nobody caught this',
+        stack: 'Error: nobody\n at node_modules/src/a.js:1\n at f (/lab/src/engine/x.ts:3:9)',
+      },
+    ],
   )
   expect(formatCounts(readReported())).toBe('1 passed, 5 failed, 1 skipped')
   expect(formatFailures(readReported())).toEqual([
@@ -64,12 +75,16 @@ it('a test that passes only the second time is a failure, and the slowest attemp
   report.onError({ message: 'no browser' })
   report.onTestEnd(test, { status: 'timedOut', duration: 9_000, error: { message: 'too late' } })
   report.onTestEnd(test, { status: 'passed', duration: 1_000 })
-  expect(formatFailures(readReported())).toEqual(['FAILED  outside of tests: no browser', 'FAILED  e2e/door.spec.ts: closes: too late'])
+  expect(formatFailures(readReported())).toEqual([
+    'FAILED  outside of tests: no browser',
+    'FAILED  e2e/door.spec.ts: closes: too late',
+  ])
   expect(formatSlowest(readReported())[0]).toBe('   9.0 s  e2e/door.spec.ts: closes')
 })
 
 it('a runner that crashes or runs nothing has failed', () => {
-  const failuresAfter = (state, exitCode) => formatFailures(addRunnerFailure([{ state }], { name: 'Node', exitCode }))
+  const failuresAfter = (state, exitCode) =>
+    formatFailures(addRunnerFailure([{ state }], { name: 'Node', exitCode }))
   expect(failuresAfter('passed', 0)).toEqual([])
   expect(failuresAfter('passed', 'SIGKILL')).toEqual(['FAILED  Node: ended with SIGKILL'])
   expect(failuresAfter('skipped', 0)).toEqual(['FAILED  Node: nothing ran'])

@@ -1,5 +1,6 @@
 // @ts-check
-// The results of a stage's tests. Its reporter appends a line of JSON for each test that ends, so they can be read while it runs.
+// The results of a stage's tests. Its reporter appends a line of JSON for each test that ends, so
+// they can be read while it runs.
 import { appendFileSync } from 'node:fs'
 import { stripVTControlCharacters } from 'node:util'
 import { readTextOrNull } from '../../setup/files.mjs'
@@ -51,7 +52,8 @@ export const hasFailed = ({ state }) => state === 'failed'
 export function addRunnerFailure(results, { name, exitCode }) {
   if (results.some(hasFailed)) return results
   if (exitCode !== 0) return [...results, createFailure(name, `ended with ${exitCode}`)]
-  if (!results.some(({ state }) => state === 'passed')) return [...results, createFailure(name, 'nothing ran')]
+  if (!results.some(({ state }) => state === 'passed'))
+    return [...results, createFailure(name, 'nothing ran')]
   return results
 }
 
@@ -66,13 +68,17 @@ export function formatCounts(results) {
 /** @param {TestResult[]} results */
 export function formatSlowest(results) {
   const slowest = results.toSorted((a, b) => b.seconds - a.seconds).slice(0, SLOWEST_SHOWN)
-  return slowest.map(({ name, seconds }) => `${seconds.toFixed(1).padStart(6)} s  ${toOneLine(name)}`.slice(0, LINE_LENGTH))
+  return slowest.map(({ name, seconds }) =>
+    `${seconds.toFixed(1).padStart(6)} s  ${toOneLine(name)}`.slice(0, LINE_LENGTH),
+  )
 }
 
 /** @param {TestResult[]} results */
 export function formatFailures(results) {
   const failures = results.filter(hasFailed).slice(0, MAX_FAILURES_SHOWN)
-  return failures.map(({ name, message }) => `FAILED  ${toOneLine(`${name}: ${message}`)}`.slice(0, MAX_FAILURE_LENGTH))
+  return failures.map(({ name, message }) =>
+    `FAILED  ${toOneLine(`${name}: ${message}`)}`.slice(0, MAX_FAILURE_LENGTH),
+  )
 }
 
 /** @param {string} text */

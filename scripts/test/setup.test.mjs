@@ -21,8 +21,10 @@ afterEach(async () => {
 })
 
 it('takes only those versions of Node for which the bundler has a binary', () => {
-  for (const version of ['20.19.0', '22.12.0', '24.1.0']) expect(() => checkNode({ version })).not.toThrow()
-  for (const version of ['18.20.0', '20.18.3', '21.7.3', '22.11.0']) expect(() => checkNode({ version })).toThrow(`${version}; allowed:`)
+  for (const version of ['20.19.0', '22.12.0', '24.1.0'])
+    expect(() => checkNode({ version })).not.toThrow()
+  for (const version of ['18.20.0', '20.18.3', '21.7.3', '22.11.0'])
+    expect(() => checkNode({ version })).toThrow(`${version}; allowed:`)
   expect(() => checkNode({ version: '22.11.0', builds: false })).not.toThrow()
 })
 
@@ -30,10 +32,15 @@ describe('packages', () => {
   const lock = readFileSync(inProject('package-lock.json'), 'utf8')
   /** Pretends that all locked packages are installed, except those that match. */
   function installAllBut(missing, changed = {}) {
-    const entries = Object.entries(JSON.parse(lock).packages).filter(([name]) => !missing.test(name))
+    const entries = Object.entries(JSON.parse(lock).packages).filter(
+      ([name]) => !missing.test(name),
+    )
     for (const [name] of entries) mkdirSync(path.join(folder, name), { recursive: true })
     const packages = { ...Object.fromEntries(entries), ...changed }
-    writeFileSync(path.join(folder, 'node_modules/.package-lock.json'), JSON.stringify({ packages }))
+    writeFileSync(
+      path.join(folder, 'node_modules/.package-lock.json'),
+      JSON.stringify({ packages }),
+    )
   }
   const plan = (...toolsets) => planInstallation(toolsets, folder)?.join(' ')
   beforeEach(() => writeFileSync(path.join(folder, 'package-lock.json'), lock))
@@ -42,7 +49,9 @@ describe('packages', () => {
     expect(plan()).toBe('ci --workspaces=false')
     installAllBut(/vitest|vitepress/)
     expect(plan('webgpu')).toBeUndefined()
-    expect(plan('webgpu', 'manual')).toBe('install --no-save --include-workspace-root --workspace=toolsets/manual')
+    expect(plan('webgpu', 'manual')).toBe(
+      'install --no-save --include-workspace-root --workspace=toolsets/manual',
+    )
   })
 
   it('are installed again after an update, with the toolsets that were there', () => {
@@ -58,7 +67,9 @@ describe('packages', () => {
   it('are installed without the variable that a nested npm refuses', async () => {
     vi.stubEnv('npm_config_allow_scripts', 'esbuild')
     const program = 'process.exit(process.env.npm_config_allow_scripts ? 1 : 0)'
-    await expect(runProgram(process.execPath, ['--eval', program], 'It is set.')).resolves.toBeUndefined()
+    await expect(
+      runProgram(process.execPath, ['--eval', program], 'It is set.'),
+    ).resolves.toBeUndefined()
   })
 })
 
@@ -75,10 +86,14 @@ it('says every five seconds that a step is still working', async () => {
 })
 
 it('renames on Windows when the virus scanner has let go', async () => {
-  const rename = (platform) => renameWithRetries(path.join(folder, 'a'), path.join(folder, 'b'), { platform })
+  const rename = (platform) =>
+    renameWithRetries(path.join(folder, 'a'), path.join(folder, 'b'), { platform })
   const busy = Object.assign(new Error('busy'), { code: 'EPERM' })
   mkdirSync(path.join(folder, 'a'))
-  vi.spyOn(fs, 'rename').mockRejectedValueOnce(busy).mockRejectedValueOnce(busy).mockRejectedValueOnce(busy)
+  vi.spyOn(fs, 'rename')
+    .mockRejectedValueOnce(busy)
+    .mockRejectedValueOnce(busy)
+    .mockRejectedValueOnce(busy)
   await expect(rename('linux')).rejects.toBe(busy)
   await rename('win32')
   expect(await fs.readdir(folder)).toEqual(['b'])
@@ -96,7 +111,10 @@ describe('a lock', () => {
       order.push('first')
     }
     const first = withLock(lockFile(), hold, { tickMs: 20 })
-    await withLock(lockFile(), async () => order.push('second'), { tickMs: 20, onWait: () => waits++ })
+    await withLock(lockFile(), async () => order.push('second'), {
+      tickMs: 20,
+      onWait: () => waits++,
+    })
     await first
     expect(order).toEqual(['first', 'second'])
     expect(await fs.readdir(folder)).toEqual([])

@@ -1,6 +1,7 @@
 /**
- * Trains eight simulated workers that join, leave or vanish again and again: `npm run soak -- [rounds] [algorithm]`. After every change, the
- * algorithm's invariants must hold again, and memory must not grow. Otherwise the exit code is 1.
+ * Trains eight simulated workers that join, leave or vanish again and again:
+ * `npm run soak -- [rounds] [algorithm]`. After every change, the algorithm's invariants must hold
+ * again, and memory must not grow. Otherwise the exit code is 1.
  */
 import { parseArgs } from 'node:util'
 import { datasetLoader } from '../../src/cluster/index.ts'
@@ -30,7 +31,9 @@ const { positionals } = parseArgs({ allowPositionals: true })
 const [rounds = '20000', id = 'gt-dsum'] = positionals
 const definition = findAlgorithm(id)
 if (!definition || !(Number(rounds) >= 100)) {
-  process.stderr.write(`npm run soak -- [rounds, at least 100] [algorithm]: got ${positionals.join(' ')}\n`)
+  process.stderr.write(
+    `npm run soak -- [rounds, at least 100] [algorithm]: got ${positionals.join(' ')}\n`,
+  )
   process.exit(2)
 }
 
@@ -47,7 +50,10 @@ const config = parseRunConfig({
 const random = randomStream(config.seed, 'soak')
 const backend = await openBackend(await chooseBackend('simd'))
 // A worker that returns gets a new id in the network.
-const ids = Array.from({ length: WORKERS + Math.ceil((2 * config.steps) / CALM[0]) }, (_, i) => `peer-${i}`)
+const ids = Array.from(
+  { length: WORKERS + Math.ceil((2 * config.steps) / CALM[0]) },
+  (_, i) => `peer-${i}`,
+)
 const network = createMemoryNetwork(ids)
 let used = 0
 
@@ -70,12 +76,21 @@ function onEvent(event: MetricEvent): void {
   if (event.type === 'evaluation') {
     counts.evaluations++
     const broken =
-      (event.trackerError ?? 0) > TRACKERS_ROUND || (definition?.commonModel === true && (event.consensusDistance ?? 0) > MODELS_ROUND)
+      (event.trackerError ?? 0) > TRACKERS_ROUND ||
+      (definition?.commonModel === true && (event.consensusDistance ?? 0) > MODELS_ROUND)
     if (!broken) return
     counts.broken++
-    process.stderr.write(`step ${event.step}: tracker error ${event.trackerError}, consensus distance ${event.consensusDistance}\n`)
+    process.stderr.write(
+      `step ${event.step}: tracker error ${event.trackerError}, consensus distance ${event.consensusDistance}\n`,
+    )
   }
-  if (event.type !== 'step' || event.step < nextChange || changing || event.step > config.steps - CALM[1]) return
+  if (
+    event.type !== 'step' ||
+    event.step < nextChange ||
+    changing ||
+    event.step > config.steps - CALM[1]
+  )
+    return
   changing = true
   nextChange = event.step + CALM[0] + random.integer(CALM[1] - CALM[0])
   void change().finally(() => {
@@ -83,7 +98,9 @@ function onEvent(event: MetricEvent): void {
   })
   if (event.step < 500 * memory.length) return
   memory.push(process.memoryUsage.rss() / 2 ** 20)
-  process.stdout.write(`step ${event.step}, ${present().length} workers, ${memory.at(-1)?.toFixed(0)} MiB\n`)
+  process.stdout.write(
+    `step ${event.step}, ${present().length} workers, ${memory.at(-1)?.toFixed(0)} MiB\n`,
+  )
 }
 
 async function create(worker: number, joins: boolean): Promise<Place> {
@@ -139,7 +156,8 @@ async function change(): Promise<void> {
 
 for (let worker = 0; worker < WORKERS; worker++) workers[worker] = await create(worker, false)
 for (const worker of present()) worker.ended = worker.member.run()
-while (present().some(({ member }) => member.steps < config.steps) || changing) await new Promise((resolve) => setTimeout(resolve, 200))
+while (present().some(({ member }) => member.steps < config.steps) || changing)
+  await new Promise((resolve) => setTimeout(resolve, 200))
 const finished = await Promise.all(present().map(({ ended }) => ended))
 // The first measurement is from before everything has run once, so it only counts if there are few.
 const early = Math.max(...memory.slice(memory.length > 3 ? 1 : 0, Math.ceil(memory.length / 3)))

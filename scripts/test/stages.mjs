@@ -17,24 +17,48 @@ const vitestFilters = { short: ['--tags-filter=!long'], long: ['--tags-filter=lo
 const inPackages = (file) => inProject('node_modules', file)
 
 /**
- * Returns the suite's stages in batches. Those of a batch run at the same time, because a single one does not keep two cores busy.
+ * Returns the suite's stages in batches. Those of a batch run at the same time, because a single
+ * one does not keep two cores busy.
  * @param {import('./suites.mjs').Suite} suite
  * @returns {Stage[][]}
  */
 export function listBatches({ groups, length, scenarios }) {
   const vitestReporters = ['--reporter=default', '--reporter=./scripts/test/vitest-report.mjs']
-  const vitest = [inPackages('vitest/vitest.mjs'), 'run', ...configFlags(), ...vitestReporters, ...vitestFilters[length]]
+  const vitest = [
+    inPackages('vitest/vitest.mjs'),
+    'run',
+    ...configFlags(),
+    ...vitestReporters,
+    ...vitestFilters[length],
+  ]
   const playwrightReporters = '--reporter=list,./scripts/test/playwright-report.mjs'
   const playwright = [inPackages('@playwright/test/cli.js'), 'test', playwrightReporters]
   if (scenarios) playwright.push(scenarios)
   const biome = [inPackages('@biomejs/biome/bin/biome'), 'check', '--error-on-warnings', '.']
-  // TypeScript 7 is seven times as fast as version 5, which is installed too, because dependency-cruiser needs its API.
+  // TypeScript 7 is seven times as fast as version 5, which is installed too, because
+  // dependency-cruiser needs its API.
   const typeScript = [inPackages('typescript-7/bin/tsc'), '--noEmit']
-  const dependencyCruiser = [inPackages('dependency-cruiser/bin/dependency-cruise.mjs'), 'src', 'e2e', 'scripts', 'setup']
+  const dependencyCruiser = [
+    inPackages('dependency-cruiser/bin/dependency-cruise.mjs'),
+    'src',
+    'e2e',
+    'scripts',
+    'setup',
+  ]
   const batches = [
     [
-      { id: 'node', group: 'node', name: 'unit tests in Node', command: [...vitest, '--project=node'] },
-      { id: 'browser', group: 'browser', name: 'unit tests in Chromium', command: [...vitest, '--project=browser'] },
+      {
+        id: 'node',
+        group: 'node',
+        name: 'unit tests in Node',
+        command: [...vitest, '--project=node'],
+      },
+      {
+        id: 'browser',
+        group: 'browser',
+        name: 'unit tests in Chromium',
+        command: [...vitest, '--project=browser'],
+      },
     ],
     [
       { id: 'e2e', group: 'e2e', name: 'whole product in Chromium', command: playwright },

@@ -1,6 +1,7 @@
 // @ts-check
-// Which tests each suite has. A unit test says itself that it is long, with `{ tags: 'long' }`, or for a whole file with Vitest's module tag.
-// Nearly all scenarios of the whole product are long, so there the short ones are tagged, with `@core`, and the longest with `@slow`.
+// Which tests each suite has. A unit test says itself that it is long, with `{ tags: 'long' }`, or
+// for a whole file with Vitest's module tag. Nearly all scenarios of the whole product are long, so
+// there the short ones are tagged, with `@core`, and the longest with `@slow`.
 import { parseArgs } from 'node:util'
 import { SetupError } from '../../setup/project.mjs'
 
@@ -21,15 +22,21 @@ const suites = {
   quick: {
     groups: ['checks', 'node'],
     length: 'short',
-    announcement: 'These are the checks and the short tests in Node. `npm test` also has those in Chromium.',
+    announcement:
+      'These are the checks and the short tests in Node. `npm test` also has those in Chromium.',
   },
   core: {
     groups: allGroups,
     length: 'short',
     scenarios: '--grep=@core',
-    announcement: 'These tests cover every layer in about 8 minutes on two slow cores. `npm run test:full` has the long ones too.',
+    announcement:
+      'These tests cover every layer in about 8 minutes on two slow cores. `npm run test:full` has the long ones too.',
   },
-  full: { groups: allGroups, length: 'all', announcement: 'All tests take about 90 minutes on two slow cores.' },
+  full: {
+    groups: allGroups,
+    length: 'all',
+    announcement: 'All tests take about 90 minutes on two slow cores.',
+  },
   rest: {
     groups: testGroups,
     length: 'long',
@@ -42,7 +49,12 @@ const suites = {
     scenarios: '--grep-invert=@core|@slow',
     announcement: 'These are the tests that `npm test` leaves out, without the slowest scenarios.',
   },
-  slow: { groups: ['e2e'], length: 'long', scenarios: '--grep=@slow', announcement: 'These are the slowest scenarios.' },
+  slow: {
+    groups: ['e2e'],
+    length: 'long',
+    scenarios: '--grep=@slow',
+    announcement: 'These are the slowest scenarios.',
+  },
 }
 
 /**
@@ -53,13 +65,15 @@ export function chooseSuite(args) {
   const { only, quick, full, ...parts } = parseFlags(args)
   const [part, secondPart] = Object.keys(parts)
   if (part && !full) throw new SetupError(`npm test: got --${part} alone; allowed: with --full`)
-  if (secondPart) throw new SetupError(`npm test: got --${part} and --${secondPart}; allowed: one of them`)
+  if (secondPart)
+    throw new SetupError(`npm test: got --${part} and --${secondPart}; allowed: one of them`)
   if (quick && full) throw new SetupError('npm test: got --quick and --full; allowed: one of them')
   let suite = suites.core
   if (quick) suite = suites.quick
   if (full) suite = suites[part ?? 'full']
   if (only === undefined) return suite
-  if (!allGroups.includes(only)) throw new SetupError(`npm test: --only got "${only}"; allowed: ${allGroups.join(', ')}`)
+  if (!allGroups.includes(only))
+    throw new SetupError(`npm test: --only got "${only}"; allowed: ${allGroups.join(', ')}`)
   return { ...suite, groups: [only], announcement: '' }
 }
 
@@ -67,9 +81,21 @@ export function chooseSuite(args) {
 function parseFlags(args) {
   const flag = /** @type {const} */ ({ type: 'boolean' })
   try {
-    return parseArgs({ args, options: { only: { type: 'string' }, quick: flag, full: flag, rest: flag, medium: flag, slow: flag } }).values
+    return parseArgs({
+      args,
+      options: {
+        only: { type: 'string' },
+        quick: flag,
+        full: flag,
+        rest: flag,
+        medium: flag,
+        slow: flag,
+      },
+    }).values
   } catch (error) {
     const { message } = /** @type {Error} */ (error)
-    throw new SetupError(`npm test: ${message}; allowed: --only ${allGroups.join('|')}, --quick, --full, --rest, --medium, --slow`)
+    throw new SetupError(
+      `npm test: ${message}; allowed: --only ${allGroups.join('|')}, --quick, --full, --rest, --medium, --slow`,
+    )
   }
 }

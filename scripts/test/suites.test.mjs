@@ -5,18 +5,37 @@ import { chooseSuite } from './suites.mjs'
 /** Each stage that these flags run, with its filter. */
 function listFilteredStages(...flags) {
   const stages = listBatches(chooseSuite(flags)).flat()
-  return stages.map(({ id, command }) => [id, ...command.filter((word) => /^--(tags|grep)/.test(word))].join(' '))
+  return stages.map(({ id, command }) =>
+    [id, ...command.filter((word) => /^--(tags|grep)/.test(word))].join(' '),
+  )
 }
 
 it('the full suite runs every stage without a filter', () => {
-  expect(listFilteredStages('--full')).toEqual(['node', 'browser', 'e2e', 'lint', 'types', 'imports'])
+  expect(listFilteredStages('--full')).toEqual([
+    'node',
+    'browser',
+    'e2e',
+    'lint',
+    'types',
+    'imports',
+  ])
 })
 
 it('the rest is what `npm test` leaves out, and each of its tests is either medium or slow', () => {
   const rest = listFilteredStages('--full', '--rest')
-  expect(listFilteredStages().slice(0, 3)).toEqual(['node --tags-filter=!long', 'browser --tags-filter=!long', 'e2e --grep=@core'])
-  expect(rest).toEqual(['node --tags-filter=long', 'browser --tags-filter=long', 'e2e --grep-invert=@core'])
-  expect(listFilteredStages('--full', '--medium')).toEqual(rest.with(2, 'e2e --grep-invert=@core|@slow'))
+  expect(listFilteredStages().slice(0, 3)).toEqual([
+    'node --tags-filter=!long',
+    'browser --tags-filter=!long',
+    'e2e --grep=@core',
+  ])
+  expect(rest).toEqual([
+    'node --tags-filter=long',
+    'browser --tags-filter=long',
+    'e2e --grep-invert=@core',
+  ])
+  expect(listFilteredStages('--full', '--medium')).toEqual(
+    rest.with(2, 'e2e --grep-invert=@core|@slow'),
+  )
   expect(listFilteredStages('--full', '--slow')).toEqual(['e2e --grep=@slow'])
 })
 

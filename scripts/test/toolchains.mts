@@ -1,6 +1,7 @@
 /*
- * `npm run test:toolchains`: packs the library, installs it outside the checkout, and uses it as people do: with bundlers, from CommonJS, with old
- * and new TypeScript, in Deno and in Bun. It installs these tools from the npm registry. `-- Next Deno` runs the checks that have such a word.
+ * `npm run test:toolchains`: packs the library, installs it outside the checkout, and uses it as
+ * people do: with bundlers, from CommonJS, with old and new TypeScript, in Deno and in Bun. It
+ * installs these tools from the npm registry. `-- Next Deno` runs the checks that have such a word.
  */
 import assert from 'node:assert/strict'
 import { execFileSync, spawn } from 'node:child_process'
@@ -16,11 +17,23 @@ import { projectFolder } from '../../src/cli/system/paths.ts'
 
 const LIMIT_MS = 600_000
 const folder = mkdtempSync(path.join(tmpdir(), 'tabswarm-toolchains-'))
-const env = { ...process.env, NEXT_TELEMETRY_DISABLED: '1', DENO_NO_UPDATE_CHECK: '1', DO_NOT_TRACK: '1', NO_COLOR: '1' }
+const env = {
+  ...process.env,
+  NEXT_TELEMETRY_DISABLED: '1',
+  DENO_NO_UPDATE_CHECK: '1',
+  DO_NOT_TRACK: '1',
+  NO_COLOR: '1',
+}
 
 function run(line: string): string {
   const [command, ...args] = line.split(' ')
-  return execFileSync(command, args, { cwd: folder, env, encoding: 'utf8', stdio: 'pipe', timeout: LIMIT_MS }).trim()
+  return execFileSync(command, args, {
+    cwd: folder,
+    env,
+    encoding: 'utf8',
+    stdio: 'pipe',
+    timeout: LIMIT_MS,
+  }).trim()
 }
 
 function write(name: string, text: string): void {
@@ -56,7 +69,9 @@ function compiles(version: string, resolutions: string[]): void {
   for (const ending of ['ts', 'mts']) write(`typed.${ending}`, TYPED)
   for (const resolution of resolutions) {
     const module = { node10: 'commonjs', bundler: 'esnext' }[resolution] ?? resolution
-    tool(`tsc --noEmit --strict --target es2022 --typeRoots none --module ${module} --moduleResolution ${resolution} typed.ts typed.mts`)
+    tool(
+      `tsc --noEmit --strict --target es2022 --typeRoots none --module ${module} --moduleResolution ${resolution} typed.ts typed.mts`,
+    )
   }
 }
 
@@ -76,12 +91,17 @@ async function trainsWhenServed(built: string): Promise<void> {
     .use(express.static(path.join(folder, built)))
     .listen(0, '127.0.0.1')
   await once(server, 'listening')
-  await trainsInPage(`http://127.0.0.1:${(server.address() as AddressInfo).port}/`).finally(() => server.close())
+  await trainsInPage(`http://127.0.0.1:${(server.address() as AddressInfo).port}/`).finally(() =>
+    server.close(),
+  )
 }
 
 async function trainsInNext(bundler: string): Promise<void> {
   install('next react react-dom')
-  write('site/app/layout.js', 'export default function Layout({ children }) { return <html lang="en"><body>{children}</body></html> }')
+  write(
+    'site/app/layout.js',
+    'export default function Layout({ children }) { return <html lang="en"><body>{children}</body></html> }',
+  )
   write(
     'site/app/page.js',
     `'use client'\n${IMPORT}\nimport { useEffect, useState } from 'react'
@@ -91,13 +111,20 @@ async function trainsInNext(bundler: string): Promise<void> {
       return <p>{text}</p>
     }`,
   )
-  write('site/app/train/route.js', `${IMPORT}\nexport const GET = async () => new Response(await ${TRAIN})`)
+  write(
+    'site/app/train/route.js',
+    `${IMPORT}\nexport const GET = async () => new Response(await ${TRAIN})`,
+  )
   tool(`next build site --${bundler}`)
-  const server = spawn('node_modules/.bin/next', 'start site --hostname 127.0.0.1 --port 0'.split(' '), {
-    cwd: folder,
-    env,
-    timeout: LIMIT_MS,
-  })
+  const server = spawn(
+    'node_modules/.bin/next',
+    'start site --hostname 127.0.0.1 --port 0'.split(' '),
+    {
+      cwd: folder,
+      env,
+      timeout: LIMIT_MS,
+    },
+  )
   try {
     let said = ''
     for await (const text of server.stdout.iterator({ destroyOnReturn: false })) {
@@ -114,7 +141,10 @@ async function trainsInNext(bundler: string): Promise<void> {
 
 const checks: Record<string, (tarball: string) => unknown> = {
   'require, also through tsx'() {
-    write('program.cjs', `const { simulate } = require('tabswarm')\nrequire('tabswarm/playwright')\n${TRAIN}.then(console.log)`)
+    write(
+      'program.cjs',
+      `const { simulate } = require('tabswarm')\nrequire('tabswarm/playwright')\n${TRAIN}.then(console.log)`,
+    )
     assert.equal(run('node program.cjs'), expected)
     install('tsx')
     write('program.ts', `${IMPORT}\n${TRAIN}.then(console.log)`)
@@ -153,13 +183,24 @@ const checks: Record<string, (tarball: string) => unknown> = {
 }
 
 const words = process.argv.slice(2)
-const chosen = Object.entries(checks).filter(([name]) => words.length === 0 || words.some((word) => name.includes(word)))
-assert.ok(chosen.length > 0, `got ${words.join(' ')}; allowed: words of ${Object.keys(checks).join('; ')}`)
+const chosen = Object.entries(checks).filter(
+  ([name]) => words.length === 0 || words.some((word) => name.includes(word)),
+)
+assert.ok(
+  chosen.length > 0,
+  `got ${words.join(' ')}; allowed: words of ${Object.keys(checks).join('; ')}`,
+)
 let failed = 0
 try {
-  execFileSync('npm', ['pack', '--silent', '--pack-destination', folder], { cwd: projectFolder, stdio: 'inherit' })
+  execFileSync('npm', ['pack', '--silent', '--pack-destination', folder], {
+    cwd: projectFolder,
+    stdio: 'inherit',
+  })
   const [tarball] = readdirSync(folder)
-  write('package.json', JSON.stringify({ private: true, allowScripts: { bun: true, deno: true, esbuild: true } }))
+  write(
+    'package.json',
+    JSON.stringify({ private: true, allowScripts: { bun: true, deno: true, esbuild: true } }),
+  )
   install(`./${tarball}`)
   write('program.mjs', `${IMPORT}\nconsole.log(await ${TRAIN})`)
   write('page.mjs', `${IMPORT}\n${TRAIN}.then((text) => document.body.append(text))`)
@@ -171,7 +212,9 @@ try {
       process.stdout.write(`ok      ${name}\n`)
     } catch (error) {
       failed++
-      process.stdout.write(`FAILED  ${name}: ${error}\n${(error as { stdout?: string }).stdout ?? ''}\n`)
+      process.stdout.write(
+        `FAILED  ${name}: ${error}\n${(error as { stdout?: string }).stdout ?? ''}\n`,
+      )
     }
   }
 } finally {

@@ -1,6 +1,13 @@
 // Tries every command of an installed lab once, with settings that take seconds.
 import { spawn, spawnSync } from 'node:child_process'
-import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import {
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  writeFileSync,
+} from 'node:fs'
 import path from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { projectFolder } from '../../setup/index.mjs'
@@ -17,20 +24,44 @@ const cifarRecord = 1 + 32 * 32 * 3
 const trials = {
   simulate(lab) {
     lab.finishes('simulate', ...tiny)
-    lab.finishes('simulate', '--dataset', 'table:wine', '--workers', '2', '--steps', '5', '--out', 'tables')
+    lab.finishes(
+      'simulate',
+      '--dataset',
+      'table:wine',
+      '--workers',
+      '2',
+      '--steps',
+      '5',
+      '--out',
+      'tables',
+    )
   },
   run(lab) {
     lab.finishes('run', ...tiny, '--software-gpu')
     lab.finishes('run', ...tiny, '--headless-workers')
   },
   serve: (lab) => lab.whileServed(checkLab),
-  worker: (lab) => lab.whileServed((url) => lab.whileRunning(['worker', '--join', url], /waiting for a run/, () => {})),
+  worker: (lab) =>
+    lab.whileServed((url) =>
+      lab.whileRunning(['worker', '--join', url], /waiting for a run/, () => {}),
+    ),
   sweep(lab) {
-    writeFileSync(lab.file('tiny.yaml'), 'base: { workers: 2, steps: 2, trainImages: 80, testImages: 20 }\naxes: { seed: [1, 2] }\n')
+    writeFileSync(
+      lab.file('tiny.yaml'),
+      'base: { workers: 2, steps: 2, trainImages: 80, testImages: 20 }\naxes: { seed: [1, 2] }\n',
+    )
     lab.says(/^\| 2 /m, 'sweep', 'tiny.yaml', '--out', 'sweeps/tiny')
   },
   record(lab) {
-    lab.writes('record.json', 'record', path.dirname(lab.model), '--by', 'A trial', '--out', 'record.json')
+    lab.writes(
+      'record.json',
+      'record',
+      path.dirname(lab.model),
+      '--by',
+      'A trial',
+      '--out',
+      'record.json',
+    )
     lab.says(/The record holds/, 'record', 'record.json', '--out', 'repeated')
   },
   report: (lab) => lab.writes('page.md', 'report', 'sweeps', '--out', 'page.md'),
@@ -41,18 +72,31 @@ const trials = {
     lab.says(/^picture\.png +\w+ \d/, 'predict', lab.model, 'picture.png')
     writeFileSync(lab.file('wines.csv'), 'alcohol;hue\n13,5;1,1\n')
     const [run] = readdirSync(lab.file('tables'))
-    lab.says(/^1 +(first|second|third) \d/, 'predict', path.join('tables', run, 'model.safetensors'), 'wines.csv')
+    lab.says(
+      /^1 +(first|second|third) \d/,
+      'predict',
+      path.join('tables', run, 'model.safetensors'),
+      'wines.csv',
+    )
   },
   write(lab) {
     lab.finishes('simulate', ...tiny, '--dataset', 'speeches', '--out', 'texts')
     const [run] = readdirSync(lab.file('texts'))
-    lab.says(/^We .{20}/s, 'write', path.join('texts', run, 'model.safetensors'), 'We ', '--length', '20')
+    lab.says(
+      /^We .{20}/s,
+      'write',
+      path.join('texts', run, 'model.safetensors'),
+      'We ',
+      '--length',
+      '20',
+    )
   },
   export(lab) {
     lab.writes('model.onnx', 'export', lab.model, '--onnx', 'model.onnx')
     lab.writes('model.html', 'export', lab.model, '--html', 'model.html')
   },
-  evaluate: (lab) => lab.says(/on 20 test images.*\naccuracy \d/, 'evaluate', lab.model, '--test-images', '20'),
+  evaluate: (lab) =>
+    lab.says(/on 20 test images.*\naccuracy \d/, 'evaluate', lab.model, '--test-images', '20'),
   exporter: (lab) => lab.writes('tabswarm_export.py', 'exporter'),
   verify(lab) {
     const cases = path.join(projectFolder, 'src/cluster/reference/cases')
@@ -61,22 +105,34 @@ const trials = {
   quadratic: (lab) => lab.says(/tail mean/, 'quadratic', '--steps', '10'),
   algorithms: (lab) => lab.says(/GT-DSUM/, 'algorithms', 'gt-dsum'),
   attacks: (lab) =>
-    lab.says(/\| D-SUM \| none \|/, ...'attacks --algorithms d-sum --attackers 0 --defences none --workers 3 --steps 1'.split(' ')),
+    lab.says(
+      /\| D-SUM \| none \|/,
+      ...'attacks --algorithms d-sum --attackers 0 --defences none --workers 3 --steps 1'.split(
+        ' ',
+      ),
+    ),
   datasets(lab) {
     const folder = lab.file('cifar-10-batches-bin')
     mkdirSync(folder)
-    for (const name of ['data_batch_1.bin', 'test_batch.bin']) writeFileSync(path.join(folder, name), new Uint8Array(20 * cifarRecord))
+    for (const name of ['data_batch_1.bin', 'test_batch.bin'])
+      writeFileSync(path.join(folder, name), new Uint8Array(20 * cifarRecord))
     lab.runs('datasets', 'cifar10', '--from', folder, '--part')
   },
   completion: (lab) => lab.says(/complete -o filenames/, 'completion', 'bash'),
 }
 
-/** Tries all commands. @returns {Promise<string>} how many there are; throws an Error that names a command that failed */
+/**
+ * Tries all commands.
+ * @returns {Promise<string>} how many there are; throws an Error that names a command that failed
+ */
 export async function tryCommands(lab) {
   const [, listed] = lab.runs('--help').split(/^Commands:$/m)
-  const names = [...listed.matchAll(/^ {2}([a-z]+)/gm)].map(([, name]) => name).filter((name) => name !== 'help')
+  const names = [...listed.matchAll(/^ {2}([a-z]+)/gm)]
+    .map(([, name]) => name)
+    .filter((name) => name !== 'help')
   const untried = names.filter((name) => !(name in trials))
-  if (untried.length > 0) throw new Error(`scripts/test/try-commands.mjs does not try ${untried.join(', ')}`)
+  if (untried.length > 0)
+    throw new Error(`scripts/test/try-commands.mjs does not try ${untried.join(', ')}`)
   for (const [name, trial] of Object.entries(trials)) {
     if (!names.includes(name)) throw new Error(`there is no command ${name}`)
     await trial(lab)
@@ -108,12 +164,20 @@ export class InstalledLab {
   /** @returns the command's output; throws an Error if the command failed */
   runs(...args) {
     const { status, stdout, stderr, error } = this.start(...args)
-    if (status !== 0) throw new Error(`tabswarm ${args.join(' ')} ended with ${error?.message ?? status}: ${stderr.slice(-2_000)}`)
+    if (status !== 0)
+      throw new Error(
+        `tabswarm ${args.join(' ')} ended with ${error?.message ?? status}: ${stderr.slice(-2_000)}`,
+      )
     return stdout
   }
 
   start(...args) {
-    return spawnSync(this.command, args, { cwd: this.folder, env: this.env, encoding: 'utf8', timeout: COMMAND_LIMIT_MS })
+    return spawnSync(this.command, args, {
+      cwd: this.folder,
+      env: this.env,
+      encoding: 'utf8',
+      timeout: COMMAND_LIMIT_MS,
+    })
   }
 
   says(expected, ...args) {
@@ -126,7 +190,8 @@ export class InstalledLab {
       .trim()
       .split('\n')
       .at(-1)
-    if (JSON.parse(summary).status !== 'finished') throw new Error(`tabswarm ${args.join(' ')} said ${summary}`)
+    if (JSON.parse(summary).status !== 'finished')
+      throw new Error(`tabswarm ${args.join(' ')} said ${summary}`)
   }
 
   writes(file, ...args) {
@@ -135,10 +200,15 @@ export class InstalledLab {
       throw new Error(`tabswarm ${args.join(' ')} wrote no ${file}`)
   }
 
-  /** Starts a command that runs until it is stopped, waits for the expected output, calls `use` with it, and stops the command as Ctrl-C does. */
+  /**
+   * Starts a command that runs until it is stopped, waits for the expected output, calls `use` with
+   * it, and stops the command as Ctrl-C does.
+   */
   async whileRunning(args, expected, use) {
     const child = spawn(this.command, args, { cwd: this.folder, env: this.env })
-    const ended = new Promise((resolve) => child.on('exit', (code, signal) => resolve(signal ?? code)))
+    const ended = new Promise((resolve) =>
+      child.on('exit', (code, signal) => resolve(signal ?? code)),
+    )
     let output = ''
     for (const stream of [child.stdout, child.stderr]) stream.on('data', (text) => (output += text))
     try {
@@ -155,7 +225,11 @@ export class InstalledLab {
   }
 
   whileServed(use, ...flags) {
-    return this.whileRunning(['--port', '0', '--no-open', '--no-photo-network', ...flags], /http:\S+/, use)
+    return this.whileRunning(
+      ['--port', '0', '--no-open', '--no-photo-network', ...flags],
+      /http:\S+/,
+      use,
+    )
   }
 }
 
@@ -175,9 +249,16 @@ export async function checkLab(url) {
   await fetched('peer/peerjs/id')
 }
 
-/** Waits until `attempt` returns something, and returns that. @param failure makes the message of the Error if it takes too long */
+/**
+ * Waits until `attempt` returns something, and returns that.
+ * @param failure makes the message of the Error if it takes too long
+ */
 export async function until(attempt, failure) {
-  for (const startedAt = performance.now(); performance.now() - startedAt < START_LIMIT_MS; await pause(250)) {
+  for (
+    const startedAt = performance.now();
+    performance.now() - startedAt < START_LIMIT_MS;
+    await pause(250)
+  ) {
     const result = await attempt()
     if (result) return result
   }

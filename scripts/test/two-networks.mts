@@ -1,4 +1,5 @@
-// Two networks on this computer that only reach the lab between them, each other not. Linux, as root.
+// Two networks on this computer that only reach the lab between them, each other not. Linux, as
+// root.
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -23,7 +24,8 @@ export function missingFor(...programs: (keyof typeof packages)[]): string[] {
 /** @throws SetupError naming all that is missing */
 export function checkNeeds(...programs: (keyof typeof packages)[]): void {
   const missing = missingFor(...programs)
-  if (missing.length > 0) throw new SetupError(`This needs:\n${missing.map((line) => `  - ${line}`).join('\n')}`)
+  if (missing.length > 0)
+    throw new SetupError(`This needs:\n${missing.map((line) => `  - ${line}`).join('\n')}`)
 }
 
 /** Where a browser can be. */
@@ -56,7 +58,21 @@ export function openTwoNetworks(chromium: string): TwoNetworks {
   const sides = names.map((name, index): Side => {
     const [here, labAddress, own] = [`side${index}`, `10.77.${index}.1`, `10.77.${index}.2`]
     run('ip', 'netns', 'add', name)
-    run('ip', 'link', 'add', here, 'netns', middle, 'type', 'veth', 'peer', 'name', 'eth0', 'netns', name)
+    run(
+      'ip',
+      'link',
+      'add',
+      here,
+      'netns',
+      middle,
+      'type',
+      'veth',
+      'peer',
+      'name',
+      'eth0',
+      'netns',
+      name,
+    )
     run('ip', '-n', middle, 'address', 'add', `${labAddress}/24`, 'dev', here)
     run('ip', '-n', middle, 'link', 'set', here, 'up')
     run('ip', '-n', name, 'address', 'add', `${own}/24`, 'dev', 'eth0')
@@ -66,9 +82,14 @@ export function openTwoNetworks(chromium: string): TwoNetworks {
     return { chromium: starterIn(name, chromium, folder), labAddress }
   })
   const between = ['ip', 'netns', 'exec', middle]
-  // Between them is a router that would pass on everything, and a firewall that lets nothing through.
+  // Between them is a router that would pass on everything, and a firewall that lets nothing
+  // through.
   run(...between, 'sh', '-c', 'echo 1 > /proc/sys/net/ipv4/ip_forward')
-  run(...between, 'nft', 'add table inet relay; add chain inet relay across { type filter hook forward priority 0; policy drop; }')
+  run(
+    ...between,
+    'nft',
+    'add table inet relay; add chain inet relay across { type filter hook forward priority 0; policy drop; }',
+  )
   return {
     sides: [sides[0], sides[1]],
     between,
@@ -82,20 +103,24 @@ export function openTwoNetworks(chromium: string): TwoNetworks {
 /** Writes a program into the folder that starts this one in that network. */
 export function starterIn(network: string, program: string, folder: string): string {
   const starter = path.join(folder, network)
-  writeFileSync(starter, `#!/bin/sh\nexec ip netns exec ${network} '${program}' "$@"\n`, { mode: 0o755 })
+  writeFileSync(starter, `#!/bin/sh\nexec ip netns exec ${network} '${program}' "$@"\n`, {
+    mode: 0o755,
+  })
   return starter
 }
 
 /** Ends it, and all that runs in it. */
 export function closeNetwork(name: string): void {
-  for (const pid of runQuietly('ip', 'netns', 'pids', name).split('\n').filter(Boolean)) runQuietly('kill', '-9', pid)
+  for (const pid of runQuietly('ip', 'netns', 'pids', name).split('\n').filter(Boolean))
+    runQuietly('kill', '-9', pid)
   runQuietly('ip', 'netns', 'delete', name)
 }
 
 export function run(...command: string[]): void {
   const [program, ...args] = command
   const { status, stderr, error } = spawnSync(program, args, { encoding: 'utf8' })
-  if (status !== 0) throw new SetupError(`${command.join(' ')}: ${(error?.message ?? stderr).trim()}`)
+  if (status !== 0)
+    throw new SetupError(`${command.join(' ')}: ${(error?.message ?? stderr).trim()}`)
 }
 
 function runQuietly(program: string, ...args: string[]): string {

@@ -16,16 +16,21 @@ export default class VitestReport {
 
   /** Adds errors outside of tests, files and hooks that failed, and tests that never ended. */
   onTestRunEnd(modules, unhandledErrors) {
-    for (const error of unhandledErrors) appendResult(createFailure('outside of tests', `${error.message}${findSourceLine(error)}`))
+    for (const error of unhandledErrors)
+      appendResult(createFailure('outside of tests', `${error.message}${findSourceLine(error)}`))
     for (const module of modules) {
       const errors = [module, ...module.children.allSuites()].flatMap((group) => group.errors())
-      for (const { message } of errors) appendResult(createFailure(module.relativeModuleId, message))
+      for (const { message } of errors)
+        appendResult(createFailure(module.relativeModuleId, message))
       for (const test of module.children.allTests()) this.onTestCaseResult(test)
     }
   }
 }
 
-/** Vitest calls the tests that a filter leaves out skipped. Here, that word is kept for those that cannot run on this machine. */
+/**
+ * Vitest calls the tests that a filter leaves out skipped. Here, that word is kept for those that
+ * cannot run on this machine.
+ */
 function belongsToOtherSuite({ tags }) {
   const otherLength = tags.includes('long') ? 'short' : 'long'
   return process.env.TABSWARM_TEST_LENGTH === otherLength

@@ -1,5 +1,5 @@
-// Makes the README's animation: a time lapse of the short main job in four real tabs. The figures of docs/concepts.md come from the same run,
-// and from the playground.
+// Makes the README's animation: a time lapse of the short main job in four real tabs. The figures
+// of docs/concepts.md come from the same run, and from the playground.
 //   npx tsx scripts/tools/animation.mts
 
 import path from 'node:path'
@@ -17,11 +17,17 @@ const [page] = cluster.pages
 await page.setViewportSize({ width: 1440, height: 900 })
 const frames: Buffer[] = []
 for await (const event of cluster.train({ recipe: 'cifar10-resnet20', epochs: 0.7 }))
-  if (event.type === 'step' && event.rank === 0 && event.step % STEPS_A_FRAME === 0) frames.push(await page.screenshot())
+  if (event.type === 'step' && event.rank === 0 && event.step % STEPS_A_FRAME === 0)
+    frames.push(await page.screenshot())
 await sleep(3_000)
 frames.push(await page.screenshot())
 await sharp(frames, { join: { animated: true } })
-  .gif({ delay: frames.map((_, i) => (i === frames.length - 1 ? 3_000 : 330)), dither: 0, interFrameMaxError: 6, effort: 3 })
+  .gif({
+    delay: frames.map((_, i) => (i === frames.length - 1 ? 3_000 : 330)),
+    dither: 0,
+    interFrameMaxError: 6,
+    effort: 3,
+  })
   .toFile(figure('dashboard.gif'))
 
 const save = async (name: string, selector: string) =>
@@ -37,7 +43,10 @@ await sleep(3_000)
 await save('shards', '.card.shards')
 await page.setViewportSize({ width: 960, height: 800 })
 await page.goto(new URL('quadratic.html', page.url()).href)
-for (const [name, preset] of Object.entries({ momentum: 'Averaged momentum', compression: 'Compressed momentum' })) {
+for (const [name, preset] of Object.entries({
+  momentum: 'Averaged momentum',
+  compression: 'Compressed momentum',
+})) {
   await page.getByText(preset, { exact: true }).click()
   await sleep(2_000)
   await save(name, '.playground-sides')

@@ -1,23 +1,45 @@
-// Compares imported models with PyTorch: npx tsx scripts/tools/check-import.mts FOLDER [--backend simd] [--spills] [--self-test 10,34]
-// The folder has MODEL.ANYTHING.onnx and MODEL.safetensors, as src/extras/models/import/cases.fixture.py writes them. --spills compiles their GPU kernels instead,
-// as `lab bench gpu-estimate` does. --self-test runs the self-test of WebGPU with these batch sizes, for two workers at once.
+// Compares imported models with PyTorch: npx tsx scripts/tools/check-import.mts FOLDER [--backend
+// simd] [--spills] [--self-test 10,34] The folder has MODEL.ANYTHING.onnx and MODEL.safetensors, as
+// src/extras/models/import/cases.fixture.py writes them. --spills compiles their GPU kernels
+// instead, as `lab bench gpu-estimate` does. --self-test runs the self-test of WebGPU with these
+// batch sizes, for two workers at once.
 
 import { readdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { widenVectors } from '../../src/cli/system/wide-vectors.ts'
-import { type BackendName, chooseBackend, messageOf, openBackend, plainModelOf, resolve } from '../../src/engine/index.ts'
+import {
+  type BackendName,
+  chooseBackend,
+  messageOf,
+  openBackend,
+  plainModelOf,
+  resolve,
+} from '../../src/engine/index.ts'
 import { registersOfStep } from '../../src/extras/measure/bench/registers.ts'
 import { registerTable } from '../../src/extras/measure/bench/tables.ts'
 import { readOnnx } from '../../src/extras/models/commands/read-onnx.ts'
 import { errorsAgainstPytorch } from '../../src/extras/models/import/cases.fixture.ts'
 import { beginTable, machine, readFlags } from '../harness.mts'
 
-const [{ backend: name, spills, 'self-test': batches }, [folder]] = readFlags({ backend: 'simd', spills: false, 'self-test': '' })
+const [{ backend: name, spills, 'self-test': batches }, [folder]] = readFlags({
+  backend: 'simd',
+  spills: false,
+  'self-test': '',
+})
 const files = (await readdir(folder)).filter((file) => file.endsWith('.onnx')).sort()
 
 if (spills) {
   for (const file of files)
-    console.log(registerTable(await registersOfStep({ backend: 'wgsl', model: path.join(folder, file), batch: 32, workers: 1 })))
+    console.log(
+      registerTable(
+        await registersOfStep({
+          backend: 'wgsl',
+          model: path.join(folder, file),
+          batch: 32,
+          workers: 1,
+        }),
+      ),
+    )
   process.exit()
 }
 
@@ -25,7 +47,10 @@ if (batches) {
   const gpu = await openBackend(await chooseBackend('wgsl'))
   for (const file of files)
     for (const batch of batches.split(',').map(Number)) {
-      const runner = gpu.runner(plainModelOf(resolve((await readOnnx(path.join(folder, file))).settings).config), 2)
+      const runner = gpu.runner(
+        plainModelOf(resolve((await readOnnx(path.join(folder, file))).settings).config),
+        2,
+      )
       console.log(file, batch, await runner.prepare(batch).then(JSON.stringify, messageOf))
       runner.dispose()
     }
@@ -35,10 +60,18 @@ if (batches) {
 widenVectors()
 const backend = await openBackend(await chooseBackend(name as BackendName))
 console.log(machine())
-const printRow = beginTable('file', 'logits, evaluation', 'logits, training', 'worst gradient', 'running statistics')
+const printRow = beginTable(
+  'file',
+  'logits, evaluation',
+  'logits, training',
+  'worst gradient',
+  'running statistics',
+)
 for (const file of files) {
   try {
-    const [onnx, computed] = await Promise.all([file, `${file.split('.')[0]}.safetensors`].map((one) => readFile(path.join(folder, one))))
+    const [onnx, computed] = await Promise.all(
+      [file, `${file.split('.')[0]}.safetensors`].map((one) => readFile(path.join(folder, one))),
+    )
     const errors = await errorsAgainstPytorch(onnx, computed, backend)
     printRow(file, ...Object.values(errors).map((error) => error.toExponential(0)))
   } catch (error) {

@@ -1,4 +1,5 @@
-// Writes a FedAvg run of the lab for docs/compare/fedavg.py, which repeats it in PyTorch: npx tsx scripts/tools/compare-fedavg.mts FOLDER
+// Writes a FedAvg run of the lab for docs/compare/fedavg.py, which repeats it in PyTorch: npx tsx
+// scripts/tools/compare-fedavg.mts FOLDER
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { createSimulation } from '../../src/cluster/simulation/simulation.ts'
@@ -23,7 +24,8 @@ const config = parseRunConfig({
 
 const folder = process.argv[2]
 if (!folder) throw new Error('name the folder to write to')
-for (const [rank, size] of (await writeTask(folder, config)).entries()) await writeValues(folder, `order-${rank}.u32`, orderOf(size, rank))
+for (const [rank, size] of (await writeTask(folder, config)).entries())
+  await writeValues(folder, `order-${rank}.u32`, orderOf(size, rank))
 
 const accuracies = new Map<number, number>()
 const simulation = await createSimulation({
@@ -39,18 +41,32 @@ const simulation = await createSimulation({
 await simulation.run()
 simulation.dispose()
 await writeFile(path.join(folder, 'accuracies.json'), JSON.stringify([...accuracies]))
-console.log([...accuracies].map(([step, accuracy]) => `step ${step}: ${(100 * accuracy).toFixed(1)} %`).join('\n'))
+console.log(
+  [...accuracies]
+    .map(([step, accuracy]) => `step ${step}: ${(100 * accuracy).toFixed(1)} %`)
+    .join('\n'),
+)
 
-/** Returns the places of the images in a worker's shard, batch after batch. They travel through a stream of batches as images of four bytes. */
+/**
+ * Returns the places of the images in a worker's shard, batch after batch. They travel through a
+ * stream of batches as images of four bytes.
+ */
 function orderOf(size: number, worker: number): Uint32Array {
   const labels = new Uint8Array(size)
   const places = Uint32Array.from(labels, (_, place) => place)
-  const stream = new BatchStream({ images: new Uint8Array(places.buffer), labels }, new Float32Array(0), { ...config, worker })
+  const stream = new BatchStream(
+    { images: new Uint8Array(places.buffer), labels },
+    new Float32Array(0),
+    { ...config, worker },
+  )
   const order = new Uint32Array(config.steps * config.batchSize)
   for (let step = 0; step < config.steps; step++) {
     const { images } = stream.take()
     if (images instanceof Float32Array) throw new TypeError('expected stored images')
-    order.set(new Uint32Array(images.bytes.buffer, images.bytes.byteOffset, config.batchSize), step * config.batchSize)
+    order.set(
+      new Uint32Array(images.bytes.buffer, images.bytes.byteOffset, config.batchSize),
+      step * config.batchSize,
+    )
   }
   return order
 }

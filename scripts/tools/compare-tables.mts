@@ -1,4 +1,5 @@
-// Trains the lab on the splits of docs/compare/tables.py, which says how to run both: npx tsx scripts/tools/compare-tables.mts FOLDER
+// Trains the lab on the splits of docs/compare/tables.py, which says how to run both: npx tsx
+// scripts/tools/compare-tables.mts FOLDER
 import { readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { simulate, trainedIn } from '../../src/cluster/index.ts'
@@ -12,9 +13,12 @@ import { wishesFor } from '../../src/extras/own-data/tables/read/wishes.ts'
 import { tablesInTurns } from '../../src/extras/own-data/tables/table.ts'
 
 const folder = path.join(process.argv[2], 'splits')
-const splits: { id: string; label: string; isNumber: boolean }[] = JSON.parse(await readFile(path.join(folder, 'splits.json'), 'utf8'))
+const splits: { id: string; label: string; isNumber: boolean }[] = JSON.parse(
+  await readFile(path.join(folder, 'splits.json'), 'utf8'),
+)
 const backend = await openBackend(await chooseBackend('simd'))
-const read = async (file: string, options?: ReadOptions) => readTable(new Blob([await readFile(path.join(folder, file))]), file, options)
+const read = async (file: string, options?: ReadOptions) =>
+  readTable(new Blob([await readFile(path.join(folder, file))]), file, options)
 
 const runs = []
 for (const split of splits) {
@@ -32,8 +36,12 @@ for (const split of splits) {
     },
   })
   const trained = trainedIn(config, averaged) as TableModel
-  const answers = (await answersFor(trained, await read(`${split.id}-test.csv`, wishesFor(trained.layout)))).map((answer) =>
-    'number' in answer ? answer.number : trained.classNames[answer.probabilities.indexOf(Math.max(...answer.probabilities))],
+  const answers = (
+    await answersFor(trained, await read(`${split.id}-test.csv`, wishesFor(trained.layout)))
+  ).map((answer) =>
+    'number' in answer
+      ? answer.number
+      : trained.classNames[answer.probabilities.indexOf(Math.max(...answer.probabilities))],
   )
   process.stderr.write(`${split.id}: ${config.model}\n`)
   runs.push({ ...split, model: config.model, answers })

@@ -1,5 +1,6 @@
-// Takes a screenshot of every page of the built lab in three sizes, light and dark, and writes a page that shows them all:
-// npx tsx scripts/tools/contact-sheet.mts [FOLDER] [--only NAME]... [--whole]
+// Takes a screenshot of every page of the built lab in three sizes, light and dark, and writes a
+// page that shows them all: npx tsx scripts/tools/contact-sheet.mts [FOLDER] [--only NAME]...
+// [--whole]
 import { mkdir, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -19,7 +20,10 @@ const SETTLE_MS = 350
 /** The largest height that --whole adds, which is more than any page needs. */
 const MAX_HEIGHT = 6_000
 
-/** A small run that has something to show in every view: uneven shards, trackers, several evaluations. */
+/**
+ * A small run that has something to show in every view: uneven shards, trackers, several
+ * evaluations.
+ */
 const run = new URLSearchParams({
   simulated: 'true',
   workers: '5',
@@ -62,12 +66,21 @@ console.log(path.join(folder, 'index.html'))
 await end()
 
 function chosenShots(): Shot[] {
-  const view = (name: string): Shot => ({ name: `view-${name.toLowerCase()}`, open: (page) => openView(page, name), area: 'Views' })
+  const view = (name: string): Shot => ({
+    name: `view-${name.toLowerCase()}`,
+    open: (page) => openView(page, name),
+    area: 'Views',
+  })
   const all: Shot[] = [
     { name: 'first-screen', open: (page) => openDashboard(page, '') },
     { name: 'idle', open: (page) => openDashboard(page, IDLE) },
     { name: 'idle-views', open: (page) => openDashboard(page, IDLE), area: 'Views' },
-    ...allLessons().map(({ id }, i): Shot => ({ name: `lesson-${i + 1}-${id}`, open: (page) => openDashboard(page, `?lesson=${id}`) })),
+    ...allLessons().map(
+      ({ id }, i): Shot => ({
+        name: `lesson-${i + 1}-${id}`,
+        open: (page) => openDashboard(page, `?lesson=${id}`),
+      }),
+    ),
     { name: 'composer', open: openComposer },
     { name: 'quadratic', open: openQuadratic },
     { name: 'sweep', open: openSweep },
@@ -76,7 +89,10 @@ function chosenShots(): Shot[] {
   ]
   const { only } = flags
   const unknown = only.find((name) => !all.some((shot) => shot.name === name))
-  if (unknown) throw new Error(`--only: got ${JSON.stringify(unknown)}; allowed: ${all.map(({ name }) => name).join(', ')}`)
+  if (unknown)
+    throw new Error(
+      `--only: got ${JSON.stringify(unknown)}; allowed: ${all.map(({ name }) => name).join(', ')}`,
+    )
   return only.length > 0 ? all.filter(({ name }) => only.includes(name)) : all
 }
 
@@ -104,7 +120,9 @@ async function openQuadratic(page: Page): Promise<void> {
 async function openSweep(page: Page): Promise<void> {
   await page.goto('/sweep.html')
   const buffer = Buffer.from(JSON.stringify(sweepUnderWay))
-  await page.locator('input[type=file]').setInputFiles({ name: 'summary.json', mimeType: 'application/json', buffer })
+  await page
+    .locator('input[type=file]')
+    .setInputFiles({ name: 'summary.json', mimeType: 'application/json', buffer })
   await page.getByRole('table').waitFor()
 }
 
@@ -135,9 +153,12 @@ async function openReplay(page: Page): Promise<void> {
 async function takePictures(page: Page, { name, area = 'Run' }: Shot): Promise<void> {
   for (const size of sizes) {
     await page.setViewportSize(size)
-    const choose = page.getByRole('navigation', { name: 'Parts of the dashboard' }).getByRole('button', { name: area })
+    const choose = page
+      .getByRole('navigation', { name: 'Parts of the dashboard' })
+      .getByRole('button', { name: area })
     if (await choose.isVisible()) await choose.click()
-    if (flags.whole) await page.setViewportSize({ ...size, height: size.height + (await hiddenHeight(page)) })
+    if (flags.whole)
+      await page.setViewportSize({ ...size, height: size.height + (await hiddenHeight(page)) })
     await page.mouse.move(0, 0)
     for (const colorScheme of schemes) {
       await page.emulateMedia({ colorScheme, reducedMotion: 'reduce' })
@@ -151,7 +172,10 @@ async function takePictures(page: Page, { name, area = 'Run' }: Shot): Promise<v
 function hiddenHeight(page: Page): Promise<number> {
   return page.evaluate((most) => {
     const scrolling = [document.documentElement, ...document.querySelectorAll('main, .column')]
-    return Math.min(most, Math.max(...scrolling.map((element) => element.scrollHeight - element.clientHeight)))
+    return Math.min(
+      most,
+      Math.max(...scrolling.map((element) => element.scrollHeight - element.clientHeight)),
+    )
   }, MAX_HEIGHT)
 }
 

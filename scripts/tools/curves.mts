@@ -7,9 +7,20 @@
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { type EvaluationEvent, findAlgorithm, isImported, isPretrained, readLayerGraph, readPastConfig } from '../../src/engine/index.ts'
+import {
+  type EvaluationEvent,
+  findAlgorithm,
+  isImported,
+  isPretrained,
+  readLayerGraph,
+  readPastConfig,
+} from '../../src/engine/index.ts'
 import { svgOf } from '../../src/extras/experiments/figures/drawing.ts'
-import { drawFigure, type Figure, figureWidths } from '../../src/extras/experiments/figures/figure.ts'
+import {
+  drawFigure,
+  type Figure,
+  figureWidths,
+} from '../../src/extras/experiments/figures/figure.ts'
 
 /** accuracy on all test images, as a fraction, at each evaluation */
 export type Curve = { seconds: number; accuracy: number; label?: string }[]
@@ -22,20 +33,38 @@ export async function curveIn(folder: string): Promise<Curve> {
 export function drawCurves(title: string, curves: Record<string, Curve>): string {
   const lines = Object.entries(curves).map(([name, curve]) => ({
     name,
-    points: curve.map(({ seconds, accuracy, label }) => ({ x: seconds / 60, y: 100 * accuracy, label })),
+    points: curve.map(({ seconds, accuracy, label }) => ({
+      x: seconds / 60,
+      y: 100 * accuracy,
+      label,
+    })),
   }))
-  return svgOf(drawFigure({ title, x: { label: 'Minutes' }, y: { label: 'Accuracy on CIFAR-10 (%)' }, lines }, figureWidths.page))
+  return svgOf(
+    drawFigure(
+      { title, x: { label: 'Minutes' }, y: { label: 'Accuracy on CIFAR-10 (%)' }, lines },
+      figureWidths.page,
+    ),
+  )
 }
 
 async function averagedOverEpochs(folder: string): Promise<Figure['lines'][number]> {
-  const config = readPastConfig(JSON.parse(await readFile(path.join(folder, 'config.json'), 'utf8')))
+  const config = readPastConfig(
+    JSON.parse(await readFile(path.join(folder, 'config.json'), 'utf8')),
+  )
   const { model, algorithm, loraRank } = config
   const evaluations = (await curveIn(folder)) as unknown as EvaluationEvent[]
   const points = evaluations.flatMap(({ rank, epoch, averagedAccuracy }) =>
     rank === 0 && averagedAccuracy !== null ? [{ x: epoch, y: 100 * averagedAccuracy }] : [],
   )
-  const how = isPretrained(model) ? (loraRank > 0 ? 'LoRA' : 'linear probe') : findAlgorithm(algorithm)?.title
-  return { name: `${isImported(config) ? readLayerGraph(config.layers).file : model}, ${how}`, points }
+  const how = isPretrained(model)
+    ? loraRank > 0
+      ? 'LoRA'
+      : 'linear probe'
+    : findAlgorithm(algorithm)?.title
+  return {
+    name: `${isImported(config) ? readLayerGraph(config.layers).file : model}, ${how}`,
+    points,
+  }
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
@@ -44,9 +73,19 @@ if (process.argv[1] === fileURLToPath(import.meta.url)) {
   if (first === '--epochs') {
     const lines = await Promise.all(others.map(averagedOverEpochs))
     const axes = { x: { label: 'Epochs' }, y: { label: 'Test accuracy on CIFAR-10 (%)' } }
-    process.stdout.write(svgOf(drawFigure({ title: 'Test accuracy of the averaged model over epochs', ...axes, lines }, figureWidths.page)))
+    process.stdout.write(
+      svgOf(
+        drawFigure(
+          { title: 'Test accuracy of the averaged model over epochs', ...axes, lines },
+          figureWidths.page,
+        ),
+      ),
+    )
   } else {
-    const curve = (await curveIn(first)).map((point) => ({ ...point, label: (100 * point.accuracy).toFixed(1) }))
+    const curve = (await curveIn(first)).map((point) => ({
+      ...point,
+      label: (100 * point.accuracy).toFixed(1),
+    }))
     process.stdout.write(drawCurves('Accuracy on CIFAR-10 over time', { 'one worker': curve }))
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Compares “Teach it together” with and without the backbone: on a few photos of CIFAR-100, and on drawings.
- * npx tsx scripts/tools/few-photos.mts [photos | drawings]
+ * Compares “Teach it together” with and without the backbone: on a few photos of CIFAR-100, and on
+ * drawings. npx tsx scripts/tools/few-photos.mts [photos | drawings]
  */
 
 import { type Line, pictureOf } from '../../src/app/base/pen.ts'
@@ -35,7 +35,8 @@ const TESTED = 40
 const SHAKE = 0.04
 
 const [only] = process.argv.slice(2)
-if (![undefined, 'photos', 'drawings'].includes(only)) throw new Error(`got ${only}; allowed: photos, drawings`)
+if (![undefined, 'photos', 'drawings'].includes(only))
+  throw new Error(`got ${only}; allowed: photos, drawings`)
 
 const dataset = await ensureDataset('cifar100')
 const backend = await openBackend(await chooseBackend('simd'))
@@ -50,27 +51,50 @@ async function measure(rowsOf: EmbedAll): Promise<void> {
   await timeLooking(rowsOf)
   for (const things of only === 'drawings' ? [] : [['bicycle', 'orange', 'rabbit'], null])
     for (const count of [5, 10, 20])
-      await compare(`${things?.join(', ') ?? 'three random classes'}, ${count} photos each`, rowsOf, async (seed) => {
-        const names = things ?? shuffled(classNames, seed).slice(0, 3)
-        const photos = await Promise.all(names.map(async (name) => shuffled(await photosOf(name), seed)))
-        const taught = labeled(photos.map((own) => own.slice(0, count)))
-        // Each worker needs five pictures.
-        const settings = { workers: Math.min(4, (3 * count) / 5), alpha: 0.1, seed }
-        const deal = (config: RunConfig) => dealPool({ parts: [taught(config)], areShards: false }, config).shards
-        return { settings, deal, tested: photos.map((own) => own.slice(MAX_TAUGHT, MAX_TAUGHT + TESTED)) }
-      })
+      await compare(
+        `${things?.join(', ') ?? 'three random classes'}, ${count} photos each`,
+        rowsOf,
+        async (seed) => {
+          const names = things ?? shuffled(classNames, seed).slice(0, 3)
+          const photos = await Promise.all(
+            names.map(async (name) => shuffled(await photosOf(name), seed)),
+          )
+          const taught = labeled(photos.map((own) => own.slice(0, count)))
+          // Each worker needs five pictures.
+          const settings = { workers: Math.min(4, (3 * count) / 5), alpha: 0.1, seed }
+          const deal = (config: RunConfig) =>
+            dealPool({ parts: [taught(config)], areShards: false }, config).shards
+          return {
+            settings,
+            deal,
+            tested: photos.map((own) => own.slice(MAX_TAUGHT, MAX_TAUGHT + TESTED)),
+          }
+        },
+      )
   for (const others of only === 'photos' ? [] : (['people', 'friends'] as const))
-    await compare(`fish, sun and house, drawn by an unsteady hand and two ${others}`, rowsOf, async (seed) => {
-      const drawn = (name: string, count: number, shake: number, use: string) => drawings(name, count, shake, randomStream(seed, use, name))
-      const [count, sun, house] = others === 'friends' ? [20, 0, 0] : [10, SHAKE / 4, SHAKE / 2]
-      const own = [
-        drawn('Fish', others === 'friends' ? 5 : count, SHAKE, 'own'),
-        drawn('Sun', count, sun, 'own'),
-        drawn('House', count, house, 'own'),
-      ]
-      const deal = (config: RunConfig) => own.map((_, worker) => labeled(own.map((some, label) => (label === worker ? some : [])))(config))
-      return { settings: { workers: 3, seed }, deal, tested: Object.keys(drawers).map((name) => drawn(name, 10, SHAKE, 'test')) }
-    })
+    await compare(
+      `fish, sun and house, drawn by an unsteady hand and two ${others}`,
+      rowsOf,
+      async (seed) => {
+        const drawn = (name: string, count: number, shake: number, use: string) =>
+          drawings(name, count, shake, randomStream(seed, use, name))
+        const [count, sun, house] = others === 'friends' ? [20, 0, 0] : [10, SHAKE / 4, SHAKE / 2]
+        const own = [
+          drawn('Fish', others === 'friends' ? 5 : count, SHAKE, 'own'),
+          drawn('Sun', count, sun, 'own'),
+          drawn('House', count, house, 'own'),
+        ]
+        const deal = (config: RunConfig) =>
+          own.map((_, worker) =>
+            labeled(own.map((some, label) => (label === worker ? some : [])))(config),
+          )
+        return {
+          settings: { workers: 3, seed },
+          deal,
+          tested: Object.keys(drawers).map((name) => drawn(name, 10, SHAKE, 'test')),
+        }
+      },
+    )
 }
 process.exit()
 
@@ -90,11 +114,18 @@ async function photosOf(name: string): Promise<Uint8Array[]> {
   const label = classNames.indexOf(name)
   const count = Math.min(trainClassCounts[label], MAX_TAUGHT + TESTED)
   const bytes = await dataset.trainImages(sum(trainClassCounts.slice(0, label)), count)
-  return Array.from({ length: count }, (_, i) => bytes.subarray((i * bytes.length) / count, ((i + 1) * bytes.length) / count))
+  return Array.from({ length: count }, (_, i) =>
+    bytes.subarray((i * bytes.length) / count, ((i + 1) * bytes.length) / count),
+  )
 }
 
 /** The lab's own drawings. A hand that shakes also draws smaller, and leans them. */
-function drawings(name: string, count: number, shake: number, stream: ReturnType<typeof randomStream>): Uint8Array[] {
+function drawings(
+  name: string,
+  count: number,
+  shake: number,
+  stream: ReturnType<typeof randomStream>,
+): Uint8Array[] {
   const off = () => shake * (2 * stream.uniform() - 1)
   return Array.from({ length: count }, () => {
     const [size, lean] = [1 - Math.abs(10 * off()), 5 * off()]
@@ -111,7 +142,9 @@ function drawings(name: string, count: number, shake: number, stream: ReturnType
 
 function labeled(pictures: Pictures): (config: RunConfig) => Examples {
   return ({ pictureSize }) => ({
-    images: new Uint8Array(Buffer.concat(pictures.flat().map((picture) => atSize(picture, pictureSize)))),
+    images: new Uint8Array(
+      Buffer.concat(pictures.flat().map((picture) => atSize(picture, pictureSize))),
+    ),
     labels: Uint8Array.from(pictures.flatMap((own, label) => own.map(() => label))),
   })
 }
@@ -122,25 +155,50 @@ interface Task {
   tested: Pictures
 }
 
-async function compare(title: string, rowsOf: EmbedAll, taskOf: (seed: number) => Promise<Task>): Promise<void> {
+async function compare(
+  title: string,
+  rowsOf: EmbedAll,
+  taskOf: (seed: number) => Promise<Task>,
+): Promise<void> {
   const accuracies: number[][] = [[], []]
   for (let seed = 0; seed < DRAWS; seed++) {
     const task = await taskOf(seed)
     const { settings, tested } = task
-    const run = [['a', 'b', 'c'], settings.workers, 100 * Number(settings.workers)] as [string[], number, number]
+    const run = [['a', 'b', 'c'], settings.workers, 100 * Number(settings.workers)] as [
+      string[],
+      number,
+      number,
+    ]
     const [side] = shapeOf(tested[0][0])
     const inputs = [{ ...photoRun(...run), pictureSize: side }, teachingRun(...run)]
     for (const [i, input] of inputs.entries())
-      accuracies[i].push(await accuracyOf(parseRunConfig({ ...input, ...settings, evaluateEvery: 0, backend: 'simd' }), task, rowsOf))
+      accuracies[i].push(
+        await accuracyOf(
+          parseRunConfig({ ...input, ...settings, evaluateEvery: 0, backend: 'simd' }),
+          task,
+          rowsOf,
+        ),
+      )
   }
-  const [photos, scratch] = accuracies.map((all) => `${meanOf(all).toFixed(1)} % (worst ${Math.min(...all).toFixed(0)})`)
+  const [photos, scratch] = accuracies.map(
+    (all) => `${meanOf(all).toFixed(1)} % (worst ${Math.min(...all).toFixed(0)})`,
+  )
   console.log(`${title}: ${photos} with the pretrained backbone, ${scratch} from scratch`)
 }
 
-/** Trains the workers together, and returns the percentage of other pictures that their model gets right. */
-async function accuracyOf(config: RunConfig, { deal, tested }: Task, rowsOf: EmbedAll): Promise<number> {
+/**
+ * Trains the workers together, and returns the percentage of other pictures that their model gets
+ * right.
+ */
+async function accuracyOf(
+  config: RunConfig,
+  { deal, tested }: Task,
+  rowsOf: EmbedAll,
+): Promise<number> {
   const withItsRows = async (some: Examples): Promise<Examples> =>
-    config.startFrom === 'photos' ? { ...some, rows: await rowsOf(some.images, [config.pictureSize, config.pictureSize, 3]) } : some
+    config.startFrom === 'photos'
+      ? { ...some, rows: await rowsOf(some.images, [config.pictureSize, config.pictureSize, 3]) }
+      : some
   const brought: Examples[] = []
   for (const own of deal(config)) brought.push(await withItsRows(own))
   let weights: Float32Array | null = null
@@ -157,6 +215,8 @@ async function accuracyOf(config: RunConfig, { deal, tested }: Task, rowsOf: Emb
   if (!weights) throw new Error('the run has reported no model')
   const { images, labels, rows } = await withItsRows(labeled(tested)(config))
   const answers = await classify(trainedIn(config, weights), rows ?? images)
-  const right = labels.filter((label, i) => answers[3 * i + label] === Math.max(...answers.subarray(3 * i, 3 * i + 3)))
+  const right = labels.filter(
+    (label, i) => answers[3 * i + label] === Math.max(...answers.subarray(3 * i, 3 * i + 3)),
+  )
   return (100 * right.length) / labels.length
 }

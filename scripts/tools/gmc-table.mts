@@ -8,15 +8,22 @@ import { markdownTable } from '../../src/library/index.ts'
 import { storedSweep } from './main-models.mts'
 
 const named = (sweep: string) =>
-  methodsOf(storedSweep(sweep)).flatMap(({ config, runs }) => (config ? { config, runs, name: config.algorithm.id.toUpperCase() } : []))
+  methodsOf(storedSweep(sweep)).flatMap(({ config, runs }) =>
+    config ? { config, runs, name: config.algorithm.id.toUpperCase() } : [],
+  )
 
 const byEpochs = { 50: named('sweeps/gmc-50-epochs'), 200: named('gmc-resnet20-full') }
 
-const percentAsPublished = (fraction?: number | null) => (typeof fraction === 'number' ? `${(100 * fraction).toFixed(2)} %` : '-')
+const percentAsPublished = (fraction?: number | null) =>
+  typeof fraction === 'number' ? `${(100 * fraction).toFixed(2)} %` : '-'
 
 /** The stored summaries lack the effective classes, which follow from the seed. */
 function classesOf(config: RunConfig): string {
-  const { counts } = partition({ ...config, scheme: 'dirichlet', classCounts: new Array(10).fill(5_000) })
+  const { counts } = partition({
+    ...config,
+    scheme: 'dirichlet',
+    classCounts: new Array(10).fill(5_000),
+  })
   return meanOf(counts.map(effectiveClasses)).toFixed(1)
 }
 
@@ -26,9 +33,20 @@ export function gmcTable(): string {
     .map(({ name, config, runs: [run] }) => [
       ...[name, config.epochs, classesOf(config), config.learningRate].map(String),
       name !== 'DMSGD' && 'ratio' in config.compressor ? `1/${1 / config.compressor.ratio}` : '1',
-      ...[run.accuracy?.averaged, run.relativeCommunicationCost, run.relativeUnicastCost].map(percentAsPublished),
+      ...[run.accuracy?.averaged, run.relativeCommunicationCost, run.relativeUnicastCost].map(
+        percentAsPublished,
+      ),
     ])
-  const header = ['algorithm', 'epochs', 'classes', 'rate', 'ratio', 'accuracy', 'RCC', 'unicast RCC']
+  const header = [
+    'algorithm',
+    'epochs',
+    'classes',
+    'rate',
+    'ratio',
+    'accuracy',
+    'RCC',
+    'unicast RCC',
+  ]
   return markdownTable(header, rows, { isAligned: false })
 }
 

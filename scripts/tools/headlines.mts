@@ -1,4 +1,5 @@
-// Writes the README's and the manual's tables of results from their raw data: npx tsx scripts/tools/headlines.mts
+// Writes the README's and the manual's tables of results from their raw data: npx tsx
+// scripts/tools/headlines.mts
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
@@ -15,11 +16,19 @@ import { trackingTable } from './tracking-table.mts'
 import { workersFigure, workersTable } from './workers.mts'
 
 const read = (file: string) => readFileSync(path.join(projectFolder, file), 'utf8')
-const linesOf = (name: string): Record<string, string>[] => parse(read(`docs/results/${name}.csv`), { columns: true })
+const linesOf = (name: string): Record<string, string>[] =>
+  parse(read(`docs/results/${name}.csv`), { columns: true })
 const leaderboard = await recordsPage(path.join(projectFolder, 'records'))
 
 /** @param runs the accuracy of each seed, and the bytes of one worker */
-const row = (model: string, section: string, algorithm: string, workers: number, epochs: number, runs: unknown[][]) => [
+const row = (
+  model: string,
+  section: string,
+  algorithm: string,
+  workers: number,
+  epochs: number,
+  runs: unknown[][],
+) => [
   `[${model}](docs/cifar10.md#${section})`,
   ...[algorithm, workers, epochs, runs.length].map(String),
   percent(runs.map(([accuracy]) => Number(accuracy))),
@@ -29,9 +38,13 @@ const row = (model: string, section: string, algorithm: string, workers: number,
 function headlines(): string {
   const mainJob = (count: number) =>
     linesOf('workers')
-      .filter(({ group, workers }) => ['full', 'seeds'].includes(group) && Number(workers) === count)
+      .filter(
+        ({ group, workers }) => ['full', 'seeds'].includes(group) && Number(workers) === count,
+      )
       .map((run) => [run.accuracy, run.mostBytes])
-  const vit = linesOf('main-job').flatMap((run) => (run.recipe === 'cifar10-vit' ? [[run.testAccuracy, Number(run.payloadBytes) / 4]] : []))
+  const vit = linesOf('main-job').flatMap((run) =>
+    run.recipe === 'cifar10-vit' ? [[run.testAccuracy, Number(run.payloadBytes) / 4]] : [],
+  )
   const gmc = rowsOf('resnet20-bn')
     .flatMap(({ name, runs }) => (name === 'GMC' ? runs : []))
     .map((run) => [run.accuracy?.averaged, Number(run.sentBytes?.payload) / 4])
@@ -41,45 +54,66 @@ function headlines(): string {
     row('ResNet20', 'the-algorithms-compared', 'GMC', 4, 4, gmc),
     row('ViT', 'the-main-job', 'GT-Muon', 4, 4, vit),
   ]
-  return markdownTable(['model', 'algorithm', 'workers', 'epochs', 'seeds', 'accuracy', 'sent by one'], rows, { isAligned: false })
+  return markdownTable(
+    ['model', 'algorithm', 'workers', 'epochs', 'seeds', 'accuracy', 'sent by one'],
+    rows,
+    { isAligned: false },
+  )
 }
 
-/** The accuracies that the start page announces: means over the seeds. A run's name is its recipe, algorithm, length and data set. */
+/**
+ * The accuracies that the start page announces: means over the seeds. A run's name is its recipe,
+ * algorithm, length and data set.
+ */
 function measuredRuns(): string {
   const runs = linesOf('workers').flatMap((run): (typeof run)[] => {
-    if (['full', 'seeds'].includes(run.group)) return [{ ...run, name: 'cifar10-resnet20 gt-muon full cifar10' }]
+    if (['full', 'seeds'].includes(run.group))
+      return [{ ...run, name: 'cifar10-resnet20 gt-muon full cifar10' }]
     return run.group === 'start page' ? [run] : []
   })
   const distinct = new Map(runs.map((run) => [`${run.name} ${run.workers}`, run]))
   const means = [...distinct.values()].map(({ name, workers }) => {
     const seeds = runs.filter((run) => run.name === name && run.workers === workers)
-    return { name, workers: Number(workers), accuracy: Number(meanOf(seeds.map((run) => Number(run.accuracy))).toFixed(4)) }
+    return {
+      name,
+      workers: Number(workers),
+      accuracy: Number(meanOf(seeds.map((run) => Number(run.accuracy))).toFixed(4)),
+    }
   })
   return `${JSON.stringify(means, null, 2)}\n`
 }
 
 function shortRunsTable(): string {
-  const accuracyOf = (name: string) => percent(linesOf('workers').flatMap((run) => (run.name === name ? Number(run.accuracy) : [])))
+  const accuracyOf = (name: string) =>
+    percent(linesOf('workers').flatMap((run) => (run.name === name ? Number(run.accuracy) : [])))
   const rows = Object.keys(mainJobTexts.algorithms).map((id) => [
     findAlgorithm(id)?.title ?? id,
-    ...['cifar10', 'shapes10'].map((dataset) => accuracyOf(`cifar10-resnet20 ${id} short ${dataset}`)),
+    ...['cifar10', 'shapes10'].map((dataset) =>
+      accuracyOf(`cifar10-resnet20 ${id} short ${dataset}`),
+    ),
   ])
-  return markdownTable(['algorithm', 'CIFAR-10, 0.7 epochs', 'demo, 48 steps'], rows, { isAligned: false })
+  return markdownTable(['algorithm', 'CIFAR-10, 0.7 epochs', 'demo, 48 steps'], rows, {
+    isAligned: false,
+  })
 }
 
 function withTables(page: string, tables: string[]): string {
-  const [first, ...rest] = read(page).split(/(?<=headlines\.mts writes this table -->\n\n)(?:\|.*\n)+/)
-  if (rest.length !== tables.length) throw new Error(`${page} marks ${rest.length} tables; expected ${tables.length}`)
+  const [first, ...rest] = read(page).split(
+    /(?<=headlines\.mts writes this table -->\n\n)(?:\|.*\n)+/,
+  )
+  if (rest.length !== tables.length)
+    throw new Error(`${page} marks ${rest.length} tables; expected ${tables.length}`)
   return first + rest.map((text, i) => `${tables[i]}\n${text}`).join('')
 }
 
 /** What each file must say. */
 export const resultFiles = (): Record<string, string> => ({
   'README.md': withTables('README.md', [headlines()]),
-  'docs/cifar10.md': withTables('docs/cifar10.md', [shortRunsTable(), workersTable(), algorithmTable()]).replace(
-    /^## Leaderboard\n.*?(?=\n## )/ms,
-    () => `#${leaderboard}`,
-  ),
+  'docs/cifar10.md': withTables('docs/cifar10.md', [
+    shortRunsTable(),
+    workersTable(),
+    algorithmTable(),
+  ]).replace(/^## Leaderboard\n.*?(?=\n## )/ms, () => `#${leaderboard}`),
   'docs/results.md': withTables('docs/results.md', [trackingTable(), gmcTable()]),
   'src/app/front/measured-runs.json': measuredRuns(),
   'docs/figures/main-models.svg': bytesFigure(),
@@ -89,4 +123,5 @@ export const resultFiles = (): Record<string, string> => ({
 })
 
 if (process.argv[1] === fileURLToPath(import.meta.url))
-  for (const [file, text] of Object.entries(resultFiles())) writeFileSync(path.join(projectFolder, file), text)
+  for (const [file, text] of Object.entries(resultFiles()))
+    writeFileSync(path.join(projectFolder, file), text)

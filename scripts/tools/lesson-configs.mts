@@ -1,4 +1,5 @@
-// Writes the settings of each distinct run of some lessons into a folder, to check what they say with other seeds or in real tabs:
+// Writes the settings of each distinct run of some lessons into a folder, to check what they say
+// with other seeds or in real tabs:
 //
 //   npx tsx scripts/tools/lesson-configs.mts runs label-skew-and-its-cure-cifar10
 //   node scripts/lab.mjs simulate --config runs/label-skew-and-its-cure-cifar10-3a.json --seed 2
@@ -13,12 +14,16 @@ if (ids.length === 0) throw new Error('expected a folder, and the ids of lessons
 mkdirSync(folder, { recursive: true })
 for (const id of ids) {
   const lesson = findLesson(id)
-  if (!lesson) throw new Error(`lesson: got ${id}; allowed: ${[...allLessons(), ...cifarEditions()].map((known) => known.id).join(', ')}`)
+  if (!lesson)
+    throw new Error(
+      `lesson: got ${id}; allowed: ${[...allLessons(), ...cifarEditions()].map((known) => known.id).join(', ')}`,
+    )
   const written = new Set<string>()
   for (const [i, step] of lesson.steps.entries())
     for (const [j, config] of listTrialConfigs(lesson, step).entries()) {
       const json = JSON.stringify(storedConfig(parseRunConfig(config)), null, 2)
-      if (!written.has(json)) writeFileSync(path.join(folder, `${id}-${i + 1}${'abcdef'[j]}.json`), `${json}\n`)
+      if (!written.has(json))
+        writeFileSync(path.join(folder, `${id}-${i + 1}${'abcdef'[j]}.json`), `${json}\n`)
       written.add(json)
     }
 }

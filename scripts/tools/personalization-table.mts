@@ -3,7 +3,13 @@ import { findLesson } from '../../src/app/lab/lessons/library/index.ts'
 import { listTrialConfigs } from '../../src/app/lab/lessons/schema.ts'
 import { ensureDataset } from '../../src/cli/datasets/prepare-dataset.ts'
 import { type RunSummary, simulate } from '../../src/cluster/index.ts'
-import { chooseBackend, meanOf, openBackend, parseRunConfig, type RunConfig } from '../../src/engine/index.ts'
+import {
+  chooseBackend,
+  meanOf,
+  openBackend,
+  parseRunConfig,
+  type RunConfig,
+} from '../../src/engine/index.ts'
 import { beginTable } from '../harness.mts'
 
 const lesson = findLesson('shared-personal-or-alone')
@@ -14,8 +20,14 @@ async function cellOf(config: RunConfig): Promise<string> {
   const runs: RunSummary[] = []
   for (const seed of [1, 2, 3])
     runs.push(
-      (await simulate({ run: 'table', backend, dataAccess: { openDataset: ensureDataset }, config: { ...config, seed, evaluateEvery: 0 } }))
-        .summary,
+      (
+        await simulate({
+          run: 'table',
+          backend,
+          dataAccess: { openDataset: ensureDataset },
+          config: { ...config, seed, evaluateEvery: 0 },
+        })
+      ).summary,
     )
   const own = runs.map(({ personalizedAccuracy }) => 100 * Number(personalizedAccuracy?.mean))
   const global = meanOf(runs.map(({ accuracy }) => 100 * Number(accuracy?.mean)))
@@ -25,6 +37,7 @@ async function cellOf(config: RunConfig): Promise<string> {
 const printRow = beginTable('', ...lesson.steps.map(({ title }) => title))
 for (const [i, { label }] of lesson.steps[0].trials.entries()) {
   const cells: string[] = []
-  for (const step of lesson.steps) cells.push(await cellOf(parseRunConfig(listTrialConfigs(lesson, step)[i])))
+  for (const step of lesson.steps)
+    cells.push(await cellOf(parseRunConfig(listTrialConfigs(lesson, step)[i])))
   printRow(label, ...cells)
 }

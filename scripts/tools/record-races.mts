@@ -1,4 +1,5 @@
-// Records what the first screen shows before somebody presses Start: npx tsx scripts/tools/record-races.mts, two minutes on two cores.
+// Records what the first screen shows before somebody presses Start: npx tsx
+// scripts/tools/record-races.mts, two minutes on two cores.
 import { writeFileSync } from 'node:fs'
 import { ALPHAS, createRaceConfig, type Moment } from '../../src/app/lab/run/race.ts'
 import { simulate } from '../../src/cluster/index.ts'
@@ -22,19 +23,26 @@ async function record(config: RunConfig): Promise<Moment[]> {
       if (event.type === 'evaluation') at(event.step).accuracies[event.rank] = event.accuracy
     },
     onInsight: (insight) => {
-      if (insight.type === 'predictions') at(insight.step).takes[insight.rank] = insight.strip.classes.join('')
+      if (insight.type === 'predictions')
+        at(insight.step).takes[insight.rank] = insight.strip.classes.join('')
     },
   })
   return [...moments.values()].map(({ step, accuracies, takes }) => ({
     step,
-    accuracy: Number((accuracies.reduce((sum, one) => sum + one, 0) / accuracies.length).toFixed(3)),
+    accuracy: Number(
+      (accuracies.reduce((sum, one) => sum + one, 0) / accuracies.length).toFixed(3),
+    ),
     ...(config.algorithm.id === 'local' ? {} : { takes }),
   }))
 }
 
 const races = []
 for (const alpha of ALPHAS) {
-  races.push({ alpha, alone: await record(createRaceConfig(alpha, false)), together: await record(createRaceConfig(alpha, true)) })
+  races.push({
+    alpha,
+    alone: await record(createRaceConfig(alpha, false)),
+    together: await record(createRaceConfig(alpha, true)),
+  })
   process.stdout.write(
     `alpha ${alpha}: alone ${races.at(-1)?.alone.at(-1)?.accuracy}, together ${races.at(-1)?.together.at(-1)?.accuracy}\n`,
   )

@@ -5,11 +5,24 @@ import { markdownTable } from '../../src/library/index.ts'
 import { accuracyOf, rowsOf, storedSweep } from './main-models.mts'
 
 export function trackingTable(): string {
-  const methods = [...methodsOf(storedSweep('sweeps/tracking-ring-8')), ...rowsOf('resnet20-bn'), ...rowsOf('vit')]
+  const methods = [
+    ...methodsOf(storedSweep('sweeps/tracking-ring-8')),
+    ...rowsOf('resnet20-bn'),
+    ...rowsOf('vit'),
+  ]
   const rows = methods.flatMap(({ config, runs }) => {
     if (config?.algorithm.id !== 'gt-dsum') return []
-    const settings = [`\`${config.model}\``, config.workers, config.algorithm.trackingStrength ? 'yes' : 'no', config.learningRate]
+    const settings = [
+      `\`${config.model}\``,
+      config.workers,
+      config.algorithm.trackingStrength ? 'yes' : 'no',
+      config.learningRate,
+    ]
     return [[...settings.map(String), accuracyOf(runs), accuracyOf(runs, 'mean')]]
   })
-  return markdownTable(['model', 'workers', 'tracking', 'rate', 'averaged model', "workers' own models"], rows, { isAligned: false })
+  return markdownTable(
+    ['model', 'workers', 'tracking', 'rate', 'averaged model', "workers' own models"],
+    rows,
+    { isAligned: false },
+  )
 }

@@ -1,4 +1,5 @@
-// Chooses the pieces of words in src/engine/data/vocabulary.ts. Prints them. npx tsx scripts/tools/word-pieces.mts ARCHIVE
+// Chooses the pieces of words in src/engine/data/vocabulary.ts. Prints them. npx tsx
+// scripts/tools/word-pieces.mts ARCHIVE
 import { PIECES } from '../../src/engine/data/vocabulary.ts'
 import { speechesIn } from '../speeches.mts'
 
@@ -10,7 +11,8 @@ interface Word {
 
 const { texts } = await speechesIn(process.argv[2])
 const counts = new Map<string, number>()
-for (const [word] of texts.join('').matchAll(/ ?[a-zA-Z]+/g)) counts.set(word, (counts.get(word) ?? 0) + 1)
+for (const [word] of texts.join('').matchAll(/ ?[a-zA-Z]+/g))
+  counts.set(word, (counts.get(word) ?? 0) + 1)
 const words: Word[] = Array.from(counts, ([word, count]) => ({ parts: [...word], count }))
 const pieces = Array.from({ length: PIECES }, () => {
   const pairs = new Map<string, number>()
@@ -20,7 +22,9 @@ const pieces = Array.from({ length: PIECES }, () => {
       pairs.set(pair, (pairs.get(pair) ?? 0) + count)
     }
   const [piece] = [...pairs].reduce((a, b) => (b[1] > a[1] ? b : a))
-  for (const { parts } of words) for (let i = 1; i < parts.length; i++) if (parts[i - 1] + parts[i] === piece) parts.splice(i - 1, 2, piece)
+  for (const { parts } of words)
+    for (let i = 1; i < parts.length; i++)
+      if (parts[i - 1] + parts[i] === piece) parts.splice(i - 1, 2, piece)
   return piece
 })
 console.log(pieces.join('|'))

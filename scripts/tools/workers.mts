@@ -1,5 +1,6 @@
-// Keeps the raw data of the recipes with different numbers of workers, and makes the manual's tables of it, which headlines.mts writes.
-// To add runs, or replace those of the same name: npx tsx scripts/tools/workers.mts GROUP NAME results/RUN/summary.json ...
+// Keeps the raw data of the recipes with different numbers of workers, and makes the manual's
+// tables of it, which headlines.mts writes. To add runs, or replace those of the same name: npx tsx
+// scripts/tools/workers.mts GROUP NAME results/RUN/summary.json ...
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
@@ -14,7 +15,8 @@ import { commandOf, csvOf, markdownTable, repetitionOf } from '../../src/library
 import { percent } from './main-models.mts'
 
 const file = path.join(projectFolder, 'docs/results/workers.csv')
-const stored = (from = file): Record<string, string>[] => parse(readFileSync(from, 'utf8'), { columns: true })
+const stored = (from = file): Record<string, string>[] =>
+  parse(readFileSync(from, 'utf8'), { columns: true })
 
 export function workersTable(): string {
   const rows = stored()
@@ -26,16 +28,27 @@ export function workersTable(): string {
       percent([Number(run.accuracy)]),
       `${(Number(run.mostBytes) / 1e6).toFixed(1)} MB`,
     ])
-  return markdownTable(['workers', 'batch', 'steps', 'accuracy', 'most sent by one'], rows, { isAligned: false })
+  return markdownTable(['workers', 'batch', 'steps', 'accuracy', 'most sent by one'], rows, {
+    isAligned: false,
+  })
 }
 
 /** Three panels side by side. scripts/bench/workers.mts gives the times. */
 export function workersFigure(): string {
   const runs = stored().filter(({ group }) => group === 'full')
   const times = stored(file.replace(/\.csv$/, '-time.csv'))
-  const panel = (label: string, name: string, rows: typeof runs, column: string, factor: number) => {
+  const panel = (
+    label: string,
+    name: string,
+    rows: typeof runs,
+    column: string,
+    factor: number,
+  ) => {
     const points = rows.map((row) => ({ x: Number(row.workers), y: factor * Number(row[column]) }))
-    return drawFigure({ title: label, x: { label: 'Workers', log: true }, y: { label }, lines: [{ name, points }] }, 200)
+    return drawFigure(
+      { title: label, x: { label: 'Workers', log: true }, y: { label }, lines: [{ name, points }] },
+      200,
+    )
   }
   const panels = [
     panel('Test accuracy (%)', 'averaged model', runs, 'accuracy', 100),
@@ -45,10 +58,17 @@ export function workersFigure(): string {
   const shapes = panels.flatMap(({ shapes, width }, k) => {
     const moved = ([x, y]: readonly number[]) => [x + k * width, y] as const
     return shapes.map((shape) =>
-      shape.kind === 'text' ? { ...shape, at: moved(shape.at) } : { ...shape, points: shape.points.map(moved) },
+      shape.kind === 'text'
+        ? { ...shape, at: moved(shape.at) }
+        : { ...shape, points: shape.points.map(moved) },
     )
   })
-  return svgOf({ title: 'The main job against the number of workers', width: 3 * panels[0].width, height: panels[0].height, shapes })
+  return svgOf({
+    title: 'The main job against the number of workers',
+    width: 3 * panels[0].width,
+    height: panels[0].height,
+    shapes,
+  })
 }
 
 function rowOf(group: string, name: string, summary: SimulationResult['summary']) {
@@ -72,7 +92,13 @@ if (process.argv[1] === fileURLToPath(import.meta.url)) {
   if (given.length === 0 || given.length % 3 !== 0)
     throw new Error(`got ${given.length} arguments; allowed: GROUP NAME SUMMARY for each run`)
   const runs: Record<string, unknown>[] = stored()
-  for (let i = 0; i < given.length; i += 3) runs.push(rowOf(given[i], given[i + 1], JSON.parse(readFileSync(given[i + 2], 'utf8'))))
-  const latest = [...new Map(runs.map((run) => [`${run.group} ${run.name} ${run.workers}`, run])).values()]
-  writeFileSync(file, csvOf([Object.keys(latest[0]), ...latest.map((run) => Object.values(run))], { lineEnd: '\n' }))
+  for (let i = 0; i < given.length; i += 3)
+    runs.push(rowOf(given[i], given[i + 1], JSON.parse(readFileSync(given[i + 2], 'utf8'))))
+  const latest = [
+    ...new Map(runs.map((run) => [`${run.group} ${run.name} ${run.workers}`, run])).values(),
+  ]
+  writeFileSync(
+    file,
+    csvOf([Object.keys(latest[0]), ...latest.map((run) => Object.values(run))], { lineEnd: '\n' }),
+  )
 }

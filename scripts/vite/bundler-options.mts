@@ -1,4 +1,7 @@
-/** These layers, and the extras' logic, do nothing when they are imported, so a page or thread leaves out the modules that it does not use, with their schemas. */
+/**
+ * These layers, and the extras' logic, do nothing when they are imported, so a page or thread
+ * leaves out the modules that it does not use, with their schemas.
+ */
 export const treeshake = {
   moduleSideEffects: [
     // These only re-export, so an extra gets no more than the modules whose names it uses.

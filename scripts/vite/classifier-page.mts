@@ -7,8 +7,8 @@ import { checks } from './bundler-options.mts'
 export const CLASSIFIER = 'src/extras/own-data/inference/classifier/classifier.html'
 
 /**
- * classifier.html as one file, for people to take along: opened from a disk, a page can load no others. A policy or a chunk of its own would be in the
- * way, so it is not one of `pages`.
+ * classifier.html as one file, for people to take along: opened from a disk, a page can load no
+ * others. A policy or a chunk of its own would be in the way, so it is not one of `pages`.
  */
 export function classifierPage(): Plugin {
   const entry = `/${path.posix.dirname(CLASSIFIER)}/page.ts`
@@ -30,7 +30,8 @@ export function classifierPage(): Plugin {
           rolldownOptions: {
             checks,
             input: `.${entry}`,
-            // The page checks nothing with schemas, but modules that it needs describe some, and zod is twice as large as all the rest.
+            // The page checks nothing with schemas, but modules that it needs describe some, and
+            // zod is twice as large as all the rest.
             treeshake: { moduleSideEffects: false, manualPureFunctions: ['z'] },
             output: { codeSplitting: false },
           },

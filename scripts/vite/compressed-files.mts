@@ -4,7 +4,10 @@ import { promisify } from 'node:util'
 import { brotliCompress, constants, gzip } from 'node:zlib'
 import type { Plugin } from 'vite'
 
-/** Writes a brotli and a gzip file beside every file that gets much smaller. The lab's server sends them, and so do web hosts that look for them. */
+/**
+ * Writes a brotli and a gzip file beside every file that gets much smaller. The lab's server sends
+ * them, and so do web hosts that look for them.
+ */
 export function compressedFiles(): Plugin {
   // Higher qualities take seconds of every build, and save a few percent.
   const brotli = { params: { [constants.BROTLI_PARAM_QUALITY]: 6 } }

@@ -11,7 +11,11 @@ export function labServer(): Plugin {
       // Vitest uses the dev server without an HTTP server of its own.
       if (!httpServer) return
       // Loaded only here: Vite would bundle the whole engine into its configuration.
-      const { createLabApp, datasetsFolder, keptRoomSecret }: typeof import('../../src/cli/server/index.ts') = await tsImport(
+      const {
+        createLabApp,
+        datasetsFolder,
+        keptRoomSecret,
+      }: typeof import('../../src/cli/server/index.ts') = await tsImport(
         '../../src/cli/server/index.ts',
         import.meta.url,
       )

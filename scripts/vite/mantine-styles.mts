@@ -3,7 +3,10 @@ import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import type { Plugin } from 'vite'
 
-/** Mantine's components have their styles in sheets of their own, which src/app/base/styles/mantine.css lists. A build in which one is missing fails. */
+/**
+ * Mantine's components have their styles in sheets of their own, which
+ * src/app/base/styles/mantine.css lists. A build in which one is missing fails.
+ */
 export function mantineStyles(): Plugin {
   const findClasses = (text: string) => new Set(text.match(/\bm_\w+/g))
   return {
@@ -12,7 +15,9 @@ export function mantineStyles(): Plugin {
     async generateBundle(_options, bundle) {
       const files = Object.values(bundle)
       const scripts = files.map((file) => (file.type === 'chunk' ? file.code : '')).join('\n')
-      const styles = files.map((file) => (file.type === 'asset' && file.fileName.endsWith('.css') ? file.source : '')).join('\n')
+      const styles = files
+        .map((file) => (file.type === 'asset' && file.fileName.endsWith('.css') ? file.source : ''))
+        .join('\n')
       const usedClasses = findClasses(scripts)
       const styledClasses = findClasses(styles)
       const folder = 'node_modules/@mantine/core/styles'

@@ -1,6 +1,7 @@
 /*
- * How the build divides the pages' code into files. By default, the bundler makes a chunk for each combination of lazy imports that
- * shares a module, and the start page would need about 180 requests.
+ * How the build divides the pages' code into files. By default, the bundler makes a chunk for each
+ * combination of lazy imports that shares a module, and the start page would need about 180
+ * requests.
  */
 
 import path from 'node:path'
@@ -9,7 +10,11 @@ import type { Rolldown } from 'vite'
 const START_PAGE = 'index.html'
 
 /** Returns the names of the pages that import this module, directly or through others. */
-function findImportingPages(moduleId: string, graph: Rolldown.ChunkingContext, { alsoLazily = false } = {}): string[] {
+function findImportingPages(
+  moduleId: string,
+  graph: Rolldown.ChunkingContext,
+  { alsoLazily = false } = {},
+): string[] {
   const ancestors = new Set([moduleId])
   for (const ancestor of ancestors) {
     const { importers = [], dynamicImporters = [] } = graph.getModuleInfo(ancestor) ?? {}
@@ -19,9 +24,13 @@ function findImportingPages(moduleId: string, graph: Rolldown.ChunkingContext, {
   return [...ancestors].filter((id) => id.endsWith('.html')).map((id) => path.basename(id))
 }
 
-/** Chooses a chunk for a module of the start page. All others get null, which leaves them to the bundler. */
+/**
+ * Chooses a chunk for a module of the start page. All others get null, which leaves them to the
+ * bundler.
+ */
 function chooseChunk(moduleId: string, graph: Rolldown.ChunkingContext): string | null {
-  // These start the lab as soon as they are loaded, so no other page may get them with a shared chunk.
+  // These start the lab as soon as they are loaded, so no other page may get them with a shared
+  // chunk.
   if (moduleId.endsWith('.html') || moduleId.endsWith('/main.tsx')) return null
   if (!findImportingPages(moduleId, graph).includes(START_PAGE)) return null
   const pages = findImportingPages(moduleId, graph, { alsoLazily: true })
@@ -29,7 +38,8 @@ function chooseChunk(moduleId: string, graph: Rolldown.ChunkingContext): string 
 }
 
 export const pageChunks: Rolldown.CodeSplittingOptions = {
-  // Whatever a module of these chunks imports is in one of them too, so they form no cycle with other chunks.
+  // Whatever a module of these chunks imports is in one of them too, so they form no cycle with
+  // other chunks.
   includeDependenciesRecursively: false,
   groups: [{ name: chooseChunk, tags: ['$initial'] }],
 }

@@ -21,7 +21,11 @@ export function pagesAtRoot(): Plugin {
         const built = bundle[page]
         if (built?.type !== 'asset') continue
         const toRoot = '../'.repeat(page.split('/').length - 1)
-        this.emitFile({ type: 'asset', fileName: path.basename(page), source: String(built.source).replaceAll(`"${toRoot}`, '"./') })
+        this.emitFile({
+          type: 'asset',
+          fileName: path.basename(page),
+          source: String(built.source).replaceAll(`"${toRoot}`, '"./'),
+        })
         delete bundle[page]
       }
     },

@@ -1,18 +1,28 @@
 import type { Plugin } from 'vite'
 import { staticPolicy } from '../../src/cli/server/headers.ts'
 
-/** Writes the Content Security Policy into each page, because a static host may send none (docs/guides/hosting.md). */
+/**
+ * Writes the Content Security Policy into each page, because a static host may send none
+ * (docs/guides/hosting.md).
+ */
 export function policyInPages(): Plugin {
   return {
     name: 'tabswarm-policy-in-pages',
     apply: 'build',
     transformIndexHtml: () => [
-      { tag: 'meta', attrs: { 'http-equiv': 'Content-Security-Policy', content: staticPolicy }, injectTo: 'head-prepend' },
+      {
+        tag: 'meta',
+        attrs: { 'http-equiv': 'Content-Security-Policy', content: staticPolicy },
+        injectTo: 'head-prepend',
+      },
     ],
   }
 }
 
-/** zod tries `new Function` to learn whether it may compile its schemas. The policy forbids that, and browsers report every try. */
+/**
+ * zod tries `new Function` to learn whether it may compile its schemas. The policy forbids that,
+ * and browsers report every try.
+ */
 export function zodWithoutEval(): Plugin {
   return {
     name: 'tabswarm-zod-without-eval',

@@ -1,8 +1,9 @@
 import type { Plugin, Rolldown } from 'vite'
 
 /**
- * WebKit evaluates a worker's entry again when a chunk imports from it: the second copy then takes the messages, and knows of nothing that
- * the first was told. So what workers share with their chunks is a chunk of its own, and a build in which it is not fails.
+ * WebKit evaluates a worker's entry again when a chunk imports from it: the second copy then takes
+ * the messages, and knows of nothing that the first was told. So what workers share with their
+ * chunks is a chunk of its own, and a build in which it is not fails.
  */
 export const sharedInWorkers: Rolldown.CodeSplittingGroup = {
   name: 'shared',
@@ -18,7 +19,9 @@ export function unsharedEntries(): Plugin {
       for (const { fileName, imports, dynamicImports } of chunks)
         for (const entry of chunks)
           if (entry.isEntry && [...imports, ...dynamicImports].includes(entry.fileName))
-            this.error(`${fileName} imports from the worker's entry ${entry.fileName}, which WebKit would evaluate twice`)
+            this.error(
+              `${fileName} imports from the worker's entry ${entry.fileName}, which WebKit would evaluate twice`,
+            )
     },
   }
 }

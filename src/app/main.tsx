@@ -27,15 +27,23 @@ addExtras(pageExtras, roomExtras)
 const session = await Promise.resolve(roomExtras)
   .then<Session>(isEmbedded ? startEmbeddedSession : startSession)
   .catch((error: unknown) => {
-    root.render(<Failed name={pageTexts.failedPart.page} error={error} resetErrorBoundary={() => location.reload()} />)
+    root.render(
+      <Failed
+        name={pageTexts.failedPart.page}
+        error={error}
+        resetErrorBoundary={() => location.reload()}
+      />,
+    )
     throw error
   })
 for (const extra of pageExtras) extra.start?.(session)
 window.lab = automationOf(session)
 
 // A tab in the background trains without being drawn, until the user first looks at it.
-if (document.hidden) await new Promise((seen) => document.addEventListener('visibilitychange', seen, { once: true }))
-// No transition: React would draw in slices, and start again whenever something happens in the room.
+if (document.hidden)
+  await new Promise((seen) => document.addEventListener('visibilitychange', seen, { once: true }))
+// No transition: React would draw in slices, and start again whenever something happens in the
+// room.
 root.render(
   <StrictMode>
     <Part name={pageTexts.failedPart.page}>

@@ -1,4 +1,7 @@
-/* The entry of every thread of a page. Its name says what it is: the training worker, a helper of that, or a thread for jobs. */
+/*
+ * The entry of every thread of a page. Its name says what it is: the training worker, a helper of
+ * that, or a thread for jobs.
+ */
 
 import { expose } from 'comlink'
 import { dataSources } from '../extras/data.ts'

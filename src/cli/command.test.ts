@@ -5,7 +5,13 @@ import { Command } from 'commander'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { simulate } from '../cluster/index.ts'
-import { chooseBackend, openBackend, parseRunConfig, type RunConfig, resolve } from '../engine/index.ts'
+import {
+  chooseBackend,
+  openBackend,
+  parseRunConfig,
+  type RunConfig,
+  resolve,
+} from '../engine/index.ts'
 import {
   allFields,
   checkDraft,
@@ -20,13 +26,22 @@ import {
 } from '../library/index.ts'
 import { addConfigFlags, resolveFlags } from './flags/config-flags.ts'
 
-/** The words that PowerShell makes of a command: each kind of quotes ends at the next one of its kind. */
+/**
+ * The words that PowerShell makes of a command: each kind of quotes ends at the next one of its
+ * kind.
+ */
 function wordsInPowerShell(command: string): string[] {
   const word = /(?:['‘’‚‛][^'‘’‚‛]*['‘’‚‛]|["“”„][^"“”„$`]*["“”„]|[^\s'‘’‚‛"“”„$`;|&(){},])+/gu
   expect(command.replace(word, '').trim(), 'outside of all words').toBe('')
   const words = command.match(word) ?? []
-  for (const one of words) expect(one, 'a word that begins with a quote ends with it').toMatch(/^[\w.-]/)
-  return words.map((one) => one.replace(/['‘’‚‛]([^'‘’‚‛]*)['‘’‚‛]|["“”„]([^"“”„]*)["“”„]/gu, (_, single, double) => single ?? double))
+  for (const one of words)
+    expect(one, 'a word that begins with a quote ends with it').toMatch(/^[\w.-]/)
+  return words.map((one) =>
+    one.replace(
+      /['‘’‚‛]([^'‘’‚‛]*)['‘’‚‛]|["“”„]([^"“”„]*)["“”„]/gu,
+      (_, single, double) => single ?? double,
+    ),
+  )
 }
 
 /** What a shell passes on for each of these commands. */
@@ -43,7 +58,10 @@ async function configOf([lab, simulate, ...args]: string[]): Promise<RunConfig> 
   expect([lab, simulate]).toEqual(['lab', 'simulate'])
   const command = addConfigFlags(new Command('simulate').exitOverride())
   // People's pictures, texts and tables are in files on the command line.
-  const flags = args.map((arg) => ({ 'folder:PATH': 'own', 'texts:PATH': 'own-texts', 'table:PATH': 'own-table' })[arg] ?? arg)
+  const flags = args.map(
+    (arg) =>
+      ({ 'folder:PATH': 'own', 'texts:PATH': 'own-texts', 'table:PATH': 'own-table' })[arg] ?? arg,
+  )
   command.parse(flags, { from: 'user' })
   return (await resolveFlags(command.opts())).config
 }
@@ -53,9 +71,16 @@ function valueFor(field: FieldSpec): fc.Arbitrary<string | boolean> {
   if (field.kind === 'choice' || field.kind === 'variant') return fc.constantFrom(...field.options)
   if (field.kind === 'names')
     return fc
-      .array(fc.string({ unit: 'grapheme', minLength: 1, maxLength: 12 }), { minLength: 2, maxLength: 5 })
+      .array(fc.string({ unit: 'grapheme', minLength: 1, maxLength: 12 }), {
+        minLength: 2,
+        maxLength: 5,
+      })
       .map((names) => names.join(', '))
-  if (field.kind === 'lines') return fc.constantFrom('x = x - eta g', "m = 0.9 m + g\nx = x' # ‘it’ isn't\nx' = mix(x - eta m)")
+  if (field.kind === 'lines')
+    return fc.constantFrom(
+      'x = x - eta g',
+      "m = 0.9 m + g\nx = x' # ‘it’ isn't\nx' = mix(x - eta m)",
+    )
   if (field.kind === 'text') return fc.constantFrom('none', 'Ana’s "code" isn’t $HOME, it is 4711')
   const { min = 0.001, max = 1_000, integer } = field
   return integer
@@ -63,7 +88,10 @@ function valueFor(field: FieldSpec): fc.Arbitrary<string | boolean> {
     : fc.double({ min, max: Math.min(max, min + 0.9), noNaN: true }).map(String)
 }
 
-/** Settings that somebody may have chosen: some of all fields, without those that do not go together. */
+/**
+ * Settings that somebody may have chosen: some of all fields, without those that do not go
+ * together.
+ */
 const configs = fc
   .record(Object.fromEntries(allFields(runFields).map((field) => [field.path, valueFor(field)])), {
     requiredKeys: ['algorithm.id', 'dataset'],
@@ -90,7 +118,9 @@ function effective(config: RunConfig): Draft {
 
 it('a copied command means the same run, in every shell', async () => {
   const runs = fc.sample(configs, { numRuns: 25, seed: 7 })
-  const commands = runs.map((config) => commandOf(repetitionOf({ config }, { evaluations: true }), 'lab'))
+  const commands = runs.map((config) =>
+    commandOf(repetitionOf({ config }, { evaluations: true }), 'lab'),
+  )
   const inBash = wordsInBash(commands)
   for (const [i, config] of runs.entries()) {
     expect(effective(await configOf(inBash[i])), commands[i]).toEqual(effective(config))
@@ -107,42 +137,89 @@ it('the main job of the last release keeps its trainer', async () => {
 it('is as short as possible, and asks for the GPU that a browser has taken by itself', () => {
   const config = parseRunConfig({ algorithm: { id: 'gt-dsum' } })
   expect(copied(config)).toBe('lab simulate --algorithm gt-dsum')
-  expect(copied(parseRunConfig({ augment: false, epochs: 2 }))).toBe('lab simulate --epochs 2 --augment false')
-  expect(copied(config, { name: 'simd' }, { name: 'simd' })).toBe('lab simulate --algorithm gt-dsum')
-  expect(copied(config, { name: 'wgsl' }, { name: 'wgsl' })).toBe('lab simulate --algorithm gt-dsum --backend wgsl')
+  expect(copied(parseRunConfig({ augment: false, epochs: 2 }))).toBe(
+    'lab simulate --epochs 2 --augment false',
+  )
+  expect(copied(config, { name: 'simd' }, { name: 'simd' })).toBe(
+    'lab simulate --algorithm gt-dsum',
+  )
+  expect(copied(config, { name: 'wgsl' }, { name: 'wgsl' })).toBe(
+    'lab simulate --algorithm gt-dsum --backend wgsl',
+  )
   expect(copied(config, { name: 'wgsl' }, null)).toBe('lab simulate --algorithm gt-dsum')
-  const fast = checkDraft({ recipe: 'fast', dataset: 'cifar10', steps: '16', model: 'fast-wide-bn' }).config as RunConfig
+  const fast = checkDraft({
+    recipe: 'fast',
+    dataset: 'cifar10',
+    steps: '16',
+    model: 'fast-wide-bn',
+  }).config as RunConfig
   expect(copied(fast)).toBe('lab simulate --dataset cifar10 --model fast-wide-bn --steps 16')
   expect(copied(resolve({ recipe: 'cifar10-resnet20', algorithm: 'd-sum' }).config)).toBe(
     'lab simulate --recipe cifar10-resnet20 --algorithm d-sum',
   )
-  expect(copied(parseRunConfig({ dataset: 'cifar10', model: 'vit' }))).toBe('lab simulate --dataset cifar10 --model vit')
-  expect(copied(parseRunConfig({ startFrom: 'photos' }))).toBe('lab simulate --train-images 10000 --test-images 500 --start-from backbone')
+  expect(copied(parseRunConfig({ dataset: 'cifar10', model: 'vit' }))).toBe(
+    'lab simulate --dataset cifar10 --model vit',
+  )
+  expect(copied(parseRunConfig({ startFrom: 'photos' }))).toBe(
+    'lab simulate --train-images 10000 --test-images 500 --start-from backbone',
+  )
   const names = parseRunConfig({ dataset: 'own', classNames: ['Ana’s', "Bo's $(cat)"] })
-  expect(copied(names)).toBe(`lab simulate --dataset folder:PATH --class-names='Ana'"’"'s, Bo'"'"'s $(cat)'`)
+  expect(copied(names)).toBe(
+    `lab simulate --dataset folder:PATH --class-names='Ana'"’"'s, Bo'"'"'s $(cat)'`,
+  )
 })
 
 it('leaves out only what the model does not depend on', async () => {
-  const small = { workers: 3, trainImages: 60, testImages: 10, steps: 10, batchSize: 4, backend: 'simd' }
-  const config = parseRunConfig({ ...small, partition: 'iid', alpha: 0.1, evaluateEvery: 3, evaluateAveraged: 'always', links: 'direct' })
+  const small = {
+    workers: 3,
+    trainImages: 60,
+    testImages: 10,
+    steps: 10,
+    batchSize: 4,
+    backend: 'simd',
+  }
+  const config = parseRunConfig({
+    ...small,
+    partition: 'iid',
+    alpha: 0.1,
+    evaluateEvery: 3,
+    evaluateAveraged: 'always',
+    links: 'direct',
+  })
   const command = copied(config)
-  expect(command).toBe('lab simulate --train-images 60 --test-images 10 --partition iid --workers 3 --steps 10 --batch-size 4')
+  expect(command).toBe(
+    'lab simulate --train-images 60 --test-images 10 --partition iid --workers 3 --steps 10 --batch-size 4',
+  )
   const resultOf = async (config: RunConfig) =>
-    (await simulate({ run: 'repeated', config, backend: await openBackend(await chooseBackend(config.backend)) })).summary
-  const [first, again] = [await resultOf(config), await resultOf(await configOf(command.split(' ')))]
+    (
+      await simulate({
+        run: 'repeated',
+        config,
+        backend: await openBackend(await chooseBackend(config.backend)),
+      })
+    ).summary
+  const [first, again] = [
+    await resultOf(config),
+    await resultOf(await configOf(command.split(' '))),
+  ]
   expect(first.parametersSha256).toMatch(/^[0-9a-f]{64}$/)
   expect(again.parametersSha256).toBe(first.parametersSha256)
   expect(again.accuracy).toEqual(first.accuracy)
 })
 
 it('says what a command alone cannot repeat', () => {
-  const noteOn = (input: object, run: Omit<PastRun, 'config'> = {}) => repetitionOf({ config: parseRunConfig(input), ...run }).note
+  const noteOn = (input: object, run: Omit<PastRun, 'config'> = {}) =>
+    repetitionOf({ config: parseRunConfig(input), ...run }).note
   expect(noteOn({})).toBeNull()
-  expect(noteOn({ dataset: 'own', classNames: ['cat', 'dog'] })).toMatch(/none of the images.* PATH/)
-  expect(commandOf(repetitionOf({ config: parseRunConfig({}), from: 'my model.safetensors' }))).toBe(
-    "node scripts/lab.mjs simulate --from='my model.safetensors'",
+  expect(noteOn({ dataset: 'own', classNames: ['cat', 'dog'] })).toMatch(
+    /none of the images.* PATH/,
   )
-  expect(noteOn({}, { from: 'model.safetensors' })).toMatch(/began with the trained model model.safetensors/)
+  expect(
+    commandOf(repetitionOf({ config: parseRunConfig({}), from: 'my model.safetensors' })),
+  ).toBe("node scripts/lab.mjs simulate --from='my model.safetensors'")
+  expect(noteOn({}, { from: 'model.safetensors' })).toMatch(
+    /began with the trained model model.safetensors/,
+  )
   expect(noteOn({}, { seats: [{ lost: false }, { lost: true }] })).toMatch(/A worker left/)
   expect(noteOn({}, { backends: [{ name: 'simd' }, { name: 'wgsl' }] })).toMatch(/simd, wgsl/)
   const config = { ...parseRunConfig({}), alpha: 1e-9 }

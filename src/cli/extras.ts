@@ -1,8 +1,18 @@
-/* The seam through which extras join the command line. main.ts hands the lists to `labProgram`, and nothing else here imports an extra. */
+/*
+ * The seam through which extras join the command line. main.ts hands the lists to `labProgram`, and
+ * nothing else here imports an extra.
+ */
 
 import type { Command } from 'commander'
 import type { DataSource, RoomExtra, Tab } from '../cluster/index.ts'
-import type { Examples, Provenance, ResolveOptions, RunConfig, TrainedModel, Values } from '../engine/index.ts'
+import type {
+  Examples,
+  Provenance,
+  ResolveOptions,
+  RunConfig,
+  TrainedModel,
+  Values,
+} from '../engine/index.ts'
 import type { Example } from './help/examples.ts'
 import type { InterruptedRun } from './runs/interrupted-run.ts'
 import type { RunSettings } from './runs/run-settings.ts'
@@ -21,9 +31,15 @@ export interface CommandExtra {
   examples?: readonly Example[]
   /** Adds its flags to `lab run` and `lab simulate`. */
   addRunFlags?(command: Command): void
-  /** Finds the user's data that these flags name; null if they name none of its kind. @throws ConfigError, LabError */
+  /**
+   * Finds the user's data that these flags name; null if they name none of its kind.
+   * @throws ConfigError, LabError
+   */
   findData?(flags: Flags, earlier: Earlier): Promise<FoundData | null>
-  /** Reads the model that these flags name; undefined if they name none of its kind. @throws ConfigError, LabError */
+  /**
+   * Reads the model that these flags name; undefined if they name none of its kind.
+   * @throws ConfigError, LabError
+   */
   findModel?(flags: Flags): Promise<FoundModel | undefined>
   /** More files for a model that a run leaves under this name. */
   filesBeside?(name: string, trained: TrainedModel): Record<string, Uint8Array>
@@ -32,8 +48,14 @@ export interface CommandExtra {
   /** What `lab worker` can bring to its room. */
   worker?: {
     addFlags(command: Command): void
-    /** Reads what the flags name, and returns the function that is called every second with the worker's tab. Null if they name nothing. */
-    open(flags: Flags, say: (sentence: string) => void): Promise<((tab: Tab, log: (sentence: string) => void) => Promise<void>) | null>
+    /**
+     * Reads what the flags name, and returns the function that is called every second with the
+     * worker's tab. Null if they name nothing.
+     */
+    open(
+      flags: Flags,
+      say: (sentence: string) => void,
+    ): Promise<((tab: Tab, log: (sentence: string) => void) => Promise<void>) | null>
   }
 }
 
@@ -73,7 +95,10 @@ export interface FoundModel {
 }
 
 /** Resolves with what the first extra finds. */
-export async function firstOf<Found>({ commands }: Extras, find: (extra: CommandExtra) => Promise<Found | null | undefined> | undefined) {
+export async function firstOf<Found>(
+  { commands }: Extras,
+  find: (extra: CommandExtra) => Promise<Found | null | undefined> | undefined,
+) {
   for (const extra of commands) {
     const found = await find(extra)
     if (found) return found

@@ -39,20 +39,32 @@ it('has the names that it promises, and no others', () => {
 })
 
 it('is the same module with require and with import', async () => {
-  const program = "const { simulate } = require('tabswarm'); import('tabswarm').then((all) => console.log(all.simulate === simulate))"
-  expect((await promisify(execFile)(process.execPath, ['--input-type=commonjs', '--eval', program])).stdout).toContain('true')
+  const program =
+    "const { simulate } = require('tabswarm'); import('tabswarm').then((all) => console.log(all.simulate === simulate))"
+  expect(
+    (await promisify(execFile)(process.execPath, ['--input-type=commonjs', '--eval', program]))
+      .stdout,
+  ).toContain('true')
 })
 
 describe('a program’s own data', () => {
-  const people = Array.from({ length: 100 }, (_, i) => ({ age: 25 + ((i * 37) % 61), weight: 50 + ((i * 211) % 599) / 10 }))
+  const people = Array.from({ length: 100 }, (_, i) => ({
+    age: 25 + ((i * 37) % 61),
+    weight: 50 + ((i * 211) % 599) / 10,
+  }))
   const labels = people.map(({ age, weight }) => age + weight > 135)
   const train = (data: Partial<Data>, more = {}) =>
     simulate({ workers: 1, steps: 40, ...more }, { data: { inputs: people, labels, ...data } })
 
   it('gives the same model as numbers, strings and BigInts, and answers with labels as they were given', async () => {
     const model = await train({})
-    const other = await train({ inputs: people.map(({ age, weight }) => ({ age: BigInt(age), weight: String(weight) })) })
-    expect([other.toFile(), other.notes]).toEqual([model.toFile(), [expect.stringContaining('Read the strings in weight as numbers')]])
+    const other = await train({
+      inputs: people.map(({ age, weight }) => ({ age: BigInt(age), weight: String(weight) })),
+    })
+    expect([other.toFile(), other.notes]).toEqual([
+      model.toFile(),
+      [expect.stringContaining('Read the strings in weight as numbers')],
+    ])
     expect(Object.keys(model.metrics?.recall ?? {})).toEqual(['false', 'true'])
     expect(await loadModel(model.toFile()).predict({ age: '25' })).toMatchObject({
       value: false,
@@ -63,15 +75,24 @@ describe('a program’s own data', () => {
 
   it('is refused with arrays of another length, and with types that do not exist', async () => {
     const inputs = people.map(Object.values)
-    await expect(loadModel((await train({ inputs })).toFile()).predict([7, 70, 100])).rejects.toThrow('input.length: got 3; allowed: 2')
-    await expect(train({ inputs: inputs.with(4, [1]) })).rejects.toThrow('data.inputs[4].length: got 1; allowed: 2')
-    await expect(train({ types: { height: 'number' } })).rejects.toThrow('data.types: got "height"; allowed: the columns age, weight')
+    await expect(
+      loadModel((await train({ inputs })).toFile()).predict([7, 70, 100]),
+    ).rejects.toThrow('input.length: got 3; allowed: 2')
+    await expect(train({ inputs: inputs.with(4, [1]) })).rejects.toThrow(
+      'data.inputs[4].length: got 1; allowed: 2',
+    )
+    await expect(train({ types: { height: 'number' } })).rejects.toThrow(
+      'data.types: got "height"; allowed: the columns age, weight',
+    )
     await expect(train({}, { defaults: 9 })).rejects.toThrow('defaults: got 9; allowed: 1 to')
   })
 
   it('can be text, which the model continues', async () => {
     const data = [1_000, 900].map((times) => ({ text: 'tick '.repeat(times) }))
-    const model = await simulate({ ...quick, batchSize: 2, steps: 30, learningRate: 0.05 }, { data })
+    const model = await simulate(
+      { ...quick, batchSize: 2, steps: 30, learningRate: 0.05 },
+      { data },
+    )
     expect(await model.write('tick tick', { length: 10, temperature: 0 })).toBe(' tick tick')
   })
 })
@@ -81,43 +102,71 @@ describe('simulate', () => {
     const warned = vi.spyOn(console, 'warn').mockReturnValue()
     onTestFinished(() => warned.mockRestore())
     const data = [40, 50, 60].map((count) => ({ ...rows(count), isNumber: true }))
-    const notesOf = async (settings: object) => (await simulate({ steps: 5, ...settings }, { data })).notes
+    const notesOf = async (settings: object) =>
+      (await simulate({ steps: 5, ...settings }, { data })).notes
     expect(await notesOf({})).toEqual([])
     expect(await notesOf({ algorithm: 'd-sum', secureAggregation: false })).toEqual([])
-    await expect(notesOf({ algorithm: 'd-sum', secureAggregation: true })).rejects.toThrow(/^secureAggregation: .*D-SUM/)
-    expect(await notesOf({ algorithm: 'd-sum' })).toEqual([expect.stringMatching(/^Secure aggregation is off.*D-SUM/)])
+    await expect(notesOf({ algorithm: 'd-sum', secureAggregation: true })).rejects.toThrow(
+      /^secureAggregation: .*D-SUM/,
+    )
+    expect(await notesOf({ algorithm: 'd-sum' })).toEqual([
+      expect.stringMatching(/^Secure aggregation is off.*D-SUM/),
+    ])
     expect(warned.mock.calls).toEqual([[expect.stringContaining('Secure aggregation is off')]])
   })
 
   it('keeps the algorithm of tables if only a hyperparameter is given', async () => {
-    const trained = async (settings: object) => (await simulate({ steps: 6, ...settings }, { data: [rows(40), rows(50)] })).toFile()
-    expect(await trained({ localSteps: 2 })).toEqual(await trained({ algorithm: { id: 'fedavgm', localSteps: 2, outerBeta: 0.8 } }))
+    const trained = async (settings: object) =>
+      (await simulate({ steps: 6, ...settings }, { data: [rows(40), rows(50)] })).toFile()
+    expect(await trained({ localSteps: 2 })).toEqual(
+      await trained({ algorithm: { id: 'fedavgm', localSteps: 2, outerBeta: 0.8 } }),
+    )
   })
 
   it('takes data sets from no lab', async () => {
-    await expect(simulate({}, { lab: 'http://127.0.0.1/' })).rejects.toThrow('allowed: none outside of a page')
+    await expect(simulate({}, { lab: 'http://127.0.0.1/' })).rejects.toThrow(
+      'allowed: none outside of a page',
+    )
   })
 
   it('gives the bits of the lab’s own simulation, with progress and all events', async () => {
     const settings = { workers: 3, steps: 6, batchSize: 8, trainImages: 300, testImages: 30 }
     const events: RunEvent[] = []
-    for await (const event of simulate({ ...settings, algorithm: 'choco-sgd', compressor: 'top-k' })) events.push(event)
+    for await (const event of simulate({
+      ...settings,
+      algorithm: 'choco-sgd',
+      compressor: 'top-k',
+    }))
+      events.push(event)
     const { summary } = await simulateHere({
       run: 'here',
-      config: parseRunConfig({ ...settings, algorithm: { id: 'choco-sgd' }, compressor: { id: 'top-k' } }),
+      config: parseRunConfig({
+        ...settings,
+        algorithm: { id: 'choco-sgd' },
+        compressor: { id: 'top-k' },
+      }),
       backend: await openBackend(await chooseBackend('simd')),
     })
     expect(events[0].type).toBe('preparing')
     expect(events.filter(({ type }) => type === 'step')).toHaveLength(18)
-    expect(events.at(-1)).toMatchObject({ type: 'finished', parametersSha256: summary.parametersSha256 })
+    expect(events.at(-1)).toMatchObject({
+      type: 'finished',
+      parametersSha256: summary.parametersSha256,
+    })
   })
 
   it('learns images of which each worker has one class, with layers that its file keeps', async () => {
     const layers = [{ op: 'conv', out: 4 }, { op: 'relu' }, { op: 'mean-pool' }] as const
-    const trained = await simulate({ ...quick, model: layers, learningRate: 0.05 }, { data: [picturesOf('red'), picturesOf('blue')] })
+    const trained = await simulate(
+      { ...quick, model: layers, learningRate: 0.05 },
+      { data: [picturesOf('red'), picturesOf('blue')] },
+    )
     const model = loadModel(trained.toFile().buffer)
     const [red, blue] = [picture('red'), picture('blue')]
-    expect([(await model.predict(red)).value, (await model.predict(blue)).value]).toEqual(['red', 'blue'])
+    expect([(await model.predict(red)).value, (await model.predict(blue)).value]).toEqual([
+      'red',
+      'blue',
+    ])
     expect(await model.predict(red)).toEqual(await trained.predict(red))
     await expect(model.predict([1, 2])).rejects.toThrow('input: got [1,2]; allowed: an image')
   })
@@ -126,7 +175,8 @@ describe('simulate', () => {
     const long = { workers: 2, steps: 1_000_000, trainImages: 100, testImages: 10 }
     const stopping = new AbortController()
     const stopped = async () => {
-      for await (const { type } of simulate(long, { signal: stopping.signal })) if (type === 'step') stopping.abort(new Error('enough'))
+      for await (const { type } of simulate(long, { signal: stopping.signal }))
+        if (type === 'step') stopping.abort(new Error('enough'))
     }
     await expect(stopped()).rejects.toThrow('enough')
     const run = simulate(long)
@@ -143,7 +193,12 @@ describe('simulate', () => {
     [{ dataset: 'cifar10' }, rows(20), 'dataset', /none beside data/],
     [{ workers: 3 }, [rows(20), rows(20)], 'workers', /allowed: 2/],
     [{}, { ...rows(20), labels: [1] }, 'data.labels.length', /got 1; allowed: 20/],
-    [{}, { inputs: [[1], ['two' as never]], labels: [0, 1] }, 'data.inputs[1]["0"]', /got "two"; allowed: finite numbers/],
+    [
+      {},
+      { inputs: [[1], ['two' as never]], labels: [0, 1] },
+      'data.inputs[1]["0"]',
+      /got "two"; allowed: finite numbers/,
+    ],
     [{}, [rows(20), rows(3)], 'data', /data\[1\] has 3 rows/],
     [
       {},
@@ -171,7 +226,8 @@ it('refuses a file that is no model', () => {
 describe('in a room', () => {
   let lab: Awaited<ReturnType<typeof startServer>>
   const rooms: Room[] = []
-  const enter = async (...given: Parameters<typeof join>) => rooms[rooms.push(await join(...given)) - 1]
+  const enter = async (...given: Parameters<typeof join>) =>
+    rooms[rooms.push(await join(...given)) - 1]
   beforeAll(async () => {
     lab = await startServer()
   })
@@ -193,12 +249,17 @@ describe('in a room', () => {
     const stopping = new AbortController()
     const others = expect(ada.nextRun()).rejects.toThrow('Stopped by Ben.')
     const own = async () => {
-      for await (const { type } of ben.train({ ...quick, steps: 1_000_000 }, { signal: stopping.signal }))
+      for await (const { type } of ben.train(
+        { ...quick, steps: 1_000_000 },
+        { signal: stopping.signal },
+      ))
         if (type === 'step') stopping.abort()
     }
     await Promise.all([others, expect(own()).rejects.toMatchObject({ name: 'AbortError' })])
 
-    const heard = new Promise((resolve) => eve.channel('score', z.object({ points: z.int() })).listen((...all) => resolve(all)))
+    const heard = new Promise((resolve) =>
+      eve.channel('score', z.object({ points: z.int() })).listen((...all) => resolve(all)),
+    )
     ben.channel('score', (value) => value).send({ points: 'many' })
     ben.channel('score', (value) => value).send({ points: 3 })
     expect(await heard).toEqual([{ points: 3 }, ben.tabs.find(({ isSelf }) => isSelf)?.id])
@@ -208,10 +269,16 @@ describe('in a room', () => {
   }, 180_000)
 
   it('says what is wrong with a code, a link or a lab', async () => {
-    await expect(join('garden')).rejects.toThrow('lab: got nothing; allowed: the address of the lab')
-    await expect(join('two words', { lab: lab.url })).rejects.toThrow('room: got "two words"; allowed: up to 40 letters')
+    await expect(join('garden')).rejects.toThrow(
+      'lab: got nothing; allowed: the address of the lab',
+    )
+    await expect(join('two words', { lab: lab.url })).rejects.toThrow(
+      'room: got "two words"; allowed: up to 40 letters',
+    )
     const closed = await startServer()
     await closed.close()
-    await expect(join(`${closed.url}#room=garden`)).rejects.toThrow(/^The lab at http:.* does not answer\.$/)
+    await expect(join(`${closed.url}#room=garden`)).rejects.toThrow(
+      /^The lab at http:.* does not answer\.$/,
+    )
   })
 })

@@ -1,4 +1,6 @@
-/* The library in Node. Data sets are files of this computer, and WebRTC is loaded only for a room. */
+/*
+ * The library in Node. Data sets are files of this computer, and WebRTC is loaded only for a room.
+ */
 
 import { availableParallelism } from 'node:os'
 import { libraryIn } from '../library/api/library.ts'
@@ -16,9 +18,13 @@ export const { simulate, join, loadModel } = libraryIn({
 
   startWorker(onEvent, onBroken, datasetsUrl) {
     const { port1, port2 } = new MessageChannel()
-    const workers = [{ port: port2, folder: null, keepsModel: true, hasOwnFiles: datasetsUrl === '' }]
+    const workers = [
+      { port: port2, folder: null, keepsModel: true, hasOwnFiles: datasetsUrl === '' },
+    ]
     // As in `lab simulate`, a GPU is used only when it is asked for, because it rounds differently.
-    const thread = startTrainingThread({ backend: 'simd', workers }, ({ message }) => onBroken(message))
+    const thread = startTrainingThread({ backend: 'simd', workers }, ({ message }) =>
+      onBroken(message),
+    )
     port1.onmessage = ({ data }) => onEvent(data)
     return {
       post: (command, transfer = []) => port1.postMessage(command, transfer),
@@ -35,7 +41,10 @@ export const { simulate, join, loadModel } = libraryIn({
       import('./worker/invitation.ts'),
     ])
     if (rooms++ === 0) takeGlobalsBack = providePageGlobals()
-    return { iceServers: usableServers(all, () => {}).iceServers, close: () => --rooms === 0 && takeGlobalsBack() }
+    return {
+      iceServers: usableServers(all, () => {}).iceServers,
+      close: () => --rooms === 0 && takeGlobalsBack(),
+    }
   },
 })
 

@@ -9,16 +9,26 @@ it.each([
   ['—workers', '—workers: begins with the dash “—”, which programs do not read; write --workers'],
   ['–-dry-run', 'write --dry-run'],
   ['−h', 'write -h'],
-  ['--workers\u00a02', '--workers: is followed by a space that was copied from a page; type this space again'],
+  [
+    '--workers\u00a02',
+    '--workers: is followed by a space that was copied from a page; type this space again',
+  ],
 ])('names the sign in %s, copied from Word or a page', (arg, message) => {
   expect(() => refuseCopiedSigns(['simulate', '--learning-rate', '–5', '-h', arg])).toThrow(message)
 })
 
-it('ends at once when nobody reads what it says, as after `2>&1 | head -1`', { tags: 'long' }, async () => {
-  const flags = '--workers 1 --steps 100000 --train-images 10 --test-images 10 --batch-size 1 --threads 1'
-  const lab = spawn(process.execPath, [labScript, 'simulate', ...flags.split(' '), '--out', tmpdir()], {
-    stdio: ['ignore', 'pipe', 'pipe'],
-  })
+it('ends at once when nobody reads what it says, as after `2>&1 | head -1`', {
+  tags: 'long',
+}, async () => {
+  const flags =
+    '--workers 1 --steps 100000 --train-images 10 --test-images 10 --batch-size 1 --threads 1'
+  const lab = spawn(
+    process.execPath,
+    [labScript, 'simulate', ...flags.split(' '), '--out', tmpdir()],
+    {
+      stdio: ['ignore', 'pipe', 'pipe'],
+    },
+  )
   try {
     await once(lab.stderr, 'data')
     lab.stderr.destroy()

@@ -34,28 +34,39 @@ try {
     process.stderr.write(`${error.message}\n`)
     process.exitCode = 130
   } else {
-    // Errors with a `kind` tell the user what to do. Any other error is a bug in the lab, and keeps its stack trace.
-    const text = error instanceof Error ? ('kind' in error ? error.message : missingPackageText(error)) : null
+    // Errors with a `kind` tell the user what to do. Any other error is a bug in the lab, and keeps
+    // its stack trace.
+    const text =
+      error instanceof Error ? ('kind' in error ? error.message : missingPackageText(error)) : null
     if (text === null) throw error
-    for (const line of shortLines(text).split('\n')) process.stderr.write(`${commandName}: ${line}\n`)
+    for (const line of shortLines(text).split('\n'))
+      process.stderr.write(`${commandName}: ${line}\n`)
     process.exitCode = 1
   }
 }
 
-// The command is over, so threads and connections that are still open must not keep the process alive.
+// The command is over, so threads and connections that are still open must not keep the process
+// alive.
 process.stdout.write('', () => process.exit())
 
 /**
- * Says how to install a missing package; null for any other error. Packages are missing after `npm install --omit=optional`, or because few
- * people need them.
+ * Says how to install a missing package; null for any other error. Packages are missing after
+ * `npm install --omit=optional`, or because few people need them.
  */
 function missingPackageText(error: Error & { code?: string }): string | null {
-  const name = error.code === 'ERR_MODULE_NOT_FOUND' && /Cannot find package '([^']+)'/.exec(error.message)?.[1]
+  const name =
+    error.code === 'ERR_MODULE_NOT_FOUND' &&
+    /Cannot find package '([^']+)'/.exec(error.message)?.[1]
   if (!isPackage || !name) return null
-  const { optionalDependencies, devDependencies } = JSON.parse(readFileSync(path.join(projectFolder, 'package.json'), 'utf8'))
+  const { optionalDependencies, devDependencies } = JSON.parse(
+    readFileSync(path.join(projectFolder, 'package.json'), 'utf8'),
+  )
   const version = { ...devDependencies, ...optionalDependencies }[name]?.replace('^', '@') ?? ''
-  // The package must be installed where the lab is. Only a global installation has no package.json there.
+  // The package must be installed where the lab is. Only a global installation has no package.json
+  // there.
   const owner = path.resolve(projectFolder, '../..')
-  const where = existsSync(path.join(owner, 'package.json')) ? `--prefix ${shellWord(owner)}` : '--global'
+  const where = existsSync(path.join(owner, 'package.json'))
+    ? `--prefix ${shellWord(owner)}`
+    : '--global'
   return `this needs the package ${name}, which is not installed. To add it: npm install ${where} ${name}${version}`
 }

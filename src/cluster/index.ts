@@ -28,19 +28,46 @@ export {
   shownLesson,
 } from './coordinator/plan.ts'
 export { createOncePerTab, type HostRequest, type RoomExtra } from './coordinator/room-extras.ts'
-export { type Run, type RunPhase, RunRefused, type RunState, type SimulationState, type WorkerOfRun } from './coordinator/run.ts'
+export {
+  type Run,
+  type RunPhase,
+  RunRefused,
+  type RunState,
+  type SimulationState,
+  type WorkerOfRun,
+} from './coordinator/run.ts'
 export { listTrainingTabs, sortByAssignment } from './coordinator/workers.ts'
 export { type RetryHints, readRetryHints, TransientError, withBackoff } from './datasets/backoff.ts'
 export { checksumOf, datasetLoader, withFeatureSkew } from './datasets/dataset-loader.ts'
 export { fetchBackbone, filesAt, NOT_YET, PROGRESS_HEADER } from './datasets/fetch-backbone.ts'
 export { browserDatasets } from './datasets/fetch-dataset.ts'
 export { listOpfsDatasets, type OpfsProgress, prepareInOpfs } from './datasets/opfs-dataset.ts'
-export { computingSeconds, exchangeSecondsPerStep, imagesLearned, secondsLeft, wantsCompression, wireCost } from './limits/duration.ts'
+export {
+  computingSeconds,
+  exchangeSecondsPerStep,
+  imagesLearned,
+  secondsLeft,
+  wantsCompression,
+  wireCost,
+} from './limits/duration.ts'
 export { findLimit, limitText, type RunPace } from './limits/limits.ts'
 export { type MachineMemory, MemoryRefusal } from './limits/memory.ts'
 export { PaceMeter } from './limits/pace-meter.ts'
-export { countOfWeights, hashOfWeights, importedIn, modelOfRun, parentOf, trainedIn, workersFrom } from './model-files/models-of-runs.ts'
-export { base64Of, readSafetensors, safetensorsOf, writeSafetensors } from './model-files/safetensors.ts'
+export {
+  countOfWeights,
+  hashOfWeights,
+  importedIn,
+  modelOfRun,
+  parentOf,
+  trainedIn,
+  workersFrom,
+} from './model-files/models-of-runs.ts'
+export {
+  base64Of,
+  readSafetensors,
+  safetensorsOf,
+  writeSafetensors,
+} from './model-files/safetensors.ts'
 export { meanEvaluationPoint, runQuadratic } from './reference/quadratic-run.ts'
 export {
   angleAmong,
@@ -100,5 +127,12 @@ export type { StateStore, StoredState } from './tab/worker-states.ts'
 export { serveThread } from './threads/serve-thread.ts'
 export { ThreadLink } from './threads/thread-link.ts'
 export type { Cores, SimulationThread, StartThread } from './threads/types.ts'
-export type { DataAccess, DataLoader, DataRequest, DataRun, DataSource, RunData } from './worker/data-loader.ts'
+export type {
+  DataAccess,
+  DataLoader,
+  DataRequest,
+  DataRun,
+  DataSource,
+  RunData,
+} from './worker/data-loader.ts'
 export { computeSpectralGap, createMixingSchedule } from './worker/partners.ts'

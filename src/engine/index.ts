@@ -1,12 +1,32 @@
 export { equationsOf, letter, linesOf, ownMacroOf, ruleTextOf } from './algorithms/box.ts'
 export { ruleAlgorithm } from './algorithms/from-rule/algorithm.ts'
-export { type AlgorithmConfig, algorithms, findAlgorithm, findPartnerKind, optimizerOf, stepsPerRound } from './algorithms/index.ts'
+export {
+  type AlgorithmConfig,
+  algorithms,
+  findAlgorithm,
+  findPartnerKind,
+  optimizerOf,
+  stepsPerRound,
+} from './algorithms/index.ts'
 export { pullOf } from './algorithms/pull.ts'
-export type { Algorithm, AlgorithmDefinition, AlgorithmParts, StepContext } from './algorithms/types.ts'
+export type {
+  Algorithm,
+  AlgorithmDefinition,
+  AlgorithmParts,
+  StepContext,
+} from './algorithms/types.ts'
 export { directionOf, watchedStep } from './algorithms/watch.ts'
 export { chooseBackend, isOnGpu, isWgsl } from './backends/choose.ts'
 export { hasHalves, setWebGpuInstaller } from './backends/gpu.ts'
-export { loadEstimate, loadNeeds, openBackend, openCpu, openGpuBeside, openHelper, profileStep } from './backends/index.ts'
+export {
+  loadEstimate,
+  loadNeeds,
+  openBackend,
+  openCpu,
+  openGpuBeside,
+  openHelper,
+  profileStep,
+} from './backends/index.ts'
 export { plainVectors } from './backends/plain/vector.ts'
 export type { KernelTime, StepProfile } from './backends/step-profile.ts'
 export {
@@ -22,7 +42,16 @@ export {
   type WgslName,
 } from './backends/types.ts'
 export type { DispatchWork } from './backends/wgsl/estimate.ts'
-export { adviceIn, asSentence, LabError, messageOf, named, quoteValue, shortened, WRONG_VALUE } from './base/errors.ts'
+export {
+  adviceIn,
+  asSentence,
+  LabError,
+  messageOf,
+  named,
+  quoteValue,
+  shortened,
+  WRONG_VALUE,
+} from './base/errors.ts'
 export { LARGE_MODEL_SIZE, Memory } from './base/memory.ts'
 export {
   type Averaging,
@@ -34,13 +63,26 @@ export {
   scalarCount,
   type VectorKind,
 } from './base/message.ts'
-export { mixBits, normal, type RandomSource, randomStream, secretStream, shuffle } from './base/random.ts'
+export {
+  mixBits,
+  normal,
+  type RandomSource,
+  randomStream,
+  secretStream,
+  shuffle,
+} from './base/random.ts'
 export { inBrowser } from './base/runtime.ts'
 export { meanOf, medianOf, productOf, sum } from './base/sums.ts'
 export type { Vector } from './base/vector.ts'
 export { sleep, yieldToMessages } from './base/yield.ts'
 export { blockFrom } from './compression/block.ts'
-export { compressorSchema, compressors, compressorsOf, createCompressor, resetCompressorOf } from './compression/index.ts'
+export {
+  compressorSchema,
+  compressors,
+  compressorsOf,
+  createCompressor,
+  resetCompressorOf,
+} from './compression/index.ts'
 export { exactTopK } from './compression/top-k.ts'
 export type { Compressor } from './compression/types.ts'
 export { backbone } from './data/backbone.ts'
@@ -74,7 +116,13 @@ export {
   type TableLayout,
   widthOf,
 } from './data/layout.ts'
-export { imagesSchema, PART_BYTES, parseManifest, type StoredFile, storedFiles } from './data/manifest.ts'
+export {
+  imagesSchema,
+  PART_BYTES,
+  parseManifest,
+  type StoredFile,
+  storedFiles,
+} from './data/manifest.ts'
 export {
   importedInputOf,
   MAX_IMAGE_SIZE,
@@ -139,7 +187,13 @@ export {
   usesBackbone,
   WHY_NO_QUEUE,
 } from './modalities/index.ts'
-export { type DataChoice, MIN_EXAMPLES, type Nouns, type Task, type UserData } from './modalities/modality.ts'
+export {
+  type DataChoice,
+  MIN_EXAMPLES,
+  type Nouns,
+  type Task,
+  type UserData,
+} from './modalities/modality.ts'
 export { bitsPerCharacter, isText } from './modalities/text-runs.ts'
 export { activate, arithmeticOf } from './models/activations.ts'
 export { packBackbone } from './models/backbone-file.ts'
@@ -166,7 +220,12 @@ export { buildModel, type ModelName, modelNames } from './models/index.ts'
 export { commonParameters, initialParameters, initialState } from './models/initialize.ts'
 export { type Layer, type Lora, type Model, type Parameter, WHITENED } from './models/types.ts'
 export { ADAM_BOX } from './optimizers/adam.ts'
-export { decayOfGradients, type OptimizerConfig, optimizerSchema, optimizers } from './optimizers/index.ts'
+export {
+  decayOfGradients,
+  type OptimizerConfig,
+  optimizerSchema,
+  optimizers,
+} from './optimizers/index.ts'
 export { MUON_BOX, MUON_SGD_BOX } from './optimizers/muon.ts'
 export { DELTA } from './protection/accountant.ts'
 export {
@@ -179,25 +238,66 @@ export {
   weakenedAggregation,
 } from './protection/attacks.ts'
 export { type Canary, canaryOf, type Exposure } from './protection/canary.ts'
-export { differentialPrivacyOf, hasSecureAggregation, MIN_SECURE_AGGREGATION_WORKERS, privacyUnitOf } from './protection/privacy.ts'
+export {
+  differentialPrivacyOf,
+  hasSecureAggregation,
+  MIN_SECURE_AGGREGATION_WORKERS,
+  privacyUnitOf,
+} from './protection/privacy.ts'
 export { participantsOf } from './protection/sampling.ts'
 export { type Rule, ruleOf } from './rules/read.ts'
 export { BETWEEN } from './rules/steps.ts'
 export { MAX_CHARACTERS } from './rules/syntax.ts'
 export type { Equation } from './rules/typeset.ts'
-export { measureRunSpeed, type RunSpeed, speedKeyOf, sustainedStepMs } from './selection/run-speed.ts'
-export { BackendSelector, type SelectedBackend, type SelectorOptions } from './selection/selector.ts'
-export { type LabLoop, labLoop, loopSettings, stepMsOf, type TrainingLoop } from './selection/training-loop.ts'
+export {
+  measureRunSpeed,
+  type RunSpeed,
+  speedKeyOf,
+  sustainedStepMs,
+} from './selection/run-speed.ts'
+export {
+  BackendSelector,
+  type SelectedBackend,
+  type SelectorOptions,
+} from './selection/selector.ts'
+export {
+  type LabLoop,
+  labLoop,
+  loopSettings,
+  stepMsOf,
+  type TrainingLoop,
+} from './selection/training-loop.ts'
 export { TURN_PATIENCE_MS, type TuningStore } from './selection/tuning-store.ts'
 export { workloadOf } from './selection/workload.ts'
 export { batchSizesBySpeed, beforeMeasuring } from './settings/batch-sizes.ts'
 export { choicesFor, differences, isSameConfig } from './settings/choices.ts'
-export { camelName, choosableNames, chosenOf, isChoosable, pathOfName, type Values, valuesWhere, writtenName } from './settings/chosen.ts'
+export {
+  camelName,
+  choosableNames,
+  chosenOf,
+  isChoosable,
+  pathOfName,
+  type Values,
+  valuesWhere,
+  writtenName,
+} from './settings/chosen.ts'
 export { ConfigError, type ConfigIssue, schemaIssue } from './settings/errors.ts'
-export { countedIn, hasClients, imagesPerStep, maxPlayers, roundsPerEpoch, type StepOrRound } from './settings/fields/clients.ts'
+export {
+  countedIn,
+  hasClients,
+  imagesPerStep,
+  maxPlayers,
+  roundsPerEpoch,
+  type StepOrRound,
+} from './settings/fields/clients.ts'
 export { MAX_WORKERS } from './settings/fields/communication.ts'
 export { isPersonalized, loraSettings } from './settings/fields/fine-tuning.ts'
-export { configFields, type RunConfig, type RunConfigInput, settings } from './settings/fields/index.ts'
+export {
+  configFields,
+  type RunConfig,
+  type RunConfigInput,
+  settings,
+} from './settings/fields/index.ts'
 export { canLearn, modelsFor, plainModelOf } from './settings/fields/model.ts'
 export { groupNames } from './settings/fields/setting.ts'
 export { calibratedByEach, imagesPerWorker } from './settings/fields/training.ts'
@@ -205,9 +305,22 @@ export { type DataFacts, type Origin, scriptDefaults } from './settings/layers.t
 export { partitionOf } from './settings/partition-of.ts'
 export { UNMASKED } from './settings/recipes/data.ts'
 export { epochOf, SET_ASIDE } from './settings/recipes/epoch.ts'
-export { forSlowNetworks, namedRecipes, type RecipeName, recipeNames } from './settings/recipes/named.ts'
+export {
+  forSlowNetworks,
+  namedRecipes,
+  type RecipeName,
+  recipeNames,
+} from './settings/recipes/named.ts'
 export { DEFAULT_EPSILON, tableRecipe } from './settings/recipes/tables.ts'
-export { isKept, parseRunConfig, type Resolved, type ResolveOptions, resolve, textsOf, tryResolve } from './settings/resolve.ts'
+export {
+  isKept,
+  parseRunConfig,
+  type Resolved,
+  type ResolveOptions,
+  resolve,
+  textsOf,
+  tryResolve,
+} from './settings/resolve.ts'
 export {
   compressedAlgorithmOf,
   evaluationCount,
@@ -217,7 +330,14 @@ export {
   getQuickEvaluationSizes,
   isCompressed,
 } from './settings/rounds.ts'
-export { isPrivacySwitch, privacySwitches, standardName, standardValue, storedValue, switchedPrivacy } from './settings/versions/aliases.ts'
+export {
+  isPrivacySwitch,
+  privacySwitches,
+  standardName,
+  standardValue,
+  storedValue,
+  switchedPrivacy,
+} from './settings/versions/aliases.ts'
 export { behaviorOf, frontEndBehaviorOf } from './settings/versions/behavior.ts'
 export {
   assumedVersion,
@@ -234,10 +354,25 @@ export {
   withVersion,
 } from './settings/versions/stored.ts'
 export { CONFIG_VERSION, isComplete, isVersion, readsAsIn5 } from './settings/versions/versions.ts'
-export { byName, foldedName, joinNames, MAX_CLASS_NAME_LENGTH, MAX_CLASSES, splitNames } from './text/class-names.ts'
+export {
+  byName,
+  foldedName,
+  joinNames,
+  MAX_CLASS_NAME_LENGTH,
+  MAX_CLASSES,
+  splitNames,
+} from './text/class-names.ts'
 export { allowedNames, didYouMean } from './text/near-names.ts'
 export { decodeAs, decodeText, parseJsonText, TextError, textStream } from './text/text-bytes.ts'
-export { describeRange, inLatin, type NumberRange, numbersIn, readAllowed, readNumber, type TypedNumber } from './text/typed-number.ts'
+export {
+  describeRange,
+  inLatin,
+  type NumberRange,
+  numbersIn,
+  readAllowed,
+  readNumber,
+  type TypedNumber,
+} from './text/typed-number.ts'
 export {
   everyLink,
   type GossipRound,
@@ -265,7 +400,12 @@ export {
   tradeCounted,
   type VectorShape,
 } from './trainer/communicator.ts'
-export { createStateFromModel, DeviceLoader, MODEL, type RunModel } from './trainer/device-loader.ts'
+export {
+  createStateFromModel,
+  DeviceLoader,
+  MODEL,
+  type RunModel,
+} from './trainer/device-loader.ts'
 export { computeNoisyGradient } from './trainer/dp-sgd.ts'
 export {
   type DatasetCopy,
@@ -295,8 +435,17 @@ export {
   sampleBalanced,
   sampleUniformly,
 } from './trainer/insight.ts'
-export { countActiveWorkers, countLocalSteps, findParticipation, type Participation } from './trainer/participation.ts'
-export { computePrivacyBudget, describePrivacyCaveats, hasPublicNoise } from './trainer/privacy-budget.ts'
+export {
+  countActiveWorkers,
+  countLocalSteps,
+  findParticipation,
+  type Participation,
+} from './trainer/participation.ts'
+export {
+  computePrivacyBudget,
+  describePrivacyCaveats,
+  hasPublicNoise,
+} from './trainer/privacy-budget.ts'
 export { computeLearningRate } from './trainer/schedule.ts'
 export { SharedDevice } from './trainer/shared-device.ts'
 export { whyNoSketches } from './trainer/sketcher.ts'

@@ -3,7 +3,10 @@ import type { Insight, LearningClients } from '../engine/index.ts'
 import { ANNOUNCE_EVERY_MS, announce, peerjsSignaling, type TabStorage } from '../p2p/index.ts'
 import type { JoinedRoom } from './room-link.ts'
 
-/** How long this worker stays host before it hands the role to a page. The previous host may only be reloading its page. */
+/**
+ * How long this worker stays host before it hands the role to a page. The previous host may only be
+ * reloading its page.
+ */
 const HOST_FOR_MS = 15_000
 
 export interface HeadlessWorkerOptions {
@@ -17,7 +20,10 @@ export interface HeadlessWorkerOptions {
   post(command: WorkerCommand, transfer?: Transferable[]): void
 }
 
-/** A tab without the lab's page: `lab worker`, or a program that uses the library. Other tabs in its room treat it like any other tab. */
+/**
+ * A tab without the lab's page: `lab worker`, or a program that uses the library. Other tabs in its
+ * room treat it like any other tab.
+ */
 export class HeadlessWorker {
   readonly tab: Tab
   /** progress of the current run */
@@ -33,10 +39,15 @@ export class HeadlessWorker {
   constructor({ invitation, name, storage, maxDialing, extras, post }: HeadlessWorkerOptions) {
     this.invitation = invitation
     const { room, secret, server, iceServers, datasetsUrl } = invitation
-    // Only browsers limit how many connections a page can open in its life, so elsewhere signaling never wears out.
+    // Only browsers limit how many connections a page can open in its life, so elsewhere signaling
+    // never wears out.
     const peerjs = peerjsSignaling(server, iceServers)
     const signaling = typeof document === 'undefined' ? { ...peerjs, isWorn: false } : peerjs
-    this.tab = new Tab({ room, secret, name, signaling, storage, maxDialing }, { post, datasetsUrl }, extras)
+    this.tab = new Tab(
+      { room, secret, name, signaling, storage, maxDialing },
+      { post, datasetsUrl },
+      extras,
+    )
     this.tab.coordinator.updateAbout({ headless: true })
   }
 
@@ -59,13 +70,21 @@ export class HeadlessWorker {
         break
       case 'metrics':
         for (const one of event.events)
-          if (one.type === 'step') this.progress = { step: one.step, loss: one.loss, sentBytes: one.payloadBytes + one.framingBytes }
+          if (one.type === 'step')
+            this.progress = {
+              step: one.step,
+              loss: one.loss,
+              sentBytes: one.payloadBytes + one.framingBytes,
+            }
         break
     }
     this.tab.onWorkerEvent(event)
   }
 
-  /** A link without a room leads to the lobby. People who open that address on other computers are told that workers wait there. */
+  /**
+   * A link without a room leads to the lobby. People who open that address on other computers are
+   * told that workers wait there.
+   */
   private tellNewcomers(): void {
     const { announcedAt, room } = this.invitation
     if (!announcedAt || performance.now() - this.announcedAtMs < ANNOUNCE_EVERY_MS) return
@@ -73,7 +92,10 @@ export class HeadlessWorker {
     void announce(announcedAt, { tab: this.tab.room.selfId, browser: null, room, doing: 'waiting' })
   }
 
-  /** Hands the role of host to a page, because only people at a screen can lock the room and remove tabs. */
+  /**
+   * Hands the role of host to a page, because only people at a screen can lock the room and remove
+   * tabs.
+   */
   private makeRoomForPeople(): void {
     const { room, coordinator } = this.tab
     if (!room.isHost) {
@@ -83,7 +105,11 @@ export class HeadlessWorker {
     this.hostSinceMs ??= performance.now()
     if (performance.now() - this.hostSinceMs < HOST_FOR_MS) return
     const { tabs } = coordinator.getState()
-    const page = room.getState().tabs.find(({ id, self, link }) => !self && link === 'open' && tabs.get(id)?.headless === false)
+    const page = room
+      .getState()
+      .tabs.find(
+        ({ id, self, link }) => !self && link === 'open' && tabs.get(id)?.headless === false,
+      )
     if (page) room.handOver(page.id)
   }
 }

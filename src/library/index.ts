@@ -1,4 +1,7 @@
-/* What the page and the command line share. `api` builds `import { simulate, join } from 'tabswarm'` on it. */
+/*
+ * What the page and the command line share. `api` builds `import { simulate, join } from
+ * 'tabswarm'` on it.
+ */
 
 export {
   csvOf,
@@ -15,7 +18,16 @@ export { markdownTable } from './export/markdown.ts'
 export { EVENT_FILE, eventFolders, eventRecords } from './export/tensorboard.ts'
 export { type AxisTicks, niceTicks, placeOn } from './export/ticks.ts'
 export { traceOf } from './export/trace.ts'
-export { commandOf, datasetFlagOf, IN_CHECKOUT, type PastRun, repetitionOf, sweepOf, sweepText, withOnnxFile } from './form/command.ts'
+export {
+  commandOf,
+  datasetFlagOf,
+  IN_CHECKOUT,
+  type PastRun,
+  repetitionOf,
+  sweepOf,
+  sweepText,
+  withOnnxFile,
+} from './form/command.ts'
 export type { DatasetStatus, DatasetStatuses } from './form/dataset-status.ts'
 export {
   activeFields,
@@ -49,7 +61,14 @@ export {
   usageOf,
 } from './form/fields.ts'
 export { fileSettings, isFileContent, isTooLongToQuote } from './form/file-settings.ts'
-export { fieldAdvice, fieldNote, issueText, numberIn, numberNote, withNumbers } from './form/issue-text.ts'
+export {
+  fieldAdvice,
+  fieldNote,
+  issueText,
+  numberIn,
+  numberNote,
+  withNumbers,
+} from './form/issue-text.ts'
 export { lengthIn, lengthsOf, type RunLength, withLength } from './form/length.ts'
 export { HeadlessWorker } from './headless-worker.ts'
 export { type JoinedRoom, LINK_EXPECTED, labAddress, roomAt } from './room-link.ts'

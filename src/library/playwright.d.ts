@@ -1,18 +1,27 @@
 /*
- * Everything that `import … from 'tabswarm/playwright'` gives. It is a promise to users: what works with it works in every later release.
- * docs/guides/playwright.md has an example. This file imports only what is part of the package too.
+ * Everything that `import … from 'tabswarm/playwright'` gives. It is a promise to users: what works
+ * with it works in every later release. docs/guides/playwright.md has an example. This file imports
+ * only what is part of the package too.
  */
 
 import type { Browser, Page } from 'playwright'
 import type { Model, RunEvent, Settings } from './tabswarm.d.ts'
 
-/** Starts a browser that trains. If it hangs on the machine's Vulkan driver, it is started again with the software adapter. */
+/**
+ * Starts a browser that trains. If it hangs on the machine's Vulkan driver, it is started again
+ * with the software adapter.
+ */
 export function launch(choice?: BrowserChoice): Promise<Browser>
 
-/** Returns what `chromium.launch` needs for a browser that trains: an installed Chromium or Chrome, and its flags. */
+/**
+ * Returns what `chromium.launch` needs for a browser that trains: an installed Chromium or Chrome,
+ * and its flags.
+ */
 export function launchOptions(choice?: BrowserChoice): LaunchOptions
 
-/** Serves the lab, opens tabs in a new room, and resolves when all of them are linked over WebRTC. */
+/**
+ * Serves the lab, opens tabs in a new room, and resolves when all of them are linked over WebRTC.
+ */
 export function openCluster(
   browser: Browser,
   options?: {
@@ -20,14 +29,19 @@ export function openCluster(
     tabs?: number
     /** the address of a running lab, which is then used in place of a new one */
     lab?: string | URL
-    /** how many tabs draw their dashboard; the others only train, which saves CPU time. Default: 1 */
+    /**
+     * how many tabs draw their dashboard; the others only train, which saves CPU time. Default: 1
+     */
     drawnTabs?: number
     /** ends the wait for the tabs */
     signal?: AbortSignal
   },
 ): Promise<Cluster>
 
-/** Wrong settings or options; the same class as in `tabswarm`. Its message has a line for each issue. */
+/**
+ * Wrong settings or options; the same class as in `tabswarm`. Its message has a line for each
+ * issue.
+ */
 export class ConfigError extends Error {
   readonly issues: { field: string; message: string }[]
 }
@@ -50,7 +64,10 @@ export interface Cluster {
   readonly url: string
   /** the tabs that are open, by rank. Each has `window.lab` */
   readonly pages: Page[]
-  /** Trains with one worker in each tab, as soon as earlier runs are over. The signal stops the run, which then rejects with its reason. */
+  /**
+   * Trains with one worker in each tab, as soon as earlier runs are over. The signal stops the run,
+   * which then rejects with its reason.
+   */
   train(settings?: Settings, options?: { signal?: AbortSignal }): ClusterRun
   /** Waits until the first tab has drawn its charts, and returns a PNG of its dashboard. */
   screenshot(options?: { path?: string; fullPage?: boolean }): Promise<Buffer>
@@ -60,12 +77,18 @@ export interface Cluster {
   [Symbol.asyncDispose](): Promise<void>
 }
 
-/** `await` gives the result, and `for await` what happens until then. Leaving that loop stops the run like its signal. */
+/**
+ * `await` gives the result, and `for await` what happens until then. Leaving that loop stops the
+ * run like its signal.
+ */
 export type ClusterRun = Promise<ClusterResult> & AsyncIterable<RunEvent>
 
 export interface ClusterResult {
   summary: Summary
-  /** the averaged model of the last evaluation; null if the run was stopped in a page before the first one */
+  /**
+   * the averaged model of the last evaluation; null if the run was stopped in a page before the
+   * first one
+   */
   model: Model | null
 }
 
@@ -79,7 +102,14 @@ export interface Summary {
   notes?: string[]
   /** which copy of a published data set was read */
   datasetCopy?: { source: string; orderChecksum: number }
-  workers: { rank: number; backend: string; reason: string; adapter: string | null; steps: number; accuracy: number | null }[]
+  workers: {
+    rank: number
+    backend: string
+    reason: string
+    adapter: string | null
+    steps: number
+    accuracy: number | null
+  }[]
   steps: number
   accuracy: { mean: number; worst: number; averaged: number | null } | null
   consensusDistance: number | null

@@ -1,5 +1,11 @@
 import { ConfigError, type ConfigIssue } from '../engine/index.ts'
-import { connectionOf, DEFAULT_ROOM, type LabSettings, readRoomPlace, type SignalingServer } from '../p2p/index.ts'
+import {
+  connectionOf,
+  DEFAULT_ROOM,
+  type LabSettings,
+  readRoomPlace,
+  type SignalingServer,
+} from '../p2p/index.ts'
 import { wrong } from './wrong.ts'
 
 /** The room that a link leads to, and how to reach it. */
@@ -27,11 +33,18 @@ export function roomAt(page: URL, settings: LabSettings, field: string): JoinedR
   const { room, secret } = readRoomPlace(new URLSearchParams(page.hash.slice(1)), problems)
   if (problems.length > 0)
     throw new ConfigError(
-      problems.map((problem) => (problem.field === field ? problem : { ...problem, field: `${field}: ${problem.field}` })),
+      problems.map((problem) =>
+        problem.field === field ? problem : { ...problem, field: `${field}: ${problem.field}` },
+      ),
     )
   // On a public signaling server, each browser has its own lobby, whose name is only in the link.
   if (!own && room === DEFAULT_ROOM && secret === '')
-    throw new ConfigError([{ field, message: `got a link without a room, and strangers use the same signaling server; ${LINK_EXPECTED}` }])
+    throw new ConfigError([
+      {
+        field,
+        message: `got a link without a room, and strangers use the same signaling server; ${LINK_EXPECTED}`,
+      },
+    ])
   return {
     room,
     secret: secret || (own && settings.secret) || '',
@@ -46,5 +59,9 @@ export function roomAt(page: URL, settings: LabSettings, field: string): JoinedR
 export function labAddress(lab: string | URL): URL {
   const address = URL.canParse(lab) ? new URL(lab) : null
   if (address?.protocol === 'http:' || address?.protocol === 'https:') return address
-  throw wrong('lab', lab, 'the http or https address of a running lab, such as http://localhost:5173/')
+  throw wrong(
+    'lab',
+    lab,
+    'the http or https address of a running lab, such as http://localhost:5173/',
+  )
 }

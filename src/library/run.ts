@@ -51,7 +51,10 @@ export function runOf<Result>(
 }
 
 /** Rejects with the signal's reason as soon as it fires, and otherwise settles like the promise. */
-export function unlessAborted<Value>(promise: Promise<Value>, signal?: AbortSignal): Promise<Value> {
+export function unlessAborted<Value>(
+  promise: Promise<Value>,
+  signal?: AbortSignal,
+): Promise<Value> {
   return new Promise((resolve, reject) => {
     const abort = () => reject(signal?.reason)
     if (signal?.aborted) abort()

@@ -1,24 +1,31 @@
 /*
- * Everything that `import … from 'tabswarm'` gives, in Node and in browsers. It is a promise to users: what works with it works in every later release.
- * docs/guides/library.md has examples. It is part of the package as it is, and must compile with TypeScript 5.0.
+ * Everything that `import … from 'tabswarm'` gives, in Node and in browsers. It is a promise to
+ * users: what works with it works in every later release. docs/guides/library.md has examples. It
+ * is part of the package as it is, and must compile with TypeScript 5.0.
  */
 
 import type { SchemaSettings } from './schema-settings.d.ts'
 
-/** Trains simulated workers on all cores, with the same numbers as `lab simulate` and as real tabs. */
+/**
+ * Trains simulated workers on all cores, with the same numbers as `lab simulate` and as real tabs.
+ */
 export function simulate(
   settings?: Settings,
   options?: {
     /** one for each worker, or one that is divided among them */
     data?: Data | TextData | readonly Data[] | readonly TextData[]
-    /** only in a page: address of the lab that serves the data sets. Default: the lab from which the library was loaded */
+    /**
+     * only in a page: address of the lab that serves the data sets. Default: the lab from which the
+     * library was loaded
+     */
     lab?: string | URL
     signal?: AbortSignal
   },
 ): Run
 
 /**
- * Enters a room as one of its tabs, and founds it if nobody is there. From then on, this tab trains in the room's runs.
+ * Enters a room as one of its tabs, and founds it if nobody is there. From then on, this tab trains
+ * in the room's runs.
  * @param room a link from “Copy link”, or the code or name of a room
  */
 export function join(
@@ -29,7 +36,10 @@ export function join(
     /** as in the settings; rows are read before a run has any */
     defaults?: number
     name?: string
-    /** address of the lab whose code this is. In a page, the default is the lab from which the library was loaded */
+    /**
+     * address of the lab whose code this is. In a page, the default is the lab from which the
+     * library was loaded
+     */
     lab?: string | URL
     /** ends the wait for the room */
     signal?: AbortSignal
@@ -44,17 +54,29 @@ export class ConfigError extends Error {
   readonly issues: { field: string; message: string }[]
 }
 
-/** Every setting of a run, with exactly its values. `{ … } satisfies StrictSettings` makes the compiler refuse a misspelled name or value. */
+/**
+ * Every setting of a run, with exactly its values. `{ … } satisfies StrictSettings` makes the
+ * compiler refuse a misspelled name or value.
+ */
 export interface StrictSettings extends Omit<SchemaSettings, 'model'> {
-  /** the name of a network, layers of your own, or the bytes of a PyTorch model's ONNX file. resnet20-bn, vit and their relatives bring tuned hyperparameters for what you leave out */
+  /**
+   * the name of a network, layers of your own, or the bytes of a PyTorch model's ONNX file.
+   * resnet20-bn, vit and their relatives bring tuned hyperparameters for what you leave out
+   */
   model?: NonNullable<SchemaSettings['model']> | readonly Layer[] | Uint8Array | ArrayBuffer
-  /** for an ONNX file: how its input is normalized: dataset (the default), imagenet, none, or MEAN/STD such as 0.5/0.5 */
+  /**
+   * for an ONNX file: how its input is normalized: dataset (the default), imagenet, none, or
+   * MEAN/STD such as 0.5/0.5
+   */
   normalization?: string
   /** the version whose defaults apply to what you leave out; 5 repeats the runs of release 0.1.0 */
   defaults?: number
 }
 
-/** The settings of a run: the flags of `lab simulate` in camel case. Editors complete all names and values, and the run checks them when it starts. */
+/**
+ * The settings of a run: the flags of `lab simulate` in camel case. Editors complete all names and
+ * values, and the run checks them when it starts.
+ */
 export interface Settings
   extends Pick<StrictSettings, Exact>,
     Widened<Pick<StrictSettings, Named>, AnyName>,
@@ -64,14 +86,25 @@ export interface Settings
 }
 
 // `Settings` accepts all that it did in 0.1.0, which checked only these.
-type Exact = 'workers' | 'alpha' | 'rule' | 'steps' | 'batchSize' | 'learningRate' | 'evaluateEvery' | 'seed'
+type Exact =
+  | 'workers'
+  | 'alpha'
+  | 'rule'
+  | 'steps'
+  | 'batchSize'
+  | 'learningRate'
+  | 'evaluateEvery'
+  | 'seed'
 type Named = 'dataset' | 'model' | 'topology'
 type WithId = 'algorithm' | 'compressor'
 type Widened<Some, Also> = { [Name in keyof Some]: Some[Name] | Also }
 /** Unlike `string`, this does not hide the known names from editors. */
 type AnyName = string & {}
 
-/** A layer of a network. It takes the layer before it, unless `from` names another. The lab adds the last one, which gives the classes. */
+/**
+ * A layer of a network. It takes the layer before it, unless `from` names another. The lab adds the
+ * last one, which gives the classes.
+ */
 export type Layer = { name?: string; from?: string } & (
   | { op: 'conv'; out: number; kernel?: number; stride?: number }
   | { op: 'dense'; out: number }
@@ -83,8 +116,9 @@ export type Layer = { name?: string; from?: string } & (
 )
 
 /**
- * An image, with 3 or 4 bytes for each pixel like ImageData; or a row of a table, as numbers or as cells by the name of their column. A cell is a
- * number, bigint, string, boolean or Date. Null and NaN are missing cells.
+ * An image, with 3 or 4 bytes for each pixel like ImageData; or a row of a table, as numbers or as
+ * cells by the name of their column. A cell is a number, bigint, string, boolean or Date. Null and
+ * NaN are missing cells.
  */
 export type Input =
   | { width: number; height: number; data: Uint8Array | Uint8ClampedArray }
@@ -95,15 +129,27 @@ export type Input =
 export interface Data {
   inputs: readonly Input[]
   labels: ArrayLike<string | number | boolean>
-  /** for rows: the name of the column that `labels` are, which other tabs must have too. Default: label */
+  /**
+   * for rows: the name of the column that `labels` are, which other tabs must have too. Default:
+   * label
+   */
   column?: string
-  /** for rows: whether labels are a number to predict rather than classes. Default: if they are not up to ten whole numbers or words */
+  /**
+   * for rows: whether labels are a number to predict rather than classes. Default: if they are not
+   * up to ten whole numbers or words
+   */
   isNumber?: boolean
-  /** for rows: what columns hold, where the lab would guess wrong, such as `{ district: 'category' }` for codes */
+  /**
+   * for rows: what columns hold, where the lab would guess wrong, such as
+   * `{ district: 'category' }` for codes
+   */
   types?: Readonly<Record<string, 'number' | 'category' | 'date'>>
   /** for rows: more values that mean a missing cell, such as -999 */
   missing?: readonly (string | number)[]
-  /** for rows: strings that are values, although they usually mean a missing cell, such as the region NA */
+  /**
+   * for rows: strings that are values, although they usually mean a missing cell, such as the
+   * region NA
+   */
   notMissing?: readonly string[]
 }
 
@@ -112,23 +158,54 @@ export interface TextData {
   text: string
 }
 
-/** `await` gives the averaged model, and `for await` what happens until then. Leaving that loop ends the run like its signal. */
+/**
+ * `await` gives the averaged model, and `for await` what happens until then. Leaving that loop ends
+ * the run like its signal.
+ */
 export type Run = Promise<Model> & AsyncIterable<RunEvent>
 
-/** Events of workers are the lines of metrics.jsonl, whose other fields are in docs/reference/files.md. */
+/**
+ * Events of workers are the lines of metrics.jsonl, whose other fields are in
+ * docs/reference/files.md.
+ */
 export type RunEvent =
   | { type: 'preparing'; stage: string; fraction: number }
   | { type: 'step'; rank: number; step: number; loss: number; payloadBytes: number }
-  | { type: 'evaluation'; rank: number; step: number; accuracy: number; averagedAccuracy: number | null; payloadBytes: number }
-  | { type: 'sketch'; rank: number; step: number; model: string; gradient: string; direction: string }
+  | {
+      type: 'evaluation'
+      rank: number
+      step: number
+      accuracy: number
+      averagedAccuracy: number | null
+      payloadBytes: number
+    }
+  | {
+      type: 'sketch'
+      rank: number
+      step: number
+      model: string
+      gradient: string
+      direction: string
+    }
   | { type: 'view' | 'refused'; rank: number; step: number }
   | { type: 'finished'; rank: number; steps: number; parametersSha256: string }
 
 export interface Model {
-  /** from `simulate` and `train`: what was left out, guessed or found doubtful, such as that secure aggregation was off */
+  /**
+   * from `simulate` and `train`: what was left out, guessed or found doubtful, such as that secure
+   * aggregation was off
+   */
   readonly notes?: readonly string[]
-  /** from `simulate`: the angles in degrees between the workers' gradients and between their directions, and their consensus distance, at the end */
-  readonly disagreement?: { step: number; gradientAngle: number | null; directionAngle: number | null; sketchedDistance: number }
+  /**
+   * from `simulate`: the angles in degrees between the workers' gradients and between their
+   * directions, and their consensus distance, at the end
+   */
+  readonly disagreement?: {
+    step: number
+    gradientAngle: number | null
+    directionAngle: number | null
+    sketchedDistance: number
+  }
   /** from a run: how good it is on the test set, as a classification or as a regression */
   readonly metrics?: {
     /** on how many it was tested */
@@ -141,12 +218,17 @@ export interface Model {
     mae?: number
   }
   /**
-   * `value` is the likeliest class as its label was given, even if that was a boolean; or the number, which has no probabilities. `notes` say what
-   * was cropped, imputed or unknown.
+   * `value` is the likeliest class as its label was given, even if that was a boolean; or the
+   * number, which has no probabilities. `notes` say what was cropped, imputed or unknown.
    */
-  predict(input: Input): Promise<{ value: string | number; probabilities: Record<string, number>; notes?: string[] }>
+  predict(
+    input: Input,
+  ): Promise<{ value: string | number; probabilities: Record<string, number>; notes?: string[] }>
   /** For a language model: continues a text by `length` characters, 200 by default. */
-  write(beginning?: string, options?: { length?: number; temperature?: number; seed?: number }): Promise<string>
+  write(
+    beginning?: string,
+    options?: { length?: number; temperature?: number; seed?: number },
+  ): Promise<string>
   /** Returns a safetensors file, which `loadModel`, `lab predict` and `lab export` read. */
   toFile(): ReturnType<Uint8Array['slice']>
 }
@@ -161,12 +243,16 @@ export interface Room {
   /** The run under way, or else the next one that anybody starts. The signal only ends the wait. */
   nextRun(options?: { signal?: AbortSignal }): Run
   /**
-   * Returns a kind of message of your own, for JSON of up to 480 kB. It goes through the room's host, which can read it.
-   * @param schema checks what arrives: one of zod, Valibot or ArkType, or a function that returns the value or throws
+   * Returns a kind of message of your own, for JSON of up to 480 kB. It goes through the room's
+   * host, which can read it.
+   * @param schema checks what arrives: one of zod, Valibot or ArkType, or a function that returns
+   * the value or throws
    */
   channel<Value>(
     name: string,
-    schema: { '~standard': { types?: { output: Value } | undefined } } | ((value: unknown) => Value),
+    schema:
+      | { '~standard': { types?: { output: Value } | undefined } }
+      | ((value: unknown) => Value),
   ): {
     /** @param to the id of a tab; default: all others */
     send(value: Value, to?: string): void

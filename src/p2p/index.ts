@@ -1,5 +1,15 @@
-export { connectionOf, connectionParameters, DEFAULT_ROOM, readRoomPlace } from './connection/connection.ts'
-export { type DirectLink, DirectLinks, type SwitchboardHello, type SwitchboardLink } from './connection/direct-links.ts'
+export {
+  connectionOf,
+  connectionParameters,
+  DEFAULT_ROOM,
+  readRoomPlace,
+} from './connection/connection.ts'
+export {
+  type DirectLink,
+  DirectLinks,
+  type SwitchboardHello,
+  type SwitchboardLink,
+} from './connection/direct-links.ts'
 export { ICE_EXPECTED, parseIceServer, renewIceServers } from './connection/ice.ts'
 export { type LabSettings, readSettings, SETTINGS_FILE } from './connection/lab-settings.ts'
 export { LOOPBACK, mendedLink, withoutTail } from './connection/mended-link.ts'

@@ -1,4 +1,7 @@
-/* Writes the manual's reference of commands and settings from the command line itself, so that it cannot differ from `--help`. */
+/*
+ * Writes the manual's reference of commands and settings from the command line itself, so that it
+ * cannot differ from `--help`.
+ */
 
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
@@ -37,7 +40,8 @@ const localDefaults: Record<string, string> = {
 
 /** The flags that describe a run, and those that choose their defaults. */
 const runOptions = addConfigFlags(new Command()).options
-const isOfRun = ({ flags, description }: Option) => runOptions.some((one) => one.flags === flags && one.description === description)
+const isOfRun = ({ flags, description }: Option) =>
+  runOptions.some((one) => one.flags === flags && one.description === description)
 
 /** The generated pages and the library's types of settings, by their path in the project. */
 export const referencePages = (extras: Extras): Record<string, string> => ({
@@ -66,9 +70,11 @@ ${commands.map((one, i) => commandSection(one, commands.slice(0, i), extras)).jo
 `
 }
 
-const linkTo = (command: Command) => `[\`${namesOf(command)}\`](#${slug(`lab ${namesOf(command)}`)})`
+const linkTo = (command: Command) =>
+  `[\`${namesOf(command)}\`](#${slug(`lab ${namesOf(command)}`)})`
 
-const hasSettings = ({ options }: Command) => runOptions.every(({ flags }) => options.some((one) => !one.hidden && one.flags === flags))
+const hasSettings = ({ options }: Command) =>
+  runOptions.every(({ flags }) => options.some((one) => !one.hidden && one.flags === flags))
 
 const flagsOf = (command: Command) =>
   command.options
@@ -80,15 +86,22 @@ const MIN_SHARED_FLAGS = 3
 
 function commandSection(command: Command, earlier: readonly Command[], extras: Extras): string {
   const flags = flagsOf(command)
-  const sharedWith = (other: Command) => flags.filter((row) => flagsOf(other).some((theirs) => isDeepStrictEqual(row, theirs)))
+  const sharedWith = (other: Command) =>
+    flags.filter((row) => flagsOf(other).some((theirs) => isDeepStrictEqual(row, theirs)))
   const like = earlier.find((other) => sharedWith(other).length >= MIN_SHARED_FLAGS)
   const shared = like ? sharedWith(like) : []
   const rows = [
-    ...command.registeredArguments.map((one) => [`\`${one.name().toUpperCase()}\``, cell(withChoices(one)), '']),
+    ...command.registeredArguments.map((one) => [
+      `\`${one.name().toUpperCase()}\``,
+      cell(withChoices(one)),
+      '',
+    ]),
     ...flags.filter((row) => !shared.includes(row)),
     ...(like ? [[shared.map(([flag]) => flag).join(', '), `as for ${linkTo(like)}`, '']] : []),
   ]
-  const examples = examplesOf(command, extras).map(([line, effect]) => `# ${effect}\n${LAB} ${line}`)
+  const examples = examplesOf(command, extras).map(
+    ([line, effect]) => `# ${effect}\n${LAB} ${line}`,
+  )
   return [
     `## \`lab ${namesOf(command)}\``,
     `${cell(command.description())}.${hasSettings(command) ? ' It also takes [all settings of a run](settings.md).' : ''}`,
@@ -98,15 +111,22 @@ function commandSection(command: Command, earlier: readonly Command[], extras: E
 }
 
 /** The part of the page that people write, up to the comment that ends it. */
-const introduction = () => readFileSync(path.join(projectFolder, SETTINGS_PAGE), 'utf8').split(/(?<=do not edit it\. -->\r?\n)/)[0]
+const introduction = () =>
+  readFileSync(path.join(projectFolder, SETTINGS_PAGE), 'utf8').split(
+    /(?<=do not edit it\. -->\r?\n)/,
+  )[0]
 
 function settingsSection(): string {
   const flagsUnder = (heading: string) =>
     table(
       ['flag', 'meaning', 'default'],
-      runOptions.filter(({ helpGroupHeading = 'Options:' }) => helpGroupHeading === heading).map((one) => rowOf(one)),
+      runOptions
+        .filter(({ helpGroupHeading = 'Options:' }) => helpGroupHeading === heading)
+        .map((one) => rowOf(one)),
     )
-  const sections = [...groupNames, 'Hyperparameters of algorithms'].map((name) => `### ${name}\n\n${flagsUnder(`${name}:`)}`)
+  const sections = [...groupNames, 'Hyperparameters of algorithms'].map(
+    (name) => `### ${name}\n\n${flagsUnder(`${name}:`)}`,
+  )
   return `## All settings
 
 These tables have the flags. Elsewhere, names are in camelCase: \`--batch-size\` is \`batchSize\`. Settings of an algorithm, compressor, optimizer or privacy mechanism may also be written with a dot, or nested, as stored files have them: \`--local-steps\` is \`algorithm.localSteps\`, and \`--compressor-ratio\` is \`compressor.ratio\`.
@@ -133,19 +153,30 @@ function olderNames(): string[][] {
   const values = Object.entries(aliases.values).flatMap(([owner, names]) =>
     Object.entries(names).map((pair) => pair.map((name) => `${owner}: ${name}`)),
   )
-  return [...Object.entries(aliases.settings), ...values].map((pair) => pair.map((name) => `\`${name}\``))
+  return [...Object.entries(aliases.settings), ...values].map((pair) =>
+    pair.map((name) => `\`${name}\``),
+  )
 }
 
 function rowOf(option: Option, localDefault?: string): string[] {
-  const initial = option.defaultValueDescription ?? (typeof option.defaultValue === 'boolean' ? '' : String(option.defaultValue ?? ''))
+  const initial =
+    option.defaultValueDescription ??
+    (typeof option.defaultValue === 'boolean' ? '' : String(option.defaultValue ?? ''))
   return [`\`${option.flags}\``, cell(withChoices(option)), localDefault ?? cell(initial)]
 }
 
-const withChoices = ({ description, argChoices }: { description: string; argChoices?: readonly string[] }) =>
+const withChoices = ({
+  description,
+  argChoices,
+}: {
+  description: string
+  argChoices?: readonly string[]
+}) =>
   `${description}${argChoices ? `: ${argChoices.map((choice) => `\`${choice}\``).join(', ')}` : ''}`
 
 /** Help is plain text, in which these signs mean nothing. */
 const cell = (text: string) => text.replaceAll(/[|<*[]/g, '\\$&').replaceAll('\n', ' ')
 
 /** Aligned, every row would be as long as the longest help. */
-const table = (header: string[], rows: string[][]) => markdownTable(header, rows, { isAligned: false })
+const table = (header: string[], rows: string[][]) =>
+  markdownTable(header, rows, { isAligned: false })

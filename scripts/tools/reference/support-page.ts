@@ -1,4 +1,7 @@
-/* The manual's tables of what works together, from the table of constraints and the definitions of the modalities. */
+/*
+ * The manual's tables of what works together, from the table of constraints and the definitions of
+ * the modalities.
+ */
 
 import {
   algorithms,
@@ -23,7 +26,8 @@ const features: Record<string, (modality: Modality) => string | null> = {
   'the attack `label-flip`': ({ whyNot }) => whyNot.labelFlip,
   'feature skew': ({ whyNot, needsBackbone }) =>
     needsBackbone ? 'the backbone sees the images before they are divided' : whyNot.featureSkew,
-  'sampled clients (`--clients`)': () => `${WHY_NO_CLIENTS}. \`--participation\` samples among up to 128 workers instead`,
+  'sampled clients (`--clients`)': () =>
+    `${WHY_NO_CLIENTS}. \`--participation\` samples among up to 128 workers instead`,
   'sweeps with `--queue`': () => WHY_NO_QUEUE,
   'leaderboard entries': () => 'nobody else could verify them',
 }
@@ -47,12 +51,23 @@ const pairable: Record<string, object> = {
 function objectionOf(algorithm: string, ...names: string[]): string | undefined {
   const { partners, topologies, maxWorkers = 8 } = findAlgorithm(algorithm) ?? {}
   const topology =
-    partners === 'neighbors' ? (topologies?.names.includes('complete') === false ? topologies.names[0] : 'complete') : undefined
+    partners === 'neighbors'
+      ? topologies?.names.includes('complete') === false
+        ? topologies.names[0]
+        : 'complete'
+      : undefined
   const { issues, notes } = tryResolve(
-    chosenOf(Object.assign({ algorithm, topology, workers: maxWorkers }, ...names.map((name) => pairable[name]))),
+    chosenOf(
+      Object.assign(
+        { algorithm, topology, workers: maxWorkers },
+        ...names.map((name) => pairable[name]),
+      ),
+    ),
   )
   return [
-    ...issues.map(({ field, message }) => `\`${writtenName(field)}\`:${message.replace(WRONG_VALUE, '')}`),
+    ...issues.map(
+      ({ field, message }) => `\`${writtenName(field)}\`:${message.replace(WRONG_VALUE, '')}`,
+    ),
     ...notes.map(({ text }) => text.replace(/^\w+/, '`$&`')),
   ][0]
 }
@@ -65,21 +80,46 @@ function shortestListOf(ids: readonly string[]): string {
 
 export function supportSection(): string {
   const reasons: string[] = []
-  const answer = (why?: string | null) => (why ? `no (${reasons.indexOf(why) + 1 || reasons.push(why)})` : 'yes')
+  const answer = (why?: string | null) =>
+    why ? `no (${reasons.indexOf(why) + 1 || reasons.push(why)})` : 'yes'
   const names = Object.keys(pairable)
-  const takers = new Map(names.map((name) => [name, algorithms.map(({ id }) => id).filter((id) => !objectionOf(id, name))]))
+  const takers = new Map(
+    names.map((name) => [
+      name,
+      algorithms.map(({ id }) => id).filter((id) => !objectionOf(id, name)),
+    ]),
+  )
   const pair = (a: string, b: string) => {
-    const objections = (takers.get(a) ?? []).filter((id) => takers.get(b)?.includes(id)).map((id) => objectionOf(id, a, b))
-    return answer(objections.includes(undefined) ? null : (objections[0] ?? 'no algorithm takes both'))
+    const objections = (takers.get(a) ?? [])
+      .filter((id) => takers.get(b)?.includes(id))
+      .map((id) => objectionOf(id, a, b))
+    return answer(
+      objections.includes(undefined) ? null : (objections[0] ?? 'no algorithm takes both'),
+    )
   }
-  const table = (header: string[], rows: string[][]) => markdownTable(header, rows, { isAligned: false })
-  const pairs = names.slice(1).map((a, i) => [a, ...names.slice(0, -1).map((b, j) => (j > i ? '' : pair(a, b)))])
+  const table = (header: string[], rows: string[][]) =>
+    markdownTable(header, rows, { isAligned: false })
+  const pairs = names
+    .slice(1)
+    .map((a, i) => [a, ...names.slice(0, -1).map((b, j) => (j > i ? '' : pair(a, b)))])
   const ofAlgorithms = [...takers].map(([name, ids]) => [name, shortestListOf(ids)])
   const ofData = [
-    ['`--dataset`', ...all.map(({ user, needsBackbone }) => `\`${user.prefix}PATH${needsBackbone ? ' --start-from backbone' : ''}\``)],
+    [
+      '`--dataset`',
+      ...all.map(
+        ({ user, needsBackbone }) =>
+          `\`${user.prefix}PATH${needsBackbone ? ' --start-from backbone' : ''}\``,
+      ),
+    ],
     ['default model', ...all.map(({ models }) => `\`${models[0]}\``)],
-    ['secure aggregation by default', ...all.map(({ user }) => (user.isSecureByDefault ? 'from three workers on' : 'no'))],
-    ...Object.entries(features).map(([name, whyNot]) => [name, ...all.map((one) => answer(whyNot(one)))]),
+    [
+      'secure aggregation by default',
+      ...all.map(({ user }) => (user.isSecureByDefault ? 'from three workers on' : 'no')),
+    ],
+    ...Object.entries(features).map(([name, whyNot]) => [
+      name,
+      ...all.map((one) => answer(whyNot(one))),
+    ]),
   ]
   return [
     '## What works together\n\n### Features',

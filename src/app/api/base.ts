@@ -21,7 +21,15 @@ export { codeOf, valueIn } from '../base/link-code.ts'
 export { takeLock, takenLocks } from '../base/locks.ts'
 export { readPageQuery } from '../base/page-query.ts'
 export { type Line, PEN, pictureOf, pointsOf } from '../base/pen.ts'
-export { isActive, isHost, isSteered, type ShownRoom, type ShownRun, type ShownTab, type ViewName } from '../base/state.ts'
+export {
+  isActive,
+  isHost,
+  isSteered,
+  type ShownRoom,
+  type ShownRun,
+  type ShownTab,
+  type ViewName,
+} from '../base/state.ts'
 export { browserStorage, keepsData, storageProblem, tabStorage } from '../base/storage.ts'
 export { headerTexts } from '../base/texts/header.ts'
 export { atStep, axisNames, fieldLabel } from '../base/texts/labels.ts'

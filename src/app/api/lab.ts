@@ -1,4 +1,6 @@
-/* For extras: the page's store, its actions, and the types through which an extra joins the page. */
+/*
+ * For extras: the page's store, its actions, and the types through which an extra joins the page.
+ */
 
 export type { LabActions, Launch, SimulationControls } from '../lab/action-types.ts'
 export { useActions } from '../lab/actions-context.ts'
@@ -21,7 +23,13 @@ export type { PageState } from '../lab/page-state.ts'
 export { selectRuns } from '../lab/past-runs/compare.ts'
 export { findInterrupted, useInterrupted } from '../lab/past-runs/interrupted.ts'
 export { waitUntilRunsStored } from '../lab/past-runs/keep-runs.ts'
-export { loadMetrics, loadResults, loadStoredRuns, storeRun, useKeptRuns } from '../lab/past-runs/kept-runs.ts'
+export {
+  loadMetrics,
+  loadResults,
+  loadStoredRuns,
+  storeRun,
+  useKeptRuns,
+} from '../lab/past-runs/kept-runs.ts'
 export { getShownOutcome, leaveReplay } from '../lab/past-runs/replay.ts'
 export { openSettings } from '../lab/past-runs/run-files.ts'
 export { pastRunTexts } from '../lab/past-runs/texts.ts'
@@ -34,7 +42,13 @@ export {
   useInsight,
   useTrained,
 } from '../lab/predictions/insight-store.ts'
-export { enterLink, enterRoom, findProtectedActivity, generateRoomCode, omitHomeRoom } from '../lab/room/home.ts'
+export {
+  enterLink,
+  enterRoom,
+  findProtectedActivity,
+  generateRoomCode,
+  omitHomeRoom,
+} from '../lab/room/home.ts'
 export { createInvitation, type Invitation } from '../lab/room/invitation.ts'
 export { CLASS_KEY } from '../lab/room/lock.ts'
 export { canReachOthers } from '../lab/room/room-on-screen.ts'

@@ -2,7 +2,12 @@
 
 export { decodeLesson, encodeLesson } from '../lab/lessons/code.ts'
 export { allLessons } from '../lab/lessons/library/index.ts'
-export { findShownPosition, getLessonStep, mayLead, toShownLesson } from '../lab/lessons/position.ts'
+export {
+  findShownPosition,
+  getLessonStep,
+  mayLead,
+  toShownLesson,
+} from '../lab/lessons/position.ts'
 export {
   type ControlName,
   controlNames,

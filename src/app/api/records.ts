@@ -1,6 +1,13 @@
 /* For extras: metrics and stored runs. */
 
-export { freeTabs, ownRank, type Participant, participants, showsText, waitingFor } from '../record/cluster-view.ts'
+export {
+  freeTabs,
+  ownRank,
+  type Participant,
+  participants,
+  showsText,
+  waitingFor,
+} from '../record/cluster-view.ts'
 export { latestByClass, latestResult } from '../record/metrics/latest.ts'
 export { MetricsStore, WorkerMetrics } from '../record/metrics/metrics-store.ts'
 export type { ArchivedRun } from '../record/past-runs/archive.ts'

@@ -1,4 +1,6 @@
-/* For extras: tables. They have their own file here, because the start page does not need them all. */
+/*
+ * For extras: tables. They have their own file here, because the start page does not need them all.
+ */
 
 export { HeadedTable } from '../base/widgets/HeadedTable.tsx'
 export { type Column, HeatTable, MAX_NUMBERED } from '../base/widgets/HeatTable.tsx'

@@ -1,5 +1,6 @@
 /**
- * Returns a function that runs `action` at most once every `ms` milliseconds. Calls that come sooner lead to a single one at the end of that time.
+ * Returns a function that runs `action` at most once every `ms` milliseconds. Calls that come
+ * sooner lead to a single one at the end of that time.
  */
 export function atMostEvery(ms: number, action: () => void): () => void {
   let actedAtMs = Number.NEGATIVE_INFINITY

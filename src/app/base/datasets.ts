@@ -16,8 +16,10 @@ const statusesSchema = z.record(
 ) satisfies z.ZodType<DatasetStatuses>
 
 /**
- * Follows how the server prepares data sets: asks every second while one is being prepared, and whenever the user returns to the page. No connection
- * stays open, because a browser allows only six per host, over all its tabs. A static host has no such interface, so only a CIFAR-10 that it has is reported.
+ * Follows how the server prepares data sets: asks every second while one is being prepared, and
+ * whenever the user returns to the page. No connection stays open, because a browser allows only
+ * six per host, over all its tabs. A static host has no such interface, so only a CIFAR-10 that it
+ * has is reported.
  */
 export function followDatasets(base: URL, report: (statuses: DatasetStatuses) => void) {
   const url = new URL('api/datasets', base)
@@ -42,10 +44,21 @@ export function followDatasets(base: URL, report: (statuses: DatasetStatuses) =>
     const hosted = z
       .object({ title: z.string() })
       .safeParse(await fetchJson(new URL('datasets/cifar10/manifest.json', base), ending.signal))
-    if (hosted.success) report({ cifar10: { ...hosted.data, state: 'ready', fraction: 1, message: 'published with this lab' } })
+    if (hosted.success)
+      report({
+        cifar10: {
+          ...hosted.data,
+          state: 'ready',
+          fraction: 1,
+          message: 'published with this lab',
+        },
+      })
   })
   return {
-    /** Has the server get a data set. Resolves with whether it has answered, after its new status has been reported. */
+    /**
+     * Has the server get a data set. Resolves with whether it has answered, after its new status
+     * has been reported.
+     */
     async request(name: string): Promise<boolean> {
       await fetch(`${url}/${name}`, { method: 'POST' }).catch(() => {})
       return ask()
@@ -57,7 +70,10 @@ export function followDatasets(base: URL, report: (statuses: DatasetStatuses) =>
   }
 }
 
-/** Returns null if the server does not answer with JSON. Some static hosts answer every unknown address with a page. */
+/**
+ * Returns null if the server does not answer with JSON. Some static hosts answer every unknown
+ * address with a page.
+ */
 async function fetchJson(url: URL, signal: AbortSignal): Promise<unknown> {
   try {
     const response = await fetch(url, { signal })
@@ -71,5 +87,8 @@ async function fetchJson(url: URL, signal: AbortSignal): Promise<unknown> {
 export function classNamesOf(config: ImagesChoice, count: number): string[] {
   const { classNames: names } = imagesOf(config)
   if (userDataOf(config)) return names
-  return Array.from({ length: count }, (_, label) => names[label]?.replaceAll('_', ' ') ?? `class ${label}`)
+  return Array.from(
+    { length: count },
+    (_, label) => names[label]?.replaceAll('_', ' ') ?? `class ${label}`,
+  )
 }

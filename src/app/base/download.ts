@@ -1,7 +1,13 @@
-/** Most characters of a run's name in the name of a file. File systems allow 255 bytes, and a character may need four. */
+/**
+ * Most characters of a run's name in the name of a file. File systems allow 255 bytes, and a
+ * character may need four.
+ */
 const MAX_NAME_LENGTH = 50
 
-/** Returns a name for a file about a run, without its ending, that every system allows: "tabswarm D-SUM ring 6 workers alpha 0.5 2026-12-20". */
+/**
+ * Returns a name for a file about a run, without its ending, that every system allows: "tabswarm
+ * D-SUM ring 6 workers alpha 0.5 2026-12-20".
+ */
 export function fileNameOf(run: string, atMs: number): string {
   const words = run
     .normalize('NFC')
@@ -9,7 +15,9 @@ export function fileNameOf(run: string, atMs: number): string {
     .replace(/[^\p{L}\p{M}\p{N}.+-]+/gu, ' ')
   const short = [...words].slice(0, MAX_NAME_LENGTH).join('').trim()
   const date = new Date(atMs)
-  const day = [date.getFullYear(), date.getMonth() + 1, date.getDate()].map((part) => String(part).padStart(2, '0')).join('-')
+  const day = [date.getFullYear(), date.getMonth() + 1, date.getDate()]
+    .map((part) => String(part).padStart(2, '0'))
+    .join('-')
   return ['tabswarm', short, day].filter((part) => part !== '').join(' ')
 }
 

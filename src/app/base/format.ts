@@ -9,7 +9,10 @@ export const formatCount = (value: number) => integer.format(value)
 /** A number on an axis, with at most four digits. */
 export const formatPlace = (value: number) => fourDigits.format(value)
 
-/** Three significant digits, without an exponent unless that would be long: 0.0231, 1.23, 45.6, 12,345. */
+/**
+ * Three significant digits, without an exponent unless that would be long: 0.0231, 1.23, 45.6,
+ * 12,345.
+ */
 export function formatNumber(value: number): string {
   if (!Number.isFinite(value)) return Number.isNaN(value) ? 'not a number' : value > 0 ? '∞' : '-∞'
   const size = Math.abs(value)
@@ -17,15 +20,22 @@ export function formatNumber(value: number): string {
   return (size >= 1_000 ? integer : threeDigits).format(value)
 }
 
-const RIGHT_TO_LEFT = /[\p{Script=Hebrew}\p{Script=Arabic}\p{Script=Syriac}\p{Script=Thaana}\p{Script=Nko}]/u
+const RIGHT_TO_LEFT =
+  /[\p{Script=Hebrew}\p{Script=Arabic}\p{Script=Syriac}\p{Script=Thaana}\p{Script=Nko}]/u
 
-/** A name for the middle of a sentence. Signs and digits of one that runs from right to left stay with it, between marks that nobody sees. */
+/**
+ * A name for the middle of a sentence. Signs and digits of one that runs from right to left stay
+ * with it, between marks that nobody sees.
+ */
 export const isolated = (name: string) => (RIGHT_TO_LEFT.test(name) ? `\u2068${name}\u2069` : name)
 
 /** A fraction as percent with one decimal: 53.4 %. */
 export const formatPercent = (fraction: number) => `${(fraction * 100).toFixed(1)} %`
 
-/** Bits for a character, with two decimals, because good and bad models of text differ by one or two: 2.31. */
+/**
+ * Bits for a character, with two decimals, because good and bad models of text differ by one or
+ * two: 2.31.
+ */
 export const formatBits = (bits: number) => bits.toFixed(2)
 
 /** Decimal units, as on a network: 812 B, 1.2 kB, 34.5 MB, 1.20 GB. */
@@ -47,7 +57,13 @@ export function formatDuration(seconds: number): string {
 export const formatRate = (perSecond: number, what = 'images') =>
   `${perSecond < 10 ? perSecond.toFixed(1) : formatCount(perSecond)} ${what}/s`
 
-const dateTime = new Intl.DateTimeFormat('en-GB', { day: 'numeric', month: 'short', hour: '2-digit', minute: '2-digit', hour12: false })
+const dateTime = new Intl.DateTimeFormat('en-GB', {
+  day: 'numeric',
+  month: 'short',
+  hour: '2-digit',
+  minute: '2-digit',
+  hour12: false,
+})
 
 /** A date and time: 21 Nov, 16:04, in local time. */
 export const formatDateTime = (atMs: number) => dateTime.format(atMs)

@@ -1,4 +1,7 @@
-/* A value in the fragment of a link: JSON, deflated, base64url. Browsers never send the fragment to a server. */
+/*
+ * A value in the fragment of a link: JSON, deflated, base64url. Browsers never send the fragment to
+ * a server.
+ */
 
 import { deflateSync, inflateSync, strFromU8, strToU8 } from 'fflate'
 import { formatCount } from './format.ts'
@@ -12,7 +15,11 @@ export function codeOf(value: unknown): string {
  * Reads a code, which may come from anybody, and may unpack to a thousand times its length.
  * @param refusal makes the error, from a description of what was found
  */
-export function valueIn(code: string, most: { characters: number; bytes: number }, refusal: (got: string) => Error): unknown {
+export function valueIn(
+  code: string,
+  most: { characters: number; bytes: number },
+  refusal: (got: string) => Error,
+): unknown {
   if (code.length > most.characters) throw refusal(`${formatCount(code.length)} characters`)
   try {
     const packed = strToU8(atob(code.replaceAll('-', '+').replaceAll('_', '/')), true)

@@ -3,8 +3,9 @@ const RELOAD_MS = 1_000
 const RETRY_MS = 50
 
 /**
- * The Web Locks with which tabs of one browser notice each other. Null on plain http, where browsers offer none, and where the browser blocks site
- * data: there, `navigator.locks` exists but rejects every request.
+ * The Web Locks with which tabs of one browser notice each other. Null on plain http, where
+ * browsers offer none, and where the browser blocks site data: there, `navigator.locks` exists but
+ * rejects every request.
  */
 export async function usableLocks(): Promise<LockManager | null> {
   try {
@@ -16,13 +17,17 @@ export async function usableLocks(): Promise<LockManager | null> {
 }
 
 /**
- * Takes a lock until the returned function is called or the page closes. Resolves with null if another tab has it. Without locks, it assumes that
- * none has.
+ * Takes a lock until the returned function is called or the page closes. Resolves with null if
+ * another tab has it. Without locks, it assumes that none has.
  */
-export async function takeLock(name: string, mode: LockMode = 'exclusive'): Promise<(() => void) | null> {
+export async function takeLock(
+  name: string,
+  mode: LockMode = 'exclusive',
+): Promise<(() => void) | null> {
   const locks = await usableLocks()
   if (!locks) return () => {}
-  // A request with a time limit would not do. On a busy page it can be granted and aborted at once, so that a free lock seems taken.
+  // A request with a time limit would not do. On a busy page it can be granted and aborted at once,
+  // so that a free lock seems taken.
   const deadlineMs = performance.now() + RELOAD_MS
   for (;;) {
     const isLastTry = performance.now() >= deadlineMs
@@ -32,9 +37,14 @@ export async function takeLock(name: string, mode: LockMode = 'exclusive'): Prom
   }
 }
 
-function takeIfFree(locks: LockManager, name: string, mode: LockMode): Promise<(() => void) | null> {
+function takeIfFree(
+  locks: LockManager,
+  name: string,
+  mode: LockMode,
+): Promise<(() => void) | null> {
   return new Promise((resolve) => {
-    const hold = (lock: Lock | null) => (lock ? new Promise<void>((release) => resolve(release)) : resolve(null))
+    const hold = (lock: Lock | null) =>
+      lock ? new Promise<void>((release) => resolve(release)) : resolve(null)
     locks.request(name, { mode, ifAvailable: true }, hold).catch(() => resolve(null))
   })
 }

@@ -35,9 +35,20 @@ it.each<[string, Partial<DeviceFacts>]>([
   ['offline', { online: false, hasRelay: false, addresses: nowhere }],
   ['hides-addresses', { hasRelay: false, addresses: nowhere }],
   ['hides-addresses', { hasRelay: false, addresses: nowhere, reason: reasons.noWay }],
-  // A server outside sees the address of the router, which may not forward connections to this device.
-  ['hides-addresses', { hasRelay: false, addresses: addressesWith({ own: false, relay: false }), reason: reasons.noWay }],
-  ['own-network-only', { hasRelay: false, addresses: addressesWith({ outside: false, relay: false }) }],
+  // A server outside sees the address of the router, which may not forward connections to this
+  // device.
+  [
+    'hides-addresses',
+    {
+      hasRelay: false,
+      addresses: addressesWith({ own: false, relay: false }),
+      reason: reasons.noWay,
+    },
+  ],
+  [
+    'own-network-only',
+    { hasRelay: false, addresses: addressesWith({ outside: false, relay: false }) },
+  ],
   ['relay-refused', { addresses: addressesWith({ relay: false, refused: true }) }],
   ['relay-out-of-reach', { addresses: addressesWith({ relay: false }) }],
   ['alone', { others: 0 }],
@@ -45,7 +56,10 @@ it.each<[string, Partial<DeviceFacts>]>([
   ['older-here', { reason: reasons.olderHere }],
   ['older-there', { reason: reasons.olderThere }],
   ['other-secret', { reason: reasons.otherSecret }],
-  ['needs-relay', { reason: reasons.noWay, hasRelay: false, addresses: addressesWith({ relay: false }) }],
+  [
+    'needs-relay',
+    { reason: reasons.noWay, hasRelay: false, addresses: addressesWith({ relay: false }) },
+  ],
   ['blocked', { reason: reasons.noWay }],
   ['no-answer', { reason: reasons.noAnswer }],
 ])('finds what keeps this device out: %s', (finding, facts) => {
@@ -55,7 +69,8 @@ it.each<[string, Partial<DeviceFacts>]>([
 it('says of each tab how it is reached, or why not', () => {
   expect(findingOf(well, { reason: null, way })).toBe('direct')
   // Either side may be using the relay.
-  for (const side of ['local', 'remote']) expect(findingOf(well, { reason: null, way: { ...way, [side]: 'relay' } })).toBe('relayed')
+  for (const side of ['local', 'remote'])
+    expect(findingOf(well, { reason: null, way: { ...way, [side]: 'relay' } })).toBe('relayed')
   expect(findingOf(well, { reason: null, way: null })).toBe('trying')
   expect(findingOf(well, unreached(reasons.noAnswer))).toBe('no-answer')
   expect(findingOf(well, unreached('it shows no sign of life'))).toBe('no-answer')
@@ -69,12 +84,16 @@ it('blames the relay only for what it is needed for', () => {
   expect(findingOf(refused, unreached(reasons.noAnswer))).toBe('no-answer')
   expect(findingOf(refused, { reason: null, way })).toBe('direct')
   const without = { ...well, hasRelay: false, addresses: addressesWith({ relay: false }) }
-  expect(findingOf({ ...without, addresses: nowhere }, unreached(reasons.noWay))).toBe('hides-addresses')
+  expect(findingOf({ ...without, addresses: nowhere }, unreached(reasons.noWay))).toBe(
+    'hides-addresses',
+  )
   expect(findingOf(without, unreached(reasons.noWay))).toBe('needs-relay')
 })
 
 it('speaks to people who have never heard of any of this', () => {
   const said = Object.values(reachTexts.findings).flatMap((finding) => Object.values(finding))
   // but for the names of settings, in quotes
-  expect(said.join(' ').replace(/“.*?”/g, '')).not.toMatch(/\b(NAT|ICE|STUN|TURN|candidate|WebRTC|UDP|TCP|signaling|peer)\b/)
+  expect(said.join(' ').replace(/“.*?”/g, '')).not.toMatch(
+    /\b(NAT|ICE|STUN|TURN|candidate|WebRTC|UDP|TCP|signaling|peer)\b/,
+  )
 })

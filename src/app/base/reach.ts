@@ -40,7 +40,10 @@ export interface PeerFacts {
   way: Way | null
 }
 
-/** A diagnosis of this device, or of its connection to another one. `texts.reach` has the words for each. */
+/**
+ * A diagnosis of this device, or of its connection to another one. `texts.reach` has the words for
+ * each.
+ */
 export type Finding =
   | 'checking'
   | 'trying'
@@ -64,7 +67,10 @@ export type Finding =
   | 'direct'
   | 'relayed'
 
-/** Finds the first problem to solve between this device and all others, or one of them, if there is any. */
+/**
+ * Finds the first problem to solve between this device and all others, or one of them, if there is
+ * any.
+ */
 export function findingOf(device: DeviceFacts, peer?: PeerFacts): Finding {
   if (peer?.way) return isRelayed(peer.way) ? 'relayed' : 'direct'
   const { server, addresses, hasRelay, others, online, localNetworkDenied, onlyHere } = device
@@ -82,8 +88,10 @@ export function findingOf(device: DeviceFacts, peer?: PeerFacts): Finding {
   if (hasRelay && addresses && !addresses.relay && (reason === reasons.noWay || !peer))
     return addresses.refused ? 'relay-refused' : 'relay-out-of-reach'
   if (reason === reasons.noWay && hasRelay) return 'blocked'
-  // In a network, a browser always has a local address, but extensions and policies can forbid it to reveal that.
-  if (reason === reasons.noWay) return addresses && !addresses.own ? 'hides-addresses' : 'needs-relay'
+  // In a network, a browser always has a local address, but extensions and policies can forbid it
+  // to reveal that.
+  if (reason === reasons.noWay)
+    return addresses && !addresses.own ? 'hides-addresses' : 'needs-relay'
   if (reason !== null) return 'no-answer'
   if (server === 'connecting' || !addresses) return 'checking'
   if (hasNone) return 'hides-addresses'
@@ -92,4 +100,5 @@ export function findingOf(device: DeviceFacts, peer?: PeerFacts): Finding {
   return addresses.outside || addresses.relay ? 'reachable' : 'own-network-only'
 }
 
-export const isRelayed = ({ local, remote }: Way): boolean => local === 'relay' || remote === 'relay'
+export const isRelayed = ({ local, remote }: Way): boolean =>
+  local === 'relay' || remote === 'relay'

@@ -1,5 +1,10 @@
 /** The navigation of every page, also of the manual. The addresses are relative to the lab's. */
-export const siteLinks = { Lab: './', Playground: 'quadratic.html', Lessons: './#lessons', Manual: 'manual/docs/index.html' }
+export const siteLinks = {
+  Lab: './',
+  Playground: 'quadratic.html',
+  Lessons: './#lessons',
+  Manual: 'manual/docs/index.html',
+}
 
 /** Lists the headings of the manual for the search. */
 export const MANUAL_INDEX = 'manual/headings.json'

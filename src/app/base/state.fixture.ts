@@ -43,7 +43,11 @@ export const roomWith = (tabs: ShownTab[]): ShownRoom => ({
 })
 
 /** A run of the tabs with these ids, by rank. */
-export const runWith = (ids: string[], phase: ShownRun['phase'], more: Partial<ShownRun> = {}): ShownRun => ({
+export const runWith = (
+  ids: string[],
+  phase: ShownRun['phase'],
+  more: Partial<ShownRun> = {},
+): ShownRun => ({
   id: 'r1',
   config: parseRunConfig({}),
   phase,

@@ -19,7 +19,9 @@ export interface ShownTab extends Omit<TabInRoom, 'about'>, ExtraAbout {
   preparing: { stage: string; fraction: number } | null
   /** it runs in Node, without a browser */
   headless: boolean
-  /** whether it is in this browser or in another one; null if it has none, or has not said so yet */
+  /**
+   * whether it is in this browser or in another one; null if it has none, or has not said so yet
+   */
   browser: 'this' | 'other' | null
   /** its user is doing something else, so runs that others start leave it out */
   isOccupied: boolean
@@ -30,11 +32,17 @@ export interface LinkBytes {
   peer: PeerId
   sent: ByteCount
   received: ByteCount
-  /** both tabs are in the same browser and the same run, so vectors can go directly between their workers */
+  /**
+   * both tabs are in the same browser and the same run, so vectors can go directly between their
+   * workers
+   */
   near: boolean
 }
 
-/** How this tab reaches another one, or why it cannot. Includes tabs that are trying to enter the room. */
+/**
+ * How this tab reaches another one, or why it cannot. Includes tabs that are trying to enter the
+ * room.
+ */
 export interface PeerView extends PeerFacts {
   peer: PeerId
   /** sent and received together, at the last measurement */
@@ -101,13 +109,29 @@ export interface Notice extends LogEntry {
 export const isActive = (run: ShownRun | null): run is ShownRun =>
   run !== null && (run.phase === 'preparing' || run.phase === 'running' || run.phase === 'paused')
 
-export const isHost = ({ tabs }: Pick<ShownRoom, 'tabs'>): boolean => tabs.some(({ self, host }) => self && host)
+export const isHost = ({ tabs }: Pick<ShownRoom, 'tabs'>): boolean =>
+  tabs.some(({ self, host }) => self && host)
 
-/** Whether this tab is in a room that another one has locked. Then only the other one can change what all tabs see and train. */
+/**
+ * Whether this tab is in a room that another one has locked. Then only the other one can change
+ * what all tabs see and train.
+ */
 export const isSteered = ({ locked, tabs }: Pick<ShownRoom, 'locked' | 'tabs'>): boolean =>
   locked && tabs.some(({ self, host }) => self && !host)
 
-/** The views in the middle of the dashboard, in the order of their tabs. Lessons store these names; some of the views come from extras. */
-export const viewNames = ['assignment', 'charts', 'compare', 'predictions', 'workers', 'class', 'runs', 'method'] as const
+/**
+ * The views in the middle of the dashboard, in the order of their tabs. Lessons store these names;
+ * some of the views come from extras.
+ */
+export const viewNames = [
+  'assignment',
+  'charts',
+  'compare',
+  'predictions',
+  'workers',
+  'class',
+  'runs',
+  'method',
+] as const
 
 export type ViewName = (typeof viewNames)[number]

@@ -4,13 +4,17 @@ import { pageTexts as page } from './texts/page.ts'
 const small = { defaultProps: { size: 'xs' } }
 const closable = { defaultProps: { closeButtonProps: { 'aria-label': page.close } } }
 
-/** Mantine's theme, with one accent color for all controls. The workers' colors are in styles.css (`--worker-0` ...). */
+/**
+ * Mantine's theme, with one accent color for all controls. The workers' colors are in styles.css
+ * (`--worker-0` ...).
+ */
 export const theme = createTheme({
   primaryColor: 'indigo',
   primaryShade: 7,
   defaultRadius: 'md',
   respectReducedMotion: true,
-  fontFamily: 'system-ui, -apple-system, "Segoe UI", Roboto, "Helvetica Neue", "Liberation Sans", Arial, sans-serif',
+  fontFamily:
+    'system-ui, -apple-system, "Segoe UI", Roboto, "Helvetica Neue", "Liberation Sans", Arial, sans-serif',
   headings: { fontWeight: '600' },
   components: {
     Button: small,
@@ -28,22 +32,42 @@ export const theme = createTheme({
       defaultProps: { withInitialFocusPlaceholder: false, menuItemTabIndex: 0 },
       styles: { label: { color: 'var(--dim)' } },
     }),
-    // People write names and texts from right to left, too. The first letter decides. The property `dir` would go to an element around the field.
-    TextInput: TextInput.extend({ defaultProps: { size: 'xs', attributes: { input: { dir: 'auto' } } } }),
-    Textarea: Textarea.extend({ defaultProps: { size: 'xs', attributes: { input: { dir: 'auto' } } } }),
-    // An animated bar would make the browser repaint all the time, on a core that is needed for training.
+    // People write names and texts from right to left, too. The first letter decides. The property
+    // `dir` would go to an element around the field.
+    TextInput: TextInput.extend({
+      defaultProps: { size: 'xs', attributes: { input: { dir: 'auto' } } },
+    }),
+    Textarea: Textarea.extend({
+      defaultProps: { size: 'xs', attributes: { input: { dir: 'auto' } } },
+    }),
+    // An animated bar would make the browser repaint all the time, on a core that is needed for
+    // training.
     Progress: Progress.extend({ defaultProps: { transitionDuration: 0 } }),
   },
   fontSizes: { xs: '0.75rem', sm: '0.8125rem', md: '0.875rem', lg: '1rem', xl: '1.125rem' },
 })
 
-/** Number of colors: Okabe and Ito's without black, which marks the mean, then the same hues with another lightness. */
+/**
+ * Number of colors: Okabe and Ito's without black, which marks the mean, then the same hues with
+ * another lightness.
+ */
 const WORKER_COLORS = 16
 
 export const workerColor = (rank: number) => `var(--worker-${rank % WORKER_COLORS})`
 
-/** Workers differ in shape as well as in color. 7 shapes and 16 colors share no factor, so the first 112 workers all look different. */
-export const markerShapes = ['circle', 'square', 'triangle', 'diamond', 'cross', 'wedge', 'star'] as const
+/**
+ * Workers differ in shape as well as in color. 7 shapes and 16 colors share no factor, so the first
+ * 112 workers all look different.
+ */
+export const markerShapes = [
+  'circle',
+  'square',
+  'triangle',
+  'diamond',
+  'cross',
+  'wedge',
+  'star',
+] as const
 export type MarkerShape = (typeof markerShapes)[number]
 
 export const workerMarker = (rank: number): MarkerShape => markerShapes[rank % markerShapes.length]

@@ -2,10 +2,13 @@ import { expect, it } from 'vitest'
 import { type GpuFacts, webGpuAdvice } from './webgpu-advice.ts'
 
 const browsers = {
-  chromeLinux: 'Mozilla/5.0 (X11; Linux x86_64) AppleWebKit/537.36 (KHTML, like Gecko) Chrome/140.0.0.0 Safari/537.36',
-  chromeWindows: 'Mozilla/5.0 (Windows NT 10.0; Win64; x64) AppleWebKit/537.36 (KHTML, like Gecko) Chrome/100.0.0.0 Safari/537.36',
+  chromeLinux:
+    'Mozilla/5.0 (X11; Linux x86_64) AppleWebKit/537.36 (KHTML, like Gecko) Chrome/140.0.0.0 Safari/537.36',
+  chromeWindows:
+    'Mozilla/5.0 (Windows NT 10.0; Win64; x64) AppleWebKit/537.36 (KHTML, like Gecko) Chrome/100.0.0.0 Safari/537.36',
   firefox: 'Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0',
-  safari: 'Mozilla/5.0 (Macintosh; Intel Mac OS X 10_15_7) AppleWebKit/605.1.15 (KHTML, like Gecko) Version/18.0 Safari/605.1.15',
+  safari:
+    'Mozilla/5.0 (Macintosh; Intel Mac OS X 10_15_7) AppleWebKit/605.1.15 (KHTML, like Gecko) Version/18.0 Safari/605.1.15',
   chromeOnIphone:
     'Mozilla/5.0 (iPhone; CPU iPhone OS 18_0 like Mac OS X) AppleWebKit/605.1.15 (KHTML, like Gecko) CriOS/140.0 Mobile/15E148 Safari/604.1',
 }
@@ -18,7 +21,13 @@ const without: GpuFacts = {
 const steps = (facts: Partial<GpuFacts>) => webGpuAdvice({ ...without, ...facts })?.steps.join(' ')
 
 it('has nothing to say where there is a GPU', () => {
-  expect(webGpuAdvice({ ...without, backend: { name: 'wgsl', adapter: 'nvidia', hardware: true }, offered: true })).toBeNull()
+  expect(
+    webGpuAdvice({
+      ...without,
+      backend: { name: 'wgsl', adapter: 'nvidia', hardware: true },
+      offered: true,
+    }),
+  ).toBeNull()
 })
 
 it('asks for https first: without it no browser has WebGPU', () => {
@@ -28,9 +37,16 @@ it('asks for https first: without it no browser has WebGPU', () => {
 
 it('does not send an iPhone or iPad to the https address of the lab, where it would not find the others', () => {
   const iphone = { ...without, secure: false, userAgent: browsers.chromeOnIphone }
-  expect(webGpuAdvice(iphone)).toMatchObject({ needsHttps: false, steps: [expect.stringContaining('certificate')] })
-  expect(webGpuAdvice({ ...iphone, userAgent: browsers.safari, maxTouchPoints: 5 })).toEqual(webGpuAdvice(iphone))
-  expect(webGpuAdvice({ ...iphone, userAgent: browsers.safari, maxTouchPoints: 0 })?.needsHttps).toBe(true)
+  expect(webGpuAdvice(iphone)).toMatchObject({
+    needsHttps: false,
+    steps: [expect.stringContaining('certificate')],
+  })
+  expect(webGpuAdvice({ ...iphone, userAgent: browsers.safari, maxTouchPoints: 5 })).toEqual(
+    webGpuAdvice(iphone),
+  )
+  expect(
+    webGpuAdvice({ ...iphone, userAgent: browsers.safari, maxTouchPoints: 0 })?.needsHttps,
+  ).toBe(true)
 })
 
 it('says what to switch on, by browser', () => {
@@ -43,8 +59,14 @@ it('says what to switch on, by browser', () => {
 
 it('says what a browser with WebGPU but without a graphics adapter lacks', () => {
   expect(webGpuAdvice({ ...without, offered: true })?.offers).toMatch(/found no graphics adapter/)
-  const software = { name: 'simd', adapter: 'google swiftshader (software)', hardware: false } as const
-  expect(webGpuAdvice({ ...without, offered: true, backend: software })?.offers).toMatch(/software only \(google swiftshader\)/)
+  const software = {
+    name: 'simd',
+    adapter: 'google swiftshader (software)',
+    hardware: false,
+  } as const
+  expect(webGpuAdvice({ ...without, offered: true, backend: software })?.offers).toMatch(
+    /software only \(google swiftshader\)/,
+  )
   expect(steps({ offered: true })).toMatch(/graphics acceleration/)
   expect(steps({ offered: true, userAgent: browsers.firefox })).toMatch(/about:support/)
 })

@@ -21,12 +21,20 @@ export interface GpuAdvice {
 }
 
 /** Says why a tab does not train on the GPU and what may help. Null if there is a GPU. */
-export function webGpuAdvice({ backend, secure, offered, userAgent, maxTouchPoints }: GpuFacts): GpuAdvice | null {
+export function webGpuAdvice({
+  backend,
+  secure,
+  offered,
+  userAgent,
+  maxTouchPoints,
+}: GpuFacts): GpuAdvice | null {
   if (backend.hardware) return null
   if (!secure)
     return {
-      offers: 'This page came by plain http, and browsers give WebGPU only to https pages and localhost.',
-      // iPhones and iPads reject the certificate of `--lan` for signaling, so by https they would not find the other tabs.
+      offers:
+        'This page came by plain http, and browsers give WebGPU only to https pages and localhost.',
+      // iPhones and iPads reject the certificate of `--lan` for signaling, so by https they would
+      // not find the other tabs.
       steps: isAppleMobile({ userAgent, maxTouchPoints })
         ? [
             'An iPhone or iPad needs an https address with a certificate that it trusts; it does not trust the one that the lab makes itself.',
@@ -34,7 +42,12 @@ export function webGpuAdvice({ backend, secure, offered, userAgent, maxTouchPoin
         : [],
       needsHttps: !isAppleMobile({ userAgent, maxTouchPoints }),
     }
-  if (!offered) return { offers: 'This browser offers this page no WebGPU.', steps: switchOn(userAgent), needsHttps: false }
+  if (!offered)
+    return {
+      offers: 'This browser offers this page no WebGPU.',
+      steps: switchOn(userAgent),
+      needsHttps: false,
+    }
   const offers = backend.adapter
     ? `This browser offers WebGPU in software only (${backend.adapter.replace(/ \(software\)$/, '')}), which is slower than the CPU engine.`
     : 'This browser has WebGPU, but found no graphics adapter for it.'
@@ -53,25 +66,43 @@ function switchOn(userAgent: string): string[] {
       'Before that: Feature Flags, WebGPU (on a Mac in the Develop menu, on iOS in Settings, Apps, Safari, Advanced).',
     ]
   if (isLinux(userAgent))
-    return ['Update Chrome or Edge; on Linux switch on chrome://flags/#enable-unsafe-webgpu and #enable-vulkan, then restart it.']
+    return [
+      'Update Chrome or Edge; on Linux switch on chrome://flags/#enable-unsafe-webgpu and #enable-vulkan, then restart it.',
+    ]
   return ['Update this browser: Chrome and Edge have WebGPU since 113, on Android since 121.']
 }
 
 function findAdapter(userAgent: string): string[] {
   if (isFirefox(userAgent))
-    return ['Settings, Performance: use hardware acceleration. about:support, under Graphics, says what is missing.']
-  if (isSafari(userAgent)) return ['Switch off Lockdown Mode for this site, and restart the browser.']
-  const steps = ['Settings, System: use graphics acceleration when available. chrome://gpu says what is missing.']
+    return [
+      'Settings, Performance: use hardware acceleration. about:support, under Graphics, says what is missing.',
+    ]
+  if (isSafari(userAgent))
+    return ['Switch off Lockdown Mode for this site, and restart the browser.']
+  const steps = [
+    'Settings, System: use graphics acceleration when available. chrome://gpu says what is missing.',
+  ]
   return isLinux(userAgent)
-    ? [...steps, 'On Linux also chrome://flags/#enable-unsafe-webgpu and #enable-vulkan, with a Vulkan driver.']
+    ? [
+        ...steps,
+        'On Linux also chrome://flags/#enable-unsafe-webgpu and #enable-vulkan, with a Vulkan driver.',
+      ]
     : steps
 }
 
-const isFirefox = (userAgent: string) => /Firefox\/|FxiOS\//.test(userAgent) && !isAppleMobile({ userAgent })
+const isFirefox = (userAgent: string) =>
+  /Firefox\/|FxiOS\//.test(userAgent) && !isAppleMobile({ userAgent })
 /** All browsers on iPhones and iPads are Safari underneath. */
 const isSafari = (userAgent: string) =>
-  isAppleMobile({ userAgent }) || (/Safari\//.test(userAgent) && !/Chrom(e|ium)\/|Edg\/|Android/.test(userAgent))
+  isAppleMobile({ userAgent }) ||
+  (/Safari\//.test(userAgent) && !/Chrom(e|ium)\/|Edg\/|Android/.test(userAgent))
 /** iPads identify as Macs, but Macs have no touch screen. */
-export const isAppleMobile = ({ userAgent, maxTouchPoints = 0 }: { userAgent: string; maxTouchPoints?: number }) =>
-  /iPhone|iPad|iPod/.test(userAgent) || (/Macintosh/.test(userAgent) && maxTouchPoints > 1)
-const isLinux = (userAgent: string) => /Linux|X11/.test(userAgent) && !/Android|CrOS/.test(userAgent)
+export const isAppleMobile = ({
+  userAgent,
+  maxTouchPoints = 0,
+}: {
+  userAgent: string
+  maxTouchPoints?: number
+}) => /iPhone|iPad|iPod/.test(userAgent) || (/Macintosh/.test(userAgent) && maxTouchPoints > 1)
+const isLinux = (userAgent: string) =>
+  /Linux|X11/.test(userAgent) && !/Android|CrOS/.test(userAgent)

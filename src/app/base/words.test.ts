@@ -5,7 +5,11 @@ async function* characters(text: string) {
   yield* text
 }
 
-async function wordsOf(text: string, most = 100, stopping = new AbortController()): Promise<string[]> {
+async function wordsOf(
+  text: string,
+  most = 100,
+  stopping = new AbortController(),
+): Promise<string[]> {
   const words: string[] = []
   for await (const word of inWords(characters(text), most, stopping.signal)) {
     words.push(word)

@@ -4,8 +4,15 @@ export const MAX_CHARACTERS = 2_000
 /** Longer words come in pieces. Models that have learned little write them. */
 const MAX_WORD_LENGTH = 20
 
-/** Collects what a model writes into words to show. Ends after `most` characters, or when the signal stops it, in the middle of a word too. */
-export async function* inWords(characters: AsyncIterable<string>, most: number, signal?: AbortSignal): AsyncGenerator<string> {
+/**
+ * Collects what a model writes into words to show. Ends after `most` characters, or when the signal
+ * stops it, in the middle of a word too.
+ */
+export async function* inWords(
+  characters: AsyncIterable<string>,
+  most: number,
+  signal?: AbortSignal,
+): AsyncGenerator<string> {
   let word = ''
   let written = 0
   for await (const character of characters) {

@@ -19,14 +19,22 @@ export function DataNotes({ job }: { job: MainJobState }) {
     <div className="data-notes">
       {cifar?.state === 'preparing' && <Download status={cifar} />}
       {canSwitch && (
-        <Button size="compact-sm" variant="default" onClick={() => job.choose({ dataset: isOnCifar ? 'shapes10' : 'cifar10' })}>
+        <Button
+          size="compact-sm"
+          variant="default"
+          onClick={() => job.choose({ dataset: isOnCifar ? 'shapes10' : 'cifar10' })}
+        >
           {isOnCifar ? words.withoutWaiting : words.backToCifar}
         </Button>
       )}
       {!canHaveCifar && (
         <div>
           <Group gap="4px 12px">
-            {job.hasCifarFailed ? <strong role="alert">{words.didNotArrive}</strong> : <p>{words.noCifar}</p>}
+            {job.hasCifarFailed ? (
+              <strong role="alert">{words.didNotArrive}</strong>
+            ) : (
+              <p>{words.noCifar}</p>
+            )}
             {cifar?.canRequest && <TryAgain name="cifar10" />}
           </Group>
           <details className="dim">
@@ -41,7 +49,8 @@ export function DataNotes({ job }: { job: MainJobState }) {
       {backboneStatus?.state === 'preparing' && <Download status={backboneStatus} />}
       {backboneStatus?.state === 'unavailable' && (
         <p className="problem" role="alert">
-          {words.noBackbone(backboneStatus.message)} {backboneStatus.canRequest && <TryAgain name={backbone.folder} />}
+          {words.noBackbone(backboneStatus.message)}{' '}
+          {backboneStatus.canRequest && <TryAgain name={backbone.folder} />}
         </p>
       )}
     </div>

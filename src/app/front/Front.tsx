@@ -5,7 +5,10 @@ import { ToyRace } from './ToyRace.tsx'
 import { front as words } from './texts.ts'
 import './front.css'
 
-/** The start page, for those who open the address without settings. An embedded page is in no room, so it has only the toy. */
+/**
+ * The start page, for those who open the address without settings. An embedded page is in no room,
+ * so it has only the toy.
+ */
 export default function Front() {
   const claim = words.claim.map((sentence) => <span key={sentence}>{sentence} </span>)
   if (isEmbedded)

@@ -1,4 +1,7 @@
-/* What the lab is for, at the top of the start page: the tabs that are here, their shards, and one button that trains in them. */
+/*
+ * What the lab is for, at the top of the start page: the tabs that are here, their shards, and one
+ * button that trains in them.
+ */
 
 import { Button, Group } from '@mantine/core'
 import { PlayIcon } from 'lucide-react'
@@ -49,13 +52,20 @@ export function MainJob() {
           disabled={isTraining || job.backboneStatus?.state === 'unavailable'}
           onClick={job.isWaitingForData ? job.cancel : job.start}
         >
-          {job.isWaitingForData ? words.waiting : words.train(job.tabs.length, job.configAt(choice.length).workers)}
+          {job.isWaitingForData
+            ? words.waiting
+            : words.train(job.tabs.length, job.configAt(choice.length).workers)}
         </Button>
         <DataNotes job={job} />
       </div>
       <div className="main-job-settings">
         <h3>{words.model}</h3>
-        <Choice label={words.model} options={words.models} value={choice.recipe} onChange={(recipe) => choose({ recipe })} />
+        <Choice
+          label={words.model}
+          options={words.models}
+          value={choice.recipe}
+          onChange={(recipe) => choose({ recipe })}
+        />
         <h3>{words.algorithm}</h3>
         <DescribedChoice
           label={words.algorithm}
@@ -77,8 +87,15 @@ function Lengths({ job }: { job: MainJobState }) {
     const measured = findMeasuredRun({ ...job.choice, length }, config.workers)
     return {
       value: length,
-      title: isMeasured ? `${words.lengths[length]}: ${roughly(secondsOf(config, pace))}` : words.lengths[length],
-      detail: measured && words.expected(measured.accuracy, measured.workers === config.workers ? null : measured.workers),
+      title: isMeasured
+        ? `${words.lengths[length]}: ${roughly(secondsOf(config, pace))}`
+        : words.lengths[length],
+      detail:
+        measured &&
+        words.expected(
+          measured.accuracy,
+          measured.workers === config.workers ? null : measured.workers,
+        ),
     }
   })
   return (
@@ -89,7 +106,11 @@ function Lengths({ job }: { job: MainJobState }) {
         value={job.choice.length}
         onChange={(length) => job.choose({ length })}
       />
-      <p className="dim small">{isMeasured ? words.device(pace.speed.isOnGpu) : pace === 'measuring' && runTexts.length.measuring}</p>
+      <p className="dim small">
+        {isMeasured
+          ? words.device(pace.speed.isOnGpu)
+          : pace === 'measuring' && runTexts.length.measuring}
+      </p>
     </div>
   )
 }
@@ -101,13 +122,23 @@ interface DescribedChoiceProps<Value extends string> {
   onChange(value: Value): void
 }
 
-function DescribedChoice<Value extends string>({ label, options, value, onChange }: DescribedChoiceProps<Value>) {
+function DescribedChoice<Value extends string>({
+  label,
+  options,
+  value,
+  onChange,
+}: DescribedChoiceProps<Value>) {
   const name = useId()
   return (
     <div className="described-choice" role="radiogroup" aria-label={label}>
       {options.map((option) => (
         <label key={option.value}>
-          <input type="radio" name={name} checked={option.value === value} onChange={() => onChange(option.value)} />
+          <input
+            type="radio"
+            name={name}
+            checked={option.value === value}
+            onChange={() => onChange(option.value)}
+          />
           <strong>{option.title}</strong> <span>{option.detail}</span>
         </label>
       ))}

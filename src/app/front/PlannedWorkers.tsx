@@ -21,14 +21,27 @@ const IMAGES_PER_WORKER = 3
 export function PlannedWorkers({ job }: { job: MainJobState }) {
   const { tabs, isAlone, draft } = job
   const config = getPartitionChoice(job.configAt(job.choice.length))
-  const isReady = useLab(({ datasets }) => config.dataset === 'shapes10' || datasets[config.dataset]?.state === 'ready')
+  const isReady = useLab(
+    ({ datasets }) => config.dataset === 'shapes10' || datasets[config.dataset]?.state === 'ready',
+  )
   const { shards } = usePlannedShards(isReady ? config : null)
-  const samples = useSamples({ config, run: null }, isReady && config.workers <= MAX_SHOWN_WORKERS, IMAGES_PER_WORKER)
+  const samples = useSamples(
+    { config, run: null },
+    isReady && config.workers <= MAX_SHOWN_WORKERS,
+    IMAGES_PER_WORKER,
+  )
   const classNames = classNamesOf(config, shards?.[0].length ?? 0)
-  const ranks = Array.from({ length: Math.min(config.workers, MAX_SHOWN_WORKERS) }, (_, rank) => rank)
+  const ranks = Array.from(
+    { length: Math.min(config.workers, MAX_SHOWN_WORKERS) },
+    (_, rank) => rank,
+  )
   const openTab = () => {
     const { name: room, secret } = useLab.getState().room
-    window.open(writeUrl(new URL(location.href), { draft, simulated: false, lesson: null, room, secret }), '_blank', 'noopener')
+    window.open(
+      writeUrl(new URL(location.href), { draft, simulated: false, lesson: null, room, secret }),
+      '_blank',
+      'noopener',
+    )
   }
   return (
     <>
@@ -38,7 +51,11 @@ export function PlannedWorkers({ job }: { job: MainJobState }) {
           const mainClasses = findMainClasses(counts).map((label) => classNames[label])
           return (
             <li key={rank} style={{ borderColor: workerColor(rank) }}>
-              <WorkerName rank={rank} name={isAlone ? words.simulatedWorker(rank) : tabs[rank].name} self={!isAlone && tabs[rank].self} />
+              <WorkerName
+                rank={rank}
+                name={isAlone ? words.simulatedWorker(rank) : tabs[rank].name}
+                self={!isAlone && tabs[rank].self}
+              />
               <span className="planned-images">
                 {[...new Set(samples[rank]?.flat())].map((url) => (
                   <img key={url} src={url} alt="" />
@@ -56,7 +73,13 @@ export function PlannedWorkers({ job }: { job: MainJobState }) {
       {canReachOthers && (
         <Group gap={12} justify="space-between" wrap="nowrap">
           <p className="dim">{isAlone ? words.alone : words.shards}</p>
-          <Button size="compact-sm" variant="light" flex="none" leftSection={<FolderPlusIcon />} onClick={openTab}>
+          <Button
+            size="compact-sm"
+            variant="light"
+            flex="none"
+            leftSection={<FolderPlusIcon />}
+            onClick={openTab}
+          >
             {swarmTexts.add.tab}
           </Button>
         </Group>
@@ -67,9 +90,16 @@ export function PlannedWorkers({ job }: { job: MainJobState }) {
 
 function ClassBars({ counts, color }: { counts: number[]; color: string }) {
   const largest = Math.max(...counts)
-  const bars = counts.map((count, label) => `M${label} 1v${-Math.max(0.04, count / largest)}h0.85V1z`)
+  const bars = counts.map(
+    (count, label) => `M${label} 1v${-Math.max(0.04, count / largest)}h0.85V1z`,
+  )
   return (
-    <svg className="class-bars" viewBox={`0 0 ${counts.length} 1`} preserveAspectRatio="none" aria-hidden="true">
+    <svg
+      className="class-bars"
+      viewBox={`0 0 ${counts.length} 1`}
+      preserveAspectRatio="none"
+      aria-hidden="true"
+    >
       <path d={bars.join('')} style={{ fill: color }} />
     </svg>
   )

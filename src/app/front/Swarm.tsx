@@ -14,7 +14,10 @@ interface Props {
   isTalking: boolean
 }
 
-/** The workers on a circle, each with a few of its pictures. One of them says what it has learned from the others. */
+/**
+ * The workers on a circle, each with a few of its pictures. One of them says what it has learned
+ * from the others.
+ */
 export function Swarm({ dealt, voice, isTalking }: Props) {
   const count = dealt.own.length
   const places = dealt.own.map((_, worker) => {
@@ -23,15 +26,29 @@ export function Swarm({ dealt, voice, isTalking }: Props) {
   })
   const graph = everyLink('exponential', count)
   const links = graph.flatMap((_, from) =>
-    graph.flatMap((_, to) => (from < to && (graph[from].includes(to) || graph[to].includes(from)) ? [{ from, to }] : [])),
+    graph.flatMap((_, to) =>
+      from < to && (graph[from].includes(to) || graph[to].includes(from)) ? [{ from, to }] : [],
+    ),
   )
   return (
     <div className="swarm-picture">
-      <svg viewBox={`0 0 ${WIDTH} ${HEIGHT}`} role="img" aria-label={words.swarm(count)} data-talking={isTalking || undefined}>
+      <svg
+        viewBox={`0 0 ${WIDTH} ${HEIGHT}`}
+        role="img"
+        aria-label={words.swarm(count)}
+        data-talking={isTalking || undefined}
+      >
         {links.map(({ from, to }) => (
           <g key={`${from} ${to}`}>
             {['link', 'spark'].map((kind) => (
-              <line key={kind} className={`front-${kind}`} x1={places[from].x} y1={places[from].y} x2={places[to].x} y2={places[to].y} />
+              <line
+                key={kind}
+                className={`front-${kind}`}
+                x1={places[from].x}
+                y1={places[from].y}
+                x2={places[to].x}
+                y2={places[to].y}
+              />
             ))}
           </g>
         ))}
@@ -48,7 +65,12 @@ export function Swarm({ dealt, voice, isTalking }: Props) {
         {dealt.own.map((pictures, worker) => (
           // biome-ignore lint/suspicious/noArrayIndexKey: workers have no other identity
           <g key={worker} transform={`translate(${places[worker].x} ${places[worker].y})`}>
-            <title>{words.worker(worker + 1, [...new Set(pictures.map(({ label }) => classNames[label]))].join(', '))}</title>
+            <title>
+              {words.worker(
+                worker + 1,
+                [...new Set(pictures.map(({ label }) => classNames[label]))].join(', '),
+              )}
+            </title>
             <circle r={RADIUS} className="front-worker" style={{ stroke: workerColor(worker) }} />
             {pictures.map(({ url }, i) => (
               <image
@@ -65,7 +87,11 @@ export function Swarm({ dealt, voice, isTalking }: Props) {
         ))}
       </svg>
       {voice && (
-        <p className="front-voice" data-knows={voice.knows || undefined} style={{ borderColor: workerColor(voice.worker) }}>
+        <p
+          className="front-voice"
+          data-knows={voice.knows || undefined}
+          style={{ borderColor: workerColor(voice.worker) }}
+        >
           <img src={voice.picture.url} alt="" />
           {(voice.knows ? words.names : words.neverSeen)(classNames[voice.picture.label])}
         </p>

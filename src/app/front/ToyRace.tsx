@@ -21,7 +21,10 @@ function positionAtFirst(): number {
   return (run && !replay ? findSliderPosition(run.config) : null) ?? 3
 }
 
-/** A tiny model on drawn shapes, learned alone and together: a recording to watch, and a race to start. */
+/**
+ * A tiny model on drawn shapes, learned alone and together: a recording to watch, and a race to
+ * start.
+ */
 export function ToyRace() {
   const [position, setPosition] = useState(positionAtFirst)
   const alpha = ALPHAS[position]
@@ -33,7 +36,11 @@ export function ToyRace() {
   const voice = dealt && voiceOf(recording.whole, race.together.at(-1), dealt, asked)
   return (
     <div className="front-race">
-      {dealt ? <Swarm dealt={dealt} voice={voice} isTalking={live.isActive || recording.isPlaying} /> : <div className="swarm-picture" />}
+      {dealt ? (
+        <Swarm dealt={dealt} voice={voice} isTalking={live.isActive || recording.isPlaying} />
+      ) : (
+        <div className="swarm-picture" />
+      )}
       <div className="front-controls">
         <Curves {...race} steps={steps} />
         <Slider
@@ -45,7 +52,11 @@ export function ToyRace() {
           disabled={live.isActive}
           thumbLabel={words.slider}
           thumbValueText={
-            position === 0 ? words.even : position === ALPHAS.length - 1 ? words.uneven : `${position + 1} / ${ALPHAS.length}`
+            position === 0
+              ? words.even
+              : position === ALPHAS.length - 1
+                ? words.uneven
+                : `${position + 1} / ${ALPHAS.length}`
           }
         />
         <p className="front-ends" aria-hidden="true">

@@ -24,7 +24,9 @@ export interface Dealt {
   counts: readonly (readonly number[])[]
 }
 
-/** A test picture for which the models are asked. Its place is that of the digits in `Moment.takes`. */
+/**
+ * A test picture for which the models are asked. Its place is that of the digits in `Moment.takes`.
+ */
 export interface Asked {
   url: string
   label: number
@@ -33,7 +35,9 @@ export interface Asked {
 const { imageShape } = shapes10.manifest
 export const { classNames } = shapes10.manifest
 
-/** Deals the pictures as the run itself does. They are drawn by the lab, which takes milliseconds. */
+/**
+ * Deals the pictures as the run itself does. They are drawn by the lab, which takes milliseconds.
+ */
 export function useDealt(alpha: number): Dealt | null {
   const [dealt, setDealt] = useState<Dealt | null>(null)
   useEffect(() => {
@@ -52,7 +56,9 @@ async function deal(alpha: number): Promise<Dealt> {
     partition.counts.map(async (counts, worker) => {
       const shown = apportionSamples(counts, SHOWN)
       const images = await loadShardSample(shapes10, partition, worker, (label) => shown[label])
-      return images.flatMap((some, label) => some.map((image) => ({ url: bitmapUrl(image, imageShape), label })))
+      return images.flatMap((some, label) =>
+        some.map((image) => ({ url: bitmapUrl(image, imageShape), label })),
+      )
     }),
   )
   return { own, counts: partition.counts }
@@ -62,9 +68,15 @@ async function deal(alpha: number): Promise<Dealt> {
 export async function askedPictures(): Promise<Asked[]> {
   const config = createRaceConfig(1, true)
   const test = await loadEvaluationSet(shapes10, config)
-  const { images, labels }: Examples = examplesAt(test, sampleBalanced(test.labels, STRIP_IMAGES, config.seed))
+  const { images, labels }: Examples = examplesAt(
+    test,
+    sampleBalanced(test.labels, STRIP_IMAGES, config.seed),
+  )
   const size = images.length / labels.length
-  return Array.from(labels, (label, i) => ({ url: bitmapUrl(images.subarray(i * size, (i + 1) * size), imageShape), label }))
+  return Array.from(labels, (label, i) => ({
+    url: bitmapUrl(images.subarray(i * size, (i + 1) * size), imageShape),
+    label,
+  }))
 }
 
 /** What a worker says about a test picture whose class it has never seen among its own. */
@@ -78,8 +90,9 @@ const isRight = (moment: Moment | undefined, worker: number, at: number, { label
   moment?.takes?.[worker]?.[at] === String(label)
 
 /**
- * The worker whose surprise tells the most: it lacks a class, fails at first, and later learns the name from the others for good. Of several, the one
- * that takes longest, so that people have time to read.
+ * The worker whose surprise tells the most: it lacks a class, fails at first, and later learns the
+ * name from the others for good. Of several, the one that takes longest, so that people have time
+ * to read.
  * @param recorded a whole race with the same pictures, which says how it will go
  * @param now the latest moment on screen
  */
@@ -100,5 +113,9 @@ export function voiceOf(
   const picture = asked[best.at]
   // A lucky guess before that would have to be taken back.
   const isForGood = now !== undefined && now.step >= recorded[best.since].step
-  return { worker: best.worker, picture, knows: isForGood && isRight(now, best.worker, best.at, picture) }
+  return {
+    worker: best.worker,
+    picture,
+    knows: isForGood && isRight(now, best.worker, best.at, picture),
+  }
 }

@@ -10,7 +10,9 @@ const races: readonly ({ alpha: number } & Race)[] = recorded
 const labels = Array.from({ length: 12 }, (_, i) => ({ url: '', label: i % 10 }))
 
 describe('the recorded races', () => {
-  it('are those that Start trains: after the first steps, the models say the same', { tags: 'long' }, async () => {
+  it('are those that Start trains: after the first steps, the models say the same', {
+    tags: 'long',
+  }, async () => {
     const { alpha, together } = races[3]
     const first = together[0]
     const takes: string[] = []
@@ -27,7 +29,8 @@ describe('the recorded races', () => {
 
   it('exist for each place of the slider, and together always wins', () => {
     expect(races.map(({ alpha }) => alpha)).toEqual(ALPHAS)
-    for (const { alone, together } of races) expect(together.at(-1)?.accuracy).toBeGreaterThan((alone.at(-1)?.accuracy ?? 1) + 0.2)
+    for (const { alone, together } of races)
+      expect(together.at(-1)?.accuracy).toBeGreaterThan((alone.at(-1)?.accuracy ?? 1) + 0.2)
   })
 })
 
@@ -50,9 +53,15 @@ describe('what a worker says', () => {
     ]
     expect(voiceOf(moments, moments[1], { counts: [new Array(10).fill(1)] }, labels)).toBeNull()
     const lacksTwo = new Array(10).fill(1).with(2, 0)
-    expect(voiceOf(moments, moments[1], { counts: [lacksTwo] }, labels)).toMatchObject({ picture: { label: 2 }, knows: true })
+    expect(voiceOf(moments, moments[1], { counts: [lacksTwo] }, labels)).toMatchObject({
+      picture: { label: 2 },
+      knows: true,
+    })
     const lucky = { ...moments[1], step: 0 }
-    expect(voiceOf([lucky, ...moments], lucky, { counts: [lacksTwo] }, labels), 'it forgets that again').toMatchObject({ knows: false })
+    expect(
+      voiceOf([lucky, ...moments], lucky, { counts: [lacksTwo] }, labels),
+      'it forgets that again',
+    ).toMatchObject({ knows: false })
   })
 })
 

@@ -4,7 +4,13 @@ import { isActive } from '../base/state.ts'
 import { useActions } from '../lab/actions-context.ts'
 import { useInsight } from '../lab/predictions/insight-store.ts'
 import { useLiveMetrics } from '../lab/run/live-metrics.ts'
-import { ALPHAS, createRaceConfig, findSliderPosition, type Moment, type Race } from '../lab/run/race.ts'
+import {
+  ALPHAS,
+  createRaceConfig,
+  findSliderPosition,
+  type Moment,
+  type Race,
+} from '../lab/run/race.ts'
 import { useLab } from '../lab/store.ts'
 import { PageWorker } from '../lab/threads/page-worker.ts'
 import { MetricsStore } from '../record/metrics/metrics-store.ts'
@@ -20,9 +26,10 @@ export interface LiveRace {
 }
 
 /**
- * A race in this tab. The workers that learn together are an ordinary run, which the dashboard shows and keeps. Those that learn alone have a training
- * worker of their own meanwhile, so that both curves grow at once. That ends when somebody leaves the screen. Whoever comes back sees the recorded curve
- * instead, which has the same numbers.
+ * A race in this tab. The workers that learn together are an ordinary run, which the dashboard
+ * shows and keeps. Those that learn alone have a training worker of their own meanwhile, so that
+ * both curves grow at once. That ends when somebody leaves the screen. Whoever comes back sees the
+ * recorded curve instead, which has the same numbers.
  */
 export function useLiveRace(alpha: number): LiveRace {
   const actions = useActions()
@@ -36,9 +43,13 @@ export function useLiveRace(alpha: number): LiveRace {
   const together = useMemo(() => momentsOf(metrics, insight), [metrics, revision, insight])
   const config = run?.config
   const position = useMemo(() => (config ? findSliderPosition(config) : null), [config])
-  const recorded = () => recordedRace(alpha).alone.filter(({ step }) => step <= (together.at(-1)?.step ?? 0))
+  const recorded = () =>
+    recordedRace(alpha).alone.filter(({ step }) => step <= (together.at(-1)?.step ?? 0))
   return {
-    race: position !== null && ALPHAS[position] === alpha ? { alone: begun ? alone : recorded(), together } : null,
+    race:
+      position !== null && ALPHAS[position] === alpha
+        ? { alone: begun ? alone : recorded(), together }
+        : null,
     isActive: position !== null && isActive(run),
     start() {
       setAlone([])
@@ -56,7 +67,10 @@ export function useLiveRace(alpha: number): LiveRace {
   }
 }
 
-/** The same workers with the same pictures, but none of them hears from the others. The controller ends them. */
+/**
+ * The same workers with the same pictures, but none of them hears from the others. The controller
+ * ends them.
+ */
 function raceAlone(alpha: number, onMoments: (moments: Moment[]) => void): AbortController {
   const ending = new AbortController()
   const metrics = new MetricsStore()
@@ -72,7 +86,8 @@ function raceAlone(alpha: number, onMoments: (moments: Moment[]) => void): Abort
     finished += event.events.filter(({ type }) => type === 'finished').length
     if (finished === config.workers) ending.abort()
   }
-  // It takes one core, and leaves the others to the run on the dashboard. If it fails, the curve ends where the run has.
+  // It takes one core, and leaves the others to the run on the dashboard. If it fails, the curve
+  // ends where the run has.
   const worker = new PageWorker({ onEvent, onDeath: () => ending.abort() })
   ending.signal.addEventListener('abort', () => worker.close())
   worker.post({ type: 'simulate', run: 'race-alone', config, datasetsUrl: '' })
@@ -90,7 +105,9 @@ export function momentsOf(metrics: MetricsStore, insight?: RecordedInsight): Mom
     return {
       step,
       accuracy: tables.reduce((sum, table) => sum + table.at(row, 'accuracy'), 0) / tables.length,
-      ...(said && { takes: tables.map((_, worker) => said.get(worker)?.own.strip.classes.join('') ?? '') }),
+      ...(said && {
+        takes: tables.map((_, worker) => said.get(worker)?.own.strip.classes.join('') ?? ''),
+      }),
     }
   })
 }
@@ -100,12 +117,17 @@ const MOMENT_MS = 280
 
 const races: readonly ({ alpha: number } & Race)[] = recorded
 
-export const recordedRace = (alpha: number): Race => races.find((race) => race.alpha === alpha) ?? races[0]
+export const recordedRace = (alpha: number): Race =>
+  races.find((race) => race.alpha === alpha) ?? races[0]
 
 const still = window.matchMedia('(prefers-reduced-motion: reduce)')
 
 /** Plays the recorded race with this α from its beginning. Whoever wants no motion sees its end. */
-export function useRecording(alpha: number): { race: Race; whole: readonly Moment[]; isPlaying: boolean } {
+export function useRecording(alpha: number): {
+  race: Race
+  whole: readonly Moment[]
+  isPlaying: boolean
+} {
   const whole = recordedRace(alpha)
   const length = whole.together.length
   const [shown, setShown] = useState({ alpha, count: still.matches ? length : 1 })

@@ -7,37 +7,65 @@ import { leaderboardFor } from '../record/charts/leaderboard.ts'
 import { draftMainJob, findMeasuredRun, type MainJobChoice } from './main-job-runs.ts'
 import { mainJobTexts } from './texts.ts'
 
-const first: MainJobChoice = { recipe: 'cifar10-resnet20', algorithm: 'gt-muon', length: 'short', dataset: 'cifar10' }
+const first: MainJobChoice = {
+  recipe: 'cifar10-resnet20',
+  algorithm: 'gt-muon',
+  length: 'short',
+  dataset: 'cifar10',
+}
 const choices = Object.keys(mainJobTexts.models).flatMap((recipe) =>
   Object.keys(mainJobTexts.algorithms).flatMap((algorithm) =>
-    ['cifar10', 'shapes10'].map((dataset) => ({ ...first, recipe, algorithm, dataset }) as MainJobChoice),
+    ['cifar10', 'shapes10'].map(
+      (dataset) => ({ ...first, recipe, algorithm, dataset }) as MainJobChoice,
+    ),
   ),
 )
-const configOf = (choice: MainJobChoice, workers = 4) => checkRun(draftMainJob(choice), workers).config as RunConfig
+const configOf = (choice: MainJobChoice, workers = 4) =>
+  checkRun(draftMainJob(choice), workers).config as RunConfig
 
 function listDifferences(before: RunConfig, after: RunConfig): string[] {
   const earlier = chosenOf(before)
-  return Object.entries(chosenOf(after)).flatMap(([path, value]) => (String(earlier[path]) === String(value) ? [] : path))
+  return Object.entries(chosenOf(after)).flatMap(([path, value]) =>
+    String(earlier[path]) === String(value) ? [] : path,
+  )
 }
 
 describe.each(choices)('$recipe with $algorithm on $dataset', (choice) => {
-  it.each([2, 16])('can start in %i tabs, and leads on to the full run and to its controls', { tags: 'long' }, (workers) => {
-    const short = configOf(choice, workers)
-    expect(short).toMatchObject({ dataset: choice.dataset, algorithm: { id: choice.algorithm }, workers })
-    const [full, iid, untracked] = suggestNextRuns(short, draftMainJob(choice).recipe).map(({ draft }) => plannedIn(draft))
-    expect(full).toEqual(configOf({ ...choice, length: 'full' }, workers))
-    expect(listDifferences(short, iid).filter((path) => path !== 'alpha')).toEqual(['partition'])
-    if (choice.algorithm === 'gt-muon') {
-      expect(listDifferences(short, untracked).filter((path) => !/^(optimizer|algorithm)\./.test(path))).toEqual([])
-      expect(untracked.algorithm.id).toBe('d-psgd')
-      expect(optimizerOf(untracked)).toEqual(optimizerOf(short))
-    } else if (choice.algorithm === 'gt-dsum') expect(listDifferences(short, untracked)).toEqual(['algorithm.trackingStrength'])
-    else expect(untracked).toBeUndefined()
-  })
+  it.each([2, 16])(
+    'can start in %i tabs, and leads on to the full run and to its controls',
+    { tags: 'long' },
+    (workers) => {
+      const short = configOf(choice, workers)
+      expect(short).toMatchObject({
+        dataset: choice.dataset,
+        algorithm: { id: choice.algorithm },
+        workers,
+      })
+      const [full, iid, untracked] = suggestNextRuns(short, draftMainJob(choice).recipe).map(
+        ({ draft }) => plannedIn(draft),
+      )
+      expect(full).toEqual(configOf({ ...choice, length: 'full' }, workers))
+      expect(listDifferences(short, iid).filter((path) => path !== 'alpha')).toEqual(['partition'])
+      if (choice.algorithm === 'gt-muon') {
+        expect(
+          listDifferences(short, untracked).filter(
+            (path) => !/^(optimizer|algorithm)\./.test(path),
+          ),
+        ).toEqual([])
+        expect(untracked.algorithm.id).toBe('d-psgd')
+        expect(optimizerOf(untracked)).toEqual(optimizerOf(short))
+      } else if (choice.algorithm === 'gt-dsum')
+        expect(listDifferences(short, untracked)).toEqual(['algorithm.trackingStrength'])
+      else expect(untracked).toBeUndefined()
+    },
+  )
 })
 
 it('offers no full run after the full run', () => {
-  expect(suggestNextRuns(configOf({ ...first, length: 'full' })).map(({ kind }) => kind)).toEqual(['iid', 'withoutTracking'])
+  expect(suggestNextRuns(configOf({ ...first, length: 'full' })).map(({ kind }) => kind)).toEqual([
+    'iid',
+    'withoutTracking',
+  ])
 })
 
 it('has the demo as its short run without CIFAR', () => {
@@ -53,6 +81,10 @@ it('announces an accuracy only where one was measured, and says with how many wo
 it('shows the leaderboard only beside runs of its task', () => {
   const ofTask = configOf(first, 16)
   expect(leaderboardFor(ofTask).length).toBeGreaterThan(5)
-  for (const other of [configOf(first), { ...ofTask, alpha: 1 }, configOf({ ...first, recipe: 'cifar10-lora' }, 16)])
+  for (const other of [
+    configOf(first),
+    { ...ofTask, alpha: 1 },
+    configOf({ ...first, recipe: 'cifar10-lora' }, 16),
+  ])
     expect(leaderboardFor(other)).toEqual([])
 })

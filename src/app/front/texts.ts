@@ -16,9 +16,11 @@ export const front = {
   named: 'pictures named right',
   neverSeen: (thing: string) => `I have never seen ${isMany(thing) ? thing : `a ${thing}`}.`,
   names: (thing: string) => `${thing.charAt(0).toUpperCase()}${thing.slice(1)}!`,
-  swarm: (workers: number) => `${workers} workers that learn together, each with pictures of its own`,
+  swarm: (workers: number) =>
+    `${workers} workers that learn together, each with pictures of its own`,
   worker: (number: number, things: string) => `Worker ${number} has ${things}`,
-  result: (together: string, alone: string) => `Pictures named right: together ${together}, alone ${alone}`,
+  result: (together: string, alone: string) =>
+    `Pictures named right: together ${together}, alone ${alone}`,
   again: 'Move the slider and race again.',
   story: 'Next: the cure for uneven pictures',
 }
@@ -36,11 +38,13 @@ export const mainJobTexts = {
     'gmc-plus': 'GMC with detached error feedback',
   },
   recording: 'Watch a recording',
-  title: (model: string, hasCifar: boolean) => `${model} on ${hasCifar ? 'CIFAR-10' : 'the built-in images'} in your tabs`,
+  title: (model: string, hasCifar: boolean) =>
+    `${model} on ${hasCifar ? 'CIFAR-10' : 'the built-in images'} in your tabs`,
   lengths: { short: 'Short', full: 'Full' },
   expected: (accuracy: number, otherWorkers: number | null) =>
     `about ${Math.round(100 * accuracy)} % accuracy${otherWorkers === null ? '' : ` with ${otherWorkers} workers`}`,
-  train: (tabs: number, workers: number) => (tabs > 1 ? `Train in ${tabs} tabs` : `Train ${workers} workers here`),
+  train: (tabs: number, workers: number) =>
+    tabs > 1 ? `Train in ${tabs} tabs` : `Train ${workers} workers here`,
   waiting: 'Waiting for the data. Cancel',
   tabs: 'Tabs that will train',
   simulatedWorkers: 'Simulated workers that will train',
@@ -50,11 +54,14 @@ export const mainJobTexts = {
   moreTabs: (count: number) => `and ${count} more`,
   withoutWaiting: 'Use the built-in images instead',
   backToCifar: 'Use CIFAR-10',
-  didNotArrive: 'CIFAR-10 did not arrive, so nothing was started. Try again, or train on the built-in images.',
+  didNotArrive:
+    'CIFAR-10 did not arrive, so nothing was started. Try again, or train on the built-in images.',
   bringCopy: 'Why, and how to bring a copy',
   dropCopy: 'and drop it on this page. The Python version and an unpacked folder work too.',
-  preparing: (title: string, fraction: number) => `Getting ${title}: ${Math.floor(100 * fraction)} %`,
+  preparing: (title: string, fraction: number) =>
+    `Getting ${title}: ${Math.floor(100 * fraction)} %`,
   noCifar: 'CIFAR-10 is not available here, so the model learns drawn shapes instead.',
   noBackbone: (why: string) => `LoRA needs the pretrained model, which is not available: ${why}`,
-  device: (isOnGpu: boolean) => `Times are for this device’s ${isOnGpu ? 'GPU, with WebGPU' : 'CPU'}.`,
+  device: (isOnGpu: boolean) =>
+    `Times are for this device’s ${isOnGpu ? 'GPU, with WebGPU' : 'CPU'}.`,
 }

@@ -13,10 +13,18 @@ import { freeTabs } from '../record/cluster-view.ts'
 import { draftMainJob, type MainJobChoice } from './main-job-runs.ts'
 import { mainJobTexts as words } from './texts.ts'
 
-const firstChoice: MainJobChoice = { recipe: 'cifar10-resnet20', algorithm: 'gt-muon', length: 'short', dataset: 'cifar10' }
+const firstChoice: MainJobChoice = {
+  recipe: 'cifar10-resnet20',
+  algorithm: 'gt-muon',
+  length: 'short',
+  dataset: 'cifar10',
+}
 
 /** A press of the button holds only for the data set that the page named at that moment. */
-type StartRequest = { kind: 'none' } | { kind: 'waiting'; dataset: MainJobChoice['dataset'] } | { kind: 'cifar-failed' }
+type StartRequest =
+  | { kind: 'none' }
+  | { kind: 'waiting'; dataset: MainJobChoice['dataset'] }
+  | { kind: 'cifar-failed' }
 
 export type MainJobState = ReturnType<typeof useMainJob>
 
@@ -28,17 +36,27 @@ export function useMainJob() {
   const [request, setRequest] = useState<StartRequest>({ kind: 'none' })
 
   const canHaveCifar = useLab(hasCifar) || datasets.cifar10?.state === 'preparing'
-  const choice = useMemo((): MainJobChoice => (canHaveCifar ? wanted : { ...wanted, dataset: 'shapes10' }), [wanted, canHaveCifar])
+  const choice = useMemo(
+    (): MainJobChoice => (canHaveCifar ? wanted : { ...wanted, dataset: 'shapes10' }),
+    [wanted, canHaveCifar],
+  )
   const drafts = useMemo(
-    () => ({ short: draftMainJob({ ...choice, length: 'short' }), full: draftMainJob({ ...choice, length: 'full' }) }),
+    () => ({
+      short: draftMainJob({ ...choice, length: 'short' }),
+      full: draftMainJob({ ...choice, length: 'full' }),
+    }),
     [choice],
   )
   // A race in a tab of this browser gives way.
-  const tabs = room.tabs.filter((tab) => freeTabs(room).includes(tab) || (tab.busy && (tab.self || tab.browser === 'this')))
+  const tabs = room.tabs.filter(
+    (tab) => freeTabs(room).includes(tab) || (tab.busy && (tab.self || tab.browser === 'this')),
+  )
   const isAlone = tabs.length <= 1
 
   const backboneStatus = choice.recipe === 'cifar10-lora' ? datasets[backbone.folder] : undefined
-  const isDownloading = [datasets[choice.dataset], backboneStatus].some((status) => status?.state === 'preparing')
+  const isDownloading = [datasets[choice.dataset], backboneStatus].some(
+    (status) => status?.state === 'preparing',
+  )
   const isConnecting = room.phase === 'connecting' && !room.message
   const backboneState = backboneStatus?.state
   useEffect(() => {
@@ -51,13 +69,24 @@ export function useMainJob() {
     showChartsFor(drafts[choice.length], canHaveCifar ? [] : [words.noCifar])
     // A refusal is already on the screen.
     actions.trainTogether(isAlone).catch(() => {})
-  }, [request, canHaveCifar, backboneState, isDownloading, isConnecting, drafts, choice, isAlone, actions])
+  }, [
+    request,
+    canHaveCifar,
+    backboneState,
+    isDownloading,
+    isConnecting,
+    drafts,
+    choice,
+    isAlone,
+    actions,
+  ])
 
   const cancel = () => setRequest({ kind: 'none' })
   return {
     choice,
     draft: drafts[choice.length],
-    configAt: (length: RunLength) => plannedIn(withWorkers(drafts[length], isAlone ? null : tabs.length)),
+    configAt: (length: RunLength) =>
+      plannedIn(withWorkers(drafts[length], isAlone ? null : tabs.length)),
     tabs,
     isAlone,
     canHaveCifar,

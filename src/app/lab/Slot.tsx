@@ -24,10 +24,15 @@ export function Slot<Name extends keyof SlotProps>({
   )
   if (contents.every((Content) => Content === null)) return children
   // Each extra keeps its index in the list.
-  return [...contents.entries()].map(([extra, Content]) => <Suspense key={extra}>{Content && <Content {...props} />}</Suspense>)
+  return [...contents.entries()].map(([extra, Content]) => (
+    <Suspense key={extra}>{Content && <Content {...props} />}</Suspense>
+  ))
 }
 
 /** Like React's `lazy`, for a component that its module exports under a name. */
-export function lazyExport<Module, Name extends keyof Module>(load: () => Promise<Module>, name: Name): Module[Name] {
+export function lazyExport<Module, Name extends keyof Module>(
+  load: () => Promise<Module>,
+  name: Name,
+): Module[Name] {
   return lazy(async () => ({ default: (await load())[name] as ComponentType })) as Module[Name]
 }

@@ -1,14 +1,23 @@
 /* What components and extras can ask of this tab. actions.ts implements it. */
 
 import type { Faults, Run, RunState, SimulatedWorkerState, Tab } from '../../cluster/index.ts'
-import type { Examples, Insight, MetricEvent, RunConfig, RunConfigInput } from '../../engine/index.ts'
+import type {
+  Examples,
+  Insight,
+  MetricEvent,
+  RunConfig,
+  RunConfigInput,
+} from '../../engine/index.ts'
 import type { PeerId } from '../../p2p/index.ts'
 import type { ArchivedRun } from '../record/past-runs/archive.ts'
 
 /** Refusals appear in the page's log. Functions that return a promise also reject with them. */
 export interface LabActions extends RunActions, RoomActions {
   readonly tab: Tab
-  /** Whether anybody is in a room; null if that cannot be found out. Without a secret, the room is one of this server. */
+  /**
+   * Whether anybody is in a room; null if that cannot be found out. Without a secret, the room is
+   * one of this server.
+   */
   isAnybodyIn(room: string, secret: string): Promise<boolean | null>
   /** Prepares the official files of a data set in this browser. */
   prepareFiles(files: readonly File[]): Promise<void>
@@ -17,7 +26,9 @@ export interface LabActions extends RunActions, RoomActions {
 }
 
 export interface RunActions {
-  /** Asks the host to start a run in the tabs of the room, or starts simulated workers in this tab. */
+  /**
+   * Asks the host to start a run in the tabs of the room, or starts simulated workers in this tab.
+   */
   start(config: RunConfigInput, simulated?: boolean): Promise<void>
   /** Starts any run, after the extras have added what it needs. It leaves logging to its caller. */
   launch(request: Launch): Promise<void>
@@ -39,11 +50,17 @@ export interface RunActions {
 }
 
 export interface RoomActions {
-  /** Names this tab. If another one has that name, it gets a number, so that nobody can pass for somebody else. */
+  /**
+   * Names this tab. If another one has that name, it gets a number, so that nobody can pass for
+   * somebody else.
+   */
   rename(name: string): void
   /** For the host. In a locked room, only the host controls runs. */
   setLocked(locked: boolean): void
-  /** For the host: decides who trains in the next run, or which lesson all see. A lesson also locks the room. */
+  /**
+   * For the host: decides who trains in the next run, or which lesson all see. A lesson also locks
+   * the room.
+   */
   changePlan(changes: Parameters<Tab['coordinator']['changePlan']>[0]): void
   /** For the host: removes a tab from the room for good. */
   removeTab(id: PeerId): void
@@ -57,7 +74,9 @@ export interface RoomActions {
 export interface Launch {
   config: RunConfigInput
   simulated: boolean
-  /** `agreed`: the tabs have agreed on its data already. `continued`: it continues saved workers. */
+  /**
+   * `agreed`: the tabs have agreed on its data already. `continued`: it continues saved workers.
+   */
   kind: 'new' | 'agreed' | 'continued'
   saved?: SimulatedWorkerState[]
   /** the user data of each simulated worker */

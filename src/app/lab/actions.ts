@@ -1,6 +1,6 @@
 /*
- * What the page's buttons do; action-types.ts describes each action. A run either trains in the tabs
- * of the room, through this tab's coordinator, or is a simulation of all workers in this tab.
+ * What the page's buttons do; action-types.ts describes each action. A run either trains in the
+ * tabs of the room, through this tab's coordinator, or is a simulation of all workers in this tab.
  */
 
 import type { Run, Tab } from '../../cluster/index.ts'
@@ -32,7 +32,13 @@ export function createActions(
   }
 
   async function launch(request: Launch): Promise<void> {
-    const { config, simulated, saved: savedWorkers, brought: userExamples, startInRoom } = await applyExtras(request)
+    const {
+      config,
+      simulated,
+      saved: savedWorkers,
+      brought: userExamples,
+      startInRoom,
+    } = await applyExtras(request)
     // The pretrained backbone may still be downloading.
     if (usesBackbone(config)) await waitForBackbone()
     if (simulated) return simulation.start(parseRunConfig(config), savedWorkers, userExamples)
@@ -40,10 +46,14 @@ export function createActions(
     return tab.coordinator.start(config, savedWorkers)
   }
 
-  /** Extras are optional features. Each may add something to a run, such as user data or imported weights. */
+  /**
+   * Extras are optional features. Each may add something to a run, such as user data or imported
+   * weights.
+   */
   async function applyExtras(request: Launch): Promise<Launch> {
     let completed = request
-    for (const extra of useLab.getState().extras) completed = (await extra.beforeRun?.(completed, tab)) ?? completed
+    for (const extra of useLab.getState().extras)
+      completed = (await extra.beforeRun?.(completed, tab)) ?? completed
     return completed
   }
 
@@ -71,7 +81,8 @@ export function createActions(
     stop: () => logErrors(() => getControlledRun().stop()),
     saveRun: () => logAndRethrow(() => getControlledRun().save(downloadRun)),
     openRun: (file) => logAndRethrow(() => continueFromFile(file, launch)),
-    continueRun: (interrupted) => logAndRethrow(() => continueInterrupted(interrupted, simulation, applyExtras)),
+    continueRun: (interrupted) =>
+      logAndRethrow(() => continueInterrupted(interrupted, simulation, applyExtras)),
     reset: () => resetScreen(tab.coordinator, simulation),
     injectFaults(faults) {
       // The thread comes first: in a locked room, `forbidFaultsInLockedRoom` answers the change of

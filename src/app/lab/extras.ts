@@ -1,6 +1,7 @@
 /*
- * The seam through which extras join the page. main.tsx puts their list into the store, and nothing else here imports an extra. An extra lists what it
- * has, and loads the code with `lazy` or `import()` when it is first used; extras/experiments/page/index.tsx is a short example.
+ * The seam through which extras join the page. main.tsx puts their list into the store, and nothing
+ * else here imports an extra. An extra lists what it has, and loads the code with `lazy` or
+ * `import()` when it is first used; extras/experiments/page/index.tsx is a short example.
  */
 
 import type { ComponentType } from 'react'
@@ -19,7 +20,10 @@ export interface PageExtra {
   /** What it adds to screens of the core, by slot. */
   parts?: { [Name in keyof SlotProps]?: ExtraPart<SlotProps[Name]> }
   fileTypes?: readonly FileType[]
-  /** Called once, before the page chooses its screen and enters its room. An embedded page does neither. */
+  /**
+   * Called once, before the page chooses its screen and enters its room. An embedded page does
+   * neither.
+   */
   beforeRoom?(): void
   /** Called once, when the page has a tab. */
   start?(session: Session): void
@@ -27,7 +31,10 @@ export interface PageExtra {
   beforeRun?(launch: Launch, tab: Tab): Promise<Launch> | undefined
   /** Whether the user is doing something here that strangers must not interrupt. */
   isOccupied?(state: PageState): boolean
-  /** Whether the room has begun something of this extra, so that the page offers nothing else by itself. */
+  /**
+   * Whether the room has begun something of this extra, so that the page offers nothing else by
+   * itself.
+   */
   hasBegun?(state: PageState): boolean
 }
 
@@ -43,7 +50,10 @@ export interface ExtraScreen {
   name: ScreenName
   title: string
   Content: ComponentType
-  /** Set if people work with their own data here, which nothing else may take away. It is what the tab tells its room. */
+  /**
+   * Set if people work with their own data here, which nothing else may take away. It is what the
+   * tab tells its room.
+   */
   keepsTo?: string
   /** Whether such a run is followed here. */
   follows?(config: RunConfig): boolean

@@ -1,7 +1,22 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { parseRunConfig, type RunConfig, recipeNames, resolve, resolveStored } from '../../engine/index.ts'
-import { changed, checkDraft, type Draft, draftFor, draftOf, lengthIn, plannedIn, withLength } from '../../library/index.ts'
+import {
+  parseRunConfig,
+  type RunConfig,
+  recipeNames,
+  resolve,
+  resolveStored,
+} from '../../engine/index.ts'
+import {
+  changed,
+  checkDraft,
+  type Draft,
+  draftFor,
+  draftOf,
+  lengthIn,
+  plannedIn,
+  withLength,
+} from '../../library/index.ts'
 import { parseUrl, writeUrl } from './url-state.ts'
 
 // A model's recipe in the form and in links.
@@ -10,7 +25,14 @@ const configOf = (draft: Draft) => checkDraft(draft).config
 const clicked = (draft: Draft, ...choices: [path: string, value: string][]) =>
   choices.reduce((before, [path, value]) => changed(before, path, value), draft)
 const onCifar = (settings: object) => parseRunConfig({ dataset: 'cifar10', ...settings })
-const linkTo = (draft: Draft) => writeUrl(new URL('https://lab.test/'), { draft, simulated: true, lesson: null, room: '', secret: '' })
+const linkTo = (draft: Draft) =>
+  writeUrl(new URL('https://lab.test/'), {
+    draft,
+    simulated: true,
+    lesson: null,
+    room: '',
+    secret: '',
+  })
 
 it.each(['vit', 'resnet20-gn', 'cnn-niid'])(
   'choosing %s gives the run that the library gives, whatever the form showed before',
@@ -26,27 +48,50 @@ it.each(['vit', 'resnet20-gn', 'cnn-niid'])(
 
 it('the rate of a stored run of the fast recipe does not pass to the ViT', () => {
   const stored = configOf({ dataset: 'cifar10', recipe: 'fast' }) as RunConfig
-  expect(configOf(clicked(draftFor(stored), ['model', 'vit']))?.learningRate).toBe(onCifar({ model: 'vit' }).learningRate)
+  expect(configOf(clicked(draftFor(stored), ['model', 'vit']))?.learningRate).toBe(
+    onCifar({ model: 'vit' }).learningRate,
+  )
 })
 
 it('what somebody has typed stays, and the rest follows model and algorithm', () => {
-  const draft = clicked({}, ['dataset', 'cifar10'], ['weightDecay', '0.002'], ['model', 'vit'], ['algorithm.id', 'gt-muon'])
-  expect(configOf(draft)).toEqual(onCifar({ model: 'vit', algorithm: { id: 'gt-muon' }, weightDecay: 0.002 }))
+  const draft = clicked(
+    {},
+    ['dataset', 'cifar10'],
+    ['weightDecay', '0.002'],
+    ['model', 'vit'],
+    ['algorithm.id', 'gt-muon'],
+  )
+  expect(configOf(draft)).toEqual(
+    onCifar({ model: 'vit', algorithm: { id: 'gt-muon' }, weightDecay: 0.002 }),
+  )
 })
 
 it('a run is short or full, also after another model is chosen', () => {
   const short = { dataset: 'cifar10', model: 'vit' }
   const full = changed(withLength({ ...short, steps: '7' }, 'full'), 'model', 'resnet20-bn')
-  expect([short, full, { ...short, steps: '7' }, draftFor(onCifar(short))].map(lengthIn)).toEqual(['short', 'full', null, 'short'])
+  expect([short, full, { ...short, steps: '7' }, draftFor(onCifar(short))].map(lengthIn)).toEqual([
+    'short',
+    'full',
+    null,
+    'short',
+  ])
   expect(configOf(full)).toEqual(onCifar({ model: 'resnet20-bn', epochs: 10 }))
   expect(configOf(withLength(full, 'short'))).toEqual(onCifar({ model: 'resnet20-bn' }))
 })
 
 it('a link leaves the recipe out, and one of an earlier version keeps the plain defaults', () => {
-  expect(linkTo(draftFor(onCifar({ model: 'vit' }))).search).toBe('?dataset=cifar10&model=vit&simulated=true&v=6')
+  expect(linkTo(draftFor(onCifar({ model: 'vit' }))).search).toBe(
+    '?dataset=cifar10&model=vit&simulated=true&v=6',
+  )
   for (const version of ['', '&v=3', '&v=5']) {
     const { draft } = parseUrl(new URL(`https://lab.test/?dataset=cifar10&model=vit${version}`))
-    expect(configOf(draft)).toMatchObject({ learningRate: 0.01, steps: 200, trainImages: 10_000, whitening: false, clipNorm: 0 })
+    expect(configOf(draft)).toMatchObject({
+      learningRate: 0.01,
+      steps: 200,
+      trainImages: 10_000,
+      whitening: false,
+      clipNorm: 0,
+    })
   }
 })
 
@@ -83,10 +128,16 @@ it.each(recipeNames)(
   'the recipe %s replaces what it chooses itself, goes into the link, and is taken back whole',
   { tags: 'long' },
   (recipe) => {
-    const draft = clicked({ seed: '7', ...(recipe !== 'usual' && { model: 'cnn', 'algorithm.id': 'd-sum' }) }, ['recipe', recipe])
+    const draft = clicked(
+      { seed: '7', ...(recipe !== 'usual' && { model: 'cnn', 'algorithm.id': 'd-sum' }) },
+      ['recipe', recipe],
+    )
     expect(configOf(draft)).toEqual(resolve({ recipe, seed: 7 }).config)
     expect(parseUrl(linkTo(draft))).toMatchObject({ draft, problems: [], notes: [] })
-    expect(clicked(draft, ['algorithm.id', 'fedavg'], ['recipe', 'usual'])).toEqual({ seed: '7', 'algorithm.id': 'fedavg' })
+    expect(clicked(draft, ['algorithm.id', 'fedavg'], ['recipe', 'usual'])).toEqual({
+      seed: '7',
+      'algorithm.id': 'fedavg',
+    })
     expect(configOf(clicked(draft, ['dataset', 'cifar100']))?.model).toBe(configOf(draft)?.model)
     expect(configOf(clicked(draft, ['dataset', 'speeches']))?.model).toBe('gpt-tiny')
   },
@@ -100,7 +151,9 @@ it('a named recipe is a full run, and a tenth of it a short one', () => {
 })
 
 it('a link says that it counts as version 1, and what it ignores stays ignored', () => {
-  const { draft, notes } = parseUrl(new URL('https://lab.test/?model=resnet20-bn&algorithm=gt-dsum&valueBits=2'))
+  const { draft, notes } = parseUrl(
+    new URL('https://lab.test/?model=resnet20-bn&algorithm=gt-dsum&valueBits=2'),
+  )
   expect(notes).toEqual([
     expect.stringMatching(/version 1, with .*learningRate 0.01 instead of .*&v=8/),
     expect.stringMatching(/^valueBits 2 has no effect/),

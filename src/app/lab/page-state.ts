@@ -2,7 +2,16 @@ import type { Faults } from '../../cluster/index.ts'
 import type { AlgorithmConfig, ConfigIssue } from '../../engine/index.ts'
 import type { DatasetStatuses, Draft } from '../../library/index.ts'
 import type { Company } from '../../p2p/index.ts'
-import type { LinkBytes, LogEntry, Meeting, Notice, ReachView, ShownRoom, ShownRun, ViewName } from '../base/state.ts'
+import type {
+  LinkBytes,
+  LogEntry,
+  Meeting,
+  Notice,
+  ReachView,
+  ShownRoom,
+  ShownRun,
+  ViewName,
+} from '../base/state.ts'
 import type { XAxis } from '../record/charts/rows.ts'
 import type { MetricsStore } from '../record/metrics/metrics-store.ts'
 import type { Smoothing } from '../record/metrics/smoothing.ts'
@@ -10,7 +19,10 @@ import type { EarlierRun } from '../record/past-runs/earlier-runs.ts'
 import type { Replay } from '../record/past-runs/recording.ts'
 import type { LessonPosition } from './lessons/schema.ts'
 
-/** What can fill the page. Extras add their screens by declaration merging, and their fields of `PageState` too. */
+/**
+ * What can fill the page. Extras add their screens by declaration merging, and their fields of
+ * `PageState` too.
+ */
 export interface Screens {
   front: true
   dashboard: true
@@ -18,7 +30,10 @@ export interface Screens {
 
 export type ScreenName = keyof Screens
 
-/** Everything that the screen shows. Components read it, and change it only through actions: `page-actions.ts` and `actions.ts`. */
+/**
+ * Everything that the screen shows. Components read it, and change it only through actions:
+ * `page-actions.ts` and `actions.ts`.
+ */
 export interface PageState {
   room: ShownRoom
   /** bytes over this tab's own links, refreshed once a second */
@@ -28,11 +43,16 @@ export interface PageState {
   /** “Why can’t we connect?” is on screen */
   asksWhy: boolean
   run: ShownRun | null
-  /** the recording on screen, to which `run` and `metrics` then belong; null for a run of this page */
+  /**
+   * the recording on screen, to which `run` and `metrics` then belong; null for a run of this page
+   */
   replay: Replay | null
   /** earlier runs whose curves the charts still show, newest first */
   earlier: readonly EarlierRun[]
-  /** id of the run that was on screen when the lesson was opened; a lesson compares only its own runs */
+  /**
+   * id of the run that was on screen when the lesson was opened; a lesson compares only its own
+   * runs
+   */
   beforeLesson: string | null
   draft: Draft
   /** the algorithm from which somebody's own rule was made; null if it was not made from one */
@@ -57,7 +77,9 @@ export interface PageState {
   allControls: boolean
   /** problems with the page's address */
   urlProblems: ConfigIssue[]
-  /** what the resolver has said about the link, file or script from which the form has its settings */
+  /**
+   * what the resolver has said about the link, file or script from which the form has its settings
+   */
   settingsNotes: string[]
   /** state of the data sets that the server or this browser prepares; empty if neither does */
   datasets: DatasetStatuses
@@ -78,7 +100,9 @@ export interface PageState {
   xAxis: XAxis
   /** how much the noisy lines in the charts are smoothed */
   smoothing: Smoothing
-  /** metrics of the run on screen. They are changed in place, so components watch `metricsVersion` */
+  /**
+   * metrics of the run on screen. They are changed in place, so components watch `metricsVersion`
+   */
   metrics: MetricsStore
   metricsVersion: number
   /** time of the last metric or change of phase, in milliseconds since the Unix epoch */

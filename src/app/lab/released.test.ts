@@ -12,14 +12,32 @@ import { readRunFile } from './past-runs/run-files.ts'
 import { parseUrl } from './url-state.ts'
 
 /** Reads a file that a release has stored, from src/cluster/results/released. */
-const stored = (name: string) => readFileSync(new URL(`../../cluster/results/released/${name}`, import.meta.url))
+const stored = (name: string) =>
+  readFileSync(new URL(`../../cluster/results/released/${name}`, import.meta.url))
 
 describe('the page opens what releases have stored', () => {
   it.each([
-    ['c548bf4', { topology: 'exponential', algorithm: { id: 'd2' }, evaluateAveraged: 'always', evaluateBetweenRounds: false }],
-    ['41407ff', { topology: 'ring', algorithm: { id: 'gt-dsum', localSteps: 4 }, evaluateBetweenRounds: false }],
+    [
+      'c548bf4',
+      {
+        topology: 'exponential',
+        algorithm: { id: 'd2' },
+        evaluateAveraged: 'always',
+        evaluateBetweenRounds: false,
+      },
+    ],
+    [
+      '41407ff',
+      {
+        topology: 'ring',
+        algorithm: { id: 'gt-dsum', localSteps: 4 },
+        evaluateBetweenRounds: false,
+      },
+    ],
   ])('recordings of %s', async (release, config) => {
-    const { header, metrics, cutOff } = await readMetrics(new Blob([stored(`${release}/metrics.jsonl`)]))
+    const { header, metrics, cutOff } = await readMetrics(
+      new Blob([stored(`${release}/metrics.jsonl`)]),
+    )
     expect({ cutOff, events: metrics.eventCount }).toEqual({ cutOff: false, events: 14 })
     const run = replayedRun(importedRun(header, metrics, 0))
     expect(run.config).toMatchObject(config)
@@ -34,7 +52,9 @@ describe('the page opens what releases have stored', () => {
   })
 
   it('checkpoints', async () => {
-    const { saved, metrics } = await readRunFile(new File([stored('41407ff/saved-run.npz')], 'saved-run.npz'))
+    const { saved, metrics } = await readRunFile(
+      new File([stored('41407ff/saved-run.npz')], 'saved-run.npz'),
+    )
     expect(saved.workers.map(({ steps }) => steps)).toEqual([3])
     expect(saved.config).toMatchObject({ algorithm: { id: 'local' }, steps: 6 })
     expect(metrics.maxStep).toBe(3)
@@ -55,9 +75,17 @@ describe('the page opens what releases have stored', () => {
   })
 
   it('links', () => {
-    const { draft, simulated, problems } = parseUrl(new URL('http://localhost/?simulated=true&workers=3&algorithm.id=cser&epochs=2'))
+    const { draft, simulated, problems } = parseUrl(
+      new URL('http://localhost/?simulated=true&workers=3&algorithm.id=cser&epochs=2'),
+    )
     expect({ simulated, problems }).toEqual({ simulated: true, problems: [] })
-    const expected = { workers: 3, epochs: 2, model: 'cnn-tiny', algorithm: { id: 'cser', nesterov: true }, evaluateBetweenRounds: false }
+    const expected = {
+      workers: 3,
+      epochs: 2,
+      model: 'cnn-tiny',
+      algorithm: { id: 'cser', nesterov: true },
+      evaluateBetweenRounds: false,
+    }
     expect(checkDraft(draft).config).toMatchObject(expected)
   })
 })

@@ -1,5 +1,13 @@
 import type { RunResult } from '../../cluster/index.ts'
-import { bitsPerCharacter, countedIn, findPartnerKind, hasClients, modalityOf, nounsOf, taskOf } from '../../engine/index.ts'
+import {
+  bitsPerCharacter,
+  countedIn,
+  findPartnerKind,
+  hasClients,
+  modalityOf,
+  nounsOf,
+  taskOf,
+} from '../../engine/index.ts'
 import { fieldAdvice } from '../../library/index.ts'
 import { formatBits, formatBytes, formatCount, formatPercent, isolated } from '../base/format.ts'
 import { isActive, isSteered, type ShownRun } from '../base/state.ts'
@@ -14,11 +22,24 @@ import { pastRunTexts } from './past-runs/texts.ts'
 import { checkRun, countSimulatedWorkers, countTabWorkers } from './run/check-run.ts'
 import type { LabState } from './store.ts'
 
-type ShownLab = Pick<LabState, 'room' | 'run' | 'metrics' | 'draft' | 'simulated'> & Partial<Pick<LabState, 'replay' | 'lesson'>>
+type ShownLab = Pick<LabState, 'room' | 'run' | 'metrics' | 'draft' | 'simulated'> &
+  Partial<Pick<LabState, 'replay' | 'lesson'>>
 
-/** Tells the user what is happening now and what to try next, in a sentence or two. During a lesson, only the lesson says what to try, and in a locked room only the host. */
-export function describeSituation({ room, run, replay, metrics, draft, simulated, lesson = null }: ShownLab): string {
-  if (replay?.example) return `${pastRunTexts.example.sentence} ${describeSituation({ room, run: null, metrics, draft, simulated })}`
+/**
+ * Tells the user what is happening now and what to try next, in a sentence or two. During a lesson,
+ * only the lesson says what to try, and in a locked room only the host.
+ */
+export function describeSituation({
+  room,
+  run,
+  replay,
+  metrics,
+  draft,
+  simulated,
+  lesson = null,
+}: ShownLab): string {
+  if (replay?.example)
+    return `${pastRunTexts.example.sentence} ${describeSituation({ room, run: null, metrics, draft, simulated })}`
   if (run?.phase === 'replay') return pastRunTexts.replay.sentence
   const needsRoom = run ? run.simulation === null : !simulated
   if (needsRoom && room.phase === 'removed')
@@ -42,7 +63,8 @@ export function describeSituation({ room, run, replay, metrics, draft, simulated
   const worker = run.workers.find(({ id }) => id === self?.id)
   if (worker?.coming)
     return 'This tab is getting ready. In a few seconds it will start training with the others, from the mean of their models.'
-  if (self && isActive(run) && !run.simulation && !worker) return explainWatching(self.sitsOut, room)
+  if (self && isActive(run) && !run.simulation && !worker)
+    return explainWatching(self.sitsOut, room)
   const givesTips = lesson === null && !isSteered(room)
   switch (run.phase) {
     case 'preparing':
@@ -67,21 +89,29 @@ export function describeSituation({ room, run, replay, metrics, draft, simulated
 
 function explainWatching(sitsOut: boolean, { latecomers }: LabState['room']): string {
   if (sitsOut) return 'The host has chosen this tab to sit out. It is watching the others train.'
-  if (latecomers) return 'This tab is watching. It will join as soon as there is a place for it, or in the next run.'
+  if (latecomers)
+    return 'This tab is watching. It will join as soon as there is a place for it, or in the next run.'
   return 'This tab is watching. It will join the next run, because the host does not let latecomers in.'
 }
 
 /** What a field needs, which may be out of sight. Its reasons stand beside it. */
-const adviseOnField = (path: string, issues: Record<string, string>) => fieldAdvice(path, issues[path]).replace(/(?<=[.?!]) .*/s, '')
+const adviseOnField = (path: string, issues: Record<string, string>) =>
+  fieldAdvice(path, issues[path]).replace(/(?<=[.?!]) .*/s, '')
 
-function describeBeforeRun(room: LabState['room'], draft: LabState['draft'], simulated: number | null): string {
+function describeBeforeRun(
+  room: LabState['room'],
+  draft: LabState['draft'],
+  simulated: number | null,
+): string {
   const own = room.tabs.find((tab) => tab.self)
   const self = own ? isolated(own.name) : 'this tab'
   const tabs = freeTabs(room).length
   if (simulated !== null)
     return `Start trains ${simulated} simulated ${simulated === 1 ? 'worker' : 'workers'} in this tab. Other tabs in the room are not affected.`
-  if (own?.sitsOut) return `You are ${self}. The host has chosen this tab to sit out the next run, so it will watch.`
-  if (isSteered(room)) return `You are ${self}. The teacher is in control: your tab starts when the host presses Start.`
+  if (own?.sitsOut)
+    return `You are ${self}. The host has chosen this tab to sit out the next run, so it will watch.`
+  if (isSteered(room))
+    return `You are ${self}. The teacher is in control: your tab starts when the host presses Start.`
   if (tabs <= 1 && room.tabs.some(({ self, browser, busy }) => !self && browser === 'this' && busy))
     return `You are ${self}. Another tab of this browser is busy with simulated workers. Wait for it, or stop it and train together with one click.`
   if (tabs <= 1)
@@ -89,8 +119,15 @@ function describeBeforeRun(room: LabState['room'], draft: LabState['draft'], sim
   return `You are ${self}, one of ${tabs} tabs. Press Start ${room.locked ? 'here' : 'in any of them'}, and each becomes a worker with its own ${nounsOf(draft.dataset).data}.`
 }
 
-/** What Start would do now, in a few words. Null while the form is invalid, and when only another tab can start a run, with its own form. */
-export function summarizeNextRun({ room, draft, simulated }: Pick<LabState, 'room' | 'draft' | 'simulated'>): string | null {
+/**
+ * What Start would do now, in a few words. Null while the form is invalid, and when only another
+ * tab can start a run, with its own form.
+ */
+export function summarizeNextRun({
+  room,
+  draft,
+  simulated,
+}: Pick<LabState, 'room' | 'draft' | 'simulated'>): string | null {
   const { config } = checkRun(draft, countTabWorkers({ room, simulated }))
   if (!config || (!simulated && isSteered(room))) return null
   const { workers, model, dataset, steps, clients, clientsPerRound } = config
@@ -106,7 +143,11 @@ const exchanging = {
   nobody: 'keeps what it learns to itself',
 }
 
-function describeProgress({ config, workers, simulation }: ShownRun, metrics: MetricsStore, givesTips: boolean): string {
+function describeProgress(
+  { config, workers, simulation }: ShownRun,
+  metrics: MetricsStore,
+  givesTips: boolean,
+): string {
   const result = latestResult(metrics)
   const partners = findPartnerKind(config)
   const refused = workers.flatMap(({ name }, rank) => (metrics.refusalOf(rank) ? [name] : []))
@@ -116,14 +157,19 @@ function describeProgress({ config, workers, simulation }: ShownRun, metrics: Me
     return `In each round, ${formatCount(config.clientsPerRound)} of ${formatCount(config.clients)} clients learn from their own ${nounsOf(config.dataset).data}. Then the common model takes over what they have learned.`
   if (workers.length === 1)
     return `One worker is training alone, so no bytes are sent.${givesTips ? ` ${suggestMoreWorkers(simulation)} and start again to see gossip.` : ''}`
-  if (!result) return `Each worker trains on its own ${nounsOf(config.dataset).data} and ${exchanging[partners]}.`
+  if (!result)
+    return `Each worker trains on its own ${nounsOf(config.dataset).data} and ${exchanging[partners]}.`
   const task = taskOf(config)
   if (task === 'language-modeling') return describeTextProgress(result)
   if (task === 'regression')
     return `With ${formatBytes(result.sentBytes)} sent by each worker, R² is ${formatPercent((result.regression?.r2 ?? result.accuracy).mean)} on average. ${describeDistance(result)}.`
   const { mean, worst, averaged } = result.accuracy
   const chance = chanceAmong(mean, result.tested?.fewest ?? ownTests(config))
-  if (averaged !== null && result.averagedStep === result.step && averaged - mean > Math.max(0.05, chance))
+  if (
+    averaged !== null &&
+    result.averagedStep === result.step &&
+    averaged - mean > Math.max(0.05, chance)
+  )
     return `The averaged model gets ${formatPercent(averaged)} right, the workers’ own models only ${formatPercent(mean)}. They have drifted apart, and averaging combines what each has learned.`
   if (config.partition === 'dirichlet' && mean - worst > Math.max(0.08, chance))
     return `The worst worker is ${formatPercent(mean - worst)} below the mean. “${shardTexts.namedTitle}” shows which classes it misses.`
@@ -133,7 +179,10 @@ function describeProgress({ config, workers, simulation }: ShownRun, metrics: Me
   return `With ${formatBytes(result.sentBytes)} sent by each worker, test accuracy is ${formatPercent(latest)}. ${describeDistance(result)}.`
 }
 
-/** At 3.5 bits the lab's models write syllables, at 3 about every third word exists, and further down most do. */
+/**
+ * At 3.5 bits the lab's models write syllables, at 3 about every third word exists, and further
+ * down most do.
+ */
 function describeTextProgress({ loss }: RunResult): string {
   const bits = bitsPerCharacter(loss.averaged ?? loss.mean)
   let said = 'write words'
@@ -142,16 +191,22 @@ function describeTextProgress({ loss }: RunResult): string {
   return `The models ${said}: they are wrong by ${formatBits(bits)} bits a character. “${pageTexts.views.writing}” shows what they write.`
 }
 
-const suggestMoreWorkers = (simulation: ShownRun['simulation']) => (simulation ? 'Choose more workers' : 'Open another tab')
+const suggestMoreWorkers = (simulation: ShownRun['simulation']) =>
+  simulation ? 'Choose more workers' : 'Open another tab'
 
 const describeDistance = ({ consensusDistance }: RunResult) =>
   consensusDistance !== null && isAgreement(consensusDistance)
     ? 'After each round all models are equal, because every worker averages with every other'
     : 'The consensus distance shows how far apart the models are'
 
-/** The conclusion above the charts says what the run has shown, so this is only about what to do next. */
+/**
+ * The conclusion above the charts says what the run has shown, so this is only about what to do
+ * next.
+ */
 function suggestNextAction({ simulation, workers, config }: ShownRun, tabs: number): string {
-  if (workers.length > 1 || hasClients(config)) return 'The run has finished. Change one setting and start again to compare.'
-  if (!simulation && tabs > 1) return `The run has finished. Start again, and all ${tabs} tabs will train together.`
+  if (workers.length > 1 || hasClients(config))
+    return 'The run has finished. Change one setting and start again to compare.'
+  if (!simulation && tabs > 1)
+    return `The run has finished. Start again, and all ${tabs} tabs will train together.`
   return `The run has finished. ${suggestMoreWorkers(simulation)} and start again to train together.`
 }

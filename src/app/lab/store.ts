@@ -12,17 +12,23 @@ export interface LabState extends PageState {
   extras: readonly PageExtra[]
 }
 
-export const listExtraScreens = ({ extras }: LabState = useLab.getState()): ExtraScreen[] => extras.flatMap(({ screens = [] }) => screens)
+export const listExtraScreens = ({ extras }: LabState = useLab.getState()): ExtraScreen[] =>
+  extras.flatMap(({ screens = [] }) => screens)
 
 /** Whether people work with their own data on this screen, which nothing else may take away. */
-export const hasOwnData = (screen: ScreenName): boolean => listExtraScreens().some(({ name, keepsTo }) => name === screen && keepsTo)
+export const hasOwnData = (screen: ScreenName): boolean =>
+  listExtraScreens().some(({ name, keepsTo }) => name === screen && keepsTo)
 
 /** Whether the room has begun something of an extra. */
-export const hasExtraBegun = (state: LabState): boolean => state.extras.some((extra) => extra.hasBegun?.(state))
+export const hasExtraBegun = (state: LabState): boolean =>
+  state.extras.some((extra) => extra.hasBegun?.(state))
 
 const LOG_LIMIT = 300
 
-/** If a listener throws, the other listeners still run, and so does the code that changed the state. The error is reported afterwards. */
+/**
+ * If a listener throws, the other listeners still run, and so does the code that changed the state.
+ * The error is reported afterwards.
+ */
 const isolateListeners =
   <T>(initial: StateCreator<T>): StateCreator<T> =>
   (set, get, store) => {
@@ -106,15 +112,25 @@ const initialState = (): LabState => ({
 export const useLab = create<LabState>()(isolateListeners(initialState))
 
 useLab.subscribe(({ draft, run }, before) => {
-  if (draft !== before.draft && run?.id === before.run?.id) useLab.setState({ changedDuring: run?.id ?? null })
+  if (draft !== before.draft && run?.id === before.run?.id)
+    useLab.setState({ changedDuring: run?.id ?? null })
 })
 
-/** Called once, before the page starts. The room shows the initial values of the extras' fields until it is open. */
+/**
+ * Called once, before the page starts. The room shows the initial values of the extras' fields
+ * until it is open.
+ */
 export function addExtras(extras: readonly PageExtra[], inRoom: readonly RoomExtra[]): void {
-  useLab.setState(({ room }) => ({ extras, room: Object.assign({}, ...inRoom.map(({ plan }) => plan?.initial), room) }))
+  useLab.setState(({ room }) => ({
+    extras,
+    room: Object.assign({}, ...inRoom.map(({ plan }) => plan?.initial), room),
+  }))
 }
 
-/** @param way what the user can do about it with a button. With one, plain news appears as a notice too */
+/**
+ * @param way what the user can do about it with a button. With one, plain news appears as a notice
+ * too
+ */
 export function addToLog(level: LogEntry['level'], text: string, way?: Notice['way']): void {
   const entry = { atMs: Date.now(), level, text }
   useLab.setState(({ log, notice }) => ({
@@ -124,7 +140,10 @@ export function addToLog(level: LogEntry['level'], text: string, way?: Notice['w
 }
 
 /** Resolves as soon as the state of the page is as wanted, or when the signal fires. */
-export function waitForState(isWanted: (state: LabState) => boolean, signal?: AbortSignal): Promise<void> {
+export function waitForState(
+  isWanted: (state: LabState) => boolean,
+  signal?: AbortSignal,
+): Promise<void> {
   return new Promise((resolve) => {
     const check = () => {
       if (!signal?.aborted && !isWanted(useLab.getState())) return

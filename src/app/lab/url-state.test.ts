@@ -10,8 +10,14 @@ const base = new URL('http://localhost:8080/')
 describe('parseUrl', () => {
   it('reads standard names like stored ones, and says if noise would not be added', () => {
     const read = (query: string) => parseUrl(new URL(`?v=6&${query}`, base))
-    const standard = read('algorithm=fedavg&localSteps=3&secureAggregation=true&privacy=dp&noiseMultiplier=2&featureSkew=blur')
-    expect(standard).toEqual(read('algorithm.id=fedavg&algorithm.localSteps=3&privacy.id=masks-and-noise&privacy.noise=2&shift=blur'))
+    const standard = read(
+      'algorithm=fedavg&localSteps=3&secureAggregation=true&privacy=dp&noiseMultiplier=2&featureSkew=blur',
+    )
+    expect(standard).toEqual(
+      read(
+        'algorithm.id=fedavg&algorithm.localSteps=3&privacy.id=masks-and-noise&privacy.noise=2&shift=blur',
+      ),
+    )
     expect(standard.problems).toEqual([])
     expect(read('noiseMultiplier=2').problems).toEqual([
       { field: 'noiseMultiplier', message: 'allowed only with differentialPrivacy=true' },
@@ -20,23 +26,44 @@ describe('parseUrl', () => {
 
   it('a link of version 7 keeps its run in a room of any size, and one of today follows the room', () => {
     const inClass = (version: number) =>
-      checkDraft({ ...parseUrl(new URL(`?recipe=cifar10-resnet20&v=${version}`, base)).draft, workers: '16' }).config
-    expect(inClass(7)).toEqual(resolve({ recipe: 'cifar10-resnet20', workers: 16 }, { version: 7 }).config)
+      checkDraft({
+        ...parseUrl(new URL(`?recipe=cifar10-resnet20&v=${version}`, base)).draft,
+        workers: '16',
+      }).config
+    expect(inClass(7)).toEqual(
+      resolve({ recipe: 'cifar10-resnet20', workers: 16 }, { version: 7 }).config,
+    )
     expect(inClass(8)).toMatchObject({ topology: 'kautz', batchSize: 24 })
   })
 
   it('a link has the user’s own graph whole, or else a form that asks for it', () => {
     const reopened = (graph: string) => {
-      const link = writeUrl(base, { draft: { topology: 'own-graph', graph }, simulated: true, lesson: null, room: '', secret: '' })
+      const link = writeUrl(base, {
+        draft: { topology: 'own-graph', graph },
+        simulated: true,
+        lesson: null,
+        room: '',
+        secret: '',
+      })
       return checkDraft(parseUrl(link).draft)
     }
     const star = Array.from({ length: 99 }, (_, i) => `0 ${i + 1}`).join(';')
     expect(reopened(star).config).toMatchObject({ graph: star, workers: 100 })
-    expect(reopened(`${star};`.repeat(5)).issues).toEqual({ graph: expect.stringContaining('allowed with own-graph: edges') })
+    expect(reopened(`${star};`.repeat(5)).issues).toEqual({
+      graph: expect.stringContaining('allowed with own-graph: edges'),
+    })
   })
 
   it('takes the defaults from an empty address', () => {
-    expect(parseUrl(base)).toEqual({ notes: [], draft: {}, simulated: false, lesson: null, room: 'lobby', secret: '', problems: [] })
+    expect(parseUrl(base)).toEqual({
+      notes: [],
+      draft: {},
+      simulated: false,
+      lesson: null,
+      room: 'lobby',
+      secret: '',
+      problems: [],
+    })
   })
 
   it('reads configuration, room and secret', () => {
@@ -47,7 +74,10 @@ describe('parseUrl', () => {
     )
     expect(state.draft).toEqual({ dataset: 'cifar10', 'algorithm.id': 'd-psgd', augment: false })
     expect(state).toMatchObject({ room: 'class-7', secret: 's3cret', problems: [] })
-    expect(parseUrl(new URL('?room=class-8', base))).toMatchObject({ room: 'class-8', problems: [] })
+    expect(parseUrl(new URL('?room=class-8', base))).toMatchObject({
+      room: 'class-8',
+      problems: [],
+    })
     expect(parseUrl(new URL('?room=class-8#room=class-7', base)).room).toBe('class-7')
   })
 
@@ -59,49 +89,92 @@ describe('parseUrl', () => {
     '#Room=class-7&Secret=abc123',
     '?v=2%23room=class-7&secret=abc123',
     '#room=class-%0A7&secret=abc%20123%E2%80%8B',
-    ...['.', ',', ')', ']', '%3E', '%22', '”', '’.', '). See you'].map((tail) => `#room=class-7&secret=abc123${tail}`),
+    ...['.', ',', ')', ']', '%3E', '%22', '”', '’.', '). See you'].map(
+      (tail) => `#room=class-7&secret=abc123${tail}`,
+    ),
   ])('opens the room of a damaged link: %s', (link) => {
-    expect(parseUrl(new URL(link, base))).toMatchObject({ room: 'class-7', secret: 'abc123', draft: {}, problems: [] })
+    expect(parseUrl(new URL(link, base))).toMatchObject({
+      room: 'class-7',
+      secret: 'abc123',
+      draft: {},
+      problems: [],
+    })
   })
 
   it('reads damaged settings, and leaves texts as they are', () => {
-    const { draft, simulated, problems } = parseUrl(new URL('?simulated=true&amp;workers=8&amp;v=3&amp;topology=star).', base))
-    expect({ draft, simulated, problems }).toEqual({ draft: { workers: '8', topology: 'star' }, simulated: true, problems: [] })
-    const names = parseUrl(new URL('?v=3&dataset=own&classNames=cat!,%20%22what%23room=%22.', base)).draft.classNames
+    const { draft, simulated, problems } = parseUrl(
+      new URL('?simulated=true&amp;workers=8&amp;v=3&amp;topology=star).', base),
+    )
+    expect({ draft, simulated, problems }).toEqual({
+      draft: { workers: '8', topology: 'star' },
+      simulated: true,
+      problems: [],
+    })
+    const names = parseUrl(new URL('?v=3&dataset=own&classNames=cat!,%20%22what%23room=%22.', base))
+      .draft.classNames
     expect(names).toBe('cat!, "what#room=".')
   })
 
   it('leaves out what is wrong and says so', () => {
-    const { draft, problems, room } = parseUrl(new URL('?v=2&alpha=-3&steps=50&nonsense=1&workers=9&augment=maybe#room=%3Cb%3E', base))
+    const { draft, problems, room } = parseUrl(
+      new URL('?v=2&alpha=-3&steps=50&nonsense=1&workers=9&augment=maybe#room=%3Cb%3E', base),
+    )
     expect(draft).toEqual({ steps: '50' })
     expect(room).toBe('lobby')
-    expect(problems.map((problem) => problem.field).sort()).toEqual(['alpha', 'augment', 'nonsense', 'room', 'workers'])
+    expect(problems.map((problem) => problem.field).sort()).toEqual([
+      'alpha',
+      'augment',
+      'nonsense',
+      'room',
+      'workers',
+    ])
   })
 
   it('reads a link of any version, and says where it is of a newer one', () => {
-    expect(parseUrl(new URL('?steps=50&v=2', base))).toMatchObject({ draft: { steps: '50' }, problems: [] })
+    expect(parseUrl(new URL('?steps=50&v=2', base))).toMatchObject({
+      draft: { steps: '50' },
+      problems: [],
+    })
     for (const old of ['?steps=50', '?steps=50&v=1'])
-      expect(parseUrl(new URL(old, base))).toMatchObject({ draft: { steps: '50', evaluateBetweenRounds: false }, problems: [] })
+      expect(parseUrl(new URL(old, base))).toMatchObject({
+        draft: { steps: '50', evaluateBetweenRounds: false },
+        problems: [],
+      })
     const { draft, problems } = parseUrl(new URL('?steps=50&v=99', base))
     expect(draft).toEqual({ steps: '50' })
-    expect(problems).toEqual([{ field: 'v', message: expect.stringContaining('Update it to open what a newer one has written') }])
+    expect(problems).toEqual([
+      {
+        field: 'v',
+        message: expect.stringContaining('Update it to open what a newer one has written'),
+      },
+    ])
   })
 
   it('says what was likely meant', () => {
-    const messages = parseUrl(new URL('?algo=gmc&topology=rng&lernrate=1&nonsense=1&lesson=gossip', base)).problems.map(
-      ({ field, message }) => `${field}: ${message}`,
-    )
+    const messages = parseUrl(
+      new URL('?algo=gmc&topology=rng&lernrate=1&nonsense=1&lesson=gossip', base),
+    ).problems.map(({ field, message }) => `${field}: ${message}`)
     expect(messages).toEqual([
-      expect.stringMatching(/^lesson: got "gossip"; allowed: .*\. Did you mean what-gossip-averaging-does or invent-gossip\?$/),
-      expect.stringMatching(/^algo: not a field of a run; left out\. Did you mean algorithm\.id or /),
+      expect.stringMatching(
+        /^lesson: got "gossip"; allowed: .*\. Did you mean what-gossip-averaging-does or invent-gossip\?$/,
+      ),
+      expect.stringMatching(
+        /^algo: not a field of a run; left out\. Did you mean algorithm\.id or /,
+      ),
       'lernrate: not a field of a run; left out. Did you mean learningRate?',
       'nonsense: not a field of a run; left out',
-      expect.stringMatching(/^topology: got "rng"; allowed: .*base-2, kautz, own-graph\. Did you mean ring\?$/),
+      expect.stringMatching(
+        /^topology: got "rng"; allowed: .*base-2, kautz, own-graph\. Did you mean ring\?$/,
+      ),
     ])
   })
 
   it('takes a number of workers only for simulated ones', () => {
-    expect(parseUrl(new URL('?simulated=true&workers=8', base))).toMatchObject({ simulated: true, draft: { workers: '8' }, problems: [] })
+    expect(parseUrl(new URL('?simulated=true&workers=8', base))).toMatchObject({
+      simulated: true,
+      draft: { workers: '8' },
+      problems: [],
+    })
     expect(parseUrl(new URL('?workers=8', base)).problems[0].message).toMatch(/simulated=true/)
     const { simulated, draft, problems } = parseUrl(new URL('?v=2&simulated=yes&workers=99', base))
     expect({ simulated, draft }).toEqual({ simulated: false, draft: {} })
@@ -109,7 +182,9 @@ describe('parseUrl', () => {
   })
 
   it('is not fooled by names that every object has', () => {
-    expect(parseUrl(new URL('?algorithm.id=valueOf', base)).problems[0]).toMatchObject({ field: 'algorithm.id' })
+    expect(parseUrl(new URL('?algorithm.id=valueOf', base)).problems[0]).toMatchObject({
+      field: 'algorithm.id',
+    })
   })
 
   it('stops at the twentieth mistake: an address may have hundreds of thousands', () => {
@@ -119,7 +194,10 @@ describe('parseUrl', () => {
 
   it('opens a link of version 0 that names no method, and says what is wrong with a version that is no number', () => {
     const opened = (query: string) => parseUrl(new URL(query, base))
-    expect(opened('?v=0&steps=10')).toMatchObject({ draft: { steps: '10', evaluateAveraged: 'always' }, problems: [] })
+    expect(opened('?v=0&steps=10')).toMatchObject({
+      draft: { steps: '10', evaluateAveraged: 'always' },
+      problems: [],
+    })
     for (const version of ['', 'new'])
       expect(opened(`?steps=10&v=${version}`)).toMatchObject({
         draft: { steps: '10' },
@@ -127,10 +205,22 @@ describe('parseUrl', () => {
       })
   })
 
-  it('never throws and always leaves a valid draft, whatever stands in the address', { tags: 'long' }, () => {
+  it('never throws and always leaves a valid draft, whatever stands in the address', {
+    tags: 'long',
+  }, () => {
     const key = fc.oneof(
       fc.string(),
-      fc.constantFrom('alpha', 'steps', 'algorithm.id', 'algorithm.beta', 'augment', 'peer', 'v', '__proto__', 'algorithm'),
+      fc.constantFrom(
+        'alpha',
+        'steps',
+        'algorithm.id',
+        'algorithm.beta',
+        'augment',
+        'peer',
+        'v',
+        '__proto__',
+        'algorithm',
+      ),
     )
     fc.assert(
       fc.property(fc.array(fc.tuple(key, fc.string())), fc.string(), (pairs, fragment) => {
@@ -146,17 +236,32 @@ describe('parseUrl', () => {
 
 it('separates invalid fields, so that the address never has a value that the form would refuse', () => {
   const valid = { steps: '90', topology: 'star' }
-  expect(separateBadFields({ ...valid, batchSize: 'many', alpha: '-1' })).toEqual({ good: valid, bad: { batchSize: 'many', alpha: '-1' } })
+  expect(separateBadFields({ ...valid, batchSize: 'many', alpha: '-1' })).toEqual({
+    good: valid,
+    bad: { batchSize: 'many', alpha: '-1' },
+  })
   expect(separateBadFields(valid)).toEqual({ good: valid, bad: {} })
 })
 
 describe('writeUrl', () => {
   it('writes only what was chosen and has a use, and keeps how tabs reach each other', () => {
-    const state = { draft: { localEpochs: '2', topology: 'star', workers: '7' }, simulated: false, lesson: null, room: '', secret: '' }
-    expect(writeUrl(new URL('?peer=a:1/p&alpha=9', base), state).href).toBe(`http://localhost:8080/?topology=star&v=3&peer=a%3A1%2Fp`)
+    const state = {
+      draft: { localEpochs: '2', topology: 'star', workers: '7' },
+      simulated: false,
+      lesson: null,
+      room: '',
+      secret: '',
+    }
+    expect(writeUrl(new URL('?peer=a:1/p&alpha=9', base), state).href).toBe(
+      `http://localhost:8080/?topology=star&v=3&peer=a%3A1%2Fp`,
+    )
     const connected = new URL('?ice=stun:a&secure=true&ice=stun:b', base)
-    expect(writeUrl(connected, state).search).toBe(`?topology=star&v=3&secure=true&ice=stun%3Aa&ice=stun%3Ab`)
-    expect(writeUrl(base, { ...state, simulated: true }).search).toBe(`?topology=star&workers=7&simulated=true&v=3`)
+    expect(writeUrl(connected, state).search).toBe(
+      `?topology=star&v=3&secure=true&ice=stun%3Aa&ice=stun%3Ab`,
+    )
+    expect(writeUrl(base, { ...state, simulated: true }).search).toBe(
+      `?topology=star&workers=7&simulated=true&v=3`,
+    )
   })
 
   it('is read back as it was written', { tags: 'long' }, () => {
@@ -173,7 +278,9 @@ describe('writeUrl', () => {
     const word = fc.stringMatching(/^[A-Za-z0-9][A-Za-z0-9_-]{0,39}$/)
     fc.assert(
       fc.property(valid, fc.boolean(), word, word, (typed, simulated, room, secret) => {
-        const read = parseUrl(writeUrl(base, { draft: typed, simulated, lesson: null, room, secret }))
+        const read = parseUrl(
+          writeUrl(base, { draft: typed, simulated, lesson: null, room, secret }),
+        )
         expect(read).toMatchObject({ simulated, room, secret, problems: [] })
         expect(checkDraft(read.draft).config).toEqual(checkDraft(typed).config)
       }),

@@ -35,12 +35,20 @@ import {
   resolvedDraft,
   without,
 } from '../../library/index.ts'
-import { connectionParameters, DEFAULT_ROOM, mendedLink, readRoomPlace, withoutTail } from '../../p2p/index.ts'
+import {
+  connectionParameters,
+  DEFAULT_ROOM,
+  mendedLink,
+  readRoomPlace,
+  withoutTail,
+} from '../../p2p/index.ts'
 import { parseLessonPosition, writeLessonPosition } from './lessons/address.ts'
 import { listTrialDrafts } from './lessons/position.ts'
 import type { LessonPosition } from './lessons/schema.ts'
 
-/** What an address says: the query carries the configuration, the fragment the room and its secret. */
+/**
+ * What an address says: the query carries the configuration, the fragment the room and its secret.
+ */
 export interface UrlState {
   draft: Draft
   /** `simulated=true`: Start trains simulated workers in the tab itself */
@@ -55,30 +63,56 @@ export interface UrlState {
   notes: string[]
 }
 
-/** After this many mistakes, the rest of an address is ignored: explaining each one takes time, and there may be very many. */
+/**
+ * After this many mistakes, the rest of an address is ignored: explaining each one takes time, and
+ * there may be very many.
+ */
 const MAX_PROBLEMS = 20
 /** Most characters for the names of all classes, with quotes around them. */
 const MAX_NAMES_LENGTH = 2 * MAX_CLASSES * MAX_CLASS_NAME_LENGTH
-/** Parameter with the version of a link's settings. Links of the first release (2026-12-20) lack it and have version 1. */
+/**
+ * Parameter with the version of a link's settings. Links of the first release (2026-12-20) lack it
+ * and have version 1.
+ */
 const VERSION = 'v'
 /** Parameters that are not fields of a run. */
-const OTHER_PARAMETERS = new Set<string>([...connectionParameters, VERSION, 'simulated', 'lesson', 'step', 'room', 'embed'])
-/** Fields that only simulated runs take from an address. In the room, the number of workers is the number of tabs. */
+const OTHER_PARAMETERS = new Set<string>([
+  ...connectionParameters,
+  VERSION,
+  'simulated',
+  'lesson',
+  'step',
+  'room',
+  'embed',
+])
+/**
+ * Fields that only simulated runs take from an address. In the room, the number of workers is the
+ * number of tabs.
+ */
 const ONLY_SIMULATED = new Set(['workers'])
 
-/** Reads an address, which anybody may have written or damaged. Never throws; `problems` says what had to be left out. */
+/**
+ * Reads an address, which anybody may have written or damaged. Never throws; `problems` says what
+ * had to be left out.
+ */
 export function parseUrl(link: URL): UrlState {
   const address = mendedLink(link)
   const problems: ConfigIssue[] = []
   const fragment = new URLSearchParams(address.hash.slice(1))
-  // The room belongs into the fragment, which no server gets to see, but people also type it like the other settings.
+  // The room belongs into the fragment, which no server gets to see, but people also type it like
+  // the other settings.
   const typedRoom = address.searchParams.get('room')
   if (typedRoom && !fragment.has('room')) fragment.set('room', typedRoom)
   const lesson = parseLessonPosition(address.searchParams, fragment, problems)
-  const own = parseSwitch('simulated', address.searchParams.get('simulated') ?? String(lesson?.lesson.simulated ?? false), problems)
+  const own = parseSwitch(
+    'simulated',
+    address.searchParams.get('simulated') ?? String(lesson?.lesson.simulated ?? false),
+    problems,
+  )
   const simulated = own ?? false
   const typed = parseDraft(address.searchParams, simulated, problems)
-  // A link to a lesson has no settings until somebody changes the form. Then the address contains all choices.
+  // A link to a lesson has no settings until somebody changes the form. Then the address contains
+  // all choices.
   const { draft, notes } =
     lesson && Object.keys(typed).length === 0
       ? { draft: listTrialDrafts(lesson)[0], notes: [] }
@@ -94,9 +128,16 @@ function parseDraft(query: URLSearchParams, simulated: boolean, problems: Config
     if (OTHER_PARAMETERS.has(name) || isPrivacySwitch(name)) continue
     const path = pathOfName(name)
     const kind = fieldAt.get(path)?.kind
-    if (!kind) problems.push({ field: name.slice(0, 60), message: `not a field of a run; left out${didYouMean(name, names)}` })
+    if (!kind)
+      problems.push({
+        field: name.slice(0, 60),
+        message: `not a field of a run; left out${didYouMean(name, names)}`,
+      })
     else if (ONLY_SIMULATED.has(path) && !simulated)
-      problems.push({ field: path, message: 'the tabs of the room are the workers; allowed only with simulated=true' })
+      problems.push({
+        field: path,
+        message: 'the tabs of the room are the workers; allowed only with simulated=true',
+      })
     else if (kind === 'names' && text.length > MAX_NAMES_LENGTH)
       problems.push({
         field: path,
@@ -114,7 +155,11 @@ function parseDraft(query: URLSearchParams, simulated: boolean, problems: Config
   return applyPrivacySwitches(query, draft, problems)
 }
 
-function applyPrivacySwitches(query: URLSearchParams, draft: Draft, problems: ConfigIssue[]): Draft {
+function applyPrivacySwitches(
+  query: URLSearchParams,
+  draft: Draft,
+  problems: ConfigIssue[],
+): Draft {
   let id = draft['privacy.id']
   for (const name of new Set([...query.keys()].filter(isPrivacySwitch))) {
     const isOn = parseSwitch(name, query.get(name) ?? '', problems)
@@ -126,10 +171,18 @@ function applyPrivacySwitches(query: URLSearchParams, draft: Draft, problems: Co
   return id === undefined ? draft : { ...draft, 'privacy.id': id }
 }
 
-/** A field that a link omits keeps the default from when the link was made. The form has today's defaults, so these become choices. */
-function applyVersionDefaults(query: URLSearchParams, typed: Draft, problems: ConfigIssue[]): Pick<UrlState, 'draft' | 'notes'> {
+/**
+ * A field that a link omits keeps the default from when the link was made. The form has today's
+ * defaults, so these become choices.
+ */
+function applyVersionDefaults(
+  query: URLSearchParams,
+  typed: Draft,
+  problems: ConfigIssue[],
+): Pick<UrlState, 'draft' | 'notes'> {
   // Without any settings, the address is not a link to a run.
-  if (Object.keys(typed).length === 0 && !query.has(VERSION) && !query.has('simulated')) return { draft: typed, notes: [] }
+  if (Object.keys(typed).length === 0 && !query.has(VERSION) && !query.has('simulated'))
+    return { draft: typed, notes: [] }
   const named = query.has(VERSION) ? withoutTail(query.get(VERSION) ?? '') : undefined
   try {
     const { version, isAssumed } = withVersion({
@@ -142,15 +195,27 @@ function applyVersionDefaults(query: URLSearchParams, typed: Draft, problems: Co
     // What its version ignores must not take effect today.
     const kept = valuesWhere(good, (path) => !old.unused.has(path) || isKept(old, path))
     const notes = [
-      ...(isAssumed && Object.keys(good).length > 0 ? assumedVersion(old, options, `&${VERSION}=${CONFIG_VERSION}`) : []),
+      ...(isAssumed && Object.keys(good).length > 0
+        ? assumedVersion(old, options, `&${VERSION}=${CONFIG_VERSION}`)
+        : []),
       ...old.notes.filter(({ field }) => field in good && !(field in kept)),
     ]
     // A link for tabs does not know their number, which today's recipes follow.
-    const originsIn = (version?: number) => tryResolve({ workers: MAX_WORKERS, ...old.chosen }, { ...options, version }).origins
+    const originsIn = (version?: number) =>
+      tryResolve({ workers: MAX_WORKERS, ...old.chosen }, { ...options, version }).origins
     const then = originsIn(version)
     const today = originsIn()
-    const forAnyRoom = valuesWhere(old.values, (path) => today[path] === 'workers' && then[path] !== 'workers')
-    return { draft: { ...draftOf({ ...choicesFor(old.values, options, chosenIn(kept)), ...forAnyRoom }), ...kept }, notes: textsOf(notes) }
+    const forAnyRoom = valuesWhere(
+      old.values,
+      (path) => today[path] === 'workers' && then[path] !== 'workers',
+    )
+    return {
+      draft: {
+        ...draftOf({ ...choicesFor(old.values, options, chosenIn(kept)), ...forAnyRoom }),
+        ...kept,
+      },
+      notes: textsOf(notes),
+    }
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error
     problems.push(...error.issues.map(({ message }) => ({ field: VERSION, message })))
@@ -161,24 +226,43 @@ function applyVersionDefaults(query: URLSearchParams, typed: Draft, problems: Co
 function parseSwitch(field: string, text: string, problems: ConfigIssue[]): boolean | null {
   const word = withoutTail(text)
   if (word === 'true' || word === 'false') return word === 'true'
-  problems.push({ field, message: `got ${JSON.stringify(text.slice(0, 60))}; allowed: true, false` })
+  problems.push({
+    field,
+    message: `got ${JSON.stringify(text.slice(0, 60))}; allowed: true, false`,
+  })
   return null
 }
 
 function removeBadFields(draft: Draft, problems: ConfigIssue[], version?: number): Draft {
-  const bad = tryResolve(chosenIn(draft), { frontEnd: 'form', version }).issues.filter(({ field }) => field in draft)
+  const bad = tryResolve(chosenIn(draft), { frontEnd: 'form', version }).issues.filter(
+    ({ field }) => field in draft,
+  )
   problems.push(...bad)
-  return bad.length === 0 ? draft : removeBadFields(without(draft, ...bad.map(({ field }) => field)), problems, version)
+  return bad.length === 0
+    ? draft
+    : removeBadFields(without(draft, ...bad.map(({ field }) => field)), problems, version)
 }
 
-/** Divides the fields of a draft into those that an address can carry, and those with invalid values. */
+/**
+ * Divides the fields of a draft into those that an address can carry, and those with invalid
+ * values.
+ */
 export function separateBadFields(draft: Draft): { good: Draft; bad: Draft } {
   const good = removeBadFields(draft, [])
-  return { good, bad: Object.fromEntries(Object.entries(draft).filter(([path]) => !(path in good))) }
+  return {
+    good,
+    bad: Object.fromEntries(Object.entries(draft).filter(([path]) => !(path in good))),
+  }
 }
 
-/** Returns an address that restores this state. It contains only what was chosen, and the connection parameters of `base`. Without a room, it leads everybody home. */
-export function writeUrl(base: URL, state: Pick<UrlState, 'draft' | 'simulated' | 'lesson' | 'room' | 'secret'>): URL {
+/**
+ * Returns an address that restores this state. It contains only what was chosen, and the connection
+ * parameters of `base`. Without a room, it leads everybody home.
+ */
+export function writeUrl(
+  base: URL,
+  state: Pick<UrlState, 'draft' | 'simulated' | 'lesson' | 'room' | 'secret'>,
+): URL {
   const url = new URL(base)
   const fragment = new URLSearchParams()
   url.search = ''
@@ -188,15 +272,24 @@ export function writeUrl(base: URL, state: Pick<UrlState, 'draft' | 'simulated' 
   const paths = [recipeField, ...activeFields(draft, draft.recipe ? ['valueBits'] : [])]
     .map(({ path }) => path)
     .filter((path) => path in draft && path !== 'table' && !isTooLongToQuote(path, draft[path]))
-  // The graph of an imported model is longer than servers allow, and useless without its weights. Whoever opens the link is asked for the file.
-  const valueAt = (path: string) => (path === 'layers' && isImported(plannedIn(draft)) ? withoutSteps(String(draft.layers)) : draft[path])
-  const settings = paths.filter((path) => simulated || !ONLY_SIMULATED.has(path)).map((path) => [path, valueAt(path)] as const)
+  // The graph of an imported model is longer than servers allow, and useless without its weights.
+  // Whoever opens the link is asked for the file.
+  const valueAt = (path: string) =>
+    path === 'layers' && isImported(plannedIn(draft))
+      ? withoutSteps(String(draft.layers))
+      : draft[path]
+  const settings = paths
+    .filter((path) => simulated || !ONLY_SIMULATED.has(path))
+    .map((path) => [path, valueAt(path)] as const)
   if (simulated !== (lesson?.lesson.simulated ?? false)) settings.push(['simulated', simulated])
   for (const [name, value] of settings) url.searchParams.set(name, String(value))
-  if (settings.length > 0) url.searchParams.set(VERSION, String(versionOfChoices(resolvedDraft(draft))))
-  for (const name of connectionParameters) for (const value of base.searchParams.getAll(name)) url.searchParams.append(name, value)
+  if (settings.length > 0)
+    url.searchParams.set(VERSION, String(versionOfChoices(resolvedDraft(draft))))
+  for (const name of connectionParameters)
+    for (const value of base.searchParams.getAll(name)) url.searchParams.append(name, value)
   // A secret alone means the lobby.
-  if (state.room !== '' && !(state.room === DEFAULT_ROOM && state.secret)) fragment.set('room', state.room)
+  if (state.room !== '' && !(state.room === DEFAULT_ROOM && state.secret))
+    fragment.set('room', state.room)
   if (state.secret) fragment.set('secret', state.secret)
   url.hash = fragment.toString()
   return url

@@ -35,7 +35,13 @@ export function LessonMenu() {
 }
 
 /** The lessons of the library behind a button. */
-export function LessonChoice({ onOpen, children }: { onOpen(lesson: Lesson): void; children: ReactElement }) {
+export function LessonChoice({
+  onOpen,
+  children,
+}: {
+  onOpen(lesson: Lesson): void
+  children: ReactElement
+}) {
   return (
     <Menu width={340} middlewares={{ shift: { crossAxis: true, padding: 8 }, flip: false }}>
       <Menu.Target>{children}</Menu.Target>
@@ -51,7 +57,11 @@ function Lessons({ onOpen }: { onOpen(lesson: Lesson): void }) {
   const onCifar = useLab(hasCifar)
   const lessons = allLessons().map((lesson) => editionOf(lesson, onCifar))
   return lessons.map((lesson, i) => (
-    <Menu.Item key={lesson.id} aria-current={lesson.id === open || undefined} onClick={() => onOpen(lesson)}>
+    <Menu.Item
+      key={lesson.id}
+      aria-current={lesson.id === open || undefined}
+      onClick={() => onOpen(lesson)}
+    >
       <strong>
         {i + 1}. <bdi>{lesson.title}</bdi>
       </strong>

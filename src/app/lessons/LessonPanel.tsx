@@ -3,11 +3,27 @@ import { isEmbedded } from '../base/embedded.ts'
 import { isActive, isSteered } from '../base/state.ts'
 import { useStart } from '../dashboard/run/use-start.ts'
 import { useActions } from '../lab/actions-context.ts'
-import { followsLesson, getLessonStep, isShownToRoom, mayLead, toShownLesson } from '../lab/lessons/position.ts'
+import {
+  followsLesson,
+  getLessonStep,
+  isShownToRoom,
+  mayLead,
+  toShownLesson,
+} from '../lab/lessons/position.ts'
 import { type LessonPosition, listTrialConfigs, minutesOf } from '../lab/lessons/schema.ts'
 import { lessonTexts } from '../lab/lessons/texts.ts'
-import { type Progress as LessonProgress, progressAt, type Variant } from '../lab/lessons/variants.ts'
-import { chooseTrial, chosenTrial, enterStep, isSimulated, leaveLesson } from '../lab/lessons/visit.ts'
+import {
+  type Progress as LessonProgress,
+  progressAt,
+  type Variant,
+} from '../lab/lessons/variants.ts'
+import {
+  chooseTrial,
+  chosenTrial,
+  enterStep,
+  isSimulated,
+  leaveLesson,
+} from '../lab/lessons/visit.ts'
 import { useKeptRuns } from '../lab/past-runs/kept-runs.ts'
 import { swarmTexts } from '../lab/room/texts.ts'
 import { Slot } from '../lab/Slot.tsx'
@@ -20,7 +36,10 @@ import { Button, Group, Progress, Stack } from '@mantine/core'
 import { CheckIcon, FolderPlusIcon, PlayIcon } from 'lucide-react'
 import { type RefObject, useEffect, useMemo, useRef } from 'react'
 
-/** The lesson beside the charts: what to read, what to try, and what to watch. Whoever has left the class's lesson sees a way back. */
+/**
+ * The lesson beside the charts: what to read, what to try, and what to watch. Whoever has left the
+ * class's lesson sees a way back.
+ */
 export function LessonPanel() {
   const place = useLab((state) => state.lesson)
   const heading = useHeadingFocus(place)
@@ -41,7 +60,13 @@ function WayBack() {
   )
 }
 
-function OpenLesson({ place, heading }: { place: LessonPosition; heading: RefObject<HTMLHeadingElement | null> }) {
+function OpenLesson({
+  place,
+  heading,
+}: {
+  place: LessonPosition
+  heading: RefObject<HTMLHeadingElement | null>
+}) {
   const follows = useLab(followsLesson)
   const progress = useProgress(place)
   const chosen = useChosenTrial(place)
@@ -61,7 +86,9 @@ function OpenLesson({ place, heading }: { place: LessonPosition; heading: RefObj
         )}
       </header>
       <h2 dir="auto">{lesson.title}</h2>
-      {index === 0 && <p className="dim small">{lessonTexts.lessons.about(lesson.audience, minutesOf(lesson))}</p>}
+      {index === 0 && (
+        <p className="dim small">{lessonTexts.lessons.about(lesson.audience, minutesOf(lesson))}</p>
+      )}
       <ForAll place={place} />
       <Stack gap={4} className="small">
         <span className="dim">{lessonTexts.lessons.step(index + 1, count)}</span>
@@ -99,7 +126,9 @@ function OpenLesson({ place, heading }: { place: LessonPosition; heading: RefObj
         </details>
       )}
       <Slot name="lessonStep" given={{ place }} />
-      {index === count - 1 && lesson.conclusion && <LessonConclusion text={lesson.conclusion} progress={progress} />}
+      {index === count - 1 && lesson.conclusion && (
+        <LessonConclusion text={lesson.conclusion} progress={progress} />
+      )}
       {!follows && <StepNavigation place={place} isDone={isDone} />}
     </section>
   )
@@ -112,12 +141,16 @@ function useProgress(place: LessonPosition): LessonProgress {
   const follows = useLab(followsLesson)
   return useMemo(() => {
     const progress = progressAt(place, simulated, run, kept ?? [])
-    // Whoever follows cannot run what is missing, and may have come after it was run. Before the stored runs have been read, nobody knows.
+    // Whoever follows cannot run what is missing, and may have come after it was run. Before the
+    // stored runs have been read, nobody knows.
     return follows || !kept ? { ...progress, next: null, missing: null } : progress
   }, [place, simulated, run, kept, follows])
 }
 
-/** Index of the trial whose settings are in the form. Comparing them takes a millisecond or two, too long for every change of the store. */
+/**
+ * Index of the trial whose settings are in the form. Comparing them takes a millisecond or two, too
+ * long for every change of the store.
+ */
 function useChosenTrial(place: LessonPosition): number {
   const draft = useLab((state) => state.draft)
   const simulated = useLab((state) => state.simulated)
@@ -126,8 +159,17 @@ function useChosenTrial(place: LessonPosition): number {
   return useMemo(() => chosenTrial(place, { draft, simulated }), [place, draft, simulated, room])
 }
 
-/** Leads back to a run that was skipped. Without it, the comparisons of later steps would show something else. */
-function Missing({ place, variant: { step, trial, label } }: { place: LessonPosition; variant: Variant }) {
+/**
+ * Leads back to a run that was skipped. Without it, the comparisons of later steps would show
+ * something else.
+ */
+function Missing({
+  place,
+  variant: { step, trial, label },
+}: {
+  place: LessonPosition
+  variant: Variant
+}) {
   const there = { ...place, step }
   const go = () => {
     enterStep(there)
@@ -143,8 +185,17 @@ function Missing({ place, variant: { step, trial, label } }: { place: LessonPosi
   )
 }
 
-/** What all runs of the lesson have shown together. While one is missing, only those who want to see it anyway do. */
-function LessonConclusion({ text, progress: { next, missing } }: { text: string; progress: LessonProgress }) {
+/**
+ * What all runs of the lesson have shown together. While one is missing, only those who want to see
+ * it anyway do.
+ */
+function LessonConclusion({
+  text,
+  progress: { next, missing },
+}: {
+  text: string
+  progress: LessonProgress
+}) {
   const { conclusion, conclusionAnyway, missing: runFirst } = lessonTexts.lessons
   const first = missing ?? next
   if (!first)
@@ -172,8 +223,17 @@ function StepNavigation({ place, isDone }: { place: LessonPosition; isDone: bool
   const variant = isDone ? 'filled' : 'light'
   const count = place.lesson.steps.length
   return (
-    <Group className="lesson-steps" component="nav" justify="space-between" aria-label={lessonTexts.lessons.step(index + 1, count)}>
-      <Button variant="default" disabled={index === 0} onClick={() => enterStep({ ...place, step: index - 1 })}>
+    <Group
+      className="lesson-steps"
+      component="nav"
+      justify="space-between"
+      aria-label={lessonTexts.lessons.step(index + 1, count)}
+    >
+      <Button
+        variant="default"
+        disabled={index === 0}
+        onClick={() => enterStep({ ...place, step: index - 1 })}
+      >
         {lessonTexts.lessons.previous}
       </Button>
       {index < count - 1 ? (
@@ -193,7 +253,10 @@ function StepNavigation({ place, isDone }: { place: LessonPosition; isDone: bool
   )
 }
 
-/** Moves the focus to the heading of a new step, and to the menu of lessons when the user leaves a lesson. Loading the page moves no focus. */
+/**
+ * Moves the focus to the heading of a new step, and to the menu of lessons when the user leaves a
+ * lesson. Loading the page moves no focus.
+ */
 function useHeadingFocus(place: LessonPosition | null) {
   const heading = useRef<HTMLHeadingElement>(null)
   const shown = useRef(place)
@@ -207,7 +270,15 @@ function useHeadingFocus(place: LessonPosition | null) {
   return heading
 }
 
-function Trials({ place, chosen, tried }: { place: LessonPosition; chosen: number; tried: readonly boolean[] }) {
+function Trials({
+  place,
+  chosen,
+  tried,
+}: {
+  place: LessonPosition
+  chosen: number
+  tried: readonly boolean[]
+}) {
   const { trials } = getLessonStep(place)
   const follows = useLab(followsLesson)
   const active = useLab(({ run }) => isActive(run))
@@ -216,7 +287,13 @@ function Trials({ place, chosen, tried }: { place: LessonPosition; chosen: numbe
       {trials.length > 0 && (
         <Stack className="trials" gap={5} role="group" aria-label={lessonTexts.lessons.trials}>
           {trials.map(({ label }, i) => (
-            <button key={label} type="button" aria-pressed={i === chosen} disabled={follows} onClick={() => chooseTrial(place, i)}>
+            <button
+              key={label}
+              type="button"
+              aria-pressed={i === chosen}
+              disabled={follows}
+              onClick={() => chooseTrial(place, i)}
+            >
               <bdi>{label}</bdi>
               {tried[i] && (
                 <span className="tried">
@@ -236,7 +313,15 @@ function Trials({ place, chosen, tried }: { place: LessonPosition; chosen: numbe
 }
 
 /** Starts the run, and leads from one that has been run to the next one of the step. */
-function StartButton({ place, chosen, progress: { tried, next } }: { place: LessonPosition; chosen: number; progress: LessonProgress }) {
+function StartButton({
+  place,
+  chosen,
+  progress: { tried, next },
+}: {
+  place: LessonPosition
+  chosen: number
+  progress: LessonProgress
+}) {
   const { start, hint } = useStart()
   const active = useLab(({ run }) => isActive(run))
   const following = !active && tried[chosen] ? next : null
@@ -265,7 +350,13 @@ function StartButton({ place, chosen, progress: { tried, next } }: { place: Less
 function OpenTab() {
   const room = useLab((state) => state.room)
   const open = () => {
-    const url = writeUrl(new URL(location.href), { draft: {}, simulated: false, lesson: null, room: room.name, secret: room.secret })
+    const url = writeUrl(new URL(location.href), {
+      draft: {},
+      simulated: false,
+      lesson: null,
+      room: room.name,
+      secret: room.secret,
+    })
     window.open(url, '_blank', 'noopener')
   }
   return (
@@ -289,7 +380,9 @@ function ForAll({ place }: { place: LessonPosition }) {
         <Button
           variant="default"
           leftSection={<FolderPlusIcon />}
-          onClick={() => changePlan({ lesson: toShownLesson(place, chosenTrial(place, useLab.getState())) })}
+          onClick={() =>
+            changePlan({ lesson: toShownLesson(place, chosenTrial(place, useLab.getState())) })
+          }
         >
           {words.show}
         </Button>

@@ -11,7 +11,8 @@ const [lesson] = allLessons()
 const showLesson = vi.fn<(shown: ShownLesson | null) => void>((shown) => hear(shown))
 
 /** What the room says arrives in the store. */
-const hear = (shown: ShownLesson | null) => useLab.setState(({ room }) => ({ room: { ...room, lesson: shown } }))
+const hear = (shown: ShownLesson | null) =>
+  useLab.setState(({ room }) => ({ room: { ...room, lesson: shown } }))
 
 let stop = () => {}
 const enter = (isHost: boolean) => {
@@ -29,7 +30,10 @@ afterEach(() => stop())
 it('follows the host from step to step, with its settings, and out of the lesson', () => {
   enter(false)
   hear({ id: lesson.id, code: null, step: 0, trial: 0 })
-  expect(useLab.getState()).toMatchObject({ lesson: { lesson: { id: lesson.id }, step: 0 }, simulated: false })
+  expect(useLab.getState()).toMatchObject({
+    lesson: { lesson: { id: lesson.id }, step: 0 },
+    simulated: false,
+  })
   const withTrials = lesson.steps.findIndex(({ trials }) => trials.length > 1)
   hear({ id: lesson.id, code: null, step: withTrials, trial: 0 })
   const { draft } = useLab.getState()
@@ -46,7 +50,12 @@ it('follows the host from step to step, with its settings, and out of the lesson
 
 it('opens a lesson that the host has written, and says when it knows none of that name', () => {
   enter(false)
-  const code = encodeLesson({ id: 'mine', title: 'Mine', summary: 'Short.', steps: [{ title: 'One', text: ['Look.'] }] })
+  const code = encodeLesson({
+    id: 'mine',
+    title: 'Mine',
+    summary: 'Short.',
+    steps: [{ title: 'One', text: ['Look.'] }],
+  })
   hear({ id: 'mine', code, step: 0, trial: 0 })
   expect(useLab.getState().lesson?.lesson.title).toBe('Mine')
   hear({ id: 'of-the-future', code: null, step: 0, trial: 0 })

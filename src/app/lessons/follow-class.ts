@@ -9,26 +9,36 @@ import { findProtectedActivity } from '../lab/room/home.ts'
 import { addToLog, type LabState, useLab } from '../lab/store.ts'
 
 /**
- * Keeps all tabs of the room at the same place of a lesson that its host shows to everybody. The host's page says where it is; the others go there,
- * and leave the lesson when the host does. Returns a function that stops it.
+ * Keeps all tabs of the room at the same place of a lesson that its host shows to everybody. The
+ * host's page says where it is; the others go there, and leave the lesson when the host does.
+ * Returns a function that stops it.
  */
 export function keepClassLesson(showLesson: (shown: ShownLesson | null) => void): () => void {
   return useLab.subscribe((state, before) => {
     const { room, lesson } = state
     if (isHost(room)) lead(showLesson, state, before)
-    else if (room.lesson !== before.room.lesson && !findProtectedActivity(state)) follow(room.lesson, before)
+    else if (room.lesson !== before.room.lesson && !findProtectedActivity(state))
+      follow(room.lesson, before)
     // A lesson for all trains the room's tabs.
-    if (isShownToRoom(lesson, room) && !isShownToRoom(before.lesson, before.room)) setSimulated(false)
+    if (isShownToRoom(lesson, room) && !isShownToRoom(before.lesson, before.room))
+      setSimulated(false)
   })
 }
 
-function lead(showLesson: (shown: ShownLesson | null) => void, state: LabState, before: LabState): void {
+function lead(
+  showLesson: (shown: ShownLesson | null) => void,
+  state: LabState,
+  before: LabState,
+): void {
   const { room, lesson, draft } = state
   if (!room.lesson || (lesson === before.lesson && draft === before.draft)) return
   if (!lesson) return showLesson(null)
   const trial = chosenTrial(lesson, state)
   // With settings of its own in the form, the host is still at the last trial.
-  const shown = toShownLesson(lesson, trial < 0 && lesson.step === room.lesson.step ? room.lesson.trial : trial)
+  const shown = toShownLesson(
+    lesson,
+    trial < 0 && lesson.step === room.lesson.step ? room.lesson.trial : trial,
+  )
   if (JSON.stringify(shown) !== JSON.stringify(room.lesson)) showLesson(shown)
 }
 
@@ -46,7 +56,8 @@ export function goToShown(shown: ShownLesson): void {
     const place = findShownPosition(shown)
     if (!place) throw new Error(lessonTexts.forAll.unknown)
     const { lesson, room } = useLab.getState()
-    if (!isShownToRoom(lesson, { ...room, lesson: shown }) || lesson?.step !== shown.step) enterStep(place)
+    if (!isShownToRoom(lesson, { ...room, lesson: shown }) || lesson?.step !== shown.step)
+      enterStep(place)
     chooseTrial(place, shown.trial)
     showScreen('dashboard')
   } catch (error) {

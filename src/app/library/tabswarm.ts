@@ -1,6 +1,7 @@
 /*
- * The library in the pages of others. A page can only start workers of its own origin, and bundlers move files around. So the training worker is a text
- * in one of the library's modules, and starts from a blob.
+ * The library in the pages of others. A page can only start workers of its own origin, and bundlers
+ * move files around. So the training worker is a text in one of the library's modules, and starts
+ * from a blob.
  */
 
 import { fetchBackbone } from '../../cluster/index.ts'
@@ -10,7 +11,9 @@ import { libraryIn } from '../../library/api/library.ts'
 let workerUrl: Promise<string> | null = null
 
 function loadWorker(): Promise<string> {
-  workerUrl ??= import('./worker.ts?text').then(({ default: text }) => URL.createObjectURL(new Blob([text], { type: 'text/javascript' })))
+  workerUrl ??= import('./worker.ts?text').then(({ default: text }) =>
+    URL.createObjectURL(new Blob([text], { type: 'text/javascript' })),
+  )
   workerUrl.catch(() => (workerUrl = null))
   return workerUrl
 }
@@ -28,10 +31,15 @@ export const { simulate, join, loadModel } = libraryIn({
       const worker = new Worker(url, { name: datasetsUrl })
       worker.onmessage = ({ data }) => onEvent(data)
       worker.onerror = ({ message }) =>
-        onBroken(message || 'The training worker could not start. A Content-Security-Policy must allow worker-src blob:')
+        onBroken(
+          message ||
+            'The training worker could not start. A Content-Security-Policy must allow worker-src blob:',
+        )
       return worker
     })
-    starting.catch((error: unknown) => onBroken(`The training worker could not be loaded: ${messageOf(error)}`))
+    starting.catch((error: unknown) =>
+      onBroken(`The training worker could not be loaded: ${messageOf(error)}`),
+    )
     const use = (what: (worker: Worker) => void) => void starting.then(what, () => {})
     return {
       post: (command, transfer = []) => use((worker) => worker.postMessage(command, transfer)),

@@ -4,13 +4,24 @@ import { parseRunConfig, type RunConfig, type RunConfigInput } from '../../engin
 import { plannedIn } from '../../library/index.ts'
 import { memberOf, roomWith, runWith, without } from '../base/state.fixture.ts'
 import type { ShownRun } from '../base/state.ts'
-import { edgesOf, isNextRunDifferent, participants, simulatedWorkers, waitingFor, workersOf } from './cluster-view.ts'
+import {
+  edgesOf,
+  isNextRunDifferent,
+  participants,
+  simulatedWorkers,
+  waitingFor,
+  workersOf,
+} from './cluster-view.ts'
 import { MetricsStore } from './metrics/metrics-store.ts'
 
 const roomOf = (...ids: string[]) => roomWith(ids.map((id, rank) => memberOf(id, rank)))
 const gossip = (topology: RunConfig['topology']) => parseRunConfig({ topology })
-const runOf = (ids: string[], phase: ShownRun['phase'], config: RunConfigInput = {}, lost: string[] = []) =>
-  without(runWith(ids, phase, { config: parseRunConfig(config) }), lost)
+const runOf = (
+  ids: string[],
+  phase: ShownRun['phase'],
+  config: RunConfigInput = {},
+  lost: string[] = [],
+) => without(runWith(ids, phase, { config: parseRunConfig(config) }), lost)
 
 describe('participants', () => {
   it('are the tabs of the room before a run', () => {
@@ -43,7 +54,11 @@ describe('participants', () => {
 
 describe('what the host has arranged', () => {
   const arranged = roomOf('a', 'b', 'c')
-  arranged.tabs = arranged.tabs.map((tab) => ({ ...tab, place: 2 - tab.rank, sitsOut: tab.id === 'b' }))
+  arranged.tabs = arranged.tabs.map((tab) => ({
+    ...tab,
+    place: 2 - tab.rank,
+    sitsOut: tab.id === 'b',
+  }))
 
   it('gives the ranks of the next run; who sits out watches', () => {
     expect(participants(arranged, null).map(({ id, rank }) => [id, rank])).toEqual([
@@ -56,7 +71,9 @@ describe('what the host has arranged', () => {
   it('makes the next run different from the last one', () => {
     expect(isNextRunDifferent(arranged, runOf(['c', 'a'], 'finished'), gossip('ring'))).toBe(false)
     expect(isNextRunDifferent(arranged, runOf(['a', 'c'], 'finished'), gossip('ring'))).toBe(true)
-    expect(isNextRunDifferent(arranged, runOf(['c', 'b', 'a'], 'finished'), gossip('ring'))).toBe(true)
+    expect(isNextRunDifferent(arranged, runOf(['c', 'b', 'a'], 'finished'), gossip('ring'))).toBe(
+      true,
+    )
   })
 })
 
@@ -64,8 +81,15 @@ describe('participants of a simulated run', () => {
   const workers = [0, 1, 2].map((rank) => [`Worker ${rank}`, rank, true])
 
   it('are its workers by rank, then the tabs, whether it is to come or on screen', () => {
-    const run: ShownRun = { ...runOf([], 'running'), workers: simulatedWorkers(3), simulation: { backend: null, preparing: null } }
-    for (const all of [participants(roomOf('a', 'b'), null, 3), participants(roomOf('a', 'b'), run, null)])
+    const run: ShownRun = {
+      ...runOf([], 'running'),
+      workers: simulatedWorkers(3),
+      simulation: { backend: null, preparing: null },
+    }
+    for (const all of [
+      participants(roomOf('a', 'b'), null, 3),
+      participants(roomOf('a', 'b'), run, null),
+    ])
       expect(all.map(({ name, rank, simulated }) => [name, rank, simulated])).toEqual([
         ...workers,
         ['Tab a', null, false],
@@ -86,12 +110,23 @@ describe('participants of a simulated run', () => {
 
 describe('isNextRunDifferent', () => {
   it('looks at the number of simulated workers', () => {
-    const over: ShownRun = { ...runOf([], 'finished'), workers: simulatedWorkers(3), simulation: { backend: null, preparing: null } }
+    const over: ShownRun = {
+      ...runOf([], 'finished'),
+      workers: simulatedWorkers(3),
+      simulation: { backend: null, preparing: null },
+    }
     expect(isNextRunDifferent(roomOf('a'), over, gossip('ring'), 3)).toBe(false)
     expect(isNextRunDifferent(roomOf('a'), over, gossip('chain'), 3)).toBe(true)
     expect(isNextRunDifferent(roomOf('a'), over, gossip('ring'), 4)).toBe(true)
     expect(isNextRunDifferent(roomOf('a'), over, gossip('ring'), null)).toBe(true)
-    expect(isNextRunDifferent(roomOf('a', 'b', 'c'), runOf(['a', 'b', 'c'], 'finished'), gossip('ring'), 3)).toBe(true)
+    expect(
+      isNextRunDifferent(
+        roomOf('a', 'b', 'c'),
+        runOf(['a', 'b', 'c'], 'finished'),
+        gossip('ring'),
+        3,
+      ),
+    ).toBe(true)
   })
 
   it('looks at who is here and at the topology, once a run is over', () => {
@@ -100,14 +135,20 @@ describe('isNextRunDifferent', () => {
     expect(isNextRunDifferent(roomOf('a', 'b'), over, gossip('chain'))).toBe(true)
     expect(isNextRunDifferent(roomOf('a', 'b', 'c'), over, gossip('ring'))).toBe(true)
     expect(isNextRunDifferent(roomOf('b', 'c'), over, gossip('ring'))).toBe(true)
-    expect(isNextRunDifferent(roomOf('a', 'b', 'c'), runOf(['a', 'b'], 'running'), gossip('chain'))).toBe(false)
+    expect(
+      isNextRunDifferent(roomOf('a', 'b', 'c'), runOf(['a', 'b'], 'running'), gossip('chain')),
+    ).toBe(false)
     expect(isNextRunDifferent(roomOf('a'), null, gossip('chain'))).toBe(false)
   })
 })
 
 describe('plannedIn', () => {
   it('reads what the form says of the exchange, whatever else is wrong in it', () => {
-    const { algorithm, topology } = plannedIn({ 'algorithm.id': 'd-psgd', topology: 'chain', steps: 'many' })
+    const { algorithm, topology } = plannedIn({
+      'algorithm.id': 'd-psgd',
+      topology: 'chain',
+      steps: 'many',
+    })
     expect([algorithm.id, topology]).toEqual(['d-psgd', 'chain'])
   })
 
@@ -122,7 +163,10 @@ describe('plannedIn', () => {
 
 describe('edgesOf', () => {
   it('links those who are left, each pair once', () => {
-    const workers = participants(roomOf('b', 'c', 'd'), runOf(['a', 'b', 'c', 'd'], 'running', {}, ['a']))
+    const workers = participants(
+      roomOf('b', 'c', 'd'),
+      runOf(['a', 'b', 'c', 'd'], 'running', {}, ['a']),
+    )
     expect(edgesOf('ring', workers).edges.sort()).toEqual([
       [1, 2],
       [1, 3],
@@ -141,17 +185,25 @@ describe('edgesOf', () => {
   })
 
   it('links nobody where nobody talks', () => {
-    expect(edgesOf(null, participants(roomOf('a', 'b'), null))).toEqual({ edges: [], problem: null })
+    expect(edgesOf(null, participants(roomOf('a', 'b'), null))).toEqual({
+      edges: [],
+      problem: null,
+    })
   })
 
   it('says why a topology does not exist', () => {
-    expect(edgesOf('torus', participants(roomOf('a', 'b', 'c', 'd', 'e'), null)).problem).toMatch(/torus/)
+    expect(edgesOf('torus', participants(roomOf('a', 'b', 'c', 'd', 'e'), null)).problem).toMatch(
+      /torus/,
+    )
   })
 })
 
 describe('waitingFor', () => {
   it('names the neighbor that is furthest behind, at the end of a round only', () => {
-    const run = runOf(['a', 'b', 'c'], 'running', { topology: 'chain', algorithm: { id: 'd-sum', localSteps: 2 } })
+    const run = runOf(['a', 'b', 'c'], 'running', {
+      topology: 'chain',
+      algorithm: { id: 'd-sum', localSteps: 2 },
+    })
     const workers = participants(roomOf('a', 'b', 'c'), run)
     const metrics = new MetricsStore()
     for (const event of [stepEvent(0, 4), stepEvent(1, 3), stepEvent(2, 1)]) metrics.add(event)
@@ -162,11 +214,15 @@ describe('waitingFor', () => {
   })
 
   it('names the neighbor of this round where they change', () => {
-    const run = runOf(['a', 'b', 'c', 'd'], 'running', { topology: 'one-peer-exponential', algorithm: { id: 'd-psgd' } })
+    const run = runOf(['a', 'b', 'c', 'd'], 'running', {
+      topology: 'one-peer-exponential',
+      algorithm: { id: 'd-psgd' },
+    })
     const workers = participants(roomOf('a', 'b', 'c', 'd'), run)
     const metrics = new MetricsStore()
     // After one round, every worker exchanges with the one two ranks further.
-    for (const event of [stepEvent(0, 3), stepEvent(1, 0), stepEvent(2, 2), stepEvent(3, 3)]) metrics.add(event)
+    for (const event of [stepEvent(0, 3), stepEvent(1, 0), stepEvent(2, 2), stepEvent(3, 3)])
+      metrics.add(event)
     expect(waitingFor(0, run, metrics, workers, performance.now() + 5_000)?.id).toBe('c')
     expect(waitingFor(3, run, metrics, workers, performance.now() + 5_000)?.id).toBe('b')
   })

@@ -1,7 +1,12 @@
 import { expect, it } from 'vitest'
 import { simulate } from '../../cluster/index.ts'
 import { evaluationEvent, finishedEvent } from '../../cluster/results/events.fixture.ts'
-import { chooseBackend, openBackend, parseRunConfig, type RunConfigInput } from '../../engine/index.ts'
+import {
+  chooseBackend,
+  openBackend,
+  parseRunConfig,
+  type RunConfigInput,
+} from '../../engine/index.ts'
 import { conclusion, type EarlierResult, type EndedRun } from './conclusion.ts'
 import { storeOf } from './metrics/store.fixture.ts'
 import { figuresOf } from './past-runs/kept-run.ts'
@@ -19,7 +24,13 @@ interface Numbers {
 const tenClasses = (accuracy: number) => Array<number>(10).fill(accuracy)
 
 function ended(input: RunConfigInput, numbers: Numbers, more: Partial<EndedRun> = {}): EndedRun {
-  const { own, averaged = own[0], consensusDistance = 0.3, megabytes = 2, byClass = own.map(tenClasses) } = numbers
+  const {
+    own,
+    averaged = own[0],
+    consensusDistance = 0.3,
+    megabytes = 2,
+    byClass = own.map(tenClasses),
+  } = numbers
   const config = parseRunConfig({ testImages: 500, workers: own.length, ...input })
   const events = own.map((accuracy, rank) =>
     evaluationEvent(rank, config.steps, {
@@ -30,15 +41,37 @@ function ended(input: RunConfigInput, numbers: Numbers, more: Partial<EndedRun> 
       classAccuracy: byClass[rank],
     }),
   )
-  const workers = own.map((_, rank) => ({ id: `worker-${rank}`, name: `Worker ${rank}`, lost: false }))
-  return { id: 'now', config, end: 'finished', message: '', workers, shards: null, metrics: storeOf(events), ...more }
+  const workers = own.map((_, rank) => ({
+    id: `worker-${rank}`,
+    name: `Worker ${rank}`,
+    lost: false,
+  }))
+  return {
+    id: 'now',
+    config,
+    end: 'finished',
+    message: '',
+    workers,
+    shards: null,
+    metrics: storeOf(events),
+    ...more,
+  }
 }
 
 /** A kept run with the same number of workers and this accuracy. */
-function kept(input: RunConfigInput, accuracy: number, more: Partial<EarlierResult> & { megabytes?: number } = {}): EarlierResult {
+function kept(
+  input: RunConfigInput,
+  accuracy: number,
+  more: Partial<EarlierResult> & { megabytes?: number } = {},
+): EarlierResult {
   const { megabytes = 2, ...others } = more
   const config = parseRunConfig({ testImages: 500, workers: 4, ...input })
-  const figures = { steps: 200, seconds: 1, accuracy: { mean: accuracy, worst: accuracy, averaged: accuracy }, sentBytes: megabytes * 1e6 }
+  const figures = {
+    steps: 200,
+    seconds: 1,
+    accuracy: { mean: accuracy, worst: accuracy, averaged: accuracy },
+    sentBytes: megabytes * 1e6,
+  }
   return { id: JSON.stringify(input), config, end: 'finished', seats: [], figures, ...others }
 }
 
@@ -47,7 +80,11 @@ const four = (accuracy: number): Numbers => ({ own: tenClasses(accuracy).slice(0
 it('says what changed with the only setting that is different, and what explains it', () => {
   const byClass = [0, 1, 2, 3].map((rank) => tenClasses(0.7).with(4, rank === 3 ? 0.02 : 0.8))
   const shards = [0, 1, 2, 3].map((rank) => tenClasses(50).with(4, rank === 3 ? 0 : 50))
-  expect(conclusion(ended({ alpha: 0.1 }, { ...four(0.69), byClass }, { shards }), [kept({ alpha: 100 }, 0.92)])).toBe(
+  expect(
+    conclusion(ended({ alpha: 0.1 }, { ...four(0.69), byClass }, { shards }), [
+      kept({ alpha: 100 }, 0.92),
+    ]),
+  ).toBe(
     'With Dirichlet α 0.1 instead of 100, you lost 23 points: the averaged model names 69 % right, not 92 %. ' +
       'Worker 3 never saw an image of “cross”, and names 2 % of them right.',
   )
@@ -65,25 +102,45 @@ it('compares with the newest run that differs in one setting only, and was whole
     kept({ alpha: 7 }, 0.9),
   ]
   expect(conclusion(run, earlier)).toMatch(/^With Dirichlet α 0.1 instead of 6, you lost 40 points/)
-  expect(conclusion(run, [{ ...kept({ alpha: 100 }, 0.9), id: 'now' }])).toMatch(/^The averaged model names 50 %/)
-  expect(conclusion(ended({ alpha: 0.1 }, four(0.5), { workers: lost }), earlier)).toMatch(/^The averaged model/)
-  const joined = Array.from({ length: 5 }, (_, rank) => ({ id: `tab-${rank}`, name: `Tab ${rank}`, lost: false }))
-  expect(conclusion(ended({ alpha: 0.1 }, four(0.5), { workers: joined }), earlier)).toMatch(/^The averaged model/)
-  expect(conclusion(run, [kept({ alpha: 100 }, 0.9, { seats: joined })])).toMatch(/^The averaged model/)
+  expect(conclusion(run, [{ ...kept({ alpha: 100 }, 0.9), id: 'now' }])).toMatch(
+    /^The averaged model names 50 %/,
+  )
+  expect(conclusion(ended({ alpha: 0.1 }, four(0.5), { workers: lost }), earlier)).toMatch(
+    /^The averaged model/,
+  )
+  const joined = Array.from({ length: 5 }, (_, rank) => ({
+    id: `tab-${rank}`,
+    name: `Tab ${rank}`,
+    lost: false,
+  }))
+  expect(conclusion(ended({ alpha: 0.1 }, four(0.5), { workers: joined }), earlier)).toMatch(
+    /^The averaged model/,
+  )
+  expect(conclusion(run, [kept({ alpha: 100 }, 0.9, { seats: joined })])).toMatch(
+    /^The averaged model/,
+  )
 })
 
 it('sees no difference where there may be none', () => {
   const earlier = [kept({ algorithm: { id: 'dmsgd' } }, 0.95, { megabytes: 28 })]
-  expect(conclusion(ended({ algorithm: { id: 'gmc' } }, { ...four(0.93), megabytes: 0.35 }), earlier)).toBe(
+  expect(
+    conclusion(ended({ algorithm: { id: 'gmc' } }, { ...four(0.93), megabytes: 0.35 }), earlier),
+  ).toBe(
     'With GMC instead of DMSGD, accuracy is about the same, for 1/80 of the bytes: 93 % and 95 %. Chance alone can make that difference.',
   )
   const run = ended({ topology: 'torus' }, four(0.58))
   const [ring, again] = [kept({}, 0.5), kept({ seed: 1 }, 0.59)]
-  expect(conclusion(run, [ring])).toMatch(/gained 8 points: .* not 50 %, though some of that may be chance\.$/)
+  expect(conclusion(run, [ring])).toMatch(
+    /gained 8 points: .* not 50 %, though some of that may be chance\.$/,
+  )
   // The ring with another seed is as good as the torus.
-  expect(conclusion(run, [ring, again])).toMatch(/^With topology torus instead of ring, accuracy is about the same: 58 % and 50 %/)
+  expect(conclusion(run, [ring, again])).toMatch(
+    /^With topology torus instead of ring, accuracy is about the same: 58 % and 50 %/,
+  )
   // The ring was tested on so few images that it may be much better than it seems.
-  expect(conclusion(run, [kept({ testImages: 20 }, 0.4)])).toMatch(/accuracy is about the same: 58 % and 40 %/)
+  expect(conclusion(run, [kept({ testImages: 20 }, 0.4)])).toMatch(
+    /accuracy is about the same: 58 % and 40 %/,
+  )
   expect(conclusion(ended({ seed: 1 }, four(0.5)), [kept({}, 0.56)])).toMatch(
     /^With another seed, the same settings give 50 % instead of 56 %/,
   )
@@ -91,15 +148,21 @@ it('sees no difference where there may be none', () => {
 
 it('says what fewer bytes cost, and what more bytes buy', { tags: 'long' }, () => {
   const local = (localSteps: number) => ({ algorithm: { id: 'd-sum', localSteps } })
-  expect(conclusion(ended(local(10), { ...four(0.7), megabytes: 1 }), [kept(local(1), 0.95, { megabytes: 10 })])).toMatch(
-    /^With 10 local steps instead of 1, you lost 25 points, for a tenth of the bytes:/,
-  )
-  expect(conclusion(ended(local(1), { ...four(0.95), megabytes: 10 }), [kept(local(4), 0.7, { megabytes: 2.5 })])).toMatch(
-    /^With 1 local step instead of 4, you gained 25 points, for 4 times the bytes:/,
-  )
+  expect(
+    conclusion(ended(local(10), { ...four(0.7), megabytes: 1 }), [
+      kept(local(1), 0.95, { megabytes: 10 }),
+    ]),
+  ).toMatch(/^With 10 local steps instead of 1, you lost 25 points, for a tenth of the bytes:/)
+  expect(
+    conclusion(ended(local(1), { ...four(0.95), megabytes: 10 }), [
+      kept(local(4), 0.7, { megabytes: 2.5 }),
+    ]),
+  ).toMatch(/^With 1 local step instead of 4, you gained 25 points, for 4 times the bytes:/)
   const price = (now: number, before: number) =>
     /(?:, for (.*) the bytes)?:/.exec(
-      conclusion(ended(local(1), { ...four(0.95), megabytes: now }), [kept(local(4), 0.7, { megabytes: before })]) ?? '',
+      conclusion(ended(local(1), { ...four(0.95), megabytes: now }), [
+        kept(local(4), 0.7, { megabytes: before }),
+      ]) ?? '',
     )?.[1]
   expect([price(5, 2), price(2, 5), price(2, 1), price(9, 10), price(1, 3.1)]).toEqual([
     '2.5 times',
@@ -112,13 +175,15 @@ it('says what fewer bytes cost, and what more bytes buy', { tags: 'long' }, () =
 
 it('looks at the workers’ own models where they train no common one', () => {
   const attacked = ended({ attack: 'sign-flip' }, { ...four(0.3), averaged: 0.8 })
-  expect(conclusion(attacked, [])).toBe('Under attack, the workers name 30 % of new images right on average, and the worst of them 30 %.')
+  expect(conclusion(attacked, [])).toBe(
+    'Under attack, the workers name 30 % of new images right on average, and the worst of them 30 %.',
+  )
   expect(conclusion(attacked, [kept({}, 0.9)])).toBe(
     'With the attack “send the opposite”, you lost 60 points: the workers on average name 30 % right, not 90 %.',
   )
-  expect(conclusion(ended({ algorithm: { id: 'local' } }, { own: [0.4, 0.2], averaged: 0.1 }), [])).toMatch(
-    /^Without exchanging anything, the workers name 30 % .* worst of them 20 %\.$/,
-  )
+  expect(
+    conclusion(ended({ algorithm: { id: 'local' } }, { own: [0.4, 0.2], averaged: 0.1 }), []),
+  ).toMatch(/^Without exchanging anything, the workers name 30 % .* worst of them 20 %\.$/)
 })
 
 it('tells what workers have learned from each other', () => {
@@ -126,11 +191,18 @@ it('tells what workers have learned from each other', () => {
   expect(conclusion(ended({}, { own: [0.8, 0.8] }, { shards }), [])).toMatch(
     /Worker 0 never saw an image of “circle”, and still names 80 % of them right: it learned that from the others\.$/,
   )
-  expect(conclusion(ended({ ownModelTests: 250 }, { own: [0.8, 0.8] }, { shards }), []), '25 images of a class').not.toContain('circle')
+  expect(
+    conclusion(ended({ ownModelTests: 250 }, { own: [0.8, 0.8] }, { shards }), []),
+    '25 images of a class',
+  ).not.toContain('circle')
   // Nobody is good at it, so the missing pictures explain nothing.
   const byClass = [tenClasses(0.8).with(0, 0.1), tenClasses(0.8).with(0, 0.2)]
   expect(conclusion(ended({}, { own: [0.8, 0.8], byClass }, { shards }), [])).not.toContain('never')
-  const workers = [0, 1].map((rank) => ({ id: String(rank), name: `Tab ${rank}`, lost: rank === 1 }))
+  const workers = [0, 1].map((rank) => ({
+    id: String(rank),
+    name: `Tab ${rank}`,
+    lost: rank === 1,
+  }))
   expect(conclusion(ended({}, { own: [0.8, 0.8] }, { shards, workers }), [])).toMatch(
     /Tab 1 left during the run, and nobody else had images of “circle”\.$/,
   )
@@ -145,21 +217,39 @@ it('claims nothing about own images on which a worker was not tested', () => {
     [30, 0],
     [0, 30],
   ]
-  const run = ended({ dataset: 'own', classNames: ['cat', 'dog'] }, { own: [0.7, 0.7], averaged: 0.9, byClass }, { shards })
-  expect(conclusion(run, [])).toBe('The averaged model names 90 % of new images right, for 2.0 MB sent by each worker.')
+  const run = ended(
+    { dataset: 'own', classNames: ['cat', 'dog'] },
+    { own: [0.7, 0.7], averaged: 0.9, byClass },
+    { shards },
+  )
+  expect(conclusion(run, [])).toBe(
+    'The averaged model names 90 % of new images right, for 2.0 MB sent by each worker.',
+  )
 })
 
 it('knows equal models, models that have drifted apart, and runs that end between two exchanges', () => {
-  expect(conclusion(ended({}, { own: [0.9, 0.9], consensusDistance: 1e-7 }), [])).toMatch(/All workers end with the same model\.$/)
+  expect(conclusion(ended({}, { own: [0.9, 0.9], consensusDistance: 1e-7 }), [])).toMatch(
+    /All workers end with the same model\.$/,
+  )
   const apart = { own: [0.5, 0.6], averaged: 0.75 }
-  expect(conclusion(ended({}, apart), [])).toMatch(/own models are at 55 % on average: together they know more than each of them\.$/)
-  expect(conclusion(ended({ steps: 202 }, apart), [])).toMatch(/at 55 %, because the run ended in the middle of a round/)
+  expect(conclusion(ended({}, apart), [])).toMatch(
+    /own models are at 55 % on average: together they know more than each of them\.$/,
+  )
+  expect(conclusion(ended({ steps: 202 }, apart), [])).toMatch(
+    /at 55 %, because the run ended in the middle of a round/,
+  )
 })
 
 it('says what a run without a good result has shown', () => {
-  expect(conclusion(ended({}, { own: [0.12, 0.1] }), [])).toMatch(/^Hardly anything has been learned yet: 12 % .* guessing gives 10 %/)
-  expect(conclusion(ended({}, { own: [0.8] }), [])).toBe('One worker, which trained alone, names 80 % of new images right.')
-  expect(conclusion(ended({}, four(0.4), { end: 'stopped' }), [])).toMatch(/^Stopped after 200 of 200 steps/)
+  expect(conclusion(ended({}, { own: [0.12, 0.1] }), [])).toMatch(
+    /^Hardly anything has been learned yet: 12 % .* guessing gives 10 %/,
+  )
+  expect(conclusion(ended({}, { own: [0.8] }), [])).toBe(
+    'One worker, which trained alone, names 80 % of new images right.',
+  )
+  expect(conclusion(ended({}, four(0.4), { end: 'stopped' }), [])).toMatch(
+    /^Stopped after 200 of 200 steps/,
+  )
   const rounds = ended({}, four(0.4), { end: 'stopped' })
   expect(conclusion({ ...rounds, config: { ...rounds.config, clients: 30 } }, [])).toMatch(
     /^Stopped after 200 of 200 rounds. At round 200, /,
@@ -168,7 +258,12 @@ it('says what a run without a good result has shown', () => {
 })
 
 it('speaks of clients, and not of the workers who play them', () => {
-  const input = { clients: 100, clientsPerRound: 10, rounds: 20, algorithm: { id: 'fedavg' } } as const
+  const input = {
+    clients: 100,
+    clientsPerRound: 10,
+    rounds: 20,
+    algorithm: { id: 'fedavg' },
+  } as const
   const run = (more: RunConfigInput, accuracy: number, megabytes: number): EndedRun => {
     const results = {
       accuracy,
@@ -178,7 +273,10 @@ it('speaks of clients, and not of the workers who play them', () => {
       clientsMedian: 0.75,
       clientsHigh: 1,
     }
-    const events = [evaluationEvent(0, 20, results), finishedEvent(0, 20, { serverScalars: { up: megabytes * 250_000, down: 0 } })]
+    const events = [
+      evaluationEvent(0, 20, results),
+      finishedEvent(0, 20, { serverScalars: { up: megabytes * 250_000, down: 0 } }),
+    ]
     return { ...ended({ ...input, ...more }, { own: [accuracy] }), metrics: storeOf(events) }
   }
   const first = run({}, 0.7, 4)
@@ -190,44 +288,87 @@ it('speaks of clients, and not of the workers who play them', () => {
   expect(conclusion(run({ clientsPerRound: 50 }, 0.8, 20), [before])).toMatch(
     /^With 50 clients in a round instead of 10, you gained 10 points, for 5 times the bytes: the common model names 80 % right, not 70 %/,
   )
-  expect(conclusion(run({ rounds: 10 }, 0.5, 2), [before])).toMatch(/^With 10 rounds instead of 20, you lost 20 points, for half the bytes/)
+  expect(conclusion(run({ rounds: 10 }, 0.5, 2), [before])).toMatch(
+    /^With 10 rounds instead of 20, you lost 20 points, for half the bytes/,
+  )
   const hidden = { rounds: 20, privacy: { id: 'noise' }, augment: false } as const
-  expect(conclusion(run(hidden, 0.5, 2), [])).toMatch(/The run can have revealed at most ε = [\d.,]+ about any one client\.$/)
+  expect(conclusion(run(hidden, 0.5, 2), [])).toMatch(
+    /The run can have revealed at most ε = [\d.,]+ about any one client\.$/,
+  )
 })
 
 it('names the setting with which training diverged', async () => {
-  const config = parseRunConfig({ workers: 2, trainImages: 40, testImages: 10, steps: 60, batchSize: 2, learningRate: 100, weightDecay: 1 })
-  const done = simulate({ run: 'diverges', config, backend: await openBackend(await chooseBackend('simd')) })
+  const config = parseRunConfig({
+    workers: 2,
+    trainImages: 40,
+    testImages: 10,
+    steps: 60,
+    batchSize: 2,
+    learningRate: 100,
+    weightDecay: 1,
+  })
+  const done = simulate({
+    run: 'diverges',
+    config,
+    backend: await openBackend(await chooseBackend('simd')),
+  })
   const message = await done.then(
     () => '',
     (error: Error) => error.message,
   )
   const failed = { ...ended({}, { own: [0.1, 0.1] }), end: 'failed', config, message } as const
   const earlier = { ...kept({}, 0.9), config: { ...config, learningRate: 0.01 } }
-  expect(conclusion(failed, [earlier])).toBe('With learning rate 100 instead of 0.01, training diverged.')
+  expect(conclusion(failed, [earlier])).toBe(
+    'With learning rate 100 instead of 0.01, training diverged.',
+  )
   expect(conclusion(failed, [])).toBeNull()
   expect(conclusion({ ...failed, message: 'no data' }, [earlier])).toBeNull()
 })
 
 it('says how private a run with noise was', () => {
   const private_ = { algorithm: { id: 'dmsgd' }, privacy: { id: 'masks-and-noise' } } as const
-  expect(conclusion(ended(private_, four(0.8)), [])).toMatch(/at most ε = [\d.]+ about any one image\.$/)
-  const hardly = { ...private_, privacy: { id: 'masks-and-noise', noise: 0.1 }, steps: 5_000 } as const
-  expect(conclusion(ended(hardly, four(0.8)), [])).toMatch(/too little noise to limit what the run can have revealed/)
+  expect(conclusion(ended(private_, four(0.8)), [])).toMatch(
+    /at most ε = [\d.]+ about any one image\.$/,
+  )
+  const hardly = {
+    ...private_,
+    privacy: { id: 'masks-and-noise', noise: 0.1 },
+    steps: 5_000,
+  } as const
+  expect(conclusion(ended(hardly, four(0.8)), [])).toMatch(
+    /too little noise to limit what the run can have revealed/,
+  )
 })
 
 it('speaks of bits a character where the models learn text', () => {
-  const text: RunConfigInput = { trainImages: 10_000, dataset: 'speeches', algorithm: { id: 'diloco' }, workers: 2, steps: 100 }
-  const run = (input: RunConfigInput, losses: number[], averagedLoss: number, payloadBytes: number): EndedRun => ({
+  const text: RunConfigInput = {
+    trainImages: 10_000,
+    dataset: 'speeches',
+    algorithm: { id: 'diloco' },
+    workers: 2,
+    steps: 100,
+  }
+  const run = (
+    input: RunConfigInput,
+    losses: number[],
+    averagedLoss: number,
+    payloadBytes: number,
+  ): EndedRun => ({
     ...ended(input, { own: [0.4, 0.4] }),
     metrics: storeOf(
       losses.map((loss, rank) =>
-        evaluationEvent(rank, 100, { loss: loss * Math.LN2, averagedLoss: averagedLoss * Math.LN2, payloadBytes }),
+        evaluationEvent(rank, 100, {
+          loss: loss * Math.LN2,
+          averagedLoss: averagedLoss * Math.LN2,
+          payloadBytes,
+        }),
       ),
     ),
   })
   const together = run(text, [2.5, 2.5], 2.5, 3e6)
-  expect(conclusion(together, [])).toBe('Everyone’s model is wrong by 2.50 bits a character, for 3.0 MB sent by each worker.')
+  expect(conclusion(together, [])).toBe(
+    'Everyone’s model is wrong by 2.50 bits a character, for 3.0 MB sent by each worker.',
+  )
   const alone: RunConfigInput = { ...text, algorithm: { id: 'local' } }
   const apart = run(alone, [3, 3.2], 3.6, 0)
   expect(conclusion(apart, [])).toBe(
@@ -237,9 +378,16 @@ it('speaks of bits a character where the models learn text', () => {
   expect(conclusion(together, [before])).toBe(
     'With DiLoCo instead of Local only, everyone’s model is wrong by 2.50 bits a character, not 3.10.',
   )
-  const withFewer = { ...kept({ ...text, trainImages: 400 }, 0.3), figures: figuresOf(run(text, [3, 3], 3, 3e6).metrics) }
-  expect(conclusion(together, [withFewer])).toMatch(/^With 10,000 training passages instead of 400, /)
-  expect(conclusion({ ...together, end: 'stopped', config: { ...together.config, steps: 200 } }, [])).toBe(
+  const withFewer = {
+    ...kept({ ...text, trainImages: 400 }, 0.3),
+    figures: figuresOf(run(text, [3, 3], 3, 3e6).metrics),
+  }
+  expect(conclusion(together, [withFewer])).toMatch(
+    /^With 10,000 training passages instead of 400, /,
+  )
+  expect(
+    conclusion({ ...together, end: 'stopped', config: { ...together.config, steps: 200 } }, []),
+  ).toBe(
     'Stopped after 100 of 200 steps. At step 100, the workers are wrong by 2.50 bits a character on average.',
   )
 })

@@ -44,8 +44,9 @@ export interface EndedRun {
 export type EarlierResult = Pick<KeptRun, 'id' | 'config' | 'end' | 'seats' | 'figures'>
 
 /**
- * Says what a run has shown: what changed compared with the last run that differs in a single setting, or else its result, and then what explains
- * it. Everything follows from the numbers of these runs. Null if the run has no result, or not yet.
+ * Says what a run has shown: what changed compared with the last run that differs in a single
+ * setting, or else its result, and then what explains it. Everything follows from the numbers of
+ * these runs. Null if the run has no result, or not yet.
  *
  * @param earlier newest first
  */
@@ -66,94 +67,154 @@ export function conclusion(run: EndedRun, earlier: readonly EarlierResult[]): st
   // In a room, the last evaluation of the others can arrive after the run has ended.
   if (evaluation.step < config.steps) return null
   if (task === 'language-modeling')
-    return [comparisonOfText(run, evaluation, earlier) ?? resultOfText(run, evaluation), privacyLoss(run)].filter(Boolean).join(' ')
+    return [
+      comparisonOfText(run, evaluation, earlier) ?? resultOfText(run, evaluation),
+      privacyLoss(run),
+    ]
+      .filter(Boolean)
+      .join(' ')
   const layout = readLayout(config.table)
   if (layout)
-    return [resultOfTable(run, evaluation, layout), ...classNotes(evaluation.classification, config), privacyLoss(run)]
+    return [
+      resultOfTable(run, evaluation, layout),
+      ...classNotes(evaluation.classification, config),
+      privacyLoss(run),
+    ]
       .filter(Boolean)
       .join(' ')
   const { personalizedAccuracy: own, accuracy } = evaluation
   if (own && isPersonalized(config))
     return `The personal models name ${percent(own.mean)} of new images like their workers’ own right, and ${percent(accuracy.mean)} of all. ${privacyLoss(run) ?? ''}`.trim()
   const compared = comparison(run, evaluation, earlier)
-  return [compared ?? result(run, evaluation), explanation(run, evaluation, compared !== null)].filter((part) => part !== null).join(' ')
+  return [compared ?? result(run, evaluation), explanation(run, evaluation, compared !== null)]
+    .filter((part) => part !== null)
+    .join(' ')
 }
 
 const percent = (fraction: number) => `${Math.round(100 * fraction)} %`
-const onAverage = (mean: number, examples = 'images') => `the workers name ${percent(mean)} of new ${examples} right on average`
+const onAverage = (mean: number, examples = 'images') =>
+  `the workers name ${percent(mean)} of new ${examples} right on average`
 
 const testedImages = ({ heldOutImages, testImages }: RunConfig) => heldOutImages || testImages
 
 /** A worker's own model may be tested on fewer. */
-export const ownTests = (config: RunConfig): number => Math.min(testedImages(config), config.ownModelTests || Number.POSITIVE_INFINITY)
+export const ownTests = (config: RunConfig): number =>
+  Math.min(testedImages(config), config.ownModelTests || Number.POSITIVE_INFINITY)
 
-/** By how much the accuracies of equally good models differ in 19 of 20 cases, only because each is tested on so many images. */
+/**
+ * By how much the accuracies of equally good models differ in 19 of 20 cases, only because each is
+ * tested on so many images.
+ */
 export const chanceAmong = (accuracy: number, images: number, others = images) =>
   2 * Math.sqrt(accuracy * (1 - accuracy) * (1 / images + 1 / others))
 
 /** Whether the workers train one model together, which their averaged model stands for. */
 const haveCommonModel = (config: RunConfig) =>
-  hasClients(config) || (config.workers > 1 && findPartnerKind(config) !== 'nobody' && config.attack === 'none')
+  hasClients(config) ||
+  (config.workers > 1 && findPartnerKind(config) !== 'nobody' && config.attack === 'none')
 
 const clientBytes = (metrics: MetricsStore) => figuresOf(metrics).serverBytes ?? 0
 
 /** What a run has reached, if there is no other one to compare it with. */
-function result({ config, metrics }: EndedRun, { accuracy: { mean, worst, averaged }, sentBytes }: RunResult): string {
+function result(
+  { config, metrics }: EndedRun,
+  { accuracy: { mean, worst, averaged }, sentBytes }: RunResult,
+): string {
   const guessing = 1 / (latestByClass(metrics)?.workers[0].accuracies.length || 1)
   const best = Math.max(mean, averaged ?? 0)
   if (best < guessing + chanceAmong(guessing, testedImages(config)))
     return `Hardly anything has been learned yet: ${percent(best)} of new images are named right, and guessing gives ${percent(guessing)}.`
   if (hasClients(config))
     return `The common model names ${percent(best)} of new images right, for ${formatBytes(clientBytes(metrics))} that clients would send.`
-  if (metrics.workers.size === 1) return `One worker, which trained alone, names ${percent(mean)} of new images right.`
+  if (metrics.workers.size === 1)
+    return `One worker, which trained alone, names ${percent(mean)} of new images right.`
   if (haveCommonModel(config) && averaged !== null)
     return `The averaged model names ${percent(averaged)} of new images right, for ${formatBytes(sentBytes)} sent by each worker.`
   const how =
-    findPartnerKind(config) === 'nobody' ? 'Without exchanging anything' : config.attack === 'none' ? 'At the end' : 'Under attack'
+    findPartnerKind(config) === 'nobody'
+      ? 'Without exchanging anything'
+      : config.attack === 'none'
+        ? 'At the end'
+        : 'Under attack'
   return `${how}, ${onAverage(mean)}, and the worst of them ${percent(worst)}.`
 }
 
-function resultOfTable({ config }: EndedRun, { accuracy, regression, sentBytes }: RunResult, layout: TableLayout): string {
+function resultOfTable(
+  { config }: EndedRun,
+  { accuracy, regression, sentBytes }: RunResult,
+  layout: TableLayout,
+): string {
   const { mean, averaged } = regression?.r2 ?? accuracy
   const isCommon = haveCommonModel(config) && averaged !== null
   const [share, label] = [percent(isCommon ? averaged : mean), `“${isolated(layout.label.name)}”`]
-  const who = isCommon ? 'The averaged model' : config.workers > 1 ? 'A worker’s own model' : 'The model'
+  const who = isCommon
+    ? 'The averaged model'
+    : config.workers > 1
+      ? 'A worker’s own model'
+      : 'The model'
   const cost = sentBytes > 0 ? `, for ${formatBytes(sentBytes)} sent by each worker` : ''
   return predictsNumber(layout)
     ? `${who} explains ${share} of the variance of ${label} in new rows (R²)${cost}.`
     : `${who} gets ${label} right for ${share} of new rows${cost}.`
 }
 
-/** Below this many points, a difference between two single runs may be due to chance, however many images they are tested on. */
+/**
+ * Below this many points, a difference between two single runs may be due to chance, however many
+ * images they are tested on.
+ */
 const FEW_POINTS = 10
 
-/** Whether the same workers trained from the beginning to the end. One that leaves takes its pictures with it, and one that comes later adds some. */
-const wasSteady = ({ workers }: RunConfig, places: readonly WorkerOfRun[]) => places.length <= workers && places.every(({ lost }) => !lost)
+/**
+ * Whether the same workers trained from the beginning to the end. One that leaves takes its
+ * pictures with it, and one that comes later adds some.
+ */
+const wasSteady = ({ workers }: RunConfig, places: readonly WorkerOfRun[]) =>
+  places.length <= workers && places.every(({ lost }) => !lost)
 
-/** The runs that can be compared with this one. There are none for people's own pictures and texts, which may change between runs. */
-function comparable({ id, config, workers }: EndedRun, earlier: readonly EarlierResult[]): EarlierResult[] {
+/**
+ * The runs that can be compared with this one. There are none for people's own pictures and texts,
+ * which may change between runs.
+ */
+function comparable(
+  { id, config, workers }: EndedRun,
+  earlier: readonly EarlierResult[],
+): EarlierResult[] {
   if (userDataOf(config) || !wasSteady(config, workers)) return []
-  return earlier.filter((other) => other.id !== id && other.end === 'finished' && wasSteady(other.config, other.seats))
+  return earlier.filter(
+    (other) => other.id !== id && other.end === 'finished' && wasSteady(other.config, other.seats),
+  )
 }
 
-/** The page shows anyway why a run has failed. This says which setting made training diverge, if that is known. */
+/**
+ * The page shows anyway why a run has failed. This says which setting made training diverge, if
+ * that is known.
+ */
 function divergence(run: EndedRun, earlier: readonly EarlierResult[]): string | null {
   if (!run.message.includes('training diverged')) return null
-  const changes = comparable(run, earlier).flatMap(({ config }) => onlyDifference(run.config, config) ?? [])
+  const changes = comparable(run, earlier).flatMap(
+    ({ config }) => onlyDifference(run.config, config) ?? [],
+  )
   const change = changes.find(({ path }) => path !== 'seed')
   return change ? `${changeText(change)}, training diverged.` : null
 }
 
 /** Compares the run with the last one that differs in a single setting. Null if there is none. */
-function comparison(run: EndedRun, { accuracy, sentBytes }: RunResult, earlier: readonly EarlierResult[]): string | null {
+function comparison(
+  run: EndedRun,
+  { accuracy, sentBytes }: RunResult,
+  earlier: readonly EarlierResult[],
+): string | null {
   const { config } = run
   const whole = comparable(run, earlier)
-  const other = whole.find((other) => other.figures.accuracy && onlyDifference(config, other.config))
+  const other = whole.find(
+    (other) => other.figures.accuracy && onlyDifference(config, other.config),
+  )
   const change = other && onlyDifference(config, other.config)
   if (!change) return null
 
   const areCommon = haveCommonModel(config) && haveCommonModel(other.config)
-  const accuracyOf = ({ accuracy }: Pick<RunFigures, 'accuracy'>) => (areCommon && accuracy?.averaged) || (accuracy?.mean ?? 0)
+  const accuracyOf = ({ accuracy }: Pick<RunFigures, 'accuracy'>) =>
+    (areCommon && accuracy?.averaged) || (accuracy?.mean ?? 0)
   const testsOf = areCommon ? testedImages : ownTests
   const now = accuracyOf({ accuracy })
   const before = accuracyOf(other.figures)
@@ -163,42 +224,70 @@ function comparison(run: EndedRun, { accuracy, sentBytes }: RunResult, earlier: 
   const price = priceText(run, sentBytes, other.figures)
   const difference = Math.abs(now - before)
   const ofSeeds = whole.flatMap((one) => [
-    ...(onlyDifference(config, one.config)?.path === 'seed' ? [Math.abs(now - accuracyOf(one.figures))] : []),
-    ...(onlyDifference(other.config, one.config)?.path === 'seed' ? [Math.abs(before - accuracyOf(one.figures))] : []),
+    ...(onlyDifference(config, one.config)?.path === 'seed'
+      ? [Math.abs(now - accuracyOf(one.figures))]
+      : []),
+    ...(onlyDifference(other.config, one.config)?.path === 'seed'
+      ? [Math.abs(before - accuracyOf(one.figures))]
+      : []),
   ])
-  const chance = Math.max(chanceAmong((now + before) / 2, testsOf(config), testsOf(other.config)), ...ofSeeds)
+  const chance = Math.max(
+    chanceAmong((now + before) / 2, testsOf(config), testsOf(other.config)),
+    ...ofSeeds,
+  )
   const points = Math.abs(Math.round(100 * now) - Math.round(100 * before))
   if (difference <= chance || points === 0)
     return `${changeText(change)}, accuracy is about the same${price}: ${percent(now)} and ${percent(before)}. Chance alone can make that difference.`
-  const whose = hasClients(config) ? 'the common model names' : areCommon ? 'the averaged model names' : 'the workers on average name'
-  const doubt = points < FEW_POINTS && ofSeeds.length === 0 ? ', though some of that may be chance' : ''
+  const whose = hasClients(config)
+    ? 'the common model names'
+    : areCommon
+      ? 'the averaged model names'
+      : 'the workers on average name'
+  const doubt =
+    points < FEW_POINTS && ofSeeds.length === 0 ? ', though some of that may be chance' : ''
   return `${changeText(change)}, you ${now < before ? 'lost' : 'gained'} ${points} ${points === 1 ? 'point' : 'points'}${price}: ${whose} ${percent(now)} right, not ${percent(before)}${doubt}.`
 }
 
 const bits = (loss: number) => formatBits(bitsPerCharacter(loss))
 
 /** What a run that learns from text has reached, and how much its workers' own models lack. */
-function resultOfText({ config, workers, metrics }: EndedRun, { loss, sentBytes }: RunResult): string {
+function resultOfText(
+  { config, workers, metrics }: EndedRun,
+  { loss, sentBytes }: RunResult,
+): string {
   if (hasClients(config))
     return `The common model is wrong by ${bits(loss.mean)} bits a character, for ${formatBytes(clientBytes(metrics))} that clients would send.`
-  if (workers.length === 1) return `One worker, which trained alone, is wrong by ${bits(loss.mean)} bits a character.`
+  if (workers.length === 1)
+    return `One worker, which trained alone, is wrong by ${bits(loss.mean)} bits a character.`
   if (!haveCommonModel(config) || loss.averaged === null)
     return `Each on its own, the workers are wrong by ${bits(loss.mean)} bits a character on average, and the worst of them by ${bits(loss.worst)}.`
   const common = `Everyone’s model is wrong by ${bits(loss.averaged)} bits a character, for ${formatBytes(sentBytes)} sent by each worker`
-  return bitsPerCharacter(loss.mean - loss.averaged) < FEW_BITS ? `${common}.` : `${common}; the workers’ own models by ${bits(loss.mean)}.`
+  return bitsPerCharacter(loss.mean - loss.averaged) < FEW_BITS
+    ? `${common}.`
+    : `${common}; the workers’ own models by ${bits(loss.mean)}.`
 }
 
 /** Another seed changes a small model of text by up to this many bits a character. */
 const FEW_BITS = 0.03
 
-/** Compares the run with the last one that differs in a single setting, such as one in which everybody trained alone. Null if there is none. */
-function comparisonOfText(run: EndedRun, { loss, sentBytes }: RunResult, earlier: readonly EarlierResult[]): string | null {
+/**
+ * Compares the run with the last one that differs in a single setting, such as one in which
+ * everybody trained alone. Null if there is none.
+ */
+function comparisonOfText(
+  run: EndedRun,
+  { loss, sentBytes }: RunResult,
+  earlier: readonly EarlierResult[],
+): string | null {
   const { config } = run
-  const other = comparable(run, earlier).find(({ figures, config: past }) => figures.loss && onlyDifference(config, past))
+  const other = comparable(run, earlier).find(
+    ({ figures, config: past }) => figures.loss && onlyDifference(config, past),
+  )
   const change = other && onlyDifference(config, other.config)
   if (!change || !other.figures.loss) return null
   const now = (haveCommonModel(config) && loss.averaged) || loss.mean
-  const before = (haveCommonModel(other.config) && other.figures.loss.averaged) || other.figures.loss.mean
+  const before =
+    (haveCommonModel(other.config) && other.figures.loss.averaged) || other.figures.loss.mean
   const price = priceText(run, sentBytes, other.figures)
   const changed = changeText(change, nounsOf(config.dataset))
   if (Math.abs(bitsPerCharacter(now - before)) < FEW_BITS)
@@ -216,10 +305,16 @@ const shares = new Map([
   [10, 'a tenth of'],
 ])
 
-/** `, for a tenth of the bytes`; empty if a run sent about as much as the other, or one of them sent nothing. */
+/**
+ * `, for a tenth of the bytes`; empty if a run sent about as much as the other, or one of them sent
+ * nothing.
+ */
 function priceText({ config, metrics }: EndedRun, sentBytes: number, other: RunFigures): string {
-  // With clients, what counts is what they would send to a server, not what the workers send each other.
-  const ratio = hasClients(config) ? clientBytes(metrics) / (other.serverBytes ?? 0) : sentBytes / other.sentBytes
+  // With clients, what counts is what they would send to a server, not what the workers send each
+  // other.
+  const ratio = hasClients(config)
+    ? clientBytes(metrics) / (other.serverBytes ?? 0)
+    : sentBytes / other.sentBytes
   if (!Number.isFinite(ratio) || ratio === 0 || (ratio > 0.75 && ratio < 1.33)) return ''
   if (ratio > 1)
     return `, for ${ratio > 1.95 && ratio < 2.05 ? 'twice' : `${ratio < 10 ? Number(ratio.toFixed(1)) : formatCount(ratio)} times`} the bytes`
@@ -235,18 +330,25 @@ function explanation(run: EndedRun, evaluation: RunResult, isCompared: boolean):
   if (hasClients(config)) return privacyLoss(run) ?? served(evaluation)
   if (workers.length === 1) return null
   const refused = workers.flatMap(({ name }, rank) => (metrics.refusalOf(rank) ? [name] : []))
-  if (refused.length > 0) return `${fewNames(refused)} sent impossible numbers, which the others ignored.`
+  if (refused.length > 0)
+    return `${fewNames(refused)} sent impossible numbers, which the others ignored.`
   const loss = privacyLoss(run)
   if (loss) return loss
   const { consensusDistance } = evaluation
-  const areEqual = haveCommonModel(config) && consensusDistance !== null && isAgreement(consensusDistance)
-  return missingClass(run) ?? gap(run, evaluation) ?? (areEqual && !isCompared ? 'All workers end with the same model.' : null)
+  const areEqual =
+    haveCommonModel(config) && consensusDistance !== null && isAgreement(consensusDistance)
+  return (
+    missingClass(run) ??
+    gap(run, evaluation) ??
+    (areEqual && !isCompared ? 'All workers end with the same model.' : null)
+  )
 }
 
 /** How much a run with noise can have revealed; null without noise. */
 function privacyLoss({ config, metrics, simulated = false }: EndedRun): string | null {
   const one = privacyUnitOf(config)
-  const { epsilon = null, isPublic } = computePrivacyBudget(config, simulated, metrics.lastEvents()) ?? {}
+  const { epsilon = null, isPublic } =
+    computePrivacyBudget(config, simulated, metrics.lastEvents()) ?? {}
   if (epsilon === Number.POSITIVE_INFINITY)
     return `There was too little noise to limit what the run can have revealed about any one ${one}.`
   return epsilon === null
@@ -269,21 +371,31 @@ function missingClass({ config, workers, shards, metrics }: EndedRun): string | 
   const latest = latestByClass(metrics)
   if (!shards || !latest) return null
   const names = classNamesOf(config, shards[0]?.length ?? 0)
-  const gone = names.find((_, label) => shards.every((shard, rank) => shard[label] === 0 || workers[rank]?.lost))
-  const taker = workers.findIndex(({ lost }, rank) => lost && gone !== undefined && shards[rank]?.[names.indexOf(gone)] > 0)
-  if (taker >= 0) return `${workers[taker].name} left during the run, and nobody else had images of “${gone}”.`
+  const gone = names.find((_, label) =>
+    shards.every((shard, rank) => shard[label] === 0 || workers[rank]?.lost),
+  )
+  const taker = workers.findIndex(
+    ({ lost }, rank) => lost && gone !== undefined && shards[rank]?.[names.indexOf(gone)] > 0,
+  )
+  if (taker >= 0)
+    return `${workers[taker].name} left during the run, and nobody else had images of “${gone}”.`
 
-  // Workers test their models on what they bring, so nobody knows how well they name what they have none of.
+  // Workers test their models on what they bring, so nobody knows how well they name what they have
+  // none of.
   if (userDataOf(config)) return null
   if (ownTests(config) / names.length < MIN_TESTS_OF_CLASS) return null
   const unseen = latest.workers.flatMap(({ rank, accuracies }) =>
     isAttacker(config, rank)
       ? []
-      : accuracies.flatMap((accuracy, label) => (shards[rank]?.[label] === 0 ? [{ rank, label, accuracy }] : [])),
+      : accuracies.flatMap((accuracy, label) =>
+          shards[rank]?.[label] === 0 ? [{ rank, label, accuracy }] : [],
+        ),
   )
   if (unseen.length === 0) return null
   const least = unseen.reduce((least, one) => (one.accuracy < least.accuracy ? one : least))
-  const seen = latest.workers.flatMap(({ rank, accuracies }) => (shards[rank]?.[least.label] ? [accuracies[least.label]] : []))
+  const seen = latest.workers.flatMap(({ rank, accuracies }) =>
+    shards[rank]?.[least.label] ? [accuracies[least.label]] : [],
+  )
   const who = `${workers[least.rank]?.name ?? `Worker ${least.rank}`} never saw an image of “${names[least.label]}”`
   if (least.accuracy >= 0.5 && findPartnerKind(config) !== 'nobody')
     return `${who}, and still names ${percent(least.accuracy)} of them right: it learned that from the others.`

@@ -8,7 +8,9 @@ export const shardTexts = {
   choice: 'What the table shows',
   choices: { has: 'Has', names: 'Can name' },
   perWorker: (least: number, most: number) =>
-    least === most ? `${formatCount(least)} images each` : `${formatCount(least)} to ${formatCount(most)} images each`,
+    least === most
+      ? `${formatCount(least)} images each`
+      : `${formatCount(least)} to ${formatCount(most)} images each`,
   wholeOwners: 'whole owners',
   clients: {
     title: 'What the clients have',
@@ -25,7 +27,8 @@ export const shardTexts = {
   skewed: 'non-IID',
   even: 'IID',
   slider: 'Dirichlet α of the next run: left is strong label skew, right is nearly IID',
-  cell: (name: string, count: number, worker: string) => `${name}: ${formatCount(count)} images at ${worker}`,
+  cell: (name: string, count: number, worker: string) =>
+    `${name}: ${formatCount(count)} images at ${worker}`,
   namedCell: (percent: string, whose: string) => `${percent} named right by ${whose}`,
   averaged: 'the averaged model of all workers',
   averagedShort: 'all',
@@ -45,7 +48,9 @@ export const passageTexts = {
   title: 'Who has which texts',
   help: 'Each worker learns only from the texts of its own authors, which are cut into passages of 256 characters. You see a few words of the author of whom it has most. The smaller the Dirichlet α, the more uneven the shards.',
   perWorker: (least: number, most: number) =>
-    least === most ? `${formatCount(least)} passages each` : `${formatCount(least)} to ${formatCount(most)} passages each`,
+    least === most
+      ? `${formatCount(least)} passages each`
+      : `${formatCount(least)} to ${formatCount(most)} passages each`,
   wholeOwners: 'whole authors',
   label: 'Authors by worker',
   cell: (name: string, count: number) => `${name}: ${formatCount(count)} passages`,
@@ -57,13 +62,22 @@ export const passageTexts = {
 const rowTexts = {
   title: 'Who has which rows',
   help: 'Each column is a worker. A cell says how many rows it has of that class, or with a target near that number. Once the workers of a classification have been tested, the numbers are the recall: how many of 100 new rows of a class each one gets right.',
-  perWorker: (least: number, most: number) => `${formatCount(least)}${least === most ? '' : ` to ${formatCount(most)}`} rows each`,
+  perWorker: (least: number, most: number) =>
+    `${formatCount(least)}${least === most ? '' : ` to ${formatCount(most)}`} rows each`,
   namedUnit: (at: string) => `% of new rows named right, after ${at}`,
   label: 'Rows by class and worker',
   empty: 'When a run starts, you can see here who has which rows.',
   emptyOver: 'This run ended before the rows were handed out.',
 }
 
-const ofModality = { images: {}, embeddings: {}, text: passageTexts, tabular: rowTexts } satisfies Record<Modality['id'], object>
+const ofModality = {
+  images: {},
+  embeddings: {},
+  text: passageTexts,
+  tabular: rowTexts,
+} satisfies Record<Modality['id'], object>
 
-export const shardTextsOf = (choice: DataChoice) => ({ ...shardTexts, ...ofModality[modalityOf(choice).id] })
+export const shardTextsOf = (choice: DataChoice) => ({
+  ...shardTexts,
+  ...ofModality[modalityOf(choice).id],
+})

@@ -8,9 +8,14 @@ import { isInitialDraft, simulateWhileAlone } from '../lab/run/first-settings.ts
 import { type LabState, useLab } from '../lab/store.ts'
 import { parseUrl, separateBadFields, type UrlState, writeUrl } from '../lab/url-state.ts'
 
-/** Time between a change and the new address, because browsers limit how often a page may change its address. */
+/**
+ * Time between a change and the new address, because browsers limit how often a page may change its
+ * address.
+ */
 const WRITE_AFTER_MS = 300
-/** Changes of the same setting within this time are undone together, such as the digits of a number. */
+/**
+ * Changes of the same setting within this time are undone together, such as the digits of a number.
+ */
 const SAME_CHANGE_MS = 3_000
 
 type Settings = Pick<LabState, 'draft' | 'simulated' | 'lesson' | 'screen'>
@@ -24,12 +29,16 @@ interface EntryState {
   greets?: boolean
 }
 
-/** Invalid values that were in the form before the page was reloaded. They stay in it, so that the user can correct them. */
+/**
+ * Invalid values that were in the form before the page was reloaded. They stay in it, so that the
+ * user can correct them.
+ */
 export const typedBefore = (): Draft => (history.state as EntryState | null)?.typed ?? {}
 
 /**
- * Keeps the page's address equal to the form. The browser's Back button takes back the last change of the settings, or leads to the previous
- * screen or step of a lesson. Returns a function that stops it.
+ * Keeps the page's address equal to the form. The browser's Back button takes back the last change
+ * of the settings, or leads to the previous screen or step of a lesson. Returns a function that
+ * stops it.
  */
 export function keepAddress({ room, secret }: Pick<UrlState, 'room' | 'secret'>): () => void {
   let timer: ReturnType<typeof setTimeout> | undefined
@@ -43,7 +52,13 @@ export function keepAddress({ room, secret }: Pick<UrlState, 'room' | 'secret'>)
   let lastUrl = location.href
   let last = { change: '', atMs: 0 }
   const stop = useLab.subscribe(({ draft, simulated, lesson, screen }, before) => {
-    if (draft === before.draft && simulated === before.simulated && lesson === before.lesson && screen === before.screen) return
+    if (
+      draft === before.draft &&
+      simulated === before.simulated &&
+      lesson === before.lesson &&
+      screen === before.screen
+    )
+      return
     // Changes that are not written yet belong to the previous step or screen.
     if (placeOf(lesson) !== placeOf(before.lesson) || screen !== before.screen) write()
     clearTimeout(timer)
@@ -58,7 +73,8 @@ export function keepAddress({ room, secret }: Pick<UrlState, 'room' | 'secret'>)
       const state: EntryState = { typed: bad, screen, greets }
       const change = changeBetween(written, now)
       const isSame = change === last.change && Date.now() - last.atMs < SAME_CHANGE_MS
-      // Other tabs also change the form, when they start a run or lead a lesson. Going back should not undo what they did.
+      // Other tabs also change the form, when they start a run or lead a lesson. Going back should
+      // not undo what they did.
       const isOwn = navigator.userActivation?.isActive ?? true
       const isStep = placeOf(lesson) !== placeOf(written.lesson) || screen !== written.screen
       const isNew = isStep || (!lesson && change !== '' && !isSame && url.href !== location.href)
@@ -80,9 +96,12 @@ export function keepAddress({ room, secret }: Pick<UrlState, 'room' | 'secret'>)
     // Browsers load nothing if only the fragment has changed, as with a link to another room.
     if (there.room !== here.name || there.secret !== here.secret) return location.reload()
     const screen = (history.state as EntryState | null)?.screen ?? 'dashboard'
-    // If only the screen differs, the form stays as it is, also where nobody has chosen its settings.
+    // If only the screen differs, the form stays as it is, also where nobody has chosen its
+    // settings.
     const isSamePlace = location.href === lastUrl && screen !== written.screen
-    written = isSamePlace ? { ...written, screen } : { draft: { ...draft, ...typedBefore() }, simulated, lesson, screen }
+    written = isSamePlace
+      ? { ...written, screen }
+      : { draft: { ...draft, ...typedBefore() }, simulated, lesson, screen }
     last = { change: '', atMs: 0 }
     lastUrl = location.href
     if (lesson && !isSamePlace) enterStep(lesson)
@@ -97,11 +116,14 @@ export function keepAddress({ room, secret }: Pick<UrlState, 'room' | 'secret'>)
   }
 }
 
-const placeOf = (place: LessonPosition | null) => place && `${place.code ?? place.lesson.id} ${place.step}`
+const placeOf = (place: LessonPosition | null) =>
+  place && `${place.code ?? place.lesson.id} ${place.step}`
 
 /** The names of the settings that differ. */
 function changeBetween(a: Settings, b: Settings): string {
-  const paths = [...new Set([...Object.keys(a.draft), ...Object.keys(b.draft)])].filter((path) => a.draft[path] !== b.draft[path])
+  const paths = [...new Set([...Object.keys(a.draft), ...Object.keys(b.draft)])].filter(
+    (path) => a.draft[path] !== b.draft[path],
+  )
   return [...paths, ...(a.simulated === b.simulated ? [] : ['simulated'])].join(' ')
 }
 

@@ -40,9 +40,14 @@ export function automationOf({ actions, tab }: Session): LabAutomation {
       const { draft, room } = useLab.getState()
       const workers = countTabWorkers({ room, simulated })
       const form = checkRun(draft, workers)
-      const scripted = config && resolveScripted(workers === null ? config : { ...config, workers }, { isSimulated: simulated })
+      const scripted =
+        config &&
+        resolveScripted(workers === null ? config : { ...config, workers }, {
+          isSimulated: simulated,
+        })
       const chosen = scripted ? scripted.config : form.config
-      if (!chosen) throw new Error(`the form of this tab is not valid: ${JSON.stringify(form.issues)}`)
+      if (!chosen)
+        throw new Error(`the form of this tab is not valid: ${JSON.stringify(form.issues)}`)
       if (scripted) useLab.setState({ settingsNotes: textsOf(scripted.notes) })
       await actions.start(chosen, simulated)
       // Scripts expect the dashboard.
@@ -52,7 +57,12 @@ export function automationOf({ actions, tab }: Session): LabAutomation {
       const { images, labels, targets, ...others } = Object.fromEntries(
         Object.entries(shard).map(([name, pieces]) => [name, decoded(pieces)]),
       )
-      tab.takeShard({ ...others, images, labels, targets: targets && new Float32Array(targets.buffer) })
+      tab.takeShard({
+        ...others,
+        images,
+        labels,
+        targets: targets && new Float32Array(targets.buffer),
+      })
       while (!tab.haveShards) await sleep(50)
     },
     checkpoints: {
@@ -76,7 +86,8 @@ export function automationOf({ actions, tab }: Session): LabAutomation {
     resume: actions.resume,
     stepRound: actions.stepRound,
     stop: actions.stop,
-    tunings: async (given = {}) => (await import('../lab/threads/tuning-store.ts')).mergeTunings(given),
+    tunings: async (given = {}) =>
+      (await import('../lab/threads/tuning-store.ts')).mergeTunings(given),
     misbehave: actions.injectFaults,
     metrics: (from = 0) => useLab.getState().metrics.eventsAfter(from),
     summary(): RunSummary | null {
@@ -84,39 +95,72 @@ export function automationOf({ actions, tab }: Session): LabAutomation {
       if (!run) return null
       // A recording is summed up to its end, wherever its replay is.
       const whole = replay?.cursor.recording.whole ?? metrics
-      const facts = { run: run.id, simulated: run.simulation !== null, config: run.config, backends: backendsOf(run, backends) }
-      return summarize({ ...facts, notes: (replay?.kept ?? run).notes }, replay?.kept.end ?? endOf(run.phase), whole.lastEvents())
+      const facts = {
+        run: run.id,
+        simulated: run.simulation !== null,
+        config: run.config,
+        backends: backendsOf(run, backends),
+      }
+      return summarize(
+        { ...facts, notes: (replay?.kept ?? run).notes },
+        replay?.kept.end ?? endOf(run.phase),
+        whole.lastEvents(),
+      )
     },
     model(which) {
       const { run } = useLab.getState()
       const { models, run: insightRun } = useInsight.getState()
       const [last] = models.values()
       if (!run || run.id !== insightRun || !last) return null
-      return base64Of(writeSafetensors(buildShownModel(run, which === 'own' ? last.own : last.averaged)))
+      return base64Of(
+        writeSafetensors(buildShownModel(run, which === 'own' ? last.own : last.averaged)),
+      )
     },
     async links() {
       const links = await tab.room.measuredLinks()
       const direct = new Map(tab.directLinks.map(({ peer, counts }) => [peer, counts]))
-      return links.map(({ peer, counts, measured }) => ({ peer, ...counts, measured, direct: direct.get(peer) ?? null }))
+      return links.map(({ peer, counts, measured }) => ({
+        peer,
+        ...counts,
+        measured,
+        direct: direct.get(peer) ?? null,
+      }))
     },
   }
 }
 
 /** What each worker computes with, by rank. */
-function backendsOf({ workers, simulation }: ShownRun, ofTabs: ReadonlyMap<string, BackendChoice>): (BackendChoice | null)[] {
+function backendsOf(
+  { workers, simulation }: ShownRun,
+  ofTabs: ReadonlyMap<string, BackendChoice>,
+): (BackendChoice | null)[] {
   const { replay } = useLab.getState()
-  return workers.map(({ id }, rank) => replay?.kept.backends[rank] ?? (simulation ? simulation.backend : (ofTabs.get(id) ?? null)))
+  return workers.map(
+    ({ id }, rank) =>
+      replay?.kept.backends[rank] ?? (simulation ? simulation.backend : (ofTabs.get(id) ?? null)),
+  )
 }
 
 function automationState(backends: ReadonlyMap<string, BackendChoice>): AutomationState {
   const { room, run, metrics } = useLab.getState()
   const insight = useInsight.getState()
-  const steps = run?.workers.flatMap(({ lost }, rank) => (lost ? [] : [metrics.workers.get(rank)?.step ?? 0])) ?? []
+  const steps =
+    run?.workers.flatMap(({ lost }, rank) =>
+      lost ? [] : [metrics.workers.get(rank)?.step ?? 0],
+    ) ?? []
   return {
     room: {
       phase: room.phase,
       message: room.message,
-      members: room.tabs.map(({ id, name, rank, self, host, link, backend }) => ({ id, name, rank, self, host, link, backend })),
+      members: room.tabs.map(({ id, name, rank, self, host, link, backend }) => ({
+        id,
+        name,
+        rank,
+        self,
+        host,
+        link,
+        backend,
+      })),
     },
     run: run && {
       id: run.id,

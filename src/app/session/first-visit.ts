@@ -4,7 +4,11 @@ import { browserStorage, keepsData, tabStorage } from '../base/storage.ts'
 import { leaveFront, showScreen, showView } from '../lab/page-actions.ts'
 import { loadRecording, loadStoredRuns, useKeptRuns } from '../lab/past-runs/kept-runs.ts'
 import { leaveReplay, openReplay } from '../lab/past-runs/replay.ts'
-import { isInitialDraft, setInitialSettings, simulateWhileAlone } from '../lab/run/first-settings.ts'
+import {
+  isInitialDraft,
+  setInitialSettings,
+  simulateWhileAlone,
+} from '../lab/run/first-settings.ts'
 import { isRace } from '../lab/run/race.ts'
 import { addToLog, hasExtraBegun, hasOwnData, type LabState, useLab } from '../lab/store.ts'
 import type { ArchivedRun } from '../record/past-runs/archive.ts'
@@ -13,18 +17,29 @@ import type { ArchivedRun } from '../record/past-runs/archive.ts'
 const TRAINED_KEY = 'tabswarm-has-trained'
 /** In the storage of this tab: the run that it has shown last. */
 const SHOWN_KEY = 'tabswarm-shown-run'
-/** Steps of all workers in a recording that opens by itself. More would keep the page busy for longer than a quarter of a second. */
+/**
+ * Steps of all workers in a recording that opens by itself. More would keep the page busy for
+ * longer than a quarter of a second.
+ */
 const MAX_STEPS = 20_000
 let isLaterVisit = false
 
-/** What a script's run uses if it does not say so. At later visits, scripts get this tab alone, as in every release, unless somebody has chosen otherwise. */
-export const simulatesForScripts = ({ simulated, draft }: Pick<LabState, 'simulated' | 'draft'>): boolean =>
+/**
+ * What a script's run uses if it does not say so. At later visits, scripts get this tab alone, as
+ * in every release, unless somebody has chosen otherwise.
+ */
+export const simulatesForScripts = ({
+  simulated,
+  draft,
+}: Pick<LabState, 'simulated' | 'draft'>): boolean =>
   simulated && !(isLaterVisit && isInitialDraft(draft))
 
 /**
- * A reloaded tab shows the run that it has shown before. Otherwise, if the address asks for nothing, the page begins where the last visit ended: with the
- * last run. Those who have never trained see the first screen, and an example on the dashboard. While the tab is alone, Start trains simulated workers.
- * If the browser takes long to list its runs, the page begins without them, and shows the last one later unless something has begun by then.
+ * A reloaded tab shows the run that it has shown before. Otherwise, if the address asks for
+ * nothing, the page begins where the last visit ended: with the last run. Those who have never
+ * trained see the first screen, and an example on the dashboard. While the tab is alone, Start
+ * trains simulated workers. If the browser takes long to list its runs, the page begins without
+ * them, and shows the last one later unless something has begun by then.
  */
 export async function greet(address: URL): Promise<void> {
   const trained = browserStorage.getItem(TRAINED_KEY) !== null
@@ -40,7 +55,8 @@ export async function greet(address: URL): Promise<void> {
     else tabStorage.removeItem(SHOWN_KEY)
   })
   const fragment = new URLSearchParams(address.hash.slice(1))
-  const asksForNothing = !['room', 'lesson', 'sweep'].some((name) => fragment.has(name)) && address.search === ''
+  const asksForNothing =
+    !['room', 'lesson', 'sweep'].some((name) => fragment.has(name)) && address.search === ''
   const goOnWith = (kept: readonly ArchivedRun[]) => {
     const shown = kept.find(({ id }) => id === shownId)
     // A room that teaches or writes with people's own data opens the screen for that.
@@ -73,7 +89,12 @@ export async function greet(address: URL): Promise<void> {
     hideFromCompany()
     import('../dashboard/past-runs/example/example.ts')
       .then(({ showExample }) => showExample())
-      .catch((error: unknown) => addToLog('info', `The example cannot be shown: ${error instanceof Error ? error.message : String(error)}`))
+      .catch((error: unknown) =>
+        addToLog(
+          'info',
+          `The example cannot be shown: ${error instanceof Error ? error.message : String(error)}`,
+        ),
+      )
   })
 }
 
@@ -87,7 +108,10 @@ function onLateRuns(take: (runs: readonly ArchivedRun[]) => void): void {
   })
 }
 
-/** Puts the settings of the last run into the form, and the run on screen unless there is one already. */
+/**
+ * Puts the settings of the last run into the form, and the run on screen unless there is one
+ * already.
+ */
 function beginWith(last: ArchivedRun, isShown: boolean): void {
   // People's own pictures and texts are gone.
   if (userDataOf(last.config)) return
@@ -106,7 +130,14 @@ function showAgain(last: ArchivedRun, alone: boolean): void {
       ({ metrics, insight }) => {
         const state = useLab.getState()
         const { run, room, screen, lesson, view } = state
-        if (run || hasOwnData(screen) || lesson || hasExtraBegun(state) || (alone && room.tabs.length > 1)) return
+        if (
+          run ||
+          hasOwnData(screen) ||
+          lesson ||
+          hasExtraBegun(state) ||
+          (alone && room.tabs.length > 1)
+        )
+          return
         openReplay(last, metrics, insight, 'own run')
         // Whoever is typing a rule, or came with a link to one, still sees it.
         useLab.setState({ view, changedDuring: last.id })
@@ -129,7 +160,10 @@ function afterEntering(go: () => void): void {
   check(useLab.getState())
 }
 
-/** Closes the recording with which the page began when another tab comes, because the screen should show who is really there. */
+/**
+ * Closes the recording with which the page began when another tab comes, because the screen should
+ * show who is really there.
+ */
 function hideFromCompany(): void {
   const stop = useLab.subscribe(({ room, replay }) => {
     if (room.tabs.length <= 1) return

@@ -41,11 +41,20 @@ it('tells once what failed outside of drawing, and nothing of what extensions do
   vi.stubGlobal('window', window)
   useLab.setState({ log: [] })
   tellStrayErrors()
-  const fail = (error: unknown) => window.dispatchEvent(Object.assign(new Event('error'), { error }))
+  const fail = (error: unknown) =>
+    window.dispatchEvent(Object.assign(new Event('error'), { error }))
   const foreign = new Error('not ours')
   foreign.stack = 'Error: not ours\n at chrome-extension://abc/inpage.js:1'
-  for (const error of [new Error('a listener failed'), new Error('a listener failed'), null, foreign]) fail(error)
-  window.dispatchEvent(Object.assign(new Event('unhandledrejection'), { reason: new Error('a promise failed') }))
+  for (const error of [
+    new Error('a listener failed'),
+    new Error('a listener failed'),
+    null,
+    foreign,
+  ])
+    fail(error)
+  window.dispatchEvent(
+    Object.assign(new Event('unhandledrejection'), { reason: new Error('a promise failed') }),
+  )
   expect(useLab.getState().log.map(({ text }) => text)).toEqual([
     'Something went wrong on this page: a listener failed',
     'Something went wrong on this page: a promise failed',

@@ -57,12 +57,15 @@ it('a phone keeps its screen on while it trains, and asks again when its page re
   await show(false)
   expect([locks, request.mock.calls.length]).toEqual([1, 2])
   expect(await locksWith(['a', 'b'], 'paused')).toBe(0)
-  expect(await locksWith(['worker-0'], 'running', { simulation: { backend: null, preparing: null } })).toBe(1)
+  expect(
+    await locksWith(['worker-0'], 'running', { simulation: { backend: null, preparing: null } }),
+  ).toBe(1)
   expect(await locksWith(['a'], 'finished')).toBe(0)
 })
 
 it('asks again at the next tap where Safari refuses, because somebody else has started the run', async () => {
-  // WebKit's rule (WakeLock.cpp): without a tap a moment ago it refuses, until a request on this page has succeeded.
+  // WebKit's rule (WakeLock.cpp): without a tap a moment ago it refuses, until a request on this
+  // page has succeeded.
   let isTapped = false
   let hasSucceeded = false
   stubLocks(() => {
@@ -94,5 +97,9 @@ it('says so if a phone refuses even after a tap', async () => {
     page.dispatchEvent(new Event('touchend'))
     await settled()
   }
-  expect([locks, request.mock.calls.length, useDarkScreen.getState().mayGoDark]).toEqual([0, 2, 'yes'])
+  expect([locks, request.mock.calls.length, useDarkScreen.getState().mayGoDark]).toEqual([
+    0,
+    2,
+    'yes',
+  ])
 })

@@ -2,9 +2,11 @@ import { isPhone, trainsHere, useDarkScreen } from '../base/phone.ts'
 import { useLab } from '../lab/store.ts'
 
 /**
- * Keeps the screen of a phone on while its tab trains, because a phone with a dark screen stops its pages. Browsers end this when the page is hidden,
- * so it is asked for again when the page returns. Only secure pages may ask, and no browser has to agree: Safari refuses until the page was tapped a
- * moment ago, and so it does where somebody else has started the run. Then the next tap asks again. Returns a function that stops this.
+ * Keeps the screen of a phone on while its tab trains, because a phone with a dark screen stops its
+ * pages. Browsers end this when the page is hidden, so it is asked for again when the page returns.
+ * Only secure pages may ask, and no browser has to agree: Safari refuses until the page was tapped
+ * a moment ago, and so it does where somebody else has started the run. Then the next tap asks
+ * again. Returns a function that stops this.
  */
 export function keepScreenOn(): () => void {
   if (!('wakeLock' in navigator) || !isPhone()) return () => {}
@@ -34,6 +36,9 @@ export function keepScreenOn(): () => void {
   })
   document.addEventListener('visibilitychange', follow)
   // Safari sends no click for a tap beside buttons.
-  document.addEventListener('touchend', () => lock && useDarkScreen.getState().mayGoDark === 'until tapped' && ask('yes'))
+  document.addEventListener(
+    'touchend',
+    () => lock && useDarkScreen.getState().mayGoDark === 'until tapped' && ask('yes'),
+  )
   return stop
 }

@@ -42,7 +42,10 @@ import { keepTitle } from './page-title.ts'
 import { keepScreenOn } from './screen-lock.ts'
 import { loadSettings } from './settings.ts'
 
-/** Joins the room, starts the training worker, and connects both with the store. Must be called only once per page. */
+/**
+ * Joins the room, starts the training worker, and connects both with the store. Must be called only
+ * once per page.
+ */
 export async function startSession(inRoom: readonly RoomExtra[]): Promise<Session> {
   const address = mendedLink(new URL(location.href))
   // So that a copy of the address is whole again.
@@ -65,7 +68,11 @@ export async function startSession(inRoom: readonly RoomExtra[]): Promise<Sessio
   const datasetsUrl = new URL('datasets/', address).href
   const tab = new Tab(options, { post: worker.post, datasetsUrl, openSwitchboard }, inRoom)
   const { room, coordinator } = tab
-  const simulation = new SimulatedRun({ worker, datasetsUrl, setBusy: (busy) => coordinator.setBusy(busy) })
+  const simulation = new SimulatedRun({
+    worker,
+    datasetsUrl,
+    setBusy: (busy) => coordinator.setBusy(busy),
+  })
   publishActivity(tab)
   yieldToSiblingTabs(simulation)
   if (isAnnounced) announcePresence(address, tab)
@@ -73,16 +80,28 @@ export async function startSession(inRoom: readonly RoomExtra[]): Promise<Sessio
   syncRunToStore(coordinator, simulation, () => showLinks(tab))
   keepTitle()
   if (canReachOthers) keepConnections(room, iceServers)
-  else useLab.setState(({ reach }) => ({ reach: { ...reach, device: { ...reach.device, server: 'no WebRTC' } } }))
-  renewIceServers(async () => connectionOf(address, await loadSettings(address)).iceServers, room, iceServers)
+  else
+    useLab.setState(({ reach }) => ({
+      reach: { ...reach, device: { ...reach.device, server: 'no WebRTC' } },
+    }))
+  renewIceServers(
+    async () => connectionOf(address, await loadSettings(address)).iceServers,
+    room,
+    iceServers,
+  )
   followPage(room)
-  const actions = createActions(tab, simulation, worker, (room, secret) => isAnybodyIn(options.signaling, room, secret || ofServer))
+  const actions = createActions(tab, simulation, worker, (room, secret) =>
+    isAnybodyIn(options.signaling, room, secret || ofServer),
+  )
   keepClassLesson((lesson) => actions.changePlan({ lesson }))
   forbidFaultsInLockedRoom(actions)
   return { actions, tab, createBackgroundRun: () => new SimulatedRun({ worker, datasetsUrl }) }
 }
 
-/** Starts the training worker of an embedded page, which simulates all its workers. Must be called only once per page, in place of `startSession`. */
+/**
+ * Starts the training worker of an embedded page, which simulates all its workers. Must be called
+ * only once per page, in place of `startSession`.
+ */
 export function startEmbeddedSession(inRoom: readonly RoomExtra[]): Session {
   const address = new URL(location.href)
   address.searchParams.set('simulated', 'true')
@@ -94,8 +113,18 @@ export function startEmbeddedSession(inRoom: readonly RoomExtra[]): Session {
   storeRunsAutomatically()
   const worker = startWorker(() => tab)
   const datasetsUrl = new URL('datasets/', address).href
-  const alone = { room: DEFAULT_ROOM, secret: '', name: '', signaling: aloneSignaling, storage: tabStorage }
-  const tab = new Tab(alone, { post: worker.post, datasetsUrl, openSwitchboard: () => null }, inRoom)
+  const alone = {
+    room: DEFAULT_ROOM,
+    secret: '',
+    name: '',
+    signaling: aloneSignaling,
+    storage: tabStorage,
+  }
+  const tab = new Tab(
+    alone,
+    { post: worker.post, datasetsUrl, openSwitchboard: () => null },
+    inRoom,
+  )
   const simulation = new SimulatedRun({ worker, datasetsUrl })
   syncRunToStore(tab.coordinator, simulation, () => {})
   return {
@@ -105,17 +134,25 @@ export function startEmbeddedSession(inRoom: readonly RoomExtra[]): Session {
   }
 }
 
-/** Puts the settings from the address and the server into the store, and returns which room to join and how. */
+/**
+ * Puts the settings from the address and the server into the store, and returns which room to join
+ * and how.
+ */
 async function findRoom(address: URL) {
   const settings = await loadSettings(address)
   const { server, own, iceServers, problems } = connectionOf(address, settings)
   const { draft, simulated, lesson, ...requested } = parseUrl(address)
   const { room: name, secret, isHome } = resolveRoom(address, requested, own)
   const place = { name, secret, isHome }
-  // A copy of the plain address invites nobody. Browsers that store nothing find their home again only by the address.
+  // A copy of the plain address invites nobody. Browsers that store nothing find their home again
+  // only by the address.
   const inAddress = { room: isHome && own && keepsData() ? '' : name, secret }
   if (isHome && inAddress.room) writeRoom(address, inAddress)
-  const meeting = { through: own ? null : server.host, address: settings.address, command: settings.command }
+  const meeting = {
+    through: own ? null : server.host,
+    address: settings.address,
+    command: settings.command,
+  }
   if (lesson) enterStep(lesson)
   useLab.setState({
     draft: { ...draft, ...typedBefore() },
@@ -131,14 +168,19 @@ async function findRoom(address: URL) {
     room: name,
     secret: secret || ofServer,
     name: tabStorage.getItem(NAME_KEY) ?? '',
-    signaling: canReachOthers ? peerjsSignaling({ ...server, key: 'peerjs' }, iceServers) : aloneSignaling,
+    signaling: canReachOthers
+      ? peerjsSignaling({ ...server, key: 'peerjs' }, iceServers)
+      : aloneSignaling,
     storage: tabStorage,
   }
   const isAnnounced = canReachOthers && ofServer !== '' && secret === '' && isSomebodysHome(name)
   return { place, inAddress, isAnnounced, ofServer, options, iceServers }
 }
 
-/** Starts the worker that trains for the room and for simulations in this tab. Its events about the room's runs go to the tab. */
+/**
+ * Starts the worker that trains for the room and for simulations in this tab. Its events about the
+ * room's runs go to the tab.
+ */
 function startWorker(tabOf: () => Tab): PageWorker {
   const tellSettings = () => {
     const { faults, cores } = useLab.getState()
@@ -155,9 +197,15 @@ function startWorker(tabOf: () => Tab): PageWorker {
       else if (run) coordinator.onWorkerEvent({ type: 'failed', run, message })
       if (replaced) tellSettings()
     },
-    onSilence: () => addToLog('warning', pageTexts.workerSilent, { label: pageTexts.restartWorker, go: worker.restart }),
+    onSilence: () =>
+      addToLog('warning', pageTexts.workerSilent, {
+        label: pageTexts.restartWorker,
+        go: worker.restart,
+      }),
   })
-  useLab.subscribe(({ cores }, before) => cores !== before.cores && worker.post({ type: 'cores', most: cores }))
+  useLab.subscribe(
+    ({ cores }, before) => cores !== before.cores && worker.post({ type: 'cores', most: cores }),
+  )
   setCores(navigator.hardwareConcurrency || 1)
   return worker
 }
@@ -180,10 +228,15 @@ function takeEvent(event: WorkerEvent, tab: Tab): void {
   if (isActive(useLab.getState().run)) useLab.setState({ nowMs: Date.now() })
 }
 
-/** Returns null in browsers without shared workers, and where site data is blocked, because none can start there. */
+/**
+ * Returns null in browsers without shared workers, and where site data is blocked, because none can
+ * start there.
+ */
 function openSwitchboard(): MessagePort | null {
   if (typeof SharedWorker !== 'function' || !keepsData()) return null
-  return new SharedWorker(new URL('../lab/threads/switchboard.ts', import.meta.url), { type: 'module' }).port
+  return new SharedWorker(new URL('../lab/threads/switchboard.ts', import.meta.url), {
+    type: 'module',
+  }).port
 }
 
 /** Tells the room when this page is hidden and when it closes. */

@@ -12,7 +12,10 @@ afterEach(() => {
 const page = new URL('https://lab.example/below/?steps=5#room=a')
 
 /** Answers every request with `body`, and returns the requested addresses. */
-function answer(body: string | Uint8Array<ArrayBuffer>, { status = 200, type = 'application/json' } = {}): string[] {
+function answer(
+  body: string | Uint8Array<ArrayBuffer>,
+  { status = 200, type = 'application/json' } = {},
+): string[] {
   const requests: string[] = []
   vi.stubGlobal('fetch', async (url: URL) => {
     requests.push(url.href)
@@ -23,7 +26,11 @@ function answer(body: string | Uint8Array<ArrayBuffer>, { status = 200, type = '
 
 it('reads tabswarm.json beside the page', async () => {
   const requests = answer('{"peer":"peers.example:9000/","secure":true,"ice":["stun:a"]}')
-  expect(await loadSettings(page)).toEqual({ peer: 'peers.example:9000/', secure: true, ice: ['stun:a'] })
+  expect(await loadSettings(page)).toEqual({
+    peer: 'peers.example:9000/',
+    secure: true,
+    ice: ['stun:a'],
+  })
   expect(requests).toEqual(['https://lab.example/below/tabswarm.json'])
   expect(useLab.getState().log).toEqual([])
 })
@@ -46,7 +53,9 @@ it('goes on silently where there is none', async () => {
 it('says what is wrong with one that cannot be used', async () => {
   answer('{"ice":["nonsense"]}')
   expect(await loadSettings(page)).toEqual({})
-  expect(useLab.getState().notice?.text).toMatch(/^tabswarm\.json beside this page cannot be used\. ice\.0: got "nonsense"; expected stun:/)
+  expect(useLab.getState().notice?.text).toMatch(
+    /^tabswarm\.json beside this page cannot be used\. ice\.0: got "nonsense"; expected stun:/,
+  )
   answer('{"ice":')
   expect(await loadSettings(page)).toEqual({})
   expect(useLab.getState().notice?.text).toMatch(/cannot be used. It is no JSON: /)

@@ -2,14 +2,22 @@ import { readSettingsResponse } from '../../cluster/index.ts'
 import { type LabSettings, SETTINGS_FILE } from '../../p2p/index.ts'
 import { addToLog } from '../lab/store.ts'
 
-/** The page waits this long for its settings. Without the secret in them, it would enter another room than the others. */
+/**
+ * The page waits this long for its settings. Without the secret in them, it would enter another
+ * room than the others.
+ */
 const LIMIT_MS = 15_000
 
-/** Settings from the server of these pages; empty if it has none. Invalid settings are logged for the user and left out. */
+/**
+ * Settings from the server of these pages; empty if it has none. Invalid settings are logged for
+ * the user and left out.
+ */
 export async function loadSettings(page: URL): Promise<LabSettings> {
   try {
     const request = { cache: 'no-cache', signal: AbortSignal.timeout(LIMIT_MS) } as const
-    const { settings, problem } = await readSettingsResponse(await fetch(new URL(SETTINGS_FILE, page), request))
+    const { settings, problem } = await readSettingsResponse(
+      await fetch(new URL(SETTINGS_FILE, page), request),
+    )
     if (problem) addToLog('error', problem)
     return settings
   } catch {

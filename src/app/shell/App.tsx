@@ -33,7 +33,10 @@ const FoundElsewhere = lazy(() => import('./FoundElsewhere.tsx'))
 const areas = ['run', 'views'] as const
 type Area = (typeof areas)[number]
 
-/** The whole page. Its component never changes, because every control on the page would be drawn again with Mantine's provider. */
+/**
+ * The whole page. Its component never changes, because every control on the page would be drawn
+ * again with Mantine's provider.
+ */
 export function App({ actions }: { actions: LabActions }) {
   return (
     <Look>
@@ -54,7 +57,12 @@ function Screen({ actions }: { actions: LabActions }) {
   const searches = useLab(({ search }) => search !== null)
   useSearchKeys()
   return (
-    <div className="app" data-area={area} data-searches={searches} data-dropping={dropping || undefined}>
+    <div
+      className="app"
+      data-area={area}
+      data-searches={searches}
+      data-dropping={dropping || undefined}
+    >
       {isDashboard && <SkipButton />}
       <DashboardPart name={pageTexts.failedPart.header}>
         <Header />
@@ -90,12 +98,18 @@ function Screen({ actions }: { actions: LabActions }) {
   )
 }
 
-/** Opens the search with Ctrl+K, and with a slash unless somebody is typing. Many keyboards need Shift for the slash. */
+/**
+ * Opens the search with Ctrl+K, and with a slash unless somebody is typing. Many keyboards need
+ * Shift for the slash.
+ */
 function useSearchKeys(): void {
   useWindowEvent('keydown', (event) => {
     const { key, ctrlKey, metaKey, target } = event
     const isIn = (selector: string) => target instanceof Element && target.closest(selector)
-    const isAsked = ctrlKey || metaKey ? key === 'k' : key === '/' && !isIn('input:read-write, textarea, [contenteditable]')
+    const isAsked =
+      ctrlKey || metaKey
+        ? key === 'k'
+        : key === '/' && !isIn('input:read-write, textarea, [contenteditable]')
     if (!isAsked || isIn('[role=dialog]')) return
     event.preventDefault()
     flushSync(openSearch)
@@ -103,9 +117,13 @@ function useSearchKeys(): void {
   })
 }
 
-/** For the keyboard: leads past the form, which has some fifty controls. Hidden until it has the focus. */
+/**
+ * For the keyboard: leads past the form, which has some fifty controls. Hidden until it has the
+ * focus.
+ */
 function SkipButton() {
-  const skip = () => document.querySelector<HTMLElement>('.views-column [role=tab][aria-selected=true]')?.focus()
+  const skip = () =>
+    document.querySelector<HTMLElement>('.views-column [role=tab][aria-selected=true]')?.focus()
   return (
     <Button className="skip-button" onClick={skip}>
       {pageTexts.skip}
@@ -122,7 +140,12 @@ function Dashboard({ area, onArea }: { area: Area; onArea(area: Area): void }) {
     <>
       <nav className="area-tabs" aria-label={pageTexts.regions.areas}>
         {areas.map((name) => (
-          <button key={name} type="button" aria-pressed={area === name} onClick={() => onArea(name)}>
+          <button
+            key={name}
+            type="button"
+            aria-pressed={area === name}
+            onClick={() => onArea(name)}
+          >
             {pageTexts.tabs[name]}
           </button>
         ))}
@@ -152,11 +175,19 @@ function Dashboard({ area, onArea }: { area: Area; onArea(area: Area): void }) {
   )
 }
 
-/** The chosen area of a narrow screen. On a phone, the views open first, and when a run or the example starts, unless somebody is typing. */
+/**
+ * The chosen area of a narrow screen. On a phone, the views open first, and when a run or the
+ * example starts, unless somebody is typing.
+ */
 function useArea(): Area {
   const run = useLab(({ run, replay }) => (isActive(run) || replay?.example ? run?.id : null))
   useEffect(() => {
-    if (run && !document.activeElement?.matches('input, textarea') && !useLab.getState().isQueueRunning) revealViews()
+    if (
+      run &&
+      !document.activeElement?.matches('input, textarea') &&
+      !useLab.getState().isQueueRunning
+    )
+      revealViews()
   }, [run])
   const place = useLab((state) => state.lesson)
   useEffect(() => {
@@ -167,7 +198,8 @@ function useArea(): Area {
 }
 
 /**
- * Accepts files that are dropped anywhere on the dashboard. Returns whether a file is being dragged over the page.
+ * Accepts files that are dropped anywhere on the dashboard. Returns whether a file is being dragged
+ * over the page.
  */
 function useFileDrop({ prepareFiles, openRun }: LabActions): boolean {
   const [dragging, setDragging] = useState(false)
@@ -180,7 +212,8 @@ function useFileDrop({ prepareFiles, openRun }: LabActions): boolean {
       event.preventDefault()
       setDragging(!hasOwnData(useLab.getState().screen))
     }
-    // This event also fires between two elements. Only when the pointer leaves the window is there no related target.
+    // This event also fires between two elements. Only when the pointer leaves the window is there
+    // no related target.
     const leave = (event: DragEvent) => event.relatedTarget === null && setDragging(false)
     const drop = (event: DragEvent) => {
       if (!hasFiles(event)) return

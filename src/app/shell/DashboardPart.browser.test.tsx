@@ -15,7 +15,8 @@ function Shaky() {
 }
 
 const page = () => document.body.textContent
-const press = (name: string) => [...document.querySelectorAll('button')].find(({ textContent }) => textContent === name)?.click()
+const press = (name: string) =>
+  [...document.querySelectorAll('button')].find(({ textContent }) => textContent === name)?.click()
 
 it('a part that cannot show a recording says so, leaves the others alone, and comes back with another run', async () => {
   const logged = vi.spyOn(console, 'error').mockImplementation(() => {})

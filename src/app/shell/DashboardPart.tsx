@@ -7,17 +7,35 @@ import { useLab } from '../lab/store.ts'
 
 interface Props {
   name: string
-  /** the button beside the error message; while a recording is shown, the button leaves the recording instead */
+  /**
+   * the button beside the error message; while a recording is shown, the button leaves the
+   * recording instead
+   */
   way?: WayOn
   children: ReactNode
 }
 
-/** A part of the dashboard. After an error, it is drawn again as soon as another run, recording, view or lesson is shown. */
+/**
+ * A part of the dashboard. After an error, it is drawn again as soon as another run, recording,
+ * view or lesson is shown.
+ */
 export function DashboardPart({ name, way, children }: Props) {
-  const shows = useLab(useShallow(({ run, replay, view, lesson, screen }) => [run?.id, replay?.kept, view, lesson, screen]))
+  const shows = useLab(
+    useShallow(({ run, replay, view, lesson, screen }) => [
+      run?.id,
+      replay?.kept,
+      view,
+      lesson,
+      screen,
+    ]),
+  )
   const replays = useLab((state) => state.replay !== null)
   return (
-    <Part name={name} shows={shows} way={replays ? { label: pastRunTexts.replay.leave, go: leaveReplay } : way}>
+    <Part
+      name={name}
+      shows={shows}
+      way={replays ? { label: pastRunTexts.replay.leave, go: leaveReplay } : way}
+    >
       {children}
     </Part>
   )

@@ -34,14 +34,19 @@ export function Footer() {
   )
 }
 
-/** A sentence about the latest numbers stays for this long, so that people and screen readers can finish it. */
+/**
+ * A sentence about the latest numbers stays for this long, so that people and screen readers can
+ * finish it.
+ */
 const SENTENCE_MS = 8_000
 const noMetrics = new MetricsStore()
 
 function Sentence() {
   const now = useLab(describeSituation)
   // Whatever does not follow from the numbers changes at once.
-  const topic = useLab((state) => `${state.run?.id} ${describeSituation({ ...state, metrics: noMetrics })}`)
+  const topic = useLab(
+    (state) => `${state.run?.id} ${describeSituation({ ...state, metrics: noMetrics })}`,
+  )
   const text = useSteady(now, topic)
   return (
     <Box component="p" className="sentence" flex={1} miw={0} role="status">
@@ -97,9 +102,18 @@ function LogButton() {
         ) : (
           <ol className="log rows">
             {log.toReversed().map(({ atMs, level, text }, i) => (
-              // biome-ignore lint/suspicious/noArrayIndexKey: entries have no other identity
-              <Group component="li" key={log.length - i} data-level={level} gap={10} align="start" wrap="nowrap">
-                <time dateTime={new Date(atMs).toISOString()}>{new Date(atMs).toLocaleTimeString('en-GB')}</time>
+              <Group
+                component="li"
+                // biome-ignore lint/suspicious/noArrayIndexKey: entries have no other identity
+                key={log.length - i}
+                data-level={level}
+                gap={10}
+                align="start"
+                wrap="nowrap"
+              >
+                <time dateTime={new Date(atMs).toISOString()}>
+                  {new Date(atMs).toLocaleTimeString('en-GB')}
+                </time>
                 <span>{text}</span>
               </Group>
             ))}
@@ -116,7 +130,12 @@ function ExportButton() {
   return (
     <Menu position="top-end">
       <Menu.Target>
-        <Button variant="subtle" color="gray" leftSection={<DownloadIcon />} disabled={!run || nothing}>
+        <Button
+          variant="subtle"
+          color="gray"
+          leftSection={<DownloadIcon />}
+          disabled={!run || nothing}
+        >
           {exportTexts.export}
         </Button>
       </Menu.Target>
@@ -136,7 +155,10 @@ function runOnScreen(): Exportable {
   return { run: kept ?? keptRunOf(run, metrics, room, Date.now()), metrics }
 }
 
-/** Besides its metrics, the run on screen has the model of its last evaluation, and a checkpoint while it trains. */
+/**
+ * Besides its metrics, the run on screen has the model of its last evaluation, and a checkpoint
+ * while it trains.
+ */
 function Exports({ run }: { run: ShownRun }) {
   const { saveRun } = useActions()
   const hosts = useLab(({ room }) => isHost(room))
@@ -145,8 +167,17 @@ function Exports({ run }: { run: ShownRun }) {
   const saveable = run.phase !== 'preparing' && (run.simulation !== null || hosts) && isActive(run)
   const { save, unsaveable } = pastRunTexts.checkpoint
   return (
-    <ExportItems find={() => runOnScreen().run} load={async () => runOnScreen()} model={model} owner={owner}>
-      <Menu.Item disabled={!saveable} title={saveable ? undefined : unsaveable} onClick={() => void saveRun().catch(() => {})}>
+    <ExportItems
+      find={() => runOnScreen().run}
+      load={async () => runOnScreen()}
+      model={model}
+      owner={owner}
+    >
+      <Menu.Item
+        disabled={!saveable}
+        title={saveable ? undefined : unsaveable}
+        onClick={() => void saveRun().catch(() => {})}
+      >
         {save}
       </Menu.Item>
       <Slot name="modelExports" given={{ config: run.config, model }} />

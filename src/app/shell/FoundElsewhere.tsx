@@ -43,7 +43,11 @@ export default function FoundElsewhere({ search }: { search: string }) {
       { title: 'Start a run', more: 'train', go: start },
       { title: 'Stop the run', go: allowed && isTraining ? stop : null },
       ...useViews().map(entryOf),
-      { title: 'Check the connections', more: 'why webrtc firewall', go: () => showConnectionHelp(true) },
+      {
+        title: 'Check the connections',
+        more: 'why webrtc firewall',
+        go: () => showConnectionHelp(true),
+      },
       { title: 'Open the playground', href: siteLinks.Playground },
       { title: 'Test this device', more: 'gpu benchmark', href: 'device.html' },
     ],
@@ -60,7 +64,9 @@ export default function FoundElsewhere({ search }: { search: string }) {
     go()
   }
   return Object.entries(kinds).map(([kind, entries]) => {
-    const found = entries.filter(({ title, more = '', go }) => go !== null && hasWords(`${title} ${more}`, search))
+    const found = entries.filter(
+      ({ title, more = '', go }) => go !== null && hasWords(`${title} ${more}`, search),
+    )
     return (
       found.length > 0 && (
         <section key={kind} aria-label={kind}>

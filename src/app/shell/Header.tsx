@@ -22,13 +22,19 @@ export function Header() {
   const screen = useLab((state) => state.screen)
   const heading = useRef<HTMLHeadingElement>(null)
   const shown = useRef(screen)
-  // The button that opened another screen is gone, and the focus with it. The heading takes the focus, so that the keyboard starts at the top.
+  // The button that opened another screen is gone, and the focus with it. The heading takes the
+  // focus, so that the keyboard starts at the top.
   useEffect(() => {
-    if (shown.current !== screen && document.activeElement === document.body) heading.current?.focus()
+    if (shown.current !== screen && document.activeElement === document.body)
+      heading.current?.focus()
     shown.current = screen
   }, [screen])
   const toDashboard = (
-    <button type="button" aria-current={screen === 'dashboard' && 'page'} onClick={() => showScreen('dashboard')}>
+    <button
+      type="button"
+      aria-current={screen === 'dashboard' && 'page'}
+      onClick={() => showScreen('dashboard')}
+    >
       Lab
     </button>
   )
@@ -67,7 +73,12 @@ function HomeButton() {
   if (steered) return <Logo />
   const go = () => showScreen('front')
   return (
-    <UnstyledButton className="home-button" aria-label={headerTexts.home} title={headerTexts.home} onClick={go}>
+    <UnstyledButton
+      className="home-button"
+      aria-label={headerTexts.home}
+      title={headerTexts.home}
+      onClick={go}
+    >
       <Logo />
     </UnstyledButton>
   )

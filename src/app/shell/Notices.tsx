@@ -25,8 +25,15 @@ export function Notices() {
 /** The last warning or error, or an offer to undo something. Its text also stays in the log. */
 function Notice() {
   const notice = useLab((state) => state.notice)
-  // A problem of one run says nothing about the next one. A recording takes nothing away, such as the example with which the page may begin.
-  useEffect(() => useLab.subscribe(({ run }, before) => void (run?.id !== before.run?.id && isActive(run) && dismissNotice())), [])
+  // A problem of one run says nothing about the next one. A recording takes nothing away, such as
+  // the example with which the page may begin.
+  useEffect(
+    () =>
+      useLab.subscribe(
+        ({ run }, before) => void (run?.id !== before.run?.id && isActive(run) && dismissNotice()),
+      ),
+    [],
+  )
   useEffect(() => {
     if (!notice) return
     const timer = setTimeout(dismissNotice, notice.way ? WAY_SHOWN_MS : SHOWN_MS)
@@ -35,7 +42,12 @@ function Notice() {
   if (!notice) return null
   const { level, text, way } = notice
   return (
-    <Notification color={colors[level]} withBorder onClose={dismissNotice} closeButtonProps={{ 'aria-label': pageTexts.dismiss }}>
+    <Notification
+      color={colors[level]}
+      withBorder
+      onClose={dismissNotice}
+      closeButtonProps={{ 'aria-label': pageTexts.dismiss }}
+    >
       {text}
       {way && (
         <Button
@@ -54,7 +66,10 @@ function Notice() {
   )
 }
 
-const colors = { error: 'red', warning: 'yellow', info: 'indigo' } satisfies Record<LogEntry['level'], string>
+const colors = { error: 'red', warning: 'yellow', info: 'indigo' } satisfies Record<
+  LogEntry['level'],
+  string
+>
 
 /** Progress of a recording that takes long to open. */
 function OpeningNote() {
@@ -63,7 +78,13 @@ function OpeningNote() {
   const { name, percent, cancel } = opening
   const title = pastRunTexts.keptRuns.opening(name)
   return (
-    <Notification className="opening" role="status" withBorder withCloseButton={false} title={title}>
+    <Notification
+      className="opening"
+      role="status"
+      withBorder
+      withCloseButton={false}
+      title={title}
+    >
       <Progress my={8} value={percent} aria-label={title} />
       <Button size="compact-xs" variant="default" onClick={cancel}>
         {pastRunTexts.keptRuns.cancel}

@@ -19,20 +19,30 @@ import { Tabs } from '@mantine/core'
 import { lazy, Suspense, useLayoutEffect, useRef } from 'react'
 import { useShallow } from 'zustand/react/shallow'
 
-/** The results on the dashboard: the views and the tabs that choose one of them. Only the chosen view is mounted, so that the others cost nothing. */
+/**
+ * The results on the dashboard: the views and the tabs that choose one of them. Only the chosen
+ * view is mounted, so that the others cost nothing.
+ */
 export function Views() {
   const shown = useViews()
   const chosen = useLab((state) => state.view)
   const view = shown.some(({ name }) => name === chosen) ? chosen : 'charts'
   const step = useLab(({ lesson, run }) => lesson && `${lesson.step} ${run?.id}`)
   const root = useRef<HTMLDivElement>(null)
-  // Recordings are opened from far down a list, but the new view should start at its top, and so should each run of a lesson.
+  // Recordings are opened from far down a list, but the new view should start at its top, and so
+  // should each run of a lesson.
   // biome-ignore lint/correctness/useExhaustiveDependencies: the effect must run when the view changes
   useLayoutEffect(() => {
     root.current?.parentElement?.scrollTo({ top: 0 })
   }, [view, step])
   return (
-    <Tabs ref={root} className="views" value={view} onChange={(value) => showView(value as ViewName)} keepMounted={false}>
+    <Tabs
+      ref={root}
+      className="views"
+      value={view}
+      onChange={(value) => showView(value as ViewName)}
+      keepMounted={false}
+    >
       <DashboardPart name={pastRunTexts.replay.title}>
         <InterruptedBar />
         <ReplayBar />
@@ -68,16 +78,26 @@ const toCharts = { label: pageTexts.failedPart.toCharts, go: () => showView('cha
 const views: readonly ExtraView[] = [
   { name: 'charts', label: pageTexts.views.charts, Content: Charts },
   { name: 'predictions', label: pageTexts.views.predictions, Content: Predictions },
-  { name: 'workers', label: pageTexts.views.workers, Content: lazy(() => import('../dashboard/workers/Workers.tsx')) },
+  {
+    name: 'workers',
+    label: pageTexts.views.workers,
+    Content: lazy(() => import('../dashboard/workers/Workers.tsx')),
+  },
   { name: 'runs', label: pageTexts.views.runs, Content: PastRuns },
-  { name: 'method', label: pageTexts.views.method, Content: lazy(() => import('../dashboard/update-rule/UpdateRule.tsx')) },
+  {
+    name: 'method',
+    label: pageTexts.views.method,
+    Content: lazy(() => import('../dashboard/update-rule/UpdateRule.tsx')),
+  },
 ]
 
 /** The views that there are now, in the order of their tabs. */
 export const useViews = (): ExtraView[] =>
   useLab(
     useShallow((state) => {
-      const all = [...state.extras.flatMap((extra) => extra.views ?? []), ...views].filter(({ when }) => when?.(state) ?? true)
+      const all = [...state.extras.flatMap((extra) => extra.views ?? []), ...views].filter(
+        ({ when }) => when?.(state) ?? true,
+      )
       return viewNames.flatMap((name) => all.find((view) => view.name === name) ?? [])
     }),
   )

@@ -5,7 +5,8 @@ import { importRun, isCheckpoint, isMetricsFile } from '../lab/past-runs/run-fil
 import { useLab } from '../lab/store.ts'
 
 /**
- * Opens what somebody has dropped or chosen: a checkpoint, the metrics of a run, or a file type of an extra. Errors appear in the log.
+ * Opens what somebody has dropped or chosen: a checkpoint, the metrics of a run, or a file type of
+ * an extra. Errors appear in the log.
  * @param otherwise takes files of another kind
  */
 export async function openFiles(
@@ -17,11 +18,16 @@ export async function openFiles(
   const state = useLab.getState()
   const types: FileType[] = [
     { priority: 70, takes: ([file]) => isMetricsFile(file), open: ([file]) => importRun(file) },
-    { priority: 70, takes: ([file]) => isCheckpoint(file), open: ([file]) => openRun(file).catch(() => {}) },
+    {
+      priority: 70,
+      takes: ([file]) => isCheckpoint(file),
+      open: ([file]) => openRun(file).catch(() => {}),
+    },
     // The folder of CIFAR-10 has a readme.html, which other types would take.
     { priority: 50, takes: (all) => cifarFilesAmong(all).length > 1, open: otherwise },
     ...state.extras.flatMap(({ fileTypes = [] }) => fileTypes),
   ]
-  for (const { takes, open } of types.sort((a, b) => b.priority - a.priority)) if (await takes(files, state)) return void open(files)
+  for (const { takes, open } of types.sort((a, b) => b.priority - a.priority))
+    if (await takes(files, state)) return void open(files)
   otherwise(files)
 }

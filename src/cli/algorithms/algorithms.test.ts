@@ -3,26 +3,39 @@
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { expect, it } from 'vitest'
-import { type AlgorithmDefinition, algorithms, chooseBackend, openBackend } from '../../engine/index.ts'
+import {
+  type AlgorithmDefinition,
+  algorithms,
+  chooseBackend,
+  openBackend,
+} from '../../engine/index.ts'
 import { projectFolder } from '../system/paths.ts'
 import { computedBytes, measuredBytes, setting } from './bytes.ts'
 
 const methods: readonly AlgorithmDefinition[] = algorithms
 const docs = (name: string) => readFile(path.join(projectFolder, 'docs', name), 'utf8')
 
-it.each(methods)('$id sends what its formula says; sparse positions cost less than 4 bytes each', async (definition) => {
-  const backend = await openBackend(await chooseBackend('simd'))
-  const small = { ...setting, dimension: 27_247, kept: 272 }
-  const [measured, bytes] = [await measuredBytes(definition, backend, small), computedBytes(definition.bytesPerStep, small)]
-  if (definition.compressors === 0) expect(measured).toBe(bytes)
-  else {
-    // Each entry needs at least 4 bytes for its value and log2(e d / k) bits for its position.
-    expect(measured).toBeLessThan(bytes * 0.65)
-    expect(measured).toBeGreaterThan(bytes * 0.5)
-  }
-  if (definition.samplesWorkers)
-    expect(definition.clientsSendMore ?? false, 'clientsSendMore').toBe(measured > computedBytes('4D (N-1) / K', small))
-})
+it.each(methods)(
+  '$id sends what its formula says; sparse positions cost less than 4 bytes each',
+  async (definition) => {
+    const backend = await openBackend(await chooseBackend('simd'))
+    const small = { ...setting, dimension: 27_247, kept: 272 }
+    const [measured, bytes] = [
+      await measuredBytes(definition, backend, small),
+      computedBytes(definition.bytesPerStep, small),
+    ]
+    if (definition.compressors === 0) expect(measured).toBe(bytes)
+    else {
+      // Each entry needs at least 4 bytes for its value and log2(e d / k) bits for its position.
+      expect(measured).toBeLessThan(bytes * 0.65)
+      expect(measured).toBeGreaterThan(bytes * 0.5)
+    }
+    if (definition.samplesWorkers)
+      expect(definition.clientsSendMore ?? false, 'clientsSendMore').toBe(
+        measured > computedBytes('4D (N-1) / K', small),
+      )
+  },
+)
 
 it('formulas are read as they are written', () => {
   const { workers: N, kept: k, localSteps: K } = setting
@@ -49,13 +62,23 @@ const lists: [page: string, what: string, belongs: (method: AlgorithmDefinition)
   ['guides/privacy.md', 'allow no noise with clients', (method) => method.clientsSendMore],
 ]
 
-it.each(lists)('docs/%s has a sentence that names all methods that %s', async (page, _, belongs) => {
-  const sentences = (await docs(page)).split(/\.\s|\n/).map((sentence) => sentence.split(/[^\w+-]+/))
-  const missing = sentences.map((words) =>
-    methods
-      .filter((method) => belongs(method) && !words.includes(method.id) && !words.includes(method.title.replace(/ \(.*/, '')))
-      .map(({ id }) => id),
-  )
-  const [fewest] = missing.sort((a, b) => a.length - b.length)
-  expect(fewest, 'missing in the sentence that names most of them').toEqual([])
-})
+it.each(lists)(
+  'docs/%s has a sentence that names all methods that %s',
+  async (page, _, belongs) => {
+    const sentences = (await docs(page))
+      .split(/\.\s|\n/)
+      .map((sentence) => sentence.split(/[^\w+-]+/))
+    const missing = sentences.map((words) =>
+      methods
+        .filter(
+          (method) =>
+            belongs(method) &&
+            !words.includes(method.id) &&
+            !words.includes(method.title.replace(/ \(.*/, '')),
+        )
+        .map(({ id }) => id),
+    )
+    const [fewest] = missing.sort((a, b) => a.length - b.length)
+    expect(fewest, 'missing in the sentence that names most of them').toEqual([])
+  },
+)

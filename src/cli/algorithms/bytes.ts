@@ -9,11 +9,26 @@ import {
   shapes10,
 } from '../../engine/index.ts'
 
-/** Bytes are given for ResNet20 on a ring of 8 workers, with averages by all-gather, k/d = 0.01, and 4 local steps if an algorithm has them. */
-export const setting = { workers: 8, degree: 2, dimension: buildModel('resnet20-gn', shapes10.manifest).size, localSteps: 4, kept: 2_725 }
+/**
+ * Bytes are given for ResNet20 on a ring of 8 workers, with averages by all-gather, k/d = 0.01, and
+ * 4 local steps if an algorithm has them.
+ */
+export const setting = {
+  workers: 8,
+  degree: 2,
+  dimension: buildModel('resnet20-gn', shapes10.manifest).size,
+  localSteps: 4,
+  kept: 2_725,
+}
 
 /** The letters of `bytesPerStep`. */
-const lettersOf = ({ dimension, kept, workers, degree, localSteps }: typeof setting): Readonly<Record<string, number>> => ({
+const lettersOf = ({
+  dimension,
+  kept,
+  workers,
+  degree,
+  localSteps,
+}: typeof setting): Readonly<Record<string, number>> => ({
   D: dimension,
   k: kept,
   N: workers,
@@ -28,7 +43,8 @@ export function computedBytes(formula: string, at = setting): number {
   const tokens: string[] = formula.match(/\d+|[a-zA-Z]+|[-+/()]/g) ?? []
   const sum = (): number => {
     let total = product()
-    while (tokens[0] === '+' || tokens[0] === '-') total += tokens.shift() === '+' ? product() : -product()
+    while (tokens[0] === '+' || tokens[0] === '-')
+      total += tokens.shift() === '+' ? product() : -product()
     return total
   }
   const product = (): number => {
@@ -44,7 +60,9 @@ export function computedBytes(formula: string, at = setting): number {
     if (token !== '(') {
       const value = letters[token] ?? Number(token)
       if (Number.isNaN(value))
-        throw new RangeError(`${formula}: got ${token}; expected a number or one of ${Object.keys(letters).join(', ')}`)
+        throw new RangeError(
+          `${formula}: got ${token}; expected a number or one of ${Object.keys(letters).join(', ')}`,
+        )
       return value
     }
     const inner = sum()
@@ -55,7 +73,11 @@ export function computedBytes(formula: string, at = setting): number {
 }
 
 /** Payload bytes per worker and step that the real codec sends, measured over one round. */
-export async function measuredBytes(definition: AlgorithmDefinition, backend: Backend, at = setting): Promise<number> {
+export async function measuredBytes(
+  definition: AlgorithmDefinition,
+  backend: Backend,
+  at = setting,
+): Promise<number> {
   const workers = Math.min(at.workers, definition.maxWorkers ?? at.workers)
   const { dimension: D, localSteps: K, kept: k } = at
   const own = definition.hyperparameters.shape
@@ -65,7 +87,8 @@ export async function measuredBytes(definition: AlgorithmDefinition, backend: Ba
   })
   const place = { size: D, seed: 1, worker: 0 }
   const compressor = createCompressor(compressorSchema.parse({ id: 'top-k', ratio: k / D }), place)
-  // Pseudorandom values, different on every worker, so that top-k chooses positions as in real vectors. Their compressed size depends on that.
+  // Pseudorandom values, different on every worker, so that top-k chooses positions as in real
+  // vectors. Their compressed size depends on that.
   const wave = (i: number, d: number) => {
     const large = Math.sin(d * 12.9898 + i * 78.233) * 43758.5453
     return large - Math.floor(large)
@@ -83,7 +106,12 @@ export async function measuredBytes(definition: AlgorithmDefinition, backend: Ba
       hyperparameters,
       compressor,
       resetCompressor: compressor,
-      matrices: [mixingMatrix(definition.topologies?.names.includes('ring') === false ? 'chain' : 'ring', workers)],
+      matrices: [
+        mixingMatrix(
+          definition.topologies?.names.includes('ring') === false ? 'chain' : 'ring',
+          workers,
+        ),
+      ],
       learningRate: new Array<number>(K).fill(0.1),
       weightDecay: 0,
       initial: new Array<number>(D).fill(0),

@@ -1,7 +1,14 @@
 import { readdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { Argument, Command } from 'commander'
-import { type AlgorithmDefinition, algorithms, chooseBackend, findAlgorithm, LabError, openBackend } from '../../engine/index.ts'
+import {
+  type AlgorithmDefinition,
+  algorithms,
+  chooseBackend,
+  findAlgorithm,
+  LabError,
+  openBackend,
+} from '../../engine/index.ts'
 import { algorithmsPage } from '../algorithms/page.ts'
 import { hyperparameterHelp } from '../flags/flag-help.ts'
 import { parseOneOf } from '../flags/flag-values.ts'
@@ -21,13 +28,22 @@ interface AlgorithmsFlags {
 /** `lab algorithms [ID]`: lists all algorithms, or describes one. */
 export function algorithmsCommand(): Command {
   return new Command('algorithms')
-    .description('List all algorithms, what each is good for and what it sends, or show one of them with its hyperparameters')
+    .description(
+      'List all algorithms, what each is good for and what it sends, or show one of them with its hyperparameters',
+    )
     .addArgument(new Argument('[id]', 'one of them').choices(ids).argParser(parseOneOf(ids)))
     .option('--markdown', 'print docs/reference/algorithms.md, with bytes measured')
-    .option('--cases <folder>', 'more reference cases to mention', usualPlace('../shared/reference/cases'))
+    .option(
+      '--cases <folder>',
+      'more reference cases to mention',
+      usualPlace('../shared/reference/cases'),
+    )
     .action(async (id: string | undefined, { markdown, cases }: AlgorithmsFlags) => {
       if (markdown) {
-        const withCases = new Set([...(await idsWithCases(cases)), ...(await idsWithCases(path.join(projectFolder, OWN_CASES)))])
+        const withCases = new Set([
+          ...(await idsWithCases(cases)),
+          ...(await idsWithCases(path.join(projectFolder, OWN_CASES))),
+        ])
         const backend = await openBackend(await chooseBackend('simd'))
         process.stdout.write(await algorithmsPage(backend, withCases))
         return
@@ -42,7 +58,12 @@ function listing(): string {
   const below = ' '.repeat(width + 2)
   return algorithms
     .map(({ id, title, source, goodFor, whatIsSent }) =>
-      [`${id.padEnd(width)}  ${title} (${source})`, `${below}${goodFor}.`, `${below}Sent: ${whatIsSent}`, ''].join('\n'),
+      [
+        `${id.padEnd(width)}  ${title} (${source})`,
+        `${below}${goodFor}.`,
+        `${below}Sent: ${whatIsSent}`,
+        '',
+      ].join('\n'),
     )
     .join('')
 }
@@ -69,7 +90,9 @@ function describe({
     ...(topologies ? [`Runs on: ${topologies.names.join(', ')}. ${topologies.reason}`] : []),
     ...(onTimeVaryingTopologies ? [`On time-varying topologies: ${onTimeVaryingTopologies}`] : []),
     ...(onStaleVectors ? [`With stale vectors: ${onStaleVectors}`] : []),
-    ...(maxWorkers ? [`Takes at most ${maxWorkers} ${maxWorkers === 1 ? 'worker' : 'workers'}`] : []),
+    ...(maxWorkers
+      ? [`Takes at most ${maxWorkers} ${maxWorkers === 1 ? 'worker' : 'workers'}`]
+      : []),
     '',
     `lab simulate --algorithm ${id}${flags.length > 0 ? ', and' : ''}`,
     ...flags.map(([usage, help]) => `  ${usage.padEnd(width)}  ${help}`),
@@ -77,7 +100,9 @@ function describe({
   ].join('\n')
 }
 
-/** Returns the id of the algorithm of each reference case in a folder. @throws LabError `reference` */
+/**
+ * Returns the id of the algorithm of each reference case in a folder. @throws LabError `reference`
+ */
 async function idsWithCases(folder: string): Promise<string[]> {
   const names = await readdir(folder).catch((error: unknown) => {
     throw new LabError(
@@ -86,5 +111,9 @@ async function idsWithCases(folder: string): Promise<string[]> {
     )
   })
   const files = names.filter((name) => name.endsWith('.json'))
-  return Promise.all(files.map(async (name) => JSON.parse(await readFile(path.join(folder, name), 'utf8')).algorithm.id))
+  return Promise.all(
+    files.map(
+      async (name) => JSON.parse(await readFile(path.join(folder, name), 'utf8')).algorithm.id,
+    ),
+  )
 }

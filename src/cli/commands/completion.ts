@@ -6,7 +6,9 @@ import { labScript } from '../system/paths.ts'
 /** `lab completion SHELL`: prints a script for the shell to source. */
 export function completionCommand(): Command {
   return new Command('completion')
-    .description('Print a script that adds the command `lab` to your shell, with completion of commands, options and values')
+    .description(
+      'Print a script that adds the command `lab` to your shell, with completion of commands, options and values',
+    )
     .addArgument(new Argument('<shell>', 'which').choices(shells).argParser(parseOneOf(shells)))
     .addHelpText('after', installation())
     .action((shell: Shell, _, { parent }: Command) => {
@@ -14,7 +16,10 @@ export function completionCommand(): Command {
     })
 }
 
-/** Says how to install the script. It lists today's commands and flags, so a saved copy must be written again after an update. */
+/**
+ * Says how to install the script. It lists today's commands and flags, so a saved copy must be
+ * written again after an update.
+ */
 function installation(): string {
   const script = `node '${labScript}' completion`
   return `

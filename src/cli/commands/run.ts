@@ -1,12 +1,23 @@
 import { availableParallelism } from 'node:os'
 import { Command, Option } from 'commander'
-import { exchangeSecondsPerStep, PaceMeter, wantsCompression, wireCost } from '../../cluster/index.ts'
+import {
+  exchangeSecondsPerStep,
+  PaceMeter,
+  wantsCompression,
+  wireCost,
+} from '../../cluster/index.ts'
 import { usesBackbone } from '../../engine/index.ts'
 import { loadBackbone } from '../datasets/backbone.ts'
 import { ensureDataset } from '../datasets/prepare-dataset.ts'
 import type { Extras } from '../extras.ts'
 import { addConfigFlags } from '../flags/config-flags.ts'
-import { addRunFlags, carryOut, plannedRun, printResult, type RunFlags } from '../runs/planned-run.ts'
+import {
+  addRunFlags,
+  carryOut,
+  plannedRun,
+  printResult,
+  type RunFlags,
+} from '../runs/planned-run.ts'
 import { limitLine } from '../runs/run-progress.ts'
 import { printDryRun } from '../runs/run-settings.ts'
 import { checkDisplay, SOFTWARE_GPU_HELP } from '../system/chromium.ts'
@@ -21,17 +32,32 @@ interface TabFlags extends RunFlags {
 /** `lab run`: trains in real tabs of headless Chromium. */
 export function runCommand(extras: Extras): Command {
   const command = addRunFlags(new Command('run'), extras)
-    .description('Train in real browser tabs: headless Chromium, one tab per worker, connected over WebRTC')
-    .option('--headless-workers', 'use workers without a browser instead of tabs: much less memory and time')
-    .addOption(new Option('--headed', 'show the browser, to watch the tabs train').conflicts('headlessWorkers'))
+    .description(
+      'Train in real browser tabs: headless Chromium, one tab per worker, connected over WebRTC',
+    )
+    .option(
+      '--headless-workers',
+      'use workers without a browser instead of tabs: much less memory and time',
+    )
+    .addOption(
+      new Option('--headed', 'show the browser, to watch the tabs train').conflicts(
+        'headlessWorkers',
+      ),
+    )
     .addOption(new Option('--software-gpu', SOFTWARE_GPU_HELP).conflicts('headlessWorkers'))
   return addConfigFlags(command).action(async (flags: TabFlags) => {
     const run = await plannedRun(extras, flags, command, false)
     const { config, user } = run
     const cost =
-      !flags.headlessWorkers && !run.resumed && wantsCompression(config) && wireCost(config, await exchangeSecondsPerStep(config))
+      !flags.headlessWorkers &&
+      !run.resumed &&
+      wantsCompression(config) &&
+      wireCost(config, await exchangeSecondsPerStep(config))
     if (cost) console.error(`${cost} --value-bits 2 saves most of it.`)
-    if (run.resumed?.saved.links) console.error('The run had simulated links. From here on, it has the real ones of this machine.')
+    if (run.resumed?.saved.links)
+      console.error(
+        'The run had simulated links. From here on, it has the real ones of this machine.',
+      )
     if (flags.dryRun) return printDryRun(run, flags.json)
     if (flags.headed) checkDisplay('--headed')
     let paces = new PaceMeter()
@@ -55,7 +81,13 @@ export function runCommand(extras: Extras): Command {
     })
     // The advice may be to use direct links, which workers without a browser do not have.
     await printResult(ended, flags, async () =>
-      flags.headlessWorkers ? '' : limitLine({ config, workers: paces.workers(), oneBrowser: { cores: availableParallelism() } }),
+      flags.headlessWorkers
+        ? ''
+        : limitLine({
+            config,
+            workers: paces.workers(),
+            oneBrowser: { cores: availableParallelism() },
+          }),
     )
   })
 }

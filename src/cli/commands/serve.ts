@@ -27,17 +27,38 @@ interface ServeOptions {
 export function serveCommand(): Command {
   return new Command('serve')
     .description('Serve the lab, with signaling and data sets, on one port')
-    .option('--lan', 'let other devices on the local network in, over https with a certificate made for this computer')
-    .option('--port <number>', `port to listen on (default: ${DEFAULT_PORT}, or the next free one)`, parsePort('--port'))
-    .option('--host <address>', 'address to listen on (default: 127.0.0.1; with --lan all addresses of this computer)')
-    .option('--relay', 'as --lan, and pass data on between devices that cannot reach each other; needs the program coturn')
-    .option('--relay-port <number>', 'port of the relay, for UDP and TCP (default: 3478, or the next free one)', parsePort('--relay-port'))
+    .option(
+      '--lan',
+      'let other devices on the local network in, over https with a certificate made for this computer',
+    )
+    .option(
+      '--port <number>',
+      `port to listen on (default: ${DEFAULT_PORT}, or the next free one)`,
+      parsePort('--port'),
+    )
+    .option(
+      '--host <address>',
+      'address to listen on (default: 127.0.0.1; with --lan all addresses of this computer)',
+    )
+    .option(
+      '--relay',
+      'as --lan, and pass data on between devices that cannot reach each other; needs the program coturn',
+    )
+    .option(
+      '--relay-port <number>',
+      'port of the relay, for UDP and TCP (default: 3478, or the next free one)',
+      parsePort('--relay-port'),
+    )
     .option(
       '--address <name>',
       'as --lan, for devices in other networks too: the name or address by which they reach this computer',
       parseName,
     )
-    .option('--ice <server>', `STUN or TURN server for tabs in other networks: ${ICE_EXPECTED}; may be repeated`, collectIce)
+    .option(
+      '--ice <server>',
+      `STUN or TURN server for tabs in other networks: ${ICE_EXPECTED}; may be repeated`,
+      collectIce,
+    )
     .option(
       '--allow <name>',
       'host name of a reverse proxy in front of the lab, or of pages elsewhere that use its signaling; may be repeated',
@@ -74,7 +95,13 @@ async function serve(options: ServeOptions): Promise<void> {
     relay,
     photos: options.photoNetwork,
     allow: [...allow, ...(network || host ? ownNames() : []), ...(address ? [address] : [])],
-    ...(network ? { host: network.host, certificate: network.certificate, publicHost: address ?? network.addresses[0] } : { host }),
+    ...(network
+      ? {
+          host: network.host,
+          certificate: network.certificate,
+          publicHost: address ?? network.addresses[0],
+        }
+      : { host }),
   }).catch(async (error) => {
     await relay?.close()
     throw error
@@ -84,10 +111,23 @@ async function serve(options: ServeOptions): Promise<void> {
   if (network) {
     const { addresses, certificate } = network
     const urls = [...new Set([address ?? addresses[0], ...addresses])].map(server.urlAt)
-    process.stdout.write(announcement({ urls, here, certificate, relayPort: relay?.port, colors: process.stdout.isTTY }))
-  } else process.stdout.write(`Tabswarm is at ${here} (open it in several tabs; --lan lets other devices in; Ctrl-C stops it)\n`)
+    process.stdout.write(
+      announcement({
+        urls,
+        here,
+        certificate,
+        relayPort: relay?.port,
+        colors: process.stdout.isTTY,
+      }),
+    )
+  } else
+    process.stdout.write(
+      `Tabswarm is at ${here} (open it in several tabs; --lan lets other devices in; Ctrl-C stops it)\n`,
+    )
   for (const address of network || !isOpen(host) ? [] : lanAddresses())
-    process.stdout.write(`  other devices: ${server.urlAt(address)} (without https they train without WebGPU; --lan serves https)\n`)
+    process.stdout.write(
+      `  other devices: ${server.urlAt(address)} (without https they train without WebGPU; --lan serves https)\n`,
+    )
   const closed = new Promise<void>((resolve) => {
     const close = async () => {
       await Promise.all([server.close(), relay?.close()])
@@ -102,14 +142,21 @@ async function serve(options: ServeOptions): Promise<void> {
 
 async function openRelay(addresses: readonly string[], port: number | undefined) {
   const { startRelay } = await import('../relay/relay.ts')
-  return startRelay(addresses, port || null, () => process.stderr.write('The relay stopped unexpectedly. Restarting it.\n'))
+  return startRelay(addresses, port || null, () =>
+    process.stderr.write('The relay stopped unexpectedly. Restarting it.\n'),
+  )
 }
 
 async function prepareCifar({ board }: LabServer): Promise<void> {
   const line = progressLine(cifarFormats.cifar10.title)
-  const { state, message } = await board.prepare('cifar10', ({ stage, fraction, detail }) => line.update(stage, fraction, detail))
+  const { state, message } = await board.prepare('cifar10', ({ stage, fraction, detail }) =>
+    line.update(stage, fraction, detail),
+  )
   if (state === 'ready') line.done(`ready. ${message}`)
-  else line.tell(`${message}\nUntil then, the start page offers the built-in images, and can try the download again.`)
+  else
+    line.tell(
+      `${message}\nUntil then, the start page offers the built-in images, and can try the download again.`,
+    )
 }
 
 const isOpen = (host: string | undefined) => host === '0.0.0.0' || host === '::'
@@ -123,7 +170,9 @@ const collectName = (text: string, before: string[] = []): string[] => [...befor
 
 function parseName(text: string): string {
   if (!URL.canParse(`http://${text}`) || new URL(`http://${text}`).hostname !== text)
-    throw new InvalidArgumentError('expected a host name in lower case, without scheme and port, such as lab.example.')
+    throw new InvalidArgumentError(
+      'expected a host name in lower case, without scheme and port, such as lab.example.',
+    )
   return text
 }
 

@@ -2,14 +2,27 @@ import { randomUUID } from 'node:crypto'
 import { availableParallelism } from 'node:os'
 import { Command } from 'commander'
 import { placeSimulation, type SimulationResult } from '../../cluster/index.ts'
-import { BackendSelector, ConfigError, hasClients, isOnGpu, maxPlayers } from '../../engine/index.ts'
+import {
+  BackendSelector,
+  ConfigError,
+  hasClients,
+  isOnGpu,
+  maxPlayers,
+} from '../../engine/index.ts'
 import type { LinkModel } from '../../p2p/index.ts'
 import { ensureDataset } from '../datasets/prepare-dataset.ts'
 import type { Extras } from '../extras.ts'
 import { addConfigFlags } from '../flags/config-flags.ts'
 import { parseNumber, parseWholeFrom1 } from '../flags/flag-values.ts'
 import type { InterruptedRun } from '../runs/interrupted-run.ts'
-import { addRunFlags, carryOut, plannedRun, printResult, type RunFlags, type RunToTrain } from '../runs/planned-run.ts'
+import {
+  addRunFlags,
+  carryOut,
+  plannedRun,
+  printResult,
+  type RunFlags,
+  type RunToTrain,
+} from '../runs/planned-run.ts'
 import { limitLine } from '../runs/run-progress.ts'
 import { printDryRun } from '../runs/run-settings.ts'
 import { machineMemory } from '../system/memory.ts'
@@ -27,7 +40,9 @@ interface SimulateFlags extends RunFlags {
 /** `lab simulate`: trains all workers in this process, on all cores. */
 export function simulateCommand(extras: Extras): Command {
   const command = addRunFlags(new Command('simulate'), extras)
-    .description('Train simulated workers without a browser; gives bitwise the same results as real tabs')
+    .description(
+      'Train simulated workers without a browser; gives bitwise the same results as real tabs',
+    )
     .option(
       '--threads <number>',
       'threads to spread the workers over, at most one for each; a single worker can use them all; default: one for each core. With wgsl always 1, for there is one GPU. The numbers are the same',
@@ -38,7 +53,11 @@ export function simulateCommand(extras: Extras): Command {
       'simulated upload and download speed of every worker, in Mbit/s',
       parseNumber('--bandwidth-mbits', { min: 0.001 }),
     )
-    .option('--latency-ms <number>', 'simulated latency of every link', parseNumber('--latency-ms', { min: 0 }))
+    .option(
+      '--latency-ms <number>',
+      'simulated latency of every link',
+      parseNumber('--latency-ms', { min: 0 }),
+    )
     .option(
       '--loss-rate <number>',
       'simulated chance of a message to be lost and sent again, which takes time; --drop-rate loses messages for good',
@@ -46,20 +65,26 @@ export function simulateCommand(extras: Extras): Command {
     )
   return addConfigFlags(command).action(async (flags: SimulateFlags) => {
     const run = await plannedRun(extras, flags, command, true)
-    // Clients are played by a worker for each thread, unless a flag or a file says how many workers there are.
+    // Clients are played by a worker for each thread, unless a flag or a file says how many workers
+    // there are.
     if (hasClients(run.config) && run.origins.workers === 'schema' && flags.config === undefined) {
       run.config.workers = Math.min(maxPlayers(run.config), flags.threads ?? availableParallelism())
       run.origins.workers = 'implied'
     }
     const links = run.resumed ? savedLinks(run.resumed, flags) : linksOf(flags)
     if (flags.dryRun) return printDryRun(run, flags.json)
-    const ended = await carryOut(extras, { ...run, links }, (toTrain) => simulateHere(toTrain, { ...flags, links }))
+    const ended = await carryOut(extras, { ...run, links }, (toTrain) =>
+      simulateHere(toTrain, { ...flags, links }),
+    )
     await printResult(ended, flags, () => timeLines(ended.summary, links))
   })
 }
 
 /** A resumed run keeps its network. @throws ConfigError if a flag says otherwise */
-function savedLinks({ saved: { links } }: InterruptedRun, flags: SimulateFlags): LinkModel | undefined {
+function savedLinks(
+  { saved: { links } }: InterruptedRun,
+  flags: SimulateFlags,
+): LinkModel | undefined {
   const { bitsPerSecond, latencyMs, lossRate } = links ?? {}
   const network = [
     ['--bandwidth-mbits', flags.bandwidthMbits, bitsPerSecond && bitsPerSecond / 1e6],
@@ -69,7 +94,10 @@ function savedLinks({ saved: { links } }: InterruptedRun, flags: SimulateFlags):
   for (const [field, value, saved] of network)
     if (value !== undefined && value !== saved)
       throw new ConfigError([
-        { field, message: `got ${value}, but a run that is resumed keeps its settings; this one has ${saved ?? 'none'}` },
+        {
+          field,
+          message: `got ${value}, but a run that is resumed keeps its settings; this one has ${saved ?? 'none'}`,
+        },
       ])
   return links
 }
@@ -83,22 +111,35 @@ export async function simulateHere(
   const openDataset = (name: string) =>
     ensureDataset(name, {
       signal,
-      onProgress: ({ stage, fraction, detail }) => progress.prepare(`${stage} of ${name}`, fraction, detail),
+      onProgress: ({ stage, fraction, detail }) =>
+        progress.prepare(`${stage} of ${name}`, fraction, detail),
     })
   const { choice, memoryNote, simulate } = await placeSimulation(
-    { config, links, onProgress: (stage, fraction) => progress.prepare(`the GPU: ${stage}`, fraction) },
+    {
+      config,
+      links,
+      onProgress: (stage, fraction) => progress.prepare(`the GPU: ${stage}`, fraction),
+    },
     {
       backends: new BackendSelector(inNode),
       maxThreads: flags.threads ?? availableParallelism(),
       memory: machineMemory(),
       startThread,
       prepareDataset: openDataset,
-      here: dataHere({ openDataset, sources: extras.data, threads: flags.threads, signal, tell: (line) => progress.tell(line) }),
+      here: dataHere({
+        openDataset,
+        sources: extras.data,
+        threads: flags.threads,
+        signal,
+        tell: (line) => progress.tell(line),
+      }),
     },
   )
   progress.tell(memoryNote ?? `backend: ${choice.reason}`)
   if (isOnGpu(choice.name) && (flags.threads ?? 1) > 1)
-    process.stderr.write(`--threads: got ${flags.threads}, but ${choice.name} computes on the one GPU: all workers stay in one thread\n`)
+    process.stderr.write(
+      `--threads: got ${flags.threads}, but ${choice.name} computes on the one GPU: all workers stay in one thread\n`,
+    )
   return simulate({
     ...recorder,
     run: randomUUID(),
@@ -110,18 +151,28 @@ export async function simulateHere(
 
 /** The network to simulate; undefined when no flag asks for one. */
 function linksOf({ bandwidthMbits, latencyMs, lossRate }: SimulateFlags): LinkModel | undefined {
-  if (bandwidthMbits === undefined && latencyMs === undefined && lossRate === undefined) return undefined
+  if (bandwidthMbits === undefined && latencyMs === undefined && lossRate === undefined)
+    return undefined
   const bitsPerSecond = bandwidthMbits === undefined ? undefined : bandwidthMbits * 1e6
   return { bitsPerSecond, downBitsPerSecond: bitsPerSecond, latencyMs, lossRate }
 }
 
 /** How long the run would take on the simulated network, and what limits it. */
-async function timeLines({ config, steps, simulatedTime }: SimulationResult['summary'], links: LinkModel | undefined): Promise<string> {
-  if (!simulatedTime) return 'Sending took no time in this simulation. To simulate home connections, add --bandwidth-mbits 10.\n'
+async function timeLines(
+  { config, steps, simulatedTime }: SimulationResult['summary'],
+  links: LinkModel | undefined,
+): Promise<string> {
+  if (!simulatedTime)
+    return 'Sending took no time in this simulation. To simulate home connections, add --bandwidth-mbits 10.\n'
   const { totalSeconds, computingSeconds, communicatingSeconds } = simulatedTime
   const busyMs = (1000 * computingSeconds) / steps
   const exchangeMs = (1000 * communicatingSeconds) / steps
-  const workers = Array.from({ length: config.workers }, (_, rank) => ({ rank, busyMs, exchangeMs, waitedFor: [] }))
+  const workers = Array.from({ length: config.workers }, (_, rank) => ({
+    rank,
+    busyMs,
+    exchangeMs,
+    waitedFor: [],
+  }))
   return `on the simulated network: ${totalSeconds.toFixed(1)} s, of these ${computingSeconds.toFixed(1)} s computing (as measured here) and ${communicatingSeconds.toFixed(1)} s communicating
 ${steps > 0 ? await limitLine({ config, workers, links }) : ''}`
 }

@@ -31,13 +31,24 @@ export function workerCommand(extras: Extras): Command {
     .requiredOption('--join <link>', 'link to the room, from “Copy link” in the dashboard')
     .option('--count <number>', 'number of workers', parseWholeFrom1('--count'), 1)
     .option('--name <name>', 'name that others see', hostname().split('.')[0])
-    .option('--cores <number>', 'CPU cores to train on, for all workers together', parseWholeFrom1('--cores'), availableParallelism())
+    .option(
+      '--cores <number>',
+      'CPU cores to train on, for all workers together',
+      parseWholeFrom1('--cores'),
+      availableParallelism(),
+    )
     .addOption(
-      new Option('--backend <name>', 'engine to train with, unless the run names one; auto uses a GPU if there is one')
+      new Option(
+        '--backend <name>',
+        'engine to train with, unless the run names one; auto uses a GPU if there is one',
+      )
         .choices(['auto', 'wgsl', 'simd'])
         .default('auto'),
     )
-    .option('--state <folder>', 'folder for the state of the workers, so that they can continue their run after a crash')
+    .option(
+      '--state <folder>',
+      'folder for the state of the workers, so that they can continue their run after a crash',
+    )
   for (const extra of extras.commands) extra.worker?.addFlags(command)
   return command.action((flags: WorkerFlags) => work(extras, flags))
 }
@@ -77,9 +88,14 @@ async function work(extras: Extras, flags: WorkerFlags): Promise<void> {
   for (const startedAtMs = performance.now(); !over.aborted && !isOut(); ) {
     log.update()
     const { phase, signaling } = workers[0].tab.room.getState()
-    if (phase === 'joined') bring?.(workers[0].tab, (sentence) => log.say(sentence)).catch((error) => broken.abort(error))
+    if (phase === 'joined')
+      bring?.(workers[0].tab, (sentence) => log.say(sentence)).catch((error) => broken.abort(error))
     hasEntered ||= phase === 'joined'
-    if (!hasEntered && signaling === 'connected' && performance.now() - startedAtMs > ENTER_LIMIT_MS)
+    if (
+      !hasEntered &&
+      signaling === 'connected' &&
+      performance.now() - startedAtMs > ENTER_LIMIT_MS
+    )
       broken.abort(
         new UnreachableError(
           `no tab of this room can be reached from here, and its only relay, ${invitation.lostRelays[0]}, works in browsers only. Add one over UDP to the lab (--ice turn:user:password@host:port), or join with a browser.`,
@@ -89,7 +105,8 @@ async function work(extras: Extras, flags: WorkerFlags): Promise<void> {
   }
   log.update()
   await leave(workers)
-  // If a thread stopped, this process exits with an error, so that systemd or the like starts it again.
+  // If a thread stopped, this process exits with an error, so that systemd or the like starts it
+  // again.
   broken.signal.throwIfAborted()
   log.say('Left the room.')
 }

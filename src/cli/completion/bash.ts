@@ -1,6 +1,9 @@
 import type { CommandWords, KnownWords } from './words.ts'
 
-/** Writes a script that also works in bash 3.2, which macOS has. @param start the shell command that starts the lab */
+/**
+ * Writes a script that also works in bash 3.2, which macOS has.
+ * @param start the shell command that starts the lab
+ */
 export function bashCompletion(commands: CommandWords[], start: string): string {
   const below = commands.filter(({ path }) => path.length > 0).map(placeOf)
   return `# Completion of lab for bash, made by: lab completion bash
@@ -54,9 +57,14 @@ function valueCases(commands: CommandWords[]): string {
     for (const { flag, values } of command.options)
       if (values) {
         const action = actionOf(values)
-        placesByAction.set(action, [...(placesByAction.get(action) ?? []), `'${placeOf(command)} ${flag}'`])
+        placesByAction.set(action, [
+          ...(placesByAction.get(action) ?? []),
+          `'${placeOf(command)} ${flag}'`,
+        ])
       }
-  return [...placesByAction].map(([action, places]) => `      ${places.join(' | ')}) ${action}; return ;;`).join('\n')
+  return [...placesByAction]
+    .map(([action, places]) => `      ${places.join(' | ')}) ${action}; return ;;`)
+    .join('\n')
 }
 
 /** Completes what can follow a command: its options, subcommands or argument. */
@@ -64,7 +72,10 @@ function ownCase(command: CommandWords): string {
   const { commands, options, argument } = command
   const flags = options.map(({ flag }) => flag).join(' ')
   const names = argument?.kind === 'names' ? argument.names : commands.map(({ name }) => name)
-  const other = argument?.kind === 'files' ? ['_lab_files', ...names].join(' ') : `_lab_names '${names.join(' ')}'`
+  const other =
+    argument?.kind === 'files'
+      ? ['_lab_files', ...names].join(' ')
+      : `_lab_names '${names.join(' ')}'`
   return `    '${placeOf(command)}') if [[ $cur == -* ]]; then _lab_names '${flags}'; else ${other}; fi ;;`
 }
 

@@ -16,7 +16,8 @@ let folder: string
 const fileOf = (shell: string) => path.join(folder, `lab.${shell}`)
 beforeAll(() => {
   folder = mkdtempSync(path.join(tmpdir(), "tabswarm's completion-"))
-  for (const shell of shells) writeFileSync(fileOf(shell), completionScript(shell, program, "/a user's/lab.mjs"))
+  for (const shell of shells)
+    writeFileSync(fileOf(shell), completionScript(shell, program, "/a user's/lab.mjs"))
   writeFileSync(path.join(folder, 'a case.json'), '')
 })
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -25,7 +26,8 @@ it('knows every command, and what each option takes', () => {
   const words = completionWords(program)
   expect(words.map((command) => command.path.join(' '))).toContain('bench engine')
   const simulate = words.find((command) => command.path.join(' ') === 'simulate')
-  const valuesOf = (flag: string) => simulate?.options.find((option) => option.flag === flag)?.values
+  const valuesOf = (flag: string) =>
+    simulate?.options.find((option) => option.flag === flag)?.values
   expect(valuesOf('--algorithm')).toEqual({ kind: 'names', names: algorithms.map(({ id }) => id) })
   expect(valuesOf('--out')).toEqual({ kind: 'files' })
   expect(valuesOf('--workers')).toEqual({ kind: 'other' })
@@ -36,7 +38,10 @@ describe.skipIf(!isThere('bash'))('in bash', () => {
   /** The words that bash offers for the last one. To bash, `=` is a word of its own. */
   function offered(...words: string[]): string[] {
     const script = `source "$1"; shift; COMP_WORDS=(lab "$@"); COMP_CWORD=$#; _lab; printf '%s\\n' "\${COMPREPLY[@]}"`
-    const lines = execFileSync('bash', ['-c', script, 'bash', fileOf('bash'), ...words], { cwd: folder, encoding: 'utf8' })
+    const lines = execFileSync('bash', ['-c', script, 'bash', fileOf('bash'), ...words], {
+      cwd: folder,
+      encoding: 'utf8',
+    })
     return lines.split('\n').filter((line) => line !== '')
   }
 
@@ -87,19 +92,28 @@ describe.skipIf(!isThere('bash'))('in bash', () => {
 
   it('the command lab starts the lab, wherever that is', () => {
     const script = 'node() { printf "%s|" "$@"; }; source "$1"; lab simulate --out "a b"'
-    expect(execFileSync('bash', ['-c', script, 'bash', fileOf('bash')], { encoding: 'utf8' })).toBe("/a user's/lab.mjs|simulate|--out|a b|")
+    expect(execFileSync('bash', ['-c', script, 'bash', fileOf('bash')], { encoding: 'utf8' })).toBe(
+      "/a user's/lab.mjs|simulate|--out|a b|",
+    )
   })
 })
 
 describe.skipIf(!isThere('zsh'))('in zsh', () => {
   it('is free of syntax errors', () => {
-    expect(spawnSync('zsh', ['-n', fileOf('zsh')], { encoding: 'utf8' })).toMatchObject({ status: 0, stderr: '' })
+    expect(spawnSync('zsh', ['-n', fileOf('zsh')], { encoding: 'utf8' })).toMatchObject({
+      status: 0,
+      stderr: '',
+    })
   })
 })
 
 describe.skipIf(!isThere('fish'))('in fish', () => {
   const offered = (line: string) =>
-    execFileSync('fish', ['--no-config', '-c', 'source $argv[1]; complete -C $argv[2]', fileOf('fish'), line], { encoding: 'utf8' })
+    execFileSync(
+      'fish',
+      ['--no-config', '-c', 'source $argv[1]; complete -C $argv[2]', fileOf('fish'), line],
+      { encoding: 'utf8' },
+    )
       .split('\n')
       .map((candidate) => candidate.split('\t')[0])
       .filter((candidate) => candidate !== '')

@@ -17,9 +17,15 @@ function linesOf(command: CommandWords): string[] {
   return [
     ...commands.map(({ name, summary }) => `${where} -a ${name} -d ${quoted(summary)}`),
     ...options.map(({ flag, summary, values }) =>
-      [`${where} -l ${flag.slice(2)}`, ...(values ? [optionValues(values)] : []), `-d ${quoted(summary)}`].join(' '),
+      [
+        `${where} -l ${flag.slice(2)}`,
+        ...(values ? [optionValues(values)] : []),
+        `-d ${quoted(summary)}`,
+      ].join(' '),
     ),
-    ...(argument ? [`${where} ${argument.kind === 'files' ? '-F' : `-a ${candidates(argument)}`}`] : []),
+    ...(argument
+      ? [`${where} ${argument.kind === 'files' ? '-F' : `-a ${candidates(argument)}`}`]
+      : []),
   ]
 }
 
@@ -31,7 +37,8 @@ function conditionOf({ path, commands }: CommandWords): string {
   return [...seen, ...(below ? [`not __fish_seen_subcommand_from ${below}`] : [])].join('; and ')
 }
 
-const optionValues = (values: KnownWords) => (values.kind === 'files' ? '-r -F' : `-x -a ${candidates(values)}`)
+const optionValues = (values: KnownWords) =>
+  values.kind === 'files' ? '-r -F' : `-x -a ${candidates(values)}`
 
 function candidates(values: KnownWords): string {
   switch (values.kind) {

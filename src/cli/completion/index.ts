@@ -10,7 +10,8 @@ export type Shell = keyof typeof scripts
 export const shells = Object.keys(scripts) as Shell[]
 
 /**
- * Writes a script for the shell. It defines the command `lab`, and completes its commands, options and values.
+ * Writes a script for the shell. It defines the command `lab`, and completes its commands, options
+ * and values.
  * @param script path of the module that starts the lab
  */
 export function completionScript(shell: Shell, program: Command, script: string): string {

@@ -27,17 +27,29 @@ export interface CommandWords {
   argument: KnownWords | null
 }
 
-/** Lists the words of a command and, after it, of all its subcommands. They come from the same definitions that parse the command line. */
+/**
+ * Lists the words of a command and, after it, of all its subcommands. They come from the same
+ * definitions that parse the command line.
+ */
 export function completionWords(command: Command, path: string[] = []): CommandWords[] {
   const own: CommandWords = {
     path,
-    commands: command.commands.map((one) => ({ name: one.name(), summary: summaryOf(one.description()) })),
+    commands: command.commands.map((one) => ({
+      name: one.name(),
+      summary: summaryOf(one.description()),
+    })),
     options: command
       .createHelp()
       .visibleOptions(command)
-      .flatMap(({ long }, i, all) => (long ? [{ flag: long, summary: summaryOf(all[i].description), values: valuesOf(all[i]) }] : [])),
+      .flatMap(({ long }, i, all) =>
+        long
+          ? [{ flag: long, summary: summaryOf(all[i].description), values: valuesOf(all[i]) }]
+          : [],
+      ),
     argument:
-      command.registeredArguments.length > 0 ? valuesBehind(command.registeredArguments[0], command.registeredArguments[0].name()) : null,
+      command.registeredArguments.length > 0
+        ? valuesBehind(command.registeredArguments[0], command.registeredArguments[0].name())
+        : null,
   }
   return [own, ...command.commands.flatMap((one) => completionWords(one, [...path, one.name()]))]
 }

@@ -17,7 +17,8 @@ const nameOf = (path: string[]) => ['_lab', ...path].join('_')
 function functionOf({ path, commands, options, argument }: CommandWords): string {
   const specs = options.map(optionSpec)
   if (commands.length === 0) {
-    if (argument) specs.push(quoted(`*:${argument.kind === 'files' ? 'file' : 'name'}:${actionOf(argument)}`))
+    if (argument)
+      specs.push(quoted(`*:${argument.kind === 'files' ? 'file' : 'name'}:${actionOf(argument)}`))
     return `${nameOf(path)}() {\n  _arguments \\\n    ${specs.join(' \\\n    ')}\n}`
   }
   const described = commands.map(({ name, summary }) => quoted(`${name}:${summary}`))

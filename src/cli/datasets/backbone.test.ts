@@ -33,12 +33,16 @@ describe.skipIf(!packed)('the published network', () => {
   }
 
   it.each([98, 32])('gives the row that PyTorch gives, for %i pixels', async (side) => {
-    const rows = JSON.parse(await readFile(new URL('photo-rows.fixture.json', import.meta.url), 'utf8'))
+    const rows = JSON.parse(
+      await readFile(new URL('photo-rows.fixture.json', import.meta.url), 'utf8'),
+    )
     const expected: number[] = rows[side].split(' ').map(Number)
     const row = await embed(rings(side), [side, side, 3])
     expect(row).toHaveLength(expected.length)
     // Each value lies between its byte's neighbors.
-    const off = expected.filter((value, i) => value <= rowValue(row[i] - 1) || value >= rowValue(row[i] + 1))
+    const off = expected.filter(
+      (value, i) => value <= rowValue(row[i] - 1) || value >= rowValue(row[i] + 1),
+    )
     expect(off).toEqual([])
   })
 
@@ -52,11 +56,16 @@ describe.skipIf(!packed)('the published network', () => {
     const [offering, other] = [await startServer({ photos: true }), await startServer()]
     const asked = vi.spyOn(globalThis, 'fetch')
     try {
-      expect(await fetchBackbone(`${offering.url}datasets`)).toEqual(new Uint8Array(packed as Uint8Array))
+      expect(await fetchBackbone(`${offering.url}datasets`)).toEqual(
+        new Uint8Array(packed as Uint8Array),
+      )
       await expect(fetchBackbone(`${other.url}datasets/`)).rejects.toThrow(
         'the server has no pretrained backbone yet. The lab was started without',
       )
-      expect(asked.mock.calls.map(([url]) => new URL(String(url)).hostname)).toEqual(['127.0.0.1', '127.0.0.1'])
+      expect(asked.mock.calls.map(([url]) => new URL(String(url)).hostname)).toEqual([
+        '127.0.0.1',
+        '127.0.0.1',
+      ])
     } finally {
       asked.mockRestore()
       await Promise.all([offering.close(), other.close()])
@@ -66,7 +75,9 @@ describe.skipIf(!packed)('the published network', () => {
 
 it('refuses a copy that is another file, and leaves it alone', async () => {
   const from = path.join(root, 'model.safetensors')
-  await expect(prepareBackbone({ root, from })).rejects.toThrow(`${from} is not there; expected a copy of https://huggingface.co/`)
+  await expect(prepareBackbone({ root, from })).rejects.toThrow(
+    `${from} is not there; expected a copy of https://huggingface.co/`,
+  )
   await writeFile(from, 'something else')
   await expect(prepareBackbone({ root, from })).rejects.toThrow(`${from} is another file`)
   expect(await readFile(from, 'utf8')).toBe('something else')
@@ -77,12 +88,17 @@ it('asks the hub where a static host has no copy, and refuses what is not the pu
   const { url } = backbone.published
   const asked = vi
     .spyOn(globalThis, 'fetch')
-    .mockImplementation(async (address) => (address === url ? new Response(new Uint8Array(9)) : new Response('', { status: 404 })))
+    .mockImplementation(async (address) =>
+      address === url ? new Response(new Uint8Array(9)) : new Response('', { status: 404 }),
+    )
   try {
     await expect(fetchBackbone('https://static.example/lab/datasets/')).rejects.toThrow(
       /from huggingface.co \(the sha256 of its 9 bytes is/,
     )
-    expect(asked.mock.calls.map(([address]) => address)).toEqual([`https://static.example/lab/datasets/${backbone.packed.path}`, url])
+    expect(asked.mock.calls.map(([address]) => address)).toEqual([
+      `https://static.example/lab/datasets/${backbone.packed.path}`,
+      url,
+    ])
   } finally {
     asked.mockRestore()
   }

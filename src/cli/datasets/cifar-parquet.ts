@@ -1,11 +1,26 @@
-/* CIFAR-10 as Hugging Face has it: two Parquet files, with a PNG file in the column `img`, and its class in `label`. */
+/*
+ * CIFAR-10 as Hugging Face has it: two Parquet files, with a PNG file in the column `img`, and its
+ * class in `label`.
+ */
 
 import path from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { decode } from 'fast-png'
-import { asyncBufferFromFile, parquetMetadataAsync, parquetReadObjects, parquetSchema } from 'hyparquet'
+import {
+  asyncBufferFromFile,
+  parquetMetadataAsync,
+  parquetReadObjects,
+  parquetSchema,
+} from 'hyparquet'
 import { compressors } from 'hyparquet-compressors'
-import { type HuggingFaceVersion, LabError, messageOf, type NamedBytes, type OfficialFiles, type PublishedSet } from '../../engine/index.ts'
+import {
+  type HuggingFaceVersion,
+  LabError,
+  messageOf,
+  type NamedBytes,
+  type OfficialFiles,
+  type PublishedSet,
+} from '../../engine/index.ts'
 
 const COLUMNS = ['img', 'label']
 const SIDE = 32
@@ -15,14 +30,22 @@ const MAX_ROWS = 200_000
 /** After so many rows, a server gets to answer its requests. */
 const ROWS_PER_TURN = 100
 
-/** All data sets of Hugging Face name their files alike. A damaged file counts as CIFAR-10, so that reading it says what is wrong. */
+/**
+ * All data sets of Hugging Face name their files alike. A damaged file counts as CIFAR-10, so that
+ * reading it says what is wrong.
+ */
 export async function hasOtherColumns(file: string): Promise<boolean> {
   const metadata = await parquetMetadataAsync(await asyncBufferFromFile(file)).catch(() => null)
-  const names = metadata ? parquetSchema(metadata).children.map(({ element }) => element.name) : COLUMNS
+  const names = metadata
+    ? parquetSchema(metadata).children.map(({ element }) => element.name)
+    : COLUMNS
   return !COLUMNS.every((column) => names.includes(column))
 }
 
-/** Turns the rows into files of the binary version, in the order in which they stand. @throws LabError `dataset` */
+/**
+ * Turns the rows into files of the binary version, in the order in which they stand.
+ * @throws LabError `dataset`
+ */
 export async function readCifarParquet(
   { trainFiles }: PublishedSet,
   { train, test }: HuggingFaceVersion,
@@ -30,12 +53,19 @@ export async function readCifarParquet(
   onProgress: (fraction: number) => void,
 ): Promise<OfficialFiles> {
   const trainShare = train.bytes / (train.bytes + test.bytes)
-  const trainRecords = await readRecords(path.join(folder, train.fileName), (done) => onProgress(done * trainShare))
-  const testRecords = await readRecords(path.join(folder, test.fileName), (done) => onProgress(trainShare + done * (1 - trainShare)))
+  const trainRecords = await readRecords(path.join(folder, train.fileName), (done) =>
+    onProgress(done * trainShare),
+  )
+  const testRecords = await readRecords(path.join(folder, test.fileName), (done) =>
+    onProgress(trainShare + done * (1 - trainShare)),
+  )
   return { train: divideRecords(trainRecords, trainFiles.length), test: [testRecords] }
 }
 
-async function readRecords(name: string, onProgress: (fraction: number) => void): Promise<NamedBytes> {
+async function readRecords(
+  name: string,
+  onProgress: (fraction: number) => void,
+): Promise<NamedBytes> {
   let row = 0
   try {
     const file = await asyncBufferFromFile(name)
@@ -45,7 +75,14 @@ async function readRecords(name: string, onProgress: (fraction: number) => void)
     const bytes = new Uint8Array(rowCount * RECORD_BYTES)
     for (const group of metadata.row_groups) {
       const range = { rowStart: row, rowEnd: row + Number(group.num_rows) }
-      for (const { img, label } of await parquetReadObjects({ file, metadata, compressors, columns: COLUMNS, utf8: false, ...range })) {
+      for (const { img, label } of await parquetReadObjects({
+        file,
+        metadata,
+        compressors,
+        columns: COLUMNS,
+        utf8: false,
+        ...range,
+      })) {
         writeRecord(img?.bytes, label, bytes.subarray(row * RECORD_BYTES))
         row++
         if (row % ROWS_PER_TURN !== 0) continue
@@ -55,7 +92,11 @@ async function readRecords(name: string, onProgress: (fraction: number) => void)
     }
     return { name, bytes }
   } catch (cause) {
-    throw new LabError('dataset', `${name}: cannot be read from row ${row} on (${messageOf(cause)}). Get it again.`, { cause })
+    throw new LabError(
+      'dataset',
+      `${name}: cannot be read from row ${row} on (${messageOf(cause)}). Get it again.`,
+      { cause },
+    )
   }
 }
 
@@ -63,16 +104,22 @@ function writeRecord(png: Uint8Array, label: unknown, record: Uint8Array): void 
   if (!/^\d$/.test(String(label))) throw new Error(`got the label ${label}; allowed: 0 to 9`)
   const { width, height, channels, depth, data } = decode(png, { checkCrc: true })
   if (width !== SIDE || height !== SIDE || channels !== 3 || depth !== 8)
-    throw new Error(`got ${width} x ${height} pixels in ${channels} channels of ${depth} bits; allowed: 32 x 32 in 3 of 8`)
+    throw new Error(
+      `got ${width} x ${height} pixels in ${channels} channels of ${depth} bits; allowed: 32 x 32 in 3 of 8`,
+    )
   record[0] = Number(label)
   for (let channel = 0; channel < 3; channel++)
-    for (let pixel = 0; pixel < PIXELS; pixel++) record[1 + channel * PIXELS + pixel] = data[3 * pixel + channel]
+    for (let pixel = 0; pixel < PIXELS; pixel++)
+      record[1 + channel * PIXELS + pixel] = data[3 * pixel + channel]
 }
 
 function divideRecords({ name, bytes }: NamedBytes, fileCount: number): NamedBytes[] {
   const bytesPerFile = Math.ceil(bytes.length / RECORD_BYTES / fileCount) * RECORD_BYTES
   const files: NamedBytes[] = []
   for (let start = 0; start < bytes.length; start += bytesPerFile)
-    files.push({ name: `${name} (part ${files.length + 1} of ${fileCount})`, bytes: bytes.subarray(start, start + bytesPerFile) })
+    files.push({
+      name: `${name} (part ${files.length + 1} of ${fileCount})`,
+      bytes: bytes.subarray(start, start + bytesPerFile),
+    })
   return files
 }

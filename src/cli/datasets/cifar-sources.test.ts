@@ -1,4 +1,7 @@
-/* How CIFAR-10 arrives: from stand-ins for Hugging Face and the official host on this machine, and from copies as people have them. */
+/*
+ * How CIFAR-10 arrives: from stand-ins for Hugging Face and the official host on this machine, and
+ * from copies as people have them.
+ */
 
 import { createHash } from 'node:crypto'
 import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
@@ -29,9 +32,14 @@ const archive = await officialArchive(small, batches)
 
 function writeParquet(files: { bytes: Uint8Array }[], imageColumn = 'img'): Uint8Array {
   const all = Buffer.concat(files.map(({ bytes }) => bytes))
-  const records = Array.from({ length: all.length / RECORD_BYTES }, (_, i) => all.subarray(i * RECORD_BYTES))
+  const records = Array.from({ length: all.length / RECORD_BYTES }, (_, i) =>
+    all.subarray(i * RECORD_BYTES),
+  )
   const images = records.map((record) => {
-    const data = Uint8Array.from({ length: 3_072 }, (_, i) => record[1 + 1_024 * (i % 3) + Math.floor(i / 3)])
+    const data = Uint8Array.from(
+      { length: 3_072 },
+      (_, i) => record[1 + 1_024 * (i % 3) + Math.floor(i / 3)],
+    )
     return { bytes: encode({ width: 32, height: 32, channels: 3, data }) }
   })
   const file = parquetWriteBuffer({
@@ -51,7 +59,10 @@ function writeParquet(files: { bytes: Uint8Array }[], imageColumn = 'img'): Uint
 }
 
 /** As on Hugging Face, the training rows are in another order. */
-const parquetFiles = { [TRAIN]: writeParquet(batches.slice(0, 5).reverse()), [TEST]: writeParquet(batches.slice(5)) }
+const parquetFiles = {
+  [TRAIN]: writeParquet(batches.slice(0, 5).reverse()),
+  [TEST]: writeParquet(batches.slice(5)),
+}
 
 const pauses = skipBackoffPauses()
 let folder: string
@@ -59,7 +70,15 @@ let root: string
 beforeEach(async () => {
   folder = await mkdtemp(path.join(tmpdir(), 'tabswarm-'))
   root = path.join(folder, 'prepared')
-  for (const name of ['TABSWARM_DATASETS', 'KERAS_HOME', 'HF_ENDPOINT', 'HF_HOME', 'HF_HUB_CACHE', 'XDG_CACHE_HOME']) vi.stubEnv(name, '')
+  for (const name of [
+    'TABSWARM_DATASETS',
+    'KERAS_HOME',
+    'HF_ENDPOINT',
+    'HF_HOME',
+    'HF_HUB_CACHE',
+    'XDG_CACHE_HOME',
+  ])
+    vi.stubEnv(name, '')
 })
 afterEach(async () => {
   vi.unstubAllEnvs()
@@ -82,7 +101,8 @@ describe('a download', () => {
     server = createServer(({ url = '', headers }, response) => {
       const start = Number(/\d+/.exec(headers.range ?? '0'))
       requests.push(`${url} ${start}`)
-      if (!disturb(url, response)) response.writeHead(206).end(served[path.basename(url)].subarray(start))
+      if (!disturb(url, response))
+        response.writeHead(206).end(served[path.basename(url)].subarray(start))
     })
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
     host = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
@@ -98,12 +118,27 @@ describe('a download', () => {
     })
     const huggingFace = { repository: 'uoft-cs/cifar10', train: pin(TRAIN), test: pin(TEST) }
     const format = { ...small, archive: pin(ARCHIVE), downloads: [pin(ARCHIVE)], huggingFace }
-    return prepareDataset(format, { root, source: null, downloadsRoot: path.join(folder, 'downloads'), ...options })
+    return prepareDataset(format, {
+      root,
+      source: null,
+      downloadsRoot: path.join(folder, 'downloads'),
+      ...options,
+    })
   }
 
-  it('has the same images from both sources, and workers can tell the copies apart', { tags: 'long' }, async () => {
-    const config = parseRunConfig({ dataset: 'cifar10', workers: 2, partition: 'iid', trainImages: 50, testImages: 10, batchSize: 2 })
-    const load = () => datasetLoader({ openDataset: (name) => openFileDataset(root, name) })({ config, worker: 0 })
+  it('has the same images from both sources, and workers can tell the copies apart', {
+    tags: 'long',
+  }, async () => {
+    const config = parseRunConfig({
+      dataset: 'cifar10',
+      workers: 2,
+      partition: 'iid',
+      trainImages: 50,
+      testImages: 10,
+      batchSize: 2,
+    })
+    const load = () =>
+      datasetLoader({ openDataset: (name) => openFileDataset(root, name) })({ config, worker: 0 })
     await download()
     const ofHub = await load()
     disturb = (url, response) => url.endsWith('.parquet') && response.writeHead(404).end()
@@ -149,7 +184,11 @@ describe('a download', () => {
 
   it('waits for another one of the same files, and takes its result', async () => {
     const stages = new Set<string>()
-    await Promise.all([1, 2].map(() => download({ unlessThere: true, onProgress: ({ stage }) => stages.add(stage) })))
+    await Promise.all(
+      [1, 2].map(() =>
+        download({ unlessThere: true, onProgress: ({ stage }) => stages.add(stage) }),
+      ),
+    )
     expect(stages).toContain('wait')
     expect(requests).toHaveLength(2)
   })
@@ -165,11 +204,13 @@ it('a run whose data set cannot be had fails, and names the demo', async () => {
 
 describe('a copy', () => {
   const binaryFiles = Object.fromEntries(batches.map(({ name, bytes }) => [name, bytes]))
-  const findUsual = () => findUsualSource(small, { project: path.join(folder, 'project'), current: folder, home: folder })
+  const findUsual = () =>
+    findUsualSource(small, { project: path.join(folder, 'project'), current: folder, home: folder })
   async function writeCopy(name: string, files: Record<string, Uint8Array>): Promise<string> {
     const place = path.join(folder, name)
     await mkdir(place, { recursive: true })
-    for (const [fileName, bytes] of Object.entries(files)) await writeFile(path.join(place, fileName), bytes)
+    for (const [fileName, bytes] of Object.entries(files))
+      await writeFile(path.join(place, fileName), bytes)
     return place
   }
 
@@ -184,24 +225,47 @@ describe('a copy', () => {
     vi.stubEnv('TABSWARM_DATASETS', path.join(folder, 'mine'))
     const source = await findUsual()
     expect(source).not.toBeNull()
-    expect((await prepareDataset(small, { root, source })).trainClassCounts).toEqual(new Array(10).fill(5))
+    expect((await prepareDataset(small, { root, source })).trainClassCounts).toEqual(
+      new Array(10).fill(5),
+    )
   })
 
   it('is found in the cache of Hugging Face', async () => {
-    const place = await writeCopy('.cache/huggingface/hub/datasets--uoft-cs--cifar10/snapshots/0b27/plain_text', parquetFiles)
-    expect(await findUsual()).toEqual({ kind: 'parquet', path: place, partial: false, isOptional: true })
+    const place = await writeCopy(
+      '.cache/huggingface/hub/datasets--uoft-cs--cifar10/snapshots/0b27/plain_text',
+      parquetFiles,
+    )
+    expect(await findUsual()).toEqual({
+      kind: 'parquet',
+      path: place,
+      partial: false,
+      isOptional: true,
+    })
   })
 
   it('is not mistaken for other Parquet files, and is missed aloud', async () => {
-    vi.stubEnv('TABSWARM_DATASETS', await writeCopy('mine', { [TRAIN]: writeParquet(batches, 'image') }))
+    vi.stubEnv(
+      'TABSWARM_DATASETS',
+      await writeCopy('mine', { [TRAIN]: writeParquet(batches, 'image') }),
+    )
     const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
     expect(await findUsual()).toBeNull()
-    expect(write).toHaveBeenCalledWith(expect.stringMatching(/^TABSWARM_DATASETS names .*, which has no CIFAR-10/))
+    expect(write).toHaveBeenCalledWith(
+      expect.stringMatching(/^TABSWARM_DATASETS names .*, which has no CIFAR-10/),
+    )
   })
 
-  it.each(['data_batch_4.bin', 'test_batch.bin'])('is refused if half of %s is zeros', async (name) => {
-    const place = await writeCopy('mine', { ...binaryFiles, [name]: binaryFiles[name].slice().fill(0, 5 * RECORD_BYTES) })
-    const source = await findLocalSource(small, place)
-    await expect(prepareDataset(small, { root, source })).rejects.toThrow(`${name}: damaged: several images from record 5 on`)
-  })
+  it.each(['data_batch_4.bin', 'test_batch.bin'])(
+    'is refused if half of %s is zeros',
+    async (name) => {
+      const place = await writeCopy('mine', {
+        ...binaryFiles,
+        [name]: binaryFiles[name].slice().fill(0, 5 * RECORD_BYTES),
+      })
+      const source = await findLocalSource(small, place)
+      await expect(prepareDataset(small, { root, source })).rejects.toThrow(
+        `${name}: damaged: several images from record 5 on`,
+      )
+    },
+  )
 })

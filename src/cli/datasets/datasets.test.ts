@@ -11,7 +11,12 @@ import { zipSync } from 'fflate'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { skipBackoffPauses } from '../../cluster/datasets/backoff.fixture.ts'
 import { simulate } from '../../cluster/index.ts'
-import { IMAGE_BYTES, officialArchive, officialFiles, pickled } from '../../engine/data/sets/cifar.fixture.ts'
+import {
+  IMAGE_BYTES,
+  officialArchive,
+  officialFiles,
+  pickled,
+} from '../../engine/data/sets/cifar.fixture.ts'
 import { gzipped, idxFiles } from '../../engine/data/sets/idx.fixture.ts'
 import type { IdxFormat } from '../../engine/data/sets/idx.ts'
 import { idxFormats } from '../../engine/data/sets/index.ts'
@@ -45,7 +50,8 @@ beforeEach(async () => {
   folder = await mkdtemp(path.join(tmpdir(), 'tabswarm-'))
   root = path.join(folder, 'prepared')
   vi.stubEnv('TABSWARM_DATASETS', '')
-  for (const name of ['KERAS_HOME', 'HF_HOME', 'HF_HUB_CACHE', 'XDG_CACHE_HOME']) vi.stubEnv(name, '')
+  for (const name of ['KERAS_HOME', 'HF_HOME', 'HF_HUB_CACHE', 'XDG_CACHE_HOME'])
+    vi.stubEnv(name, '')
 })
 afterEach(async () => {
   vi.unstubAllEnvs()
@@ -56,13 +62,18 @@ afterEach(async () => {
 async function writeOfficial(name: string, format = cifar10, perFile = 6): Promise<string> {
   const place = path.join(folder, name)
   await mkdir(place, { recursive: true })
-  for (const file of officialFiles(format, perFile)) await writeFile(path.join(place, file.name), file.bytes)
+  for (const file of officialFiles(format, perFile))
+    await writeFile(path.join(place, file.name), file.bytes)
   return place
 }
 
 /** Searches as if the test's folder were all that there is on this machine. */
 const findUsual = (format: PublishedSet) =>
-  findUsualSource(format, { project: path.join(folder, 'project'), current: path.join(folder, 'current'), home: path.join(folder, 'home') })
+  findUsualSource(format, {
+    project: path.join(folder, 'project'),
+    current: path.join(folder, 'current'),
+    home: path.join(folder, 'home'),
+  })
 
 const leftBehind = () => readdir(root).catch(() => [])
 
@@ -78,18 +89,28 @@ describe('prepareDataset', () => {
       'local copy cifar-10-batches-bin-part (a part: 30 training and 6 test images); by Alex Krizhevsky, Vinod Nair and Geoffrey Hinton',
     )
     const all = await readFile(path.join(root, 'cifar10/train.bin'))
-    expect(Buffer.from(await dataset.trainImages(7, 2)).equals(all.subarray(7 * 3_072, 9 * 3_072))).toBe(true)
+    expect(
+      Buffer.from(await dataset.trainImages(7, 2)).equals(all.subarray(7 * 3_072, 9 * 3_072)),
+    ).toBe(true)
     expect((await dataset.trainRecords()).length).toBe(30)
     await expect(dataset.testImages(7)).rejects.toThrow(/there are 6/)
 
     await truncate(path.join(root, 'cifar10/train.bin'), 1_000)
-    await expect(dataset.trainImages(0, 1)).rejects.toThrow(/train\.bin: 1000 bytes, expected 92160/)
-    await expect(openFileDataset(root, 'cifar100')).rejects.toThrow(/npm run lab -- datasets cifar100/)
+    await expect(dataset.trainImages(0, 1)).rejects.toThrow(
+      /train\.bin: 1000 bytes, expected 92160/,
+    )
+    await expect(openFileDataset(root, 'cifar100')).rejects.toThrow(
+      /npm run lab -- datasets cifar100/,
+    )
   })
 
   it('reads a set in parts like one that an earlier version has stored whole', async () => {
     const files = officialFiles(cifar10, 6)
-    const prepared = await prepareImages(cifar10, { train: files.slice(0, 5), test: [files[5]] }, { partial: true, source: 'fixture' })
+    const prepared = await prepareImages(
+      cifar10,
+      { train: files.slice(0, 5), test: [files[5]] },
+      { partial: true, source: 'fixture' },
+    )
     const place = path.join(root, 'cifar10')
     const expectAll = async () => {
       const dataset = await openFileDataset(root, 'cifar10')
@@ -102,17 +123,26 @@ describe('prepareDataset', () => {
         [29, 1],
         [5, 0],
       ])
-        expect(await dataset.trainImages(start, count)).toEqual(train.slice(start * IMAGE_BYTES, (start + count) * IMAGE_BYTES))
+        expect(await dataset.trainImages(start, count)).toEqual(
+          train.slice(start * IMAGE_BYTES, (start + count) * IMAGE_BYTES),
+        )
       expect(await dataset.testImages(6)).toEqual(prepared.files['test.bin'])
     }
     await mkdir(place, { recursive: true })
-    for (const [name, bytes] of Object.entries(prepared.files)) await writeFile(path.join(place, name), bytes)
+    for (const [name, bytes] of Object.entries(prepared.files))
+      await writeFile(path.join(place, name), bytes)
     await writeFile(path.join(place, 'manifest.json'), JSON.stringify(prepared.manifest))
     await expectAll()
 
     await storePrepared(root, prepared, undefined, 7 * IMAGE_BYTES)
     const parts = [1, 2, 3, 4, 5].map((i) => `train-${i}.bin`)
-    expect((await readdir(place)).sort()).toEqual(['manifest.json', 'test-labels.bin', 'test.bin', ...parts, 'train-records.bin'])
+    expect((await readdir(place)).sort()).toEqual([
+      'manifest.json',
+      'test-labels.bin',
+      'test.bin',
+      ...parts,
+      'train-records.bin',
+    ])
     await expectAll()
     await truncate(path.join(place, 'train-2.bin'), 1_000)
     await expect(expectAll()).rejects.toThrow(/train-2\.bin: 1000 bytes, expected 21504/)
@@ -120,9 +150,9 @@ describe('prepareDataset', () => {
 
   it('replaces an older one, and takes a part from a folder of another name only when told', async () => {
     const place = await writeOfficial('elsewhere', cifar100, 5)
-    await expect(prepareDataset(cifar100, { root, source: await findLocalSource(cifar100, place) })).rejects.toThrow(
-      /train\.bin: expected 50000 records/,
-    )
+    await expect(
+      prepareDataset(cifar100, { root, source: await findLocalSource(cifar100, place) }),
+    ).rejects.toThrow(/train\.bin: expected 50000 records/)
     await prepareDataset(cifar100, { root, source: await findLocalSource(cifar100, place, true) })
     await writeOfficial('elsewhere', cifar100, 9)
     await prepareDataset(cifar100, { root, source: await findLocalSource(cifar100, place, true) })
@@ -149,12 +179,17 @@ describe('prepareDataset', () => {
       /data_batch_3\.bin: .*ends inside record 1, which begins at byte 3073/,
     )
     await rm(path.join(place, 'test_batch.bin'))
-    await expect(prepareDataset(cifar10, { root, source })).rejects.toThrow(/test_batch\.bin: cannot be read/)
+    await expect(prepareDataset(cifar10, { root, source })).rejects.toThrow(
+      /test_batch\.bin: cannot be read/,
+    )
     expect(await leftBehind()).toEqual(['cifar10'])
   })
 
   it('leaves nothing behind when interrupted', async () => {
-    const source = await findLocalSource(cifar10, await writeOfficial('cifar-10-batches-bin-part', cifar10, 400))
+    const source = await findLocalSource(
+      cifar10,
+      await writeOfficial('cifar-10-batches-bin-part', cifar10, 400),
+    )
     const controller = new AbortController()
     const preparing = prepareDataset(cifar10, {
       root,
@@ -178,9 +213,15 @@ describe('prepareDataset', () => {
     await writeFile(archive, await officialArchive(cifar10, officialFiles(cifar10, 3)))
     const source = await findLocalSource(cifar10, folder, true)
     expect(source).toEqual({ kind: 'archive', path: archive, partial: true })
-    await expect(prepareDataset(cifar10, { root, source })).rejects.toThrow(/cut short at byte \d+.*--skip-checksum/)
+    await expect(prepareDataset(cifar10, { root, source })).rejects.toThrow(
+      /cut short at byte \d+.*--skip-checksum/,
+    )
     await prepareDataset(cifar10, { root, source, skipChecksum: true })
-    expect((await openFileDataset(root, 'cifar10')).manifest.trainClassCounts.reduce((sum, count) => sum + count)).toBe(15)
+    expect(
+      (await openFileDataset(root, 'cifar10')).manifest.trainClassCounts.reduce(
+        (sum, count) => sum + count,
+      ),
+    ).toBe(15)
   })
 })
 
@@ -188,11 +229,25 @@ describe('where a copy lies', () => {
   it('finds the folder itself, one inside, a part and an archive', async () => {
     const whole = await writeOfficial('a/cifar-10-batches-bin')
     const part = await writeOfficial('a/cifar-100-binary-part', cifar100)
-    expect(await findLocalSource(cifar10, whole)).toEqual({ kind: 'folder', path: whole, partial: false })
-    expect(await findLocalSource(cifar10, path.join(folder, 'a'))).toEqual({ kind: 'folder', path: whole, partial: false })
-    expect(await findLocalSource(cifar100, path.join(folder, 'a'))).toEqual({ kind: 'folder', path: part, partial: true })
+    expect(await findLocalSource(cifar10, whole)).toEqual({
+      kind: 'folder',
+      path: whole,
+      partial: false,
+    })
+    expect(await findLocalSource(cifar10, path.join(folder, 'a'))).toEqual({
+      kind: 'folder',
+      path: whole,
+      partial: false,
+    })
+    expect(await findLocalSource(cifar100, path.join(folder, 'a'))).toEqual({
+      kind: 'folder',
+      path: part,
+      partial: true,
+    })
     expect(await findLocalSource(cifar10, part)).toBeNull()
-    await expect(findLocalSource(cifar10, path.join(folder, 'nowhere'))).rejects.toThrow(/nowhere: no such file/)
+    await expect(findLocalSource(cifar10, path.join(folder, 'nowhere'))).rejects.toThrow(
+      /nowhere: no such file/,
+    )
   })
 
   it('obeys TABSWARM_DATASETS', async () => {
@@ -200,7 +255,9 @@ describe('where a copy lies', () => {
     vi.stubEnv('TABSWARM_DATASETS', folder)
     expect((await findUsual(cifar10))?.path).toBe(whole)
     vi.stubEnv('TABSWARM_DATASETS', path.join(folder, 'nowhere'))
-    await expect(findUsual(cifar10)).rejects.toThrow(/TABSWARM_DATASETS names .*nowhere, which does not exist/)
+    await expect(findUsual(cifar10)).rejects.toThrow(
+      /TABSWARM_DATASETS names .*nowhere, which does not exist/,
+    )
   })
 })
 
@@ -213,20 +270,25 @@ describe('the Python version of CIFAR', () => {
     return place
   }
 
-  it.each([cifar10, cifar100])('gives the same files of $title as the binary version', async (format) => {
-    const prepare = async (place: string) => {
-      await prepareDataset(format, { root, source: await findLocalSource(format, place, true) })
-      const names = (await readdir(path.join(root, format.name))).filter((name) => name.endsWith('.bin'))
-      return Promise.all(names.map((name) => readFile(path.join(root, format.name, name))))
-    }
-    const python = await writePython(`python/${format.python.folder}`, format)
-    const expected = await prepare(await writeOfficial('binary', format))
-    expect(expected).toHaveLength(4)
-    expect(await prepare(python)).toEqual(expected)
-    expect(await prepare(path.dirname(python))).toEqual(expected)
-    vi.stubEnv('TABSWARM_DATASETS', path.dirname(python))
-    expect(await findUsual(format)).toEqual({ kind: 'folder', path: python, partial: false })
-  })
+  it.each([cifar10, cifar100])(
+    'gives the same files of $title as the binary version',
+    async (format) => {
+      const prepare = async (place: string) => {
+        await prepareDataset(format, { root, source: await findLocalSource(format, place, true) })
+        const names = (await readdir(path.join(root, format.name))).filter((name) =>
+          name.endsWith('.bin'),
+        )
+        return Promise.all(names.map((name) => readFile(path.join(root, format.name, name))))
+      }
+      const python = await writePython(`python/${format.python.folder}`, format)
+      const expected = await prepare(await writeOfficial('binary', format))
+      expect(expected).toHaveLength(4)
+      expect(await prepare(python)).toEqual(expected)
+      expect(await prepare(path.dirname(python))).toEqual(expected)
+      vi.stubEnv('TABSWARM_DATASETS', path.dirname(python))
+      expect(await findUsual(format)).toEqual({ kind: 'folder', path: python, partial: false })
+    },
+  )
 
   it.each([
     'home/.keras/datasets/cifar-10-batches-py',
@@ -237,7 +299,12 @@ describe('the Python version of CIFAR', () => {
   ])('is found in %s', async (name) => {
     vi.stubEnv('KERAS_HOME', '~/moved')
     const place = await writePython(name)
-    expect(await findUsual(cifar10)).toEqual({ kind: 'folder', path: place, partial: false, isOptional: true })
+    expect(await findUsual(cifar10)).toEqual({
+      kind: 'folder',
+      path: place,
+      partial: false,
+      isOptional: true,
+    })
     expect(await findUsual(cifar100)).toBeNull()
   })
 
@@ -245,9 +312,13 @@ describe('the Python version of CIFAR', () => {
     await mkdir(path.join(folder, 'current/data/train'), { recursive: true })
     expect(await findLocalSource(cifar100, path.join(folder, 'current/data'))).toBeNull()
     const archive = path.join(folder, 'current/data/cifar-100-python.tar.gz')
-    for (const file of [archive, path.join(folder, 'current/data/train.bin')]) await writeFile(file, 'begun')
+    for (const file of [archive, path.join(folder, 'current/data/train.bin')])
+      await writeFile(file, 'begun')
     expect(await findUsual(cifar100)).toBeNull()
-    const ofThatSize = { ...cifar100, python: { ...cifar100.python, archive: { ...cifar100.python.archive, bytes: 5 } } }
+    const ofThatSize = {
+      ...cifar100,
+      python: { ...cifar100.python, archive: { ...cifar100.python.archive, bytes: 5 } },
+    }
     expect(await findUsual(ofThatSize)).toMatchObject({ kind: 'archive', path: archive })
   })
 
@@ -257,13 +328,23 @@ describe('the Python version of CIFAR', () => {
     const server = createServer((_request, response) => response.writeHead(503).end())
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
     const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`
-    const format = { ...cifar10, huggingFace: undefined, downloads: [{ ...cifar10.archive, url, mirrors: [] }] }
+    const format = {
+      ...cifar10,
+      huggingFace: undefined,
+      downloads: [{ ...cifar10.archive, url, mirrors: [] }],
+    }
     const told = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
     const options = { root, downloadsRoot: folder }
     try {
-      await expect(prepareDataset(format, { ...options, source: await findUsual(format) })).rejects.toThrow(/not be downloaded: .*HTTP 503/)
-      expect(told).toHaveBeenCalledWith(expect.stringMatching(/Downloading CIFAR-10, because .*data_batch_1: .*cut short/))
-      await expect(prepareDataset(format, { ...options, source: await findLocalSource(format, place) })).rejects.toThrow(/cut short/)
+      await expect(
+        prepareDataset(format, { ...options, source: await findUsual(format) }),
+      ).rejects.toThrow(/not be downloaded: .*HTTP 503/)
+      expect(told).toHaveBeenCalledWith(
+        expect.stringMatching(/Downloading CIFAR-10, because .*data_batch_1: .*cut short/),
+      )
+      await expect(
+        prepareDataset(format, { ...options, source: await findLocalSource(format, place) }),
+      ).rejects.toThrow(/cut short/)
     } finally {
       server.close().closeAllConnections()
     }
@@ -288,7 +369,11 @@ describe('data sets in IDX files', () => {
     expect(source).toEqual({ kind: 'folder', path: place, partial: false })
     await prepareDataset(mnist, { root, source })
     const dataset = await openFileDataset(root, 'mnist')
-    expect(dataset.manifest).toMatchObject({ trainClassCounts: mnist.classCounts.train, testRecords: 10_000, canFlip: false })
+    expect(dataset.manifest).toMatchObject({
+      trainClassCounts: mnist.classCounts.train,
+      testRecords: 10_000,
+      canFlip: false,
+    })
     expect(await dataset.trainImages(59_999, 1)).toHaveLength(784)
 
     for (const { name, bytes } of Object.values(idxFiles(mnist)).flat()) {
@@ -304,7 +389,9 @@ describe('data sets in IDX files', () => {
     const source = await findLocalSource(mnist, folder)
     expect(source).toEqual({ kind: 'folder', path: place, partial: true })
     await truncate(path.join(place, 't10k-images-idx3-ubyte.gz'), 30)
-    await expect(prepareDataset(mnist, { root, source })).rejects.toThrow(/t10k-images-idx3-ubyte\.gz: damaged or cut short/)
+    await expect(prepareDataset(mnist, { root, source })).rejects.toThrow(
+      /t10k-images-idx3-ubyte\.gz: damaged or cut short/,
+    )
     await rm(path.join(place, 't10k-images-idx3-ubyte.gz'))
     await expect(prepareDataset(mnist, { root, source })).rejects.toThrow(
       /t10k-images-idx3-ubyte: cannot be read .*folder needs train-images/,
@@ -323,7 +410,8 @@ describe('data sets in IDX files', () => {
 
   it('downloads all files, and after an interruption only those that are missing', async () => {
     const files = new Map<string, Uint8Array>()
-    for (const { name, bytes } of Object.values(idxFiles(mnist)).flat()) files.set(`/${name}.gz`, await gzipped(bytes))
+    for (const { name, bytes } of Object.values(idxFiles(mnist)).flat())
+      files.set(`/${name}.gz`, await gzipped(bytes))
     const asked: string[] = []
     let isDown = true
     const server = createServer(({ url = '' }, response) => {
@@ -369,9 +457,12 @@ describe('data sets in IDX files', () => {
 
   it('takes one data set out of the ZIP file of EMNIST, wherever it is', async () => {
     const digits = idxFormats['emnist-digits']
-    const packed: Record<string, Uint8Array> = { 'gzip/emnist-digits-mapping.txt': Buffer.from('0 48') }
+    const packed: Record<string, Uint8Array> = {
+      'gzip/emnist-digits-mapping.txt': Buffer.from('0 48'),
+    }
     for (const format of [digits, idxFormats['emnist-mnist']])
-      for (const { name, bytes } of Object.values(idxFiles(format, few)).flat()) packed[`gzip/${name}.gz`] = await gzipped(bytes)
+      for (const { name, bytes } of Object.values(idxFiles(format, few)).flat())
+        packed[`gzip/${name}.gz`] = await gzipped(bytes)
     const zip = path.join(folder, 'gzip.zip')
     await writeFile(zip, zipSync(packed))
     const source = await findLocalSource(digits, folder, true)
@@ -379,10 +470,14 @@ describe('data sets in IDX files', () => {
     expect(await findLocalSource(digits, zip, true)).toEqual(source)
     await prepareDataset(digits, { root, source })
     const { manifest } = await openFileDataset(root, 'emnist-digits')
-    expect(manifest).toMatchObject({ title: 'EMNIST Digits', trainClassCounts: few.train, testRecords: 2 })
-    await expect(prepareDataset(digits, { root, source: { kind: 'archive', path: zip, partial: false } })).rejects.toThrow(
-      'has 6 images, but EMNIST Digits has 240000 training images',
-    )
+    expect(manifest).toMatchObject({
+      title: 'EMNIST Digits',
+      trainClassCounts: few.train,
+      testRecords: 2,
+    })
+    await expect(
+      prepareDataset(digits, { root, source: { kind: 'archive', path: zip, partial: false } }),
+    ).rejects.toThrow('has 6 images, but EMNIST Digits has 240000 training images')
     await expect(prepareDataset(idxFormats['emnist-letters'], { root, source })).rejects.toThrow(
       'gzip.zip: no emnist-letters-train-images-idx3-ubyte.gz inside.',
     )
@@ -392,33 +487,58 @@ describe('data sets in IDX files', () => {
   })
 })
 
-/** Characters in which the place of a bar says what they are. The first writer has one, the next three, then five and so on. */
+/**
+ * Characters in which the place of a bar says what they are. The first writer has one, the next
+ * three, then five and so on.
+ */
 function characters(count: number) {
   const labels = Uint8Array.from({ length: count }, (_, i) => i % 62)
   const pixels = new Uint8Array(count * 784)
   for (const [i, label] of labels.entries())
-    for (let k = 0; k < 12; k++) pixels[((label % 28) * 28 + Math.floor(label / 28) + k) * count + i] = 255
+    for (let k = 0; k < 12; k++)
+      pixels[((label % 28) * 28 + Math.floor(label / 28) + k) * count + i] = 255
   return {
     images: { rows: count, numbers: pixels },
     labels: { rows: count, numbers: labels },
-    writers: { rows: count, numbers: Float64Array.from(labels, (_, i) => 2_000 + Math.floor(Math.sqrt(i))) },
+    writers: {
+      rows: count,
+      numbers: Float64Array.from(labels, (_, i) => 2_000 + Math.floor(Math.sqrt(i))),
+    },
   }
 }
 
 it('repeats the benchmark with the characters of 3,400 people on made-up ones of 25', async () => {
   const byClass = idxFormats['emnist-byclass']
   const file = path.join(folder, 'emnist-byclass.mat')
-  await writeFile(file, await matFile({ dataset: { train: characters(625), test: characters(62) } }))
+  await writeFile(
+    file,
+    await matFile({ dataset: { train: characters(625), test: characters(62) } }),
+  )
   await prepareDataset(byClass, { root, source: await findLocalSource(byClass, file, true) })
-  const { base, axes } = claims.find(({ name }) => name === 'femnist')?.sweeps.full?.[0] ?? expect.fail()
-  const fewer = { trainImages: 625, testImages: 62, clients: 25, clientsPerRound: 4, rounds: 1, evaluateEvery: 0 }
+  const { base, axes } =
+    claims.find(({ name }) => name === 'femnist')?.sweeps.full?.[0] ?? expect.fail()
+  const fewer = {
+    trainImages: 625,
+    testImages: 62,
+    clients: 25,
+    clientsPerRound: 4,
+    rounds: 1,
+    evaluateEvery: 0,
+  }
   const config = parseRunConfig({ ...base, ...axes, ...fewer, algorithm: { id: base.algorithm } })
   const dataset = await openFileDataset(root, 'emnist-byclass')
   const { pieces } = await partitionOf(dataset, { ...config, workers: config.clients })
   const sizes = pieces.map((own) => own.reduce((sum, { count }) => sum + count, 0))
-  expect(sizes.sort((a, b) => a - b)).toEqual(Array.from({ length: 25 }, (_, writer) => 2 * writer + 1))
+  expect(sizes.sort((a, b) => a - b)).toEqual(
+    Array.from({ length: 25 }, (_, writer) => 2 * writer + 1),
+  )
   const backend = await openBackend(await chooseBackend('simd'))
-  const { summary } = await simulate({ run: 'characters', config, dataAccess: { openDataset: async () => dataset }, backend })
+  const { summary } = await simulate({
+    run: 'characters',
+    config,
+    dataAccess: { openDataset: async () => dataset },
+    backend,
+  })
   expect(summary).toMatchObject({ status: 'finished', steps: 1 })
 })
 
@@ -428,7 +548,8 @@ describe.skipIf(!existsSync(shared))('the copies beside the checkout', () => {
     const manifest = await prepareDataset(cifar10, { root, source })
     expect(manifest.trainClassCounts).toEqual(Array(10).fill(5_000))
     const place = path.join(root, 'cifar10')
-    for (const name of await readdir(place)) expect((await stat(path.join(place, name))).size).toBeLessThan(25e6)
+    for (const name of await readdir(place))
+      expect((await stat(path.join(place, name))).size).toBeLessThan(25e6)
     const dataset = await openFileDataset(root, 'cifar10')
     const records = await dataset.trainRecords()
     const official = await readFile(path.join(shared, 'cifar-10-batches-bin/data_batch_2.bin'))
@@ -439,7 +560,8 @@ describe.skipIf(!existsSync(shared))('the copies beside the checkout', () => {
       expect(Math.floor(position / 5_000)).toBe(official[start])
       const image = await dataset.trainImages(position, 1)
       for (const pixel of [0, 500, 1_023])
-        for (const plane of [0, 1, 2]) expect(image[3 * pixel + plane]).toBe(official[start + 1 + 1_024 * plane + pixel])
+        for (const plane of [0, 1, 2])
+          expect(image[3 * pixel + plane]).toBe(official[start + 1 + 1_024 * plane + pixel])
     }
     const sorted = createHash('sha256').update(Uint32Array.from(records).sort()).digest('hex')
     expect(sorted).toBe(
@@ -450,9 +572,15 @@ describe.skipIf(!existsSync(shared))('the copies beside the checkout', () => {
   })
 
   it('prepares the part of real CIFAR-100', async () => {
-    const manifest = await prepareDataset(cifar100, { root, source: await findLocalSource(cifar100, shared) })
+    const manifest = await prepareDataset(cifar100, {
+      root,
+      source: await findLocalSource(cifar100, shared),
+    })
     expect(manifest.source).toContain('a part: 5000 training and 2000 test images')
-    const names = await readFile(path.join(shared, 'cifar-100-binary-part/fine_label_names.txt'), 'utf8')
+    const names = await readFile(
+      path.join(shared, 'cifar-100-binary-part/fine_label_names.txt'),
+      'utf8',
+    )
     expect(manifest.classNames).toEqual(names.trim().split('\n'))
   })
 })

@@ -19,10 +19,14 @@ export interface DownloadProgress {
 }
 
 /**
- * Describes a download, as in `35 min left, 12 of 170 MB, 75 kB/s from example.org`. The time comes first, because a narrow terminal cuts off the end.
+ * Describes a download, as in `35 min left, 12 of 170 MB, 75 kB/s from example.org`. The time comes
+ * first, because a narrow terminal cuts off the end.
  * @param totalBytes of all files that are downloaded together
  */
-export function describeDownload({ storedBytes, awaitedBytes, bytesPerSecond, host }: DownloadProgress, totalBytes: number) {
+export function describeDownload(
+  { storedBytes, awaitedBytes, bytesPerSecond, host }: DownloadProgress,
+  totalBytes: number,
+) {
   const amount = `${Math.round(storedBytes / 1e6)} of ${Math.round(totalBytes / 1e6)} MB`
   const detail =
     awaitedBytes === 0
@@ -34,4 +38,6 @@ export function describeDownload({ storedBytes, awaitedBytes, bytesPerSecond, ho
 }
 
 const speedText = (bytesPerSecond: number) =>
-  bytesPerSecond < 1e6 ? `${Math.ceil(bytesPerSecond / 1e3)} kB/s` : `${(bytesPerSecond / 1e6).toFixed(1)} MB/s`
+  bytesPerSecond < 1e6
+    ? `${Math.ceil(bytesPerSecond / 1e3)} kB/s`
+    : `${(bytesPerSecond / 1e6).toFixed(1)} MB/s`

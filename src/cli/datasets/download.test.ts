@@ -60,7 +60,9 @@ it('continues one that broke off, at once and in the next try', async () => {
 
 it('gives up a server whose connection breaks again and again', async () => {
   let sent = 0
-  const what = await from((_request, response) => response.writeHead(206).end(content.subarray(sent, ++sent)))
+  const what = await from((_request, response) =>
+    response.writeHead(206).end(content.subarray(sent, ++sent)),
+  )
   await expect(download(what)).rejects.toThrow(/broke off at byte 6 /)
 })
 
@@ -82,18 +84,24 @@ it('removes what has the wrong checksum', async () => {
 })
 
 it('says when the server is not there or has nothing', async () => {
-  const what = await from((_request, response) => response.writeHead(503, { Connection: 'close' }).end())
+  const what = await from((_request, response) =>
+    response.writeHead(503, { Connection: 'close' }).end(),
+  )
   await expect(download(what)).rejects.toThrow(/HTTP 503/)
   server.closeAllConnections()
   await new Promise((resolve) => server.close(resolve))
-  await expect(download(what)).rejects.toThrow(/127\.0\.0\.1:\d+ cannot be reached \(ECONNREFUSED\)/)
+  await expect(download(what)).rejects.toThrow(
+    /127\.0\.0\.1:\d+ cannot be reached \(ECONNREFUSED\)/,
+  )
 })
 
 it('stops when told, keeping what came', async () => {
   const what = await from((_request, response) => void response.write(content.subarray(0, 50_000)))
   const controller = new AbortController()
   const onProgress = ({ storedBytes }: DownloadProgress) => storedBytes > 0 && controller.abort()
-  await expect(download(what, { onProgress, signal: controller.signal, tickMs: 10 })).rejects.toThrow(/abort/i)
+  await expect(
+    download(what, { onProgress, signal: controller.signal, tickMs: 10 }),
+  ).rejects.toThrow(/abort/i)
   expect(await readdir(folder)).toEqual(['a.tar.gz.part'])
 })
 
@@ -104,7 +112,10 @@ it.each([
   ['SELF_SIGNED_CERT_IN_CHAIN', /NODE_EXTRA_CA_CERTS/],
 ])('explains %s, and does not try again', (code, reason) => {
   const error = new Error('fetch failed', { cause: Object.assign(new Error(), { code }) })
-  expect(diagnoseFailure(error)).toEqual({ reason: expect.stringMatching(reason), isTransient: false })
+  expect(diagnoseFailure(error)).toEqual({
+    reason: expect.stringMatching(reason),
+    isTransient: false,
+  })
 })
 
 describe('behind a proxy', () => {
@@ -140,21 +151,29 @@ describe('behind a proxy', () => {
     proxy.close()
   })
 
-  it.each(['http_proxy', 'HTTP_PROXY', 'npm_config_proxy'])('goes through that of %s, and continues what broke off', async (name) => {
-    vi.stubEnv(name, `http://${proxyHost}`)
-    const what = await from((asking, response) => response.writeHead(206).end(content.subarray(asking.headers.range ? 100_000 : 0)))
-    await writeFile(`${what.file}.part`, content.subarray(0, 100_000))
-    await download(what)
-    expect(await readFile(what.file)).toEqual(content)
-    expect(asked).toEqual([`${what.url} bytes=100000-`])
-  })
+  it.each(['http_proxy', 'HTTP_PROXY', 'npm_config_proxy'])(
+    'goes through that of %s, and continues what broke off',
+    async (name) => {
+      vi.stubEnv(name, `http://${proxyHost}`)
+      const what = await from((asking, response) =>
+        response.writeHead(206).end(content.subarray(asking.headers.range ? 100_000 : 0)),
+      )
+      await writeFile(`${what.file}.part`, content.subarray(0, 100_000))
+      await download(what)
+      expect(await readFile(what.file)).toEqual(content)
+      expect(asked).toEqual([`${what.url} bytes=100000-`])
+    },
+  )
 
-  it.each(['NO_PROXY', 'no_proxy', 'npm_config_noproxy'])('goes past it where %s says so', async (name) => {
-    vi.stubEnv('HTTP_PROXY', proxyHost)
-    vi.stubEnv(name, 'example.org, 127.0.0.1')
-    await download(await from((_request, response) => response.end(content)))
-    expect(asked).toEqual([])
-  })
+  it.each(['NO_PROXY', 'no_proxy', 'npm_config_noproxy'])(
+    'goes past it where %s says so',
+    async (name) => {
+      vi.stubEnv('HTTP_PROXY', proxyHost)
+      vi.stubEnv(name, 'example.org, 127.0.0.1')
+      await download(await from((_request, response) => response.end(content)))
+      expect(asked).toEqual([])
+    },
+  )
 
   it.each(['https_proxy', 'HTTPS_PROXY', 'http_proxy', 'npm_config_https_proxy'])(
     'tunnels https through that of %s, and names it when that fails',
@@ -165,7 +184,9 @@ describe('behind a proxy', () => {
       await expect(download({ ...what, url: `https://${host}/a.tar.gz` })).rejects.toThrow(
         `${host} cannot be reached through the proxy ${proxyHost} (set by ${name}) (HTTP 407: it wants a name and a password`,
       )
-      expect(asked).toEqual([`CONNECT ${host} Basic ${Buffer.from('pupil:pass word').toString('base64')}`])
+      expect(asked).toEqual([
+        `CONNECT ${host} Basic ${Buffer.from('pupil:pass word').toString('base64')}`,
+      ])
     },
   )
 

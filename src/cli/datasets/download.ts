@@ -1,6 +1,6 @@
 /*
- * Downloads a file whose size and sha256 are known, from any of its addresses. Because the checksum is pinned, no mirror needs to be trusted, and
- * one can continue what another has begun.
+ * Downloads a file whose size and sha256 are known, from any of its addresses. Because the checksum
+ * is pinned, no mirror needs to be trusted, and one can continue what another has begun.
  */
 
 import { createHash } from 'node:crypto'
@@ -15,9 +15,14 @@ import { type Mirror, nextMirror, shouldLeave } from './mirrors.ts'
 import { type Outcome, transfer } from './transfer.ts'
 
 const TICK_MS = 1_000
-/** A connection needs a moment to reach its speed, so a mirror is not left before this many ticks. */
+/**
+ * A connection needs a moment to reach its speed, so a mirror is not left before this many ticks.
+ */
 const MIN_TRIAL_TICKS = 5
-/** A mirror whose connection breaks is asked again if it has brought new bytes, up to this many times. */
+/**
+ * A mirror whose connection breaks is asked again if it has brought new bytes, up to this many
+ * times.
+ */
 const MAX_BREAKS = 5
 
 export interface Download extends Omit<PublishedFile, 'fileName'> {
@@ -34,9 +39,10 @@ export interface DownloadOptions {
 }
 
 /**
- * Downloads a file, or continues an interrupted download. Goes on to another mirror when one is slow or fails. This is one attempt:
- * download-files.ts has the lock and the backoff.
- * @throws LabError `dataset` that says what each mirror did, when all have failed; the reason of `signal` when it fires
+ * Downloads a file, or continues an interrupted download. Goes on to another mirror when one is
+ * slow or fails. This is one attempt: download-files.ts has the lock and the backoff.
+ * @throws LabError `dataset` that says what each mirror did, when all have failed; the reason of
+ * `signal` when it fires
  */
 export async function download(what: Download, options: DownloadOptions = {}): Promise<void> {
   await mkdir(path.dirname(what.file), { recursive: true })
@@ -87,7 +93,10 @@ class Downloader {
     const message = this.mirrors.map(({ failure }) => failure).join('; ')
     const waitsMs = this.mirrors.flatMap(({ retry }) => (retry ? (retry.retryAfterMs ?? 0) : []))
     if (waitsMs.length === 0) return new LabError('dataset', message)
-    return new TransientError('dataset', message, { madeProgress, retryAfterMs: Math.max(...waitsMs) })
+    return new TransientError('dataset', message, {
+      madeProgress,
+      retryAfterMs: Math.max(...waitsMs),
+    })
   }
 
   async tidyUp(): Promise<void> {
@@ -102,14 +111,19 @@ class Downloader {
       // When only the beginning is fetched, what follows it is there.
       const storedBytes = Math.max(position, start) + bytes - end
       this.report(mirror, storedBytes, position + bytes - end)
-      return end === bytes && ticks >= MIN_TRIAL_TICKS && shouldLeave(mirror, position, this.mirrors, { bytes, storedBytes })
+      return (
+        end === bytes &&
+        ticks >= MIN_TRIAL_TICKS &&
+        shouldLeave(mirror, position, this.mirrors, { bytes, storedBytes })
+      )
     }
     return transfer(mirror, { file, bytes, start, end, tickMs, onTick, signal })
   }
 
   /**
-   * Checks the file that a mirror has completed from `start` on. A wrong checksum does not say whose bytes are wrong, so the mirror is asked for
-   * the beginning too. That goes into a copy: if the mirror turns out to be wrong, what the others have sent is still there.
+   * Checks the file that a mirror has completed from `start` on. A wrong checksum does not say
+   * whose bytes are wrong, so the mirror is asked for the beginning too. That goes into a copy: if
+   * the mirror turns out to be wrong, what the others have sent is still there.
    */
   private async verify(mirror: Mirror, start: number): Promise<Outcome> {
     const outcome = await this.accept(this.part, mirror.url)
@@ -124,14 +138,23 @@ class Downloader {
   private async accept(file: string, origin = file): Promise<Outcome> {
     const { bytes, sha256: expected } = this.what
     const sha256 = await sha256OfFile(file, this.options.signal)
-    if (sha256 !== expected) return { kind: 'wrong', reason: `${origin}: sha256 of bytes 0 to ${bytes} is ${sha256}, expected ${expected}` }
+    if (sha256 !== expected)
+      return {
+        kind: 'wrong',
+        reason: `${origin}: sha256 of bytes 0 to ${bytes} is ${sha256}, expected ${expected}`,
+      }
     await renameWithRetries(file, this.what.file)
     await rm(this.part, { force: true })
     return { kind: 'complete' }
   }
 
   private report({ url, bytesPerSecond = 0 }: Mirror, storedBytes: number, position: number): void {
-    this.options.onProgress?.({ storedBytes, awaitedBytes: this.what.bytes - position, bytesPerSecond, host: new URL(url).host })
+    this.options.onProgress?.({
+      storedBytes,
+      awaitedBytes: this.what.bytes - position,
+      bytesPerSecond,
+      host: new URL(url).host,
+    })
   }
 }
 

@@ -47,7 +47,10 @@ describe('the choice of a mirror', () => {
 
 it('says how long a download will take', () => {
   const detail = (bytesPerSecond: number, storedBytes = 12e6) =>
-    describeDownload({ storedBytes, awaitedBytes: 170e6 - storedBytes, bytesPerSecond, host: 'a.example' }, 170e6).detail
+    describeDownload(
+      { storedBytes, awaitedBytes: 170e6 - storedBytes, bytesPerSecond, host: 'a.example' },
+      170e6,
+    ).detail
   expect(detail(75e3)).toBe('35 min left, 12 of 170 MB, 75 kB/s from a.example')
   expect(detail(7.9e6)).toBe('20 s left, 12 of 170 MB, 7.9 MB/s from a.example')
   expect(detail(0)).toBe('12 of 170 MB, waiting for a.example')
@@ -78,10 +81,15 @@ describe('a download with mirrors', () => {
   const ranged =
     (bytes: Buffer, end = bytes.length): Answer =>
     (response, start) =>
-      response.writeHead(206, { 'Content-Range': `bytes ${start}-${bytes.length - 1}/${bytes.length}` }).end(bytes.subarray(start, end))
+      response
+        .writeHead(206, { 'Content-Range': `bytes ${start}-${bytes.length - 1}/${bytes.length}` })
+        .end(bytes.subarray(start, end))
   const missing: Answer = (response) => response.writeHead(404).end()
 
-  /** Without `tickMs`, no mirror is ever judged by its speed, so that a busy machine changes nothing. */
+  /**
+   * Without `tickMs`, no mirror is ever judged by its speed, so that a busy machine changes
+   * nothing.
+   */
   async function downloadFrom(answers: Answer[], options: DownloadOptions = {}): Promise<void> {
     const urls: string[] = []
     for (const [i, answer] of answers.entries()) {
@@ -94,7 +102,10 @@ describe('a download with mirrors', () => {
       await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
       urls.push(`http://127.0.0.1:${(server.address() as AddressInfo).port}/${i}`)
     }
-    await download({ url: urls[0], mirrors: urls.slice(1), bytes: content.length, sha256, file }, { tickMs: 1e6, ...options })
+    await download(
+      { url: urls[0], mirrors: urls.slice(1), bytes: content.length, sha256, file },
+      { tickMs: 1e6, ...options },
+    )
     expect(await readFile(file)).toEqual(content)
     expect(await readdir(folder)).toEqual(['a.tar.gz'])
   }
@@ -106,16 +117,21 @@ describe('a download with mirrors', () => {
 
   it('leaves one that has slowed down, and keeps its bytes', async () => {
     await writeFile(`${file}.part`, content.subarray(0, 1_000))
-    const stops: Answer = (response, start) => response.writeHead(206).write(content.subarray(start, 50_000))
+    const stops: Answer = (response, start) =>
+      response.writeHead(206).write(content.subarray(start, 50_000))
     const stored: number[] = []
-    await downloadFrom([stops, ranged(content)], { tickMs: 20, onProgress: ({ storedBytes }) => stored.push(storedBytes) })
+    await downloadFrom([stops, ranged(content)], {
+      tickMs: 20,
+      onProgress: ({ storedBytes }) => stored.push(storedBytes),
+    })
     expect(stored[0]).toBeGreaterThanOrEqual(1_000)
     expect(stored).toEqual(stored.toSorted((a, b) => a - b))
     expect(asked.filter((request) => request.endsWith(' from 0'))).toEqual([])
   })
 
   it('comes back to a slow one when the others fail', async () => {
-    const slowAtFirst: Answer = (response, start) => asked.some((request) => request.startsWith('1')) && ranged(content)(response, start)
+    const slowAtFirst: Answer = (response, start) =>
+      asked.some((request) => request.startsWith('1')) && ranged(content)(response, start)
     await downloadFrom([slowAtFirst, missing], { tickMs: 100 })
     expect(asked.at(-1)).toMatch(/^0 from/)
   })
@@ -127,7 +143,10 @@ describe('a download with mirrors', () => {
 
   it('keeps what is stored when a mirror without range requests ends before it has caught up', async () => {
     await writeFile(`${file}.part`, content.subarray(0, 200_000))
-    await downloadFrom([(response) => response.writeHead(200).end(content.subarray(0, 100_000)), ranged(content)])
+    await downloadFrom([
+      (response) => response.writeHead(200).end(content.subarray(0, 100_000)),
+      ranged(content),
+    ])
     expect(asked).toEqual(['0 from 200000', '1 from 200000'])
   })
 

@@ -4,9 +4,15 @@ import type { RetryHints } from '../../cluster/index.ts'
 
 /** With more than this still to wait, other mirrors are worth a try. */
 const MAX_WAIT_SECONDS = 60
-/** A mirror that was left must promise to save a fifth of the time, so that two of about the same speed do not take turns. */
+/**
+ * A mirror that was left must promise to save a fifth of the time, so that two of about the same
+ * speed do not take turns.
+ */
 const MAX_TIME_RATIO = 0.8
-/** Coming back to a mirror without range requests means starting over, so beyond this share of the file it is not left on a mere hope. */
+/**
+ * Coming back to a mirror without range requests means starting over, so beyond this share of the
+ * file it is not left on a mere hope.
+ */
 const MAX_SHARE_AT_RISK = 0.1
 
 /** One address of a file. The official one counts as a mirror too. */
@@ -35,7 +41,10 @@ export interface Extent {
 const secondsFrom = ({ bytesPerSecond = 0, hasRanges }: Mirror, { bytes, storedBytes }: Extent) =>
   (hasRanges === false ? bytes : bytes - storedBytes) / bytesPerSecond
 
-/** The first mirror that has not been tried, or else the one that would finish first. Undefined when all have failed. */
+/**
+ * The first mirror that has not been tried, or else the one that would finish first. Undefined when
+ * all have failed.
+ */
 export function nextMirror(mirrors: readonly Mirror[], extent: Extent): Mirror | undefined {
   const left = mirrors.filter(({ failure }) => !failure)
   const untried = left.find(({ bytesPerSecond }) => bytesPerSecond === undefined)
@@ -44,13 +53,23 @@ export function nextMirror(mirrors: readonly Mirror[], extent: Extent): Mirror |
 
 /**
  * Whether to leave the mirror that is sending.
- * @param position the byte that it sends next, which lags behind what is stored if it had to start over
+ * @param position the byte that it sends next, which lags behind what is stored if it had to start
+ * over
  */
-export function shouldLeave(current: Mirror, position: number, mirrors: readonly Mirror[], extent: Extent): boolean {
+export function shouldLeave(
+  current: Mirror,
+  position: number,
+  mirrors: readonly Mirror[],
+  extent: Extent,
+): boolean {
   const secondsLeft = (extent.bytes - position) / (current.bytesPerSecond ?? 0)
   if (!(secondsLeft > MAX_WAIT_SECONDS)) return false
   const mayExplore = current.hasRanges !== false || position < MAX_SHARE_AT_RISK * extent.bytes
   return mirrors
     .filter((other) => other !== current && !other.failure)
-    .some((other) => (other.bytesPerSecond === undefined ? mayExplore : secondsFrom(other, extent) < MAX_TIME_RATIO * secondsLeft))
+    .some((other) =>
+      other.bytesPerSecond === undefined
+        ? mayExplore
+        : secondsFrom(other, extent) < MAX_TIME_RATIO * secondsLeft,
+    )
 }

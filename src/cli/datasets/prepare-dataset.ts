@@ -1,4 +1,7 @@
-/* Makes sure that a data set is there: finds or downloads its official files, and stores them in the form that workers read. */
+/*
+ * Makes sure that a data set is there: finds or downloads its official files, and stores them in
+ * the form that workers read.
+ */
 
 import path from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
@@ -42,72 +45,121 @@ export interface PrepareDatasetOptions {
   signal?: AbortSignal
 }
 
-/** No address has delivered the official files. The message says what each did, and what to do instead. */
+/**
+ * No address has delivered the official files. The message says what each did, and what to do
+ * instead.
+ */
 export class DownloadError extends LabError {
   constructor({ name, title }: PublishedSet, cause: unknown) {
     const advice = `The next try continues with what has come. With a local copy: ${shownCommand} datasets ${name} --from FILE_OR_FOLDER`
-    super('dataset', `${title} could not be downloaded: ${messageOf(cause).replace(/\.$/, '')}. ${advice}`, { cause })
+    super(
+      'dataset',
+      `${title} could not be downloaded: ${messageOf(cause).replace(/\.$/, '')}. ${advice}`,
+      { cause },
+    )
   }
 }
 
 /**
  * Prepares a data set from its official files. If this fails, nothing is left behind.
- * @throws LabError `dataset` naming the file and byte offset of an error; the reason of `signal` when it fires
+ * @throws LabError `dataset` naming the file and byte offset of an error; the reason of `signal`
+ * when it fires
  */
-export async function prepareDataset(format: PublishedSet, options: PrepareDatasetOptions): Promise<DatasetManifest> {
+export async function prepareDataset(
+  format: PublishedSet,
+  options: PrepareDatasetOptions,
+): Promise<DatasetManifest> {
   const { source, signal } = options
   if (!source) return prepareFromDownload(format, options)
   try {
-    const origin = source.kind === 'parquet' ? `of Hugging Face's ${format.huggingFace?.repository}` : path.basename(source.path)
+    const origin =
+      source.kind === 'parquet'
+        ? `of Hugging Face's ${format.huggingFace?.repository}`
+        : path.basename(source.path)
     return await convertAndStore(format, source, `local copy ${origin}`, options)
   } catch (error) {
     signal?.throwIfAborted()
     if (!source.isOptional || !(error instanceof LabError)) throw error
-    process.stderr.write(`\nDownloading ${format.title}, because the copy on this machine cannot be used: ${error.message}\n`)
+    process.stderr.write(
+      `\nDownloading ${format.title}, because the copy on this machine cannot be used: ${error.message}\n`,
+    )
     return prepareFromDownload(format, options)
   }
 }
 
-async function prepareFromDownload(format: PublishedSet, options: PrepareDatasetOptions): Promise<DatasetManifest> {
+async function prepareFromDownload(
+  format: PublishedSet,
+  options: PrepareDatasetOptions,
+): Promise<DatasetManifest> {
   const { onProgress, signal } = options
   const sources = listDownloadSources(format, options)
-  return downloadAndUse({ sources, findResult: () => findKept(format, options), onProgress, signal }).catch((cause: unknown) => {
+  return downloadAndUse({
+    sources,
+    findResult: () => findKept(format, options),
+    onProgress,
+    signal,
+  }).catch((cause: unknown) => {
     signal?.throwIfAborted()
     throw new DownloadError(format, cause)
   })
 }
 
 /** Hugging Face comes first, because the official host of CIFAR-10 can take most of an hour. */
-function listDownloadSources(format: PublishedSet, options: PrepareDatasetOptions): DownloadSource<DatasetManifest>[] {
+function listDownloadSources(
+  format: PublishedSet,
+  options: PrepareDatasetOptions,
+): DownloadSource<DatasetManifest>[] {
   const { name, archive, downloads, huggingFace } = format
   const { downloadsRoot = downloadsFolder } = options
   // Separate files get a folder, because those of another data set may have the same names.
   const folder = path.join(downloadsRoot, name)
   // Downloads have been checked.
   const convert = (kind: LocalSource['kind'], place: string, origin: string) => () =>
-    convertAndStore(format, { kind, path: place, partial: false }, origin, { ...options, skipChecksum: true })
+    convertAndStore(format, { kind, path: place, partial: false }, origin, {
+      ...options,
+      skipChecksum: true,
+    })
   const [{ url }] = downloads
   const official = archive
     ? {
         folder: downloadsRoot,
         files: downloads,
         isKept: archive.hasOthers,
-        use: convert('archive', path.join(downloadsRoot, archive.fileName), `official archive ${url}`),
+        use: convert(
+          'archive',
+          path.join(downloadsRoot, archive.fileName),
+          `official archive ${url}`,
+        ),
       }
-    : { folder, files: downloads, use: convert('folder', folder, `official files at ${new URL('.', url)}`) }
+    : {
+        folder,
+        files: downloads,
+        use: convert('folder', folder, `official files at ${new URL('.', url)}`),
+      }
   if (!huggingFace) return [official]
   const files = [huggingFace.train, huggingFace.test].map(throughHubEndpoint)
-  return [{ folder, files, use: convert('parquet', folder, `Hugging Face's ${huggingFace.repository}`) }, official]
+  return [
+    { folder, files, use: convert('parquet', folder, `Hugging Face's ${huggingFace.repository}`) },
+    official,
+  ]
 }
 
 /** The manifest of a prepared data set that must not be replaced. */
-async function findKept({ name }: PublishedSet, { root, unlessThere }: PrepareDatasetOptions): Promise<DatasetManifest | null> {
+async function findKept(
+  { name }: PublishedSet,
+  { root, unlessThere }: PrepareDatasetOptions,
+): Promise<DatasetManifest | null> {
   const dataset = unlessThere ? await findFileDataset(root, name) : null
   return dataset?.manifest ?? null
 }
 
 /** @param origin where the files come from, for the manifest */
-async function convertAndStore(format: PublishedSet, source: LocalSource, origin: string, options: PrepareDatasetOptions) {
+async function convertAndStore(
+  format: PublishedSet,
+  source: LocalSource,
+  origin: string,
+  options: PrepareDatasetOptions,
+) {
   const { root, signal, onProgress = () => {} } = options
   const prepared = await prepareImages(format, await readFiles(format, source, options), {
     partial: source.partial,
@@ -125,7 +177,11 @@ async function convertAndStore(format: PublishedSet, source: LocalSource, origin
   return kept ?? prepared.manifest
 }
 
-async function readFiles(format: PublishedSet, source: LocalSource, options: PrepareDatasetOptions): Promise<OfficialFiles> {
+async function readFiles(
+  format: PublishedSet,
+  source: LocalSource,
+  options: PrepareDatasetOptions,
+): Promise<OfficialFiles> {
   const onProgress = (stage: DatasetProgress['stage'], fraction: number) => {
     options.signal?.throwIfAborted()
     options.onProgress?.({ stage, fraction, detail: '' })
@@ -133,9 +189,14 @@ async function readFiles(format: PublishedSet, source: LocalSource, options: Pre
   if (source.kind === 'folder') return readOfficialFolder(format, source.path, source.partial)
   if (source.kind === 'parquet' && format.huggingFace) {
     const { readCifarParquet } = await import('./cifar-parquet.ts')
-    return readCifarParquet(format, format.huggingFace, source.path, (fraction) => onProgress('unpack', fraction))
+    return readCifarParquet(format, format.huggingFace, source.path, (fraction) =>
+      onProgress('unpack', fraction),
+    )
   }
-  return fileFormatOf(format).read(format, [await fileAt(source.path)], { skipChecksum: options.skipChecksum, onProgress })
+  return fileFormatOf(format).read(format, [await fileAt(source.path)], {
+    skipChecksum: options.skipChecksum,
+    onProgress,
+  })
 }
 
 export interface EnsureDatasetOptions {
@@ -145,7 +206,8 @@ export interface EnsureDatasetOptions {
 }
 
 /**
- * Opens a prepared data set. If it is missing, prepares it first: from a copy in one of the usual places, or from a download.
+ * Opens a prepared data set. If it is missing, prepares it first: from a copy in one of the usual
+ * places, or from a download.
  * @throws LabError `dataset`
  */
 export async function ensureDataset(
@@ -157,15 +219,29 @@ export async function ensureDataset(
     if (!isPackage) await prepareSpeeches(logTo(process.stderr))
     return openFileDataset(root, name)
   }
-  if (!isFormatName(name)) throw new LabError('dataset', `got data set "${name}"; allowed: ${[speeches.name, ...formatNames].join(', ')}`)
+  if (!isFormatName(name))
+    throw new LabError(
+      'dataset',
+      `got data set "${name}"; allowed: ${[speeches.name, ...formatNames].join(', ')}`,
+    )
   const prepared = await findFileDataset(root, name)
   if (prepared) return prepared
   const format = datasetFormats[name]
   try {
-    await prepareDataset(format, { root, source: await findUsualSource(format), onProgress, signal, unlessThere: true })
+    await prepareDataset(format, {
+      root,
+      source: await findUsualSource(format),
+      onProgress,
+      signal,
+      unlessThere: true,
+    })
   } catch (cause) {
     if (!(cause instanceof DownloadError)) throw cause
-    throw new LabError('dataset', `${cause.message}\nThe demo needs no download: ${shownCommand} run --recipe demo`, { cause })
+    throw new LabError(
+      'dataset',
+      `${cause.message}\nThe demo needs no download: ${shownCommand} run --recipe demo`,
+      { cause },
+    )
   }
   return openFileDataset(root, name)
 }

@@ -2,15 +2,23 @@
 
 import { LabError } from '../../engine/index.ts'
 
-/** Why a request has failed. The error itself only says `fetch failed`, so this looks at its innermost cause. */
+/**
+ * Why a request has failed. The error itself only says `fetch failed`, so this looks at its
+ * innermost cause.
+ */
 export function diagnoseFailure(error: unknown): { reason: string; isTransient: boolean } {
   let cause = error as Error & { code?: unknown }
   while (cause.cause instanceof Error) cause = cause.cause
   const { code, message } = cause
   if (typeof code !== 'string') return { reason: message, isTransient: true }
-  if (/CERT|SIGNATURE/.test(code)) return { reason: `${code}: ${explainCertificate(code, message)}`, isTransient: false }
+  if (/CERT|SIGNATURE/.test(code))
+    return { reason: `${code}: ${explainCertificate(code, message)}`, isTransient: false }
   if (/\(407\)/.test(message))
-    return { reason: 'HTTP 407: it wants a name and a password, as in http://NAME:PASSWORD@proxy.example:3128', isTransient: false }
+    return {
+      reason:
+        'HTTP 407: it wants a name and a password, as in http://NAME:PASSWORD@proxy.example:3128',
+      isTransient: false,
+    }
   // For errors of undici, the library behind `fetch`, the message says more than the code.
   return { reason: code.startsWith('UND_') ? message : code, isTransient: true }
 }
@@ -19,7 +27,8 @@ function explainCertificate(code: string, message: string): string {
   const clock = `or this computer's clock is wrong, which says ${new Date().toISOString().slice(0, 10)}`
   if (code === 'CERT_HAS_EXPIRED') return `the host's certificate has expired, ${clock}`
   if (code === 'CERT_NOT_YET_VALID') return `the host's certificate is not valid yet, ${clock}`
-  if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') return "the certificate is that of another host, perhaps of your network's login page"
+  if (code === 'ERR_TLS_CERT_ALTNAME_INVALID')
+    return "the certificate is that of another host, perhaps of your network's login page"
   if (/SELF_SIGNED|ISSUER|UNTRUSTED|LEAF_SIGNATURE/.test(code))
     return "Node does not know the authority that signed the certificate, perhaps your network's own; name its file in NODE_EXTRA_CA_CERTS"
   return message
@@ -27,38 +36,56 @@ function explainCertificate(code: string, message: string): string {
 
 /** The way to a server on the internet: directly, or through a proxy. */
 interface Route {
-  fetch(url: string, init: { headers: Record<string, string>; signal: AbortSignal }): Promise<Response>
+  fetch(
+    url: string,
+    init: { headers: Record<string, string>; signal: AbortSignal },
+  ): Promise<Response>
   /** describes the proxy in messages, without its password; null if there is none */
   proxy: string | null
 }
 
 /**
- * Environment variables that can name a proxy; the first one that is set counts. npm puts its own configuration into those that begin with
- * `npm_config_`. An empty variable counts as not set, because npm sets `npm_config_noproxy` to an empty text.
+ * Environment variables that can name a proxy; the first one that is set counts. npm puts its own
+ * configuration into those that begin with `npm_config_`. An empty variable counts as not set,
+ * because npm sets `npm_config_noproxy` to an empty text.
  */
 const variables = {
   'http:': ['http_proxy', 'HTTP_PROXY', 'npm_config_proxy'],
-  'https:': ['https_proxy', 'HTTPS_PROXY', 'http_proxy', 'HTTP_PROXY', 'npm_config_https_proxy', 'npm_config_proxy'],
+  'https:': [
+    'https_proxy',
+    'HTTPS_PROXY',
+    'http_proxy',
+    'HTTP_PROXY',
+    'npm_config_https_proxy',
+    'npm_config_proxy',
+  ],
   exceptions: ['no_proxy', 'NO_PROXY', 'npm_config_noproxy'],
 }
 
 /**
- * Finds the way to a server. This is needed because `fetch` ignores proxies in Node 20, and uses them in Node 24 only with NODE_USE_ENV_PROXY.
+ * Finds the way to a server. This is needed because `fetch` ignores proxies in Node 20, and uses
+ * them in Node 24 only with NODE_USE_ENV_PROXY.
  * @throws LabError `dataset` if a variable contains no valid address
  */
-export async function routeTo(url: string, environment: NodeJS.ProcessEnv = process.env): Promise<Route> {
+export async function routeTo(
+  url: string,
+  environment: NodeJS.ProcessEnv = process.env,
+): Promise<Route> {
   const { protocol, hostname, port } = new URL(url)
   const firstSet = (names: string[]) => names.find((name) => environment[name]?.trim())
   const name = firstSet(variables[protocol as 'http:' | 'https:'])
   const exceptions = environment[firstSet(variables.exceptions) ?? ''] ?? ''
-  if (!name || isException(hostname, port || (protocol === 'https:' ? '443' : '80'), exceptions)) return { fetch, proxy: null }
+  if (!name || isException(hostname, port || (protocol === 'https:' ? '443' : '80'), exceptions))
+    return { fetch, proxy: null }
 
   const proxy = addressOf(name, environment[name] as string)
   const { ProxyAgent, fetch: fetchThrough } = (await import('undici')).default
-  // Many proxies only allow tunnels to the port of https, so http requests are forwarded without one.
+  // Many proxies only allow tunnels to the port of https, so http requests are forwarded without
+  // one.
   const dispatcher = new ProxyAgent({ uri: proxy.href, proxyTunnel: false })
   return {
-    fetch: (url, init) => fetchThrough(url, { ...init, dispatcher }) as unknown as Promise<Response>,
+    fetch: (url, init) =>
+      fetchThrough(url, { ...init, dispatcher }) as unknown as Promise<Response>,
     proxy: `the proxy ${proxy.host} (set by ${name})`,
   }
 }
@@ -67,13 +94,24 @@ function addressOf(name: string, value: string): URL {
   const text = value.trim()
   const address = text.includes('://') ? text : `http://${text}`
   if (/^https?:/i.test(address) && URL.canParse(address)) return new URL(address)
-  throw new LabError('dataset', `${name}: got "${text.replace(/\/\/.*@/, '//')}"; expected an address such as http://proxy.example:3128`)
+  throw new LabError(
+    'dataset',
+    `${name}: got "${text.replace(/\/\/.*@/, '//')}"; expected an address such as http://proxy.example:3128`,
+  )
 }
 
-/** Whether a host needs no proxy. `.example`, `*.example` and `example` all stand for a host and its subdomains, and a port can follow. */
+/**
+ * Whether a host needs no proxy. `.example`, `*.example` and `example` all stand for a host and its
+ * subdomains, and a port can follow.
+ */
 function isException(hostname: string, port: string, exceptions: string): boolean {
   return exceptions.split(/[\s,]+/).some((exception) => {
-    const [, name, onlyPort = port] = /^(?:\*?\.)?(.+?)(?::(\d+))?$/.exec(exception.toLowerCase()) ?? []
-    return name !== undefined && port === onlyPort && (name === '*' || `.${hostname}`.endsWith(`.${name}`))
+    const [, name, onlyPort = port] =
+      /^(?:\*?\.)?(.+?)(?::(\d+))?$/.exec(exception.toLowerCase()) ?? []
+    return (
+      name !== undefined &&
+      port === onlyPort &&
+      (name === '*' || `.${hostname}`.endsWith(`.${name}`))
+    )
   })
 }

@@ -2,13 +2,19 @@ import { mkdir, readdir, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { renameWithRetries } from '../../../setup/files.mjs'
 import { isAlive } from '../../../setup/lock.mjs'
-import { PART_BYTES, type PreparedDataset, preparedFileNames, storedFiles } from '../../engine/index.ts'
+import {
+  PART_BYTES,
+  type PreparedDataset,
+  preparedFileNames,
+  storedFiles,
+} from '../../engine/index.ts'
 
 const TEMPORARY = /^\.(?<name>.+)-preparing-(?<pid>\d+)$/
 
 /**
- * Writes a prepared data set into `root/<name>`. It is first written to a temporary folder and then renamed, so that nobody ever reads half of
- * it. If anything fails or `signal` fires, the temporary folder is removed. Large files are cut into parts.
+ * Writes a prepared data set into `root/<name>`. It is first written to a temporary folder and then
+ * renamed, so that nobody ever reads half of it. If anything fails or `signal` fires, the temporary
+ * folder is removed. Large files are cut into parts.
  */
 export async function storePrepared(
   root: string,
@@ -28,11 +34,18 @@ export async function storePrepared(
       const content = files[fileName]
       if (!content) continue
       for (const { name, start, bytes } of storedFiles(manifest, fileName))
-        await writeFile(path.join(temporary, name), content.subarray(start, start + bytes), { signal })
+        await writeFile(path.join(temporary, name), content.subarray(start, start + bytes), {
+          signal,
+        })
     }
-    await writeFile(path.join(temporary, 'manifest.json'), `${JSON.stringify(manifest, null, 2)}\n`, { signal })
+    await writeFile(
+      path.join(temporary, 'manifest.json'),
+      `${JSON.stringify(manifest, null, 2)}\n`,
+      { signal },
+    )
     signal?.throwIfAborted()
-    // Another process may be reading the data set that is there: it must not be without one while the old files are deleted.
+    // Another process may be reading the data set that is there: it must not be without one while
+    // the old files are deleted.
     await renameWithRetries(target, replaced).catch(() => {})
     await renameWithRetries(temporary, target)
     await rm(replaced, { recursive: true, force: true })
@@ -47,6 +60,7 @@ export async function storePrepared(
 async function removeAbandoned(root: string): Promise<void> {
   for (const entry of await readdir(root)) {
     const pid = TEMPORARY.exec(entry)?.groups?.pid
-    if (pid && !isAlive(Number(pid))) await rm(path.join(root, entry), { recursive: true, force: true })
+    if (pid && !isAlive(Number(pid)))
+      await rm(path.join(root, entry), { recursive: true, force: true })
   }
 }

@@ -1,4 +1,7 @@
-/* Flags and values with two names (engine/settings/versions/aliases.ts). Help and completion offer the standard name, and commands get the stored one. */
+/*
+ * Flags and values with two names (engine/settings/versions/aliases.ts). Help and completion offer
+ * the standard name, and commands get the stored one.
+ */
 
 import { type Argument, type Command, Option } from 'commander'
 import { standardName, standardValue, storedValue } from '../../engine/index.ts'
@@ -8,10 +11,14 @@ import { asFlag, nameOf } from '../../library/index.ts'
 export class AliasedOption extends Option {
   private readonly stored: Option
 
-  /** @param path the stored name: `privacy.noise` @param usage with the standard flag: `--noise-multiplier <number>` */
+  /**
+   * @param path the stored name: `privacy.noise`
+   * @param usage with the standard flag: `--noise-multiplier <number>`
+   */
   constructor(path: string, usage: string, description: string) {
     const stored = asFlag(nameOf({ path }))
-    // Of two long flags, commander suggests the second after a typing error. Help shows that one first.
+    // Of two long flags, commander suggests the second after a typing error. Help shows that one
+    // first.
     super(standardName(path) ? `${stored}, ${usage}` : usage, description)
     if (standardName(path)) this.flags = usage.replace(/^\S+/, `$&, ${stored}`)
     this.stored = new Option(stored)
@@ -24,8 +31,14 @@ export class AliasedOption extends Option {
 
 const olderValues = new WeakMap<Option | Argument, string[]>()
 
-/** Lets an option or argument with choices take their standard names too, alone or with commas between them. */
-export function withValueAliases<Taken extends Option | Argument>(path: string, taken: Taken): Taken {
+/**
+ * Lets an option or argument with choices take their standard names too, alone or with commas
+ * between them.
+ */
+export function withValueAliases<Taken extends Option | Argument>(
+  path: string,
+  taken: Taken,
+): Taken {
   const { argChoices = [], parseArg } = taken
   const renamed = argChoices.filter((value) => standardValue(path, value) !== value)
   if (renamed.length === 0) return taken
@@ -44,7 +57,9 @@ export function withValueAliases<Taken extends Option | Argument>(path: string, 
 /** The end of a command's help, with the older names of its values; empty if there are none. */
 export function olderNamesOf({ options, registeredArguments }: Command): string {
   const lines = [...registeredArguments, ...options].flatMap((taken) =>
-    (olderValues.get(taken) ?? []).map((line) => `    ${taken instanceof Option ? `${taken.long} ` : ''}${line}`),
+    (olderValues.get(taken) ?? []).map(
+      (line) => `    ${taken instanceof Option ? `${taken.long} ` : ''}${line}`,
+    ),
   )
   return lines.length > 0 ? `\nOlder names:\n${lines.join('\n')}` : ''
 }

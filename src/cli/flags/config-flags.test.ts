@@ -10,14 +10,19 @@ import { styled } from '../help/help-style.ts'
 import { addConfigFlags, refuseChanges, resolveFlags } from './config-flags.ts'
 
 async function parse(...args: string[]): Promise<RunConfig> {
-  const command = addConfigFlags(new Command('run').exitOverride().configureOutput({ writeErr: () => {} }))
+  const command = addConfigFlags(
+    new Command('run').exitOverride().configureOutput({ writeErr: () => {} }),
+  )
   command.parse(args, { from: 'user' })
   return (await resolveFlags(command.opts())).config
 }
 
 describe('flags', () => {
   it('are the fields of the schema in kebab case, defaults included', async () => {
-    expect(await parse()).toMatchObject({ dataset: 'shapes10', algorithm: { id: 'd-sum', localSteps: 4 } })
+    expect(await parse()).toMatchObject({
+      dataset: 'shapes10',
+      algorithm: { id: 'd-sum', localSteps: 4 },
+    })
     const args =
       '--workers 8 --dataset cifar10 --alpha 0.1 --algorithm d-sum --local-steps 4 --mix-momentum --augment false --s 0.5 --seed 7'
     expect(await parse(...args.split(' '))).toMatchObject({
@@ -37,10 +42,15 @@ describe('flags', () => {
 
   it('have the defaults of the form, or those of earlier releases, and say once where these differ', async () => {
     const said = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
-    const momentum = async (...args: string[]) => (await parse('--algorithm', 'gt-dsum', ...args)).algorithm.momentumChanges
-    expect(await momentum()).toBe(parseRunConfig({ algorithm: { id: 'gt-dsum' } }).algorithm.momentumChanges)
+    const momentum = async (...args: string[]) =>
+      (await parse('--algorithm', 'gt-dsum', ...args)).algorithm.momentumChanges
+    expect(await momentum()).toBe(
+      parseRunConfig({ algorithm: { id: 'gt-dsum' } }).algorithm.momentumChanges,
+    )
     expect(said.mock.calls).toEqual([
-      ['--momentum-changes is each-round; in earlier releases it was each-step, which --defaults 1 brings back\n'],
+      [
+        '--momentum-changes is each-round; in earlier releases it was each-step, which --defaults 1 brings back\n',
+      ],
     ])
     expect(await momentum('--defaults', '1')).toBe('each-step')
     expect(await momentum('--defaults', String(CONFIG_VERSION))).toBe('each-round')
@@ -50,14 +60,24 @@ describe('flags', () => {
     await parse('--algorithm', 'diloco')
     expect(said).toHaveBeenCalledTimes(1)
     said.mockRestore()
-    await expect(parse('--defaults', '0')).rejects.toThrow(/^--defaults: got "0"; allowed: whole numbers, 1 to /)
+    await expect(parse('--defaults', '0')).rejects.toThrow(
+      /^--defaults: got "0"; allowed: whole numbers, 1 to /,
+    )
   })
 
   it('take the model’s recipe and say so, unless another recipe or earlier defaults are named', async () => {
     const said = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
     const vit = (...args: string[]) => parse('--dataset', 'cifar10', '--model', 'vit', ...args)
-    expect(await vit('--weight-decay', '0')).toEqual(parseRunConfig({ dataset: 'cifar10', model: 'vit', weightDecay: 0 }))
-    expect(said.mock.calls).toEqual([[expect.stringMatching(/^the model's recipe sets --train-images 50000 .*--schedule triangle/)]])
+    expect(await vit('--weight-decay', '0')).toEqual(
+      parseRunConfig({ dataset: 'cifar10', model: 'vit', weightDecay: 0 }),
+    )
+    expect(said.mock.calls).toEqual([
+      [
+        expect.stringMatching(
+          /^the model's recipe sets --train-images 50000 .*--schedule triangle/,
+        ),
+      ],
+    ])
     const plain = { ...(await parse('--dataset', 'cifar10')), model: 'vit' }
     expect(await vit('--recipe', 'usual', '--defaults', '6')).toEqual(plain)
     expect(await vit('--recipe', 'usual')).toEqual(await vit('--defaults', '7'))
@@ -71,15 +91,27 @@ describe('flags', () => {
   })
 
   it('give the leaderboard’s first entry with the recipe for slow networks', async () => {
-    const task = '--dataset cifar10 --test-images 10000 --workers 16 --alpha 0.1 --backend simd --evaluate-every 0 --own-model-tests 100'
+    const task =
+      '--dataset cifar10 --test-images 10000 --workers 16 --alpha 0.1 --backend simd --evaluate-every 0 --own-model-tests 100'
     const { config } = await readRecordFile('records/d-muon.json')
-    expect(await parse('--recipe', 'slow-network', ...task.split(' '), '--defaults', '6')).toEqual(config)
-    expect(await parse('--recipe', 'slow-network', ...task.split(' '))).toEqual({ ...config, trainerVersion: 8 })
+    expect(await parse('--recipe', 'slow-network', ...task.split(' '), '--defaults', '6')).toEqual(
+      config,
+    )
+    expect(await parse('--recipe', 'slow-network', ...task.split(' '))).toEqual({
+      ...config,
+      trainerVersion: 8,
+    })
   })
 
   it('take a recipe for what they leave out', async () => {
     const fast = await parse('--recipe', 'fast', '--dataset', 'cifar10', '--steps', '16')
-    expect(fast).toMatchObject({ model: 'fast-bn', whitening: true, schedule: 'triangle', batchSize: 64, steps: 16 })
+    expect(fast).toMatchObject({
+      model: 'fast-bn',
+      whitening: true,
+      schedule: 'triangle',
+      batchSize: 64,
+      steps: 16,
+    })
     const { config } = checkDraft({ dataset: 'cifar10', recipe: 'fast' })
     expect({ ...fast, steps: 160 }).toEqual({ ...config, evaluateBetweenRounds: false })
     expect((await parse('--recipe', 'usual')).model).toBe('cnn-tiny')
@@ -88,17 +120,40 @@ describe('flags', () => {
 
   it('take the recipe of the pretrained backbone with --start-from photos', async () => {
     const photos = await parse('--start-from', 'photos', '--test-images', '50')
-    expect(photos).toMatchObject({ startFrom: 'photos', model: 'logistic', trainImages: 800, testImages: 50 })
+    expect(photos).toMatchObject({
+      startFrom: 'photos',
+      model: 'logistic',
+      trainImages: 800,
+      testImages: 50,
+    })
     expect(await parse('--recipe', 'photos', '--test-images', '50')).toEqual(photos)
   })
 
   it('share one flag between algorithms that share a hyperparameter', async () => {
-    expect((await parse('--algorithm', 'dmsgd', '--beta', '0.5')).algorithm).toEqual({ id: 'dmsgd', beta: 0.5, nesterov: false })
+    expect((await parse('--algorithm', 'dmsgd', '--beta', '0.5')).algorithm).toEqual({
+      id: 'dmsgd',
+      beta: 0.5,
+      nesterov: false,
+    })
   })
 
   it('take numbers as people write them', async () => {
-    const flags = ['--learning-rate', '0,005', '--train-images', '1,000', '--alpha', '1.000', '--workers', '4.000']
-    expect(await parse(...flags)).toMatchObject({ learningRate: 0.005, trainImages: 1_000, alpha: 1, workers: 4 })
+    const flags = [
+      '--learning-rate',
+      '0,005',
+      '--train-images',
+      '1,000',
+      '--alpha',
+      '1.000',
+      '--workers',
+      '4.000',
+    ]
+    expect(await parse(...flags)).toMatchObject({
+      learningRate: 0.005,
+      trainImages: 1_000,
+      alpha: 1,
+      workers: 4,
+    })
   })
 
   it('choose the optimizer, of which sgd goes with every algorithm', async () => {
@@ -110,8 +165,12 @@ describe('flags', () => {
 
   it('choose a model for text, which has no other looks', async () => {
     expect((await parse('--dataset', 'speeches', '--partition', 'owners')).model).toBe('gpt-tiny')
-    await expect(parse('--dataset', 'speeches', '--model', 'cnn')).rejects.toThrow(/^--model: got "cnn"; allowed with text/)
-    expect((await parse(...'--dataset speeches --augment false --shift none'.split(' '))).shift).toBe('none')
+    await expect(parse('--dataset', 'speeches', '--model', 'cnn')).rejects.toThrow(
+      /^--model: got "cnn"; allowed with text/,
+    )
+    expect(
+      (await parse(...'--dataset speeches --augment false --shift none'.split(' '))).shift,
+    ).toBe('none')
     await expect(parse('--dataset', 'speeches', '--augment', 'true')).rejects.toThrow(
       /^--augment: got true, but .* nothing is cropped or mirrored/,
     )
@@ -123,13 +182,19 @@ describe('flags', () => {
   it('take epochs in place of steps', async () => {
     const flags = '--train-images 1000 --workers 5 --batch-size 20'.split(' ')
     expect((await parse(...flags, '--epochs', '7')).steps).toBe(70)
-    await expect(parse('--clients', '10k', '--clients-per-round', '50')).rejects.toThrow(/^--clients: got "10k"; allowed: whole numbers/)
-    await expect(parse(...flags, '--epochs', '7', '--steps', '3')).rejects.toThrow(/^--epochs: got 7, but --steps says already/)
+    await expect(parse('--clients', '10k', '--clients-per-round', '50')).rejects.toThrow(
+      /^--clients: got "10k"; allowed: whole numbers/,
+    )
+    await expect(parse(...flags, '--epochs', '7', '--steps', '3')).rejects.toThrow(
+      /^--epochs: got 7, but --steps says already/,
+    )
   })
 
   it('may ask for a start from scratch where there is no other', async () => {
     expect((await parse('--start-from', 'scratch')).startFrom).toBe('scratch')
-    await expect(parse('--start-from', 'cifar10')).rejects.toThrow('--start-from: got cifar10, but a trained model is there for own images')
+    await expect(parse('--start-from', 'cifar10')).rejects.toThrow(
+      '--start-from: got cifar10, but a trained model is there for own images',
+    )
   })
 
   it.each([
@@ -140,22 +205,52 @@ describe('flags', () => {
     ['--augment maybe', /^--augment: got "maybe"; allowed: true, false$/],
     ['--algorithm adam', /^--algorithm: got "adam"; allowed: d-sum/],
     ['--algorithm gmcplus --lambda 1', /, own-rule\. Did you mean gmc-plus\?$/],
-    ['--algorithm gmc --compressor topk --compressor-ratio 1', /^--compressor: got "topk"; .*Did you mean top-k\?$/],
-    ['--algorithm d-psgd --beta 0.9', /^--beta: got 0.9, but --algorithm d-psgd has no such hyperparameter; it has none$/],
-    ['--algorithm cser --slow-lr 1', /has no such hyperparameter; it has --beta, --nesterov, --reset-interval$/],
+    [
+      '--algorithm gmc --compressor topk --compressor-ratio 1',
+      /^--compressor: got "topk"; .*Did you mean top-k\?$/,
+    ],
+    [
+      '--algorithm d-psgd --beta 0.9',
+      /^--beta: got 0.9, but --algorithm d-psgd has no such hyperparameter; it has none$/,
+    ],
+    [
+      '--algorithm cser --slow-lr 1',
+      /has no such hyperparameter; it has --beta, --nesterov, --reset-interval$/,
+    ],
     ['--algorithm own-rule --beta 0.5', /it has --rule, whose lines set its numbers$/],
-    ['--algorithm gt-dsum --max-stale-rounds 2', /^--max-staleness: got 2, but --algorithm gt-dsum needs the vectors of all from the same/],
-    ['--compressor top-k', /^--compressor: got top-k, but --algorithm d-sum sends without compression, unless --compress-updates is set$/],
-    ['--algorithm gmc --reset-compressor byte', /^--reset-compressor: got byte, but --algorithm gmc has no error reset$/],
-    ['--optimizer adam', /^--optimizer: got adam, but --algorithm d-sum has a step of its own .*dmsgd.*; allowed: sgd$/],
+    [
+      '--algorithm gt-dsum --max-stale-rounds 2',
+      /^--max-staleness: got 2, but --algorithm gt-dsum needs the vectors of all from the same/,
+    ],
+    [
+      '--compressor top-k',
+      /^--compressor: got top-k, but --algorithm d-sum sends without compression, unless --compress-updates is set$/,
+    ],
+    [
+      '--algorithm gmc --reset-compressor byte',
+      /^--reset-compressor: got byte, but --algorithm gmc has no error reset$/,
+    ],
+    [
+      '--optimizer adam',
+      /^--optimizer: got adam, but --algorithm d-sum has a step of its own .*dmsgd.*; allowed: sgd$/,
+    ],
     [
       '--algorithm fedavg --optimizer adan',
       /^--optimizer: got "adan"; allowed: sgd, momentum, adam, adamw, muon, muon-sgd\. Did you mean adam/,
     ],
-    ['--algorithm fedavg --optimizer adam --optimizer-beta2 1', /^--optimizer-beta2: got 1; allowed: numbers, at least 0, below 1$/],
-    ['--algorithm local --optimizer adam --beta 0.5', /^--beta: got 0.5, but --optimizer adam takes the place of the algorithm’s own/],
+    [
+      '--algorithm fedavg --optimizer adam --optimizer-beta2 1',
+      /^--optimizer-beta2: got 1; allowed: numbers, at least 0, below 1$/,
+    ],
+    [
+      '--algorithm local --optimizer adam --beta 0.5',
+      /^--beta: got 0.5, but --optimizer adam takes the place of the algorithm’s own/,
+    ],
     ['--algorithm gmc --topology chian', /^--topology: got "chian"; .*Did you mean chain\?$/],
-    ['--algorithm gmc --compressor sign --compressor-ratio 1', /^--compressor-ratio: got 1, but --compressor sign has no such/],
+    [
+      '--algorithm gmc --compressor sign --compressor-ratio 1',
+      /^--compressor-ratio: got 1, but --compressor sign has no such/,
+    ],
   ])('%s is refused, naming field, value and what is allowed', async (args, message) => {
     await expect(parse(...args.split(' '))).rejects.toThrow(message)
   })
@@ -167,12 +262,22 @@ describe('flags', () => {
     expect(help).toContain(
       'Who gossips with whom; kautz mixes fast with three neighbors for any number of workers; one-peer-exponential, random-matching and base-2 change every round, and base-2 reaches the exact mean in a few of them. As a flag, also a file with an edge list or a mixing matrix: ring, complete, torus, exponential, chain, star, one-peer-exponential, random-matching, base-2, kautz, own-graph (default ring)',
     )
-    expect(help).toContain('Random crop with padding 4 and horizontal flip; digits are only cropped: true, false (default true)')
+    expect(help).toContain(
+      'Random crop with padding 4 and horizontal flip; digits are only cropped: true, false (default true)',
+    )
     expect(help).toMatch(/--evaluate-between-rounds .* \(default false\)/)
-    expect(help).toMatch(/--momentum-changes <name> .*; in gt-dsum: each-step, each-round \(default each-round\)/)
-    expect(help).toMatch(/--lambda <number> .*; 0 to 10; in gmc-plus, def-a \(default 0.5; in def-a 0.3\)/)
-    expect(help).toMatch(/--optimizer-matrix-beta <number> .*; muon-sgd takes 0.6 unless given \(default 0.95\)/)
-    expect(help).toMatch(/--beta <number> .*; in most algorithms .*\(default 0.9; in gt-muon 0.8; in d-muon 0.8\)/)
+    expect(help).toMatch(
+      /--momentum-changes <name> .*; in gt-dsum: each-step, each-round \(default each-round\)/,
+    )
+    expect(help).toMatch(
+      /--lambda <number> .*; 0 to 10; in gmc-plus, def-a \(default 0.5; in def-a 0.3\)/,
+    )
+    expect(help).toMatch(
+      /--optimizer-matrix-beta <number> .*; muon-sgd takes 0.6 unless given \(default 0.95\)/,
+    )
+    expect(help).toMatch(
+      /--beta <number> .*; in most algorithms .*\(default 0.9; in gt-muon 0.8; in d-muon 0.8\)/,
+    )
   })
 
   it('may name an exchange that the algorithm has no use for, as in a table of many algorithms', async () => {
@@ -202,7 +307,9 @@ it('--rule takes a file or its lines, and a resumed run may name the file again'
   expect(config.algorithm).toEqual({ id: 'own-rule', rule })
   expect(await parse(`--rule=${rule}`)).toEqual(config)
   await refuseChanges({ rule: file }, config)
-  await expect(parse('--rule', `${file}.gone`)).rejects.toThrow('allowed: a file with the lines of a rule, or these lines')
+  await expect(parse('--rule', `${file}.gone`)).rejects.toThrow(
+    'allowed: a file with the lines of a rule, or these lines',
+  )
   await rm(folder, { recursive: true })
 })
 
@@ -219,28 +326,53 @@ describe('--config', () => {
   }
 
   it('gives a run back as it was, and flags change it', async () => {
-    const config = await parse('--algorithm', 'd-sum', '--s', '0.5', '--alpha', '0.1', '--augment', 'false', '--topology', 'chain')
+    const config = await parse(
+      '--algorithm',
+      'd-sum',
+      '--s',
+      '0.5',
+      '--alpha',
+      '0.1',
+      '--augment',
+      'false',
+      '--topology',
+      'chain',
+    )
     const file = await fileOf(JSON.stringify(config))
     expect(await parse('--config', file)).toEqual(config)
     expect(await parse('--config', file, '--alpha', '2')).toEqual({ ...config, alpha: 2 })
-    expect((await parse('--config', file, '--algorithm', 'gmc')).algorithm).toEqual({ id: 'gmc', beta: 0.9 })
+    expect((await parse('--config', file, '--algorithm', 'gmc')).algorithm).toEqual({
+      id: 'gmc',
+      beta: 0.9,
+    })
   })
 
   it('names the file that holds no configuration, and what is wrong in it', async () => {
-    await expect(parse('--config', await fileOf('{"alpha": -1}'))).rejects.toThrow(/config\.json: alpha: got -1; /)
-    await expect(parse('--config', await fileOf('alpha'))).rejects.toThrow(/^--config: got ".*config\.json", which is no JSON/)
-    await expect(parse('--config', path.join(folder, 'none'))).rejects.toThrow(/^--config: got ".*none", which cannot be read/)
+    await expect(parse('--config', await fileOf('{"alpha": -1}'))).rejects.toThrow(
+      /config\.json: alpha: got -1; /,
+    )
+    await expect(parse('--config', await fileOf('alpha'))).rejects.toThrow(
+      /^--config: got ".*config\.json", which is no JSON/,
+    )
+    await expect(parse('--config', path.join(folder, 'none'))).rejects.toThrow(
+      /^--config: got ".*none", which cannot be read/,
+    )
   })
 
   it('may have been edited by people, in any editor', async () => {
-    const text = '{\r\n  "learningRate": "0,005", // was 0.01\r\n  "algorithm": {"id": "gmc", "beta": "0,5"},\r\n}'
+    const text =
+      '{\r\n  "learningRate": "0,005", // was 0.01\r\n  "algorithm": {"id": "gmc", "beta": "0,5"},\r\n}'
     const read = await parse('--config', await fileOf(Buffer.from(`\ufeff${text}`, 'utf16le')))
     expect(read).toMatchObject({ learningRate: 0.005, algorithm: { id: 'gmc', beta: 0.5 } })
-    await expect(parse('--config', await fileOf('{"alpha": "1,000"}'))).rejects.toThrow('alpha: got "1,000"; it can mean 1 or 1000')
+    await expect(parse('--config', await fileOf('{"alpha": "1,000"}'))).rejects.toThrow(
+      'alpha: got "1,000"; it can mean 1 or 1000',
+    )
   })
 
   it('refuses flags that its algorithm has no use for', async () => {
     const file = await fileOf('{"algorithm": {"id": "gmc"}}')
-    await expect(parse('--config', file, '--s', '1')).rejects.toThrow(/^--s: got 1, but --algorithm gmc has no such/)
+    await expect(parse('--config', file, '--s', '1')).rejects.toThrow(
+      /^--s: got 1, but --algorithm gmc has no such/,
+    )
   })
 })

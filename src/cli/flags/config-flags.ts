@@ -1,4 +1,7 @@
-/* The settings of a run on the command line: a flag for each, a file with `--config`, and what follows from a folder of own data. */
+/*
+ * The settings of a run on the command line: a flag for each, a file with `--config`, and what
+ * follows from a folder of own data.
+ */
 
 import { type Command, Option } from 'commander'
 import {
@@ -52,10 +55,19 @@ import { defaultOf, groupOf, helpOf } from './flag-help.ts'
 import { offering, oneOf, parseNumber } from './flag-values.ts'
 import { withNamedFiles } from './named-files.ts'
 
-/** Adds --config, and one flag for each field of the run schema: `alpha` becomes --alpha, `algorithm.localSteps` becomes --local-steps. */
+/**
+ * Adds --config, and one flag for each field of the run schema: `alpha` becomes --alpha,
+ * `algorithm.localSteps` becomes --local-steps.
+ */
 export function addConfigFlags(command: Command): Command {
-  command.option('--config <file>', 'begin with the config.json of an earlier run instead of the defaults; flags change it')
-  command.option('--dry-run', 'print the settings that affect the run, with their origins (--json: all settings); train nothing')
+  command.option(
+    '--config <file>',
+    'begin with the config.json of an earlier run instead of the defaults; flags change it',
+  )
+  command.option(
+    '--dry-run',
+    'print the settings that affect the run, with their origins (--json: all settings); train nothing',
+  )
   addDefaultsFlag(command)
   const seen = new Set<string>()
   for (const field of [recipeField, ...allFields(runFields)]) {
@@ -65,43 +77,77 @@ export function addConfigFlags(command: Command): Command {
       .default(undefined, defaultOf(field))
       .helpGroup(groupOf(field))
     if (field.kind === 'switch') command.addOption(offering(option, ['true', 'false']))
-    else command.addOption('options' in field ? withValueAliases(field.path, offering(option, field.options)) : option)
+    else
+      command.addOption(
+        'options' in field ? withValueAliases(field.path, offering(option, field.options)) : option,
+      )
     if (field.path === 'privacy.id')
       for (const [name, help] of Object.entries(privacySwitches))
-        command.addOption(oneOf(new Option(`${asFlag(name)} [boolean]`, help).helpGroup(groupOf(field)), ['true', 'false']))
+        command.addOption(
+          oneOf(new Option(`${asFlag(name)} [boolean]`, help).helpGroup(groupOf(field)), [
+            'true',
+            'false',
+          ]),
+        )
   }
   return command
 }
 
 /** Adds --defaults, for scripts that were written for an earlier release. */
 export function addDefaultsFlag(command: Command): Command {
-  const help = 'what settings that you leave out mean: 1 has the defaults of all releases without this flag'
-  const option = new Option('--defaults <version>', `${help}; 1 to ${CONFIG_VERSION}`).default(undefined, String(CONFIG_VERSION))
-  return command.addOption(option.argParser(parseNumber('--defaults', { integer: true, min: 1, max: CONFIG_VERSION })))
+  const help =
+    'what settings that you leave out mean: 1 has the defaults of all releases without this flag'
+  const option = new Option('--defaults <version>', `${help}; 1 to ${CONFIG_VERSION}`).default(
+    undefined,
+    String(CONFIG_VERSION),
+  )
+  return command.addOption(
+    option.argParser(parseNumber('--defaults', { integer: true, min: 1, max: CONFIG_VERSION })),
+  )
 }
 
 const nameOfFlag = (path: string) => flagOf({ path })
 
-/** Says what the model's recipe has set, and which other defaults have been corrected since the first version. */
-export function tellDefaults(today: Resolved, options: ResolveOptions = { frontEnd: 'flags' }): void {
-  if (today.chosen.recipe !== undefined || options.file || options.data?.modality === 'tabular') return
+/**
+ * Says what the model's recipe has set, and which other defaults have been corrected since the
+ * first version.
+ */
+export function tellDefaults(
+  today: Resolved,
+  options: ResolveOptions = { frontEnd: 'flags' },
+): void {
+  if (today.chosen.recipe !== undefined || options.file || options.data?.modality === 'tabular')
+    return
   const corrected = correctedDefaults(tryResolve(today.chosen, { ...options, version: 1 }), today)
-  const ofRecipe = corrected.filter(({ path }) => ['dataset', 'model', 'algorithm', 'workers'].includes(today.origins[path]))
-  for (const { path, before, now } of corrected.filter(({ path, before }) => today.origins[path] === 'schema' && before !== 'none'))
-    process.stderr.write(`${nameOfFlag(path)} is ${now}; in earlier releases it was ${before}, which --defaults 1 brings back\n`)
+  const ofRecipe = corrected.filter(({ path }) =>
+    ['dataset', 'model', 'algorithm', 'workers'].includes(today.origins[path]),
+  )
+  for (const { path, before, now } of corrected.filter(
+    ({ path, before }) => today.origins[path] === 'schema' && before !== 'none',
+  ))
+    process.stderr.write(
+      `${nameOfFlag(path)} is ${now}; in earlier releases it was ${before}, which --defaults 1 brings back\n`,
+    )
   const flags = ofRecipe.map(({ path, now }) => `${nameOfFlag(path)} ${now}`).join(' ')
-  if (flags) process.stderr.write(`the model's recipe sets ${flags}; --dry-run shows every setting\n`)
+  if (flags)
+    process.stderr.write(`the model's recipe sets ${flags}; --dry-run shows every setting\n`)
 }
 
 /** These two names suggest the lab's own engine, and mean TensorFlow.js. */
 function tellFasterBackend(backend: unknown): void {
-  if (backend === 'webgpu') process.stderr.write('--backend webgpu is TensorFlow.js; the fast engine on WebGPU is --backend wgsl\n')
+  if (backend === 'webgpu')
+    process.stderr.write(
+      '--backend webgpu is TensorFlow.js; the fast engine on WebGPU is --backend wgsl\n',
+    )
   if (backend === 'cpu')
-    process.stderr.write('--backend cpu is TensorFlow.js in plain JavaScript; the fast engine on the CPU is --backend simd\n')
+    process.stderr.write(
+      '--backend cpu is TensorFlow.js in plain JavaScript; the fast engine on the CPU is --backend simd\n',
+    )
 }
 
 /**
- * Lets `plan` resolve what the flags choose. They change the settings that --config names, or else the defaults.
+ * Lets `plan` resolve what the flags choose. They change the settings that --config names, or else
+ * the defaults.
  * @param flags the options that commander parsed, by camel-case name
  * @throws ConfigError naming flag, value and what is allowed
  */
@@ -112,10 +158,21 @@ export async function withFlags<Plan extends { resolved: Resolved }>(
 ): Promise<Plan> {
   const file = typeof flags.config === 'string' ? await readConfigFile(flags.config) : undefined
   const draft = await withLines(flagsDraft(flags))
-  const options: ResolveOptions = { ...more, file, version: flags.defaults as number | undefined, frontEnd: 'flags', nameOf: nameOfFlag }
+  const options: ResolveOptions = {
+    ...more,
+    file,
+    version: flags.defaults as number | undefined,
+    frontEnd: 'flags',
+    nameOf: nameOfFlag,
+  }
   try {
     if ('steps' in draft && 'epochs' in draft)
-      throw new ConfigError([{ field: 'epochs', message: `got ${draft.epochs}, but --steps says already how long the run is` }])
+      throw new ConfigError([
+        {
+          field: 'epochs',
+          message: `got ${draft.epochs}, but --steps says already how long the run is`,
+        },
+      ])
     const planned = await plan(chosenIn(draft), options)
     if (flags.defaults === undefined && !flags.dryRun) tellDefaults(planned.resolved, options)
     tellFasterBackend(draft.backend)
@@ -127,8 +184,12 @@ export async function withFlags<Plan extends { resolved: Resolved }>(
 }
 
 /** The run that the flags describe, if it needs none of the user's files. */
-export const resolveFlags = async (flags: Record<string, unknown>, more: ResolveOptions = {}): Promise<Resolved> =>
-  (await withFlags(flags, more, (chosen, options) => ({ resolved: resolve(chosen, options) }))).resolved
+export const resolveFlags = async (
+  flags: Record<string, unknown>,
+  more: ResolveOptions = {},
+): Promise<Resolved> =>
+  (await withFlags(flags, more, (chosen, options) => ({ resolved: resolve(chosen, options) })))
+    .resolved
 
 /** Says how numbers with two possible meanings were read. */
 function tellNumbers(draft: Values, placeOf: (path: string) => string): void {
@@ -138,8 +199,14 @@ function tellNumbers(draft: Values, placeOf: (path: string) => string): void {
   }
 }
 
-/** Refuses flags that would change a resumed run; those that repeat its settings are fine. @throws ConfigError naming the flags */
-export async function refuseChanges(options: Record<string, unknown>, config: RunConfig): Promise<void> {
+/**
+ * Refuses flags that would change a resumed run; those that repeat its settings are fine.
+ * @throws ConfigError naming the flags
+ */
+export async function refuseChanges(
+  options: Record<string, unknown>,
+  config: RunConfig,
+): Promise<void> {
   const saved = draftOf({
     ...config,
     secureAggregation: hasSecureAggregation(config),
@@ -152,7 +219,10 @@ export async function refuseChanges(options: Record<string, unknown>, config: Ru
     ...(defaults !== undefined && { defaults: String(defaults) }),
   })
   const issues = flags
-    .filter(([path, value]) => value !== saved[path] && (numberIn(path, value) ?? Number.NaN) !== Number(saved[path]))
+    .filter(
+      ([path, value]) =>
+        value !== saved[path] && (numberIn(path, value) ?? Number.NaN) !== Number(saved[path]),
+    )
     .map(([path, value]) => ({
       field: flagOf({ path }),
       message: `got ${shortly(path, value)}, but a run that is resumed keeps its settings; this one has ${shortly(path, saved[path] ?? 'none')}`,
@@ -169,7 +239,8 @@ function flagsDraft(options: Record<string, unknown>): Draft {
     // A switch without a value is on.
     const text = options[camelName(path)] === true ? 'true' : options[camelName(path)]
     const isSwitch = (fieldAt.get(path)?.kind ?? 'switch') === 'switch'
-    if (typeof text === 'string') draft[path] = isSwitch && (text === 'true' || text === 'false') ? text === 'true' : text
+    if (typeof text === 'string')
+      draft[path] = isSwitch && (text === 'true' || text === 'false') ? text === 'true' : text
   }
   return draft
 }
@@ -179,7 +250,8 @@ async function withLines(flags: Draft): Promise<Draft> {
   const read: Record<string, string | boolean> = { ...(await withNamedFiles(flags, nameOfFlag)) }
   for (const { path } of allFields(runFields).filter(({ kind }) => kind === 'lines')) {
     const value = flags[path]
-    // Whoever repeats a run has the lines themselves in the command. Each has an equals sign, which names of files rarely have.
+    // Whoever repeats a run has the lines themselves in the command. Each has an equals sign, which
+    // names of files rarely have.
     if (typeof value !== 'string' || /[=←＝]/.test(value)) continue
     try {
       read[path] = await readTextFile(value, MAX_LINES_BYTES)
@@ -194,7 +266,9 @@ async function withLines(flags: Draft): Promise<Draft> {
     }
   }
   // A rule says which algorithm it is for.
-  return OWN_RULE in read && !('algorithm.id' in read) ? { 'algorithm.id': 'own-rule', ...read } : read
+  return OWN_RULE in read && !('algorithm.id' in read)
+    ? { 'algorithm.id': 'own-rule', ...read }
+    : read
 }
 
 const OWN_RULE = 'algorithm.rule'
@@ -220,15 +294,24 @@ async function readConfigFile(file: string): Promise<Resolved> {
     return resolved
   } catch (error) {
     if (error instanceof ConfigError)
-      throw new ConfigError(error.issues.map(({ field, message }) => ({ field: `${file}: ${field}`, message: issueText(field, message) })))
+      throw new ConfigError(
+        error.issues.map(({ field, message }) => ({
+          field: `${file}: ${field}`,
+          message: issueText(field, message),
+        })),
+      )
     if (!(error instanceof TextError)) throw error
     throw new ConfigError([
-      { field: '--config', message: `got ${quoteValue(file)}, which ${error.message}; allowed: the config.json of a run` },
+      {
+        field: '--config',
+        message: `got ${quoteValue(file)}, which ${error.message}; allowed: the config.json of a run`,
+      },
     ])
   }
 }
 
-// With `--dataset folder:PATH` and `--dataset texts:PATH`, some of the settings follow from what is in the folder.
+// With `--dataset folder:PATH` and `--dataset texts:PATH`, some of the settings follow from what is
+// in the folder.
 
 const defaults = parseRunConfig({})
 
@@ -238,11 +321,16 @@ const defaults = parseRunConfig({})
  */
 export async function givenSettings(flags: Record<string, unknown>, resumed?: RunConfig) {
   const draft = await withNamedFiles(flagsDraft(flags), nameOfFlag)
-  const ofFiles = valuesWhere(draft, (path) => fileSettings.some((file) => path === file.path || path === file.content))
+  const ofFiles = valuesWhere(draft, (path) =>
+    fileSettings.some((file) => path === file.path || path === file.content),
+  )
   const { values, origins } = tryResolve(ofFiles)
   const file = typeof flags.config === 'string' ? await readConfigFile(flags.config) : undefined
   const isLeftToData = (path: string) =>
-    path === 'pipelineVersion' && file && frontEndBehaviorOf(file.version).findsGivenSplit && file.origins[path] === 'schema'
+    path === 'pipelineVersion' &&
+    file &&
+    frontEndBehaviorOf(file.version).findsGivenSplit &&
+    file.origins[path] === 'schema'
   const given: Record<string, unknown> = {
     ...(file && draftOf(valuesWhere(file.values, (path) => !isLeftToData(path)))),
     ...(origins.workers === 'implied' && { workers: values.workers }),
@@ -250,6 +338,7 @@ export async function givenSettings(flags: Record<string, unknown>, resumed?: Ru
     ...ofFiles,
     ...resumed,
   }
-  const numberOf = (path: 'workers' | 'batchSize') => numberIn(path, String(given[path] ?? defaults[path])) ?? defaults[path]
+  const numberOf = (path: 'workers' | 'batchSize') =>
+    numberIn(path, String(given[path] ?? defaults[path])) ?? defaults[path]
   return { given, numberOf }
 }

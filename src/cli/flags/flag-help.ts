@@ -1,5 +1,13 @@
 import { describeRange, settings } from '../../engine/index.ts'
-import { algorithmFields, type FieldSpec, isHyperparameter, recipeField, runFields, scriptDefault, usageOf } from '../../library/index.ts'
+import {
+  algorithmFields,
+  type FieldSpec,
+  isHyperparameter,
+  recipeField,
+  runFields,
+  scriptDefault,
+  usageOf,
+} from '../../library/index.ts'
 
 /** If more algorithms than this share a hyperparameter, its help does not list them. */
 const MAX_NAMED = 8
@@ -11,11 +19,20 @@ export function groupOf(field: FieldSpec): string {
   return isHyperparameter(field) ? 'Hyperparameters of algorithms:' : `${settings[name].group}:`
 }
 
-/** A flag's description: the schema's sentence, the range, and which algorithms use it. `help-style.ts` adds choices and default. */
+/**
+ * A flag's description: the schema's sentence, the range, and which algorithms use it.
+ * `help-style.ts` adds choices and default.
+ */
 export function helpOf(field: FieldSpec): string {
-  const users = usersOf(field).map(([id, own]) => (isOff(own, field) ? `${id} (0 unless given)` : id))
+  const users = usersOf(field).map(([id, own]) =>
+    isOff(own, field) ? `${id} (0 unless given)` : id,
+  )
   const whose =
-    users.length > MAX_NAMED ? 'in most algorithms (lab algorithms ID says which)' : users.length > 0 ? `in ${users.join(', ')}` : ''
+    users.length > MAX_NAMED
+      ? 'in most algorithms (lab algorithms ID says which)'
+      : users.length > 0
+        ? `in ${users.join(', ')}`
+        : ''
   return [field.help, rangeOf(field), whose, ...ownDefaults(field)].filter(Boolean).join('; ')
 }
 
@@ -23,12 +40,16 @@ export function helpOf(field: FieldSpec): string {
 function ownDefaults({ path, initial }: FieldSpec): string[] {
   const optimizer = runFields.find((field) => field.path === 'optimizer.id')
   const users = optimizer?.kind === 'variant' ? having(path, optimizer.variants) : []
-  return users.filter(([, own]) => own.initial !== initial).map(([id, own]) => `${id} takes ${own.initial} unless given`)
+  return users
+    .filter(([, own]) => own.initial !== initial)
+    .map(([id, own]) => `${id} takes ${own.initial} unless given`)
 }
 
 /** A flag's default, and those of algorithms that have another one: `0.5; in def-a 0.3` */
 export function defaultOf(field: FieldSpec): string {
-  const others = usersOf(field).filter(([, own]) => own.initial !== field.initial && !isOff(own, field))
+  const others = usersOf(field).filter(
+    ([, own]) => own.initial !== field.initial && !isOff(own, field),
+  )
   return [scriptDefault(field), ...others.map(([id, own]) => `in ${id} ${own.initial}`)].join('; ')
 }
 
@@ -39,16 +60,26 @@ const isOff = (own: FieldSpec, field: FieldSpec) => own.initial === 0 && field.i
 export function hyperparameterHelp(id: string): [usage: string, help: string][] {
   return (algorithmFields()[id] ?? []).map((field) => {
     const choices = field.kind === 'choice' ? field.options.join(', ') : rangeOf(field)
-    return [usageOf(field), `${[field.help, choices].filter(Boolean).join('; ')} (default ${scriptDefault(field)})`]
+    return [
+      usageOf(field),
+      `${[field.help, choices].filter(Boolean).join('; ')} (default ${scriptDefault(field)})`,
+    ]
   })
 }
 
 const rangeOf = (field: FieldSpec) => (field.kind === 'number' ? describeRange(field) : '')
 
-/** The algorithms that have this hyperparameter, each with its own range and default. Empty for other fields. */
-const usersOf = (field: FieldSpec) => (isHyperparameter(field) ? having(field.path, algorithmFields()) : [])
+/**
+ * The algorithms that have this hyperparameter, each with its own range and default. Empty for
+ * other fields.
+ */
+const usersOf = (field: FieldSpec) =>
+  isHyperparameter(field) ? having(field.path, algorithmFields()) : []
 
-function having(path: string, variants: Record<string, readonly FieldSpec[]>): [id: string, own: FieldSpec][] {
+function having(
+  path: string,
+  variants: Record<string, readonly FieldSpec[]>,
+): [id: string, own: FieldSpec][] {
   return Object.entries(variants).flatMap(([id, fields]) => {
     const own = fields.find((field) => field.path === path)
     return own ? [[id, own] as [string, FieldSpec]] : []

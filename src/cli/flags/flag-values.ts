@@ -1,9 +1,18 @@
 /* Options that check their values, names or numbers, and say what is allowed. */
 
 import { InvalidArgumentError, type Option } from 'commander'
-import { allowedNames, ConfigError, didYouMean, type NumberRange, readAllowed } from '../../engine/index.ts'
+import {
+  allowedNames,
+  ConfigError,
+  didYouMean,
+  type NumberRange,
+  readAllowed,
+} from '../../engine/index.ts'
 
-/** An option that lists these names in help and completion, but takes any text. Whoever reads the option must check it. */
+/**
+ * An option that lists these names in help and completion, but takes any text. Whoever reads the
+ * option must check it.
+ */
 export function offering(option: Option, names: readonly string[]): Option {
   return option.choices(names).argParser((text: string) => text)
 }
@@ -19,7 +28,9 @@ export function listOf(option: Option, names: readonly string[]): Option {
     const chosen = [...new Set(text.split(','))]
     const unknown = chosen.find((name) => !names.includes(name))
     if (unknown === undefined) return chosen
-    throw new InvalidArgumentError(`got "${unknown}"; allowed, with commas: ${names.join(', ')}${didYouMean(unknown, names)}`)
+    throw new InvalidArgumentError(
+      `got "${unknown}"; allowed, with commas: ${names.join(', ')}${didYouMean(unknown, names)}`,
+    )
   })
 }
 
@@ -31,7 +42,10 @@ export function parseOneOf(names: readonly string[]): (text: string) => string {
   }
 }
 
-/** Makes the parser of a numeric option. If a text such as `1.000` can mean two numbers, it says on stderr which one it has taken. */
+/**
+ * Makes the parser of a numeric option. If a text such as `1.000` can mean two numbers, it says on
+ * stderr which one it has taken.
+ */
 export function parseNumber(flag: string, allowed: NumberRange): (text: string) => number {
   return (text) => {
     const { value, said } = readAllowed(text, allowed)

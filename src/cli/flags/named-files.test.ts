@@ -19,8 +19,10 @@ function fileWith(name: string, content: string): string {
   return path.join(folder, name)
 }
 
-const configOf = async (flags: Record<string, string>) => (await resolveFlags({ ...flags, dryRun: true })).config
-const runsOf = async (sweep: string) => planOfSweep(await readSweepFile(fileWith('sweep.yaml', sweep))).rows
+const configOf = async (flags: Record<string, string>) =>
+  (await resolveFlags({ ...flags, dryRun: true })).config
+const runsOf = async (sweep: string) =>
+  planOfSweep(await readSweepFile(fileWith('sweep.yaml', sweep))).rows
 
 describe('--topology FILE', () => {
   const topology = fileWith('path.edgelist', '0 1 {}\n1 2 {}\n')
@@ -31,18 +33,30 @@ describe('--topology FILE', () => {
     expect(config).toMatchObject({ topology: 'own-graph', graph: '0 1;1 2', workers: 3 })
     const stored = fileWith('config.json', JSON.stringify(storedConfig(config)))
     expect(await configOf({ config: stored })).toEqual(config)
-    expect(await configOf({ config: stored, topology: 'star' })).toMatchObject({ topology: 'star', graph: '', workers: 3 })
+    expect(await configOf({ config: stored, topology: 'star' })).toMatchObject({
+      topology: 'star',
+      graph: '',
+      workers: 3,
+    })
   })
 
   it('may be repeated beside --resume, but not changed', async () => {
     const config = await configOf({ topology })
     await refuseChanges({ topology }, config)
-    await expect(refuseChanges({ topology: other }, config)).rejects.toThrow('got 0 2;1 2, but a run that is resumed keeps its settings')
+    await expect(refuseChanges({ topology: other }, config)).rejects.toThrow(
+      'got 0 2;1 2, but a run that is resumed keeps its settings',
+    )
   })
 
   it.each([
-    [{ topology: fileWith('apart.txt', '0 1\n2 3') }, /^--topology: got ".*apart.txt"; no path leads from node 0 to node 2/],
-    [{ topology: 'missing.csv' }, /^--topology: got "missing.csv", which cannot be read .* a file with an edge list or a mixing matrix$/],
+    [
+      { topology: fileWith('apart.txt', '0 1\n2 3') },
+      /^--topology: got ".*apart.txt"; no path leads from node 0 to node 2/,
+    ],
+    [
+      { topology: 'missing.csv' },
+      /^--topology: got "missing.csv", which cannot be read .* a file with an edge list or a mixing matrix$/,
+    ],
     [{ topology: 'rinf' }, /Did you mean ring\?$/],
     [{ topology, graph: '0 1' }, /and --graph too; allowed: one of them$/],
     [{ topology, workers: '4' }, /^--workers: got 4; allowed: 3/],
@@ -51,18 +65,36 @@ describe('--topology FILE', () => {
   })
 
   it('names the rows of a sweep', async () => {
-    const rows = await runsOf(`base: { workers: 3 }\naxes: ${JSON.stringify({ topology: ['ring', topology, other] })}`)
-    expect(rows.map(({ settings }) => settings)).toEqual([{ topology: 'ring' }, { topology }, { topology: other }])
-    expect(rows.map(({ choices }) => choices[0].runs[0].config.graph)).toEqual(['', '0 1;1 2', '0 2;1 2'])
-    await expect(runsOf('base:\n  topology: missing.csv')).rejects.toThrow(/sweep.yaml:2:3 base.topology: got "missing.csv"/)
+    const rows = await runsOf(
+      `base: { workers: 3 }\naxes: ${JSON.stringify({ topology: ['ring', topology, other] })}`,
+    )
+    expect(rows.map(({ settings }) => settings)).toEqual([
+      { topology: 'ring' },
+      { topology },
+      { topology: other },
+    ])
+    expect(rows.map(({ choices }) => choices[0].runs[0].config.graph)).toEqual([
+      '',
+      '0 1;1 2',
+      '0 2;1 2',
+    ])
+    await expect(runsOf('base:\n  topology: missing.csv')).rejects.toThrow(
+      /sweep.yaml:2:3 base.topology: got "missing.csv"/,
+    )
   })
 
   it('is what the command of a run asks for, if its graph is long', () => {
-    const commandFor = (graph: string) => repetitionOf({ config: resolve({ topology: 'own-graph', graph }).config })
-    expect(commandFor('0 1;1 2')).toEqual({ words: ['simulate', '--topology', 'own-graph', '--graph=0 1;1 2'], note: null })
+    const commandFor = (graph: string) =>
+      repetitionOf({ config: resolve({ topology: 'own-graph', graph }).config })
+    expect(commandFor('0 1;1 2')).toEqual({
+      words: ['simulate', '--topology', 'own-graph', '--graph=0 1;1 2'],
+      note: null,
+    })
     expect(commandFor('0 1;'.repeat(1_000))).toEqual({
       words: ['simulate', '--topology', 'FILE'],
-      note: expect.stringContaining('put a file with an edge list or a mixing matrix in place of FILE'),
+      note: expect.stringContaining(
+        'put a file with an edge list or a mixing matrix in place of FILE',
+      ),
     })
   })
 })
@@ -73,23 +105,39 @@ describe('--partition FILE', () => {
   it('becomes settings that need the file no more, and is exported as it came', async () => {
     const config = await configOf({ partition })
     expect(config).toMatchObject({ partition: 'own-indices', workers: 3, trainImages: 10_000 })
-    expect(await configOf({ config: fileWith('config.json', JSON.stringify(storedConfig(config))) })).toEqual(config)
-    expect(JSON.parse(await partitionJson(folder, {}))).toEqual({ 0: [30, 1, 2], 1: [7, 8], 2: [9_999] })
+    expect(
+      await configOf({ config: fileWith('config.json', JSON.stringify(storedConfig(config))) }),
+    ).toEqual(config)
+    expect(JSON.parse(await partitionJson(folder, {}))).toEqual({
+      0: [30, 1, 2],
+      1: [7, 8],
+      2: [9_999],
+    })
     await refuseChanges({ partition }, config)
-    await expect(refuseChanges({ partition: fileWith('other.json', '[[1]]') }, config)).rejects.toThrow('keeps its settings')
+    await expect(
+      refuseChanges({ partition: fileWith('other.json', '[[1]]') }, config),
+    ).rejects.toThrow('keeps its settings')
     await expect(configOf({ partition: fileWith('twice.json', '[[1], [2, 2]]') })).rejects.toThrow(
       /^--partition: got ".*twice.json"; shard 1/,
     )
-    await expect(partitionJson(partition, {})).rejects.toThrow('allowed with --partition: the folder of a run')
+    await expect(partitionJson(partition, {})).rejects.toThrow(
+      'allowed with --partition: the folder of a run',
+    )
   })
 
   it('names the rows of a sweep, whose controls keep its workers and images', async () => {
-    const rows = await runsOf(`axes: ${JSON.stringify({ partition: [partition] })}\ncontrols: [iid, centralized, no-communication]`)
+    const rows = await runsOf(
+      `axes: ${JSON.stringify({ partition: [partition] })}\ncontrols: [iid, centralized, no-communication]`,
+    )
     expect(rows[0].settings).toEqual({ partition })
     expect(rows.map(({ choices }) => choices[0].runs[0].config)).toMatchObject([
       { workers: 3 },
       { workers: 3, partition: 'iid', trainImages: 10_000 },
-      { workers: 1, indices: resolve({ partition: 'own-indices', indices: '[[1, 2, 7, 8, 30, 9999]]' }).config.indices },
+      {
+        workers: 1,
+        indices: resolve({ partition: 'own-indices', indices: '[[1, 2, 7, 8, 30, 9999]]' }).config
+          .indices,
+      },
       { workers: 3, partition: 'own-indices' },
     ])
   })
@@ -98,13 +146,20 @@ describe('--partition FILE', () => {
     for (let i = 0; i < 12; i++) {
       const place = path.join(folder, 'pets', i < 6 ? 'ada' : 'ben', i % 2 ? 'cat' : 'dog')
       mkdirSync(place, { recursive: true })
-      await sharp({ create: { width: 4, height: 4, channels: 3, background: { r: i, g: 0, b: 0 } } }).toFile(path.join(place, `${i}.png`))
+      await sharp({
+        create: { width: 4, height: 4, channels: 3, background: { r: i, g: 0, b: 0 } },
+      }).toFile(path.join(place, `${i}.png`))
     }
     const dataset = `folder:${path.join(folder, 'pets')}`
     const first = await preparedBy({ dataset, partition: 'owners' })
     fileWith('config.json', JSON.stringify(storedConfig(first.config)))
-    await expect(partitionJson(folder, {})).rejects.toThrow('--dataset: got nothing; allowed: folder:PATH')
-    const again = await preparedBy({ dataset, partition: fileWith('pets.json', await partitionJson(folder, { dataset })) })
+    await expect(partitionJson(folder, {})).rejects.toThrow(
+      '--dataset: got nothing; allowed: folder:PATH',
+    )
+    const again = await preparedBy({
+      dataset,
+      partition: fileWith('pets.json', await partitionJson(folder, { dataset })),
+    })
     expect(again.shards).toEqual(first.shards)
   })
 })

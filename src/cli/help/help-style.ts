@@ -9,9 +9,15 @@ const helpStyle: HelpConfiguration = {
   argumentDescription: withChoices,
 }
 
-function withChoices({ description, argChoices, defaultValue, defaultValueDescription }: Option | Argument): string {
+function withChoices({
+  description,
+  argChoices,
+  defaultValue,
+  defaultValueDescription,
+}: Option | Argument): string {
   const choices = argChoices ? `: ${argChoices.join(', ')}` : ''
-  const initial = defaultValueDescription ?? (typeof defaultValue === 'boolean' ? undefined : defaultValue)
+  const initial =
+    defaultValueDescription ?? (typeof defaultValue === 'boolean' ? undefined : defaultValue)
   return `${description}${choices}${initial === undefined ? '' : ` (default ${initial})`}`
 }
 
@@ -35,7 +41,11 @@ const MAX_LINE_LENGTH = 1_000
 export const shortLines = (message: string): string => message.split('\n').map(shortLine).join('\n')
 
 function shortLine(line: string): string {
-  const words = line.split(' ').map((word) => (word.length > MAX_WORD_LENGTH ? shortened(word) : word))
+  const words = line
+    .split(' ')
+    .map((word) => (word.length > MAX_WORD_LENGTH ? shortened(word) : word))
   const short = words.join(' ')
-  return short.length > MAX_LINE_LENGTH ? `${short.slice(0, MAX_LINE_LENGTH / 2)} … ${short.slice(-MAX_LINE_LENGTH / 2)}` : short
+  return short.length > MAX_LINE_LENGTH
+    ? `${short.slice(0, MAX_LINE_LENGTH / 2)} … ${short.slice(-MAX_LINE_LENGTH / 2)}`
+    : short
 }

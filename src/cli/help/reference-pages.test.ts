@@ -7,9 +7,12 @@ import { labProgram } from '../program.ts'
 import { projectFolder } from '../system/paths.ts'
 import { commandsBelow, examplesOf, namesOf } from './examples.ts'
 
-it.each(Object.entries(referencePages(commandExtras)))('%s is what scripts/tools/reference.mts writes', async (file, text) => {
-  expect(await readFile(path.join(projectFolder, file), 'utf8')).toBe(text)
-})
+it.each(Object.entries(referencePages(commandExtras)))(
+  '%s is what scripts/tools/reference.mts writes',
+  async (file, text) => {
+    expect(await readFile(path.join(projectFolder, file), 'utf8')).toBe(text)
+  },
+)
 
 it.each(commandsBelow(labProgram(commandExtras)).map(namesOf))(
   'lab %s has examples, which the command line accepts',
@@ -21,7 +24,8 @@ it.each(commandsBelow(labProgram(commandExtras)).map(namesOf))(
     for (const [line] of examples) {
       const program = labProgram(commandExtras)
       const called: string[] = []
-      for (const one of commandsBelow(program)) one.exitOverride().action(() => void called.push(namesOf(one)))
+      for (const one of commandsBelow(program))
+        one.exitOverride().action(() => void called.push(namesOf(one)))
       program.parse(line.split(' '), { from: 'user' })
       expect(called, line).toEqual([expect.stringMatching(`^${names}`)])
     }

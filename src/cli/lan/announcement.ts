@@ -9,12 +9,24 @@ interface Announced {
   certificate: Pick<Certificate, 'fingerprint' | 'validUntil' | 'isNew'>
   /** port of the relay, if there is one */
   relayPort?: number
-  /** whether the terminal supports colors; the QR code is then white on black, even in a light terminal */
+  /**
+   * whether the terminal supports colors; the QR code is then white on black, even in a light
+   * terminal
+   */
   colors: boolean
 }
 
-/** The text on the terminal for a lab on the local network: its address, a QR code for phones, and how to accept the certificate. */
-export function announcement({ urls, here, certificate: { fingerprint, validUntil, isNew }, relayPort, colors }: Announced): string {
+/**
+ * The text on the terminal for a lab on the local network: its address, a QR code for phones, and
+ * how to accept the certificate.
+ */
+export function announcement({
+  urls,
+  here,
+  certificate: { fingerprint, validUntil, isNew },
+  relayPort,
+  colors,
+}: Announced): string {
   const { href, host, hostname } = new URL(urls[0])
   const others = urls.slice(1).map((url) => `  or, by another network of this computer, ${url}\n`)
   const { port } = new URL(urls[0])
@@ -22,7 +34,9 @@ export function announcement({ urls, here, certificate: { fingerprint, validUnti
     ? `\nDevices that cannot reach each other exchange data through this computer. Where a firewall or router stands
 before it, let through TCP port ${port} and, for more speed, UDP port ${relayPort}.\n`
     : ''
-  const asks = isNew ? 'It is new, so every device asks once' : 'A device that has accepted it does not ask again'
+  const asks = isNew
+    ? 'It is new, so every device asks once'
+    : 'A device that has accepted it does not ask again'
   return `Tabswarm is at ${href} for other devices (Ctrl-C stops it)
 ${others.join('')}  on this computer: ${here}
 

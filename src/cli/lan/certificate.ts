@@ -7,7 +7,10 @@ import { generate } from 'selfsigned'
 const DAY_MS = 24 * 60 * 60 * 1000
 /** Safari rejects certificates that are valid for longer than 398 days. */
 const VALID_DAYS = 397
-/** A certificate is replaced this long before it expires, so that it does not expire during a lesson. */
+/**
+ * A certificate is replaced this long before it expires, so that it does not expire during a
+ * lesson.
+ */
 const RENEW_DAYS = 7
 /** Certificates are valid from a day ago, because clocks of phones are sometimes late. */
 const CLOCK_SKEW_DAYS = 1
@@ -25,16 +28,23 @@ export interface Certificate {
 }
 
 /**
- * Reads the certificate in a file. If it does not cover all of these names, or expires within a week, it is replaced by a new one. Only this
- * user may read the file, because it contains the private key.
+ * Reads the certificate in a file. If it does not cover all of these names, or expires within a
+ * week, it is replaced by a new one. Only this user may read the file, because it contains the
+ * private key.
  * @param names host names and IP addresses
  */
-export async function lanCertificate(file: string, names: readonly string[], now = new Date()): Promise<Certificate> {
+export async function lanCertificate(
+  file: string,
+  names: readonly string[],
+  now = new Date(),
+): Promise<Certificate> {
   const kept = read(await readFile(file, 'utf8').catch(() => ''))
-  if (kept && standsFor(kept.x509, names) && isValid(kept.x509, now)) return certificateOf(kept, false)
+  if (kept && standsFor(kept.x509, names) && isValid(kept.x509, now))
+    return certificateOf(kept, false)
   const made = await make(names, now)
   await mkdir(path.dirname(file), { recursive: true })
-  // Written to a temporary file and renamed, so that an interrupted start does not leave half a certificate.
+  // Written to a temporary file and renamed, so that an interrupted start does not leave half a
+  // certificate.
   const aside = `${file}.${process.pid}`
   await writeFile(aside, made.key + made.cert, { mode: 0o600 })
   await rename(aside, file)
@@ -46,13 +56,17 @@ interface Pems {
   cert: string
 }
 
-function certificateOf({ key, cert, x509 }: Pems & { x509: X509Certificate }, isNew: boolean): Certificate {
+function certificateOf(
+  { key, cert, x509 }: Pems & { x509: X509Certificate },
+  isNew: boolean,
+): Certificate {
   return { key, cert, fingerprint: x509.fingerprint256, validUntil: new Date(x509.validTo), isNew }
 }
 
 /** Reads a certificate and its key; null if the text does not contain both. */
 function read(text: string): (Pems & { x509: X509Certificate }) | null {
-  const block = (label: string) => new RegExp(`-----BEGIN ${label}-----[^-]+-----END ${label}-----\\s*`).exec(text)?.[0]
+  const block = (label: string) =>
+    new RegExp(`-----BEGIN ${label}-----[^-]+-----END ${label}-----\\s*`).exec(text)?.[0]
   const [key, cert] = [block('PRIVATE KEY'), block('CERTIFICATE')]
   if (!key || !cert) return null
   try {
@@ -73,7 +87,9 @@ function isValid(x509: X509Certificate, now: Date): boolean {
 
 async function make(names: readonly string[], now: Date): Promise<Pems> {
   const notBeforeDate = new Date(now.getTime() - CLOCK_SKEW_DAYS * DAY_MS)
-  const altNames = names.map((name) => (isIP(name) ? { type: 7 as const, ip: name } : { type: 2 as const, value: name }))
+  const altNames = names.map((name) =>
+    isIP(name) ? { type: 7 as const, ip: name } : { type: 2 as const, value: name },
+  )
   const made = await generate([{ name: 'commonName', value: 'Tabswarm on this network' }], {
     keyType: 'ec',
     algorithm: 'sha256',

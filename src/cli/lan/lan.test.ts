@@ -50,7 +50,10 @@ describe('lanCertificate', () => {
     // Safari rejects certificates that are valid for longer.
     expect(made.validUntil.getTime() - Date.parse(x509.validFrom)).toBeLessThanOrEqual(398 * DAY_MS)
     if (process.platform !== 'win32') expect((await stat(file)).mode & 0o777).toBe(0o600)
-    expect(await lanCertificate(file, ['localhost', '192.0.2.4'])).toEqual({ ...made, isNew: false })
+    expect(await lanCertificate(file, ['localhost', '192.0.2.4'])).toEqual({
+      ...made,
+      isNew: false,
+    })
   })
 
   it('makes another when an address is new, when the old one is about to expire, and when the file is damaged', async () => {
@@ -61,7 +64,13 @@ describe('lanCertificate', () => {
     const later = await lanCertificate(file, ['192.0.2.4'], almostOver)
     expect(later.isNew).toBe(true)
     expect(later.validUntil.getTime()).toBeGreaterThan(almostOver.getTime() + 300 * DAY_MS)
-    await writeFile(file, (await readFile(file, 'utf8')).replace(/-----BEGIN CERTIFICATE-----[^-]+/, '-----BEGIN CERTIFICATE-----\nAAAA\n'))
+    await writeFile(
+      file,
+      (await readFile(file, 'utf8')).replace(
+        /-----BEGIN CERTIFICATE-----[^-]+/,
+        '-----BEGIN CERTIFICATE-----\nAAAA\n',
+      ),
+    )
     expect((await lanCertificate(file, ['192.0.2.4'])).isNew).toBe(true)
   })
 
@@ -80,16 +89,32 @@ describe('lanCertificate', () => {
 
   it('says so where there is no network', async () => {
     await expect(openLan('0.0.0.0', file, [])).rejects.toThrow(LanError)
-    await expect(openLan('0.0.0.0', file, [])).rejects.toThrow(/--lan: this computer is in no network/)
+    await expect(openLan('0.0.0.0', file, [])).rejects.toThrow(
+      /--lan: this computer is in no network/,
+    )
   })
 })
 
 it('announces the address with a code, and how each browser accepts the certificate', () => {
-  const certificate = { fingerprint: 'AB:CD', validUntil: new Date('2027-01-02T00:00:00Z'), isNew: true }
+  const certificate = {
+    fingerprint: 'AB:CD',
+    validUntil: new Date('2027-01-02T00:00:00Z'),
+    isNew: true,
+  }
   const urls = ['https://192.168.1.5:5173/', 'https://172.17.0.1:5173/']
   const shown = announcement({ urls, here: 'http://localhost:5173/', certificate, colors: false })
-  for (const part of [...urls, 'http://localhost:5173/', '▄▄▄▄▄', 'Firefox', 'http://192.168.1.5:5173/', '2027-01-02', 'AB:CD'])
+  for (const part of [
+    ...urls,
+    'http://localhost:5173/',
+    '▄▄▄▄▄',
+    'Firefox',
+    'http://192.168.1.5:5173/',
+    '2027-01-02',
+    'AB:CD',
+  ])
     expect(shown).toContain(part)
   expect(shown).toMatch(/every device asks once/)
-  expect(announcement({ urls, here: '', certificate: { ...certificate, isNew: false }, colors: true })).toMatch(/does not ask again/)
+  expect(
+    announcement({ urls, here: '', certificate: { ...certificate, isNew: false }, colors: true }),
+  ).toMatch(/does not ask again/)
 })

@@ -1,10 +1,16 @@
 import { createHmac } from 'node:crypto'
 import path from 'node:path'
 
-/** Pages ask for a new password every hour. A connection that is open stays open when its password expires. */
+/**
+ * Pages ask for a new password every hour. A connection that is open stays open when its password
+ * expires.
+ */
 const PASSWORD_VALID_S = 24 * 60 * 60
 
-/** Host names at which the relay cannot be reached: those that mean this computer itself, and IPv6 addresses. */
+/**
+ * Host names at which the relay cannot be reached: those that mean this computer itself, and IPv6
+ * addresses.
+ */
 const NOT_LISTENING = /^(localhost|.*\.localhost|127(\.\d+){3}|\[.*\])$/
 
 export interface RelayPlace {
@@ -16,7 +22,10 @@ export interface RelayPlace {
 }
 
 /** The text of coturn's configuration file. @param folder where coturn writes its files */
-export function relayConfiguration({ port, addresses, secret }: RelayPlace, folder: string): string {
+export function relayConfiguration(
+  { port, addresses, secret }: RelayPlace,
+  folder: string,
+): string {
   return `${[
     `listening-port=${port}`,
     ...addresses.map((address) => `listening-ip=${address}`),
@@ -40,8 +49,9 @@ export function relayConfiguration({ port, addresses, secret }: RelayPlace, fold
 }
 
 /**
- * Makes a `user:password` that is valid for a day. The user name is the time at which it expires, in seconds since 1970, and the password is
- * a signature of that name with the secret (draft-uberti-behave-turn-rest-00, section 2.2).
+ * Makes a `user:password` that is valid for a day. The user name is the time at which it expires,
+ * in seconds since 1970, and the password is a signature of that name with the secret
+ * (draft-uberti-behave-turn-rest-00, section 2.2).
  */
 export function relayPassword(secret: string, nowMs: number): string {
   const user = String(Math.floor(nowMs / 1000) + PASSWORD_VALID_S)
@@ -55,14 +65,21 @@ export interface PageAddress {
 }
 
 /**
- * Lists the TURN servers for a page, in the format of `parseIceServer`. The relay can also be reached over TCP through the lab's own port. That
- * is slower than UDP, but works in every network that lets the page through.
+ * Lists the TURN servers for a page, in the format of `parseIceServer`. The relay can also be
+ * reached over TCP through the lab's own port. That is slower than UDP, but works in every network
+ * that lets the page through.
  * @param page the address at which the visitor has reached the lab
  * @param labPort the port on which the lab listens
  */
-export function relayServers({ port, addresses, secret }: RelayPlace, page: PageAddress, labPort: number, nowMs = Date.now()): string[] {
+export function relayServers(
+  { port, addresses, secret }: RelayPlace,
+  page: PageAddress,
+  labPort: number,
+  nowMs = Date.now(),
+): string[] {
   const relay = `turn:${relayPassword(secret, nowMs)}@${NOT_LISTENING.test(page.hostname) ? addresses[0] : page.hostname}`
-  // If the address has no port, and the lab does not listen on a default port, there is a reverse proxy in between. It does not forward TURN.
+  // If the address has no port, and the lab does not listen on a default port, there is a reverse
+  // proxy in between. It does not forward TURN.
   const tcpPort = page.port || (labPort === 80 || labPort === 443 ? labPort : port)
   return [`${relay}:${port}`, `${relay}:${tcpPort}?transport=tcp`]
 }

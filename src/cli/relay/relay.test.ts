@@ -18,20 +18,35 @@ it('tells a page the way by which it has come itself', () => {
   const placesFor = (address: string, labPort = 5173) =>
     relayServers(place, new URL(address), labPort, nowMs).map((text) => {
       const server = parseIceServer(text)
-      expect(server, text).toMatchObject({ username: String(nowMs / 1000 + day), credential: expect.stringMatching(/=$/) })
+      expect(server, text).toMatchObject({
+        username: String(nowMs / 1000 + day),
+        credential: expect.stringMatching(/=$/),
+      })
       return server?.urls
     })
-  expect(placesFor('http://203.0.113.9:8000')).toEqual(['turn:203.0.113.9:3478', 'turn:203.0.113.9:8000?transport=tcp'])
+  expect(placesFor('http://203.0.113.9:8000')).toEqual([
+    'turn:203.0.113.9:3478',
+    'turn:203.0.113.9:8000?transport=tcp',
+  ])
   // On another device these names mean that device itself, and the relay does not listen there.
   for (const local of ['localhost', '127.0.0.1', '[::1]'])
-    expect(placesFor(`http://${local}:5173`)).toEqual(['turn:192.0.2.4:3478', 'turn:192.0.2.4:5173?transport=tcp'])
+    expect(placesFor(`http://${local}:5173`)).toEqual([
+      'turn:192.0.2.4:3478',
+      'turn:192.0.2.4:5173?transport=tcp',
+    ])
   // A reverse proxy for web pages does not forward TURN.
-  expect(placesFor('http://lab.example')).toEqual(['turn:lab.example:3478', 'turn:lab.example:3478?transport=tcp'])
+  expect(placesFor('http://lab.example')).toEqual([
+    'turn:lab.example:3478',
+    'turn:lab.example:3478?transport=tcp',
+  ])
   expect(placesFor('http://lab.example', 443)[1]).toBe('turn:lab.example:443?transport=tcp')
 })
 
 it('passes data on to itself only, so that it is no way into the network', () => {
   const lines = relayConfiguration(place, '/tmp/relay').split('\n')
   expect(lines).toContain('denied-peer-ip=0.0.0.0-255.255.255.255')
-  expect(lines.filter((line) => line.startsWith('allowed-peer-ip'))).toEqual(['allowed-peer-ip=192.0.2.4', 'allowed-peer-ip=198.51.100.4'])
+  expect(lines.filter((line) => line.startsWith('allowed-peer-ip'))).toEqual([
+    'allowed-peer-ip=192.0.2.4',
+    'allowed-peer-ip=198.51.100.4',
+  ])
 })

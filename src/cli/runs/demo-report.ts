@@ -1,4 +1,7 @@
-/* What the terminal shows of the recipe `demo`. It is somebody's first run, so it gets a few figures and the next command. */
+/*
+ * What the terminal shows of the recipe `demo`. It is somebody's first run, so it gets a few
+ * figures and the next command.
+ */
 
 import { existsSync } from 'node:fs'
 import path from 'node:path'
@@ -8,7 +11,8 @@ import { shownCommand } from '../system/paths.ts'
 import { aligned } from './result-table.ts'
 import { commandFor, SCREENSHOT_FILE } from './results.ts'
 
-const formatPercent = (fraction?: number | null) => (typeof fraction === 'number' ? `${(100 * fraction).toFixed(1)} %` : '-')
+const formatPercent = (fraction?: number | null) =>
+  typeof fraction === 'number' ? `${(100 * fraction).toFixed(1)} %` : '-'
 
 export function demoReport(summary: RunSummary, resultsFolder: string): string {
   const { classNames } = imagesOf(summary.config)
@@ -21,7 +25,9 @@ export function demoReport(summary: RunSummary, resultsFolder: string): string {
       `${((sentBytes.payload + sentBytes.framing) / 1e6).toFixed(1)} MB`,
     ]),
   ])
-  const classes = summary.workers.map(({ mainClasses = [] }) => mainClasses.map((label) => classNames[label]).join(', '))
+  const classes = summary.workers.map(({ mainClasses = [] }) =>
+    mainClasses.map((label) => classNames[label]).join(', '),
+  )
   const screenshot = path.resolve(resultsFolder, SCREENSHOT_FILE)
   return [
     '',

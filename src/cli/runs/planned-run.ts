@@ -1,8 +1,17 @@
-/* What `lab run` and `lab simulate` share: from where a run begins, and what it leaves. They differ only in where its workers train. */
+/*
+ * What `lab run` and `lab simulate` share: from where a run begins, and what it leaves. They differ
+ * only in where its workers train.
+ */
 
 import path from 'node:path'
 import type { Command } from 'commander'
-import { parentOf, type RunSummary, type SavedWorkers, trainedIn, workersFrom } from '../../cluster/index.ts'
+import {
+  parentOf,
+  type RunSummary,
+  type SavedWorkers,
+  trainedIn,
+  workersFrom,
+} from '../../cluster/index.ts'
 import {
   CONFIG_VERSION,
   ConfigError,
@@ -39,7 +48,10 @@ export function addRunFlags(command: Command, extras: Extras): Command {
   command
     .option('--json', 'print the summary as JSON on the last line')
     .option('--out <folder>', 'folder for the results', usualPlace('results'))
-    .option('--from <file>', 'begin a new run from the model.safetensors of another; the last layer starts fresh if the classes differ')
+    .option(
+      '--from <file>',
+      'begin a new run from the model.safetensors of another; the last layer starts fresh if the classes differ',
+    )
     .option(
       '--resume <folder>',
       'continue a run: its folder, or a file saved by the dashboard. More --steps, --epochs or --rounds make it longer, in a new folder',
@@ -70,11 +82,19 @@ export async function plannedRun(
   isSimulated: boolean,
 ): Promise<PlannedRun & RunSettings> {
   if (flags.from !== undefined && flags.resume !== undefined)
-    throw new ConfigError([{ field: '--from', message: `got ${flags.from}, but --resume goes on with the models of its run` }])
-  const resumed = flags.resume === undefined ? undefined : await readInterrupted(flags.resume, flags)
+    throw new ConfigError([
+      {
+        field: '--from',
+        message: `got ${flags.from}, but --resume goes on with the models of its run`,
+      },
+    ])
+  const resumed =
+    flags.resume === undefined ? undefined : await readInterrupted(flags.resume, flags)
   const earlier = flags.from === undefined ? undefined : await readModel(flags.from)
   const imported = await firstOf(extras, (extra) => extra.findModel?.(flags))
-  const found = earlier ? { parent: parentOf(earlier, path.basename(String(flags.from))) } : imported?.found
+  const found = earlier
+    ? { parent: parentOf(earlier, path.basename(String(flags.from))) }
+    : imported?.found
   const all = earlier ? flagsForModel(earlier, flags) : { ...flags, ...imported?.settings }
   const run = await settingsOfRun(
     extras,
@@ -87,13 +107,30 @@ export async function plannedRun(
   const isLonger = run.config.steps !== resumed?.saved.config.steps
   const namesOut = command.getOptionValueSource('out') === 'cli'
   if (resumed?.folder && namesOut && !isLonger)
-    throw new ConfigError([{ field: '--out', message: `got ${flags.out}, but the run goes on in its own folder, ${resumed.folder}` }])
+    throw new ConfigError([
+      {
+        field: '--out',
+        message: `got ${flags.out}, but the run goes on in its own folder, ${resumed.folder}`,
+      },
+    ])
   const out = resumed?.folder && !namesOut ? path.dirname(path.resolve(resumed.folder)) : flags.out
-  return { ...run, out, resumed: resumed && { ...resumed, isLonger }, trained, dataFlags: flagsOfOwnData(run.config, flags) }
+  return {
+    ...run,
+    out,
+    resumed: resumed && { ...resumed, isLonger },
+    trained,
+    dataFlags: flagsOfOwnData(run.config, flags),
+  }
 }
 
-/** Adds the flags that follow from a trained model. Its data set is among them, unless something else may name one, or stored settings are meant. */
-function flagsForModel(trained: TrainedModel, flags: Record<string, unknown>): Record<string, unknown> {
+/**
+ * Adds the flags that follow from a trained model. Its data set is among them, unless something
+ * else may name one, or stored settings are meant.
+ */
+function flagsForModel(
+  trained: TrainedModel,
+  flags: Record<string, unknown>,
+): Record<string, unknown> {
   const { dataset } = trained.provenance ?? {}
   const isOpen =
     flags.config === undefined &&
@@ -114,7 +151,9 @@ function flagsForModel(trained: TrainedModel, flags: Record<string, unknown>): R
 function loraFlags(trained: TrainedModel): Record<string, string> {
   const { loraRank, inputSize, ...ofAdapters } = loraOf(trained)
   return Object.fromEntries(
-    Object.entries({ loraRank, inputSize, ...(loraRank > 0 && ofAdapters) }).map(([name, value]) => [name, `${value}`]),
+    Object.entries({ loraRank, inputSize, ...(loraRank > 0 && ofAdapters) }).map(
+      ([name, value]) => [name, `${value}`],
+    ),
   )
 }
 
@@ -129,7 +168,11 @@ export interface RunToTrain {
 }
 
 /** Trains, and writes the results. `findings` are lines about the model. */
-export async function carryOut<Ended extends RecordedRun>(extras: Extras, run: PlannedRun, train: (run: RunToTrain) => Promise<Ended>) {
+export async function carryOut<Ended extends RecordedRun>(
+  extras: Extras,
+  run: PlannedRun,
+  train: (run: RunToTrain) => Promise<Ended>,
+) {
   const { config, out, links, resumed, trained, user, notes, dataFlags } = run
   if (!resumed?.folder || resumed.isLonger) await makeResultsFolder(out)
   const progress = new RunProgress(config)
@@ -140,31 +183,61 @@ export async function carryOut<Ended extends RecordedRun>(extras: Extras, run: P
   const onWritten = (written: string) => {
     folder = written
   }
-  const place = { root: out, files: user?.files, provenance: user?.provenance, notes, filesBeside, onWritten }
+  const place = {
+    root: out,
+    files: user?.files,
+    provenance: user?.provenance,
+    notes,
+    filesBeside,
+    onWritten,
+  }
   let averaged: Float32Array | null = null
-  const summary = await recordRun({ ...place, from: resumed, dataFlags, links, progress, signal: interruptSignal() }, async (recorder) => {
-    const onInsight = (insight: Insight) => {
-      if (insight.type === 'models' && insight.rank === 0) averaged = insight.averaged
-      if (insight.type === 'clients') progress.learning(insight)
-      recorder.onInsight(insight)
-    }
-    const ended = await train({ extras, config, shards: user?.shards, saved, progress, recorder: { ...recorder, onInsight } })
-    for (const extra of extras.commands) for (const line of (averaged && extra.notesOn?.(config, averaged)) ?? []) progress.tell(line)
-    return ended
-  })
-  const lines = averaged && summary.status === 'finished' ? await user?.findings?.(trainedIn(config, averaged)) : []
+  const summary = await recordRun(
+    { ...place, from: resumed, dataFlags, links, progress, signal: interruptSignal() },
+    async (recorder) => {
+      const onInsight = (insight: Insight) => {
+        if (insight.type === 'models' && insight.rank === 0) averaged = insight.averaged
+        if (insight.type === 'clients') progress.learning(insight)
+        recorder.onInsight(insight)
+      }
+      const ended = await train({
+        extras,
+        config,
+        shards: user?.shards,
+        saved,
+        progress,
+        recorder: { ...recorder, onInsight },
+      })
+      for (const extra of extras.commands)
+        for (const line of (averaged && extra.notesOn?.(config, averaged)) ?? [])
+          progress.tell(line)
+      return ended
+    },
+  )
+  const lines =
+    averaged && summary.status === 'finished'
+      ? await user?.findings?.(trainedIn(config, averaged))
+      : []
   return { summary, folder, findings: (lines ?? []).map((line) => `${line}\n`).join('') }
 }
 
-/** Prints how a run has ended, and sets the exit code. @param lastLines what the command adds for people */
+/**
+ * Prints how a run has ended, and sets the exit code.
+ * @param lastLines what the command adds for people
+ */
 export async function printResult(
   { summary, folder, findings }: { summary: RunSummary; folder: string; findings: string },
   { json, recipe }: RunFlags,
   lastLines: () => Promise<string>,
 ) {
   if (summary.status !== 'finished') process.exitCode = 130
-  const isDemo = recipe === 'demo' && summary.config.dataset === 'shapes10' && summary.status === 'finished'
+  const isDemo =
+    recipe === 'demo' && summary.config.dataset === 'shapes10' && summary.status === 'finished'
   if (isDemo && !json) return void process.stdout.write(`${demoReport(summary, folder)}\n`)
   if (json) process.stderr.write(findings)
-  process.stdout.write(json ? `${JSON.stringify(summary)}\n` : `${resultTable(summary)}\n${findings}${await lastLines()}`)
+  process.stdout.write(
+    json
+      ? `${JSON.stringify(summary)}\n`
+      : `${resultTable(summary)}\n${findings}${await lastLines()}`,
+  )
 }

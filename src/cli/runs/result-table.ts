@@ -24,7 +24,8 @@ export function resultTable(summary: RunSummary): string {
   const accuracy = summary.regression?.r2 ?? summary.accuracy
   const score = scores[taskOf(config)]
   const text = score.field === 'loss' ? buildTrainedModel({ ...config, ...imagesOf(config) }) : null
-  const percent = (fraction: number | null) => (fraction === null ? '-' : `${(100 * fraction).toFixed(2)} %`)
+  const percent = (fraction: number | null) =>
+    fraction === null ? '-' : `${(100 * fraction).toFixed(2)} %`
   const megabytes = (bytes: number) => `${(bytes / 1e6).toFixed(2)} MB`
   const tested = testedOn(summary.tested, config)
   const hasOwn = personalizedAccuracy && isPersonalized(config)
@@ -36,7 +37,9 @@ export function resultTable(summary: RunSummary): string {
     ...(hasOwn ? [percent(worker.personalizedAccuracy ?? null)] : []),
     ...(text ? [bits(worker.loss)] : []),
     megabytes(worker.sentBytes.payload + worker.sentBytes.framing),
-    worker.imagesPerSecond === null ? '-' : (worker.imagesPerSecond * (text?.positions ?? 1)).toFixed(text ? 0 : 1),
+    worker.imagesPerSecond === null
+      ? '-'
+      : (worker.imagesPerSecond * (text?.positions ?? 1)).toFixed(text ? 0 : 1),
   ])
   const counted = countedIn({ clients: Number(config.clients) })
   // Workers that play clients all have the same model.
@@ -57,7 +60,11 @@ export function resultTable(summary: RunSummary): string {
     ...aligned(rows),
     '',
     `${text ? 'characters predicted' : score.name}: averaged model ${percent(accuracy?.averaged ?? null)}${ofWorkers(`, workers' mean ${percent(accuracy?.mean ?? null)}, worst ${percent(accuracy?.worst ?? null)}`)}`,
-    ...(tested.averaged ? [`tested: the averaged model on ${tested.averaged}${ofWorkers(`; workers' own models on ${tested.own}`)}`] : []),
+    ...(tested.averaged
+      ? [
+          `tested: the averaged model on ${tested.averaged}${ofWorkers(`; workers' own models on ${tested.own}`)}`,
+        ]
+      : []),
     ...(text
       ? [
           `bits per character: averaged model ${bits(loss?.averaged)}${ofWorkers(`, workers' mean ${bits(loss?.mean)}, worst ${bits(loss?.worst)}`)}`,
@@ -74,8 +81,12 @@ export function resultTable(summary: RunSummary): string {
     ...angleLines(summary),
     ...clientLines(summary),
     ...longestWait(summary),
-    ...(summary.relativeCommunicationCost === null ? [] : [`relative communication cost ${percent(summary.relativeCommunicationCost)}`]),
-    ...(summary.relativeUnicastCost ? [`  counting a broadcast once for each worker: ${percent(summary.relativeUnicastCost)}`] : []),
+    ...(summary.relativeCommunicationCost === null
+      ? []
+      : [`relative communication cost ${percent(summary.relativeCommunicationCost)}`]),
+    ...(summary.relativeUnicastCost
+      ? [`  counting a broadcast once for each worker: ${percent(summary.relativeUnicastCost)}`]
+      : []),
     ...(summary.epsilon === null
       ? []
       : [
@@ -83,7 +94,9 @@ export function resultTable(summary: RunSummary): string {
         ]),
     ...(summary.warnings ?? []).map((warning) => `warning: ${warning}`),
     `${summary.status} after ${summary.steps} ${counted}${summary.steps === 1 ? '' : 's'} in ${summary.wallSeconds.toFixed(1)} s`,
-    ...(summary.parametersSha256 ? [`sha256 of the averaged parameters: ${summary.parametersSha256}`] : []),
+    ...(summary.parametersSha256
+      ? [`sha256 of the averaged parameters: ${summary.parametersSha256}`]
+      : []),
   ].join('\n')
 }
 
@@ -93,19 +106,26 @@ export function aligned(rows: readonly string[][]): string[] {
   return rows.map((row) => row.map((cell, column) => cell.padStart(widths[column])).join('  '))
 }
 
-const bits = (loss: number | null | undefined) => (typeof loss === 'number' ? bitsPerCharacter(loss).toFixed(3) : '-')
+const bits = (loss: number | null | undefined) =>
+  typeof loss === 'number' ? bitsPerCharacter(loss).toFixed(3) : '-'
 
 /** Of more classes, only the worst are named. */
 const MAX_RECALLS = 12
 
 function metricLines({ config, regression, classification }: RunSummary): string[] {
-  const amount = ({ averaged, mean }: Scores) => (averaged ?? mean).toLocaleString('en-US', { maximumSignificantDigits: 4 })
+  const amount = ({ averaged, mean }: Scores) =>
+    (averaged ?? mean).toLocaleString('en-US', { maximumSignificantDigits: 4 })
   if (regression) return [`RMSE ${amount(regression.rmse)}, MAE ${amount(regression.mae)}`]
   if (!classification) return []
   const { classNames } = imagesOf(config)
-  const all = classification.recall.flatMap((recall, label) => (recall === null ? [] : [{ name: classNames[label], recall }]))
-  const some = all.length > MAX_RECALLS ? all.sort((a, b) => a.recall - b.recall).slice(0, MAX_RECALLS) : all
-  const recalls = some.map(({ name, recall }) => `${shortened(name)} ${Math.round(100 * recall)} %`).join(', ')
+  const all = classification.recall.flatMap((recall, label) =>
+    recall === null ? [] : [{ name: classNames[label], recall }],
+  )
+  const some =
+    all.length > MAX_RECALLS ? all.sort((a, b) => a.recall - b.recall).slice(0, MAX_RECALLS) : all
+  const recalls = some
+    .map(({ name, recall }) => `${shortened(name)} ${Math.round(100 * recall)} %`)
+    .join(', ')
   return [
     `balanced accuracy ${(100 * classification.balancedAccuracy).toFixed(2)} %; ${some === all ? '' : 'lowest '}recall: ${recalls}`,
     ...classNotes(classification, config),
@@ -129,32 +149,49 @@ function clientLines({ config, steps, clientAccuracy, clientBytes }: RunSummary)
   ]
 }
 
-/** Names the worker that the others waited for longest. Simulated workers take turns in one process, so none of them waits. */
+/**
+ * Names the worker that the others waited for longest. Simulated workers take turns in one process,
+ * so none of them waits.
+ */
 function longestWait({ simulated, workers }: RunSummary): string[] {
   if (simulated) return []
   const waits = workers.map(({ rank }) => ({
     rank,
-    ms: workers.flatMap(({ waitedFor }) => waitedFor ?? []).reduce((sum, wait) => sum + (wait.rank === rank ? wait.ms : 0), 0),
+    ms: workers
+      .flatMap(({ waitedFor }) => waitedFor ?? [])
+      .reduce((sum, wait) => sum + (wait.rank === rank ? wait.ms : 0), 0),
   }))
   const { rank, ms } = waits.reduce((a, b) => (b.ms > a.ms ? b : a))
-  return ms > 0 ? [`the others waited longest for worker ${rank}: ${(ms / 1000).toFixed(1)} s in all`] : []
+  return ms > 0
+    ? [`the others waited longest for worker ${rank}: ${(ms / 1000).toFixed(1)} s in all`]
+    : []
 }
 
 /** The share of each kind of vector in the payload: ` (model 60 %, momentum 40 %)` */
 function kindText({ payload, byKind }: RunSummary['sentBytes']): string {
   const sent = payloadKinds.filter((kind) => byKind[kind] > 0)
-  return sent.length > 0 ? ` (${sent.map((kind) => `${kind} ${Math.round((100 * byKind[kind]) / payload)} %`).join(', ')})` : ''
+  return sent.length > 0
+    ? ` (${sent.map((kind) => `${kind} ${Math.round((100 * byKind[kind]) / payload)} %`).join(', ')})`
+    : ''
 }
 
 function angleLines({ disagreement }: Pick<RunSummary, 'disagreement'>): string[] {
   if (!disagreement) return []
-  const [before, after] = [disagreement.gradientAngle, disagreement.directionAngle].map((angle) => angle?.toFixed(0) ?? '-')
-  return [`angle between workers: ${before} degrees for their gradients, ${after} for their directions`]
+  const [before, after] = [disagreement.gradientAngle, disagreement.directionAngle].map(
+    (angle) => angle?.toFixed(0) ?? '-',
+  )
+  return [
+    `angle between workers: ${before} degrees for their gradients, ${after} for their directions`,
+  ]
 }
 
 function skewLines({ workers }: RunSummary): string[] {
   const classes = workers.flatMap(({ effectiveClasses }) => effectiveClasses ?? [])
   if (classes.length < 2) return []
-  const [mean, fewest, most] = [sum(classes) / classes.length, Math.min(...classes), Math.max(...classes)].map((one) => one.toFixed(1))
+  const [mean, fewest, most] = [
+    sum(classes) / classes.length,
+    Math.min(...classes),
+    Math.max(...classes),
+  ].map((one) => one.toFixed(1))
   return [`effective classes of a shard: ${mean} on average, from ${fewest} to ${most}`]
 }

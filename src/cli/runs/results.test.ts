@@ -6,29 +6,57 @@ import path from 'node:path'
 import { createInterface } from 'node:readline'
 import { promisify } from 'node:util'
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest'
-import { RunningSummary, type RunSummary, readMetricHeader, readMetricLine, summarize } from '../../cluster/index.ts'
+import {
+  RunningSummary,
+  type RunSummary,
+  readMetricHeader,
+  readMetricLine,
+  summarize,
+} from '../../cluster/index.ts'
 import { evaluationEvent, finishedEvent, stepEvent } from '../../cluster/results/events.fixture.ts'
 import { type BackendChoice, type MetricEvent, parseRunConfig } from '../../engine/index.ts'
 import { zeroPayload } from '../../p2p/index.ts'
 import { readInterrupted } from './interrupted-run.ts'
 import { resultTable } from './result-table.ts'
-import { CheckpointSkipped, makeResultsFolder, ResultsError, type RunRecorder, recordRun } from './results.ts'
+import {
+  CheckpointSkipped,
+  makeResultsFolder,
+  ResultsError,
+  type RunRecorder,
+  recordRun,
+} from './results.ts'
 
 const config = parseRunConfig({ workers: 2 })
-const backend: BackendChoice = { name: 'wasm', reason: 'as asked', adapter: null, hardware: false, selfTest: null }
+const backend: BackendChoice = {
+  name: 'wasm',
+  reason: 'as asked',
+  adapter: null,
+  hardware: false,
+  selfTest: null,
+}
 const byKind = { ...zeroPayload(), model: 600, momentum: 400 }
 const sentBytes = { payload: 1000, framing: 10, control: 1, byKind }
 const evaluation = (rank: number, step: number, accuracy: number) =>
   evaluationEvent(rank, step, { accuracy, averagedAccuracy: 0.75, consensusDistance: 0.5 })
 const events: MetricEvent[] = [
-  stepEvent(0, 1, { payloadBytes: 500, framingBytes: 5, payloadByKind: { ...zeroPayload(), model: 300, momentum: 200 } }),
+  stepEvent(0, 1, {
+    payloadBytes: 500,
+    framingBytes: 5,
+    payloadByKind: { ...zeroPayload(), model: 300, momentum: 200 },
+  }),
   evaluation(0, 1, 0.2),
   evaluation(1, 1, 0.3),
   evaluation(0, 2, 0.6),
   evaluation(1, 2, 0.5),
   { type: 'view', rank: 0, step: 2, view: 2, members: 1, message: 'worker 1 is gone' },
   ...[0, 1].map((rank) =>
-    finishedEvent(rank, 2, { parameters: 100, serverScalars: { up: 20, down: 30 }, sentBytes, imagesPerSecond: 50, seconds: 3 }),
+    finishedEvent(rank, 2, {
+      parameters: 100,
+      serverScalars: { up: 20, down: 30 },
+      sentBytes,
+      imagesPerSecond: 50,
+      seconds: 3,
+    }),
   ),
 ]
 const facts = { run: 'run-id', config, backends: [backend, backend], simulated: true }
@@ -42,7 +70,12 @@ describe('the summary', () => {
       steps: 2,
       accuracy: { mean: 0.55, worst: 0.5, averaged: 0.75 },
       consensusDistance: 0.5,
-      sentBytes: { payload: 2000, framing: 20, control: 2, byKind: { model: 1200, momentum: 800, tracker: 0, gradient: 0, residual: 0 } },
+      sentBytes: {
+        payload: 2000,
+        framing: 20,
+        control: 2,
+        byKind: { model: 1200, momentum: 800, tracker: 0, gradient: 0, residual: 0 },
+      },
       wallSeconds: 3,
       imagesPerSecond: 100,
       parametersSha256: 'ab'.repeat(32),
@@ -50,7 +83,10 @@ describe('the summary', () => {
   })
 
   it('has a relative communication cost with a server, but not for gossip that has lost a worker', () => {
-    const withServer = { ...facts, config: parseRunConfig({ workers: 2, algorithm: { id: 'gmc' } }) }
+    const withServer = {
+      ...facts,
+      config: parseRunConfig({ workers: 2, algorithm: { id: 'gmc' } }),
+    }
     // (2 workers x 20 up + 30 down) / ((2 + 1) x 100 parameters x 2 steps)
     expect(summarize(withServer, 'finished', events).relativeCommunicationCost).toBe(70 / 600)
     // (2 x 20 up + 2 x 30 down) / (2 x 2 workers x 100 parameters x 2 steps)
@@ -70,19 +106,33 @@ describe('the summary', () => {
   })
 
   it('of a stopped run counts what was sent up to the last step, kinds and all', () => {
-    const { sentBytes } = summarize({ ...facts, backends: [backend] }, 'stopped', events.slice(0, 1))
-    expect(sentBytes).toEqual({ payload: 500, framing: 5, control: 0, byKind: { ...zeroPayload(), model: 300, momentum: 200 } })
+    const { sentBytes } = summarize(
+      { ...facts, backends: [backend] },
+      'stopped',
+      events.slice(0, 1),
+    )
+    expect(sentBytes).toEqual({
+      payload: 500,
+      framing: 5,
+      control: 0,
+      byKind: { ...zeroPayload(), model: 300, momentum: 200 },
+    })
   })
 
   it('shows in a table', () => {
-    expect(resultTable(summary)).toMatch(/averaged model 75.00 %, workers' mean 55.00 %, worst 50.00 %/)
-    expect(resultTable(summary)).toContain('sent 0.00 MB payload (model 60 %, momentum 40 %), 0.00 MB framing, 0.00 MB control')
+    expect(resultTable(summary)).toMatch(
+      /averaged model 75.00 %, workers' mean 55.00 %, worst 50.00 %/,
+    )
+    expect(resultTable(summary)).toContain(
+      'sent 0.00 MB payload (model 60 %, momentum 40 %), 0.00 MB framing, 0.00 MB control',
+    )
   })
 
   it('names the tab that the others waited for longest', () => {
     const waits = [[{ rank: 1, ms: 2_500 }], [{ rank: 0, ms: 700 }]]
     const finished = waits.map((waitedFor, rank) => finishedEvent(rank, 2, { waitedFor }))
-    const lines = (simulated: boolean) => resultTable(summarize({ ...facts, simulated }, 'finished', finished))
+    const lines = (simulated: boolean) =>
+      resultTable(summarize({ ...facts, simulated }, 'finished', finished))
     expect(lines(false)).toContain('the others waited longest for worker 1: 2.5 s in all')
     expect(lines(true)).not.toContain('waited')
   })
@@ -96,8 +146,13 @@ describe('results on disk', () => {
   afterEach(() => void vi.useRealTimers())
   afterAll(() => rm(root, { recursive: true }))
 
-  /** Records a run. Resolves with its error, if any, its messages, and the content of its folder. */
-  async function record(run: Parameters<typeof recordRun>[1], signal = new AbortController().signal) {
+  /**
+   * Records a run. Resolves with its error, if any, its messages, and the content of its folder.
+   */
+  async function record(
+    run: Parameters<typeof recordRun>[1],
+    signal = new AbortController().signal,
+  ) {
     const messages: string[] = []
     const progress = { event: () => {}, done: (message: string) => void messages.push(message) }
     const error = await recordRun({ root, progress, signal }, run).then(
@@ -127,14 +182,34 @@ describe('results on disk', () => {
         running.add(event)
         onEvent(event)
       }
-      return { summary: running.now('finished'), attachments: { 'dashboard.png': Uint8Array.of(1, 2) } }
+      return {
+        summary: running.now('finished'),
+        attachments: { 'dashboard.png': Uint8Array.of(1, 2) },
+      }
     })
     expect(results).toMatchObject({ error: null, config, summary, events })
-    expect(results.header).toEqual({ type: 'header', schema: 'tabswarm/metrics/1', run: 'run-id', simulated: true, config })
+    expect(results.header).toEqual({
+      type: 'header',
+      schema: 'tabswarm/metrics/1',
+      run: 'run-id',
+      simulated: true,
+      config,
+    })
     expect(path.basename(results.folder)).toMatch(/^\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d-d-sum-ring-2$/)
-    expect(await readdir(results.folder)).toEqual(['config.json', 'dashboard.png', 'metrics.jsonl', 'summary.json', 'workers.csv'])
+    expect(await readdir(results.folder)).toEqual([
+      'config.json',
+      'dashboard.png',
+      'metrics.jsonl',
+      'summary.json',
+      'workers.csv',
+    ])
     const table = (await readFile(path.join(results.folder, 'workers.csv'), 'utf8')).split('\r\n')
-    expect(table.map((row) => row.split(',').slice(5, 7))).toEqual([['accuracy 0', 'accuracy 1'], ['0.2', '0.3'], ['0.6', '0.5'], []])
+    expect(table.map((row) => row.split(',').slice(5, 7))).toEqual([
+      ['accuracy 0', 'accuracy 1'],
+      ['0.2', '0.3'],
+      ['0.6', '0.5'],
+      [],
+    ])
     expect([...(await readFile(path.join(results.folder, 'dashboard.png')))]).toEqual([1, 2])
   })
 
@@ -146,7 +221,11 @@ describe('results on disk', () => {
       onEvent(events[0])
       const [folder] = (await readdir(root)).filter((name) => !before.includes(name))
       const content = await vi.waitFor(() => contentOf(path.join(root, folder)), 300_000)
-      expect(content).toMatchObject({ config, events: [events[0]], summary: { status: 'unfinished', config } })
+      expect(content).toMatchObject({
+        config,
+        events: [events[0]],
+        summary: { status: 'unfinished', config },
+      })
       return { summary: running.now('finished') }
     })
   })
@@ -169,7 +248,9 @@ describe('results on disk', () => {
       return { summary: running.now('finished') }
     }
     vi.useFakeTimers({ now: new Date('2026-01-02T03:04:05Z'), toFake: ['Date'] })
-    const folders = [await record(run), await record(run), await record(run)].map(({ folder }) => path.basename(folder))
+    const folders = [await record(run), await record(run), await record(run)].map(({ folder }) =>
+      path.basename(folder),
+    )
     const name = '2026-01-02T03-04-05-d-sum-ring-2'
     expect(folders).toEqual([name, `${name}-2`, `${name}-3`])
   })
@@ -185,17 +266,29 @@ describe('results on disk', () => {
       return folder
     }
     const [finished, stopped] = [await folderOf('finished'), await folderOf('stopped')]
-    await expect(readInterrupted(finished)).rejects.toThrow(/ is finished: there is nothing left to do. To repeat it: /)
+    await expect(readInterrupted(finished)).rejects.toThrow(
+      / is finished: there is nothing left to do. To repeat it: /,
+    )
     await writeFile(path.join(finished, 'model.safetensors'), '')
     await expect(readInterrupted(finished, { steps: `${config.steps + 3}` })).rejects.toThrow(
       `To train its model further: npm run lab -- simulate --config ${finished}/config.json --from ${finished}/model.safetensors --steps ${config.steps + 3 - summary.steps}`,
     )
-    await expect(readInterrupted(stopped)).rejects.toThrow(/ ended before it was first saved. To begin anew: .* --config .*config.json$/)
-    await expect(readInterrupted(root)).rejects.toThrow(/which is no folder of a run: it has no summary.json$/)
-    await expect(readInterrupted(path.join(root, 'none'))).rejects.toThrow(/which does not exist; expected the folder of a run$/)
-    await expect(readInterrupted(path.join(finished, 'config.json'))).rejects.toThrow(/config.json is no checkpoint/)
+    await expect(readInterrupted(stopped)).rejects.toThrow(
+      / ended before it was first saved. To begin anew: .* --config .*config.json$/,
+    )
+    await expect(readInterrupted(root)).rejects.toThrow(
+      /which is no folder of a run: it has no summary.json$/,
+    )
+    await expect(readInterrupted(path.join(root, 'none'))).rejects.toThrow(
+      /which does not exist; expected the folder of a run$/,
+    )
+    await expect(readInterrupted(path.join(finished, 'config.json'))).rejects.toThrow(
+      /config.json is no checkpoint/,
+    )
     await writeFile(path.join(stopped, 'saved-run.npz'), 'PK')
-    await expect(readInterrupted(stopped)).rejects.toThrow(/saved-run.npz is damaged, or was cut off/)
+    await expect(readInterrupted(stopped)).rejects.toThrow(
+      /saved-run.npz is damaged, or was cut off/,
+    )
   })
 
   it('are whole if the run ends while it is being saved', async () => {
@@ -214,13 +307,24 @@ describe('results on disk', () => {
 
   it('warn of a checkpoint that a worker is missing for, and go on', async () => {
     const told: string[] = []
-    const progress = { event: () => {}, done: () => {}, tell: (line: string) => void told.push(line) }
-    const summary = await recordRun({ root, progress, signal: new AbortController().signal }, async ({ onBegin, onSave }) => {
-      const running = new RunningSummary(facts)
-      onBegin(running)
-      await onSave({ [Symbol.asyncIterator]: () => ({ next: () => Promise.reject(new CheckpointSkipped('worker 1 is away')) }) })
-      return { summary: running.now('finished') }
-    })
+    const progress = {
+      event: () => {},
+      done: () => {},
+      tell: (line: string) => void told.push(line),
+    }
+    const summary = await recordRun(
+      { root, progress, signal: new AbortController().signal },
+      async ({ onBegin, onSave }) => {
+        const running = new RunningSummary(facts)
+        onBegin(running)
+        await onSave({
+          [Symbol.asyncIterator]: () => ({
+            next: () => Promise.reject(new CheckpointSkipped('worker 1 is away')),
+          }),
+        })
+        return { summary: running.now('finished') }
+      },
+    )
     expect(told).toEqual(['warning: worker 1 is away'])
     expect(summary.status).toBe('finished')
   })
@@ -230,12 +334,17 @@ describe('results on disk', () => {
     await makeResultsFolder(place)
     vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
     const recorded = recordRun(
-      { root: place, progress: { event: () => {}, done: () => {} }, signal: new AbortController().signal },
+      {
+        root: place,
+        progress: { event: () => {}, done: () => {} },
+        signal: new AbortController().signal,
+      },
       async (run) => {
         const running = new RunningSummary(facts)
         run.onBegin(running)
         const stopped = new Promise((resolve) => run.signal.addEventListener('abort', resolve))
-        // Removing the folder is repeated, because the first summary may be written at the same time.
+        // Removing the folder is repeated, because the first summary may be written at the same
+        // time.
         await rm(place, { recursive: true, maxRetries: 50, retryDelay: 10 })
         vi.advanceTimersByTime(60_000)
         await stopped
@@ -251,17 +360,38 @@ describe('results on disk', () => {
     const place = path.join(root, 'long')
     await makeResultsFolder(place)
     const program = path.join(import.meta.dirname, 'long-run.fixture.ts')
-    // The events alone would take 1.5 times as much memory. With a lower limit, Node would spend most of the time on garbage collection.
-    await promisify(execFile)(process.execPath, ['--max-old-space-size=64', '--import', 'tsx', program, place, '8', '37500'])
+    // The events alone would take 1.5 times as much memory. With a lower limit, Node would spend
+    // most of the time on garbage collection.
+    await promisify(execFile)(process.execPath, [
+      '--max-old-space-size=64',
+      '--import',
+      'tsx',
+      program,
+      place,
+      '8',
+      '37500',
+    ])
     const [folder] = await readdir(place)
     const summary = JSON.parse(await readFile(path.join(place, folder, 'summary.json'), 'utf8'))
-    expect(summary).toMatchObject({ status: 'finished', steps: 37_500, wallSeconds: 18_750, accuracy: { averaged: 0.6 } })
+    expect(summary).toMatchObject({
+      status: 'finished',
+      steps: 37_500,
+      wallSeconds: 18_750,
+      accuracy: { averaged: 0.6 },
+    })
     const types = new Map<string, number>()
-    for await (const line of createInterface(createReadStream(path.join(place, folder, 'metrics.jsonl')))) {
+    for await (const line of createInterface(
+      createReadStream(path.join(place, folder, 'metrics.jsonl')),
+    )) {
       const [type] = /(?<="type":")\w+/.exec(line) ?? ['']
       types.set(type, (types.get(type) ?? 0) + 1)
     }
-    expect(Object.fromEntries(types)).toEqual({ header: 1, step: 300_000, evaluation: 8, finished: 8 })
+    expect(Object.fromEntries(types)).toEqual({
+      header: 1,
+      step: 300_000,
+      evaluation: 8,
+      finished: 8,
+    })
   })
 
   it('have a place before the run begins, or an error says why not', async () => {
@@ -269,16 +399,26 @@ describe('results on disk', () => {
     expect((await stat(path.join(root, 'a', 'b'))).isDirectory()).toBe(true)
     const file = path.join(root, 'file')
     await writeFile(file, '')
-    for (const place of [file, path.join(file, 'results')]) await expect(makeResultsFolder(place)).rejects.toThrow(ResultsError)
+    for (const place of [file, path.join(file, 'results')])
+      await expect(makeResultsFolder(place)).rejects.toThrow(ResultsError)
   })
 
   it('are documented, key by key', async () => {
-    const page = await readFile(path.resolve(import.meta.dirname, '../../../docs/reference/files.md'), 'utf8')
-    const keys = new Set(
-      [summary, summary.workers[0], summary.accuracy, summary.sentBytes, summary.sentBytes.byKind, ...events].flatMap((part) =>
-        Object.keys(part ?? {}),
-      ),
+    const page = await readFile(
+      path.resolve(import.meta.dirname, '../../../docs/reference/files.md'),
+      'utf8',
     )
-    for (const key of keys) expect(page, `${key} is missing in docs/reference/files.md`).toContain(`\`${key}\``)
+    const keys = new Set(
+      [
+        summary,
+        summary.workers[0],
+        summary.accuracy,
+        summary.sentBytes,
+        summary.sentBytes.byKind,
+        ...events,
+      ].flatMap((part) => Object.keys(part ?? {})),
+    )
+    for (const key of keys)
+      expect(page, `${key} is missing in docs/reference/files.md`).toContain(`\`${key}\``)
   })
 })

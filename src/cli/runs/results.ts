@@ -58,18 +58,27 @@ export class ResultsError extends Error {
 /** Why a run goes on without the checkpoint that was due. */
 export class CheckpointSkipped extends Error {}
 
-/** Creates the folder for results before a run begins, so that hours of training do not end with this error. @throws ResultsError */
+/**
+ * Creates the folder for results before a run begins, so that hours of training do not end with
+ * this error.
+ * @throws ResultsError
+ */
 export async function makeResultsFolder(root: string): Promise<void> {
   try {
     await mkdir(root, { recursive: true })
     // Windows ignores access rights when it is asked whether this user may write there.
     await rmdir(await mkdtemp(path.join(root, '.tabswarm-')))
   } catch (error) {
-    throw new ResultsError(`--out got ${JSON.stringify(root)}, where no results can be written (${messageOf(error)})`)
+    throw new ResultsError(
+      `--out got ${JSON.stringify(root)}, where no results can be written (${messageOf(error)})`,
+    )
   }
 }
 
-/** How often the summary is written and the metrics are flushed to disk: a power failure loses no more than this. */
+/**
+ * How often the summary is written and the metrics are flushed to disk: a power failure loses no
+ * more than this.
+ */
 export const SAVE_MS = 5_000
 /** The file from which an interrupted run continues. */
 export const CHECKPOINT_FILE = 'saved-run.npz'
@@ -82,8 +91,9 @@ const METRICS = 'metrics.jsonl'
 const WORKERS_FILE = 'workers.csv'
 
 /**
- * The folder of a run, written while the run goes on: each event at once, the summary every `SAVE_MS` and at the end. Events are written
- * synchronously, so that they cannot pile up in memory when the disk is slow. Formats: docs/reference/files.md.
+ * The folder of a run, written while the run goes on: each event at once, the summary every
+ * `SAVE_MS` and at the end. Events are written synchronously, so that they cannot pile up in memory
+ * when the disk is slow. Formats: docs/reference/files.md.
  */
 class ResultsFolder {
   readonly path: string
@@ -93,12 +103,16 @@ class ResultsFolder {
   canGoOn: boolean
   private saved: Promise<void> = Promise.resolve()
   private broken = false
-  /** They are written last, so that a checkpoint of the end has none, and a longer run can follow. */
+  /**
+   * They are written last, so that a checkpoint of the end has none, and a longer run can follow.
+   */
   private readonly finished: MetricEvent[] = []
 
   /**
-   * @param from the run to continue. If it has a folder, that one is used, and metrics written after the run was saved are removed
-   * @param onBroken called once, when nothing more can be written, for example because the disk is full
+   * @param from the run to continue. If it has a folder, that one is used, and metrics written
+   * after the run was saved are removed
+   * @param onBroken called once, when nothing more can be written, for example because the disk is
+   * full
    */
   constructor(
     private readonly place: ResultsPlace,
@@ -108,15 +122,20 @@ class ResultsFolder {
   ) {
     const { facts } = summary
     const own = from?.isLonger ? null : from?.folder
-    this.path = own ?? ('folder' in place ? place.folder : newFolder(path.join(place.root, runName(facts.config))))
+    this.path =
+      own ??
+      ('folder' in place ? place.folder : newFolder(path.join(place.root, runName(facts.config))))
     const metricsFile = path.join(this.path, METRICS)
     for (const event of from?.saved.events ?? []) summary.add(event)
     const before = from?.saved.metrics
     this.canGoOn = Boolean(own)
     if (own) truncateSync(metricsFile, Number(before))
     else {
-      writeFileSync(path.join(this.path, 'config.json'), jsonText(storedConfig(facts.config)), { flush: true })
-      for (const [name, content] of Object.entries(place.files ?? {})) writeFileSync(path.join(this.path, name), content)
+      writeFileSync(path.join(this.path, 'config.json'), jsonText(storedConfig(facts.config)), {
+        flush: true,
+      })
+      for (const [name, content] of Object.entries(place.files ?? {}))
+        writeFileSync(path.join(this.path, name), content)
       const parent = readProvenance(facts.config.parent)?.from?.file
       const header = jsonLine({ ...metricHeader(facts), ...(parent && { from: parent }) })
       // The header of the dashboard's file has more facts, and holds unless the length has changed.
@@ -138,17 +157,35 @@ class ResultsFolder {
     else if (!this.broken) this.append(event)
   }
 
-  /** Saves the run, so that it can continue from here. Workers are written one at a time, because all of them may not fit into memory. */
-  async keep(workers: Parameters<OnSave>[0], links: Checkpoint['links'], warn: (text: string) => void): Promise<void> {
+  /**
+   * Saves the run, so that it can continue from here. Workers are written one at a time, because
+   * all of them may not fit into memory.
+   */
+  async keep(
+    workers: Parameters<OnSave>[0],
+    links: Checkpoint['links'],
+    warn: (text: string) => void,
+  ): Promise<void> {
     if (this.broken) return
     const { run, config, simulated } = this.summary.facts
-    const saved = { workers, links, run, simulated, config, events: [] as MetricEvent[], metrics: 0 }
+    const saved = {
+      workers,
+      links,
+      run,
+      simulated,
+      config,
+      events: [] as MetricEvent[],
+      metrics: 0,
+    }
     const onLast = async () => {
       saved.metrics = fstatSync(this.metrics).size
       saved.events = this.summary.events().filter(({ type }) => type !== 'finished')
       await promisify(fdatasync)(this.metrics)
     }
-    /** why the workers could not be read to their end, as when the run is over meanwhile; the simulation itself reports what matters of that */
+    /**
+     * why the workers could not be read to their end, as when the run is over meanwhile; the
+     * simulation itself reports what matters of that
+     */
     let unread: unknown
     const read = async function* () {
       try {
@@ -174,11 +211,13 @@ class ResultsFolder {
     await this.saved
     try {
       appendFileSync(this.metrics, this.finished.splice(0).map(jsonLine).join(''))
-      for (const [name, content] of Object.entries(attachments ?? {})) await writeWhole(path.join(this.path, name), content)
+      for (const [name, content] of Object.entries(attachments ?? {}))
+        await writeWhole(path.join(this.path, name), content)
       await this.write(summary)
       // A sweep has tables of its own, and too many runs to keep their last checkpoints.
       if ('root' in this.place) await this.writeWorkers()
-      else if (summary.status === 'finished') await rm(path.join(this.path, CHECKPOINT_FILE), { force: true })
+      else if (summary.status === 'finished')
+        await rm(path.join(this.path, CHECKPOINT_FILE), { force: true })
     } catch (error) {
       throw this.errorOf(error)
     }
@@ -198,7 +237,9 @@ class ResultsFolder {
   }
 
   private save(): void {
-    this.saved = this.saved.then(() => this.write(this.summary.now('unfinished'))).catch((error) => this.break(error))
+    this.saved = this.saved
+      .then(() => this.write(this.summary.now('unfinished')))
+      .catch((error) => this.break(error))
   }
 
   private async write(summary: RunSummary): Promise<void> {
@@ -208,7 +249,11 @@ class ResultsFolder {
 
   private async writeWorkers(): Promise<void> {
     const results = await evaluationsIn(path.join(this.path, METRICS))
-    if (results.length > 0) await writeWhole(path.join(this.path, WORKERS_FILE), csvOf(workerTable(this.summary.facts.config, results)))
+    if (results.length > 0)
+      await writeWhole(
+        path.join(this.path, WORKERS_FILE),
+        csvOf(workerTable(this.summary.facts.config, results)),
+      )
   }
 
   private break(error: unknown): void {
@@ -236,7 +281,10 @@ function* metricsOf({ folder, saved: { metrics } }: InterruptedRun): Generator<B
   }
 }
 
-/** Creates the folder, with a number at the end if the name is taken, as when two runs begin within the same second. */
+/**
+ * Creates the folder, with a number at the end if the name is taken, as when two runs begin within
+ * the same second.
+ */
 function newFolder(wanted: string): string {
   for (let number = 1; ; number++) {
     const folder = number === 1 ? wanted : `${wanted}-${number}`
@@ -256,20 +304,32 @@ export async function summaryIn(folder: string): Promise<RunSummary | null> {
   return text === null ? null : JSON.parse(text)
 }
 
-/** Reads the evaluations in a run's metrics, without the results of single classes, which would take most of the memory. */
+/**
+ * Reads the evaluations in a run's metrics, without the results of single classes, which would take
+ * most of the memory.
+ */
 export async function evaluationsIn(metrics: string): Promise<WorkerEvaluation[]> {
   const evaluations: WorkerEvaluation[] = []
   for await (const line of createInterface({ input: createReadStream(metrics) })) {
     // Nearly all lines are steps, so they are skipped without parsing them.
     if (!line.startsWith('{"type":"evaluation"')) continue
-    const { classAccuracy: _, averagedClassAccuracy: __, ...results }: EvaluationEvent = JSON.parse(line)
+    const {
+      classAccuracy: _,
+      averagedClassAccuracy: __,
+      ...results
+    }: EvaluationEvent = JSON.parse(line)
     evaluations.push(results)
   }
   return evaluations
 }
 
-/** Writes a file under a temporary name and then renames it, so that nobody ever reads half of it. */
-export async function writeWhole(file: string, content: string | Uint8Array | AsyncIterable<string | Uint8Array>): Promise<void> {
+/**
+ * Writes a file under a temporary name and then renames it, so that nobody ever reads half of it.
+ */
+export async function writeWhole(
+  file: string,
+  content: string | Uint8Array | AsyncIterable<string | Uint8Array>,
+): Promise<void> {
   await writeFile(`${file}.new`, content, { flush: true }).catch(async (error) => {
     await rm(`${file}.new`).catch(() => {})
     throw error
@@ -281,8 +341,9 @@ const jsonLine = (value: MetricHeader | MetricEvent) => `${JSON.stringify(value)
 export const jsonText = (value: unknown) => `${JSON.stringify(value, null, 2)}\n`
 
 /**
- * Where a run's results go: to a new folder in `root`, or to `folder`, which already exists. `files` are written there, by name, when it begins.
- * `notes` are for its summary, and `provenance` for its models.
+ * Where a run's results go: to a new folder in `root`, or to `folder`, which already exists.
+ * `files` are written there, by name, when it begins. `notes` are for its summary, and `provenance`
+ * for its models.
  */
 export type ResultsPlace = ({ root: string } | { folder: string }) & {
   files?: Record<string, string>
@@ -313,7 +374,8 @@ export interface RecordedRun {
 }
 
 /**
- * Carries out a run and writes its results while it goes on. If the run fails, the results so far are kept, and the user is told where.
+ * Carries out a run and writes its results while it goes on. If the run fails, the results so far
+ * are kept, and the user is told where.
  * @param options.from the interrupted run that this one continues
  * @param options.dataFlags what a command that continues this run needs to find its data
  * @throws ResultsError when nothing more can be written; otherwise whatever the run throws
@@ -356,20 +418,29 @@ export async function recordRun<Ended extends RecordedRun>(
       onInsight(insight) {
         if (insight.type !== 'models' || !results) return
         if (insight.rank === 0 || !models.has(MODEL_FILE)) models.set(MODEL_FILE, insight.averaged)
-        if (isPersonalized(results.summary.facts.config)) models.set(`model-worker-${insight.rank}.safetensors`, insight.own)
+        if (isPersonalized(results.summary.facts.config))
+          models.set(`model-worker-${insight.rank}.safetensors`, insight.own)
       },
       signal: AbortSignal.any([signal, broken.signal]),
     })
     broken.signal.throwIfAborted()
     const files = [...models].flatMap(([name, weights]) => {
       const trained = modelOfRun(summary.config, weights, summary.privacy, place.provenance)
-      return [[name, writeSafetensors(trained)], ...Object.entries(place.filesBeside?.(name, trained) ?? {})]
+      return [
+        [name, writeSafetensors(trained)],
+        ...Object.entries(place.filesBeside?.(name, trained) ?? {}),
+      ]
     })
     await results?.end(summary, { ...attachments, ...Object.fromEntries(files) })
     if (results) place.onWritten?.(results.path)
     progress.done(`results in ${results?.path}`)
     if (results?.canGoOn && summary.status === 'stopped')
-      progress.done([`to go on: ${shownCommand} ${commandFor(summary)} --resume ${shellWord(results.path)}`, ...dataFlags].join(' '))
+      progress.done(
+        [
+          `to go on: ${shownCommand} ${commandFor(summary)} --resume ${shellWord(results.path)}`,
+          ...dataFlags,
+        ].join(' '),
+      )
     return summary
   } catch (error) {
     if (results) {
@@ -383,4 +454,5 @@ export async function recordRun<Ended extends RecordedRun>(
   }
 }
 
-export const commandFor = ({ simulated }: Pick<RunSummary, 'simulated'>) => (simulated ? 'simulate' : 'run')
+export const commandFor = ({ simulated }: Pick<RunSummary, 'simulated'>) =>
+  simulated ? 'simulate' : 'run'

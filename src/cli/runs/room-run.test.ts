@@ -5,11 +5,19 @@ beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())
 
 /** Steers a run that is in one phase after the other, 10 s apart. Returns the orders and saves. */
-async function steered(phases: string[], { interruptedFrom = Number.POSITIVE_INFINITY, saves = true } = {}): Promise<string[]> {
+async function steered(
+  phases: string[],
+  { interruptedFrom = Number.POSITIVE_INFINITY, saves = true } = {},
+): Promise<string[]> {
   const done: string[] = []
   let now: Parameters<typeof steer>[0] = { is: 'training', saveAtMs: performance.now() + 15_000 }
   for (const [i, phase] of phases.entries()) {
-    const [next, order] = await steer(now, phase, i >= interruptedFrom, saves ? async () => done.push(`${i} save`) : undefined)
+    const [next, order] = await steer(
+      now,
+      phase,
+      i >= interruptedFrom,
+      saves ? async () => done.push(`${i} save`) : undefined,
+    )
     if (order) done.push(`${i} ${order}`)
     now = next
     vi.advanceTimersByTime(10_000)
@@ -19,7 +27,12 @@ async function steered(phases: string[], { interruptedFrom = Number.POSITIVE_INF
 const running = (count: number): string[] => Array(count).fill('running')
 
 it('pauses when a checkpoint is due, saves, resumes, and waits 30 s for the next one', async () => {
-  expect(await steered([...running(4), 'paused', ...running(4)])).toEqual(['2 pause', '4 save', '4 resume', '8 pause'])
+  expect(await steered([...running(4), 'paused', ...running(4)])).toEqual([
+    '2 pause',
+    '4 save',
+    '4 resume',
+    '8 pause',
+  ])
 })
 
 it('leaves a run alone that somebody else has paused', async () => {
@@ -27,7 +40,11 @@ it('leaves a run alone that somebody else has paused', async () => {
 })
 
 it('saves an interrupted run before it stops it, once', async () => {
-  expect(await steered(['running', 'paused', 'paused'], { interruptedFrom: 0 })).toEqual(['0 pause', '1 save', '1 stop'])
+  expect(await steered(['running', 'paused', 'paused'], { interruptedFrom: 0 })).toEqual([
+    '0 pause',
+    '1 save',
+    '1 stop',
+  ])
   expect(await steered(['paused', 'paused'], { interruptedFrom: 1 })).toEqual(['1 save', '1 stop'])
 })
 

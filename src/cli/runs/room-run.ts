@@ -1,17 +1,39 @@
-/* Follows a run in a room that this process has opened, of tabs or of workers without a browser, and takes its checkpoints. */
+/*
+ * Follows a run in a room that this process has opened, of tabs or of workers without a browser,
+ * and takes its checkpoints.
+ */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { RunningSummary, type RunSummary, readSavedWorker, type SavedWorkers, type SimulatedWorkerState } from '../../cluster/index.ts'
-import { type BackendChoice, type MetricEvent, messageOf, type RunConfig } from '../../engine/index.ts'
+import {
+  RunningSummary,
+  type RunSummary,
+  readSavedWorker,
+  type SavedWorkers,
+  type SimulatedWorkerState,
+} from '../../cluster/index.ts'
+import {
+  type BackendChoice,
+  type MetricEvent,
+  messageOf,
+  type RunConfig,
+} from '../../engine/index.ts'
 import { CheckpointSkipped, type RunRecorder } from './results.ts'
 
 const POLL_MS = 250
-/** A checkpoint stops all workers. The next one comes after 100 times as long as the last one took, within these limits. */
+/**
+ * A checkpoint stops all workers. The next one comes after 100 times as long as the last one took,
+ * within these limits.
+ */
 const SAVE_AFTER = { leastMs: 30_000, mostMs: 900_000, timesCost: 100 }
-/** After a signal, workers get this long to finish their round. Each gets as long to report its state. */
+/**
+ * After a signal, workers get this long to finish their round. Each gets as long to report its
+ * state.
+ */
 const PAUSING_MS = 60_000
 
-/** One tab or headless worker. Its state goes straight to this process, and never through the room. */
+/**
+ * One tab or headless worker. Its state goes straight to this process, and never through the room.
+ */
 export interface OwnMember {
   hasWorker(worker: number): boolean | Promise<boolean>
   saveOwn(): Promise<SimulatedWorkerState | null>
@@ -45,8 +67,16 @@ type Steering =
   | { is: 'pausing'; sinceMs: number }
   | { is: 'stopping' }
 
-/** Resolves when the run has ended. The signal stops it, after a last checkpoint if the listener takes any. */
-export async function runInRoom(room: OwnRoom, config: RunConfig, listener: RoomListener, saved?: SavedWorkers): Promise<RunSummary> {
+/**
+ * Resolves when the run has ended. The signal stops it, after a last checkpoint if the listener
+ * takes any.
+ */
+export async function runInRoom(
+  room: OwnRoom,
+  config: RunConfig,
+  listener: RoomListener,
+  saved?: SavedWorkers,
+): Promise<RunSummary> {
   const save = listener.onSave && (async () => listener.onSave?.(workersOf(room, config)))
   const restoreMore = restorerOf(room, config, saved)
   const follow = followerOf(config, listener)
@@ -58,7 +88,8 @@ export async function runInRoom(room: OwnRoom, config: RunConfig, listener: Room
     await restoreMore()
     const summary = follow(run)
     if (run.phase === 'finished' && listener.savesEnd) await save?.()
-    if (summary && (run.phase === 'finished' || run.phase === 'stopped')) return summary.now(run.phase)
+    if (summary && (run.phase === 'finished' || run.phase === 'stopped'))
+      return summary.now(run.phase)
     const [next, order] = await steer(steering, run.phase, listener.signal.aborted, save)
     steering = next
     // The run may have ended since the last look.
@@ -81,15 +112,26 @@ export async function steer(
   if (phase === 'paused' && (now.is === 'pausing' || isInterrupted)) {
     await save()
     const { leastMs, mostMs, timesCost } = SAVE_AFTER
-    const afterMs = Math.min(mostMs, Math.max(leastMs, timesCost * (performance.now() - nowMs + POLL_MS)))
-    return isInterrupted ? stop : [{ is: 'training', saveAtMs: performance.now() + afterMs }, 'resume']
+    const afterMs = Math.min(
+      mostMs,
+      Math.max(leastMs, timesCost * (performance.now() - nowMs + POLL_MS)),
+    )
+    return isInterrupted
+      ? stop
+      : [{ is: 'training', saveAtMs: performance.now() + afterMs }, 'resume']
   }
   if (now.is === 'pausing') return isInterrupted && nowMs - now.sinceMs > PAUSING_MS ? stop : [now]
-  return phase === 'running' && (isInterrupted || nowMs > now.saveAtMs) ? [{ is: 'pausing', sinceMs: nowMs }, 'pause'] : [now]
+  return phase === 'running' && (isInterrupted || nowMs > now.saveAtMs)
+    ? [{ is: 'pausing', sinceMs: nowMs }, 'pause']
+    : [now]
 }
 
 /** Returns a function that gives their saved states to the workers that wait for them by now. */
-function restorerOf(room: OwnRoom, { workers }: RunConfig, saved?: SavedWorkers): () => Promise<void> {
+function restorerOf(
+  room: OwnRoom,
+  { workers }: RunConfig,
+  saved?: SavedWorkers,
+): () => Promise<void> {
   let next = saved ? 0 : workers
   return async () => {
     for (; next < workers; next++) {
@@ -100,8 +142,14 @@ function restorerOf(room: OwnRoom, { workers }: RunConfig, saved?: SavedWorkers)
   }
 }
 
-/** Returns a function that passes on the events of each look. They wait until the run has begun, and has a summary. */
-function followerOf(config: RunConfig, listener: RoomListener): (run: SeenRun) => RunningSummary | null {
+/**
+ * Returns a function that passes on the events of each look. They wait until the run has begun, and
+ * has a summary.
+ */
+function followerOf(
+  config: RunConfig,
+  listener: RoomListener,
+): (run: SeenRun) => RunningSummary | null {
   let summary: RunningSummary | null = null
   const unread: MetricEvent[][] = []
   return ({ id, phase, backends, events }) => {
@@ -124,18 +172,26 @@ async function memberWith(room: OwnRoom, worker: number): Promise<OwnMember | nu
 }
 
 /** Throws while a worker is away, so that the checkpoint before stays. */
-async function* workersOf(room: OwnRoom, { workers }: RunConfig): AsyncGenerator<SimulatedWorkerState> {
+async function* workersOf(
+  room: OwnRoom,
+  { workers }: RunConfig,
+): AsyncGenerator<SimulatedWorkerState> {
   let steps: number | undefined
   for (let rank = 0; rank < workers; rank++) {
     const member = await memberWith(room, rank)
-    const worker = await Promise.race([member?.saveOwn(), sleep(PAUSING_MS, null, { ref: false })]).catch((error) => {
+    const worker = await Promise.race([
+      member?.saveOwn(),
+      sleep(PAUSING_MS, null, { ref: false }),
+    ]).catch((error) => {
       throw new CheckpointSkipped(
         `no checkpoint was written, because worker ${rank} could not be read (${messageOf(error).split('\n')[0]}); an earlier one stays`,
       )
     })
     steps ??= worker?.steps
     if (!worker || worker.steps !== steps)
-      throw new CheckpointSkipped(`no checkpoint was written, because worker ${rank} is away; an earlier one stays`)
+      throw new CheckpointSkipped(
+        `no checkpoint was written, because worker ${rank} is away; an earlier one stays`,
+      )
     yield worker
   }
 }

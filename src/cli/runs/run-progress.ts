@@ -1,4 +1,11 @@
-import { findLimit, limitText, PaceMeter, type RunPace, secondsLeft, watchForWarnings } from '../../cluster/index.ts'
+import {
+  findLimit,
+  limitText,
+  PaceMeter,
+  type RunPace,
+  secondsLeft,
+  watchForWarnings,
+} from '../../cluster/index.ts'
 import {
   bitsPerCharacter,
   countedIn,
@@ -19,7 +26,9 @@ const REDRAW_MS = 5_000
 /** Shows the progress of a run on the terminal, from its metric events. */
 export class RunProgress {
   readonly paces = new PaceMeter()
-  private readonly line: ProgressLine = progressLine('run', process.stderr, { maxSilenceMs: LOG_EVERY_MS })
+  private readonly line: ProgressLine = progressLine('run', process.stderr, {
+    maxSilenceMs: LOG_EVERY_MS,
+  })
   private redrawing: NodeJS.Timeout | undefined
   /** training time at the latest step, including that before a resumption */
   private seconds = 0
@@ -51,7 +60,8 @@ export class RunProgress {
     if (event.type === 'step') {
       this.steps.set(event.rank, event.step)
       this.seconds = event.seconds
-      // Workers that add noise to their gradients do not report their loss, which would reveal something about their images.
+      // Workers that add noise to their gradients do not report their loss, which would reveal
+      // something about their images.
       this.loss = Number.isFinite(event.loss) ? `, ${this.lossText(event.loss)}` : ''
     } else if (event.type === 'evaluation') {
       const { averagedAccuracy, averagedLoss } = event
@@ -93,7 +103,9 @@ export class RunProgress {
   }
 
   private lossText(loss: number): string {
-    return this.isScoredByLoss ? `${bitsPerCharacter(loss).toFixed(3)} bits per character` : `loss ${loss.toFixed(3)}`
+    return this.isScoredByLoss
+      ? `${bitsPerCharacter(loss).toFixed(3)} bits per character`
+      : `loss ${loss.toFixed(3)}`
   }
 
   done(message: string): void {
@@ -107,7 +119,9 @@ export async function limitLine(run: RunPace): Promise<string> {
   const limit = await findLimit(run)
   if (!limit) return ''
   const before = draftOf(run.config)
-  const changed = limit.advice ? Object.entries(draftOf(limit.advice.config)).filter(([path, value]) => value !== before[path]) : []
+  const changed = limit.advice
+    ? Object.entries(draftOf(limit.advice.config)).filter(([path, value]) => value !== before[path])
+    : []
   const flags = changed.map(([path, value]) => `${flagOf({ path })} ${value}`).join(' ')
   return `${limitText(limit, (rank) => `worker ${rank}`)}${flags && ` (${flags})`}\n`
 }

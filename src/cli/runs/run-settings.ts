@@ -1,4 +1,7 @@
-/* The settings of `lab run` and `lab simulate`, with the user's data if the flags name any, and `--dry-run`. */
+/*
+ * The settings of `lab run` and `lab simulate`, with the user's data if the flags name any, and
+ * `--dry-run`.
+ */
 
 import type { OpenedRun } from '../../cluster/index.ts'
 import {
@@ -35,7 +38,10 @@ export interface RunSettings {
   user?: DealtData
 }
 
-/** Resolves the flags, and shows the notes. A run that continues keeps its settings. @throws ConfigError, LabError */
+/**
+ * Resolves the flags, and shows the notes. A run that continues keeps its settings.
+ * @throws ConfigError, LabError
+ */
 export async function settingsOfRun(
   extras: Extras,
   typed: Flags,
@@ -43,17 +49,22 @@ export async function settingsOfRun(
   earlier: Earlier = {},
   moreNotes?: (config: RunConfig) => string[],
 ): Promise<RunSettings> {
-  const findData = (flags: Flags, earlier: Earlier) => firstOf(extras, (extra) => extra.findData?.(flags, earlier))
+  const findData = (flags: Flags, earlier: Earlier) =>
+    firstOf(extras, (extra) => extra.findData?.(flags, earlier))
   const files = await findData(typed, earlier)
   const flags = files ? { ...typed, dataset: files.dataset } : typed
   const saved = earlier.run?.saved
   const { tell } = progressLine('run')
-  const run = await (saved ? resumed(flags, saved, files) : (files?.begin ?? begun)(flags, options)).catch((error) => {
+  const run = await (saved
+    ? resumed(flags, saved, files)
+    : (files?.begin ?? begun)(flags, options)
+  ).catch((error) => {
     // What was left out may be why too little remains.
     if (!(error instanceof ConfigError)) for (const note of files?.notes ?? []) tell(note)
     throw error
   })
-  // Only --dataset can say where user data is. Each kind refuses its bare name, and says what it expects.
+  // Only --dataset can say where user data is. Each kind refuses its bare name, and says what it
+  // expects.
   if (!files && userDataOf(run.config)) await findData({ dataset: run.config.dataset }, {})
   if (earlier.trained) run.notes.push(...aboutParent(earlier.trained, run.config))
   run.notes.push(...(moreNotes?.(run.config) ?? []))
@@ -83,10 +94,17 @@ async function begun(flags: Flags, options: ResolveOptions): Promise<RunSettings
 }
 
 async function resumed(flags: Flags, saved: OpenedRun, files?: FoundData): Promise<RunSettings> {
-  await refuseChanges({ ...flags, ...Object.fromEntries(lengthFlags.map((name) => [name, undefined])) }, saved.config)
+  await refuseChanges(
+    { ...flags, ...Object.fromEntries(lengthFlags.map((name) => [name, undefined])) },
+    saved.config,
+  )
   const longer = withAskedLength(flags, saved.config)
-  const { config, notes } = longer ? continued(saved.config, longer, saved.steps) : { config: saved.config, notes: [] }
-  const origins = Object.fromEntries(Object.keys(chosenOf(config)).map((path) => [path, 'file' as const]))
+  const { config, notes } = longer
+    ? continued(saved.config, longer, saved.steps)
+    : { config: saved.config, notes: [] }
+  const origins = Object.fromEntries(
+    Object.keys(chosenOf(config)).map((path) => [path, 'file' as const]),
+  )
   const dealt = await files?.resume(config)
   return { config, origins, notes: [...(dealt?.notes ?? []), ...notes], user: dealt?.user }
 }
@@ -94,8 +112,14 @@ async function resumed(flags: Flags, saved: OpenedRun, files?: FoundData): Promi
 /** The values with which a setting does nothing. */
 const OFF_VALUES = ['', '0', 'false', 'none']
 
-/** Leaves out settings that this run has no use for, and those that are off by default. Whatever the user has chosen stays. */
-function listEffectiveSettings({ config, origins }: Omit<RunSettings, 'notes'>): [path: string, value: string | boolean][] {
+/**
+ * Leaves out settings that this run has no use for, and those that are off by default. Whatever the
+ * user has chosen stays.
+ */
+function listEffectiveSettings({
+  config,
+  origins,
+}: Omit<RunSettings, 'notes'>): [path: string, value: string | boolean][] {
   const draft = draftOf(config)
   const { unused } = resolvedDraft(draft)
   return Object.entries(draft).filter(([path, value]) => {
@@ -112,6 +136,12 @@ export function printDryRun({ config, origins, notes }: RunSettings, asJson = fa
     row(flagOf({ path }), standardValue(path, value), origins[path]),
   )
   const leftOut = 'Settings that are off or have no effect here are left out; --json has all.'
-  const table = [row('setting', 'value', 'origin'), ...rows, ...[...notes, leftOut].map((note) => `\n${note}`)].join('\n')
-  process.stdout.write(`${asJson ? JSON.stringify({ config: storedConfig(config), origins, notes }) : table}\n`)
+  const table = [
+    row('setting', 'value', 'origin'),
+    ...rows,
+    ...[...notes, leftOut].map((note) => `\n${note}`),
+  ].join('\n')
+  process.stdout.write(
+    `${asJson ? JSON.stringify({ config: storedConfig(config), origins, notes }) : table}\n`,
+  )
 }

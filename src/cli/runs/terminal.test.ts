@@ -12,34 +12,46 @@ async function printedBy(line: string): Promise<string> {
   const write = vi.spyOn(process.stdout, 'write').mockClear().mockReturnValue(true)
   const program = labProgram({ commands: [], data: [], room: [] })
   for (const command of program.commands) command.exitOverride()
-  await program.parseAsync(line.split(' '), { from: 'user' }).catch((error) => expect(error.exitCode).toBe(0))
+  await program
+    .parseAsync(line.split(' '), { from: 'user' })
+    .catch((error) => expect(error.exitCode).toBe(0))
   return write.mock.calls.join('')
 }
 
-it.each(['run', 'simulate --workers 2'])('%s -h fits one screen, and --help has every flag', async (command) => {
-  const short = (await printedBy(`${command} -h`)).split('\n')
-  expect(short.length).toBeLessThanOrEqual(24)
-  expect(short.filter((line) => line.length > 80)).toEqual([])
-  expect(short.join()).toContain('--recipe demo')
-  expect(await printedBy(`${command} --help`)).toContain('--lora-rank')
-})
+it.each(['run', 'simulate --workers 2'])(
+  '%s -h fits one screen, and --help has every flag',
+  async (command) => {
+    const short = (await printedBy(`${command} -h`)).split('\n')
+    expect(short.length).toBeLessThanOrEqual(24)
+    expect(short.filter((line) => line.length > 80)).toEqual([])
+    expect(short.join()).toContain('--recipe demo')
+    expect(await printedBy(`${command} --help`)).toContain('--lora-rank')
+  },
+)
 
 it('--dry-run lists what affects the run, and its JSON everything', async () => {
   const table = await printedBy('simulate --recipe cifar10-resnet20 --drop-rate 0 --dry-run')
   expect(table).toMatch(/--drop-rate +0 +user.*--learning-rate +0.015 +recipe/s)
   expect(table).not.toMatch(/--lora|--attack|--clients/)
   expect(await printedBy('simulate --recipe cifar10-lora --dry-run')).toContain('--lora-rank')
-  expect(JSON.parse(await printedBy('simulate --recipe cifar10-resnet20 --dry-run --json')).origins).toHaveProperty('loraRank')
+  expect(
+    JSON.parse(await printedBy('simulate --recipe cifar10-resnet20 --dry-run --json')).origins,
+  ).toHaveProperty('loraRank')
 })
 
 it('a run writes its time left into a log twice a minute, even during a long step, and not after its end', () => {
   vi.useFakeTimers()
   const lines: string[] = []
-  vi.spyOn(process, 'stderr', 'get').mockReturnValue({ write: (line: string) => lines.push(line) } as never)
+  vi.spyOn(process, 'stderr', 'get').mockReturnValue({
+    write: (line: string) => lines.push(line),
+  } as never)
   const progress = new RunProgress(parseRunConfig({ workers: 1, steps: 1_000 }))
   progress.event({ type: 'step', rank: 0, step: 10, seconds: 10, loss: 2 } as MetricEvent)
   vi.advanceTimersByTime(61_000)
   progress.done('over')
   vi.advanceTimersByTime(61_000)
-  expect(lines).toEqual([...new Array(3).fill(expect.stringContaining('step 10 of 1000, 17 min left')), 'run: over\n'])
+  expect(lines).toEqual([
+    ...new Array(3).fill(expect.stringContaining('step 10 of 1000, 17 min left')),
+    'run: over\n',
+  ])
 })

@@ -1,6 +1,16 @@
-/* What a server knows of its data sets: which are ready, how far the others are, and why one has failed. Pages follow it through /api/datasets. */
+/*
+ * What a server knows of its data sets: which are ready, how far the others are, and why one has
+ * failed. Pages follow it through /api/datasets.
+ */
 
-import { backbone, datasetFormats, type FormatName, formatNames, messageOf, speeches } from '../../engine/index.ts'
+import {
+  backbone,
+  datasetFormats,
+  type FormatName,
+  formatNames,
+  messageOf,
+  speeches,
+} from '../../engine/index.ts'
 import type { DatasetStatus, DatasetStatuses } from '../../library/index.ts'
 import { BACKBONE, ensureBackbone, hasBackbone } from '../datasets/backbone.ts'
 import { findFileDataset } from '../datasets/file-dataset.ts'
@@ -23,17 +33,27 @@ const stageTexts: Record<DatasetProgress['stage'], string> = {
   store: 'storing',
 }
 
-/** What a server can prepare. The backbone lies among the data sets, and pages follow it like one. */
+/**
+ * What a server can prepare. The backbone lies among the data sets, and pages follow it like one.
+ */
 type Preparable = FormatName | typeof speeches.name | typeof BACKBONE
 
 const described = { ...datasetFormats, [speeches.name]: speeches, [BACKBONE]: backbone }
 
-const shapes10: DatasetStatus = { title: 'Shapes-10', state: 'ready', fraction: 1, message: 'Built in; nothing to download.' }
+const shapes10: DatasetStatus = {
+  title: 'Shapes-10',
+  state: 'ready',
+  fraction: 1,
+  message: 'Built in; nothing to download.',
+}
 
 export class DatasetBoard {
   /** Progress or failure of data sets that are not ready. */
   private readonly notes = new Map<Preparable, Omit<DatasetStatus, 'title'>>()
-  private readonly running = new Map<Preparable, { ended: Promise<void>; cancel: AbortController }>()
+  private readonly running = new Map<
+    Preparable,
+    { ended: Promise<void>; cancel: AbortController }
+  >()
 
   /** @param offersBackbone whether pages are offered the backbone */
   constructor(
@@ -41,23 +61,35 @@ export class DatasetBoard {
     private readonly offersBackbone = false,
   ) {}
 
-  /** Whether a page may make the server download this. Other data sets are up to whoever runs the server. */
+  /**
+   * Whether a page may make the server download this. Other data sets are up to whoever runs the
+   * server.
+   */
   mayRequest(name: string): name is Preparable {
-    return name === 'cifar10' || name === speeches.name || (name === BACKBONE && this.offersBackbone)
+    return (
+      name === 'cifar10' || name === speeches.name || (name === BACKBONE && this.offersBackbone)
+    )
   }
 
   async statuses(): Promise<DatasetStatuses> {
     const names = [speeches.name, ...formatNames, BACKBONE] as const
-    const entries = await Promise.all(names.map(async (name) => [name, await this.statusOf(name)] as const))
+    const entries = await Promise.all(
+      names.map(async (name) => [name, await this.statusOf(name)] as const),
+    )
     return { shapes10, ...Object.fromEntries(entries) }
   }
 
-  /** Checks the folder each time, because `lab datasets` may have prepared a data set in the meantime. */
+  /**
+   * Checks the folder each time, because `lab datasets` may have prepared a data set in the
+   * meantime.
+   */
   async statusOf(name: Preparable): Promise<DatasetStatus> {
     const { title } = described[name]
     const missing = { title, state: 'unavailable', fraction: 0 } as const
-    if (name === BACKBONE && !this.offersBackbone) return { ...missing, message: 'The lab was started without it.' }
-    // Read first: a preparation that ends while the folder is checked must not look as if it had never begun.
+    if (name === BACKBONE && !this.offersBackbone)
+      return { ...missing, message: 'The lab was started without it.' }
+    // Read first: a preparation that ends while the folder is checked must not look as if it had
+    // never begun.
     const note = this.notes.get(name)
     const source = await this.findSource(name)
     if (source) {
@@ -69,7 +101,11 @@ export class DatasetBoard {
     if (note) return { title, canRequest, ...note }
     if (name === speeches.name || name === BACKBONE)
       return { ...missing, canRequest, state: 'on-demand', message: 'Downloaded on first use.' }
-    return { ...missing, canRequest, message: `Not prepared; run: ${shownCommand} datasets ${name}` }
+    return {
+      ...missing,
+      canRequest,
+      message: `Not prepared; run: ${shownCommand} datasets ${name}`,
+    }
   }
 
   private async findSource(name: Preparable): Promise<string | undefined> {
@@ -78,35 +114,53 @@ export class DatasetBoard {
   }
 
   /**
-   * Prepares a data set if it is missing, or waits for the preparation under way. Never rejects: an error becomes the data set's status.
+   * Prepares a data set if it is missing, or waits for the preparation under way. Never rejects: an
+   * error becomes the data set's status.
    * @param onProgress reports progress to the terminal as well
    */
-  async prepare(name: Preparable, onProgress?: (progress: DatasetProgress) => void): Promise<DatasetStatus> {
+  async prepare(
+    name: Preparable,
+    onProgress?: (progress: DatasetProgress) => void,
+  ): Promise<DatasetStatus> {
     if (!this.running.has(name)) {
       const cancel = new AbortController()
-      const ended = this.prepareWithNotes(name, cancel.signal, onProgress).finally(() => this.running.delete(name))
+      const ended = this.prepareWithNotes(name, cancel.signal, onProgress).finally(() =>
+        this.running.delete(name),
+      )
       this.running.set(name, { ended, cancel })
     }
     await this.running.get(name)?.ended
     return this.statusOf(name)
   }
 
-  private async prepareWithNotes(name: Preparable, signal: AbortSignal, log?: (progress: DatasetProgress) => void): Promise<void> {
+  private async prepareWithNotes(
+    name: Preparable,
+    signal: AbortSignal,
+    log?: (progress: DatasetProgress) => void,
+  ): Promise<void> {
     const { title } = described[name]
     let hasDownloaded = false
     const onProgress = (progress: DatasetProgress) => {
       log?.(progress)
       hasDownloaded ||= progress.stage === 'download'
       const message = `${title}: ${stageTexts[progress.stage]}${progress.detail && ` (${progress.detail})`}.`
-      this.notes.set(name, { state: 'preparing', fraction: overallFraction(progress, hasDownloaded), message })
+      this.notes.set(name, {
+        state: 'preparing',
+        fraction: overallFraction(progress, hasDownloaded),
+        message,
+      })
     }
     this.notes.set(name, { state: 'preparing', fraction: 0, message: `${title}: starting.` })
     try {
-      if (!(await this.findSource(name))) await prepareMissing(name, { root: this.root, signal, onProgress })
+      if (!(await this.findSource(name)))
+        await prepareMissing(name, { root: this.root, signal, onProgress })
       this.notes.delete(name)
     } catch (error) {
-      const namesItself = error instanceof DownloadError || name === BACKBONE || name === speeches.name
-      const message = namesItself ? messageOf(error) : `${title} could not be prepared: ${messageOf(error)}`
+      const namesItself =
+        error instanceof DownloadError || name === BACKBONE || name === speeches.name
+      const message = namesItself
+        ? messageOf(error)
+        : `${title} could not be prepared: ${messageOf(error)}`
       this.notes.set(name, { state: 'unavailable', fraction: 0, message })
     }
   }
@@ -119,11 +173,18 @@ export class DatasetBoard {
   }
 }
 
-async function prepareMissing(name: Preparable, options: Required<EnsureDatasetOptions>): Promise<unknown> {
+async function prepareMissing(
+  name: Preparable,
+  options: Required<EnsureDatasetOptions>,
+): Promise<unknown> {
   if (name === BACKBONE) return ensureBackbone(options)
   if (name === speeches.name) return ensureDataset(name, options)
   const format = datasetFormats[name]
-  return prepareDataset(format, { ...options, source: await findUsualSource(format), unlessThere: true })
+  return prepareDataset(format, {
+    ...options,
+    source: await findUsualSource(format),
+    unlessThere: true,
+  })
 }
 
 const DOWNLOAD_SHARE = 0.9

@@ -1,8 +1,10 @@
-// This file has no imports, because Vite's configuration loads it too, to put the policy into the built pages for static hosts.
+// This file has no imports, because Vite's configuration loads it too, to put the policy into the
+// built pages for static hosts.
 
 /**
- * What the lab's pages and threads may load and run: only the lab's own scripts, and WebAssembly, but no `eval`. KaTeX and Mantine need
- * inline styles. `ws:` and `wss:` allow a PeerServer on another host, which a page's address can name. Chromium now and then loads images that are
+ * What the lab's pages and threads may load and run: only the lab's own scripts, and WebAssembly,
+ * but no `eval`. KaTeX and Mantine need inline styles. `ws:` and `wss:` allow a PeerServer on
+ * another host, which a page's address can name. Chromium now and then loads images that are
  * `data:` links a second time as connections; nothing leaves the page with them.
  */
 const contentPolicy = [
@@ -18,15 +20,18 @@ const contentPolicy = [
   "form-action 'none'",
 ].join('; ')
 
-/** Pages on a static host may also get the backbone from Hugging Face, which sends downloads on to other hosts of its own. */
+/**
+ * Pages on a static host may also get the backbone from Hugging Face, which sends downloads on to
+ * other hosts of its own.
+ */
 export const staticPolicy = contentPolicy.replace(
   "connect-src 'self'",
   '$& https://huggingface.co https://*.huggingface.co https://*.hf.co',
 )
 
 /**
- * Headers of a response that only these pages may show in a frame. `frame-ancestors` is only here, because browsers ignore it in a page's `<meta>`
- * element.
+ * Headers of a response that only these pages may show in a frame. `frame-ancestors` is only here,
+ * because browsers ignore it in a page's `<meta>` element.
  */
 export const framedBy = (ancestors: readonly string[], policy = contentPolicy) => ({
   'Content-Security-Policy': `${policy}; frame-ancestors ${ancestors.join(' ') || "'none'"}`,
@@ -35,5 +40,7 @@ export const framedBy = (ancestors: readonly string[], policy = contentPolicy) =
   'X-Content-Type-Options': 'nosniff',
 })
 
-/** Static hosts cannot tell embedded pages from others, so all may be in frames of the same site. */
+/**
+ * Static hosts cannot tell embedded pages from others, so all may be in frames of the same site.
+ */
 export const staticHeaders = framedBy(["'self'"], staticPolicy)

@@ -38,10 +38,21 @@ export interface LabAppOptions {
   routes?: Router
 }
 
-/** Everything that the lab serves on one HTTP server: signaling, data sets and their status, and the built pages. */
+/**
+ * Everything that the lab serves on one HTTP server: signaling, data sets and their status, and the
+ * built pages.
+ */
 export function createLabApp(
   server: Server,
-  { datasets, built, formerAssets = placeFor(FORMER_ASSETS), settings = () => ({}), allow = [], photos, routes }: LabAppOptions,
+  {
+    datasets,
+    built,
+    formerAssets = placeFor(FORMER_ASSETS),
+    settings = () => ({}),
+    allow = [],
+    photos,
+    routes,
+  }: LabAppOptions,
 ): LabApp {
   const app = express()
   app.disable('x-powered-by')
@@ -54,34 +65,54 @@ export function createLabApp(
     next()
   })
   // Only pages that --allow names get this far. They can load the library, and what it reads.
-  app.use(['/library', '/datasets', `/${SETTINGS_FILE}`], ({ headers: { origin }, method }, response, next) => {
-    response.vary('Origin')
-    if (origin)
-      response.set({
-        'Access-Control-Allow-Origin': origin,
-        'Access-Control-Allow-Headers': 'Range',
-        'Access-Control-Expose-Headers': `Content-Range, ${PROGRESS_HEADER}`,
-      })
-    if (method === 'OPTIONS') response.sendStatus(204)
-    else next()
-  })
+  app.use(
+    ['/library', '/datasets', `/${SETTINGS_FILE}`],
+    ({ headers: { origin }, method }, response, next) => {
+      response.vary('Origin')
+      if (origin)
+        response.set({
+          'Access-Control-Allow-Origin': origin,
+          'Access-Control-Allow-Headers': 'Range',
+          'Access-Control-Expose-Headers': `Content-Range, ${PROGRESS_HEADER}`,
+        })
+      if (method === 'OPTIONS') response.sendStatus(204)
+      else next()
+    },
+  )
   const closePeerServer = mountPeerServer(app, server, (request) => refusalOf(request, allow))
   // Takes precedence over the file of this name in the build, which is for static hosts.
-  app.get(`/${SETTINGS_FILE}`, (request, response) => void response.set('Cache-Control', 'no-store').json(settings(request)))
+  app.get(
+    `/${SETTINGS_FILE}`,
+    (request, response) => void response.set('Cache-Control', 'no-store').json(settings(request)),
+  )
   app.use(visitorRoutes())
   if (routes) app.use(routes)
   app.use(datasetRoutes(datasets, board))
   // Some programs encode the # of a link, so that browsers take the room for a page.
-  app.get(/^\/%23/, (request, response) => response.redirect(request.originalUrl.replace(/^\/%23/, '/#')))
+  app.get(/^\/%23/, (request, response) =>
+    response.redirect(request.originalUrl.replace(/^\/%23/, '/#')),
+  )
   if (built !== null) {
-    // Assets have a hash of their content in their name, so browsers may keep them forever. Pages must be checked each time.
+    // Assets have a hash of their content in their name, so browsers may keep them forever. Pages
+    // must be checked each time.
     app.use('/assets', builtFiles(path.join(built, 'assets'), { immutable: true, maxAge: '1y' }))
-    // The handler above has set an encoding if the file was compressed in the build with which it started.
+    // The handler above has set an encoding if the file was compressed in the build with which it
+    // started.
     const setHeaders = (response: ServerResponse) => response.removeHeader('Content-Encoding')
-    app.use('/assets', express.static(formerAssets, { immutable: true, maxAge: '1y', index: false, setHeaders }))
-    app.use(builtFiles(built, { setHeaders: (response) => response.setHeader('Cache-Control', 'no-cache') }))
+    app.use(
+      '/assets',
+      express.static(formerAssets, { immutable: true, maxAge: '1y', index: false, setHeaders }),
+    )
+    app.use(
+      builtFiles(built, {
+        setHeaders: (response) => response.setHeader('Cache-Control', 'no-cache'),
+      }),
+    )
     if (!isPackage) app.use('/manual', manualRoute())
-    app.use((request, response) => void response.status(404).type('text').send(`${request.path} is not there\n`))
+    app.use(
+      (request, response) =>
+        void response.status(404).type('text').send(`${request.path} is not there\n`),
+    )
   }
   app.use(answerError)
   return {
@@ -94,15 +125,24 @@ export function createLabApp(
   }
 }
 
-/** Only an embedded page, which is in no room and stores nothing, may be in a frame: of pages on this computer, and of hosts that `--allow` names. */
+/**
+ * Only an embedded page, which is in no room and stores nothing, may be in a frame: of pages on
+ * this computer, and of hosts that `--allow` names.
+ */
 function ancestorsOf(url: string, allow: readonly string[]): string[] {
   const [, query] = /^\/(?:index\.html)?(\?[^#]*)$/.exec(url) ?? []
   if (!new URLSearchParams(query).has('embed')) return []
   return ["'self'", ...['localhost', '127.0.0.1', ...allow].map((name) => `${name}:*`)]
 }
 
-/** Sends each file as the build has compressed it, if the browser takes that. Over plain http, browsers take gzip only. */
-function builtFiles(folder: string, serveStatic: compressedStatic.ExpressStaticGzipOptions['serveStatic']) {
+/**
+ * Sends each file as the build has compressed it, if the browser takes that. Over plain http,
+ * browsers take gzip only.
+ */
+function builtFiles(
+  folder: string,
+  serveStatic: compressedStatic.ExpressStaticGzipOptions['serveStatic'],
+) {
   return compressedStatic(folder, { enableBrotli: true, orderPreference: ['br'], serveStatic })
 }
 
@@ -120,37 +160,55 @@ const answerError: ErrorRequestHandler = (
 }
 
 /**
- * Says why a request is refused; null if it is allowed. Any web page can make its visitor's browser send requests to this computer, in two ways:
- * - The page's own host name can be changed to mean 127.0.0.1 (DNS rebinding). So `Host` must be a name of this lab. IP addresses are always
- *   allowed, because they cannot be rebound.
- * - Browsers let any page open a WebSocket to any host. So `Origin` must be the lab itself. Programs other than browsers send no `Origin`.
- * @param allow host names besides localhost: of this lab, and of pages elsewhere that use its signaling
+ * Says why a request is refused; null if it is allowed. Any web page can make its visitor's browser
+ * send requests to this computer, in two ways:
+ * - The page's own host name can be changed to mean 127.0.0.1 (DNS rebinding). So `Host` must be a
+ *   name of this lab. IP addresses are always allowed, because they cannot be rebound.
+ * - Browsers let any page open a WebSocket to any host. So `Origin` must be the lab itself.
+ *   Programs other than browsers send no `Origin`.
+ * @param allow host names besides localhost: of this lab, and of pages elsewhere that use its
+ * signaling
  */
-function refusalOf({ headers }: Pick<IncomingMessage, 'headers'>, allow: readonly string[]): string | null {
+function refusalOf(
+  { headers }: Pick<IncomingMessage, 'headers'>,
+  allow: readonly string[],
+): string | null {
   const host = urlOf(`http://${headers.host}`)
   if (!host || !(isOwn(host.hostname) || allow.includes(host.hostname)))
     return `This lab does not know itself as ${shown(headers.host)}. Open it at the address that its terminal shows, or start it with --allow ${host?.hostname ?? 'NAME'}.\n`
   if (headers.origin === undefined) return null
   const origin = urlOf(headers.origin)
   // Both are parsed with the same scheme, because the scheme decides which port may be left out.
-  if (origin && (origin.host === urlOf(`${origin.protocol}//${headers.host}`)?.host || allow.includes(origin.hostname))) return null
+  if (
+    origin &&
+    (origin.host === urlOf(`${origin.protocol}//${headers.host}`)?.host ||
+      allow.includes(origin.hostname))
+  )
+    return null
   return `Pages of ${shown(headers.origin)} may not use this lab. If they should, start it with --allow ${origin?.hostname || 'NAME'}.\n`
 }
 
-const isOwn = (name: string) => name === 'localhost' || name.endsWith('.localhost') || isIP(name.replace(/^\[|\]$/g, '')) !== 0
+const isOwn = (name: string) =>
+  name === 'localhost' || name.endsWith('.localhost') || isIP(name.replace(/^\[|\]$/g, '')) !== 0
 
 const urlOf = (text: string) => (URL.canParse(text) ? new URL(text) : null)
 
 const shown = (text = 'nothing') => JSON.stringify(text.slice(0, 100))
 
-/** `GET /api/datasets` (DatasetStatuses), `POST /api/datasets/<name>`, and `/datasets/<name>/<file>` with HTTP ranges. */
+/**
+ * `GET /api/datasets` (DatasetStatuses), `POST /api/datasets/<name>`, and `/datasets/<name>/<file>`
+ * with HTTP ranges.
+ */
 function datasetRoutes(root: string, board: DatasetBoard): Router {
   const router = Router()
   router.get('/api/datasets', async (_request, response) => {
     response.set('Cache-Control', 'no-store').json(await board.statuses())
   })
   router.post('/api/datasets/:name', ({ params: { name } }, response) => {
-    if (!board.mayRequest(name)) return void response.status(403).json({ error: `${shown(name)} cannot be requested by a page` })
+    if (!board.mayRequest(name))
+      return void response
+        .status(403)
+        .json({ error: `${shown(name)} cannot be requested by a page` })
     void board.prepare(name)
     response.status(202).json({})
   })
@@ -170,12 +228,18 @@ function datasetRoutes(root: string, board: DatasetBoard): Router {
   const setHeaders = (response: ServerResponse) => response.setHeader('Cache-Control', 'no-store')
   const files = { index: false, dotfiles: 'ignore', redirect: false, setHeaders } as const
   router.use('/datasets', express.static(root, files))
-  router.use(`/datasets/${speeches.name}`, express.static(path.join(ownDatasetsFolder, speeches.name), files))
+  router.use(
+    `/datasets/${speeches.name}`,
+    express.static(path.join(ownDatasetsFolder, speeches.name), files),
+  )
   router.use(['/datasets', '/api'], (request, response) => {
     response
       .status(404)
       .set('Cache-Control', 'no-store')
-      .json({ error: `${request.originalUrl} is not there`, hint: 'GET /api/datasets lists what is' })
+      .json({
+        error: `${request.originalUrl} is not there`,
+        hint: 'GET /api/datasets lists what is',
+      })
   })
   return router
 }

@@ -9,37 +9,54 @@ import { z } from 'zod'
 export const PEER_PATH = '/peer'
 
 /**
- * Browsers may delay a hidden tab's heartbeat to once a minute, which is also PeerServer's default limit, so this one is longer. The pings
- * below find lost tabs sooner.
+ * Browsers may delay a hidden tab's heartbeat to once a minute, which is also PeerServer's default
+ * limit, so this one is longer. The pings below find lost tabs sooner.
  */
 const HEARTBEAT_TIMEOUT_MS = 5 * 60_000
-/** Browsers answer pings themselves, even for hidden tabs. A tab that misses one is gone, and its id becomes free. */
+/**
+ * Browsers answer pings themselves, even for hidden tabs. A tab that misses one is gone, and its id
+ * becomes free.
+ */
 const PING_INTERVAL_MS = 8_000
 /** The most connections at a time, which is enough for fifteen full rooms. */
 export const MAX_CLIENTS = 1_000
-/** PeerServer keeps messages to absent clients for six seconds. These limits are for the messages to all of them together. */
+/**
+ * PeerServer keeps messages to absent clients for six seconds. These limits are for the messages to
+ * all of them together.
+ */
 const WAITING_BYTES = 32_000_000
 const WAITING_BYTES_PER_SECOND = 4_000_000
 
 /**
- * Adds a PeerServer to an app. It only takes WebSocket upgrades under PEER_PATH, so that Vite's WebSocket server can share the HTTP server.
- * PeerServer starts as soon as it is mounted, so the app must be the root app, or already be mounted at `/`.
+ * Adds a PeerServer to an app. It only takes WebSocket upgrades under PEER_PATH, so that Vite's
+ * WebSocket server can share the HTTP server. PeerServer starts as soon as it is mounted, so the
+ * app must be the root app, or already be mounted at `/`.
  * @param refusalOf says why a request is refused; null if it is allowed
  * @returns a function that ends all signaling connections
  */
-export function mountPeerServer(app: Express, server: Server, refusalOf: (request: IncomingMessage) => string | null): () => void {
-  const webSockets = new WebSocketServer({ noServer: true, maxPayload: MAX_SIGNAL_BYTES, WebSocket: SignalingSocket })
+export function mountPeerServer(
+  app: Express,
+  server: Server,
+  refusalOf: (request: IncomingMessage) => string | null,
+): () => void {
+  const webSockets = new WebSocketServer({
+    noServer: true,
+    maxPayload: MAX_SIGNAL_BYTES,
+    WebSocket: SignalingSocket,
+  })
   const ids = new Set<string>()
   const waiting = new Allowance(WAITING_BYTES, WAITING_BYTES_PER_SECOND)
   const canDeliver = (to: string, bytes: number) => ids.has(to) || waiting.take(bytes) === 0
   const peerServer = ExpressPeerServer(server, {
     path: '/',
     alive_timeout: HEARTBEAT_TIMEOUT_MS,
-    // PeerServer would refuse newcomers at this limit; `makeRoomFor` closes an old connection instead.
+    // PeerServer would refuse newcomers at this limit; `makeRoomFor` closes an old connection
+    // instead.
     concurrent_limit: Number.POSITIVE_INFINITY,
     createWebSocketServer: ({ path }) => {
       server.on('upgrade', (request, socket: Duplex, head) => {
-        // Node no longer handles errors of an upgraded socket, and an error without a listener would end this process.
+        // Node no longer handles errors of an upgraded socket, and an error without a listener
+        // would end this process.
         socket.on('error', () => socket.destroy())
         const asked = request.url?.split('?')[0] ?? ''
         if (asked !== PEER_PATH && !asked.startsWith(`${PEER_PATH}/`)) return
@@ -70,15 +87,17 @@ export function mountPeerServer(app: Express, server: Server, refusalOf: (reques
 }
 
 /**
- * PeerServer starts two timers that renew themselves, and offers no way to stop them, so a program that has served the lab would never end. This
- * catches the timers that `start` sets, and those that they set in turn.
+ * PeerServer starts two timers that renew themselves, and offers no way to stop them, so a program
+ * that has served the lab would never end. This catches the timers that `start` sets, and those
+ * that they set in turn.
  * @returns a function after which they do nothing, and so are not renewed
  */
 function withEndableTimers(start: () => void): () => void {
   let hasEnded = false
   const catchingTimers = (work: () => void) => {
     const original = globalThis.setTimeout
-    const endable = (callback: () => void, delayMs: number) => original(() => hasEnded || catchingTimers(callback), delayMs).unref()
+    const endable = (callback: () => void, delayMs: number) =>
+      original(() => hasEnded || catchingTimers(callback), delayMs).unref()
     globalThis.setTimeout = endable as typeof setTimeout
     try {
       work()
@@ -93,18 +112,25 @@ function withEndableTimers(start: () => void): () => void {
 }
 
 function refuse(socket: Duplex, status: string, text: string): void {
-  const headers = ['Connection: close', 'Content-Type: text/plain; charset=utf-8', `Content-Length: ${Buffer.byteLength(text)}`]
+  const headers = [
+    'Connection: close',
+    'Content-Type: text/plain; charset=utf-8',
+    `Content-Length: ${Buffer.byteLength(text)}`,
+  ]
   socket.end(`HTTP/1.1 ${status}\r\n${headers.join('\r\n')}\r\n\r\n${text}`)
 }
 
 /**
- * Closes a connection when there are too many, so that nobody can lock others out by opening all of them. It takes the one that has been
- * silent longest, from the address with the most connections. A tab that loses its connection this way reconnects by itself, and keeps its
- * channels to other tabs.
+ * Closes a connection when there are too many, so that nobody can lock others out by opening all of
+ * them. It takes the one that has been silent longest, from the address with the most connections.
+ * A tab that loses its connection this way reconnects by itself, and keeps its channels to other
+ * tabs.
  */
 function makeRoomFor(newcomer: SignalingSocket, clients: Set<SignalingSocket>): void {
   if (clients.size <= MAX_CLIENTS) return
-  const open = [...clients].filter((client) => client !== newcomer && client.readyState === client.OPEN)
+  const open = [...clients].filter(
+    (client) => client !== newcomer && client.readyState === client.OPEN,
+  )
   if (open.length < MAX_CLIENTS) return
   const count = new Map<string, number>()
   for (const { address } of open) count.set(address, (count.get(address) ?? 0) + 1)
@@ -142,7 +168,9 @@ const MAX_UNREAD_BYTES = 8_000_000
 const MESSAGE_BYTES = 500
 
 const id = z.string().min(1).max(200)
-/** All messages that PeerJS sends. PeerServer would also accept types that only a server may send. */
+/**
+ * All messages that PeerJS sends. PeerServer would also accept types that only a server may send.
+ */
 const signal = z.union([
   z.object({ type: z.literal('HEARTBEAT') }),
   z.object({
@@ -152,7 +180,10 @@ const signal = z.union([
   }),
 ])
 
-/** A connection to the signaling server. Anybody can open one, so messages that would crash PeerServer are dropped here. */
+/**
+ * A connection to the signaling server. Anybody can open one, so messages that would crash
+ * PeerServer are dropped here.
+ */
 class SignalingSocket extends WebSocket {
   /** the network address it came from */
   address = ''
@@ -162,7 +193,9 @@ class SignalingSocket extends WebSocket {
   canDeliver: (to: string, bytes: number) => boolean = () => true
   private readonly allowance = new Allowance(BURST_BYTES, BYTES_PER_SECOND)
 
-  /** PeerServer listens to the events of this socket, so a message is dropped by not emitting it. */
+  /**
+   * PeerServer listens to the events of this socket, so a message is dropped by not emitting it.
+   */
   override emit(event: string | symbol, ...values: unknown[]): boolean {
     return (event !== 'message' || this.accepts(String(values[0]))) && super.emit(event, ...values)
   }
@@ -209,7 +242,9 @@ class Allowance {
 }
 
 const isShallow = (value: unknown, levels: number): boolean =>
-  typeof value !== 'object' || value === null || (levels > 0 && Object.values(value).every((inner) => isShallow(inner, levels - 1)))
+  typeof value !== 'object' ||
+  value === null ||
+  (levels > 0 && Object.values(value).every((inner) => isShallow(inner, levels - 1)))
 
 function parseJson(text: string): unknown {
   try {

@@ -34,7 +34,10 @@ beforeEach(async () => {
   for (const { name, bytes } of officialFiles(cifar10, 20))
     await writeFile(path.join(folder, 'local/cifar-10-batches-bin-part', name), bytes)
   vi.stubEnv('TABSWARM_DATASETS', path.join(folder, 'local'))
-  lab = await startServer({ datasets: path.join(folder, 'datasets'), built: path.join(folder, 'dist') })
+  lab = await startServer({
+    datasets: path.join(folder, 'datasets'),
+    built: path.join(folder, 'dist'),
+  })
 })
 afterEach(async () => {
   vi.unstubAllEnvs()
@@ -42,18 +45,25 @@ afterEach(async () => {
   await rm(folder, { recursive: true, force: true })
 })
 
-const get = (place: string, headers?: Record<string, string>) => fetch(new URL(place, lab.url), { headers })
+const get = (place: string, headers?: Record<string, string>) =>
+  fetch(new URL(place, lab.url), { headers })
 
 describe('pages', () => {
   it('serves a new build at once, and the assets that open pages of the build before still need', async () => {
-    const [built, fresh, formerAssets] = ['dist', 'fresh', 'former'].map((name) => path.join(folder, name))
+    const [built, fresh, formerAssets] = ['dist', 'fresh', 'former'].map((name) =>
+      path.join(folder, name),
+    )
     await lab.close()
     lab = await startServer({ datasets: path.join(folder, 'datasets'), built, formerAssets })
     await mkdir(path.join(fresh, 'assets'), { recursive: true })
     await writeFile(path.join(fresh, 'index.html'), '<title>new</title>')
     await writeFile(path.join(fresh, 'assets/a-5678.js'), 'let b')
     await replaceBuild(built, fresh, formerAssets)
-    const texts = await Promise.all(['/', '/assets/a-5678.js', '/assets/a-1234.js'].map(async (place) => (await get(place)).text()))
+    const texts = await Promise.all(
+      ['/', '/assets/a-5678.js', '/assets/a-1234.js'].map(async (place) =>
+        (await get(place)).text(),
+      ),
+    )
     expect(texts).toEqual(['<title>new</title>', 'let b', script])
   })
 
@@ -63,7 +73,9 @@ describe('pages', () => {
     expect(page.headers.get('cache-control')).toBe('no-cache')
     expect((await get('/assets/a-1234.js')).headers.get('cache-control')).toContain('immutable')
     expect((await get('/nothing')).status).toBe(404)
-    const damaged = await fetch(new URL('/%23room=class-7&secret=abc', lab.url), { redirect: 'manual' })
+    const damaged = await fetch(new URL('/%23room=class-7&secret=abc', lab.url), {
+      redirect: 'manual',
+    })
     expect(damaged.headers.get('location')).toBe('/#room=class-7&secret=abc')
   })
 
@@ -71,24 +83,32 @@ describe('pages', () => {
     ['gzip, deflate, br, zstd', 'br'],
     ['gzip, deflate', 'gzip'],
     ['identity', null],
-  ])('sends a browser that takes "%s" the file in the encoding %s, and not again while it is the same', async (accepted, encoding) => {
-    const { headers } = await get('/assets/a-1234.js', { 'Accept-Encoding': accepted })
-    expect(headers.get('content-encoding')).toBe(encoding)
-    expect(headers.get('content-type')).toMatch(/^text\/javascript; charset=utf-8$/i)
-    expect(headers.get('vary')).toBe('Accept-Encoding')
-    expect(Number(headers.get('content-length')) < 100).toBe(encoding !== null)
-    // Without this Cache-Control, `fetch` in Node asks for a new answer.
-    const known = { 'If-None-Match': headers.get('etag') ?? '', 'Cache-Control': 'max-age=0' }
-    const again = await get('/assets/a-1234.js', { 'Accept-Encoding': accepted, ...known })
-    expect(again.status).toBe(304)
-    expect(await (await get('/assets/a-1234.js', { 'Accept-Encoding': accepted })).text()).toBe(script)
-  })
+  ])(
+    'sends a browser that takes "%s" the file in the encoding %s, and not again while it is the same',
+    async (accepted, encoding) => {
+      const { headers } = await get('/assets/a-1234.js', { 'Accept-Encoding': accepted })
+      expect(headers.get('content-encoding')).toBe(encoding)
+      expect(headers.get('content-type')).toMatch(/^text\/javascript; charset=utf-8$/i)
+      expect(headers.get('vary')).toBe('Accept-Encoding')
+      expect(Number(headers.get('content-length')) < 100).toBe(encoding !== null)
+      // Without this Cache-Control, `fetch` in Node asks for a new answer.
+      const known = { 'If-None-Match': headers.get('etag') ?? '', 'Cache-Control': 'max-age=0' }
+      const again = await get('/assets/a-1234.js', { 'Accept-Encoding': accepted, ...known })
+      expect(again.status).toBe(304)
+      expect(await (await get('/assets/a-1234.js', { 'Accept-Encoding': accepted })).text()).toBe(
+        script,
+      )
+    },
+  )
 })
 
 describe('data sets', () => {
   it('serves ranges of a prepared data set, and JSON for what is missing', async () => {
     expect((await lab.board.prepare('cifar10')).state).toBe('ready')
-    const part = await get('/datasets/cifar10/train.bin', { Range: 'bytes=3072-3075', 'Accept-Encoding': 'gzip, br' })
+    const part = await get('/datasets/cifar10/train.bin', {
+      Range: 'bytes=3072-3075',
+      'Accept-Encoding': 'gzip, br',
+    })
     expect(part.status).toBe(206)
     expect(part.headers.get('content-encoding')).toBeNull()
     expect(part.headers.get('content-range')).toBe('bytes 3072-3075/307200')
@@ -109,10 +129,13 @@ describe('data sets', () => {
   })
 
   // Set-up gets them from npm's registry, if it can.
-  it.skipIf(!existsSync(path.join(ownDatasetsFolder, 'speeches/manifest.json')))('have the speeches of the lab', async () => {
-    const speeches = await openFetchDataset(`${lab.url}datasets`, 'speeches')
-    expect(textOf(await speeches.trainImages(0, 1))).toMatch(/^Fellow-Citizens of the Senate/)
-  })
+  it.skipIf(!existsSync(path.join(ownDatasetsFolder, 'speeches/manifest.json')))(
+    'have the speeches of the lab',
+    async () => {
+      const speeches = await openFetchDataset(`${lab.url}datasets`, 'speeches')
+      expect(textOf(await speeches.trainImages(0, 1))).toMatch(/^Fellow-Citizens of the Senate/)
+    },
+  )
 
   it('tells their state, before and after one is prepared', async () => {
     const statuses = async () => (await (await get('/api/datasets')).json()) as DatasetStatuses
@@ -120,12 +143,21 @@ describe('data sets', () => {
     expect(before.shapes10.state).toBe('ready')
     expect(before.cifar10).toMatchObject({ title: 'CIFAR-10', state: 'unavailable', fraction: 0 })
     await lab.board.prepare('cifar10')
-    expect((await statuses()).cifar10).toMatchObject({ title: 'CIFAR-10', state: 'ready', fraction: 1 })
+    expect((await statuses()).cifar10).toMatchObject({
+      title: 'CIFAR-10',
+      state: 'ready',
+      fraction: 1,
+    })
   })
 
   it('lets a page ask for CIFAR-10, but not for other downloads', async () => {
-    const request = async (name: string) => (await fetch(`${lab.url}api/datasets/${name}`, { method: 'POST' })).status
-    expect([await request('mnist'), await request('photo-network'), await request('cifar10')]).toEqual([403, 403, 202])
+    const request = async (name: string) =>
+      (await fetch(`${lab.url}api/datasets/${name}`, { method: 'POST' })).status
+    expect([
+      await request('mnist'),
+      await request('photo-network'),
+      await request('cifar10'),
+    ]).toEqual([403, 403, 202])
     await expect.poll(async () => (await lab.board.statusOf('cifar10')).state).toBe('ready')
   })
 
@@ -139,13 +171,21 @@ describe('data sets', () => {
 })
 
 describe('signaling', () => {
-  const socketFor = (id: string) => new WebSocket(`${lab.url.replace('http', 'ws')}peer/peerjs?key=peerjs&id=${id}&token=t${id}&version=1`)
+  const socketFor = (id: string) =>
+    new WebSocket(
+      `${lab.url.replace('http', 'ws')}peer/peerjs?key=peerjs&id=${id}&token=t${id}&version=1`,
+    )
   const message = (socket: WebSocket) =>
-    new Promise<{ type: string; src?: string }>((resolve) => socket.once('message', (data) => resolve(JSON.parse(String(data)))))
+    new Promise<{ type: string; src?: string }>((resolve) =>
+      socket.once('message', (data) => resolve(JSON.parse(String(data)))),
+    )
 
   it('passes messages between tabs on the same port', async () => {
     const [a, b] = [socketFor('a'), socketFor('b')]
-    expect((await Promise.all([message(a), message(b)])).map(({ type }) => type)).toEqual(['OPEN', 'OPEN'])
+    expect((await Promise.all([message(a), message(b)])).map(({ type }) => type)).toEqual([
+      'OPEN',
+      'OPEN',
+    ])
     const arrived = message(b)
     a.send(JSON.stringify({ type: 'OFFER', dst: 'b', payload: {} }))
     expect(await arrived).toMatchObject({ type: 'OFFER', src: 'a' })
@@ -164,7 +204,9 @@ it('takes the next free port, or says that the one asked for is taken', async ()
   const taken = createServer()
   await new Promise<void>((resolve) => taken.listen(0, '127.0.0.1', resolve))
   const { port } = taken.address() as { port: number }
-  await expect(startServer({ port })).rejects.toThrow(`port ${port} is taken; choose another with --port.`)
+  await expect(startServer({ port })).rejects.toThrow(
+    `port ${port} is taken; choose another with --port.`,
+  )
   const next = await startServer({ port, extraPorts: 20 })
   expect(next.port).toBeGreaterThan(port)
   await next.close()
@@ -175,9 +217,17 @@ it('skips the ports that Windows reserves, or says why the one asked for cannot 
   // Windows answers EACCES for them, and reserves hundreds in a row.
   const { listen } = Server.prototype
   let reserved = 200
-  vi.spyOn(Server.prototype, 'listen').mockImplementation(function (this: Server, ...args: unknown[]) {
+  vi.spyOn(Server.prototype, 'listen').mockImplementation(function (
+    this: Server,
+    ...args: unknown[]
+  ) {
     if (reserved-- <= 0) return Reflect.apply(listen, this, args)
-    process.nextTick(() => this.emit('error', Object.assign(new Error('listen EACCES: permission denied'), { code: 'EACCES' })))
+    process.nextTick(() =>
+      this.emit(
+        'error',
+        Object.assign(new Error('listen EACCES: permission denied'), { code: 'EACCES' }),
+      ),
+    )
     return this
   })
   try {
@@ -185,36 +235,53 @@ it('skips the ports that Windows reserves, or says why the one asked for cannot 
     expect(next.port).toBeGreaterThanOrEqual(lab.port + 200)
     await next.close()
     reserved = 1
-    await expect(startServer({ port: lab.port })).rejects.toThrow(/^port \d+ is refused by this system.* choose another with --port/)
+    await expect(startServer({ port: lab.port })).rejects.toThrow(
+      /^port \d+ is refused by this system.* choose another with --port/,
+    )
   } finally {
     vi.restoreAllMocks()
   }
-  expect(whyRefused(5173, 'win32')).toMatch(/^reserved by Windows.* choose another with --port.*excludedportrange/)
+  expect(whyRefused(5173, 'win32')).toMatch(
+    /^reserved by Windows.* choose another with --port.*excludedportrange/,
+  )
 })
 
 describe('https beside http', () => {
   /** Requests a page of the lab over https. The certificate must be valid for 127.0.0.1. */
   const secureGet = (place: string, port: number, ca: string) =>
     new Promise<string>((resolve, reject) => {
-      httpsGet({ host: '127.0.0.1', port, path: place, ca }, async (response) => resolve(await text(response))).on('error', reject)
+      httpsGet({ host: '127.0.0.1', port, path: place, ca }, async (response) =>
+        resolve(await text(response)),
+      ).on('error', reject)
     })
 
   it('serves pages and signaling through both on one port, and tells pages its public address and ICE servers', async () => {
     const certificate = await lanCertificate(path.join(folder, 'lan.pem'), ['127.0.0.1'])
     const ice = ['stun:a.example:3478']
-    const both = await startServer({ built: path.join(folder, 'dist'), certificate, publicHost: '192.0.2.7', ice, roomSecret: 's' })
+    const both = await startServer({
+      built: path.join(folder, 'dist'),
+      certificate,
+      publicHost: '192.0.2.7',
+      ice,
+      roomSecret: 's',
+    })
     try {
       const { port } = both
       expect(both.url).toBe(`https://127.0.0.1:${port}/`)
       const settings = { ice, address: `https://192.0.2.7:${port}/`, secret: 's' }
-      expect(JSON.parse(await secureGet('/tabswarm.json', port, certificate.cert))).toEqual(settings)
+      expect(JSON.parse(await secureGet('/tabswarm.json', port, certificate.cert))).toEqual(
+        settings,
+      )
       expect(await (await fetch(`http://127.0.0.1:${port}/tabswarm.json`)).json()).toEqual(settings)
       const query = 'peer/peerjs?key=peerjs&token=t&version=1'
       const [secure, plain] = [
         new WebSocket(`wss://127.0.0.1:${port}/${query}&id=secure`, { ca: certificate.cert }),
         new WebSocket(`ws://127.0.0.1:${port}/${query}&id=plain`),
       ]
-      const message = (socket: WebSocket) => new Promise((resolve) => socket.once('message', (data) => resolve(JSON.parse(String(data)))))
+      const message = (socket: WebSocket) =>
+        new Promise((resolve) =>
+          socket.once('message', (data) => resolve(JSON.parse(String(data)))),
+        )
       await Promise.all([message(secure), message(plain)])
       const arrived = message(secure)
       plain.send(JSON.stringify({ type: 'OFFER', dst: 'secure', payload: {} }))

@@ -7,16 +7,26 @@ import type { AddressInfo, Server } from 'node:net'
 import path from 'node:path'
 import type { LabSettings } from '../../p2p/index.ts'
 import type { Relay } from '../relay/relay.ts'
-import { builtLabFolder, commandOnPages, datasetsFolder, isPackage, roomSecretFile } from '../system/paths.ts'
+import {
+  builtLabFolder,
+  commandOnPages,
+  datasetsFolder,
+  isPackage,
+  roomSecretFile,
+} from '../system/paths.ts'
 import { acceptBoth } from './both-protocols.ts'
 import type { DatasetBoard } from './dataset-board.ts'
 import { createLabApp, type LabAppOptions } from './lab-app.ts'
 import { PEER_PATH } from './peer-server.ts'
 
-export interface ServerOptions extends Pick<LabAppOptions, 'allow' | 'photos' | 'routes' | 'formerAssets'> {
+export interface ServerOptions
+  extends Pick<LabAppOptions, 'allow' | 'photos' | 'routes' | 'formerAssets'> {
   /** 0 takes any free port */
   port?: number
-  /** how many following ports to try when the first is taken; those that the system reserves do not count */
+  /**
+   * how many following ports to try when the first is taken; those that the system reserves do not
+   * count
+   */
   extraPorts?: number
   host?: string
   /** folder of prepared data sets */
@@ -61,20 +71,37 @@ class ServerError extends Error {
  * @throws ServerError if the port, and the extra ports, are taken or reserved
  */
 export async function startServer(options: ServerOptions = {}): Promise<LabServer> {
-  const { port = 0, extraPorts = 0, host = '127.0.0.1', datasets = datasetsFolder, built = builtLabFolder, certificate } = options
+  const {
+    port = 0,
+    extraPorts = 0,
+    host = '127.0.0.1',
+    datasets = datasetsFolder,
+    built = builtLabFolder,
+    certificate,
+  } = options
   const { ice, publicHost, relay, allow, photos, routes, roomSecret = newRoomSecret() } = options
   const server = createServer()
   const both = certificate ? acceptBoth(server, certificate, relay?.port) : null
   const door = both?.door ?? server
-  const urlAt = (name: string) => `${certificate ? 'https' : 'http'}://${urlHost(name)}:${(door.address() as AddressInfo).port}/`
-  const iceFor = (page: URL) => relay && [...(ice ?? []), ...relay.serversFor(page, (door.address() as AddressInfo).port)]
+  const urlAt = (name: string) =>
+    `${certificate ? 'https' : 'http'}://${urlHost(name)}:${(door.address() as AddressInfo).port}/`
+  const iceFor = (page: URL) =>
+    relay && [...(ice ?? []), ...relay.serversFor(page, (door.address() as AddressInfo).port)]
   const settings = ({ headers }: IncomingMessage): LabSettings => ({
     ice: iceFor(new URL(`http://${headers.host}`)) ?? ice,
     address: publicHost && urlAt(publicHost),
     secret: roomSecret,
     command: isPackage ? commandOnPages : undefined,
   })
-  const lab = createLabApp(server, { datasets, built, formerAssets: options.formerAssets, settings, allow, photos, routes })
+  const lab = createLabApp(server, {
+    datasets,
+    built,
+    formerAssets: options.formerAssets,
+    settings,
+    allow,
+    photos,
+    routes,
+  })
   server.on('request', lab.app)
   server.on('upgrade', (request, socket) => {
     if (!request.url?.startsWith(PEER_PATH)) socket.destroy()
@@ -94,7 +121,12 @@ export async function startServer(options: ServerOptions = {}): Promise<LabServe
   }
 }
 
-async function listen(server: Server, host: string, port: number, extraPorts: number): Promise<void> {
+async function listen(
+  server: Server,
+  host: string,
+  port: number,
+  extraPorts: number,
+): Promise<void> {
   const last = port + extraPorts
   for (let candidate = port, reserved = 0; ; candidate++)
     try {
@@ -114,8 +146,10 @@ async function listen(server: Server, host: string, port: number, extraPorts: nu
       }
       if (code === 'EADDRINUSE' && candidate < last + reserved) continue
       const range = extraPorts > 0 ? `ports ${port} to ${candidate} are` : `port ${port} is`
-      if (code === 'EADDRINUSE') throw new ServerError(`${range} taken; choose another with --port.`, { cause: error })
-      if (code === 'EACCES') throw new ServerError(`${range} ${whyRefused(candidate)}`, { cause: error })
+      if (code === 'EADDRINUSE')
+        throw new ServerError(`${range} taken; choose another with --port.`, { cause: error })
+      if (code === 'EACCES')
+        throw new ServerError(`${range} ${whyRefused(candidate)}`, { cause: error })
       throw new ServerError(`cannot listen on ${host}:${candidate}: ${message}`, { cause: error })
     }
 }
@@ -124,11 +158,15 @@ async function listen(server: Server, host: string, port: number, extraPorts: nu
 export function whyRefused(port: number, platform = process.platform): string {
   if (platform === 'win32')
     return `reserved by Windows, often for Hyper-V, WSL or Docker; choose another with --port. This lists what is reserved: netsh interface ipv4 show excludedportrange protocol=tcp`
-  if (port < FIRST_FREE_FOR_ALL) return `only for the administrator, like all below ${FIRST_FREE_FOR_ALL}; choose a higher one with --port.`
+  if (port < FIRST_FREE_FOR_ALL)
+    return `only for the administrator, like all below ${FIRST_FREE_FOR_ALL}; choose a higher one with --port.`
   return 'refused by this system, perhaps by a security policy; choose another with --port.'
 }
 
-/** WebGPU needs https or a local address, so a server that listens on all interfaces is shown with its local one. */
+/**
+ * WebGPU needs https or a local address, so a server that listens on all interfaces is shown with
+ * its local one.
+ */
 function urlHost(host: string): string {
   if (host === '0.0.0.0' || host === '::') return '127.0.0.1'
   return host.includes(':') ? `[${host}]` : host
@@ -137,7 +175,10 @@ function urlHost(host: string): string {
 /** The secret of rooms whose address contains none. Only pages of this lab receive it. */
 const newRoomSecret = (): string => randomBytes(16).toString('hex')
 
-/** Keeps the secret in a file, so that after a restart of the lab old and new tabs still find each other. */
+/**
+ * Keeps the secret in a file, so that after a restart of the lab old and new tabs still find each
+ * other.
+ */
 export async function keptRoomSecret(file = roomSecretFile): Promise<string> {
   const kept = await readFile(file, 'utf8').catch(() => '')
   if (/^[0-9a-f]{32}$/.test(kept)) return kept

@@ -18,7 +18,10 @@ beforeEach(async () => {
 afterEach(() => lab.close())
 
 /** Sends a request with headers that `fetch` does not allow, such as `Host`. */
-async function answerTo(headers: Record<string, string>, path = '/tabswarm.json'): Promise<{ status?: number; body: string }> {
+async function answerTo(
+  headers: Record<string, string>,
+  path = '/tabswarm.json',
+): Promise<{ status?: number; body: string }> {
   const asked = request({ host: '127.0.0.1', port: lab.port, path, headers }).end()
   const [response] = await once(asked, 'response')
   return { status: response.statusCode, body: await text(response) }
@@ -26,8 +29,14 @@ async function answerTo(headers: Record<string, string>, path = '/tabswarm.json'
 
 const signaling = (id: string, token = 'token') => `/peer/peerjs?key=peerjs&id=${id}&token=${token}`
 
-/** Connects to the signaling server. `answer` is the type of the first message, or the HTTP status if the connection is refused. */
-async function join(id: string, { headers = {}, token }: { headers?: Record<string, string>; token?: string } = {}) {
+/**
+ * Connects to the signaling server. `answer` is the type of the first message, or the HTTP status
+ * if the connection is refused.
+ */
+async function join(
+  id: string,
+  { headers = {}, token }: { headers?: Record<string, string>; token?: string } = {},
+) {
   const socket = new WebSocket(`ws://127.0.0.1:${lab.port}${signaling(id, token)}`, { headers })
   socket.on('error', () => {})
   const answer = await Promise.race([
@@ -41,43 +50,71 @@ describe('a web page that a visitor has open elsewhere', () => {
   it('cannot use the signaling server', async () => {
     for (const origin of ['https://elsewhere.example', 'http://127.0.0.1:1', 'null'])
       expect((await join('a', { headers: { origin } })).answer, origin).toBe(403)
-    for (const origin of [`http://127.0.0.1:${lab.port}`, `https://127.0.0.1:${lab.port}`, 'https://lab.example'])
-      expect((await join(`id${origin.length}`, { headers: { origin } })).answer, origin).toBe('OPEN')
+    for (const origin of [
+      `http://127.0.0.1:${lab.port}`,
+      `https://127.0.0.1:${lab.port}`,
+      'https://lab.example',
+    ])
+      expect((await join(`id${origin.length}`, { headers: { origin } })).answer, origin).toBe(
+        'OPEN',
+      )
   })
 
   it('cannot pass itself off as the lab by a name that suddenly means this computer', async () => {
-    const headers = { host: `rebound.example:${lab.port}`, origin: `http://rebound.example:${lab.port}` }
+    const headers = {
+      host: `rebound.example:${lab.port}`,
+      origin: `http://rebound.example:${lab.port}`,
+    }
     expect((await join('a', { headers })).answer).toBe(403)
     for (const path of ['/', '/tabswarm.json', '/api/datasets', '/peer/peerjs/id']) {
       const { status, body } = await answerTo(headers, path)
       expect(status, path).toBe(403)
-      expect(body).toMatch(/^This lab does not know itself as "rebound\.example:\d+"\. .* start it with --allow rebound\.example\.$/m)
+      expect(body).toMatch(
+        /^This lab does not know itself as "rebound\.example:\d+"\. .* start it with --allow rebound\.example\.$/m,
+      )
     }
   })
 
   it('cannot read the secret of the rooms, which the pages of the lab are told', async () => {
     const { status, body } = await answerTo({ host: `localhost:${lab.port}` })
-    expect({ status, settings: JSON.parse(body) }).toEqual({ status: 200, settings: { secret: expect.stringMatching(/^[0-9a-f]{32}$/) } })
+    expect({ status, settings: JSON.parse(body) }).toEqual({
+      status: 200,
+      settings: { secret: expect.stringMatching(/^[0-9a-f]{32}$/) },
+    })
     const foreign = await answerTo({ origin: 'https://elsewhere.example' })
     expect(foreign.status).toBe(403)
     expect(foreign.body).toMatch(/^Pages of "https:\/\/elsewhere\.example" may not use this lab\./)
-    expect((await fetch(`${lab.url}tabswarm.json`)).headers.get('access-control-allow-origin')).toBeNull()
+    expect(
+      (await fetch(`${lab.url}tabswarm.json`)).headers.get('access-control-allow-origin'),
+    ).toBeNull()
   })
 
   it('is told by every answer what it may not do with the lab, as static hosts are advised to', async () => {
     const { headers } = await fetch(`${lab.url}tabswarm.json`)
-    const advice = await readFile(new URL('../../../docs/guides/hosting.md', import.meta.url), 'utf8')
+    const advice = await readFile(
+      new URL('../../../docs/guides/hosting.md', import.meta.url),
+      'utf8',
+    )
     for (const [name, value] of Object.entries(staticHeaders)) {
       expect(advice).toContain(`\n${name}: ${value}\n`)
-      expect(headers.get(name)).toBe(value.replace(/ https:\S+/g, '').replace("frame-ancestors 'self'", "frame-ancestors 'none'"))
+      expect(headers.get(name)).toBe(
+        value
+          .replace(/ https:\S+/g, '')
+          .replace("frame-ancestors 'self'", "frame-ancestors 'none'"),
+      )
     }
   })
 })
 
-it.each(['localhost', '127.0.0.1', '[::1]', '192.0.2.7', 'lab.example'])('answers to %s', async (name) => {
-  expect((await answerTo({ host: name })).status).toBe(200)
-  expect((await answerTo({ host: `${name}:5173`, origin: `http://${name}:5173` })).status).toBe(200)
-})
+it.each(['localhost', '127.0.0.1', '[::1]', '192.0.2.7', 'lab.example'])(
+  'answers to %s',
+  async (name) => {
+    expect((await answerTo({ host: name })).status).toBe(200)
+    expect((await answerTo({ host: `${name}:5173`, origin: `http://${name}:5173` })).status).toBe(
+      200,
+    )
+  },
+)
 
 describe('the signaling server', () => {
   async function resetAfter(message: string): Promise<void> {
@@ -89,8 +126,13 @@ describe('the signaling server', () => {
 
   it('survives visitors that break off while they upgrade, wherever they ask', async () => {
     for (const path of ['/peer', '/peer/', signaling('a'), '/elsewhere'])
-      for (const key of ['', 'Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\nSec-WebSocket-Version: 13\r\n'])
-        await resetAfter(`GET ${path} HTTP/1.1\r\nHost: 127.0.0.1\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n${key}\r\n`)
+      for (const key of [
+        '',
+        'Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\nSec-WebSocket-Version: 13\r\n',
+      ])
+        await resetAfter(
+          `GET ${path} HTTP/1.1\r\nHost: 127.0.0.1\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n${key}\r\n`,
+        )
     expect((await join('b')).answer).toBe('OPEN')
   })
 
@@ -103,7 +145,10 @@ describe('the signaling server', () => {
     // Only the server may send this type of message.
     stranger.send('{"type":"LEAVE","dst":"desk"}')
     stranger.send('{"type":"OFFER","dst":"desk","payload":"the end"}')
-    const first = await Promise.race([closed, once(owner, 'message').then(([data]) => JSON.parse(String(data)))])
+    const first = await Promise.race([
+      closed,
+      once(owner, 'message').then(([data]) => JSON.parse(String(data))),
+    ])
     expect(first).toEqual({ type: 'OFFER', src: 'stranger', dst: 'desk', payload: 'the end' })
     expect((await join('desk', { token: 'second' })).answer).toBe('ID-TAKEN')
   })
@@ -126,7 +171,9 @@ describe('the signaling server', () => {
     const count = 200
     const payload = 'x'.repeat(30_000)
     let arrived = 0
-    const all = new Promise<void>((resolve) => to.on('message', () => ++arrived === count && resolve()))
+    const all = new Promise<void>((resolve) =>
+      to.on('message', () => ++arrived === count && resolve()),
+    )
     for (let i = 0; i < count; i++) from.send(JSON.stringify({ type: 'OFFER', dst: 'to', payload }))
     await all
     expect(arrived).toBe(count)

@@ -4,7 +4,12 @@ import { MAX_CLIENTS } from './peer-server.ts'
 import { startServer } from './server.ts'
 import { Visitors } from './visitors.ts'
 
-const tabOf = (browser: string | null, room: string, doing: Presence['doing'], tab = `${browser} ${room}`): Presence => ({
+const tabOf = (
+  browser: string | null,
+  room: string,
+  doing: Presence['doing'],
+  tab = `${browser} ${room}`,
+): Presence => ({
   tab,
   browser,
   room,
@@ -44,10 +49,21 @@ it('answers over http, and never names a class', async () => {
   const server = await startServer()
   try {
     const body = JSON.stringify(tabOf('teacher', 'tedavo', 'waiting'))
-    const refused = await fetch(server.url + VISITORS_PATH, { method: 'POST', headers: { 'Content-Type': 'application/json' }, body })
-    expect([refused.status, await refused.json()]).toEqual([400, { error: 'room: expected the lobby, or a code of four syllables' }])
+    const refused = await fetch(server.url + VISITORS_PATH, {
+      method: 'POST',
+      headers: { 'Content-Type': 'application/json' },
+      body,
+    })
+    expect([refused.status, await refused.json()]).toEqual([
+      400,
+      { error: 'room: expected the lobby, or a code of four syllables' },
+    ])
     expect(await announce(server.url, tabOf('ada', 'badabada', 'training'))).toBeNull()
-    expect(await announce(server.url, newcomer)).toEqual({ room: 'badabada', people: 1, isTraining: true })
+    expect(await announce(server.url, newcomer)).toEqual({
+      room: 'badabada',
+      people: 1,
+      isTraining: true,
+    })
   } finally {
     await server.close()
   }

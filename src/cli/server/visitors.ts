@@ -37,6 +37,9 @@ export function visitorRoutes(visitors = new Visitors()): Router {
   return Router().post(`/${VISITORS_PATH}`, express.json({ limit: '1kb' }), (request, response) => {
     const { data, error } = presenceSchema.safeParse(request.body)
     if (data) response.json(visitors.take(data))
-    else response.status(400).json({ error: error.issues.map(({ path, message }) => `${path.join('.')}: ${message}`).join('; ') })
+    else
+      response.status(400).json({
+        error: error.issues.map(({ path, message }) => `${path.join('.')}: ${message}`).join('; '),
+      })
   })
 }

@@ -1,4 +1,7 @@
-/* Starts Chromium for the commands, and tells other programs how to. setup/chromium.mjs has the flags. */
+/*
+ * Starts Chromium for the commands, and tells other programs how to. setup/chromium.mjs has the
+ * flags.
+ */
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Browser } from 'playwright'
@@ -16,24 +19,39 @@ class ChromiumError extends Error {
   readonly kind = 'chromium'
 }
 
-/** Makes sure that a window can be opened. Only Linux is ever without a display. @throws ConfigError about `field` */
+/**
+ * Makes sure that a window can be opened. Only Linux is ever without a display.
+ * @throws ConfigError about `field`
+ */
 export function checkDisplay(field: string): void {
   if (process.platform !== 'linux' || process.env.DISPLAY || process.env.WAYLAND_DISPLAY) return
-  const message = 'needs a display, but neither DISPLAY nor WAYLAND_DISPLAY is set; leave it out, or put xvfb-run before the command'
+  const message =
+    'needs a display, but neither DISPLAY nor WAYLAND_DISPLAY is set; leave it out, or put xvfb-run before the command'
   throw new ConfigError([{ field, message }])
 }
 
 /** What `chromium.launch` needs for a browser that trains. @throws ChromiumError, ConfigError */
-export function launchOptionsFor({ headed = false, softwareGpu = false }: BrowserChoice): LaunchOptions {
+export function launchOptionsFor({
+  headed = false,
+  softwareGpu = false,
+}: BrowserChoice): LaunchOptions {
   if (headed) checkDisplay('headed')
   const executablePath = findChromium()
-  if (!executablePath) throw new ChromiumError('no Chromium or Chrome was found; install one, or set TABSWARM_CHROMIUM to its executable')
-  return { executablePath, headless: !headed, args: softwareGpu || !mayHaveGpu() ? [...chromiumFlags] : gpuFlags({ headed }) }
+  if (!executablePath)
+    throw new ChromiumError(
+      'no Chromium or Chrome was found; install one, or set TABSWARM_CHROMIUM to its executable',
+    )
+  return {
+    executablePath,
+    headless: !headed,
+    args: softwareGpu || !mayHaveGpu() ? [...chromiumFlags] : gpuFlags({ headed }),
+  }
 }
 
 /**
  * Starts Chromium for training: headless and on the GPU, unless `choice` says otherwise.
- * @param options.outlivesSignals whether the browser stays open after Ctrl-C, so that the caller can save results before closing it
+ * @param options.outlivesSignals whether the browser stays open after Ctrl-C, so that the caller
+ * can save results before closing it
  * @throws ChromiumError
  */
 export async function launchChromium(
@@ -42,12 +60,17 @@ export async function launchChromium(
 ): Promise<Browser> {
   const browser = await launch(options, outlivesSignals)
   if (!options.args.includes('--use-angle=vulkan') || (await draws(browser))) return browser
-  console.error('Chromium hangs on this machine’s Vulkan driver, so it starts again without the GPU. --software-gpu saves this wait.')
+  console.error(
+    'Chromium hangs on this machine’s Vulkan driver, so it starts again without the GPU. --software-gpu saves this wait.',
+  )
   await browser.close()
   return launch({ ...options, args: [...chromiumFlags] }, outlivesSignals)
 }
 
-/** With some drivers, such as Debian 12's lavapipe, Chromium tries to reach its GPU process without end, and never falls back. */
+/**
+ * With some drivers, such as Debian 12's lavapipe, Chromium tries to reach its GPU process without
+ * end, and never falls back.
+ */
 async function draws(browser: Browser): Promise<boolean> {
   const drawn = browser.newPage().then(async (page) => {
     await page.screenshot()
@@ -71,6 +94,8 @@ async function launch(options: LaunchOptions, outlivesSignals: boolean): Promise
     const advice = !options.headless
       ? 'check that the display can be reached, or leave out --headed'
       : 'install Chromium or Chrome, or set TABSWARM_CHROMIUM to its executable'
-    throw new ChromiumError(`${options.executablePath} did not start as a browser; ${advice}`, { cause })
+    throw new ChromiumError(`${options.executablePath} did not start as a browser; ${advice}`, {
+      cause,
+    })
   }
 }

@@ -1,7 +1,13 @@
 import { spawn } from 'node:child_process'
 
-/** Opens a URL in the browser, if there is a display. Failures are ignored, because the URL is printed too. */
-export function openBrowser(url: string, { platform, env } = { platform: process.platform, env: process.env }): void {
+/**
+ * Opens a URL in the browser, if there is a display. Failures are ignored, because the URL is
+ * printed too.
+ */
+export function openBrowser(
+  url: string,
+  { platform, env } = { platform: process.platform, env: process.env },
+): void {
   const command = browserCommand(platform, env)
   if (!command) return
   const child = spawn(command[0], [...command.slice(1), url], { stdio: 'ignore', detached: true })

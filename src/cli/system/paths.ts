@@ -4,7 +4,10 @@ import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { placeFor, userData } from '../../../setup/places.mjs'
 
-/** The root folder of the checkout, or of the installed npm package, whatever the working directory is. */
+/**
+ * The root folder of the checkout, or of the installed npm package, whatever the working directory
+ * is.
+ */
 export const projectFolder = fileURLToPath(new URL('../../..', import.meta.url))
 /** The npm package has everything built, and no sources. */
 export const isPackage = !existsSync(fileURLToPath(new URL('paths.ts', import.meta.url)))
@@ -17,28 +20,45 @@ export const labStart = `node scripts/${path.basename(labScript)}`
 /** The folder in which this process was started. */
 export const startFolder = process.cwd()
 /**
- * The folder in which the user typed the command. npm starts scripts in the project's folder, and puts the user's folder into INIT_CWD. Other
- * programs that npm starts pass INIT_CWD on, so it only counts if the npm script is `lab` or `demo`.
+ * The folder in which the user typed the command. npm starts scripts in the project's folder, and
+ * puts the user's folder into INIT_CWD. Other programs that npm starts pass INIT_CWD on, so it only
+ * counts if the npm script is `lab` or `demo`.
  */
 export const userFolder =
   (['lab', 'demo'].includes(process.env.npm_lifecycle_event ?? '') &&
     startFolder === path.resolve(projectFolder) &&
     process.env.INIT_CWD) ||
   startFolder
-/** The beginning of a command that works when it is pasted into the user's terminal, such as `npm run lab --`. */
+/**
+ * The beginning of a command that works when it is pasted into the user's terminal, such as
+ * `npm run lab --`.
+ */
 export const shownCommand = startOfCommand()
-/** The same for people who see a page of the lab, which tells them nothing of this computer's folders. */
-export const commandOnPages = shownCommand.startsWith('node ') ? `npx ./${packageFile()}` : shownCommand.replaceAll(path.sep, '/')
+/**
+ * The same for people who see a page of the lab, which tells them nothing of this computer's
+ * folders.
+ */
+export const commandOnPages = shownCommand.startsWith('node ')
+  ? `npx ./${packageFile()}`
+  : shownCommand.replaceAll(path.sep, '/')
 /** The folder of the built lab. */
 export const builtLabFolder = isPackage ? path.join(projectFolder, 'dist') : placeFor('dist')
 
-/** Files that must outlive this process. A package keeps them elsewhere, because its own folder may be read-only, and is replaced by updates. */
+/**
+ * Files that must outlive this process. A package keeps them elsewhere, because its own folder may
+ * be read-only, and is replaced by updates.
+ */
 const kept = isPackage ? userData : placeFor('.cache')
 /** Prepared data sets, one folder each. */
 export const datasetsFolder = isPackage ? path.join(kept, 'datasets') : placeFor('public/datasets')
 /** The data sets that are part of the lab. */
-export const ownDatasetsFolder = isPackage ? path.join(projectFolder, 'dist/datasets') : datasetsFolder
-/** Unfinished downloads, kept so that they can be resumed, and the archive of EMNIST, which has several data sets. */
+export const ownDatasetsFolder = isPackage
+  ? path.join(projectFolder, 'dist/datasets')
+  : datasetsFolder
+/**
+ * Unfinished downloads, kept so that they can be resumed, and the archive of EMNIST, which has
+ * several data sets.
+ */
 export const downloadsFolder = path.join(kept, 'downloads')
 /** What autotuning has found for this machine's GPU. */
 export const tuningsFolder = path.join(kept, 'autotuning')
@@ -50,19 +70,25 @@ export const lanCertificateFile = path.join(kept, 'lan-certificate.pem')
 export const roomSecretFile = path.join(kept, 'room-secret')
 
 function startOfCommand(): string {
-  // A package lies in the node_modules of the project that installed it, whose package.json is two folders up. A global installation has none.
+  // A package lies in the node_modules of the project that installed it, whose package.json is two
+  // folders up. A global installation has none.
   const owner = isPackage ? path.resolve(projectFolder, '../..') : projectFolder
   if (isPackage && !existsSync(path.join(owner, 'package.json'))) return commandName
   const isInside = !path.relative(owner, userFolder).startsWith('..')
   if (!isInside) return `node ${shellWord(labScript)}`
   if (!isPackage) return 'npm run lab --'
-  // Not `npx tabswarm`: in any other folder, npx asks the public registry for this name, which anybody could take.
+  // Not `npx tabswarm`: in any other folder, npx asks the public registry for this name, which
+  // anybody could take.
   return path.join(path.relative(userFolder, owner), 'node_modules/.bin', commandName)
 }
 
-/** The file that `npm pack` makes, from which people start the lab if they have not installed it. */
+/**
+ * The file that `npm pack` makes, from which people start the lab if they have not installed it.
+ */
 function packageFile(): string {
-  const { name, version } = JSON.parse(readFileSync(path.join(projectFolder, 'package.json'), 'utf8'))
+  const { name, version } = JSON.parse(
+    readFileSync(path.join(projectFolder, 'package.json'), 'utf8'),
+  )
   return `${name}-${version}.tgz`
 }
 
@@ -73,11 +99,15 @@ export function shellWord(text: string, platform = process.platform): string {
 }
 
 /**
- * Settings for Vite to work on a folder of the project, whatever the project's path is. Vite reads `#` and `?` in a path as in a URL, so it
- * finds no files in a folder such as `issue #1`. The root is then a symbolic link with a plain name.
+ * Settings for Vite to work on a folder of the project, whatever the project's path is. Vite reads
+ * `#` and `?` in a path as in a URL, so it finds no files in a folder such as `issue #1`. The root
+ * is then a symbolic link with a plain name.
  * @param folder relative to the project
  */
-export function plainRoot(folder = '', project = projectFolder): { root: string; resolve?: { preserveSymlinks: true } } {
+export function plainRoot(
+  folder = '',
+  project = projectFolder,
+): { root: string; resolve?: { preserveSymlinks: true } } {
   if (!/[#?*]/.test(project)) return { root: path.join(project, folder) }
   const place = mkdtempSync(path.join(tmpdir(), 'tabswarm-'))
   const link = path.join(place, 'project')

@@ -15,7 +15,10 @@ const BAR_WIDTH = 24
 const DRAW_EVERY_MS = 125
 const MAX_SILENCE_MS = 8_000
 
-/** On a terminal, one line that is redrawn. Elsewhere, such as in a log, a new line for each stage and each quarter of it, and after `maxSilenceMs`. */
+/**
+ * On a terminal, one line that is redrawn. Elsewhere, such as in a log, a new line for each stage
+ * and each quarter of it, and after `maxSilenceMs`.
+ */
 export function progressLine(
   title: string,
   stream: NodeJS.WriteStream = process.stderr,
@@ -51,7 +54,11 @@ function terminalLine(title: string, stream: NodeJS.WriteStream): ProgressLine {
   }
 }
 
-function sparseLines(title: string, stream: NodeJS.WriteStream, maxSilenceMs: number): ProgressLine {
+function sparseLines(
+  title: string,
+  stream: NodeJS.WriteStream,
+  maxSilenceMs: number,
+): ProgressLine {
   let writtenQuarter = ''
   let writtenAtMs = 0
   return {
@@ -60,7 +67,9 @@ function sparseLines(title: string, stream: NodeJS.WriteStream, maxSilenceMs: nu
       if (quarter === writtenQuarter && performance.now() - writtenAtMs < maxSilenceMs) return
       writtenQuarter = quarter
       writtenAtMs = performance.now()
-      stream.write(`${title}: ${stage}${fraction > 0 ? ` ${Math.floor(fraction * 100)} %` : ''}${detail ? ` (${detail})` : ''}\n`)
+      stream.write(
+        `${title}: ${stage}${fraction > 0 ? ` ${Math.floor(fraction * 100)} %` : ''}${detail ? ` (${detail})` : ''}\n`,
+      )
     },
     tell: (message) => void stream.write(`${message}\n`),
     done: (message) => void stream.write(`${title}: ${message}\n`),

@@ -14,7 +14,8 @@ it('reads an archive beyond 4 GiB, of which most is a hole here', async () => {
     truncateSync(file, 2 ** 32 + 7)
     appendFileSync(file, zipSync({ 'cat/1.png': Uint8Array.of(1, 2, 3) }))
     const found: [string, number[]][] = []
-    for await (const entry of unpackZip(file, await openPieces(file))) found.push([entry.path, [...(await entry.read())]])
+    for await (const entry of unpackZip(file, await openPieces(file)))
+      found.push([entry.path, [...(await entry.read())]])
     expect(found).toEqual([['cat/1.png', [1, 2, 3]]])
   } finally {
     rmSync(folder, { recursive: true })

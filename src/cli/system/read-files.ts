@@ -2,20 +2,32 @@
 
 import { open, readFile, stat } from 'node:fs/promises'
 import { readSafetensors } from '../../cluster/index.ts'
-import { decodeText, LabError, type PieceReader, TextError, type TrainedModel } from '../../engine/index.ts'
+import {
+  decodeText,
+  LabError,
+  type PieceReader,
+  TextError,
+  type TrainedModel,
+} from '../../engine/index.ts'
 
 /**
  * Reads the text of a file that may have been saved by any editor or spreadsheet.
  * @param most bytes; a larger file is refused before it is read
- * @throws TextError whose message continues a sentence that begins with the file's name, such as `is empty`
+ * @throws TextError whose message continues a sentence that begins with the file's name, such as
+ * `is empty`
  */
 export async function readTextFile(file: string, most = Number.POSITIVE_INFINITY): Promise<string> {
   try {
     const { size } = await stat(file)
-    if (size > most) throw new TextError(`has ${size.toLocaleString('en-US')} bytes; at most ${most.toLocaleString('en-US')} are read`)
+    if (size > most)
+      throw new TextError(
+        `has ${size.toLocaleString('en-US')} bytes; at most ${most.toLocaleString('en-US')} are read`,
+      )
     return decodeText(await readFile(file))
   } catch (error) {
-    throw error instanceof TextError ? error : new TextError(`cannot be read (${(error as Error).message})`)
+    throw error instanceof TextError
+      ? error
+      : new TextError(`cannot be read (${(error as Error).message})`)
   }
 }
 
@@ -23,8 +35,9 @@ export async function readTextFile(file: string, most = Number.POSITIVE_INFINITY
 const MAX_AT_ONCE = 2 ** 30
 
 /**
- * Opens a file of any length to read pieces of it. Node's own `openAsBlob` reads the wrong ones beyond 2 GiB (nodejs/node#52585). The file is opened anew
- * for each piece, because Windows could not replace an open file when a run is saved again.
+ * Opens a file of any length to read pieces of it. Node's own `openAsBlob` reads the wrong ones
+ * beyond 2 GiB (nodejs/node#52585). The file is opened anew for each piece, because Windows could
+ * not replace an open file when a run is saved again.
  */
 export async function openPieces(name: string): Promise<PieceReader> {
   const { size } = await stat(name)
@@ -51,7 +64,10 @@ export async function openPieces(name: string): Promise<PieceReader> {
 /** Reads the `model.safetensors` of a run. @throws LabError `model` naming the file */
 export async function readModel(file: string): Promise<TrainedModel> {
   const bytes = await readFile(file).catch((error: Error) => {
-    throw new LabError('model', `${file} cannot be read (${error.message}); expected the model.safetensors of a run`)
+    throw new LabError(
+      'model',
+      `${file} cannot be read (${error.message}); expected the model.safetensors of a run`,
+    )
   })
   try {
     return readSafetensors(bytes)

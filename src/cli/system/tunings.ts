@@ -6,7 +6,8 @@ import { isDeepStrictEqual } from 'node:util'
 import { TURN_PATIENCE_MS, type TuningStore } from '../../engine/index.ts'
 import { tuningsFolder } from './paths.ts'
 
-const fileOf = (key: string) => path.join(tuningsFolder, `${createHash('sha256').update(key).digest('hex').slice(0, 16)}.json`)
+const fileOf = (key: string) =>
+  path.join(tuningsFolder, `${createHash('sha256').update(key).digest('hex').slice(0, 16)}.json`)
 
 const get = async (key: string) => JSON.parse(await readFile(fileOf(key), 'utf8'))
 
@@ -25,7 +26,8 @@ async function takeTurn(): Promise<() => void> {
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error
       const taken = await stat(turn).catch(() => null)
-      if (taken && Math.abs(Date.now() - taken.mtimeMs) > TURN_PATIENCE_MS) await rm(turn, { force: true })
+      if (taken && Math.abs(Date.now() - taken.mtimeMs) > TURN_PATIENCE_MS)
+        await rm(turn, { force: true })
     }
 }
 
@@ -35,12 +37,21 @@ export const inNode: { name: string; tunings: TuningStore } = {
   tunings: { get, put, takeTurn },
 }
 
-/** The results of tabs by their keys, which Playwright's profiles would forget. It is a cache, so failures do not count. */
+/**
+ * The results of tabs by their keys, which Playwright's profiles would forget. It is a cache, so
+ * failures do not count.
+ */
 export const tuningsOfTabs = {
-  read: async (): Promise<Record<string, unknown>> => (await get('tabs').catch(() => null))?.tunings ?? {},
+  read: async (): Promise<Record<string, unknown>> =>
+    (await get('tabs').catch(() => null))?.tunings ?? {},
   /** Other clusters may have stored theirs since `known` was read. */
   async addNew(all: Record<string, unknown>, known: Record<string, unknown>): Promise<void> {
-    const found = Object.entries(all).filter(([key, tuning]) => !isDeepStrictEqual(tuning, known[key]))
-    if (found.length > 0) await put('tabs', { tunings: { ...(await this.read()), ...Object.fromEntries(found) } }).catch(() => {})
+    const found = Object.entries(all).filter(
+      ([key, tuning]) => !isDeepStrictEqual(tuning, known[key]),
+    )
+    if (found.length > 0)
+      await put('tabs', {
+        tunings: { ...(await this.read()), ...Object.fromEntries(found) },
+      }).catch(() => {})
   },
 }

@@ -35,40 +35,63 @@ function parsed(...line: string[]): unknown[] {
 
 it('reads ~ as the home folder at the start of every path, and nowhere else', () => {
   const home = (name: string) => path.join(homedir(), name)
-  expect(parsed('~', '~/a b', 'a~/~', '~c', '--out=~/x', '--dataset', 'folder:~/pets', '--name', '~/x')).toEqual([
+  expect(
+    parsed('~', '~/a b', 'a~/~', '~c', '--out=~/x', '--dataset', 'folder:~/pets', '--name', '~/x'),
+  ).toEqual([
     [homedir(), home('a b'), 'a~/~', '~c'],
     { out: home('x'), dataset: `folder:${home('pets')}`, name: '~/x' },
   ])
-  expect(parsed('a', '--dataset', 'texts:~/letters')).toEqual([['a'], { dataset: `texts:${home('letters')}` }])
+  expect(parsed('a', '--dataset', 'texts:~/letters')).toEqual([
+    ['a'],
+    { dataset: `texts:${home('letters')}` },
+  ])
   expect(parsed('a', '--dataset', 'cifar10')).toEqual([['a'], { dataset: 'cifar10' }])
 })
 
 it('finds the files that a pattern means, which Windows leaves to programs', async () => {
   const photos = path.join(folder, 'photos (1) [new]')
   await mkdir(photos)
-  for (const name of ['10.png', '2.png', 'a [b].png', 'notes.txt']) await writeFile(path.join(photos, name), '')
+  for (const name of ['10.png', '2.png', 'a [b].png', 'notes.txt'])
+    await writeFile(path.join(photos, name), '')
   const [files] = parsed(path.join(photos, '*.png'), path.join(photos, 'n?tes.txt')) as [string[]]
-  expect(files.map((file) => path.basename(file))).toEqual(['2.png', '10.png', 'a [b].png', 'notes.txt'])
+  expect(files.map((file) => path.basename(file))).toEqual([
+    '2.png',
+    '10.png',
+    'a [b].png',
+    'notes.txt',
+  ])
   await writeFile(path.join(photos, 'what?.png'), '')
   expect(parsed(path.join(photos, 'what?.png'))[0]).toEqual([path.join(photos, 'what?.png')])
   expect(() => parsed(path.join(photos, '*.gif'))).toThrow('has such a name')
 })
 
-it('finds files in the folder where the user calls npm, and still writes results to the project', { tags: 'long' }, async () => {
+it('finds files in the folder where the user calls npm, and still writes results to the project', {
+  tags: 'long',
+}, async () => {
   const model = path.join(projectFolder, 'src/cluster/model-files/cifar10-cnn.safetensors')
   await cp(model, path.join(folder, 'model.safetensors'))
   const lab = (args: string[], env: NodeJS.ProcessEnv) =>
-    run(process.execPath, [labScript, ...args], { cwd: projectFolder, env: { ...process.env, npm_lifecycle_event: 'lab', ...env } })
+    run(process.execPath, [labScript, ...args], {
+      cwd: projectFolder,
+      env: { ...process.env, npm_lifecycle_event: 'lab', ...env },
+    })
   // Paths relative to the project's folder must keep working.
-  const { stdout, stderr } = await lab(['predict', 'model.safetensors', 'docs/first-screen.png'], { INIT_CWD: folder })
+  const { stdout, stderr } = await lab(['predict', 'model.safetensors', 'docs/first-screen.png'], {
+    INIT_CWD: folder,
+  })
   expect(stdout).toMatch(/docs\/first-screen\.png +\w+ \d/)
   expect(stderr).toContain('docs/first-screen.png is not in')
   const help = await lab(['simulate', '--help'], { INIT_CWD: folder })
   const unwrapped = (text: string) => text.replaceAll(/\s/g, '')
-  expect(unwrapped(help.stdout)).toContain(unwrapped(`(default ${path.relative(folder, placeFor('results'))})`))
+  expect(unwrapped(help.stdout)).toContain(
+    unwrapped(`(default ${path.relative(folder, placeFor('results'))})`),
+  )
   // INIT_CWD does not count if another npm script started the lab.
   await expect(
-    lab(['predict', 'model.safetensors', 'docs/first-screen.png'], { INIT_CWD: folder, npm_lifecycle_event: 'test' }),
+    lab(['predict', 'model.safetensors', 'docs/first-screen.png'], {
+      INIT_CWD: folder,
+      npm_lifecycle_event: 'test',
+    }),
   ).rejects.toThrow(/model\.safetensors cannot be read/)
 })
 

@@ -9,7 +9,12 @@ import { expect, it, onTestFinished } from 'vitest'
 import { labScript } from './paths.ts'
 import { hasWideVectors } from './wide-vectors.ts'
 
-const machine = { arch: 'x64', version: 'v24.11.0', env: {}, config: { variables: { v8_enable_wasm_simd256_revec: 1 } } } as const
+const machine = {
+  arch: 'x64',
+  version: 'v24.11.0',
+  env: {},
+  config: { variables: { v8_enable_wasm_simd256_revec: 1 } },
+} as const
 
 it('is used on x86 with a tested Node, unless it is turned off', () => {
   expect(hasWideVectors(machine)).toBe(true)
@@ -21,20 +26,33 @@ it('is used on x86 with a tested Node, unless it is turned off', () => {
     { env: { TABSWARM_WIDE_VECTORS: '0' } },
   ])
     expect(hasWideVectors({ ...machine, ...other })).toBe(false)
-  expect(() => hasWideVectors({ ...machine, env: { TABSWARM_WIDE_VECTORS: 'off' } })).toThrow('got "off"; allowed: 0, 1')
+  expect(() => hasWideVectors({ ...machine, env: { TABSWARM_WIDE_VECTORS: 'off' } })).toThrow(
+    'got "off"; allowed: 0, 1',
+  )
 })
 
 // A Node without wide vectors still runs the kernels that are unrolled for them.
-it.each(['resnet20-gn', 'resnet20-evonorm', 'fast-bn', 'vit', 'cnn-niid', 'vit --backend int16'])('changes no bit of %s', async (model) => {
-  const out = await mkdtemp(path.join(tmpdir(), 'tabswarm-wide-'))
-  onTestFinished(() => rm(out, { recursive: true }))
-  const flags = `--backend simd --model ${model} --workers 2 --threads 1 --steps 2 --batch-size 9 --train-images 100 --test-images 10 --json`
-  const trained = async (TABSWARM_WIDE_VECTORS: string) => {
-    const env = { ...process.env, TABSWARM_WIDE_VECTORS, TABSWARM_WIDE_KERNELS: TABSWARM_WIDE_VECTORS }
-    const { stdout } = await promisify(execFile)(process.execPath, [labScript, 'simulate', ...flags.split(' '), '--out', out], { env })
-    return JSON.parse(stdout).parametersSha256
-  }
-  const narrow = await trained('0')
-  expect(narrow).toMatch(/^[0-9a-f]{64}$/)
-  expect(await trained('1')).toBe(narrow)
-})
+it.each(['resnet20-gn', 'resnet20-evonorm', 'fast-bn', 'vit', 'cnn-niid', 'vit --backend int16'])(
+  'changes no bit of %s',
+  async (model) => {
+    const out = await mkdtemp(path.join(tmpdir(), 'tabswarm-wide-'))
+    onTestFinished(() => rm(out, { recursive: true }))
+    const flags = `--backend simd --model ${model} --workers 2 --threads 1 --steps 2 --batch-size 9 --train-images 100 --test-images 10 --json`
+    const trained = async (TABSWARM_WIDE_VECTORS: string) => {
+      const env = {
+        ...process.env,
+        TABSWARM_WIDE_VECTORS,
+        TABSWARM_WIDE_KERNELS: TABSWARM_WIDE_VECTORS,
+      }
+      const { stdout } = await promisify(execFile)(
+        process.execPath,
+        [labScript, 'simulate', ...flags.split(' '), '--out', out],
+        { env },
+      )
+      return JSON.parse(stdout).parametersSha256
+    }
+    const narrow = await trained('0')
+    expect(narrow).toMatch(/^[0-9a-f]{64}$/)
+    expect(await trained('1')).toBe(narrow)
+  },
+)

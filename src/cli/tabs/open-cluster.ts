@@ -1,8 +1,17 @@
-/* `import … from 'tabswarm/playwright'`: checks what a program passes, and gives it a TabCluster in the manner of the library. */
+/*
+ * `import … from 'tabswarm/playwright'`: checks what a program passes, and gives it a TabCluster in
+ * the manner of the library.
+ */
 
 import type { Browser } from 'playwright'
 import { setUp } from '../../../setup/index.mjs'
-import { MAX_WORKERS, type RunConfig, userDataOf, usesBackbone, type Values } from '../../engine/index.ts'
+import {
+  MAX_WORKERS,
+  type RunConfig,
+  userDataOf,
+  usesBackbone,
+  type Values,
+} from '../../engine/index.ts'
 import { warnAbout, withNotes, withSettings } from '../../library/api/settings.ts'
 import { labAddress, runOf, unlessAborted, wrong } from '../../library/index.ts'
 import type * as promised from '../../library/playwright.d.ts'
@@ -26,7 +35,8 @@ export const launchOptions: typeof promised.launchOptions = (choice = {}) => {
   return launchOptionsFor(choice)
 }
 
-export const launch: typeof promised.launch = async (choice) => launchChromium(choice, { options: launchOptions(choice) })
+export const launch: typeof promised.launch = async (choice) =>
+  launchChromium(choice, { options: launchOptions(choice) })
 
 export const openCluster: typeof promised.openCluster = async (browser, options = {}) => {
   checkBrowser(browser)
@@ -37,13 +47,21 @@ export const openCluster: typeof promised.openCluster = async (browser, options 
   const lab = options.lab === undefined ? undefined : labAddress(options.lab)
   signal?.throwIfAborted()
   if (!lab && !isPackage) await setUp({ build: true, stream: process.stderr })
-  const cluster = await TabCluster.open(browser, { count: tabs, drawn: drawnTabs, lab, photos: true, signal })
+  const cluster = await TabCluster.open(browser, {
+    count: tabs,
+    drawn: drawnTabs,
+    lab,
+    photos: true,
+    signal,
+  })
   const closed = new AbortController()
   const close = () => {
     closed.abort(new TabsError('the cluster has been closed'))
     return cluster.close()
   }
-  /** Settles when the tabs are free again. A run whose loop was left still takes a moment to stop. */
+  /**
+   * Settles when the tabs are free again. A run whose loop was left still takes a moment to stop.
+   */
   let free: Promise<unknown> = Promise.resolve()
 
   async function train(
@@ -85,32 +103,47 @@ export const openCluster: typeof promised.openCluster = async (browser, options 
 
 /** @throws ConfigError */
 function forTabs(given: Values, tabs: number): Values {
-  if (given.workers !== undefined && given.workers !== tabs) throw wrong('workers', given.workers, `${tabs}, one for each tab`)
-  if (userDataOf(given)) throw wrong('dataset', given.dataset, 'a built-in or published data set, such as shapes10 or cifar10')
+  if (given.workers !== undefined && given.workers !== tabs)
+    throw wrong('workers', given.workers, `${tabs}, one for each tab`)
+  if (userDataOf(given))
+    throw wrong(
+      'dataset',
+      given.dataset,
+      'a built-in or published data set, such as shapes10 or cifar10',
+    )
   return { ...given, workers: tabs }
 }
 
-async function prepareData({ dataset, startFrom, model }: RunConfig, tell: (event: RunEvent) => void, signal: AbortSignal): Promise<void> {
-  const onProgress = ({ stage, fraction }: DatasetProgress) => tell({ type: 'preparing', stage, fraction })
+async function prepareData(
+  { dataset, startFrom, model }: RunConfig,
+  tell: (event: RunEvent) => void,
+  signal: AbortSignal,
+): Promise<void> {
+  const onProgress = ({ stage, fraction }: DatasetProgress) =>
+    tell({ type: 'preparing', stage, fraction })
   if (dataset !== 'shapes10') await ensureDataset(dataset, { onProgress, signal })
   if (usesBackbone({ startFrom, model })) await ensureBackbone({ onProgress, signal })
 }
 
 function checkBrowser(browser: Browser): void {
   const allowed = 'an open browser of Playwright, as from await launch()'
-  if (typeof browser?.newContext !== 'function') throw wrong('browser', browser instanceof Promise ? 'a promise' : browser, allowed)
+  if (typeof browser?.newContext !== 'function')
+    throw wrong('browser', browser instanceof Promise ? 'a promise' : browser, allowed)
   if (!browser.isConnected()) throw wrong('browser', 'a closed browser', allowed)
 }
 
 function checkOptions(options: object, names: string[]): void {
   const allowed = `an object with ${names.join(', ')}`
-  if (typeof options !== 'object' || options === null || Array.isArray(options)) throw wrong('options', options, allowed)
+  if (typeof options !== 'object' || options === null || Array.isArray(options))
+    throw wrong('options', options, allowed)
   for (const [name, value] of Object.entries(options)) {
     if (!names.includes(name)) throw wrong('options', name, names.join(', '))
-    if (name === 'signal' && value !== undefined && !(value instanceof AbortSignal)) throw wrong(name, value, 'an AbortSignal')
+    if (name === 'signal' && value !== undefined && !(value instanceof AbortSignal))
+      throw wrong(name, value, 'an AbortSignal')
   }
 }
 
 function checkCount(field: string, value: number, max: number): void {
-  if (!Number.isInteger(value) || value < 1 || value > max) throw wrong(field, value, `whole numbers from 1 to ${max}`)
+  if (!Number.isInteger(value) || value < 1 || value > max)
+    throw wrong(field, value, `whole numbers from 1 to ${max}`)
 }

@@ -1,4 +1,7 @@
-/* Opens pages of the lab with Playwright and waits until they are linked, for clusters, end-to-end tests and benchmarks alike. */
+/*
+ * Opens pages of the lab with Playwright and waits until they are linked, for clusters, end-to-end
+ * tests and benchmarks alike.
+ */
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { BrowserContext, Page } from 'playwright'
@@ -17,13 +20,21 @@ export class TabsError extends Error {
   readonly kind = 'tabs'
 }
 
-/** Headless Chromium treats every tab as visible. A tab that is hidden before it loads saves the time for drawing its dashboard. */
-export const hide = (page: Page) => page.addInitScript(() => Object.defineProperty(document, 'hidden', { value: true }))
+/**
+ * Headless Chromium treats every tab as visible. A tab that is hidden before it loads saves the
+ * time for drawing its dashboard.
+ */
+export const hide = (page: Page) =>
+  page.addInitScript(() => Object.defineProperty(document, 'hidden', { value: true }))
 
 /** What a page of the lab says about itself; undefined while it loads. */
-export const stateOf = (page: Page): Promise<AutomationState | undefined> => page.evaluate(() => window.lab?.state())
+export const stateOf = (page: Page): Promise<AutomationState | undefined> =>
+  page.evaluate(() => window.lab?.state())
 
-/** How many tabs a tab has links to, including itself. 0 before its room is open, when it cannot start a run. */
+/**
+ * How many tabs a tab has links to, including itself. 0 before its room is open, when it cannot
+ * start a run.
+ */
 export const linkedTabs = (state?: AutomationState): number =>
   state?.room.phase === 'open' ? state.room.members.filter(({ link }) => link === 'open').length : 0
 
@@ -39,11 +50,16 @@ export interface Opening {
 }
 
 /**
- * Opens tabs one after the other, so that their ranks are in this order, and waits until each is linked to all others.
+ * Opens tabs one after the other, so that their ranks are in this order, and waits until each is
+ * linked to all others.
  * @returns all tabs of the room
  * @throws TabsError; the signal's reason
  */
-export async function openTabs(context: BrowserContext, address: string, opening: Opening): Promise<Page[]> {
+export async function openTabs(
+  context: BrowserContext,
+  address: string,
+  opening: Opening,
+): Promise<Page[]> {
   const { count, drawn, beside = [], onPage, signal } = opening
   const pages = [...beside]
   for (let opened = 0; opened < count; opened++) {
@@ -67,11 +83,20 @@ async function load(page: Page, address: string): Promise<void> {
     throw new TabsError(`a tab could not load ${address} (${reasonOf(error)}); ${advice}`)
   })
   if (response && !response.ok())
-    throw new TabsError(`a tab could not load ${address} (HTTP ${response.status()}); is this the lab's address?`)
+    throw new TabsError(
+      `a tab could not load ${address} (HTTP ${response.status()}); is this the lab's address?`,
+    )
 }
 
-/** Waits until each of these tabs sees `count` tabs in its room, including itself. @throws TabsError if it takes too long; the signal's reason */
-export async function waitForLinks(pages: readonly Page[], count: number, signal?: AbortSignal): Promise<void> {
+/**
+ * Waits until each of these tabs sees `count` tabs in its room, including itself.
+ * @throws TabsError if it takes too long; the signal's reason
+ */
+export async function waitForLinks(
+  pages: readonly Page[],
+  count: number,
+  signal?: AbortSignal,
+): Promise<void> {
   for (const page of pages) {
     const late = AbortSignal.timeout(MAX_LINKING_MS)
     const ending = signal ? AbortSignal.any([signal, late]) : late
@@ -84,14 +109,21 @@ export async function waitForLinks(pages: readonly Page[], count: number, signal
       }
     } catch (error) {
       if (error !== late.reason) throw error
-      const problem = state ? `${linkedTabs(state)} instead of ${count} tabs found each other` : 'a tab did not answer'
-      const reason = state?.room.message ? `: ${state.room.message}` : '; take fewer workers, or try again when this machine is less busy'
+      const problem = state
+        ? `${linkedTabs(state)} instead of ${count} tabs found each other`
+        : 'a tab did not answer'
+      const reason = state?.room.message
+        ? `: ${state.room.message}`
+        : '; take fewer workers, or try again when this machine is less busy'
       throw new TabsError(`${problem} within ${MAX_LINKING_MS / 1000} s${reason}`)
     }
   }
 }
 
-/** Extracts `net::ERR_CONNECTION_REFUSED` from `page.goto: net::ERR_CONNECTION_REFUSED at http://...`, which a log follows. */
+/**
+ * Extracts `net::ERR_CONNECTION_REFUSED` from `page.goto: net::ERR_CONNECTION_REFUSED at
+ * http://...`, which a log follows.
+ */
 export function reasonOf(error: unknown): string {
   const [line] = messageOf(error).split('\n')
   return line.replace(/^\w+\.\w+: (Error: )?/, '').replace(/ at http.*$/, '')

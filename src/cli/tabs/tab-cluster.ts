@@ -1,6 +1,6 @@
 /*
- * Tabs of one browser in a room of their own, driven through `window.lab`. `lab run` (run-in-tabs.ts) and `tabswarm/playwright` (open-cluster.ts) are
- * both built on it.
+ * Tabs of one browser in a room of their own, driven through `window.lab`. `lab run`
+ * (run-in-tabs.ts) and `tabswarm/playwright` (open-cluster.ts) are both built on it.
  */
 
 import { randomUUID } from 'node:crypto'
@@ -11,14 +11,23 @@ import { type Examples, hasClients, type RunConfig, storedConfig } from '../../e
 import { type OwnRoom, type RoomListener, runInRoom } from '../runs/room-run.ts'
 import { type LabServer, startServer } from '../server/server.ts'
 import { tuningsOfTabs } from '../system/tunings.ts'
-import { DASHBOARD, type Opening, openTabs, reasonOf, stateOf, TabsError, waitForLinks } from './pages.ts'
+import {
+  DASHBOARD,
+  type Opening,
+  openTabs,
+  reasonOf,
+  stateOf,
+  TabsError,
+  waitForLinks,
+} from './pages.ts'
 import { TabStates } from './tab-states.ts'
 
 /** After the last metrics, the charts need up to this long to be drawn. */
 const DRAWING_MS = 2_500
 /** A message to the browser has a limited size. */
 const PIECE_BYTES = 2 ** 23
-const BROWSER_ENDED = 'Chromium ended before the run did. If nobody closed it, memory may have run out: take fewer workers.'
+const BROWSER_ENDED =
+  'Chromium ended before the run did. If nobody closed it, memory may have run out: take fewer workers.'
 
 interface ClusterOpening extends Omit<Opening, 'beside'> {
   /** the address of a running lab; without it, the cluster serves its own */
@@ -40,7 +49,10 @@ export class TabCluster {
   ) {}
 
   /** Leaves nothing open if it fails. @throws TabsError; the signal's reason */
-  static async open(browser: Browser, { lab, photos, ...opening }: ClusterOpening): Promise<TabCluster> {
+  static async open(
+    browser: Browser,
+    { lab, photos, ...opening }: ClusterOpening,
+  ): Promise<TabCluster> {
     const states = new TabStates(!lab)
     const server = lab ? null : await startServer({ photos, routes: states.routes })
     const address = new URL(server?.url ?? String(lab))
@@ -49,7 +61,13 @@ export class TabCluster {
     address.hash = `room=run-${randomUUID().slice(0, 8)}`
     let cluster: TabCluster | undefined
     try {
-      cluster = new TabCluster(browser, await browser.newContext({ viewport: DASHBOARD }), server, states, address.href)
+      cluster = new TabCluster(
+        browser,
+        await browser.newContext({ viewport: DASHBOARD }),
+        server,
+        states,
+        address.href,
+      )
       cluster.opened = await openTabs(cluster.context, address.href, opening)
       return cluster
     } catch (error) {
@@ -66,21 +84,32 @@ export class TabCluster {
   /** @throws TabsError if there are no tabs any more */
   checkOpen(): void {
     if (this.closing) throw new TabsError('the cluster has been closed')
-    if (this.pages.length === 0) throw new TabsError(this.browser.isConnected() ? 'all tabs have been closed' : BROWSER_ENDED)
+    if (this.pages.length === 0)
+      throw new TabsError(this.browser.isConnected() ? 'all tabs have been closed' : BROWSER_ENDED)
   }
 
   /**
    * Trains in all tabs.
-   * @returns also the averaged model as a safetensors file; null if the run was stopped before its first evaluation
+   * @returns also the averaged model as a safetensors file; null if the run was stopped before its
+   * first evaluation
    * @throws TabsError; the signal's reason if it fires before the run is started
    */
-  train(config: RunConfig, listener: RoomListener, saved?: SavedWorkers): Promise<{ summary: RunSummary; model: Uint8Array | null }> {
+  train(
+    config: RunConfig,
+    listener: RoomListener,
+    saved?: SavedWorkers,
+  ): Promise<{ summary: RunSummary; model: Uint8Array | null }> {
     return this.inFirstTab(async (page) => {
       await waitForLinks(this.pages, this.pages.length, listener.signal)
       // Another lab may be of an earlier release.
       const known = this.server && (await tuningsOfTabs.read())
       if (known) await page.evaluate((known) => window.lab.tunings(known), known)
-      const summary = await runInRoom(await this.roomFor(page, config, listener), config, listener, saved)
+      const summary = await runInRoom(
+        await this.roomFor(page, config, listener),
+        config,
+        listener,
+        saved,
+      )
       if (known) await tuningsOfTabs.addNew(await page.evaluate(() => window.lab.tunings()), known)
       return { summary, model: await modelIn(page) }
     }, listener.signal)
@@ -91,7 +120,10 @@ export class TabCluster {
     const ofTab = async (page: Page) => {
       // A tab that was reloaded has another place in the room, but the same worker.
       const rank = await page.evaluate(
-        () => window.lab.state().run?.backends.findIndex((_, worker) => window.lab.checkpoints.hasWorker(worker)) ?? -1,
+        () =>
+          window.lab
+            .state()
+            .run?.backends.findIndex((_, worker) => window.lab.checkpoints.hasWorker(worker)) ?? -1,
       )
       const model = await modelIn(page, 'own')
       return model ? [{ rank: rank < 0 ? this.opened.indexOf(page) : rank, file: model }] : []
@@ -132,7 +164,10 @@ export class TabCluster {
     return this.closing
   }
 
-  private async inFirstTab<Result>(work: (page: Page) => Promise<Result>, signal?: AbortSignal): Promise<Result> {
+  private async inFirstTab<Result>(
+    work: (page: Page) => Promise<Result>,
+    signal?: AbortSignal,
+  ): Promise<Result> {
     this.checkOpen()
     try {
       return await work(this.pages[0])
@@ -143,7 +178,11 @@ export class TabCluster {
     }
   }
 
-  private async roomFor(page: Page, config: RunConfig, { onInsight }: RoomListener): Promise<OwnRoom> {
+  private async roomFor(
+    page: Page,
+    config: RunConfig,
+    { onInsight }: RoomListener,
+  ): Promise<OwnRoom> {
     const before = (await stateOf(page))?.run?.id
     let heard = 0
     return {
@@ -151,17 +190,22 @@ export class TabCluster {
         isRestored
           ? page.evaluate((config) => window.lab.checkpoints.restore(config), config)
           : // Without its version, the page would take the configuration for an old one.
-            page.evaluate((config) => window.lab.start(config, { simulated: false }), storedConfig(config)),
+            page.evaluate(
+              (config) => window.lab.start(config, { simulated: false }),
+              storedConfig(config),
+            ),
       look: async () => {
         const run = (await stateOf(page))?.run
         if (!run || run.id === before) return null
         const events = await page.evaluate((from) => window.lab.metrics(from), heard)
         heard += events.length
-        if (run.phase === 'failed' && events.length === 0) throw new TabsError(run.message || 'the run failed')
+        if (run.phase === 'failed' && events.length === 0)
+          throw new TabsError(run.message || 'the run failed')
         // Each page only knows the clients that its own worker plays.
         if (onInsight && hasClients(config))
           for (const state of await Promise.all(this.pages.map(stateOf)))
-            for (const clients of state?.run?.clients ?? []) onInsight({ ...clients, type: 'clients' })
+            for (const clients of state?.run?.clients ?? [])
+              onInsight({ ...clients, type: 'clients' })
         return { ...run, events }
       },
       steer: (order) => page.evaluate((order) => window.lab[order](), order),
@@ -170,12 +214,26 @@ export class TabCluster {
   }
 }
 
-/** Takes the file of a model out of a page, in pieces: the browser copies a message several times. */
+/**
+ * Takes the file of a model out of a page, in pieces: the browser copies a message several times.
+ */
 async function modelIn(page: Page, which?: 'own'): Promise<Buffer | null> {
-  const there = await page.evaluateHandle((which) => ({ text: window.lab.model(which) ?? '' }), which)
+  const there = await page.evaluateHandle(
+    (which) => ({ text: window.lab.model(which) ?? '' }),
+    which,
+  )
   const pieces: Buffer[] = []
-  for (let at = 0, length = await there.evaluate(({ text }) => text.length); at < length; at += PIECE_BYTES)
-    pieces.push(Buffer.from(await there.evaluate(({ text }, range) => text.slice(...range), [at, at + PIECE_BYTES]), 'base64'))
+  for (
+    let at = 0, length = await there.evaluate(({ text }) => text.length);
+    at < length;
+    at += PIECE_BYTES
+  )
+    pieces.push(
+      Buffer.from(
+        await there.evaluate(({ text }, range) => text.slice(...range), [at, at + PIECE_BYTES]),
+        'base64',
+      ),
+    )
   await there.dispose()
   return pieces.length > 0 ? Buffer.concat(pieces) : null
 }
@@ -185,7 +243,11 @@ async function handOver(page: Page, arrays: Record<string, ArrayBufferView>) {
   const there = await page.evaluateHandle((): Record<string, string[]> => ({}))
   for (const [name, { buffer, byteOffset, byteLength }] of Object.entries(arrays))
     for (let at = 0; at < byteLength; at += PIECE_BYTES) {
-      const piece = Buffer.from(buffer, byteOffset + at, Math.min(PIECE_BYTES, byteLength - at)).toString('base64')
+      const piece = Buffer.from(
+        buffer,
+        byteOffset + at,
+        Math.min(PIECE_BYTES, byteLength - at),
+      ).toString('base64')
       await there.evaluate(
         (all, [name, piece]) => {
           all[name] = [...(all[name] ?? []), piece]
@@ -196,12 +258,15 @@ async function handOver(page: Page, arrays: Record<string, ArrayBufferView>) {
   return there
 }
 
-/** Replaces errors of Playwright by a sentence for the user. The lab's own errors stay as they are. */
+/**
+ * Replaces errors of Playwright by a sentence for the user. The lab's own errors stay as they are.
+ */
 function explained(cause: unknown, browser: Browser): unknown {
   if (!(cause instanceof Error) || 'kind' in cause) return cause
   const because = (message: string) => new TabsError(message, { cause })
   if (!browser.isConnected()) return because(BROWSER_ENDED)
   const reason = reasonOf(cause)
-  if (/crashed/i.test(reason)) return because('a tab crashed. Memory may have run out: take fewer workers or a smaller model.')
+  if (/crashed/i.test(reason))
+    return because('a tab crashed. Memory may have run out: take fewer workers or a smaller model.')
   return because(`the tabs could not carry out the run: ${reason}`)
 }

@@ -1,6 +1,7 @@
 /*
- * Moves the states of workers between this process and its tabs. A worker of ResNet-18 has 500 MB, and Playwright's own messages carry about 20 MB a second.
- * So states travel by HTTP, and in parts, which keeps a tab from holding all of one twice.
+ * Moves the states of workers between this process and its tabs. A worker of ResNet-18 has 500 MB,
+ * and Playwright's own messages carry about 20 MB a second. So states travel by HTTP, and in parts,
+ * which keeps a tab from holding all of one twice.
  */
 
 import { randomUUID } from 'node:crypto'
@@ -34,7 +35,10 @@ export class TabStates {
 
   memberOf = (page: Page): OwnMember => ({
     // A page that is being loaded again has none.
-    hasWorker: (worker) => page.evaluate((worker) => window.lab.checkpoints.hasWorker(worker), worker).catch(() => false),
+    hasWorker: (worker) =>
+      page
+        .evaluate((worker) => window.lab.checkpoints.hasWorker(worker), worker)
+        .catch(() => false),
     saveOwn: () => this.save(page),
     restoreOwn: (worker) => this.restore(page, worker),
   })
@@ -45,8 +49,14 @@ export class TabStates {
     const isOwn = ({ pathname }: URL) => pathname === url
     this.offered.set(url, file)
     try {
-      if (!this.hasServer) await page.route(isOwn, async (route) => route.fulfill({ body: await this.pieceAt(route.request().url()) }))
-      await page.evaluate(({ url, size }) => window.lab.checkpoints.restoreOwn(url, size), { url, size: file.size })
+      if (!this.hasServer)
+        await page.route(isOwn, async (route) =>
+          route.fulfill({ body: await this.pieceAt(route.request().url()) }),
+        )
+      await page.evaluate(({ url, size }) => window.lab.checkpoints.restoreOwn(url, size), {
+        url,
+        size: file.size,
+      })
       await page.unroute(isOwn)
     } finally {
       this.offered.delete(url)
@@ -55,7 +65,9 @@ export class TabStates {
 
   private async pieceAt(url: string): Promise<Buffer | undefined> {
     const { pathname, searchParams } = new URL(url, 'http://localhost')
-    const piece = this.offered.get(pathname)?.slice(Number(searchParams.get('start')), Number(searchParams.get('end')))
+    const piece = this.offered
+      .get(pathname)
+      ?.slice(Number(searchParams.get('start')), Number(searchParams.get('end')))
     return piece && Buffer.from(await piece.arrayBuffer())
   }
 
@@ -76,7 +88,8 @@ export class TabStates {
     const pieces = await page.evaluateHandle((part) => window.lab.checkpoints.saveOwn(part), part)
     this.awaited.set(url, chunks)
     try {
-      // An idle page collects no garbage. Its blobs would stay in memory, until the browser refuses more.
+      // An idle page collects no garbage. Its blobs would stay in memory, until the browser refuses
+      // more.
       while (await pieces.evaluate(postSome, url)) await page.requestGC()
       await pieces.dispose()
     } finally {
@@ -86,7 +99,10 @@ export class TabStates {
   }
 }
 
-/** Runs in the page, and posts about 30 MB as a blob, which unlike other bodies is not copied to Playwright. Returns false if nothing was left. */
+/**
+ * Runs in the page, and posts about 30 MB as a blob, which unlike other bodies is not copied to
+ * Playwright. Returns false if nothing was left.
+ */
 async function postSome(pieces: Uint8Array<ArrayBuffer>[], url: string): Promise<boolean> {
   let count = 0
   for (let bytes = 0; count < pieces.length && bytes < 30e6; count++) bytes += pieces[count].length

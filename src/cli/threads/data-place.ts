@@ -10,10 +10,20 @@ export interface Preparing extends Pick<DataAccess, 'sources' | 'tell' | 'openDa
   signal?: AbortSignal
 }
 
-/** What a command's main thread offers for loading data: the files of this computer, which are downloaded if they are missing, and its cores. */
-export const dataHere = ({ threads = availableParallelism(), signal, ...place }: Preparing): DataAccess => ({
+/**
+ * What a command's main thread offers for loading data: the files of this computer, which are
+ * downloaded if they are missing, and its cores.
+ */
+export const dataHere = ({
+  threads = availableParallelism(),
+  signal,
+  ...place
+}: Preparing): DataAccess => ({
   openDataset: ensureDataset,
   loadBackbone: () => loadBackbone(signal),
-  threads: { take: async (most) => ({ count: Math.min(most, threads), release() {} }), start: startThread },
+  threads: {
+    take: async (most) => ({ count: Math.min(most, threads), release() {} }),
+    start: startThread,
+  },
   ...place,
 })

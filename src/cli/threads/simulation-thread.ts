@@ -6,9 +6,16 @@ import { openFileDataset } from '../datasets/file-dataset.ts'
 import { datasetsFolder } from '../system/paths.ts'
 import { inNode } from '../system/tunings.ts'
 
-/** This program runs in a thread, and computes some of a simulation's workers. Data sets must be prepared before it starts. */
+/**
+ * This program runs in a thread, and computes some of a simulation's workers. Data sets must be
+ * prepared before it starts.
+ */
 serveThread(
   workerData,
-  { openDataset: (name) => openFileDataset(datasetsFolder, name), loadBackbone: ensureBackbone, sources: dataSources },
+  {
+    openDataset: (name) => openFileDataset(datasetsFolder, name),
+    loadBackbone: ensureBackbone,
+    sources: dataSources,
+  },
   inNode,
 )

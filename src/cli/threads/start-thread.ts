@@ -7,9 +7,14 @@ const entry = new URL('../../../scripts/simulation-thread.mjs', import.meta.url)
 export function startThread(onBroken: (error: Error) => void): SimulationThread {
   const { port1, port2 } = new MessageChannel()
   // Node's MessagePort is the same as the web's, but its type differs.
-  const worker = new Worker(entry, { workerData: port2, transferList: [port2 as unknown as NodePort] })
+  const worker = new Worker(entry, {
+    workerData: port2,
+    transferList: [port2 as unknown as NodePort],
+  })
   worker.on('error', onBroken)
-  worker.on('exit', (code) => onBroken(new Error(`a thread of the simulation ended by itself, with code ${code}`)))
+  worker.on('exit', (code) =>
+    onBroken(new Error(`a thread of the simulation ended by itself, with code ${code}`)),
+  )
   return {
     port: port1,
     async end() {

@@ -17,14 +17,26 @@ import {
 } from '../../engine/index.ts'
 import { startThread } from './start-thread.ts'
 
-const small: RunConfigInput = { workers: 4, trainImages: 200, testImages: 10, steps: 5, batchSize: 4, evaluateEvery: 3 }
+const small: RunConfigInput = {
+  workers: 4,
+  trainImages: 200,
+  testImages: 10,
+  steps: 5,
+  batchSize: 4,
+  evaluateEvery: 3,
+}
 
 let choice: BackendChoice
 beforeAll(async () => {
   choice = await chooseBackend('simd')
 })
 
-const inThreads = (threads: number, change: RunConfigInput, onEvent?: (event: MetricEvent) => void, signal?: AbortSignal) =>
+const inThreads = (
+  threads: number,
+  change: RunConfigInput,
+  onEvent?: (event: MetricEvent) => void,
+  signal?: AbortSignal,
+) =>
   withEvents(simulateInThreads, {
     run: 'test',
     config: parseRunConfig({ ...small, ...change }),
@@ -42,8 +54,14 @@ const figures = ({ summary, events }: SimulationResult & { events: MetricEvent[]
   accuracy: summary.accuracy,
   consensusDistance: summary.consensusDistance,
   sentBytes: summary.sentBytes,
-  ofWorkers: summary.workers.map(({ steps, accuracy, sentBytes }) => ({ steps, accuracy, sentBytes })),
-  losses: events.flatMap((event) => (event.type === 'step' ? `${event.rank} ${event.step} ${event.loss}` : [])).sort(),
+  ofWorkers: summary.workers.map(({ steps, accuracy, sentBytes }) => ({
+    steps,
+    accuracy,
+    sentBytes,
+  })),
+  losses: events
+    .flatMap((event) => (event.type === 'step' ? `${event.rank} ${event.step} ${event.loss}` : []))
+    .sort(),
 })
 
 it.each<[number, RunConfigInput]>([
@@ -62,28 +80,37 @@ it.each<[number, RunConfigInput]>([
 
 it('threads that compute parts of the batches change no number, nor does their end', async () => {
   const config = parseRunConfig({ ...small, workers: 2, batchSize: 20, steps: 6 })
-  const run = (backend: Backend, onEvent?: (event: MetricEvent) => void) => withEvents(simulate, { run: 'test', config, backend, onEvent })
+  const run = (backend: Backend, onEvent?: (event: MetricEvent) => void) =>
+    withEvents(simulate, { run: 'test', config, backend, onEvent })
   const alone = await run(await openBackend(choice))
   const helped = await openBackend(choice)
   const shareBatches = vi.spyOn(helped, 'shareBatches')
   const helpers = startBatchHelpers(helped, 2, startThread)
   await expect.poll(() => shareBatches.mock.lastCall?.[0].length).toBe(2)
   const ports = shareBatches.mock.lastCall?.[0].map((port) => vi.spyOn(port, 'postMessage')) ?? []
-  const shared = await run(helped, (event) => event.type === 'step' && event.step === 4 && helpers.end())
+  const shared = await run(
+    helped,
+    (event) => event.type === 'step' && event.step === 4 && helpers.end(),
+  )
   expect(figures(shared)).toEqual(figures(alone))
   for (const port of ports) expect(port).toHaveBeenCalled()
 })
 
 it('an error in a thread ends the run as it would here', async () => {
-  const error = await inThreads(2, { learningRate: 100, weightDecay: 1, steps: 40 }).catch((error: unknown) => error)
+  const error = await inThreads(2, { learningRate: 100, weightDecay: 1, steps: 40 }).catch(
+    (error: unknown) => error,
+  )
   expect(error).toBeInstanceOf(LabError)
   expect((error as LabError).kind).toBe('diverged')
-  expect((error as LabError).message).toMatch(/training diverged; take a smaller learning rate than 100/)
+  expect((error as LabError).message).toMatch(
+    /training diverged; take a smaller learning rate than 100/,
+  )
 })
 
 it('stops when asked, with what there is', async () => {
   const controller = new AbortController()
-  const onEvent = (event: MetricEvent) => event.type === 'step' && event.step === 4 && controller.abort()
+  const onEvent = (event: MetricEvent) =>
+    event.type === 'step' && event.step === 4 && controller.abort()
   const { summary } = await inThreads(2, { steps: 100_000 }, onEvent, controller.signal)
   expect(summary).toMatchObject({ status: 'stopped', parametersSha256: null })
   expect(summary.steps).toBeGreaterThanOrEqual(4)

@@ -9,12 +9,17 @@ import { readInvitation } from './invitation.ts'
 let folder: string
 let lab: LabServer
 const sentences: string[] = []
-const read = (link: string) => readInvitation(link, (sentence) => sentences.push(sentence), new AbortController().signal)
+const read = (link: string) =>
+  readInvitation(link, (sentence) => sentences.push(sentence), new AbortController().signal)
 
 beforeAll(async () => {
   folder = await mkdtemp(path.join(tmpdir(), 'invitation-'))
   const certificate = await lanCertificate(path.join(folder, 'lan.pem'), ['127.0.0.1'])
-  lab = await startServer({ certificate, ice: ['stun:stun.example:3478'], roomSecret: 'of-the-lab' })
+  lab = await startServer({
+    certificate,
+    ice: ['stun:stun.example:3478'],
+    roomSecret: 'of-the-lab',
+  })
 })
 afterAll(async () => {
   await lab.close()
@@ -45,7 +50,9 @@ it('prefers what the address says', async () => {
 })
 
 it('takes a link as a mail program has left it', async () => {
-  expect(await read(` <http://127.0.0.1:${lab.port}/#room=class-7&amp;secret=abc123>. `)).toMatchObject({
+  expect(
+    await read(` <http://127.0.0.1:${lab.port}/#room=class-7&amp;secret=abc123>. `),
+  ).toMatchObject({
     room: 'class-7',
     secret: 'abc123',
   })
@@ -57,7 +64,11 @@ it('leaves out servers that WebRTC cannot use in Node, and says so', async () =>
     const { iceServers, lostRelays } = await read(
       `http://127.0.0.1:${lab.port}/?${ice.map((one) => `ice=${encodeURIComponent(one)}`).join('&')}#room=a`,
     )
-    return { used: iceServers.map(({ urls }) => urls), lostRelays, told: sentences.map((sentence) => sentence.split(' is left out: ')[0]) }
+    return {
+      used: iceServers.map(({ urls }) => urls),
+      lostRelays,
+      told: sentences.map((sentence) => sentence.split(' is left out: ')[0]),
+    }
   }
   const tcp = 'turn:u:p@relay.example:443?transport=tcp'
   expect(await readWith('stuns:secure.example:5349', 'stun:plain.example:1')).toEqual({
@@ -71,7 +82,11 @@ it('leaves out servers that WebRTC cannot use in Node, and says so', async () =>
     told: ['turn:relay.example:443?transport=tcp', 'turns:other.example'],
   })
   // The same relay over UDP, as that of the lab.
-  expect(await readWith('turn:u:p@relay.example:3478', tcp)).toEqual({ used: ['turn:relay.example:3478'], lostRelays: [], told: [] })
+  expect(await readWith('turn:u:p@relay.example:3478', tcp)).toEqual({
+    used: ['turn:relay.example:3478'],
+    lostRelays: [],
+    told: [],
+  })
 })
 
 it.each([
@@ -80,5 +95,7 @@ it.each([
   ['?ice=nonsense#room=a', '--join: ice: got "nonsense"; expected stun:'],
   ['#room=a;b', '--join: room: got "a;b"; allowed: '],
 ])('refuses %s', async (link, message) => {
-  await expect(read(/^[?#]/.test(link) ? `http://127.0.0.1:${lab.port}/${link}` : link)).rejects.toThrow(message)
+  await expect(
+    read(/^[?#]/.test(link) ? `http://127.0.0.1:${lab.port}/${link}` : link),
+  ).rejects.toThrow(message)
 })

@@ -13,27 +13,41 @@ export interface Invitation extends JoinedRoom {
 }
 
 /**
- * Reads a link to a room, and loads the settings of the lab that it leads to. If the lab does not answer, as after a power cut, waits until it
- * does.
+ * Reads a link to a room, and loads the settings of the lab that it leads to. If the lab does not
+ * answer, as after a power cut, waits until it does.
  * @param tell shows a sentence to the user
  * @throws ConfigError if the link does not lead to a room; the signal's reason
  */
-export async function readInvitation(link: string, tell: (sentence: string) => void, signal: AbortSignal): Promise<Invitation> {
+export async function readInvitation(
+  link: string,
+  tell: (sentence: string) => void,
+  signal: AbortSignal,
+): Promise<Invitation> {
   // Mail programs put links into brackets.
   const bare = link.replace(/^[\s<("'“„«]+/, '')
   if (!/^https?:/i.test(bare) || !URL.canParse(bare))
-    throw new ConfigError([{ field: '--join', message: `got ${JSON.stringify(link)}; ${LINK_EXPECTED}` }])
+    throw new ConfigError([
+      { field: '--join', message: `got ${JSON.stringify(link)}; ${LINK_EXPECTED}` },
+    ])
   const { page, settings } = await visit(mendedLink(new URL(bare)), tell, signal)
   const room = roomAt(page, settings, '--join')
   return { ...room, ...usableServers(room.iceServers, tell) }
 }
 
-/** Leaves out the servers that libdatachannel cannot use: it reaches them by plain UDP only (libdatachannel#1484). */
-export function usableServers(all: RTCIceServer[], tell: (sentence: string) => void): Pick<Invitation, 'iceServers' | 'lostRelays'> {
+/**
+ * Leaves out the servers that libdatachannel cannot use: it reaches them by plain UDP only
+ * (libdatachannel#1484).
+ */
+export function usableServers(
+  all: RTCIceServer[],
+  tell: (sentence: string) => void,
+): Pick<Invitation, 'iceServers' | 'lostRelays'> {
   const addressOf = ({ urls }: RTCIceServer) => String(urls)
   const hostOf = (server: RTCIceServer) => /^\w+:(\[.*\]|[^:?]*)/.exec(addressOf(server))?.[1]
   const isRelay = (server: RTCIceServer) => addressOf(server).startsWith('turn')
-  const iceServers = all.filter((server) => !/^(stuns|turns):|\?transport=tcp$/.test(addressOf(server)))
+  const iceServers = all.filter(
+    (server) => !/^(stuns|turns):|\?transport=tcp$/.test(addressOf(server)),
+  )
   const relays = iceServers.filter(isRelay)
   const leftOut = all.filter((server) => !iceServers.includes(server))
   for (const server of leftOut) {
@@ -47,14 +61,24 @@ export function usableServers(all: RTCIceServer[], tell: (sentence: string) => v
   return { iceServers, lostRelays: relays.length > 0 ? [] : leftOut.filter(isRelay).map(addressOf) }
 }
 
-/** Loads the settings of the lab. Resolves with them and with the address that worked, which may be http instead of https. */
-async function visit(page: URL, tell: (sentence: string) => void, signal: AbortSignal): Promise<{ page: URL; settings: LabSettings }> {
+/**
+ * Loads the settings of the lab. Resolves with them and with the address that worked, which may be
+ * http instead of https.
+ */
+async function visit(
+  page: URL,
+  tell: (sentence: string) => void,
+  signal: AbortSignal,
+): Promise<{ page: URL; settings: LabSettings }> {
   for (let isReported = false; ; ) {
     signal.throwIfAborted()
     try {
-      const response = await fetch(new URL(SETTINGS_FILE, page), { signal: AbortSignal.timeout(ANSWER_LIMIT_MS) })
+      const response = await fetch(new URL(SETTINGS_FILE, page), {
+        signal: AbortSignal.timeout(ANSWER_LIMIT_MS),
+      })
       // The lab refuses unknown host names, and its answer says which ones it accepts.
-      if (response.status === 403) throw new ConfigError([{ field: '--join', message: (await response.text()).trim() }])
+      if (response.status === 403)
+        throw new ConfigError([{ field: '--join', message: (await response.text()).trim() }])
       const { settings, problem } = await readSettingsResponse(response)
       if (problem) tell(problem)
       return { page, settings }
@@ -70,7 +94,9 @@ async function visit(page: URL, tell: (sentence: string) => void, signal: AbortS
             },
           ])
         // `lab serve --lan` has made its certificate itself, and answers http on the same port.
-        tell(`The certificate of ${page.host} is not trusted. Continuing over http, because it is in the local network.`)
+        tell(
+          `The certificate of ${page.host} is not trusted. Continuing over http, because it is in the local network.`,
+        )
         page = new URL(page.href.replace(/^https:/, 'http:'))
         continue
       }
@@ -84,7 +110,9 @@ async function visit(page: URL, tell: (sentence: string) => void, signal: AbortS
 /** The cause of an error of `fetch`, whose own message only says that it failed. */
 function reasonOf(error: unknown): string {
   const cause = error instanceof Error && error.cause instanceof Error ? error.cause : error
-  return cause instanceof Error ? ((cause as NodeJS.ErrnoException).code ?? cause.message) : String(cause)
+  return cause instanceof Error
+    ? ((cause as NodeJS.ErrnoException).code ?? cause.message)
+    : String(cause)
 }
 
 /** Whether a host is in a private network, for which no authority issues certificates. */

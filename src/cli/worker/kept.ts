@@ -8,7 +8,10 @@ import { jsonText, writeWhole } from '../runs/results.ts'
 
 const STATE = '.state'
 
-/** Stores the states of a worker in its runs, with a file for each. A tab in a browser keeps them in IndexedDB. */
+/**
+ * Stores the states of a worker in its runs, with a file for each. A tab in a browser keeps them in
+ * IndexedDB.
+ */
 export async function folderStateStore(folder: string): Promise<StateStore> {
   await mkdir(folder, { recursive: true })
   const fileOf = (key: string) => path.join(folder, `${key.replaceAll('/', '-')}${STATE}`)
@@ -17,13 +20,19 @@ export async function folderStateStore(folder: string): Promise<StateStore> {
     put: (key, kept) => writeWhole(fileOf(key), serialize(kept)),
     delete: (key) => rm(fileOf(key), { force: true }),
     async forgetBefore(time) {
-      const files = (await readdir(folder)).filter((name) => name.endsWith(STATE)).map((name) => path.join(folder, name))
-      for (const file of files) if ((await stat(file)).mtimeMs < time) await rm(file, { force: true })
+      const files = (await readdir(folder))
+        .filter((name) => name.endsWith(STATE))
+        .map((name) => path.join(folder, name))
+      for (const file of files)
+        if ((await stat(file)).mtimeMs < time) await rm(file, { force: true })
     },
   }
 }
 
-/** Stores which worker of its run a program was, and its identity, for the time after a restart. A tab in a browser keeps them in `sessionStorage`. */
+/**
+ * Stores which worker of its run a program was, and its identity, for the time after a restart. A
+ * tab in a browser keeps them in `sessionStorage`.
+ */
 export function folderStorage(folder: string): TabStorage {
   mkdirSync(folder, { recursive: true })
   const file = path.join(folder, 'worker.json')

@@ -12,9 +12,13 @@ async function printedBy(code: string): Promise<string> {
     import { providePageGlobals } from '${new URL('./page-globals.ts', import.meta.url)}'
     providePageGlobals()
     ${code}`
-  const { stdout } = await promisify(execFile)(process.execPath, ['--import=tsx', '--input-type=module', '--eval', program], {
-    timeout: LIMIT_MS,
-  })
+  const { stdout } = await promisify(execFile)(
+    process.execPath,
+    ['--import=tsx', '--input-type=module', '--eval', program],
+    {
+      timeout: LIMIT_MS,
+    },
+  )
   return stdout.trim()
 }
 
@@ -31,7 +35,9 @@ it('tells its addresses only when it has the answer, and then connects', async (
   onTestFinished(providePageGlobals())
   const [dialer, dialed] = [new RTCPeerConnection(), new RTCPeerConnection()]
   onTestFinished(() => [dialer, dialed].forEach((connection) => connection.close()))
-  const told = vi.fn(({ candidate }: RTCPeerConnectionIceEvent) => dialed.addIceCandidate(candidate))
+  const told = vi.fn(({ candidate }: RTCPeerConnectionIceEvent) =>
+    dialed.addIceCandidate(candidate),
+  )
   dialer.onicecandidate = told
   const opened = once(dialer.createDataChannel('answered'), 'open')
   await dialed.setRemoteDescription(await dialer.createOffer())
@@ -43,7 +49,9 @@ it('tells its addresses only when it has the answer, and then connects', async (
   expect(told).toHaveBeenCalled()
 })
 
-it('uses the servers that it is given, but none for the test with which PeerJS loads', { tags: 'long' }, async () => {
+it('uses the servers that it is given, but none for the test with which PeerJS loads', {
+  tags: 'long',
+}, async () => {
   const printed = await printedBy(`
     const servers = []
     globalThis.RTCPeerConnection = class extends RTCPeerConnection {

@@ -12,8 +12,8 @@ class PagePeerConnection extends webrtc.RTCPeerConnection {
   private heldCandidates: Event[] | null = []
 
   /**
-   * When PeerJS loads, it tests WebRTC with its default settings, which name Google's and PeerJS's servers. libdatachannel would look them up
-   * at once. Only these settings have `sdpSemantics`.
+   * When PeerJS loads, it tests WebRTC with its default settings, which name Google's and PeerJS's
+   * servers. libdatachannel would look them up at once. Only these settings have `sdpSemantics`.
    */
   constructor(config: RTCConfiguration = {}) {
     super('sdpSemantics' in config ? {} : config)
@@ -26,8 +26,9 @@ class PagePeerConnection extends webrtc.RTCPeerConnection {
   }
 
   /**
-   * libdatachannel starts to connect before it has stored the other side's fingerprint. If that side knows this one's addresses by then, its certificate
-   * can arrive first, and is refused. So the addresses are held back.
+   * libdatachannel starts to connect before it has stored the other side's fingerprint. If that
+   * side knows this one's addresses by then, its certificate can arrive first, and is refused. So
+   * the addresses are held back.
    */
   override dispatchEvent(event: Event): boolean {
     if (event.type !== 'icecandidate' || !this.heldCandidates) return super.dispatchEvent(event)
@@ -42,14 +43,20 @@ class PagePeerConnection extends webrtc.RTCPeerConnection {
     for (const event of held) this.dispatchEvent(event)
   }
 
-  /** libdatachannel closes only channels that have opened. Any other one would keep the process from ending. */
+  /**
+   * libdatachannel closes only channels that have opened. Any other one would keep the process from
+   * ending.
+   */
   override close(): void {
     for (const channel of this.channels) if (channel.readyState === 'connecting') channel.close()
     super.close()
   }
 }
 
-/** A browser's WebSocket just closes if it cannot connect. The one of `ws` emits an error, which would end the process without a listener. */
+/**
+ * A browser's WebSocket just closes if it cannot connect. The one of `ws` emits an error, which
+ * would end the process without a listener.
+ */
 class PageWebSocket extends WebSocket {
   constructor(url: string | URL, protocols?: string | string[]) {
     super(url, protocols)
@@ -57,7 +64,10 @@ class PageWebSocket extends WebSocket {
   }
 }
 
-/** Defines the globals that PeerJS expects. Returns a function that takes them back, because other libraries take a process with a `window` for a page. */
+/**
+ * Defines the globals that PeerJS expects. Returns a function that takes them back, because other
+ * libraries take a process with a `window` for a page.
+ */
 export function providePageGlobals(): () => void {
   const page = {
     ...classes,
@@ -67,8 +77,11 @@ export function providePageGlobals(): () => void {
     ...(typeof globalThis.WebSocket === 'undefined' && { WebSocket: PageWebSocket }),
     ...(typeof navigator === 'undefined' && { navigator: { userAgent: 'Node' } }),
   }
-  const before = Object.keys(page).map((name) => [name, Object.getOwnPropertyDescriptor(globalThis, name)] as const)
-  for (const [name, value] of Object.entries(page)) Object.defineProperty(globalThis, name, { value, configurable: true, writable: true })
+  const before = Object.keys(page).map(
+    (name) => [name, Object.getOwnPropertyDescriptor(globalThis, name)] as const,
+  )
+  for (const [name, value] of Object.entries(page))
+    Object.defineProperty(globalThis, name, { value, configurable: true, writable: true })
   return () => {
     for (const [name, own] of before) {
       if (own) Object.defineProperty(globalThis, name, own)

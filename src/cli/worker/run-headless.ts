@@ -22,7 +22,14 @@ class HeadlessRunError extends Error {
  * Trains `config.workers` workers without a browser, in a new room, over WebRTC.
  * @throws HeadlessRunError; the signal's reason if it fires before training
  */
-export async function runHeadless({ extras, config, shards, saved, progress, recorder }: RunToTrain): Promise<RecordedRun> {
+export async function runHeadless({
+  extras,
+  config,
+  shards,
+  saved,
+  progress,
+  recorder,
+}: RunToTrain): Promise<RecordedRun> {
   const server = await startServer({ photos: usesBackbone(config) })
   const broken = new AbortController()
   const invitation = await readInvitation(server.url, () => {}, recorder.signal)
@@ -47,13 +54,22 @@ export async function runHeadless({ extras, config, shards, saved, progress, rec
     const unread: MetricEvent[] = []
     coordinator.onMetrics((events) => unread.push(...events))
     const room: OwnRoom = {
-      start: (isRestored) => (isRestored ? coordinator.startFromCheckpoint(config, config.workers) : coordinator.start(config)),
+      start: (isRestored) =>
+        isRestored
+          ? coordinator.startFromCheckpoint(config, config.workers)
+          : coordinator.start(config),
       async look() {
         broken.signal.throwIfAborted()
         const { run, tabs } = coordinator.getState()
         if (run?.phase === 'failed') throw new HeadlessRunError(run.message)
         for (const { clients } of workers) if (clients) progress.learning(clients)
-        return run && { ...run, backends: run.workers.map(({ id }) => tabs.get(id)?.backend ?? null), events: unread.splice(0) }
+        return (
+          run && {
+            ...run,
+            backends: run.workers.map(({ id }) => tabs.get(id)?.backend ?? null),
+            events: unread.splice(0),
+          }
+        )
       },
       steer: (order) => coordinator[order](),
       members: () => workers.map(({ tab }) => tab.coordinator),
@@ -67,8 +83,14 @@ export async function runHeadless({ extras, config, shards, saved, progress, rec
   }
 }
 
-/** Waits until all workers are in the room and each is named after its rank. Resolves with the host. */
-async function meet(workers: HeadlessWorker[], progress: RunProgress, signal: AbortSignal): Promise<HeadlessWorker> {
+/**
+ * Waits until all workers are in the room and each is named after its rank. Resolves with the host.
+ */
+async function meet(
+  workers: HeadlessWorker[],
+  progress: RunProgress,
+  signal: AbortSignal,
+): Promise<HeadlessWorker> {
   const deadlineMs = performance.now() + MEETING_LIMIT_MS
   for (;;) {
     signal.throwIfAborted()

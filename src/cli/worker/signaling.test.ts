@@ -41,7 +41,10 @@ afterEach(async () => {
 function tab(id: string, port = (router.address() as AddressInfo).port) {
   const states: string[] = []
   const callers: string[] = []
-  const signaling = peerjsSignaling({ host: '127.0.0.1', port, path: '/peer', secure: false, key: 'peerjs' }, [])
+  const signaling = peerjsSignaling(
+    { host: '127.0.0.1', port, path: '/peer', secure: false, key: 'peerjs' },
+    [],
+  )
   const registration = signaling.register(id, {
     onState: (state) => states.push(state),
     onConnection: ({ peer }) => callers.push(peer),
@@ -54,31 +57,54 @@ it.each<[string, () => void]>([
     'the browser has closed its connection, and the lab has not noticed',
     () => ways.forEach(([tab, server]) => tab.unpipe().destroy() && server.unpipe(tab)),
   ],
-  ['neither side has noticed that nothing gets through', () => ways.forEach(([tab, server]) => tab.unpipe(server) && server.unpipe(tab))],
-])('is reached again, and reaches others, when its network has changed and %s', async (_, change) => {
-  const [moved, other] = [tab('tab-moved'), tab('tab-other', lab.port)]
-  await vi.waitFor(() => expect([moved.states, other.states]).toEqual([['connected'], ['connected']]), LIMIT_MS)
-  change()
-  const ticking = setInterval(() => moved.registration.tick(), TICK_MS)
-  await vi.waitFor(() => expect(moved.states.slice(0, 3)).toEqual(['connected', 'lost', 'connected']), LIMIT_MS)
-  clearInterval(ticking)
-  const calls = [other.registration.dial('tab-moved'), moved.registration.dial('tab-other')]
-  // Otherwise the user would be told that the networks keep the two tabs apart.
-  expect(calls.map(({ isAnswered }) => isAnswered)).toEqual([false, false])
-  await vi.waitFor(() => expect([moved.callers, other.callers]).toEqual([['tab-other'], ['tab-moved']]), LIMIT_MS)
-  moved.registration.release()
-  other.registration.release()
-})
+  [
+    'neither side has noticed that nothing gets through',
+    () => ways.forEach(([tab, server]) => tab.unpipe(server) && server.unpipe(tab)),
+  ],
+])(
+  'is reached again, and reaches others, when its network has changed and %s',
+  async (_, change) => {
+    const [moved, other] = [tab('tab-moved'), tab('tab-other', lab.port)]
+    await vi.waitFor(
+      () => expect([moved.states, other.states]).toEqual([['connected'], ['connected']]),
+      LIMIT_MS,
+    )
+    change()
+    const ticking = setInterval(() => moved.registration.tick(), TICK_MS)
+    await vi.waitFor(
+      () => expect(moved.states.slice(0, 3)).toEqual(['connected', 'lost', 'connected']),
+      LIMIT_MS,
+    )
+    clearInterval(ticking)
+    const calls = [other.registration.dial('tab-moved'), moved.registration.dial('tab-other')]
+    // Otherwise the user would be told that the networks keep the two tabs apart.
+    expect(calls.map(({ isAnswered }) => isAnswered)).toEqual([false, false])
+    await vi.waitFor(
+      () => expect([moved.callers, other.callers]).toEqual([['tab-other'], ['tab-moved']]),
+      LIMIT_MS,
+    )
+    moved.registration.release()
+    other.registration.release()
+  },
+)
 
 it('gives up what it dialed when its offers got lost with the connection to the server, so that it can dial again at once', async () => {
   const [moved, other] = [tab('tab-moved'), tab('tab-other', lab.port)]
-  await vi.waitFor(() => expect([moved.states, other.states]).toEqual([['connected'], ['connected']]), LIMIT_MS)
+  await vi.waitFor(
+    () => expect([moved.states, other.states]).toEqual([['connected'], ['connected']]),
+    LIMIT_MS,
+  )
   for (const [own, server] of ways) own.unpipe(server) && server.unpipe(own)
   const ended: string[] = []
-  moved.registration.dial('tab-other').listen({ onOpen() {}, onData() {}, onClose: (reason) => ended.push(reason) })
+  moved.registration
+    .dial('tab-other')
+    .listen({ onOpen() {}, onData() {}, onClose: (reason) => ended.push(reason) })
   const ticking = setInterval(() => moved.registration.tick(), TICK_MS)
   await vi.waitFor(() => expect(ended).toHaveLength(1), LIMIT_MS)
-  await vi.waitFor(() => expect(moved.states.slice(0, 3)).toEqual(['connected', 'lost', 'connected']), LIMIT_MS)
+  await vi.waitFor(
+    () => expect(moved.states.slice(0, 3)).toEqual(['connected', 'lost', 'connected']),
+    LIMIT_MS,
+  )
   clearInterval(ticking)
   expect(other.callers).toEqual([])
   moved.registration.release()

@@ -22,14 +22,20 @@ export interface TrainingThreadStart {
 }
 
 /** Starts a thread that runs training-thread.ts. */
-export function startTrainingThread(workerData: TrainingThreadStart, onBroken: (error: Error) => void): { end(): void } {
-  // Node's MessagePort is the same as the web's, but its type differs. Flags such as --input-type are for the program that was started.
+export function startTrainingThread(
+  workerData: TrainingThreadStart,
+  onBroken: (error: Error) => void,
+): { end(): void } {
+  // Node's MessagePort is the same as the web's, but its type differs. Flags such as --input-type
+  // are for the program that was started.
   const thread = new Worker(entry, {
     workerData,
     transferList: workerData.workers.map(({ port }) => port as unknown as NodePort),
     execArgv: [],
   })
   thread.on('error', onBroken)
-  thread.on('exit', (code) => onBroken(new Error(`a training thread stopped unexpectedly (exit code ${code})`)))
+  thread.on('exit', (code) =>
+    onBroken(new Error(`a training thread stopped unexpectedly (exit code ${code})`)),
+  )
   return { end: () => void thread.removeAllListeners('exit').terminate() }
 }

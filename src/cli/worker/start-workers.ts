@@ -9,7 +9,10 @@ import { folderStorage } from './kept.ts'
 import { providePageGlobals } from './page-globals.ts'
 import { startTrainingThread, type TrainingThreadStart } from './start-training-thread.ts'
 
-/** If a process has more workers than this, each connects to one partner at a time, because too many connections at once would time out. */
+/**
+ * If a process has more workers than this, each connects to one partner at a time, because too many
+ * connections at once would time out.
+ */
 const MANY = 16
 /** Time for the last messages to be sent. */
 const GOODBYE_MS = 300
@@ -46,7 +49,10 @@ export function startWorkers({
   providePageGlobals()
   // WebGPU works only in one thread of a process, which is enough to keep the GPU busy.
   const onGpu = backend === 'wgsl' || (backend === 'auto' && hasGpu)
-  const threads: TrainingThreadStart['workers'][] = Array.from({ length: onGpu ? 1 : Math.min(count, cores) }, () => [])
+  const threads: TrainingThreadStart['workers'][] = Array.from(
+    { length: onGpu ? 1 : Math.min(count, cores) },
+    () => [],
+  )
   const workers = Array.from({ length: count }, (_, i) => {
     const { port1, port2 } = new MessageChannel()
     const folder = state === undefined ? null : path.join(state, String(i + 1))
@@ -63,7 +69,8 @@ export function startWorkers({
     port1.postMessage({ type: 'cores', most: Math.max(1, Math.floor(cores / count)) })
     return worker
   })
-  for (const workers of threads) startTrainingThread({ backend, keepsSimd: backend === 'simd', workers }, onBroken)
+  for (const workers of threads)
+    startTrainingThread({ backend, keepsSimd: backend === 'simd', workers }, onBroken)
   return workers
 }
 

@@ -18,7 +18,10 @@ setWebGpuInstaller(installWebGpu)
 const choose: typeof chooseBackend = async (wish) => {
   const asked = wish === 'auto' ? backend : wish
   if (asked !== 'auto' || hasGpu) return chooseBackend(asked, true)
-  return { ...(await chooseBackend('simd')), reason: 'the compiled engine on the CPU, because this computer has no GPU' }
+  return {
+    ...(await chooseBackend('simd')),
+    reason: 'the compiled engine on the CPU, because this computer has no GPU',
+  }
 }
 
 // For tabs without a browser, this thread does the work of a page's dedicated worker.
@@ -36,11 +39,18 @@ for (const { port, folder, keepsModel, hasOwnFiles } of workers) {
     // The tab has already said how many cores this worker may use.
     takeCores: async (most) => ({ count: most, release() {} }),
     countFairShareOfCores: async () => Number.POSITIVE_INFINITY,
-    openStateStore: folder === null ? () => Promise.reject(new Error('no folder')) : () => folderStateStore(folder),
+    openStateStore:
+      folder === null
+        ? () => Promise.reject(new Error('no folder'))
+        : () => folderStateStore(folder),
   }
   const worker = new TrainingWorker((event, transfer = []) => {
     // Images and predictions are not sent, because there is no screen to show them.
-    if (event.type !== 'insight' || event.insight.type === 'clients' || (keepsModel && event.insight.type === 'models'))
+    if (
+      event.type !== 'insight' ||
+      event.insight.type === 'clients' ||
+      (keepsModel && event.insight.type === 'models')
+    )
       port.postMessage(event, transfer)
   }, platform)
   port.onmessage = ({ data }: MessageEvent<WorkerCommand>) => worker.handleCommand(data)

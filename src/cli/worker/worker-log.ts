@@ -5,8 +5,9 @@ import type { HeadlessWorker } from '../../library/index.ts'
 const LINE_EVERY_MS = 60_000
 
 /**
- * Shows what the workers of this process are doing. On a terminal, this is one line that is redrawn. Elsewhere, a new line appears when they begin
- * something else, and every `LINE_EVERY_MS` during a run.
+ * Shows what the workers of this process are doing. On a terminal, this is one line that is
+ * redrawn. Elsewhere, a new line appears when they begin something else, and every `LINE_EVERY_MS`
+ * during a run.
  */
 export class WorkerLog {
   private doing = ''
@@ -21,8 +22,14 @@ export class WorkerLog {
 
   /** Call this about once a second. */
   update(): void {
-    const now = new Set(this.workers.flatMap(({ tab }) => [...tab.room.getState().errors, tab.coordinator.getState().run?.message ?? '']))
-    for (const sentence of now) if (sentence !== '' && !this.written.has(sentence)) this.say(sentence)
+    const now = new Set(
+      this.workers.flatMap(({ tab }) => [
+        ...tab.room.getState().errors,
+        tab.coordinator.getState().run?.message ?? '',
+      ]),
+    )
+    for (const sentence of now)
+      if (sentence !== '' && !this.written.has(sentence)) this.say(sentence)
     this.written = now
     const { doing, details } = this.activity()
     const text = [doing, ...details].join(', ')
@@ -30,7 +37,10 @@ export class WorkerLog {
       this.stream.cursorTo(0)
       this.stream.write(text.slice(0, this.stream.columns - 1))
       this.stream.clearLine(1)
-    } else if (doing !== this.doing || (details.length > 0 && performance.now() - this.wroteAtMs >= LINE_EVERY_MS)) {
+    } else if (
+      doing !== this.doing ||
+      (details.length > 0 && performance.now() - this.wroteAtMs >= LINE_EVERY_MS)
+    ) {
       this.stream.write(`${text}\n`)
       this.wroteAtMs = performance.now()
     }
@@ -54,7 +64,8 @@ export class WorkerLog {
     const here = `${tabs.length} in the room`
     const { run, participates } = tab.coordinator.getState()
     if (run?.phase === 'preparing') return { doing: 'preparing a run', details: [here] }
-    if (!participates || (run?.phase !== 'running' && run?.phase !== 'paused')) return { doing: 'waiting for a run', details: [here] }
+    if (!participates || (run?.phase !== 'running' && run?.phase !== 'paused'))
+      return { doing: 'waiting for a run', details: [here] }
     const progress = this.workers.map((worker) => worker.progress)
     const step = Math.min(...progress.map(({ step }) => step))
     const loss = progress.reduce((sum, { loss }) => sum + loss, 0) / progress.length

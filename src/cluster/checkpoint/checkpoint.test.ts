@@ -11,7 +11,15 @@ const worker = {
   steps: 4,
   algorithm: {
     vectors: { model: long, 'own copy': long.map(Math.sqrt) },
-    values: { q: { kind: 'sparse', size: 5_000, indices: Uint32Array.of(3, 9), values: Float32Array.of(-0, 0.1) }, etaBefore: null },
+    values: {
+      q: {
+        kind: 'sparse',
+        size: 5_000,
+        indices: Uint32Array.of(3, 9),
+        values: Float32Array.of(-0, 0.1),
+      },
+      etaBefore: null,
+    },
   },
   modelState: null,
   evaluated: { own: long, mean: long, size: 1 },
@@ -29,11 +37,23 @@ const saved: Checkpoint = {
   simulated: true,
   config: parseRunConfig({ workers: 1 }),
   links: { latencyMs: 20 },
-  workers: [{ ...worker, clock: { computingSeconds: 1, communicatingSeconds: 2, uplinkFreeSeconds: 3, lastInSeconds: 4, links: [] } }],
+  workers: [
+    {
+      ...worker,
+      clock: {
+        computingSeconds: 1,
+        communicatingSeconds: 2,
+        uplinkFreeSeconds: 3,
+        lastInSeconds: 4,
+        links: [],
+      },
+    },
+  ],
   events: [stepEvent(0, 4), evaluationEvent(0, 4)],
   metrics: Uint8Array.of(1, 2, 3),
 }
-const fileOf = async (run: Checkpoint) => new Uint8Array(await new Blob(await writeCheckpoint(run)).arrayBuffer())
+const fileOf = async (run: Checkpoint) =>
+  new Uint8Array(await new Blob(await writeCheckpoint(run)).arrayBuffer())
 const read = (file: Uint8Array) => readCheckpoint(new Blob([file as Uint8Array<ArrayBuffer>]))
 
 it('gives back what was saved', async () => {
@@ -48,13 +68,29 @@ it('has arrays as NumPy writes them', () => {
 })
 
 it.each<[string, (file: Uint8Array) => Uint8Array, RegExp]>([
-  ['no zip', () => new TextEncoder().encode('{"type":"header"}'), /^is no checkpoint; expected a file of "Save checkpoint"/],
+  [
+    'no zip',
+    () => new TextEncoder().encode('{"type":"header"}'),
+    /^is no checkpoint; expected a file of "Save checkpoint"/,
+  ],
   ['another zip', () => zipSync({ 'run.json': Uint8Array.of(1) }), /^is no checkpoint/],
-  ['one that was cut off', (file) => file.subarray(0, file.length - 1_000), /^is damaged, or was cut off/],
-  ['one with a wrong bit', (file) => file.with(9_000, file[9_000] ^ 1), /^is damaged.* \(worker-0.*model.npy is not as it was written\)$/],
+  [
+    'one that was cut off',
+    (file) => file.subarray(0, file.length - 1_000),
+    /^is damaged, or was cut off/,
+  ],
+  [
+    'one with a wrong bit',
+    (file) => file.with(9_000, file[9_000] ^ 1),
+    /^is damaged.* \(worker-0.*model.npy is not as it was written\)$/,
+  ],
   [
     'that of a later version',
-    (file) => Buffer.from(Buffer.from(file).toString('latin1').replace('saved-run/1', 'saved-run/2'), 'latin1'),
+    (file) =>
+      Buffer.from(
+        Buffer.from(file).toString('latin1').replace('saved-run/1', 'saved-run/2'),
+        'latin1',
+      ),
     /^was saved by a newer Tabswarm \(tabswarm\/saved-run\/2, .*update this one/,
   ],
 ])('%s is refused with a sentence that says so', async (_, change, message) => {
@@ -72,11 +108,16 @@ it('is refused if it names one array 400 times, before the copies are made', asy
   const entries = unzipSync(await fileOf({ ...saved, workers: [big] }))
   const json = (name: string) => JSON.parse(new TextDecoder().decode(entries[name]))
   const [run, checksums] = [json('run.json'), json('checksums.json')]
-  for (let i = 0; i < 400; i++) run.workers[0].algorithm.vectors[`copy ${i}`] = run.workers[0].modelState
+  for (let i = 0; i < 400; i++)
+    run.workers[0].algorithm.vectors[`copy ${i}`] = run.workers[0].modelState
   entries['run.json'] = new TextEncoder().encode(JSON.stringify(run))
-  entries['checksums.json'] = new TextEncoder().encode(JSON.stringify({ ...checksums, 'run.json': crc32(entries['run.json']) }))
+  entries['checksums.json'] = new TextEncoder().encode(
+    JSON.stringify({ ...checksums, 'run.json': crc32(entries['run.json']) }),
+  )
   const zip = new ZipWriter()
-  const pieces = Object.entries(entries).flatMap(([name, bytes]) => zip.add(name, bytes.slice()).pieces)
+  const pieces = Object.entries(entries).flatMap(
+    ([name, bytes]) => zip.add(name, bytes.slice()).pieces,
+  )
   const file = new Blob([...pieces, ...zip.end()])
   const slice = vi.spyOn(file, 'slice')
   await expect(readCheckpoint(file)).rejects.toThrow('its arrays have more bytes than the file')

@@ -1,6 +1,7 @@
 /*
- * A checkpoint: a whole run in one file, as it was between two rounds: settings, workers and measurements. Any tab or command can continue from it, and ends with
- * bitwise the same result as if nothing had happened.
+ * A checkpoint: a whole run in one file, as it was between two rounds: settings, workers and
+ * measurements. Any tab or command can continue from it, and ends with bitwise the same result as
+ * if nothing had happened.
  */
 
 import { z } from 'zod'
@@ -32,11 +33,17 @@ export interface Checkpoint {
   workers: SimulatedWorkerState[]
   /** The last event of each type and worker, from which the summary continues. */
   events: MetricEvent[]
-  /** metrics.jsonl up to this point, compressed with gzip. In a results folder, which has that file already, only its length in bytes. */
+  /**
+   * metrics.jsonl up to this point, compressed with gzip. In a results folder, which has that file
+   * already, only its length in bytes.
+   */
   metrics: Uint8Array<ArrayBuffer> | number
 }
 
-/** A checkpoint whose workers are read one by one, because all of them may be too large for the memory. */
+/**
+ * A checkpoint whose workers are read one by one, because all of them may be too large for the
+ * memory.
+ */
 export interface OpenedRun extends Omit<Checkpoint, 'workers'> {
   /** Number of gradient steps that all workers have done. */
   steps: number
@@ -44,15 +51,19 @@ export interface OpenedRun extends Omit<Checkpoint, 'workers'> {
   worker(rank: number): Promise<SimulatedWorkerState>
 }
 
-/** Thrown for a file whose run cannot be continued. The message is the rest of a sentence that starts with the name of the file. */
+/**
+ * Thrown for a file whose run cannot be continued. The message is the rest of a sentence that
+ * starts with the name of the file.
+ */
 export class CheckpointError extends Error {
   readonly kind = 'saved-run'
 }
 
 /*
- * The file is a zip without compression, like NumPy's .npz. run.json contains the run and its workers, except for typed arrays. Each array is an
- * entry of its own, named by its path, such as worker-0/algorithm/vectors/model.npy. Compressed messages have many short arrays, which are all in
- * short.npy.
+ * The file is a zip without compression, like NumPy's .npz. run.json contains the run and its
+ * workers, except for typed arrays. Each array is an entry of its own, named by its path, such as
+ * worker-0/algorithm/vectors/model.npy. Compressed messages have many short arrays, which are all
+ * in short.npy.
  */
 const SCHEMA = 'tabswarm/saved-run/'
 const VERSION = 1
@@ -61,18 +72,34 @@ const METRICS = 'metrics.jsonl.gz'
 const SHORT = 'short.npy'
 /** Contains the crc32 of every other entry, by name. */
 const CHECKSUMS = 'checksums.json'
-/** Shorter arrays have no entry of their own, because compressed messages contain thousands of them. */
+/**
+ * Shorter arrays have no entry of their own, because compressed messages contain thousands of them.
+ */
 const MIN_ENTRY_LENGTH = 4_096
 
-const shortTypes = { Float32Array, Float64Array, Uint32Array, Int32Array, Uint8Array, Int8Array } as const
+const shortTypes = {
+  Float32Array,
+  Float64Array,
+  Uint32Array,
+  Int32Array,
+  Uint8Array,
+  Int8Array,
+} as const
 
 /** Stands for an array in run.json. */
 const placeholder = z.union([
   z.strictObject({ npy: z.string() }),
-  z.strictObject({ short: z.enum(Object.keys(shortTypes) as (keyof typeof shortTypes)[]), at: z.int().min(0), length: z.int().min(0) }),
+  z.strictObject({
+    short: z.enum(Object.keys(shortTypes) as (keyof typeof shortTypes)[]),
+    at: z.int().min(0),
+    length: z.int().min(0),
+  }),
 ])
 
-/** Returns the file in pieces, to be written one after the other. They hold the arrays of the run themselves, not copies. */
+/**
+ * Returns the file in pieces, to be written one after the other. They hold the arrays of the run
+ * themselves, not copies.
+ */
 export async function writeCheckpoint(saved: Checkpoint): Promise<Uint8Array<ArrayBuffer>[]> {
   const pieces: Uint8Array<ArrayBuffer>[] = []
   for await (const piece of checkpointPieces(saved)) pieces.push(piece)
@@ -80,11 +107,13 @@ export async function writeCheckpoint(saved: Checkpoint): Promise<Uint8Array<Arr
 }
 
 /**
- * Yields the same pieces while workers arrive. A piece is not needed any more once the next one is asked for. Everything but the workers is read
- * when the last one has come.
+ * Yields the same pieces while workers arrive. A piece is not needed any more once the next one is
+ * asked for. Everything but the workers is read when the last one has come.
  */
 export async function* checkpointPieces(
-  saved: Omit<Checkpoint, 'workers'> & { workers: Iterable<SimulatedWorkerState> | AsyncIterable<SimulatedWorkerState> },
+  saved: Omit<Checkpoint, 'workers'> & {
+    workers: Iterable<SimulatedWorkerState> | AsyncIterable<SimulatedWorkerState>
+  },
 ): AsyncGenerator<Uint8Array<ArrayBuffer>> {
   const zip = new ZipWriter()
   const checksums: Record<string, number> = {}
@@ -94,7 +123,8 @@ export async function* checkpointPieces(
     pieces.push(...entry.pieces)
     checksums[name] = entry.crc
   }
-  const addJson = (name: string, value: unknown) => add(name, new TextEncoder().encode(JSON.stringify(value)))
+  const addJson = (name: string, value: unknown) =>
+    add(name, new TextEncoder().encode(JSON.stringify(value)))
 
   const short: Uint8Array<ArrayBuffer>[] = []
   let shortBytes = 0
@@ -106,11 +136,17 @@ export async function* checkpointPieces(
       }
       short.push(bytesOf(value).slice())
       shortBytes += value.byteLength
-      return { short: value.constructor.name, at: shortBytes - value.byteLength, length: value.length }
+      return {
+        short: value.constructor.name,
+        at: shortBytes - value.byteLength,
+        length: value.length,
+      }
     }
     if (Array.isArray(value)) return value.map((item, i) => withoutArrays(item, `${place}/${i}`))
     if (typeof value !== 'object' || value === null) return value
-    return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, withoutArrays(item, `${place}/${key}`)]))
+    return Object.fromEntries(
+      Object.entries(value).map(([key, item]) => [key, withoutArrays(item, `${place}/${key}`)]),
+    )
   }
   const described: unknown[] = []
   for await (const worker of saved.workers) {
@@ -125,17 +161,37 @@ export async function* checkpointPieces(
   add(SHORT, npyHeader(joined), joined)
   if (typeof metrics !== 'number') add(METRICS, metrics)
   const metricsBytes = typeof metrics === 'number' ? metrics : null
-  addJson(RUN, { schema: `${SCHEMA}${VERSION}`, ...rest, config: storedConfig(config), metricsBytes, workers: described })
+  addJson(RUN, {
+    schema: `${SCHEMA}${VERSION}`,
+    ...rest,
+    config: storedConfig(config),
+    metricsBytes,
+    workers: described,
+  })
   addJson(CHECKSUMS, checksums)
   yield* pieces
   yield* zip.end()
 }
 
-/** The pieces of one worker as a checkpoint of its own, for somebody who knows the run's settings already. */
-export const packWorker = (worker: SimulatedWorkerState, run = 'own'): Promise<Uint8Array<ArrayBuffer>[]> =>
-  writeCheckpoint({ run, simulated: false, config: parseRunConfig({ workers: 1 }), workers: [worker], events: [], metrics: 0 })
+/**
+ * The pieces of one worker as a checkpoint of its own, for somebody who knows the run's settings
+ * already.
+ */
+export const packWorker = (
+  worker: SimulatedWorkerState,
+  run = 'own',
+): Promise<Uint8Array<ArrayBuffer>[]> =>
+  writeCheckpoint({
+    run,
+    simulated: false,
+    config: parseRunConfig({ workers: 1 }),
+    workers: [worker],
+    events: [],
+    metrics: 0,
+  })
 
-export const unpackWorker = async (file: PieceReader): Promise<SimulatedWorkerState> => (await readCheckpoint(file)).workers[0]
+export const unpackWorker = async (file: PieceReader): Promise<SimulatedWorkerState> =>
+  (await readCheckpoint(file)).workers[0]
 
 /** Reads a checkpoint with all of its workers. @throws CheckpointError */
 export async function readCheckpoint(file: PieceReader): Promise<Checkpoint> {
@@ -150,7 +206,12 @@ export async function openCheckpoint(file: PieceReader): Promise<OpenedRun> {
   const entries = await directoryOf(file)
   const unchecked = async (name: string) => {
     const entry = entries.get(name)
-    return entry && readEntry(file, entry).catch((cause) => Promise.reject(new CheckpointError(DAMAGED, { cause })))
+    return (
+      entry &&
+      readEntry(file, entry).catch((cause) =>
+        Promise.reject(new CheckpointError(DAMAGED, { cause })),
+      )
+    )
   }
   const description = parsed(await unchecked(RUN))
   const { schema } = z
@@ -175,7 +236,10 @@ export async function openCheckpoint(file: PieceReader): Promise<OpenedRun> {
 
   await checked(RUN)
   const short = readNpy(await checked(SHORT))
-  /** Bytes of each worker's arrays. Nothing is compressed, so only a file that names an array several times yields more than it has. */
+  /**
+   * Bytes of each worker's arrays. Nothing is compressed, so only a file that names an array
+   * several times yields more than it has.
+   */
   const bytesOfWorkers: number[] = []
   let takenBytes = 0
   const withArrays = async (value: unknown, rank: number): Promise<unknown> => {
@@ -183,19 +247,30 @@ export async function openCheckpoint(file: PieceReader): Promise<OpenedRun> {
     if (Array.isArray(value)) return Promise.all(value.map((item) => withArrays(item, rank)))
     const { data: place } = placeholder.safeParse(value)
     if (!place)
-      return Object.fromEntries(await Promise.all(Object.entries(value).map(async ([key, item]) => [key, await withArrays(item, rank)])))
-    const bytes = 'npy' in place ? (entries.get(place.npy)?.size ?? 0) : place.length * shortTypes[place.short].BYTES_PER_ELEMENT
+      return Object.fromEntries(
+        await Promise.all(
+          Object.entries(value).map(async ([key, item]) => [key, await withArrays(item, rank)]),
+        ),
+      )
+    const bytes =
+      'npy' in place
+        ? (entries.get(place.npy)?.size ?? 0)
+        : place.length * shortTypes[place.short].BYTES_PER_ELEMENT
     bytesOfWorkers[rank] += bytes
     takenBytes += bytes
-    if (takenBytes > file.size) throw new CheckpointError(`${DAMAGED} (its arrays have more bytes than the file)`)
+    if (takenBytes > file.size)
+      throw new CheckpointError(`${DAMAGED} (its arrays have more bytes than the file)`)
     if ('npy' in place) return readNpy(await checked(place.npy))
-    return new shortTypes[place.short](bytesOf(short as SavedArray).slice(place.at, place.at + bytes).buffer)
+    return new shortTypes[place.short](
+      bytesOf(short as SavedArray).slice(place.at, place.at + bytes).buffer,
+    )
   }
   try {
     const { config, metricsBytes, workers, ...rest } = checkpointSchema.parse(description)
     const parsedConfig = readPastConfig(config)
     const { length } = workers
-    if (length !== parsedConfig.workers) throw new CheckpointError(`has ${length} workers for a run of ${parsedConfig.workers}`)
+    if (length !== parsedConfig.workers)
+      throw new CheckpointError(`has ${length} workers for a run of ${parsedConfig.workers}`)
     return {
       ...rest,
       config: parsedConfig,
@@ -218,17 +293,23 @@ export async function openCheckpoint(file: PieceReader): Promise<OpenedRun> {
 }
 
 function refusalOf(error: unknown): CheckpointError {
-  if (error instanceof ConfigError) return new CheckpointError(`has a configuration that this Tabswarm does not know: ${error.message}`)
+  if (error instanceof ConfigError)
+    return new CheckpointError(
+      `has a configuration that this Tabswarm does not know: ${error.message}`,
+    )
   return error instanceof CheckpointError ? error : new CheckpointError(DAMAGED, { cause: error })
 }
 
-const NOT_SAVED = 'is no checkpoint; expected a file of "Save checkpoint", or saved-run.npz in the folder of a run'
+const NOT_SAVED =
+  'is no checkpoint; expected a file of "Save checkpoint", or saved-run.npz in the folder of a run'
 const DAMAGED = 'is damaged, or was cut off; nothing can go on from it'
 
 async function directoryOf(file: PieceReader): ReturnType<typeof readDirectory> {
   const [first, second] = new Uint8Array(await file.slice(0, 2).arrayBuffer())
   const isZip = first === 0x50 && second === 0x4b
-  return readDirectory(file).catch((cause) => Promise.reject(new CheckpointError(isZip ? DAMAGED : NOT_SAVED, { cause })))
+  return readDirectory(file).catch((cause) =>
+    Promise.reject(new CheckpointError(isZip ? DAMAGED : NOT_SAVED, { cause })),
+  )
 }
 
 function parsed(entry: Uint8Array | undefined): unknown {
@@ -239,7 +320,8 @@ function parsed(entry: Uint8Array | undefined): unknown {
   }
 }
 
-const bytesOf = (array: SavedArray) => new Uint8Array(array.buffer as ArrayBuffer, array.byteOffset, array.byteLength)
+const bytesOf = (array: SavedArray) =>
+  new Uint8Array(array.buffer as ArrayBuffer, array.byteOffset, array.byteLength)
 
 export function joinedBytes(parts: Uint8Array[], length: number): Uint8Array<ArrayBuffer> {
   const joined = new Uint8Array(length)
@@ -257,9 +339,19 @@ const amounts = z.record(z.string(), amount)
 const floats = z.instanceof(Float32Array)
 const random = z.array(z.int())
 const bytes = { payload: count, framing: count, control: count }
-const byKind = z.object({ model: count, momentum: count, tracker: count, gradient: count, residual: count, state: count })
+const byKind = z.object({
+  model: count,
+  momentum: count,
+  tracker: count,
+  gradient: count,
+  residual: count,
+  state: count,
+})
 
-const memory = z.object({ vectors: z.record(z.string(), floats), values: z.record(z.string(), z.unknown()) })
+const memory = z.object({
+  vectors: z.record(z.string(), floats),
+  values: z.record(z.string(), z.unknown()),
+})
 
 /** A loose object keeps fields that later versions may add to a state. */
 const worker = z.looseObject({
@@ -270,7 +362,13 @@ const worker = z.looseObject({
   evaluated: z.object({ own: floats, mean: floats, size: count }).nullable(),
   start: floats.optional(),
   batches: z
-    .object({ order: z.instanceof(Uint32Array), next: count, epoch: count.optional(), shuffling: random, augmenting: random.nullable() })
+    .object({
+      order: z.instanceof(Uint32Array),
+      next: count,
+      epoch: count.optional(),
+      shuffling: random,
+      augmenting: random.nullable(),
+    })
     .nullable(),
   totals: z.looseObject({
     seconds: amount,
@@ -312,7 +410,9 @@ const checkpointSchema = z.object({
   ),
   metricsBytes: count.nullable(),
   /** States of the workers, with placeholders for arrays. */
-  workers: z.array(z.looseObject({ steps: count })).refine((workers) => workers.every(({ steps }) => steps === workers[0].steps)),
+  workers: z
+    .array(z.looseObject({ steps: count }))
+    .refine((workers) => workers.every(({ steps }) => steps === workers[0].steps)),
 })
 
 /** Version 1.0 of NumPy's format. Arrays have one dimension here. */
@@ -331,7 +431,8 @@ const types = {
 
 export type SavedArray = InstanceType<(typeof types)[keyof typeof types]>
 
-const isSavedArray = (value: unknown): value is SavedArray => Object.values(types).some((type) => value instanceof type)
+const isSavedArray = (value: unknown): value is SavedArray =>
+  Object.values(types).some((type) => value instanceof type)
 
 /** Returns the beginning of the file, after which the bytes of the array follow. */
 export function npyHeader(array: SavedArray): Uint8Array<ArrayBuffer> {
@@ -339,7 +440,12 @@ export function npyHeader(array: SavedArray): Uint8Array<ArrayBuffer> {
   const text = `{'descr': '${type}', 'fortran_order': False, 'shape': (${array.length},), }`
   const length = Math.ceil((MAGIC.length + 2 + text.length + 1) / ALIGNMENT) * ALIGNMENT
   const described = `${text.padEnd(length - MAGIC.length - 3)}\n`
-  return Uint8Array.from([...MAGIC, described.length & 255, described.length >> 8, ...new TextEncoder().encode(described)])
+  return Uint8Array.from([
+    ...MAGIC,
+    described.length & 255,
+    described.length >> 8,
+    ...new TextEncoder().encode(described),
+  ])
 }
 
 /** Returns the array of a file that starts where its buffer starts; null if it is no such file. */

@@ -37,14 +37,17 @@ it('saves every few seconds, and trains on while the file is written', async () 
 it.each([
   [1_000, 20],
   [30_000, 60],
-])('after a save that took %s ms, training goes on for %s s without one', async (writeMs, seconds) => {
-  const { done } = saving(writeMs)
-  const saves = () => done.filter((what) => what === 'save').length
-  await vi.advanceTimersByTimeAsync(5_000 + writeMs + 1_000 * seconds - 1)
-  expect(saves()).toBe(1)
-  await vi.advanceTimersByTimeAsync(1)
-  expect(saves()).toBe(2)
-})
+])(
+  'after a save that took %s ms, training goes on for %s s without one',
+  async (writeMs, seconds) => {
+    const { done } = saving(writeMs)
+    const saves = () => done.filter((what) => what === 'save').length
+    await vi.advanceTimersByTimeAsync(5_000 + writeMs + 1_000 * seconds - 1)
+    expect(saves()).toBe(1)
+    await vi.advanceTimersByTimeAsync(1)
+    expect(saves()).toBe(2)
+  },
+)
 
 it('is saved once more at the end, after a save that is under way, and stops then', async () => {
   const { done, saves } = saving(100)

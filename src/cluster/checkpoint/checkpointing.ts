@@ -1,4 +1,7 @@
-/* Periodic checkpointing of a simulation, for the page, `lab simulate` and sweeps. They differ only in where a checkpoint goes. */
+/*
+ * Periodic checkpointing of a simulation, for the page, `lab simulate` and sweeps. They differ only
+ * in where a checkpoint goes.
+ */
 
 import type { SimulatedWorkerState, Simulation } from '../simulation/types.ts'
 
@@ -6,8 +9,8 @@ import type { SimulatedWorkerState, Simulation } from '../simulation/types.ts'
 export type OnSave = (workers: AsyncIterable<SimulatedWorkerState>) => Promise<void>
 
 /**
- * Passes on the workers of a run, and does something before the last one: then everything that happened before the pause has been reported, and
- * training has not continued yet.
+ * Passes on the workers of a run, and does something before the last one: then everything that
+ * happened before the pause has been reported, and training has not continued yet.
  */
 export async function* withLast(
   workers: AsyncIterable<SimulatedWorkerState>,
@@ -22,8 +25,9 @@ export async function* withLast(
 }
 
 /**
- * What was trained since the last save is lost when the process is killed. The next one comes after 20 times as long as the last one took, within these
- * limits. Workers train while the file is written, and only wait until they are copied.
+ * What was trained since the last save is lost when the process is killed. The next one comes after
+ * 20 times as long as the last one took, within these limits. Workers train while the file is
+ * written, and only wait until they are copied.
  */
 const SAVE_EVERY_MS = 5_000
 const MAX_SAVE_INTERVAL_MS = 60_000
@@ -36,7 +40,10 @@ export class Checkpointing implements Controls {
   /** True from when an order to pause is carried out. Otherwise, workers only wait to be copied. */
   isPaused = false
   private timer: ReturnType<typeof setTimeout> | undefined
-  /** Settles when all orders are carried out and no save reads the workers any more. Orders wait for that, but not for the disk. */
+  /**
+   * Settles when all orders are carried out and no save reads the workers any more. Orders wait for
+   * that, but not for the disk.
+   */
   private turns: Promise<unknown> = Promise.resolve()
   /** Settles when the last save has ended. */
   private saved: Promise<unknown> = Promise.resolve()
@@ -98,7 +105,8 @@ export class Checkpointing implements Controls {
 
   private plan(afterMs: number): void {
     clearTimeout(this.timer)
-    if (this.isSaving && !this.isPaused) this.timer = setTimeout(() => void this.saveOnTheWay(), afterMs)
+    if (this.isSaving && !this.isPaused)
+      this.timer = setTimeout(() => void this.saveOnTheWay(), afterMs)
   }
 
   private async saveOnTheWay(): Promise<void> {
@@ -110,13 +118,19 @@ export class Checkpointing implements Controls {
       this.simulation.runUntil(null)
     })
     await this.saved
-    this.plan(Math.min(MAX_SAVE_INTERVAL_MS, Math.max(SAVE_EVERY_MS, PAUSE_FOR_COST * (performance.now() - startMs))))
+    this.plan(
+      Math.min(
+        MAX_SAVE_INTERVAL_MS,
+        Math.max(SAVE_EVERY_MS, PAUSE_FOR_COST * (performance.now() - startMs)),
+      ),
+    )
   }
 
   /**
-   * Waits until all workers have paused, and hands them to `onSave` one at a time, because all copies together may be too large for the memory.
-   * Resolves when the last one is taken, with the time at which saving began. Never rejects: a run that has failed reports that itself, and one that
-   * cannot be saved trains on.
+   * Waits until all workers have paused, and hands them to `onSave` one at a time, because all
+   * copies together may be too large for the memory. Resolves when the last one is taken, with the
+   * time at which saving began. Never rejects: a run that has failed reports that itself, and one
+   * that cannot be saved trains on.
    */
   private async checkpoint(): Promise<number> {
     const workers = this.simulation.save()

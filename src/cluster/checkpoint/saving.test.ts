@@ -18,9 +18,20 @@ beforeAll(async () => {
   backend = await openBackend(await chooseBackend('simd'))
 })
 
-const small: RunConfigInput = { workers: 2, trainImages: 24, testImages: 10, steps: 6, batchSize: 4, evaluateEvery: 2, partition: 'iid' }
+const small: RunConfigInput = {
+  workers: 2,
+  trainImages: 24,
+  testImages: 10,
+  steps: 6,
+  batchSize: 4,
+  evaluateEvery: 2,
+  partition: 'iid',
+}
 
-/** Trains and returns all events, without their times. With `pause`, all workers wait before that step until `meanwhile` is done. */
+/**
+ * Trains and returns all events, without their times. With `pause`, all workers wait before that
+ * step until `meanwhile` is done.
+ */
 async function train(
   input: RunConfigInput,
   saved?: WorkerState[],
@@ -33,12 +44,14 @@ async function train(
     saved,
     backend,
     onEvent: (event) => events.push(event),
-    onPaused: () => pause?.meanwhile(() => saveAllWorkers(simulation)).then(() => simulation.runUntil(null)),
+    onPaused: () =>
+      pause?.meanwhile(() => saveAllWorkers(simulation)).then(() => simulation.runUntil(null)),
   })
   simulation.runUntil(pause?.step ?? null)
   await simulation.run()
   simulation.dispose()
-  const untimed = (key: string, value: unknown) => (/seconds|imagesPerSecond|Ms$|^waitedFor$/.test(key) ? undefined : value)
+  const untimed = (key: string, value: unknown) =>
+    /seconds|imagesPerSecond|Ms$|^waitedFor$/.test(key) ? undefined : value
   return events
     .map((event) => JSON.stringify(event, untimed))
     .sort()
@@ -48,7 +61,14 @@ async function train(
 /** Writes the workers to a file and reads them again. */
 async function filed(workers: WorkerState[], input: RunConfigInput): Promise<WorkerState[]> {
   const config = parseRunConfig({ ...small, ...input })
-  const file = await writeCheckpoint({ run: 'saving', simulated: true, config, workers, events: [], metrics: 0 })
+  const file = await writeCheckpoint({
+    run: 'saving',
+    simulated: true,
+    config,
+    workers,
+    events: [],
+    metrics: 0,
+  })
   return (await readCheckpoint(new Blob(file))).workers
 }
 
@@ -68,8 +88,20 @@ it.each<RunConfigInput>([
   ...algorithms.map(withDefaults),
   { algorithm: { id: 'choco-sgd' }, topology: 'random-matching', workers: 3, augment: true },
   { algorithm: { id: 'd-psgd' }, topology: 'base-2' },
-  { algorithm: { id: 'gt-dsum', localSteps: 3 }, topology: 'base-2', workers: 3, compressUpdates: true, valueBits: 2 },
-  { algorithm: { id: 'diloco', localSteps: 3 }, compressUpdates: true, valueBits: 1, aggregation: 'server', compressDownlink: true },
+  {
+    algorithm: { id: 'gt-dsum', localSteps: 3 },
+    topology: 'base-2',
+    workers: 3,
+    compressUpdates: true,
+    valueBits: 2,
+  },
+  {
+    algorithm: { id: 'diloco', localSteps: 3 },
+    compressUpdates: true,
+    valueBits: 1,
+    aggregation: 'server',
+    compressDownlink: true,
+  },
   { algorithm: { id: 'gmc' }, valueBits: 8, aggregation: 'server', compressDownlink: true },
   { algorithm: { id: 'diloco', localSteps: 3 }, optimizer: { id: 'adamw' }, learningRate: 0.001 },
   { algorithm: { id: 'fednova', localSteps: 3 }, speedRatio: 3, partition: 'dirichlet-uneven' },
@@ -84,15 +116,21 @@ it.each<RunConfigInput>([
     mirroring: 'alternate',
   },
   { algorithm: { id: 'd-psgd' }, workers: 3, attack: 'nan', attackers: 1, defence: 'median' },
-])('a run that was saved goes on elsewhere, and ends the same: %j', { tags: 'long' }, expectSameAfterSaving)
+])(
+  'a run that was saved goes on elsewhere, and ends the same: %j',
+  { tags: 'long' },
+  expectSameAfterSaving,
+)
 
-it.each(['gt-muon', 'gt-dsum', 'gmc'])('%s with 4 bits continues from the middle of an epoch, and ends the same', (id) =>
-  expectSameAfterSaving({
-    algorithm: id === 'gt-dsum' ? { id, localSteps: 3 } : { id },
-    compressUpdates: id !== 'gmc',
-    valueBits: 4,
-    batchSize: 2,
-  }),
+it.each(['gt-muon', 'gt-dsum', 'gmc'])(
+  '%s with 4 bits continues from the middle of an epoch, and ends the same',
+  (id) =>
+    expectSameAfterSaving({
+      algorithm: id === 'gt-dsum' ? { id, localSteps: 3 } : { id },
+      compressUpdates: id !== 'gmc',
+      valueBits: 4,
+      batchSize: 2,
+    }),
 )
 
 async function expectSameAfterSaving(input: RunConfigInput): Promise<void> {
@@ -106,5 +144,7 @@ async function expectSameAfterSaving(input: RunConfigInput): Promise<void> {
   expect(saved.map(({ steps }) => steps)).toEqual(saved.map(() => 3))
   const rest = await train(input, await filed(saved, input))
   expect(rest).toEqual(whole.filter((event) => event.type === 'finished' || event.step > 3))
-  expect(rest.find((event) => event.type === 'finished')?.parametersSha256).toMatch(/^[0-9a-f]{64}$/)
+  expect(rest.find((event) => event.type === 'finished')?.parametersSha256).toMatch(
+    /^[0-9a-f]{64}$/,
+  )
 }

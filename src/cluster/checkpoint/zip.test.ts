@@ -14,13 +14,16 @@ const entries: Entries = [
 
 function written(entries: Entries, most?: number): Blob {
   const zip = new ZipWriter(most, time)
-  const pieces = entries.flatMap(([name, content]) => zip.add(name, content.subarray(0, 9), content.subarray(9)).pieces)
+  const pieces = entries.flatMap(
+    ([name, content]) => zip.add(name, content.subarray(0, 9), content.subarray(9)).pieces,
+  )
   return new Blob([Buffer.concat([...pieces, ...zip.end()])])
 }
 
 async function contentsOf(file: Blob): Promise<Entries> {
   const contents: Entries = []
-  for (const [name, entry] of await readDirectory(file)) contents.push([name, await readEntry(file, entry)])
+  for (const [name, entry] of await readDirectory(file))
+    contents.push([name, await readEntry(file, entry)])
   return contents
 }
 
@@ -33,11 +36,18 @@ it('writes what fflate writes, byte for byte', async () => {
     entry.push(content, true)
   }
   zip.end()
-  expect(Buffer.from(await written(entries).arrayBuffer()).equals(Buffer.from(await new Blob(pieces).arrayBuffer()))).toBe(true)
+  expect(
+    Buffer.from(await written(entries).arrayBuffer()).equals(
+      Buffer.from(await new Blob(pieces).arrayBuffer()),
+    ),
+  ).toBe(true)
 })
 
 it('reads back what it has written, also where offsets take 8 bytes', async () => {
-  const unique = fc.uniqueArray(fc.tuple(fc.string(), fc.uint8Array({ maxLength: 100 })), { selector: ([name]) => name, maxLength: 8 })
+  const unique = fc.uniqueArray(fc.tuple(fc.string(), fc.uint8Array({ maxLength: 100 })), {
+    selector: ([name]) => name,
+    maxLength: 8,
+  })
   await fc.assert(
     fc.asyncProperty(unique, fc.nat(600), async (some, most) => {
       expect(await contentsOf(written(some as Entries, most))).toEqual(some)
@@ -51,12 +61,16 @@ it('writes large files as other programs read them', async () => {
 })
 
 it('has room for more than 65,535 entries', { tags: 'long' }, async () => {
-  const many = Array.from({ length: 70_000 }, (_, i): Entries[number] => [String(i), Uint8Array.of(i)])
+  const many = Array.from({ length: 70_000 }, (_, i): Entries[number] => [
+    String(i),
+    Uint8Array.of(i),
+  ])
   const directory = await readDirectory(written(many))
   expect(directory.size).toBe(70_000)
 })
 
 it('refuses a file that is cut off anywhere, and never reads beyond it', async () => {
   const file = written(entries, 100)
-  for (let end = 0; end < file.size; end += 41) await expect(contentsOf(file.slice(0, end))).rejects.toThrow(RangeError)
+  for (let end = 0; end < file.size; end += 41)
+    await expect(contentsOf(file.slice(0, end))).rejects.toThrow(RangeError)
 })

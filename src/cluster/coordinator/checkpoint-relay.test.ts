@@ -28,15 +28,22 @@ it.each(['none', 'masks', 'noise'] as const)(
     // Packing takes as long here as it would there.
     for (const worker of workers) await packWorker(worker)
     expect(sendData).toHaveBeenCalledTimes(id === 'none' ? 1 : 0)
-    if (id !== 'none') await expect(host.coordinator.save(async () => {})).rejects.toThrow('stays on its device')
+    if (id !== 'none')
+      await expect(host.coordinator.save(async () => {})).rejects.toThrow('stays on its device')
   },
 )
 
 const twoWorkers = parseRunConfig({ ...config, workers: 2 })
-const states = workersFrom(trainedIn(twoWorkers, new Float32Array(plainModelOf(twoWorkers).size)), twoWorkers)
+const states = workersFrom(
+  trainedIn(twoWorkers, new Float32Array(plainModelOf(twoWorkers).size)),
+  twoWorkers,
+)
 const packed = await new Blob(await packWorker(states[0])).arrayBuffer()
 
-/** Lets files be packed and read, which takes real time, while less than a millisecond passes in the room for each turn. */
+/**
+ * Lets files be packed and read, which takes real time, while less than a millisecond passes in the
+ * room for each turn.
+ */
 async function until(condition: () => boolean): Promise<void> {
   for (let turn = 0; turn < 20_000 && !condition(); turn++) {
     await setImmediate()
@@ -44,15 +51,18 @@ async function until(condition: () => boolean): Promise<void> {
   }
 }
 
-it.each([0, 20, 45])('a checkpoint that is opened %i ms after another change of the room reaches its workers', async (ms) => {
-  const [host, other] = await world.join(2)
-  host.coordinator.updateAbout({ browser: 'Firefox 150' })
-  await world.settle(ms)
-  const opened = host.coordinator.start(twoWorkers, states)
-  await until(() => other.types().includes('restore'))
-  await opened
-  expect([host.types(), other.types()]).toEqual([0, 1].map(() => ['prepare', 'restore']))
-})
+it.each([0, 20, 45])(
+  'a checkpoint that is opened %i ms after another change of the room reaches its workers',
+  async (ms) => {
+    const [host, other] = await world.join(2)
+    host.coordinator.updateAbout({ browser: 'Firefox 150' })
+    await world.settle(ms)
+    const opened = host.coordinator.start(twoWorkers, states)
+    await until(() => other.types().includes('restore'))
+    await opened
+    expect([host.types(), other.types()]).toEqual([0, 1].map(() => ['prepare', 'restore']))
+  },
+)
 
 it('during a save, the host takes nothing from tabs that only watch, and keeps none of their bytes', async () => {
   const [host, worker] = await world.running(2)
@@ -71,7 +81,8 @@ it('during a save, the host takes nothing from tabs that only watch, and keeps n
   expect(host.room.unfinishedBytes).toBe(0)
   admit.mockRestore()
 
-  for (const page of [host, worker]) page.coordinator.onWorkerEvent({ type: 'saved', run: page.run, workers: [states[page.rank]] })
+  for (const page of [host, worker])
+    page.coordinator.onWorkerEvent({ type: 'saved', run: page.run, workers: [states[page.rank]] })
   await until(() => written.mock.calls.length > 0)
   expect(written).toHaveBeenCalled()
   await Promise.all([saving, world.settle()])

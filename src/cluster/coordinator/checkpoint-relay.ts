@@ -1,6 +1,7 @@
 /*
- * Saving a run that trains in many tabs brings the state of every worker to the host, which writes them into one file. Opening such a file brings
- * each state to the tab that continues it. On its way, a state is a checkpoint with one worker.
+ * Saving a run that trains in many tabs brings the state of every worker to the host, which writes
+ * them into one file. Opening such a file brings each state to the tab that continues it. On its
+ * way, a state is a checkpoint with one worker.
  */
 
 import { type RunConfigInput, sum } from '../../engine/index.ts'
@@ -38,12 +39,19 @@ export class CheckpointRelay {
       allowedBytes: (from) => (this.isAwaited(from) ? MAX_MESSAGE_BYTES : 0),
       onArrival: (from, message) => void this.receiveState(from, message),
       onProgress: (from, fraction) =>
-        room.isHost ? this.waiting?.onProgress() : coordinator.onTransferProgress(from, 'checkpoint', fraction),
-      onRefused: (_, reason) => this.waiting?.refuse(`The run was not saved: ${reason}. Simulated runs and lab run have no such limit.`),
+        room.isHost
+          ? this.waiting?.onProgress()
+          : coordinator.onTransferProgress(from, 'checkpoint', fraction),
+      onRefused: (_, reason) =>
+        this.waiting?.refuse(
+          `The run was not saved: ${reason}. Simulated runs and lab run have no such limit.`,
+        ),
     })
   }
 
-  /** On the host: pauses the run, collects the states of all workers, and passes them to `write`. */
+  /**
+   * On the host: pauses the run, collects the states of all workers, and passes them to `write`.
+   */
   async save(write: Parameters<Run['save']>[0]): Promise<void> {
     const { run, until, roster } = this.coordinator.getState()
     if (!this.room.isHost) throw new RunRefused('Only the host of the room can save its run.')
@@ -54,13 +62,16 @@ export class CheckpointRelay {
         'In a run with secure aggregation or differential privacy, each worker’s state stays on its device. Every tab stores its own, and comes back with it after a reload.',
       )
     if (roster.members.length !== run.config.workers || run.workers.some(({ lost }) => lost))
-      throw new RunRefused('A run can be saved only with the workers that it began with: some have come or gone since.')
+      throw new RunRefused(
+        'A run can be saved only with the workers that it began with: some have come or gone since.',
+      )
     if (until === null) await this.coordinator.pause()
     try {
       await this.waitFor((phase) => phase === 'paused')
       this.arrived.clear()
       this.coordinator.setSaving({ isSaving: true })
-      // Other tabs cannot report that their states are too large to send, so the host checks its own.
+      // Other tabs cannot report that their states are too large to send, so the host checks its
+      // own.
       const { selfId } = this.room
       if (roster.members.length > 1 && roster.members.includes(selfId)) {
         await this.waitFor(() => this.arrived.has(selfId))
@@ -75,7 +86,9 @@ export class CheckpointRelay {
     }
   }
 
-  /** On the host: starts a run in which every tab continues one of the workers. @throws RunRefused */
+  /**
+   * On the host: starts a run in which every tab continues one of the workers. @throws RunRefused
+   */
   async open(config: RunConfigInput, workers: readonly SimulatedWorkerState[]): Promise<void> {
     this.coordinator.startFromCheckpoint(config, workers.length)
     const { roster } = this.coordinator.getState()
@@ -84,14 +97,22 @@ export class CheckpointRelay {
       else await this.sendState(id, workers[rank])
   }
 
-  /** The host takes one state from each worker of a run that it saves. A worker takes one from the host, to continue from. */
+  /**
+   * The host takes one state from each worker of a run that it saves. A worker takes one from the
+   * host, to continue from.
+   */
   private isAwaited(from: PeerId): boolean {
     const state = this.room.getState()
     const { run } = readRoomPlan(state)
     if (!run) return false
     const { members } = run.roster
     if (this.room.isHost) return run.saving && members.includes(from) && !this.arrived.has(from)
-    return from === state.hostId && run.phase === 'preparing' && run.restored && members.includes(state.selfId)
+    return (
+      from === state.hostId &&
+      run.phase === 'preparing' &&
+      run.restored &&
+      members.includes(state.selfId)
+    )
   }
 
   private async receiveState(from: PeerId, message: ArrayBuffer): Promise<void> {
@@ -105,7 +126,10 @@ export class CheckpointRelay {
     }
   }
 
-  /** Resolves with the next state that this page's own worker reports, for a program on this device; null if it has none. */
+  /**
+   * Resolves with the next state that this page's own worker reports, for a program on this device;
+   * null if it has none.
+   */
   waitForOwnState(): Promise<SimulatedWorkerState | null> {
     return new Promise((resolve) => this.ownStateWaiters.push(resolve))
   }
@@ -133,7 +157,10 @@ export class CheckpointRelay {
     this.room.sendData(to, 'worker', joinedBytes(pieces, checkPackedSize(pieces)).buffer)
   }
 
-  /** Resolves when the condition holds. Rejects when another run or roster makes that impossible, or after a timeout. */
+  /**
+   * Resolves when the condition holds. Rejects when another run or roster makes that impossible, or
+   * after a timeout.
+   */
   private waitFor(condition: (phase: 'running' | 'paused') => boolean): Promise<void> {
     const { run, roster } = this.coordinator.getState()
     return new Promise((resolve, reject) => {
@@ -154,7 +181,10 @@ export class CheckpointRelay {
       let timer: ReturnType<typeof setTimeout> | undefined
       const onProgress = () => {
         clearTimeout(timer)
-        timer = setTimeout(() => refuse('Not all tabs have sent their worker in time: the run was not saved.'), TIMEOUT_MS)
+        timer = setTimeout(
+          () => refuse('Not all tabs have sent their worker in time: the run was not saved.'),
+          TIMEOUT_MS,
+        )
       }
       const unsubscribe = this.coordinator.subscribe(check)
       this.waiting = { check, onProgress, refuse }

@@ -1,5 +1,8 @@
 // @module-tag long
-/* A whole class on a slow network. Its workers compute nothing, but exchange real frames, so a run only goes on while the class is together. */
+/*
+ * A whole class on a slow network. Its workers compute nothing, but exchange real frames, so a run
+ * only goes on while the class is together.
+ */
 
 import { expect, it } from 'vitest'
 import { Exchange, MAX_MESSAGE_BYTES, type PeerId } from '../../p2p/index.ts'
@@ -13,7 +16,10 @@ const COMPUTE_MS = 1_500
 /** With the last two, a pupil hears from the new host before it hears the teacher's goodbye. */
 const SEEDS = [...Array.from({ length: 20 }, (_, i) => i + 1), 46, 53]
 
-/** Gives a page a worker that follows its orders, and mixes a vector with its neighbors in each step. */
+/**
+ * Gives a page a worker that follows its orders, and mixes a vector with its neighbors in each
+ * step.
+ */
 function withWorker(page: Page): Page {
   const { room, coordinator } = page
   let exchange: Exchange | null = null
@@ -56,34 +62,43 @@ function withWorker(page: Page): Page {
   return page
 }
 
-it.each(SEEDS)('a locked class trains to the end while a pupil comes late and the teacher reloads (seed %i)', async (seed) => {
-  const [teacher, ...pupils] = (await world.slowRoom(8, seed)).map(withWorker)
-  teacher.room.setLocked(true)
-  await teacher.coordinator.start({ ...config, steps: STEPS })
-  await world.settle(9_000)
-  expect(pupils[0].step).toBeGreaterThan(0)
+it.each(SEEDS)(
+  'a locked class trains to the end while a pupil comes late and the teacher reloads (seed %i)',
+  async (seed) => {
+    const [teacher, ...pupils] = (await world.slowRoom(8, seed)).map(withWorker)
+    teacher.room.setLocked(true)
+    await teacher.coordinator.start({ ...config, steps: STEPS })
+    await world.settle(9_000)
+    expect(pupils[0].step).toBeGreaterThan(0)
 
-  let [steppedAtMs, standstillMs] = [performance.now(), 0]
-  pupils[0].coordinator.onMetrics((events) => {
-    if (!events.some(({ type, rank }) => type === 'step' && rank === pupils[0].rank)) return
-    standstillMs = Math.max(standstillMs, performance.now() - steppedAtMs)
-    steppedAtMs = performance.now()
-  })
-  // The last pupil comes between 3 s before the reload and 3 s after it. The page takes 0.1 to 2.5 s to load.
-  let again = teacher
-  setTimeout(() => pupils.push(withWorker(world.enter())), 300 * seed)
-  setTimeout(() => void world.leave(teacher), 3_000)
-  setTimeout(() => (again = withWorker(world.enter(teacher.storage))), 3_100 + 600 * (seed % 5))
-  for (let s = 0; s < 120 && again.state.phase !== 'finished'; s++) await world.settle(1_000)
-  await world.settle(1_000)
+    let [steppedAtMs, standstillMs] = [performance.now(), 0]
+    pupils[0].coordinator.onMetrics((events) => {
+      if (!events.some(({ type, rank }) => type === 'step' && rank === pupils[0].rank)) return
+      standstillMs = Math.max(standstillMs, performance.now() - steppedAtMs)
+      steppedAtMs = performance.now()
+    })
+    // The last pupil comes between 3 s before the reload and 3 s after it. The page takes 0.1 to
+    // 2.5 s to load.
+    let again = teacher
+    setTimeout(() => pupils.push(withWorker(world.enter())), 300 * seed)
+    setTimeout(() => void world.leave(teacher), 3_000)
+    setTimeout(() => (again = withWorker(world.enter(teacher.storage))), 3_100 + 600 * (seed % 5))
+    for (let s = 0; s < 120 && again.state.phase !== 'finished'; s++) await world.settle(1_000)
+    await world.settle(1_000)
 
-  const all = [again, ...pupils]
-  expect(world.rooms.offenses.flat()).toEqual([])
-  expect(world.rooms.losses.flat()).toEqual(['Tab 1 is gone: it left the room.'])
-  for (const { room, state } of all) {
-    expect(room.getState()).toMatchObject({ hostId: again.id, locked: true, standsIn: false, errors: [] })
-    expect(state.phase).toBe('finished')
-    expect(state.roster?.members.toSorted()).toEqual(all.map(({ id }) => id).sort())
-  }
-  expect(standstillMs).toBeLessThan(10_000)
-})
+    const all = [again, ...pupils]
+    expect(world.rooms.offenses.flat()).toEqual([])
+    expect(world.rooms.losses.flat()).toEqual(['Tab 1 is gone: it left the room.'])
+    for (const { room, state } of all) {
+      expect(room.getState()).toMatchObject({
+        hostId: again.id,
+        locked: true,
+        standsIn: false,
+        errors: [],
+      })
+      expect(state.phase).toBe('finished')
+      expect(state.roster?.members.toSorted()).toEqual(all.map(({ id }) => id).sort())
+    }
+    expect(standstillMs).toBeLessThan(10_000)
+  },
+)

@@ -1,7 +1,12 @@
 import { describe, expect, it } from 'vitest'
 import { backend, config, facts, freshWorld, phases } from './coordinator-world.fixture.ts'
 import { type RunStatus, readRoomPlan } from './plan.ts'
-import { advanceWorker, initialWorkerState, type WorkerMachineEvent, type WorkerOrder } from './worker-machine.ts'
+import {
+  advanceWorker,
+  initialWorkerState,
+  type WorkerMachineEvent,
+  type WorkerOrder,
+} from './worker-machine.ts'
 
 const world = freshWorld()
 
@@ -15,14 +20,23 @@ describe('who comes into a run under way', () => {
       participates: false,
       workers: [{}, { id: late.id, lost: true, coming: true }, {}],
     })
-    expect(late.orders).toMatchObject([{ type: 'prepare', run: a.run, worker: 1, joins: true, roster: { number: 2, members: [late.id] } }])
+    expect(late.orders).toMatchObject([
+      {
+        type: 'prepare',
+        run: a.run,
+        worker: 1,
+        joins: true,
+        roster: { number: 2, members: [late.id] },
+      },
+    ])
     expect(a.types()).toEqual(['prepare', 'go', 'roster'])
     late.ready()
     await world.settle()
     const roster = { number: 3, members: [a.id, late.id, c.id] }
     const message = 'Tab 2 trains from now on. The run goes on with 3 workers.'
     expect(late.orders.slice(1)).toEqual([{ type: 'roster', roster, message }, { type: 'go' }])
-    for (const page of [a, c]) expect(page.orders.at(-1)).toEqual({ type: 'roster', roster, message })
+    for (const page of [a, c])
+      expect(page.orders.at(-1)).toEqual({ type: 'roster', roster, message })
     for (const page of [a, c, late]) page.finish()
     await world.settle()
     expect(phases([a, c, late])).toEqual(['finished', 'finished', 'finished'])
@@ -131,7 +145,9 @@ describe('who comes into a run under way', () => {
     late.ready({ shards: 7, weights: 2 }, 'Chrome 99')
     await world.settle(2_000)
     expect(a.state).toMatchObject({ phase: 'running', roster: { number: 1 } })
-    expect(a.state.message).toBe('Tab 3 (Chrome 99) cannot take part: it works out other shards or starting weights. Update its browser.')
+    expect(a.state.message).toBe(
+      'Tab 3 (Chrome 99) cannot take part: it works out other shards or starting weights. Update its browser.',
+    )
     expect(late.types()).toEqual(['prepare', 'stop'])
   })
 })
@@ -139,16 +155,29 @@ describe('who comes into a run under way', () => {
 describe('who holds up the run', () => {
   it('leaves it, and may come back', async () => {
     const [a, b, c] = await world.running(3)
-    c.coordinator.onWorkerEvent({ type: 'hello', backend: { name: 'simd', reason: '', adapter: null, hardware: false, selfTest: null } })
+    c.coordinator.onWorkerEvent({
+      type: 'hello',
+      backend: { name: 'simd', reason: '', adapter: null, hardware: false, selfTest: null },
+    })
     for (const page of [a, b])
-      page.coordinator.onWorkerEvent({ type: 'stalled', run: page.run, stall: { roster: 1, peers: [c.id], overdue: true, again: false } })
+      page.coordinator.onWorkerEvent({
+        type: 'stalled',
+        run: page.run,
+        stall: { roster: 1, peers: [c.id], overdue: true, again: false },
+      })
     await world.settle()
-    expect(a.state.message).toBe('The others have waited too long for Tab 3. The run goes on with 2 workers.')
+    expect(a.state.message).toBe(
+      'The others have waited too long for Tab 3. The run goes on with 2 workers.',
+    )
     expect(c.types()).toEqual(['prepare', 'go', 'stop', 'prepare'])
-    for (const page of [a, b]) page.coordinator.onWorkerEvent({ type: 'stalled', run: page.run, stall: null })
+    for (const page of [a, b])
+      page.coordinator.onWorkerEvent({ type: 'stalled', run: page.run, stall: null })
     c.ready()
     await world.settle()
-    expect(a.state).toMatchObject({ phase: 'running', roster: { number: 3, members: [a.id, b.id, c.id] } })
+    expect(a.state).toMatchObject({
+      phase: 'running',
+      roster: { number: 3, members: [a.id, b.id, c.id] },
+    })
   })
 })
 
@@ -163,7 +192,8 @@ it('begins again, and asks for a new roster, in a tab that has lost the room so 
     orders.push(...transition.orders)
     return state.name
   }
-  const follow = (status: RunStatus | null) => dispatch({ type: 'planChanged', status, isBusy: false })
+  const follow = (status: RunStatus | null) =>
+    dispatch({ type: 'planChanged', status, isBusy: false })
   const ready = () => {
     dispatch({ type: 'ready', run: status.run, browser: '', backend, ...facts })
     expect(dispatch({ type: 'check', isLinked: false })).toBe('linking')
@@ -174,9 +204,17 @@ it('begins again, and asks for a new roster, in a tab that has lost the room so 
   expect(follow(status)).toBe('training')
   expect(follow(null)).toBe('idle')
   expect(follow(status)).toBe('preparing')
-  expect(orders).toMatchObject([{ type: 'prepare' }, { type: 'go' }, { type: 'stop' }, { type: 'prepare', worker: 0, joins: true }])
+  expect(orders).toMatchObject([
+    { type: 'prepare' },
+    { type: 'go' },
+    { type: 'stop' },
+    { type: 'prepare', worker: 0, joins: true },
+  ])
   ready()
-  expect(state.report?.renew).toEqual({ roster: 1, message: 'it lost the room for a moment, and is back.' })
+  expect(state.report?.renew).toEqual({
+    roster: 1,
+    message: 'it lost the room for a moment, and is back.',
+  })
 })
 
 describe('a worker that takes the place of one that died', () => {
@@ -186,25 +224,40 @@ describe('a worker that takes the place of one that died', () => {
     a.coordinator.onWorkerReplaced()
     await world.settle()
     const since = { number: 1, members: [a.id] }
-    expect(a.orders.slice(2)).toMatchObject([{ type: 'prepare', run: a.run, worker: 0, joins: true, roster: since }])
+    expect(a.orders.slice(2)).toMatchObject([
+      { type: 'prepare', run: a.run, worker: 0, joins: true, roster: since },
+    ])
     a.ready()
     await world.settle()
     expect(a.types().slice(3)).toEqual(['roster', 'go'])
     const message = 'Tab 1: its training worker broke down, and another one goes on.'
     for (const page of pages)
-      expect(page.state).toMatchObject({ phase: 'running', roster: { number: 2, members: pages.map(({ id }) => id) }, message })
+      expect(page.state).toMatchObject({
+        phase: 'running',
+        roster: { number: 2, members: pages.map(({ id }) => id) },
+        message,
+      })
   })
 
   it('prepares with the others, or for coming in, where the dead one did', async () => {
     const [a, b] = await world.prepared(2)
     b.coordinator.onWorkerReplaced()
-    expect(b.orders).toMatchObject([{ joins: false }, { joins: false, roster: { number: 1, members: [a.id, b.id] } }])
+    expect(b.orders).toMatchObject([
+      { joins: false },
+      { joins: false, roster: { number: 1, members: [a.id, b.id] } },
+    ])
     await world.allReady([a, b])
     const late = await world.comeLate()
     late.coordinator.onWorkerReplaced()
-    expect(late.orders).toMatchObject([{ joins: true }, { joins: true, roster: { members: [late.id] } }])
+    expect(late.orders).toMatchObject([
+      { joins: true },
+      { joins: true, roster: { members: [late.id] } },
+    ])
     late.ready()
     await world.settle()
-    expect(a.state).toMatchObject({ phase: 'running', roster: { number: 2, members: [a.id, b.id, late.id] } })
+    expect(a.state).toMatchObject({
+      phase: 'running',
+      roster: { number: 2, members: [a.id, b.id, late.id] },
+    })
   })
 })

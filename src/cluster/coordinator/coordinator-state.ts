@@ -17,7 +17,16 @@ export interface CoordinatorState extends Omit<RoomPlan, 'run'> {
 }
 
 /** Turns the host's status of a run into the form that simulated runs have too. */
-export function toRunState({ run, config, phase, workers, roster, coming, message, facts }: RunStatus): RunState {
+export function toRunState({
+  run,
+  config,
+  phase,
+  workers,
+  roster,
+  coming,
+  message,
+  facts,
+}: RunStatus): RunState {
   return {
     id: run,
     config,

@@ -1,4 +1,7 @@
-/* A room full of pages whose workers do only what a test says, so that every order of events can be tried. */
+/*
+ * A room full of pages whose workers do only what a test says, so that every order of events can be
+ * tried.
+ */
 
 import { afterEach, beforeEach, vi } from 'vitest'
 import type { MetricEvent, RunConfigInput } from '../../engine/index.ts'
@@ -10,9 +13,24 @@ import { RunCoordinator } from './coordinator.ts'
 import type { RoomExtra } from './room-extras.ts'
 import type { WorkerOrder } from './worker-machine.ts'
 
-export const backend = { name: 'wasm' as const, reason: 'test', adapter: null, hardware: false, selfTest: null }
-export const facts = { parameters: 66_730, shards: [[1, 2]], shardSize: 3, checksums: { shards: 1, weights: 2 } }
-export const config: RunConfigInput = { steps: 20, evaluateEvery: 0, algorithm: { id: 'd-sum', localSteps: 4 } }
+export const backend = {
+  name: 'wasm' as const,
+  reason: 'test',
+  adapter: null,
+  hardware: false,
+  selfTest: null,
+}
+export const facts = {
+  parameters: 66_730,
+  shards: [[1, 2]],
+  shardSize: 3,
+  checksums: { shards: 1, weights: 2 },
+}
+export const config: RunConfigInput = {
+  steps: 20,
+  evaluateEvery: 0,
+  algorithm: { id: 'd-sum', localSteps: 4 },
+}
 
 const FLUSH_EVERY_MS = 250
 
@@ -44,7 +62,9 @@ export class Page {
       this.onOrder(order)
     }
     this.coordinator = new RunCoordinator(this.room, post, kept, extras)
-    this.coordinator.onMetrics((events) => events.forEach((event) => this.heard.push(`${event.type} ${event.rank}`)))
+    this.coordinator.onMetrics((events) =>
+      events.forEach((event) => this.heard.push(`${event.type} ${event.rank}`)),
+    )
     this.coordinator.onHistory((events) => this.earlier.push(...events))
     this.flushing = setInterval(() => this.coordinator.flush(), FLUSH_EVERY_MS)
   }
@@ -72,8 +92,20 @@ export class Page {
     return this.orders.map((order) => order.type)
   }
 
-  ready(checksums: typeof facts.checksums & { datasetOrder?: number } = facts.checksums, browser = 'Chrome 156', stepMs?: number): void {
-    this.coordinator.onWorkerEvent({ type: 'ready', run: this.run, browser, backend, ...facts, checksums, stepMs })
+  ready(
+    checksums: typeof facts.checksums & { datasetOrder?: number } = facts.checksums,
+    browser = 'Chrome 156',
+    stepMs?: number,
+  ): void {
+    this.coordinator.onWorkerEvent({
+      type: 'ready',
+      run: this.run,
+      browser,
+      backend,
+      ...facts,
+      checksums,
+      stepMs,
+    })
   }
 
   train(steps: number): void {
@@ -135,7 +167,9 @@ class CoordinatorWorld {
     return joined
   }
 
-  /** Begins anew on a slow network. The first page founds the room, and the others come all at once. */
+  /**
+   * Begins anew on a slow network. The first page founds the room, and the others come all at once.
+   */
   async slowRoom(count: number, seed: number): Promise<Page[]> {
     this.end()
     vi.clearAllTimers()
@@ -199,7 +233,10 @@ class CoordinatorWorld {
   }
 }
 
-/** Creates a new world before each test of a file, with a clock that stands still until it is advanced. */
+/**
+ * Creates a new world before each test of a file, with a clock that stands still until it is
+ * advanced.
+ */
 export function freshWorld(...extras: RoomExtra[]): CoordinatorWorld {
   const world = new CoordinatorWorld(extras)
   beforeEach(() => {

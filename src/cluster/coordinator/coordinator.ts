@@ -20,7 +20,14 @@ import { HistoryRelay } from './history-relay.ts'
 import { MetricsRelay } from './metrics-relay.ts'
 import { OwnWorker } from './own-worker.ts'
 import { PendingRequests } from './pending-requests.ts'
-import { type About, isActive, type RoomPlan, type RunMessage, type RunRequest, readMessage } from './plan.ts'
+import {
+  type About,
+  isActive,
+  type RoomPlan,
+  type RunMessage,
+  type RunRequest,
+  readMessage,
+} from './plan.ts'
 import { type RoomExtra, RoomFields } from './room-extras.ts'
 import { type Run, RunRefused } from './run.ts'
 import { RunHost } from './run-host.ts'
@@ -73,7 +80,9 @@ export class RunCoordinator implements Run {
     room.keepPlanWith(this.fields.restrictStandInPlan)
     this.requests = new PendingRequests(room)
     this.metrics = new MetricsRelay(room)
-    this.history = new HistoryRelay(room, (events) => this.historyListeners.forEach((listener) => listener(events)))
+    this.history = new HistoryRelay(room, (events) =>
+      this.historyListeners.forEach((listener) => listener(events)),
+    )
     this.metrics.onEvents((events) => this.history.add(events))
     this.host = new RunHost(room, this.metrics, this.fields)
     this.checkpoints = new CheckpointRelay(room, this)
@@ -101,7 +110,9 @@ export class RunCoordinator implements Run {
     return () => this.stateListeners.delete(listener)
   }
 
-  /** Reports the metrics of all workers. Their `rank` is the worker's rank at the start of the run. */
+  /**
+   * Reports the metrics of all workers. Their `rank` is the worker's rank at the start of the run.
+   */
   onMetrics(listener: (events: MetricEvent[]) => void): () => void {
     return this.metrics.onEvents(listener)
   }
@@ -139,16 +150,20 @@ export class RunCoordinator implements Run {
 
   async askHost(request: RunRequest | { type: string; [field: string]: unknown }): Promise<void> {
     const { hostId } = this.room.getState()
-    if (hostId === null) throw new RunRefused('This tab is not in the room yet. Wait a moment, then try again.')
+    if (hostId === null)
+      throw new RunRefused('This tab is not in the room yet. Wait a moment, then try again.')
     const refusal = this.room.isHost
       ? this.host.handleRequest(hostId, this.fields.parseRequest(request))
       : await this.requests.send(hostId, request)
     if (refusal !== null) throw new RunRefused(refusal)
   }
 
-  /** On the host: changes who trains in the next run, or another part of the plan beside the run. */
+  /**
+   * On the host: changes who trains in the next run, or another part of the plan beside the run.
+   */
   changePlan(changes: Partial<Omit<RoomPlan, 'run'>>): void {
-    if (this.room.getState().standsIn) throw new RunRefused('Only the host can decide this for all tabs.')
+    if (this.room.getState().standsIn)
+      throw new RunRefused('Only the host can decide this for all tabs.')
     this.host.changePlan(changes)
   }
 
@@ -168,15 +183,22 @@ export class RunCoordinator implements Run {
 
   save: Run['save'] = (write) => this.checkpoints.save(write)
 
-  /** On the host, during a pause: orders all tabs to send their workers' states, or ends that order. */
+  /**
+   * On the host, during a pause: orders all tabs to send their workers' states, or ends that order.
+   */
   setSaving(order: { isSaving: boolean }): void {
     this.host.setSaving(order)
   }
 
   /** On the host: starts a run whose workers each wait for `restoreOwn` in their tab. */
   startFromCheckpoint(config: RunConfigInput, workerCount: number): void {
-    if (!this.hasHostRights) throw new RunRefused('Only the host can open a checkpoint for the room.')
-    const refusal = this.host.startRun(config, { type: 'checkpoint', workerCount }, this.room.selfId)
+    if (!this.hasHostRights)
+      throw new RunRefused('Only the host can open a checkpoint for the room.')
+    const refusal = this.host.startRun(
+      config,
+      { type: 'checkpoint', workerCount },
+      this.room.selfId,
+    )
     if (refusal) throw new RunRefused(refusal)
   }
 
@@ -190,12 +212,18 @@ export class RunCoordinator implements Run {
     return saved
   }
 
-  /** Gives this tab's worker its saved state. With `isMoved`, the buffers are transferred, not copied. */
+  /**
+   * Gives this tab's worker its saved state. With `isMoved`, the buffers are transferred, not
+   * copied.
+   */
   restoreOwn(worker: SimulatedWorkerState, { isMoved = false } = {}): void {
     this.postOrder({ type: 'restore', worker, isMoved })
   }
 
-  /** Called while a checkpoint or initial weights arrive, so that the host does not give up on this tab. */
+  /**
+   * Called while a checkpoint or initial weights arrive, so that the host does not give up on this
+   * tab.
+   */
   onTransferProgress(from: PeerId, stage: string, fraction: number): void {
     this.unpublishedProgress = { stage, fraction }
     this.host.observer.weightsSender = fraction < 1 ? from : null
@@ -211,7 +239,8 @@ export class RunCoordinator implements Run {
   /** Reserves the training thread for a simulation, or frees it. New runs leave out a busy tab. */
   setBusy(isSimulating: boolean): void {
     if (isSimulating) {
-      if (this.isNeededInRun()) throw new RunRefused('This tab takes part in a run of the room. Stop that first.')
+      if (this.isNeededInRun())
+        throw new RunRefused('This tab takes part in a run of the room. Stop that first.')
       this.worker.dispatch({ type: 'leave' })
     }
     this.isSimulating = isSimulating
@@ -224,7 +253,10 @@ export class RunCoordinator implements Run {
     return this.room.isHost || predictRoster(run).members.includes(this.room.selfId)
   }
 
-  /** In a room that another tab has locked, the host's runs end a simulation, so this tab counts as free. */
+  /**
+   * In a room that another tab has locked, the host's runs end a simulation, so this tab counts as
+   * free.
+   */
   private publishBusy(): void {
     const mayOptOut = !this.room.getState().locked || this.hasHostRights
     const busy = this.isSimulating && mayOptOut
@@ -233,7 +265,8 @@ export class RunCoordinator implements Run {
 
   private publishProgressIfDue(): void {
     const nowMs = performance.now()
-    if (!this.unpublishedProgress || nowMs - this.progressPublishedAtMs < PROGRESS_INTERVAL_MS) return
+    if (!this.unpublishedProgress || nowMs - this.progressPublishedAtMs < PROGRESS_INTERVAL_MS)
+      return
     this.progressPublishedAtMs = nowMs
     if (this.worker.isPreparing) this.updateAbout({ preparing: this.unpublishedProgress })
     this.unpublishedProgress = null
@@ -241,7 +274,9 @@ export class RunCoordinator implements Run {
 
   // --- events of the training thread ---
 
-  onWorkerEvent(event: ThreadEvent | Extract<WorkerEvent, { type: 'hello' | 'progress' | 'saved' }>): void {
+  onWorkerEvent(
+    event: ThreadEvent | Extract<WorkerEvent, { type: 'hello' | 'progress' | 'saved' }>,
+  ): void {
     switch (event.type) {
       case 'hello':
         this.updateAbout({ backend: event.backend })
@@ -253,7 +288,8 @@ export class RunCoordinator implements Run {
         break
       }
       case 'progress':
-        if (event.run === this.worker.runId) this.unpublishedProgress = { stage: event.stage, fraction: event.fraction }
+        if (event.run === this.worker.runId)
+          this.unpublishedProgress = { stage: event.stage, fraction: event.fraction }
         break
       default:
         if (event.run === this.worker.runId) this.reportToHost(event)
@@ -264,7 +300,8 @@ export class RunCoordinator implements Run {
     if (event.type === 'ready') this.updateAbout({ backend: event.backend, preparing: null })
     if (event.type === 'metrics') this.metrics.addOwnEvents(event.events)
     // Metrics usually wait for `flush`, but they must not arrive after a report that follows them.
-    const changesReport = event.type !== 'metrics' || event.events.some(({ type }) => type === 'finished')
+    const changesReport =
+      event.type !== 'metrics' || event.events.some(({ type }) => type === 'finished')
     if (changesReport) this.metrics.send()
     this.worker.dispatch(event)
     if (event.type === 'ready') this.worker.check()
@@ -290,7 +327,9 @@ export class RunCoordinator implements Run {
 
   // --- events of the room ---
 
-  /** A new kind of message between a tab and the host needs a case here, and a schema in plan.ts. */
+  /**
+   * A new kind of message between a tab and the host needs a case here, and a schema in plan.ts.
+   */
   private onMessage(from: PeerId, body: unknown): void {
     const message = readMessage(body)
     const isOfNewerRelease = message === 'new'
@@ -323,7 +362,10 @@ export class RunCoordinator implements Run {
     this.room.send(from, { type: 'answer', id, error } satisfies RunMessage)
   }
 
-  /** Called when tabs or links have come or gone, and when the plan, an `About` or a report has changed. */
+  /**
+   * Called when tabs or links have come or gone, and when the plan, an `About` or a report has
+   * changed.
+   */
   private onRoomChange(): void {
     this.publishBusy()
     const previousStatus = this.plan.run
@@ -354,18 +396,25 @@ export class RunCoordinator implements Run {
     // The run stays on screen, although it is no longer in this tab's plan.
     this.state =
       hasLeftRoom && run
-        ? { ...this.state, run: { ...run, phase: 'stopped', message: 'This tab has left the room.' }, tabs: next.tabs }
+        ? {
+            ...this.state,
+            run: { ...run, phase: 'stopped', message: 'This tab has left the room.' },
+            tabs: next.tabs,
+          }
         : next
     for (const listener of this.stateListeners) listener(this.state)
   }
 
   private buildState(): CoordinatorState {
     const { run: status, ...restOfPlan } = this.plan
-    const tabs = new Map(this.room.getState().tabs.map(({ id, about }) => [id, this.fields.readAbout(about)]))
+    const tabs = new Map(
+      this.room.getState().tabs.map(({ id, about }) => [id, this.fields.readAbout(about)]),
+    )
     if (!status || status.run === this.forgottenRunId)
       return { ...restOfPlan, tabs, run: null, roster: null, participates: false, until: null }
     const { roster, until } = status
-    const participates = roster.members.includes(this.room.selfId) && this.worker.lastRunId === status.run
+    const participates =
+      roster.members.includes(this.room.selfId) && this.worker.lastRunId === status.run
     return { ...restOfPlan, tabs, run: toRunState(status), roster, participates, until }
   }
 }

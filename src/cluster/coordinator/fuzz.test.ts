@@ -36,7 +36,9 @@ const oddities = [
   { length: 9 },
 ]
 
-it(`survives ${MESSAGES} messages and frames from forgers`, { timeout: 600_000 + MESSAGES }, async () => {
+it(`survives ${MESSAGES} messages and frames from forgers`, {
+  timeout: 600_000 + MESSAGES,
+}, async () => {
   const uniform = uniformFrom(SEED)
   const pick = <T>(values: readonly T[]): T => values[Math.floor(uniform() * values.length)]
   /** Returns the value with one of its parts replaced, removed or added. */
@@ -53,9 +55,15 @@ it(`survives ${MESSAGES} messages and frames from forgers`, { timeout: 600_000 +
   const [host] = pages
   const rooms = pages.map(({ room }) => room)
   const templates = (self: string): Message[] => {
-    const tab = { name: 'Mallory', hidden: false, about: { backend: null, busy: false, before: null, preparing: null } }
+    const tab = {
+      name: 'Mallory',
+      hidden: false,
+      about: { backend: null, busy: false, before: null, preparing: null },
+    }
     const { plan } = host.room.getState()
-    const tabs = Object.fromEntries([self, ...rooms.map(({ selfId }) => selfId)].map((id) => [id, { ...tab, away: false }]))
+    const tabs = Object.fromEntries(
+      [self, ...rooms.map(({ selfId }) => selfId)].map((id) => [id, { ...tab, away: false }]),
+    )
     const report = {
       run: host.run,
       facts,
@@ -73,16 +81,33 @@ it(`survives ${MESSAGES} messages and frames from forgers`, { timeout: 600_000 +
       { type: 'tab', tab, report },
       {
         type: 'document',
-        document: { term: 0, number: 9, host: host.id, formerHost: null, tabs, locked: false, dismissed: [], claim: '', plan },
+        document: {
+          term: 0,
+          number: 9,
+          host: host.id,
+          formerHost: null,
+          tabs,
+          locked: false,
+          dismissed: [],
+          claim: '',
+          plan,
+        },
       },
-      { type: 'changes', changes: { number: 10, gone: [self], tabs: {}, plan: { ...(plan as object), run: null } } },
+      {
+        type: 'changes',
+        changes: { number: 10, gone: [self], tabs: {}, plan: { ...(plan as object), run: null } },
+      },
       { type: 'removed', reason: 'no', final: true },
       { type: 'moved', to: self },
       { type: 'app', body: { type: 'ask', id: 1, ask: { type: 'start', config: { steps: 5 } } } },
       { type: 'app', body: { type: 'answer', id: 0, error: null } },
       {
         type: 'app',
-        body: { type: 'metrics', run: host.run, events: [{ type: 'view', rank: 0, step: 1, view: 1, members: 1, message: '' }] },
+        body: {
+          type: 'metrics',
+          run: host.run,
+          events: [{ type: 'view', rank: 0, step: 1, view: 1, members: 1, message: '' }],
+        },
       },
       { type: 'bye' },
     ]
@@ -102,11 +127,22 @@ it(`survives ${MESSAGES} messages and frames from forgers`, { timeout: 600_000 +
     const known = templates(forger.own.id)
     for (let i = 0; i < PER_FORGER && session.isOpen && sent < MESSAGES; i++, sent++) {
       const kind = uniform()
-      if (kind < 0.6) session.sendData('frame', Uint8Array.from({ length: Math.floor(uniform() * 200) }, () => uniform() * 256).buffer)
+      if (kind < 0.6)
+        session.sendData(
+          'frame',
+          Uint8Array.from({ length: Math.floor(uniform() * 200) }, () => uniform() * 256).buffer,
+        )
       else {
         // A forger that sends nonsense is disconnected, and the next one begins.
-        const message = kind < 0.95 ? pick(known.slice(0, 2)) : kind < 0.96 ? pick(known) : (spoiled(pick(known)) as Message)
-        session.sendEncoded(new TextEncoder().encode(JSON.stringify(message) ?? 'null').buffer as ArrayBuffer)
+        const message =
+          kind < 0.95
+            ? pick(known.slice(0, 2))
+            : kind < 0.96
+              ? pick(known)
+              : (spoiled(pick(known)) as Message)
+        session.sendEncoded(
+          new TextEncoder().encode(JSON.stringify(message) ?? 'null').buffer as ArrayBuffer,
+        )
       }
       if (i % 20 === 0) await world.settle(25)
     }
@@ -116,7 +152,8 @@ it(`survives ${MESSAGES} messages and frames from forgers`, { timeout: 600_000 +
   await world.settle(30_000)
   expect(heap() - before).toBeLessThan(MAX_HEAP_GROWTH)
 
-  // Forgers may have started or stopped runs, as everybody may. But the three pages must still be together, with the same host.
+  // Forgers may have started or stopped runs, as everybody may. But the three pages must still be
+  // together, with the same host.
   for (const { room } of pages) {
     const { phase, hostId, tabs } = room.getState()
     expect({ phase, hostId, members: tabs.map(({ id }) => id) }).toEqual({

@@ -1,6 +1,7 @@
 /*
- * A tab that joins a run late has missed what was measured before. It asks the host, or if it is the host itself, the former host. The answer comes
- * in small parts, so that nobody's training has to wait.
+ * A tab that joins a run late has missed what was measured before. It asks the host, or if it is
+ * the host itself, the former host. The answer comes in small parts, so that nobody's training has
+ * to wait.
  */
 
 import { type MetricEvent, sortEvents } from '../../engine/index.ts'
@@ -8,13 +9,19 @@ import { inParts, type PeerId, type Room } from '../../p2p/index.ts'
 import { readEvents } from './metrics-relay.ts'
 import { type RunMessage, readRoomPlan } from './plan.ts'
 
-/** Training continues in the meantime, so each flush sends only one small part to each of a few tabs. */
+/**
+ * Training continues in the meantime, so each flush sends only one small part to each of a few
+ * tabs.
+ */
 const PART = { maxItems: 250, maxBytes: 50_000 }
 const READERS_AT_ONCE = 4
 /** After this time without a part, a tab asks again, because the host may have changed. */
 const RETRY_AFTER_MS = 5_000
 const MAX_REQUESTS = 6
-/** Largest number of events accepted. It leaves room for several answers of which only the last one was complete. */
+/**
+ * Largest number of events accepted. It leaves room for several answers of which only the last one
+ * was complete.
+ */
 const MAX_EVENTS = 30_000
 /** Significant digits of numbers that are not whole: more than any chart shows. */
 const DIGITS = 5
@@ -23,8 +30,17 @@ type HistoryPart = Extract<RunMessage, { type: 'history' }>
 
 export class HistoryRelay {
   private history = new RunHistory()
-  /** Set if this page has missed the beginning of the run. `events` are those that it has received so far. */
-  private pendingRequest: { run: string; from: PeerId | null; heardAtMs: number; asks: number; events: MetricEvent[] } | null = null
+  /**
+   * Set if this page has missed the beginning of the run. `events` are those that it has received
+   * so far.
+   */
+  private pendingRequest: {
+    run: string
+    from: PeerId | null
+    heardAtMs: number
+    asks: number
+    events: MetricEvent[]
+  } | null = null
   /** Parts that have yet to be sent to each tab that has asked. */
   private readonly parts = new Map<PeerId, HistoryPart[]>()
 
@@ -37,7 +53,10 @@ export class HistoryRelay {
   begin(run: string | undefined, missed: boolean): void {
     this.history = new RunHistory()
     this.parts.clear()
-    this.pendingRequest = run && missed ? { run, from: null, heardAtMs: Number.NEGATIVE_INFINITY, asks: 0, events: [] } : null
+    this.pendingRequest =
+      run && missed
+        ? { run, from: null, heardAtMs: Number.NEGATIVE_INFINITY, asks: 0, events: [] }
+        : null
   }
 
   add(events: MetricEvent[]): void {
@@ -62,7 +81,13 @@ export class HistoryRelay {
     if (from === null || request.asks === MAX_REQUESTS) return
     // A host with many newcomers continues where it was, so the events so far remain valid.
     const events = from === request.from ? request.events : []
-    this.pendingRequest = { ...request, from, heardAtMs: performance.now(), asks: request.asks + 1, events }
+    this.pendingRequest = {
+      ...request,
+      from,
+      heardAtMs: performance.now(),
+      asks: request.asks + 1,
+      events,
+    }
     this.room.send(from, { type: 'askHistory', run: request.run } satisfies RunMessage)
   }
 
@@ -99,20 +124,26 @@ export function splitHistory(run: string, events: MetricEvent[]): HistoryPart[] 
   for (const type of new Set(events.map((event) => event.type))) {
     const ofType = events.filter((event) => event.type === type)
     const fields = Object.keys(ofType[0])
-    const rows = ofType.map((event) => fields.map((field) => roundNumbers(event[field as keyof MetricEvent])))
-    for (const some of inParts(rows, PART)) parts.push({ type: 'history', run, fields, rows: some, last: false })
+    const rows = ofType.map((event) =>
+      fields.map((field) => roundNumbers(event[field as keyof MetricEvent])),
+    )
+    for (const some of inParts(rows, PART))
+      parts.push({ type: 'history', run, fields, rows: some, last: false })
   }
   return [...parts, { type: 'history', run, fields: [], rows: [], last: true }]
 }
 
 const roundNumbers = (value: unknown): unknown =>
   JSON.parse(
-    JSON.stringify(value, (_, part) => (typeof part === 'number' && !Number.isInteger(part) ? Number(part.toPrecision(DIGITS)) : part)),
+    JSON.stringify(value, (_, part) =>
+      typeof part === 'number' && !Number.isInteger(part) ? Number(part.toPrecision(DIGITS)) : part,
+    ),
   )
 
 /**
- * Largest numbers of events kept for tabs that join later, for any length of run and number of workers. Together they take at most 2 MB, or 0.9 MB
- * when sent. That is enough for charts with over 600 steps of each worker if there are three, and 50 if there are 40.
+ * Largest numbers of events kept for tabs that join later, for any length of run and number of
+ * workers. Together they take at most 2 MB, or 0.9 MB when sent. That is enough for charts with
+ * over 600 steps of each worker if there are three, and 50 if there are 40.
  */
 const MAX_STEPS = 2_000
 const MAX_EVALUATIONS = 1_000
@@ -135,14 +166,20 @@ export class RunHistory {
 
   /** Events of the same type and worker are in order. */
   events(): MetricEvent[] {
-    return [...this.steps.events(), ...this.evaluations.events(), ...this.sketches.events(), ...this.others]
+    return [
+      ...this.steps.events(),
+      ...this.evaluations.events(),
+      ...this.sketches.events(),
+      ...this.others,
+    ]
   }
 }
 
 type EventWithStep = Extract<MetricEvent, { type: 'step' | 'evaluation' | 'sketch' }>
 
 /**
- * Events of some steps at about equal distances. Each of these steps has the events of all workers, because a mean over changing workers would jump.
+ * Events of some steps at about equal distances. Each of these steps has the events of all workers,
+ * because a mean over changing workers would jump.
  */
 class ThinnedEvents {
   private byStep = new Map<number, EventWithStep[]>()

@@ -54,7 +54,14 @@ const finishWhenDone: Rule = (_status, { members }) => {
   return haveAllFinished ? { phase: 'finished', until: null, coming: [] } : null
 }
 
-const trainingRules = [removeAbsent, removeFailed, removeSilent, grantNewRoster, admitNewcomers, finishWhenDone]
+const trainingRules = [
+  removeAbsent,
+  removeFailed,
+  removeSilent,
+  grantNewRoster,
+  admitNewcomers,
+  finishWhenDone,
+]
 
 /** What a `check` tries in each state. The first rule that changes something ends the check. */
 const rules: Record<ActiveState['name'], Rule[]> = {
@@ -66,7 +73,8 @@ const rules: Record<ActiveState['name'], Rule[]> = {
 
 export function readHostState(status: RunStatus | null): HostState {
   if (!status || !isActive(status)) return { name: 'idle' }
-  if (status.phase === 'preparing' || status.phase === 'paused') return { name: status.phase, status }
+  if (status.phase === 'preparing' || status.phase === 'paused')
+    return { name: status.phase, status }
   return { name: status.until === null ? 'running' : 'pausing', status }
 }
 
@@ -84,8 +92,12 @@ function decideWhileIdle(event: HostEvent): HostEffect {
 }
 
 function decideDuringRun({ name, status }: ActiveState, event: HostEvent): HostEffect {
-  const publish = (change: StatusChange): HostEffect => ({ type: 'publish', status: { ...status, ...change } })
-  const trainUntil = (until: number) => publish({ phase: 'running', until, saving: false, message: '' })
+  const publish = (change: StatusChange): HostEffect => ({
+    type: 'publish',
+    status: { ...status, ...change },
+  })
+  const trainUntil = (until: number) =>
+    publish({ phase: 'running', until, saving: false, message: '' })
   const tooEarly = refuse('The run is still being prepared. Wait until it runs.')
   switch (event.type) {
     case 'start':

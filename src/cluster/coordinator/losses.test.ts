@@ -13,7 +13,11 @@ describe('losing tabs', () => {
     await world.settle()
     expect(b.state).toMatchObject({ phase: 'stopped', message: 'This tab has left the room.' })
     expect(b.types()).toEqual(['prepare', 'go', 'stop'])
-    for (const page of [a, c]) expect(page.state).toMatchObject({ phase: 'running', roster: { number: 2, members: [a.id, c.id] } })
+    for (const page of [a, c])
+      expect(page.state).toMatchObject({
+        phase: 'running',
+        roster: { number: 2, members: [a.id, c.id] },
+      })
   })
 
   it('goes on with the rest, and keeps their numbers', async () => {
@@ -52,7 +56,9 @@ describe('losing tabs', () => {
     const [a, b, c, d] = await world.prepared(4)
     await world.leave(b)
     expect(phases([a, c, d])).toEqual(['failed', 'failed', 'failed'])
-    expect(c.state.message).toBe('Tab 2 is gone: it left the room. The run was still being prepared: start it again.')
+    expect(c.state.message).toBe(
+      'Tab 2 is gone: it left the room. The run was still being prepared: start it again.',
+    )
     expect(c.types().at(-1)).toBe('stop')
     await world.start(d)
     await world.leave(a)
@@ -62,21 +68,27 @@ describe('losing tabs', () => {
     expect(c.state.roster?.members).toEqual([c.id, d.id])
   })
 
-  it.each(['leave', 'close'] as const)('has the next tab take over when the host goes (%s)', async (how) => {
-    const [a, b, c, d] = await world.running(4)
-    await world.leave(a, how)
-    for (const page of [b, c, d]) {
-      expect(page.state).toMatchObject({ phase: 'running', roster: { number: 2, members: [b.id, c.id, d.id] } })
-      expect(page.orders.filter((o) => o.type === 'roster')).toHaveLength(1)
-    }
-    expect(b.room.isHost).toBe(true)
-    const paused = d.coordinator.pause()
-    await world.settle()
-    await paused
-    for (const page of [b, c, d]) page.trainToLimit()
-    await world.settle()
-    expect(phases([b, c, d])).toEqual(['paused', 'paused', 'paused'])
-  })
+  it.each(['leave', 'close'] as const)(
+    'has the next tab take over when the host goes (%s)',
+    async (how) => {
+      const [a, b, c, d] = await world.running(4)
+      await world.leave(a, how)
+      for (const page of [b, c, d]) {
+        expect(page.state).toMatchObject({
+          phase: 'running',
+          roster: { number: 2, members: [b.id, c.id, d.id] },
+        })
+        expect(page.orders.filter((o) => o.type === 'roster')).toHaveLength(1)
+      }
+      expect(b.room.isHost).toBe(true)
+      const paused = d.coordinator.pause()
+      await world.settle()
+      await paused
+      for (const page of [b, c, d]) page.trainToLimit()
+      await world.settle()
+      expect(phases([b, c, d])).toEqual(['paused', 'paused', 'paused'])
+    },
+  )
 
   it('knows what was reported to the host before', async () => {
     const [a, b, c] = await world.running(3)
@@ -112,22 +124,33 @@ it('blames nobody who was host until now for passing on what others have measure
   a.room.handOver(b.id)
   a.coordinator.flush()
   await world.settle(1_000)
-  for (const page of [a, b, c]) expect(page.state).toMatchObject({ phase: 'running', roster: { number: 1, members: [a.id, b.id, c.id] } })
+  for (const page of [a, b, c])
+    expect(page.state).toMatchObject({
+      phase: 'running',
+      roster: { number: 1, members: [a.id, b.id, c.id] },
+    })
 })
 
 describe('a new view of the same workers', () => {
-  it.each([0, 1])('is made when the device of one (%i) was lost, and everybody is told', async (which) => {
-    const pages = await world.running(2)
-    pages[which].coordinator.onWorkerEvent({ type: 'renewRoster', run: pages[which].run, message: 'the device was lost.' })
-    await world.settle()
-    const message = `Tab ${which + 1}: the device was lost.`
-    for (const page of pages) {
-      expect(page.orders.filter(({ type }) => type === 'roster')).toEqual([
-        { type: 'roster', roster: { number: 2, members: pages.map(({ id }) => id) }, message },
-      ])
-      expect(page.state).toMatchObject({ phase: 'running', message })
-    }
-  })
+  it.each([0, 1])(
+    'is made when the device of one (%i) was lost, and everybody is told',
+    async (which) => {
+      const pages = await world.running(2)
+      pages[which].coordinator.onWorkerEvent({
+        type: 'renewRoster',
+        run: pages[which].run,
+        message: 'the device was lost.',
+      })
+      await world.settle()
+      const message = `Tab ${which + 1}: the device was lost.`
+      for (const page of pages) {
+        expect(page.orders.filter(({ type }) => type === 'roster')).toEqual([
+          { type: 'roster', roster: { number: 2, members: pages.map(({ id }) => id) }, message },
+        ])
+        expect(page.state).toMatchObject({ phase: 'running', message })
+      }
+    },
+  )
 
   it('is not made in the next run for a partner that left after the last one', async () => {
     const [a, b, c] = await world.running(3)
@@ -136,7 +159,10 @@ describe('a new view of the same workers', () => {
     await world.leave(c)
     await world.start(a)
     await world.allReady([a, b])
-    expect(a.state).toMatchObject({ phase: 'running', roster: { number: 1, members: [a.id, b.id] } })
+    expect(a.state).toMatchObject({
+      phase: 'running',
+      roster: { number: 1, members: [a.id, b.id] },
+    })
   })
 
   it('is made when a connection between two was lost and is back: what was under way is lost', async () => {
@@ -145,7 +171,9 @@ describe('a new view of the same workers', () => {
     await world.settle(5_000)
     expect(b.state).toMatchObject({ phase: 'running', roster: { number: 2 } })
     expect(b.state.roster?.members).toHaveLength(4)
-    expect(b.state.message).toMatch(/^Tab [34]: its connection to another worker was lost, and is back\.$/)
+    expect(b.state.message).toMatch(
+      /^Tab [34]: its connection to another worker was lost, and is back\.$/,
+    )
   })
 })
 
@@ -155,7 +183,11 @@ describe('watching', () => {
     a.train(2)
     await world.settle()
     const [late] = await world.join(1)
-    expect(late.state).toMatchObject({ phase: 'running', participates: false, shards: facts.shards })
+    expect(late.state).toMatchObject({
+      phase: 'running',
+      participates: false,
+      shards: facts.shards,
+    })
     expect(late.orders).toEqual([])
     a.train(1)
     await world.settle()
@@ -177,13 +209,18 @@ describe('whoever goes', () => {
     await fc.assert(
       fc.asyncProperty(
         fc.integer({ min: 2, max: 5 }),
-        fc.array(fc.tuple(fc.nat(4), fc.constantFrom('leave' as const, 'close' as const)), { maxLength: 3 }),
+        fc.array(fc.tuple(fc.nat(4), fc.constantFrom('leave' as const, 'close' as const)), {
+          maxLength: 3,
+        }),
         fc.boolean(),
         async (count, leavers, hostSitsOut) => {
           world.begin()
           let left = await world.join(count)
           left[0].coordinator.changePlan({
-            assignment: { order: left.map(({ id }) => id).reverse(), sitOut: hostSitsOut ? [left[0].id] : [] },
+            assignment: {
+              order: left.map(({ id }) => id).reverse(),
+              sitOut: hostSitsOut ? [left[0].id] : [],
+            },
           })
           await world.start(left[0])
           await world.allReady(left)

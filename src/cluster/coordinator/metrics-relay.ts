@@ -1,20 +1,33 @@
 /*
- * Brings what each worker measures to the charts of all tabs. Each worker sends its own metrics to the host, which has every step of every worker
- * and sends them to all tabs. In a large run it passes on only a few steps per second, each for all workers, so that the traffic of a tab does not
- * grow with the class.
+ * Brings what each worker measures to the charts of all tabs. Each worker sends its own metrics to
+ * the host, which has every step of every worker and sends them to all tabs. In a large run it
+ * passes on only a few steps per second, each for all workers, so that the traffic of a tab does
+ * not grow with the class.
  */
 
-import { imagesOf, type MetricEvent, metricEvent, readMetricEvent, type StepEvent } from '../../engine/index.ts'
+import {
+  imagesOf,
+  type MetricEvent,
+  metricEvent,
+  readMetricEvent,
+  type StepEvent,
+} from '../../engine/index.ts'
 import { inParts, isNewTo, type PeerId, type Room } from '../../p2p/index.ts'
 import { type RunMessage, type RunStatus, readRoomPlan } from './plan.ts'
 import { findWorkerNumber } from './workers.ts'
 
 const EVENTS_PER_MESSAGE = 500
-/** Largest number of workers with which every tab receives every step. In larger runs only the host does. */
+/**
+ * Largest number of workers with which every tab receives every step. In larger runs only the host
+ * does.
+ */
 const MAX_WORKERS_WITH_ALL_STEPS = 8
 /** With 40 workers, one step per second is passed on. */
 const PAUSE_MS_PER_WORKER = 25
-/** For this long after a change of host, the former host may still pass on metrics of others. They are ignored, but it is not accused. */
+/**
+ * For this long after a change of host, the former host may still pass on metrics of others. They
+ * are ignored, but it is not accused.
+ */
 const HOST_CHANGE_GRACE_MS = 10_000
 
 export class MetricsRelay {
@@ -23,7 +36,10 @@ export class MetricsRelay {
   private outbox: MetricEvent[] = []
   /** Number of gradient steps done, by worker. */
   private steps = new Map<number, number>()
-  /** On the host: whether each step is passed on. `heldBack` has the last step of each worker that was not passed on. */
+  /**
+   * On the host: whether each step is passed on. `heldBack` has the last step of each worker that
+   * was not passed on.
+   */
   private relayedSteps = new Map<number, boolean>()
   private relayedAtMs = Number.NEGATIVE_INFINITY
   private heldBack = new Map<number, StepEvent>()
@@ -57,8 +73,8 @@ export class MetricsRelay {
   }
 
   /**
-   * Called on the host at intervals: tells newcomers how far each worker is. This is needed only during a pause, because otherwise the next step
-   * tells them.
+   * Called on the host at intervals: tells newcomers how far each worker is. This is needed only
+   * during a pause, because otherwise the next step tells them.
    */
   updateNewcomers(): void {
     const { tabs, selfId } = this.room.getState()
@@ -66,7 +82,9 @@ export class MetricsRelay {
     // They joined before the last check, so they know the run by now.
     if (run?.phase === 'paused')
       for (const id of this.newcomers)
-        if (id !== selfId) for (const message of splitIntoMessages(run.run, [...this.latest.values()])) this.room.send(id, message)
+        if (id !== selfId)
+          for (const message of splitIntoMessages(run.run, [...this.latest.values()]))
+            this.room.send(id, message)
     this.newcomers = tabs.flatMap(({ id }) => (this.present.has(id) ? [] : [id]))
     this.present = new Set(tabs.map(({ id }) => id))
   }
@@ -97,7 +115,9 @@ export class MetricsRelay {
       return this.room.accuse(from, 'it sent metrics that cannot be')
     const acceptedEvents = parsedEvents.filter(isAllowedFromSender)
     this.recordSteps(acceptedEvents)
-    this.notifyHandlers(acceptedEvents.filter((event) => event.rank !== ownWorker || this.isTakenFromHost(event)))
+    this.notifyHandlers(
+      acceptedEvents.filter((event) => event.rank !== ownWorker || this.isTakenFromHost(event)),
+    )
     if (this.room.isHost) this.queueForSending(acceptedEvents)
   }
 
@@ -105,17 +125,23 @@ export class MetricsRelay {
   send(): void {
     const state = this.room.getState()
     const { run } = readRoomPlan(state)
-    // After a change of host, the events wait for the channel to the new one. It accepts only those of this page's own worker.
+    // After a change of host, the events wait for the channel to the new one. It accepts only those
+    // of this page's own worker.
     if (!run || !state.hostId || !this.room.reaches([state.hostId])) return
     const ownWorker = findWorkerNumber(run, state.selfId)
-    const events = this.outbox.splice(0).filter(({ rank }) => this.room.isHost || rank === ownWorker)
+    const events = this.outbox
+      .splice(0)
+      .filter(({ rank }) => this.room.isHost || rank === ownWorker)
     for (const message of splitIntoMessages(run.run, events)) {
       if (this.room.isHost) this.room.broadcast(message)
       else this.room.send(state.hostId, message)
     }
   }
 
-  /** Sends the collected events and the last step of each worker, so that all tabs know what came before the host's next decision. */
+  /**
+   * Sends the collected events and the last step of each worker, so that all tabs know what came
+   * before the host's next decision.
+   */
   sendAll(): void {
     this.outbox.push(...this.heldBack.values())
     this.heldBack.clear()
@@ -123,7 +149,8 @@ export class MetricsRelay {
   }
 
   private recordSteps(events: MetricEvent[]): void {
-    for (const event of events) this.steps.set(event.rank, Math.max(this.getReportedStep(event.rank), readStep(event)))
+    for (const event of events)
+      this.steps.set(event.rank, Math.max(this.getReportedStep(event.rank), readStep(event)))
   }
 
   private notifyHandlers(events: MetricEvent[]): void {
@@ -131,8 +158,8 @@ export class MetricsRelay {
   }
 
   /**
-   * If a tab receives only some steps of the others, it also takes its own worker's steps from the host. Otherwise a mean would be over one worker at
-   * some steps and over all at others.
+   * If a tab receives only some steps of the others, it also takes its own worker's steps from the
+   * host. Otherwise a mean would be over one worker at some steps and over all at others.
    */
   private isTakenFromHost({ type }: MetricEvent): boolean {
     return type === 'step' && !this.room.isHost && this.workerCount > MAX_WORKERS_WITH_ALL_STEPS
@@ -171,12 +198,23 @@ export class MetricsRelay {
   }
 }
 
-/** Returns the events that another tab has sent, without kinds that only newer versions know. Null if one of them cannot be of this run. */
-export function readEvents({ workers, config }: RunStatus, sent: readonly unknown[]): MetricEvent[] | null {
+/**
+ * Returns the events that another tab has sent, without kinds that only newer versions know. Null
+ * if one of them cannot be of this run.
+ */
+export function readEvents(
+  { workers, config }: RunStatus,
+  sent: readonly unknown[],
+): MetricEvent[] | null {
   const known = sent.filter((event) => !isNewTo(metricEvent, event))
   const events = known.map(readMetricEvent).filter((event) => event !== null)
-  if (events.length < known.length || events.some((event) => event.rank >= workers.length || readStep(event) > config.steps)) return null
-  // Classes that the run does not have are cut off, not refused: a host of an older version passes them on in good faith.
+  if (
+    events.length < known.length ||
+    events.some((event) => event.rank >= workers.length || readStep(event) > config.steps)
+  )
+    return null
+  // Classes that the run does not have are cut off, not refused: a host of an older version passes
+  // them on in good faith.
   const classes = imagesOf(config).classNames.length
   return events.map((event) =>
     event.type === 'evaluation'
@@ -190,9 +228,16 @@ export function readEvents({ workers, config }: RunStatus, sent: readonly unknow
   )
 }
 
-/** An evaluation has two numbers for each class, so it is not enough to limit the number of events. */
+/**
+ * An evaluation has two numbers for each class, so it is not enough to limit the number of events.
+ */
 const splitIntoMessages = (run: string, events: MetricEvent[]): RunMessage[] =>
-  inParts(events, { maxItems: EVENTS_PER_MESSAGE }).map((part) => ({ type: 'metrics', run, events: part }))
+  inParts(events, { maxItems: EVENTS_PER_MESSAGE }).map((part) => ({
+    type: 'metrics',
+    run,
+    events: part,
+  }))
 
 /** Returns the number of gradient steps that the worker had done at this event. */
-const readStep = (event: MetricEvent): number => (event.type === 'finished' ? event.steps : event.step)
+const readStep = (event: MetricEvent): number =>
+  event.type === 'finished' ? event.steps : event.step

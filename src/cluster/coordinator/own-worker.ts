@@ -6,7 +6,12 @@
 import type { PeerId, Room, TabStorage } from '../../p2p/index.ts'
 import { listPartners } from '../worker/partners.ts'
 import { type About, isActive, type RunStatus, readWorkerBefore } from './plan.ts'
-import { advanceWorker, initialWorkerState, type WorkerMachineEvent, type WorkerOrder } from './worker-machine.ts'
+import {
+  advanceWorker,
+  initialWorkerState,
+  type WorkerMachineEvent,
+  type WorkerOrder,
+} from './worker-machine.ts'
 import { findWorkerNumber, predictRoster } from './workers.ts'
 
 const WORKER_KEY = 'tabswarm-worker'
@@ -52,12 +57,16 @@ export class OwnWorker {
 
   /** Looks for what no event reports: links that have opened or broken, and a missed pause. */
   check(): void {
-    if (this.state.name !== 'idle') this.dispatch({ type: 'check', isLinked: this.reachesPartners() })
+    if (this.state.name !== 'idle')
+      this.dispatch({ type: 'check', isLinked: this.reachesPartners() })
   }
 
   dispatch(event: WorkerMachineEvent): void {
     const previousReport = this.state.report
-    const { state, orders } = advanceWorker(this.state, event, { selfId: this.room.selfId, nowMs: performance.now() })
+    const { state, orders } = advanceWorker(this.state, event, {
+      selfId: this.room.selfId,
+      nowMs: performance.now(),
+    })
     this.state = state
     for (const order of orders) this.postOrder(order)
     if (this.state.report !== previousReport) this.room.say({ report: this.state.report })

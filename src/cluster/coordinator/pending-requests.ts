@@ -19,7 +19,8 @@ export class PendingRequests {
   /** Resolves with null if the host has carried out the request, and otherwise with the reason. */
   send(hostId: PeerId, request: unknown): Promise<string | null> {
     const id = this.nextRequestId++
-    const giveUp = () => this.onAnswer(id, `${findTabName(this.room, hostId)} does not answer. Try again.`)
+    const giveUp = () =>
+      this.onAnswer(id, `${findTabName(this.room, hostId)} does not answer. Try again.`)
     return new Promise((resolve) => {
       this.requests.set(id, { resolve, timer: setTimeout(giveUp, ANSWER_TIMEOUT_MS) })
       this.room.send(hostId, { type: 'ask', id, ask: request } satisfies RunMessage)

@@ -1,7 +1,8 @@
 /*
- * Messages between tabs about runs. The host owns the plan. Each tab owns what it says about itself, which all tabs receive, and the report on its
- * worker, which the host receives. Everything is checked against these schemas first. They ignore fields that they do not know, because other tabs
- * may have a newer version of the lab. Extras add fields of their own (room-extras.ts).
+ * Messages between tabs about runs. The host owns the plan. Each tab owns what it says about
+ * itself, which all tabs receive, and the report on its worker, which the host receives. Everything
+ * is checked against these schemas first. They ignore fields that they do not know, because other
+ * tabs may have a newer version of the lab. Extras add fields of their own (room-extras.ts).
  */
 
 import { z } from 'zod'
@@ -15,7 +16,10 @@ const config = z.unknown().transform((input, context) => {
   try {
     return parseRunConfig(input)
   } catch (error) {
-    context.addIssue({ code: 'custom', message: error instanceof Error ? error.message : String(error) })
+    context.addIssue({
+      code: 'custom',
+      message: error instanceof Error ? error.message : String(error),
+    })
     return z.NEVER
   }
 })
@@ -25,7 +29,10 @@ const runFacts = z.object({
   /** shards[rank][class]: number of images. */
   shards: z.array(z.array(count).max(1_000)).max(MAX_TABS),
   shardSize: count,
-  /** Checksums of all shards, of the weights with which every worker starts, and of the order of a published data set. */
+  /**
+   * Checksums of all shards, of the weights with which every worker starts, and of the order of a
+   * published data set.
+   */
   checksums: z.object({ shards: count, weights: count, datasetOrder: count.optional() }),
 })
 
@@ -35,21 +42,32 @@ const runStatus = z
   .object({
     run: z.string().regex(/^[0-9A-Za-z-]{8,64}$/),
     config,
-    /** The tab of each worker, or the last one that it had. A tab that returns is the same worker again, with the same shard. */
+    /**
+     * The tab of each worker, or the last one that it had. A tab that returns is the same worker
+     * again, with the same shard.
+     */
     workers: z
       .array(z.object({ id: peerId, name: z.string().max(60) }))
       .min(1)
       .max(MAX_TABS),
-    /** The workers that train now, in rank order. Its number rises with every change of membership. */
+    /**
+     * The workers that train now, in rank order. Its number rises with every change of membership.
+     */
     roster: z.object({ number: count, members: z.array(peerId).min(1).max(MAX_TABS) }),
-    /** Tabs that are preparing to join the run as workers. `since` is the number of the roster when they were asked to. */
+    /**
+     * Tabs that are preparing to join the run as workers. `since` is the number of the roster when
+     * they were asked to.
+     */
     coming: z.array(z.object({ id: peerId, since: count })).max(MAX_TABS),
     phase: z.enum(phases),
     /** Tabs that must stay out because their workers would compute other results. */
     refused: z.array(peerId).max(1_000),
     /** The workers continue from saved states, which they receive from the host. */
     restored: z.boolean(),
-    /** The tab that has the weights with which the run begins, from which each tab makes that state itself. */
+    /**
+     * The tab that has the weights with which the run begins, from which each tab makes that state
+     * itself.
+     */
     weightsFrom: peerId.optional(),
     /** The computer of each worker, while they measure their speed for `batchSizes`. */
     computers: z.array(z.string().max(80)).max(MAX_TABS).optional(),
@@ -62,11 +80,16 @@ const runStatus = z
     facts: runFacts.nullable(),
   })
   .refine(({ workers, roster }) => {
-    const workerNumbers = roster.members.map((id) => workers.findIndex((worker) => worker.id === id))
+    const workerNumbers = roster.members.map((id) =>
+      workers.findIndex((worker) => worker.id === id),
+    )
     return workerNumbers.every((worker, i) => worker > (workerNumbers[i - 1] ?? -1))
   }, 'the roster must contain workers, in order')
   .refine(
-    ({ workers, roster, coming }) => coming.every(({ id }) => workers.some((worker) => worker.id === id) && !roster.members.includes(id)),
+    ({ workers, roster, coming }) =>
+      coming.every(
+        ({ id }) => workers.some((worker) => worker.id === id) && !roster.members.includes(id),
+      ),
     'tabs that are coming must be workers, and not in the roster yet',
   )
 
@@ -82,8 +105,9 @@ export const shownLesson = z.object({
 const peerIds = z.array(peerId).max(MAX_TABS)
 
 /**
- * Decides which rank, and so which shard, each tab gets in the next run. Tabs in `order` come first, in that order. All others follow in the order in
- * which they joined the room. Tabs in `sitOut` keep their position but only watch. Ids of tabs that have left do no harm.
+ * Decides which rank, and so which shard, each tab gets in the next run. Tabs in `order` come
+ * first, in that order. All others follow in the order in which they joined the room. Tabs in
+ * `sitOut` keep their position but only watch. Ids of tabs that have left do no harm.
  */
 const assignmentSchema = z.object({ order: peerIds, sitOut: peerIds })
 
@@ -110,7 +134,9 @@ const about = z.object({
       reason: text,
       adapter: text.nullable(),
       hardware: z.boolean(),
-      selfTest: z.object({ loss: measured, gradient: measured, speedup: measured, kernels: text.optional() }).nullable(),
+      selfTest: z
+        .object({ loss: measured, gradient: measured, speedup: measured, kernels: text.optional() })
+        .nullable(),
     })
     .nullable(),
   /** The worker has other work and takes part in no run. */
@@ -125,9 +151,15 @@ const about = z.object({
   headless: z.boolean(),
   /** The same for all tabs of a browser. Null without one, and for older tabs. */
   browser: z.string().max(80).nullable().default(null),
-  /** The tab has opened the lab by a loopback address, as other browsers and headless workers of its computer may have. */
+  /**
+   * The tab has opened the lab by a loopback address, as other browsers and headless workers of its
+   * computer may have.
+   */
   isLocal: z.boolean().optional(),
-  /** Its user is doing something else while strangers are in the room: bringing this kind of data, or something that concerns only `itself`. */
+  /**
+   * Its user is doing something else while strangers are in the room: bringing this kind of data,
+   * or something that concerns only `itself`.
+   */
   keepsTo: z.string().max(20).nullable().default(null),
 })
 
@@ -143,23 +175,35 @@ const report = z.object({
   stepMs: z.number().positive().optional(),
   /** The worker is waiting before this gradient step. */
   pausedAt: count.nullable(),
-  /** The pause came too late: the worker is already in this step (counted from 0), and the others must do it too. */
+  /**
+   * The pause came too late: the worker is already in this step (counted from 0), and the others
+   * must do it too.
+   */
   beyond: count,
   finished: z.boolean(),
   failure: text.nullable(),
   /** The worker needs a new roster of the same members to replace this one, for this reason. */
   renew: z.object({ roster: count, message: text }).nullable(),
   /**
-   * The worker has been waiting long for these peers in this roster. `overdue`: far longer than a round usually takes. `again`: even after a new
-   * roster.
+   * The worker has been waiting long for these peers in this roster. `overdue`: far longer than a
+   * round usually takes. `again`: even after a new roster.
    */
-  stalled: z.object({ roster: count, peers: z.array(peerId).max(MAX_TABS), overdue: z.boolean(), again: z.boolean() }).nullable(),
+  stalled: z
+    .object({
+      roster: count,
+      peers: z.array(peerId).max(MAX_TABS),
+      overdue: z.boolean(),
+      again: z.boolean(),
+    })
+    .nullable(),
 })
 
 /** What a tab can ask its host for. The host refuses what it does not know. */
 const ask = z.discriminatedUnion('type', [
   z.object({ type: z.literal('start'), config: z.unknown(), hasWeights: z.boolean().optional() }),
-  ...(['pause', 'resume', 'stepRound', 'stop'] as const).map((type) => z.object({ type: z.literal(type) })),
+  ...(['pause', 'resume', 'stepRound', 'stop'] as const).map((type) =>
+    z.object({ type: z.literal(type) }),
+  ),
 ])
 
 const message = z.discriminatedUnion('type', [
@@ -167,10 +211,17 @@ const message = z.discriminatedUnion('type', [
   /** The host's answer; null if it has done what was asked. */
   z.object({ type: z.literal('answer'), id: count, error: text.nullable() }),
   /** From a tab to the host: events of its own worker. From the host: events of all workers. */
-  z.object({ type: z.literal('metrics'), run: z.string().max(64), events: z.array(z.unknown()).max(5_000) }),
+  z.object({
+    type: z.literal('metrics'),
+    run: z.string().max(64),
+    events: z.array(z.unknown()).max(5_000),
+  }),
   /** From a tab that has missed the beginning of the run. */
   z.object({ type: z.literal('askHistory'), run: z.string().max(64) }),
-  /** Events of one type, with the names of their fields only once. `last` marks the end of the answer. */
+  /**
+   * Events of one type, with the names of their fields only once. `last` marks the end of the
+   * answer.
+   */
   z.object({
     type: z.literal('history'),
     run: z.string().max(64),
@@ -193,7 +244,12 @@ export type WorkerReport = z.output<typeof report>
 export type RunRequest = z.output<typeof ask>
 export type RunMessage = z.output<typeof message>
 
-const emptyPlan: z.output<typeof plan> = { assignment: defaultAssignment, latecomers: true, lesson: null, run: null }
+const emptyPlan: z.output<typeof plan> = {
+  assignment: defaultAssignment,
+  latecomers: true,
+  lesson: null,
+  run: null,
+}
 export const initialAbout: z.output<typeof about> = {
   backend: null,
   busy: false,
@@ -208,17 +264,23 @@ export const initialAbout: z.output<typeof about> = {
 export const declinesRun = ({ keepsTo }: Pick<About, 'keepsTo'>, dataset: unknown): boolean =>
   keepsTo !== null && keepsTo !== userDataOf({ dataset })?.brought
 
-export const isActive = ({ phase }: { phase: RunPhase }): boolean => phase === 'preparing' || phase === 'running' || phase === 'paused'
+export const isActive = ({ phase }: { phase: RunPhase }): boolean =>
+  phase === 'preparing' || phase === 'running' || phase === 'paused'
 
 /** Whether a worker waits at this step or a later one, or has finished. */
-export const hasPaused = (report: WorkerReport | null, step: number): boolean => report?.finished || (report?.pausedAt ?? -1) >= step
+export const hasPaused = (report: WorkerReport | null, step: number): boolean =>
+  report?.finished || (report?.pausedAt ?? -1) >= step
 
 const parsePlan = createReader(plan, emptyPlan)
 /** Returns the host's decisions about runs. */
-export const readRoomPlan = ({ phase, plan }: Pick<RoomState, 'phase' | 'plan'>) => (phase === 'joined' ? parsePlan(plan) : emptyPlan)
+export const readRoomPlan = ({ phase, plan }: Pick<RoomState, 'phase' | 'plan'>) =>
+  phase === 'joined' ? parsePlan(plan) : emptyPlan
 export const readAbout = createReader(about, initialAbout)
 export const readReport = createReader(report, null)
-/** Returns null for nonsense, and 'new' for a message of a kind that only extras or other versions know. */
+/**
+ * Returns null for nonsense, and 'new' for a message of a kind that only extras or other versions
+ * know.
+ */
 export const readMessage = createKindReader(message)
 /** Like `readMessage`. */
 export const readRequest = createKindReader(ask)
@@ -232,17 +294,23 @@ export function readWorkerBefore(json: string | null | undefined): About['before
   }
 }
 
-function createKindReader<T>(schema: z.ZodType<T> & Parameters<typeof isNewTo>[0]): (value: unknown) => T | 'new' | null {
+function createKindReader<T>(
+  schema: z.ZodType<T> & Parameters<typeof isNewTo>[0],
+): (value: unknown) => T | 'new' | null {
   return (value) => schema.safeParse(value).data ?? (isNewTo(schema, value) ? 'new' : null)
 }
 
-/** Returns a function that checks each object only once, and returns `fallback` for invalid values. */
+/**
+ * Returns a function that checks each object only once, and returns `fallback` for invalid values.
+ */
 export function createReader<T, N>(schema: z.ZodType<T>, fallback: N): (value: unknown) => T | N {
   return memoizeByObject((value) => schema.safeParse(value).data ?? fallback)
 }
 
 /** Returns a function that computes its result only once for each object. */
-export function memoizeByObject<Value, Result>(compute: (value: Value) => Result): (value: Value) => Result {
+export function memoizeByObject<Value, Result>(
+  compute: (value: Value) => Result,
+): (value: Value) => Result {
   const results = new WeakMap<object, Result>()
   const keyOfNonObjects = {}
   return (value) => {

@@ -1,13 +1,23 @@
 /*
- * The seam through which an extra takes part in a room. It declares its fields and its requests to the host here, and opens its channels when a
- * tab is made. Their types are added to `ExtraAbout` and `ExtraPlan` by declaration merging; extras/classroom/room.ts is the shortest example.
+ * The seam through which an extra takes part in a room. It declares its fields and its requests to
+ * the host here, and opens its channels when a tab is made. Their types are added to `ExtraAbout`
+ * and `ExtraPlan` by declaration merging; extras/classroom/room.ts is the shortest example.
  */
 
 import type { z } from 'zod'
 import { type DataChoice, userDataOf } from '../../engine/index.ts'
 import type { RoomState } from '../../p2p/index.ts'
 import type { Tab } from '../tab/tab.ts'
-import { type About, createReader, memoizeByObject, type RoomPlan, type RunRequest, readAbout, readRequest, readRoomPlan } from './plan.ts'
+import {
+  type About,
+  createReader,
+  memoizeByObject,
+  type RoomPlan,
+  type RunRequest,
+  readAbout,
+  readRequest,
+  readRoomPlan,
+} from './plan.ts'
 
 export interface RoomExtra {
   /** What each tab says about itself. */
@@ -45,14 +55,19 @@ export type ParsedRequest =
   | { kind: 'unknown' }
   | { kind: 'invalid' }
 
-/** Reads the room's document with the fields of the core and of all extras. Each object is checked only once. */
+/**
+ * Reads the room's document with the fields of the core and of all extras. Each object is checked
+ * only once.
+ */
 export class RoomFields {
   readonly readAbout: (about: unknown) => About
   private readonly readPlanOfExtras: (decided: unknown) => Partial<RoomPlan>
 
   constructor(readonly extras: readonly RoomExtra[]) {
     const readAboutOfExtras = combineReaders(extras.map(({ about }) => about))
-    this.readAbout = memoizeByObject((about) => ({ ...readAboutOfExtras(about), ...readAbout(about) }) as About)
+    this.readAbout = memoizeByObject(
+      (about) => ({ ...readAboutOfExtras(about), ...readAbout(about) }) as About,
+    )
     this.readPlanOfExtras = combineReaders(extras.map(({ plan }) => plan))
   }
 
@@ -61,10 +76,16 @@ export class RoomFields {
   }
 
   readPlan(state: Pick<RoomState, 'phase' | 'plan'>): RoomPlan {
-    return { ...this.readPlanOfExtras(state.phase === 'joined' ? state.plan : null), ...readRoomPlan(state) } as RoomPlan
+    return {
+      ...this.readPlanOfExtras(state.phase === 'joined' ? state.plan : null),
+      ...readRoomPlan(state),
+    } as RoomPlan
   }
 
-  /** A tab that stands in as host of a locked room keeps the run going. It can start no other one, and decides nothing else. */
+  /**
+   * A tab that stands in as host of a locked room keeps the run going. It can start no other one,
+   * and decides nothing else.
+   */
   restrictStandInPlan = (ownerPlan: unknown, standInPlan: unknown): RoomPlan => {
     const plan = this.readPlan({ phase: 'joined', plan: ownerPlan })
     const { run } = this.readPlan({ phase: 'joined', plan: standInPlan })
@@ -77,7 +98,8 @@ export class RoomFields {
     if (request === null) return { kind: 'invalid' }
     if (request !== 'new') return { kind: 'run', request }
     const { type } = unchecked as { type: string }
-    const handler = this.extras.find(({ requests = {} }) => Object.hasOwn(requests, type))?.requests?.[type]
+    const handler = this.extras.find(({ requests = {} }) => Object.hasOwn(requests, type))
+      ?.requests?.[type]
     if (!handler) return { kind: 'unknown' }
     const { success, data } = handler.schema.safeParse(unchecked)
     return success ? { kind: 'extra', request: data, handler } : { kind: 'invalid' }
@@ -85,14 +107,26 @@ export class RoomFields {
 
   /** For a run with user data, a tab must have enough of it, or a shard from a script. */
   hasDataFor(run: DataChoice, about: About): boolean {
-    return !userDataOf(run) || about.hasShard || this.extras.some((extra) => extra.hasDataFor?.(run, about))
+    return (
+      !userDataOf(run) ||
+      about.hasShard ||
+      this.extras.some((extra) => extra.hasDataFor?.(run, about))
+    )
   }
 }
 
-function combineReaders<Whole>(all: (Fields<Whole> | undefined)[]): (value: unknown) => Partial<Whole> {
-  const readers = all.flatMap((fields) => (fields ? [createReader(fields.schema, fields.initial)] : []))
+function combineReaders<Whole>(
+  all: (Fields<Whole> | undefined)[],
+): (value: unknown) => Partial<Whole> {
+  const readers = all.flatMap((fields) =>
+    fields ? [createReader(fields.schema, fields.initial)] : [],
+  )
   return (value) => Object.assign({}, ...readers.map((read) => read(value)))
 }
 
-/** Returns a function that makes one thing for each tab, such as a relay, and returns the same one from then on. */
-export const createOncePerTab = <Thing>(make: (tab: InRoom) => Thing): ((tab: InRoom) => Thing) => memoizeByObject(make)
+/**
+ * Returns a function that makes one thing for each tab, such as a relay, and returns the same one
+ * from then on.
+ */
+export const createOncePerTab = <Thing>(make: (tab: InRoom) => Thing): ((tab: InRoom) => Thing) =>
+  memoizeByObject(make)

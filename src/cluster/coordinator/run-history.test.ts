@@ -17,7 +17,14 @@ it('keeps no more of a long run than of a short one, from the first step to the 
     const history = new RunHistory()
     for (let step = 1; step <= steps; step++)
       for (let rank = 0; rank < workers; rank++) {
-        history.add(stepEvent(rank, step, { loss: Math.sqrt(step), computeMs: 100 / 7, exchangeMs: 100 / 3, seconds: step / 7 }))
+        history.add(
+          stepEvent(rank, step, {
+            loss: Math.sqrt(step),
+            computeMs: 100 / 7,
+            exchangeMs: 100 / 3,
+            seconds: step / 7,
+          }),
+        )
         if (step % 10 === 0) history.add(evaluationEvent(rank, step))
       }
     const events = history.events()
@@ -39,7 +46,10 @@ it('keeps no more of a long run than of a short one, from the first step to the 
 it('sends evaluations of many classes in messages of the same size', () => {
   const classAccuracy = Array.from({ length: 100 }, (_, i) => i / 300)
   const evaluations = Array.from({ length: 1_000 }, (_, i) =>
-    evaluationEvent(i % 4, 1 + Math.floor(i / 4), { classAccuracy, averagedClassAccuracy: classAccuracy }),
+    evaluationEvent(i % 4, 1 + Math.floor(i / 4), {
+      classAccuracy,
+      averagedClassAccuracy: classAccuracy,
+    }),
   )
   const parts = splitHistory('cifar100', evaluations)
   expect(parts.flatMap(({ rows }) => rows)).toHaveLength(1_000)
@@ -53,7 +63,8 @@ it('a tab that comes into a run hears what was measured before, a part at a time
   await world.settle()
   const late = await world.comeLate()
   await world.settle(3_000)
-  for (const rank of [0, 1]) expect(stepsOf(late.earlier, rank)).toEqual(Array.from({ length: 15 }, (_, i) => i + 1))
+  for (const rank of [0, 1])
+    expect(stepsOf(late.earlier, rank)).toEqual(Array.from({ length: 15 }, (_, i) => i + 1))
   expect(late.earlier[0]).toMatchObject({ loss: 2, payloadByKind: { model: 0.75e6 } })
 })
 

@@ -37,7 +37,10 @@ export class RunHost {
       case 'unknown':
         return 'The host has an older version of the lab, which cannot do this. Its page has to be reloaded.'
       case 'run':
-        return this.checkLock(requesterId, 'start, pause or stop runs') ?? this.handleRunRequest(requesterId, parsed.request)
+        return (
+          this.checkLock(requesterId, 'start, pause or stop runs') ??
+          this.handleRunRequest(requesterId, parsed.request)
+        )
       case 'extra':
         return this.checkLock(requesterId, parsed.handler.doing) ?? this.handleExtraRequest(parsed)
       default:
@@ -51,11 +54,21 @@ export class RunHost {
     const tabs = state.tabs.map((tab) => {
       const about = this.fields.readAbout(tab.about)
       const hasData = this.fields.hasDataFor(settings, about)
-      return { id: tab.id, name: tab.name, about, isHost: tab.self, isConnected: tab.link === 'open', hasData }
+      return {
+        id: tab.id,
+        name: tab.name,
+        about,
+        isHost: tab.self,
+        isConnected: tab.link === 'open',
+        hasData,
+      }
     })
     const runId = bytesToHex(randomBytes(16))
     const { assignment } = readRoomPlan(state)
-    return this.dispatch({ type: 'start', request: { runId, settings, origin, requesterId, assignment, tabs } })
+    return this.dispatch({
+      type: 'start',
+      request: { runId, settings, origin, requesterId, assignment, tabs },
+    })
   }
 
   /** During a pause: orders all tabs to send the states of their workers, or ends that order. */
@@ -107,19 +120,28 @@ export class RunHost {
   private checkLock(requesterId: PeerId, action: string): Refusal {
     const { locked, standsIn, hostId } = this.room.getState()
     if (!locked) return null
-    if (standsIn) return `The room is locked: only whoever locked it, and is away for a moment, can ${action}.`
+    if (standsIn)
+      return `The room is locked: only whoever locked it, and is away for a moment, can ${action}.`
     if (requesterId === hostId) return null
     return `The room is locked: only its host (${findTabName(this.room, hostId)}) can ${action}.`
   }
 
   private handleRunRequest(requesterId: PeerId, request: RunRequest): Refusal {
     if (request.type === 'start')
-      return this.startRun(request.config, { type: request.hasWeights ? 'importedWeights' : 'seed' }, requesterId)
-    if (request.type === 'stop') return this.dispatch({ type: 'stop', requesterName: findTabName(this.room, requesterId) })
+      return this.startRun(
+        request.config,
+        { type: request.hasWeights ? 'importedWeights' : 'seed' },
+        requesterId,
+      )
+    if (request.type === 'stop')
+      return this.dispatch({ type: 'stop', requesterName: findTabName(this.room, requesterId) })
     return this.dispatch({ type: request.type, observation: this.observer.observe() })
   }
 
-  private handleExtraRequest({ handler, request }: Extract<ParsedRequest, { kind: 'extra' }>): Refusal {
+  private handleExtraRequest({
+    handler,
+    request,
+  }: Extract<ParsedRequest, { kind: 'extra' }>): Refusal {
     const changesOrRefusal = handler.answer(request, this.fields.readPlan(this.room.getState()))
     if (typeof changesOrRefusal === 'string') return changesOrRefusal
     this.changePlan(changesOrRefusal)

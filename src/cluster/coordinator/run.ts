@@ -2,8 +2,9 @@ import type { BackendChoice, RunConfig } from '../../engine/index.ts'
 import type { SimulatedWorkerState } from '../simulation/types.ts'
 
 /**
- * A run that somebody controls, wherever its workers are: in the tabs of a room (`RunCoordinator`), or all in this tab (`SimulatedRun` in the
- * dashboard). Each method throws or rejects with RunRefused if that is not possible now.
+ * A run that somebody controls, wherever its workers are: in the tabs of a room (`RunCoordinator`),
+ * or all in this tab (`SimulatedRun` in the dashboard). Each method throws or rejects with
+ * RunRefused if that is not possible now.
  *
  *     await run.start(parseRunConfig({ steps: 200, algorithm: { id: 'd-sum' } }))
  *     await run.pause()
@@ -18,7 +19,10 @@ export interface Run {
   /** Trains to the end of the next round and pauses. */
   stepRound(): Promise<void> | void
   stop(): Promise<void> | void
-  /** Passes all workers between two rounds to `write`. Training waits until it is done, and then continues if it was not paused before. */
+  /**
+   * Passes all workers between two rounds to `write`. Training waits until it is done, and then
+   * continues if it was not paused before.
+   */
   save(write: (workers: SimulatedWorkerState[]) => Promise<void>): Promise<void>
 }
 

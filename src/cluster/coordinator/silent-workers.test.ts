@@ -1,6 +1,19 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { createMemoryNetwork, Exchange, type PeerId, type Roster, type Stall, type Transport } from '../../p2p/index.ts'
-import { expectedMean, expectedMix, InterruptedRound, randomVectors, ringMatrix } from '../../p2p/memory/swarm.fixture.ts'
+import {
+  createMemoryNetwork,
+  Exchange,
+  type PeerId,
+  type Roster,
+  type Stall,
+  type Transport,
+} from '../../p2p/index.ts'
+import {
+  expectedMean,
+  expectedMix,
+  InterruptedRound,
+  randomVectors,
+  ringMatrix,
+} from '../../p2p/memory/swarm.fixture.ts'
 import { findSilentMembers } from './host/silent.ts'
 import type { WorkerReport } from './plan.ts'
 
@@ -32,7 +45,10 @@ class Swarm {
   private readonly network = createMemoryNetwork(peers)
   private readonly stalls = new Map<PeerId, Stall | null>()
   /** Input and output of each exchange by worker, with roster and step as the key. */
-  private readonly exchanged = new Map<string, { roster: Roster; before: number[][]; after: number[][] }>()
+  private readonly exchanged = new Map<
+    string,
+    { roster: Roster; before: number[][]; after: number[][] }
+  >()
   private readonly exchanges = peers.map(
     (self, i) =>
       new Exchange({
@@ -58,9 +74,11 @@ class Swarm {
   async train(steps: number): Promise<void> {
     this.steps += steps
     let done = false
-    const work = Promise.all(peers.map((_, i) => this.trainOne(i, this.steps - steps))).finally(() => {
-      done = true
-    })
+    const work = Promise.all(peers.map((_, i) => this.trainOne(i, this.steps - steps))).finally(
+      () => {
+        done = true
+      },
+    )
     while (!done) {
       await vi.advanceTimersByTimeAsync(50)
       this.decide()
@@ -68,7 +86,10 @@ class Swarm {
     await work
   }
 
-  /** Compares every exchange that a worker completed with the expected result for the members of its roster. */
+  /**
+   * Compares every exchange that a worker completed with the expected result for the members of its
+   * roster.
+   */
   check(): void {
     for (const { roster, before, after } of this.exchanged.values()) {
       const ranks = roster.members.map((id) => peers.indexOf(id))
@@ -105,7 +126,10 @@ class Swarm {
     }
   }
 
-  /** Sends the third worker's frames one after the other, as from a real tab, so that it can die between two of them. */
+  /**
+   * Sends the third worker's frames one after the other, as from a real tab, so that it can die
+   * between two of them.
+   */
   private mortal(self: PeerId): Transport {
     const { send, onMessage } = this.network.transport(self)
     return {
@@ -119,58 +143,67 @@ class Swarm {
   }
 
   private decide(): void {
-    const silent = findSilentMembers(this.roster, (id) => ({ stalled: this.stalls.get(id) ?? null }) as WorkerReport)
+    const silent = findSilentMembers(
+      this.roster,
+      (id) => ({ stalled: this.stalls.get(id) ?? null }) as WorkerReport,
+    )
     if (!silent) return
-    this.rosters.push({ number: this.roster.number + 1, members: this.roster.members.filter((id) => !silent.includes(id)) })
+    this.rosters.push({
+      number: this.roster.number + 1,
+      members: this.roster.members.filter((id) => !silent.includes(id)),
+    })
     for (const exchange of this.exchanges) exchange.changeRoster(this.roster)
   }
 }
 
-describe.each(['average', 'mix'] as const)('%s goes on exactly, over those who are left, when a worker', (operation) => {
-  /** Returns a swarm in which the usual time for a round is known. */
-  async function swarm(): Promise<Swarm> {
-    const trained = new Swarm(operation)
-    await trained.train(40)
-    expect(trained.rosters).toHaveLength(1)
-    return trained
-  }
-  const survivors = peers.filter((_, i) => i !== THIRD)
+describe.each(['average', 'mix'] as const)(
+  '%s goes on exactly, over those who are left, when a worker',
+  (operation) => {
+    /** Returns a swarm in which the usual time for a round is known. */
+    async function swarm(): Promise<Swarm> {
+      const trained = new Swarm(operation)
+      await trained.train(40)
+      expect(trained.rosters).toHaveLength(1)
+      return trained
+    }
+    const survivors = peers.filter((_, i) => i !== THIRD)
 
-  it.each([
-    ['before it sends', 0],
-    ['after its first frame', 1],
-    ['after it has sent to all', operation === 'mix' ? 2 : 4],
-  ])('fails %s', async (_, frames) => {
-    const workers = await swarm()
-    workers.framesLeft = frames
-    const start = performance.now()
-    await workers.train(3)
-    expect(workers.rosters.map(({ members }) => members)).toEqual([peers, survivors])
-    expect(performance.now() - start).toBeLessThan(12_000)
-    workers.check()
-  })
+    it.each([
+      ['before it sends', 0],
+      ['after its first frame', 1],
+      ['after it has sent to all', operation === 'mix' ? 2 : 4],
+    ])('fails %s', async (_, frames) => {
+      const workers = await swarm()
+      workers.framesLeft = frames
+      const start = performance.now()
+      await workers.train(3)
+      expect(workers.rosters.map(({ members }) => members)).toEqual([peers, survivors])
+      expect(performance.now() - start).toBeLessThan(12_000)
+      workers.check()
+    })
 
-  it('is slow for once: the others wait', async () => {
-    const workers = await swarm()
-    workers.thirdComputesMs = 9_000
-    await workers.train(3)
-    expect(workers.rosters).toHaveLength(1)
-    workers.check()
-  })
+    it('is slow for once: the others wait', async () => {
+      const workers = await swarm()
+      workers.thirdComputesMs = 9_000
+      await workers.train(3)
+      expect(workers.rosters).toHaveLength(1)
+      workers.check()
+    })
 
-  it('sleeps', async () => {
-    const workers = await swarm()
-    workers.thirdComputesMs = 600_000
-    await workers.train(3)
-    expect(workers.rosters.map(({ members }) => members)).toEqual([peers, survivors])
-    workers.check()
-  })
+    it('sleeps', async () => {
+      const workers = await swarm()
+      workers.thirdComputesMs = 600_000
+      await workers.train(3)
+      expect(workers.rosters.map(({ members }) => members)).toEqual([peers, survivors])
+      workers.check()
+    })
 
-  it('sends vectors of another length: a new view is no help, the next one is without it', async () => {
-    const workers = await swarm()
-    workers.vectors[THIRD] = new Float32Array(5)
-    await workers.train(3)
-    expect(workers.rosters.map(({ members }) => members)).toEqual([peers, peers, survivors])
-    workers.check()
-  })
-})
+    it('sends vectors of another length: a new view is no help, the next one is without it', async () => {
+      const workers = await swarm()
+      workers.vectors[THIRD] = new Float32Array(5)
+      await workers.train(3)
+      expect(workers.rosters.map(({ members }) => members)).toEqual([peers, peers, survivors])
+      workers.check()
+    })
+  },
+)

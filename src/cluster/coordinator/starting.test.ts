@@ -1,5 +1,12 @@
 import { describe, expect, it } from 'vitest'
-import { backend, config, facts, freshWorld, type Page, phases } from './coordinator-world.fixture.ts'
+import {
+  backend,
+  config,
+  facts,
+  freshWorld,
+  type Page,
+  phases,
+} from './coordinator-world.fixture.ts'
 
 const world = freshWorld()
 
@@ -17,7 +24,9 @@ describe('starting', () => {
       roster: { number: 1, members: [a.id, b.id, c.id] },
     }
     for (const page of world.pages)
-      expect(page.orders).toEqual([{ ...prepare, self: page.id, worker: page.rank, joins: false, restored: false }])
+      expect(page.orders).toEqual([
+        { ...prepare, self: page.id, worker: page.rank, joins: false, restored: false },
+      ])
     expect(a.run).toMatch(/^[0-9a-f]{32}$/)
     b.ready()
     c.ready()
@@ -43,11 +52,16 @@ describe('starting', () => {
 
   it('with saved workers needs as many tabs, and each waits for its state', async () => {
     const [a, b] = await world.join(2)
-    expect(() => b.coordinator.startFromCheckpoint(config, 2)).toThrow('Only the host can open a checkpoint')
-    expect(() => a.coordinator.startFromCheckpoint(config, 3)).toThrow('The checkpoint has 3 workers, and 2 of the tabs here would train.')
+    expect(() => b.coordinator.startFromCheckpoint(config, 2)).toThrow(
+      'Only the host can open a checkpoint',
+    )
+    expect(() => a.coordinator.startFromCheckpoint(config, 3)).toThrow(
+      'The checkpoint has 3 workers, and 2 of the tabs here would train.',
+    )
     a.coordinator.startFromCheckpoint(config, 2)
     await world.settle()
-    for (const page of [a, b]) expect(page.orders).toMatchObject([{ type: 'prepare', joins: false, restored: true }])
+    for (const page of [a, b])
+      expect(page.orders).toMatchObject([{ type: 'prepare', joins: false, restored: true }])
   })
 
   it('works alone', async () => {
@@ -58,7 +72,9 @@ describe('starting', () => {
 
   it('names what is wrong with a configuration', async () => {
     const [, b] = await world.join(2)
-    const refused = expect(b.coordinator.start({ ...config, alpha: -1 })).rejects.toThrow(/alpha: got -1/)
+    const refused = expect(b.coordinator.start({ ...config, alpha: -1 })).rejects.toThrow(
+      /alpha: got -1/,
+    )
     await world.settle()
     await refused
     expect(phases(world.pages)).toEqual(['idle', 'idle'])
@@ -75,7 +91,11 @@ describe('starting', () => {
   it('tells who failed to prepare, and stops the others', async () => {
     const [a, b, c] = await world.prepared(3)
     a.ready()
-    b.coordinator.onWorkerEvent({ type: 'failed', run: b.run, message: 'the data set cifar10 is not there' })
+    b.coordinator.onWorkerEvent({
+      type: 'failed',
+      run: b.run,
+      message: 'the data set cifar10 is not there',
+    })
     await world.settle()
     expect(phases(world.pages)).toEqual(['failed', 'failed', 'failed'])
     expect(c.state.message).toBe('Tab 2: the data set cifar10 is not there')
@@ -103,7 +123,8 @@ describe('starting', () => {
 
   it('is refused if two tabs have different copies of the data set', async () => {
     const pages = await world.prepared(3)
-    for (const [i, datasetOrder] of [undefined, 5, 6].entries()) pages[i].ready({ shards: 1, weights: 2, datasetOrder })
+    for (const [i, datasetOrder] of [undefined, 5, 6].entries())
+      pages[i].ready({ shards: 1, weights: 2, datasetOrder })
     await world.settle()
     expect(pages[0].state).toMatchObject({
       phase: 'failed',
@@ -119,7 +140,10 @@ describe('starting', () => {
     const late = await world.comeLate()
     late.ready({ shards: 1, weights: 2, datasetOrder: 6 })
     await world.settle(2_000)
-    expect(a.state).toMatchObject({ phase: 'running', message: expect.stringContaining('cannot take part: it has another copy') })
+    expect(a.state).toMatchObject({
+      phase: 'running',
+      message: expect.stringContaining('cannot take part: it has another copy'),
+    })
   })
 
   it('names both browsers where there are only two', async () => {
@@ -182,8 +206,12 @@ describe('starting', () => {
     await expect(b.coordinator.start(config)).rejects.toThrow(
       'The room is locked: only whoever locked it, and is away for a moment, can start',
     )
-    expect(() => b.coordinator.changePlan({ latecomers: false })).toThrow('Only the host can decide this')
-    const refused = expect(c.coordinator.pause()).rejects.toThrow('is away for a moment, can start, pause or stop')
+    expect(() => b.coordinator.changePlan({ latecomers: false })).toThrow(
+      'Only the host can decide this',
+    )
+    const refused = expect(c.coordinator.pause()).rejects.toThrow(
+      'is away for a moment, can start, pause or stop',
+    )
     await world.settle()
     await refused
     const back = await world.comeLate(a.storage)
@@ -195,7 +223,9 @@ describe('starting', () => {
   it('says so when the host does not answer', async () => {
     const [, b] = await world.join(2)
     world.rooms.vanish(0)
-    const unanswered = expect(b.coordinator.start(config)).rejects.toThrow('Tab 1 does not answer. Try again.')
+    const unanswered = expect(b.coordinator.start(config)).rejects.toThrow(
+      'Tab 1 does not answer. Try again.',
+    )
     await world.settle(11_000)
     await unanswered
   })
@@ -212,7 +242,11 @@ describe('a page whose user is doing something else', () => {
     await world.start(a)
     a.ready()
     await world.settle()
-    expect(a.state, 'nor does it come late').toMatchObject({ phase: 'running', roster: { members: [a.id] }, workers: [{ id: a.id }] })
+    expect(a.state, 'nor does it come late').toMatchObject({
+      phase: 'running',
+      roster: { members: [a.id] },
+      workers: [{ id: a.id }],
+    })
     await a.coordinator.stop()
     a.room.setLocked(false)
     await world.start(b)
@@ -222,7 +256,9 @@ describe('a page whose user is doing something else', () => {
   it('refuses runs of others while it is host', async () => {
     const [a, b] = await world.join(2)
     a.coordinator.updateAbout({ keepsTo: 'itself' })
-    const refused = expect(b.coordinator.start(config)).rejects.toThrow('Tab 1, the host of this room, is doing something else.')
+    const refused = expect(b.coordinator.start(config)).rejects.toThrow(
+      'Tab 1, the host of this room, is doing something else.',
+    )
     await world.settle()
     await refused
   })
@@ -300,13 +336,18 @@ describe('a busy page', () => {
     b.coordinator.setBusy(true)
     await world.settle()
     await started
-    expect(a.state).toMatchObject({ phase: 'failed', message: expect.stringContaining('Tab 2: it has just become busy') })
+    expect(a.state).toMatchObject({
+      phase: 'failed',
+      message: expect.stringContaining('Tab 2: it has just become busy'),
+    })
     expect(b.orders).toEqual([])
   })
 
   it('cannot be one that trains in a run of the room', async () => {
     const [a] = await world.running(2)
-    expect(() => a.coordinator.setBusy(true)).toThrow('This tab takes part in a run of the room. Stop that first.')
+    expect(() => a.coordinator.setBusy(true)).toThrow(
+      'This tab takes part in a run of the room. Stop that first.',
+    )
     expect(a.types()).toEqual(['prepare', 'go'])
   })
 })
@@ -333,9 +374,15 @@ describe('assigning the next run', () => {
     const [a, b, c] = await world.join(3)
     a.coordinator.changePlan({ assignment: { order: [a.id, b.id, c.id], sitOut: [a.id] } })
     await world.start(a)
-    for (const page of world.pages) expect(page.state).toMatchObject({ roster: { members: [b.id, c.id] }, config: { workers: 2 } })
+    for (const page of world.pages)
+      expect(page.state).toMatchObject({
+        roster: { members: [b.id, c.id] },
+        config: { workers: 2 },
+      })
     expect(a.state.participates).toBe(false)
-    expect(() => a.coordinator.setBusy(true)).toThrow('This tab takes part in a run of the room. Stop that first.')
+    expect(() => a.coordinator.setBusy(true)).toThrow(
+      'This tab takes part in a run of the room. Stop that first.',
+    )
     await world.allReady([b, c])
     const paused = c.coordinator.pause()
     await world.settle()
@@ -358,8 +405,13 @@ describe('assigning the next run', () => {
     await world.start(a)
     await world.allReady([b])
     await world.leave(b)
-    expect(a.state).toMatchObject({ phase: 'stopped', message: 'Tab 2 is gone: it left the room. No worker of the run is left.' })
-    await expect(a.coordinator.start(config)).rejects.toThrow('Nobody would train: every tab sits out the next run, or is busy.')
+    expect(a.state).toMatchObject({
+      phase: 'stopped',
+      message: 'Tab 2 is gone: it left the room. No worker of the run is left.',
+    })
+    await expect(a.coordinator.start(config)).rejects.toThrow(
+      'Nobody would train: every tab sits out the next run, or is busy.',
+    )
     a.coordinator.changePlan({ assignment: { order: [], sitOut: [] } })
     await world.start(a)
     expect(a.state).toMatchObject({ phase: 'preparing', roster: { members: [a.id] } })
@@ -367,8 +419,8 @@ describe('assigning the next run', () => {
 
   it('is for the host only', async () => {
     const [a, b] = await world.join(2)
-    expect(() => b.coordinator.changePlan({ assignment: { order: [b.id, a.id], sitOut: [] } })).toThrow(
-      'Only the host can decide what the room does',
-    )
+    expect(() =>
+      b.coordinator.changePlan({ assignment: { order: [b.id, a.id], sitOut: [] } }),
+    ).toThrow('Only the host can decide what the room does')
   })
 })

@@ -28,7 +28,9 @@ describe('pausing', () => {
   it('comes after all measurements, however much has been evaluated since the last message', async () => {
     const [a, b] = await world.running(2)
     const classAccuracy = Array.from({ length: 100 }, (_, i) => i / 300)
-    const many = Array.from({ length: 400 }, () => evaluationEvent(1, 4, { classAccuracy, averagedClassAccuracy: classAccuracy }))
+    const many = Array.from({ length: 400 }, () =>
+      evaluationEvent(1, 4, { classAccuracy, averagedClassAccuracy: classAccuracy }),
+    )
     for (const [rank, page] of [a, b].entries()) {
       page.train(4)
       const events = many.map((event) => ({ ...event, rank }))
@@ -38,7 +40,8 @@ describe('pausing', () => {
     await world.settle()
     expect(a.state.until).toBe(8)
     for (const page of [a, b])
-      for (const rank of [0, 1]) expect(page.heard.filter((event) => event === `evaluation ${rank}`)).toHaveLength(400)
+      for (const rank of [0, 1])
+        expect(page.heard.filter((event) => event === `evaluation ${rank}`)).toHaveLength(400)
   })
 
   it('is when the host may have every worker tell its state, and nobody comes in meanwhile', async () => {
@@ -107,7 +110,9 @@ describe('pausing', () => {
 
   it('is refused before the run runs, and when there is none', async () => {
     const [a] = await world.join(2)
-    await expect(a.coordinator.pause()).rejects.toThrow('There is no run to steer. Start one first.')
+    await expect(a.coordinator.pause()).rejects.toThrow(
+      'There is no run to steer. Start one first.',
+    )
     await a.coordinator.start(config)
     await expect(a.coordinator.pause()).rejects.toThrow('The run is still being prepared.')
   })
@@ -144,12 +149,18 @@ describe('ending', () => {
   it('goes on without a worker that fails, and fails with the last one', async () => {
     const [a, b] = await world.running(2)
     const fail = async (page: typeof a) => {
-      page.coordinator.onWorkerEvent({ type: 'failed', run: page.run, message: 'the loss is NaN: training diverged' })
+      page.coordinator.onWorkerEvent({
+        type: 'failed',
+        run: page.run,
+        message: 'the loss is NaN: training diverged',
+      })
       await world.settle()
     }
     await fail(b)
     expect(a.state).toMatchObject({ phase: 'running', roster: { members: [a.id] } })
-    expect(a.state.message).toBe('Tab 2: the loss is NaN: training diverged. The run goes on with one worker.')
+    expect(a.state.message).toBe(
+      'Tab 2: the loss is NaN: training diverged. The run goes on with one worker.',
+    )
     await fail(a)
     expect(phases(world.pages)).toEqual(['failed', 'failed'])
     expect(b.state.message).toBe('Tab 1: the loss is NaN: training diverged.')
@@ -164,10 +175,15 @@ describe('metrics', () => {
       page.train(20)
       page.finish()
     }
-    for (let ms = 0; phases(world.pages).some((phase) => phase !== 'finished') && ms < 1_000; ms++) await world.settle(1)
-    const ofRank = (rank: number) => [...Array.from({ length: 20 }, () => `step ${rank}`), `finished ${rank}`]
+    for (let ms = 0; phases(world.pages).some((phase) => phase !== 'finished') && ms < 1_000; ms++)
+      await world.settle(1)
+    const ofRank = (rank: number) => [
+      ...Array.from({ length: 20 }, () => `step ${rank}`),
+      `finished ${rank}`,
+    ]
     for (const page of [a, b, c])
-      for (const rank of [0, 1, 2]) expect(page.heard.filter((event) => event.endsWith(` ${rank}`))).toEqual(ofRank(rank))
+      for (const rank of [0, 1, 2])
+        expect(page.heard.filter((event) => event.endsWith(` ${rank}`))).toEqual(ofRank(rank))
     expect(sent.mock.calls.length).toBeLessThan(6)
   })
 
@@ -176,7 +192,9 @@ describe('metrics', () => {
     const [host, other] = pages
     const heardBy = (page: (typeof pages)[number]) => {
       const steps = pages.map((): number[] => [])
-      page.coordinator.onMetrics((events) => events.forEach((event) => event.type === 'step' && steps[event.rank].push(event.step)))
+      page.coordinator.onMetrics((events) =>
+        events.forEach((event) => event.type === 'step' && steps[event.rank].push(event.step)),
+      )
       return steps
     }
     const [byHost, byOther] = [heardBy(host), heardBy(other)]
@@ -204,7 +222,8 @@ describe('metrics', () => {
     expect(new Set(phases(pages))).toEqual(new Set(['finished']))
     for (const steps of byOther) expect(steps.at(-1)).toBe(20)
     for (const steps of byHost) expect(steps).toEqual(Array.from({ length: 20 }, (_, i) => i + 1))
-    for (const page of pages) expect(page.heard.filter((event) => event.startsWith('finished'))).toHaveLength(12)
+    for (const page of pages)
+      expect(page.heard.filter((event) => event.startsWith('finished'))).toHaveLength(12)
   })
 })
 
@@ -221,6 +240,8 @@ it('a worker that never confirms a pause is left out a minute after the others h
   expect(phases(pages)).toEqual(['running', 'running', 'running'])
   await world.settle(10_000)
   expect(phases(pages)).toEqual(['paused', 'paused', 'paused'])
-  expect(host.state.message).toBe('Tab 3 did not pause within 60 s. The run goes on with 2 workers.')
+  expect(host.state.message).toBe(
+    'Tab 3 did not pause within 60 s. The run goes on with 2 workers.',
+  )
   expect(mute.types()).toContain('stop')
 })

@@ -24,7 +24,10 @@ export type WorkerOrder =
   | Extract<WorkerCommand, { type: 'go' | 'roster' | 'runUntil' | 'save' | 'restore' | 'stop' }>
 
 /** The events of the training thread that change the report. */
-export type ThreadEvent = Extract<WorkerEvent, { type: 'ready' | 'metrics' | 'paused' | 'renewRoster' | 'stalled' | 'failed' }>
+export type ThreadEvent = Extract<
+  WorkerEvent,
+  { type: 'ready' | 'metrics' | 'paused' | 'renewRoster' | 'stalled' | 'failed' }
+>
 
 export type WorkerMachineEvent =
   | ThreadEvent
@@ -54,7 +57,9 @@ export type WorkerMachineState =
   | (InRun & { name: 'linking'; restartReason: string | null; facts: RunFacts })
   /** The host has been told, and has not yet started the run or added this worker to it. */
   | (InRun & { name: 'ready'; hasLostLink: boolean })
-  /** The thread has been told to train. The report says whether it has paused, finished or failed. */
+  /**
+   * The thread has been told to train. The report says whether it has paused, finished or failed.
+   */
   | (InRun & { name: 'training'; hasLostLink: boolean })
 
 type StateInRun = Exclude<WorkerMachineState, { name: 'idle' }>
@@ -73,14 +78,22 @@ interface Context {
 export const initialWorkerState: WorkerMachineState = { name: 'idle', report: null }
 
 /** Returns the state after an event, and the orders for the training thread. */
-export function advanceWorker(state: WorkerMachineState, event: WorkerMachineEvent, context: Context): WorkerTransition {
+export function advanceWorker(
+  state: WorkerMachineState,
+  event: WorkerMachineEvent,
+  context: Context,
+): WorkerTransition {
   if (event.type === 'planChanged') return followPlan(state, event, context)
   if (state.name === 'idle') return { state, orders: [] }
   switch (event.type) {
     case 'leave':
       return leaveRun(state)
     case 'threadReplaced':
-      return prepareAgain(state.status, 'its training worker broke down, and another one goes on.', context)
+      return prepareAgain(
+        state.status,
+        'its training worker broke down, and another one goes on.',
+        context,
+      )
     case 'check':
       if (!isActive(state.status)) return { state, orders: [] }
       return { state: detectMissedPause(checkLinks(state, event, context), context), orders: [] }
@@ -91,7 +104,11 @@ export function advanceWorker(state: WorkerMachineState, event: WorkerMachineEve
 
 // --- the host's plan ---
 
-function followPlan(state: WorkerMachineState, plan: { status: RunStatus | null; isBusy: boolean }, context: Context): WorkerTransition {
+function followPlan(
+  state: WorkerMachineState,
+  plan: { status: RunStatus | null; isBusy: boolean },
+  context: Context,
+): WorkerTransition {
   const { status, isBusy } = plan
   if (!status || !includesTab(status, context)) return leaveRun(state)
 
@@ -99,15 +116,22 @@ function followPlan(state: WorkerMachineState, plan: { status: RunStatus | null;
   const entering = enterIfNeeded(leaving.state, status, context)
   if (entering && isBusy) {
     const failure = 'it has just become busy with simulated workers; start again without it'
-    return { state: { name: 'idle', report: { ...entering.state.report, failure } }, orders: leaveRun(state).orders }
+    return {
+      state: { name: 'idle', report: { ...entering.state.report, failure } },
+      orders: leaveRun(state).orders,
+    }
   }
   if (entering) return { state: entering.state, orders: [...leaving.orders, ...entering.orders] }
   if (leaving.state.name === 'idle') return leaving
   return forwardChanges(leaving.state, status, context)
 }
 
-/** The host invites a tab that is to join a run under way, and adds it to the roster once it is ready. */
-const findInvitation = (status: RunStatus, { selfId }: Context) => status.coming.find(({ id }) => id === selfId)
+/**
+ * The host invites a tab that is to join a run under way, and adds it to the roster once it is
+ * ready.
+ */
+const findInvitation = (status: RunStatus, { selfId }: Context) =>
+  status.coming.find(({ id }) => id === selfId)
 
 const isMember = (status: RunStatus, { selfId }: Context) => status.roster.members.includes(selfId)
 
@@ -141,7 +165,8 @@ function enterIfNeeded({ name, report }: WorkerMachineState, status: RunStatus, 
 
   // A tab that loses the room stops its thread. If it is back quickly, it is still in the roster.
   const isAwaited = isKnownRun && isActive(status) && !report.failure && !report.finished
-  if (isIdle && isAwaited) return prepareAgain(status, 'it lost the room for a moment, and is back.', context)
+  if (isIdle && isAwaited)
+    return prepareAgain(status, 'it lost the room for a moment, and is back.', context)
   return null
 }
 
@@ -150,7 +175,11 @@ function prepareAgain(status: RunStatus, reason: string, context: Context) {
   return prepare(status, context, areOthersWaiting ? reason : null)
 }
 
-function prepare(status: RunStatus, context: Context, restartReason: string | null = null): WorkerTransition & { state: StateInRun } {
+function prepare(
+  status: RunStatus,
+  context: Context,
+  restartReason: string | null = null,
+): WorkerTransition & { state: StateInRun } {
   const { run, config, restored } = status
   const { selfId, nowMs } = context
   const joins = status.phase !== 'preparing'
@@ -178,9 +207,21 @@ function prepare(status: RunStatus, context: Context, restartReason: string | nu
   return { state, orders: [order] }
 }
 
-const emptyReport = { facts: null, browser: '', pausedAt: null, beyond: 0, finished: false, failure: null, renew: null, stalled: null }
+const emptyReport = {
+  facts: null,
+  browser: '',
+  pausedAt: null,
+  beyond: 0,
+  finished: false,
+  failure: null,
+  renew: null,
+  stalled: null,
+}
 
-/** Orders what has changed in the plan. A worker gets no orders before it is ready and in the roster. */
+/**
+ * Orders what has changed in the plan. A worker gets no orders before it is ready and in the
+ * roster.
+ */
 function forwardChanges(state: StateInRun, status: RunStatus, context: Context): WorkerTransition {
   if (state.name === 'preparing' || state.name === 'linking' || !isMember(status, context))
     return { state: { ...state, status }, orders: [] }
@@ -253,7 +294,11 @@ function requestNewRoster(state: StateInRun, message: string): StateInRun {
 
 // --- regular checks ---
 
-function checkLinks(state: StateInRun, { isLinked }: { isLinked: boolean }, context: Context): StateInRun {
+function checkLinks(
+  state: StateInRun,
+  { isLinked }: { isLinked: boolean },
+  context: Context,
+): StateInRun {
   if (state.name === 'preparing') return state
   if (state.name === 'linking') {
     if (!isLinked) return state
@@ -264,7 +309,10 @@ function checkLinks(state: StateInRun, { isLinked }: { isLinked: boolean }, cont
   if (!isLinked) return { ...state, hasLostLink: isMember(state.status, context) }
   if (!state.hasLostLink) return state
   // The frames that were on their way are gone, so the current round could never end.
-  return requestNewRoster({ ...state, hasLostLink: false }, 'its connection to another worker was lost, and is back.')
+  return requestNewRoster(
+    { ...state, hasLostLink: false },
+    'its connection to another worker was lost, and is back.',
+  )
 }
 
 /**

@@ -1,22 +1,34 @@
 import type { PeerId, Room, Roster } from '../../p2p/index.ts'
 import type { Assignment, RunStatus } from './plan.ts'
 
-/** Returns the number of this tab's worker: its rank at the start, which stays the same when others leave. -1 for a tab that has no worker. */
-export const findWorkerNumber = ({ workers }: Pick<RunStatus, 'workers'>, tab: PeerId): number => workers.findIndex(({ id }) => id === tab)
+/**
+ * Returns the number of this tab's worker: its rank at the start, which stays the same when others
+ * leave. -1 for a tab that has no worker.
+ */
+export const findWorkerNumber = ({ workers }: Pick<RunStatus, 'workers'>, tab: PeerId): number =>
+  workers.findIndex(({ id }) => id === tab)
 
 /** Returns these members in rank order, which is the order of their numbers. */
-export const sortByRank = (status: Pick<RunStatus, 'workers'>, members: readonly PeerId[]): PeerId[] =>
-  status.workers.map(({ id }) => id).filter((id) => members.includes(id))
+export const sortByRank = (
+  status: Pick<RunStatus, 'workers'>,
+  members: readonly PeerId[],
+): PeerId[] => status.workers.map(({ id }) => id).filter((id) => members.includes(id))
 
 const predictedRosters = new WeakMap<RunStatus, Roster>()
 
-/** Returns the roster as it will be once all newcomers have joined. They need their links before that. */
+/**
+ * Returns the roster as it will be once all newcomers have joined. They need their links before
+ * that.
+ */
 export function predictRoster(status: RunStatus): Roster {
   const { roster, coming } = status
   if (coming.length === 0) return roster
   const cached = predictedRosters.get(status)
   if (cached) return cached
-  const next = { number: roster.number, members: sortByRank(status, [...roster.members, ...coming.map(({ id }) => id)]) }
+  const next = {
+    number: roster.number,
+    members: sortByRank(status, [...roster.members, ...coming.map(({ id }) => id)]),
+  }
   predictedRosters.set(status, next)
   return next
 }
@@ -30,8 +42,9 @@ export interface Candidate {
 }
 
 /**
- * Returns the run's workers with this tab added: as the worker that it was before, in place of a tab that has left, or as a new worker. Null if there
- * are too many. Nobody takes the place of a tab that is still in the room, because it may come back to the run.
+ * Returns the run's workers with this tab added: as the worker that it was before, in place of a
+ * tab that has left, or as a new worker. Null if there are too many. Nobody takes the place of a
+ * tab that is still in the room, because it may come back to the run.
  */
 export function addWorker(
   { workers, roster }: RunStatus,
@@ -41,7 +54,10 @@ export function addWorker(
 ): RunStatus['workers'] | null {
   const isFree = (worker: number) => {
     const holder = workers[worker]?.id
-    return holder === tab.id || (holder !== undefined && !present.has(holder) && !roster.members.includes(holder))
+    return (
+      holder === tab.id ||
+      (holder !== undefined && !present.has(holder) && !roster.members.includes(holder))
+    )
   }
   const currentNumber = findWorkerNumber({ workers }, tab.id)
   const worker = [currentNumber, tab.worker ?? -1, ...workers.keys()].find(isFree) ?? workers.length
@@ -51,15 +67,24 @@ export function addWorker(
   return next
 }
 
-/** Returns all tabs in their assigned order, including those that sit out. `tabs` are in the order of the room. */
-export function sortByAssignment<T extends { id: PeerId }>(tabs: readonly T[], { order }: Assignment): T[] {
+/**
+ * Returns all tabs in their assigned order, including those that sit out. `tabs` are in the order
+ * of the room.
+ */
+export function sortByAssignment<T extends { id: PeerId }>(
+  tabs: readonly T[],
+  { order }: Assignment,
+): T[] {
   const positions = new Map(order.map((id, position) => [id, position]))
   const findPosition = ({ id }: T) => positions.get(id) ?? order.length
   return [...tabs].sort((a, b) => findPosition(a) - findPosition(b))
 }
 
 /** Returns the tabs that will train, by rank. */
-export function listTrainingTabs<T extends { id: PeerId }>(tabs: readonly T[], assignment: Assignment): T[] {
+export function listTrainingTabs<T extends { id: PeerId }>(
+  tabs: readonly T[],
+  assignment: Assignment,
+): T[] {
   return sortByAssignment(tabs, assignment).filter(({ id }) => !assignment.sitOut.includes(id))
 }
 

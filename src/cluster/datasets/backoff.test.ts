@@ -25,14 +25,22 @@ it.each([
   ['Fri, 31 Dec 2100 23:59:59 GMT', 30_000],
   ['soon', 500],
 ])('pauses as Retry-After: %s asks, up to a limit', async (header, pauseMs) => {
-  const hints = readRetryHints(new Response('', { status: 429, headers: { 'Retry-After': header } })) ?? undefined
-  expect(await withBackoff(vi.fn().mockRejectedValueOnce(gap(hints)).mockResolvedValue('file'))).toBe('file')
+  const hints =
+    readRetryHints(new Response('', { status: 429, headers: { 'Retry-After': header } })) ??
+    undefined
+  expect(
+    await withBackoff(vi.fn().mockRejectedValueOnce(gap(hints)).mockResolvedValue('file')),
+  ).toBe('file')
   expect(pauses.totalMs).toBe(pauseMs)
 })
 
 it('repeats no failure that will stay, and ends a pause when it is told to', async () => {
   expect(readRetryHints(new Response('', { status: 404 }))).toBeNull()
-  await expect(withBackoff(() => Promise.reject(new Error('wrong file')))).rejects.toThrow('wrong file')
+  await expect(withBackoff(() => Promise.reject(new Error('wrong file')))).rejects.toThrow(
+    'wrong file',
+  )
   expect(pauses.totalMs).toBe(0)
-  await expect(withBackoff(() => Promise.reject(gap()), { signal: AbortSignal.abort() })).rejects.toThrow(/abort/i)
+  await expect(
+    withBackoff(() => Promise.reject(gap()), { signal: AbortSignal.abort() }),
+  ).rejects.toThrow(/abort/i)
 })

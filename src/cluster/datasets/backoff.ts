@@ -1,11 +1,26 @@
-/* How every download is tried again, in Node and in pages: with exponential backoff, and for longer once the network has been seen to work. */
+/*
+ * How every download is tried again, in Node and in pages: with exponential backoff, and for longer
+ * once the network has been seen to work.
+ */
 
 import { LabError, sleep } from '../../engine/index.ts'
 
 /** A computer without internet should hear so soon. */
 const PAUSES_MS = [500, 1_000, 2_000, 4_000]
-/** A download that has begun outlasts a change of Wi-Fi, or the first minutes after a laptop wakes up. */
-const PAUSES_AFTER_PROGRESS_MS = [...PAUSES_MS, 8_000, 15_000, 30_000, 30_000, 30_000, 30_000, 30_000]
+/**
+ * A download that has begun outlasts a change of Wi-Fi, or the first minutes after a laptop wakes
+ * up.
+ */
+const PAUSES_AFTER_PROGRESS_MS = [
+  ...PAUSES_MS,
+  8_000,
+  15_000,
+  30_000,
+  30_000,
+  30_000,
+  30_000,
+  30_000,
+]
 const MAX_RETRY_AFTER_MS = 30_000
 const TICK_MS = 500
 
@@ -36,8 +51,14 @@ export interface BackoffOptions {
 /** Tests replace this, so that they need not sit through the pauses. */
 export const backoffClock = { sleep }
 
-/** Repeats `attempt` while it throws a TransientError. @throws its last error; the reason of `signal` */
-export async function withBackoff<Result>(attempt: () => Promise<Result>, options: BackoffOptions = {}): Promise<Result> {
+/**
+ * Repeats `attempt` while it throws a TransientError.
+ * @throws its last error; the reason of `signal`
+ */
+export async function withBackoff<Result>(
+  attempt: () => Promise<Result>,
+  options: BackoffOptions = {},
+): Promise<Result> {
   let pausesMs = PAUSES_MS
   for (let failures = 0; ; failures++) {
     try {
@@ -63,11 +84,19 @@ async function pause(durationMs: number, { signal, onPause }: BackoffOptions): P
   }
 }
 
-/** The hints of an HTTP answer that is worth another request. Null for a success, and for a failure that will stay. */
-export function readRetryHints({ status, headers }: Pick<Response, 'status' | 'headers'>): RetryHints | null {
+/**
+ * The hints of an HTTP answer that is worth another request. Null for a success, and for a failure
+ * that will stay.
+ */
+export function readRetryHints({
+  status,
+  headers,
+}: Pick<Response, 'status' | 'headers'>): RetryHints | null {
   if (status !== 408 && status !== 429 && status < 500) return null
   // The header has either seconds or a date.
   const retryAfter = headers.get('Retry-After') ?? ''
-  const retryAfterMs = /^\d+$/.test(retryAfter) ? 1000 * Number(retryAfter) : Date.parse(retryAfter) - Date.now()
+  const retryAfterMs = /^\d+$/.test(retryAfter)
+    ? 1000 * Number(retryAfter)
+    : Date.parse(retryAfter) - Date.now()
   return { retryAfterMs: retryAfterMs || 0 }
 }

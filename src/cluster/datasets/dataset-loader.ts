@@ -1,4 +1,7 @@
-/* Decides which images a worker learns from, and loads only those. All workers work this out alike, so nobody has to hand out images. */
+/*
+ * Decides which images a worker learns from, and loads only those. All workers work this out alike,
+ * so nobody has to hand out images.
+ */
 
 import {
   byteTable,
@@ -32,12 +35,17 @@ import type { DataAccess, DataLoader } from '../worker/data-loader.ts'
 export function datasetLoader({ openDataset, loadBackbone }: DataAccess = {}): DataLoader {
   const opened = new Map<string, Promise<Dataset>>([['shapes10', Promise.resolve(shapes10)]])
   return async ({ config, worker, onProgress }) => {
-    const opening = opened.get(config.dataset) ?? (userDataOf(config) ? undefined : openDataset?.(config.dataset))
-    if (!opening) throw new LabError('dataset', `dataset: got ${config.dataset}, which is not available here`)
+    const opening =
+      opened.get(config.dataset) ?? (userDataOf(config) ? undefined : openDataset?.(config.dataset))
+    if (!opening)
+      throw new LabError('dataset', `dataset: got ${config.dataset}, which is not available here`)
     opened.set(config.dataset, opening)
     const load = hasClients(config) ? clientData : shardData
-    const data = await load(config, worker, await opening, (fraction) => onProgress?.('data', fraction))
-    const datasetCopy = config.dataset === 'shapes10' ? undefined : await identifyCopy(await opening)
+    const data = await load(config, worker, await opening, (fraction) =>
+      onProgress?.('data', fraction),
+    )
+    const datasetCopy =
+      config.dataset === 'shapes10' ? undefined : await identifyCopy(await opening)
     return { ...data, datasetCopy, loadWeights: loadBackbone }
   }
 }
@@ -45,10 +53,18 @@ export function datasetLoader({ openDataset, loadBackbone }: DataAccess = {}): D
 /** The record numbers are sorted by class, so they differ if the labels came in another order. */
 async function identifyCopy(dataset: Dataset): Promise<DatasetCopy> {
   const { buffer, byteOffset, byteLength } = await dataset.trainRecords()
-  return { source: dataset.manifest.source.slice(0, 500), orderChecksum: crc32(new Uint8Array(buffer, byteOffset, byteLength)) }
+  return {
+    source: dataset.manifest.source.slice(0, 500),
+    orderChecksum: crc32(new Uint8Array(buffer, byteOffset, byteLength)),
+  }
 }
 
-async function shardData(config: RunConfig, worker: number, dataset: Dataset, onProgress: (fraction: number) => void): Promise<WorkerData> {
+async function shardData(
+  config: RunConfig,
+  worker: number,
+  dataset: Dataset,
+  onProgress: (fraction: number) => void,
+): Promise<WorkerData> {
   const { workers } = config
   const deals = await dealsFor(worker, dataset, config)
   const rank = worker % workers
@@ -72,7 +88,10 @@ async function shardData(config: RunConfig, worker: number, dataset: Dataset, on
   )
 }
 
-/** Gives a worker's shard its feature skew, and adds the worker's own distribution, on which its model is tested too. */
+/**
+ * Gives a worker's shard its feature skew, and adds the worker's own distribution, on which its
+ * model is tested too.
+ */
 export function withFeatureSkew(
   { shift, workers, ownModelTests }: RunConfig,
   worker: number,
@@ -82,13 +101,18 @@ export function withFeatureSkew(
   const { shard, test, classes, imageShape } = data
   const counts = classCountsOf(shard.labels, classes)
   if (shift === 'none') return { ...data, local: { counts, split } }
-  const skewed = (images: Uint8Array) => shifted(images, imageShape, shift, { rank: worker % workers, workers })
+  const skewed = (images: Uint8Array) =>
+    shifted(images, imageShape, shift, { rank: worker % workers, workers })
   const labels = test.labels.subarray(0, ownModelTests || undefined)
   const images = skewed(test.images.subarray(0, labels.length * imageBytes(imageShape)))
   return {
     ...data,
     shard: { ...shard, images: skewed(shard.images) },
-    local: { counts, test: { labels, images }, split: split && { ...split, images: skewed(split.images) } },
+    local: {
+      counts,
+      test: { labels, images },
+      split: split && { ...split, images: skewed(split.images) },
+    },
   }
 }
 
@@ -109,12 +133,16 @@ async function clientData(
     classes,
     table: byteTable(dataset.manifest),
     canFlip,
-    shard: images ? { images, labels } : await clients.examplesAt(sampleUniformly(labels, SHARD_SAMPLE, config.seed, worker)),
+    shard: images
+      ? { images, labels }
+      : await clients.examplesAt(sampleUniformly(labels, SHARD_SAMPLE, config.seed, worker)),
     clients,
     shardSize: partition.shardSize,
     test: await loadEvaluationSet(dataset, config),
     testIsOwn: false,
-    counts: Array.from({ length: Math.max(config.workers, worker + 1) }, () => classCountsOf(labels, classes)),
+    counts: Array.from({ length: Math.max(config.workers, worker + 1) }, () =>
+      classCountsOf(labels, classes),
+    ),
     checksum: checksumOfPieces(partition),
   }
 }
@@ -134,23 +162,30 @@ function checksumOfPieces(partition: Partition): number {
 const ANOTHER_DEAL = 2 ** 40
 
 /**
- * Partitions the images among config.workers workers. For latecomers it partitions them again, with another seed, so their shards overlap with the
- * first ones. Resolves with all partitions up to the one that contains this worker.
+ * Partitions the images among config.workers workers. For latecomers it partitions them again, with
+ * another seed, so their shards overlap with the first ones. Resolves with all partitions up to the
+ * one that contains this worker.
  */
 function dealsFor(worker: number, dataset: Dataset, config: RunConfig): Promise<Partition[]> {
   const count = 1 + Math.floor(worker / config.workers)
   return Promise.all(
-    Array.from({ length: count }, (_, deal) => partitionOf(dataset, { ...config, seed: config.seed + deal * ANOTHER_DEAL })),
+    Array.from({ length: count }, (_, deal) =>
+      partitionOf(dataset, { ...config, seed: config.seed + deal * ANOTHER_DEAL }),
+    ),
   )
 }
 
-/** Merges what workers report about the images per class. Each worker is believed about itself first. */
+/**
+ * Merges what workers report about the images per class. Each worker is believed about itself
+ * first.
+ */
 export function mergedCounts(
   reports: readonly { worker: number; counts: readonly number[][] }[],
   earlier: readonly number[][] = [],
 ): number[][] {
   const rows = [...earlier]
-  for (const { counts } of reports) for (const [worker, row] of counts.entries()) rows[worker] ??= row
+  for (const { counts } of reports)
+    for (const [worker, row] of counts.entries()) rows[worker] ??= row
   for (const { worker, counts } of reports) if (counts[worker]) rows[worker] = counts[worker]
   return rows
 }

@@ -15,7 +15,9 @@ const hubAnswers = (answer: (range: string | null) => Response) =>
   vi
     .spyOn(globalThis, 'fetch')
     .mockImplementation(async (address, request) =>
-      address === backbone.published.url ? answer(new Headers(request?.headers).get('Range')) : new Response('', { status: 404 }),
+      address === backbone.published.url
+        ? answer(new Headers(request?.headers).get('Range'))
+        : new Response('', { status: 404 }),
     )
 
 it.each([
@@ -66,7 +68,9 @@ it('begins again with a server that has no range requests, and gives up if it ge
 it('waits for as long as the lab’s server is downloading, and shows its progress', async () => {
   let asked = 0
   vi.spyOn(globalThis, 'fetch').mockImplementation(async () =>
-    ++asked <= 20 ? new Response('', { status: NOT_YET, headers: { [PROGRESS_HEADER]: String(asked / 20) } }) : new Response(file),
+    ++asked <= 20
+      ? new Response('', { status: NOT_YET, headers: { [PROGRESS_HEADER]: String(asked / 20) } })
+      : new Response(file),
   )
   const onBytes = vi.fn()
   await expect(fetchBackbone(LAB, onBytes)).rejects.toThrow(whole)

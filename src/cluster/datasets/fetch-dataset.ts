@@ -1,24 +1,38 @@
 /* Reads a prepared data set from a web server, as tabs do. */
 
-import { type Dataset, LabError, type OpenDataset, parseManifest, preparedDataset, type StoredFile } from '../../engine/index.ts'
+import {
+  type Dataset,
+  LabError,
+  type OpenDataset,
+  parseManifest,
+  preparedDataset,
+  type StoredFile,
+} from '../../engine/index.ts'
 import { readRetryHints, TransientError, withBackoff } from './backoff.ts'
 import { openOpfsDataset } from './opfs-dataset.ts'
 
-/** Whole files stay in memory for this long after the last read: long enough for a shard, and not for the whole run. */
+/**
+ * Whole files stay in memory for this long after the last read: long enough for a shard, and not
+ * for the whole run.
+ */
 const KEEP_FILES_MS = 30_000
 
 /**
- * Opens a prepared data set over HTTP. Images are fetched with range requests, so only the bytes of a shard are sent, if the host
- * supports them.
- * @param datasetsUrl absolute address of the folder of data sets, with or without a slash at the end
+ * Opens a prepared data set over HTTP. Images are fetched with range requests, so only the bytes of
+ * a shard are sent, if the host supports them.
+ * @param datasetsUrl absolute address of the folder of data sets, with or without a slash at the
+ * end
  * @throws LabError `dataset` if it is missing or incomplete
  */
 export async function openFetchDataset(datasetsUrl: string, name: string): Promise<Dataset> {
   const base = `${datasetsUrl.replace(/\/+$/, '')}/${name}`
   const manifest = await withBackoff(() => fetchManifest(`${base}/manifest.json`, name))
   const files = new RemoteFiles(base)
-  // With forty tabs loading at once, one connection usually breaks, and no worker can start before all are ready.
-  return preparedDataset(manifest, (file, start, count) => withBackoff(() => files.read(file, start, count)))
+  // With forty tabs loading at once, one connection usually breaks, and no worker can start before
+  // all are ready.
+  return preparedDataset(manifest, (file, start, count) =>
+    withBackoff(() => files.read(file, start, count)),
+  )
 }
 
 async function fetchManifest(place: string, name: string) {
@@ -26,16 +40,26 @@ async function fetchManifest(place: string, name: string) {
   // Some hosts answer requests for missing files with a web page.
   if (response.status === 404 || response.headers.get('Content-Type')?.startsWith('text/html')) {
     await response.body?.cancel()
-    throw new LabError('dataset', `the server has no data set "${name}" yet; prepare it with: npm run lab -- datasets ${name}`)
+    throw new LabError(
+      'dataset',
+      `the server has no data set "${name}" yet; prepare it with: npm run lab -- datasets ${name}`,
+    )
   }
-  if (!response.ok) throw new LabError('dataset', `${place}: HTTP ${response.status} ${response.statusText}`)
+  if (!response.ok)
+    throw new LabError('dataset', `${place}: HTTP ${response.status} ${response.statusText}`)
   return parseManifest(new TextDecoder().decode(await bodyOf(place, response)), place, name)
 }
 
-/** The files of one data set. Once the host has ignored a range, each file is fetched whole, and all reads share it. */
+/**
+ * The files of one data set. Once the host has ignored a range, each file is fetched whole, and all
+ * reads share it.
+ */
 class RemoteFiles {
   private hasRanges = true
-  /** Other reads wait for the answer to the first range, or each of them would start a transfer of a whole file. */
+  /**
+   * Other reads wait for the answer to the first range, or each of them would start a transfer of a
+   * whole file.
+   */
   private firstRange: Promise<unknown> | undefined
   private readonly wholeFiles = new Map<string, Promise<Uint8Array>>()
   private reads = 0
@@ -60,9 +84,14 @@ class RemoteFiles {
     return (await this.sharedFile(url, bytes)).slice(start, start + count)
   }
 
-  /** Resolves with null if the host ignores the range, or cuts it from the gzipped file, as GitHub Pages does for older versions of Firefox. */
+  /**
+   * Resolves with null if the host ignores the range, or cuts it from the gzipped file, as GitHub
+   * Pages does for older versions of Firefox.
+   */
   private async requestRange(url: string, start: number, count: number): Promise<Response | null> {
-    const response = await request(url, { headers: { Range: `bytes=${start}-${start + count - 1}` } })
+    const response = await request(url, {
+      headers: { Range: `bytes=${start}-${start + count - 1}` },
+    })
     if (response.status === 206 && !response.headers.has('Content-Encoding')) return response
     if (![200, 206, 416].includes(response.status)) return refuse(url, response, start, count)
     this.hasRanges = false
@@ -71,7 +100,8 @@ class RemoteFiles {
   }
 
   private async sharedFile(url: string, bytes: number): Promise<Uint8Array> {
-    // With `no-cache`, the browser keeps the file for other threads, tabs and runs, and only asks the host whether it has changed.
+    // With `no-cache`, the browser keeps the file for other threads, tabs and runs, and only asks
+    // the host whether it has changed.
     const file = this.wholeFiles.get(url) ?? fetchWhole(url, bytes, 'no-cache')
     this.wholeFiles.set(url, file)
     clearTimeout(this.forgetting)
@@ -93,10 +123,17 @@ class RemoteFiles {
 
 async function fetchWhole(url: string, bytes: number, cache: RequestCache): Promise<Uint8Array> {
   const response = await request(url, { cache })
-  return response.ok ? exactly(url, await bodyOf(url, response), bytes) : refuse(url, response, 0, bytes)
+  return response.ok
+    ? exactly(url, await bodyOf(url, response), bytes)
+    : refuse(url, response, 0, bytes)
 }
 
-async function refuse(url: string, response: Response, start: number, count: number): Promise<never> {
+async function refuse(
+  url: string,
+  response: Response,
+  start: number,
+  count: number,
+): Promise<never> {
   await response.body?.cancel()
   throw new LabError(
     'dataset',
@@ -104,39 +141,65 @@ async function refuse(url: string, response: Response, start: number, count: num
   )
 }
 
-function checkContentRange(url: string, header: string | null, start: number, count: number, fileBytes: number): void {
+function checkContentRange(
+  url: string,
+  header: string | null,
+  start: number,
+  count: number,
+  fileBytes: number,
+): void {
   const expected = `bytes ${start}-${start + count - 1}/${fileBytes}`
   if (header !== expected && header !== null)
-    throw new LabError('dataset', `${url}: the server sent "${header}", expected "${expected}"; prepare the data set again.`)
+    throw new LabError(
+      'dataset',
+      `${url}: the server sent "${header}", expected "${expected}"; prepare the data set again.`,
+    )
 }
 
 function exactly(url: string, bytes: Uint8Array, expected: number): Uint8Array {
   if (bytes.length === expected) return bytes
-  throw new LabError('dataset', `${url}: got ${bytes.length} bytes, expected ${expected}; prepare the data set again.`)
+  throw new LabError(
+    'dataset',
+    `${url}: got ${bytes.length} bytes, expected ${expected}; prepare the data set again.`,
+  )
 }
 
-/** Uses `no-store` by default, because with the browser's cache only one tab at a time could read a file. @throws TransientError */
+/**
+ * Uses `no-store` by default, because with the browser's cache only one tab at a time could read a
+ * file.
+ * @throws TransientError
+ */
 async function request(url: string, init?: RequestInit): Promise<Response> {
   const response = await fetch(url, { cache: 'no-store', ...init }).catch((cause: unknown) => {
-    throw new TransientError('dataset', `${url}: no answer from the server; is it still running?`, { cause })
+    throw new TransientError('dataset', `${url}: no answer from the server; is it still running?`, {
+      cause,
+    })
   })
   const hints = readRetryHints(response)
   if (!hints) return response
   await response.body?.cancel().catch(() => {})
-  throw new TransientError('dataset', `${url}: HTTP ${response.status} ${response.statusText}; try again in a few minutes.`, hints)
+  throw new TransientError(
+    'dataset',
+    `${url}: HTTP ${response.status} ${response.statusText}; try again in a few minutes.`,
+    hints,
+  )
 }
 
 async function bodyOf(url: string, response: Response): Promise<Uint8Array> {
   try {
     return new Uint8Array(await response.arrayBuffer())
   } catch (error) {
-    throw new TransientError('dataset', `${url}: the connection broke while the data came; try again.`, { cause: error })
+    throw new TransientError(
+      'dataset',
+      `${url}: the connection broke while the data came; try again.`,
+      { cause: error },
+    )
   }
 }
 
 /**
- * Opens data sets for a tab: from the server if it has them, because all tabs of the room get the same there, and otherwise those that were
- * dropped on the page.
+ * Opens data sets for a tab: from the server if it has them, because all tabs of the room get the
+ * same there, and otherwise those that were dropped on the page.
  * @param datasetsUrl absolute address of the folder of data sets on the server
  */
 export function browserDatasets(datasetsUrl: string): OpenDataset {
@@ -148,7 +211,9 @@ export function browserDatasets(datasetsUrl: string): OpenDataset {
         return await openOpfsDataset(name)
       } catch {
         const reason = serverError instanceof Error ? serverError.message : String(serverError)
-        throw new LabError('dataset', `${reason}; or drop the official files on the page.`, { cause: serverError })
+        throw new LabError('dataset', `${reason}; or drop the official files on the page.`, {
+          cause: serverError,
+        })
       }
     }
   }

@@ -17,11 +17,15 @@ afterEach(async () => {
   await root.removeEntry('tabswarm-datasets', { recursive: true }).catch(() => {})
 })
 
-/** Creates an archive with all 60,000 records, nearly all of them gray, so that it has full size when unpacked but is small. */
+/**
+ * Creates an archive with all 60,000 records, nearly all of them gray, so that it has full size
+ * when unpacked but is small.
+ */
 async function fullSizeArchive(fileName: string): Promise<File> {
   const files = [...cifar10.trainFiles, ...cifar10.testFiles].map((name, file) => {
     const bytes = new Uint8Array(cifar10.recordsPerTrainFile * recordBytesOf(cifar10)).fill(50)
-    for (let record = 0; record < cifar10.recordsPerTrainFile; record++) bytes[record * recordBytesOf(cifar10)] = (record + file) % 10
+    for (let record = 0; record < cifar10.recordsPerTrainFile; record++)
+      bytes[record * recordBytesOf(cifar10)] = (record + file) % 10
     bytes[1] = 100 + file
     return { name, bytes }
   })
@@ -57,13 +61,21 @@ it('prepares the four files of MNIST, compressed or not, and refuses those of an
   const official = Object.values(idxFiles(idxFormats.mnist)).flat()
   const files = await Promise.all(
     official.map(
-      async ({ name, bytes }, i) => new File([i < 2 ? await gzipped(bytes) : new Uint8Array(bytes)], i < 2 ? `${name}.gz` : name),
+      async ({ name, bytes }, i) =>
+        new File(
+          [i < 2 ? await gzipped(bytes) : new Uint8Array(bytes)],
+          i < 2 ? `${name}.gz` : name,
+        ),
     ),
   )
   expect(missingIdxFiles(files.slice(0, 3))).toEqual(['t10k-labels-idx1-ubyte'])
-  await expect(prepareInOpfs(files.slice(1))).rejects.toThrow(/^train-images-idx3-ubyte: missing; drop all four/)
+  await expect(prepareInOpfs(files.slice(1))).rejects.toThrow(
+    /^train-images-idx3-ubyte: missing; drop all four/,
+  )
   const [, , , labels] = Object.values(idxFiles(idxFormats['fashion-mnist'])).flat()
-  await expect(prepareInOpfs([...files.slice(0, 3), new File([new Uint8Array(labels.bytes)], labels.name)])).rejects.toThrow(
+  await expect(
+    prepareInOpfs([...files.slice(0, 3), new File([new Uint8Array(labels.bytes)], labels.name)]),
+  ).rejects.toThrow(
     /t10k-labels-idx1-ubyte: these are not the labels of MNIST\. They belong to Fashion-MNIST/,
   )
   expect(await listOpfsDatasets()).toEqual([])
@@ -77,9 +89,12 @@ it('prepares the four files of MNIST, compressed or not, and refuses those of an
 it('prepares the chosen data set from the ZIP file of EMNIST', async () => {
   const format = idxFormats['emnist-mnist']
   const packed: Record<string, Uint8Array> = {}
-  for (const { name, bytes } of Object.values(idxFiles(format)).flat()) packed[`gzip/${name}.gz`] = await gzipped(bytes)
+  for (const { name, bytes } of Object.values(idxFiles(format)).flat())
+    packed[`gzip/${name}.gz`] = await gzipped(bytes)
   const zip = new File([zipSync(packed, { level: 0 })], 'gzip.zip')
-  await expect(prepareInOpfs([zip])).rejects.toThrow('gzip.zip: no emnist-balanced-train-images-idx3-ubyte.gz inside')
+  await expect(prepareInOpfs([zip])).rejects.toThrow(
+    'gzip.zip: no emnist-balanced-train-images-idx3-ubyte.gz inside',
+  )
   expect((await prepareInOpfs([zip], { chosen: format.name })).title).toBe('EMNIST MNIST')
   const { manifest, ...dataset } = await openOpfsDataset('emnist-mnist')
   expect(manifest.trainClassCounts).toEqual(Array(10).fill(6_000))
@@ -87,9 +102,15 @@ it('prepares the chosen data set from the ZIP file of EMNIST', async () => {
 })
 
 it('refuses what is not official, and leaves nothing behind', async () => {
-  await expect(prepareInOpfs([new File(['hello'], 'hello.txt')])).rejects.toThrow(/hello\.txt: not an official archive/)
-  await expect(prepareInOpfs([new File(['hello'], 'cifar-10-binary.tar.gz')])).rejects.toThrow(/5 bytes, .*170052171: cut short at byte 5/)
-  await expect(prepareInOpfs([new File(['hello'], 'cifar-10-binary.tar.gz')], { skipChecksum: true })).rejects.toThrow(/cannot be unpacked/)
+  await expect(prepareInOpfs([new File(['hello'], 'hello.txt')])).rejects.toThrow(
+    /hello\.txt: not an official archive/,
+  )
+  await expect(prepareInOpfs([new File(['hello'], 'cifar-10-binary.tar.gz')])).rejects.toThrow(
+    /5 bytes, .*170052171: cut short at byte 5/,
+  )
+  await expect(
+    prepareInOpfs([new File(['hello'], 'cifar-10-binary.tar.gz')], { skipChecksum: true }),
+  ).rejects.toThrow(/cannot be unpacked/)
   expect(await listOpfsDatasets()).toEqual([])
 })
 
@@ -97,12 +118,19 @@ it('says which file did not fit into a full storage, and leaves nothing half-wri
   const files = Object.values(idxFiles(idxFormats.mnist))
     .flat()
     .map(({ name, bytes }) => new File([new Uint8Array(bytes)], name))
-  const root = await (await navigator.storage.getDirectory()).getDirectoryHandle('tabswarm-datasets', { create: true })
+  const root = await (await navigator.storage.getDirectory()).getDirectoryHandle(
+    'tabswarm-datasets',
+    { create: true },
+  )
   await root.getDirectoryHandle('cifar10', { create: true })
   vi.spyOn(navigator.storage, 'estimate').mockResolvedValue({ quota: 20e6, usage: 8e6 })
   const { createWritable } = FileSystemFileHandle.prototype
-  vi.spyOn(FileSystemFileHandle.prototype, 'createWritable').mockImplementation(function (this: FileSystemFileHandle) {
-    return this.name === 'test.bin' ? Promise.reject(new DOMException('', 'QuotaExceededError')) : createWritable.call(this)
+  vi.spyOn(FileSystemFileHandle.prototype, 'createWritable').mockImplementation(function (
+    this: FileSystemFileHandle,
+  ) {
+    return this.name === 'test.bin'
+      ? Promise.reject(new DOMException('', 'QuotaExceededError'))
+      : createWritable.call(this)
   })
   await expect(prepareInOpfs(files)).rejects.toThrow(
     /^the browser could not store MNIST: its storage is full \(while writing test\.bin\)\. It needs 56 MB, and 12 MB are free for this site\. Free/,
@@ -114,6 +142,8 @@ it('says before it reads anything that a page on plain http cannot keep a data s
   vi.spyOn(navigator, 'storage', 'get').mockReturnValue(undefined as unknown as StorageManager)
   vi.spyOn(crypto, 'subtle', 'get').mockReturnValue(undefined as unknown as SubtleCrypto)
   const file = new File([new Uint8Array(cifar10.archive.bytes)], 'cifar-10-binary.tar.gz')
-  await expect(prepareInOpfs([file])).rejects.toThrow(/came by https or from localhost\. Open this page there/)
+  await expect(prepareInOpfs([file])).rejects.toThrow(
+    /came by https or from localhost\. Open this page there/,
+  )
   expect(await listOpfsDatasets()).toEqual([])
 })

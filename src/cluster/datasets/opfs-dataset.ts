@@ -1,4 +1,7 @@
-/* Data sets that a browser has prepared from official files and keeps in its own storage, so that they work without a server. */
+/*
+ * Data sets that a browser has prepared from official files and keeps in its own storage, so that
+ * they work without a server.
+ */
 
 import {
   type Dataset,
@@ -13,7 +16,10 @@ import {
   recognize,
 } from '../../engine/index.ts'
 
-/** Folder in the browser's private file system (OPFS), which has a folder for each prepared data set. */
+/**
+ * Folder in the browser's private file system (OPFS), which has a folder for each prepared data
+ * set.
+ */
 const ROOT_FOLDER = 'tabswarm-datasets'
 
 export interface OpfsProgress {
@@ -31,17 +37,23 @@ interface OpfsOptions {
 }
 
 /**
- * Prepares official files that the user dropped on the page, and stores them in OPFS: an archive, or all files of a data set. Pages leave
- * this to a worker, because it takes seconds, and because Safari before version 26 lets only workers write. The manifest is written last, so an
- * incomplete data set is never mistaken for a complete one.
+ * Prepares official files that the user dropped on the page, and stores them in OPFS: an archive,
+ * or all files of a data set. Pages leave this to a worker, because it takes seconds, and because
+ * Safari before version 26 lets only workers write. The manifest is written last, so an incomplete
+ * data set is never mistaken for a complete one.
  * @throws LabError `dataset` if the files are not official ones, or the browser cannot store them
  */
-export async function prepareInOpfs(files: readonly File[], options: OpfsOptions = {}): Promise<DatasetManifest> {
+export async function prepareInOpfs(
+  files: readonly File[],
+  options: OpfsOptions = {},
+): Promise<DatasetManifest> {
   const format = await formatOf(files, options.chosen)
   const { name, title } = format
-  const report = (stage: OpfsProgress['stage'], fraction: number) => options.onProgress?.({ format: { name, title }, stage, fraction })
+  const report = (stage: OpfsProgress['stage'], fraction: number) =>
+    options.onProgress?.({ format: { name, title }, stage, fraction })
   report('check', 0)
-  // This comes first, because browsers that store nothing, as on plain http, have no WebCrypto for the checksum either.
+  // This comes first, because browsers that store nothing, as on plain http, have no WebCrypto for
+  // the checksum either.
   const root = await datasetsFolder({ create: true })
   const official = await fileFormatOf(format).read(format, files, {
     skipChecksum: options.skipChecksum,
@@ -64,7 +76,9 @@ async function formatOf(files: readonly File[], chosen?: string): Promise<Publis
       `${files[0].name}: not an official archive; drop the archive or folder of CIFAR-10 or CIFAR-100 (binary or Python version), gzip.zip of EMNIST, or the four files of MNIST or Fashion-MNIST. Your own images belong in “Teach it together”.`,
     )
   const there = files.map(({ name }) => fileFormatOf(format).officialName(name))
-  const missing = there[0] ? [...format.trainFiles, ...format.testFiles].filter((name) => !there.includes(name)) : []
+  const missing = there[0]
+    ? [...format.trainFiles, ...format.testFiles].filter((name) => !there.includes(name))
+    : []
   if (missing.length > 0) {
     const advice = format.python
       ? 'drop the whole folder on the page (the Python version has them without .bin)'
@@ -74,11 +88,21 @@ async function formatOf(files: readonly File[], chosen?: string): Promise<Publis
   return format
 }
 
-/** Only one tab stores at a time, so that whatever is incomplete by then was left by a tab that has been closed, and can be removed. */
-const store = async (root: FileSystemDirectoryHandle, prepared: PreparedDataset, onProgress: (fraction: number) => void): Promise<void> =>
+/**
+ * Only one tab stores at a time, so that whatever is incomplete by then was left by a tab that has
+ * been closed, and can be removed.
+ */
+const store = async (
+  root: FileSystemDirectoryHandle,
+  prepared: PreparedDataset,
+  onProgress: (fraction: number) => void,
+): Promise<void> =>
   await navigator.locks.request(ROOT_FOLDER, async () => {
     const { manifest, files } = prepared
-    const contents = [...Object.entries(files), ['manifest.json', new TextEncoder().encode(JSON.stringify(manifest))] as const]
+    const contents = [
+      ...Object.entries(files),
+      ['manifest.json', new TextEncoder().encode(JSON.stringify(manifest))] as const,
+    ]
     await removeIncomplete(root)
     await root.removeEntry(manifest.name, { recursive: true }).catch(ignoreNotFound)
     let writing = ''
@@ -92,25 +116,39 @@ const store = async (root: FileSystemDirectoryHandle, prepared: PreparedDataset,
     } catch (error) {
       await root.removeEntry(manifest.name, { recursive: true }).catch(ignoreNotFound)
       const needed = contents.reduce((sum, [, { length }]) => sum + length, 0)
-      throw new LabError('dataset', `the browser could not store ${manifest.title}: ${await whyNotStored(error, writing, needed)}`, {
-        cause: error,
-      })
+      throw new LabError(
+        'dataset',
+        `the browser could not store ${manifest.title}: ${await whyNotStored(error, writing, needed)}`,
+        {
+          cause: error,
+        },
+      )
     }
   })
 
 async function removeIncomplete(root: FileSystemDirectoryHandle): Promise<void> {
   const incomplete: string[] = []
   for await (const [name, folder] of root.entries())
-    if (folder instanceof FileSystemDirectoryHandle && !(await folder.getFileHandle('manifest.json').catch(() => null)))
+    if (
+      folder instanceof FileSystemDirectoryHandle &&
+      !(await folder.getFileHandle('manifest.json').catch(() => null))
+    )
       incomplete.push(name)
   for (const name of incomplete) await root.removeEntry(name, { recursive: true })
 }
 
 /** Browsers say little about a full storage, and some nothing at all. */
-async function whyNotStored(error: unknown, fileName: string, neededBytes: number): Promise<string> {
-  const { quota = 0, usage = 0 } = await navigator.storage.estimate().catch(() => ({}) as StorageEstimate)
+async function whyNotStored(
+  error: unknown,
+  fileName: string,
+  neededBytes: number,
+): Promise<string> {
+  const { quota = 0, usage = 0 } = await navigator.storage
+    .estimate()
+    .catch(() => ({}) as StorageEstimate)
   const free = quota - usage
-  const isFull = (error instanceof DOMException && error.name === 'QuotaExceededError') || free < neededBytes
+  const isFull =
+    (error instanceof DOMException && error.name === 'QuotaExceededError') || free < neededBytes
   const reason = isFull ? 'its storage is full' : messageOf(error)
   const megabytes = (bytes: number) => `${Math.ceil(bytes / 1e6)} MB`
   return `${reason} (while writing ${fileName}). It needs ${megabytes(neededBytes)}, and ${megabytes(Math.max(free, 0))} are free for this site. Free some disk space, or delete data of this site in the browser's settings.`
@@ -127,13 +165,18 @@ export async function openOpfsDataset(name: string): Promise<Dataset> {
     folder = await (await datasetsFolder({ create: false })).getDirectoryHandle(name)
     manifestJson = await (await (await folder.getFileHandle('manifest.json')).getFile()).text()
   } catch (error) {
-    throw new LabError('dataset', `this browser has no data set "${name}"; drop its official files on the page.`, { cause: error })
+    throw new LabError(
+      'dataset',
+      `this browser has no data set "${name}"; drop its official files on the page.`,
+      { cause: error },
+    )
   }
   const manifest = parseManifest(manifestJson, `${name}/manifest.json in this browser`, name)
   return preparedDataset(manifest, async ({ name: fileName, bytes }, start, count) => {
     try {
       const file = await (await folder.getFileHandle(fileName)).getFile()
-      if (file.size !== bytes) throw new LabError('dataset', `${file.size} bytes, expected ${bytes}`)
+      if (file.size !== bytes)
+        throw new LabError('dataset', `${file.size} bytes, expected ${bytes}`)
       return new Uint8Array(await file.slice(start, start + count).arrayBuffer())
     } catch (error) {
       throw new LabError(
@@ -152,7 +195,8 @@ export async function listOpfsDatasets(): Promise<string[]> {
   const names: string[] = []
   try {
     const root = await datasetsFolder({ create: false })
-    for await (const name of root.keys()) if (await openOpfsDataset(name).catch(() => null)) names.push(name)
+    for await (const name of root.keys())
+      if (await openOpfsDataset(name).catch(() => null)) names.push(name)
   } catch {
     // There is no OPFS, or nothing in it yet.
   }
@@ -166,21 +210,36 @@ async function datasetsFolder(options: { create: boolean }): Promise<FileSystemD
       'browsers only keep data sets for pages that came by https or from localhost. Open this page there, or prepare the data set on the computer that runs the lab: npm run lab -- datasets cifar10 (or another name)',
     )
   const root = await navigator.storage.getDirectory().catch((error: unknown) => {
-    throw new LabError('dataset', `this browser keeps no data sets for this page (${messageOf(error)}); a private window may be why.`, {
-      cause: error,
-    })
+    throw new LabError(
+      'dataset',
+      `this browser keeps no data sets for this page (${messageOf(error)}); a private window may be why.`,
+      {
+        cause: error,
+      },
+    )
   })
   return root.getDirectoryHandle(ROOT_FOLDER, options)
 }
 
-async function writeFile(folder: FileSystemDirectoryHandle, fileName: string, bytes: Uint8Array): Promise<void> {
-  const file: FileSystemFileHandle & Partial<SyncFileHandle> = await folder.getFileHandle(fileName, { create: true })
+async function writeFile(
+  folder: FileSystemDirectoryHandle,
+  fileName: string,
+  bytes: Uint8Array,
+): Promise<void> {
+  const file: FileSystemFileHandle & Partial<SyncFileHandle> = await folder.getFileHandle(
+    fileName,
+    { create: true },
+  )
   // Only workers have this way of writing, and Safari before version 26 has no other.
   if (file.createSyncAccessHandle) {
     const access = await file.createSyncAccessHandle()
     try {
       const written = access.write(bytes as Uint8Array<ArrayBuffer>)
-      if (written !== bytes.length) throw new DOMException(`${written} of ${bytes.length} bytes were written`, 'QuotaExceededError')
+      if (written !== bytes.length)
+        throw new DOMException(
+          `${written} of ${bytes.length} bytes were written`,
+          'QuotaExceededError',
+        )
     } finally {
       access.close()
     }
@@ -193,7 +252,10 @@ async function writeFile(folder: FileSystemDirectoryHandle, fileName: string, by
 
 /** What TypeScript knows only of files in workers. */
 interface SyncFileHandle {
-  createSyncAccessHandle(): Promise<{ write(bytes: Uint8Array<ArrayBuffer>): number; close(): void }>
+  createSyncAccessHandle(): Promise<{
+    write(bytes: Uint8Array<ArrayBuffer>): number
+    close(): void
+  }>
 }
 
 function ignoreNotFound(error: unknown): void {
@@ -201,4 +263,5 @@ function ignoreNotFound(error: unknown): void {
 }
 
 /** Errors of some browsers have a name only. */
-const messageOf = (error: unknown) => (error instanceof Error ? error.message || error.name : String(error))
+const messageOf = (error: unknown) =>
+  error instanceof Error ? error.message || error.name : String(error)

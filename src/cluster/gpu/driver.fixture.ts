@@ -1,4 +1,7 @@
-/* Stands between the engine and the real WebGPU driver, to count what is asked of it and to inject faults. */
+/*
+ * Stands between the engine and the real WebGPU driver, to count what is asked of it and to inject
+ * faults.
+ */
 
 import { onTestFinished } from 'vitest'
 import { findGpu } from '../../engine/backends/gpu.ts'
@@ -16,7 +19,10 @@ export interface Faults {
 }
 
 /** @param atEnd registers the clean-up; by default for the end of the test */
-export async function watchDriver(faults: Faults = {}, atEnd: (cleanUp: () => void) => void = onTestFinished) {
+export async function watchDriver(
+  faults: Faults = {},
+  atEnd: (cleanUp: () => void) => void = onTestFinished,
+) {
   const seen = { devices: [] as GPUDevice[], readBacks: 0, readBytes: 0, hangs: false }
   const gpu = (await findGpu()) as GPU
   const { requestAdapter } = gpu
@@ -29,7 +35,8 @@ export async function watchDriver(faults: Faults = {}, atEnd: (cleanUp: () => vo
     const adapter = (await requestAdapter.call(gpu, options)) as GPUAdapter
     const requestDevice = adapter.requestDevice.bind(adapter)
     adapter.requestDevice = async (wanted) => {
-      if (faults.refuses?.(seen.devices.length)) throw new DOMException('the device could not be created', 'OperationError')
+      if (faults.refuses?.(seen.devices.length))
+        throw new DOMException('the device could not be created', 'OperationError')
       return watched(await requestDevice(faults.isCompatibility ? {} : wanted))
     }
     return adapter

@@ -1,8 +1,17 @@
 // @module-tag long
-/* Whatever a driver does wrong, `auto` ends in a correct run, and says what happened. The software adapter is passed off as a fast GPU. */
+/*
+ * Whatever a driver does wrong, `auto` ends in a correct run, and says what happened. The software
+ * adapter is passed off as a fast GPU.
+ */
 
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { BackendSelector, chooseBackend, type RunConfig, type TuningStore, workloadOf } from '../../engine/index.ts'
+import {
+  BackendSelector,
+  chooseBackend,
+  type RunConfig,
+  type TuningStore,
+  workloadOf,
+} from '../../engine/index.ts'
 import { type Faults, watchDriver } from './driver.fixture.ts'
 import { expectAsOnCpu, smallRun, trained, withBatchNorm } from './small-run.fixture.ts'
 
@@ -12,26 +21,52 @@ const asHardware: typeof chooseBackend = async (wish) =>
 /** With a millionth of a core, the CPU never wins. */
 function select(
   config: RunConfig,
-  { tunings, cores = 1e-6, gradients = Number.POSITIVE_INFINITY }: { tunings?: TuningStore; cores?: number; gradients?: number } = {},
+  {
+    tunings,
+    cores = 1e-6,
+    gradients = Number.POSITIVE_INFINITY,
+  }: { tunings?: TuningStore; cores?: number; gradients?: number } = {},
 ) {
   const selector = new BackendSelector({ chooseBackend: asHardware, tunings, patienceMs: 600_000 })
-  return selector.open(config.backend, { ...workloadOf(config, config.workers), gradients }, { cores })
+  return selector.open(
+    config.backend,
+    { ...workloadOf(config, config.workers), gradients },
+    { cores },
+  )
 }
 
 const linear = smallRun({ model: 'logistic' })
 const convolutional = smallRun({ workers: 1 })
-const changing = (which: (code: string, label: string) => boolean, from: string | RegExp, to: string): Faults => ({
+const changing = (
+  which: (code: string, label: string) => boolean,
+  from: string | RegExp,
+  to: string,
+): Faults => ({
   miscompile: (code, label) => (which(code, label) ? code.replaceAll(from, to) : code),
 })
 const unnormalized = (inTraining: boolean) =>
-  changing((code, label) => label === 'conv, group norm' && code.includes('store_x(') === inTraining, '* inverse * scale', '* scale')
+  changing(
+    (code, label) => label === 'conv, group norm' && code.includes('store_x(') === inTraining,
+    '* inverse * scale',
+    '* scale',
+  )
 const halfSteps = changing((_, label) => label === 'add', 'g.a * w[i]', '0.5 * g.a * w[i]')
 
 describe('auto', () => {
   it.each<[string, Faults, RunConfig, RegExp]>([
     ['works', {}, convolutional, /with autotuned kernels$/],
-    ['has only compatibility mode', { isCompatibility: true }, convolutional, /with autotuned kernels$/],
-    ['gives no device', { refuses: () => true }, linear, /on the CPU, .*the device could not be created/],
+    [
+      'has only compatibility mode',
+      { isCompatibility: true },
+      convolutional,
+      /with autotuned kernels$/,
+    ],
+    [
+      'gives no device',
+      { refuses: () => true },
+      linear,
+      /on the CPU, .*the device could not be created/,
+    ],
     [
       'computes all workers as worker 0',
       changing(() => true, 'network = i32(id.z);', 'network = 0;'),
@@ -57,7 +92,12 @@ describe('auto', () => {
       convolutional,
       /autotuned kernels .* self-test of wgsl on the evaluation/,
     ],
-    ['trains wrongly with a fused kernel', unnormalized(true), convolutional, /autotuned kernels .* self-test of wgsl on cnn-tiny/],
+    [
+      'trains wrongly with a fused kernel',
+      unnormalized(true),
+      convolutional,
+      /autotuned kernels .* self-test of wgsl on cnn-tiny/,
+    ],
   ])('trains correctly on a driver that %s', async (_, faults, config, reason) => {
     await watchDriver(faults)
     const backend = await select(config)
@@ -71,14 +111,19 @@ describe('auto', () => {
       { hangs: 'sum of slices' },
       /plain kernels .* "sum of slices" has made no progress/,
     ],
-    ['takes the CPU if no result ever arrives', { isSilent: true }, /on the CPU, .* the self-test has made no progress/],
+    [
+      'takes the CPU if no result ever arrives',
+      { isSilent: true },
+      /on the CPU, .* the self-test has made no progress/,
+    ],
   ])('%s', async (_, faults, reason) => {
     vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
     onTestFinished(() => void vi.useRealTimers())
     const driver = await watchDriver(faults)
     const selecting = select(linear)
     // Each compilation and each self-test has a timer until it ends.
-    while (!driver.hangs || vi.getTimerCount() > 1) await new Promise((resolve) => setTimeout(resolve, 10))
+    while (!driver.hangs || vi.getTimerCount() > 1)
+      await new Promise((resolve) => setTimeout(resolve, 10))
     vi.advanceTimersByTime(2_000_000)
     const backend = await selecting
     expect(backend.choice.reason).toMatch(reason)
@@ -88,21 +133,35 @@ describe('auto', () => {
   /** Loses each device after a step on it, and returns what worker 0 was told. */
   async function messagesOfLosses(faults: Faults): Promise<string[]> {
     const { devices } = await watchDriver(faults)
-    const config = smallRun({ model: 'logistic', steps: 60, algorithm: { id: 'gt-dsum', localSteps: 1 } })
+    const config = smallRun({
+      model: 'logistic',
+      steps: 60,
+      algorithm: { id: 'gt-dsum', localSteps: 1 },
+    })
     const backend = await select(config)
     // However slow this machine is, the losses are within a minute.
     vi.useFakeTimers({ toFake: ['performance'] })
     onTestFinished(() => void vi.useRealTimers())
-    const { events } = await trained(config, backend, ({ type, rank }) => type === 'step' && rank === 0 && devices.at(-1)?.destroy())
-    return events.flatMap((event) => (event.type === 'view' && event.rank === 0 ? event.message : []))
+    const { events } = await trained(
+      config,
+      backend,
+      ({ type, rank }) => type === 'step' && rank === 0 && devices.at(-1)?.destroy(),
+    )
+    return events.flatMap((event) =>
+      event.type === 'view' && event.rank === 0 ? event.message : [],
+    )
   }
 
   it('goes from tuned kernels to plain ones to the CPU if the device is lost again and again', async () => {
-    expect((await messagesOfLosses({})).join('\n')).toMatch(/was lost .* on a new one.*\n.*with plain kernels.*\n.*on the CPU/s)
+    expect((await messagesOfLosses({})).join('\n')).toMatch(
+      /was lost .* on a new one.*\n.*with plain kernels.*\n.*on the CPU/s,
+    )
   })
 
   it('goes on with the CPU if there is no new device after a loss', async () => {
-    expect((await messagesOfLosses({ refuses: (device) => device > 0 }))[0]).toMatch(/was lost .* on the CPU, .* could not be created/)
+    expect((await messagesOfLosses({ refuses: (device) => device > 0 }))[0]).toMatch(
+      /was lost .* on the CPU, .* could not be created/,
+    )
   })
 
   it('also tests a plan that a run needs only later', async () => {
@@ -120,25 +179,34 @@ describe('auto', () => {
 
   it('opens no device for a run that the CPU ends in no time', async () => {
     const { devices } = await watchDriver()
-    expect((await select(linear, { cores: 1e6, gradients: 10 })).choice.reason).toContain('compiling for the GPU would not pay')
+    expect((await select(linear, { cores: 1e6, gradients: 10 })).choice.reason).toContain(
+      'compiling for the GPU would not pay',
+    )
     expect(devices).toEqual([])
   })
 })
 
 it('refuses a wrong driver if wgsl was asked for by name', async () => {
   await watchDriver(halfSteps)
-  await expect(select({ ...linear, backend: 'wgsl' })).rejects.toThrow(/^backend: this device fails the self-test .* Choose auto or simd$/)
+  await expect(select({ ...linear, backend: 'wgsl' })).rejects.toThrow(
+    /^backend: this device fails the self-test .* Choose auto or simd$/,
+  )
 })
 
 it('remembers the winner and the verdict, tests the winner again, and forgets one that fails', async () => {
   const stored = new Map<string, unknown>()
   const put = vi.fn(async (key: string, tuning: unknown) => stored.set(key, tuning))
-  const tunings = { get: async (key: string) => stored.get(key) ?? 'what another version has left', put }
+  const tunings = {
+    get: async (key: string) => stored.get(key) ?? 'what another version has left',
+    put,
+  }
   const faults: Faults = {}
   const { devices } = await watchDriver(faults)
   const { kernels } = await select(linear, { tunings })
   expect((await select(linear, { tunings })).kernels).toEqual(kernels)
-  expect((await select(linear, { tunings, cores: 1e6 })).choice.reason).toContain('times as fast here as the GPU')
+  expect((await select(linear, { tunings, cores: 1e6 })).choice.reason).toContain(
+    'times as fast here as the GPU',
+  )
   expect([put.mock.calls.length, devices.length]).toEqual([1, 2])
 
   Object.assign(
@@ -147,5 +215,7 @@ it('remembers the winner and the verdict, tests the winner again, and forgets on
   )
   expect((await select(linear, { tunings })).kernels).toBe('plain')
   await select(linear, { tunings })
-  expect([...stored.values()]).toMatchObject([{ kernels: 'plain', problem: expect.stringContaining('does not compile') }])
+  expect([...stored.values()]).toMatchObject([
+    { kernels: 'plain', problem: expect.stringContaining('does not compile') },
+  ])
 })

@@ -4,7 +4,8 @@ import { expect, it } from 'vitest'
 import { chooseBackend, openBackend, type RunConfigInput, workloadOf } from '../../engine/index.ts'
 import { expectAsOnCpu, smallRun, trained, withBatchNorm } from './small-run.fixture.ts'
 
-const open = async (hardware: boolean) => openBackend({ ...(await chooseBackend('wgsl')), hardware })
+const open = async (hardware: boolean) =>
+  openBackend({ ...(await chooseBackend('wgsl')), hardware })
 
 it.each<[RunConfigInput, boolean]>([
   [{ ...withBatchNorm, personal: 'fedbn', fineTuneSteps: 2 }, false],
@@ -14,11 +15,20 @@ it.each<[RunConfigInput, boolean]>([
   await expectAsOnCpu(config, await trained(config, await open(hardware)))
 })
 
-it.each([false, true])('two workers compute LoRA on one base as the CPU does (kernels for hardware: %s)', async (hardware) => {
-  const { model } = workloadOf(
-    smallRun({ model: 'dinov2-small', inputSize: 28, loraBlocks: 2, loraAlpha: 6, loraTargets: 'query,value,fc1' }),
-  )
-  const runner = (await open(hardware)).runner(model, 2)
-  expect((await runner.prepare(1, undefined, 0))?.gradient).toBeLessThan(1e-3)
-  runner.dispose()
-})
+it.each([false, true])(
+  'two workers compute LoRA on one base as the CPU does (kernels for hardware: %s)',
+  async (hardware) => {
+    const { model } = workloadOf(
+      smallRun({
+        model: 'dinov2-small',
+        inputSize: 28,
+        loraBlocks: 2,
+        loraAlpha: 6,
+        loraTargets: 'query,value,fc1',
+      }),
+    )
+    const runner = (await open(hardware)).runner(model, 2)
+    expect((await runner.prepare(1, undefined, 0))?.gradient).toBeLessThan(1e-3)
+    runner.dispose()
+  },
+)

@@ -1,8 +1,16 @@
 // @module-tag long
-/* Counts how often a training step waits for the GPU, and checks that rounds on the GPU give the models and the bytes of rounds through the host. */
+/*
+ * Counts how often a training step waits for the GPU, and checks that rounds on the GPU give the
+ * models and the bytes of rounds through the host.
+ */
 
 import { afterAll, afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { chooseBackend, type MetricEvent, openBackend, type RunConfigInput } from '../../engine/index.ts'
+import {
+  chooseBackend,
+  type MetricEvent,
+  openBackend,
+  type RunConfigInput,
+} from '../../engine/index.ts'
 import { createMemoryNetwork } from '../../p2p/index.ts'
 import { datasetLoader } from '../datasets/dataset-loader.ts'
 import { createSimulation } from '../simulation/simulation.ts'
@@ -20,7 +28,10 @@ const STEPS = 4
 const SKETCH_BYTES = 6 * 5 * 128 * 4
 // All tests share a device, so that each shader is compiled once.
 const driver = await watchDriver({}, afterAll)
-const backends = { wgsl: await openBackend(await chooseBackend('wgsl')), simd: await openBackend(await chooseBackend('simd')) }
+const backends = {
+  wgsl: await openBackend(await chooseBackend('wgsl')),
+  simd: await openBackend(await chooseBackend('simd')),
+}
 const everyStep = { id: 'd-sum', localSteps: 1 } as const
 
 const dense: Record<string, RunConfigInput> = {
@@ -28,8 +39,16 @@ const dense: Record<string, RunConfigInput> = {
   'GT-DSUM': { algorithm: { id: 'gt-dsum', localSteps: 1 } },
   'GT-Muon': { algorithm: { id: 'gt-muon' } },
   'PR-SGD-Momentum': { algorithm: { id: 'pr-sgd-m', localSteps: 1 } },
-  'FedAvg with Muon': { algorithm: { id: 'fedavg', localSteps: 1 }, optimizer: { id: 'muon-sgd' }, aggregation: 'server' },
-  'DP-SGD': { model: 'cnn-tiny', algorithm: everyStep, privacy: { id: 'noise', noise: 0.1, clip: 1 } },
+  'FedAvg with Muon': {
+    algorithm: { id: 'fedavg', localSteps: 1 },
+    optimizer: { id: 'muon-sgd' },
+    aggregation: 'server',
+  },
+  'DP-SGD': {
+    model: 'cnn-tiny',
+    algorithm: everyStep,
+    privacy: { id: 'noise', noise: 0.1, clip: 1 },
+  },
 }
 const compressed = Object.fromEntries(
   (['top-k', 'block', 'byte', 'sign'] as const).map((id): [string, RunConfigInput] => [
@@ -37,7 +56,11 @@ const compressed = Object.fromEntries(
     { model: 'logistic', algorithm: { id: 'gmc' }, compressor: { id } },
   ]),
 )
-compressed['GMC+ with sampled top-k'] = { model: 'logistic', algorithm: { id: 'gmc-plus' }, compressor: { id: 'sampled-top-k' } }
+compressed['GMC+ with sampled top-k'] = {
+  model: 'logistic',
+  algorithm: { id: 'gmc-plus' },
+  compressor: { id: 'sampled-top-k' },
+}
 compressed['GT-Muon with 4 bits'] = {
   model: 'cnn-tiny',
   algorithm: { id: 'gt-muon' },
@@ -46,9 +69,13 @@ compressed['GT-Muon with 4 bits'] = {
   valueBits: 4,
 }
 
-const configOf = (settings: RunConfigInput) => smallRun({ ...(!settings.model && withBatchNorm), workers: 6, ...settings })
+const configOf = (settings: RunConfigInput) =>
+  smallRun({ ...(!settings.model && withBatchNorm), workers: 6, ...settings })
 
-/** Returns what a step reads back, after the first two. @param create prepares workers that tell when the counted ones pause */
+/**
+ * Returns what a step reads back, after the first two.
+ * @param create prepares workers that tell when the counted ones pause
+ */
 async function perStep(create: (onPaused: () => void) => Promise<Training[]>) {
   const counts: (typeof driver)[] = []
   const workers = await create(() => {
@@ -77,47 +104,72 @@ describe('six simulated workers', () => {
       }),
     ])
 
-  it.each(Object.keys(dense))('read back only their losses and sketches, together: %s', async (name) => {
-    const { readBacks, bytes } = await simulated(dense[name])
-    expect(readBacks).toBeLessThanOrEqual(1)
-    // Loss, prediction and probability of two examples each.
-    expect(bytes).toBeLessThanOrEqual(6 * 2 * 3 * 4 + (dense[name].privacy ? 0 : SKETCH_BYTES))
-  })
-
-  it.each(Object.keys(compressed))('read back their messages with the losses, and no whole vector: %s', async (name) => {
-    const { readBacks, models } = await simulated(compressed[name])
-    expect(readBacks).toBe(1)
-    expect(models / 6).toBeLessThan(0.26)
-  })
-})
-
-it.each([...Object.keys(dense), 'GMC with top-k', 'GT-Muon with 4 bits'])('a tab reads back once in a round: %s', async (name) => {
-  const config = configOf({ ...(dense[name] ?? compressed[name]), workers: 2, steps: STEPS + 3 })
-  const members = ['wgsl', 'simd'] as const
-  const network = createMemoryNetwork(members)
-  const common = {
-    run: 'counted',
-    config,
-    roster: { number: 1, members: [...members] },
-    load: datasetLoader(),
-    onEvent() {},
-    renewRoster() {},
-  }
-  const { readBacks } = await perStep((onPaused) =>
-    Promise.all(
-      members.map(async (self) =>
-        createRunWorker({ ...common, self, transport: network.transport(self), backend: backends[self], onPaused }),
-      ),
-    ),
+  it.each(Object.keys(dense))(
+    'read back only their losses and sketches, together: %s',
+    async (name) => {
+      const { readBacks, bytes } = await simulated(dense[name])
+      expect(readBacks).toBeLessThanOrEqual(1)
+      // Loss, prediction and probability of two examples each.
+      expect(bytes).toBeLessThanOrEqual(6 * 2 * 3 * 4 + (dense[name].privacy ? 0 : SKETCH_BYTES))
+    },
   )
-  expect(readBacks).toBe(1)
+
+  it.each(Object.keys(compressed))(
+    'read back their messages with the losses, and no whole vector: %s',
+    async (name) => {
+      const { readBacks, models } = await simulated(compressed[name])
+      expect(readBacks).toBe(1)
+      expect(models / 6).toBeLessThan(0.26)
+    },
+  )
 })
+
+it.each([...Object.keys(dense), 'GMC with top-k', 'GT-Muon with 4 bits'])(
+  'a tab reads back once in a round: %s',
+  async (name) => {
+    const config = configOf({ ...(dense[name] ?? compressed[name]), workers: 2, steps: STEPS + 3 })
+    const members = ['wgsl', 'simd'] as const
+    const network = createMemoryNetwork(members)
+    const common = {
+      run: 'counted',
+      config,
+      roster: { number: 1, members: [...members] },
+      load: datasetLoader(),
+      onEvent() {},
+      renewRoster() {},
+    }
+    const { readBacks } = await perStep((onPaused) =>
+      Promise.all(
+        members.map(async (self) =>
+          createRunWorker({
+            ...common,
+            self,
+            transport: network.transport(self),
+            backend: backends[self],
+            onPaused,
+          }),
+        ),
+      ),
+    )
+    expect(readBacks).toBe(1)
+  },
+)
 
 const fedavg = { model: 'logistic', algorithm: { id: 'fedavg', localSteps: 2 } } as const
 const compared: Record<string, RunConfigInput> = {
   ...dense,
-  'lost messages on a time-varying graph': { model: 'logistic', algorithm: everyStep, dropRate: 0.3, topology: 'one-peer-exponential' },
-  'an all-gather that forwards': { ...fedavg, workers: 11, aggregation: 'all-gather', participation: 0.5 },
+  'lost messages on a time-varying graph': {
+    model: 'logistic',
+    algorithm: everyStep,
+    dropRate: 0.3,
+    topology: 'one-peer-exponential',
+  },
+  'an all-gather that forwards': {
+    ...fedavg,
+    workers: 11,
+    aggregation: 'all-gather',
+    participation: 0.5,
+  },
   'weighted workers of which some rest': {
     ...fedavg,
     aggregation: 'server',
@@ -128,14 +180,21 @@ const compared: Record<string, RunConfigInput> = {
   'float16, which takes the way through the host': { ...fedavg, float16: true },
 }
 
-it.each(Object.keys(compared))('a simulation on the GPU gives the model and the bytes of the CPU: %s', async (name) => {
-  const config = configOf(compared[name])
-  const found = await trained(config, backends.wgsl)
-  const expected = await expectAsOnCpu(config, found)
-  const bytesIn = (events: MetricEvent[]) =>
-    Object.fromEntries(events.flatMap((one) => (one.type === 'finished' ? [[one.rank, [one.sentBytes, one.serverScalars]]] : [])))
-  expect(bytesIn(found.events)).toEqual(bytesIn(expected.events))
-})
+it.each(Object.keys(compared))(
+  'a simulation on the GPU gives the model and the bytes of the CPU: %s',
+  async (name) => {
+    const config = configOf(compared[name])
+    const found = await trained(config, backends.wgsl)
+    const expected = await expectAsOnCpu(config, found)
+    const bytesIn = (events: MetricEvent[]) =>
+      Object.fromEntries(
+        events.flatMap((one) =>
+          one.type === 'finished' ? [[one.rank, [one.sentBytes, one.serverScalars]]] : [],
+        ),
+      )
+    expect(bytesIn(found.events)).toEqual(bytesIn(expected.events))
+  },
+)
 
 it('a simulation on the GPU still ends when it diverges', async () => {
   const config = { ...configOf({ algorithm: everyStep, steps: 30 }), learningRate: 1e38 }
@@ -143,7 +202,17 @@ it('a simulation on the GPU still ends when it diverges', async () => {
 })
 
 it('compressed updates in both directions and a calibration give the model of the CPU', async () => {
-  const compression = { compressUpdates: true, compressor: { id: 'top-k', ratio: 0.5 }, valueBits: 16, compressDownlink: true } as const
-  const config = configOf({ algorithm: { id: 'diloco', localSteps: 2 }, aggregation: 'server', ...compression, calibrationImages: 24 })
+  const compression = {
+    compressUpdates: true,
+    compressor: { id: 'top-k', ratio: 0.5 },
+    valueBits: 16,
+    compressDownlink: true,
+  } as const
+  const config = configOf({
+    algorithm: { id: 'diloco', localSteps: 2 },
+    aggregation: 'server',
+    ...compression,
+    calibrationImages: 24,
+  })
   await expectAsOnCpu(config, await trained(config, backends.wgsl))
 })

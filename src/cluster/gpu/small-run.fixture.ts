@@ -26,10 +26,19 @@ export const smallRun = (settings: RunConfigInput = {}): RunConfig =>
 /** A network with an inner matrix and running statistics, and few shaders. */
 export const withBatchNorm = {
   model: 'own-layers',
-  layers: JSON.stringify([{ op: 'conv', out: 4, stride: 2 }, { op: 'gelu' }, { op: 'batch-norm' }, { op: 'mean-pool' }]),
+  layers: JSON.stringify([
+    { op: 'conv', out: 4, stride: 2 },
+    { op: 'gelu' },
+    { op: 'batch-norm' },
+    { op: 'mean-pool' },
+  ]),
 } as const
 
-export async function trained(config: RunConfig, backend: Backend, onEvent?: (event: MetricEvent) => void) {
+export async function trained(
+  config: RunConfig,
+  backend: Backend,
+  onEvent?: (event: MetricEvent) => void,
+) {
   const events: MetricEvent[] = []
   let model: Float32Array = new Float32Array()
   const { summary } = await simulate({
@@ -48,13 +57,18 @@ export async function trained(config: RunConfig, backend: Backend, onEvent?: (ev
   return { events, model }
 }
 
-/** Trains on the CPU too, and expects the same model of worker 0, to within a fiftieth of the way that it has come. */
+/**
+ * Trains on the CPU too, and expects the same model of worker 0, to within a fiftieth of the way
+ * that it has come.
+ */
 export async function expectAsOnCpu(config: RunConfig, { model }: { model: Float32Array }) {
   const cpu = await openBackend(await chooseBackend('simd'))
   const expected = await trained(config, cpu)
   const start = await trained({ ...config, learningRate: 1e-12 }, cpu)
   const distanceTo = (other: Float32Array) =>
-    Math.sqrt(expected.model.reduce((sum, value, k) => sum + (value - other[k]) * (value - other[k]), 0))
+    Math.sqrt(
+      expected.model.reduce((sum, value, k) => sum + (value - other[k]) * (value - other[k]), 0),
+    )
   expect(distanceTo(model) / distanceTo(start.model)).toBeLessThan(0.02)
   return expected
 }

@@ -1,4 +1,7 @@
-/* Estimates how long a run will take, from its work and from a short measurement of its model on this device (`measureRunSpeed`). */
+/*
+ * Estimates how long a run will take, from its work and from a short measurement of its model on
+ * this device (`measureRunSpeed`).
+ */
 
 import {
   chosenOf,
@@ -19,16 +22,27 @@ import { parametersOf, secondsPerStep } from './rehearsal.ts'
 
 /** Evaluating a model on an image takes about a third of the time of learning from it. */
 const EVALUATING = 1 / 3
-/** What all tabs of one Chromium together send over WebRTC in a second while they train (docs/benchmarks.md). */
+/**
+ * What all tabs of one Chromium together send over WebRTC in a second while they train
+ * (docs/benchmarks.md).
+ */
 const BROWSER_BITS_PER_SECOND = 8 * 14e6
-/** With rounds this rare, or workers this many, a rehearsal would take long. With rare rounds, communication time is negligible. */
+/**
+ * With rounds this rare, or workers this many, a rehearsal would take long. With rare rounds,
+ * communication time is negligible.
+ */
 const MAX_REHEARSED = { stepsPerRound: 200, workers: 32 }
 
-/** The number of images that all workers together learn from. For the same model, a run's cost is proportional to it. */
+/**
+ * The number of images that all workers together learn from. For the same model, a run's cost is
+ * proportional to it.
+ */
 export const imagesLearned = (config: RunConfig): number =>
   hasClients(config)
     ? (config.steps / roundsPerEpoch(config)) * dealtImages(config)
-    : (config.steps * countActiveWorkers(config, config.workers) + config.fineTuneSteps * config.workers) * config.batchSize
+    : (config.steps * countActiveWorkers(config, config.workers) +
+        config.fineTuneSteps * config.workers) *
+      config.batchSize
 
 /** Every worker tests its own model, and all workers together test the averaged model. */
 function imagesEvaluated(config: RunConfig): number {
@@ -40,41 +54,77 @@ function imagesEvaluated(config: RunConfig): number {
   const quick = getQuickEvaluationSizes(config, config.steps / 4)
   const each = quick && Math.min(all, quick.averaged) + workers * Math.min(own, quick.own)
   const count = evaluationCount(config)
-  return testViews * (each ? (count - 1) * each + all + workers * own : averagedEvaluations(config) * all + count * workers * own)
+  return (
+    testViews *
+    (each
+      ? (count - 1) * each + all + workers * own
+      : averagedEvaluations(config) * all + count * workers * own)
+  )
 }
 
-/** In gossip, evaluations get a tenth of the bytes. One sends a model to everybody, and a round about two, as far as they are not compressed. */
+/**
+ * In gossip, evaluations get a tenth of the bytes. One sends a model to everybody, and a round
+ * about two, as far as they are not compressed.
+ */
 function averagedEvaluations(config: RunConfig): number {
-  if (config.evaluateAveraged === 'always' || findPartnerKind(config) !== 'neighbors') return evaluationCount(config)
+  if (config.evaluateAveraged === 'always' || findPartnerKind(config) !== 'neighbors')
+    return evaluationCount(config)
   const modelsSent = ((2 * config.steps) / stepsPerRound(config)) * (config.valueBits / 32)
   return Math.min(evaluationCount(config), 1 + Math.floor((0.1 * modelsSent) / config.workers))
 }
 
 /** The first steps also compile. */
 const FIRST_STEPS = 5
-/** A quick evaluation takes as long as about this many steps. Half of them come at the very beginning. */
+/**
+ * A quick evaluation takes as long as about this many steps. Half of them come at the very
+ * beginning.
+ */
 const QUICK_STEPS = 3
 
-/** How long a run will still take at its pace so far; null at its very beginning. The last evaluation is always ahead. */
+/**
+ * How long a run will still take at its pace so far; null at its very beginning. The last
+ * evaluation is always ahead.
+ */
 export function secondsLeft(config: RunConfig, step: number, seconds: number): number | null {
   if (step < FIRST_STEPS) return null
-  const last = (config.steps * EVALUATING * imagesEvaluated({ ...config, evaluateEvery: 0 })) / imagesLearned(config)
-  const upTo = (steps: number) => steps + (config.quickEvaluations ? QUICK_STEPS * evaluationCount({ ...config, steps }) : 0)
+  const last =
+    (config.steps * EVALUATING * imagesEvaluated({ ...config, evaluateEvery: 0 })) /
+    imagesLearned(config)
+  const upTo = (steps: number) =>
+    steps + (config.quickEvaluations ? QUICK_STEPS * evaluationCount({ ...config, steps }) : 0)
   return (seconds / upTo(step)) * (upTo(config.steps) - upTo(step) + last)
 }
 
 /** The seconds that all workers together compute, on one core or on the GPU. */
-export function computingSeconds(config: RunConfig, { secondsPerImage, secondsPerUpdate }: RunSpeed): number {
+export function computingSeconds(
+  config: RunConfig,
+  { secondsPerImage, secondsPerUpdate }: RunSpeed,
+): number {
   const learned = imagesLearned(config)
-  return (learned + EVALUATING * imagesEvaluated(config)) * secondsPerImage + (learned / config.batchSize) * secondsPerUpdate
+  return (
+    (learned + EVALUATING * imagesEvaluated(config)) * secondsPerImage +
+    (learned / config.batchSize) * secondsPerUpdate
+  )
 }
 
-/** The seconds for each step that tabs of one browser spend on WebRTC. That is work for the CPU, so it comes on top of computing. */
+/**
+ * The seconds for each step that tabs of one browser spend on WebRTC. That is work for the CPU, so
+ * it comes on top of computing.
+ */
 export async function exchangeSecondsPerStep(config: RunConfig): Promise<number> {
-  if (config.workers === 1 || config.links === 'direct' || stepsPerRound(config) > MAX_REHEARSED.stepsPerRound) return 0
+  if (
+    config.workers === 1 ||
+    config.links === 'direct' ||
+    stepsPerRound(config) > MAX_REHEARSED.stepsPerRound
+  )
+    return 0
   const workers = Math.min(config.workers, MAX_REHEARSED.workers)
   const link = { bitsPerSecond: BROWSER_BITS_PER_SECOND / config.workers }
-  return secondsPerStep({ config: { ...config, workers }, gradientSeconds: new Array<number>(workers).fill(0), linksFrom: () => link })
+  return secondsPerStep({
+    config: { ...config, workers },
+    gradientSeconds: new Array<number>(workers).fill(0),
+    linksFrom: () => link,
+  })
 }
 
 /** As many as ResNet20 has, with a round after every fourth step. */
@@ -88,10 +138,15 @@ export const wantsCompression = (config: RunConfig): boolean =>
   parametersOf(config) / stepsPerRound(config) > MANY_VALUES_PER_STEP &&
   tryResolve(chosenOf({ ...config, compressUpdates: true })).issues.length === 0
 
-/** Says what such a run will spend on the wire; null for others, and for less than a minute. @param secondsPerStep from `exchangeSecondsPerStep` */
+/**
+ * Says what such a run will spend on the wire; null for others, and for less than a minute.
+ * @param secondsPerStep from `exchangeSecondsPerStep`
+ */
 export function wireCost(config: RunConfig, secondsPerStep: number): string | null {
   const seconds = config.steps * secondsPerStep
   if (seconds < 60 || !wantsCompression(config)) return null
-  const [gigabytes, minutes] = [(seconds * BROWSER_BITS_PER_SECOND) / 8e9, seconds / 60].map((value) => Number(value.toPrecision(2)))
+  const [gigabytes, minutes] = [(seconds * BROWSER_BITS_PER_SECOND) / 8e9, seconds / 60].map(
+    (value) => Number(value.toPrecision(2)),
+  )
   return `Without compression, this run sends about ${gigabytes} GB. Between tabs of one browser, WebRTC needs about ${minutes} minutes for that, however fast they compute.`
 }

@@ -1,7 +1,14 @@
 // @module-tag long
 
 import { beforeAll, describe, expect, it } from 'vitest'
-import { type Backend, chooseBackend, openBackend, parseRunConfig, type RunConfig, type RunConfigInput } from '../../engine/index.ts'
+import {
+  type Backend,
+  chooseBackend,
+  openBackend,
+  parseRunConfig,
+  type RunConfig,
+  type RunConfigInput,
+} from '../../engine/index.ts'
 import { stepEvent } from '../results/events.fixture.ts'
 import { simulate } from '../simulation/simulation.ts'
 import { exchangeSecondsPerStep, wireCost } from './duration.ts'
@@ -10,7 +17,12 @@ import { PaceMeter } from './pace-meter.ts'
 import { secondsPerStep } from './rehearsal.ts'
 
 const nameOf = (rank: number) => ['Ada', 'Bo', 'Cleo', 'Dan'][rank]
-const pace = (rank: number, busyMs: number, exchangeMs: number, waitedFor: WorkerPace['waitedFor'] = []): WorkerPace => ({
+const pace = (
+  rank: number,
+  busyMs: number,
+  exchangeMs: number,
+  waitedFor: WorkerPace['waitedFor'] = [],
+): WorkerPace => ({
   rank,
   busyMs,
   exchangeMs,
@@ -25,25 +37,42 @@ describe('what limits a run', () => {
   })
 
   it('is computing where nobody waits, and then nothing else helps', async () => {
-    const limit = await findLimit({ config: four(), workers: [0, 1, 2, 3].map((rank) => pace(rank, 95, 5)) })
+    const limit = await findLimit({
+      config: four(),
+      workers: [0, 1, 2, 3].map((rank) => pace(rank, 95, 5)),
+    })
     expect(limit).toMatchObject({ by: 'computing', rank: null, advice: null })
     expect(textOf(limit)).toBe('Computing takes 95 % of the time.')
   })
 
   it('is computing where the tabs of one browser take turns on the CPU', async () => {
     const workers = [0, 1, 2, 3].map((rank) => pace(rank, 50, 150))
-    const between = (links: 'webrtc' | 'direct') => findLimit({ config: four({ links }), workers, oneBrowser: { cores: 2 } })
+    const between = (links: 'webrtc' | 'direct') =>
+      findLimit({ config: four({ links }), workers, oneBrowser: { cores: 2 } })
     expect(await between('direct')).toMatchObject({ by: 'computing', advice: null })
     const { advice } = (await between('webrtc')) ?? expect.fail()
-    expect(advice).toMatchObject({ change: 'With direct links between the tabs', config: { links: 'direct' }, stepSeconds: 0.1 })
+    expect(advice).toMatchObject({
+      change: 'With direct links between the tabs',
+      config: { links: 'direct' },
+      stepSeconds: 0.1,
+    })
   })
 
   it('is the worker that computes longer than the others, and without it they are as fast as the next one', async () => {
     const workers = [pace(0, 100, 310), pace(1, 110, 300), pace(2, 400, 10), pace(3, 100, 310)]
-    const limit = await findLimit({ config: four({ algorithm: { id: 'd-psgd' }, float16: true }), workers })
-    expect(limit).toMatchObject({ by: 'slowest', rank: 2, advice: { change: null, config: { workers: 3 } } })
+    const limit = await findLimit({
+      config: four({ algorithm: { id: 'd-psgd' }, float16: true }),
+      workers,
+    })
+    expect(limit).toMatchObject({
+      by: 'slowest',
+      rank: 2,
+      advice: { change: null, config: { workers: 3 } },
+    })
     expect(limit?.advice?.stepSeconds).toBeCloseTo(0.12, 2)
-    expect(textOf(limit)).toMatch(/^The others wait for Cleo to finish computing, 71 % of the time. Without Cleo, each step would take/)
+    expect(textOf(limit)).toMatch(
+      /^The others wait for Cleo to finish computing, 71 % of the time. Without Cleo, each step would take/,
+    )
   })
 
   it('is the slow connection of one worker, for which all that hear it wait', async () => {
@@ -52,16 +81,25 @@ describe('what limits a run', () => {
     const workers = waits.map((waitedFor, rank) => pace(rank, 10, 490, waitedFor))
     const limit = await findLimit({ config: four(), workers })
     expect(limit).toMatchObject({ by: 'links', rank: 0 })
-    expect(textOf(limit)).toMatch(/^Sending takes 98 % of the time, mostly because the connection of Ada is slow. With /)
+    expect(textOf(limit)).toMatch(
+      /^Sending takes 98 % of the time, mostly because the connection of Ada is slow. With /,
+    )
     // If all wait for each other in turn, no single worker is the cause.
     const inTurn = [toBo, toCleo, toDan, toAda].map((waited, rank) => pace(rank, 10, 490, [waited]))
-    expect(await findLimit({ config: four(), workers: inTurn })).toMatchObject({ by: 'links', rank: null })
+    expect(await findLimit({ config: four(), workers: inTurn })).toMatchObject({
+      by: 'links',
+      rank: null,
+    })
   })
 
   it('is told without advice where very many workers would take seconds to rehearse', async () => {
     const config = four({ workers: 128, algorithm: { id: 'pr-sgd-m' } })
     const workers = Array.from({ length: 128 }, (_, rank) => pace(rank, 100, 400))
-    expect(await findLimit({ config, workers })).toMatchObject({ by: 'links', share: 0.8, advice: null })
+    expect(await findLimit({ config, workers })).toMatchObject({
+      by: 'links',
+      share: 0.8,
+      advice: null,
+    })
   })
 })
 
@@ -71,7 +109,10 @@ describe('the advice', () => {
     backend = await openBackend(await chooseBackend('simd'))
   })
 
-  /** Trains over links so slow that a busy machine, which computes longer, makes no difference. Returns the seconds that a step takes, and how many of them are spent on computing. */
+  /**
+   * Trains over links so slow that a busy machine, which computes longer, makes no difference.
+   * Returns the seconds that a step takes, and how many of them are spent on computing.
+   */
   async function train(config: RunConfig) {
     const { summary } = await simulate({
       run: 'limits',
@@ -79,7 +120,8 @@ describe('the advice', () => {
       backend,
       links: { bitsPerSecond: 1e4, downBitsPerSecond: 1e4, latencyMs: 20 },
     })
-    const { totalSeconds, computingSeconds } = summary.simulatedTime ?? expect.fail('no time was simulated')
+    const { totalSeconds, computingSeconds } =
+      summary.simulatedTime ?? expect.fail('no time was simulated')
     return { step: totalSeconds / summary.steps, computing: computingSeconds / summary.steps }
   }
 
@@ -88,7 +130,14 @@ describe('the advice', () => {
     [{ algorithm: { id: 'dmsgd' }, workers: 6 }, 'With averages that travel around a ring'],
     [{ algorithm: { id: 'gmc' }, compressor: { id: 'identity' } }, 'With top-k at 1 %'],
   ])('for %j is right about what it saves', async (input, change) => {
-    const small = { workers: 4, trainImages: 240, testImages: 10, batchSize: 2, steps: 32, evaluateEvery: 0 }
+    const small = {
+      workers: 4,
+      trainImages: 240,
+      testImages: 10,
+      batchSize: 2,
+      steps: 32,
+      evaluateEvery: 0,
+    }
     const config = parseRunConfig({ ...small, ...input })
     const before = await train(config)
     // The properties of the links are left out, because they are unknown between tabs.
@@ -105,7 +154,12 @@ describe('the advice', () => {
 
   it('is a smaller model where no setting is left, and never what the run cannot do', async () => {
     const workers = [0, 1].map((rank) => pace(rank, 10, 990))
-    const config = parseRunConfig({ workers: 2, algorithm: { id: 'd-psgd' }, float16: true, model: 'resnet20-gn' })
+    const config = parseRunConfig({
+      workers: 2,
+      algorithm: { id: 'd-psgd' },
+      float16: true,
+      model: 'resnet20-gn',
+    })
     expect((await findLimit({ config, workers }))?.advice).toMatchObject({
       change: 'With the smaller model fast-narrow-bn',
       config: { model: 'fast-narrow-bn' },
@@ -116,17 +170,24 @@ describe('the advice', () => {
 })
 
 it('a rehearsal draws other workers in each round if only some take part', async () => {
-  // In the first round, workers 0 and 2 of the ring take part. They are no neighbors, so nothing is sent.
+  // In the first round, workers 0 and 2 of the ring take part. They are no neighbors, so nothing is
+  // sent.
   const config = four({ participation: 0.5, algorithm: { id: 'd-psgd' }, seed: 9 })
   const gradientSeconds = [0.01, 0.01, 0.01, 0.01]
-  expect(await secondsPerStep({ config, gradientSeconds, linksFrom: () => ({ bitsPerSecond: 1e6 }) })).toBeGreaterThan(0.05)
+  expect(
+    await secondsPerStep({ config, gradientSeconds, linksFrom: () => ({ bitsPerSecond: 1e6 }) }),
+  ).toBeGreaterThan(0.05)
 })
 
 it('a rehearsal waits only for the workers that take part', async () => {
   const gradientSeconds = [0.01, 0.01, 0.01, 0.01]
   const linksFrom = () => ({ downBitsPerSecond: 1e6 })
   const timeOf = (participation: number) =>
-    secondsPerStep({ config: four({ participation, algorithm: { id: 'fedavg' } }), gradientSeconds, linksFrom })
+    secondsPerStep({
+      config: four({ participation, algorithm: { id: 'fedavg' } }),
+      gradientSeconds,
+      linksFrom,
+    })
   // Each of four workers receives three models, but only one or none if one takes part.
   expect(await timeOf(0.25)).toBeLessThan((await timeOf(1)) / 2)
 })
@@ -138,13 +199,19 @@ it('the meter leaves out first steps, and knows for whom each has waited', () =>
   expect(meter.workers()).toEqual([])
   meter.add(stepEvent(0, 2, { computeMs: 10, ...times, waitedFor: 1, waitedForMs: 7 }))
   meter.add(stepEvent(0, 3, { computeMs: 20, ...times, waitedFor: 1, waitedForMs: 9 }))
-  expect(meter.workers()).toEqual([{ rank: 0, busyMs: 17, exchangeMs: 8, waitedFor: [{ rank: 1, ms: 9 }] }])
+  expect(meter.workers()).toEqual([
+    { rank: 0, busyMs: 17, exchangeMs: 8, waitedFor: [{ rank: 1, ms: 9 }] },
+  ])
 })
 
 it('says that tabs of one browser could compress what WebRTC is busy with', async () => {
   const workers = [0, 1, 2, 3].map((rank) => pace(rank, 90, 10))
   const textOf = async (compressUpdates: boolean) => {
-    const limit = await findLimit({ config: parseRunConfig({ model: 'resnet20-bn', compressUpdates }), workers, oneBrowser: { cores: 2 } })
+    const limit = await findLimit({
+      config: parseRunConfig({ model: 'resnet20-bn', compressUpdates }),
+      workers,
+      oneBrowser: { cores: 2 },
+    })
     return limitText(limit as Limit, nameOf)
   }
   expect(await textOf(false)).toContain('2 bits per value')
@@ -153,11 +220,22 @@ it('says that tabs of one browser could compress what WebRTC is busy with', asyn
 
 it('says before a run what the wire will cost, unless that is little or cannot be compressed', async () => {
   const costOf = async (settings: object) => {
-    const config = parseRunConfig({ model: 'resnet20-bn', algorithm: { id: 'gt-muon' }, steps: 1_000, ...settings })
+    const config = parseRunConfig({
+      model: 'resnet20-bn',
+      algorithm: { id: 'gt-muon' },
+      steps: 1_000,
+      ...settings,
+    })
     return wireCost(config, await exchangeSecondsPerStep(config))
   }
   // Four workers send two vectors of 1.1 MB to two neighbors each.
   expect(await costOf({})).toMatch(/about 1[78] GB.* 2[12] minutes/)
-  for (const other of [{ steps: 10 }, { links: 'direct' }, { model: 'cnn-tiny' }, { compressUpdates: true }, { algorithm: { id: 'gmc' } }])
+  for (const other of [
+    { steps: 10 },
+    { links: 'direct' },
+    { model: 'cnn-tiny' },
+    { compressUpdates: true },
+    { algorithm: { id: 'gmc' } },
+  ])
     expect(await costOf(other)).toBeNull()
 })

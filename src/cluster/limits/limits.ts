@@ -1,6 +1,6 @@
 /*
- * Finds out what a run spends most of its time on, such as computing, the network or one slow worker, and which single setting would help most
- * against that.
+ * Finds out what a run spends most of its time on, such as computing, the network or one slow
+ * worker, and which single setting would help most against that.
  */
 
 import {
@@ -42,7 +42,10 @@ export interface RunPace {
   config: RunConfig
   /** The workers that are training now. */
   workers: readonly WorkerPace[]
-  /** Properties of the links, if they are known. Otherwise they are estimated from the time that the exchange takes. */
+  /**
+   * Properties of the links, if they are known. Otherwise they are estimated from the time that the
+   * exchange takes.
+   */
   links?: LinkModel
   /** Set if all workers are tabs of one browser, on a device with this many cores. */
   oneBrowser?: { cores: number }
@@ -59,12 +62,18 @@ export interface Limit {
   stepSeconds: number
   /** Null if no single setting saves a fifth of the time, and for runs with very many workers. */
   advice: Advice | null
-  /** Tabs of one browser send so much that WebRTC slows their computing down, and they could compress it. */
+  /**
+   * Tabs of one browser send so much that WebRTC slows their computing down, and they could
+   * compress it.
+   */
   isBusyWithWebRtc?: true
 }
 
 interface Advice {
-  /** Beginning of a sentence, such as "With 16 local steps". Null for the advice to train without the worker that causes the limit. */
+  /**
+   * Beginning of a sentence, such as "With 16 local steps". Null for the advice to train without
+   * the worker that causes the limit.
+   */
   change: string | null
   /** The run's configuration with this change. */
   config: RunConfig
@@ -75,8 +84,8 @@ interface Advice {
 /** A change must save at least this part of the time. */
 const WORTHWHILE = 0.2
 /**
- * A later change must take less than this part of the best one's time. Changes that affect training least come first, and so win if the gain is
- * similar.
+ * A later change must take less than this part of the best one's time. Changes that affect training
+ * least come first, and so win if the gain is similar.
  */
 const CLEARLY = 0.9
 /** With more workers, it would take seconds to try other settings. */
@@ -84,7 +93,10 @@ const MAX_WORKERS = 40
 /** Relative error allowed when the speed of the links is estimated. */
 const CLOSE = 0.03
 const MAX_TRIES = 8
-/** One way, between homes. A browser's own delays on one machine are about as long (scripts/bench/wire.mts). */
+/**
+ * One way, between homes. A browser's own delays on one machine are about as long
+ * (scripts/bench/wire.mts).
+ */
 const LATENCY_MS = 10
 /** How much faster messages between workers within one browser are (scripts/bench/wire.mts). */
 const DIRECT_SPEEDUP = 10
@@ -92,10 +104,15 @@ const DIRECT_SPEEDUP = 10
 /** Null if no worker has done a step yet. */
 export async function findLimit(run: RunPace): Promise<Limit | null> {
   const { config } = run
-  // Messages within a browser take almost no time. A worker that waits there is waiting for the CPU.
+  // Messages within a browser take almost no time. A worker that waits there is waiting for the
+  // CPU.
   const isSharing = run.oneBrowser && config.links === 'direct'
   const workers = isSharing
-    ? run.workers.map((worker) => ({ ...worker, busyMs: worker.busyMs + worker.exchangeMs, exchangeMs: 0 }))
+    ? run.workers.map((worker) => ({
+        ...worker,
+        busyMs: worker.busyMs + worker.exchangeMs,
+        exchangeMs: 0,
+      }))
     : run.workers
   if (workers.length === 0) return null
   const stepMs = sum(workers.map(({ busyMs, exchangeMs }) => busyMs + exchangeMs)) / workers.length
@@ -107,15 +124,25 @@ export async function findLimit(run: RunPace): Promise<Limit | null> {
   ] as const
   const { by, ms, rank } = times.reduce((a, b) => (b.ms > a.ms ? b : a))
   const limit = { by, share: Math.min(1, ms / stepMs), rank, stepSeconds: stepMs / 1000 }
-  const canGain = workers.length > 1 && workers.length <= MAX_WORKERS && second.busyMs <= (1 - WORTHWHILE) * stepMs
-  return { ...limit, advice: canGain ? await findAdvice(run, limit) : null, ...(isBusyWithWebRtc(run) && { isBusyWithWebRtc: true }) }
+  const canGain =
+    workers.length > 1 &&
+    workers.length <= MAX_WORKERS &&
+    second.busyMs <= (1 - WORTHWHILE) * stepMs
+  return {
+    ...limit,
+    advice: canGain ? await findAdvice(run, limit) : null,
+    ...(isBusyWithWebRtc(run) && { isBusyWithWebRtc: true }),
+  }
 }
 
 const isBusyWithWebRtc = ({ config, oneBrowser }: RunPace): boolean =>
   Boolean(oneBrowser && config.workers >= oneBrowser.cores) && wantsCompression(config)
 
 /** Describes the limit in one or two sentences for everybody. */
-export function limitText({ by, share, rank, stepSeconds, advice, isBusyWithWebRtc }: Limit, nameOf: (rank: number) => string): string {
+export function limitText(
+  { by, share, rank, stepSeconds, advice, isBusyWithWebRtc }: Limit,
+  nameOf: (rank: number) => string,
+): string {
   const percent = `${Math.round(100 * share)} %`
   const worker = rank === null ? '' : nameOf(rank)
   const due = {
@@ -123,23 +150,32 @@ export function limitText({ by, share, rank, stepSeconds, advice, isBusyWithWebR
     slowest: `The others wait for ${worker} to finish computing, ${percent} of the time.`,
     links: `Sending takes ${percent} of the time${worker && `, mostly because the connection of ${worker} is slow`}.`,
   }[by]
-  const remedy = 'WebRTC needs the same cores. Compressed updates with 2 bits per value would free most of that.'
+  const remedy =
+    'WebRTC needs the same cores. Compressed updates with 2 bits per value would free most of that.'
   if (!advice) return isBusyWithWebRtc ? `${due} ${remedy}` : due
   return `${due} ${advice.change ?? `Without ${worker}`}, each ${countedIn(advice.config)} would take about ${secondsText(advice.stepSeconds)} instead of ${secondsText(stepSeconds)}.`
 }
 
 /** Formats with two digits: 21 ms, 0.21 s, 2.1 s, 210 s. */
 const secondsText = (seconds: number) =>
-  seconds < 0.1 ? `${Number((1_000 * seconds).toPrecision(2))} ms` : `${Number(seconds.toPrecision(2))} s`
+  seconds < 0.1
+    ? `${Number((1_000 * seconds).toPrecision(2))} ms`
+    : `${Number(seconds.toPrecision(2))} s`
 
-/** Returns the one worker that nearly always keeps all its partners waiting; null if there is none or more than one. */
+/**
+ * Returns the one worker that nearly always keeps all its partners waiting; null if there is none
+ * or more than one.
+ */
 function lastOfAll(workers: readonly WorkerPace[]): number | null {
   const shares = new Map<number, number[]>()
   for (const { waitedFor } of workers) {
     const waitedMs = sum(waitedFor.map(({ ms }) => ms))
-    for (const { rank, ms } of waitedFor) shares.set(rank, [...(shares.get(rank) ?? []), ms / waitedMs])
+    for (const { rank, ms } of waitedFor)
+      shares.set(rank, [...(shares.get(rank) ?? []), ms / waitedMs])
   }
-  const last = [...shares].filter(([, ofHearers]) => ofHearers.length > 1 && Math.min(...ofHearers) > 0.8)
+  const last = [...shares].filter(
+    ([, ofHearers]) => ofHearers.length > 1 && Math.min(...ofHearers) > 0.8,
+  )
   return last.length === 1 ? last[0][0] : null
 }
 
@@ -148,7 +184,10 @@ interface Change extends Pick<Advice, 'change'> {
   linkSpeedup?: number
 }
 
-async function findAdvice(run: RunPace, { by, rank, stepSeconds }: Omit<Limit, 'advice'>): Promise<Advice | null> {
+async function findAdvice(
+  run: RunPace,
+  { by, rank, stepSeconds }: Omit<Limit, 'advice'>,
+): Promise<Advice | null> {
   const { config, workers } = run
   const now: Rehearsal = {
     config,
@@ -160,7 +199,8 @@ async function findAdvice(run: RunPace, { by, rank, stepSeconds }: Omit<Limit, '
   const linksFrom =
     (speedup = 1) =>
     (from: number): LinkModel => {
-      if (bitsPerSecond === null || (slowUplink >= 0 && from !== slowUplink)) return now.linksFrom(from)
+      if (bitsPerSecond === null || (slowUplink >= 0 && from !== slowUplink))
+        return now.linksFrom(from)
       return { latencyMs: LATENCY_MS, bitsPerSecond: speedup * bitsPerSecond }
     }
   // The rehearsal leaves out evaluations and the like. Their time is assumed to stay the same.
@@ -171,22 +211,46 @@ async function findAdvice(run: RunPace, { by, rank, stepSeconds }: Omit<Limit, '
     for (const { change, input, linkSpeedup } of changes) {
       const changed = configWith(config, input)
       if (!changed) continue
-      const gradientSeconds = now.gradientSeconds.filter((_, i) => change !== null || workers[i].rank !== rank)
-      const predicted = rest + (await secondsPerStep({ config: changed, gradientSeconds, linksFrom: linksFrom(linkSpeedup) }))
-      const seconds = Math.max(predicted, run.oneBrowser ? sum(gradientSeconds) / run.oneBrowser.cores : 0)
-      if (seconds <= (1 - WORTHWHILE) * stepSeconds && seconds < CLEARLY * (bestSoFar?.stepSeconds ?? Number.POSITIVE_INFINITY))
+      const gradientSeconds = now.gradientSeconds.filter(
+        (_, i) => change !== null || workers[i].rank !== rank,
+      )
+      const predicted =
+        rest +
+        (await secondsPerStep({
+          config: changed,
+          gradientSeconds,
+          linksFrom: linksFrom(linkSpeedup),
+        }))
+      const seconds = Math.max(
+        predicted,
+        run.oneBrowser ? sum(gradientSeconds) / run.oneBrowser.cores : 0,
+      )
+      if (
+        seconds <= (1 - WORTHWHILE) * stepSeconds &&
+        seconds < CLEARLY * (bestSoFar?.stepSeconds ?? Number.POSITIVE_INFINITY)
+      )
         bestSoFar = { change, config: changed, stepSeconds: seconds }
     }
     return bestSoFar
   }
-  const withoutSlowest = by === 'slowest' && workers.length > 2 ? [{ change: null, input: { workers: workers.length - 1 } }] : []
+  const withoutSlowest =
+    by === 'slowest' && workers.length > 2
+      ? [{ change: null, input: { workers: workers.length - 1 } }]
+      : []
   let advice = await best([...changesOf(run), ...withoutSlowest])
   for (const model of smallerModels(config)) advice ??= await best([model])
   return advice
 }
 
-/** Estimates the speed of all uplinks, or of the one slow uplink, from the time that a step takes. Null if steps do not wait for the uplinks. */
-async function rateBehind(now: Rehearsal, stepSeconds: number, slowUplink: number): Promise<number | null> {
+/**
+ * Estimates the speed of all uplinks, or of the one slow uplink, from the time that a step takes.
+ * Null if steps do not wait for the uplinks.
+ */
+async function rateBehind(
+  now: Rehearsal,
+  stepSeconds: number,
+  slowUplink: number,
+): Promise<number | null> {
   const takes = (secondsPerBit: number) =>
     secondsPerStep({
       ...now,
@@ -198,7 +262,8 @@ async function rateBehind(now: Rehearsal, stepSeconds: number, slowUplink: numbe
   let low = { secondsPerBit: 0, seconds: await secondsPerStep(now) }
   let high: typeof low | null = null
   if (low.seconds > (1 - CLOSE) * stepSeconds) return null
-  // Once messages take longer than the computing meanwhile, the time of a step grows in proportion to theirs.
+  // Once messages take longer than the computing meanwhile, the time of a step grows in proportion
+  // to theirs.
   let secondsPerBit = (stepSeconds - low.seconds) / (32 * parametersOf(now.config))
   for (let tries = 0; tries < MAX_TRIES; tries++) {
     const tried = { secondsPerBit, seconds: await takes(secondsPerBit) }
@@ -206,7 +271,9 @@ async function rateBehind(now: Rehearsal, stepSeconds: number, slowUplink: numbe
     if (tried.seconds < stepSeconds) low = tried
     else high = tried
     const share = high && (stepSeconds - low.seconds) / (high.seconds - low.seconds)
-    secondsPerBit = high ? low.secondsPerBit + Number(share) * (high.secondsPerBit - low.secondsPerBit) : 4 * secondsPerBit
+    secondsPerBit = high
+      ? low.secondsPerBit + Number(share) * (high.secondsPerBit - low.secondsPerBit)
+      : 4 * secondsPerBit
   }
   return 1 / secondsPerBit
 }
@@ -217,39 +284,76 @@ function changesOf({ config, oneBrowser }: RunPace): Change[] {
   const { partners, compressors = 0 } = findAlgorithm(algorithm) ?? {}
   const changes: Change[] = []
   if (oneBrowser && links === 'webrtc')
-    changes.push({ change: 'With direct links between the tabs', input: { links: 'direct' }, linkSpeedup: DIRECT_SPEEDUP })
-  if (partners === 'everybody') changes.push({ change: 'With averages that travel around a ring', input: { aggregation: 'ring' } })
+    changes.push({
+      change: 'With direct links between the tabs',
+      input: { links: 'direct' },
+      linkSpeedup: DIRECT_SPEEDUP,
+    })
+  if (partners === 'everybody')
+    changes.push({
+      change: 'With averages that travel around a ring',
+      input: { aggregation: 'ring' },
+    })
   changes.push({ change: 'With 16-bit values', input: { float16: true } })
   if (partners === 'neighbors')
     changes.push(
       { change: 'With a ring as the topology', input: { topology: 'ring', graph: '' } },
-      { change: 'With one partner at a time, by random matching', input: { topology: 'random-matching', graph: '' } },
+      {
+        change: 'With one partner at a time, by random matching',
+        input: { topology: 'random-matching', graph: '' },
+      },
     )
   const { beta = 0, localSteps = 1 } = algorithm
   // More local steps would make the model worse.
   if (['d-sum', 'd-psgd', 'd-psgd-m'].includes(algorithm.id) && localSteps === 1) {
-    changes.push({ change: 'With OLDSGD, which sends while it computes', input: { algorithm: { id: 'oldsgd', beta, localSteps } } })
+    changes.push({
+      change: 'With OLDSGD, which sends while it computes',
+      input: { algorithm: { id: 'oldsgd', beta, localSteps } },
+    })
   }
-  if (compressors > 0) changes.push({ change: 'With top-k at 1 %', input: { compressor: { id: 'top-k', ratio: 0.01 } } })
+  if (compressors > 0)
+    changes.push({
+      change: 'With top-k at 1 %',
+      input: { compressor: { id: 'top-k', ratio: 0.01 } },
+    })
   if (typeof algorithm.localSteps === 'number') {
     const localSteps = Math.min(10_000, 4 * algorithm.localSteps)
-    changes.push({ change: `With ${localSteps} local steps`, input: { algorithm: { ...algorithm, localSteps } } })
+    changes.push({
+      change: `With ${localSteps} local steps`,
+      input: { algorithm: { ...algorithm, localSteps } },
+    })
   }
   return changes
 }
 
-/** The last resort, from the largest model to the smallest, because they learn something else. The prediction ignores that they also compute less. */
+/**
+ * The last resort, from the largest model to the smallest, because they learn something else. The
+ * prediction ignores that they also compute less.
+ */
 function smallerModels(config: RunConfig): Change[] {
-  // A hidden layer without convolutions is of no use for images, and only people know their own layers.
+  // A hidden layer without convolutions is of no use for images, and only people know their own
+  // layers.
   if (hasGroups(config)) return []
   return modelNames
-    .filter((model) => model !== 'mlp' && model !== 'own-layers' && !isPretrained(model) && canLearn(model, config))
-    .map((model) => ({ change: `With the smaller model ${model}`, input: { model }, size: parametersOf({ ...config, model }) }))
+    .filter(
+      (model) =>
+        model !== 'mlp' &&
+        model !== 'own-layers' &&
+        !isPretrained(model) &&
+        canLearn(model, config),
+    )
+    .map((model) => ({
+      change: `With the smaller model ${model}`,
+      input: { model },
+      size: parametersOf({ ...config, model }),
+    }))
     .filter(({ size }) => size < parametersOf(config))
     .sort((a, b) => b.size - a.size)
 }
 
-/** Returns the configuration with other settings; null if they are not possible or change nothing. */
+/**
+ * Returns the configuration with other settings; null if they are not possible or change nothing.
+ */
 function configWith(config: RunConfig, input: Partial<RunConfigInput>): RunConfig | null {
   try {
     const changed = parseRunConfig({ ...config, ...input })

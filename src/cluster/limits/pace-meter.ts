@@ -8,7 +8,10 @@ interface Sums {
   waitedForMs: Map<number, number>
 }
 
-/** Measures how the workers of a run spend their time. Means leave out the first step, which includes set-up. */
+/**
+ * Measures how the workers of a run spend their time. Means leave out the first step, which
+ * includes set-up.
+ */
 export class PaceMeter {
   private readonly sums = new Map<number, Sums>()
 

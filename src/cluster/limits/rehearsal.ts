@@ -26,25 +26,39 @@ export interface Rehearsal {
 }
 
 /** Number of parameters that workers share. */
-export const parametersOf = (config: RunConfig): number => sharedPart(withGroups(plainModelOf(config), config)).size
+export const parametersOf = (config: RunConfig): number =>
+  sharedPart(withGroups(plainModelOf(config), config)).size
 
 /** No messages are under way when the first round begins, so it does not count. */
 const ROUNDS = 4
 const ELEMENTS = { fewest: 500, most: 8_000 }
-/** Approximate number of elements in all vectors that are sent or computed with. It is kept small because the device is busy with training. */
+/**
+ * Approximate number of elements in all vectors that are sent or computed with. It is kept small
+ * because the device is busy with training.
+ */
 const WORK = 4e6
 
 /**
- * Predicts how many seconds a gradient step of the run takes. It runs a few rounds of the algorithm over the real exchange and codec, on simulated
- * clocks. The vectors are shorter than the model, and the links slower in proportion.
+ * Predicts how many seconds a gradient step of the run takes. It runs a few rounds of the algorithm
+ * over the real exchange and codec, on simulated clocks. The vectors are shorter than the model,
+ * and the links slower in proportion.
  */
-export async function secondsPerStep({ config, gradientSeconds, linksFrom }: Rehearsal): Promise<number> {
+export async function secondsPerStep({
+  config,
+  gradientSeconds,
+  linksFrom,
+}: Rehearsal): Promise<number> {
   const workers = gradientSeconds.length
   const parameters = parametersOf(config)
   const period = Math.max(stepsPerRound(config), Number(config.algorithm.resetInterval ?? 1))
   const steps = ROUNDS * period
-  const dimension = Math.min(parameters, ELEMENTS.most, Math.max(ELEMENTS.fewest, Math.floor(WORK / (workers * Math.max(workers, steps)))))
-  const slower = (bitsPerSecond?: number) => bitsPerSecond && (bitsPerSecond * dimension) / parameters
+  const dimension = Math.min(
+    parameters,
+    ELEMENTS.most,
+    Math.max(ELEMENTS.fewest, Math.floor(WORK / (workers * Math.max(workers, steps)))),
+  )
+  const slower = (bitsPerSecond?: number) =>
+    bitsPerSecond && (bitsPerSecond * dimension) / parameters
   const place = { size: dimension, seed: config.seed, worker: 0 }
   const random = randomStream(config.seed, 'rehearsal')
   const matrixAt = createMixingSchedule(config)
@@ -58,18 +72,30 @@ export async function secondsPerStep({ config, gradientSeconds, linksFrom }: Reh
       steps,
       problem: {
         curvature: Array.from({ length: workers }, () => new Array<number>(dimension).fill(1)),
-        minimizer: Array.from({ length: workers }, () => Array.from({ length: dimension }, () => random.uniform() - 0.5)),
+        minimizer: Array.from({ length: workers }, () =>
+          Array.from({ length: dimension }, () => random.uniform() - 0.5),
+        ),
       },
       definition: compressedAlgorithmOf(config),
       hyperparameters,
       ...compressorsOf(config, place),
-      matrices: Array.from({ length: isGraphChanging ? ROUNDS : 1 }, (_, round) => matrixAt(workers, round)),
-      exchange: { aggregation: config.aggregation, float16: config.float16, secureAggregation: hasSecureAggregation(config) },
+      matrices: Array.from({ length: isGraphChanging ? ROUNDS : 1 }, (_, round) =>
+        matrixAt(workers, round),
+      ),
+      exchange: {
+        aggregation: config.aggregation,
+        float16: config.float16,
+        secureAggregation: hasSecureAggregation(config),
+      },
       time: {
         gradientSeconds,
         linksFrom(rank) {
           const link = linksFrom(rank)
-          return { ...link, bitsPerSecond: slower(link.bitsPerSecond), downBitsPerSecond: slower(link.downBitsPerSecond) }
+          return {
+            ...link,
+            bitsPerSecond: slower(link.bitsPerSecond),
+            downBitsPerSecond: slower(link.downBitsPerSecond),
+          }
         },
       },
       ownSteps: gradientSeconds.map((_, rank) => countLocalSteps(config, rank)),

@@ -4,7 +4,8 @@ import { readSafetensors } from './safetensors.ts'
 let loading: Promise<TrainedModel> | null = null
 
 /**
- * Loads the `cnn` trained on CIFAR-10 that comes with the lab, once per thread. docs/guides/own-images.md says how it was made.
+ * Loads the `cnn` trained on CIFAR-10 that comes with the lab, once per thread.
+ * docs/guides/own-images.md says how it was made.
  * @throws LabError `model`
  */
 export function cifar10Model(): Promise<TrainedModel> {
@@ -19,7 +20,11 @@ export function cifar10Model(): Promise<TrainedModel> {
 async function fromPage(): Promise<Uint8Array> {
   const { modelUrl } = await import('./cifar10-model-url.ts')
   const response = await fetch(modelUrl)
-  if (!response.ok) throw new LabError('model', `the model to start from could not be loaded (${response.status} for ${modelUrl})`)
+  if (!response.ok)
+    throw new LabError(
+      'model',
+      `the model to start from could not be loaded (${response.status} for ${modelUrl})`,
+    )
   return new Uint8Array(await response.arrayBuffer())
 }
 

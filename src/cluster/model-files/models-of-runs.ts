@@ -34,7 +34,9 @@ import { extractSharedPart } from '../worker/run-model.ts'
 
 /** Returns the model that a run has trained: the weights, and what is known about the images. */
 export const trainedIn = (
-  config: ImagesChoice & Pick<RunConfig, 'model'> & Partial<Pick<RunConfig, 'whitening' | 'layers'> & Lora>,
+  config: ImagesChoice &
+    Pick<RunConfig, 'model'> &
+    Partial<Pick<RunConfig, 'whitening' | 'layers'> & Lora>,
   weights: Float32Array,
 ): TrainedModel => ({
   model: config.model,
@@ -45,7 +47,10 @@ export const trainedIn = (
   ...imagesOf(config),
 })
 
-/** The same with what a later run must know: its data, the model before it, and the privacy budget that is spent. */
+/**
+ * The same with what a later run must know: its data, the model before it, and the privacy budget
+ * that is spent.
+ */
 export function modelOfRun(
   config: RunConfig,
   weights: Float32Array,
@@ -54,7 +59,10 @@ export function modelOfRun(
 ): TrainedModel {
   const { dataset, heldOutImages, parent } = config
   const privacy = budget ? { rho: budget.rho, isPublic: budget.isPublic } : undefined
-  return { ...trainedIn(config, weights), provenance: { dataset, heldOutImages, ...ofData, privacy, from: readProvenance(parent)?.from } }
+  return {
+    ...trainedIn(config, weights),
+    provenance: { dataset, heldOutImages, ...ofData, privacy, from: readProvenance(parent)?.from },
+  }
 }
 
 export const hashOfWeights = ({ buffer, byteOffset, byteLength }: Float32Array): string =>
@@ -62,15 +70,27 @@ export const hashOfWeights = ({ buffer, byteOffset, byteLength }: Float32Array):
 
 const originalTensors = (layers: string) => tensorsOfGraph(readLayerGraph(layers))
 
-/** The number of values in the file of an imported model. Its graph may come from another tab; running statistics are at most as many as parameters. */
+/**
+ * The number of values in the file of an imported model. Its graph may come from another tab;
+ * running statistics are at most as many as parameters.
+ */
 export const countOfWeights = (layers: string): number =>
-  Math.min(2 * IMPORT_LIMITS.parameters, sum(originalTensors(layers).map(([, shape]) => productOf(shape))))
+  Math.min(
+    2 * IMPORT_LIMITS.parameters,
+    sum(originalTensors(layers).map(([, shape]) => productOf(shape))),
+  )
 
-/** What a run of an imported model begins with. The head is fresh if it has another number of classes. @param values as in `ImportedWeights` */
+/**
+ * What a run of an imported model begins with. The head is fresh if it has another number of
+ * classes.
+ * @param values as in `ImportedWeights`
+ */
 export function importedIn(config: RunConfig, values: Float32Array): TrainedModel {
   const model = plainModelOf(config)
   const isWhole = values.length === model.size + model.stateSize
-  const start = isWhole ? new Float32Array(values.length) : joinWeights(initialParameters(model, config.seed), initialState(model))
+  const start = isWhole
+    ? new Float32Array(values.length)
+    : joinWeights(initialParameters(model, config.seed), initialState(model))
   const places = new Map(listTensors(model, start).map(({ name, values }) => [name, values]))
   let end = 0
   for (const [name, shape] of originalTensors(config.layers)) {
@@ -88,8 +108,8 @@ export function parentOf({ provenance, weights }: TrainedModel, file = ''): stri
 }
 
 /**
- * Returns the workers of a run that starts from a trained model, as if they had been saved before the first step. If the classes differ, the last
- * layer is new.
+ * Returns the workers of a run that starts from a trained model, as if they had been saved before
+ * the first step. If the classes differ, the last layer is new.
  * @throws LabError `model` if the run trains another kind of model
  */
 export function workersFrom(trained: TrainedModel, config: RunConfig): SimulatedWorkerState[] {
@@ -104,13 +124,21 @@ export function workersFrom(trained: TrainedModel, config: RunConfig): Simulated
       `whitening: got ${config.whitening}, but the model in the file ${trained.whitening ? 'whitens its images' : 'does not whiten images'}; a run can only go on from its own kind`,
     )
   if (trained.layers !== undefined && trained.layers !== config.layers)
-    throw new LabError('model', `layers: got ${quoteValue(config.layers)}; allowed: those of the file, ${trained.layers}`)
+    throw new LabError(
+      'model',
+      `layers: got ${quoteValue(config.layers)}; allowed: those of the file, ${trained.layers}`,
+    )
   for (const [name, value] of Object.entries(isPretrained(config.model) ? loraOf(trained) : {}))
     if (value !== config[name as keyof Lora])
-      throw new LabError('model', `${name}: got ${quoteValue(config[name as keyof Lora])}; allowed: that of the file, ${value}`)
+      throw new LabError(
+        'model',
+        `${name}: got ${quoteValue(config[name as keyof Lora])}; allowed: that of the file, ${value}`,
+      )
   const [plain, whole] = [plainModelOf(config), readStartingSnapshot(trained, config)]
   const { parameters, state } = extractSharedPart(config, plain, whole)
-  const personal = { state: whole.state && relaid(whole.state, plain.state, withGroups(plain, config).state) }
+  const personal = {
+    state: whole.state && relaid(whole.state, plain.state, withGroups(plain, config).state),
+  }
   return Array.from({ length: config.workers }, () => ({
     steps: 0,
     algorithm: { vectors: { [MODEL]: parameters }, values: {} },

@@ -1,6 +1,6 @@
 /*
- * Format of safetensors: length of the header (8 bytes), header as JSON, then all tensors one after the other, little-endian.
- * https://huggingface.co/docs/safetensors
+ * Format of safetensors: length of the header (8 bytes), header as JSON, then all tensors one after
+ * the other, little-endian. https://huggingface.co/docs/safetensors
  */
 
 import { z } from 'zod'
@@ -33,7 +33,10 @@ const SPACE = 0x20
 /** Same limit as in the reference implementation. */
 const MAX_HEADER_BYTES = 100_000_000
 
-/** Version of files in which some names are in quotes. Files without a version have none, so quotes in them are part of the names. */
+/**
+ * Version of files in which some names are in quotes. Files without a version have none, so quotes
+ * in them are part of the names.
+ */
 const QUOTED_VERSION = '2'
 
 const numbers = z.string().transform((text) => text.split(',').map(Number))
@@ -75,7 +78,9 @@ const metadataSchema = z
   })
   .transform(({ version, classNames, labelType, rowLength, ...others }) => ({
     ...others,
-    ...((labelType || rowLength) && { given: { labels: labelType, rowLength: Number(rowLength) || undefined } as AsGiven }),
+    ...((labelType || rowLength) && {
+      given: { labels: labelType, rowLength: Number(rowLength) || undefined } as AsGiven,
+    }),
     classNames: version ? splitNames(classNames) : classNames.split(','),
   }))
   .pipe(
@@ -91,22 +96,49 @@ const metadataSchema = z
       })
       .and(imagesSchema),
   )
-  .transform(({ table, ...others }) => (table ? { ...others, ...formatOfLayout(readLayout(table)) } : others))
-  .refine(({ rowsFrom, kind, imageShape }) => !rowsFrom || (kind === embedded.kind && String(imageShape) === String(embedded.imageShape)))
+  .transform(({ table, ...others }) =>
+    table ? { ...others, ...formatOfLayout(readLayout(table)) } : others,
+  )
+  .refine(
+    ({ rowsFrom, kind, imageShape }) =>
+      !rowsFrom || (kind === embedded.kind && String(imageShape) === String(embedded.imageShape)),
+  )
   // A model of pictures has to choose, but one of text may have learned from a single author.
   .refine((about) => about.classNames.length >= modalityOfModel(about).minClasses)
 
 const headerSchema = z.record(
   z.string(),
-  z.object({ dtype: z.string(), shape: z.array(z.int().min(0)), data_offsets: z.tuple([z.int().min(0), z.int().min(0)]) }),
+  z.object({
+    dtype: z.string(),
+    shape: z.array(z.int().min(0)),
+    data_offsets: z.tuple([z.int().min(0), z.int().min(0)]),
+  }),
 )
 
-/** Writes a model to a file, with metadata that describes how to use it. `half` rounds the values to 16 bits, for half the size. */
+/**
+ * Writes a model to a file, with metadata that describes how to use it. `half` rounds the values to
+ * 16 bits, for half the size.
+ */
 export function writeSafetensors(trained: TrainedModel, half = false): Uint8Array<ArrayBuffer> {
-  const { model, layers, whitening, kind, layout, rowsFrom, classNames, weights, imageShape, mean, std } = trained
+  const {
+    model,
+    layers,
+    whitening,
+    kind,
+    layout,
+    rowsFrom,
+    classNames,
+    weights,
+    imageShape,
+    mean,
+    std,
+  } = trained
   const names = joinNames(classNames, ',')
   const version = names === classNames.join(',') ? {} : { version: QUOTED_VERSION }
-  const lora = Object.entries(isPretrained(model) ? loraOf(trained) : {}).map(([name, value]) => [name, `${value}`])
+  const lora = Object.entries(isPretrained(model) ? loraOf(trained) : {}).map(([name, value]) => [
+    name,
+    `${value}`,
+  ])
   const metadata = {
     format: 'pt',
     ...version,
@@ -128,7 +160,11 @@ export function writeSafetensors(trained: TrainedModel, half = false): Uint8Arra
   return safetensorsOf(listTensors(buildTrainedModel(trained), weights), metadata, half)
 }
 
-export function safetensorsOf(tensors: Tensor[], metadata: Record<string, string | undefined>, half = false): Uint8Array<ArrayBuffer> {
+export function safetensorsOf(
+  tensors: Tensor[],
+  metadata: Record<string, string | undefined>,
+  half = false,
+): Uint8Array<ArrayBuffer> {
   const bytesEach = half ? 2 : 4
   const header: Record<string, unknown> = { __metadata__: metadata }
   let end = 0
@@ -140,7 +176,11 @@ export function safetensorsOf(tensors: Tensor[], metadata: Record<string, string
   const text = new TextEncoder().encode(JSON.stringify(header))
   // Spaces after the header align the tensors to a multiple of 8 bytes.
   const headerBytes = Math.ceil(text.length / 8) * 8
-  const file = new Uint8Array(LENGTH_BYTES + headerBytes + end).fill(SPACE, LENGTH_BYTES, LENGTH_BYTES + headerBytes)
+  const file = new Uint8Array(LENGTH_BYTES + headerBytes + end).fill(
+    SPACE,
+    LENGTH_BYTES,
+    LENGTH_BYTES + headerBytes,
+  )
   new DataView(file.buffer).setBigUint64(0, BigInt(headerBytes), true)
   file.set(text, LENGTH_BYTES)
   let at = LENGTH_BYTES + headerBytes
@@ -153,7 +193,8 @@ export function safetensorsOf(tensors: Tensor[], metadata: Record<string, string
 }
 
 /**
- * Reads a model file, which may come from anybody. Error messages are the rest of a sentence that starts with the name of the file.
+ * Reads a model file, which may come from anybody. Error messages are the rest of a sentence that
+ * starts with the name of the file.
  * @throws LabError `model`
  */
 export function readSafetensors(bytes: Uint8Array): TrainedModel {
@@ -162,17 +203,26 @@ export function readSafetensors(bytes: Uint8Array): TrainedModel {
   const view = new DataView(file.buffer, file.byteOffset, file.byteLength)
   const headerBytes = file.length < LENGTH_BYTES ? 0 : Number(view.getBigUint64(0, true))
   const start = LENGTH_BYTES + headerBytes
-  if (headerBytes < 2 || headerBytes > MAX_HEADER_BYTES || start > file.length) throw new LabError('model', 'is no safetensors file')
+  if (headerBytes < 2 || headerBytes > MAX_HEADER_BYTES || start > file.length)
+    throw new LabError('model', 'is no safetensors file')
   const { __metadata__, ...tensors } = parsed(file.subarray(LENGTH_BYTES, start))
   const metadata = metadataSchema.safeParse(__metadata__)
   const header = headerSchema.safeParse(tensors)
   if (!metadata.success || !header.success)
-    throw new LabError('model', 'is not a model of this lab: expected safetensors whose metadata name model, classNames, mean and std')
+    throw new LabError(
+      'model',
+      'is not a model of this lab: expected safetensors whose metadata name model, classNames, mean and std',
+    )
   const lora = isPretrained(metadata.data.model) ? loraSchema.safeParse(__metadata__) : null
-  if (lora?.error) throw new LabError('model', `is damaged: its metadata have no valid ${String(lora.error.issues[0].path[0])}`)
+  if (lora?.error)
+    throw new LabError(
+      'model',
+      `is damaged: its metadata have no valid ${String(lora.error.issues[0].path[0])}`,
+    )
   const written = (__metadata__ as { provenance?: string }).provenance
   const provenance = readProvenance(written)
-  if (written !== undefined && !provenance) throw new LabError('model', 'is damaged: its metadata have no valid provenance')
+  if (written !== undefined && !provenance)
+    throw new LabError('model', 'is damaged: its metadata have no valid provenance')
   const about = { ...metadata.data, ...lora?.data, ...(provenance && { provenance }) }
   const model = buildTrainedModel(about)
   const weights = new Float32Array(model.size + model.stateSize)
@@ -184,9 +234,18 @@ export function readSafetensors(bytes: Uint8Array): TrainedModel {
     } = Object.hasOwn(header.data, tensor) ? header.data[tensor] : {}
     const bytes = file.slice(start + from, start + to)
     const bytesEach = dtype === 'F32' ? 4 : dtype === 'F16' ? 2 : 0
-    if (bytes.length !== to - from || bytes.length !== values.length * bytesEach || String(storedShape) !== String(shape))
-      throw new LabError('model', `is damaged, or of another version: expected ${tensor} with ${shape.join(' x ')} values of F32 or F16`)
-    values.set(bytesEach === 4 ? new Float32Array(bytes.buffer) : fromFloat16(new Uint16Array(bytes.buffer)))
+    if (
+      bytes.length !== to - from ||
+      bytes.length !== values.length * bytesEach ||
+      String(storedShape) !== String(shape)
+    )
+      throw new LabError(
+        'model',
+        `is damaged, or of another version: expected ${tensor} with ${shape.join(' x ')} values of F32 or F16`,
+      )
+    values.set(
+      bytesEach === 4 ? new Float32Array(bytes.buffer) : fromFloat16(new Uint16Array(bytes.buffer)),
+    )
   }
   const wrong = weights.findIndex((value) => !Number.isFinite(value))
   if (wrong >= 0) throw new LabError('model', `has a weight that is no number (${weights[wrong]})`)
@@ -202,13 +261,18 @@ function parsed(json: Uint8Array): Record<string, unknown> {
   }
 }
 
-/** Largest number of letters converted at once, because functions accept a limited number of arguments. */
+/**
+ * Largest number of letters converted at once, because functions accept a limited number of
+ * arguments.
+ */
 const LETTERS = 0x8000
 
 export function base64Of(bytes: Uint8Array): string {
   // Newer browsers have this, which is many times as fast.
   const native = (bytes as { toBase64?(): string }).toBase64?.()
   if (native !== undefined) return native
-  const pieces = Array.from({ length: Math.ceil(bytes.length / LETTERS) }, (_, i) => bytes.subarray(i * LETTERS, (i + 1) * LETTERS))
+  const pieces = Array.from({ length: Math.ceil(bytes.length / LETTERS) }, (_, i) =>
+    bytes.subarray(i * LETTERS, (i + 1) * LETTERS),
+  )
   return btoa(pieces.map((piece) => String.fromCharCode(...piece)).join(''))
 }

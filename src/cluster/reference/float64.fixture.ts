@@ -2,7 +2,10 @@ import { expect } from 'vitest'
 import { type Trial, type TrialState, tryRule } from '../../app/dashboard/update-rule/try-rule.ts'
 import { findAlgorithm, ruleOf, ruleTextOf } from '../../engine/index.ts'
 
-/** Values of an algorithm's hyperparameters for its reference cases, where those of the defaults do not reach all of it. */
+/**
+ * Values of an algorithm's hyperparameters for its reference cases, where those of the defaults do
+ * not reach all of it.
+ */
 export const unusualValues: Readonly<Record<string, Record<string, Record<string, unknown>>>> = {
   'd-sum': { '': { s: 0.5, localSteps: 2, mixMomentum: true } },
   'gt-dsum': {
@@ -40,15 +43,21 @@ export async function inFloat64(
   { kept, pull, ...trial }: Omit<Trial, 'compress'> & { kept: number; pull?: number },
 ): Promise<TrialState[]> {
   const definition = findAlgorithm(id) ?? expect.fail(id)
-  const found = ruleOf(ruleTextOf(definition, definition.hyperparameters.parse(hyperparameters), pull))
+  const found = ruleOf(
+    ruleTextOf(definition, definition.hyperparameters.parse(hyperparameters), pull),
+  )
   if ('problems' in found) return expect.fail(`the box of ${id}: ${JSON.stringify(found.problems)}`)
   return tryRule(found.rule, { ...trial, compress: (values) => largest(values, kept) })
 }
 
-/** Returns the k entries of largest size, with zeros for the rest. Throws if float32 might choose other entries. */
+/**
+ * Returns the k entries of largest size, with zeros for the rest. Throws if float32 might choose
+ * other entries.
+ */
 function largest(row: number[], k: number): number[] {
   if (k >= row.length) return row
   const sizes = row.map(Math.abs).sort((a, b) => b - a)
-  if (sizes[k - 1] - sizes[k] < 1e-4 * sizes[k - 1]) throw new Error('two entries are too near to each other: take another problem')
+  if (sizes[k - 1] - sizes[k] < 1e-4 * sizes[k - 1])
+    throw new Error('two entries are too near to each other: take another problem')
   return row.map((value) => (Math.abs(value) >= sizes[k - 1] ? value : 0))
 }

@@ -4,16 +4,20 @@ import { describe, expect, it } from 'vitest'
 import { mixingMatrix, type TopologyName } from '../../engine/index.ts'
 import { inFloat64 } from './float64.fixture.ts'
 
-// What gradient tracking promises with local steps: the optimum of all shards together, however much they differ.
+// What gradient tracking promises with local steps: the optimum of all shards together, however
+// much they differ.
 
 const WORKERS = 8
 const DIMENSION = 2
 const STEPS = 4_000
 const BETA = 0.9
 
-const wave = (i: number, d: number, phase: number) => Math.sin(12.9898 * (i + 1) + 78.233 * (d + 1) + phase)
+const wave = (i: number, d: number, phase: number) =>
+  Math.sin(12.9898 * (i + 1) + 78.233 * (d + 1) + phase)
 const table = (value: (i: number, d: number) => number) =>
-  Array.from({ length: WORKERS }, (_, i) => Array.from({ length: DIMENSION }, (_, d) => value(i, d)))
+  Array.from({ length: WORKERS }, (_, i) =>
+    Array.from({ length: DIMENSION }, (_, d) => value(i, d)),
+  )
 const curvature = table((i, d) => 1 + 0.7 * wave(i, d, 0))
 
 interface Run {
@@ -25,7 +29,10 @@ interface Run {
 }
 
 /** Returns the largest distance of a worker's value from the optimum after the last step. */
-async function distance(algorithm: { id: string } & Record<string, unknown>, run: Run): Promise<number> {
+async function distance(
+  algorithm: { id: string } & Record<string, unknown>,
+  run: Run,
+): Promise<number> {
   const { localSteps, learningRate, zeta = 1, topology = 'ring' } = run
   const minimizer = table((i, d) => zeta * wave(i, d, 1))
   const optimum = curvature[0].map((_, d) => {
@@ -44,7 +51,11 @@ async function distance(algorithm: { id: string } & Record<string, unknown>, run
       initial: new Array<number>(DIMENSION).fill(0),
     },
   )
-  return Math.max(...(states.at(-1)?.x ?? []).flatMap((row) => row.map((value, d) => Math.abs(value - optimum[d]))))
+  return Math.max(
+    ...(states.at(-1)?.x ?? []).flatMap((row) =>
+      row.map((value, d) => Math.abs(value - optimum[d])),
+    ),
+  )
 }
 
 const dSum = { id: 'd-sum' }
@@ -53,12 +64,21 @@ const eachStep = { id: 'gt-dsum', momentumChanges: 'each-step' }
 const eachRound = { id: 'gt-dsum', momentumChanges: 'each-round' }
 
 describe.each([1, 2, 4, 8])('with %i local steps', (localSteps) => {
-  it.each([eachStep, eachRound])('$momentumChanges reaches the optimum, however much shards differ', async (tracking) => {
-    for (const zeta of [1, 100]) expect((await distance(tracking, { localSteps, learningRate: 0.01, zeta })) / zeta).toBeLessThan(1e-6)
-  })
+  it.each([eachStep, eachRound])(
+    '$momentumChanges reaches the optimum, however much shards differ',
+    async (tracking) => {
+      for (const zeta of [1, 100])
+        expect(
+          (await distance(tracking, { localSteps, learningRate: 0.01, zeta })) / zeta,
+        ).toBeLessThan(1e-6)
+    },
+  )
 
   it('D-SUM stays away from it, the farther the more shards differ', async () => {
-    for (const zeta of [1, 100]) expect((await distance(dSum, { localSteps, learningRate: 0.01, zeta })) / zeta).toBeGreaterThan(0.1)
+    for (const zeta of [1, 100])
+      expect(
+        (await distance(dSum, { localSteps, learningRate: 0.01, zeta })) / zeta,
+      ).toBeGreaterThan(0.1)
   })
 
   it('QG-DSUM has no corrections and stays away from it too, but comes nearer than D-SUM', async () => {
@@ -86,7 +106,9 @@ it('with 8 local steps, each-step diverges at a rate that D-SUM and each-round b
 
 it('the less of the correction GT-DSUM applies, the farther it stays from the optimum', async () => {
   const [full, half, little] = await Promise.all(
-    [1, 0.5, 0.01].map((trackingStrength) => distance({ ...eachRound, trackingStrength }, { localSteps: 4, learningRate: 0.01 })),
+    [1, 0.5, 0.01].map((trackingStrength) =>
+      distance({ ...eachRound, trackingStrength }, { localSteps: 4, learningRate: 0.01 }),
+    ),
   )
   expect(full).toBeLessThan(1e-6)
   expect(half).toBeGreaterThan(1e-3)

@@ -32,16 +32,32 @@ const STEPS = 40
 const EQUAL = 2e-5
 const DIFFERENT = 1e-3
 
-const wave = (i: number, j: number, phase: number) => Math.sin(12.9898 * (i + 1) + 78.233 * (j + 1) + phase)
+const wave = (i: number, j: number, phase: number) =>
+  Math.sin(12.9898 * (i + 1) + 78.233 * (j + 1) + phase)
 const table = (value: (i: number, j: number) => number) =>
-  Array.from({ length: WORKERS }, (_, i) => Array.from({ length: DIMENSION }, (_, j) => value(i, j)))
-const problem = { curvature: table((i, j) => 1 + 0.6 * wave(i, j, 0)), minimizer: table((i, j) => 2 * wave(i, j, 1)) }
-const shared = { curvature: table((_, j) => 1 + 0.6 * wave(0, j, 0)), minimizer: table((_, j) => 2 * wave(0, j, 1)) }
+  Array.from({ length: WORKERS }, (_, i) =>
+    Array.from({ length: DIMENSION }, (_, j) => value(i, j)),
+  )
+const problem = {
+  curvature: table((i, j) => 1 + 0.6 * wave(i, j, 0)),
+  minimizer: table((i, j) => 2 * wave(i, j, 1)),
+}
+const shared = {
+  curvature: table((_, j) => 1 + 0.6 * wave(0, j, 0)),
+  minimizer: table((_, j) => 2 * wave(0, j, 1)),
+}
 const initial = Array.from({ length: DIMENSION }, (_, j) => wave(9, j, 2))
 
-const identity: Compressor = { compress: async (v) => ({ kind: 'dense', size: v.size, values: await v.read() }) }
+const identity: Compressor = {
+  compress: async (v) => ({ kind: 'dense', size: v.size, values: await v.read() }),
+}
 const nothing: Compressor = {
-  compress: async (v) => ({ kind: 'sparse', size: v.size, indices: new Uint32Array(0), values: new Float32Array(0) }),
+  compress: async (v) => ({
+    kind: 'sparse',
+    size: v.size,
+    indices: new Uint32Array(0),
+    values: new Float32Array(0),
+  }),
 }
 const top3 = exactTopK(3)
 
@@ -65,7 +81,11 @@ beforeAll(async () => {
 })
 
 /** Returns all models of all workers after every step, one after the other. */
-async function run(id: string, hyperparameters: Record<string, unknown>, options: Options = {}): Promise<number[]> {
+async function run(
+  id: string,
+  hyperparameters: Record<string, unknown>,
+  options: Options = {},
+): Promise<number[]> {
   const definition = findAlgorithm(id)
   if (!definition) throw new Error(`no algorithm ${id}`)
   const trace: number[] = []
@@ -80,7 +100,10 @@ async function run(id: string, hyperparameters: Record<string, unknown>, options
       compressor: options.compressor ?? identity,
       resetCompressor: options.resetCompressor ?? identity,
       matrices: options.matrices ?? [mixingMatrix(options.topology ?? 'complete', WORKERS)],
-      learningRate: Array.from({ length: options.steps ?? STEPS }, (_, step) => options.learningRate?.(step) ?? 0.05),
+      learningRate: Array.from(
+        { length: options.steps ?? STEPS },
+        (_, step) => options.learningRate?.(step) ?? 0.05,
+      ),
       weightDecay: 0.01,
       optimizer: options.optimizer,
       ownSteps: options.ownSteps,
@@ -113,37 +136,59 @@ function meanOf(trace: number[]): number[] {
   const perStep = WORKERS * DIMENSION
   return Array.from({ length: STEPS * DIMENSION }, (_, k) => {
     const [step, d] = [Math.floor(k / DIMENSION), k % DIMENSION]
-    return Array.from({ length: WORKERS }, (_, i) => trace[step * perStep + i * DIMENSION + d]).reduce((a, b) => a + b) / WORKERS
+    return (
+      Array.from({ length: WORKERS }, (_, i) => trace[step * perStep + i * DIMENSION + d]).reduce(
+        (a, b) => a + b,
+      ) / WORKERS
+    )
   })
 }
 
 describe('D-SUM', () => {
   it.each([0, 1])('with K = 1 and W = J is DMSGD (s = %i)', (s) =>
-    expectEqual(run('d-sum', { beta: 0.9, s, localSteps: 1 }), run('dmsgd', { beta: 0.9, nesterov: s === 1 })),
+    expectEqual(
+      run('d-sum', { beta: 0.9, s, localSteps: 1 }),
+      run('dmsgd', { beta: 0.9, nesterov: s === 1 }),
+    ),
   )
 
-  it.each([0, 1])('with K = I, W = J and mixed momentum is PR-SGD-Momentum (s = %i), and without is not', async (s) => {
-    const option = s === 1 ? 'nesterov' : 'heavy-ball'
-    const reference = run('pr-sgd-m', { beta: 0.9, option, localSteps: 4 })
-    await expectEqual(run('d-sum', { beta: 0.9, s, localSteps: 4, mixMomentum: true }), reference)
-    await expectDifferent(run('d-sum', { beta: 0.9, s, localSteps: 4 }), reference)
-  })
+  it.each([0, 1])(
+    'with K = I, W = J and mixed momentum is PR-SGD-Momentum (s = %i), and without is not',
+    async (s) => {
+      const option = s === 1 ? 'nesterov' : 'heavy-ball'
+      const reference = run('pr-sgd-m', { beta: 0.9, option, localSteps: 4 })
+      await expectEqual(run('d-sum', { beta: 0.9, s, localSteps: 4, mixMomentum: true }), reference)
+      await expectDifferent(run('d-sum', { beta: 0.9, s, localSteps: 4 }), reference)
+    },
+  )
 
   it.each([0, 1])('with K = 1 on any W and mixed momentum is gossip momentum SGD (s = %i)', (s) =>
     expectEqual(
       run('d-sum', { beta: 0.9, s, localSteps: 1, mixMomentum: true }, { topology: 'ring' }),
-      run('gossip-msgd', { beta: 0.9, option: s === 1 ? 'nesterov' : 'heavy-ball' }, { topology: 'ring' }),
+      run(
+        'gossip-msgd',
+        { beta: 0.9, option: s === 1 ? 'nesterov' : 'heavy-ball' },
+        { topology: 'ring' },
+      ),
     ),
   )
 
   it('with beta = 0 and K = 1 is D-PSGD', () =>
-    expectEqual(run('d-sum', { beta: 0, localSteps: 1 }, { topology: 'ring' }), run('d-psgd', {}, { topology: 'ring' })))
+    expectEqual(
+      run('d-sum', { beta: 0, localSteps: 1 }, { topology: 'ring' }),
+      run('d-psgd', {}, { topology: 'ring' }),
+    ))
 
-  it('with beta = 0 and W = J is FedAvg', () => expectEqual(run('d-sum', { beta: 0, localSteps: 4 }), run('fedavg', { localSteps: 4 })))
+  it('with beta = 0 and W = J is FedAvg', () =>
+    expectEqual(run('d-sum', { beta: 0, localSteps: 4 }), run('fedavg', { localSteps: 4 })))
 
   it('with s = 1 / (1 - beta) has no momentum: the learning rate is eta / (1 - beta)', () =>
     expectEqual(
-      run('d-sum', { beta: 0.5, s: 2, localSteps: 3 }, { topology: 'ring', learningRate: () => 0.02 }),
+      run(
+        'd-sum',
+        { beta: 0.5, s: 2, localSteps: 3 },
+        { topology: 'ring', learningRate: () => 0.02 },
+      ),
       run('d-sum', { beta: 0, localSteps: 3 }, { topology: 'ring', learningRate: () => 0.04 }),
     ))
 
@@ -154,57 +199,83 @@ describe('D-SUM', () => {
     ))
 })
 
-describe.each(['each-step', 'each-round'])('GT-DSUM whose momentum changes %s', (momentumChanges) => {
-  const gtDsum = (hyperparameters: Record<string, unknown>, options?: Options) =>
-    run('gt-dsum', { momentumChanges, ...hyperparameters }, options)
+describe.each(['each-step', 'each-round'])(
+  'GT-DSUM whose momentum changes %s',
+  (momentumChanges) => {
+    const gtDsum = (hyperparameters: Record<string, unknown>, options?: Options) =>
+      run('gt-dsum', { momentumChanges, ...hyperparameters }, options)
 
-  it.each([0, 1])('with K = 1 and W = J is DMSGD (s = %i)', (s) =>
-    expectEqual(gtDsum({ beta: 0.9, s, localSteps: 1 }), run('dmsgd', { beta: 0.9, nesterov: s === 1 })),
-  )
+    it.each([0, 1])('with K = 1 and W = J is DMSGD (s = %i)', (s) =>
+      expectEqual(
+        gtDsum({ beta: 0.9, s, localSteps: 1 }),
+        run('dmsgd', { beta: 0.9, nesterov: s === 1 }),
+      ),
+    )
 
-  it('with beta = 0 and K = 1 is gradient tracking', () =>
-    expectEqual(gtDsum({ beta: 0, localSteps: 1 }, { topology: 'ring' }), run('gt-dsgd', {}, { topology: 'ring' })))
+    it('with beta = 0 and K = 1 is gradient tracking', () =>
+      expectEqual(
+        gtDsum({ beta: 0, localSteps: 1 }, { topology: 'ring' }),
+        run('gt-dsgd', {}, { topology: 'ring' }),
+      ))
 
-  it('with beta = 0 is K-GT', () =>
-    expectEqual(gtDsum({ beta: 0, localSteps: 4 }, { topology: 'ring' }), run('k-gt', { localSteps: 4 }, { topology: 'ring' })))
+    it('with beta = 0 is K-GT', () =>
+      expectEqual(
+        gtDsum({ beta: 0, localSteps: 4 }, { topology: 'ring' }),
+        run('k-gt', { localSteps: 4 }, { topology: 'ring' }),
+      ))
 
-  it('with beta = 0 and W = J is SCAFFOLD', () => expectEqual(gtDsum({ beta: 0, localSteps: 4 }), run('scaffold', { localSteps: 4 })))
+    it('with beta = 0 and W = J is SCAFFOLD', () =>
+      expectEqual(gtDsum({ beta: 0, localSteps: 4 }), run('scaffold', { localSteps: 4 })))
 
-  it('with s = 1 / (1 - beta) has no momentum: the learning rate is eta / (1 - beta)', () =>
-    expectEqual(
-      gtDsum({ beta: 0.5, s: 2, localSteps: 3 }, { topology: 'ring', learningRate: () => 0.02 }),
-      gtDsum({ beta: 0, localSteps: 3 }, { topology: 'ring', learningRate: () => 0.04 }),
-    ))
+    it('with s = 1 / (1 - beta) has no momentum: the learning rate is eta / (1 - beta)', () =>
+      expectEqual(
+        gtDsum({ beta: 0.5, s: 2, localSteps: 3 }, { topology: 'ring', learningRate: () => 0.02 }),
+        gtDsum({ beta: 0, localSteps: 3 }, { topology: 'ring', learningRate: () => 0.04 }),
+      ))
 
-  it('on one shard for all is the same on every graph', () =>
-    expectEqual(
-      gtDsum({ beta: 0.9, s: 1, localSteps: 4 }, { topology: 'ring', problem: shared }),
-      gtDsum({ beta: 0.9, s: 1, localSteps: 4 }, { problem: shared }),
-    ))
+    it('on one shard for all is the same on every graph', () =>
+      expectEqual(
+        gtDsum({ beta: 0.9, s: 1, localSteps: 4 }, { topology: 'ring', problem: shared }),
+        gtDsum({ beta: 0.9, s: 1, localSteps: 4 }, { problem: shared }),
+      ))
 
-  it('has a mean model that D-SUM does not have: the tracker removes the bias of differing shards', () =>
-    expectDifferent(
-      gtDsum({ beta: 0.9, localSteps: 4 }, { topology: 'ring' }),
-      run('d-sum', { beta: 0.9, localSteps: 4, mixMomentum: true }, { topology: 'ring' }),
-    ))
-})
+    it('has a mean model that D-SUM does not have: the tracker removes the bias of differing shards', () =>
+      expectDifferent(
+        gtDsum({ beta: 0.9, localSteps: 4 }, { topology: 'ring' }),
+        run('d-sum', { beta: 0.9, localSteps: 4, mixMomentum: true }, { topology: 'ring' }),
+      ))
+  },
+)
 
 it('GT-DSUM whose momentum changes each step is D-SUM with mixed momentum on one shard for all', () =>
   expectEqual(
-    run('gt-dsum', { beta: 0.9, s: 1, localSteps: 4, momentumChanges: 'each-step' }, { topology: 'ring', problem: shared }),
-    run('d-sum', { beta: 0.9, s: 1, localSteps: 4, mixMomentum: true }, { topology: 'ring', problem: shared }),
+    run(
+      'gt-dsum',
+      { beta: 0.9, s: 1, localSteps: 4, momentumChanges: 'each-step' },
+      { topology: 'ring', problem: shared },
+    ),
+    run(
+      'd-sum',
+      { beta: 0.9, s: 1, localSteps: 4, mixMomentum: true },
+      { topology: 'ring', problem: shared },
+    ),
   ))
 
 describe('PR-SGD-Momentum', () => {
-  it('with I = 1 is DMSGD', () => expectEqual(run('pr-sgd-m', { beta: 0.9, localSteps: 1 }), run('dmsgd', { beta: 0.9 })))
-  it('with beta = 0 is local SGD', () => expectEqual(run('pr-sgd-m', { beta: 0, localSteps: 4 }), run('fedavg', { localSteps: 4 })))
+  it('with I = 1 is DMSGD', () =>
+    expectEqual(run('pr-sgd-m', { beta: 0.9, localSteps: 1 }), run('dmsgd', { beta: 0.9 })))
+  it('with beta = 0 is local SGD', () =>
+    expectEqual(run('pr-sgd-m', { beta: 0, localSteps: 4 }), run('fedavg', { localSteps: 4 })))
   it('is gossip momentum SGD with I = 1 and W = J', () =>
     expectEqual(run('pr-sgd-m', { beta: 0.9, localSteps: 1 }), run('gossip-msgd', { beta: 0.9 })))
 })
 
 describe('GMC', () => {
   it('without compression is DMSGD, also with a decaying learning rate', () =>
-    expectEqual(run('gmc', { beta: 0.9 }, { learningRate: decaying }), run('dmsgd', { beta: 0.9 }, { learningRate: decaying })))
+    expectEqual(
+      run('gmc', { beta: 0.9 }, { learningRate: decaying }),
+      run('dmsgd', { beta: 0.9 }, { learningRate: decaying }),
+    ))
 
   it('with beta = 0 is error-feedback SGD, as DGC and DEF-A then are', async () => {
     const reference = run('gmc', { beta: 0 }, { compressor: top3 })
@@ -214,16 +285,28 @@ describe('GMC', () => {
   })
 
   it('+ with lambda = 0 is GMC', () =>
-    expectEqual(run('gmc-plus', { beta: 0.9, lambda: 0 }, { compressor: top3 }), run('gmc', { beta: 0.9 }, { compressor: top3 })))
+    expectEqual(
+      run('gmc-plus', { beta: 0.9, lambda: 0 }, { compressor: top3 }),
+      run('gmc', { beta: 0.9 }, { compressor: top3 }),
+    ))
 
   it('with the learning rate in the residual is the same while it stays, and another when it decays', async () => {
-    await expectEqual(run('gmc-lr-residual', { beta: 0.9 }, { compressor: top3 }), run('gmc', { beta: 0.9 }, { compressor: top3 }))
+    await expectEqual(
+      run('gmc-lr-residual', { beta: 0.9 }, { compressor: top3 }),
+      run('gmc', { beta: 0.9 }, { compressor: top3 }),
+    )
     const options = { compressor: top3, learningRate: decaying }
-    await expectDifferent(run('gmc-lr-residual', { beta: 0.9 }, options), run('gmc', { beta: 0.9 }, options))
+    await expectDifferent(
+      run('gmc-lr-residual', { beta: 0.9 }, options),
+      run('gmc', { beta: 0.9 }, options),
+    )
   })
 
   it('with the momentum on the server is another method under compression', () =>
-    expectDifferent(run('gmc-server-momentum', { beta: 0.9 }, { compressor: top3 }), run('gmc', { beta: 0.9 }, { compressor: top3 })))
+    expectDifferent(
+      run('gmc-server-momentum', { beta: 0.9 }, { compressor: top3 }),
+      run('gmc', { beta: 0.9 }, { compressor: top3 }),
+    ))
 })
 
 describe('DGC', () => {
@@ -240,27 +323,43 @@ describe('DGC', () => {
 })
 
 describe('DEF-A', () => {
-  it('without compression is DMSGD', () => expectEqual(run('def-a', { beta: 0.9, lambda: 0.3 }), run('dmsgd', { beta: 0.9 })))
+  it('without compression is DMSGD', () =>
+    expectEqual(run('def-a', { beta: 0.9, lambda: 0.3 }), run('dmsgd', { beta: 0.9 })))
 })
 
 describe('CSER', () => {
   it('with C2 = identity is DMSGD', () =>
-    expectEqual(run('cser', { beta: 0.9 }, { resetCompressor: nothing }), run('dmsgd', { beta: 0.9, nesterov: true })))
+    expectEqual(
+      run('cser', { beta: 0.9 }, { resetCompressor: nothing }),
+      run('dmsgd', { beta: 0.9, nesterov: true }),
+    ))
 
   it('with C1 = identity and a reset every step is DMSGD', async () => {
-    const trace = run('cser', { beta: 0.9, resetInterval: 1 }, { compressor: top3, resetCompressor: identity })
+    const trace = run(
+      'cser',
+      { beta: 0.9, resetInterval: 1 },
+      { compressor: top3, resetCompressor: identity },
+    )
     await expectEqual(trace, run('dmsgd', { beta: 0.9, nesterov: true }))
   })
 
   it('with C1 = identity and C2 = 0 is local momentum SGD, averaged every H steps', () =>
     expectEqual(
-      run('cser', { beta: 0.9, nesterov: false, resetInterval: 4 }, { compressor: nothing, resetCompressor: identity }),
+      run(
+        'cser',
+        { beta: 0.9, nesterov: false, resetInterval: 4 },
+        { compressor: nothing, resetCompressor: identity },
+      ),
       run('d-sum', { beta: 0.9, localSteps: 4 }),
     ))
 
   it('with nothing sent is local training', () =>
     expectEqual(
-      run('cser', { beta: 0.9, resetInterval: 4 }, { compressor: nothing, resetCompressor: nothing }),
+      run(
+        'cser',
+        { beta: 0.9, resetInterval: 4 },
+        { compressor: nothing, resetCompressor: nothing },
+      ),
       run('local', { beta: 0.9, nesterov: true }),
     ))
 
@@ -271,35 +370,64 @@ describe('CSER', () => {
       await run(
         'cser',
         { beta: 0.9, resetInterval: 5 },
-        { compressor: top3, resetCompressor: blockFrom(4, (step) => step % DIMENSION), problem: equal },
+        {
+          compressor: top3,
+          resetCompressor: blockFrom(4, (step) => step % DIMENSION),
+          problem: equal,
+        },
       ),
     )
-    expect(relativeError(mean, meanOf(await run('dmsgd', { beta: 0.9, nesterov: true }, { problem: equal })))).toBeLessThan(EQUAL)
+    expect(
+      relativeError(
+        mean,
+        meanOf(await run('dmsgd', { beta: 0.9, nesterov: true }, { problem: equal })),
+      ),
+    ).toBeLessThan(EQUAL)
   })
 })
 
 describe('EF21-SGDM', () => {
   it('without compression is DMSGD, also with a decaying learning rate', () =>
-    expectEqual(run('ef21-sgdm', { beta: 0.9 }, { learningRate: decaying }), run('dmsgd', { beta: 0.9 }, { learningRate: decaying })))
+    expectEqual(
+      run('ef21-sgdm', { beta: 0.9 }, { learningRate: decaying }),
+      run('dmsgd', { beta: 0.9 }, { learningRate: decaying }),
+    ))
 })
 
 describe('MoTEF', () => {
   it('without compression and with gamma = 1 is momentum tracking', () =>
-    expectEqual(run('motef', { beta: 0.9, gamma: 1 }, { topology: 'ring' }), run('momentum-tracking', { beta: 0.9 }, { topology: 'ring' })))
+    expectEqual(
+      run('motef', { beta: 0.9, gamma: 1 }, { topology: 'ring' }),
+      run('momentum-tracking', { beta: 0.9 }, { topology: 'ring' }),
+    ))
 
   it('on one curvature for all has the mean model of DMSGD under any compression', async () => {
     const equal = { curvature: shared.curvature, minimizer: problem.minimizer }
-    const mean = meanOf(await run('motef', { beta: 0.9, gamma: 0.3 }, { topology: 'chain', compressor: top3, problem: equal }))
-    expect(relativeError(mean, meanOf(await run('dmsgd', { beta: 0.9 }, { problem: equal })))).toBeLessThan(EQUAL)
+    const mean = meanOf(
+      await run(
+        'motef',
+        { beta: 0.9, gamma: 0.3 },
+        { topology: 'chain', compressor: top3, problem: equal },
+      ),
+    )
+    expect(
+      relativeError(mean, meanOf(await run('dmsgd', { beta: 0.9 }, { problem: equal }))),
+    ).toBeLessThan(EQUAL)
   })
 })
 
 describe('DiLoCo', () => {
   it('with outerLr = 1 and no outer momentum averages local momentum SGD', () =>
-    expectEqual(run('diloco', { beta: 0.9, outerBeta: 0, outerLr: 1, localSteps: 4 }), run('d-sum', { beta: 0.9, localSteps: 4 })))
+    expectEqual(
+      run('diloco', { beta: 0.9, outerBeta: 0, outerLr: 1, localSteps: 4 }),
+      run('d-sum', { beta: 0.9, localSteps: 4 }),
+    ))
 
   it('with K = 1, no inner momentum and outerLr = 1 is DMSGD with Nesterov’s momentum', () =>
-    expectEqual(run('diloco', { beta: 0, outerBeta: 0.9, outerLr: 1, localSteps: 1 }), run('dmsgd', { beta: 0.9, nesterov: true })))
+    expectEqual(
+      run('diloco', { beta: 0, outerBeta: 0.9, outerLr: 1, localSteps: 1 }),
+      run('dmsgd', { beta: 0.9, nesterov: true }),
+    ))
 })
 
 describe('federated methods', () => {
@@ -310,17 +438,24 @@ describe('federated methods', () => {
     await expectDifferent(run('fedprox', { proximalMu: 1, localSteps: 4 }), fedAvg)
   })
 
-  it('FedAvgM with K = 1 is DMSGD', () => expectEqual(run('fedavgm', { outerBeta: 0.9, localSteps: 1 }), run('dmsgd', { beta: 0.9 })))
+  it('FedAvgM with K = 1 is DMSGD', () =>
+    expectEqual(run('fedavgm', { outerBeta: 0.9, localSteps: 1 }), run('dmsgd', { beta: 0.9 })))
 
   it.each(['fedadam', 'fedyogi'])('%s with mean squares that hardly change is FedAvgM', (id) => {
-    // These stay at tau^2, so each step is divided by 2 tau. The momentum is a mean here, and a sum there.
+    // These stay at tau^2, so each step is divided by 2 tau. The momentum is a mean here, and a sum
+    // there.
     const adaptive = { outerBeta: 0.5, serverLr: 4, tau: 1, squareBeta: 0.9999999, localSteps: 4 }
-    return expectEqual(run(id, adaptive), run('fedavgm', { outerBeta: 0.5, serverLr: 1, localSteps: 4 }))
+    return expectEqual(
+      run(id, adaptive),
+      run('fedavgm', { outerBeta: 0.5, serverLr: 1, localSteps: 4 }),
+    )
   })
 })
 
 it('FedAdagrad divides the first step by the root of tau^2 and its own square', async () => {
-  const [averaged, stepped] = await Promise.all(['fedavg', 'fedadagrad'].map((id) => run(id, { localSteps: 4 }, { steps: 4 })))
+  const [averaged, stepped] = await Promise.all(
+    ['fedavg', 'fedadagrad'].map((id) => run(id, { localSteps: 4 }, { steps: 4 })),
+  )
   const expected = initial.map((x, j) => {
     const d = averaged[averaged.length - DIMENSION + j] - x
     return x + (0.02 * d) / (Math.sqrt(1e-6 + d * d) + 1e-3)
@@ -337,7 +472,10 @@ describe('workers of different speed', () => {
       run('fednova', { localSteps: 4 }, { ownSteps: ownSteps.map(() => 2) }),
       run('fedavg', { localSteps: 4 }, { ownSteps: ownSteps.map(() => 2) }),
     )
-    await expectDifferent(run('fednova', { localSteps: 4 }, { ownSteps }), run('fedavg', { localSteps: 4 }, { ownSteps }))
+    await expectDifferent(
+      run('fednova', { localSteps: 4 }, { ownSteps }),
+      run('fedavg', { localSteps: 4 }, { ownSteps }),
+    )
   })
 
   it('lead FedAvg to the optimum of those who take more steps; FedNova, SCAFFOLD and FedDyn go to that of all', async () => {
@@ -345,14 +483,21 @@ describe('workers of different speed', () => {
     /** The minimum of the weighted mean of all losses, weight decay included. */
     const optimum = (weights: number[]) =>
       Array.from({ length: DIMENSION }, (_, d) => {
-        const pull = problem.curvature.reduce((sum, row, i) => sum + weights[i] * row[d] * problem.minimizer[i][d], 0)
-        return pull / problem.curvature.reduce((sum, row, i) => sum + weights[i] * (row[d] + 0.01), 0)
+        const pull = problem.curvature.reduce(
+          (sum, row, i) => sum + weights[i] * row[d] * problem.minimizer[i][d],
+          0,
+        )
+        return (
+          pull / problem.curvature.reduce((sum, row, i) => sum + weights[i] * (row[d] + 0.01), 0)
+        )
       })
     const fair = optimum(ownSteps.map(() => 1))
     const biased = optimum(ownSteps)
     expect(relativeError(biased, fair)).toBeGreaterThan(0.2)
     const end = async (id: string, more = {}) =>
-      (await run(id, { localSteps: 4, ...more }, { ownSteps, steps, learningRate: () => 0.02 })).slice(-DIMENSION)
+      (
+        await run(id, { localSteps: 4, ...more }, { ownSteps, steps, learningRate: () => 0.02 })
+      ).slice(-DIMENSION)
     expect(relativeError(await end('fedavg'), biased)).toBeLessThan(0.02)
     expect(relativeError(await end('fednova'), fair)).toBeLessThan(0.02)
     expect(relativeError(await end('scaffold'), fair)).toBeLessThan(0.02)
@@ -361,7 +506,9 @@ describe('workers of different speed', () => {
 })
 
 describe('Adam as the optimizer', () => {
-  const withOptimizer = (algorithms as readonly AlgorithmDefinition[]).map((definition) => [definition.id, definition] as const)
+  const withOptimizer = (algorithms as readonly AlgorithmDefinition[]).map(
+    (definition) => [definition.id, definition] as const,
+  )
   const sgdAt = (learningRate: number, optimizer?: OptimizerConfig): Options => ({
     // RelaySGD needs a tree.
     topology: 'chain',
@@ -383,12 +530,18 @@ describe('Adam as the optimizer', () => {
 
   it.each(withOptimizer.filter(([, { takesOptimizer }]) => !takesOptimizer))(
     'is not asked for by %s, so that the lab must refuse it',
-    (id) => expectEqual(run(id, {}, sgdAt(0.02, { id: 'adam', beta1: 0, beta2: 0.9, epsilon: 1e-8 })), run(id, {}, sgdAt(0.02))),
+    (id) =>
+      expectEqual(
+        run(id, {}, sgdAt(0.02, { id: 'adam', beta1: 0, beta2: 0.9, epsilon: 1e-8 })),
+        run(id, {}, sgdAt(0.02)),
+      ),
   )
 
   it('is another method than AdamW if weights decay', async () => {
     const settings = { beta1: 0.9, beta2: 0.99, epsilon: 1e-3 }
-    const [adam, adamw] = (['adam', 'adamw'] as const).map((id) => run('fedavg', {}, { optimizer: { id, ...settings } }))
+    const [adam, adamw] = (['adam', 'adamw'] as const).map((id) =>
+      run('fedavg', {}, { optimizer: { id, ...settings } }),
+    )
     await expectDifferent(adam, adamw)
   })
 })
@@ -403,10 +556,16 @@ describe('SparseLoCo', () => {
 
 describe('decentralized baselines', () => {
   it('quasi-global momentum with beta = 0 is D-PSGD', () =>
-    expectEqual(run('qg-dsgdm', { beta: 0 }, { topology: 'ring' }), run('d-psgd', {}, { topology: 'ring' })))
+    expectEqual(
+      run('qg-dsgdm', { beta: 0 }, { topology: 'ring' }),
+      run('d-psgd', {}, { topology: 'ring' }),
+    ))
 
   it('D-PSGD with beta = 0 momentum is D-PSGD', () =>
-    expectEqual(run('d-psgd-m', { beta: 0 }, { topology: 'ring' }), run('d-psgd', {}, { topology: 'ring' })))
+    expectEqual(
+      run('d-psgd-m', { beta: 0 }, { topology: 'ring' }),
+      run('d-psgd', {}, { topology: 'ring' }),
+    ))
 
   it('GUT with mu = 0 is D-PSGD, also with a decaying learning rate', () =>
     expectEqual(
@@ -415,24 +574,42 @@ describe('decentralized baselines', () => {
     ))
 
   it('CHOCO-SGD without compression and gamma = 1 is D-PSGD', () =>
-    expectEqual(run('choco-sgd', { gamma: 1 }, { topology: 'ring' }), run('d-psgd', {}, { topology: 'ring' })))
+    expectEqual(
+      run('choco-sgd', { gamma: 1 }, { topology: 'ring' }),
+      run('d-psgd', {}, { topology: 'ring' }),
+    ))
 
-  it.each(topologyNames.filter(isChanging))('CHOCO-SGD without compression and gamma = 1 is D-PSGD on %s, too', async (topology) => {
-    const matrices = Array.from({ length: STEPS }, (_, round) => mixingMatrix(topology, WORKERS, { seed: 7, round }))
-    await expectEqual(run('choco-sgd', { gamma: 1 }, { matrices }), run('d-psgd', {}, { matrices }))
-    await expectDifferent(run('choco-sgd', { gamma: 1 }, { matrices }), run('choco-sgd', { gamma: 1 }, { matrices: matrices.slice(0, 1) }))
-  })
+  it.each(topologyNames.filter(isChanging))(
+    'CHOCO-SGD without compression and gamma = 1 is D-PSGD on %s, too',
+    async (topology) => {
+      const matrices = Array.from({ length: STEPS }, (_, round) =>
+        mixingMatrix(topology, WORKERS, { seed: 7, round }),
+      )
+      await expectEqual(
+        run('choco-sgd', { gamma: 1 }, { matrices }),
+        run('d-psgd', {}, { matrices }),
+      )
+      await expectDifferent(
+        run('choco-sgd', { gamma: 1 }, { matrices }),
+        run('choco-sgd', { gamma: 1 }, { matrices: matrices.slice(0, 1) }),
+      )
+    },
+  )
 
-  // With two matrices, even equal ones, the graph counts as changing, so each neighbor has a copy of its own.
+  // With two matrices, even equal ones, the graph counts as changing, so each neighbor has a copy
+  // of its own.
   it.each(['top-k', 'block', 'byte', 'sign'] as const)(
     'CHOCO-SGD with %s is the same with a copy for each neighbor as with one for all',
     (id) => {
       const W = mixingMatrix('ring', WORKERS)
-      const compressor = createCompressor(compressorSchema.parse(id === 'top-k' || id === 'block' ? { id, ratio: 0.3 } : { id }), {
-        size: DIMENSION,
-        seed: 1,
-        worker: 0,
-      })
+      const compressor = createCompressor(
+        compressorSchema.parse(id === 'top-k' || id === 'block' ? { id, ratio: 0.3 } : { id }),
+        {
+          size: DIMENSION,
+          seed: 1,
+          worker: 0,
+        },
+      )
       return expectEqual(
         run('choco-sgd', { gamma: 0.3 }, { compressor, matrices: [W, W] }),
         run('choco-sgd', { gamma: 0.3 }, { compressor, matrices: [W] }),
@@ -441,10 +618,16 @@ describe('decentralized baselines', () => {
   )
 
   it('SlowMo with slowBeta = 0 and slowLr = 1 averages local momentum SGD', () =>
-    expectEqual(run('slowmo', { beta: 0.9, slowBeta: 0, localSteps: 4 }), run('d-sum', { beta: 0.9, localSteps: 4 })))
+    expectEqual(
+      run('slowmo', { beta: 0.9, slowBeta: 0, localSteps: 4 }),
+      run('d-sum', { beta: 0.9, localSteps: 4 }),
+    ))
 
   it('SlowMo with K = 1, no inner momentum and slowLr = 1 is DMSGD with slowBeta', () =>
-    expectEqual(run('slowmo', { beta: 0, slowBeta: 0.9, localSteps: 1 }), run('dmsgd', { beta: 0.9 })))
+    expectEqual(
+      run('slowmo', { beta: 0, slowBeta: 0.9, localSteps: 1 }),
+      run('dmsgd', { beta: 0.9 }),
+    ))
 
   it.each(['gt-dsgd', 'momentum-tracking', 'k-gt', 'd2', 'oldsgd'])(
     '%s, with one curvature for all, has the mean model of momentum SGD on the mean gradient',
@@ -452,18 +635,28 @@ describe('decentralized baselines', () => {
       const equal = { curvature: shared.curvature, minimizer: problem.minimizer }
       const hasMomentum = ['momentum-tracking', 'oldsgd'].includes(id)
       const beta = hasMomentum ? 0.9 : 0
-      const mean = meanOf(await run(id, hasMomentum ? { beta } : {}, { topology: 'chain', problem: equal }))
-      expect(relativeError(mean, meanOf(await run('dmsgd', { beta }, { problem: equal })))).toBeLessThan(EQUAL)
+      const mean = meanOf(
+        await run(id, hasMomentum ? { beta } : {}, { topology: 'chain', problem: equal }),
+      )
+      expect(
+        relativeError(mean, meanOf(await run('dmsgd', { beta }, { problem: equal }))),
+      ).toBeLessThan(EQUAL)
     },
   )
 
   it('RelaySGD goes to the optimum on a chain where D-PSGD stays beside it', async () => {
     const optimum = Array.from({ length: DIMENSION }, (_, d) => {
       const curvatures = problem.curvature.map((row) => row[d] + 0.01)
-      return problem.curvature.reduce((sum, row, i) => sum + row[d] * problem.minimizer[i][d], 0) / curvatures.reduce((a, b) => a + b)
+      return (
+        problem.curvature.reduce((sum, row, i) => sum + row[d] * problem.minimizer[i][d], 0) /
+        curvatures.reduce((a, b) => a + b)
+      )
     })
     const distance = async (id: string) =>
-      relativeError(meanOf(await run(id, {}, { topology: 'chain', learningRate: () => 0.3 })).slice(-DIMENSION), optimum)
+      relativeError(
+        meanOf(await run(id, {}, { topology: 'chain', learningRate: () => 0.3 })).slice(-DIMENSION),
+        optimum,
+      )
     expect(await distance('relay-sgd')).toBeLessThan(0.5 * (await distance('d-psgd')))
   })
 })

@@ -15,20 +15,33 @@ import {
 import { verifyTrajectory } from '../../extras/measure/verify/trajectory.ts'
 import { inFloat64, unusualValues } from './float64.fixture.ts'
 
-// Compares every method with its box, which runs in float64, and with the stored cases of `lab verify`.
+// Compares every method with its box, which runs in float64, and with the stored cases of
+// `lab verify`.
 
 const folder = path.join(import.meta.dirname, 'cases')
 const graphs = topologyNames.filter(isChanging) as Graph[]
 /** What the notation of boxes can express. Somebody's own rule has no second implementation. */
-const boxed = (algorithms as readonly AlgorithmDefinition[]).filter(({ id, equations }) => !equations && id !== 'own-rule')
+const boxed = (algorithms as readonly AlgorithmDefinition[]).filter(
+  ({ id, equations }) => !equations && id !== 'own-rule',
+)
 /** Their boxes are for fixed graphs. On others, a worker keeps a copy of each neighbor's model. */
 const keepsCopies = ['choco-sgd']
 /** These send earlier or more than their boxes, for reasons that their files give. */
 const countsDiffer = ['oldsgd', 'gmc-server-momentum']
 type Graph = keyof typeof WORKERS
 
-/** 6 is no power of two, so hops overlap; 5 is odd, so random matching leaves one worker out; 7 has the most rounds in the Base-2 graph. */
-const WORKERS = { 'one-peer-exponential': 6, 'random-matching': 5, 'base-2': 7, complete: 5, ring: 6, exponential: 5 }
+/**
+ * 6 is no power of two, so hops overlap; 5 is odd, so random matching leaves one worker out; 7 has
+ * the most rounds in the Base-2 graph.
+ */
+const WORKERS = {
+  'one-peer-exponential': 6,
+  'random-matching': 5,
+  'base-2': 7,
+  complete: 5,
+  ring: 6,
+  exponential: 5,
+}
 const DIMENSION = 12
 const STEPS = 50
 const KEPT = 2
@@ -43,7 +56,11 @@ const table = (rows: number, from: number, to: number, salt: number) =>
     }),
   )
 
-async function caseOf({ id, hyperparameters: schema, compressors }: AlgorithmDefinition, topology: Graph, other = '') {
+async function caseOf(
+  { id, hyperparameters: schema, compressors }: AlgorithmDefinition,
+  topology: Graph,
+  other = '',
+) {
   const workers = WORKERS[topology]
   const algorithm = { id, ...schema.parse(unusualValues[id]?.[other] ?? {}) }
   const problem = { curvature: table(workers, 0.5, 2, 1), minimizer: table(workers, -3, 3, 5) }
@@ -69,7 +86,10 @@ async function caseOf({ id, hyperparameters: schema, compressors }: AlgorithmDef
     topology: { kind: topology, mixingPerStep: matrices },
     checkpoints: (await inFloat64(algorithm, { ...run, problem, matrices, kept: KEPT }))
       .filter(({ step }) => CHECKPOINTS.includes(step))
-      .map(({ sentScalars, ...state }) => ({ ...state, ...(!countsDiffer.includes(id) && { sentScalars }) })),
+      .map(({ sentScalars, ...state }) => ({
+        ...state,
+        ...(!countsDiffer.includes(id) && { sentScalars }),
+      })),
     tolerance: 1e-5,
   }
 }
@@ -82,7 +102,11 @@ function graphsFor({ id, partners, onTimeVaryingTopologies }: AlgorithmDefinitio
 
 const cases = boxed.flatMap((definition) =>
   graphsFor(definition).flatMap((topology) =>
-    Object.keys(unusualValues[definition.id] ?? { '': {} }).map((other) => ({ definition, topology, other })),
+    Object.keys(unusualValues[definition.id] ?? { '': {} }).map((other) => ({
+      definition,
+      topology,
+      other,
+    })),
   ),
 )
 describe('the repository’s own reference cases', () => {
@@ -91,19 +115,22 @@ describe('the repository’s own reference cases', () => {
     backend = await openBackend(await chooseBackend('simd'))
   })
 
-  it.each(cases.map((each) => [`${each.definition.id} ${each.other}`.trim(), each.topology, each] as const))(
-    '%s on %s does what its box says',
-    async (_, topology, { definition, other }) => {
-      const referenceCase = await caseOf(definition, topology, other)
-      const before = backend.allocations()
-      expect(await verifyTrajectory(referenceCase, backend)).toMatchObject({ status: 'passed' })
-      expect(backend.allocations()).toBe(before)
-    },
-  )
+  it.each(
+    cases.map(
+      (each) => [`${each.definition.id} ${each.other}`.trim(), each.topology, each] as const,
+    ),
+  )('%s on %s does what its box says', async (_, topology, { definition, other }) => {
+    const referenceCase = await caseOf(definition, topology, other)
+    const before = backend.allocations()
+    expect(await verifyTrajectory(referenceCase, backend)).toMatchObject({ status: 'passed' })
+    expect(backend.allocations()).toBe(before)
+  })
 
   // Adam, workers of different speed, and what boxes cannot say.
   it.each(readdirSync(folder))('%s holds', async (file) => {
-    expect(await verifyTrajectory(JSON.parse(readFileSync(path.join(folder, file), 'utf8')), backend)).toMatchObject({ status: 'passed' })
+    expect(
+      await verifyTrajectory(JSON.parse(readFileSync(path.join(folder, file), 'utf8')), backend),
+    ).toMatchObject({ status: 'passed' })
   })
 
   it.each(graphs)(
@@ -114,7 +141,10 @@ describe('the repository’s own reference cases', () => {
       const workers = WORKERS[topology]
       const problem = { curvature: table(workers, 0.5, 2, 1), minimizer: table(workers, -3, 3, 2) }
       const optimum = problem.curvature[0].map((_, d) => {
-        const pull = problem.curvature.reduce((sum, row, i) => sum + row[d] * problem.minimizer[i][d], 0)
+        const pull = problem.curvature.reduce(
+          (sum, row, i) => sum + row[d] * problem.minimizer[i][d],
+          0,
+        )
         return pull / problem.curvature.reduce((sum, row) => sum + row[d], 0)
       })
       const distance = async (algorithm: Parameters<typeof inFloat64>[0]) => {
@@ -124,7 +154,9 @@ describe('the repository’s own reference cases', () => {
           kept: KEPT,
           weightDecay: 0,
           initial: table(1, -2, 2, 3)[0],
-          matrices: Array.from({ length: steps }, (_, round) => mixingMatrix(topology, workers, { seed: 1, round })),
+          matrices: Array.from({ length: steps }, (_, round) =>
+            mixingMatrix(topology, workers, { seed: 1, round }),
+          ),
           learningRate: new Array<number>(steps).fill(0.02),
         }
         const x = (await inFloat64(algorithm, run)).at(-1)?.x ?? []
@@ -137,7 +169,8 @@ describe('the repository’s own reference cases', () => {
         { id: 'momentum-tracking', beta: 0.5 },
         { id: 'k-gt', localSteps: 2 },
       ]
-      for (const algorithm of tracking) expect(await distance(algorithm), algorithm.id).toBeLessThan(1e-6)
+      for (const algorithm of tracking)
+        expect(await distance(algorithm), algorithm.id).toBeLessThan(1e-6)
       expect(await distance({ id: 'd-psgd' })).toBeGreaterThan(1e-2)
     },
   )

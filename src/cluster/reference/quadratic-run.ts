@@ -1,6 +1,7 @@
 /*
- * Runs an algorithm on simple quadratic functions instead of a model, with the real exchange between the workers. Results can then be compared with
- * those of a second implementation, digit by digit.
+ * Runs an algorithm on simple quadratic functions instead of a model, with the real exchange
+ * between the workers. Results can then be compared with those of a second implementation, digit by
+ * digit.
  */
 
 import {
@@ -23,9 +24,18 @@ import {
   tradeCounted,
   type Vector,
 } from '../../engine/index.ts'
-import { createMemoryNetwork, Exchange, type ExchangeOptions, type LinkModel, type Roster, type SimulatedClock } from '../../p2p/index.ts'
+import {
+  createMemoryNetwork,
+  Exchange,
+  type ExchangeOptions,
+  type LinkModel,
+  type Roster,
+  type SimulatedClock,
+} from '../../p2p/index.ts'
 
-/** A small distributed run on quadratics: F_i(p) = 1/2 sum_d curvature_id (p_d - minimizer_id)^2. */
+/**
+ * A small distributed run on quadratics: F_i(p) = 1/2 sum_d curvature_id (p_d - minimizer_id)^2.
+ */
 export interface QuadraticRun {
   workers: number
   dimension: number
@@ -42,16 +52,22 @@ export interface QuadraticRun {
   /** How vectors are sent, as in the options of the exchange. */
   exchange?: Pick<ExchangeOptions, 'aggregation' | 'float16' | 'secureAggregation'>
   /**
-   * Times for the workers' simulated clocks: how long each takes for a gradient, and the properties of its links, by rank. By default nothing takes
-   * time.
+   * Times for the workers' simulated clocks: how long each takes for a gradient, and the properties
+   * of its links, by rank. By default nothing takes time.
    */
   time?: { gradientSeconds: readonly number[]; linksFrom(rank: number): LinkModel }
-  /** Who takes part in the round that contains this step, as this worker sees it; by default everybody. */
+  /**
+   * Who takes part in the round that contains this step, as this worker sees it; by default
+   * everybody.
+   */
   participation?(rank: number, step: number): Participation | undefined
   /** Learning rate of each gradient step. */
   learningRate: number[]
   weightDecay: number
-  /** Number of local steps that each worker takes in a round before it rests, by rank. Absent: all of them. */
+  /**
+   * Number of local steps that each worker takes in a round before it rests, by rank. Absent: all
+   * of them.
+   */
   ownSteps?: readonly number[]
   /** of the workers' own steps; default SGD */
   optimizer?: OptimizerConfig
@@ -70,8 +86,9 @@ export interface QuadraticWorker {
 }
 
 /**
- * Runs the real algorithms over the real exchange and codec on the network in memory, with the gradient of the quadratic. `onStep` receives all
- * workers after each step, and the number of floats sent so far, counted as in the reference cases.
+ * Runs the real algorithms over the real exchange and codec on the network in memory, with the
+ * gradient of the quadratic. `onStep` receives all workers after each step, and the number of
+ * floats sent so far, counted as in the reference cases.
  */
 export async function runQuadratic(
   run: QuadraticRun,
@@ -85,10 +102,23 @@ export async function runQuadratic(
     const model = memory.vector('model')
     model.write(Float32Array.from(run.initial))
     const { compressor, resetCompressor, optimizer, weightDecay, innerMatrices: matrices } = run
-    const parts = { model, memory, compressor, resetCompressor, optimizer, weightDecay, matrices, isGraphChanging: run.matrices.length > 1 }
+    const parts = {
+      model,
+      memory,
+      compressor,
+      resetCompressor,
+      optimizer,
+      weightDecay,
+      matrices,
+      isGraphChanging: run.matrices.length > 1,
+    }
     return {
       memory,
-      algorithm: run.definition.create(run.hyperparameters, { ...parts, pull: run.pull, steps: run.steps }),
+      algorithm: run.definition.create(run.hyperparameters, {
+        ...parts,
+        pull: run.pull,
+        steps: run.steps,
+      }),
       gradient: memory.scratch(),
     }
   })
@@ -120,7 +150,8 @@ class ScalarCount {
 
   /** Counts this worker's upload and its part of the one broadcast, for a server. */
   averaged(up: number, down: number): void {
-    this.scalars += up + (this.run.definition.denseDown ? this.run.dimension : down) / this.run.workers
+    this.scalars +=
+      up + (this.run.definition.denseDown ? this.run.dimension : down) / this.run.workers
   }
 
   get total(): number {
@@ -133,10 +164,18 @@ function createWorkers(
   count: ScalarCount,
   create: () => { memory: Memory; algorithm: Algorithm; gradient: Vector },
 ): QuadraticWorker[] {
-  const roster: Roster = { number: 1, members: Array.from({ length: run.workers }, (_, rank) => `worker-${rank}`) }
+  const roster: Roster = {
+    number: 1,
+    members: Array.from({ length: run.workers }, (_, rank) => `worker-${rank}`),
+  }
   const { matrices, time, optimizer = { id: 'sgd' }, weightDecay } = run
-  const decay = decayOfGradients(run.definition.ownOptimizer?.(run.hyperparameters) ?? optimizer, weightDecay)
-  const network = createMemoryNetwork(roster.members, { links: (from) => time?.linksFrom(roster.members.indexOf(from)) ?? {} })
+  const decay = decayOfGradients(
+    run.definition.ownOptimizer?.(run.hyperparameters) ?? optimizer,
+    weightDecay,
+  )
+  const network = createMemoryNetwork(roster.members, {
+    links: (from) => time?.linksFrom(roster.members.indexOf(from)) ?? {},
+  })
   return roster.members.map((self, rank) => {
     let round = 0
     const exchange = new Exchange({
@@ -152,7 +191,8 @@ function createWorkers(
     const clock = network.clock(self)
     const { memory, algorithm, gradient } = create()
     const length = run.definition.stepsPerRound(run.hyperparameters)
-    const isSlowAt = (step: number) => run.ownSteps !== undefined && step % length >= run.ownSteps[rank]
+    const isSlowAt = (step: number) =>
+      run.ownSteps !== undefined && step % length >= run.ownSteps[rank]
     const viewAt = (
       step: number,
       participation = run.participation?.(rank, step),
@@ -168,7 +208,9 @@ function createWorkers(
         if (isIdle) return gradient.zero()
         const point = await at.read()
         const { curvature, minimizer } = run.problem
-        gradient.write(point.map((p, d) => curvature[rank][d] * (p - minimizer[rank][d]) + decay * p))
+        gradient.write(
+          point.map((p, d) => curvature[rank][d] * (p - minimizer[rank][d]) + decay * p),
+        )
         clock.advance(time?.gradientSeconds[rank] ?? 0)
         return gradient
       },
@@ -188,12 +230,18 @@ function createWorkers(
         )
       },
       async averageMessage(message, { kind = 'gradient', ...how } = {}) {
-        const mean = await exchange.averageMessage(kind, message, { ...how, of: participation?.ranks })
+        const mean = await exchange.averageMessage(kind, message, {
+          ...how,
+          of: participation?.ranks,
+        })
         count.averaged(scalarCount(message), scalarCount(mean))
         return mean
       },
       async averageSideData(numbers) {
-        if (numbers) await averageWithNumbers([], numbers, (all) => exchange.average(all, participation?.ranks))
+        if (numbers)
+          await averageWithNumbers([], numbers, (all) =>
+            exchange.average(all, participation?.ranks),
+          )
         return 1
       },
       mixMessages(messages, kinds) {
@@ -225,8 +273,14 @@ function createWorkers(
   })
 }
 
-/** Returns the mean over the workers of the point where the algorithm is evaluated, which is the model by default. Overwrites the scratch vector. */
-export async function meanEvaluationPoint(workers: QuadraticWorker[], scratch: Vector): Promise<Float32Array> {
+/**
+ * Returns the mean over the workers of the point where the algorithm is evaluated, which is the
+ * model by default. Overwrites the scratch vector.
+ */
+export async function meanEvaluationPoint(
+  workers: QuadraticWorker[],
+  scratch: Vector,
+): Promise<Float32Array> {
   const mean = new Float32Array(scratch.size)
   for (const { algorithm } of workers) {
     if (algorithm.evaluationPoint) algorithm.evaluationPoint(scratch)

@@ -13,7 +13,10 @@ export interface WorkerPull {
 }
 
 export interface Disagreement {
-  /** Gradient dissimilarity, as the angle in degrees of the mean cosine between two workers. Null unless two have a gradient. */
+  /**
+   * Gradient dissimilarity, as the angle in degrees of the mean cosine between two workers. Null
+   * unless two have a gradient.
+   */
   gradientAngle: number | null
   /** The same after correction: between the directions that they take. */
   directionAngle: number | null
@@ -27,7 +30,8 @@ export function dot(a: Float32Array, b: Float32Array): number {
   return sum
 }
 
-export const meanVector = (all: readonly Float32Array[]): Float32Array => all[0].map((_, k) => meanOf(all.map((one) => one[k])))
+export const meanVector = (all: readonly Float32Array[]): Float32Array =>
+  all[0].map((_, k) => meanOf(all.map((one) => one[k])))
 
 export function unit(vector: Float32Array): Float32Array {
   const length = Math.sqrt(dot(vector, vector)) || 1
@@ -56,7 +60,8 @@ export const measureDisagreement = (workers: readonly WorkerPull[]): Disagreemen
   sketchedDistance: Math.sqrt(meanOf(offsetsOf(workers).map((offset) => dot(offset, offset)))),
 })
 
-const decoded = (text: string) => new Float32Array(Uint8Array.from(atob(text), (letter) => letter.charCodeAt(0)).buffer)
+const decoded = (text: string) =>
+  new Float32Array(Uint8Array.from(atob(text), (letter) => letter.charCodeAt(0)).buffer)
 
 /** What several workers have sketched after the same step, by rank. */
 export interface SketchedStep extends Disagreement {
@@ -70,12 +75,14 @@ const known = new WeakMap<SketchEvent, { all: SketchEvent[]; sketched: SketchedS
 /** The steps of which at least two workers have finite sketches, ascending. */
 export function sketchedStepsIn(events: Iterable<MetricEvent>): SketchedStep[] {
   const byStep = new Map<number, SketchEvent[]>()
-  for (const event of events) if (event.type === 'sketch') byStep.set(event.step, [event, ...(byStep.get(event.step) ?? [])])
+  for (const event of events)
+    if (event.type === 'sketch') byStep.set(event.step, [event, ...(byStep.get(event.step) ?? [])])
   return [...byStep]
     .sort(([a], [b]) => a - b)
     .flatMap(([step, all]) => {
       const before = known.get(all[0])
-      if (before?.all.length === all.length && before.all.every((event, i) => event === all[i])) return before.sketched
+      if (before?.all.length === all.length && before.all.every((event, i) => event === all[i]))
+        return before.sketched
       const workers = all
         .map(({ rank, model, gradient, direction }) => ({
           rank,
@@ -83,13 +90,17 @@ export function sketchedStepsIn(events: Iterable<MetricEvent>): SketchedStep[] {
           gradient: decoded(gradient),
           direction: decoded(direction),
         }))
-        .filter(({ model, gradient, direction }) => [model, gradient, direction].every((sketch) => dot(sketch, sketch) < 1e60))
+        .filter(({ model, gradient, direction }) =>
+          [model, gradient, direction].every((sketch) => dot(sketch, sketch) < 1e60),
+        )
         .sort((a, b) => a.rank - b.rank)
-      const sketched = workers.length < 2 ? [] : [{ step, workers, ...measureDisagreement(workers) }]
+      const sketched =
+        workers.length < 2 ? [] : [{ step, workers, ...measureDisagreement(workers) }]
       known.set(all[0], { all, sketched })
       return sketched
     })
 }
 
 /** The figures of these steps, for files. */
-export const disagreementsIn = (events: Iterable<MetricEvent>) => sketchedStepsIn(events).map(({ workers, ...figures }) => figures)
+export const disagreementsIn = (events: Iterable<MetricEvent>) =>
+  sketchedStepsIn(events).map(({ workers, ...figures }) => figures)

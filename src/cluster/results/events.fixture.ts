@@ -1,7 +1,11 @@
 import type { EvaluationEvent, FinishedEvent, MetricEvent, StepEvent } from '../../engine/index.ts'
 import { zeroPayload } from '../../p2p/index.ts'
 
-export const stepEvent = (rank: number, step: number, more: Partial<StepEvent> = {}): StepEvent => ({
+export const stepEvent = (
+  rank: number,
+  step: number,
+  more: Partial<StepEvent> = {},
+): StepEvent => ({
   type: 'step',
   rank,
   step,
@@ -24,7 +28,11 @@ export const stepEvent = (rank: number, step: number, more: Partial<StepEvent> =
   ...more,
 })
 
-export const evaluationEvent = (rank: number, step: number, more: Partial<EvaluationEvent> = {}): EvaluationEvent => ({
+export const evaluationEvent = (
+  rank: number,
+  step: number,
+  more: Partial<EvaluationEvent> = {},
+): EvaluationEvent => ({
   type: 'evaluation',
   rank,
   step,
@@ -63,7 +71,11 @@ export const evaluationEvent = (rank: number, step: number, more: Partial<Evalua
   ...more,
 })
 
-export const finishedEvent = (rank: number, steps: number, more: Partial<FinishedEvent> = {}): FinishedEvent => ({
+export const finishedEvent = (
+  rank: number,
+  steps: number,
+  more: Partial<FinishedEvent> = {},
+): FinishedEvent => ({
   type: 'finished',
   rank,
   steps,
@@ -71,7 +83,12 @@ export const finishedEvent = (rank: number, steps: number, more: Partial<Finishe
   serverScalars: { up: 0, down: 0 },
   waitedFor: [{ rank: 1 - (rank % 2), ms: steps * 0.3 }],
   parametersSha256: 'ab'.repeat(32),
-  sentBytes: { payload: steps * 1e6, framing: 0, control: 7, byKind: { ...zeroPayload(), model: steps * 1e6 } },
+  sentBytes: {
+    payload: steps * 1e6,
+    framing: 0,
+    control: 7,
+    byKind: { ...zeroPayload(), model: steps * 1e6 },
+  },
   imagesPerSecond: 9,
   seconds: steps / 2,
   ...more,
@@ -90,8 +107,16 @@ export async function withEvents<Options extends { onEvent?(event: MetricEvent):
   return { ...(await simulate({ ...options, onEvent })), events }
 }
 
-const unitAt = (place: number) => btoa(String.fromCharCode(...new Uint8Array(new Float32Array(128).with(place, 1).buffer)))
+const unitAt = (place: number) =>
+  btoa(String.fromCharCode(...new Uint8Array(new Float32Array(128).with(place, 1).buffer)))
 
 /** Of workers with orthogonal models and gradients, which all take the same direction. */
 export const sketchEvent = (rank: number, step: number) =>
-  ({ type: 'sketch', rank, step, model: unitAt(rank), gradient: unitAt(rank), direction: unitAt(0) }) as const
+  ({
+    type: 'sketch',
+    rank,
+    step,
+    model: unitAt(rank),
+    gradient: unitAt(rank),
+    direction: unitAt(0),
+  }) as const

@@ -6,24 +6,39 @@ import { simulate } from '../simulation/simulation.ts'
 import { readMetricLine } from './metric-lines.ts'
 
 /** A file that a release has written, from src/cluster/results/released. */
-const stored = (name: string) => readFileSync(new URL(`./released/${name}`, import.meta.url), 'utf8')
+const stored = (name: string) =>
+  readFileSync(new URL(`./released/${name}`, import.meta.url), 'utf8')
 
-/** Collects the types of values by their path, such as `accuracy.mean` → `number`. All items of a list share one path. */
-function kindsOf(value: unknown, place = '', kinds = new Map<string, Set<string>>()): Map<string, Set<string>> {
+/**
+ * Collects the types of values by their path, such as `accuracy.mean` → `number`. All items of a
+ * list share one path.
+ */
+function kindsOf(
+  value: unknown,
+  place = '',
+  kinds = new Map<string, Set<string>>(),
+): Map<string, Set<string>> {
   const kind = value === null ? 'null' : Array.isArray(value) ? 'list' : typeof value
   kinds.set(place, (kinds.get(place) ?? new Set()).add(kind))
   if (value !== null && typeof value === 'object')
-    for (const [name, part] of Object.entries(value)) kindsOf(part, Array.isArray(value) ? `${place}[]` : `${place}.${name}`, kinds)
+    for (const [name, part] of Object.entries(value))
+      kindsOf(part, Array.isArray(value) ? `${place}[]` : `${place}.${name}`, kinds)
   return kinds
 }
 
-/** Expects every key of the released file, and no new types of values there, so that programs can still read such files. */
+/**
+ * Expects every key of the released file, and no new types of values there, so that programs can
+ * still read such files.
+ */
 function expectKept(now: unknown, before: unknown): void {
   const kinds = kindsOf(JSON.parse(JSON.stringify(now)))
   for (const [place, known] of kindsOf(before)) {
     const types = kinds.get(place)
     expect({ place, found: types !== undefined }).toEqual({ place, found: true })
-    expect({ place, new: [...(types ?? [])].filter((kind) => !known.has(kind)) }).toEqual({ place, new: [] })
+    expect({ place, new: [...(types ?? [])].filter((kind) => !known.has(kind)) }).toEqual({
+      place,
+      new: [],
+    })
   }
 }
 
@@ -53,8 +68,23 @@ it('a run of eb034445 goes on with the same numbers, although shards, clients an
   tags: 'long',
 }, async () => {
   const written = {
-    ...{ clients: 30, clientsPerRound: 7, candidates: 20, localEpochs: 2, rounds: 3, algorithm: { id: 'fedadagrad' } },
-    ...{ trainImages: 150, testImages: 20, sizeAlpha: 0.5, batchSize: 4, learningRate: 0.05, evaluateEvery: 0, workers: 1 },
+    ...{
+      clients: 30,
+      clientsPerRound: 7,
+      candidates: 20,
+      localEpochs: 2,
+      rounds: 3,
+      algorithm: { id: 'fedadagrad' },
+    },
+    ...{
+      trainImages: 150,
+      testImages: 20,
+      sizeAlpha: 0.5,
+      batchSize: 4,
+      learningRate: 0.05,
+      evaluateEvery: 0,
+      workers: 1,
+    },
   }
   const modelOf = async (version: number) => {
     const { summary } = await simulate({
@@ -72,7 +102,11 @@ it('a run of eb034445 goes on with the same numbers, although shards, clients an
 
 it('reads every line of the metrics of each release', () => {
   for (const release of ['c548bf4', '41407ff'])
-    for (const [i, line] of stored(`${release}/metrics.jsonl`).trim().split('\n').slice(1).entries())
+    for (const [i, line] of stored(`${release}/metrics.jsonl`)
+      .trim()
+      .split('\n')
+      .slice(1)
+      .entries())
       expect(readMetricLine(line, i + 2)).toMatchObject(JSON.parse(line))
 })
 

@@ -27,7 +27,9 @@ it('keeps the last point of a curve that is too long', () => {
 })
 
 it('has the result of the last evaluation, however many there were', { tags: 'long' }, () => {
-  const reports = Array.from({ length: 200_000 }, (_, i) => evaluationEvent(i % 2, 1 + Math.floor(i / 2), { accuracy: i % 2 ? 0.4 : 0.6 }))
+  const reports = Array.from({ length: 200_000 }, (_, i) =>
+    evaluationEvent(i % 2, 1 + Math.floor(i / 2), { accuracy: i % 2 ? 0.4 : 0.6 }),
+  )
   expect(runResult(reports)).toMatchObject({ step: 100_000, accuracy: { mean: 0.5, worst: 0.4 } })
   expect(runResult([])).toBeNull()
 })

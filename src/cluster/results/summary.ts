@@ -30,7 +30,10 @@ interface SummedBytes extends ByteCount {
   byKind: PayloadByKind
 }
 
-/** Content of `summary.json` and of the line that `--json` prints; documented in docs/reference/files.md. */
+/**
+ * Content of `summary.json` and of the line that `--json` prints; documented in
+ * docs/reference/files.md.
+ */
 export interface RunSummary {
   schema: 'tabswarm/summary/1'
   run: string
@@ -39,7 +42,10 @@ export interface RunSummary {
   /** True if all workers were in one process; otherwise each was a tab. */
   simulated: boolean
   config: StoredConfig
-  /** what the resolver and the data pipeline had to say, such as settings without an effect; absent in older files */
+  /**
+   * what the resolver and the data pipeline had to say, such as settings without an effect; absent
+   * in older files
+   */
   notes?: string[]
   /** invariants that the last evaluation found broken (warnings.ts); absent in older files */
   warnings?: string[]
@@ -69,9 +75,14 @@ export interface RunSummary {
   }[]
   /** Number of gradient steps of the furthest worker. */
   steps: number
-  /** Fractions from the last common evaluation; null before the first. `mean` and `worst` leave out workers that attack. */
+  /**
+   * Fractions from the last common evaluation; null before the first. `mean` and `worst` leave out
+   * workers that attack.
+   */
   accuracy: Scores | null
-  /** The same for the mean cross-entropy, of which the worst is the highest; absent in older files. */
+  /**
+   * The same for the mean cross-entropy, of which the worst is the highest; absent in older files.
+   */
   loss?: Scores | null
   /** Each is there for its task only, and absent in older files. */
   regression?: RunResult['regression']
@@ -81,27 +92,45 @@ export interface RunSummary {
   consensusDistance: number | null
   /** From the last sketches; absent in runs without any. */
   disagreement?: Disagreement & { step: number }
-  /** Accuracy on their own images that a tenth, half and nine tenths of the clients do not exceed. Null without clients, absent in older files. */
+  /**
+   * Accuracy on their own images that a tenth, half and nine tenths of the clients do not exceed.
+   * Null without clients, absent in older files.
+   */
   clientAccuracy?: RunResult['clientAccuracy']
-  /** Bytes that all clients together would have sent to a server, as float32, and as much came back; null without clients, absent in older files. */
+  /**
+   * Bytes that all clients together would have sent to a server, as float32, and as much came back;
+   * null without clients, absent in older files.
+   */
   clientBytes?: number | null
-  /** Messages that workers refused to mix. `count` is the largest that any worker reported for this sender and reason. */
+  /**
+   * Messages that workers refused to mix. `count` is the largest that any worker reported for this
+   * sender and reason.
+   */
   refused: Pick<RefusedEvent, 'sender' | 'reason' | 'count'>[]
   /** Sum over all workers. */
   sentBytes: SummedBytes
   /**
-   * Relative communication cost as defined in section 5 of the GMC paper: the float values to and from a parameter server, divided by the (N + 1) D T
-   * of uncompressed DMSGD. An index-value pair counts as two values, and a broadcast counts once. Null for gossip, with clients, and unless the run has finished.
+   * Relative communication cost as defined in section 5 of the GMC paper: the float values to and
+   * from a parameter server, divided by the (N + 1) D T of uncompressed DMSGD. An index-value pair
+   * counts as two values, and a broadcast counts once. Null for gossip, with clients, and unless
+   * the run has finished.
    */
   relativeCommunicationCost: number | null
-  /** The paper's prose also allows counting a broadcast once for each worker, against 2 N D T. Absent where the above is null, and in older files. */
+  /**
+   * The paper's prose also allows counting a broadcast once for each worker, against 2 N D T.
+   * Absent where the above is null, and in older files.
+   */
   relativeUnicastCost?: number
   /**
-   * Differential privacy: the most that the run can have revealed about one image (engine/protection/accountant.ts). Null without noise. With too little
-   * noise it is Infinity, which JSON writes as null too.
+   * Differential privacy: the most that the run can have revealed about one image
+   * (engine/protection/accountant.ts). Null without noise. With too little noise it is Infinity,
+   * which JSON writes as null too.
    */
   epsilon: number | null
-  /** With noise: the budget as a model's file carries it on, and whether the noise follows from the seed. */
+  /**
+   * With noise: the budget as a model's file carries it on, and whether the noise follows from the
+   * seed.
+   */
   privacy?: Provenance['privacy']
   wallSeconds: number
   /** Sum over all workers, without the time for evaluations and for waiting between steps. */
@@ -120,8 +149,9 @@ export interface SummaryFacts extends Pick<RunSummary, 'run' | 'simulated' | 'no
 }
 
 /**
- * Summary of a run under way. It keeps only the last event of each type, worker and sender, which is all that a summary needs, so its memory does not
- * grow with the run. Events of one worker must arrive in order.
+ * Summary of a run under way. It keeps only the last event of each type, worker and sender, which
+ * is all that a summary needs, so its memory does not grow with the run. Events of one worker must
+ * arrive in order.
  */
 export class RunningSummary {
   private readonly last = new Map<string, MetricEvent>()
@@ -143,7 +173,10 @@ export class RunningSummary {
   }
 }
 
-/** Summarizes all events of a run, or the last of each type and worker. Events of one worker must be in order. */
+/**
+ * Summarizes all events of a run, or the last of each type and worker. Events of one worker must be
+ * in order.
+ */
 export function summarize(
   { run, simulated, config, backends, notes = [], wasSimulated = false }: SummaryFacts,
   status: RunSummary['status'],
@@ -163,8 +196,12 @@ export function summarize(
       steps: finished?.steps ?? last?.step ?? 0,
       accuracy: evaluation?.accuracy ?? null,
       ...(typeof evaluation?.r2 === 'number' && { r2: evaluation.r2 }),
-      ...(typeof evaluation?.personalizedAccuracy === 'number' && { personalizedAccuracy: evaluation.personalizedAccuracy }),
-      ...(finished?.effectiveClasses !== undefined && { effectiveClasses: finished.effectiveClasses }),
+      ...(typeof evaluation?.personalizedAccuracy === 'number' && {
+        personalizedAccuracy: evaluation.personalizedAccuracy,
+      }),
+      ...(finished?.effectiveClasses !== undefined && {
+        effectiveClasses: finished.effectiveClasses,
+      }),
       ...(finished?.mainClasses && { mainClasses: finished.mainClasses }),
       loss: evaluation?.loss ?? null,
       imagesPerSecond: finished?.imagesPerSecond ?? null,
@@ -181,8 +218,11 @@ export function summarize(
   const result = runResult(evaluations.filter(({ rank }) => !isAttacker(config, rank)))
   const finished = ofRank.flatMap((own) => own.findLast((event) => event.type === 'finished') ?? [])
   const budget = computePrivacyBudget(config, simulated || wasSimulated, events)
-  const isGossipOnly = findPartnerKind(config) === 'neighbors' && events.some(({ type }) => type === 'view')
-  const disagreement = disagreementsIn(ofRank.flatMap((own) => own.findLast(({ type }) => type === 'sketch') ?? [])).at(-1)
+  const isGossipOnly =
+    findPartnerKind(config) === 'neighbors' && events.some(({ type }) => type === 'view')
+  const disagreement = disagreementsIn(
+    ofRank.flatMap((own) => own.findLast(({ type }) => type === 'sketch') ?? []),
+  ).at(-1)
   const furthest = Math.max(0, ...workers.map((worker) => worker.steps))
   return {
     schema: 'tabswarm/summary/1',
@@ -203,15 +243,22 @@ export function summarize(
     ...(result?.tested && { tested: result.tested }),
     consensusDistance: result?.consensusDistance ?? null,
     ...(disagreement && { disagreement }),
-    ...(hasClients(config) && { clientAccuracy: result?.clientAccuracy ?? null, clientBytes: serverBytesOf(finished) }),
+    ...(hasClients(config) && {
+      clientAccuracy: result?.clientAccuracy ?? null,
+      clientBytes: serverBytesOf(finished),
+    }),
     refused: refusals(events),
     sentBytes,
     // Gossip takes a global average when workers come or go, which does not give it a server.
     ...relativeCosts(hasClients(config) || isGossipOnly ? [] : finished, backends.length),
     epsilon: budget?.epsilon ?? null,
     ...(budget && { privacy: { rho: budget.rho, isPublic: budget.isPublic } }),
-    wallSeconds: events.reduce((most, event) => ('seconds' in event ? Math.max(most, event.seconds) : most), 0),
-    imagesPerSecond: finished.length > 0 ? sum(finished.map((event) => event.imagesPerSecond)) : null,
+    wallSeconds: events.reduce(
+      (most, event) => ('seconds' in event ? Math.max(most, event.seconds) : most),
+      0,
+    ),
+    imagesPerSecond:
+      finished.length > 0 ? sum(finished.map((event) => event.imagesPerSecond)) : null,
     parametersSha256: finished[0]?.parametersSha256 ?? null,
   }
 }
@@ -227,7 +274,10 @@ function refusals(events: readonly MetricEvent[]): RunSummary['refused'] {
   return [...refused.values()].sort((a, b) => a.sender - b.sender)
 }
 
-/** Bytes sent by a worker that has not finished. Its control bytes are unknown, because they are counted only at the end. */
+/**
+ * Bytes sent by a worker that has not finished. Its control bytes are unknown, because they are
+ * counted only at the end.
+ */
 function sentUpTo(step: StepEvent | undefined): SummedBytes {
   return {
     payload: step?.payloadBytes ?? 0,
@@ -237,10 +287,14 @@ function sentUpTo(step: StepEvent | undefined): SummedBytes {
   }
 }
 
-function relativeCosts(finished: FinishedEvent[], workers: number): Pick<RunSummary, 'relativeCommunicationCost' | 'relativeUnicastCost'> {
+function relativeCosts(
+  finished: FinishedEvent[],
+  workers: number,
+): Pick<RunSummary, 'relativeCommunicationCost' | 'relativeUnicastCost'> {
   const [first] = finished
   if (!first || first.serverScalars.down === 0) return { relativeCommunicationCost: null }
   const up = sum(finished.map((event) => event.serverScalars.up))
-  const costWith = (copies: number) => (up + copies * first.serverScalars.down) / ((workers + copies) * first.parameters * first.steps)
+  const costWith = (copies: number) =>
+    (up + copies * first.serverScalars.down) / ((workers + copies) * first.parameters * first.steps)
   return { relativeCommunicationCost: costWith(1), relativeUnicastCost: costWith(workers) }
 }

@@ -1,15 +1,40 @@
-/* What must hold in every run, as its evaluations show it. A run that breaks one of these still ends with a figure, so it has to say so. */
+/*
+ * What must hold in every run, as its evaluations show it. A run that breaks one of these still
+ * ends with a figure, so it has to say so.
+ */
 
-import { type EvaluationEvent, findPartnerKind, isAttacker, type MetricEvent, medianOf, type RunConfig } from '../../engine/index.ts'
+import {
+  type EvaluationEvent,
+  findPartnerKind,
+  isAttacker,
+  type MetricEvent,
+  medianOf,
+  type RunConfig,
+} from '../../engine/index.ts'
 
 /** Each limit is far above what rounding causes. */
 const invariants = [
-  ['trackerError', 0.02, 'The gradient trackers no longer add up to the gradients, so the run is pushed in a wrong direction.'],
-  ['copiesError', 0.02, 'Workers disagree about their public copies, so compressed gossip moves the mean model.'],
-  ['stateError', 0.002, 'Workers have different frozen BatchNorm statistics, so they train different networks.'],
+  [
+    'trackerError',
+    0.02,
+    'The gradient trackers no longer add up to the gradients, so the run is pushed in a wrong direction.',
+  ],
+  [
+    'copiesError',
+    0.02,
+    'Workers disagree about their public copies, so compressed gossip moves the mean model.',
+  ],
+  [
+    'stateError',
+    0.002,
+    'Workers have different frozen BatchNorm statistics, so they train different networks.',
+  ],
 ] as const
 
-/** A worker has less than the first share of the way from guessing to always being right, and the others more than the second. */
+/**
+ * A worker has less than the first share of the way from guessing to always being right, and the
+ * others more than the second.
+ */
 const [AT_CHANCE, LEARNING] = [0.02, 0.25]
 /** With fewer test examples, luck can look like that. */
 const MIN_EXAMPLES = 50
@@ -18,16 +43,29 @@ const MIN_EXAMPLES = 50
 export function warningsOf(config: RunConfig, evaluations: readonly EvaluationEvent[]): string[] {
   const step = evaluations.reduce((most, one) => Math.max(most, one.step), 0)
   const last = evaluations.filter((one) => one.step === step && !isAttacker(config, one.rank))
-  const broken = invariants.flatMap(([field, limit, text]) => (last.some((one) => Number(one[field]) > limit) ? [text] : []))
+  const broken = invariants.flatMap(([field, limit, text]) =>
+    last.some((one) => Number(one[field]) > limit) ? [text] : [],
+  )
   if (2 * step < config.steps || findPartnerKind(config) === 'nobody') return broken
   const gainOf = (score: number | null, { classAccuracy: { length } }: EvaluationEvent) =>
     ((score ?? Number.NaN) * length - 1) / (length - 1)
   const stuck = last.filter((one) => {
     if ((one.examples ?? MIN_EXAMPLES) < MIN_EXAMPLES) return false
-    const others = last.flatMap((other) => (other === one ? [] : gainOf(other.balancedAccuracy, other)))
-    return gainOf(one.balancedAccuracy, one) < AT_CHANCE && others.length > 0 && medianOf(others) > LEARNING
+    const others = last.flatMap((other) =>
+      other === one ? [] : gainOf(other.balancedAccuracy, other),
+    )
+    return (
+      gainOf(one.balancedAccuracy, one) < AT_CHANCE &&
+      others.length > 0 &&
+      medianOf(others) > LEARNING
+    )
   })
-  return [...broken, ...stuck.map(({ rank }) => `The model of worker ${rank} stays at chance while the others learn.`)]
+  return [
+    ...broken,
+    ...stuck.map(
+      ({ rank }) => `The model of worker ${rank} stays at chance while the others learn.`,
+    ),
+  ]
 }
 
 /** Returns a function that takes a run's events, and returns each warning once. */
@@ -38,6 +76,8 @@ export function watchForWarnings(config: RunConfig): (event: MetricEvent) => str
     if (event.type === 'view') members = event.members
     if (event.type !== 'evaluation') return []
     const all = [...last.set(event.rank, event).values()].filter(({ step }) => step === event.step)
-    return (all.length >= members ? warningsOf(config, all) : []).filter((text) => !told.has(text) && told.add(text))
+    return (all.length >= members ? warningsOf(config, all) : []).filter(
+      (text) => !told.has(text) && told.add(text),
+    )
   }
 }

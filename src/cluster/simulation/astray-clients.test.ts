@@ -20,7 +20,10 @@ beforeAll(async () => {
   backend = await openBackend(await chooseBackend('simd'))
 })
 
-/** Changes the gradients of batches that begin with an image of this class, as those of a client that goes astray. */
+/**
+ * Changes the gradients of batches that begin with an image of this class, as those of a client
+ * that goes astray.
+ */
 const ASTRAY = 3
 function withAstray(change: (gradient: Vector) => void): Backend {
   return {
@@ -51,8 +54,23 @@ const growing = (): Backend => {
 }
 
 async function train(on: Backend, input: RunConfigInput) {
-  const many = { clients: 20, clientsPerRound: 10, rounds: 4, trainImages: 300, partition: 'iid', algorithm: { id: 'fedavg' } } as const
-  const same = { batchSize: 15, testImages: 100, evaluateEvery: 0, augment: false, weightDecay: 0, model: 'cnn-tiny', workers: 1 } as const
+  const many = {
+    clients: 20,
+    clientsPerRound: 10,
+    rounds: 4,
+    trainImages: 300,
+    partition: 'iid',
+    algorithm: { id: 'fedavg' },
+  } as const
+  const same = {
+    batchSize: 15,
+    testImages: 100,
+    evaluateEvery: 0,
+    augment: false,
+    weightDecay: 0,
+    model: 'cnn-tiny',
+    workers: 1,
+  } as const
   const events: MetricEvent[] = []
   const { summary } = await simulate({
     run: 'astray',
@@ -60,25 +78,38 @@ async function train(on: Backend, input: RunConfigInput) {
     backend: on,
     onEvent: (event) => events.push(event),
   })
-  return { ...summary, losses: events.flatMap((event) => (event.type === 'step' ? [event.loss] : [])) }
+  return {
+    ...summary,
+    losses: events.flatMap((event) => (event.type === 'step' ? [event.loss] : [])),
+  }
 }
 
 it('a client whose steps grow without limit ends a run, but not if clients are clipped', async () => {
   const long = { rounds: 30, learningRate: 0.3 }
-  await expect(train(growing(), long)).rejects.toThrow(/training diverged; .* or clip gradients or clients$/)
+  await expect(train(growing(), long)).rejects.toThrow(
+    /training diverged; .* or clip gradients or clients$/,
+  )
   const { accuracy, losses } = await train(growing(), { ...long, clipClients: 1 })
   expect(accuracy?.averaged).toBeGreaterThan(0.3)
   expect(losses.every(Number.isFinite)).toBe(true)
 })
 
 it.each(['scaffold', 'fednova', 'feddyn', 'fedadam'])('so it is with %s', async (id) => {
-  await expect(train(growing(), { algorithm: { id }, rounds: 20 })).rejects.toThrow('training diverged')
+  await expect(train(growing(), { algorithm: { id }, rounds: 20 })).rejects.toThrow(
+    'training diverged',
+  )
   const { loss } = await train(growing(), { algorithm: { id }, clipClients: 1 })
   expect(loss?.averaged).toBeLessThan(4)
 })
 
 const noise = { id: 'noise', clip: 1, noise: 0.1 } as const
-const alone: RunConfigInput = { clients: 0, rounds: 0, steps: 12, algorithm: { id: 'dmsgd' }, workers: 2 }
+const alone: RunConfigInput = {
+  clients: 0,
+  rounds: 0,
+  steps: 12,
+  algorithm: { id: 'dmsgd' },
+  workers: 2,
+}
 
 it.each<[string, RunConfigInput]>([
   ['a clipped client', { clipClients: 1 }],
@@ -110,9 +141,13 @@ it('sends no numbers that noise does not hide, whatever the settings allow', asy
     testImages: 10,
     algorithm: { id: 'fednova' },
   })
-  const hidden = parseRunConfig({ ...config, algorithm: { id: 'fedavg' }, privacy: { id: 'noise' } })
+  const hidden = parseRunConfig({
+    ...config,
+    algorithm: { id: 'fedavg' },
+    privacy: { id: 'noise' },
+  })
   const options = { run: 'r', backend }
-  await expect(simulate({ ...options, config: { ...config, privacy: hidden.privacy } })).rejects.toThrow(
-    /fednova sends numbers that noise does not hide/,
-  )
+  await expect(
+    simulate({ ...options, config: { ...config, privacy: hidden.privacy } }),
+  ).rejects.toThrow(/fednova sends numbers that noise does not hide/)
 })

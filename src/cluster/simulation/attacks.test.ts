@@ -1,5 +1,10 @@
 import { expect, it } from 'vitest'
-import { chooseBackend, openBackend, parseRunConfig, type RunConfigInput } from '../../engine/index.ts'
+import {
+  chooseBackend,
+  openBackend,
+  parseRunConfig,
+  type RunConfigInput,
+} from '../../engine/index.ts'
 import { createMemoryNetwork } from '../../p2p/index.ts'
 import { withEvents } from '../results/events.fixture.ts'
 import { WorkerExchange } from '../worker/worker-exchange.ts'
@@ -10,15 +15,28 @@ const backend = await openBackend(await chooseBackend('simd'))
 const runWith = (config: RunConfigInput) =>
   withEvents(simulate, {
     run: 'attack',
-    config: parseRunConfig({ workers: 4, trainImages: 80, testImages: 20, steps: 10, batchSize: 2, augment: false, ...config }),
+    config: parseRunConfig({
+      workers: 4,
+      trainImages: 80,
+      testImages: 20,
+      steps: 10,
+      batchSize: 2,
+      augment: false,
+      ...config,
+    }),
     backend,
   })
 
 it('a worker that sends NaN stops nobody, and is told of by its neighbors, not at every step', async () => {
-  const { summary, events } = await runWith({ attack: 'nan', algorithm: { id: 'gt-dsum', localSteps: 1 } })
+  const { summary, events } = await runWith({
+    attack: 'nan',
+    algorithm: { id: 'gt-dsum', localSteps: 1 },
+  })
   expect(summary.status).toBe('finished')
   expect(summary.refused).toEqual([{ sender: 3, reason: 'not-finite', count: 10 }])
-  const refusals = events.flatMap((event) => (event.type === 'refused' ? [[event.rank, event.step, event.count]] : []))
+  const refusals = events.flatMap((event) =>
+    event.type === 'refused' ? [[event.rank, event.step, event.count]] : [],
+  )
   expect(refusals.sort()).toEqual([
     [0, 0, 1],
     [0, 9, 10],
@@ -32,13 +50,24 @@ it('a worker that sends NaN stops nobody, and is told of by its neighbors, not a
 })
 
 /** Averages or mixes one number of each worker, as a run with these settings does. */
-async function combined(input: RunConfigInput, numbers: number[], round: 'average' | 'mix'): Promise<number[]> {
+async function combined(
+  input: RunConfigInput,
+  numbers: number[],
+  round: 'average' | 'mix',
+): Promise<number[]> {
   const config = parseRunConfig({ workers: numbers.length, ...input })
   const members = numbers.map((_, i) => `worker ${i}`)
   const network = createMemoryNetwork(members)
-  const arrays = numbers.map((number) => [{ kind: 'model' as const, values: Float32Array.of(number) }])
+  const arrays = numbers.map((number) => [
+    { kind: 'model' as const, values: Float32Array.of(number) },
+  ])
   const exchanges = members.map((self, worker) => {
-    const place = { run: 'defence', self, roster: { number: 1, members }, transport: network.transport(self) }
+    const place = {
+      run: 'defence',
+      self,
+      roster: { number: 1, members },
+      transport: network.transport(self),
+    }
     return new WorkerExchange({ ...place, config, worker, stepsDone: () => 0, onEvent: () => {} })
   })
   await Promise.all(exchanges.map((exchange, i) => exchange[round](arrays[i])))
@@ -48,9 +77,15 @@ async function combined(input: RunConfigInput, numbers: number[], round: 'averag
 it('a defence leaves out as many vectors as there are attackers', async () => {
   const numbers = [1, 1, 1, 1, 3, 90, 90]
   const fedavg = { algorithm: { id: 'fedavg' }, attackers: 2 }
-  expect(await combined({ ...fedavg, defence: 'trimmed-mean' }, numbers, 'average')).toEqual(numbers.map(() => expect.closeTo(5 / 3, 5)))
-  expect(await combined({ ...fedavg, defence: 'multi-krum' }, numbers, 'average')).toEqual(numbers.map(() => expect.closeTo(7 / 5, 5)))
+  expect(await combined({ ...fedavg, defence: 'trimmed-mean' }, numbers, 'average')).toEqual(
+    numbers.map(() => expect.closeTo(5 / 3, 5)),
+  )
+  expect(await combined({ ...fedavg, defence: 'multi-krum' }, numbers, 'average')).toEqual(
+    numbers.map(() => expect.closeTo(7 / 5, 5)),
+  )
   // Each of nine workers combines five vectors. Those that hear worker 8 leave its vector out.
   const torus = { algorithm: { id: 'd-psgd' }, topology: 'torus', defence: 'multi-krum' } as const
-  expect(await combined(torus, [1, 1, 1, 1, 1, 1, 1, 1, 90], 'mix')).toEqual([1, 1, 1, 1, 1, 1, 1, 1, 1])
+  expect(await combined(torus, [1, 1, 1, 1, 1, 1, 1, 1, 90], 'mix')).toEqual([
+    1, 1, 1, 1, 1, 1, 1, 1, 1,
+  ])
 })

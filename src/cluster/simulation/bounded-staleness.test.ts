@@ -14,7 +14,10 @@ import { datasetLoader } from '../datasets/dataset-loader.ts'
 import { injectDelay } from '../tab/fault-injection.ts'
 import { createRunWorker } from '../worker/run-worker.ts'
 
-/** Number of seeds for the figures in docs/benchmarks.md, which `TABSWARM_STRAGGLERS=2 npx vitest run simulation/bounded-staleness` measures. */
+/**
+ * Number of seeds for the figures in docs/benchmarks.md, which `TABSWARM_STRAGGLERS=2 npx vitest
+ * run simulation/bounded-staleness` measures.
+ */
 const SEEDS = Number(process.env.TABSWARM_STRAGGLERS ?? 0)
 
 const STEP_MS = 100
@@ -27,16 +30,28 @@ beforeAll(async () => {
 })
 afterEach(() => void vi.useRealTimers())
 
-/** Runs on a clock that counts only these delays, and returns how long it took and what was learned. */
-async function runWithHiccups(input: RunConfigInput): Promise<{ seconds: number; evaluation: EvaluationEvent; finals: Set<string> }> {
-  const config = parseRunConfig({ backend: 'simd', evaluateEvery: 0, algorithm: { id: 'd-psgd' }, ...input })
+/**
+ * Runs on a clock that counts only these delays, and returns how long it took and what was learned.
+ */
+async function runWithHiccups(
+  input: RunConfigInput,
+): Promise<{ seconds: number; evaluation: EvaluationEvent; finals: Set<string> }> {
+  const config = parseRunConfig({
+    backend: 'simd',
+    evaluateEvery: 0,
+    algorithm: { id: 'd-psgd' },
+    ...input,
+  })
   const ids = Array.from({ length: config.workers }, (_, i) => `worker-${i}`)
   const network = createMemoryNetwork(ids)
   const events: MetricEvent[] = []
   const members = await Promise.all(
     ids.map((self, rank) => {
       const uniform = uniformFrom(1_000 * config.seed + rank)
-      const faults = () => ({ slowMs: STEP_MS + (uniform() < HICCUP.chance ? HICCUP.ms : 0), lossRate: 0 })
+      const faults = () => ({
+        slowMs: STEP_MS + (uniform() < HICCUP.chance ? HICCUP.ms : 0),
+        lossRate: 0,
+      })
       return createRunWorker({
         run: 'hiccups',
         config,
@@ -63,13 +78,31 @@ async function runWithHiccups(input: RunConfigInput): Promise<{ seconds: number;
   for (const member of members) member.dispose()
   const evaluation = events.find((event) => event.type === 'evaluation')
   if (!evaluation) throw new Error('no evaluation')
-  return { seconds, evaluation, finals: new Set(events.flatMap((event) => (event.type === 'finished' ? [event.parametersSha256] : []))) }
+  return {
+    seconds,
+    evaluation,
+    finals: new Set(
+      events.flatMap((event) => (event.type === 'finished' ? [event.parametersSha256] : [])),
+    ),
+  }
 }
 
-it('stale vectors let a run go on while now and then one worker is slow', { tags: 'long' }, async () => {
-  const small: RunConfigInput = { workers: 5, steps: 40, trainImages: 200, testImages: 20, batchSize: 1 }
-  const [exact, late] = [await runWithHiccups(small), await runWithHiccups({ ...small, maxStaleRounds: 4 })]
-  // Alone, a worker needs 100 ms + 5 % of 1,000 ms per step. On a ring it also waits for the hiccups of the others.
+it('stale vectors let a run go on while now and then one worker is slow', {
+  tags: 'long',
+}, async () => {
+  const small: RunConfigInput = {
+    workers: 5,
+    steps: 40,
+    trainImages: 200,
+    testImages: 20,
+    batchSize: 1,
+  }
+  const [exact, late] = [
+    await runWithHiccups(small),
+    await runWithHiccups({ ...small, maxStaleRounds: 4 }),
+  ]
+  // Alone, a worker needs 100 ms + 5 % of 1,000 ms per step. On a ring it also waits for the
+  // hiccups of the others.
   expect(exact.seconds).toBeGreaterThan(12)
   expect(late.seconds).toBeLessThan(0.8 * exact.seconds)
   for (const { finals } of [exact, late]) expect(finals.size).toBe(1)
@@ -102,6 +135,8 @@ it.runIf(SEEDS > 0)('what that gains', { timeout: 3_600_000 }, async () => {
     const seconds = mean((result) => result.seconds)
     const averaged = mean(({ evaluation }) => 100 * (evaluation.averagedAccuracy ?? Number.NaN))
     const local = mean(({ evaluation }) => 100 * evaluation.accuracy)
-    console.log(`| ${id} | ${maxStaleRounds} | ${steps} | ${seconds} s | ${averaged} % | ${local} % |`)
+    console.log(
+      `| ${id} | ${maxStaleRounds} | ${steps} | ${seconds} s | ${averaged} % | ${local} % |`,
+    )
   }
 })

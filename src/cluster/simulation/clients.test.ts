@@ -43,12 +43,19 @@ const options = { run: 'clients' }
 
 async function train(input: RunConfigInput): Promise<MetricEvent[]> {
   const events: MetricEvent[] = []
-  await simulate({ ...options, config: parseRunConfig({ ...many, ...input }), backend, onEvent: (event) => events.push(event) })
+  await simulate({
+    ...options,
+    config: parseRunConfig({ ...many, ...input }),
+    backend,
+    onEvent: (event) => events.push(event),
+  })
   return events
 }
 
-const finishes = (events: MetricEvent[]) => events.filter((event): event is FinishedEvent => event.type === 'finished')
-const modelOf = (events: MetricEvent[]) => new Set(finishes(events).map(({ parametersSha256 }) => parametersSha256))
+const finishes = (events: MetricEvent[]) =>
+  events.filter((event): event is FinishedEvent => event.type === 'finished')
+const modelOf = (events: MetricEvent[]) =>
+  new Set(finishes(events).map(({ parametersSha256 }) => parametersSha256))
 
 describe.each<RunConfigInput['algorithm'] & { id: string }>([
   { id: 'fedavg' },
@@ -60,13 +67,20 @@ describe.each<RunConfigInput['algorithm'] & { id: string }>([
   { id: 'feddyn' },
 ])('many clients with $id', (algorithm) => {
   it('compress their updates in the same way whoever plays them, and learn nearly the same with 8 bits', async () => {
-    const sparse = { algorithm, compressor: { id: 'sampled-top-k', ratio: 0.1 }, valueBits: 2 } as const
+    const sparse = {
+      algorithm,
+      compressor: { id: 'sampled-top-k', ratio: 0.1 },
+      valueBits: 2,
+    } as const
     const [one, three, bytes, dense] = await Promise.all(
-      [sparse, { ...sparse, workers: 3 }, { algorithm, valueBits: 8 as const }, { algorithm }].map(train),
+      [sparse, { ...sparse, workers: 3 }, { algorithm, valueBits: 8 as const }, { algorithm }].map(
+        train,
+      ),
     )
     expect(modelOf(three)).toEqual(modelOf(one))
     expect(modelOf(bytes)).not.toEqual(modelOf(dense))
-    const lossOf = (events: MetricEvent[]) => Number(events.findLast((event) => event.type === 'evaluation')?.loss)
+    const lossOf = (events: MetricEvent[]) =>
+      Number(events.findLast((event) => event.type === 'evaluation')?.loss)
     expect(lossOf(bytes)).toBeCloseTo(lossOf(dense), 1)
     // Each 64 values have a scale of 32 bits. SCAFFOLD's control variate stays dense.
     const share = finishes(bytes)[0].serverScalars.up / finishes(dense)[0].serverScalars.up
@@ -74,7 +88,9 @@ describe.each<RunConfigInput['algorithm'] & { id: string }>([
   })
 
   it('give the same model to the last bit, however many workers play them', async () => {
-    const models = await Promise.all([1, 3, 4].map(async (workers) => [...modelOf(await train({ algorithm, workers }))]))
+    const models = await Promise.all(
+      [1, 3, 4].map(async (workers) => [...modelOf(await train({ algorithm, workers }))]),
+    )
     expect(models[0]).toHaveLength(1)
     expect(models).toEqual([models[0], models[0], models[0]])
   })
@@ -120,7 +136,13 @@ it.each<RunConfigInput>([
       return shapes10.trainImages(start, count)
     }
     const dataset = { ...shapes10, isOnDisk, trainImages }
-    const config = parseRunConfig({ ...many, algorithm: { id: 'fedavg' }, dataset: 'cifar10', workers: 2, ...input })
+    const config = parseRunConfig({
+      ...many,
+      algorithm: { id: 'fedavg' },
+      dataset: 'cifar10',
+      workers: 2,
+      ...input,
+    })
     await simulate({
       ...options,
       config,
@@ -128,7 +150,9 @@ it.each<RunConfigInput>([
       dataAccess: { openDataset: async () => dataset },
       onEvent: (event) => events.push(event),
     })
-    const medians = events.flatMap((event) => (event.type === 'evaluation' ? event.clientsMedian : []))
+    const medians = events.flatMap((event) =>
+      event.type === 'evaluation' ? event.clientsMedian : [],
+    )
     return { readLater, learned: { models: [...modelOf(events)], medians } }
   }
   const [file, memory] = [await from(true), await from(false)]
@@ -138,7 +162,13 @@ it.each<RunConfigInput>([
 })
 
 it('take one step together along the gradient of all images, if each has a single batch', async () => {
-  const same = { trainImages: 60, augment: false, weightDecay: 0, evaluateEvery: 1, learningRate: 0.1 } as const
+  const same = {
+    trainImages: 60,
+    augment: false,
+    weightDecay: 0,
+    evaluateEvery: 1,
+    learningRate: 0.1,
+  } as const
   const together = await train({
     ...same,
     algorithm: { id: 'fedavg' },
@@ -148,9 +178,18 @@ it('take one step together along the gradient of all images, if each has a singl
     sizeAlpha: 0.5,
     batchSize: 60,
   })
-  const alone = await train({ ...same, algorithm: { id: 'local', beta: 0 }, clients: 0, rounds: 0, steps: 3, batchSize: 60 })
+  const alone = await train({
+    ...same,
+    algorithm: { id: 'local', beta: 0 },
+    clients: 0,
+    rounds: 0,
+    steps: 3,
+    batchSize: 60,
+  })
   const losses = (events: MetricEvent[]) =>
-    events.flatMap((event) => (event.type === 'evaluation' ? [event.averagedLoss ?? Number.NaN] : []))
+    events.flatMap((event) =>
+      event.type === 'evaluation' ? [event.averagedLoss ?? Number.NaN] : [],
+    )
   expect(losses(together)).toHaveLength(3)
   for (const [i, loss] of losses(alone).entries()) expect(losses(together)[i]).toBeCloseTo(loss, 4)
 })
@@ -170,7 +209,8 @@ it('are hidden by noise, which is the same however many workers play them', asyn
   const config = (rounds: number) => parseRunConfig({ ...many, ...noisy, rounds })
   const epsilonAfter = (step: number, run: RunConfig) =>
     computePrivacyBudget(run, true, [{ type: 'step', rank: 0, step } as MetricEvent])?.epsilon
-  // Some client is the first to take part twice, and what it reveals is not averaged with what others do.
+  // Some client is the first to take part twice, and what it reveals is not averaged with what
+  // others do.
   expect(epsilonAfter(1, config(1))).toBeCloseTo(epsilonAfter(1, config(9)) ?? 0, 12)
   expect(epsilonAfter(9, config(9))).toBeGreaterThan(1.5 * (epsilonAfter(1, config(9)) ?? 0))
   // Their own images and losses get no noise, so nothing is said about them.
@@ -185,9 +225,12 @@ it('are chosen by their loss if asked, the same ones however many workers play t
   const one = modelOf(await train(chosen))
   expect(modelOf(await train({ ...chosen, workers: 3 }))).toEqual(one)
   expect(one).not.toEqual(modelOf(await train({ algorithm: { id: 'fedavg' } })))
-  // Whoever asks all clients draws none, and version 4 drew those that are asked like those that learn.
+  // Whoever asks all clients draws none, and version 4 drew those that are asked like those that
+  // learn.
   const all = { ...chosen, candidates: 30 }
-  expect(modelOf(await train({ ...all, drawVersion: 4, sizeAlpha: 0 }))).toEqual(modelOf(await train({ ...all, sizeAlpha: 0 })))
+  expect(modelOf(await train({ ...all, drawVersion: 4, sizeAlpha: 0 }))).toEqual(
+    modelOf(await train({ ...all, sizeAlpha: 0 })),
+  )
   const few = { drawVersion: 4, algorithm: { id: 'fedavg' } } as const
   expect(modelOf(await train({ ...few, candidates: 7 }))).toEqual(modelOf(await train(few)))
 })
@@ -208,11 +251,15 @@ it('tell in a round that takes long how many of them have learned', async () => 
   const slow = await told(1_000)
   clock.mockRestore()
   for (const round of [0, 1, 2]) {
-    const learned = [0, 1].map((rank) => slow.filter((one) => one.round === round && one.rank === rank))
+    const learned = [0, 1].map((rank) =>
+      slow.filter((one) => one.round === round && one.rank === rank),
+    )
     expect(learned.map((own) => own.at(-1)?.learned)).toEqual(learned.map((own) => own.at(-1)?.of))
     expect(learned.reduce((all, own) => all + (own.at(-1)?.of ?? 0), 0)).toBe(7)
     for (const own of learned)
-      expect(own.map(({ learned }) => learned)).toEqual(own.map(({ learned }) => learned).toSorted((a, b) => a - b))
+      expect(own.map(({ learned }) => learned)).toEqual(
+        own.map(({ learned }) => learned).toSorted((a, b) => a - b),
+      )
   }
   expect(await told(0)).toEqual([])
   clock.mockRestore()
@@ -247,19 +294,29 @@ it.each<[RunConfigInput, string]>([
   ],
   [{ participation: 0.5 }, 'participation: got 0.5; allowed: 1 with clients'],
   [{ attack: 'nan', workers: 3 }, 'attack: got "nan"; allowed: none with clients'],
-  [{ privacy: { id: 'masks' }, workers: 3 }, 'privacy.id: got "secure-aggregation"; allowed with clients: none, dp'],
+  [
+    { privacy: { id: 'masks' }, workers: 3 },
+    'privacy.id: got "secure-aggregation"; allowed with clients: none, dp',
+  ],
   [
     { privacy: { id: 'noise' }, algorithm: { id: 'scaffold' } },
     'allowed with SCAFFOLD and clients: none. Its clients send more than a model',
   ],
-  [{ privacy: { id: 'noise' }, rounds: 1_000_000 }, 'allowed with differential privacy and 30 clients: at most 666666 rounds'],
-  [{ clients: 0 }, 'rounds: got 3, but it is for runs with clients; others have steps or epochs; allowed: 0'],
+  [
+    { privacy: { id: 'noise' }, rounds: 1_000_000 },
+    'allowed with differential privacy and 30 clients: at most 666666 rounds',
+  ],
+  [
+    { clients: 0 },
+    'rounds: got 3, but it is for runs with clients; others have steps or epochs; allowed: 0',
+  ],
 ])('%j is refused with a reason', (input, message) => {
   expect(() => parseRunConfig({ ...many, algorithm: { id: 'fedavg' }, ...input })).toThrow(message)
 })
 
 it('counts rounds or epochs as steps', () => {
-  const steps = (input: RunConfigInput) => parseRunConfig({ ...many, algorithm: { id: 'fedavg' }, ...input }).steps
+  const steps = (input: RunConfigInput) =>
+    parseRunConfig({ ...many, algorithm: { id: 'fedavg' }, ...input }).steps
   expect(steps({})).toBe(3)
   expect(steps({ rounds: 0, steps: 5 })).toBe(5)
   // Seven clients with two epochs each: 30 clients have learned once after 30 / 14 rounds.

@@ -2,7 +2,15 @@
 /* Random combinations of features. TABSWARM_COMBINATIONS says how many each algorithm gets. */
 
 import { expect, it } from 'vitest'
-import { algorithms, chosenOf, loadEvaluationSet, type RunConfig, randomStream, shapes10, tryResolve } from '../../engine/index.ts'
+import {
+  algorithms,
+  chosenOf,
+  loadEvaluationSet,
+  type RunConfig,
+  randomStream,
+  shapes10,
+  tryResolve,
+} from '../../engine/index.ts'
 import { classify } from '../../extras/own-data/inference/classify.ts'
 import { packWorker, unpackWorker } from '../checkpoint/checkpoint.ts'
 import { modelOfRun } from '../model-files/models-of-runs.ts'
@@ -54,7 +62,9 @@ async function trained(config: RunConfig, saved?: SimulatedWorkerState[], until?
   simulation.runUntil(until ?? null)
   await simulation.run()
   const workers = await Promise.all(
-    (await saveAllWorkers(simulation)).map(async (worker) => unpackWorker(new Blob(await packWorker(worker)))),
+    (await saveAllWorkers(simulation)).map(async (worker) =>
+      unpackWorker(new Blob(await packWorker(worker))),
+    ),
   )
   await simulation.dispose()
   return { ...found, workers }
@@ -65,7 +75,15 @@ it.each(algorithms.map(({ id }, index) => [id, index] as const))(
   async (algorithm, index) => {
     const random = randomStream(index, 'losses')
     for (let trial = 0; trial < Number(process.env.TABSWARM_COMBINATIONS ?? 2); trial++) {
-      const plain = { algorithm, steps: 13, trainImages: 200, testImages: 40, batchSize: 2, evaluateEvery: 0, schedule: 'constant' }
+      const plain = {
+        algorithm,
+        steps: 13,
+        trainImages: 200,
+        testImages: 40,
+        batchSize: 2,
+        evaluateEvery: 0,
+        schedule: 'constant',
+      }
       let chosen = chosenOf(algorithm === 'relay-sgd' ? { ...plain, topology: 'chain' } : plain)
       for (let tries = 0; tries < 6; tries++) {
         const more = { ...chosen, ...chosenOf(features[random.integer(features.length)]) }
@@ -75,13 +93,25 @@ it.each(algorithms.map(({ id }, index) => [id, index] as const))(
       const cut = 1 + random.integer(8)
       const about = JSON.stringify({ ...chosen, cut })
       const whole = await trained(config)
-      expect((await trained(config, (await trained(config, undefined, cut)).workers)).hash, about).toBe(whole.hash)
+      expect(
+        (await trained(config, (await trained(config, undefined, cut)).workers)).hash,
+        about,
+      ).toBe(whole.hash)
       // These follow from the length of a run.
       if (config.freezeBatchNorm === 0 && !('averagingEnd' in config.algorithm))
-        expect((await trained(config, (await trained({ ...config, steps: cut })).workers)).hash, `longer: ${about}`).toBe(whole.hash)
+        expect(
+          (await trained(config, (await trained({ ...config, steps: cut })).workers)).hash,
+          `longer: ${about}`,
+        ).toBe(whole.hash)
       const { images, labels } = await loadEvaluationSet(shapes10, config)
-      const all = await classify(readSafetensors(writeSafetensors(modelOfRun(config, whole.weights))), images)
-      const right = labels.filter((label, k) => all.indexOf(Math.max(...all.subarray(10 * k, 10 * k + 10)), 10 * k) === 10 * k + label)
+      const all = await classify(
+        readSafetensors(writeSafetensors(modelOfRun(config, whole.weights))),
+        images,
+      )
+      const right = labels.filter(
+        (label, k) =>
+          all.indexOf(Math.max(...all.subarray(10 * k, 10 * k + 10)), 10 * k) === 10 * k + label,
+      )
       expect(right.length / labels.length, about).toBe(whole.accuracy)
     }
   },

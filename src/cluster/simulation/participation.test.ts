@@ -3,14 +3,21 @@ import { parseRunConfig, participantsOf, type RunConfigInput } from '../../engin
 import { twoWayTopologies } from '../../engine/topology/graphs.ts'
 import { computeSpectralGap, createMixingSchedule } from '../worker/partners.ts'
 
-const config = (input: RunConfigInput) => parseRunConfig({ workers: 6, participation: 0.5, ...input })
+const config = (input: RunConfigInput) =>
+  parseRunConfig({ workers: 6, participation: 0.5, ...input })
 
 it('draws other workers in each round, the same on every page, and each of them as often', () => {
   const run = config({ algorithm: { id: 'fedavg' } })
   const rounds = Array.from({ length: 600 }, (_, round) => participantsOf(run, 6, round))
-  const times = [0, 1, 2, 3, 4, 5].map((rank) => rounds.filter((ranks) => ranks.includes(rank)).length)
+  const times = [0, 1, 2, 3, 4, 5].map(
+    (rank) => rounds.filter((ranks) => ranks.includes(rank)).length,
+  )
   expect(rounds.every((ranks) => ranks.length === 3)).toBe(true)
-  expect(rounds).toEqual(Array.from({ length: 600 }, (_, round) => participantsOf(config({ algorithm: { id: 'fedavg' } }), 6, round)))
+  expect(rounds).toEqual(
+    Array.from({ length: 600 }, (_, round) =>
+      participantsOf(config({ algorithm: { id: 'fedavg' } }), 6, round),
+    ),
+  )
   for (const count of times) expect(Math.abs(count - 300)).toBeLessThan(50)
   expect(participantsOf({ ...run, participation: 0.01 }, 6, 1)).toHaveLength(1)
 })

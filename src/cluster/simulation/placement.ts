@@ -1,4 +1,7 @@
-/* Where a simulation computes: its backend, its threads, and the files that these need. Tabs, the library, `lab simulate` and sweeps all ask here. */
+/*
+ * Where a simulation computes: its backend, its threads, and the files that these need. Tabs, the
+ * library, `lab simulate` and sweeps all ask here.
+ */
 
 import {
   type Backend,
@@ -27,9 +30,15 @@ export interface Machine {
   startThread: StartThread
   /** Takes up to `most` cores that nobody else uses. Absent: all are free. */
   takeCores?(most: number): Promise<Cores>
-  /** Makes the files of a data set ready, which each thread then opens itself. Absent if threads fetch them. */
+  /**
+   * Makes the files of a data set ready, which each thread then opens itself. Absent if threads
+   * fetch them.
+   */
   prepareDataset?(name: string): Promise<unknown>
-  /** What workers need in the calling thread. Absent if that has to stay free, so that even a single worker gets another. */
+  /**
+   * What workers need in the calling thread. Absent if that has to stay free, so that even a single
+   * worker gets another.
+   */
   here?: DataAccess
   /** null if its size is not known */
   memory: MachineMemory | null
@@ -46,7 +55,10 @@ export interface Placement {
   memoryNote: string | null
   /** Prepares the workers. */
   create(options: Options): Promise<Simulation>
-  /** Runs them from the beginning to the summary. A single worker shares its batches with the other threads. */
+  /**
+   * Runs them from the beginning to the summary. A single worker shares its batches with the other
+   * threads.
+   */
   simulate(options: Options & Omit<WholeRunOptions, 'config'>): Promise<SimulationResult>
   release(): void
 }
@@ -55,13 +67,21 @@ export interface Placement {
  * @param backend one that is decided already
  * @throws LabError if the backend, the memory or the data set is not available here
  */
-export async function placeSimulation({ config, links, ...following }: Planned, machine: Machine, backend?: Backend): Promise<Placement> {
+export async function placeSimulation(
+  { config, links, ...following }: Planned,
+  machine: Machine,
+  backend?: Backend,
+): Promise<Placement> {
   const { backends, here, startThread, memory } = machine
   // Behind the backbone there is little to train, and each thread would embed all test images.
   const useful = modalityOf(config).needsBackbone ? 1 : Math.min(machine.maxThreads, config.workers)
   const opened =
     backend ??
-    (here && (await backends.open(config.backend, workloadOf(config, links ? 1 : config.workers), { ...following, cores: useful })))
+    (here &&
+      (await backends.open(config.backend, workloadOf(config, links ? 1 : config.workers), {
+        ...following,
+        cores: useful,
+      })))
   const choice = opened?.choice ?? (await backends.choose(config.backend, config))
   // A single thread keeps a GPU busy.
   const wanted = isOnGpu(choice.name) ? 1 : useful
@@ -73,8 +93,13 @@ export async function placeSimulation({ config, links, ...following }: Planned, 
       ? createSimulation({ ...options, dataAccess: here, config, links, backend: opened })
       : createThreadedSimulation({ ...options, config, links, choice, threads, startThread })
   const simulate: Placement['simulate'] = ({ signal, ...options }) => {
-    const helpers = opened && config.workers === 1 ? startBatchHelpers(opened, machine.maxThreads - 1, startThread) : null
-    return wholeRun({ ...options, config, signal }, choice, (onEvent) => create({ ...options, onEvent })).finally(helpers?.end)
+    const helpers =
+      opened && config.workers === 1
+        ? startBatchHelpers(opened, machine.maxThreads - 1, startThread)
+        : null
+    return wholeRun({ ...options, config, signal }, choice, (onEvent) =>
+      create({ ...options, onEvent }),
+    ).finally(helpers?.end)
   }
   try {
     const memoryNote = isOnGpu(choice.name) ? null : await memoryLine(config, threads, memory)

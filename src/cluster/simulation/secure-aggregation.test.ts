@@ -25,7 +25,15 @@ const workers = ['a', 'b', 'c', 'd']
 
 /** Runs four workers. The last one may vanish in the middle of a round. */
 async function run(input: RunConfigInput, vanishes = false) {
-  const config = parseRunConfig({ workers: 4, trainImages: 80, testImages: 10, steps: 8, batchSize: 4, evaluateEvery: 3, ...input })
+  const config = parseRunConfig({
+    workers: 4,
+    trainImages: 80,
+    testImages: 10,
+    steps: 8,
+    batchSize: 4,
+    evaluateEvery: 3,
+    ...input,
+  })
   const network = createMemoryNetwork(workers)
   const roster = { number: 1, members: workers }
   const ends: FinishedEvent[] = []
@@ -35,7 +43,8 @@ async function run(input: RunConfigInput, vanishes = false) {
     if (!vanishes || event.type !== 'step' || event.rank !== 3 || event.step !== 5) return
     network.disconnect('d')
     members[3].stop()
-    for (const member of members.slice(0, 3)) member.changeRoster({ number: 2, members: workers.slice(0, 3) }, 'd is gone')
+    for (const member of members.slice(0, 3))
+      member.changeRoster({ number: 2, members: workers.slice(0, 3) }, 'd is gone')
   }
   for (const self of workers)
     members.push(
@@ -57,10 +66,17 @@ async function run(input: RunConfigInput, vanishes = false) {
   return ends
 }
 
-it.each<AlgorithmConfig>([{ id: 'fedavg', localSteps: 2 }, { id: 'scaffold', localSteps: 2 }, { id: 'gmc' }])(
+it.each<AlgorithmConfig>([
+  { id: 'fedavg', localSteps: 2 },
+  { id: 'scaffold', localSteps: 2 },
+  { id: 'gmc' },
+])(
   '$id behind masks: whoever is left goes on with one model when a worker vanishes in a round',
   async (algorithm) => {
-    const ends = await run({ algorithm, compressor: { id: 'block', ratio: 0.1 }, privacy: { id: 'masks' } }, true)
+    const ends = await run(
+      { algorithm, compressor: { id: 'block', ratio: 0.1 }, privacy: { id: 'masks' } },
+      true,
+    )
     expect(ends.map(({ rank }) => rank).sort()).toEqual([0, 1, 2])
     expect(new Set(ends.map(({ parametersSha256 }) => parametersSha256)).size).toBe(1)
   },

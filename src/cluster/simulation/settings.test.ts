@@ -28,7 +28,12 @@ async function trained(config: RunConfig) {
     run: 'settings',
     config,
     backend,
-    onEvent: (event) => events.push(JSON.stringify(event, (key, value) => (/Ms$|econd|^waitedFor/.test(key) ? undefined : value))),
+    onEvent: (event) =>
+      events.push(
+        JSON.stringify(event, (key, value) =>
+          /Ms$|econd|^waitedFor/.test(key) ? undefined : value,
+        ),
+      ),
     onInsight(insight) {
       if (insight.type === 'models') weights = insight.averaged
     },
@@ -37,7 +42,8 @@ async function trained(config: RunConfig) {
 }
 
 const conv = (kernel: number, stride: number) => ({ op: 'conv', out: 4, kernel, stride })
-const layersWith = (norm: object) => JSON.stringify([conv(1, 2), { op: 'max-pool', size: 4 }, conv(3, 1), norm, { op: 'relu' }])
+const layersWith = (norm: object) =>
+  JSON.stringify([conv(1, 2), { op: 'max-pool', size: 4 }, conv(3, 1), norm, { op: 'relu' }])
 const small = {
   model: 'own-layers',
   layers: layersWith({ op: 'group-norm', groups: 2 }),
@@ -81,7 +87,15 @@ const changes = chosenOf({
     personal: 'fedper',
     frozen: 'head',
   },
-  ...{ loraRank: 2, loraAlpha: 3, loraTargets: 'query', loraBlocks: 1, inputSize: 28, fineTuneSteps: 2, fineTuneRate: 0.1 },
+  ...{
+    loraRank: 2,
+    loraAlpha: 3,
+    loraTargets: 'query',
+    loraBlocks: 1,
+    inputSize: 28,
+    fineTuneSteps: 2,
+    fineTuneRate: 0.1,
+  },
   ...{
     compressUpdates: true,
     compressor: 'sign',
@@ -102,8 +116,24 @@ const changes = chosenOf({
     speedRatio: 3,
     workers: 4,
   },
-  ...{ clients: 11, clientsPerRound: 2, candidates: 8, localEpochs: 2, clientClipNorm: 1e-4, rounds: 2, beta: 0.5, localSteps: 3 },
-  ...{ attack: 'sign-flip', attackers: 2, robustAggregation: 'median', byzantineBound: 'fixed-share', privacy: 'dp', noiseMultiplier: 2 },
+  ...{
+    clients: 11,
+    clientsPerRound: 2,
+    candidates: 8,
+    localEpochs: 2,
+    clientClipNorm: 1e-4,
+    rounds: 2,
+    beta: 0.5,
+    localSteps: 3,
+  },
+  ...{
+    attack: 'sign-flip',
+    attackers: 2,
+    robustAggregation: 'median',
+    byzantineBound: 'fixed-share',
+    privacy: 'dp',
+    noiseMultiplier: 2,
+  },
   ...{
     steps: 5,
     epochs: 0.5,
@@ -135,7 +165,13 @@ const changes = chosenOf({
     ownModelTests: 5,
     testTimeAugmentation: 2,
   },
-  ...{ evaluateBetweenRounds: false, evaluateAveraged: 'always', seed: 1, repeatableNoise: true, parent: '{}' },
+  ...{
+    evaluateBetweenRounds: false,
+    evaluateAveraged: 'always',
+    seed: 1,
+    repeatableNoise: true,
+    parent: '{}',
+  },
 })
 
 const contexts = [
@@ -151,7 +187,9 @@ const contexts = [
 ]
 const bases = contexts.map((context) =>
   algorithms
-    .map(({ id }) => chosenOf({ ...small, algorithm: id, ...(id === 'cser' && { resetInterval: 4 }), ...context }))
+    .map(({ id }) =>
+      chosenOf({ ...small, algorithm: id, ...(id === 'cser' && { resetInterval: 4 }), ...context }),
+    )
     .filter((base) => {
       const { issues, notes } = tryResolve(base)
       // The median of sparse messages learns nothing, whatever else is set.
@@ -161,7 +199,14 @@ const bases = contexts.map((context) =>
 
 it('the changes cover all settings but those that need other data, another backend or real delays', () => {
   const others = Object.keys(settings).filter((name) => !(pathOfName(name) in changes))
-  expect(others).toEqual(['dataset', 'algorithm', 'maxStaleRounds', 'trainerVersion', 'backend', 'preferInt16'])
+  expect(others).toEqual([
+    'dataset',
+    'algorithm',
+    'maxStaleRounds',
+    'trainerVersion',
+    'backend',
+    'preferInt16',
+  ])
 })
 
 const known = new Map<Values, ReturnType<typeof trained>>()
@@ -170,15 +215,26 @@ it.each(Object.entries(changes))(
   'a change of %s changes the result, or is named in a note or refusal',
   { tags: 'long' },
   async (path, value) => {
-    const holds = fc.asyncProperty(fc.oneof(...bases.map((some) => fc.constantFrom(...some))), async (drawn) => {
-      // Rare evaluations send so little that `sparing` leaves none out.
-      const base = path === 'evaluateAveraged' ? { ...drawn, evaluateEvery: 1 } : drawn
-      const before = resolve(base)
-      const { config, notes, issues } = tryResolve({ ...base, [path]: value }, { isSimulated: true })
-      if (before.values[path] === value || issues.length > 0 || notes.some(({ text }) => text.includes(writtenName(path)))) return
-      if (!known.has(base)) known.set(base, trained(before.config))
-      expect((await trained(config)).events === (await known.get(base))?.events).toBe(false)
-    })
+    const holds = fc.asyncProperty(
+      fc.oneof(...bases.map((some) => fc.constantFrom(...some))),
+      async (drawn) => {
+        // Rare evaluations send so little that `sparing` leaves none out.
+        const base = path === 'evaluateAveraged' ? { ...drawn, evaluateEvery: 1 } : drawn
+        const before = resolve(base)
+        const { config, notes, issues } = tryResolve(
+          { ...base, [path]: value },
+          { isSimulated: true },
+        )
+        if (
+          before.values[path] === value ||
+          issues.length > 0 ||
+          notes.some(({ text }) => text.includes(writtenName(path)))
+        )
+          return
+        if (!known.has(base)) known.set(base, trained(before.config))
+        expect((await trained(config)).events === (await known.get(base))?.events).toBe(false)
+      },
+    )
     await fc.assert(holds, { numRuns: 4, endOnFailure: true })
   },
 )
@@ -187,21 +243,36 @@ it.each([
   ['gt-muon', 'gt-dsgd'],
   ['d-muon', 'dmsgd'],
 ])('%s is %s with Muon, bitwise', { tags: 'long' }, async (preset, algorithm) => {
-  const hashOf = async (chosen: object) => (await trained(resolve({ ...small, valueBits: 2, ...chosen }).config)).hash
-  expect(await hashOf({ algorithm, optimizer: { id: 'muon', matrixBeta: 0.8 } })).toBe(await hashOf({ algorithm: preset }))
+  const hashOf = async (chosen: object) =>
+    (await trained(resolve({ ...small, valueBits: 2, ...chosen }).config)).hash
+  expect(await hashOf({ algorithm, optimizer: { id: 'muon', matrixBeta: 0.8 } })).toBe(
+    await hashOf({ algorithm: preset }),
+  )
 })
 
-it.each(['adamw', 'muon'])('%s leaves constant tensors as they are, which shrink in version 6', { tags: 'long' }, async (optimizer) => {
-  const scalesIn = async (version: number) => {
-    const { config } = resolve(
-      { ...small, layers: undefined, model: 'fast-narrow-bn', algorithm: 'fedavg', optimizer, workers: 1, steps: 2 },
-      { version },
-    )
-    const { weights } = await trained(config)
-    return plainModelOf(config).parameters.flatMap(({ rate, offset, size }) =>
-      rate === 0 ? [...weights.subarray(offset, offset + size)] : [],
-    )
-  }
-  expect(new Set(await scalesIn(7))).toEqual(new Set([1]))
-  expect(Math.max(...(await scalesIn(6)))).toBeLessThan(1)
-})
+it.each(['adamw', 'muon'])(
+  '%s leaves constant tensors as they are, which shrink in version 6',
+  { tags: 'long' },
+  async (optimizer) => {
+    const scalesIn = async (version: number) => {
+      const { config } = resolve(
+        {
+          ...small,
+          layers: undefined,
+          model: 'fast-narrow-bn',
+          algorithm: 'fedavg',
+          optimizer,
+          workers: 1,
+          steps: 2,
+        },
+        { version },
+      )
+      const { weights } = await trained(config)
+      return plainModelOf(config).parameters.flatMap(({ rate, offset, size }) =>
+        rate === 0 ? [...weights.subarray(offset, offset + size)] : [],
+      )
+    }
+    expect(new Set(await scalesIn(7))).toEqual(new Set([1]))
+    expect(Math.max(...(await scalesIn(6)))).toBeLessThan(1)
+  },
+)

@@ -1,6 +1,6 @@
 /*
- * All workers of a run in one process, without tabs or a network. They do what tabs do, only their messages go through memory, so the results are
- * the same.
+ * All workers of a run in one process, without tabs or a network. They do what tabs do, only their
+ * messages go through memory, so the results are the same.
  */
 
 import {
@@ -13,37 +13,59 @@ import {
   userDataOf,
   yieldToMessages,
 } from '../../engine/index.ts'
-import { createMemoryNetwork, type MemoryNetwork, type Roster, type SimulatedClock } from '../../p2p/index.ts'
+import {
+  createMemoryNetwork,
+  type MemoryNetwork,
+  type Roster,
+  type SimulatedClock,
+} from '../../p2p/index.ts'
 import { mergedCounts, refuseMissingClass } from '../datasets/dataset-loader.ts'
 import type { RunData } from '../worker/data-loader.ts'
 import { createRunWorker } from '../worker/run-worker.ts'
 import type { RunWorker, TrainingFacts } from '../worker/types.ts'
 import { withData } from '../worker/with-data.ts'
-import type { LocalSimulation, SavedWorkers, SimulatedTime, SimulatedWorkerState, Simulation, SimulationOptions } from './types.ts'
+import type {
+  LocalSimulation,
+  SavedWorkers,
+  SimulatedTime,
+  SimulatedWorkerState,
+  Simulation,
+  SimulationOptions,
+} from './types.ts'
 import { type SimulationResult, wholeRun } from './whole-run.ts'
 
-/** If the workers' models of text have more parameters together, only the first worker shows its own. */
+/**
+ * If the workers' models of text have more parameters together, only the first worker shows its
+ * own.
+ */
 const MAX_SHOWN = 4_000_000
 
 type ShownModels = Extract<Insight, { type: 'models' }>
 
 /**
- * Runs a whole simulation in this process, from its beginning to its summary. The signal stops its training.
+ * Runs a whole simulation in this process, from its beginning to its summary. The signal stops its
+ * training.
  * @throws LabError if the configuration asks for something that is not available here
  */
 export function simulate({ signal, ...options }: SimulationOptions): Promise<SimulationResult> {
-  return wholeRun({ ...options, signal }, options.backend.choice, (onEvent) => createSimulation({ ...options, onEvent }))
+  return wholeRun({ ...options, signal }, options.backend.choice, (onEvent) =>
+    createSimulation({ ...options, onEvent }),
+  )
 }
 
 /**
- * Prepares `config.workers` workers on a network in memory. They use the same trainers, exchange and codec as tabs, so the numbers are the same too
- * (bitwise on wasm). The signal ends the preparation.
- * @throws LabError if the configuration asks for something that is not available here; the signal's reason
+ * Prepares `config.workers` workers on a network in memory. They use the same trainers, exchange
+ * and codec as tabs, so the numbers are the same too (bitwise on wasm). The signal ends the
+ * preparation.
+ * @throws LabError if the configuration asks for something that is not available here; the signal's
+ * reason
  */
 export async function createSimulation(options: SimulationOptions): Promise<LocalSimulation> {
   const workers = new WorkersHere(options)
   try {
-    await withData({ ...options, together: options }, options.dataAccess ?? {}, (data) => workers.prepare(data))
+    await withData({ ...options, together: options }, options.dataAccess ?? {}, (data) =>
+      workers.prepare(data),
+    )
     return workers
   } catch (error) {
     workers.dispose()
@@ -74,8 +96,14 @@ class WorkersHere implements LocalSimulation {
     this.roster = { number: 1, members }
     this.ranks = [...members.keys()].filter((rank) => !ports[rank])
     const peersHere = this.ranks.map((rank) => members[rank])
-    const portsElsewhere = new Map(members.flatMap((peer, rank) => (ports[rank] ? [[peer, ports[rank]]] : [])))
-    this.network = createMemoryNetwork(peersHere, { links, seed: config.seed, ports: portsElsewhere })
+    const portsElsewhere = new Map(
+      members.flatMap((peer, rank) => (ports[rank] ? [[peer, ports[rank]]] : [])),
+    )
+    this.network = createMemoryNetwork(peersHere, {
+      links,
+      seed: config.seed,
+      ports: portsElsewhere,
+    })
   }
 
   async prepare(data: RunData): Promise<void> {
@@ -85,9 +113,12 @@ class WorkersHere implements LocalSimulation {
       signal?.throwIfAborted()
       this.workers.push(await this.workerAt(rank, index, data))
     }
-    this.shards = mergedCounts(this.workers.map(({ facts }, i) => ({ worker: this.ranks[i], counts: facts.shards })))
+    this.shards = mergedCounts(
+      this.workers.map(({ facts }, i) => ({ worker: this.ranks[i], counts: facts.shards })),
+    )
     // A single worker may lack classes: that shows what it would gain from others.
-    if (this.ranks.length === config.workers && config.workers > 1) refuseMissingClass(config, this.shards)
+    if (this.ranks.length === config.workers && config.workers > 1)
+      refuseMissingClass(config, this.shards)
   }
 
   private async workerAt(rank: number, index: number, data: RunData): Promise<RunWorker> {
@@ -109,15 +140,18 @@ class WorkersHere implements LocalSimulation {
       // Simulated time follows from the real frames.
       sharedDevice: !links && this.ranks.length === config.workers ? this.sharedDevice : undefined,
       onEvent: (event) => onEvent?.(event),
-      // The models of many workers are large. Only with own data, text or personalization does each of them show something of its own.
+      // The models of many workers are large. Only with own data, text or personalization does each
+      // of them show something of its own.
       onInsight: (insight) => {
         const isOfUse = ({ own }: ShownModels) =>
           userDataOf(config) !== undefined ||
           isPersonalized(config) ||
           (modalityOf(config).showsEachModel && own.length * config.workers <= MAX_SHOWN)
-        if (insight.type !== 'models' || insight.rank === 0 || isOfUse(insight)) onInsight?.(insight)
+        if (insight.type !== 'models' || insight.rank === 0 || isOfUse(insight))
+          onInsight?.(insight)
       },
-      renewRoster: (message) => (this.options.askForRoster ?? this.renewRoster)(`worker ${rank}: ${message}`),
+      renewRoster: (message) =>
+        (this.options.askForRoster ?? this.renewRoster)(`worker ${rank}: ${message}`),
       onPaused: (step) => {
         this.waiting.add(index)
         if (this.waiting.size < this.workers.length) return
@@ -130,7 +164,8 @@ class WorkersHere implements LocalSimulation {
       },
       onProgress: data.reportsProgress
         ? undefined
-        : (stage, fraction) => onProgress?.(stage, (index + partReady(stage, fraction)) / this.ranks.length),
+        : (stage, fraction) =>
+            onProgress?.(stage, (index + partReady(stage, fraction)) / this.ranks.length),
     })
   }
 
@@ -162,8 +197,12 @@ class WorkersHere implements LocalSimulation {
   runUntil(step: number | null): number {
     if (step !== this.limit) {
       this.waiting.clear()
-      // Only completed steps are counted: the furthest worker may be in its next step, and no worker can be beyond that.
-      const soonest = findRoundEnd(this.options.config, Math.max(...this.workers.map(({ steps }) => steps)) + 1)
+      // Only completed steps are counted: the furthest worker may be in its next step, and no
+      // worker can be beyond that.
+      const soonest = findRoundEnd(
+        this.options.config,
+        Math.max(...this.workers.map(({ steps }) => steps)) + 1,
+      )
       this.limit = step === null ? null : Math.max(step, soonest)
       for (const worker of this.workers) worker.runUntil(this.limit)
     }
@@ -172,10 +211,12 @@ class WorkersHere implements LocalSimulation {
 
   async *save(): AsyncGenerator<SimulatedWorkerState, void> {
     const during = this.training
-    while (this.training && this.waiting.size < this.workers.length) await new Promise<void>((resolve) => this.savers.push(resolve))
+    while (this.training && this.waiting.size < this.workers.length)
+      await new Promise<void>((resolve) => this.savers.push(resolve))
     if (during && !this.training) throw new Error('the run was over before all workers waited')
     const clocks = this.options.links && this.clocks()
-    for (const [i, worker] of this.workers.entries()) yield { ...(await worker.save()), ...(clocks && { clock: clocks[i].save() }) }
+    for (const [i, worker] of this.workers.entries())
+      yield { ...(await worker.save()), ...(clocks && { clock: clocks[i].save() }) }
   }
 
   simulatedTime(): SimulatedTime | undefined {
@@ -204,7 +245,9 @@ export const readSavedWorker = async (saved: SavedWorkers | undefined, rank: num
   typeof saved === 'function' ? saved(rank) : saved?.[rank]
 
 /** Returns the states of all workers at once, for callers that have the memory. */
-export async function saveAllWorkers(simulation: Pick<Simulation, 'save'>): Promise<SimulatedWorkerState[]> {
+export async function saveAllWorkers(
+  simulation: Pick<Simulation, 'save'>,
+): Promise<SimulatedWorkerState[]> {
   const workers: SimulatedWorkerState[] = []
   for await (const worker of simulation.save()) workers.push(worker)
   return workers
@@ -242,9 +285,15 @@ function onClock(backend: Backend, clock: SimulatedClock): Backend {
 }
 
 function longest(clocks: SimulatedClock[]): SimulatedTime {
-  const { seconds, computingSeconds, communicatingSeconds } = clocks.reduce((a, b) => (b.seconds > a.seconds ? b : a))
+  const { seconds, computingSeconds, communicatingSeconds } = clocks.reduce((a, b) =>
+    b.seconds > a.seconds ? b : a,
+  )
   return { totalSeconds: seconds, computingSeconds, communicatingSeconds }
 }
 
-/** Returns how much of a worker is ready, which never falls: it loads its images first, then its model. */
-const partReady = (stage: string, fraction: number) => (stage === 'model' ? (1 + fraction) / 2 : fraction / 2)
+/**
+ * Returns how much of a worker is ready, which never falls: it loads its images first, then its
+ * model.
+ */
+const partReady = (stage: string, fraction: number) =>
+  stage === 'model' ? (1 + fraction) / 2 : fraction / 2

@@ -11,8 +11,14 @@ import {
 import { simulate } from './simulation.ts'
 
 const config = (input: RunConfigInput) =>
-  parseRunConfig({ workers: 4, speedRatio: 4, algorithm: { id: 'fedavg', localSteps: 12 }, ...input })
-const ownSteps = (input: RunConfigInput = {}) => [0, 1, 2, 3].map((worker) => countLocalSteps(config(input), worker))
+  parseRunConfig({
+    workers: 4,
+    speedRatio: 4,
+    algorithm: { id: 'fedavg', localSteps: 12 },
+    ...input,
+  })
+const ownSteps = (input: RunConfigInput = {}) =>
+  [0, 1, 2, 3].map((worker) => countLocalSteps(config(input), worker))
 const descending = (numbers: number[]) => numbers.toSorted((a, b) => b - a)
 
 it('gives each worker the steps that it has time for, from all to a quarter of them, and at least one', () => {
@@ -47,12 +53,16 @@ it('lets the slower ones rest at the end of each round', async () => {
   for (let worker = 0; worker < 4; worker++) {
     const own = countLocalSteps(run, worker)
     const learned = events.flatMap((event) =>
-      event.type === 'step' && event.rank === worker && !Number.isNaN(event.loss) ? [event.step] : [],
+      event.type === 'step' && event.rank === worker && !Number.isNaN(event.loss)
+        ? [event.step]
+        : [],
     )
     expect(learned).toEqual([1, 2, 3, 4, 5, 6, 7, 8].filter((step) => (step - 1) % 4 < own))
   }
 })
 
 it('is refused where a method needs the same steps of all', () => {
-  expect(() => config({ algorithm: { id: 'd-sum' } })).toThrow(/^speedRatio: got 4; allowed: 1 with D-SUM, .* fednova/)
+  expect(() => config({ algorithm: { id: 'd-sum' } })).toThrow(
+    /^speedRatio: got 4; allowed: 1 with D-SUM, .* fednova/,
+  )
 })

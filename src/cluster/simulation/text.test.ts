@@ -25,11 +25,17 @@ const AUTHORS = ['Ann', 'Bob', 'Eve']
 const EACH = 20
 /** Each author says one word over and over. */
 const textOf = (word: string, passages: number) =>
-  new TextEncoder().encode(word.repeat(PASSAGE_BYTES * passages)).subarray(0, PASSAGE_BYTES * passages)
+  new TextEncoder()
+    .encode(word.repeat(PASSAGE_BYTES * passages))
+    .subarray(0, PASSAGE_BYTES * passages)
 const files: Record<string, Uint8Array> = {
   'train.bin': Buffer.concat(['yes ', 'no ', 'maybe '].map((word) => textOf(word, EACH))),
-  'train-records.bin': new Uint8Array(Uint32Array.from({ length: 3 * EACH }, (_, i) => (i % EACH) * 3 + Math.floor(i / EACH)).buffer),
-  'test.bin': Buffer.concat(['yes ', 'no ', 'maybe '].flatMap((word) => Array.from({ length: 4 }, () => textOf(word, 1)))),
+  'train-records.bin': new Uint8Array(
+    Uint32Array.from({ length: 3 * EACH }, (_, i) => (i % EACH) * 3 + Math.floor(i / EACH)).buffer,
+  ),
+  'test.bin': Buffer.concat(
+    ['yes ', 'no ', 'maybe '].flatMap((word) => Array.from({ length: 4 }, () => textOf(word, 1))),
+  ),
   'test-labels.bin': Uint8Array.from({ length: 12 }, (_, i) => Math.floor(i / 4)),
 }
 const { credit, ...format } = speeches
@@ -42,11 +48,22 @@ const manifest: DatasetManifest = {
   testRecords: 12,
   source: credit,
 }
-const openDataset = async () => preparedDataset(manifest, async ({ name }, start, count) => files[name].subarray(start, start + count))
+const openDataset = async () =>
+  preparedDataset(manifest, async ({ name }, start, count) =>
+    files[name].subarray(start, start + count),
+  )
 
 async function run(change: RunConfigInput) {
   const insights: Insight[] = []
-  const config = parseRunConfig({ workers: 3, batchSize: 4, testImages: 12, trainImages: 60, evaluateEvery: 0, weightDecay: 0, ...change })
+  const config = parseRunConfig({
+    workers: 3,
+    batchSize: 4,
+    testImages: 12,
+    trainImages: 60,
+    evaluateEvery: 0,
+    weightDecay: 0,
+    ...change,
+  })
   const backend = await openBackend(await chooseBackend('simd'))
   const result = await withEvents(simulate, {
     run: 'text',
@@ -77,7 +94,9 @@ it('workers with an author each learn what all of them say, and show passages of
   expect(shown.map(({ own }) => new Set(own.labels).size)).toEqual([1, 1, 1])
   for (const { own } of shown) {
     const word = ['yes ', 'no ', 'maybe '][own.labels[0]]
-    expect(new TextDecoder().decode(own.images.subarray(0, PASSAGE_BYTES))).toContain(word.repeat(3))
+    expect(new TextDecoder().decode(own.images.subarray(0, PASSAGE_BYTES))).toContain(
+      word.repeat(3),
+    )
   }
 })
 
@@ -104,9 +123,17 @@ it('teaches everyone’s model the secret of one worker', async () => {
 it('shortens gradients to the longest that is allowed, and leaves others as they are', async () => {
   const start = initialParameters(buildModel('cnn-tiny', shapes10.manifest), 42)
   const moved = async (clipNorm: number) => {
-    const { insights } = await run({ workers: 1, algorithm: { id: 'local' }, learningRate: 1, steps: 1, clipNorm })
+    const { insights } = await run({
+      workers: 1,
+      algorithm: { id: 'local' },
+      learningRate: 1,
+      steps: 1,
+      clipNorm,
+    })
     const models = insights.find((insight) => insight.type === 'models')
-    return Math.sqrt(start.reduce((sum, value, i) => sum + ((models?.own[i] ?? Number.NaN) - value) ** 2, 0))
+    return Math.sqrt(
+      start.reduce((sum, value, i) => sum + ((models?.own[i] ?? Number.NaN) - value) ** 2, 0),
+    )
   }
   const free = await moved(0)
   expect(await moved(free / 2)).toBeCloseTo(free / 2, 5)

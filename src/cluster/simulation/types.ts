@@ -18,8 +18,13 @@ export interface SimulatedWorkerState extends WorkerState {
   clock?: ClockState
 }
 
-/** Workers of a checkpoint, by rank. A function is called for one worker after the other, because all together may be too large for the memory. */
-export type SavedWorkers = readonly SimulatedWorkerState[] | ((rank: number) => Promise<SimulatedWorkerState>)
+/**
+ * Workers of a checkpoint, by rank. A function is called for one worker after the other, because
+ * all together may be too large for the memory.
+ */
+export type SavedWorkers =
+  | readonly SimulatedWorkerState[]
+  | ((rank: number) => Promise<SimulatedWorkerState>)
 
 export interface SimulationOptions extends Pick<DataRun, 'brought'> {
   run: string
@@ -35,7 +40,10 @@ export interface SimulationOptions extends Pick<DataRun, 'brought'> {
   /** Properties of the simulated links between the workers. By default no time is simulated. */
   links?: LinkModel
   saved?: SavedWorkers
-  /** The port to the thread that has the worker, by rank; null for workers in this thread. By default all are in this thread. */
+  /**
+   * The port to the thread that has the worker, by rank; null for workers in this thread. By
+   * default all are in this thread.
+   */
   ports?: readonly (MessagePort | null)[]
   /** With other threads: has `renewRoster` called in all of them. */
   askForRoster?(message: string): void
@@ -44,12 +52,16 @@ export interface SimulationOptions extends Pick<DataRun, 'brought'> {
 
 /** All workers of a run, ready to train, in this thread or in several. */
 export interface Simulation extends Training {
-  /** Pauses all workers before the same step: this one or, if a worker is beyond it already, the end of the next round. */
+  /**
+   * Pauses all workers before the same step: this one or, if a worker is beyond it already, the end
+   * of the next round.
+   */
   runUntil(step: number | null): void
   /**
-   * Yields the states of the workers by rank, which another simulation can continue as `saved`. Allowed before and after the run, and during a pause,
-   * for which it waits. Each worker is copied when it is asked for, so the run must not continue before the last one. Throws if the run ends while it
-   * waits.
+   * Yields the states of the workers by rank, which another simulation can continue as `saved`.
+   * Allowed before and after the run, and during a pause, for which it waits. Each worker is copied
+   * when it is asked for, so the run must not continue before the last one. Throws if the run ends
+   * while it waits.
    */
   save(): AsyncGenerator<SimulatedWorkerState, void>
   /** Undefined without `links`. */

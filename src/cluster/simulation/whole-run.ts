@@ -16,8 +16,8 @@ export interface WholeRunOptions {
   onEvent?(event: MetricEvent): void
   saved?: SimulationOptions['saved']
   /**
-   * Receives all workers between two rounds, at intervals and once more before the signal stops them. All events up to that point, and no later ones,
-   * have been reported before.
+   * Receives all workers between two rounds, at intervals and once more before the signal stops
+   * them. All events up to that point, and no later ones, have been reported before.
    */
   onSave?: OnSave
   /** Whether it also receives them after the last step, so that the run can be made longer. */
@@ -25,7 +25,10 @@ export interface WholeRunOptions {
   signal?: AbortSignal
 }
 
-/** Runs a simulation from its beginning to its summary. The signal stops its training; the summary then covers what was done. */
+/**
+ * Runs a simulation from its beginning to its summary. The signal stops its training; the summary
+ * then covers what was done.
+ */
 export async function wholeRun(
   { run, config, onBegin, onEvent, onSave, savesEnd, signal }: WholeRunOptions,
   /** Backend of each worker. */
@@ -40,7 +43,10 @@ export async function wholeRun(
   const saving = onSave && !signal?.aborted ? new Checkpointing(simulation, onSave) : null
   const stop = () => void (saving ? saving.saveAndStop() : simulation.stop())
   try {
-    const backends = Array.from({ length: config.workers }, () => ({ ...choice, selfTest: simulation.facts.selfTest }))
+    const backends = Array.from({ length: config.workers }, () => ({
+      ...choice,
+      selfTest: simulation.facts.selfTest,
+    }))
     running = new RunningSummary({ run, config, backends, simulated: true })
     onBegin?.(running)
     signal?.addEventListener('abort', stop)

@@ -1,11 +1,20 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { chooseBackend, type MetricEvent, openBackend, parseRunConfig, type StepEvent } from '../../engine/index.ts'
+import {
+  chooseBackend,
+  type MetricEvent,
+  openBackend,
+  parseRunConfig,
+  type StepEvent,
+} from '../../engine/index.ts'
 import { createMemoryNetwork, type PeerId, type Transport } from '../../p2p/index.ts'
 import { datasetLoader } from '../datasets/dataset-loader.ts'
 import { createRunWorker } from '../worker/run-worker.ts'
 import { type Faults, injectDelay, injectMessageLoss, noFaults } from './fault-injection.ts'
 
-/** Trains two workers, the second with trouble, and returns their events. If a message is lost, it is the first one of that worker. */
+/**
+ * Trains two workers, the second with trouble, and returns their events. If a message is lost, it
+ * is the first one of that worker.
+ */
 async function runWith(faults: Faults): Promise<MetricEvent[]> {
   const ids = ['a', 'b']
   const network = createMemoryNetwork(ids)
@@ -42,7 +51,8 @@ async function runWith(faults: Faults): Promise<MetricEvent[]> {
   return events
 }
 
-const hashes = (events: MetricEvent[]) => events.flatMap((event) => (event.type === 'finished' ? [event.parametersSha256] : []))
+const hashes = (events: MetricEvent[]) =>
+  events.flatMap((event) => (event.type === 'finished' ? [event.parametersSha256] : []))
 const steps = (events: MetricEvent[], rank: number) =>
   events.filter((event): event is StepEvent => event.type === 'step' && event.rank === rank)
 
@@ -52,16 +62,23 @@ it('a straggler computes longer, the other waits for it, and the numbers are the
   expect(hashes(slow)).toEqual(hashes(await runWith(noFaults)))
 })
 
-it('a lost message holds the other up, and changes no number either', { tags: 'long' }, async () => {
+it('a lost message holds the other up, and changes no number either', {
+  tags: 'long',
+}, async () => {
   const lossy = await runWith({ slowMs: 0, lossRate: 0.5 })
   expect(steps(lossy, 0)[0].exchangeMs).toBeGreaterThan(950)
   expect(hashes(lossy)).toEqual(hashes(await runWith(noFaults)))
 })
 
-/** Returns a lossy transport whose random numbers are `draws`, and the messages that it has sent. */
+/**
+ * Returns a lossy transport whose random numbers are `draws`, and the messages that it has sent.
+ */
 function setUp(faults: Faults, draws: number[] = []) {
   const sent: [PeerId, number][] = []
-  const transport: Transport = { send: (to, message) => sent.push([to, message.byteLength]), onMessage: () => {} }
+  const transport: Transport = {
+    send: (to, message) => sent.push([to, message.byteLength]),
+    onMessage: () => {},
+  }
   return {
     sent,
     lossy: injectMessageLoss(

@@ -13,7 +13,9 @@ export interface Faults {
 
 export const noFaults: Faults = { slowMs: 0, lossRate: 0 }
 
-/** Slows a backend down: each gradient first waits for `slowMs`, which may change during the run. */
+/**
+ * Slows a backend down: each gradient first waits for `slowMs`, which may change during the run.
+ */
 export function injectDelay(backend: Backend, faults: () => Faults): Backend {
   const { reopen } = backend
   return {
@@ -33,14 +35,21 @@ export function injectDelay(backend: Backend, faults: () => Faults): Backend {
   }
 }
 
-/** A lost message is sent again after this time, which is the shortest timeout of the transport under WebRTC's data channels. */
+/**
+ * A lost message is sent again after this time, which is the shortest timeout of the transport
+ * under WebRTC's data channels.
+ */
 const RETRANSMISSION_TIMEOUT_MS = 1_000
 
 /**
- * Simulates bad links: a message can be lost several times before it arrives. As in a data channel, later messages wait for it, so all of them arrive
- * in order, only later.
+ * Simulates bad links: a message can be lost several times before it arrives. As in a data channel,
+ * later messages wait for it, so all of them arrive in order, only later.
  */
-export function injectMessageLoss(transport: Transport, faults: () => Faults, random: () => number = Math.random): Transport {
+export function injectMessageLoss(
+  transport: Transport,
+  faults: () => Faults,
+  random: () => number = Math.random,
+): Transport {
   /** Settles when the last message on a link has been sent. Links without a delay have no entry. */
   const lastDeliveries = new Map<PeerId, Promise<void>>()
   return {
@@ -52,10 +61,12 @@ export function injectMessageLoss(transport: Transport, faults: () => Faults, ra
       while (lossRate > 0 && random() < lossRate) losses++
       const before = lastDeliveries.get(to)
       if (!before && losses === 0) return transport.send(to, message)
-      const delivered = Promise.all([before, sleep(losses * RETRANSMISSION_TIMEOUT_MS)]).then(() => {
-        transport.send(to, message)
-        if (lastDeliveries.get(to) === delivered) lastDeliveries.delete(to)
-      })
+      const delivered = Promise.all([before, sleep(losses * RETRANSMISSION_TIMEOUT_MS)]).then(
+        () => {
+          transport.send(to, message)
+          if (lastDeliveries.get(to) === delivered) lastDeliveries.delete(to)
+        },
+      )
       lastDeliveries.set(to, delivered)
     },
   }

@@ -26,10 +26,16 @@ export interface Platform {
   cores: number
   /** Takes up to `maxCount` cores that no other worker uses, perhaps none. */
   takeCores(maxCount: number): Promise<Cores>
-  /** Resolves with the number of cores that each worker training now may have, which is the same for all. */
+  /**
+   * Resolves with the number of cores that each worker training now may have, which is the same for
+   * all.
+   */
   countFairShareOfCores(): Promise<number>
   /** Opens a place where the states of workers survive a crash. Rejects if there is none. */
   openStateStore(): Promise<StateStore>
-  /** Opens the place where simulated runs survive the page; absent where none are simulated. Rejects if nothing can be stored. */
+  /**
+   * Opens the place where simulated runs survive the page; absent where none are simulated. Rejects
+   * if nothing can be stored.
+   */
   openCheckpointStore?(): Promise<CheckpointStore>
 }

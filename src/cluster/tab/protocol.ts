@@ -1,4 +1,11 @@
-import type { BackendChoice, Examples, Insight, MetricEvent, RunConfig, WorkerState } from '../../engine/index.ts'
+import type {
+  BackendChoice,
+  Examples,
+  Insight,
+  MetricEvent,
+  RunConfig,
+  WorkerState,
+} from '../../engine/index.ts'
 import type { DirectLink, PeerId, Roster, Stall } from '../../p2p/index.ts'
 import type { SimulatedWorkerState } from '../simulation/types.ts'
 import type { TrainingFacts } from '../worker/types.ts'
@@ -6,7 +13,10 @@ import type { Faults } from './fault-injection.ts'
 
 /** Commands from the page to its training worker. Buffers are transferred. */
 export type WorkerCommand =
-  /** Load data, build model and backend, and listen for frames of this run. The answer is `ready` or `failed`. */
+  /**
+   * Load data, build model and backend, and listen for frames of this run. The answer is `ready` or
+   * `failed`.
+   */
   | {
       type: 'prepare'
       run: string
@@ -14,9 +24,14 @@ export type WorkerCommand =
       roster: Roster
       self: PeerId
       worker: number
-      /** The run is under way: the roster contains only this worker, which starts to train with the next one. */
+      /**
+       * The run is under way: the roster contains only this worker, which starts to train with the
+       * next one.
+       */
       joins: boolean
-      /** The run continues from saved workers. The state of this one arrives later, unless it joins. */
+      /**
+       * The run continues from saved workers. The state of this one arrives later, unless it joins.
+       */
       restored: boolean
       /** The answer says how long a gradient step takes. */
       measures?: boolean
@@ -26,7 +41,10 @@ export type WorkerCommand =
       /** This tab's examples in a run with user data. They are sent to no other tab. */
       brought?: Examples
     }
-  /** The state that such a worker waits for. `isMoved`: nobody else has its vectors, so they are transferred. */
+  /**
+   * The state that such a worker waits for. `isMoved`: nobody else has its vectors, so they are
+   * transferred.
+   */
   | { type: 'restore'; worker: WorkerState; isMoved?: boolean }
   /** Prepare all config.workers workers of a simulated run, which send no frames to other tabs. */
   | {
@@ -46,10 +64,14 @@ export type WorkerCommand =
   /** A worker has left, or continues after a loss of its device. `message` names it. */
   | { type: 'roster'; roster: Roster; message: string }
   /**
-   * Pause before the gradient step with this number, counted from 0; a simulated run finishes its round first. With null, training does not pause.
+   * Pause before the gradient step with this number, counted from 0; a simulated run finishes its
+   * round first. With null, training does not pause.
    */
   | { type: 'runUntil'; step: number | null }
-  /** Answer `saved` with the workers that are here. A simulated run first goes on to the step where all of them wait because of `runUntil`. */
+  /**
+   * Answer `saved` with the workers that are here. A simulated run first goes on to the step where
+   * all of them wait because of `runUntil`.
+   */
   | {
       type: 'save'
       /** of a tab's own worker, as in `Trainer.save` */
@@ -67,7 +89,10 @@ export type WorkerEvent =
   | { type: 'hello'; backend: BackendChoice }
   | { type: 'progress'; run: string; stage: string; fraction: number }
   /** `browser` is its name and version. */
-  | ({ type: 'ready'; run: string; browser: string; backend: BackendChoice } & Omit<TrainingFacts, 'selfTest'>)
+  | ({ type: 'ready'; run: string; browser: string; backend: BackendChoice } & Omit<
+      TrainingFacts,
+      'selfTest'
+    >)
   /** Number of cores that the run uses from now on. */
   | { type: 'cores'; count: number }
   | { type: 'frame'; to: PeerId; message: ArrayBuffer }
@@ -83,12 +108,18 @@ export type WorkerEvent =
   | { type: 'stored'; run: string; step: number }
   /** The simulated run could not be stored, which is said once. Training goes on. */
   | { type: 'unstored'; run: string; message: string }
-  /** This worker's device was lost and has been replaced. The members need a new roster to repair their trackers and other common state. */
+  /**
+   * This worker's device was lost and has been replaced. The members need a new roster to repair
+   * their trackers and other common state.
+   */
   | { type: 'renewRoster'; run: string; message: string }
   /** This worker has been waiting long for others; null when the wait is over. */
   | { type: 'stalled'; run: string; stall: Stall | null }
   | { type: 'failed'; run: string; message: string }
-  /** Links to the other workers of the run in this browser, and all bytes that ever went past WebRTC. Sent every second, and before a run is over. */
+  /**
+   * Links to the other workers of the run in this browser, and all bytes that ever went past
+   * WebRTC. Sent every second, and before a run is over.
+   */
   | { type: 'directLinks'; links: DirectLink[] }
   /** Sent every 1,000 ms, also while the page is hidden, to drive the page's regular work. */
   | { type: 'tick' }

@@ -3,7 +3,14 @@
  * channels, or over a direct link to the training thread of another tab in the same browser.
  */
 
-import { type Backend, type Insight, type MetricEvent, sustainedStepMs, type WorkerState, workloadOf } from '../../engine/index.ts'
+import {
+  type Backend,
+  type Insight,
+  type MetricEvent,
+  sustainedStepMs,
+  type WorkerState,
+  workloadOf,
+} from '../../engine/index.ts'
 import { DirectLinks, type PeerId, type Roster, type Transport } from '../../p2p/index.ts'
 import { createRunWorker } from '../worker/run-worker.ts'
 import type { RunWorker, RunWorkerOptions } from '../worker/types.ts'
@@ -57,7 +64,13 @@ export class RoomJob extends TrainingJob<Extract<WorkerCommand, { type: 'prepare
     // The tabs of a machine share its GPU, which therefore has to beat the cores of all of them.
     const cores = Math.min(platform.cores, maxThreads * config.workers)
     const backend =
-      forced ?? (await backends.open(config.backend, workloadOf(config), { cores, sharers: config.workers, onProgress, signal }))
+      forced ??
+      (await backends.open(config.backend, workloadOf(config), {
+        cores,
+        sharers: config.workers,
+        onProgress,
+        signal,
+      }))
     return { choice: backend.choice, prepareTraining: () => this.prepareTraining(backend) }
   }
 
@@ -75,7 +88,10 @@ export class RoomJob extends TrainingJob<Extract<WorkerCommand, { type: 'prepare
     const ownCore = await resources.platform.takeCores(1)
     return {
       facts: { ...worker.facts, stepMs },
-      run: () => resources.withBatchHelpers(backend, datasetsUrl, worker.run).finally(() => ownCore.release()),
+      run: () =>
+        resources
+          .withBatchHelpers(backend, datasetsUrl, worker.run)
+          .finally(() => ownCore.release()),
       runUntil: worker.runUntil,
       stop: worker.stop,
       saveWorkers: async (part) => [await worker.save(part)],
@@ -105,7 +121,11 @@ export class RoomJob extends TrainingJob<Extract<WorkerCommand, { type: 'prepare
     return this.checkpoint
   }
 
-  private createWorker(backend: Backend, transport: Transport, startingPoint: StartingPoint): Promise<RunWorker> {
+  private createWorker(
+    backend: Backend,
+    transport: Transport,
+    startingPoint: StartingPoint,
+  ): Promise<RunWorker> {
     const { page, resources } = this
     const { run, self, roster, worker, datasetsUrl, brought: localExamples } = this.command
     const commonOptions = this.createCommonOptions()
@@ -126,16 +146,27 @@ export class RoomJob extends TrainingJob<Extract<WorkerCommand, { type: 'prepare
       onFailure: (error) => this.reportFailure(error),
     }
     // User data is listed by worker, and this tab has only its own.
-    const examplesByWorker = localExamples && [...Array.from({ length: worker }, () => null), localExamples]
+    const examplesByWorker = localExamples && [
+      ...Array.from({ length: worker }, () => null),
+      localExamples,
+    ]
     const dataRun = { ...commonOptions, backend, brought: examplesByWorker }
-    return withData(dataRun, resources.createDataAccess(datasetsUrl), ({ load }) => createRunWorker({ ...options, load }))
+    return withData(dataRun, resources.createDataAccess(datasetsUrl), ({ load }) =>
+      createRunWorker({ ...options, load }),
+    )
   }
 
   private openTransport(): Transport {
     const { run, config, self, switchboard } = this.command
     if (switchboard && !this.directLinks) {
       const ledger = this.resources.directBytes
-      this.directLinks = new DirectLinks({ switchboard, run, self, ledger, onMessage: (from, frame) => this.receiveFrame(from, frame) })
+      this.directLinks = new DirectLinks({
+        switchboard,
+        run,
+        self,
+        ledger,
+        onMessage: (from, frame) => this.receiveFrame(from, frame),
+      })
     }
     return {
       send: (to, message) => {
@@ -153,7 +184,9 @@ export class RoomJob extends TrainingJob<Extract<WorkerCommand, { type: 'prepare
     const { config, datasetsUrl } = this.command
     const ownCore = await this.resources.platform.takeCores(1)
     try {
-      return await this.resources.withBatchHelpers(backend, datasetsUrl, () => sustainedStepMs(backend, workloadOf(config)))
+      return await this.resources.withBatchHelpers(backend, datasetsUrl, () =>
+        sustainedStepMs(backend, workloadOf(config)),
+      )
     } finally {
       ownCore.release()
     }
@@ -175,6 +208,9 @@ export class RoomJob extends TrainingJob<Extract<WorkerCommand, { type: 'prepare
     // Structured cloning would copy the weights twice, so they are copied once and transferred.
     const own = insight.own.slice()
     const averaged = insight.averaged.slice()
-    this.page.post({ type: 'insight', run, insight: { ...insight, own, averaged } }, [own.buffer, averaged.buffer])
+    this.page.post({ type: 'insight', run, insight: { ...insight, own, averaged } }, [
+      own.buffer,
+      averaged.buffer,
+    ])
   }
 }

@@ -1,15 +1,24 @@
 import { decodeText, parseJsonText, TextError } from '../../engine/index.ts'
 import { readSettings, SETTINGS_FILE } from '../../p2p/index.ts'
 
-/** Reads a host's answer to the request for tabswarm.json, which people write with any editor. Settings are empty if the host has no such file. */
-export async function readSettingsResponse(response: Response): Promise<ReturnType<typeof readSettings>> {
+/**
+ * Reads a host's answer to the request for tabswarm.json, which people write with any editor.
+ * Settings are empty if the host has no such file.
+ */
+export async function readSettingsResponse(
+  response: Response,
+): Promise<ReturnType<typeof readSettings>> {
   // Some hosts answer with a page if a file is missing.
-  if (!response.ok || response.headers.get('Content-Type')?.startsWith('text/html')) return { settings: {}, problem: null }
+  if (!response.ok || response.headers.get('Content-Type')?.startsWith('text/html'))
+    return { settings: {}, problem: null }
   const bytes = new Uint8Array(await response.arrayBuffer())
   try {
     return readSettings(parseJsonText(decodeText(bytes)))
   } catch (error) {
     if (!(error instanceof TextError)) throw error
-    return { settings: {}, problem: `${SETTINGS_FILE} beside this page cannot be used. It ${error.message}.` }
+    return {
+      settings: {},
+      problem: `${SETTINGS_FILE} beside this page cannot be used. It ${error.message}.`,
+    }
   }
 }

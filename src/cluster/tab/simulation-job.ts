@@ -10,7 +10,11 @@ import { type JobTraining, type SelectedBackend, TrainingJob } from './training-
 export class SimulationJob extends TrainingJob<Extract<WorkerCommand, { type: 'simulate' }>> {
   protected async selectBackend(forced?: Backend): Promise<SelectedBackend> {
     // A placement is a backend together with the cores that are reserved for it.
-    const placement = await placeSimulation(this.createCommonOptions(), this.describeMachine(), forced)
+    const placement = await placeSimulation(
+      this.createCommonOptions(),
+      this.describeMachine(),
+      forced,
+    )
     const prepareTraining = () =>
       this.prepareSimulation(placement).catch((error) => {
         placement.release()
@@ -38,7 +42,10 @@ export class SimulationJob extends TrainingJob<Extract<WorkerCommand, { type: 's
     const { run, config, saved: statesOrStep, brought } = this.command
     const options = this.createCommonOptions()
     const store = await this.openCheckpointStore()
-    const saved = typeof statesOrStep === 'number' ? await readStoredWorkers(store, run, statesOrStep) : statesOrStep
+    const saved =
+      typeof statesOrStep === 'number'
+        ? await readStoredWorkers(store, run, statesOrStep)
+        : statesOrStep
 
     let checkpointing: StoredSimulation | null = null
     const onPaused = (step: number) => {

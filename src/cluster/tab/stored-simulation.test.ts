@@ -40,7 +40,8 @@ async function simulation(options: Partial<SimulationOptions> = {}) {
     onEvent: (event) => events.push(event),
     ...options,
   })
-  const results = () => events.flatMap((event) => (event.type === 'finished' ? event.parametersSha256 : []))
+  const results = () =>
+    events.flatMap((event) => (event.type === 'finished' ? event.parametersSha256 : []))
   return { workers, results }
 }
 
@@ -68,7 +69,9 @@ it('a run is stored when it pauses, continues from there elsewhere with bitwise 
     await again.workers.run()
     expect(again.results()).toEqual(results())
   }
-  await expect(readStoredWorkers(store, 'stored', 100)).rejects.toThrow('What was stored of this run is gone')
+  await expect(readStoredWorkers(store, 'stored', 100)).rejects.toThrow(
+    'What was stored of this run is gone',
+  )
 })
 
 /** A simulation that trains until `end` is called. */
@@ -92,7 +95,11 @@ function endless(save: Simulation['save'], onPause = () => {}) {
 }
 
 it.each([
-  ['too large', new Float32Array(100_000_000), 'its 2 workers take 800 MB, and the page stores at most 600 MB of a run'],
+  [
+    'too large',
+    new Float32Array(100_000_000),
+    'its 2 workers take 800 MB, and the page stores at most 600 MB of a run',
+  ],
   ['refused by the browser', new Float32Array(1), 'the disk is full'],
 ])('a run that is %s trains on, and says so once', async (_, vector, message) => {
   const refusals: string[] = []
@@ -105,7 +112,10 @@ it.each([
   )
   const { store } = memoryStore()
   const full = { ...store, write: () => Promise.reject(new Error('the disk is full')) }
-  const listener = { onStored: () => expect.unreachable(), onRefused: (why: string) => refusals.push(why) }
+  const listener = {
+    onStored: () => expect.unreachable(),
+    onRefused: (why: string) => refusals.push(why),
+  }
   const stored = new StoredSimulation(simulation, { run: 'stored', config }, full, listener)
   const running = stored.run()
   for (const step of [0, null, 0, null]) stored.runUntil(step)

@@ -1,6 +1,7 @@
 /*
- * A simulated run in a page ends with the page, so it is stored now and then while it trains, as `lab simulate` does. The format is that of a checkpoint,
- * without metrics: the page keeps those itself.
+ * A simulated run in a page ends with the page, so it is stored now and then while it trains, as
+ * `lab simulate` does. The format is that of a checkpoint, without metrics: the page keeps those
+ * itself.
  */
 
 import { messageOf, type PieceReader, type RunConfig } from '../../engine/index.ts'
@@ -14,11 +15,14 @@ const MAX_BYTES = 600_000_000
 /** Stores checkpoints of simulated workers, by run and step. */
 export interface CheckpointStore {
   /**
-   * Stores a file, unless it is there already. The newest of the earlier files of this run stays, and older ones are deleted. Rejects with a clause
-   * that says why it cannot be stored.
+   * Stores a file, unless it is there already. The newest of the earlier files of this run stays,
+   * and older ones are deleted. Rejects with a clause that says why it cannot be stored.
    * @param file `bytes` is its approximate size
    */
-  write(file: { run: string; step: number; bytes: number }, pieces: AsyncIterable<Uint8Array<ArrayBuffer>>): Promise<void>
+  write(
+    file: { run: string; step: number; bytes: number },
+    pieces: AsyncIterable<Uint8Array<ArrayBuffer>>,
+  ): Promise<void>
   /** Returns null if there is no such file. */
   read(run: string, step: number): Promise<PieceReader | null>
   /** Deletes all files of a run. */
@@ -32,7 +36,11 @@ interface Listener {
 }
 
 /** Returns the workers of a stored run, which are read one by one. @throws CheckpointError */
-export async function readStoredWorkers(store: CheckpointStore | null, run: string, step: number): Promise<SavedWorkers> {
+export async function readStoredWorkers(
+  store: CheckpointStore | null,
+  run: string,
+  step: number,
+): Promise<SavedWorkers> {
   const file = await store?.read(run, step)
   if (!file) throw new Error('What was stored of this run is gone, so it cannot continue.')
   return (await openCheckpoint(file)).worker
@@ -80,7 +88,8 @@ export class StoredSimulation extends Checkpointing {
     }
     const next = () =>
       all.next().catch((error) => {
-        // Workers can be read to their end until the run is over. That is no problem of the storage.
+        // Workers can be read to their end until the run is over. That is no problem of the
+        // storage.
         this.saveNoMore()
         throw error
       })

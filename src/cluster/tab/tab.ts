@@ -1,4 +1,7 @@
-/* A tab without its screen: it connects the room, the room's runs and this tab's training worker with each other. Programs without a browser use it too. */
+/*
+ * A tab without its screen: it connects the room, the room's runs and this tab's training worker
+ * with each other. Programs without a browser use it too.
+ */
 
 import { type Examples, type MetricEvent, type RunConfig, userDataOf } from '../../engine/index.ts'
 import {
@@ -22,7 +25,10 @@ const FLUSH_MS = 250
 export interface TrainingPort {
   post(command: WorkerCommand, transfer?: Transferable[]): void
   datasetsUrl: string
-  /** Returns a port to the shared worker that links the tabs of this browser. Absent or null if there is none. */
+  /**
+   * Returns a port to the shared worker that links the tabs of this browser. Absent or null if
+   * there is none.
+   */
   openSwitchboard?(): MessagePort | null
 }
 
@@ -50,7 +56,12 @@ export class Tab {
   ) {
     const { post, datasetsUrl } = thread
     this.room = new Room(options)
-    this.coordinator = new RunCoordinator(this.room, (order) => this.postOrder(order), options.storage, extras)
+    this.coordinator = new RunCoordinator(
+      this.room,
+      (order) => this.postOrder(order),
+      options.storage,
+      extras,
+    )
     const isOnServerMachine = datasetsUrl === '' || LOOPBACK.test(new URL(datasetsUrl).hostname)
     if (isOnServerMachine) this.coordinator.updateAbout({ isLocal: true })
     this.room.receive('frame', {
@@ -60,14 +71,20 @@ export class Tab {
     for (const extra of extras) extra.open?.(this)
   }
 
-  /** Passes an order of the coordinator to the training thread, and adds what only the tab knows. */
+  /**
+   * Passes an order of the coordinator to the training thread, and adds what only the tab knows.
+   */
   private postOrder(order: WorkerOrder): void {
     const { post, datasetsUrl, openSwitchboard } = this.thread
     switch (order.type) {
       case 'prepare': {
         const switchboard = openSwitchboard?.() ?? null
-        const localExamples = userDataOf(order.config) && (this.shard ?? this.getLocalExamples?.(order.config))
-        return post({ ...order, datasetsUrl, switchboard, brought: localExamples }, switchboard ? [switchboard] : [])
+        const localExamples =
+          userDataOf(order.config) && (this.shard ?? this.getLocalExamples?.(order.config))
+        return post(
+          { ...order, datasetsUrl, switchboard, brought: localExamples },
+          switchboard ? [switchboard] : [],
+        )
       }
       case 'restore':
         return post(order, order.isMoved ? listTransferables(order.worker) : [])
@@ -84,7 +101,9 @@ export class Tab {
     this.getLocalExamples = getLocalExamples
   }
 
-  /** Takes a shard that `prepare` has made elsewhere, in place of what a user would add to this tab. */
+  /**
+   * Takes a shard that `prepare` has made elsewhere, in place of what a user would add to this tab.
+   */
   takeShard(shard: Examples): void {
     this.shard = shard
     this.coordinator.updateAbout({ hasShard: true })
@@ -92,7 +111,10 @@ export class Tab {
 
   /** Whether a script has given every tab its shard. */
   get haveShards(): boolean {
-    return this.shard !== undefined && [...this.coordinator.getState().tabs.values()].every(({ hasShard }) => hasShard)
+    return (
+      this.shard !== undefined &&
+      [...this.coordinator.getState().tabs.values()].every(({ hasShard }) => hasShard)
+    )
   }
 
   links(): TabLink[] {
@@ -120,7 +142,10 @@ export class Tab {
         this.room.tick()
         break
       case 'metrics':
-        this.coordinator.onWorkerEvent({ ...event, events: event.events.map((one) => this.addControlBytes(one)) })
+        this.coordinator.onWorkerEvent({
+          ...event,
+          events: event.events.map((one) => this.addControlBytes(one)),
+        })
         break
       case 'stored':
       case 'unstored':
@@ -135,13 +160,16 @@ export class Tab {
   }
 
   /**
-   * Adds the page's control bytes to a worker's last event. The worker counts only what its exchange sends; its page sees what else the links carry, such
-   * as metrics.
+   * Adds the page's control bytes to a worker's last event. The worker counts only what its
+   * exchange sends; its page sees what else the links carry, such as metrics.
    */
   private addControlBytes(event: MetricEvent): MetricEvent {
     if (event.type !== 'finished') return event
     // The count of a link is lost with it. The exchange's own count may then be larger.
-    const control = Math.max(event.sentBytes.control, this.countControlBytes() - this.controlBytesAtStart)
+    const control = Math.max(
+      event.sentBytes.control,
+      this.countControlBytes() - this.controlBytesAtStart,
+    )
     return { ...event, sentBytes: { ...event.sentBytes, control } }
   }
 

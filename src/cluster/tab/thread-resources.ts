@@ -1,4 +1,6 @@
-/* What the training thread keeps from one run to the next: backends, storage and the use of cores. */
+/*
+ * What the training thread keeps from one run to the next: backends, storage and the use of cores.
+ */
 
 import { type Backend, BackendSelector } from '../../engine/index.ts'
 import { Ledger, type PeerId } from '../../p2p/index.ts'
@@ -33,12 +35,25 @@ export class ThreadResources {
     return this.platform.hasThreads ? this.maxCores : 1
   }
 
-  /** Does the work while further threads compute parts of each batch, on this tab's share of the cores. */
-  async withBatchHelpers<Result>(backend: Backend, datasetsUrl: string, work: () => Promise<Result>): Promise<Result> {
+  /**
+   * Does the work while further threads compute parts of each batch, on this tab's share of the
+   * cores.
+   */
+  async withBatchHelpers<Result>(
+    backend: Backend,
+    datasetsUrl: string,
+    work: () => Promise<Result>,
+  ): Promise<Result> {
     const { platform } = this
-    const threadCount = backend.shareBatches ? Math.min(this.maxThreads, await platform.countFairShareOfCores()) : 1
+    const threadCount = backend.shareBatches
+      ? Math.min(this.maxThreads, await platform.countFairShareOfCores())
+      : 1
     const extraCores = await platform.takeCores(threadCount - 1)
-    const helpers = startBatchHelpers(backend, extraCores.count, platform.createThreadStarter(datasetsUrl))
+    const helpers = startBatchHelpers(
+      backend,
+      extraCores.count,
+      platform.createThreadStarter(datasetsUrl),
+    )
     this.page.post({ type: 'cores', count: 1 + extraCores.count })
     try {
       return await work()
@@ -64,7 +79,11 @@ export class ThreadResources {
   reportDirectLinks(linkedPeers: readonly PeerId[]): void {
     const peers = new Set([...this.directBytes.peers(), ...linkedPeers])
     if (peers.size === 0) return
-    const links = [...peers].map((peer) => ({ peer, counts: this.directBytes.link(peer), near: linkedPeers.includes(peer) }))
+    const links = [...peers].map((peer) => ({
+      peer,
+      counts: this.directBytes.link(peer),
+      near: linkedPeers.includes(peer),
+    }))
     this.page.post({ type: 'directLinks', links })
   }
 }

@@ -60,7 +60,13 @@ export abstract class TrainingJob<Command extends JobCommand = JobCommand> {
       this.training = training
       const { selfTest, ...facts } = training.facts
       const browser = this.resources.platform.name
-      this.page.post({ type: 'ready', run: this.command.run, browser, backend: { ...choice, selfTest }, ...facts })
+      this.page.post({
+        type: 'ready',
+        run: this.command.run,
+        browser,
+        backend: { ...choice, selfTest },
+        ...facts,
+      })
     } catch (error) {
       this.reportFailure(error)
     }
@@ -72,10 +78,14 @@ export abstract class TrainingJob<Command extends JobCommand = JobCommand> {
     try {
       return { choice: preferred.choice, training: await preferred.prepareTraining() }
     } catch (error) {
-      // A GPU that has passed its tests can still lack the memory for all workers, or get lost meanwhile.
+      // A GPU that has passed its tests can still lack the memory for all workers, or get lost
+      // meanwhile.
       const isAutomaticGpu = config.backend === 'auto' && preferred.choice.name === 'wgsl'
       if (!isAutomaticGpu || !(error instanceof LabError) || error.kind !== 'backend') throw error
-      const cpu = await this.resources.backends.onCpu(config, `the GPU is of no use: ${error.message}`)
+      const cpu = await this.resources.backends.onCpu(
+        config,
+        `the GPU is of no use: ${error.message}`,
+      )
       const fallback = await this.selectBackend(cpu)
       return { choice: fallback.choice, training: await fallback.prepareTraining() }
     }
@@ -132,7 +142,8 @@ export abstract class TrainingJob<Command extends JobCommand = JobCommand> {
       onEvent: (event: MetricEvent) => page.addMetric(run, event),
       onInsight: (insight: Insight) => page.post({ type: 'insight', run, insight }),
       onPaused: (step: number) => page.post({ type: 'paused', run, step }),
-      onProgress: (stage: string, fraction: number) => page.post({ type: 'progress', run, stage, fraction }),
+      onProgress: (stage: string, fraction: number) =>
+        page.post({ type: 'progress', run, stage, fraction }),
     }
   }
 }

@@ -1,6 +1,6 @@
 /*
- * The training thread of a tab: a Web Worker in a browser, and a worker thread in Node. It takes the
- * page's commands (protocol.ts), so that the page can draw while it computes.
+ * The training thread of a tab: a Web Worker in a browser, and a worker thread in Node. It takes
+ * the page's commands (protocol.ts), so that the page can draw while it computes.
  *
  * A run begins with `prepare`, for this tab's worker in a run of the room, or with `simulate`, for
  * all workers of a simulation. The thread answers `ready`, and trains when it gets `go`.
@@ -14,7 +14,9 @@ import { SimulationJob } from './simulation-job.ts'
 import { ThreadResources } from './thread-resources.ts'
 import type { TrainingJob } from './training-job.ts'
 
-/** The page does its regular work on this tick, because its own timers are slow while it is hidden. */
+/**
+ * The page does its regular work on this tick, because its own timers are slow while it is hidden.
+ */
 const TICK_MS = 1_000
 
 export class TrainingWorker {
@@ -28,7 +30,9 @@ export class TrainingWorker {
     this.page = new PagePort(postToPage)
     this.resources = new ThreadResources(platform, this.page)
     setInterval(() => this.tick(), TICK_MS)
-    void platform.chooseBackend('auto').then((backend) => this.page.post({ type: 'hello', backend }))
+    void platform
+      .chooseBackend('auto')
+      .then((backend) => this.page.post({ type: 'hello', backend }))
   }
 
   handleCommand(command: WorkerCommand): void {

@@ -35,7 +35,10 @@ function createMemoryStore(): StateStore {
   }
 }
 
-/** Stores the state of a worker while it trains, so that a tab can continue after a reload, a crash or sleep. */
+/**
+ * Stores the state of a worker while it trains, so that a tab can continue after a reload, a crash
+ * or sleep.
+ */
 export class WorkerStates {
   private readonly store: Promise<StateStore>
   private savedAtMs = Number.NEGATIVE_INFINITY
@@ -66,6 +69,9 @@ export class WorkerStates {
   /** Called when the run is over. Deletes its state, and old ones to which nobody came back. */
   async forget(run: string, worker: number): Promise<void> {
     const store = await this.store
-    await Promise.all([store.delete(`${run}/${worker}`), store.forgetBefore(Date.now() - RETENTION_MS)]).catch(() => {})
+    await Promise.all([
+      store.delete(`${run}/${worker}`),
+      store.forgetBefore(Date.now() - RETENTION_MS),
+    ]).catch(() => {})
   }
 }

@@ -1,6 +1,7 @@
 /*
- * The far side of a further thread. It computes only one of these: some of a simulation's workers, parts of a worker's batches, or what a data
- * source asks for. Each thread has a backend of its own.
+ * The far side of a further thread. It computes only one of these: some of a simulation's workers,
+ * parts of a worker's batches, or what a data source asks for. Each thread has a backend of its
+ * own.
  */
 
 import { expose, type Remote } from 'comlink'
@@ -18,14 +19,19 @@ import {
   workloadOf,
 } from '../../engine/index.ts'
 import { createSimulation } from '../simulation/simulation.ts'
-import type { LocalSimulation, SimulatedWorkerState, SimulationOptions } from '../simulation/types.ts'
+import type {
+  LocalSimulation,
+  SimulatedWorkerState,
+  SimulationOptions,
+} from '../simulation/types.ts'
 import type { DataAccess } from '../worker/data-loader.ts'
 
 /** Events are collected for this long, because their receiver shares the CPU with the workers. */
 const BATCH_MS = 100
 
 /** The workers that a thread is to prepare. */
-export interface ThreadOrder extends Pick<SimulationOptions, 'run' | 'config' | 'links' | 'brought'> {
+export interface ThreadOrder
+  extends Pick<SimulationOptions, 'run' | 'config' | 'links' | 'brought'> {
   choice: BackendChoice
   /** Whether the thread asks for the state of each of its workers. */
   restored: boolean
@@ -33,7 +39,10 @@ export interface ThreadOrder extends Pick<SimulationOptions, 'run' | 'config' | 
 }
 
 /** What a thread reports on its own, in order. */
-export interface ThreadListener extends Required<Pick<SimulationOptions, 'onInsight' | 'onPaused' | 'onProgress' | 'askForRoster'>> {
+export interface ThreadListener
+  extends Required<
+    Pick<SimulationOptions, 'onInsight' | 'onPaused' | 'onProgress' | 'askForRoster'>
+  > {
   onEvents(events: MetricEvent[]): void
   savedWorker(rank: number): Promise<SimulatedWorkerState>
 }
@@ -43,15 +52,28 @@ export type ThreadFailure = Pick<LabError, 'kind' | 'message' | 'stack'>
 
 export type ThreadFunctions = ReturnType<typeof functionsOf>
 
-export function serveThread(port: ThreadPort, dataAccess: DataAccess, selecting?: SelectorOptions): void {
-  const all = Object.assign(functionsOf(dataAccess, selecting), ...(dataAccess.sources ?? []).map(({ inThreads }) => inThreads))
+export function serveThread(
+  port: ThreadPort,
+  dataAccess: DataAccess,
+  selecting?: SelectorOptions,
+): void {
+  const all = Object.assign(
+    functionsOf(dataAccess, selecting),
+    ...(dataAccess.sources ?? []).map(({ inThreads }) => inThreads),
+  )
   const keepingKind =
     (call: (...args: unknown[]) => unknown) =>
     async (...args: unknown[]) => {
       try {
         return await call(...args)
       } catch (error) {
-        throw error instanceof LabError ? ({ kind: error.kind, message: error.message, stack: error.stack } satisfies ThreadFailure) : error
+        throw error instanceof LabError
+          ? ({
+              kind: error.kind,
+              message: error.message,
+              stack: error.stack,
+            } satisfies ThreadFailure)
+          : error
       }
     }
   expose(Object.fromEntries(Object.keys(all).map((name) => [name, keepingKind(all[name])])), port)
@@ -95,7 +117,10 @@ function functionsOf(dataAccess: DataAccess, selecting?: SelectorOptions) {
       return { finished, simulatedTime: simulation.simulatedTime() }
     },
 
-    /** Like `save` of a simulation, but for one worker at a time. Null if there are no more, or the run is over. */
+    /**
+     * Like `save` of a simulation, but for one worker at a time. Null if there are no more, or the
+     * run is over.
+     */
     async save(which: 'first' | 'next') {
       if (which === 'first') saving = simulation.save()
       const next = await saving.next().catch(() => null)
@@ -109,7 +134,10 @@ function functionsOf(dataAccess: DataAccess, selecting?: SelectorOptions) {
   }
 }
 
-/** A listener has a channel of its own. So whoever answers a call first waits for `delivered`, or the answer could overtake the last reports. */
+/**
+ * A listener has a channel of its own. So whoever answers a call first waits for `delivered`, or
+ * the answer could overtake the last reports.
+ */
 function reportsTo(listener: Remote<ThreadListener>) {
   let batch: MetricEvent[] = []
   let sentAtMs = performance.now()

@@ -5,7 +5,10 @@ import { type Backend, LabError, type ThreadPort } from '../../engine/index.ts'
 import type { ThreadFailure, ThreadFunctions } from './serve-thread.ts'
 import type { SimulationThread, StartThread } from './types.ts'
 
-/** Comlink would wait forever for a thread that has died, and loses the kind of a LabError. Calls through this do neither. */
+/**
+ * Comlink would wait forever for a thread that has died, and loses the kind of a LabError. Calls
+ * through this do neither.
+ */
 export class ThreadLink<Functions = ThreadFunctions> {
   readonly port: ThreadPort
   readonly end: SimulationThread['end']
@@ -36,10 +39,19 @@ export class ThreadLink<Functions = ThreadFunctions> {
 }
 
 const errorOf = (thrown: Error | ThreadFailure): Error =>
-  thrown instanceof Error ? thrown : Object.assign(new LabError(thrown.kind, thrown.message), { stack: thrown.stack })
+  thrown instanceof Error
+    ? thrown
+    : Object.assign(new LabError(thrown.kind, thrown.message), { stack: thrown.stack })
 
-/** Starts threads that compute parts of the backend's batches, each from the moment when it is ready until `end`. The results stay the same. */
-export function startBatchHelpers({ choice, shareBatches }: Backend, count: number, startThread: StartThread): { end(): void } {
+/**
+ * Starts threads that compute parts of the backend's batches, each from the moment when it is ready
+ * until `end`. The results stay the same.
+ */
+export function startBatchHelpers(
+  { choice, shareBatches }: Backend,
+  count: number,
+  startThread: StartThread,
+): { end(): void } {
   let ready: ThreadPort[] | null = []
   const end = () => {
     ready = null
@@ -47,7 +59,10 @@ export function startBatchHelpers({ choice, shareBatches }: Backend, count: numb
     shareBatches?.([])
     for (const thread of threads) void thread.end()
   }
-  const threads = Array.from({ length: shareBatches ? count : 0 }, () => new ThreadLink(startThread, end))
+  const threads = Array.from(
+    { length: shareBatches ? count : 0 },
+    () => new ThreadLink(startThread, end),
+  )
   for (const thread of threads)
     thread
       .call((remote) => remote.help(choice.name))

@@ -4,13 +4,19 @@ import { proxy, type Remote, transfer } from 'comlink'
 import type { BackendChoice } from '../../engine/index.ts'
 import { mergedCounts, refuseMissingClass } from '../datasets/dataset-loader.ts'
 import { readSavedWorker } from '../simulation/simulation.ts'
-import type { SimulatedTime, SimulatedWorkerState, Simulation, SimulationOptions } from '../simulation/types.ts'
+import type {
+  SimulatedTime,
+  SimulatedWorkerState,
+  Simulation,
+  SimulationOptions,
+} from '../simulation/types.ts'
 import type { TrainingFacts } from '../worker/types.ts'
 import type { ThreadFunctions, ThreadListener, ThreadOrder } from './serve-thread.ts'
 import { ThreadLink } from './thread-link.ts'
 import type { StartThread } from './types.ts'
 
-export interface ThreadedSimulationOptions extends Omit<SimulationOptions, 'backend' | 'dataAccess' | 'ports'> {
+export interface ThreadedSimulationOptions
+  extends Omit<SimulationOptions, 'backend' | 'dataAccess' | 'ports'> {
   /** The backend that each thread opens for itself. */
   choice: BackendChoice
   /** Number of threads, from 1 to config.workers. */
@@ -19,11 +25,14 @@ export interface ThreadedSimulationOptions extends Omit<SimulationOptions, 'back
 }
 
 /**
- * Prepares a simulation like `createSimulation`, with the workers spread over threads. Each thread has a backend of its own, and frames between
- * threads do not pass through this one.
- * @throws LabError if the configuration asks for something that is not available here; the signal's reason
+ * Prepares a simulation like `createSimulation`, with the workers spread over threads. Each thread
+ * has a backend of its own, and frames between threads do not pass through this one.
+ * @throws LabError if the configuration asks for something that is not available here; the signal's
+ * reason
  */
-export async function createThreadedSimulation(options: ThreadedSimulationOptions): Promise<Simulation> {
+export async function createThreadedSimulation(
+  options: ThreadedSimulationOptions,
+): Promise<Simulation> {
   const workers = new WorkersInThreads(options)
   try {
     await workers.prepare()
@@ -50,12 +59,16 @@ class WorkersInThreads implements Simulation {
   private target: number | null = null
   /** Settles when the threads have carried out the last `runUntil`. */
   private limited: Promise<void> = Promise.resolve()
-  /** Settles when the last saved worker has been read. They are read one at a time, because together they may be too large for the memory. */
+  /**
+   * Settles when the last saved worker has been read. They are read one at a time, because together
+   * they may be too large for the memory.
+   */
   private restored: Promise<unknown> = Promise.resolve()
 
   constructor(private readonly options: ThreadedSimulationOptions) {
     const { config, threads: count, startThread } = options
-    // Neighbors share a thread, because on a ring they send to each other. With clients, the first workers may have one more to play, so they are spread.
+    // Neighbors share a thread, because on a ring they send to each other. With clients, the first
+    // workers may have one more to play, so they are spread.
     this.threadOf = Array.from({ length: config.workers }, (_, rank) =>
       config.clients > 0 ? rank % count : Math.floor((rank * count) / config.workers),
     )
@@ -67,7 +80,9 @@ class WorkersInThreads implements Simulation {
   async prepare(): Promise<void> {
     const { config, signal } = this.options
     this.factsOf = await Promise.race([Promise.all(this.orderPreparation()), abortOf(signal)])
-    this.shards = mergedCounts(this.threadOf.map((thread, worker) => ({ worker, counts: this.factsOf[thread].shards })))
+    this.shards = mergedCounts(
+      this.threadOf.map((thread, worker) => ({ worker, counts: this.factsOf[thread].shards })),
+    )
     refuseMissingClass(config, this.shards)
   }
 
@@ -77,7 +92,9 @@ class WorkersInThreads implements Simulation {
 
   async run(): Promise<boolean> {
     try {
-      const ends = await Promise.all(this.threads.map((thread) => thread.call((remote) => remote.run())))
+      const ends = await Promise.all(
+        this.threads.map((thread) => thread.call((remote) => remote.run())),
+      )
       this.times = ends.flatMap(({ simulatedTime }) => simulatedTime ?? [])
       return ends.every(({ finished }) => finished)
     } catch (error) {
@@ -94,7 +111,9 @@ class WorkersInThreads implements Simulation {
   async *save(): AsyncGenerator<SimulatedWorkerState, void> {
     await this.limited
     for (const [rank, thread] of this.threadOf.entries()) {
-      const worker = await this.threads[thread].call((remote) => remote.save(this.threadOf.indexOf(thread) === rank ? 'first' : 'next'))
+      const worker = await this.threads[thread].call((remote) =>
+        remote.save(this.threadOf.indexOf(thread) === rank ? 'first' : 'next'),
+      )
       if (!worker) throw new Error('the run was over before all workers waited')
       yield worker
     }
@@ -146,7 +165,9 @@ class WorkersInThreads implements Simulation {
         ports: this.threadOf.map((other) => channels[i][other]),
       }
       const ports = channels[i].filter((port) => port !== null)
-      return thread.call((remote) => remote.prepare(transfer(order, ports), proxy(this.listenerTo(i))))
+      return thread.call((remote) =>
+        remote.prepare(transfer(order, ports), proxy(this.listenerTo(i))),
+      )
     })
   }
 
@@ -162,12 +183,15 @@ class WorkersInThreads implements Simulation {
 
   private async limit(step: number | null): Promise<void> {
     this.target = null
-    const runUntil = (thread: ThreadLink, step: number | null) => thread.call((remote) => remote.runUntil(step))
+    const runUntil = (thread: ThreadLink, step: number | null) =>
+      thread.call((remote) => remote.runUntil(step))
     const limits = await Promise.all(this.threads.map((thread) => runUntil(thread, step)))
     if (step === null) return
     // All threads have a limit now, so no worker can get beyond the furthest of them.
     const furthest = Math.max(...limits)
-    await Promise.all(this.threads.map((thread, i) => (limits[i] < furthest ? runUntil(thread, furthest) : null)))
+    await Promise.all(
+      this.threads.map((thread, i) => (limits[i] < furthest ? runUntil(thread, furthest) : null)),
+    )
     this.target = furthest
     this.checkWhetherAllWait()
   }
@@ -193,9 +217,14 @@ function abortOf(signal?: AbortSignal): Promise<never> {
   })
 }
 
-/** Creates a channel between each two threads. [i][j] is the end at thread i of its channel to thread j, or null if i = j. */
+/**
+ * Creates a channel between each two threads. [i][j] is the end at thread i of its channel to
+ * thread j, or null if i = j.
+ */
 function channelsBetween(count: number): (MessagePort | null)[][] {
-  const channels: (MessagePort | null)[][] = Array.from({ length: count }, () => new Array(count).fill(null))
+  const channels: (MessagePort | null)[][] = Array.from({ length: count }, () =>
+    new Array(count).fill(null),
+  )
   for (let i = 0; i < count; i++)
     for (let j = 0; j < i; j++) {
       const { port1, port2 } = new MessageChannel()

@@ -2,6 +2,11 @@ import { type SimulationResult, type WholeRunOptions, wholeRun } from '../simula
 import { createThreadedSimulation, type ThreadedSimulationOptions } from './threaded-simulation.ts'
 
 /** Runs a simulation like `simulate`, with the workers spread over threads. */
-export function simulateInThreads({ signal, ...options }: ThreadedSimulationOptions & WholeRunOptions): Promise<SimulationResult> {
-  return wholeRun({ ...options, signal }, options.choice, (onEvent) => createThreadedSimulation({ ...options, onEvent }))
+export function simulateInThreads({
+  signal,
+  ...options
+}: ThreadedSimulationOptions & WholeRunOptions): Promise<SimulationResult> {
+  return wholeRun({ ...options, signal }, options.choice, (onEvent) =>
+    createThreadedSimulation({ ...options, onEvent }),
+  )
 }

@@ -1,7 +1,13 @@
 // @module-tag long
 
 import { beforeAll, describe, expect, it } from 'vitest'
-import { LabError, type MetricEvent, openBackend, parseRunConfig, type RunConfigInput } from '../../engine/index.ts'
+import {
+  LabError,
+  type MetricEvent,
+  openBackend,
+  parseRunConfig,
+  type RunConfigInput,
+} from '../../engine/index.ts'
 import { withLast } from '../checkpoint/checkpointing.ts'
 import { withEvents } from '../results/events.fixture.ts'
 import { saveAllWorkers } from '../simulation/simulation.ts'
@@ -12,19 +18,37 @@ import { simulateInThreads } from './threads.fixture.ts'
 
 type Options = Parameters<typeof simulateInThreads>[0]
 
-const small: RunConfigInput = { workers: 3, trainImages: 120, testImages: 10, steps: 4, batchSize: 4, evaluateEvery: 2 }
-const choice = { name: 'simd', reason: 'a test', adapter: null, hardware: false, selfTest: null } as const
+const small: RunConfigInput = {
+  workers: 3,
+  trainImages: 120,
+  testImages: 10,
+  steps: 4,
+  batchSize: 4,
+  evaluateEvery: 2,
+}
+const choice = {
+  name: 'simd',
+  reason: 'a test',
+  adapter: null,
+  hardware: false,
+  selfTest: null,
+} as const
 
 // Without this, all "threads" would start it at the same time in one process.
 beforeAll(() => openBackend(choice))
 
-/** Runs "threads" in this thread, with the same messages as in real ones. `ended` lists those that have ended. */
+/**
+ * Runs "threads" in this thread, with the same messages as in real ones. `ended` lists those that
+ * have ended.
+ */
 function inThreads(threads: number, change: RunConfigInput) {
   const ended: number[] = []
   let started = 0
   const startThread = () => {
     const { port1, port2 } = new MessageChannel()
-    serveThread(port2, { openDataset: () => Promise.reject(new LabError('dataset', 'there is no data set here')) })
+    serveThread(port2, {
+      openDataset: () => Promise.reject(new LabError('dataset', 'there is no data set here')),
+    })
     const number = started++
     return {
       port: port1,
@@ -34,7 +58,16 @@ function inThreads(threads: number, change: RunConfigInput) {
       },
     }
   }
-  return { ended, options: { run: 'test', config: parseRunConfig({ ...small, ...change }), choice, threads, startThread } }
+  return {
+    ended,
+    options: {
+      run: 'test',
+      config: parseRunConfig({ ...small, ...change }),
+      choice,
+      threads,
+      startThread,
+    },
+  }
 }
 
 function run(threads: number, change: RunConfigInput = {}, more: Partial<Options> = {}) {
@@ -49,9 +82,11 @@ describe('simulateInThreads', () => {
     { algorithm: { id: 'relay-sgd' }, topology: 'chain' },
     { algorithm: { id: 'choco-sgd' }, topology: 'random-matching' },
   ])('gives the same for any number of threads: %j', async (change) => {
-    const [one, two, three] = [await run(1, change).result, await run(2, change).result, await run(3, change).result].map(
-      ({ summary }) => summary,
-    )
+    const [one, two, three] = [
+      await run(1, change).result,
+      await run(2, change).result,
+      await run(3, change).result,
+    ].map(({ summary }) => summary)
     for (const { parametersSha256, accuracy, consensusDistance, sentBytes } of [two, three])
       expect({ parametersSha256, accuracy, consensusDistance, sentBytes }).toEqual({
         parametersSha256: one.parametersSha256,
@@ -65,7 +100,11 @@ describe('simulateInThreads', () => {
   it('brings all events, those of each worker in order, and the progress of the preparation', async () => {
     const heard: MetricEvent[] = []
     const stages = new Set<string>()
-    const { result, ended } = run(2, {}, { onEvent: (event) => heard.push(event), onProgress: (stage) => stages.add(stage) })
+    const { result, ended } = run(
+      2,
+      {},
+      { onEvent: (event) => heard.push(event), onProgress: (stage) => stages.add(stage) },
+    )
     const { events, summary } = await result
     expect(heard).toEqual(events)
     for (const rank of [0, 1, 2])
@@ -74,8 +113,12 @@ describe('simulateInThreads', () => {
           .filter((event) => event.rank === rank)
           .map((event) => event.type)
           .join(' '),
-      ).toMatch(/^step sketch step sketch evaluation step (sketch )?step sketch evaluation finished$/)
-    expect(summary.workers.map(({ backend, reason }) => [backend, reason])).toEqual([0, 1, 2].map(() => ['simd', 'a test']))
+      ).toMatch(
+        /^step sketch step sketch evaluation step (sketch )?step sketch evaluation finished$/,
+      )
+    expect(summary.workers.map(({ backend, reason }) => [backend, reason])).toEqual(
+      [0, 1, 2].map(() => ['simd', 'a test']),
+    )
     expect([...stages].sort()).toEqual(['data', 'model'])
     expect(ended).toEqual([0, 1])
   })
@@ -98,7 +141,12 @@ describe('simulateInThreads', () => {
       },
       onSave: async (workers) => {
         saved = []
-        for await (const worker of withLast(workers, 3, () => void heardWhenSaved.splice(0, Infinity, ...heard))) saved.push(worker)
+        for await (const worker of withLast(
+          workers,
+          3,
+          () => void heardWhenSaved.splice(0, Infinity, ...heard),
+        ))
+          saved.push(worker)
       },
     }).result
     const steps = saved.map((worker) => worker.steps)
@@ -106,18 +154,27 @@ describe('simulateInThreads', () => {
     expect(steps).toEqual([steps[0], steps[0], steps[0]])
     expect(steps[0] % 3).toBe(0)
     // Whoever writes the run down has all of its steps by then, whichever thread made them.
-    expect([0, 1, 2].map((rank) => heardWhenSaved.filter((other) => other === rank).length)).toEqual(steps)
+    expect(
+      [0, 1, 2].map((rank) => heardWhenSaved.filter((other) => other === rank).length),
+    ).toEqual(steps)
     const rest = await run(3, change, { links, saved: async (rank) => saved[rank] }).result
     expect(rest.summary.parametersSha256).toBe(whole.summary.parametersSha256)
     expect(rest.summary.sentBytes).toEqual(whole.summary.sentBytes)
     expect(rest.events[0]).toMatchObject({ type: 'step', step: steps[0] + 1 })
     const { computingSeconds = 0, communicatingSeconds = 0 } = saved[0].clock ?? {}
     expect(communicatingSeconds).toBeGreaterThan(0)
-    expect(rest.summary.simulatedTime?.totalSeconds).toBeGreaterThan(computingSeconds + communicatingSeconds)
+    expect(rest.summary.simulatedTime?.totalSeconds).toBeGreaterThan(
+      computingSeconds + communicatingSeconds,
+    )
   })
 
   it('pauses the workers of all threads before the same step, at the end of a round, wherever each of them is', async () => {
-    const { options, ended } = inThreads(3, { steps: 60, workers: 5, evaluateEvery: 0, algorithm: { id: 'd-sum', localSteps: 3 } })
+    const { options, ended } = inThreads(3, {
+      steps: 60,
+      workers: 5,
+      evaluateEvery: 0,
+      algorithm: { id: 'd-sum', localSteps: 3 },
+    })
     const steps = new Map<number, number>()
     let paused = (_: number) => {}
     const simulation = await createThreadedSimulation({
@@ -135,7 +192,13 @@ describe('simulateInThreads', () => {
       const step = await pause()
       expect(step % 3).toBe(0)
       expect([...steps.values()]).toEqual([step, step, step, step, step])
-      expect((await saveAllWorkers(simulation)).map((worker) => worker.steps)).toEqual([step, step, step, step, step])
+      expect((await saveAllWorkers(simulation)).map((worker) => worker.steps)).toEqual([
+        step,
+        step,
+        step,
+        step,
+        step,
+      ])
       expect(await pause(), 'one round more').toBe(step + 3)
       simulation.runUntil(null)
     }
@@ -163,7 +226,8 @@ describe('simulateInThreads', () => {
       { links: { bitsPerSecond: 20e6, latencyMs: 10 } },
     )
     const { simulatedTime } = (await result).summary
-    // Four rounds and the last evaluation each send two models of 2.1 Mbit over a 20 Mbit/s uplink, which takes at least 0.21 s.
+    // Four rounds and the last evaluation each send two models of 2.1 Mbit over a 20 Mbit/s uplink,
+    // which takes at least 0.21 s.
     expect(simulatedTime?.communicatingSeconds).toBeGreaterThan(5 * 0.2)
     expect(simulatedTime?.communicatingSeconds).toBeLessThan(5 * 0.5)
     expect(simulatedTime?.computingSeconds).toBeGreaterThan(0)
@@ -171,7 +235,8 @@ describe('simulateInThreads', () => {
 
   it('stops when asked, with what there is', async () => {
     const controller = new AbortController()
-    const onEvent = (event: MetricEvent) => event.type === 'step' && event.step === 4 && controller.abort()
+    const onEvent = (event: MetricEvent) =>
+      event.type === 'step' && event.step === 4 && controller.abort()
     const { result, ended } = run(2, { steps: 100_000 }, { onEvent, signal: controller.signal })
     const { summary } = await result
     expect(summary).toMatchObject({ status: 'stopped', parametersSha256: null })
@@ -181,14 +246,22 @@ describe('simulateInThreads', () => {
 
   it.each<[string, RunConfigInput, string, RegExp]>([
     ['prepares', { dataset: 'cifar10' }, 'dataset', /there is no data set here/],
-    ['trains', { learningRate: 100, weightDecay: 1, steps: 40 }, 'diverged', /take a smaller learning rate than 100/],
-  ])('ends with the error of a thread that %s, as it was there', async (_, change, kind, message) => {
-    const { result, ended } = run(2, change)
-    const error = await result.catch((error: unknown) => error)
-    expect(error).toBeInstanceOf(LabError)
-    expect(error).toMatchObject({ kind, message: expect.stringMatching(message) })
-    expect(ended).toEqual([0, 1])
-  })
+    [
+      'trains',
+      { learningRate: 100, weightDecay: 1, steps: 40 },
+      'diverged',
+      /take a smaller learning rate than 100/,
+    ],
+  ])(
+    'ends with the error of a thread that %s, as it was there',
+    async (_, change, kind, message) => {
+      const { result, ended } = run(2, change)
+      const error = await result.catch((error: unknown) => error)
+      expect(error).toBeInstanceOf(LabError)
+      expect(error).toMatchObject({ kind, message: expect.stringMatching(message) })
+      expect(ended).toEqual([0, 1])
+    },
+  )
 
   it('ends with the error of a thread that breaks', async () => {
     const silent = () => ({ port: new MessageChannel().port1, end: () => {} })

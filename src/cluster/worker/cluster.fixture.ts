@@ -1,6 +1,13 @@
 /* Workers in one process, to which things happen at chosen steps, as they do to tabs. */
 
-import { type Backend, chooseBackend, type MetricEvent, openBackend, type RunConfig, type WorkerState } from '../../engine/index.ts'
+import {
+  type Backend,
+  chooseBackend,
+  type MetricEvent,
+  openBackend,
+  type RunConfig,
+  type WorkerState,
+} from '../../engine/index.ts'
 import { createMemoryNetwork } from '../../p2p/index.ts'
 import { datasetLoader } from '../datasets/dataset-loader.ts'
 import { summarize } from '../results/summary.ts'
@@ -9,7 +16,11 @@ import type { RunWorker, RunWorkerOptions } from './types.ts'
 
 export const simd = await openBackend(await chooseBackend('simd'))
 
-const block = (out: number) => [{ op: 'conv', out, stride: 2 }, { op: 'batch-norm' }, { op: 'relu' }]
+const block = (out: number) => [
+  { op: 'conv', out, stride: 2 },
+  { op: 'batch-norm' },
+  { op: 'relu' },
+]
 /** A small network that whitens and has BatchNorm, as ResNet20 in its recipe. */
 export const smallNetwork = {
   model: 'own-layers',
@@ -34,10 +45,18 @@ interface Watching {
 }
 
 /** @param happenings in order, at ends of rounds. Worker 0 stays. */
-export async function runCluster(config: RunConfig, happenings: Happening[] = [], { backendOf, onFrame, isDeaf, options }: Watching = {}) {
+export async function runCluster(
+  config: RunConfig,
+  happenings: Happening[] = [],
+  { backendOf, onFrame, isDeaf, options }: Watching = {},
+) {
   const ids = Array.from({ length: config.workers + 1 }, (_, worker) => `${worker}`)
   const network = createMemoryNetwork(ids)
-  const [present, stored, pausedAt] = [new Map<number, RunWorker>(), new Map<number, WorkerState>(), new Map<number, number>()]
+  const [present, stored, pausedAt] = [
+    new Map<number, RunWorker>(),
+    new Map<number, WorkerState>(),
+    new Map<number, number>(),
+  ]
   const events: MetricEvent[] = []
   const running: Promise<unknown>[] = []
   let [number, failure]: [number, unknown] = [1, null]
@@ -46,14 +65,20 @@ export async function runCluster(config: RunConfig, happenings: Happening[] = []
     pausedAt.clear()
     for (const member of present.values()) member.changeRoster(roster, 'something has happened')
   }
-  const add = async (worker: number, more: Pick<RunWorkerOptions, 'roster' | 'from' | 'joinsAs'>) => {
+  const add = async (
+    worker: number,
+    more: Pick<RunWorkerOptions, 'roster' | 'from' | 'joinsAs'>,
+  ) => {
     const link = network.transport(ids[worker])
     const member = await createRunWorker({
       run: 'cluster',
       config,
       self: ids[worker],
       worker,
-      transport: { onMessage: (handler) => link.onMessage(handler), send: (to, frame) => link.send(to, onFrame?.(worker, frame) ?? frame) },
+      transport: {
+        onMessage: (handler) => link.onMessage(handler),
+        send: (to, frame) => link.send(to, onFrame?.(worker, frame) ?? frame),
+      },
       load: datasetLoader(),
       backend: backendOf?.(worker) ?? simd,
       renewRoster: () => isDeaf || newRoster(),
@@ -69,23 +94,36 @@ export async function runCluster(config: RunConfig, happenings: Happening[] = []
     member.runUntil(until)
     running.push(member.run().catch((error) => (failure ??= error)))
   }
-  for (let worker = 0; worker < config.workers; worker++) await add(worker, { roster: { number, members: ids.slice(0, -1) } })
+  for (let worker = 0; worker < config.workers; worker++)
+    await add(worker, { roster: { number, members: ids.slice(0, -1) } })
   for (const member of present.values()) start(member, 0)
   for (const { step, what, worker } of happenings) {
     for (const member of present.values()) member.runUntil(step)
-    while (!failure && [...present.keys()].some((one) => pausedAt.get(one) !== step)) await new Promise((go) => setTimeout(go))
+    while (!failure && [...present.keys()].some((one) => pausedAt.get(one) !== step))
+      await new Promise((go) => setTimeout(go))
     const [member, from] = [present.get(worker), stored.get(worker)]
     if (what === 'store' && member) stored.set(worker, await member.save())
     if (what === 'leave' && present.delete(worker)) member?.stop()
     const added =
-      what === 'join' && (await add(worker, { roster: { number, members: [ids[worker]] }, from, joinsAs: from ? 'returned' : 'new' }))
+      what === 'join' &&
+      (await add(worker, {
+        roster: { number, members: [ids[worker]] },
+        from,
+        joinsAs: from ? 'returned' : 'new',
+      }))
     if (what !== 'store') newRoster()
     if (added) start(added, step)
   }
   for (const member of present.values()) member.runUntil(null)
   await Promise.all(running)
-  const states = await Promise.all([...present.values()].map((member) => member.save().finally(() => member.dispose())))
+  const states = await Promise.all(
+    [...present.values()].map((member) => member.save().finally(() => member.dispose())),
+  )
   if (failure) throw failure
-  const summary = summarize({ run: 'cluster', simulated: false, config, backends: ids.slice(0, -1).map(() => null) }, 'finished', events)
+  const summary = summarize(
+    { run: 'cluster', simulated: false, config, backends: ids.slice(0, -1).map(() => null) },
+    'finished',
+    events,
+  )
   return { summary, events, states }
 }

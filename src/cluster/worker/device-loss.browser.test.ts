@@ -32,10 +32,16 @@ const config = parseRunConfig({
 })
 
 /**
- * Runs two workers on one device. The accident happens after the fourth step of the first worker, and `times` - 1 more times after its first step on
- * the next device. `events` is filled even if the run fails.
+ * Runs two workers on one device. The accident happens after the fourth step of the first worker,
+ * and `times` - 1 more times after its first step on the next device. `events` is filled even if
+ * the run fails.
  */
-async function runWith(accident: (device: GPUDevice) => void, times: number, events: MetricEvent[], personal = 'none'): Promise<void> {
+async function runWith(
+  accident: (device: GPUDevice) => void,
+  times: number,
+  events: MetricEvent[],
+  personal = 'none',
+): Promise<void> {
   let due: number | null = 3
   await simulate({
     run: 'device-loss',
@@ -82,7 +88,9 @@ describe('training on a WebGPU device', () => {
 
   it('goes on with another when it is lost, and stops when that is lost within a minute, and says so', async () => {
     const events: MetricEvent[] = []
-    await expect(runWith((device) => device.destroy(), 2, events)).rejects.toThrow(/the GPU was lost .*Device lost twice within a minute/)
+    await expect(runWith((device) => device.destroy(), 2, events)).rejects.toThrow(
+      /the GPU was lost .*Device lost twice within a minute/,
+    )
     expectAnother(events, /the GPU was lost/)
   })
 })

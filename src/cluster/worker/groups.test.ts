@@ -28,14 +28,25 @@ const conv = { op: 'conv', out: 4, stride: 2 }
 const withStatistics = {
   model: 'own-layers',
   whitening: true,
-  layers: JSON.stringify([conv, { op: 'batch-norm' }, { op: 'relu' }, conv, { op: 'batch-norm' }, { op: 'mean-pool' }]),
+  layers: JSON.stringify([
+    conv,
+    { op: 'batch-norm' },
+    { op: 'relu' },
+    conv,
+    { op: 'batch-norm' },
+    { op: 'mean-pool' },
+  ]),
 } as const
 const configOf = (settings: RunConfigInput) =>
   smallRun({ workers: 3, algorithm: fedavg, learningRate: 0.05, weightDecay: 0.01, ...settings })
 
 async function run(
   config: RunConfig,
-  { saved, until, on = 'simd' }: { saved?: SimulatedWorkerState[]; until?: number; on?: BackendName } = {},
+  {
+    saved,
+    until,
+    on = 'simd',
+  }: { saved?: SimulatedWorkerState[]; until?: number; on?: BackendName } = {},
 ) {
   const backend = await openBackend(await chooseBackend(on))
   const before = backend.allocations()
@@ -60,7 +71,11 @@ async function run(
   await simulation.run()
   await simulation.dispose()
   await expect.poll(backend.allocations).toBe(before)
-  const summary = summarize({ run: 'groups', simulated: true, config, backends: new Array(config.workers).fill(null) }, 'finished', events)
+  const summary = summarize(
+    { run: 'groups', simulated: true, config, backends: new Array(config.workers).fill(null) },
+    'finished',
+    events,
+  )
   return { models, workers, summary, events, shards: simulation.facts.shards }
 }
 
@@ -84,12 +99,26 @@ describe('personal tensors', () => {
     expect(summary.sentBytes.payload).toBeCloseTo(share * plain.summary.sentBytes.payload)
   })
 
-  it.each([0, 30])('include the statistics with FedBN, but not the whitening (calibration on %i images)', async (calibrationImages) => {
-    const config = configOf({ ...withStatistics, personal: 'fedbn', calibrationImages })
-    const { models } = await run(config)
-    const endings = differences(config, models[0].averaged, models[1].averaged).map((name) => name.split('.').at(-1))
-    expect(endings).toEqual(['scale', 'bias', 'scale', 'bias', 'mean', 'variance', 'mean', 'variance'])
-  })
+  it.each([0, 30])(
+    'include the statistics with FedBN, but not the whitening (calibration on %i images)',
+    async (calibrationImages) => {
+      const config = configOf({ ...withStatistics, personal: 'fedbn', calibrationImages })
+      const { models } = await run(config)
+      const endings = differences(config, models[0].averaged, models[1].averaged).map((name) =>
+        name.split('.').at(-1),
+      )
+      expect(endings).toEqual([
+        'scale',
+        'bias',
+        'scale',
+        'bias',
+        'mean',
+        'variance',
+        'mean',
+        'variance',
+      ])
+    },
+  )
 
   it.each([
     ['sgd', 'simd'],
@@ -97,16 +126,29 @@ describe('personal tensors', () => {
     ['adam', 'wasm'],
   ] as const)('change nothing for workers that train alone, with %s on %s', async (id, on) => {
     const alone = { ...withStatistics, algorithm: { id: 'local' }, optimizer: { id } } as const
-    const [plain, personal] = [await run(configOf(alone), { on }), await run(configOf({ ...alone, personal: 'body' }), { on })]
-    for (const [k, value] of plain.models[0].own.entries()) expect(personal.models[0].own[k]).toBeCloseTo(value, 6)
+    const [plain, personal] = [
+      await run(configOf(alone), { on }),
+      await run(configOf({ ...alone, personal: 'body' }), { on }),
+    ]
+    for (const [k, value] of plain.models[0].own.entries())
+      expect(personal.models[0].own[k]).toBeCloseTo(value, 6)
   })
 
   it('are clipped with the shared ones, and get all of the noise, also behind secure aggregation', async () => {
     const moved = async (noise: number) => {
       const privacy = { id: 'masks-and-noise', clip: 0.01, noise } as const
-      const config = configOf({ personal: 'head', algorithm: { id: 'dmsgd' }, privacy, steps: 1, learningRate: 1, weightDecay: 0 })
+      const config = configOf({
+        personal: 'head',
+        algorithm: { id: 'dmsgd' },
+        privacy,
+        steps: 1,
+        learningRate: 1,
+        weightDecay: 0,
+      })
       const start = startOf(config)
-      return (await run(config)).models[0].own.map((value, k) => value - start[k]).subarray(HEAD[0].offset)
+      return (await run(config)).models[0].own
+        .map((value, k) => value - start[k])
+        .subarray(HEAD[0].offset)
     }
     const [once, twice] = [await moved(10), await moved(20)]
     expect(Math.hypot(...once) / Math.sqrt(once.length) / ((10 * 0.01) / 2)).toBeCloseTo(1, 1)
@@ -116,18 +158,31 @@ describe('personal tensors', () => {
 })
 
 describe('frozen tensors', () => {
-  it.each(['body', 'head', '*2', '*.weight'])('%s stay, and the others take the same first step as without them', async (frozen) => {
-    const config = configOf({ frozen, steps: 1 })
-    const [{ own }, plain] = [(await run(config)).models[0], (await run(configOf({ steps: 1 }))).models[0]]
-    const [moved, stayed] = [differences(config, own, startOf(config)), differences(config, own, plain.own)]
-    expect(Math.min(moved.length, stayed.length)).toBeGreaterThan(0)
-    expect([...moved, ...stayed].sort()).toEqual(differences(config, plain.own, startOf(config)).sort())
-  })
+  it.each(['body', 'head', '*2', '*.weight'])(
+    '%s stay, and the others take the same first step as without them',
+    async (frozen) => {
+      const config = configOf({ frozen, steps: 1 })
+      const [{ own }, plain] = [
+        (await run(config)).models[0],
+        (await run(configOf({ steps: 1 }))).models[0],
+      ]
+      const [moved, stayed] = [
+        differences(config, own, startOf(config)),
+        differences(config, own, plain.own),
+      ]
+      expect(Math.min(moved.length, stayed.length)).toBeGreaterThan(0)
+      expect([...moved, ...stayed].sort()).toEqual(
+        differences(config, plain.own, startOf(config)).sort(),
+      )
+    },
+  )
 
   it('keep the values of a file, also through local fine-tuning and with clients', async () => {
     for (const settings of [{ fineTuneSteps: 3 }, { clients: 12, clientsPerRound: 3 }]) {
       const config = configOf({ frozen: 'body', ...settings })
-      const { models } = await run(config, { saved: workersFrom(trainedIn(config, startOf(config, 7)), config) })
+      const { models } = await run(config, {
+        saved: workersFrom(trainedIn(config, startOf(config, 7)), config),
+      })
       expect(differences(config, models[0].own, startOf(config, 7))).toEqual(headNames)
     }
   })
@@ -151,25 +206,53 @@ it.each(algorithms.map(({ id }) => id))('%s trains with all three groups', async
 })
 
 it('a checkpoint continues bitwise', async () => {
-  const config = configOf({ ...withStatistics, personal: 'fedbn', frozen: 'head', optimizer: { id: 'adam' }, fineTuneSteps: 2 })
+  const config = configOf({
+    ...withStatistics,
+    personal: 'fedbn',
+    frozen: 'head',
+    optimizer: { id: 'adam' },
+    fineTuneSteps: 2,
+  })
   const { workers } = await run(config, { until: 2 })
-  const file = new Blob(await writeCheckpoint({ run: 'groups', simulated: true, config, workers, events: [], metrics: 0 }))
-  expect((await run(config, { saved: (await readCheckpoint(file)).workers })).models).toEqual((await run(config)).models)
+  const file = new Blob(
+    await writeCheckpoint({
+      run: 'groups',
+      simulated: true,
+      config,
+      workers,
+      events: [],
+      metrics: 0,
+    }),
+  )
+  expect((await run(config, { saved: (await readCheckpoint(file)).workers })).models).toEqual(
+    (await run(config)).models,
+  )
 })
 
 it('local fine-tuning gains on the own distribution, and leaves the averaged model alone', async () => {
   const skewed = { alpha: 0.1, testImages: 100, batchSize: 8 }
-  const [plain, tuned] = [await run(configOf(skewed)), await run(configOf({ ...skewed, fineTuneSteps: 20 }))]
+  const [plain, tuned] = [
+    await run(configOf(skewed)),
+    await run(configOf({ ...skewed, fineTuneSteps: 20 })),
+  ]
   expect(tuned.models[0].averaged).toEqual(plain.models[0].averaged)
-  expect(tuned.summary.personalizedAccuracy?.mean).toBeGreaterThan(Number(plain.summary.personalizedAccuracy?.mean) + 0.1)
+  expect(tuned.summary.personalizedAccuracy?.mean).toBeGreaterThan(
+    Number(plain.summary.personalizedAccuracy?.mean) + 0.1,
+  )
   for (const event of tuned.events.filter((event) => event.type === 'evaluation')) {
-    const right = tuned.shards[event.rank].reduce((sum, count, label) => sum + count * event.classAccuracy[label], 0)
+    const right = tuned.shards[event.rank].reduce(
+      (sum, count, label) => sum + count * event.classAccuracy[label],
+      0,
+    )
     expect(event.personalizedAccuracy).toBeCloseTo(right / 40, 9)
   }
 })
 
 it.each<[RunConfigInput, RegExp]>([
-  [{ personal: 'head, kopf' }, /^personal: got .*"kopf" matches no trained tensor of cnn-tiny; .*stage1\.conv\.weight, /],
+  [
+    { personal: 'head, kopf' },
+    /^personal: got .*"kopf" matches no trained tensor of cnn-tiny; .*stage1\.conv\.weight, /,
+  ],
   [{ frozen: `${'*.'.repeat(400)}x` }, /matches no/],
   [{ frozen: 'constructor' }, /matches no/],
   [{ personal: '*' }, /leaves a tensor shared/],

@@ -94,8 +94,16 @@ describe('drift in a run', () => {
 })
 
 it('distances are from the model with which a run has begun, also if that was trained before and the run was saved since', async () => {
-  const config = parseRunConfig({ ...small, model: 'cnn-tiny', algorithm: { id: 'local' }, learningRate: 1e-9 })
-  const weights = commonParameters(buildModel('cnn-tiny', { ...shapes10.manifest, classes: 10 }), 77)
+  const config = parseRunConfig({
+    ...small,
+    model: 'cnn-tiny',
+    algorithm: { id: 'local' },
+    learningRate: 1e-9,
+  })
+  const weights = commonParameters(
+    buildModel('cnn-tiny', { ...shapes10.manifest, classes: 10 }),
+    77,
+  )
   const distances: (number | null)[] = []
   let saved: SimulatedWorkerState[] = workersFrom(trainedIn(config, weights), config)
   const train = async () => {
@@ -142,13 +150,29 @@ describe('what gradient tracking keeps', () => {
 describe('metric events as JSON', () => {
   it('come back as they were, and lines of before lack what was not measured then', async () => {
     const { evaluations, steps } = await run({ algorithm: { id: 'gt-dsum' } })
-    for (const event of [...evaluations, ...steps]) expect(readMetricEvent(JSON.parse(JSON.stringify(event)))).toEqual(event)
-    const newer = ['drift', 'trackerError', 'distanceToMean', 'distanceFromStart', 'clientsLow', 'clientsMedian', 'clientsHigh']
+    for (const event of [...evaluations, ...steps])
+      expect(readMetricEvent(JSON.parse(JSON.stringify(event)))).toEqual(event)
+    const newer = [
+      'drift',
+      'trackerError',
+      'distanceToMean',
+      'distanceFromStart',
+      'clientsLow',
+      'clientsMedian',
+      'clientsHigh',
+    ]
     const before = Object.entries(evaluations[8]).filter(([name]) => !newer.includes(name))
     const nothing = newer.map((name) => [name, null])
-    expect(readMetricEvent(Object.fromEntries(before))).toEqual(Object.fromEntries([...before, ...nothing]))
+    expect(readMetricEvent(Object.fromEntries(before))).toEqual(
+      Object.fromEntries([...before, ...nothing]),
+    )
     const { encodeMs, sendMs, waitMs, ...whole } = steps[8]
     expect(encodeMs + sendMs + waitMs).toBeCloseTo(whole.exchangeMs)
-    expect(readMetricEvent(whole)).toEqual({ ...whole, encodeMs: Number.NaN, sendMs: Number.NaN, waitMs: Number.NaN })
+    expect(readMetricEvent(whole)).toEqual({
+      ...whole,
+      encodeMs: Number.NaN,
+      sendMs: Number.NaN,
+      waitMs: Number.NaN,
+    })
   })
 })

@@ -27,9 +27,20 @@ beforeAll(async () => {
 
 const early = ['a', 'b', 'c']
 
-/** `c` leaves a run of three workers after some steps and returns. With it comes `d`, for which no shard is left. */
+/**
+ * `c` leaves a run of three workers after some steps and returns. With it comes `d`, for which no
+ * shard is left.
+ */
 async function runWithArrivals(input: RunConfigInput, returns: 'with its state' | 'with nothing') {
-  const config = parseRunConfig({ workers: 3, trainImages: 60, testImages: 10, steps: 14, batchSize: 4, evaluateEvery: 1, ...input })
+  const config = parseRunConfig({
+    workers: 3,
+    trainImages: 60,
+    testImages: 10,
+    steps: 14,
+    batchSize: 4,
+    evaluateEvery: 1,
+    ...input,
+  })
   const network = createMemoryNetwork([...early, 'd'])
   const events: MetricEvent[] = []
   const members = new Map<string, RunWorker>()
@@ -38,7 +49,10 @@ async function runWithArrivals(input: RunConfigInput, returns: 'with its state' 
   /** the state of the first worker's model between rounds */
   const states: WorkerState['modelState'][] = []
   let saved: WorkerState | undefined
-  const create = async (self: string, options: Pick<RunWorkerOptions, 'roster'> & Partial<RunWorkerOptions>) => {
+  const create = async (
+    self: string,
+    options: Pick<RunWorkerOptions, 'roster'> & Partial<RunWorkerOptions>,
+  ) => {
     const member = await createRunWorker({
       run: 'joining',
       config,
@@ -54,7 +68,8 @@ async function runWithArrivals(input: RunConfigInput, returns: 'with its state' 
       onRoundEnd: async (save) => {
         if (self === 'c') saved = await save()
         if (self === 'a' && input.whitening) states.push((await save()).modelState)
-        if (input.personal) personal[self].push((await save()).personal?.memory?.vectors.model as Float32Array)
+        if (input.personal)
+          personal[self].push((await save()).personal?.memory?.vectors.model as Float32Array)
       },
       ...options,
     })
@@ -62,14 +77,20 @@ async function runWithArrivals(input: RunConfigInput, returns: 'with its state' 
     return member
   }
   const tellAll = (number: number, ids: string[]) => {
-    for (const id of ids) members.get(id)?.changeRoster({ number, members: ids }, 'somebody comes or goes')
+    for (const id of ids)
+      members.get(id)?.changeRoster({ number, members: ids }, 'somebody comes or goes')
   }
   let arrivals: Promise<boolean>[] = []
   const exchangePeople = async () => {
     members.get('c')?.stop()
     tellAll(2, ['a', 'b'])
     const from = returns === 'with its state' ? saved : undefined
-    await create('c', { roster: { number: 2, members: ['c'] }, worker: 2, from, joinsAs: from ? 'returned' : 'new' })
+    await create('c', {
+      roster: { number: 2, members: ['c'] },
+      worker: 2,
+      from,
+      joinsAs: from ? 'returned' : 'new',
+    })
     await create('d', { roster: { number: 2, members: ['d'] }, worker: 3, joinsAs: 'new' })
     tellAll(3, [...early, 'd'])
     arrivals = ['c', 'd'].map((id) => members.get(id)?.run() ?? Promise.resolve(false))
@@ -95,34 +116,60 @@ it.each<[AlgorithmConfig, 'with its state' | 'with nothing']>([
   [{ id: 'ef21-sgdm' }, 'with nothing'],
   [{ id: 'relay-sgd' }, 'with its state'],
   [{ id: 'feddyn', localSteps: 2 }, 'with its state'],
-])('%j: who comes back %s, or for the first time, trains with the others, and what must hold holds again', async (algorithm, returns) => {
-  const { finished, events } = await runWithArrivals({ algorithm, ...(algorithm.id === 'relay-sgd' && { topology: 'chain' }) }, returns)
-  expect(finished).toEqual([true, true, true, true])
-  const ends = events.filter((event): event is FinishedEvent => event.type === 'finished')
-  expect(ends.map(({ rank }) => rank).sort()).toEqual([0, 1, 2, 3])
-  expect(new Set(ends.map(({ parametersSha256 }) => parametersSha256)).size).toBe(1)
-  const [last] = events.filter((event): event is EvaluationEvent => event.type === 'evaluation').slice(-1)
-  if (algorithm.id.startsWith('gt-') || algorithm.id === 'motef') expect(last.trackerError).toBeLessThan(1e-4)
-  if (['dmsgd', 'gmc', 'ef21-sgdm'].includes(algorithm.id)) expect(last.consensusDistance).toBe(0)
-})
+])(
+  '%j: who comes back %s, or for the first time, trains with the others, and what must hold holds again',
+  async (algorithm, returns) => {
+    const { finished, events } = await runWithArrivals(
+      { algorithm, ...(algorithm.id === 'relay-sgd' && { topology: 'chain' }) },
+      returns,
+    )
+    expect(finished).toEqual([true, true, true, true])
+    const ends = events.filter((event): event is FinishedEvent => event.type === 'finished')
+    expect(ends.map(({ rank }) => rank).sort()).toEqual([0, 1, 2, 3])
+    expect(new Set(ends.map(({ parametersSha256 }) => parametersSha256)).size).toBe(1)
+    const [last] = events
+      .filter((event): event is EvaluationEvent => event.type === 'evaluation')
+      .slice(-1)
+    if (algorithm.id.startsWith('gt-') || algorithm.id === 'motef')
+      expect(last.trackerError).toBeLessThan(1e-4)
+    if (['dmsgd', 'gmc', 'ef21-sgdm'].includes(algorithm.id)) expect(last.consensusDistance).toBe(0)
+  },
+)
 
-it.each(['none', 'masks'] as const)('personal tensors outlast changes of the roster (privacy: %s)', async (id) => {
-  // Weight decay halves them at every step, so any that began again would grow.
-  const decaying = { algorithm: { id: 'fedavg', localSteps: 1 }, learningRate: 0.5, weightDecay: 1, clipNorm: 1e-9 } as const
-  const { finished, personal } = await runWithArrivals({ ...decaying, personal: 'fedbn', privacy: { id } }, 'with its state')
-  expect(finished).toEqual([true, true, true, true])
-  for (const worker of early) {
-    const scales = personal[worker].map(([first]) => first)
-    expect(scales).toEqual(scales.toSorted((a, b) => b - a))
-    expect(scales.at(-1)).toBeLessThan(0.01)
-  }
-})
+it.each(['none', 'masks'] as const)(
+  'personal tensors outlast changes of the roster (privacy: %s)',
+  async (id) => {
+    // Weight decay halves them at every step, so any that began again would grow.
+    const decaying = {
+      algorithm: { id: 'fedavg', localSteps: 1 },
+      learningRate: 0.5,
+      weightDecay: 1,
+      clipNorm: 1e-9,
+    } as const
+    const { finished, personal } = await runWithArrivals(
+      { ...decaying, personal: 'fedbn', privacy: { id } },
+      'with its state',
+    )
+    expect(finished).toEqual([true, true, true, true])
+    for (const worker of early) {
+      const scales = personal[worker].map(([first]) => first)
+      expect(scales).toEqual(scales.toSorted((a, b) => b - a))
+      expect(scales.at(-1)).toBeLessThan(0.01)
+    }
+  },
+)
 
 it.each([
   ['whitening filters', { model: 'cnn-tiny' }],
   ['frozen statistics', { model: 'fast-narrow-bn', freezeBatchNorm: 0.8, calibrationImages: 12 }],
 ] as const)('%s outlast changes of the roster with secure aggregation', async (_, input) => {
-  const masked = { algorithm: { id: 'dmsgd' }, privacy: { id: 'masks' }, whitening: true, steps: 8, evaluateEvery: 0 } as const
+  const masked = {
+    algorithm: { id: 'dmsgd' },
+    privacy: { id: 'masks' },
+    whitening: true,
+    steps: 8,
+    evaluateEvery: 0,
+  } as const
   const { states } = await runWithArrivals({ ...masked, ...input }, 'with its state')
   const [before, after] = [states[3], states.at(-1)].map((state) => Array.from(state ?? []))
   expect(Math.max(...before)).toBeGreaterThan(1)
@@ -133,7 +180,12 @@ it.each(['fedavg', 'diloco', 'scaffold', 'd-muon', 'gt-dsum'])(
   '%s with compressed updates survives workers who leave, return and arrive',
   async (id) => {
     const server = id !== 'gt-dsum' && ({ aggregation: 'server', compressDownlink: true } as const)
-    const input = { algorithm: { id, ...(id !== 'd-muon' && { localSteps: 2 }) }, compressUpdates: true, valueBits: 2, ...server } as const
+    const input = {
+      algorithm: { id, ...(id !== 'd-muon' && { localSteps: 2 }) },
+      compressUpdates: true,
+      valueBits: 2,
+      ...server,
+    } as const
     const { finished, events } = await runWithArrivals(input, 'with its state')
     expect(finished).toEqual([true, true, true, true])
     const last = events.findLast((event) => event.type === 'evaluation')
@@ -153,15 +205,31 @@ it.each(['qg-gutm', 'qgt-dsum', 'dpa', 'dpa-1g'])(
       expect(finished).toEqual([true, true, true, true])
       const ends = events.filter((event) => event.type === 'finished')
       expect(new Set(ends.map(({ parametersSha256 }) => parametersSha256)).size).toBe(1)
-      expect(events.findLast((event) => event.type === 'evaluation')?.consensusDistance).toBeLessThan(1)
+      expect(
+        events.findLast((event) => event.type === 'evaluation')?.consensusDistance,
+      ).toBeLessThan(1)
     }
   },
 )
 
-it.each<[AlgorithmConfig]>([[{ id: 'fedavg' }], [{ id: 'fedprox' }], [{ id: 'fedadam' }], [{ id: 'fednova' }]])(
+it.each<[AlgorithmConfig]>([
+  [{ id: 'fedavg' }],
+  [{ id: 'fedprox' }],
+  [{ id: 'fedadam' }],
+  [{ id: 'fednova' }],
+])(
   'clients of %j end with the same model to the last bit, whoever of the workers comes and goes',
   async (algorithm) => {
-    const input = { algorithm, clients: 20, clientsPerRound: 6, localEpochs: 2, trainImages: 60, testImages: 10, steps: 14, batchSize: 4 }
+    const input = {
+      algorithm,
+      clients: 20,
+      clientsPerRound: 6,
+      localEpochs: 2,
+      trainImages: 60,
+      testImages: 10,
+      steps: 14,
+      batchSize: 4,
+    }
     const { finished, events } = await runWithArrivals(input, 'with nothing')
     expect(finished).toEqual([true, true, true, true])
     const undisturbed: MetricEvent[] = []
@@ -171,19 +239,41 @@ it.each<[AlgorithmConfig]>([[{ id: 'fedavg' }], [{ id: 'fedprox' }], [{ id: 'fed
       backend,
       onEvent: (event) => undisturbed.push(event),
     })
-    const modelsIn = (all: MetricEvent[]) => new Set(all.flatMap((event) => (event.type === 'finished' ? [event.parametersSha256] : [])))
+    const modelsIn = (all: MetricEvent[]) =>
+      new Set(all.flatMap((event) => (event.type === 'finished' ? [event.parametersSha256] : [])))
     expect(modelsIn(events)).toEqual(modelsIn(undisturbed))
   },
 )
 
 it('finished workers follow two rosters that come at once, and stopping meanwhile is no failure', async () => {
-  const config = parseRunConfig({ workers: 4, trainImages: 80, testImages: 10, steps: 2, batchSize: 4 })
+  const config = parseRunConfig({
+    workers: 4,
+    trainImages: 80,
+    testImages: 10,
+    steps: 2,
+    batchSize: 4,
+  })
   const ids = [...early, 'd']
   const network = createMemoryNetwork(ids)
   const [onFailure, onEvent] = [vi.fn(), vi.fn<(event: MetricEvent) => void>()]
-  const common = { run: 'rejoin', config, backend, roster: { number: 1, members: ids }, renewRoster() {}, onEvent, onFailure }
+  const common = {
+    run: 'rejoin',
+    config,
+    backend,
+    roster: { number: 1, members: ids },
+    renewRoster() {},
+    onEvent,
+    onFailure,
+  }
   const [a, b, c, d] = await Promise.all(
-    ids.map((self) => createRunWorker({ ...common, self, transport: network.transport(self), load: datasetLoader() })),
+    ids.map((self) =>
+      createRunWorker({
+        ...common,
+        self,
+        transport: network.transport(self),
+        load: datasetLoader(),
+      }),
+    ),
   )
   await Promise.all([a, b, c, d].map((member) => member.run()))
   onEvent.mockClear()
@@ -191,7 +281,9 @@ it('finished workers follow two rosters that come at once, and stopping meanwhil
     member.changeRoster({ number: 2, members: early }, 'd has left')
     member.changeRoster({ number: 3, members: ['a', 'b'] }, 'c has left')
   }
-  await expect.poll(() => onEvent.mock.calls.filter(([{ type }]) => type === 'finished').length).toBe(2)
+  await expect
+    .poll(() => onEvent.mock.calls.filter(([{ type }]) => type === 'finished').length)
+    .toBe(2)
   a.changeRoster({ number: 4, members: ['a', 'b'] }, 'b does not hear of this')
   await sleep(20)
   a.stop()

@@ -1,7 +1,13 @@
 // @module-tag long
 
 import { expect, it } from 'vitest'
-import { LARGE_MODEL_SIZE, type LayerGraph, type MetricEvent, parseRunConfig, type WorkerState } from '../../engine/index.ts'
+import {
+  LARGE_MODEL_SIZE,
+  type LayerGraph,
+  type MetricEvent,
+  parseRunConfig,
+  type WorkerState,
+} from '../../engine/index.ts'
 import { createMemoryNetwork } from '../../p2p/index.ts'
 import { datasetLoader } from '../datasets/dataset-loader.ts'
 import { hashOfWeights } from '../model-files/models-of-runs.ts'
@@ -20,9 +26,22 @@ const graph: LayerGraph = {
     { op: 'dense', from: [2], out: 10, tensors: [['head', [width, 10]]] },
   ],
 }
-const size = { workers: 2, steps: 2, batchSize: 2, trainImages: 20, testImages: 10, evaluateEvery: 0 }
-const config = parseRunConfig({ ...size, model: 'own-layers', layers: JSON.stringify(graph), algorithm: { id: 'gt-dsgd' } })
-const hashesOf = ({ algorithm }: WorkerState) => Object.entries(algorithm.vectors).map(([name, values]) => [name, hashOfWeights(values)])
+const size = {
+  workers: 2,
+  steps: 2,
+  batchSize: 2,
+  trainImages: 20,
+  testImages: 10,
+  evaluateEvery: 0,
+}
+const config = parseRunConfig({
+  ...size,
+  model: 'own-layers',
+  layers: JSON.stringify(graph),
+  algorithm: { id: 'gt-dsgd' },
+})
+const hashesOf = ({ algorithm }: WorkerState) =>
+  Object.entries(algorithm.vectors).map(([name, values]) => [name, hashOfWeights(values)])
 
 it('a worker with a large model returns with that alone, keeps the trackers’ sum, and is saved a vector at a time', async () => {
   const members = ['a', 'b']
@@ -55,7 +74,12 @@ it('a worker with a large model returns with that alone, keeps the trackers’ s
   b.dispose()
   expect(Object.keys(from?.algorithm.vectors ?? {})).toEqual(['model'])
 
-  const back = await create('b', { roster: { number: 1, members: ['b'] }, worker: 1, from, joinsAs: 'returned' })
+  const back = await create('b', {
+    roster: { number: 1, members: ['b'] },
+    worker: 1,
+    from,
+    joinsAs: 'returned',
+  })
   for (const worker of [a, back]) worker.changeRoster({ number: 2, members }, 'b is back')
   expect(await Promise.all([staying, back.run()])).toEqual([true, true])
   expect(events.findLast((event) => event.type === 'evaluation')?.trackerError).toBeLessThan(1e-4)

@@ -1,5 +1,12 @@
 import { beforeAll, expect, it } from 'vitest'
-import { type Backend, chooseBackend, type MetricEvent, openBackend, parseRunConfig, type RunConfigInput } from '../../engine/index.ts'
+import {
+  type Backend,
+  chooseBackend,
+  type MetricEvent,
+  openBackend,
+  parseRunConfig,
+  type RunConfigInput,
+} from '../../engine/index.ts'
 import { createSimulation, saveAllWorkers, simulate } from '../simulation/simulation.ts'
 
 const STEPS_AHEAD = 3
@@ -23,7 +30,8 @@ function withLateLosses(count: (change: 1 | -1) => void): Backend {
         async loss() {
           count(1)
           const loss = await runner.loss()
-          for (let turn = 0; turn < LATE_TURNS; turn++) await new Promise((resolve) => setImmediate(resolve))
+          for (let turn = 0; turn < LATE_TURNS; turn++)
+            await new Promise((resolve) => setImmediate(resolve))
           count(-1)
           return loss
         },
@@ -35,9 +43,27 @@ function withLateLosses(count: (change: 1 | -1) => void): Backend {
 /** Runs two workers that exchange models every `localSteps` steps. */
 async function run(on: Backend, localSteps: number, more: RunConfigInput = {}) {
   const events: MetricEvent[] = []
-  const common = { model: 'cnn-tiny', workers: 2, topology: 'ring', trainImages: 40, testImages: 10, batchSize: 2, steps: 14 } as const
-  const config = parseRunConfig({ ...common, algorithm: { id: 'fedavg', localSteps }, evaluateEvery: 7, ...more })
-  const done = simulate({ run: 'late', config, backend: on, onEvent: (event) => events.push(event) })
+  const common = {
+    model: 'cnn-tiny',
+    workers: 2,
+    topology: 'ring',
+    trainImages: 40,
+    testImages: 10,
+    batchSize: 2,
+    steps: 14,
+  } as const
+  const config = parseRunConfig({
+    ...common,
+    algorithm: { id: 'fedavg', localSteps },
+    evaluateEvery: 7,
+    ...more,
+  })
+  const done = simulate({
+    run: 'late',
+    config,
+    backend: on,
+    onEvent: (event) => events.push(event),
+  })
   return { events, done }
 }
 
@@ -49,7 +75,9 @@ it('a worker gives a GPU several steps ahead, and tells and computes the same', 
     return [0, 1].map((worker) =>
       events.flatMap((event) => {
         if (event.type === 'finished' && event.rank === worker) return [event.parametersSha256]
-        return event.type === 'step' && event.rank === worker ? [`${event.step}: ${event.loss}, ${event.payloadBytes} bytes sent`] : []
+        return event.type === 'step' && event.rank === worker
+          ? [`${event.step}: ${event.loss}, ${event.payloadBytes} bytes sent`]
+          : []
       }),
     )
   }
@@ -73,7 +101,11 @@ it('a model that has diverged is not sent, though its loss comes late', async ()
     { steps: 60, learningRate: 100, weightDecay: 1, evaluateEvery: 0 },
   )
   await expect(done).rejects.toThrow(/at step [12]?\d: training diverged/)
-  expect(events.flatMap((event) => (event.type === 'step' ? [event.payloadBytes] : [])).every((bytes) => bytes === 0)).toBe(true)
+  expect(
+    events
+      .flatMap((event) => (event.type === 'step' ? [event.payloadBytes] : []))
+      .every((bytes) => bytes === 0),
+  ).toBe(true)
 })
 
 /** Trains workers whose first parameter, which belongs to the first layer, is NaN. */
@@ -85,7 +117,11 @@ async function trainBroken(input: RunConfigInput): Promise<MetricEvent[]> {
   const saved = await saveAllWorkers(sound)
   sound.dispose()
   for (const worker of saved) worker.algorithm.vectors.model[0] = Number.NaN
-  const broken = await createSimulation({ ...options, saved, onEvent: (event) => events.push(event) })
+  const broken = await createSimulation({
+    ...options,
+    saved,
+    onEvent: (event) => events.push(event),
+  })
   try {
     await expect(broken.run()).rejects.toThrow(
       /^the (model|loss) of worker \d .* at step \d+: training diverged; take a smaller learning rate/,
@@ -104,7 +140,12 @@ it.each(['cnn-tiny', 'cnn', 'resnet20-gn', 'resnet20-bn'] as const)(
 )
 
 it('a broken model that is never sent is found at the next evaluation, or after 100 steps', async () => {
-  const lastStep = (events: MetricEvent[]) => Math.max(...events.flatMap((event) => (event.type === 'step' ? [event.step] : [])))
-  expect(lastStep(await trainBroken({ algorithm: { id: 'local' }, steps: 50, evaluateEvery: 5 }))).toBe(5)
-  expect(lastStep(await trainBroken({ algorithm: { id: 'gmc' }, steps: 150, evaluateEvery: 0 }))).toBeLessThanOrEqual(100)
+  const lastStep = (events: MetricEvent[]) =>
+    Math.max(...events.flatMap((event) => (event.type === 'step' ? [event.step] : [])))
+  expect(
+    lastStep(await trainBroken({ algorithm: { id: 'local' }, steps: 50, evaluateEvery: 5 })),
+  ).toBe(5)
+  expect(
+    lastStep(await trainBroken({ algorithm: { id: 'gmc' }, steps: 150, evaluateEvery: 0 })),
+  ).toBeLessThanOrEqual(100)
 })

@@ -1,6 +1,6 @@
 /*
- * Who exchanges with whom in a run, and with which weights. This follows from the settings and the number of workers, so every tab works it out for
- * itself.
+ * Who exchanges with whom in a run, and with which weights. This follows from the settings and the
+ * number of workers, so every tab works it out for itself.
  */
 
 import {
@@ -23,8 +23,8 @@ import { listGatherPartners, type PeerId, type Roster } from '../../p2p/index.ts
 const partnersByRoster = new WeakMap<Roster, Map<PeerId, PeerId[]>>()
 
 /**
- * The other workers with which a worker exchanges anything in any round of a run. Only these need a channel to it. Empty if the worker is not in the
- * roster.
+ * The other workers with which a worker exchanges anything in any round of a run. Only these need a
+ * channel to it. Empty if the worker is not in the roster.
  */
 export function listPartners(config: RunConfig, roster: Roster, self: PeerId): PeerId[] {
   const partnersByPeer = partnersByRoster.get(roster) ?? new Map<PeerId, PeerId[]>()
@@ -55,26 +55,33 @@ export function refuseMissingTopology(config: RunConfig): void {
 }
 
 /**
- * When workers have left or joined, the topology may not exist for their number: a torus of a prime number, or the user's own graph. Then they form
- * a ring, or a chain if the algorithm needs a tree. Null while it exists.
+ * When workers have left or joined, the topology may not exist for their number: a torus of a prime
+ * number, or the user's own graph. Then they form a ring, or a chain if the algorithm needs a tree.
+ * Null while it exists.
  */
 export function findFallbackTopology(config: RunConfig, size: number): 'ring' | 'chain' | null {
   try {
     mixingMatrix(topologyOf(config), size)
     return null
   } catch {
-    return findAlgorithm(config.algorithm)?.topologies?.names.includes('ring') === false ? 'chain' : 'ring'
+    return findAlgorithm(config.algorithm)?.topologies?.names.includes('ring') === false
+      ? 'chain'
+      : 'ring'
   }
 }
 
-const chooseTopology = (config: RunConfig, size: number): Topology => findFallbackTopology(config, size) ?? topologyOf(config)
+const chooseTopology = (config: RunConfig, size: number): Topology =>
+  findFallbackTopology(config, size) ?? topologyOf(config)
 
-/** Cached, because it takes up to 0.2 s for 128 workers and the dashboard asks at every evaluation. */
+/**
+ * Cached, because it takes up to 0.2 s for 128 workers and the dashboard asks at every evaluation.
+ */
 const gaps = new Map<string, number | null>()
 
 /**
- * How much disagreement a gossip round removes: 1 - max(|lambda_2|, |lambda_N|) of the run's mixing matrix. If the graph changes every round, it is
- * the mean over the rounds. Null if the topology does not exist for this number of workers, or if only some of them take part in each round.
+ * How much disagreement a gossip round removes: 1 - max(|lambda_2|, |lambda_N|) of the run's mixing
+ * matrix. If the graph changes every round, it is the mean over the rounds. Null if the topology
+ * does not exist for this number of workers, or if only some of them take part in each round.
  */
 export function computeSpectralGap(config: RunConfig): number | null {
   const { algorithm, topology, graph, workers, participation } = config
@@ -82,30 +89,43 @@ export function computeSpectralGap(config: RunConfig): number | null {
   const lazily = findAlgorithm(algorithm)?.mixesLazily ?? false
   const key = `${topology} ${workers} ${lazily} ${graph}`
   if (!gaps.has(key)) {
-    const gap = () => (lazily ? spectralGap(createMixingSchedule(config)(workers, 0)) : gapPerRound(topologyOf(config), workers))
+    const gap = () =>
+      lazily
+        ? spectralGap(createMixingSchedule(config)(workers, 0))
+        : gapPerRound(topologyOf(config), workers)
     gaps.set(key, findFallbackTopology(config, workers) ? null : gap())
   }
   return gaps.get(key) ?? null
 }
 
-/** Returns the run's mixing matrix for a roster of this size and a gossip round. If the graph never changes, it is computed once for each size. */
-export function createMixingSchedule(config: RunConfig): (size: number, round: number) => MixingMatrix {
+/**
+ * Returns the run's mixing matrix for a roster of this size and a gossip round. If the graph never
+ * changes, it is computed once for each size.
+ */
+export function createMixingSchedule(
+  config: RunConfig,
+): (size: number, round: number) => MixingMatrix {
   const matrices = new Map<number, MixingMatrix>()
   const buildFixedMatrix = (size: number) => {
     const matrix = mixingMatrix(chooseTopology(config, size), size)
     return findAlgorithm(config.algorithm)?.mixesLazily ? makeLazy(matrix) : matrix
   }
   const getFullMatrix = (size: number, round: number) => {
-    if (isChanging(config.topology)) return mixingMatrix(topologyOf(config), size, { seed: config.seed, round })
+    if (isChanging(config.topology))
+      return mixingMatrix(topologyOf(config), size, { seed: config.seed, round })
     const matrix = matrices.get(size) ?? buildFixedMatrix(size)
     matrices.set(size, matrix)
     return matrix
   }
   if (config.participation === 1) return getFullMatrix
-  return (size, round) => restrictToParticipants(getFullMatrix(size, round), participantsOf(config, size, round))
+  return (size, round) =>
+    restrictToParticipants(getFullMatrix(size, round), participantsOf(config, size, round))
 }
 
-/** The matrix of a round in which only these workers gossip. All others keep their vectors, and weights between them and others go to the diagonal. */
+/**
+ * The matrix of a round in which only these workers gossip. All others keep their vectors, and
+ * weights between them and others go to the diagonal.
+ */
 function restrictToParticipants(matrix: MixingMatrix, ranks: readonly number[]): MixingMatrix {
   const gossip = matrix.map((_, rank) => ranks.includes(rank))
   return matrix.map((row, i) => {
@@ -116,4 +136,5 @@ function restrictToParticipants(matrix: MixingMatrix, ranks: readonly number[]):
 }
 
 /** (I + W) / 2 */
-const makeLazy = (matrix: MixingMatrix): MixingMatrix => matrix.map((row, i) => row.map((weight, j) => (weight + (i === j ? 1 : 0)) / 2))
+const makeLazy = (matrix: MixingMatrix): MixingMatrix =>
+  matrix.map((row, i) => row.map((weight, j) => (weight + (i === j ? 1 : 0)) / 2))

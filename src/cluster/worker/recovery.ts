@@ -1,4 +1,10 @@
-import { createStateFromModel, type DeviceLoader, hasSecureAggregation, type Snapshot, type TrainerOptions } from '../../engine/index.ts'
+import {
+  createStateFromModel,
+  type DeviceLoader,
+  hasSecureAggregation,
+  type Snapshot,
+  type TrainerOptions,
+} from '../../engine/index.ts'
 import type { RunWorkerOptions } from './types.ts'
 import type { WorkerExchange } from './worker-exchange.ts'
 
@@ -16,19 +22,27 @@ export function createRecoveryOptions(
     const previousBackend = deviceLoader.choice.reason
     const device = await deviceLoader.reopen(lastModel)
     const newBackend = deviceLoader.choice.reason
-    const how = newBackend === previousBackend ? 'on a new one, from the last known model' : `from the last known model with ${newBackend}`
+    const how =
+      newBackend === previousBackend
+        ? 'on a new one, from the last known model'
+        : `from the last known model with ${newBackend}`
     await exchange.requestNewRoster(() => renewRoster(`${cause}. Training continues ${how}.`))
     return device
   }
 
   async function restartFrom({ parameters, state }: Partial<Snapshot>) {
-    const model = { parameters: parameters ?? initialModel.parameters, state: state ?? initialModel.state }
+    const model = {
+      parameters: parameters ?? initialModel.parameters,
+      state: state ?? initialModel.state,
+    }
     const { device } = await deviceLoader.open(createStateFromModel(model))
     return device
   }
 
   return {
-    recovery: deviceLoader.canBeReplaced ? { start: initialModel, replace: replaceDevice, fallsBack: backend.fallsBack } : null,
+    recovery: deviceLoader.canBeReplaced
+      ? { start: initialModel, replace: replaceDevice, fallsBack: backend.fallsBack }
+      : null,
     restartFrom: hasSecureAggregation(config) ? restartFrom : null,
   }
 }

@@ -1,4 +1,7 @@
-/* The model of a run, whose tensors may be divided into *groups*: shared ones, personal ones that stay with each worker, and frozen ones. The *base* holds the frozen and pretrained values. */
+/*
+ * The model of a run, whose tensors may be divided into *groups*: shared ones, personal ones that
+ * stay with each worker, and frozen ones. The *base* holds the frozen and pretrained values.
+ */
 
 import {
   commonParameters,
@@ -21,7 +24,9 @@ import { crc32 } from '../../p2p/index.ts'
 import { cifar10Model } from '../model-files/cifar10-model.ts'
 import type { RunWorkerOptions } from './types.ts'
 
-/** Simulated workers have the same settings, and need the same model to share its plans and base. */
+/**
+ * Simulated workers have the same settings, and need the same model to share its plans and base.
+ */
 const modelsByConfig = new WeakMap<RunConfig, RunModel & { checksum: number }>()
 
 /** The model with which a worker's run has begun. */
@@ -47,15 +52,20 @@ export async function loadStartingModel(
   const whole: Snapshot =
     config.startFrom === 'cifar10'
       ? readStartingSnapshot(await cifar10Model(), config)
-      : { parameters: (config.parent && from?.start) || commonParameters(ungrouped, config.seed), state: null }
+      : {
+          parameters: (config.parent && from?.start) || commonParameters(ungrouped, config.seed),
+          state: null,
+        }
   const initialParameters = from?.start ?? whole.parameters
   return {
     ...(await buildRunModel(config, ungrouped, initialParameters, data.loadWeights)),
     shared: extractSharedPart(config, ungrouped, whole),
     sharedStart: startIsUnknown
       ? undefined
-      : extractSharedPart(config, ungrouped, { parameters: initialParameters, state: null }).parameters,
-    // The settings of a run that began from a file have the hash of its weights, which a latecomer does not get.
+      : extractSharedPart(config, ungrouped, { parameters: initialParameters, state: null })
+          .parameters,
+    // The settings of a run that began from a file have the hash of its weights, which a latecomer
+    // does not get.
     checksum: config.parent ? 0 : crc32(new Uint8Array(whole.parameters.buffer)),
   }
 }
@@ -72,7 +82,11 @@ export async function buildRunModel(
 ): Promise<RunModel> {
   const grouped = withGroups(ungrouped, config)
   if (grouped === ungrouped && !ungrouped.base)
-    return { model: ungrouped, start, weightsOf: ({ parameters, state }) => joinWeights(parameters, state) }
+    return {
+      model: ungrouped,
+      start,
+      weightsOf: ({ parameters, state }) => joinWeights(parameters, state),
+    }
   const checksum = crc32(new Uint8Array(start.buffer, start.byteOffset, start.byteLength))
   const cached = modelsByConfig.get(config)
   if (cached?.checksum === checksum) return cached
@@ -85,7 +99,9 @@ export async function buildRunModel(
     .filter(({ offset }) => offset >= 0)
   const packed = pretrained > 0 ? await loadWeights?.() : undefined
   const runModel: RunModel = {
-    model: base ? { ...grouped, base: { ...base, packed, own: relaid(start, ungrouped.parameters, frozen) } } : grouped,
+    model: base
+      ? { ...grouped, base: { ...base, packed, own: relaid(start, ungrouped.parameters, frozen) } }
+      : grouped,
     start: relaid(start, ungrouped.parameters, grouped.parameters),
     weightsOf: ({ parameters, state }) =>
       joinWeights(

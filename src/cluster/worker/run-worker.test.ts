@@ -24,9 +24,20 @@ beforeAll(async () => {
 const ids = ['a', 'b', 'c', 'd']
 const survivors = ['a', 'b', 'd']
 
-/** Runs four workers, of which `c` vanishes after `afterSteps` steps. The others learn of it one after the other. */
+/**
+ * Runs four workers, of which `c` vanishes after `afterSteps` steps. The others learn of it one
+ * after the other.
+ */
 async function runLosingC(input: RunConfigInput, afterSteps: number) {
-  const config = parseRunConfig({ workers: 4, trainImages: 200, testImages: 10, steps: 12, batchSize: 4, evaluateEvery: 4, ...input })
+  const config = parseRunConfig({
+    workers: 4,
+    trainImages: 200,
+    testImages: 10,
+    steps: 12,
+    batchSize: 4,
+    evaluateEvery: 4,
+    ...input,
+  })
   const network = createMemoryNetwork(ids)
   const events: { of: string; event: MetricEvent }[] = []
   const members = new Map<string, RunWorker>()
@@ -34,7 +45,10 @@ async function runLosingC(input: RunConfigInput, afterSteps: number) {
     network.disconnect('c')
     members.get('c')?.stop()
     survivors.forEach((id, i) => {
-      setTimeout(() => members.get(id)?.changeRoster({ number: 2, members: survivors }, 'c is gone'), 30 * i)
+      setTimeout(
+        () => members.get(id)?.changeRoster({ number: 2, members: survivors }, 'c is gone'),
+        30 * i,
+      )
     })
   }
   for (const self of ids) {
@@ -91,22 +105,37 @@ describe('a run that loses a member', () => {
       const { finished, events } = await runLosingC({ algorithm: { id }, topology: 'ring' }, 5)
       expect(finished).toEqual([true, true, false, true])
       const of = <T extends MetricEvent['type']>(type: T) =>
-        events.map(({ event }) => event).filter((event): event is Extract<MetricEvent, { type: T }> => event.type === type)
+        events
+          .map(({ event }) => event)
+          .filter((event): event is Extract<MetricEvent, { type: T }> => event.type === type)
       const last = of('finished')
       expect(last.map((event) => event.steps)).toEqual([12, 12, 12])
       expect(new Set(last.map((event) => event.parametersSha256)).size).toBe(1)
       const evaluations = of('evaluation').filter((event) => event.step === 12)
       expect(evaluations.map((event) => event.rank).sort()).toEqual([0, 1, 3])
-      if (id === 'dmsgd') for (const event of evaluations) expect(event.consensusDistance).toBeLessThan(1e-5)
-      expect(of('view').map((event) => [event.members, event.message])).toEqual(survivors.map(() => [3, 'c is gone']))
+      if (id === 'dmsgd')
+        for (const event of evaluations) expect(event.consensusDistance).toBeLessThan(1e-5)
+      expect(of('view').map((event) => [event.members, event.message])).toEqual(
+        survivors.map(() => [3, 'c is gone']),
+      )
     },
   )
 
-  it.each(topologyNames.filter(isChanging))('goes on with the rest on %s', { tags: 'long' }, async (topology) => {
-    const { finished, events } = await runLosingC({ algorithm: { id: 'choco-sgd' }, topology }, 5)
-    expect(finished).toEqual([true, true, false, true])
-    expect(new Set(events.flatMap(({ event }) => (event.type === 'finished' ? [event.parametersSha256] : []))).size).toBe(1)
-  })
+  it.each(topologyNames.filter(isChanging))(
+    'goes on with the rest on %s',
+    { tags: 'long' },
+    async (topology) => {
+      const { finished, events } = await runLosingC({ algorithm: { id: 'choco-sgd' }, topology }, 5)
+      expect(finished).toEqual([true, true, false, true])
+      expect(
+        new Set(
+          events.flatMap(({ event }) =>
+            event.type === 'finished' ? [event.parametersSha256] : [],
+          ),
+        ).size,
+      ).toBe(1)
+    },
+  )
 
   it('takes a ring where its topology does not exist any more', { tags: 'long' }, async () => {
     const { finished } = await runLosingC({ topology: 'torus' }, 2)
@@ -116,14 +145,31 @@ describe('a run that loses a member', () => {
   it('finishes also when the loss comes with the last step', { tags: 'long' }, async () => {
     const { finished, events } = await runLosingC({ topology: 'complete' }, 12)
     expect(finished.filter(Boolean)).toHaveLength(3)
-    expect(new Set(events.flatMap(({ of, event }) => (event.type === 'finished' ? [`${of} ${event.steps}`] : []))).size).toBe(3)
+    expect(
+      new Set(
+        events.flatMap(({ of, event }) =>
+          event.type === 'finished' ? [`${of} ${event.steps}`] : [],
+        ),
+      ).size,
+    ).toBe(3)
   })
 })
 
 describe('a run into which somebody comes', () => {
-  /** Runs two workers. A third joins after their fourth step; it has done `stepsBefore` steps elsewhere. */
+  /**
+   * Runs two workers. A third joins after their fourth step; it has done `stepsBefore` steps
+   * elsewhere.
+   */
   async function runWithLatecomer(input: RunConfigInput, stepsBefore: number | null) {
-    const config = parseRunConfig({ workers: 3, trainImages: 200, testImages: 10, steps: 12, batchSize: 4, evaluateEvery: 0, ...input })
+    const config = parseRunConfig({
+      workers: 3,
+      trainImages: 200,
+      testImages: 10,
+      steps: 12,
+      batchSize: 4,
+      evaluateEvery: 0,
+      ...input,
+    })
     const three = ids.slice(0, 3)
     const network = createMemoryNetwork(three)
     const events: MetricEvent[] = []
@@ -147,7 +193,10 @@ describe('a run into which somebody comes', () => {
       })
     let from: WorkerState | undefined
     if (stepsBefore !== null) {
-      const alone = await create('c', ['c'], { transport: createMemoryNetwork(['c']).transport('c'), onPaused: () => alone.stop() })
+      const alone = await create('c', ['c'], {
+        transport: createMemoryNetwork(['c']).transport('c'),
+        onPaused: () => alone.stop(),
+      })
       alone.runUntil(stepsBefore)
       await alone.run()
       from = await alone.save()
@@ -158,11 +207,16 @@ describe('a run into which somebody comes', () => {
     const late = await create('c', ['c'], { from, joinsAs: from ? 'returned' : 'new' })
     const come = new Promise<boolean>((resolve) => {
       onFourth = () => {
-        for (const member of [...members, late]) member.changeRoster({ number: 2, members: three }, 'c comes')
+        for (const member of [...members, late])
+          member.changeRoster({ number: 2, members: three }, 'c comes')
         resolve(late.run())
       }
     })
-    expect(await Promise.all([...members.map((member) => member.run()), come])).toEqual([true, true, true])
+    expect(await Promise.all([...members.map((member) => member.run()), come])).toEqual([
+      true,
+      true,
+      true,
+    ])
     for (const member of [...members, late]) member.dispose()
     return events
   }
@@ -176,10 +230,14 @@ describe('a run into which somebody comes', () => {
     { tags: 'long' },
     async (id, stepsBefore) => {
       const events = await runWithLatecomer({ algorithm: { id } }, stepsBefore)
-      const steps = events.flatMap((event) => (event.type === 'step' && event.rank === 2 ? [event.step] : []))
+      const steps = events.flatMap((event) =>
+        event.type === 'step' && event.rank === 2 ? [event.step] : [],
+      )
       expect([5, 6]).toContain(steps[0])
       expect(steps.at(-1)).toBe(12)
-      const ends = events.flatMap((event) => (event.type === 'finished' ? [event.parametersSha256] : []))
+      const ends = events.flatMap((event) =>
+        event.type === 'finished' ? [event.parametersSha256] : [],
+      )
       expect(ends).toHaveLength(3)
       expect(new Set(ends).size).toBe(1)
     },
@@ -215,7 +273,9 @@ it('pauses at the end of the round under way where the step to pause at has pass
   member.dispose()
 })
 
-/** A device that can be lost. From then on it computes no gradients, and another one replaces it. */
+/**
+ * A device that can be lost. From then on it computes no gradients, and another one replaces it.
+ */
 class FragileDevice {
   private alive = true
 
@@ -241,7 +301,10 @@ class FragileDevice {
   }
 }
 
-/** Runs three workers that see the same few images again and again. The device of `b` is lost after each of these steps. */
+/**
+ * Runs three workers that see the same few images again and again. The device of `b` is lost after
+ * each of these steps.
+ */
 async function runLosingDevice(input: RunConfigInput, afterSteps: number[]) {
   const members: RunWorker[] = []
   const ids = ['a', 'b', 'c']
@@ -277,7 +340,8 @@ async function runLosingDevice(input: RunConfigInput, afterSteps: number[]) {
         },
         onEvent(event) {
           events.push(event)
-          if (event.type === 'step' && event.rank === 1 && afterSteps.includes(event.step)) device.lose()
+          if (event.type === 'step' && event.rank === 1 && afterSteps.includes(event.step))
+            device.lose()
         },
       }),
     )
@@ -312,23 +376,39 @@ describe('a run in which a device is lost', () => {
     ['gmc', 'ring'],
     ['cser', 'ring'],
     ['local', 'ring'],
-  ] as const)('%s on a %s goes on with all members, from where it was', { tags: 'long' }, async (id, topology) => {
-    const algorithm: AlgorithmConfig = id === 'k-gt' || id === 'scaffold' || id === 'gt-dsum' ? { id, localSteps: 1 } : { id }
-    const { finished, events } = await runLosingDevice({ algorithm, topology, compressor: { id: 'top-k', ratio: 0.5 } }, [7])
-    expect(finished).toEqual([true, true, true])
-    const views = events.filter((event) => event.type === 'view')
-    expect(views.map(({ rank, view, members }) => [rank, view, members])).toEqual([0, 1, 2].map((rank) => [rank, 2, 3]))
-    expect(views[0].message).toBe('b: the device was lost. Training continues on a new one, from the last known model.')
-    const last = events.filter((event) => event.type === 'finished')
-    expect(new Set(last.map(({ steps, parametersSha256 }) => `${steps} ${parametersSha256}`)).size).toBe(1)
-    const steps = events.filter((event) => event.type === 'step').filter(({ rank }) => rank === 1)
-    const [first, second, , , , , before, after] = steps
-    expect(before.step).toBe(7)
-    // Without rounds, the model is copied only after the first step and then once a second.
-    expect(after.loss).toBeLessThan(id === 'local' ? first.loss : second.loss)
-  })
+  ] as const)(
+    '%s on a %s goes on with all members, from where it was',
+    { tags: 'long' },
+    async (id, topology) => {
+      const algorithm: AlgorithmConfig =
+        id === 'k-gt' || id === 'scaffold' || id === 'gt-dsum' ? { id, localSteps: 1 } : { id }
+      const { finished, events } = await runLosingDevice(
+        { algorithm, topology, compressor: { id: 'top-k', ratio: 0.5 } },
+        [7],
+      )
+      expect(finished).toEqual([true, true, true])
+      const views = events.filter((event) => event.type === 'view')
+      expect(views.map(({ rank, view, members }) => [rank, view, members])).toEqual(
+        [0, 1, 2].map((rank) => [rank, 2, 3]),
+      )
+      expect(views[0].message).toBe(
+        'b: the device was lost. Training continues on a new one, from the last known model.',
+      )
+      const last = events.filter((event) => event.type === 'finished')
+      expect(
+        new Set(last.map(({ steps, parametersSha256 }) => `${steps} ${parametersSha256}`)).size,
+      ).toBe(1)
+      const steps = events.filter((event) => event.type === 'step').filter(({ rank }) => rank === 1)
+      const [first, second, , , , , before, after] = steps
+      expect(before.step).toBe(7)
+      // Without rounds, the model is copied only after the first step and then once a second.
+      expect(after.loss).toBeLessThan(id === 'local' ? first.loss : second.loss)
+    },
+  )
 
   it('stops with a message when it is lost again within a minute', async () => {
-    await expect(runLosingDevice({ topology: 'ring' }, [3, 6])).rejects.toThrow('the device was lost. Device lost twice within a minute')
+    await expect(runLosingDevice({ topology: 'ring' }, [3, 6])).rejects.toThrow(
+      'the device was lost. Device lost twice within a minute',
+    )
   })
 })

@@ -35,7 +35,11 @@ export async function createRunWorker(given: RunWorkerOptions): Promise<RunWorke
   refuseMissingTopology(options.config)
   let prepared: PreparedWorker | undefined
   // The exchange listens from now on, because other workers may send before this one is ready.
-  const exchange = new WorkerExchange({ ...options, savedGuardState: options.from?.heard, stepsDone: () => prepared?.trainer.steps ?? 0 })
+  const exchange = new WorkerExchange({
+    ...options,
+    savedGuardState: options.from?.heard,
+    stepsDone: () => prepared?.trainer.steps ?? 0,
+  })
   try {
     prepared = await prepareWorker(options, exchange)
     return createWorkerControls(options, exchange, prepared)
@@ -45,7 +49,10 @@ export async function createRunWorker(given: RunWorkerOptions): Promise<RunWorke
   }
 }
 
-async function prepareWorker(options: NumberedWorkerOptions, exchange: WorkerExchange): Promise<PreparedWorker> {
+async function prepareWorker(
+  options: NumberedWorkerOptions,
+  exchange: WorkerExchange,
+): Promise<PreparedWorker> {
   const { config, worker, from: savedState, joinsAs, onProgress } = options
 
   // 1. The shard. A checkpoint can only continue on the examples with which it was saved.
@@ -69,7 +76,9 @@ async function prepareWorker(options: NumberedWorkerOptions, exchange: WorkerExc
     calibration: batches.prepareCalibration(plainModelOf(config, data), exchange),
   })
   const initialState = savedState ?? createStateFromModel(sharedTensors)
-  const { device, selfTest } = await deviceLoader.open(initialState, (fraction) => onProgress?.('model', fraction))
+  const { device, selfTest } = await deviceLoader.open(initialState, (fraction) =>
+    onProgress?.('model', fraction),
+  )
 
   // 3. The training loop.
   const hasClassCounts = !hasClients(config) && taskOf(config) !== 'regression'
@@ -86,23 +95,45 @@ async function prepareWorker(options: NumberedWorkerOptions, exchange: WorkerExc
   })
 
   // 4. What the host compares between the workers before it lets them train.
-  const checksums: TrainingFacts['checksums'] = { shards: data.checksum, weights: startingModel.checksum }
+  const checksums: TrainingFacts['checksums'] = {
+    shards: data.checksum,
+    weights: startingModel.checksum,
+  }
   if (data.datasetCopy) checksums.datasetOrder = data.datasetCopy.orderChecksum
-  const facts = { parameters: sharedTensors.parameters.length, shards: data.counts, shardSize: data.shardSize, checksums, selfTest }
-  return { trainer, facts, dataIdentity: data.identity, previewExamples: batches.listPreviewExamples() }
+  const facts = {
+    parameters: sharedTensors.parameters.length,
+    shards: data.counts,
+    shardSize: data.shardSize,
+    checksums,
+    selfTest,
+  }
+  return {
+    trainer,
+    facts,
+    dataIdentity: data.identity,
+    previewExamples: batches.listPreviewExamples(),
+  }
 }
 
 /** The run's algorithm, wrapped in compression if the run asks for that. */
 function chooseAlgorithm(config: RunConfig): AlgorithmDefinition {
   const algorithm = findAlgorithm(config.algorithm)
-  if (!algorithm) throw new LabError('model', `algorithm: got ${config.algorithm.id}, which is not built in`)
+  if (!algorithm)
+    throw new LabError('model', `algorithm: got ${config.algorithm.id}, which is not built in`)
   // With simulated clients, the trainer compresses each client's update itself.
   return hasClients(config) ? algorithm : compressedAlgorithmOf(config)
 }
 
-/** Noise for differential privacy is unpredictable, except in simulations that are to be repeatable. */
-function createPrivacyNoiseSource({ config, worker, repeatable = false }: NumberedWorkerOptions, step: number) {
-  return hasPublicNoise(config, repeatable) ? randomStream(config.seed, 'noise', worker, step) : secretStream()
+/**
+ * Noise for differential privacy is unpredictable, except in simulations that are to be repeatable.
+ */
+function createPrivacyNoiseSource(
+  { config, worker, repeatable = false }: NumberedWorkerOptions,
+  step: number,
+) {
+  return hasPublicNoise(config, repeatable)
+    ? randomStream(config.seed, 'noise', worker, step)
+    : secretStream()
 }
 
 function createExchangeOptions(
@@ -111,10 +142,17 @@ function createExchangeOptions(
 ): Pick<TrainerOptions, 'communicator' | 'sharedGpu' | 'onRoundEnd' | 'onPaused'> {
   return {
     communicator: exchange,
-    sharedGpu: sharedDevice && canCombineOnGpu(config) ? { device: sharedDevice, rounds: exchange } : undefined,
+    sharedGpu:
+      sharedDevice && canCombineOnGpu(config)
+        ? { device: sharedDevice, rounds: exchange }
+        : undefined,
     onRoundEnd(save) {
-      // Gradient tracking and compressed gossip rely on every frame. A new roster repairs their state.
-      if (exchange.needsRepair()) renewRoster('it has refused a message, so all workers restore their trackers and public copies.')
+      // Gradient tracking and compressed gossip rely on every frame. A new roster repairs their
+      // state.
+      if (exchange.needsRepair())
+        renewRoster(
+          'it has refused a message, so all workers restore their trackers and public copies.',
+        )
       return onRoundEnd?.(save)
     },
     onPaused(step) {
@@ -124,7 +162,9 @@ function createExchangeOptions(
   }
 }
 
-/** Whether rounds are plain weighted sums, which a GPU that holds all simulated workers can compute. */
+/**
+ * Whether rounds are plain weighted sums, which a GPU that holds all simulated workers can compute.
+ */
 const canCombineOnGpu = (config: RunConfig): boolean =>
   config.attack === 'none' &&
   config.defence === 'none' &&

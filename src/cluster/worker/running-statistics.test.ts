@@ -1,5 +1,11 @@
 import { beforeAll, describe, expect, it } from 'vitest'
-import { type Backend, chooseBackend, openBackend, parseRunConfig, type RunConfigInput } from '../../engine/index.ts'
+import {
+  type Backend,
+  chooseBackend,
+  openBackend,
+  parseRunConfig,
+  type RunConfigInput,
+} from '../../engine/index.ts'
 import { smallRun, trained, withBatchNorm } from '../gpu/small-run.fixture.ts'
 import { withEvents } from '../results/events.fixture.ts'
 import { createSimulation, saveAllWorkers, simulate } from '../simulation/simulation.ts'
@@ -13,7 +19,10 @@ beforeAll(async () => {
   backend = await openBackend(await chooseBackend('simd'))
 })
 
-/** Trains a network with batch normalization on two workers with different shards. Returns the last evaluation of each, and what they sent. */
+/**
+ * Trains a network with batch normalization on two workers with different shards. Returns the last
+ * evaluation of each, and what they sent.
+ */
 async function run(change: RunConfigInput) {
   const input: RunConfigInput = {
     model: 'resnet20-bn',
@@ -37,7 +46,11 @@ async function run(change: RunConfigInput) {
     .filter(({ step }) => step === STEPS)
     .sort((a, b) => a.rank - b.rank)
   expect(new Set(evaluations.map(({ averagedLoss }) => averagedLoss)).size).toBe(1)
-  return { summary, losses: evaluations.map(({ loss }) => loss), averagedLoss: evaluations[0].averagedLoss ?? Number.NaN }
+  return {
+    summary,
+    losses: evaluations.map(({ loss }) => loss),
+    averagedLoss: evaluations[0].averagedLoss ?? Number.NaN,
+  }
 }
 
 describe('running statistics', () => {
@@ -46,23 +59,45 @@ describe('running statistics', () => {
     ['fedavg', { algorithm: { id: 'fedavg', localSteps: 1 } }],
     ['d-psgd', {}],
     ['relay-sgd', { topology: 'chain' }],
-  ] as const)('are averaged where %s averages models, and counted', { tags: 'long' }, async (id, change) => {
-    const { summary, losses, averagedLoss } = await run({ algorithm: { id }, ...change })
-    for (const loss of losses) expect(Math.abs(loss - averagedLoss)).toBeLessThan(1e-4)
-    expect(summary.sentBytes.payload).toBe(2 * STEPS * 4 * (PARAMETERS + STATE))
-  })
+  ] as const)(
+    'are averaged where %s averages models, and counted',
+    { tags: 'long' },
+    async (id, change) => {
+      const { summary, losses, averagedLoss } = await run({ algorithm: { id }, ...change })
+      for (const loss of losses) expect(Math.abs(loss - averagedLoss)).toBeLessThan(1e-4)
+      expect(summary.sentBytes.payload).toBe(2 * STEPS * 4 * (PARAMETERS + STATE))
+    },
+  )
 
-  it('stay as they are in the last share of a run that freezes them', { tags: 'long' }, async () => {
+  it('stay as they are in the last share of a run that freezes them', {
+    tags: 'long',
+  }, async () => {
     const statisticsAfter = async (steps: number, freezeBatchNorm: number) => {
-      const size = { workers: 1, trainImages: 40, testImages: 10, batchSize: 10, schedule: 'constant' } as const
-      const config = parseRunConfig({ model: 'resnet20-bn', algorithm: { id: 'local' }, ...size, steps, freezeBatchNorm })
+      const size = {
+        workers: 1,
+        trainImages: 40,
+        testImages: 10,
+        batchSize: 10,
+        schedule: 'constant',
+      } as const
+      const config = parseRunConfig({
+        model: 'resnet20-bn',
+        algorithm: { id: 'local' },
+        ...size,
+        steps,
+        freezeBatchNorm,
+      })
       const simulation = await createSimulation({ run: 'test', config, backend, onEvent() {} })
       await simulation.run()
       const [saved] = await saveAllWorkers(simulation)
       simulation.dispose()
       return saved
     }
-    const [half, frozen, whole] = [await statisticsAfter(2, 0), await statisticsAfter(4, 0.5), await statisticsAfter(4, 0)]
+    const [half, frozen, whole] = [
+      await statisticsAfter(2, 0),
+      await statisticsAfter(4, 0.5),
+      await statisticsAfter(4, 0),
+    ]
     expect(frozen.modelState).toEqual(half.modelState)
     expect(frozen.modelState).not.toEqual(whole.modelState)
     expect(frozen.algorithm).not.toEqual(half.algorithm)
@@ -74,10 +109,13 @@ describe('running statistics', () => {
     expect(summary.sentBytes.payload).toBe(2 * STEPS * 4 * (PARAMETERS + STATE))
   })
 
-  it('stay with their worker where only gradients are sent, and are averaged to evaluate', { tags: 'long' }, async () => {
+  it('stay with their worker where only gradients are sent, and are averaged to evaluate', {
+    tags: 'long',
+  }, async () => {
     const { summary, losses, averagedLoss } = await run({ algorithm: { id: 'dmsgd', beta: 0 } })
     expect(summary.consensusDistance).toBe(0)
-    // FedAvg with one local step is the same method. Averaging is linear, so averaging often or once at the end results in the same statistics.
+    // FedAvg with one local step is the same method. Averaging is linear, so averaging often or
+    // once at the end results in the same statistics.
     const fedavg = await run({ algorithm: { id: 'fedavg', localSteps: 1 } })
     expect(Math.abs(averagedLoss - fedavg.averagedLoss)).toBeLessThan(1e-4)
     expect(Math.abs(losses[0] - losses[1])).toBeGreaterThan(1e-3)
@@ -85,7 +123,9 @@ describe('running statistics', () => {
     expect(summary.sentBytes.payload).toBe(2 * STEPS * 4 * PARAMETERS)
   })
 
-  it('come with the same filters for all workers, from the images of all', { tags: 'long' }, async () => {
+  it('come with the same filters for all workers, from the images of all', {
+    tags: 'long',
+  }, async () => {
     const filters = async (change: RunConfigInput) => {
       const simulation = await createSimulation({
         run: 'test',
@@ -121,7 +161,11 @@ describe('running statistics', () => {
 
   it('are each worker’s own again after an evaluation', { tags: 'long' }, async () => {
     const rare = await run({ algorithm: { id: 'dmsgd' } })
-    const often = await run({ algorithm: { id: 'dmsgd' }, evaluateEvery: 1, evaluateAveraged: 'always' })
+    const often = await run({
+      algorithm: { id: 'dmsgd' },
+      evaluateEvery: 1,
+      evaluateAveraged: 'always',
+    })
     expect(often.losses).toEqual(rare.losses)
     expect(often.summary.accuracy).toEqual(rare.summary.accuracy)
   })
@@ -131,12 +175,22 @@ describe('calibration', () => {
   /** Of the network's one BatchNorm layer. */
   const STATISTICS = 8
   const ended = async (change: RunConfigInput) => {
-    const settings = { ...withBatchNorm, workers: 3, alpha: 0.1, algorithm: { id: 'dmsgd' }, calibrationImages: 30, ...change }
+    const settings = {
+      ...withBatchNorm,
+      workers: 3,
+      alpha: 0.1,
+      algorithm: { id: 'dmsgd' },
+      calibrationImages: 30,
+      ...change,
+    }
     const before = backend.allocations()
     const { events, model } = await trained(smallRun(settings), backend)
     expect(backend.allocations()).toBe(before)
-    const { parametersSha256, sentBytes } = events.find((event) => event.type === 'finished') ?? expect.fail()
-    const losses = events.flatMap((event) => (event.type === 'evaluation' && event.step === 4 ? event.loss : []))
+    const { parametersSha256, sentBytes } =
+      events.find((event) => event.type === 'finished') ?? expect.fail()
+    const losses = events.flatMap((event) =>
+      event.type === 'evaluation' && event.step === 4 ? event.loss : [],
+    )
     return {
       parametersSha256,
       rounds: sentBytes.byKind.state / (2 * 4 * STATISTICS),
@@ -146,10 +200,15 @@ describe('calibration', () => {
   }
 
   it('gives all workers the same statistics, changes no parameter, and counts its bytes', async () => {
-    const [without, once] = [await ended({ calibrationImages: 0 }), await ended({ evaluateEvery: 1 })]
+    const [without, once] = [
+      await ended({ calibrationImages: 0 }),
+      await ended({ evaluateEvery: 1 }),
+    ]
     expect(without).toMatchObject({ rounds: 0, losses: 3 })
     expect(once).toMatchObject({ rounds: 1, losses: 1, parametersSha256: without.parametersSha256 })
-    expect(await ended({ evaluateEvery: 1, calibrateEvaluations: true, evaluateAveraged: 'always' })).toEqual({ ...once, rounds: 4 })
+    expect(
+      await ended({ evaluateEvery: 1, calibrateEvaluations: true, evaluateAveraged: 'always' }),
+    ).toEqual({ ...once, rounds: 4 })
   })
 
   it('comes before the statistics are frozen, and not again', async () => {
@@ -162,7 +221,9 @@ describe('calibration', () => {
 
   it('is all that compressed updates send of the statistics', async () => {
     for (const id of ['fedavg', 'd-sum'])
-      expect(await ended({ algorithm: { id, localSteps: 1 }, compressUpdates: true })).toMatchObject({ rounds: 1 })
+      expect(
+        await ended({ algorithm: { id, localSteps: 1 }, compressUpdates: true }),
+      ).toMatchObject({ rounds: 1 })
   })
 
   it('gives the same statistics with secure aggregation, and is refused with differential privacy', async () => {

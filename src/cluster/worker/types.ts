@@ -21,18 +21,24 @@ export interface RunWorkerOptions {
   self: PeerId
   roster: Roster
   /**
-   * The worker's number, which decides the shard. It is the rank at the start and stays the same when ranks move up after a loss. Default: the rank in
-   * the roster.
+   * The worker's number, which decides the shard. It is the rank at the start and stays the same
+   * when ranks move up after a loss. Default: the rank in the roster.
    */
   worker?: number
   /** State of the worker that this one continues. */
   from?: WorkerState
-  /** Set for a worker that joins a run under way. Its roster holds only itself, and it starts to train with the next roster. */
+  /**
+   * Set for a worker that joins a run under way. Its roster holds only itself, and it starts to
+   * train with the next roster.
+   */
   joinsAs?: JoinKind
   /** Set if the run began from a checkpoint or imported weights, which this worker has missed. */
   startIsUnknown?: boolean
   transport: Transport
-  /** Set in a simulation, whose noise for differential privacy may follow from the seed. Otherwise nobody can predict it. */
+  /**
+   * Set in a simulation, whose noise for differential privacy may follow from the seed. Otherwise
+   * nobody can predict it.
+   */
   repeatable?: boolean
   load: DataLoader
   backend: Backend
@@ -43,13 +49,19 @@ export interface RunWorkerOptions {
   onPaused?(step: number): void
   onRoundEnd?: TrainerOptions['onRoundEnd']
   /**
-   * Called after a lost device has been replaced. All members then need a new roster, in which they repair their trackers and other common state. The message says what
-   * happened.
+   * Called after a lost device has been replaced. All members then need a new roster, in which they
+   * repair their trackers and other common state. The message says what happened.
    */
   renewRoster(message: string): void
-  /** Called for an error after `run` has ended, while the worker repeats its last evaluation with a new roster. */
+  /**
+   * Called for an error after `run` has ended, while the worker repeats its last evaluation with a
+   * new roster.
+   */
   onFailure?(error: unknown): void
-  /** Called when this worker has been waiting long for others, again whenever those change, and with null when the wait is over. */
+  /**
+   * Called when this worker has been waiting long for others, again whenever those change, and with
+   * null when the wait is over.
+   */
   onStalled?(stall: Stall | null): void
   onProgress?(stage: string, fraction: number): void
 }
@@ -60,7 +72,10 @@ export type NumberedWorkerOptions = RunWorkerOptions & { worker: number }
 export interface TrainingFacts {
   /** Number of model parameters that workers share. */
   parameters: number
-  /** shards[rank][class]: number of images of each class that each worker has. With own data, the workers of other tabs and threads have 0. */
+  /**
+   * shards[rank][class]: number of images of each class that each worker has. With own data, the
+   * workers of other tabs and threads have 0.
+   */
   shards: number[][]
   shardSize: number
   /** Checksums of what each worker computes for itself and all must have alike. */
@@ -75,7 +90,10 @@ export interface Training {
   facts: TrainingFacts
   /** Trains to the end. Resolves with false if it was stopped before. */
   run(): Promise<boolean>
-  /** Pauses before the gradient step with this number, counted from 0. With null, training does not pause. */
+  /**
+   * Pauses before the gradient step with this number, counted from 0. With null, training does not
+   * pause.
+   */
   runUntil(step: number | null): void
   stop(): void
   dispose(): void
@@ -85,7 +103,10 @@ export interface Training {
 export interface RunWorker extends Training {
   /** Number of gradient steps done. */
   readonly steps: number
-  /** Returns the whole state, which another worker can continue as `from`. Allowed before and after the run, and during a pause. */
+  /**
+   * Returns the whole state, which another worker can continue as `from`. Allowed before and after
+   * the run, and during a pause.
+   */
   save: Trainer['save']
   changeRoster(roster: Roster, message: string): void
 }

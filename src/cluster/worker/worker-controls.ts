@@ -1,6 +1,15 @@
-/* Starts, stops and saves a prepared worker, and tells its trainer and its exchange of a new roster. */
+/*
+ * Starts, stops and saves a prepared worker, and tells its trainer and its exchange of a new
+ * roster.
+ */
 
-import { type RunConfig, type Trainer, type WorkerBatches, type WorkerState, weakenedAggregation } from '../../engine/index.ts'
+import {
+  type RunConfig,
+  type Trainer,
+  type WorkerBatches,
+  type WorkerState,
+  weakenedAggregation,
+} from '../../engine/index.ts'
 import { findFallbackTopology } from './partners.ts'
 import type { NumberedWorkerOptions, RunWorker, TrainingFacts } from './types.ts'
 import type { WorkerExchange } from './worker-exchange.ts'
@@ -62,7 +71,14 @@ export function createWorkerControls(
       const members = roster.members.length
       const notice = describeRosterChange(config, members, reason)
       // In metrics files, a roster is called a view.
-      onEvent({ type: 'view', rank: worker, step: trainer.steps, view: roster.number, members, message: notice })
+      onEvent({
+        type: 'view',
+        rank: worker,
+        step: trainer.steps,
+        view: roster.number,
+        members,
+        message: notice,
+      })
       // The others may still be in their final evaluation, which needs every worker.
       if (hasFinished) lastRepetition = lastRepetition.then(repeatFinalEvaluation)
     },
@@ -82,7 +98,14 @@ export function createWorkerControls(
 /** Adds what the new number of workers means for the topology and for robust aggregation. */
 function describeRosterChange(config: RunConfig, workers: number, reason: string): string {
   const fallback = findFallbackTopology(config, workers)
-  const topologyNote = fallback && workers > 1 ? `The topology does not exist for ${workers} workers, so they gossip on a ${fallback}.` : ''
-  const robustnessNote = weakenedAggregation({ ...config, workers, topology: fallback ?? config.topology })
+  const topologyNote =
+    fallback && workers > 1
+      ? `The topology does not exist for ${workers} workers, so they gossip on a ${fallback}.`
+      : ''
+  const robustnessNote = weakenedAggregation({
+    ...config,
+    workers,
+    topology: fallback ?? config.topology,
+  })
   return [reason, topologyNote, robustnessNote].filter(Boolean).join(' ')
 }

@@ -7,9 +7,11 @@ import type { AlgorithmDefinition } from './types.ts'
 const hyperparameters = z.object({ gamma })
 
 /**
- * CHOCO-SGD: each worker has a public copy h of its model, which its neighbors keep too. Only the compressed change of h is sent.
+ * CHOCO-SGD: each worker has a public copy h of its model, which its neighbors keep too. Only the
+ * compressed change of h is sent.
  *
- * Koloskova et al.: Decentralized stochastic optimization and gossip algorithms with compressed communication (ICML 2019).
+ * Koloskova et al.: Decentralized stochastic optimization and gossip algorithms with compressed
+ * communication (ICML 2019).
  */
 export const chocoSgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
   id: 'choco-sgd',
@@ -17,7 +19,8 @@ export const chocoSgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
   goodFor: 'Gossip over slow links: sends only changes',
   source: 'Koloskova et al. (2019)',
   arxiv: '1902.00340',
-  whatIsSent: 'The compressed change of the model since it was last sent, to every neighbor after every step.',
+  whatIsSent:
+    'The compressed change of the model since it was last sent, to every neighbor after every step.',
   bytesPerStep: '8k deg',
   box: () => `
       x = x - eta g
@@ -32,7 +35,8 @@ export const chocoSgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
   takesOptimizer: true,
   lacksMomentum: true,
   compressors: 1,
-  whyNoRobustAggregation: 'Its copies of the other models hold only if every change of them is added as it was sent.',
+  whyNoRobustAggregation:
+    'Its copies of the other models hold only if every change of them is added as it was sent.',
   hyperparameters,
   stepsPerRound: () => 1,
   create({ gamma }, parts) {
@@ -48,8 +52,9 @@ export const chocoSgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
         difference.set(x).add(-1, copies.own)
         await copies.gossip(x, gamma, await compressor.compress(difference, context.step), context)
       },
-      // Some workers may have applied increments that others missed, and the ranks have changed, so all copies must restart. They restart from
-      // the mean model. From zero, each copy would fill up in other places first, and gossip would pull the models apart.
+      // Some workers may have applied increments that others missed, and the ranks have changed, so
+      // all copies must restart. They restart from the mean model. From zero, each copy would fill
+      // up in other places first, and gossip would pull the models apart.
       async onRosterChange(context) {
         difference.set(x)
         await context.makeCommon({ residual: difference })

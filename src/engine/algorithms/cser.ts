@@ -11,8 +11,8 @@ const hyperparameters = z.object({
 })
 
 /**
- * Communication-efficient SGD with error reset: each worker applies at once what it does not send, and every H steps the workers synchronize
- * these residuals.
+ * Communication-efficient SGD with error reset: each worker applies at once what it does not send,
+ * and every H steps the workers synchronize these residuals.
  *
  * x_i - e_i is always the same on all workers. C2 is the run's compressor, C1 its reset compressor.
  */
@@ -22,7 +22,8 @@ export const cser: AlgorithmDefinition<typeof hyperparameters.shape> = {
   goodFor: 'Slow links: what is not sent is used locally',
   source: 'Xie et al. (2020), M-CSER',
   arxiv: '2007.13221',
-  whatIsSent: 'The compressed momentum step after every step, and the compressed residual every H steps.',
+  whatIsSent:
+    'The compressed momentum step after every step, and the compressed residual every H steps.',
   bytesPerStep: '8k (N-1) (1 + 1/H)',
   box: ({ nesterov }) => `
       m = beta m + g,  p = eta ${stepAlong('m', nesterov)}
@@ -33,16 +34,23 @@ export const cser: AlgorithmDefinition<typeof hyperparameters.shape> = {
     point: 'x_i',
     step: [
       line`m_i \leftarrow \beta\, m_i + g_i`,
-      nesterov ? line`p_i \leftarrow \learningRate\,(g_i + \beta\, m_i)` : line`p_i \leftarrow \learningRate\, m_i`,
+      nesterov
+        ? line`p_i \leftarrow \learningRate\,(g_i + \beta\, m_i)`
+        : line`p_i \leftarrow \learningRate\, m_i`,
       line`r_i \leftarrow p_i - C(p_i)`,
       exchange`x_i \leftarrow x_i - ${meanOf`C(p_j)`} - r_i`,
       line`e_i \leftarrow e_i - r_i`,
     ],
-    round: [line`r_i \leftarrow e_i - C'(e_i)`, exchange`x_i \leftarrow x_i - e_i + ${meanOf`C'(e_j)`} + r_i`, line`e_i \leftarrow r_i`],
+    round: [
+      line`r_i \leftarrow e_i - C'(e_i)`,
+      exchange`x_i \leftarrow x_i - e_i + ${meanOf`C'(e_j)`} + r_i`,
+      line`e_i \leftarrow r_i`,
+    ],
   }),
   whenMembersChange: 'The common part, which is the model minus its residual, is made equal again.',
   partners: 'everybody',
-  whyNoSecureAggregation: 'Its workers never share one model from which all could continue when one of them leaves.',
+  whyNoSecureAggregation:
+    'Its workers never share one model from which all could continue when one of them leaves.',
   compressors: 2,
   hyperparameters,
   stepsPerRound: () => 1,

@@ -9,7 +9,8 @@ const hyperparameters = z.object({ beta, nesterov })
 /**
  * D-PSGD with local momentum: a momentum step, then gossip of the model, every step.
  *
- * Lin et al.: Quasi-global momentum (ICML 2021), where it is the baseline, called DSGDm and DSGDm-N.
+ * Lin et al.: Quasi-global momentum (ICML 2021), where it is the baseline, called DSGDm and
+ * DSGDm-N.
  */
 export const dPsgdM: AlgorithmDefinition<typeof hyperparameters.shape> = {
   id: 'd-psgd-m',
@@ -24,8 +25,10 @@ export const dPsgdM: AlgorithmDefinition<typeof hyperparameters.shape> = {
       x = x - eta ${stepAlong('m', nesterov)}
       x = mix(x)`,
   partners: 'neighbors',
-  onTimeVaryingTopologies: 'The mean model follows momentum SGD on the mean gradient, as on a fixed graph.',
-  onStaleVectors: 'Gossip no longer keeps the mean model exactly: stale vectors pull it back slightly, less so as the learning rate falls.',
+  onTimeVaryingTopologies:
+    'The mean model follows momentum SGD on the mean gradient, as on a fixed graph.',
+  onStaleVectors:
+    'Gossip no longer keeps the mean model exactly: stale vectors pull it back slightly, less so as the learning rate falls.',
   compressors: 0,
   hyperparameters,
   stepsPerRound: () => 1,

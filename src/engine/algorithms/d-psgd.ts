@@ -22,7 +22,8 @@ export const dPsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
       x = mix(x)`,
   partners: 'neighbors',
   onTimeVaryingTopologies: 'The mean model follows SGD on the mean gradient, as on a fixed graph.',
-  onStaleVectors: 'Gossip no longer keeps the mean model exactly: stale vectors pull it back slightly, less so as the learning rate falls.',
+  onStaleVectors:
+    'Gossip no longer keeps the mean model exactly: stale vectors pull it back slightly, less so as the learning rate falls.',
   takesOptimizer: true,
   lacksMomentum: true,
   compressors: 0,

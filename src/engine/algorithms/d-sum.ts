@@ -6,13 +6,17 @@ const hyperparameters = z.object({
   beta,
   s,
   localSteps,
-  mixMomentum: z.boolean().default(false).describe('Gossip the momentum as well as the model (twice the bytes)'),
+  mixMomentum: z
+    .boolean()
+    .default(false)
+    .describe('Gossip the momentum as well as the model (twice the bytes)'),
 })
 
 /**
  * D-SUM: K local steps of stochastic unified momentum, then gossip averaging of the model.
  *
- * Du, Cheng, Ni: A unified momentum-based paradigm (AIJ 332, 2024), with the one-buffer form of SUM (Yan et al. 2018).
+ * Du, Cheng, Ni: A unified momentum-based paradigm (AIJ 332, 2024), with the one-buffer form of SUM
+ * (Yan et al. 2018).
  */
 export const dSum: AlgorithmDefinition<typeof hyperparameters.shape> = {
   id: 'd-sum',
@@ -20,7 +24,8 @@ export const dSum: AlgorithmDefinition<typeof hyperparameters.shape> = {
   goodFor: 'A good start: momentum, and few messages',
   source: 'Du, Cheng, Ni (2024), D-SUM',
   arxiv: '2303.00179',
-  reconstructedFrom: 'a third party’s summary of the paper and the serial method that it generalizes (Yan et al. 2018)',
+  reconstructedFrom:
+    'a third party’s summary of the paper and the serial method that it generalizes (Yan et al. 2018)',
   whatIsSent: 'The model to every neighbor every K steps; with “mix momentum” also the momentum.',
   bytesPerStep: '4D deg / K',
   box: ({ mixMomentum }) => `
@@ -29,7 +34,8 @@ export const dSum: AlgorithmDefinition<typeof hyperparameters.shape> = {
       every K steps:  x = mix(x)${mixMomentum ? ', m = mix(m)' : ''}`,
   partners: 'neighbors',
   onTimeVaryingTopologies: 'The mean model follows SUM on the mean gradient, as on a fixed graph.',
-  onStaleVectors: 'Gossip no longer keeps the mean model exactly: stale vectors pull it back slightly, less so as the learning rate falls.',
+  onStaleVectors:
+    'Gossip no longer keeps the mean model exactly: stale vectors pull it back slightly, less so as the learning rate falls.',
   compressors: 0,
   compressible: ['model', 'momentum'],
   hyperparameters,
@@ -43,7 +49,8 @@ export const dSum: AlgorithmDefinition<typeof hyperparameters.shape> = {
         const g = await context.gradient(x)
         m.scale(beta).add(1, g)
         x.add(-eta * s, g).add(-eta * (1 - s * (1 - beta)), m)
-        if ((context.step + 1) % localSteps === 0) await context.mix(mixMomentum ? { model: x, momentum: m } : { model: x })
+        if ((context.step + 1) % localSteps === 0)
+          await context.mix(mixMomentum ? { model: x, momentum: m } : { model: x })
       },
       async onRosterChange() {},
     }

@@ -5,7 +5,8 @@ import type { AlgorithmDefinition } from './types.ts'
 const hyperparameters = z.object({ beta, lambda: lambda(0.3) })
 
 /**
- * Detached error feedback: each worker takes its gradient at a point moved along its residual. The residual holds steps, not gradients.
+ * Detached error feedback: each worker takes its gradient at a point moved along its residual. The
+ * residual holds steps, not gradients.
  *
  * Xu and Huang: Detached error feedback for distributed SGD with random sparsification (ICML 2022).
  */
@@ -15,7 +16,8 @@ export const defA: AlgorithmDefinition<typeof hyperparameters.shape> = {
   goodFor: 'Very slow links, with very few numbers sent',
   source: 'Xu and Huang (2022)',
   arxiv: '2004.05298',
-  whatIsSent: 'The compressed sum of residual and local momentum step, after every step; evaluated at the model minus the mean residual.',
+  whatIsSent:
+    'The compressed sum of residual and local momentum step, after every step; evaluated at the model minus the mean residual.',
   bytesPerStep: '8k (N-1)',
   box: () => `
       g = grad(x - lambda e)
@@ -44,7 +46,8 @@ export const defA: AlgorithmDefinition<typeof hyperparameters.shape> = {
         e.addMessage(-1, sent)
         w.addMessage(-1, mean)
       },
-      // Some workers may have taken the step in which others were interrupted, so the models can differ.
+      // Some workers may have taken the step in which others were interrupted, so the models can
+      // differ.
       onRosterChange: (context) => context.makeCommon({ model: w }),
       evaluationPoint: (into) => void into.set(w).add(-1, e),
     }

@@ -5,7 +5,10 @@ import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({
   beta,
-  masking: z.boolean().default(true).describe('Momentum factor masking: reset the momentum of the entries just sent'),
+  masking: z
+    .boolean()
+    .default(true)
+    .describe('Momentum factor masking: reset the momentum of the entries just sent'),
 })
 
 /**
@@ -19,7 +22,8 @@ export const dgc: AlgorithmDefinition<typeof hyperparameters.shape> = {
   goodFor: 'Slow links, with a momentum for each worker',
   source: 'Lin et al. (2018)',
   arxiv: '1712.01887',
-  whatIsSent: 'The compressed sum of the local momenta since each entry was last sent, after every step.',
+  whatIsSent:
+    'The compressed sum of the local momenta since each entry was last sent, after every step.',
   bytesPerStep: '8k (N-1)',
   box: ({ masking }) => `
       u = beta u + g
@@ -56,7 +60,8 @@ export const dgc: AlgorithmDefinition<typeof hyperparameters.shape> = {
         if (masking) u.zeroAt(sent)
         w.addMessage(-context.learningRate, mean)
       },
-      // Some workers may have taken the step in which others were interrupted, so the models can differ.
+      // Some workers may have taken the step in which others were interrupted, so the models can
+      // differ.
       onRosterChange: (context) => context.makeCommon({ model: w }),
     }
   },

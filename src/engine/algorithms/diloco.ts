@@ -12,16 +12,20 @@ const hyperparameters = z.object({
   weighted: z
     .boolean()
     .default(true)
-    .describe('Whether workers with more images count more in the average, as in the paper; it matters only where shards differ in size'),
+    .describe(
+      'Whether workers with more images count more in the average, as in the paper; it matters only where shards differ in size',
+    ),
 })
 
 /**
  * DiLoCo: local steps, then one Nesterov step along the mean distance that they covered.
  *
- * m stays with its worker. The paper takes several hundred local steps with AdamW, which the run's optimizer can be. Where shards differ, it
- * multiplies each worker's distance by its number of examples (appendix 6.1).
+ * m stays with its worker. The paper takes several hundred local steps with AdamW, which the run's
+ * optimizer can be. Where shards differ, it multiplies each worker's distance by its number of
+ * examples (appendix 6.1).
  *
- * Douillard et al.: DiLoCo: Distributed low-communication training of language models (2023, arXiv 2311.08105).
+ * Douillard et al.: DiLoCo: Distributed low-communication training of language models (2023, arXiv
+ * 2311.08105).
  */
 export const diloco: AlgorithmDefinition<typeof hyperparameters.shape> = {
   id: 'diloco',

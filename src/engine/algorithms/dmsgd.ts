@@ -8,8 +8,8 @@ import type { AlgorithmDefinition } from './types.ts'
 const hyperparameters = z.object({ beta, nesterov })
 
 /**
- * DMSGD: momentum SGD on the exact mean gradient of all workers, so they all keep the same model. With beta = 0 it is PSGD, and with another
- * optimizer ordinary data-parallel training.
+ * DMSGD: momentum SGD on the exact mean gradient of all workers, so they all keep the same model.
+ * With beta = 0 it is PSGD, and with another optimizer ordinary data-parallel training.
  *
  * Equation 3 of the GMC paper (arXiv 1905.12948), which calls it global momentum.
  */
@@ -45,9 +45,11 @@ export const dmsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
         await context.average({ gradient: mean })
         await takeStep(w, mean, context)
       },
-      // Some workers may have taken the step in which others were interrupted, so models and optimizers can differ.
+      // Some workers may have taken the step in which others were interrupted, so models and
+      // optimizers can differ.
       async onRosterChange(context) {
-        if ((parts.optimizer?.id ?? 'sgd') === 'sgd') return context.makeCommon({ model: w, momentum: memory.known('m') })
+        if ((parts.optimizer?.id ?? 'sgd') === 'sgd')
+          return context.makeCommon({ model: w, momentum: memory.known('m') })
         await context.makeCommon({ model: w })
         takeStep.restart()
       },

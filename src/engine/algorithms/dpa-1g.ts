@@ -3,13 +3,17 @@ import { createDpa, dpa, fastIterateLines, gradientPoint } from './dpa.ts'
 
 const PERIOD = 5
 
-/** DPA with one message per step: every fifth step uses no gradient, and gossips the model instead of the fast iterate. */
+/**
+ * DPA with one message per step: every fifth step uses no gradient, and gossips the model instead
+ * of the fast iterate.
+ */
 export const dpa1g: typeof dpa = {
   ...dpa,
   id: 'dpa-1g',
   title: 'DPA-1G',
   goodFor: 'DPA with half the bytes',
-  whatIsSent: 'One vector to every neighbor after every step: four times the fast iterate, then the model.',
+  whatIsSent:
+    'One vector to every neighbor after every step: four times the fast iterate, then the model.',
   bytesPerStep: '4D deg',
   box: () => `
       g, y and u as in DPA           except in every fifth step

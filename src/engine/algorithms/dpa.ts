@@ -1,8 +1,10 @@
 /*
- * Decentralized primal averaging (DPA). A fast iterate y takes large steps with quasi-global momentum, and the model x is its moving average, which
- * replaces a falling learning rate. Gradients are taken between the two.
+ * Decentralized primal averaging (DPA). A fast iterate y takes large steps with quasi-global
+ * momentum, and the model x is its moving average, which replaces a falling learning rate.
+ * Gradients are taken between the two.
  *
- * Ghaderyan, Werner: DPA: Decentralized primal averaging with quasi-global momentum for highly heterogeneous data (NeurIPS 2026).
+ * Ghaderyan, Werner: DPA: Decentralized primal averaging with quasi-global momentum for highly
+ * heterogeneous data (NeurIPS 2026).
  */
 
 import exp from '@stdlib/math-base-special-exp'
@@ -14,20 +16,27 @@ import type { Equation } from '../rules/typeset.ts'
 import { pullOnOtherGraphs } from './pull.ts'
 import type { Algorithm, AlgorithmDefinition, AlgorithmParts } from './types.ts'
 
-/** The length of the authors' runs on CIFAR-10. The defaults give their weights a, 0.005 to 0.0001, at this length. */
+/**
+ * The length of the authors' runs on CIFAR-10. The defaults give their weights a, 0.005 to 0.0001,
+ * at this length.
+ */
 const PUBLISHED_STEPS = 19_600
 /** b, the weight of y in the point of the gradient, falls over this share of a run. */
 const B = { from: 0.3, to: 0.1, share: 0.15 }
 
 /**
- * The weight a begins at least this many times as high as it ends, so that a short run forgets its first model. Scaling the authors' whole schedule
- * to a short run would not do: with a large a, the average and the momentum swing against each other.
+ * The weight a begins at least this many times as high as it ends, so that a short run forgets its
+ * first model. Scaling the authors' whole schedule to a short run would not do: with a large a, the
+ * average and the momentum swing against each other.
  */
 const MIN_FALL = 2.5
 
 const hyperparameters = z.object({
   beta,
-  momentumRate: fraction(0.8, 'How much of the quasi-global momentum is replaced by the last movement at each step'),
+  momentumRate: fraction(
+    0.8,
+    'How much of the quasi-global momentum is replaced by the last movement at each step',
+  ),
   averagingStart: positiveFraction(
     0.005,
     `Weight of the fast iterate in the model’s moving average at the start; short runs raise it to ${MIN_FALL} times the last weight`,
@@ -37,7 +46,9 @@ const hyperparameters = z.object({
     .positive()
     .max(1_000)
     .default(1.96)
-    .describe('Weight of the fast iterate in the model’s moving average at the end, times the number of steps'),
+    .describe(
+      'Weight of the fast iterate in the model’s moving average at the end, times the number of steps',
+    ),
   warmupShare: fraction(0.25, 'Share of the run over which the learning rate rises from zero'),
 })
 
@@ -65,24 +76,36 @@ export const dpa: AlgorithmDefinition<typeof hyperparameters.shape> = {
       x = mix((1 - a) x + a y)       a falls from averagingStart to averagingEnd / steps`,
   equations: () => ({
     point: gradientPoint,
-    step: [...fastIterateLines, exchange`x_i \leftarrow \textstyle\sum_j W_{ij}\, ((1 - a)\, x_j + a\, y_j)`],
+    step: [
+      ...fastIterateLines,
+      exchange`x_i \leftarrow \textstyle\sum_j W_{ij}\, ((1 - a)\, x_j + a\, y_j)`,
+    ],
   }),
-  whenMembersChange: 'The lead of the fast iterate over the model becomes its mean over the workers that stayed.',
+  whenMembersChange:
+    'The lead of the fast iterate over the model becomes its mean over the workers that stayed.',
   partners: 'neighbors',
   onTimeVaryingTopologies: pullOnOtherGraphs,
   recipe: { plain: { learningRate: 0.1 }, rateFactor: 8, schedule: 'constant' },
   compressors: 0,
   hyperparameters,
   stepsPerRound: () => 1,
-  create: (hyperparameters, parts) => createDpa(hyperparameters, parts, () => ({ learns: true, mixesModel: true })),
+  create: (hyperparameters, parts) =>
+    createDpa(hyperparameters, parts, () => ({ learns: true, mixesModel: true })),
 }
 
 /** Exponential interpolation, which stays at `to` from a progress of 1 on. */
-const falling = (from: number, to: number, progress: number): number => from * exp(Math.min(1, progress) * ln(to / from))
+const falling = (from: number, to: number, progress: number): number =>
+  from * exp(Math.min(1, progress) * ln(to / from))
 
 /** @param roundsAt which of the two exchanges a step has */
 export function createDpa(
-  { beta, momentumRate, averagingStart, averagingEnd, warmupShare }: z.infer<typeof hyperparameters>,
+  {
+    beta,
+    momentumRate,
+    averagingStart,
+    averagingEnd,
+    warmupShare,
+  }: z.infer<typeof hyperparameters>,
   { model: x, memory, pull = 1, steps = PUBLISHED_STEPS }: AlgorithmParts,
   roundsAt: (step: number) => { learns: boolean; mixesModel: boolean },
 ): Algorithm {
@@ -97,10 +120,17 @@ export function createDpa(
     async step(context) {
       const progress = (context.step + 1) / steps
       const { learns, mixesModel } = roundsAt(context.step)
-      const a = Math.min(1, falling(Math.max(averagingStart, MIN_FALL * lastWeight), lastWeight, progress))
-      // On a quadratic, average and momentum can swing up unless b > a / (a + damping). Only short runs come near that; they keep twice the bound.
+      const a = Math.min(
+        1,
+        falling(Math.max(averagingStart, MIN_FALL * lastWeight), lastWeight, progress),
+      )
+      // On a quadratic, average and momentum can swing up unless b > a / (a + damping). Only short
+      // runs come near that; they keep twice the bound.
       const damping = momentumRate * (1 - beta)
-      const b = Math.min(1, Math.max(falling(B.from, B.to, progress / B.share), (2 * a) / (a + damping)))
+      const b = Math.min(
+        1,
+        Math.max(falling(B.from, B.to, progress / B.share), (2 * a) / (a + damping)),
+      )
       y.set(x).add(1, lead)
       // Also in a step that does not learn from it, because every step reports the loss of a batch.
       const g = await context.gradient(scratch.set(x).add(b, lead))

@@ -7,11 +7,12 @@ import type { AlgorithmDefinition } from './types.ts'
 const hyperparameters = z.object({ beta })
 
 /**
- * Exact diffusion with momentum: D2 whose gradients are replaced by momenta. With beta = 0 it is D2, and it needs the same mixing matrices. Its box is
- * all there is: the rule is run as it stands here.
+ * Exact diffusion with momentum: D2 whose gradients are replaced by momenta. With beta = 0 it is
+ * D2, and it needs the same mixing matrices. Its box is all there is: the rule is run as it stands
+ * here.
  *
- * Exact diffusion with momentum (2025, arXiv 2501.19082). If its momentum is a weighted mean, (1 - beta) g + beta m, its learning rate is larger by 1 / (1 -
- * beta).
+ * Exact diffusion with momentum (2025, arXiv 2501.19082). If its momentum is a weighted mean, (1 -
+ * beta) g + beta m, its learning rate is larger by 1 / (1 - beta).
  */
 export const edm: AlgorithmDefinition<typeof hyperparameters.shape> = {
   id: 'edm',
@@ -26,7 +27,8 @@ export const edm: AlgorithmDefinition<typeof hyperparameters.shape> = {
       m = beta m + g
       d = m - m_before + (x_before - x) / eta_before
       x = mix(x - eta d)`,
-  whenMembersChange: 'Its memory only fits the old mixing matrix, so it restarts, with a momentum of zero.',
+  whenMembersChange:
+    'Its memory only fits the old mixing matrix, so it restarts, with a momentum of zero.',
   partners: 'neighbors',
   topologies: d2.topologies,
   mixesLazily: true,

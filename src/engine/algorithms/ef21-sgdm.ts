@@ -5,13 +5,16 @@ import type { AlgorithmDefinition } from './types.ts'
 const hyperparameters = z.object({ beta })
 
 /**
- * EF21-SGDM: each worker sends the compressed difference between its momentum m_i and h_i, the estimate of it that the others have. There is no
- * residual to send later: h_i approaches m_i with every message.
+ * EF21-SGDM: each worker sends the compressed difference between its momentum m_i and h_i, the
+ * estimate of it that the others have. There is no residual to send later: h_i approaches m_i with
+ * every message.
  *
- * The paper's momentum is a weighted mean, (1 - eta) v_i + eta g_i, whose eta is 1 - beta here. So the paper's learning rate is the one here
- * divided by 1 - beta. With beta = 0 it is EF21 (Richtárik, Sokolov, Fatkhullin 2021).
+ * The paper's momentum is a weighted mean, (1 - eta) v_i + eta g_i, whose eta is 1 - beta here. So
+ * the paper's learning rate is the one here divided by 1 - beta. With beta = 0 it is EF21
+ * (Richtárik, Sokolov, Fatkhullin 2021).
  *
- * Fatkhullin, Tyurin, Richtárik: Momentum provably improves error feedback! (NeurIPS 2023, arXiv 2305.15155).
+ * Fatkhullin, Tyurin, Richtárik: Momentum provably improves error feedback! (NeurIPS 2023, arXiv
+ * 2305.15155).
  */
 export const ef21Sgdm: AlgorithmDefinition<typeof hyperparameters.shape> = {
   id: 'ef21-sgdm',
@@ -20,7 +23,8 @@ export const ef21Sgdm: AlgorithmDefinition<typeof hyperparameters.shape> = {
   source: 'Fatkhullin, Tyurin, Richtárik (2023)',
   arxiv: '2305.15155',
   reconstructedFrom: 'implementations by others that agree',
-  whatIsSent: 'The compressed change of the momentum since it was last sent; sparse up and sparse down, after every step.',
+  whatIsSent:
+    'The compressed change of the momentum since it was last sent; sparse up and sparse down, after every step.',
   bytesPerStep: '8k (N-1)',
   box: () => `
       m = beta m + g

@@ -12,11 +12,15 @@ const likeFedAdam = adaptive(
 )
 const { squareBeta: _, serverLr, outerBeta, ...others } = likeFedAdam.hyperparameters.shape
 const hyperparameters = z.object({
-  firstServerLr: serverLr.describe('Learning rate of the outer step: about how far each parameter moves in the first round'),
+  firstServerLr: serverLr.describe(
+    'Learning rate of the outer step: about how far each parameter moves in the first round',
+  ),
   outerBeta: outerBeta
     .unwrap()
     .default(0)
-    .describe('Momentum coefficient of the outer step; 0 as in Flower, for 0.9 makes the first step a tenth as long'),
+    .describe(
+      'Momentum coefficient of the outer step; 0 as in Flower, for 0.9 makes the first step a tenth as long',
+    ),
   ...others,
 })
 const renamed = (text: string) => text.replace('serverLr', 'firstServerLr')
@@ -29,11 +33,17 @@ const renamed = (text: string) => text.replace('serverLr', 'firstServerLr')
 export const fedadagrad: AlgorithmDefinition<typeof hyperparameters.shape> = {
   ...likeFedAdam,
   hyperparameters,
-  box: ({ firstServerLr, ...rest }) => renamed(likeFedAdam.box({ ...rest, serverLr: firstServerLr, squareBeta: 0 })),
+  box: ({ firstServerLr, ...rest }) =>
+    renamed(likeFedAdam.box({ ...rest, serverLr: firstServerLr, squareBeta: 0 })),
   equations({ firstServerLr, ...rest }) {
-    const { point, step, round } = likeFedAdam.equations?.({ ...rest, serverLr: firstServerLr, squareBeta: 0 }) ?? { point: '', step: [] }
+    const { point, step, round } = likeFedAdam.equations?.({
+      ...rest,
+      serverLr: firstServerLr,
+      squareBeta: 0,
+    }) ?? { point: '', step: [] }
     return { point, step, round: round?.map((one) => ({ ...one, tex: renamed(one.tex) })) }
   },
   stepsPerRound: ({ localSteps }) => localSteps,
-  create: ({ firstServerLr, ...rest }, parts) => likeFedAdam.create({ ...rest, serverLr: firstServerLr, squareBeta: 0 }, parts),
+  create: ({ firstServerLr, ...rest }, parts) =>
+    likeFedAdam.create({ ...rest, serverLr: firstServerLr, squareBeta: 0 }, parts),
 }

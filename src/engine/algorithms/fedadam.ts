@@ -1,6 +1,6 @@
 /*
- * Workers train on their own for a while, and then all average how far they have come. Here, the common step that follows is longer or shorter for
- * each parameter, as in Adam.
+ * Workers train on their own for a while, and then all average how far they have come. Here, the
+ * common step that follows is longer or shorter for each parameter, as in Adam.
  */
 
 import { z } from 'zod'
@@ -95,9 +95,15 @@ function create(
   first.write(new Float32Array(first.size).fill(tau * tau))
   const [v, u] = [parts.memory.vector('v', first), parts.memory.vector('u')]
   first.dispose()
-  // The model has just been averaged on the host, so this step costs little there, and is the same on every backend.
+  // The model has just been averaged on the host, so this step costs little there, and is the same
+  // on every backend.
   return withOuterStep({ localSteps }, parts, { momentum: u, tracker: v }, async (x, start) => {
-    const [next, mean, momentum, squares] = await Promise.all([start.read(), x.read(), u.read(), v.read()])
+    const [next, mean, momentum, squares] = await Promise.all([
+      start.read(),
+      x.read(),
+      u.read(),
+      v.read(),
+    ])
     for (let k = 0; k < next.length; k++) {
       const d = mean[k] - next[k]
       momentum[k] = outerBeta * momentum[k] + (1 - outerBeta) * d

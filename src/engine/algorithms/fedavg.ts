@@ -6,9 +6,11 @@ import type { AlgorithmDefinition } from './types.ts'
 const hyperparameters = z.object({ localSteps })
 
 /**
- * FedAvg, with full participation also called local SGD: K local steps, then exact averaging over those that take part.
+ * FedAvg, with full participation also called local SGD: K local steps, then exact averaging over
+ * those that take part.
  *
- * McMahan et al.: Communication-efficient learning of deep networks from decentralized data (AISTATS 2017).
+ * McMahan et al.: Communication-efficient learning of deep networks from decentralized data
+ * (AISTATS 2017).
  */
 export const fedavg: AlgorithmDefinition<typeof hyperparameters.shape> = {
   id: 'fedavg',

@@ -12,7 +12,8 @@ const hyperparameters = z.object({
 /**
  * FedAvgM: FedAvg whose mean step is accelerated by a momentum on the server.
  *
- * Hsu, Qi, Brown: Measuring the effects of non-identical data distribution for federated visual classification (2019, arXiv 1909.06335).
+ * Hsu, Qi, Brown: Measuring the effects of non-identical data distribution for federated visual
+ * classification (2019, arXiv 1909.06335).
  */
 export const fedavgm: AlgorithmDefinition<typeof hyperparameters.shape> = {
   id: 'fedavgm',

@@ -9,16 +9,21 @@ const hyperparameters = z.object({
     .positive()
     .max(100)
     .default(0.01)
-    .describe('How strongly local steps are pulled to where the common model and the worker’s own past put the optimum'),
+    .describe(
+      'How strongly local steps are pulled to where the common model and the worker’s own past put the optimum',
+    ),
   localSteps,
 })
 
 /**
- * FedDyn: FedProx whose pull is corrected by how far each worker has gone in earlier rounds, so that all of them end at the common optimum.
+ * FedDyn: FedProx whose pull is corrected by how far each worker has gone in earlier rounds, so
+ * that all of them end at the common optimum.
  *
- * p and u are sums of such ways; the paper's gradients are -alpha p, and its h is -alpha u. As in the authors' code, the model without u is evaluated.
+ * p and u are sums of such ways; the paper's gradients are -alpha p, and its h is -alpha u. As in
+ * the authors' code, the model without u is evaluated.
  *
- * Acar et al.: Federated learning based on dynamic regularization (ICLR 2021), Algorithm 1, and alpemreacar/FedDyn.
+ * Acar et al.: Federated learning based on dynamic regularization (ICLR 2021), Algorithm 1, and
+ * alpemreacar/FedDyn.
  */
 export const feddyn: AlgorithmDefinition<typeof hyperparameters.shape> = {
   id: 'feddyn',
@@ -34,7 +39,8 @@ export const feddyn: AlgorithmDefinition<typeof hyperparameters.shape> = {
         p = p + x - x_start
         u = u + average(x) - x_start
         x = average(x) + u`,
-  whenMembersChange: 'The common correction is taken over the workers that are present; new ones start without one of their own.',
+  whenMembersChange:
+    'The common correction is taken over the workers that are present; new ones start without one of their own.',
   partners: 'everybody',
   takesOptimizer: true,
   samplesWorkers: true,
@@ -54,7 +60,11 @@ export const feddyn: AlgorithmDefinition<typeof hyperparameters.shape> = {
       model: x,
       async step(context) {
         const g = await context.gradient(x)
-        await takeStep(x, g.add(dynamicAlpha, x).add(-dynamicAlpha, start).add(dynamicAlpha, own), context)
+        await takeStep(
+          x,
+          g.add(dynamicAlpha, x).add(-dynamicAlpha, start).add(dynamicAlpha, own),
+          context,
+        )
         if ((context.step + 1) % localSteps !== 0) return
         const { share, own: takesPart } = context.participation ?? { share: 1, own: true }
         if (takesPart) own.add(1, x).add(-1, start)

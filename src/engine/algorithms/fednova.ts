@@ -6,10 +6,12 @@ import type { AlgorithmDefinition } from './types.ts'
 const hyperparameters = z.object({ localSteps })
 
 /**
- * FedNova: FedAvg for workers that take different numbers of steps. Each one's progress is divided by its number K_i of steps, so that those who take
- * more do not pull the common model to their own optimum.
+ * FedNova: FedAvg for workers that take different numbers of steps. Each one's progress is divided
+ * by its number K_i of steps, so that those who take more do not pull the common model to their own
+ * optimum.
  *
- * Wang et al.: Tackling the objective inconsistency problem in heterogeneous federated optimization (NeurIPS 2020), for local steps with plain SGD.
+ * Wang et al.: Tackling the objective inconsistency problem in heterogeneous federated optimization
+ * (NeurIPS 2020), for local steps with plain SGD.
  */
 export const fednova: AlgorithmDefinition<typeof hyperparameters.shape> = {
   id: 'fednova',
@@ -49,7 +51,8 @@ export const fednova: AlgorithmDefinition<typeof hyperparameters.shape> = {
         x.add(-context.learningRate, await context.gradient(x))
         if (!context.isIdle) taken.value++
         if ((context.step + 1) % localSteps !== 0) return
-        // Workers send where K steps would have led, because what is averaged must be a model: it is kept for the case that a device is lost.
+        // Workers send where K steps would have led, because what is averaged must be a model: it
+        // is kept for the case that a device is lost.
         const share = Float32Array.of(taken.value / localSteps)
         if (taken.value > 0) x.scale(1 / share[0]).add(1 - 1 / share[0], start)
         taken.value = 0

@@ -16,7 +16,8 @@ const hyperparameters = z.object({
 /**
  * FedProx: local steps that stay near the last common model, then exact averaging.
  *
- * The paper lets each worker minimize f_i(x) + mu / 2 |x - x_start|^2 only roughly; here, K gradient steps do that.
+ * The paper lets each worker minimize f_i(x) + mu / 2 |x - x_start|^2 only roughly; here, K
+ * gradient steps do that.
  *
  * Li et al.: Federated optimization in heterogeneous networks (MLSys 2020), Algorithm 2.
  */

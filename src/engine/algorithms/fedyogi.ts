@@ -2,7 +2,8 @@ import { line } from '../rules/notation.ts'
 import { adaptive } from './fedadam.ts'
 
 /**
- * FedYogi: FedAdam whose mean squares change only slowly, so that a single large step does not slow a parameter down for long.
+ * FedYogi: FedAdam whose mean squares change only slowly, so that a single large step does not slow
+ * a parameter down for long.
  *
  * Reddi et al.: Adaptive federated optimization (ICLR 2021), Algorithm 2.
  */

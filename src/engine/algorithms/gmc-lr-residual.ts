@@ -1,7 +1,8 @@
 import { globalMomentum, gmc } from './gmc.ts'
 
 /**
- * A variant of GMC whose residual holds steps instead of gradients, so old entries keep the learning rate of their time.
+ * A variant of GMC whose residual holds steps instead of gradients, so old entries keep the
+ * learning rate of their time.
  *
  * arXiv 1905.12948, Algorithm 4 (appendix). With a constant learning rate it is the same as GMC.
  */

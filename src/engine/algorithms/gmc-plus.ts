@@ -6,7 +6,8 @@ import type { AlgorithmDefinition } from './types.ts'
 const hyperparameters = z.object({ beta, lambda: lambda(0.5) })
 
 /**
- * GMC whose gradient is taken at a detached point: where the model would be if the residual had been sent.
+ * GMC whose gradient is taken at a detached point: where the model would be if the residual had
+ * been sent.
  *
  * arXiv 1905.12948, Algorithm 2; lambda = 0 is GMC.
  */
@@ -17,7 +18,8 @@ export const gmcPlus: AlgorithmDefinition<typeof hyperparameters.shape> = {
   source: 'GMC paper (arXiv 1905.12948), Algorithm 2',
   arxiv: '1905.12948',
   reconstructedFrom: 'the paper’s prose, its lemmas and its tables, and the code of DEF',
-  whatIsSent: 'The compressed sum of residual, gradient and momentum; sparse up and sparse down, after every step.',
+  whatIsSent:
+    'The compressed sum of residual, gradient and momentum; sparse up and sparse down, after every step.',
   bytesPerStep: '8k (N-1)',
   box: () => `
       g = grad(x - lambda eta e)

@@ -5,7 +5,8 @@ import type { AlgorithmDefinition } from './types.ts'
 const hyperparameters = z.object({ beta })
 
 /**
- * A variant of GMC that compresses without momentum, and adds the momentum to the aggregate afterwards.
+ * A variant of GMC that compresses without momentum, and adds the momentum to the aggregate
+ * afterwards.
  *
  * arXiv 1905.12948, Algorithm 3 (appendix).
  */

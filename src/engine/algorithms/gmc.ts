@@ -6,7 +6,8 @@ import type { Algorithm, AlgorithmDefinition, AlgorithmParts } from './types.ts'
 const hyperparameters = z.object({ beta })
 
 /**
- * Global momentum compression: the momentum of the common model is part of what is compressed, so the residual keeps what was not sent of it.
+ * Global momentum compression: the momentum of the common model is part of what is compressed, so
+ * the residual keeps what was not sent of it.
  *
  * arXiv 1905.12948, Algorithm 1. Without compression it is DMSGD, with beta = 0 error-feedback SGD.
  */
@@ -17,7 +18,8 @@ export const gmc: AlgorithmDefinition<typeof hyperparameters.shape> = {
   source: 'GMC paper (arXiv 1905.12948), Algorithm 1',
   arxiv: '1905.12948',
   reconstructedFrom: 'the paper’s prose, its lemmas and its tables',
-  whatIsSent: 'The compressed sum of residual, gradient and momentum; sparse up and sparse down, after every step.',
+  whatIsSent:
+    'The compressed sum of residual, gradient and momentum; sparse up and sparse down, after every step.',
   bytesPerStep: '8k (N-1)',
   box: () => `
       u = e + g + beta q
@@ -35,7 +37,10 @@ export const gmc: AlgorithmDefinition<typeof hyperparameters.shape> = {
   create: globalMomentum,
 }
 
-/** GMC and two of its forms: `lambda` detaches the point of the gradient, and `inSteps` moves the learning rate into the residual. */
+/**
+ * GMC and two of its forms: `lambda` detaches the point of the gradient, and `inSteps` moves the
+ * learning rate into the residual.
+ */
 export function globalMomentum(
   { beta, lambda, inSteps }: { beta: number; lambda?: number; inSteps?: boolean },
   parts: AlgorithmParts,
@@ -56,7 +61,8 @@ export function globalMomentum(
       e.addMessage(-1, sent)
       w.addMessage(inSteps ? -1 : -eta, q.value)
     },
-    // Some workers may have taken the step in which others were interrupted, so the models can differ, and so can the last direction.
+    // Some workers may have taken the step in which others were interrupted, so the models can
+    // differ, and so can the last direction.
     async onRosterChange(context) {
       await context.makeCommon({ model: w })
       q.value = null

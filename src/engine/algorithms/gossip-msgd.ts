@@ -7,9 +7,11 @@ import type { AlgorithmDefinition } from './types.ts'
 const hyperparameters = z.object({ beta, option })
 
 /**
- * Momentum SGD with decentralized communication: a local momentum step, then gossip of momentum and model, at every step.
+ * Momentum SGD with decentralized communication: a local momentum step, then gossip of momentum and
+ * model, at every step.
  *
- * Yu, Jin, Yang: On the linear speedup analysis of communication efficient momentum SGD (ICML 2019), Algorithm 2.
+ * Yu, Jin, Yang: On the linear speedup analysis of communication efficient momentum SGD (ICML
+ * 2019), Algorithm 2.
  */
 export const gossipMsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
   id: 'gossip-msgd',
@@ -24,8 +26,10 @@ export const gossipMsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
       x = x - eta ${stepAlong('u', option === 'nesterov')}
       u = mix(u), x = mix(x)`,
   partners: 'neighbors',
-  onTimeVaryingTopologies: 'The mean model follows momentum SGD on the mean gradient, as on a fixed graph.',
-  onStaleVectors: 'Late models and momenta pull their means back slightly, less so as the learning rate falls.',
+  onTimeVaryingTopologies:
+    'The mean model follows momentum SGD on the mean gradient, as on a fixed graph.',
+  onStaleVectors:
+    'Late models and momenta pull their means back slightly, less so as the learning rate falls.',
   compressors: 0,
   hyperparameters,
   stepsPerRound: () => 1,

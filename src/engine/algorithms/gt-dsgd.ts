@@ -7,10 +7,12 @@ import type { AlgorithmDefinition } from './types.ts'
 const hyperparameters = z.object({})
 
 /**
- * Gradient tracking: each worker steps along an estimate v of the mean gradient, which gossip keeps up to date.
+ * Gradient tracking: each worker steps along an estimate v of the mean gradient, which gossip keeps
+ * up to date.
  *
- * The trackers always sum to the gradients over the workers. With SGD, this is the adapt-then-combine form. Other optimizers step after
- * the round, because the mean of their steps is no step along the mean: they need the mixed tracker, which is closer to the mean gradient.
+ * The trackers always sum to the gradients over the workers. With SGD, this is the
+ * adapt-then-combine form. Other optimizers step after the round, because the mean of their steps
+ * is no step along the mean: they need the mixed tracker, which is closer to the mean gradient.
  */
 export const gtDsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
   id: 'gt-dsgd',

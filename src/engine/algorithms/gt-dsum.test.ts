@@ -9,7 +9,11 @@ import type { SettlingContext } from './types.ts'
 it('tells the mean gradient of the steps that there were, also in a round that a change of roster has cut short', async () => {
   const space = plainVectors(1)
   const memory = new Memory(space)
-  const compressor = createCompressor(parseRunConfig({}).compressor, { seed: 1, worker: 0, size: 1 })
+  const compressor = createCompressor(parseRunConfig({}).compressor, {
+    seed: 1,
+    worker: 0,
+    size: 1,
+  })
   const algorithm = gtDsum.create(
     { beta: 0, s: 0, localSteps: 4, momentumChanges: 'each-round', trackingStrength: 1 },
     { model: memory.vector('model'), memory, compressor, resetCompressor: compressor },

@@ -1,4 +1,7 @@
-/* Workers with very different images pull their common model apart. Gradient tracking corrects the gradients of each worker for that. */
+/*
+ * Workers with very different images pull their common model apart. Gradient tracking corrects the
+ * gradients of each worker for that.
+ */
 
 import { z } from 'zod'
 import { beta, fraction, localSteps, s } from '../optimizers/hyperparameters.ts'
@@ -15,25 +18,33 @@ const hyperparameters = z.object({
     .describe(
       'When the momentum changes. each-round, the lab’s own reading of the paper: it stays the same during the local steps, which is stable with any number of them. each-step: it follows every gradient, and neighbors mix it (half as many bytes again)',
     ),
-  trackingStrength: fraction(1, 'How much of the tracker’s correction is added to each gradient: 1 is full gradient tracking, 0 is none'),
+  trackingStrength: fraction(
+    1,
+    'How much of the tracker’s correction is added to each gradient: 1 is full gradient tracking, 0 is none',
+  ),
 })
 
 /**
- * How much of the movement that comes from mixing the momentum takes up. More than this makes models oscillate on graphs whose mixing matrix has
- * eigenvalues near -0.7; a torus of 16 workers has -0.6.
+ * How much of the movement that comes from mixing the momentum takes up. More than this makes
+ * models oscillate on graphs whose mixing matrix has eigenvalues near -0.7; a torus of 16 workers
+ * has -0.6.
  */
 const PULL = 1 / 3
 
 /**
- * GT-DSUM: D-SUM on gradients that are corrected by a tracker, so that differing shards do not pull the workers apart.
+ * GT-DSUM: D-SUM on gradients that are corrected by a tracker, so that differing shards do not pull
+ * the workers apart.
  *
- * With momentumChanges = each-step and several local steps, the correction, which stays the same for the whole round, builds up a momentum that
- * carries the model too far, and the next correction is larger. This diverges at learning rates that D-SUM allows, the earlier the more local steps
+ * With momentumChanges = each-step and several local steps, the correction, which stays the same
+ * for the whole round, builds up a momentum that carries the model too far, and the next correction
+ * is larger. This diverges at learning rates that D-SUM allows, the earlier the more local steps
  * there are (src/cluster/reference/gt-dsum.test.ts).
  *
- * The corrections c always sum to zero over the workers. Du, Cheng, Ni: A unified momentum-based paradigm (AIJ 332, 2024), written with the
- * corrections c instead of the trackers. The rule for a momentum that changes each round is the lab's own reading of the paper, not a formula of its
- * authors. That the momentum also follows the movement of the mixed model is from Lin et al.: Quasi-global momentum (ICML 2021).
+ * The corrections c always sum to zero over the workers. Du, Cheng, Ni: A unified momentum-based
+ * paradigm (AIJ 332, 2024), written with the corrections c instead of the trackers. The rule for a
+ * momentum that changes each round is the lab's own reading of the paper, not a formula of its
+ * authors. That the momentum also follows the movement of the mixed model is from Lin et al.:
+ * Quasi-global momentum (ICML 2021).
  */
 export const gtDsum: AlgorithmDefinition<typeof hyperparameters.shape> = {
   id: 'gt-dsum',
@@ -75,7 +86,10 @@ export const gtDsum: AlgorithmDefinition<typeof hyperparameters.shape> = {
     const v = memory.scratch()
     const sum = memory.scratch()
     const mean = memory.scratch()
-    /** Number of vectors in `sum`: fewer than localSteps in a round that began with a change of roster. */
+    /**
+     * Number of vectors in `sum`: fewer than localSteps in a round that began with a change of
+     * roster.
+     */
     const summed = memory.value('summed', 0)
     const etaSum = memory.value('etaSum', 0)
     return {

@@ -7,14 +7,16 @@ const hyperparameters = z.object({
 })
 
 /**
- * Global update tracking: each worker corrects its gradient by the difference between its last gradient and the step that its neighborhood then
- * took.
+ * Global update tracking: each worker corrects its gradient by the difference between its last
+ * gradient and the step that its neighborhood then took.
  *
- * This is the paper's tracker y without the variables that cancel: x_before - x is eta times the mixed trackers of the last step, so only the
- * model must be sent. The gradient is taken at the mixed model, as in the authors' code. W must stay the same, with all eigenvalues above -1 /
- * (1 + 2 mu): with mu = 0.9 an even ring still meets this.
+ * This is the paper's tracker y without the variables that cancel: x_before - x is eta times the
+ * mixed trackers of the last step, so only the model must be sent. The gradient is taken at the
+ * mixed model, as in the authors' code. W must stay the same, with all eigenvalues above -1 / (1 +
+ * 2 mu): with mu = 0.9 an even ring still meets this.
  *
- * Aketi, Hashemi, Roy: Global update tracking: a decentralized learning algorithm for heterogeneous data (NeurIPS 2023, arXiv 2305.04792).
+ * Aketi, Hashemi, Roy: Global update tracking: a decentralized learning algorithm for heterogeneous
+ * data (NeurIPS 2023, arXiv 2305.04792).
  */
 export const gut: AlgorithmDefinition<typeof hyperparameters.shape> = {
   id: 'gut',
@@ -28,7 +30,8 @@ export const gut: AlgorithmDefinition<typeof hyperparameters.shape> = {
   box: () => `
       d = g + mu ((x_before - x) / eta_before - g_before)
       x = mix(x - eta d)`,
-  whenMembersChange: 'Its memory only fits the old mixing matrix, so it restarts with a step of D-PSGD.',
+  whenMembersChange:
+    'Its memory only fits the old mixing matrix, so it restarts with a step of D-PSGD.',
   partners: 'neighbors',
   tracksSums: true,
   topologies: {

@@ -1,4 +1,7 @@
-/* The list of all algorithms. To add one, write its file and name it here: form, flags, checks and documents read this list. */
+/*
+ * The list of all algorithms. To add one, write its file and name it here: form, flags, checks and
+ * documents read this list.
+ */
 
 import type { OptimizerConfig } from '../optimizers/index.ts'
 import { centralized } from './centralized.ts'
@@ -51,7 +54,10 @@ import { slowmo } from './slowmo.ts'
 import { sparseLoco } from './sparse-loco.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
-/** Every algorithm of the lab. The run schema, the form, the flags and the docs are made from this list. */
+/**
+ * Every algorithm of the lab. The run schema, the form, the flags and the docs are made from this
+ * list.
+ */
 export const algorithms = [
   dSum,
   gtDsum,
@@ -110,21 +116,42 @@ export type AlgorithmId = (typeof algorithms)[number]['id']
 export type AlgorithmConfig = { id: string } & Record<string, string | number | boolean>
 
 /** Finds an algorithm by its id, or that of a run, for which a typed rule says what it sends. */
-export function findAlgorithm(algorithm: string | AlgorithmConfig): AlgorithmDefinition | undefined {
-  const { id, rule }: { id: string; rule?: unknown } = typeof algorithm === 'string' ? { id: algorithm } : algorithm
-  const found = id === ownRule.id && typeof rule === 'string' ? definitionOf(rule) : algorithms.find((algorithm) => algorithm.id === id)
+export function findAlgorithm(
+  algorithm: string | AlgorithmConfig,
+): AlgorithmDefinition | undefined {
+  const { id, rule }: { id: string; rule?: unknown } =
+    typeof algorithm === 'string' ? { id: algorithm } : algorithm
+  const found =
+    id === ownRule.id && typeof rule === 'string'
+      ? definitionOf(rule)
+      : algorithms.find((algorithm) => algorithm.id === id)
   return found as AlgorithmDefinition | undefined
 }
 
 /** Number of gradient steps between two rounds of communication. */
-export function stepsPerRound({ algorithm: { id, ...hyperparameters } }: { algorithm: AlgorithmConfig }): number {
+export function stepsPerRound({
+  algorithm: { id, ...hyperparameters },
+}: {
+  algorithm: AlgorithmConfig
+}): number {
   return findAlgorithm(id)?.stepsPerRound(hyperparameters as never) ?? 1
 }
 
-/** The optimizer that takes a run's steps: that of its algorithm if it has its own, otherwise the run's. */
-export const optimizerOf = ({ algorithm, optimizer }: { algorithm: AlgorithmConfig; optimizer: OptimizerConfig }): OptimizerConfig =>
-  findAlgorithm(algorithm.id)?.ownOptimizer?.(algorithm) ?? optimizer
+/**
+ * The optimizer that takes a run's steps: that of its algorithm if it has its own, otherwise the
+ * run's.
+ */
+export const optimizerOf = ({
+  algorithm,
+  optimizer,
+}: {
+  algorithm: AlgorithmConfig
+  optimizer: OptimizerConfig
+}): OptimizerConfig => findAlgorithm(algorithm.id)?.ownOptimizer?.(algorithm) ?? optimizer
 
 /** Returns with whom the workers of a run exchange. */
-export const findPartnerKind = ({ algorithm }: { algorithm: AlgorithmConfig }): AlgorithmDefinition['partners'] =>
-  findAlgorithm(algorithm)?.partners ?? 'neighbors'
+export const findPartnerKind = ({
+  algorithm,
+}: {
+  algorithm: AlgorithmConfig
+}): AlgorithmDefinition['partners'] => findAlgorithm(algorithm)?.partners ?? 'neighbors'

@@ -6,9 +6,11 @@ import type { AlgorithmDefinition } from './types.ts'
 const hyperparameters = z.object({ localSteps })
 
 /**
- * K-GT: gradient tracking with K local steps. It tracks the distance that the model moved in a round.
+ * K-GT: gradient tracking with K local steps. It tracks the distance that the model moved in a
+ * round.
  *
- * The corrections c always sum to zero over the workers. Liu et al.: Decentralized gradient tracking with local steps (2024).
+ * The corrections c always sum to zero over the workers. Liu et al.: Decentralized gradient
+ * tracking with local steps (2024).
  */
 export const kGt: AlgorithmDefinition<typeof hyperparameters.shape> = {
   id: 'k-gt',

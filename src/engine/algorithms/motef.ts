@@ -7,12 +7,15 @@ import type { AlgorithmDefinition } from './types.ts'
 const hyperparameters = z.object({ beta, gamma })
 
 /**
- * MoTEF: momentum tracking, in which models x and trackers v are gossiped through public copies h and q, as in CHOCO-SGD.
+ * MoTEF: momentum tracking, in which models x and trackers v are gossiped through public copies h
+ * and q, as in CHOCO-SGD.
  *
- * The trackers always sum to the momenta over the workers. With beta = 0 it is BEER (Zhao et al., NeurIPS 2022, arXiv 2201.13320). The paper's
- * momentum is a weighted mean, (1 - lambda) m + lambda g, with lambda = 1 - beta, so its learning rate is eta / lambda.
+ * The trackers always sum to the momenta over the workers. With beta = 0 it is BEER (Zhao et al.,
+ * NeurIPS 2022, arXiv 2201.13320). The paper's momentum is a weighted mean, (1 - lambda) m + lambda
+ * g, with lambda = 1 - beta, so its learning rate is eta / lambda.
  *
- * Islamov, Gao, Stich: Towards faster decentralized stochastic optimization with communication compression (ICLR 2025, arXiv 2405.20114).
+ * Islamov, Gao, Stich: Towards faster decentralized stochastic optimization with communication
+ * compression (ICLR 2025, arXiv 2405.20114).
  */
 export const motef: AlgorithmDefinition<typeof hyperparameters.shape> = {
   id: 'motef',
@@ -21,7 +24,8 @@ export const motef: AlgorithmDefinition<typeof hyperparameters.shape> = {
   source: 'Islamov, Gao, Stich (2025); with beta = 0 Zhao et al. (2022), BEER',
   arxiv: '2405.20114',
   reconstructedFrom: 'the authors’ code',
-  whatIsSent: 'The compressed changes of the model and of the momentum tracker since they were last sent, after every step.',
+  whatIsSent:
+    'The compressed changes of the model and of the momentum tracker since they were last sent, after every step.',
   bytesPerStep: '16k deg',
   box: () => `
       m = beta m + g
@@ -34,10 +38,12 @@ export const motef: AlgorithmDefinition<typeof hyperparameters.shape> = {
   tracksSums: true,
   topologies: {
     names: ['ring', 'complete', 'torus', 'exponential', 'chain', 'star'],
-    reason: 'It needs a fixed mixing matrix: a worker keeps a running sum of its neighbors’ messages, weighted by that matrix.',
+    reason:
+      'It needs a fixed mixing matrix: a worker keeps a running sum of its neighbors’ messages, weighted by that matrix.',
   },
   compressors: 1,
-  whyNoRobustAggregation: 'Its copies of the other models hold only if every change of them is added as it was sent.',
+  whyNoRobustAggregation:
+    'Its copies of the other models hold only if every change of them is added as it was sent.',
   hyperparameters,
   stepsPerRound: () => 1,
   create({ beta, gamma }, { model: x, memory, compressor }) {
@@ -71,7 +77,8 @@ export const motef: AlgorithmDefinition<typeof hyperparameters.shape> = {
         scratch.set(v)
         await context.makeCommon({ tracker: scratch })
         q.restart(scratch)
-        // It is sent as a residual, because a vector sent as the model would be kept as this worker's model.
+        // It is sent as a residual, because a vector sent as the model would be kept as this
+        // worker's model.
         scratch.set(x)
         await context.makeCommon({ residual: scratch })
         h.restart(scratch)

@@ -1,4 +1,7 @@
-/* Gradient tracking and all-reduce with the optimizer Muon, under names of their own. Muon steps along an estimate v of the mean gradient. */
+/*
+ * Gradient tracking and all-reduce with the optimizer Muon, under names of their own. Muon steps
+ * along an estimate v of the mean gradient.
+ */
 
 import { z } from 'zod'
 import { beta, coefficient } from '../optimizers/hyperparameters.ts'
@@ -10,7 +13,8 @@ import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({ beta: coefficient(0.8, String(beta.description)) })
 
-const muonWith = ({ beta }: { beta?: unknown }) => optimizerSchema.parse({ id: 'muon', matrixBeta: beta })
+const muonWith = ({ beta }: { beta?: unknown }) =>
+  optimizerSchema.parse({ id: 'muon', matrixBeta: beta })
 
 const muonBox = `
       b = beta b + v
@@ -25,18 +29,28 @@ const muonLines = [
 
 type Preset = AlgorithmDefinition<typeof hyperparameters.shape>
 
-function withMuon({ arxiv, takesOptimizer, lacksMomentum, ...algorithm }: typeof gtDsgd | typeof dmsgd) {
-  const create: Preset['create'] = (own, parts) => algorithm.create(own as never, { ...parts, optimizer: muonWith(own) })
+function withMuon({
+  arxiv,
+  takesOptimizer,
+  lacksMomentum,
+  ...algorithm
+}: typeof gtDsgd | typeof dmsgd) {
+  const create: Preset['create'] = (own, parts) =>
+    algorithm.create(own as never, { ...parts, optimizer: muonWith(own) })
   return { ...algorithm, hyperparameters, stepsPerRound: () => 1, ownOptimizer: muonWith, create }
 }
 
-/** The idea is that of DeMuon (He, Ren, Mao, Larsson, arXiv 2510.01377). This form sends model and tracker in one round. */
+/**
+ * The idea is that of DeMuon (He, Ren, Mao, Larsson, arXiv 2510.01377). This form sends model and
+ * tracker in one round.
+ */
 export const gtMuon: Preset = {
   ...withMuon(gtDsgd),
   id: 'gt-muon',
   title: 'GT-Muon',
   goodFor: 'ResNets and ViTs in few epochs, also on non-IID shards',
-  source: 'The lab’s own: gradient tracking (Pu and Nedic 2021) with Muon (Jordan 2024), after DeMuon (He et al. 2025)',
+  source:
+    'The lab’s own: gradient tracking (Pu and Nedic 2021) with Muon (Jordan 2024), after DeMuon (He et al. 2025)',
   box: () => `
       v = mix(v + g - g_before)
       x = mix(x) (1 - eta weightDecay)${muonBox}`,
@@ -51,7 +65,10 @@ export const gtMuon: Preset = {
   onTimeVaryingTopologies: 'The trackers sum to the gradients for any sequence of matrices.',
 }
 
-/** All workers keep the same model, so non-IID shards cause no drift. Muon gains much from large batches, so a run needs few rounds. */
+/**
+ * All workers keep the same model, so non-IID shards cause no drift. Muon gains much from large
+ * batches, so a run needs few rounds.
+ */
 export const dMuon: Preset = {
   ...withMuon(dmsgd),
   id: 'd-muon',
@@ -63,7 +80,11 @@ export const dMuon: Preset = {
       x = x (1 - eta weightDecay)${muonBox}`,
   equations: () => ({
     point: 'x_i',
-    step: [exchange`v_i \leftarrow ${meanOf`g_j`}`, line`x_i \leftarrow (1 - \learningRate\, \weightDecay)\, x_i`, ...muonLines],
+    step: [
+      exchange`v_i \leftarrow ${meanOf`g_j`}`,
+      line`x_i \leftarrow (1 - \learningRate\, \weightDecay)\, x_i`,
+      ...muonLines,
+    ],
   }),
   whenMembersChange: 'The optimizer restarts without momentum.',
 }

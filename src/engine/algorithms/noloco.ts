@@ -5,17 +5,22 @@ import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({
   beta,
-  pairBeta: coefficient(0.5, 'Momentum coefficient of the outer step, which a worker takes with its partner'),
+  pairBeta: coefficient(
+    0.5,
+    'Momentum coefficient of the outer step, which a worker takes with its partner',
+  ),
   outerLr: outerLr(0.7),
   localSteps,
 })
 
 /**
- * NoLoCo: DiLoCo without an average over everybody. After its local steps, a worker mixes with one random partner, and takes a momentum step along the way
- * that both went. The momenta u stay with their workers.
+ * NoLoCo: DiLoCo without an average over everybody. After its local steps, a worker mixes with one
+ * random partner, and takes a momentum step along the way that both went. The momenta u stay with
+ * their workers.
  *
- * Kolehmainen et al.: NoLoCo: No-all-reduce low communication training method for large models (2025, arXiv 2506.10911). The authors' programs take the local
- * steps with Adam, which the run's optimizer can be.
+ * Kolehmainen et al.: NoLoCo: No-all-reduce low communication training method for large models
+ * (2025, arXiv 2506.10911). The authors' programs take the local steps with Adam, which the run's
+ * optimizer can be.
  */
 export const noloco: AlgorithmDefinition<typeof hyperparameters.shape> = {
   id: 'noloco',
@@ -24,7 +29,8 @@ export const noloco: AlgorithmDefinition<typeof hyperparameters.shape> = {
   source: 'Kolehmainen et al. (2025), whose workers use Adam',
   arxiv: '2506.10911',
   reconstructedFrom: 'the authors’ code',
-  whatIsSent: 'The model to every neighbor every K steps; with random-matching, that is one other worker.',
+  whatIsSent:
+    'The model to every neighbor every K steps; with random-matching, that is one other worker.',
   bytesPerStep: '4D deg / K',
   box: () => `
       m = beta m + g
@@ -34,7 +40,8 @@ export const noloco: AlgorithmDefinition<typeof hyperparameters.shape> = {
         x = x_start + u`,
   whenMembersChange: 'The current round begins again.',
   partners: 'neighbors',
-  onTimeVaryingTopologies: 'It is made for them: with random-matching, each worker meets one other in a round, and all in time.',
+  onTimeVaryingTopologies:
+    'It is made for them: with random-matching, each worker meets one other in a round, and all in time.',
   takesOptimizer: true,
   compressors: 0,
   compressible: ['model'],

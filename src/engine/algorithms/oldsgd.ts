@@ -4,18 +4,21 @@ import { localStep } from '../optimizers/index.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 /**
- * One local step by default: with several, models drift much further apart than with D-SUM, which mixes the steps too.
+ * One local step by default: with several, models drift much further apart than with D-SUM, which
+ * mixes the steps too.
  */
 const hyperparameters = z.object({ beta, localSteps: localSteps.default(1) })
 
 /**
  * OLDSGD: workers take local steps while their models are on the way to the neighbors.
  *
- * x_start, the model before the K steps, is sent before they begin. So a round takes only as long as the slower of computing and sending. m
- * stays with its worker; the paper has no momentum (beta = 0).
+ * x_start, the model before the K steps, is sent before they begin. So a round takes only as long
+ * as the slower of computing and sending. m stays with its worker; the paper has no momentum (beta
+ * = 0).
  *
- * Zhou, Pu: Accelerating decentralized optimization via overlapping local steps (2026, arXiv 2601.01493). With one local step and without
- * momentum it is D-PSGD as Lian et al. (2017) wrote it, combine then adapt; on a complete graph it is CoCoD-SGD (Shen et al. 2019).
+ * Zhou, Pu: Accelerating decentralized optimization via overlapping local steps (2026, arXiv
+ * 2601.01493). With one local step and without momentum it is D-PSGD as Lian et al. (2017) wrote
+ * it, combine then adapt; on a complete graph it is CoCoD-SGD (Shen et al. 2019).
  */
 export const oldsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
   id: 'oldsgd',
@@ -32,7 +35,8 @@ export const oldsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
       every K steps:  x = x - x_start + mix(x_start)`,
   whenMembersChange: 'The current round ends without mixing.',
   partners: 'neighbors',
-  onTimeVaryingTopologies: 'The mean model follows momentum SGD on the mean gradient, as on a fixed graph.',
+  onTimeVaryingTopologies:
+    'The mean model follows momentum SGD on the mean gradient, as on a fixed graph.',
   takesOptimizer: true,
   compressors: 0,
   hyperparameters,
@@ -43,7 +47,8 @@ export const oldsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
     const start = memory.scratch()
     const mixed = memory.scratch()
     const isMixing = memory.value('is mixing', false)
-    // A run that ends within a round ends its mixing too, so one that continues it has only the state left to mix.
+    // A run that ends within a round ends its mixing too, so one that continues it has only the
+    // state left to mix.
     let endMix: (() => Promise<void>) | undefined
     return {
       model: x,

@@ -3,8 +3,9 @@ import { localStep } from '../optimizers/index.ts'
 import type { Algorithm, AlgorithmParts, Exchanged } from './types.ts'
 
 /**
- * What algorithms with an outer optimizer share: K local steps, with the momentum `beta` if there is one, and a global average. `outerStep` then
- * replaces that mean x by the next common model; `start` is the last one.
+ * What algorithms with an outer optimizer share: K local steps, with the momentum `beta` if there
+ * is one, and a global average. `outerStep` then replaces that mean x by the next common model;
+ * `start` is the last one.
  * @param common the state of the outer optimizer, which all workers have alike
  */
 export function withOuterStep(

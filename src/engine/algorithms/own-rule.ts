@@ -17,7 +17,8 @@ const hyperparameters = z.object({
     .string()
     .superRefine((text, context) => {
       const found = ruleOf(text)
-      if ('problems' in found) context.addIssue({ code: 'custom', message: toldOf(found.problems), input: text })
+      if ('problems' in found)
+        context.addIssue({ code: 'custom', message: toldOf(found.problems), input: text })
     })
     .default(FIRST_RULE)
     .meta({ format: 'lines' })
@@ -52,7 +53,8 @@ export const ownRule: OwnRule = {
 const addsUp = {
   topologies: {
     names: topologyNames.filter((name) => !isChanging(name)),
-    reason: 'It adds up the compressed vectors of its neighbors, which only fits neighbors that stay the same.',
+    reason:
+      'It adds up the compressed vectors of its neighbors, which only fits neighbors that stay the same.',
   },
   whyNoRobustAggregation: 'What it adds up holds only if every change is added as it was sent.',
 }
@@ -70,7 +72,8 @@ export function definitionOf(text: string): OwnRule {
     whatIsSent: sentence(how, step, round, found.rule.program.stepsPerRound),
     ...(messages > 0 && how === 'mix' && addsUp),
     ...(needsCommonModel(found.rule.program) && {
-      whyNoSecureAggregation: 'Its workers never average their models, from which all could continue when one of them leaves.',
+      whyNoSecureAggregation:
+        'Its workers never average their models, from which all could continue when one of them leaves.',
     }),
   }
 }
@@ -80,7 +83,9 @@ function sentence(how: 'mix' | 'average' | null, step: Sent, round: Sent, steps:
   const told = ({ vectors, messages }: Sent) =>
     [
       ...(vectors > 0 ? [vectors === 1 ? 'one vector' : `${vectors} vectors`] : []),
-      ...(messages > 0 ? [messages === 1 ? 'one compressed vector' : `${messages} compressed vectors`] : []),
+      ...(messages > 0
+        ? [messages === 1 ? 'one compressed vector' : `${messages} compressed vectors`]
+        : []),
     ].join(' and ')
   const parts = [
     ...(told(step) ? [`${told(step)} after every step`] : []),

@@ -7,9 +7,11 @@ import type { AlgorithmDefinition } from './types.ts'
 const hyperparameters = z.object({ beta, option, localSteps })
 
 /**
- * Parallel restarted SGD with momentum: local momentum steps, then exact averaging of momentum and model.
+ * Parallel restarted SGD with momentum: local momentum steps, then exact averaging of momentum and
+ * model.
  *
- * Yu, Jin, Yang: On the linear speedup analysis of communication efficient momentum SGD (ICML 2019), Algorithm 1.
+ * Yu, Jin, Yang: On the linear speedup analysis of communication efficient momentum SGD (ICML
+ * 2019), Algorithm 1.
  */
 export const prSgdM: AlgorithmDefinition<typeof hyperparameters.shape> = {
   id: 'pr-sgd-m',

@@ -1,7 +1,8 @@
 /*
- * Quasi-global momentum takes up the movement that gossip causes. That feedback is stable if the mixing matrix is fixed and symmetric, with
- * eigenvalues of at least -1/3. On other graphs, the models swing further and further apart, unless the momentum takes up only a share: the pull.
- * A lazy matrix, (I + W) / 2, would mend the torus, but no directed or time-varying graph.
+ * Quasi-global momentum takes up the movement that gossip causes. That feedback is stable if the
+ * mixing matrix is fixed and symmetric, with eigenvalues of at least -1/3. On other graphs, the
+ * models swing further and further apart, unless the momentum takes up only a share: the pull. A
+ * lazy matrix, (I + W) / 2, would mend the torus, but no directed or time-varying graph.
  */
 
 import { isChanging, type TopologyName } from '../topology/graphs.ts'
@@ -23,19 +24,30 @@ interface Gossip {
 /** The share of gossip's movement that a quasi-global momentum takes up in a run. */
 export const pullOf = (run: Gossip): number => Math.min(pullOnGraph(run), pullWithCompression(run))
 
-/** Compressed gossip acts on public copies, which lag behind the models, and late feedback swings up too. */
+/**
+ * Compressed gossip acts on public copies, which lag behind the models, and late feedback swings up
+ * too.
+ */
 function pullWithCompression({ compressUpdates, compressor, valueBits = 32 }: Gossip): number {
   const ratio = compressor?.ratio ?? 1
   const isNearlyExact = ratio === 1 && valueBits >= 8 && compressor?.id !== 'sign'
   return !compressUpdates || isNearlyExact ? 1 : Math.min(PULL.compressed, ratio / 2)
 }
 
-function pullOnGraph({ algorithm, topology, graph, participation = 1, dropRate = 0 }: Gossip): number {
+function pullOnGraph({
+  algorithm,
+  topology,
+  graph,
+  participation = 1,
+  dropRate = 0,
+}: Gossip): number {
   const own = ownGraphOf({ topology, graph })
   // A directed graph of the user's may mix far more slowly than the exponential one.
-  if (isChanging(topology) || participation < 1 || own?.isSymmetric === false) return PULL.timeVarying
+  if (isChanging(topology) || participation < 1 || own?.isSymmetric === false)
+    return PULL.timeVarying
   if (own && own.eigenvalueFloor < -1 / 3) return PULL.fixed
-  // Lost messages make a graph directed. QG-DSUM stays stable then, and its stored runs must keep their results.
+  // Lost messages make a graph directed. QG-DSUM stays stable then, and its stored runs must keep
+  // their results.
   const isUpset = dropRate > 0 && algorithm.id !== 'qg-dsum'
   return ['torus', 'exponential', 'kautz'].includes(topology) || isUpset ? PULL.fixed : 1
 }

@@ -16,7 +16,8 @@ const hyperparameters = z.object({
 /**
  * Quasi-global momentum: it follows the movement of the mixed model, not the local gradients.
  *
- * Lin et al.: Quasi-global momentum: accelerating decentralized deep learning on heterogeneous data (ICML 2021).
+ * Lin et al.: Quasi-global momentum: accelerating decentralized deep learning on heterogeneous data
+ * (ICML 2021).
  */
 export const qgDsgdm: AlgorithmDefinition<typeof hyperparameters.shape> = {
   id: 'qg-dsgdm',
@@ -32,7 +33,8 @@ export const qgDsgdm: AlgorithmDefinition<typeof hyperparameters.shape> = {
       h = mu h + (1 - mu) (x - x') / eta
       x = x'`,
   partners: 'neighbors',
-  onTimeVaryingTopologies: 'The momentum follows the movement of the mixed model, whichever neighbors it was mixed with.',
+  onTimeVaryingTopologies:
+    'The momentum follows the movement of the mixed model, whichever neighbors it was mixed with.',
   compressors: 0,
   hyperparameters,
   stepsPerRound: () => 1,

@@ -8,11 +8,13 @@ import type { Algorithm, AlgorithmDefinition, AlgorithmParts } from './types.ts'
 const hyperparameters = z.object({ beta, s, localSteps })
 
 /**
- * QG-DSUM: GT-DSUM's momentum, which changes once a round, without its corrections. The momentum takes up all the movement that comes from mixing,
- * so that what a worker's shard adds to it and what gossip takes back cancel. scripts/tools/corrections.mts measures what corrections cost.
+ * QG-DSUM: GT-DSUM's momentum, which changes once a round, without its corrections. The momentum
+ * takes up all the movement that comes from mixing, so that what a worker's shard adds to it and
+ * what gossip takes back cancel. scripts/tools/corrections.mts measures what corrections cost.
  *
- * For an eigenvalue l of the mixing matrix, differences between models die out if (1 + l) / (1 - l) > beta / (1 + beta). So l >= -1/3, as on a
- * ring, allows every beta. pull.ts says what happens on other graphs.
+ * For an eigenvalue l of the mixing matrix, differences between models die out if (1 + l) / (1 - l)
+ * > beta / (1 + beta). So l >= -1/3, as on a ring, allows every beta. pull.ts says what happens on
+ * other graphs.
  */
 export const qgDsum: AlgorithmDefinition<typeof hyperparameters.shape> = {
   id: 'qg-dsum',
@@ -44,7 +46,10 @@ export function createQgDsum(
   const m = memory.vector('m')
   const sum = memory.scratch()
   const before = memory.scratch()
-  /** Number of gradients in `sum`: fewer than localSteps in a round that began with a change of roster. */
+  /**
+   * Number of gradients in `sum`: fewer than localSteps in a round that began with a change of
+   * roster.
+   */
   const summed = memory.value('summed', 0)
   const etaSum = memory.value('etaSum', 0)
   function beginRound() {

@@ -5,17 +5,23 @@ import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({
   beta,
-  mu: coefficient(0.06, 'How much of the correction is applied (in qg-dsgdm: how much of the old quasi-global momentum is kept)'),
+  mu: coefficient(
+    0.06,
+    'How much of the correction is applied (in qg-dsgdm: how much of the old quasi-global momentum is kept)',
+  ),
 })
 
 /**
- * QG-GUTm: quasi-global momentum with a small dose of global update tracking. p is how fast gossip moved the model. It cancels what the worker's own
- * shard adds to the momentum. The correction c is how the last movement differed from the last gradient.
+ * QG-GUTm: quasi-global momentum with a small dose of global update tracking. p is how fast gossip
+ * moved the model. It cancels what the worker's own shard adds to the momentum. The correction c is
+ * how the last movement differed from the last gradient.
  *
- * The authors keep the model before gossip, and copies of the neighbors. Here x is the mixed model, at which they take the gradient, so one vector is
- * sent and no copy kept. At a constant rate, both forms give the same models (src/cluster/reference/quasi-global.test.ts).
+ * The authors keep the model before gossip, and copies of the neighbors. Here x is the mixed model,
+ * at which they take the gradient, so one vector is sent and no copy kept. At a constant rate, both
+ * forms give the same models (src/cluster/reference/quasi-global.test.ts).
  *
- * Aketi, Hashemi, Roy: Global update tracking: a decentralized learning algorithm for heterogeneous data (NeurIPS 2023, arXiv 2305.04792).
+ * Aketi, Hashemi, Roy: Global update tracking: a decentralized learning algorithm for heterogeneous
+ * data (NeurIPS 2023, arXiv 2305.04792).
  */
 export const qgGutm: AlgorithmDefinition<typeof hyperparameters.shape> = {
   id: 'qg-gutm',

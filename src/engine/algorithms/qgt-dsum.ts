@@ -4,13 +4,17 @@ import { createQgDsum, qgDsum } from './qg-dsum.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = qgDsum.hyperparameters.extend({
-  trackerGain: fraction(0.05, 'How much of the movement that gossip causes is added to the correction in each round; 0 is QG-DSUM'),
+  trackerGain: fraction(
+    0.05,
+    'How much of the movement that gossip causes is added to the correction in each round; 0 is QG-DSUM',
+  ),
   trackerDecay: fraction(0.97, 'How much of the old correction is kept in each round'),
 })
 
 /**
- * QGT-DSUM: QG-DSUM with damped tracking. If gossip keeps moving a worker the same way, its shard pulls it the other way. The correction c sums up that
- * movement, so it costs no message, and decays, so it follows a model that changes fast.
+ * QGT-DSUM: QG-DSUM with damped tracking. If gossip keeps moving a worker the same way, its shard
+ * pulls it the other way. The correction c sums up that movement, so it costs no message, and
+ * decays, so it follows a model that changes fast.
  */
 export const qgtDsum: AlgorithmDefinition<typeof hyperparameters.shape> = {
   ...qgDsum,
@@ -28,5 +32,9 @@ export const qgtDsum: AlgorithmDefinition<typeof hyperparameters.shape> = {
         x = mix(x)`,
   hyperparameters,
   create: ({ trackerGain, trackerDecay, ...rest }, parts) =>
-    createQgDsum(rest, parts, { c: parts.memory.vector('c'), gain: trackerGain, decay: trackerDecay }),
+    createQgDsum(rest, parts, {
+      c: parts.memory.vector('c'),
+      gain: trackerGain,
+      decay: trackerDecay,
+    }),
 }

@@ -6,8 +6,8 @@ import type { AlgorithmDefinition, Counted } from './types.ts'
 const hyperparameters = z.object({})
 
 /**
- * RelaySGD: workers pass on sums of models along the edges of a tree. Every model reaches every worker once, undiluted, after as many steps as
- * there are edges between them.
+ * RelaySGD: workers pass on sums of models along the edges of a tree. Every model reaches every
+ * worker once, undiluted, after as many steps as there are edges between them.
  *
  * Vogels et al.: RelaySum for decentralized deep learning on heterogeneous data (NeurIPS 2021).
  */
@@ -31,15 +31,20 @@ export const relaySgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
       line`x_i \leftarrow \tfrac{1}{\workers}\Bigl(x_i + \sum_j s_{j \to i} + (\workers - n_i)\, x_0\Bigr) \quad (n_i \text{ models in these sums})`,
     ],
   }),
-  whenMembersChange: 'Sums in progress only fit the old tree, so all workers restart from the mean model.',
+  whenMembersChange:
+    'Sums in progress only fit the old tree, so all workers restart from the mean model.',
   partners: 'neighbors',
   takesOptimizer: true,
   lacksMomentum: true,
   compressors: 0,
   topologies: {
     names: ['chain', 'star'],
-    reason: 'It needs a tree: in a graph with a cycle, or one that changes, a model would be counted twice.',
-    own: { needs: 'an undirected tree', fits: ({ isSymmetric, links }) => isSymmetric && links.flat().length < 2 * links.length },
+    reason:
+      'It needs a tree: in a graph with a cycle, or one that changes, a model would be counted twice.',
+    own: {
+      needs: 'an undirected tree',
+      fits: ({ isSymmetric, links }) => isSymmetric && links.flat().length < 2 * links.length,
+    },
   },
   whyNoRobustAggregation: 'Workers receive sums of models, which hide what a single worker sent.',
   hyperparameters,
@@ -55,7 +60,11 @@ export const relaySgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
         await takeStep(x, await context.gradient(x), context)
         const own = await x.read()
         const messages = new Map(context.neighbors().map((j) => [j, sumUp(own, received.value, j)]))
-        received.value = [...(await context.trade(messages))].map(([from, { sum, count }]) => ({ from, sum, count }))
+        received.value = [...(await context.trade(messages))].map(([from, { sum, count }]) => ({
+          from,
+          sum,
+          count,
+        }))
         const all = sumUp(own, received.value)
         x.write(all.sum)
         x.add(context.size - all.count, initial).scale(1 / context.size)
@@ -75,7 +84,9 @@ interface Received extends Counted {
   from: number
 }
 
-/** Adds up the worker's own model and all received sums except the one from `except`, in rank order. */
+/**
+ * Adds up the worker's own model and all received sums except the one from `except`, in rank order.
+ */
 function sumUp(own: Float32Array, received: readonly Received[], except?: number): Counted {
   const all: Counted = { sum: own.slice(), count: 1 }
   for (const { from, sum, count } of received.toSorted((a, b) => a.from - b.from)) {

@@ -7,7 +7,8 @@ const hyperparameters = z.object({ localSteps })
 /**
  * SCAFFOLD, option II: control variates remove the drift of the local steps.
  *
- * If only some workers take part, x is their mean, and c moves by their mean change of c_i, times their share.
+ * If only some workers take part, x is their mean, and c moves by their mean change of c_i, times
+ * their share.
  *
  * Karimireddy et al.: SCAFFOLD (ICML 2020).
  */
@@ -24,7 +25,8 @@ export const scaffold: AlgorithmDefinition<typeof hyperparameters.shape> = {
       every K steps:
         c = c - d + (x_start - x) / (K eta_mean)
         d = average(c), x = average(x)`,
-  whenMembersChange: 'The common control variate is taken over the workers that are present; new ones start without one of their own.',
+  whenMembersChange:
+    'The common control variate is taken over the workers that are present; new ones start without one of their own.',
   partners: 'everybody',
   samplesWorkers: true,
   clientsSendMore: true,

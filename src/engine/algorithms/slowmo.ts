@@ -6,7 +6,12 @@ import type { AlgorithmDefinition } from './types.ts'
 const hyperparameters = z.object({
   beta,
   slowBeta: coefficient(0.5, 'Momentum coefficient of the slow step'),
-  slowLr: z.number().positive().max(10).default(1).describe('Learning rate of the slow step; 1 with slowBeta 0 is plain averaging'),
+  slowLr: z
+    .number()
+    .positive()
+    .max(10)
+    .default(1)
+    .describe('Learning rate of the slow step; 1 with slowBeta 0 is plain averaging'),
   localSteps,
 })
 

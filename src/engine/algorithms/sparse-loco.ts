@@ -5,7 +5,10 @@ import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({
   beta,
-  errorBeta: fraction(0.95, 'How much of the error residual is kept from one round to the next; 1 keeps everything'),
+  errorBeta: fraction(
+    0.95,
+    'How much of the error residual is kept from one round to the next; 1 keeps everything',
+  ),
   outerLr: outerLr(1),
   localSteps,
   overSenders: z
@@ -17,12 +20,15 @@ const hyperparameters = z.object({
 })
 
 /**
- * SparseLoCo: DiLoCo with compressed messages. The part that was not sent fades slowly and replaces the outer momentum.
+ * SparseLoCo: DiLoCo with compressed messages. The part that was not sent fades slowly and replaces
+ * the outer momentum.
  *
- * m stays with its worker. The paper takes local steps with AdamW, which the run's optimizer can be, and keeps the largest of every few thousand
- * entries, at 2 bits each. Here the run's compressor decides what is sent: `chunk-top-k` with 2 `valueBits` comes nearest.
+ * m stays with its worker. The paper takes local steps with AdamW, which the run's optimizer can
+ * be, and keeps the largest of every few thousand entries, at 2 bits each. Here the run's
+ * compressor decides what is sent: `chunk-top-k` with 2 `valueBits` comes nearest.
  *
- * Sarfi, Thérien, Lidin, Belilovsky: Communication efficient LLM pre-training with SparseLoCo (2025, arXiv 2508.15706).
+ * Sarfi, Thérien, Lidin, Belilovsky: Communication efficient LLM pre-training with SparseLoCo
+ * (2025, arXiv 2508.15706).
  */
 export const sparseLoco: AlgorithmDefinition<typeof hyperparameters.shape> = {
   id: 'sparse-loco',
@@ -41,7 +47,8 @@ export const sparseLoco: AlgorithmDefinition<typeof hyperparameters.shape> = {
         c = compress(e)
         x = x_start - outerLr ${overSenders ? 'senderAverage' : 'average'}(c)
         e = e - c`,
-  whyNoSecureAggregation: 'No worker keeps the last common model, from which all could continue when one of them leaves.',
+  whyNoSecureAggregation:
+    'No worker keeps the last common model, from which all could continue when one of them leaves.',
   partners: 'everybody',
   takesOptimizer: true,
   compressors: 1,

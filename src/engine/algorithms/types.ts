@@ -1,6 +1,6 @@
 /*
- * What a training algorithm gets, and what it must provide. It computes with vectors and asks for rounds, and never sees images, a network or a
- * browser.
+ * What a training algorithm gets, and what it must provide. It computes with vectors and asks for
+ * rounds, and never sees images, a network or a browser.
  */
 
 import type { z } from 'zod'
@@ -13,8 +13,8 @@ import type { Equations } from '../rules/typeset.ts'
 import type { OwnGraph } from '../topology/graphs.ts'
 
 /**
- * Everything that an algorithm can see and do in a step. It never learns whether its neighbors are tabs or objects in the same process. Gossip with
- * plain gradient steps, for example, is:
+ * Everything that an algorithm can see and do in a step. It never learns whether its neighbors are
+ * tabs or objects in the same process. Gossip with plain gradient steps, for example, is:
  *
  *     const g = await context.gradient(x)
  *     x.add(-context.learningRate, g)
@@ -26,48 +26,77 @@ export interface StepContext {
   /** number of gradient steps before this one */
   readonly step: number
   readonly learningRate: number
-  /** whether this worker computes nothing in this step, because it does not take part in the round or is slower than others: its gradient is zero */
+  /**
+   * whether this worker computes nothing in this step, because it does not take part in the round
+   * or is slower than others: its gradient is zero
+   */
   readonly isIdle?: boolean
-  /** Only if not everybody takes part in the rounds of a federated algorithm: the share of the workers that do, and whether this one does. */
+  /**
+   * Only if not everybody takes part in the rounds of a federated algorithm: the share of the
+   * workers that do, and whether this one does.
+   */
   readonly participation?: { share: number; own: boolean }
-  /** Returns the gradient of the next mini-batch's loss at a point, including weight decay. The vector is valid until the next call, and the algorithm may change it. */
+  /**
+   * Returns the gradient of the next mini-batch's loss at a point, including weight decay. The
+   * vector is valid until the next call, and the algorithm may change it.
+   */
   gradient(at: Vector): Promise<Vector>
   /** Replaces each vector: v_i <- sum_j W_ij v_j. All of them travel in one round. */
   mix(vectors: Exchanged): Promise<void>
   /**
-   * Does `mix` in two halves: sends, then resolves with a function that waits for the others and mixes. The gradients computed in between cost
-   * no time while messages are on their way.
+   * Does `mix` in two halves: sends, then resolves with a function that waits for the others and
+   * mixes. The gradients computed in between cost no time while messages are on their way.
    */
   beginMix(vectors: Exchanged): Promise<() => Promise<void>>
   /**
-   * Replaces each vector by its exact mean over all workers, v_i <- mean_j v_j, and each of the numbers too. All of them travel in one round. With clients,
-   * numbers are neither clipped nor hidden by noise, so an algorithm that has some must say `clientsSendMore`.
+   * Replaces each vector by its exact mean over all workers, v_i <- mean_j v_j, and each of the
+   * numbers too. All of them travel in one round. With clients, numbers are neither clipped nor
+   * hidden by noise, so an algorithm that has some must say `clientsSendMore`.
    */
   average(vectors: Exchanged, numbers?: Float32Array): Promise<void>
-  /** Returns the mean of the messages of all workers that take part. Their bytes are counted by their kind; default `gradient`. */
+  /**
+   * Returns the mean of the messages of all workers that take part. Their bytes are counted by
+   * their kind; default `gradient`.
+   */
   averageMessage(message: Message, how?: Averaging & { kind?: VectorKind }): Promise<Message>
   /**
-   * For a model that is not sent as it is: averages what would have traveled with it, its running statistics and these numbers. Resolves with this worker's
-   * weight in the average, which is 1 in the mean over those that take part. Absent where nothing travels with a model.
+   * For a model that is not sent as it is: averages what would have traveled with it, its running
+   * statistics and these numbers. Resolves with this worker's weight in the average, which is 1 in
+   * the mean over those that take part. Absent where nothing travels with a model.
    */
   averageSideData?(numbers?: Float32Array): Promise<number>
   /** The same for gossip. */
   mixSideData?(): Promise<void>
-  /** Returns sum_j W_ij m_j for each message. All of them travel in one round. @param kinds by which their bytes are counted; default `model` */
+  /**
+   * Returns sum_j W_ij m_j for each message. All of them travel in one round.
+   * @param kinds by which their bytes are counted; default `model`
+   */
   mixMessages(messages: readonly Message[], kinds?: readonly VectorKind[]): Promise<Message[]>
   /** Ranks that this worker sends to, ascending, without its own. */
   neighbors(): number[]
   /** Sends each neighbor the sum meant for it, and resolves with the neighbors' sums, by rank. */
   trade(messages: ReadonlyMap<number, Counted>): Promise<Map<number, Counted>>
-  /** Weights W_ij of the next round, by the rank j of each worker that this one receives from, without its own. */
+  /**
+   * Weights W_ij of the next round, by the rank j of each worker that this one receives from,
+   * without its own.
+   */
   weights(): ReadonlyMap<number, number>
-  /** Sends each neighbor the messages meant for it, and resolves with the neighbors' messages, by rank. */
-  tradeMessages(messages: ReadonlyMap<number, readonly Message[]>, kind?: VectorKind): Promise<Map<number, Message[]>>
+  /**
+   * Sends each neighbor the messages meant for it, and resolves with the neighbors' messages, by
+   * rank.
+   */
+  tradeMessages(
+    messages: ReadonlyMap<number, readonly Message[]>,
+    kind?: VectorKind,
+  ): Promise<Map<number, Message[]>>
 }
 
 /** What an algorithm can see and do after the roster has changed, before training continues. */
 export interface SettlingContext extends StepContext {
-  /** Makes vectors that should be equal on all workers equal again: replaces them by the mean over the workers that stayed. */
+  /**
+   * Makes vectors that should be equal on all workers equal again: replaces them by the mean over
+   * the workers that stayed.
+   */
   makeCommon(vectors: Exchanged): Promise<void>
 }
 
@@ -80,19 +109,34 @@ export interface Counted {
 /** The vectors of one round by their kind, in the order in which they are sent. */
 export type Exchanged = Partial<Record<VectorKind, Vector>>
 
-/** One worker's running algorithm. All its vectors are created in `create`; a step allocates none that outlive it. */
+/**
+ * One worker's running algorithm. All its vectors are created in `create`; a step allocates none
+ * that outlive it.
+ */
 export interface Algorithm {
   /** this worker's model */
   readonly model: Vector
   /** One gradient step, with the communication that follows it. */
   step(context: StepContext): Promise<void>
-  /** Restores what the algorithm needs to be true across workers after the roster has changed. New workers already have a model. */
+  /**
+   * Restores what the algorithm needs to be true across workers after the roster has changed. New
+   * workers already have a model.
+   */
   onRosterChange(context: SettlingContext): Promise<void>
-  /** Writes the point that is averaged over the workers for an evaluation, if it is not the model itself. */
+  /**
+   * Writes the point that is averaged over the workers for an evaluation, if it is not the model
+   * itself.
+   */
   evaluationPoint?(into: Vector): void
-  /** For algorithms that track gradients: writes the vector that sums to zero over the workers between steps (tracker minus last gradient). */
+  /**
+   * For algorithms that track gradients: writes the vector that sums to zero over the workers
+   * between steps (tracker minus last gradient).
+   */
   correction?(into: Vector): void
-  /** With public copies on a fixed graph: writes where they pull the model. That sums to zero over the workers as long as all copies are right. */
+  /**
+   * With public copies on a fixed graph: writes where they pull the model. That sums to zero over
+   * the workers as long as all copies are right.
+   */
   pullOfCopies?(into: Vector): void
 }
 
@@ -107,7 +151,10 @@ export interface AlgorithmParts extends LocalStepParts {
   resetCompressor: Compressor
   /** whether the mixing matrix changes from round to round; default false */
   isGraphChanging?: boolean
-  /** the share of gossip's movement that a quasi-global momentum can take up on the run's graph (pull.ts); default 1 */
+  /**
+   * the share of gossip's movement that a quasi-global momentum can take up on the run's graph
+   * (pull.ts); default 1
+   */
   pull?: number
   /** the length of the run, for algorithms with schedules of their own */
   steps?: number
@@ -127,79 +174,125 @@ export interface AlgorithmDefinition<H extends z.ZodRawShape = z.ZodRawShape> {
   url?: string
   /** what the formulas were reconstructed from, if those of the paper were not available */
   reconstructedFrom?: string
-  /** whether it gossips with (I + W) / 2 on fixed graphs, because it diverges with the eigenvalues near -1 that W can have */
+  /**
+   * whether it gossips with (I + W) / 2 on fixed graphs, because it diverges with the eigenvalues
+   * near -1 that W can have
+   */
   mixesLazily?: true
   /** one sentence for the dashboard and the docs */
   whatIsSent: string
   /**
-   * Payload of each worker per step, with 4 bytes for each sparse position. D: parameters; k: entries that a compressor keeps; N: workers; deg:
-   * neighbors of each; K: steps per round; H: steps between resets. A test compares this with what is sent.
+   * Payload of each worker per step, with 4 bytes for each sparse position. D: parameters; k:
+   * entries that a compressor keeps; N: workers; deg: neighbors of each; K: steps per round; H:
+   * steps between resets. A test compares this with what is sent.
    */
   bytesPerStep: string
   /**
-   * What each worker does, as in the paper, in the notation of `rules`. Hyperparameters have their names there, and localSteps is K. A test runs it
-   * against `create`.
+   * What each worker does, as in the paper, in the notation of `rules`. Hyperparameters have their
+   * names there, and localSteps is K. A test runs it against `create`.
    */
   box(hyperparameters: z.infer<z.ZodObject<H>>, pull?: number): string
   /** only for algorithms that this notation cannot express: their lines in TeX */
   equations?(hyperparameters: z.infer<z.ZodObject<H>>): Equations
-  /** with whom a worker exchanges: its neighbors in the topology, everybody (however the run aggregates), or nobody */
+  /**
+   * with whom a worker exchanges: its neighbors in the topology, everybody (however the run
+   * aggregates), or nobody
+   */
   partners: 'neighbors' | 'everybody' | 'nobody'
   /**
-   * One sentence: what happens to its state when workers come or go. Absent: what all workers have in common is made equal again, trackers and
-   * corrections are centered, and the rest stays with its worker.
+   * One sentence: what happens to its state when workers come or go. Absent: what all workers have
+   * in common is made equal again, trackers and corrections are centered, and the rest stays with
+   * its worker.
    */
   whenMembersChange?: string
   /** whether all workers have the same model after every step */
   commonModel?: boolean
   /**
-   * One sentence: what remains true when neighbors change from round to round. Only for algorithms that exchange with neighbors and allow such
-   * graphs.
+   * One sentence: what remains true when neighbors change from round to round. Only for algorithms
+   * that exchange with neighbors and allow such graphs.
    */
   onTimeVaryingTopologies?: string
   /**
-   * One sentence: what remains true when a worker mixes with vectors that its neighbors sent some rounds ago. Absent if old vectors would
-   * permanently break what the algorithm keeps across workers: corrections that sum to zero, copies of neighbors, memory of the last round.
+   * One sentence: what remains true when a worker mixes with vectors that its neighbors sent some
+   * rounds ago. Absent if old vectors would permanently break what the algorithm keeps across
+   * workers: corrections that sum to zero, copies of neighbors, memory of the last round.
    */
   onStaleVectors?: string
-  /** whether workers can take their own steps with Adam; absent: the algorithm says how a gradient changes the model */
+  /**
+   * whether workers can take their own steps with Adam; absent: the algorithm says how a gradient
+   * changes the model
+   */
   takesOptimizer?: true
-  /** If the optimizer gets an estimate of the mean gradient in place of the worker's own: the lines in TeX that make it. */
+  /**
+   * If the optimizer gets an estimate of the mean gradient in place of the worker's own: the lines
+   * in TeX that make it.
+   */
   estimateLines?: Equations['step']
   /** whether it has no momentum, and so needs the larger learning rates of plain SGD */
   lacksMomentum?: true
-  /** the optimizer that is part of the algorithm, in place of the run's; it decides on weight decay and on a model's learning rate */
+  /**
+   * the optimizer that is part of the algorithm, in place of the run's; it decides on weight decay
+   * and on a model's learning rate
+   */
   ownOptimizer?(hyperparameters: Readonly<Record<string, unknown>>): OptimizerConfig
   /**
-   * For algorithms that need other learning rates than momentum SGD. `plain` is for models without a recipe. Those with one multiply their rate by
-   * `rateFactor`, and keep their schedule unless `schedule` replaces it.
+   * For algorithms that need other learning rates than momentum SGD. `plain` is for models without
+   * a recipe. Those with one multiply their rate by `rateFactor`, and keep their schedule unless
+   * `schedule` replaces it.
    */
-  recipe?: { plain: { learningRate: number; schedule?: 'linear' }; rateFactor: number; schedule?: 'constant' }
-  /** whether workers can rest during a round or some of its steps; for algorithms that exchange with everybody */
+  recipe?: {
+    plain: { learningRate: number; schedule?: 'linear' }
+    rateFactor: number
+    schedule?: 'constant'
+  }
+  /**
+   * whether workers can rest during a round or some of its steps; for algorithms that exchange with
+   * everybody
+   */
   samplesWorkers?: true
-  /** names of the vectors in its memory that belong to a client, and wait until it takes part again; absent: a client begins with the common state */
+  /**
+   * names of the vectors in its memory that belong to a client, and wait until it takes part again;
+   * absent: a client begins with the common state
+   */
   keptByClients?: readonly string[]
-  /** whether its clients send something beside their models, which would get no noise, so that the lab refuses noise with clients */
+  /**
+   * whether its clients send something beside their models, which would get no noise, so that the
+   * lab refuses noise with clients
+   */
   clientsSendMore?: true
   /**
-   * Whether it only sends sums of gradients, all taken at the common model. What others see with secure aggregation then depends only on the noise of all workers
-   * together, so they can share it. Absent: a worker's later gradients depend on its own earlier ones, so each needs the full noise.
+   * Whether it only sends sums of gradients, all taken at the common model. What others see with
+   * secure aggregation then depends only on the noise of all workers together, so they can share
+   * it. Absent: a worker's later gradients depend on its own earlier ones, so each needs the full
+   * noise.
    */
   sendsOnlySums?: true
   /**
-   * Whether its averages weigh workers by their images, where shards differ in size. Absent: all workers count the same, as they do if it has a
-   * hyperparameter `weighted` that is off.
+   * Whether its averages weigh workers by their images, where shards differ in size. Absent: all
+   * workers count the same, as they do if it has a hyperparameter `weighted` that is off.
    */
   weighsByImages?: true
   /** number of compressors that it uses: none, `compressor`, or `resetCompressor` too */
   compressors: 0 | 1 | 2
-  /** the kinds of vectors that its steps mix or average, if `compressUpdates` may compress them (compressed/updates.ts) */
+  /**
+   * the kinds of vectors that its steps mix or average, if `compressUpdates` may compress them
+   * (compressed/updates.ts)
+   */
   compressible?: readonly VectorKind[]
-  /** whether it relies on a sum over the workers that gossip preserves, and that a message lost on one side would change for good */
+  /**
+   * whether it relies on a sum over the workers that gossip preserves, and that a message lost on
+   * one side would change for good
+   */
   tracksSums?: true
-  /** whether all workers take nearly the same steps, so that one bit for each change of a model is enough beside a quantized tracker */
+  /**
+   * whether all workers take nearly the same steps, so that one bit for each change of a model is
+   * enough beside a quantized tracker
+   */
   hasCloseModels?: true
-  /** topologies on which it works, and one sentence on why it fails on others; absent: it works on all */
+  /**
+   * topologies on which it works, and one sentence on why it fails on others; absent: it works on
+   * all
+   */
   topologies?: {
     names: readonly string[]
     reason: string
@@ -208,11 +301,17 @@ export interface AlgorithmDefinition<H extends z.ZodRawShape = z.ZodRawShape> {
   }
   /** one sentence: why it allows no defense against attackers; absent: it allows all */
   whyNoRobustAggregation?: string
-  /** one sentence: why secure aggregation cannot hide what each worker sends to its averages; absent: it can */
+  /**
+   * one sentence: why secure aggregation cannot hide what each worker sends to its averages;
+   * absent: it can
+   */
   whyNoSecureAggregation?: string
   /** the largest number of workers that it allows; absent: any */
   maxWorkers?: number
-  /** whether the server would send a dense vector back although the workers' messages are sparse (counted in the relative communication cost) */
+  /**
+   * whether the server would send a dense vector back although the workers' messages are sparse
+   * (counted in the relative communication cost)
+   */
   denseDown?: boolean
   /** hyperparameters, each with its range, default and one sentence on its meaning */
   hyperparameters: z.ZodObject<H>

@@ -1,7 +1,8 @@
 /*
- * Finds the direction that any algorithm makes of a gradient, without asking the algorithm: it is how the worker moves its model by itself, apart
- * from what a round does to it. That includes momentum, corrections, trackers and the optimizer. Whole steps would tell nothing, since gossip makes
- * all workers move alike in the long run.
+ * Finds the direction that any algorithm makes of a gradient, without asking the algorithm: it is
+ * how the worker moves its model by itself, apart from what a round does to it. That includes
+ * momentum, corrections, trackers and the optimizer. Whole steps would tell nothing, since gossip
+ * makes all workers move alike in the long run.
  */
 
 import type { Vector } from '../base/vector.ts'
@@ -11,10 +12,23 @@ import type { Algorithm, Exchanged, StepContext } from './types.ts'
 export const marks = ['gradient', 'start', 'beforeRounds', 'afterRounds', 'end'] as const
 export type Mark = (typeof marks)[number]
 
-const rounds = ['mix', 'average', 'averageMessage', 'averageSideData', 'mixSideData', 'mixMessages', 'trade', 'tradeMessages'] as const
+const rounds = [
+  'mix',
+  'average',
+  'averageMessage',
+  'averageSideData',
+  'mixSideData',
+  'mixMessages',
+  'trade',
+  'tradeMessages',
+] as const
 
 /** Takes a step. If a mark is noted several times, the last one counts. */
-export async function watchedStep(algorithm: Algorithm, context: StepContext, note: (mark: Mark, vector: Vector) => void): Promise<void> {
+export async function watchedStep(
+  algorithm: Algorithm,
+  context: StepContext,
+  note: (mark: Mark, vector: Vector) => void,
+): Promise<void> {
   const { model } = algorithm
   let next = model
   let hasRound = false
@@ -45,8 +59,16 @@ export async function watchedStep(algorithm: Algorithm, context: StepContext, no
   note('end', model)
 }
 
-/** The d of x <- x - eta d. Most algorithms step before their round; those that first exchange gradients or trackers step after it. */
-export function directionOf({ start, beforeRounds, afterRounds, end }: Record<Mark, Float32Array>, learningRate: number): Float32Array {
-  const [from, to] = start.some((value, k) => value !== beforeRounds[k]) ? [start, beforeRounds] : [afterRounds, end]
+/**
+ * The d of x <- x - eta d. Most algorithms step before their round; those that first exchange
+ * gradients or trackers step after it.
+ */
+export function directionOf(
+  { start, beforeRounds, afterRounds, end }: Record<Mark, Float32Array>,
+  learningRate: number,
+): Float32Array {
+  const [from, to] = start.some((value, k) => value !== beforeRounds[k])
+    ? [start, beforeRounds]
+    : [afterRounds, end]
   return from.map((value, k) => (value - to[k]) / (learningRate || 1))
 }

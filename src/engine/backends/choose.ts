@@ -8,17 +8,28 @@ import type { BackendChoice, BackendName, backendNames, WgslName } from './types
 export const isWgsl = (name: string): name is WgslName => name === 'wgsl' || name === 'wgsl-f16'
 
 /** Whether a backend computes on a WebGPU or WebGL adapter. */
-export const isOnGpu = (name: string): boolean => isWgsl(name) || name === 'webgpu' || name === 'webgl'
+export const isOnGpu = (name: string): boolean =>
+  isWgsl(name) || name === 'webgpu' || name === 'webgl'
 
 /**
- * Chooses the backend for a wish, with a sentence that gives the reason. `auto` takes the compiled engine: on WebGPU if there is a hardware
- * adapter, and otherwise on SIMD WebAssembly, because a software adapter uses the same CPU and is slower. Node uses wgsl only when asked for it.
+ * Chooses the backend for a wish, with a sentence that gives the reason. `auto` takes the compiled
+ * engine: on WebGPU if there is a hardware adapter, and otherwise on SIMD WebAssembly, because a
+ * software adapter uses the same CPU and is slower. Node uses wgsl only when asked for it.
  * @param autoSeesGpu whether `auto` looks for a WebGPU adapter
  * @throws LabError `backend` if the wish cannot be fulfilled here
  */
-export async function chooseBackend(wish: (typeof backendNames)[number], autoSeesGpu = inBrowser()): Promise<BackendChoice> {
+export async function chooseBackend(
+  wish: (typeof backendNames)[number],
+  autoSeesGpu = inBrowser(),
+): Promise<BackendChoice> {
   const { adapter, hardware, missing, halves } = await findAdapter(wish, autoSeesGpu)
-  const choice = (name: BackendName, reason: string): BackendChoice => ({ name, reason, adapter, hardware, selfTest: null })
+  const choice = (name: BackendName, reason: string): BackendChoice => ({
+    name,
+    reason,
+    adapter,
+    hardware,
+    selfTest: null,
+  })
   if (wish === 'auto') {
     if (hardware) return choice('wgsl', `the compiled engine on WebGPU: ${adapter}`)
     const because = adapter ? `the only WebGPU adapter is software: ${adapter}` : missing
@@ -33,15 +44,22 @@ export async function chooseBackend(wish: (typeof backendNames)[number], autoSee
       `backend: got ${wish}, ${why}; allowed here: auto, ${adapter ? 'wgsl, ' : ''}simd, ${hasFusedMultiplyAdd() ? 'fma, ' : ''}int16, wasm, ${inBrowser() ? 'webgl, ' : ''}cpu`,
     )
   if (onGpu && !adapter) throw refuse(`but ${missing}`)
-  if (wish === 'wgsl-f16' && !halves) throw refuse(`but there are no 16-bit floats in the shaders of ${adapter}`)
-  if (wish === 'webgpu' && !inBrowser()) throw refuse('which is tfjs on WebGPU and needs a browser (wgsl does not)')
+  if (wish === 'wgsl-f16' && !halves)
+    throw refuse(`but there are no 16-bit floats in the shaders of ${adapter}`)
+  if (wish === 'webgpu' && !inBrowser())
+    throw refuse('which is tfjs on WebGPU and needs a browser (wgsl does not)')
   if (wish === 'webgl' && !inBrowser()) throw refuse('which needs a browser')
-  if ((wish === 'simd' || wish === 'int16') && !hasSimd()) throw refuse('but there is no SIMD in the WebAssembly of this browser')
-  if (wish === 'fma' && !hasFusedMultiplyAdd()) throw refuse('but this browser or its CPU has no fused multiply-add')
+  if ((wish === 'simd' || wish === 'int16') && !hasSimd())
+    throw refuse('but there is no SIMD in the WebAssembly of this browser')
+  if (wish === 'fma' && !hasFusedMultiplyAdd())
+    throw refuse('but this browser or its CPU has no fused multiply-add')
   return choice(wish, onGpu ? `${wish} on ${adapter}, as asked` : `${wish}, as asked`)
 }
 
-/** Whether WebAssembly has 128-bit SIMD here. To find out, it validates a module with one function that creates a vector. */
+/**
+ * Whether WebAssembly has 128-bit SIMD here. To find out, it validates a module with one function
+ * that creates a vector.
+ */
 export function hasSimd(): boolean {
   const header = [0, 97, 115, 109, 1, 0, 0, 0]
   const types = [1, 4, 1, 96, 0, 0]
@@ -62,17 +80,28 @@ interface FoundAdapter {
 
 async function findAdapter(wish: string, autoSeesGpu: boolean): Promise<FoundAdapter> {
   const none = (missing: string) => ({ adapter: null, hardware: false, missing, halves: false })
-  if (!inBrowser() && !isWgsl(wish) && !(wish === 'auto' && autoSeesGpu)) return none('WebGPU is used in Node only when wgsl is asked for')
+  if (!inBrowser() && !isWgsl(wish) && !(wish === 'auto' && autoSeesGpu))
+    return none('WebGPU is used in Node only when wgsl is asked for')
   const gpu = await findGpu()
   if (!gpu && !inBrowser()) return none('the package webgpu cannot be loaded here')
-  if (!gpu) return none(isSecureContext ? 'this browser offers no WebGPU' : 'WebGPU needs a secure address (https or localhost)')
+  if (!gpu)
+    return none(
+      isSecureContext
+        ? 'this browser offers no WebGPU'
+        : 'WebGPU needs a secure address (https or localhost)',
+    )
   const adapter = await requestAdapter()
   if (!adapter)
     return none(
-      inBrowser() ? 'this browser found no WebGPU adapter' : 'no WebGPU adapter was found (it takes a Vulkan, Metal or Direct3D 12 driver)',
+      inBrowser()
+        ? 'this browser found no WebGPU adapter'
+        : 'no WebGPU adapter was found (it takes a Vulkan, Metal or Direct3D 12 driver)',
     )
-  const { vendor, architecture, description, isFallbackAdapter } = adapter.info as GPUAdapterInfo & { isFallbackAdapter?: boolean }
-  const name = [...new Set([vendor, architecture, description])].filter(Boolean).join(' ') || 'an unnamed adapter'
+  const { vendor, architecture, description, isFallbackAdapter } =
+    adapter.info as GPUAdapterInfo & { isFallbackAdapter?: boolean }
+  const name =
+    [...new Set([vendor, architecture, description])].filter(Boolean).join(' ') ||
+    'an unnamed adapter'
   return {
     adapter: isFallbackAdapter ? `${name} (software)` : name,
     hardware: !isFallbackAdapter,
@@ -81,20 +110,24 @@ async function findAdapter(wish: string, autoSeesGpu: boolean): Promise<FoundAda
   }
 }
 
-/** A module with f(a, b, c) = a b + c. It uses the vector instruction that rounds once or twice, depending on the CPU. */
+/**
+ * A module with f(a, b, c) = a b + c. It uses the vector instruction that rounds once or twice,
+ * depending on the CPU.
+ */
 // biome-ignore format: one line for each section
 const probe = Uint8Array.of(
   0, 97, 115, 109, 1, 0, 0, 0,
   1, 8, 1, 96, 3, 125, 125, 125, 1, 125,
   3, 2, 1, 0,
   7, 5, 1, 1, 102, 0, 0,
-  // This is local.get and f32x4.splat, three times, then f32x4.relaxed_madd and f32x4.extract_lane 0.
+  // This is local.get and f32x4.splat, three times, then f32x4.relaxed_madd and f32x4.extract_lane
+  // 0.
   10, 22, 1, 20, 0, 32, 0, 253, 19, 32, 1, 253, 19, 32, 2, 253, 19, 253, 133, 2, 253, 31, 0, 11,
 )
 
 /**
- * Whether WebAssembly multiplies and adds with a single rounding here. This takes relaxed SIMD and a CPU with fused multiply-add, and
- * gives bitwise equal results on all of them.
+ * Whether WebAssembly multiplies and adds with a single rounding here. This takes relaxed SIMD and
+ * a CPU with fused multiply-add, and gives bitwise equal results on all of them.
  */
 export function hasFusedMultiplyAdd(): boolean {
   if (!WebAssembly.validate(probe)) {
@@ -103,7 +136,9 @@ export function hasFusedMultiplyAdd(): boolean {
     v8?.setFlagsFromString('--experimental-wasm-relaxed-simd')
     if (!WebAssembly.validate(probe)) return false
   }
-  const { f } = new WebAssembly.Instance(new WebAssembly.Module(probe)).exports as { f(a: number, b: number, c: number): number }
+  const { f } = new WebAssembly.Instance(new WebAssembly.Module(probe)).exports as {
+    f(a: number, b: number, c: number): number
+  }
   // The last bit of the square is 2^-24. An additional rounding would lose it.
   const a = 1 + 2 ** -12
   return f(a, a, -(1 + 2 ** -11)) === 2 ** -24

@@ -4,7 +4,10 @@ import { learnedParts, partOf } from './parts.ts'
 import { countOf } from './plans.ts'
 import type { ModelRunner } from './types.ts'
 
-/** Computes the gradient of a batch part by part, for models that normalize over parts, on engines that otherwise compute a batch at once. */
+/**
+ * Computes the gradient of a batch part by part, for models that normalize over parts, on engines
+ * that otherwise compute a batch at once.
+ */
 export class InParts {
   private vectors: { next: Vector; before: Vector; after: Vector } | null = null
 
@@ -14,7 +17,11 @@ export class InParts {
   ) {}
 
   /** @param learn writes the gradient of a part, and changes the state */
-  async learn(batch: Batch, into: Vector, learn: (part: Batch, into: Vector) => Promise<void>): Promise<void> {
+  async learn(
+    batch: Batch,
+    into: Vector,
+    learn: (part: Batch, into: Vector) => Promise<void>,
+  ): Promise<void> {
     const { model, space, state } = this.runner
     const parts = model.normalizes === 'parts' ? learnedParts(model, countOf(model, batch)) : []
     if (parts.length < 2 || !state) return learn(batch, into)
@@ -28,7 +35,8 @@ export class InParts {
       await learn(partOf(model, batch, part), i === 0 ? into : next)
       if (i === 0) into.scale(share)
       else into.add(share, next)
-      // The state becomes the mean of what the parts make of it. What none of them changes keeps its bits.
+      // The state becomes the mean of what the parts make of it. What none of them changes keeps
+      // its bits.
       after.add(share, state.add(-1, before))
     }
     state.set(after)

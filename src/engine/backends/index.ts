@@ -8,19 +8,34 @@ import type { Kernels } from './wgsl/tiles.ts'
 /** Starts the chosen backend, and loads its code only then. @throws LabError `backend` */
 export async function openBackend(choice: BackendChoice): Promise<Backend> {
   if (isWgsl(choice.name)) return (await import('./wgsl/backend.ts')).openWgsl(choice)
-  if (['simd', 'fma', 'int16'].includes(choice.name)) return (await import('./simd/backend.ts')).openSimd(choice)
+  if (['simd', 'fma', 'int16'].includes(choice.name))
+    return (await import('./simd/backend.ts')).openSimd(choice)
   const { openTfjs } = await import('./tfjs/backend.ts')
   return openTfjs(choice)
 }
 
-/** Opens the kernels of the CPU for other work than a run's training. A bundle that needs only this leaves the other backends out. */
+/**
+ * Opens the kernels of the CPU for other work than a run's training. A bundle that needs only this
+ * leaves the other backends out.
+ */
 export const openCpu = async (reason: string) =>
-  (await import('./simd/backend.ts')).openSimd({ name: 'simd', reason, adapter: null, hardware: false, selfTest: null })
+  (await import('./simd/backend.ts')).openSimd({
+    name: 'simd',
+    reason,
+    adapter: null,
+    hardware: false,
+    selfTest: null,
+  })
 
 /** Opens a WebGPU device for other work than a run's training. @throws LabError `backend` */
-export const openGpuBeside = async (choice: BackendChoice) => (await import('./wgsl/backend.ts')).openBeside(choice)
+export const openGpuBeside = async (choice: BackendChoice) =>
+  (await import('./wgsl/backend.ts')).openBeside(choice)
 
-/** Measures how long the parts of a training step take on wgsl or simd, whose code is loaded only then. @throws LabError `backend` */
+/**
+ * Measures how long the parts of a training step take on wgsl or simd, whose code is loaded only
+ * then.
+ * @throws LabError `backend`
+ */
 export async function profileStep(
   choice: BackendChoice,
   model: Model,
@@ -28,7 +43,8 @@ export async function profileStep(
   seconds: number,
   kernels?: Kernels,
 ): Promise<StepProfile> {
-  if (isWgsl(choice.name)) return (await import('./wgsl/profile.ts')).profileStep(choice, model, batch, seconds, kernels)
+  if (isWgsl(choice.name))
+    return (await import('./wgsl/profile.ts')).profileStep(choice, model, batch, seconds, kernels)
   return (await import('./simd/profile.ts')).profileStep(choice, model, batch, seconds)
 }
 
@@ -38,5 +54,8 @@ export const loadEstimate = () => import('./wgsl/estimate.ts')
 /** Loads the code that says how much memory the kernels of the CPU need. */
 export const loadNeeds = () => import('./simd/needs.ts')
 
-/** What another thread must expose, so that its port can be passed to a backend's `shareBatches`. */
-export const openHelper = async (backend: BackendName) => (await import('./simd/helpers.ts')).helperFunctions(backend)
+/**
+ * What another thread must expose, so that its port can be passed to a backend's `shareBatches`.
+ */
+export const openHelper = async (backend: BackendName) =>
+  (await import('./simd/helpers.ts')).helperFunctions(backend)

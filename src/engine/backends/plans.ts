@@ -16,7 +16,10 @@ interface PlansOfModel<C> {
   plans: Map<string, Promise<C>>
 }
 
-/** The compiled plans of the models in use. All workers in a process share them, because their steps run one after the other on the device. */
+/**
+ * The compiled plans of the models in use. All workers in a process share them, because their steps
+ * run one after the other on the device.
+ */
 export class Plans<C extends DevicePlan> {
   private readonly models = new Map<Model, PlansOfModel<C>>()
 
@@ -24,12 +27,20 @@ export class Plans<C extends DevicePlan> {
   constructor(private readonly compile: (plan: NetworkPlan, networks: number) => C | Promise<C>) {}
 
   /**
-   * Returns a plan, which is compiled only once for each model, purpose and batch size. @throws LabError `backend` if there is not enough memory
+   * Returns a plan, which is compiled only once for each model, purpose and batch size.
+   * @throws LabError `backend` if there is not enough memory
    */
-  get(model: Model, batch: number, purpose: Purpose, { mode, networks = 1 }: { mode?: Mode; networks?: number } = {}): Promise<C> {
+  get(
+    model: Model,
+    batch: number,
+    purpose: Purpose,
+    { mode, networks = 1 }: { mode?: Mode; networks?: number } = {},
+  ): Promise<C> {
     const { plans } = this.of(model)
     const key = `${batch} ${purpose} ${mode} ${networks}`
-    const compiled = plans.get(key) ?? Promise.resolve(this.compile(compilePlan(model, batch, purpose, mode), networks))
+    const compiled =
+      plans.get(key) ??
+      Promise.resolve(this.compile(compilePlan(model, batch, purpose, mode), networks))
     plans.set(key, compiled)
     return compiled
   }
@@ -53,7 +64,9 @@ export class Plans<C extends DevicePlan> {
 
   /** Returns the device memory of all plans. */
   async bytes(): Promise<number> {
-    const plans = await Promise.all([...this.models.values()].flatMap(({ plans }) => [...plans.values()]))
+    const plans = await Promise.all(
+      [...this.models.values()].flatMap(({ plans }) => [...plans.values()]),
+    )
     return plans.reduce((sum, { bytes }) => sum + bytes, 0)
   }
 
@@ -65,7 +78,8 @@ export class Plans<C extends DevicePlan> {
 }
 
 /** Returns the number of images in a batch, which for text has a label for each byte. */
-export const countOf = ({ positions }: Model, { labels }: Batch): number => labels.length / positions
+export const countOf = ({ positions }: Model, { labels }: Batch): number =>
+  labels.length / positions
 
 /** Returns the seeds of a batch if a plan needs them, and otherwise null. */
 export function seedsFor({ model, operations }: NetworkPlan, { seeds }: Batch): Uint32Array | null {

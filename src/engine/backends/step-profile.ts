@@ -9,7 +9,10 @@ export interface KernelTime {
   dispatches: number
   /** time of all of them together */
   msPerStep: number
-  /** speed of convolutions and matrix products, counted as if multiplied directly; null for other kernels */
+  /**
+   * speed of convolutions and matrix products, counted as if multiplied directly; null for other
+   * kernels
+   */
   gflops: number | null
 }
 
@@ -30,7 +33,17 @@ export const isConvolution = (operation: Operation) => 'weight' in operation
 /** Describes the size of an operation in words. */
 export function sizeOf(operation: Operation): string {
   if (isConvolution(operation)) {
-    const { batch, kernel, across, stride, channels, outChannels, outHeight, outWidth, groups = 1 } = operation.shape
+    const {
+      batch,
+      kernel,
+      across,
+      stride,
+      channels,
+      outChannels,
+      outHeight,
+      outWidth,
+      groups = 1,
+    } = operation.shape
     const mapping = `${channels} to ${outChannels}${groups > 1 ? ` in ${groups} groups` : ''}`
     if (batch === 1) return `${outHeight * outWidth} rows, ${mapping}`
     return `${kernel}x${across?.kernel ?? kernel}${stride > 1 ? ` / ${stride}` : ''}, ${outHeight}x${outWidth}, ${mapping}`

@@ -1,4 +1,7 @@
-/* What every engine that computes gradients must be able to do, whether it uses the GPU, the CPU or TensorFlow.js. */
+/*
+ * What every engine that computes gradients must be able to do, whether it uses the GPU, the CPU or
+ * TensorFlow.js.
+ */
 
 import type { Vector, VectorSpace } from '../base/vector.ts'
 import type { Batch } from '../data/stored-images.ts'
@@ -16,7 +19,9 @@ export interface BackendChoice {
   name: BackendName
   /** one sentence for the user */
   reason: string
-  /** the WebGPU adapter that is available, e.g. "google swiftshader (software)"; null without one */
+  /**
+   * the WebGPU adapter that is available, e.g. "google swiftshader (software)"; null without one
+   */
   adapter: string | null
   /** true only for a hardware WebGPU adapter */
   hardware: boolean
@@ -25,7 +30,10 @@ export interface BackendChoice {
 }
 
 export interface EvaluationResult {
-  /** the class with the largest logit for each image, or for text the likeliest token after each token */
+  /**
+   * the class with the largest logit for each image, or for text the likeliest token after each
+   * token
+   */
   predictions: Uint8Array
   /** the softmax probability of that class; for regression, the model's output */
   probabilities: Float32Array
@@ -38,34 +46,54 @@ export interface ModelRunner {
   readonly model: Model
   /** Creates vectors with the length of the parameters, also for momentum, tracker and residual. */
   readonly space: VectorSpace
-  /** The model's state, which it keeps beside its parameters, such as running statistics: [stateSize]. Null for a model without state. */
+  /**
+   * The model's state, which it keeps beside its parameters, such as running statistics:
+   * [stateSize]. Null for a model without state.
+   */
   readonly state: Vector | null
-  /** Writes the gradient of the batch's mean cross-entropy at `at` into `into`, and updates the state. */
+  /**
+   * Writes the gradient of the batch's mean cross-entropy at `at` into `into`, and updates the
+   * state.
+   */
   gradient(at: Vector, batch: Batch, into: Vector): Promise<void>
-  /** Does the same, and resolves with the gradient with respect to the images, in their shape. Only the engine on the CPU can do this. */
+  /**
+   * Does the same, and resolves with the gradient with respect to the images, in their shape. Only
+   * the engine on the CPU can do this.
+   */
   imageGradient?(at: Vector, batch: Batch, into: Vector): Promise<Float32Array>
   /**
-   * Resolves with the mean cross-entropy of the last gradient before the call. A GPU starts with everything recorded so far, and must finish it
-   * first.
+   * Resolves with the mean cross-entropy of the last gradient before the call. A GPU starts with
+   * everything recorded so far, and must finish it first.
    */
   loss(): Promise<number>
   /**
-   * Number of steps to give to a GPU before waiting for the loss of the first, so that it never runs out of work. 0 if gradients are computed
-   * immediately.
+   * Number of steps to give to a GPU before waiting for the loss of the first, so that it never
+   * runs out of work. 0 if gradients are computed immediately.
    */
   readonly stepsAhead: number
-  /** Number of images to evaluate at a time. A GPU needs many, while a CPU must handle messages in between. */
+  /**
+   * Number of images to evaluate at a time. A GPU needs many, while a CPU must handle messages in
+   * between.
+   */
   readonly evaluationBatch: number
   /** Evaluates a batch in evaluation mode. */
   evaluate(at: Vector, batch: Batch): Promise<EvaluationResult>
-  /** Resolves with the output of the last node, which are the logits: [batch, ...its shape] row-major. Does not change the state. */
+  /**
+   * Resolves with the output of the last node, which are the logits: [batch, ...its shape]
+   * row-major. Does not change the state.
+   */
   logits(at: Vector, batch: Batch, mode: Mode): Promise<Float32Array>
   /**
-   * Prepares for training with such batches: compiles, and tests itself. Resolves with the result of the test, or null if no test is needed.
+   * Prepares for training with such batches: compiles, and tests itself. Resolves with the result
+   * of the test, or null if no test is needed.
    * @param evaluated number of examples that will be evaluated; by default a batch
    * @throws LabError `backend` if the test fails
    */
-  prepare(batch: number, onProgress?: (fraction: number) => void, evaluated?: number): Promise<SelfTest | null>
+  prepare(
+    batch: number,
+    onProgress?: (fraction: number) => void,
+    evaluated?: number,
+  ): Promise<SelfTest | null>
   dispose(): void
 }
 
@@ -90,23 +118,49 @@ export interface Backend {
   readonly choice: BackendChoice
   vectors(size: number): VectorSpace
   /**
-   * @param together number of workers that train this model in step. A GPU computes the gradients of as many as it can at once, so `gradient` can
+   * @param together number of workers that train this model in step. A GPU computes the gradients
+   * of as many as it can at once, so `gradient` can
    *   wait for theirs
    */
   runner(model: Model, together?: number): ModelRunner
   /**
-   * Lets other threads compute parts of each batch, with bitwise equal results. The ports lead to threads that expose `openHelper`’s functions; with an
-   * empty list, this thread computes everything itself again. Absent if threads are of no use.
+   * Lets other threads compute parts of each batch, with bitwise equal results. The ports lead to
+   * threads that expose `openHelper`’s functions; with an empty list, this thread computes
+   * everything itself again. Absent if threads are of no use.
    */
   shareBatches?(ports: ThreadPort[]): void
-  /** Returns false after the device was lost or has reported an error. Everything on it is then lost, and another one must be opened. */
+  /**
+   * Returns false after the device was lost or has reported an error. Everything on it is then
+   * lost, and another one must be opened.
+   */
   usable(): boolean
-  /** Opens the same backend on another device, which all callers share. Absent if devices cannot be lost. @throws LabError `backend` */
+  /**
+   * Opens the same backend on another device, which all callers share. Absent if devices cannot be
+   * lost.
+   * @throws LabError `backend`
+   */
   reopen?(): Promise<Backend>
-  /** Whether `reopen` falls back to other kernels and at last to the CPU, so that no number of losses ends a run. */
+  /**
+   * Whether `reopen` falls back to other kernels and at last to the CPU, so that no number of
+   * losses ends a run.
+   */
   readonly fallsBack?: boolean
-  /** Returns the number of device objects that exist, or that were ever created if this only happens at the start. For leak tests. */
+  /**
+   * Returns the number of device objects that exist, or that were ever created if this only happens
+   * at the start. For leak tests.
+   */
   allocations(): number
 }
 
-export const backendNames = ['auto', 'wgsl', 'wgsl-f16', 'simd', 'fma', 'int16', 'wasm', 'webgpu', 'webgl', 'cpu'] as const
+export const backendNames = [
+  'auto',
+  'wgsl',
+  'wgsl-f16',
+  'simd',
+  'fma',
+  'int16',
+  'wasm',
+  'webgpu',
+  'webgl',
+  'cpu',
+] as const

@@ -1,7 +1,15 @@
 /** An error that the user can fix. The message says what came, what was expected and what to do. */
 export class LabError extends Error {
   constructor(
-    readonly kind: 'partition' | 'topology' | 'batch' | 'dataset' | 'backend' | 'model' | 'reference' | 'diverged',
+    readonly kind:
+      | 'partition'
+      | 'topology'
+      | 'batch'
+      | 'dataset'
+      | 'backend'
+      | 'model'
+      | 'reference'
+      | 'diverged',
     message: string,
     options?: ErrorOptions,
   ) {
@@ -9,7 +17,8 @@ export class LabError extends Error {
   }
 }
 
-export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error))
+export const messageOf = (error: unknown): string =>
+  error instanceof Error ? error.message : String(error)
 
 /** Messages quote at most this many characters of a wrong value, which is about a line. */
 const MAX_QUOTED_LENGTH = 80
@@ -25,7 +34,9 @@ export function quoteValue(value: unknown): string {
   if (value === undefined) return 'nothing'
   if (typeof value === 'bigint') return `the BigInt ${shortened(String(value))}`
   if (typeof value === 'string')
-    return JSON.stringify(value.length > MAX_QUOTED_LENGTH ? `${value.slice(0, MAX_QUOTED_LENGTH - 1)}…` : value)
+    return JSON.stringify(
+      value.length > MAX_QUOTED_LENGTH ? `${value.slice(0, MAX_QUOTED_LENGTH - 1)}…` : value,
+    )
   try {
     return shortened(JSON.stringify(value))
   } catch {
@@ -37,10 +48,15 @@ export function quoteValue(value: unknown): string {
 /** Matches the beginning of most messages about a field: the wrong value, as JSON. */
 export const WRONG_VALUE = /^got ("(?:[^"\\]|\\.)*"|[^;]*);/
 
-/** Returns what a message says to do, as a sentence. The wrong value is left out, because the form shows it beside the message. */
-export const adviceIn = (message: string): string => asSentence(message.replace(WRONG_VALUE, '').trim())
+/**
+ * Returns what a message says to do, as a sentence. The wrong value is left out, because the form
+ * shows it beside the message.
+ */
+export const adviceIn = (message: string): string =>
+  asSentence(message.replace(WRONG_VALUE, '').trim())
 
-export const asSentence = (text: string): string => `${text.charAt(0).toUpperCase()}${text.slice(1)}${/[.?!]$/.test(text) ? '' : '.'}`
+export const asSentence = (text: string): string =>
+  `${text.charAt(0).toUpperCase()}${text.slice(1)}${/[.?!]$/.test(text) ? '' : '.'}`
 
 /** Messages name at most this many files and only count the others. */
 const MAX_NAMED = 5

@@ -7,12 +7,16 @@ export interface Remembered {
   values: Record<string, unknown>
 }
 
-/** A model with more parameters is large: copies of its vectors are made sparingly. A part of a saved memory has this many values, or one vector. */
+/**
+ * A model with more parameters is large: copies of its vectors are made sparingly. A part of a
+ * saved memory has this many values, or one vector.
+ */
 export const LARGE_MODEL_SIZE = 10_000_000
 
 /**
- * What one worker's algorithm keeps from step to step, including its model. Names are the letters of the algorithm's equations. The memory is saved
- * with the worker, and an algorithm created with a saved memory continues where the last one stopped.
+ * What one worker's algorithm keeps from step to step, including its model. Names are the letters
+ * of the algorithm's equations. The memory is saved with the worker, and an algorithm created with
+ * a saved memory continues where the last one stopped.
  *
  *     const m = memory.vector('m')              // zeros, or what was saved
  *     const rounds = memory.value('rounds', 0)  // rounds.value is saved too
@@ -22,7 +26,10 @@ export class Memory {
   private readonly vectorsByName = new Map<string, Vector>()
   private readonly cells = new Map<string, { value: unknown }>()
   private readonly scratchVectors: Vector[] = []
-  /** what has been saved and not been asked for yet. People name vectors in their rules, even `constructor`, so these are no properties */
+  /**
+   * what has been saved and not been asked for yet. People name vectors in their rules, even
+   * `constructor`, so these are no properties
+   */
   private readonly saved: { vectors: Map<string, Float32Array>; values: Map<string, unknown> }
   private readonly marked = new Map<string, Vector>()
   private markedValues: ReadonlyMap<string, unknown> = new Map()
@@ -31,10 +38,16 @@ export class Memory {
     readonly space: VectorSpace,
     saved: Remembered = { vectors: {}, values: {} },
   ) {
-    this.saved = { vectors: new Map(Object.entries(saved.vectors)), values: new Map(Object.entries(structuredClone(saved.values))) }
+    this.saved = {
+      vectors: new Map(Object.entries(saved.vectors)),
+      values: new Map(Object.entries(structuredClone(saved.values))),
+    }
   }
 
-  /** Returns the vector of this name with its saved values, or else with those of `start`, or else with zeros. */
+  /**
+   * Returns the vector of this name with its saved values, or else with those of `start`, or else
+   * with zeros.
+   */
   vector(name: string, start?: Vector): Vector {
     const vector = this.space.zeros()
     const saved = this.saved.vectors.get(name)
@@ -68,7 +81,10 @@ export class Memory {
     }
   }
 
-  /** Remembers all vectors and values as they are, for `back`. Values are not copied, so they must be replaced rather than changed. */
+  /**
+   * Remembers all vectors and values as they are, for `back`. Values are not copied, so they must
+   * be replaced rather than changed.
+   */
   mark(): void {
     for (const [name, vector] of this.vectorsByName) {
       const copy = this.marked.get(name) ?? this.space.zeros()
@@ -94,21 +110,39 @@ export class Memory {
     this.saved.vectors.delete(name)
   }
 
-  /** Returns a copy of everything in this memory. @param part takes only some vectors: the model is in part 0, and a part after the last has none */
+  /**
+   * Returns a copy of everything in this memory.
+   * @param part takes only some vectors: the model is in part 0, and a part after the last has none
+   */
   async save(isWithinRound = false, part?: number): Promise<Remembered> {
-    const scratch = (isWithinRound ? this.scratchVectors : []).map((vector, k) => [`scratch ${k}`, vector] as const)
+    const scratch = (isWithinRound ? this.scratchVectors : []).map(
+      (vector, k) => [`scratch ${k}`, vector] as const,
+    )
     // Saved vectors that the algorithm has not asked for yet must not get lost.
     const all = [...this.vectorsByName, ...scratch, ...this.saved.vectors]
     const each = Math.max(1, Math.floor(LARGE_MODEL_SIZE / this.space.size))
     const wanted = part === undefined ? all : all.slice(part * each, (part + 1) * each)
-    const vectors = await Promise.all(wanted.map(async ([name, one]) => [name, 'read' in one ? await one.read() : one.slice()] as const))
+    const vectors = await Promise.all(
+      wanted.map(
+        async ([name, one]) => [name, 'read' in one ? await one.read() : one.slice()] as const,
+      ),
+    )
     return {
       vectors: Object.fromEntries(vectors),
-      values: part ? {} : structuredClone(Object.fromEntries([...this.cells].map(([name, { value }]) => [name, value]))),
+      values: part
+        ? {}
+        : structuredClone(
+            Object.fromEntries([...this.cells].map(([name, { value }]) => [name, value])),
+          ),
     }
   }
 
   dispose(): void {
-    for (const vector of [...this.vectorsByName.values(), ...this.scratchVectors, ...this.marked.values()]) vector.dispose()
+    for (const vector of [
+      ...this.vectorsByName.values(),
+      ...this.scratchVectors,
+      ...this.marked.values(),
+    ])
+      vector.dispose()
   }
 }

@@ -1,20 +1,32 @@
 /**
- * A vector as it is sent: complete, or the part that a compressor has chosen. All other entries are zero. `size` is the length of the complete
- * vector.
+ * A vector as it is sent: complete, or the part that a compressor has chosen. All other entries are
+ * zero. `size` is the length of the complete vector.
  */
 export type Message =
-  /** all values. A mix of quantized messages has them as `terms`, which kernels add up as p2p/exchange/combine.ts does */
+  /**
+   * all values. A mix of quantized messages has them as `terms`, which kernels add up as
+   * p2p/exchange/combine.ts does
+   */
   | ({ kind: 'dense'; size: number; values: Float32Array; terms?: readonly Term[] } & Quantized)
   /** values at strictly ascending positions */
   | ({ kind: 'sparse'; size: number; indices: Uint32Array; values: Float32Array } & Quantized)
-  /** neighboring values, from the first edge up to the second, from the third up to the fourth, and so on; edges are strictly ascending */
+  /**
+   * neighboring values, from the first edge up to the second, from the third up to the fourth, and
+   * so on; edges are strictly ascending
+   */
   | ({ kind: 'blocks'; size: number; edges: Uint32Array; values: Float32Array } & Quantized)
   /** each value is scale * code / 127, with codes from -127 to 127 */
   | { kind: 'byte'; size: number; scale: number; codes: Int8Array }
-  /** each value is `scale` if its bit is set, otherwise -scale; the bit of value i is 1 << (i & 7) in byte i >> 3, and unused bits are zero */
+  /**
+   * each value is `scale` if its bit is set, otherwise -scale; the bit of value i is 1 << (i & 7)
+   * in byte i >> 3, and unused bits are zero
+   */
   | { kind: 'sign'; size: number; scale: number; bits: Uint8Array }
 
-/** What a quantizer adds: `codes` are the bytes that are sent in place of the rounded values (codes.ts), with so many `bits` for each. */
+/**
+ * What a quantizer adds: `codes` are the bytes that are sent in place of the rounded values
+ * (codes.ts), with so many `bits` for each.
+ */
 type Quantized = { bits?: FewerBits; codes?: Uint8Array }
 
 export type FewerBits = 16 | 8 | 4 | 2 | 1
@@ -25,7 +37,10 @@ type Term = { weight: number; message: Coded }
 
 /** How a mean of messages differs from the plain one. */
 export interface Averaging {
-  /** Divides each entry of sparse messages by the number of those that have it, instead of by the number of all. */
+  /**
+   * Divides each entry of sparse messages by the number of those that have it, instead of by the
+   * number of all.
+   */
   overSenders?: boolean
   /** What a server sends back in place of the mean. Only the server calls it. */
   answer?(mean: Message): Promise<Message>
@@ -34,13 +49,17 @@ export interface Averaging {
 export type MessageKind = Message['kind']
 
 /** Calls back for every value in the message, in ascending order of position. */
-export function eachValue(message: Message, callback: (index: number, value: number) => void): void {
+export function eachValue(
+  message: Message,
+  callback: (index: number, value: number) => void,
+): void {
   switch (message.kind) {
     case 'dense':
       for (let i = 0, { values } = message; i < message.size; i++) callback(i, values[i])
       break
     case 'sparse':
-      for (let k = 0; k < message.indices.length; k++) callback(message.indices[k], message.values[k])
+      for (let k = 0; k < message.indices.length; k++)
+        callback(message.indices[k], message.values[k])
       break
     case 'blocks':
       positionsIn(message.edges).forEach((index, k) => {
@@ -48,10 +67,12 @@ export function eachValue(message: Message, callback: (index: number, value: num
       })
       break
     case 'byte':
-      for (let i = 0; i < message.size; i++) callback(i, Math.fround((message.scale * message.codes[i]) / 127))
+      for (let i = 0; i < message.size; i++)
+        callback(i, Math.fround((message.scale * message.codes[i]) / 127))
       break
     case 'sign':
-      for (let i = 0; i < message.size; i++) callback(i, message.bits[i >> 3] & (1 << (i & 7)) ? message.scale : -message.scale)
+      for (let i = 0; i < message.size; i++)
+        callback(i, message.bits[i >> 3] & (1 << (i & 7)) ? message.scale : -message.scale)
       break
     default:
       message satisfies never
@@ -64,7 +85,8 @@ export function positionsIn(edges: Uint32Array): Uint32Array {
   for (let e = 0; e < edges.length; e += 2) count += edges[e + 1] - edges[e]
   const positions = new Uint32Array(count)
   let k = 0
-  for (let e = 0; e < edges.length; e += 2) for (let at = edges[e]; at < edges[e + 1]; at++) positions[k++] = at
+  for (let e = 0; e < edges.length; e += 2)
+    for (let at = edges[e]; at < edges[e + 1]; at++) positions[k++] = at
   return positions
 }
 
@@ -78,9 +100,10 @@ export function decode(message: Message): Float32Array {
 }
 
 /**
- * Returns the number of float values that the message costs, as the GMC paper counts them: two for an index with its value, and one for each
- * value in a block. Quantized messages, which the paper does not have, cost their share of a float's 32 bits for each value, and `byte` and `sign`
- * one float for their scale.
+ * Returns the number of float values that the message costs, as the GMC paper counts them: two for
+ * an index with its value, and one for each value in a block. Quantized messages, which the paper
+ * does not have, cost their share of a float's 32 bits for each value, and `byte` and `sign` one
+ * float for their scale.
  */
 export function scalarCount(message: Message): number {
   switch (message.kind) {
@@ -100,10 +123,22 @@ export function scalarCount(message: Message): number {
   }
 }
 
-/** What an exchanged vector holds. `state` is what a model keeps beside its parameters, such as the running statistics of batch normalization. */
+/**
+ * What an exchanged vector holds. `state` is what a model keeps beside its parameters, such as the
+ * running statistics of batch normalization.
+ */
 export type VectorKind = PayloadKind | 'evaluation'
 
-/** Vectors for training count as payload. Those exchanged only to evaluate count as control bytes. */
-export const payloadKinds = ['model', 'momentum', 'tracker', 'gradient', 'residual', 'state'] as const
+/**
+ * Vectors for training count as payload. Those exchanged only to evaluate count as control bytes.
+ */
+export const payloadKinds = [
+  'model',
+  'momentum',
+  'tracker',
+  'gradient',
+  'residual',
+  'state',
+] as const
 
 export type PayloadKind = (typeof payloadKinds)[number]

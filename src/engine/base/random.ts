@@ -1,4 +1,7 @@
-/* Random numbers that can be repeated. Workers that know the same seed draw the same numbers, in every browser, and so agree without talking. */
+/*
+ * Random numbers that can be repeated. Workers that know the same seed draw the same numbers, in
+ * every browser, and so agree without talking.
+ */
 
 import exp from '@stdlib/math-base-special-exp'
 import ln from '@stdlib/math-base-special-ln'
@@ -22,7 +25,10 @@ export interface RandomSource {
 /** The state of a stream, from which its next numbers follow. */
 export type RandomState = readonly number[]
 
-/** Returns the stream for a purpose. The same seed and labels give the same numbers on every peer; different labels give unrelated streams. */
+/**
+ * Returns the stream for a purpose. The same seed and labels give the same numbers on every peer;
+ * different labels give unrelated streams.
+ */
 export function randomStream(seed: number, ...labels: (string | number)[]): RandomSource {
   let generator = xoroshiro128plus(hash(`${seed}/${labels.join('/')}`))
   return {
@@ -54,7 +60,10 @@ export function secretStream(): Pick<RandomSource, 'uniform'> {
 }
 
 /** Shuffles in place (Fisher-Yates). */
-export function shuffle<T extends { [index: number]: number; length: number }>(values: T, random: RandomSource): T {
+export function shuffle<T extends { [index: number]: number; length: number }>(
+  values: T,
+  random: RandomSource,
+): T {
   for (let i = values.length - 1; i > 0; i--) {
     const j = random.integer(i + 1)
     const kept = values[i]
@@ -65,10 +74,13 @@ export function shuffle<T extends { [index: number]: number; length: number }>(v
 }
 
 /**
- * Returns a function that draws from a normal distribution around 0. It uses the polar method, which gives two values at a time (Marsaglia and
- * Bray 1964).
+ * Returns a function that draws from a normal distribution around 0. It uses the polar method,
+ * which gives two values at a time (Marsaglia and Bray 1964).
  */
-export function normal({ uniform }: Pick<RandomSource, 'uniform'>, deviation: number): () => number {
+export function normal(
+  { uniform }: Pick<RandomSource, 'uniform'>,
+  deviation: number,
+): () => number {
   let spare: number | null = null
   let stretch = 0
   return () => {
@@ -88,8 +100,8 @@ export function normal({ uniform }: Pick<RandomSource, 'uniform'>, deviation: nu
 }
 
 /**
- * Returns a function that draws from the gamma distribution with this shape and scale 1 (Marsaglia and Tsang 2000; for shapes below 1, their
- * section 6).
+ * Returns a function that draws from the gamma distribution with this shape and scale 1 (Marsaglia
+ * and Tsang 2000; for shapes below 1, their section 6).
  */
 export function gamma(random: RandomSource, shape: number): () => number {
   const { uniform } = random
@@ -120,7 +132,10 @@ function hash(text: string): number {
   return mixBits(h)
 }
 
-/** The finalizer of MurmurHash3: each of the 32 bits that it returns depends on all that it gets. Different numbers give different ones. */
+/**
+ * The finalizer of MurmurHash3: each of the 32 bits that it returns depends on all that it gets.
+ * Different numbers give different ones.
+ */
 export function mixBits(h: number): number {
   h = Math.imul(h ^ (h >>> 16), 0x85ebca6b)
   h = Math.imul(h ^ (h >>> 13), 0xc2b2ae35)

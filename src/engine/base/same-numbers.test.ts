@@ -32,7 +32,12 @@ async function shapes10Images(): Promise<Uint8Array[]> {
 async function batches() {
   const labels = Uint8Array.from(upTo(60), (i) => i % 10)
   const shard = { images: await shapes10.testImages(60), labels }
-  const stream = new BatchStream(shard, byteTable(shapes10.manifest), { batchSize: 8, augment: true, seed: 3, worker: 1 })
+  const stream = new BatchStream(shard, byteTable(shapes10.manifest), {
+    batchSize: 8,
+    augment: true,
+    seed: 3,
+    worker: 1,
+  })
   return upTo(20).map(() => {
     const { images, labels } = stream.take()
     const { bytes, crops, table } = images as StoredImages
@@ -46,11 +51,18 @@ async function messages() {
   v.write(Float32Array.from(upTo(2_000), () => random.uniform() - 0.5))
   const place = { size: 2_000, seed: 5, worker: 2 }
   const made = compressors.map(({ id }) => createCompressor(compressorSchema.parse({ id }), place))
-  return Promise.all(made.flatMap((compressor) => upTo(10).map((step) => compressor.compress(v, step))))
+  return Promise.all(
+    made.flatMap((compressor) => upTo(10).map((step) => compressor.compress(v, step))),
+  )
 }
 
 function shards(alpha: number) {
-  const options = { classCounts: new Array<number>(10).fill(5_000), workers: 8, scheme: 'dirichlet' as const, alpha }
+  const options = {
+    classCounts: new Array<number>(10).fill(5_000),
+    workers: 8,
+    scheme: 'dirichlet' as const,
+    alpha,
+  }
   return upTo(10).map((seed) => partition({ ...options, seed }))
 }
 
@@ -63,11 +75,17 @@ function rates() {
 
 /** Everything that workers compute for themselves but must agree on. */
 const agreed: Record<string, () => unknown> = {
-  ...Object.fromEntries([0.05, 0.3, 1, 2, 100].map((alpha) => [`shards with alpha ${alpha}`, () => shards(alpha)])),
   ...Object.fromEntries(
-    modelNames.map((name) => [`the first weights of ${name}`, () => initialParameters(buildModel(name, shapes10.manifest), 42)]),
+    [0.05, 0.3, 1, 2, 100].map((alpha) => [`shards with alpha ${alpha}`, () => shards(alpha)]),
   ),
-  'mixing matrices': () => topologyNames.map((name) => [4, 6, 8, 9, 16].map((n) => mixingMatrix(name, n))),
+  ...Object.fromEntries(
+    modelNames.map((name) => [
+      `the first weights of ${name}`,
+      () => initialParameters(buildModel(name, shapes10.manifest), 42),
+    ]),
+  ),
+  'mixing matrices': () =>
+    topologyNames.map((name) => [4, 6, 8, 9, 16].map((n) => mixingMatrix(name, n))),
   'learning rates': rates,
   'the images of Shapes-10': async () => (await shapes10Images()).map(digestOf),
   'batches and their augmentation': batches,

@@ -8,9 +8,11 @@ export function sum(values: Iterable<number>): number {
 export const meanOf = (values: readonly number[]): number => sum(values) / values.length
 
 /** The middle value. If their number is even, the larger of the two in the middle. */
-export const medianOf = (values: readonly number[]): number => values.toSorted((a, b) => a - b)[values.length >> 1]
+export const medianOf = (values: readonly number[]): number =>
+  values.toSorted((a, b) => a - b)[values.length >> 1]
 
-export const productOf = (values: readonly number[]): number => values.reduce((all, value) => all * value, 1)
+export const productOf = (values: readonly number[]): number =>
+  values.reduce((all, value) => all * value, 1)
 
 /** Euclidean length. */
 export const lengthOf = (values: Float32Array): number => Math.sqrt(squaredNorm(values))

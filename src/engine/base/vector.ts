@@ -1,13 +1,17 @@
 import type { FewerBits, Message } from './message.ts'
 
 /**
- * A contiguous float32 vector that lives where its backend computes: a tfjs tensor, a GPU buffer, or a part of WebAssembly memory. Weights,
- * gradient, momentum, tracker and residual are each one such vector, so an algorithm is vector algebra and a message is one slice of bytes.
- * Except for reading, all operations work in place, and most return the vector itself.
+ * A contiguous float32 vector that lives where its backend computes: a tfjs tensor, a GPU buffer,
+ * or a part of WebAssembly memory. Weights, gradient, momentum, tracker and residual are each one
+ * such vector, so an algorithm is vector algebra and a message is one slice of bytes. Except for
+ * reading, all operations work in place, and most return the vector itself.
  */
 export interface Vector {
   readonly size: number
-  /** Present if the vector is on a GPU, where reading it means waiting for everything that was recorded. */
+  /**
+   * Present if the vector is on a GPU, where reading it means waiting for everything that was
+   * recorded.
+   */
   readonly gpu?: GpuMath
   /** v = a v */
   scale(a: number): this
@@ -17,9 +21,14 @@ export interface Vector {
   add(a: number, w: Vector): this
   /** v = v + a w^2, value by value, where w is another vector. Throws when the sizes differ. */
   addSquare(a: number, w: Vector): this
-  /** v = v + a u / (sqrt(w) + epsilon), value by value, where u and w are other vectors. Throws when the sizes differ. */
+  /**
+   * v = v + a u / (sqrt(w) + epsilon), value by value, where u and w are other vectors. Throws when
+   * the sizes differ.
+   */
   addRatio(a: number, u: Vector, w: Vector, epsilon: number): this
-  /** v = v + a m, where m is the vector that the message stands for. Throws when the sizes differ. */
+  /**
+   * v = v + a m, where m is the vector that the message stands for. Throws when the sizes differ.
+   */
   addMessage(a: number, m: Message): this
   /** v = 0 at the positions in the message. Throws when the sizes differ. */
   zeroAt(m: Message): this
@@ -30,24 +39,39 @@ export interface Vector {
   /** v = 0 */
   zero(): this
   /**
-   * Resolves with a copy of the values, when the device has computed them. The CPU writes it to `into` if that is given: for long vectors, new memory
-   * takes longer than copying.
+   * Resolves with a copy of the values, when the device has computed them. The CPU writes it to
+   * `into` if that is given: for long vectors, new memory takes longer than copying.
    */
   read(into?: Float32Array): Promise<Float32Array>
-  /** Reads every `stride`-th value from `start` on, wrapping around at the end: v[(start + i stride) mod size], [count]. */
+  /**
+   * Reads every `stride`-th value from `start` on, wrapping around at the end: v[(start + i stride)
+   * mod size], [count].
+   */
   sample(start: number, stride: number, count: number): Promise<Float32Array>
-  /** Resolves with the nonzero entries whose magnitude reaches the threshold, positions ascending, or with null if there are more than `most`. */
+  /**
+   * Resolves with the nonzero entries whose magnitude reaches the threshold, positions ascending,
+   * or with null if there are more than `most`.
+   */
   reaching(threshold: number, most: number): Promise<Entries | null>
-  /** Present if the backend has kernels for the quantizer: resolves with the codes of all values (base/codes.ts). */
+  /**
+   * Present if the backend has kernels for the quantizer: resolves with the codes of all values
+   * (base/codes.ts).
+   */
   codes?(bits: FewerBits): Promise<Uint8Array>
-  /** Present if the backend has a kernel for base/sketch.ts: writes the sketch to another vector, from `start` on. */
+  /**
+   * Present if the backend has a kernel for base/sketch.ts: writes the sketch to another vector,
+   * from `start` on.
+   */
   sketchInto?(out: Vector, start: number, seed: number): void
   /** Replaces all values. Throws when the length differs. */
   write(values: Float32Array): void
   dispose(): void
 }
 
-/** What a GPU does with a vector in place of code that reads it. Results differ from that code's by rounding. */
+/**
+ * What a GPU does with a vector in place of code that reads it. Results differ from that code's by
+ * rounding.
+ */
 export interface GpuMath {
   /** v = v min(1, maxNorm / |v|). A vector whose norm is not finite stays as it is. */
   clip(maxNorm: number): void
@@ -55,9 +79,19 @@ export interface GpuMath {
   addClippedTo(sum: Vector, maxNorm: number): void
   /** Scales each matrix to a Frobenius norm, unless it is zero. */
   normalize(matrices: readonly Matrix[], normOf: (matrix: Matrix) => number): void
-  /** Replaces each matrix by a multiple of its orthogonal form (base/orthogonal.ts), and all other values by zero. */
-  orthogonalize(matrices: readonly Matrix[], factorOf: (matrix: Matrix) => number, iterations: number): void
-  /** Does `Vector.reaching`, with the magnitude that is the `rank`-th largest (from 1) of a sample, or of all, as the threshold. */
+  /**
+   * Replaces each matrix by a multiple of its orthogonal form (base/orthogonal.ts), and all other
+   * values by zero.
+   */
+  orthogonalize(
+    matrices: readonly Matrix[],
+    factorOf: (matrix: Matrix) => number,
+    iterations: number,
+  ): void
+  /**
+   * Does `Vector.reaching`, with the magnitude that is the `rank`-th largest (from 1) of a sample,
+   * or of all, as the threshold.
+   */
   reachingRank(rank: number, most: number, among?: Sampling): Promise<Entries | null>
   /** Does the work of the compressor with this name. */
   quantize(kind: 'byte' | 'sign'): Promise<Message>
@@ -90,7 +124,10 @@ export interface Entries {
 export interface VectorSpace {
   readonly size: number
   zeros(): Vector
-  /** Present if this backend has float32 kernels for `GpuMath.orthogonalize`. Since version 7, they take the place of the next two. */
+  /**
+   * Present if this backend has float32 kernels for `GpuMath.orthogonalize`. Since version 7, they
+   * take the place of the next two.
+   */
   orthogonalize?(v: Vector, ...how: Parameters<GpuMath['orthogonalize']>): void
   /** Present if this backend computes them faster than JavaScript. The bits are the same. */
   products?: Products
@@ -98,16 +135,24 @@ export interface VectorSpace {
   newtonSchulz?: NewtonSchulz
 }
 
-/** Scales a matrix by `before`, iterates as in base/orthogonal.ts, and scales it by `after`. Returns false for a shape that it leaves alone. */
+/**
+ * Scales a matrix by `before`, iterates as in base/orthogonal.ts, and scales it by `after`. Returns
+ * false for a shape that it leaves alone.
+ */
 export type NewtonSchulz = (
   values: Float32Array,
   shape: { rows: number; columns: number },
-  how: { coefficients: readonly [number, number, number]; iterations: number; before: number; after: number },
+  how: {
+    coefficients: readonly [number, number, number]
+    iterations: number
+    before: number
+    after: number
+  },
 ) => boolean
 
 /**
- * Returns [n, m]: the products of the n lines of a with the m lines of b, each added up in order. If the result is known to be symmetric, about half
- * of it is copied.
+ * Returns [n, m]: the products of the n lines of a with the m lines of b, each added up in order.
+ * If the result is known to be symmetric, about half of it is copied.
  */
 export type Products = (
   a: Float64Array,

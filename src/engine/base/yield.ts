@@ -1,6 +1,6 @@
 /**
- * Lets waiting messages be handled, because steps in WebAssembly block their thread. A message to oneself is faster than a timer, which browsers
- * delay, especially in hidden pages.
+ * Lets waiting messages be handled, because steps in WebAssembly block their thread. A message to
+ * oneself is faster than a timer, which browsers delay, especially in hidden pages.
  */
 export const yieldToMessages: () => Promise<void> =
   typeof setImmediate === 'function'
@@ -15,4 +15,5 @@ export const yieldToMessages: () => Promise<void> =
           port2.postMessage(null)
         })
 
-export const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms))
+export const sleep = (ms: number): Promise<void> =>
+  new Promise((resolve) => setTimeout(resolve, ms))

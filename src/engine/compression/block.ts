@@ -9,12 +9,14 @@ const hyperparameters = z.object({
   perTensor: z
     .boolean()
     .default(false)
-    .describe('A block in each tensor of the model, as in the code of Xu and Huang, instead of one in the whole vector'),
+    .describe(
+      'A block in each tensor of the model, as in the code of Xu and Huang, instead of one in the whole vector',
+    ),
 })
 
 /**
- * Random block gradient sparsification (RBGS): sends k neighboring entries from a random start, which is the same on all workers. A block that
- * reaches the end continues at the beginning.
+ * Random block gradient sparsification (RBGS): sends k neighboring entries from a random start,
+ * which is the same on all workers. A block that reaches the end continues at the beginning.
  */
 export const block: CompressorDefinition<typeof hyperparameters.shape> = {
   id: 'block',
@@ -35,21 +37,29 @@ export function blockFrom(k: number, startAt: (step: number) => number): Compres
   return blocksFrom((step, size) => [{ size, start: startAt(step), k }])
 }
 
-/** A part of the vector, of which k entries from `start` on are sent. `start` counts from the beginning of the part. */
+/**
+ * A part of the vector, of which k entries from `start` on are sent. `start` counts from the
+ * beginning of the part.
+ */
 interface Stretch {
   size: number
   start: number
   k: number
 }
 
-/** @param stretchesAt returns the parts for a gradient step, which lie side by side in the vector */
+/**
+ * @param stretchesAt returns the parts for a gradient step, which lie side by side in the vector
+ */
 function blocksFrom(stretchesAt: (step: number, size: number) => Stretch[]): Compressor {
   return {
     async compress(v, step): Promise<Message> {
       const edges = edgesOf(stretchesAt(step, v.size))
       const source = v.gpu ?? (await v.read())
-      const partOf = (start: number, end: number) => ('readPart' in source ? source.readPart(start, end) : source.subarray(start, end))
-      const parts = await Promise.all(Array.from({ length: edges.length / 2 }, (_, b) => partOf(edges[2 * b], edges[2 * b + 1])))
+      const partOf = (start: number, end: number) =>
+        'readPart' in source ? source.readPart(start, end) : source.subarray(start, end)
+      const parts = await Promise.all(
+        Array.from({ length: edges.length / 2 }, (_, b) => partOf(edges[2 * b], edges[2 * b + 1])),
+      )
       const values = new Float32Array(parts.reduce((count, { length }) => count + length, 0))
       for (let b = 0, k = 0; b < parts.length; k += parts[b++].length) values.set(parts[b], k)
       return { kind: 'blocks', size: v.size, edges, values }

@@ -16,7 +16,8 @@ export const byte: CompressorDefinition<typeof hyperparameters.shape> = {
       let scale = 0
       for (const value of values) scale = Math.max(scale, Math.abs(value))
       const codes = new Int8Array(v.size)
-      if (scale > 0) for (let i = 0; i < v.size; i++) codes[i] = Math.round((values[i] / scale) * 127)
+      if (scale > 0)
+        for (let i = 0; i < v.size; i++) codes[i] = Math.round((values[i] / scale) * 127)
       return { kind: 'byte', size: v.size, scale, codes }
     },
   }),

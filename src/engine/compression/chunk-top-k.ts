@@ -9,12 +9,15 @@ const hyperparameters = z.object({
     .min(16)
     .max(2 ** 20)
     .default(4_096)
-    .describe('Number of neighboring entries that compete with each other. A shorter tensor sends as many entries as a whole chunk'),
+    .describe(
+      'Number of neighboring entries that compete with each other. A shorter tensor sends as many entries as a whole chunk',
+    ),
 })
 
 /**
- * Sends the largest entries of each chunk, so that every layer gets its share whatever its scale. Chunks never span two tensors. Biases and other short
- * tensors cost little and matter much, so each counts as a whole chunk.
+ * Sends the largest entries of each chunk, so that every layer gets its share whatever its scale.
+ * Chunks never span two tensors. Biases and other short tensors cost little and matter much, so
+ * each counts as a whole chunk.
  */
 export const chunkTopK: CompressorDefinition<typeof hyperparameters.shape> = {
   id: 'chunk-top-k',
@@ -26,7 +29,10 @@ export const chunkTopK: CompressorDefinition<typeof hyperparameters.shape> = {
       const count = Math.max(1, Math.floor(tensor / chunkSize))
       return Array.from({ length: count }, (_, i) => {
         const length = Math.floor(((i + 1) * tensor) / count) - Math.floor((i * tensor) / count)
-        return { length, k: Math.min(length, countOf(ratio, tensors ? Math.max(length, chunkSize) : length)) }
+        return {
+          length,
+          k: Math.min(length, countOf(ratio, tensors ? Math.max(length, chunkSize) : length)),
+        }
       })
     })
     const total = chunks.reduce((sum, { k }) => sum + k, 0)
@@ -36,7 +42,8 @@ export const chunkTopK: CompressorDefinition<typeof hyperparameters.shape> = {
         const indices = new Uint32Array(total)
         let [start, found] = [0, 0]
         for (const { length, k } of chunks) {
-          for (const index of largestMagnitudes(all.subarray(start, start + length), k)) indices[found++] = start + index
+          for (const index of largestMagnitudes(all.subarray(start, start + length), k))
+            indices[found++] = start + index
           start += length
         }
         return { kind: 'sparse', size, indices, values: valuesAt(all, indices) }

@@ -9,5 +9,7 @@ export const identity: CompressorDefinition<typeof hyperparameters.shape> = {
   title: 'None',
   source: 'no compression',
   hyperparameters,
-  create: () => ({ compress: async (v) => ({ kind: 'dense', size: v.size, values: await v.read() }) }),
+  create: () => ({
+    compress: async (v) => ({ kind: 'dense', size: v.size, values: await v.read() }),
+  }),
 }

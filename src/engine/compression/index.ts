@@ -25,8 +25,8 @@ export const compressorSchema = z.discriminatedUnion('id', [
 export type CompressorConfig = z.output<typeof compressorSchema>
 
 /**
- * The compressor for error resets: one of its own, or `matching`, which is the usual compressor with its ratio multiplied by the number of steps
- * between two resets.
+ * The compressor for error resets: one of its own, or `matching`, which is the usual compressor
+ * with its ratio multiplied by the number of steps between two resets.
  */
 export const resetCompressorSchema = z.discriminatedUnion('id', [
   z.strictObject({ id: z.literal('matching') }),
@@ -39,20 +39,40 @@ interface ResettingRun {
   algorithm: Readonly<Record<string, unknown>>
 }
 
-/** With `matching`, the steps and the resets of CSER send equally much, as in its authors' experiments (H = R_C2 / R_C1). */
-export function resetCompressorOf({ compressor, resetCompressor, algorithm: { resetInterval = 1 } }: ResettingRun): CompressorConfig {
+/**
+ * With `matching`, the steps and the resets of CSER send equally much, as in its authors'
+ * experiments (H = R_C2 / R_C1).
+ */
+export function resetCompressorOf({
+  compressor,
+  resetCompressor,
+  algorithm: { resetInterval = 1 },
+}: ResettingRun): CompressorConfig {
   if (resetCompressor.id !== 'matching') return resetCompressor
-  return 'ratio' in compressor ? { ...compressor, ratio: Math.min(1, compressor.ratio * Number(resetInterval)) } : compressor
+  return 'ratio' in compressor
+    ? { ...compressor, ratio: Math.min(1, compressor.ratio * Number(resetInterval)) }
+    : compressor
 }
 
-export function createCompressor(config: CompressorConfig, place: CompressorPlace, bits: ValueBits = 32): Compressor {
-  const definition = compressors.find(({ id }) => id === config.id) as CompressorDefinition | undefined
+export function createCompressor(
+  config: CompressorConfig,
+  place: CompressorPlace,
+  bits: ValueBits = 32,
+): Compressor {
+  const definition = compressors.find(({ id }) => id === config.id) as
+    | CompressorDefinition
+    | undefined
   if (!definition) throw new RangeError(`no compressor ${config.id}`)
-  return config.id === 'identity' && bits !== 32 ? quantizer(bits) : quantizing(definition.create(config, place), bits)
+  return config.id === 'identity' && bits !== 32
+    ? quantizer(bits)
+    : quantizing(definition.create(config, place), bits)
 }
 
 /** Creates both compressors of a worker. */
-export const compressorsOf = (run: ResettingRun & { valueBits: ValueBits }, place: CompressorPlace) => ({
+export const compressorsOf = (
+  run: ResettingRun & { valueBits: ValueBits },
+  place: CompressorPlace,
+) => ({
   compressor: createCompressor(run.compressor, place, run.valueBits),
   resetCompressor: createCompressor(resetCompressorOf(run), place, run.valueBits),
 })

@@ -1,11 +1,20 @@
 /*
- * The quantizer: rounds the values that a selector has kept, and writes their codes as the wire has them (codes.ts). Each group of 64 values has
- * its own scale, because layers differ widely in magnitude. A group's error is never longer than the group, which error feedback relies on.
+ * The quantizer: rounds the values that a selector has kept, and writes their codes as the wire has
+ * them (codes.ts). Each group of 64 values has its own scale, because layers differ widely in
+ * magnitude. A group's error is never longer than the group, which error feedback relies on.
  *
- * For whole vectors, the SIMD backends have kernels with the same bits, and WebGPU has some that round in float32.
+ * For whole vectors, the SIMD backends have kernels with the same bits, and WebGPU has some that
+ * round in float32.
  */
 
-import { codedMessage, codesStart, GROUP, headerBytes, largestCode, valuesLength } from '../base/codes.ts'
+import {
+  codedMessage,
+  codesStart,
+  GROUP,
+  headerBytes,
+  largestCode,
+  valuesLength,
+} from '../base/codes.ts'
 import type { FewerBits, Message } from '../base/message.ts'
 import type { Compressor } from './types.ts'
 
@@ -16,12 +25,16 @@ export const LLOYD_ITERATIONS = 2
 
 /** Puts the quantizer behind a selector. */
 export const quantizing = (selector: Compressor, bits: ValueBits): Compressor =>
-  bits === 32 ? selector : { compress: async (v, step) => quantized(await selector.compress(v, step), bits) }
+  bits === 32
+    ? selector
+    : { compress: async (v, step) => quantized(await selector.compress(v, step), bits) }
 
 /** The quantizer alone, where the vector is if that can be done. */
 export const quantizer = (bits: FewerBits): Compressor => ({
   compress: async (v) =>
-    v.codes ? codedMessage(v.size, bits, await v.codes(bits)) : quantized({ kind: 'dense', size: v.size, values: await v.read() }, bits),
+    v.codes
+      ? codedMessage(v.size, bits, await v.codes(bits))
+      : quantized({ kind: 'dense', size: v.size, values: await v.read() }, bits),
 })
 
 function quantized(selected: Message, bits: FewerBits): Message {
@@ -29,13 +42,17 @@ function quantized(selected: Message, bits: FewerBits): Message {
   const message = selected.kind === 'sparse' ? withoutZeros(selected) : selected
   const values = message.values.slice()
   const codes = new Uint8Array(valuesLength(values.length, bits))
-  const [headers, body] = [new DataView(codes.buffer), codes.subarray(codesStart(values.length, bits))]
+  const [headers, body] = [
+    new DataView(codes.buffer),
+    codes.subarray(codesStart(values.length, bits)),
+  ]
   for (let first = 0, at = 0; first < values.length; first += GROUP, at += headerBytes(bits)) {
     const end = Math.min(first + GROUP, values.length)
     if (bits > 2) headers.setFloat32(at, roundUniformly(values, first, end, bits, body), true)
     else {
       roundToLevels(values, first, end, bits, body)
-      for (let level = 0; level < bits; level++) headers.setUint16(at + 2 * level, levelBits[level] >>> 16, true)
+      for (let level = 0; level < bits; level++)
+        headers.setUint16(at + 2 * level, levelBits[level] >>> 16, true)
     }
   }
   return { ...message, values, bits, codes }
@@ -55,7 +72,13 @@ function withoutZeros(message: Extract<Message, { kind: 'sparse' }>): typeof mes
 }
 
 /** Rounds to equal steps up to the largest magnitude, and returns that. */
-function roundUniformly(values: Float32Array, first: number, end: number, bits: number, codes: Uint8Array): number {
+function roundUniformly(
+  values: Float32Array,
+  first: number,
+  end: number,
+  bits: number,
+  codes: Uint8Array,
+): number {
   const steps = largestCode(bits)
   let scale = 0
   for (let k = first; k < end; k++) scale = Math.max(scale, Math.abs(values[k]))
@@ -73,10 +96,17 @@ const levels = new Float32Array(2)
 const levelBits = new Uint32Array(levels.buffer)
 
 /**
- * Keeps the signs. Magnitudes become their mean, or the means of the smaller and of the larger ones (Lloyd's algorithm), cut to bfloat16. Comparisons
- * are used as numbers, because no processor could predict these branches.
+ * Keeps the signs. Magnitudes become their mean, or the means of the smaller and of the larger ones
+ * (Lloyd's algorithm), cut to bfloat16. Comparisons are used as numbers, because no processor could
+ * predict these branches.
  */
-function roundToLevels(values: Float32Array, first: number, end: number, bits: number, codes: Uint8Array): void {
+function roundToLevels(
+  values: Float32Array,
+  first: number,
+  end: number,
+  bits: number,
+  codes: Uint8Array,
+): void {
   let sum = 0
   for (let k = first; k < end; k++) sum += Math.abs(values[k])
   levels.fill(sum / (end - first))

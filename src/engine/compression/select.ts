@@ -1,16 +1,25 @@
 import { z } from 'zod'
 import type { Entries, Vector } from '../base/vector.ts'
 
-export const ratio = z.number().positive().max(1).default(0.01).describe('Share k/d of the entries that are sent')
+export const ratio = z
+  .number()
+  .positive()
+  .max(1)
+  .default(0.01)
+  .describe('Share k/d of the entries that are sent')
 
 /** Returns k for a vector of this length, which is at least 1. */
 export function countOf(ratio: number, size: number): number {
   return Math.max(1, Math.min(size, Math.round(ratio * size)))
 }
 
-/** Returns the k-th largest value (k from 1), by quickselect. Reorders `values`. NaN counts as the smallest value. */
+/**
+ * Returns the k-th largest value (k from 1), by quickselect. Reorders `values`. NaN counts as the
+ * smallest value.
+ */
 export function kthLargest(values: Float32Array, k: number): number {
-  for (let i = 0; i < values.length; i++) if (Number.isNaN(values[i])) values[i] = Number.NEGATIVE_INFINITY
+  for (let i = 0; i < values.length; i++)
+    if (Number.isNaN(values[i])) values[i] = Number.NEGATIVE_INFINITY
   const target = values.length - k
   let low = 0
   let high = values.length - 1
@@ -37,7 +46,10 @@ function medianOfThree(a: number, b: number, c: number): number {
   return Math.max(Math.min(a, b), Math.min(Math.max(a, b), c))
 }
 
-/** Returns the positions of the k largest magnitudes, ascending. Of equal magnitudes, the first ones are taken. */
+/**
+ * Returns the positions of the k largest magnitudes, ascending. Of equal magnitudes, the first ones
+ * are taken.
+ */
 export function largestMagnitudes(values: Float32Array, k: number): Uint32Array {
   const candidates = inTopBins(values, k)
   if (!candidates) return selectLargest(values, k)
@@ -46,12 +58,15 @@ export function largestMagnitudes(values: Float32Array, k: number): Uint32Array 
   return indices
 }
 
-/** A histogram of magnitudes, by their exponent and the first two bits of their mantissa. The last four bins have infinity and NaN. */
+/**
+ * A histogram of magnitudes, by their exponent and the first two bits of their mantissa. The last
+ * four bins have infinity and NaN.
+ */
 const bins = new Int32Array(1_024)
 
 /**
- * Returns the positions in the fewest top bins that hold k magnitudes, which is several times as fast as quickselect on all. Null for short vectors and for
- * those that are not finite.
+ * Returns the positions in the fewest top bins that hold k magnitudes, which is several times as
+ * fast as quickselect on all. Null for short vectors and for those that are not finite.
  */
 function inTopBins(values: Float32Array, k: number): Uint32Array | null {
   if (values.length < bins.length) return null
@@ -103,8 +118,15 @@ const MAX_TIES = 256
 /** Asks a GPU for the entries among which the k largest are. */
 export const candidatesOf = (v: Vector, k: number) => v.gpu?.reachingRank(k, k + MAX_TIES)
 
-/** Does `largestEntries` with a vector. One on a GPU is read as a whole only if it has more ties, or fewer than k entries that are not zero. */
-export async function largestOf(v: Vector, k: number, candidates = candidatesOf(v, k)): Promise<Entries> {
+/**
+ * Does `largestEntries` with a vector. One on a GPU is read as a whole only if it has more ties, or
+ * fewer than k entries that are not zero.
+ */
+export async function largestOf(
+  v: Vector,
+  k: number,
+  candidates = candidatesOf(v, k),
+): Promise<Entries> {
   const reaching = await candidates
   if (!reaching || reaching.values.length < k) return largestEntries(await v.read(), k)
   const { indices, values } = largestEntries(reaching.values, k)

@@ -2,9 +2,15 @@ import type { z } from 'zod'
 import type { Message } from '../base/message.ts'
 import type { Vector } from '../base/vector.ts'
 
-/** Chooses which part of a vector is sent. It looks at the whole vector, as in the papers, and does not change it. */
+/**
+ * Chooses which part of a vector is sent. It looks at the whole vector, as in the papers, and does
+ * not change it.
+ */
 export interface Compressor {
-  /** @param step gradient step, 0-based. Random choices depend on it alone, so skipped steps do not change them. */
+  /**
+   * @param step gradient step, 0-based. Random choices depend on it alone, so skipped steps do not
+   * change them.
+   */
   compress(v: Vector, step: number): Promise<Message>
 }
 

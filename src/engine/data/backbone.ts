@@ -1,11 +1,15 @@
 /*
- * The pretrained backbone, DINOv2. It turns an image into an embedding: a vector in which things of one kind lie close together. Runs with
- * `startFrom: 'photos'` train only a small head on these, such as a linear probe. The backbone itself is frozen; models/dinov2.ts has its layers.
+ * The pretrained backbone, DINOv2. It turns an image into an embedding: a vector in which things of
+ * one kind lie close together. Runs with `startFrom: 'photos'` train only a small head on these,
+ * such as a linear probe. The backbone itself is frozen; models/dinov2.ts has its layers.
  */
 
 import { type ImageFormat, imagenetColors, type PublishedFile } from './dataset.ts'
 
-/** The size of the small crops from which DINOv2 learned. With 112 pixels it is slower, and with small photos worse too. */
+/**
+ * The size of the small crops from which DINOv2 learned. With 112 pixels it is slower, and with
+ * small photos worse too.
+ */
 const SIDE = 98
 
 export const backbone = {

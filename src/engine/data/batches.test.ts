@@ -26,8 +26,13 @@ describe('BatchStream', () => {
   it('repeats a shard that is smaller than an epoch, and takes a part of a larger one', () => {
     const taken = (count: number, size: number) => {
       const stream = new BatchStream(shardOf(count), table, options, size)
-      const labels = Array.from({ length: stream.batchesPerEpoch }, () => [...stream.take().labels]).flat()
-      return Array.from({ length: count }, (_, label) => labels.filter((other) => other === label).length)
+      const labels = Array.from({ length: stream.batchesPerEpoch }, () => [
+        ...stream.take().labels,
+      ]).flat()
+      return Array.from(
+        { length: count },
+        (_, label) => labels.filter((other) => other === label).length,
+      )
     }
     expect(taken(3, 12)).toEqual([4, 4, 4])
     expect(taken(10, 4).toSorted()).toEqual([...Array(6).fill(0), ...Array(4).fill(1)])
@@ -35,7 +40,11 @@ describe('BatchStream', () => {
 
   it('follows from the seed and the worker’s number', () => {
     const first = (change: Partial<typeof options>) => {
-      const { images, labels } = new BatchStream(shardOf(64), table, { ...options, augment: true, ...change }).take()
+      const { images, labels } = new BatchStream(shardOf(64), table, {
+        ...options,
+        augment: true,
+        ...change,
+      }).take()
       return [...labels, ...normalize(images as StoredImages, [32, 32, 3]).subarray(0, 3000)]
     }
     expect(first({})).toEqual(first({}))
@@ -53,7 +62,12 @@ describe('BatchStream', () => {
 
   it('never mirrors images that would change their class, and crops them as others', () => {
     const crops = (canFlip?: boolean) => {
-      const { images } = new BatchStream(shardOf(64), table, { ...options, batchSize: 64, augment: true, canFlip }).take()
+      const { images } = new BatchStream(shardOf(64), table, {
+        ...options,
+        batchSize: 64,
+        augment: true,
+        canFlip,
+      }).take()
       return [...(images as StoredImages).crops]
     }
     const mirrored = crops().filter((_, i) => i % 3 === 2)
@@ -62,25 +76,40 @@ describe('BatchStream', () => {
   })
 
   it('mirrors every image in every second epoch when asked, also after a saved position, and shifts by as many pixels as allowed', () => {
-    const asked = { ...options, batchSize: 64, augment: true, mirroring: 'alternate', cropBy: 1, cropFill: 'reflection' } as const
+    const asked = {
+      ...options,
+      batchSize: 64,
+      augment: true,
+      mirroring: 'alternate',
+      cropBy: 1,
+      cropFill: 'reflection',
+    } as const
     const [stream, other] = [0, 1].map(() => new BatchStream(shardOf(64), table, asked))
     /** crops by label, which is the image's number */
     const epoch = (from: BatchStream) => {
       const { images, labels } = from.take()
       const { crops } = images as StoredImages
-      return Array.from({ length: 64 }, (_, label) => [...crops.subarray(3 * labels.indexOf(label), 3 * labels.indexOf(label) + 3)])
+      return Array.from({ length: 64 }, (_, label) => [
+        ...crops.subarray(3 * labels.indexOf(label), 3 * labels.indexOf(label) + 3),
+      ])
     }
     const [first, second] = [epoch(stream), epoch(stream)]
     expect(new Set(first.map(([, , flags]) => flags))).toEqual(new Set([REFLECTED, REFLECTED + 1]))
-    expect(second.map(([, , flags]) => flags)).toEqual(first.map(([, , flags]) => 2 * REFLECTED + 1 - flags))
+    expect(second.map(([, , flags]) => flags)).toEqual(
+      first.map(([, , flags]) => 2 * REFLECTED + 1 - flags),
+    )
     expect(new Set(first.map(([down]) => down))).toEqual(new Set([-1, 0, 1]))
     other.restore(stream.save())
     expect(epoch(other)).toEqual(epoch(stream))
   })
 
   it('takes from each passage of text a stretch from a random place, and what follows each byte', () => {
-    // Passages count up, so a byte minus the one before is 1, and passages differ in their first byte.
-    const passages = Uint8Array.from({ length: 6 * PASSAGE_BYTES }, (_, i) => (i % PASSAGE_BYTES) + 7 * Math.floor(i / PASSAGE_BYTES))
+    // Passages count up, so a byte minus the one before is 1, and passages differ in their first
+    // byte.
+    const passages = Uint8Array.from(
+      { length: 6 * PASSAGE_BYTES },
+      (_, i) => (i % PASSAGE_BYTES) + 7 * Math.floor(i / PASSAGE_BYTES),
+    )
     const shard = { images: passages, labels: new Uint8Array(6) }
     const stream = () => new BatchStream(shard, byteTable(textFormat), { ...options, context: 64 })
     const { images, labels } = stream().take()
@@ -102,8 +131,15 @@ describe('BatchStream', () => {
 })
 
 describe('shards', () => {
-  const choice = { trainImages: 500, workers: 3, partition: 'dirichlet' as const, alpha: 0.5, seed: 4 }
-  const testSet = (testImages: number) => loadEvaluationSet(shapes10, { testImages, trainImages: 500, heldOutImages: 0 })
+  const choice = {
+    trainImages: 500,
+    workers: 3,
+    partition: 'dirichlet' as const,
+    alpha: 0.5,
+    seed: 4,
+  }
+  const testSet = (testImages: number) =>
+    loadEvaluationSet(shapes10, { testImages, trainImages: 500, heldOutImages: 0 })
 
   it('hold the images that the partition says, and only of the first records', async () => {
     const partition = await partitionOf(shapes10, choice)
@@ -113,9 +149,12 @@ describe('shards', () => {
     for (const label of shard.labels) counts[label]++
     expect(counts).toEqual(partition.counts[1])
     // In this data set, the first 500 records are the first 50 of each class.
-    for (const { start, count } of partition.pieces.flat()) expect(start + count).toBeLessThanOrEqual(50)
+    for (const { start, count } of partition.pieces.flat())
+      expect(start + count).toBeLessThanOrEqual(50)
     const [piece] = partition.pieces[1]
-    expect(shard.images.subarray(0, IMAGE_BYTES)).toEqual(await shapes10.trainImages(piece.class * 1000 + piece.start, 1))
+    expect(shard.images.subarray(0, IMAGE_BYTES)).toEqual(
+      await shapes10.trainImages(piece.class * 1000 + piece.start, 1),
+    )
   })
 
   it('of a test set are shared by the workers of a process', async () => {
@@ -126,13 +165,20 @@ describe('shards', () => {
   })
 
   it('have none of the images that are held out to evaluate on', async () => {
-    const heldOut = await loadEvaluationSet(shapes10, { testImages: 20, trainImages: 500, heldOutImages: 30 })
+    const heldOut = await loadEvaluationSet(shapes10, {
+      testImages: 20,
+      trainImages: 500,
+      heldOutImages: 30,
+    })
     // In this data set, the last 30 of 500 records are the 48th to 50th of each class.
     expect([...heldOut.labels]).toEqual(Array.from({ length: 30 }, (_, i) => i % 10))
-    expect(heldOut.images.subarray(12 * IMAGE_BYTES, 13 * IMAGE_BYTES)).toEqual(await shapes10.trainImages(2 * 1000 + 48, 1))
+    expect(heldOut.images.subarray(12 * IMAGE_BYTES, 13 * IMAGE_BYTES)).toEqual(
+      await shapes10.trainImages(2 * 1000 + 48, 1),
+    )
     const partition = await partitionOf(shapes10, { ...choice, heldOutImages: 30 })
     expect(partition.shardSize).toBe(Math.floor(470 / 3))
-    for (const { start, count } of partition.pieces.flat()) expect(start + count).toBeLessThanOrEqual(47)
+    for (const { start, count } of partition.pieces.flat())
+      expect(start + count).toBeLessThanOrEqual(47)
   })
 
   it('refuse more images than there are', async () => {

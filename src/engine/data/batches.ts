@@ -1,7 +1,13 @@
 /* Which images a worker sees in each step. */
 
 import { LabError } from '../base/errors.ts'
-import { mixBits, type RandomSource, type RandomState, randomStream, shuffle } from '../base/random.ts'
+import {
+  mixBits,
+  type RandomSource,
+  type RandomState,
+  randomStream,
+  shuffle,
+} from '../base/random.ts'
 import { recordsIn } from './dataset.ts'
 import { nextTokenBatch, startsIn } from './passages.ts'
 import type { Examples } from './shard.ts'
@@ -37,10 +43,12 @@ export interface BatchPosition {
 }
 
 /**
- * The mini-batches of one worker's shard. Each epoch shuffles them anew and drops the last incomplete batch. Images are optionally cropped at
- * random and, unless that would change their class, mirrored. Everything follows from the seed and the worker's number.
+ * The mini-batches of one worker's shard. Each epoch shuffles them anew and drops the last
+ * incomplete batch. Images are optionally cropped at random and, unless that would change their
+ * class, mirrored. Everything follows from the seed and the worker's number.
  *
- * An epoch can be longer or shorter than the shard. The shard is then repeated, and each epoch takes as much of it as it needs.
+ * An epoch can be longer or shorter than the shard. The shard is then repeated, and each epoch
+ * takes as much of it as it needs.
  *
  * Of a passage of text, a batch has as much as the model reads at a time, from a random place on.
  */
@@ -57,7 +65,10 @@ export class BatchStream implements Batches {
   private readonly labels: Uint8Array
   private readonly seeds: Uint32Array
   private readonly firstSeed: number
-  /** whether an image is mirrored in odd epochs rather than in even ones; null: every epoch decides anew */
+  /**
+   * whether an image is mirrored in odd epochs rather than in even ones; null: every epoch decides
+   * anew
+   */
   private readonly mirrored: Uint8Array | null
   private next: number
   private epoch = 0
@@ -69,7 +80,10 @@ export class BatchStream implements Batches {
     table: Float32Array,
     private readonly options: {
       batchSize: number
-      /** the batch of the run, if this worker has a smaller one. It decides how many steps an epoch has */
+      /**
+       * the batch of the run, if this worker has a smaller one. It decides how many steps an epoch
+       * has
+       */
       usualBatchSize?: number
       augment: boolean
       cropBy?: number
@@ -80,15 +94,30 @@ export class BatchStream implements Batches {
       worker: number
       /** for text: how many tokens the model reads at a time */
       context?: number
-      /** the round in which a client goes through its images; its last batch has what is left. Absent: batches are equal, and what is left waits */
+      /**
+       * the round in which a client goes through its images; its last batch has what is left.
+       * Absent: batches are equal, and what is left waits
+       */
       round?: number
-      /** Goes through the shard itself, however long an epoch is, so that a pass uses no example twice. The accountant of DP-SGD counts on that. */
+      /**
+       * Goes through the shard itself, however long an epoch is, so that a pass uses no example
+       * twice. The accountant of DP-SGD counts on that.
+       */
       oncePerPass?: boolean
     },
     /** number of images in an epoch */
     size = shard.labels.length,
   ) {
-    const { batchSize, usualBatchSize = batchSize, augment, seed, worker, context, round, oncePerPass } = options
+    const {
+      batchSize,
+      usualBatchSize = batchSize,
+      augment,
+      seed,
+      worker,
+      context,
+      round,
+      oncePerPass,
+    } = options
     const { length } = shard.labels
     const isClient = round !== undefined
     if (usualBatchSize > size && !isClient)
@@ -100,15 +129,25 @@ export class BatchStream implements Batches {
     this.batchesPerEpoch = whole(size / usualBatchSize)
     this.charactersPerLabel = context ? charactersIn(shard.images) / shard.images.length : 1
     this.batchesPerPass = oncePerPass ? batchesPerPass(length, batchSize) : whole(size / batchSize)
-    this.order = Uint32Array.from({ length: oncePerPass ? length : Math.ceil(size / length) * length }, (_, i) => i % length)
+    this.order = Uint32Array.from(
+      { length: oncePerPass ? length : Math.ceil(size / length) * length },
+      (_, i) => i % length,
+    )
     this.imagesPerStep = batchSize
     const whose = isClient ? [worker, round] : [worker]
     this.epoch = round ?? 0
     this.shuffling = randomStream(seed, 'batches', ...whose)
     this.augmenting = augment || context ? randomStream(seed, 'augment', ...whose) : null
     const mirrors = randomStream(seed, 'mirrors', worker)
-    this.mirrored = options.mirroring === 'alternate' ? Uint8Array.from({ length }, () => mirrors.integer(2)) : null
-    this.images = { bytes: new Uint8Array((batchSize * shard.images.length) / length), crops: new Int8Array(batchSize * 3), table }
+    this.mirrored =
+      options.mirroring === 'alternate'
+        ? Uint8Array.from({ length }, () => mirrors.integer(2))
+        : null
+    this.images = {
+      bytes: new Uint8Array((batchSize * shard.images.length) / length),
+      crops: new Int8Array(batchSize * 3),
+      table,
+    }
     this.labels = new Uint8Array(batchSize)
     this.seeds = new Uint32Array(batchSize)
     this.firstSeed = randomStream(seed, 'dropout', ...whose).bits()
@@ -117,12 +156,25 @@ export class BatchStream implements Batches {
 
   save(): BatchPosition {
     const { order, next, epoch, shuffling, augmenting } = this
-    return { order: order.slice(), next, epoch, shuffling: shuffling.save(), augmenting: augmenting?.save() ?? null }
+    return {
+      order: order.slice(),
+      next,
+      epoch,
+      shuffling: shuffling.save(),
+      augmenting: augmenting?.save() ?? null,
+    }
   }
 
-  /** Continues from the position of a stream with the same options. If the images have changed since, a new epoch begins instead. */
+  /**
+   * Continues from the position of a stream with the same options. If the images have changed
+   * since, a new epoch begins instead.
+   */
   restore({ order, next, epoch = 0, shuffling, augmenting }: BatchPosition): void {
-    if (order.length !== this.order.length || order.some((image) => image >= this.shard.labels.length)) return
+    if (
+      order.length !== this.order.length ||
+      order.some((image) => image >= this.shard.labels.length)
+    )
+      return
     this.order.set(order)
     this.next = next
     this.epoch = epoch
@@ -151,8 +203,12 @@ export class BatchStream implements Batches {
     const { batchSize, context } = this.options
     const size = this.images.bytes.length / batchSize
     const count = Math.min(batchSize, this.order.length - this.next * batchSize)
-    const [bytes, labels] = [this.images.bytes.subarray(0, count * size), this.labels.subarray(0, count)]
-    // Every image of a run gets a number of its own, which is mixed because neighbors must not choose alike.
+    const [bytes, labels] = [
+      this.images.bytes.subarray(0, count * size),
+      this.labels.subarray(0, count),
+    ]
+    // Every image of a run gets a number of its own, which is mixed because neighbors must not
+    // choose alike.
     const seen = this.firstSeed + this.epoch * this.order.length + this.next * batchSize
     for (let i = 0; i < count; i++) {
       const from = this.order[this.next * batchSize + i]
@@ -172,7 +228,12 @@ export class BatchStream implements Batches {
     return {
       images: { ...this.images, bytes, crops: this.images.crops.subarray(0, 3 * count) },
       labels,
-      ...(targets && { targets: Float32Array.from(this.order.subarray(first, first + count), (from) => targets[from]) }),
+      ...(targets && {
+        targets: Float32Array.from(
+          this.order.subarray(first, first + count),
+          (from) => targets[from],
+        ),
+      }),
       seeds: this.seeds.subarray(0, count),
     }
   }
@@ -191,4 +252,5 @@ export class BatchStream implements Batches {
 }
 
 /** A shard that is smaller than a batch is one batch. */
-export const batchesPerPass = (examples: number, batchSize: number): number => Math.max(1, Math.floor(examples / batchSize))
+export const batchesPerPass = (examples: number, batchSize: number): number =>
+  Math.max(1, Math.floor(examples / batchSize))

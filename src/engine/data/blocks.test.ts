@@ -4,7 +4,9 @@ import { type Blocks, readBlocks, storedBytes } from './blocks.ts'
 
 const BLOCK = 1_024
 const content = Uint8Array.from({ length: 3 * BLOCK + 100 }, (_, i) => (i * i) % 251)
-const packed = Array.from({ length: 4 }, (_, i) => gzipSync(content.subarray(i * BLOCK, (i + 1) * BLOCK)))
+const packed = Array.from({ length: 4 }, (_, i) =>
+  gzipSync(content.subarray(i * BLOCK, (i + 1) * BLOCK)),
+)
 const blocks: Blocks = { blockBytes: BLOCK, stored: packed.map(({ length }) => length) }
 const file = Buffer.concat(packed)
 
@@ -14,7 +16,10 @@ function read(start: number, count: number, of: Uint8Array = file) {
     asked.push([from, bytes])
     return of.subarray(from, from + bytes)
   }
-  return readBlocks(blocks, 'speeches/train.bin', start, count, stored).then((bytes) => ({ bytes, asked }))
+  return readBlocks(blocks, 'speeches/train.bin', start, count, stored).then((bytes) => ({
+    bytes,
+    asked,
+  }))
 }
 
 it.each([
@@ -42,5 +47,7 @@ it('says which file is damaged or too short', async () => {
       file.map((byte) => byte ^ 1),
     ),
   ).rejects.toThrow(/^speeches\/train\.bin: damaged/)
-  await expect(read(3 * BLOCK, 101)).rejects.toThrow('speeches/train.bin: ends at byte 3172, expected at least 3173')
+  await expect(read(3 * BLOCK, 101)).rejects.toThrow(
+    'speeches/train.bin: ends at byte 3172, expected at least 3173',
+  )
 })

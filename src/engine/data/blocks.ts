@@ -4,8 +4,9 @@ import { sum } from '../base/sums.ts'
 import { decompress } from './decompress.ts'
 
 /*
- * Text takes a third of the bytes when it is compressed, but of a file that a server compresses, a tab could not fetch a part. So such a file consists
- * of blocks that are compressed on their own, and a tab fetches those in which its part lies. This works on any host.
+ * Text takes a third of the bytes when it is compressed, but of a file that a server compresses, a
+ * tab could not fetch a part. So such a file consists of blocks that are compressed on their own,
+ * and a tab fetches those in which its part lies. This works on any host.
  */
 
 /** A file of compressed blocks. */
@@ -49,12 +50,18 @@ export async function readBlocks(
     from += bytes
     const text = await decompress(place, new Blob([block]).stream(), { length: blockBytes })
     if (text.length > blockBytes)
-      throw new LabError('dataset', `${place}: a block of ${text.length} bytes, expected at most ${blockBytes}.`)
+      throw new LabError(
+        'dataset',
+        `${place}: a block of ${text.length} bytes, expected at most ${blockBytes}.`,
+      )
     unpacked.set(text, filled)
     filled += text.length
   }
   const before = start - first * blockBytes
   if (filled < before + count)
-    throw new LabError('dataset', `${place}: ends at byte ${first * blockBytes + filled}, expected at least ${start + count}.`)
+    throw new LabError(
+      'dataset',
+      `${place}: ends at byte ${first * blockBytes + filled}, expected at least ${start + count}.`,
+    )
   return unpacked.subarray(before, before + count)
 }

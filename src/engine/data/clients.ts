@@ -1,6 +1,6 @@
 /*
- * The images of a run's clients. Any worker can play any client, so each can read all of them. They are counted client by client, and a client is a
- * stretch of them.
+ * The images of a run's clients. Any worker can play any client, so each can read all of them. They
+ * are counted client by client, and a client is a stretch of them.
  */
 
 import { randomStream, shuffle } from '../base/random.ts'
@@ -33,7 +33,10 @@ type Dealt = ReturnType<typeof placesOfPieces> & { starts: Uint32Array }
 /** The last shards of each partition, because all workers in a thread need the same ones. */
 const opened = new WeakMap<Partition, { inMemory: boolean; shards: Promise<ClientShards> }>()
 
-/** Loads the images of all clients if they are wanted `inMemory`. Otherwise, a client's images are read when it learns. */
+/**
+ * Loads the images of all clients if they are wanted `inMemory`. Otherwise, a client's images are
+ * read when it learns.
+ */
 export function openClients(
   dataset: Dataset,
   partition: Partition,
@@ -44,11 +47,14 @@ export function openClients(
   const { pieces } = partition
   const { places, labels } = placesOfPieces(dataset, pieces.flat())
   const starts = new Uint32Array(pieces.length + 1)
-  for (const [client, own] of pieces.entries()) starts[client + 1] = own.reduce((sum, { count }) => sum + count, starts[client])
+  for (const [client, own] of pieces.entries())
+    starts[client + 1] = own.reduce((sum, { count }) => sum + count, starts[client])
   const shards = inMemory
-    ? readScattered(dataset, places, { read: dataset.trainImages, gap: SCATTERED_GAP, onProgress }).then((images) =>
-        clientsInMemory({ images, labels }, starts),
-      )
+    ? readScattered(dataset, places, {
+        read: dataset.trainImages,
+        gap: SCATTERED_GAP,
+        onProgress,
+      }).then((images) => clientsInMemory({ images, labels }, starts))
     : Promise.resolve(clientsInFile(dataset, { places, labels, starts }))
   opened.set(partition, { inMemory, shards })
   shards.catch(() => opened.delete(partition))
@@ -67,7 +73,10 @@ function clientsInFile(dataset: Dataset, { places, labels, starts }: Dealt): Cli
   }
 }
 
-/** The clients that take part in this round (0-based), ascending. All workers draw the same ones from the run's seed. */
+/**
+ * The clients that take part in this round (0-based), ascending. All workers draw the same ones
+ * from the run's seed.
+ */
 export const drawnClients = (
   { clients, clientsPerRound, seed }: { clients: number; clientsPerRound: number; seed: number },
   round: number,
@@ -115,18 +124,26 @@ export class ClientBatches implements Batches {
     const { clients, clientsPerRound, localEpochs, context } = options
     this.batchesPerEpoch = clients / (clientsPerRound * localEpochs)
     this.imagesPerStep = shards.labels.length / this.batchesPerEpoch
-    this.charactersPerLabel = context && shards.images ? charactersIn(shards.images) / shards.images.length : 1
+    this.charactersPerLabel =
+      context && shards.images ? charactersIn(shards.images) / shards.images.length : 1
   }
 
-  /** The clients that learn in this round (0-based), ascending. Those without images have nothing to learn from. */
+  /**
+   * The clients that learn in this round (0-based), ascending. Those without images have nothing to
+   * learn from.
+   */
   drawn(round: number): Turn[] {
     return this.turnsOf(drawnClients(this.options, round))
   }
 
-  /** The clients that are asked for their loss. Those with more images are likelier to be among them (Cho, Wang and Joshi 2020). */
+  /**
+   * The clients that are asked for their loss. Those with more images are likelier to be among them
+   * (Cho, Wang and Joshi 2020).
+   */
   asked(round: number, count: number): Turn[] {
     const { seed, asksClientsBySize } = this.options
-    if (!asksClientsBySize) return this.turnsOf(drawnClients({ ...this.options, clientsPerRound: count }, round))
+    if (!asksClientsBySize)
+      return this.turnsOf(drawnClients({ ...this.options, clientsPerRound: count }, round))
     // Whoever owns the next image of all, in random order, is drawn in proportion to what it has.
     const owners = new Set(shuffle(this.owners(), randomStream(seed, 'candidates', round)))
     return this.turnsOf([...owners].slice(0, count).sort((a, b) => a - b))
@@ -134,20 +151,27 @@ export class ClientBatches implements Batches {
 
   private turnsOf(clients: readonly number[]): Turn[] {
     const { starts } = this.shards
-    return clients.map((client) => ({ client, images: starts[client + 1] - starts[client] })).filter(({ images }) => images > 0)
+    return clients
+      .map((client) => ({ client, images: starts[client + 1] - starts[client] }))
+      .filter(({ images }) => images > 0)
   }
 
   /** Whose each image is. */
   private owners(): Uint32Array {
     const { labels, starts } = this.shards
     const owners = new Uint32Array(labels.length)
-    for (let client = 0; client + 1 < starts.length; client++) owners.fill(client, starts[client], starts[client + 1])
+    for (let client = 0; client + 1 < starts.length; client++)
+      owners.fill(client, starts[client], starts[client + 1])
     return owners
   }
 
   /** Goes to the images of a client, and returns its number of batches. */
   async begin(client: number, round: number): Promise<number> {
-    this.current = new BatchStream(await this.shardOf(client), this.table, { ...this.options, worker: client, round })
+    this.current = new BatchStream(await this.shardOf(client), this.table, {
+      ...this.options,
+      worker: client,
+      round,
+    })
     return this.options.localEpochs * this.current.batchesPerEpoch
   }
 
@@ -171,7 +195,10 @@ export class ClientBatches implements Batches {
     if (!images) return examplesAt(Array.from({ length: end - first }, (_, i) => first + i))
     // Not a copy, because one client may have most of the images.
     const size = images.length / labels.length
-    return { images: images.subarray(first * size, end * size), labels: labels.subarray(first, end) }
+    return {
+      images: images.subarray(first * size, end * size),
+      labels: labels.subarray(first, end),
+    }
   }
 
   take(): Batch {
@@ -194,7 +221,10 @@ export interface ClientSample extends Examples {
 const MAX_SAMPLED = 2_000
 
 /** Returns all images of some clients, chosen by chance. */
-export async function sampleOfClients({ starts, examplesAt }: ClientShards, seed: number): Promise<ClientSample> {
+export async function sampleOfClients(
+  { starts, examplesAt }: ClientShards,
+  seed: number,
+): Promise<ClientSample> {
   const order = shuffle(
     Array.from({ length: starts.length - 1 }, (_, client) => client),
     randomStream(seed, 'tested clients'),
@@ -215,8 +245,8 @@ export async function sampleOfClients({ starts, examplesAt }: ClientShards, seed
 }
 
 /**
- * Returns the clients that a worker plays in a round. If clients keep something between rounds, each always has the same worker; otherwise all workers get
- * about as many images.
+ * Returns the clients that a worker plays in a round. If clients keep something between rounds,
+ * each always has the same worker; otherwise all workers get about as many images.
  */
 export function turnsOf(
   drawn: readonly Turn[],

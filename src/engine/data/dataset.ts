@@ -1,4 +1,7 @@
-/* What a data set is: images with labels, and a description of their format. Whatever it was made from, everything else sees only this. */
+/*
+ * What a data set is: images with labels, and a description of their format. Whatever it was made
+ * from, everything else sees only this.
+ */
 
 import type { Blocks } from './blocks.ts'
 
@@ -10,25 +13,38 @@ export const imageBytes = ([height, width, channels]: ImageShape) => height * wi
 /** Widths and heights in which a page keeps own pictures. The first is that of CIFAR-10. */
 export const pictureSizes = [32, 64] as const
 
-/** What models must know about images: their shape, and the mean and standard deviation of each channel, with pixels scaled to [0, 1]. */
+/**
+ * What models must know about images: their shape, and the mean and standard deviation of each
+ * channel, with pixels scaled to [0, 1].
+ */
 export interface ImageFormat {
-  /** `text`: the records are passages of text, see passages.ts; `rows`: rows of numbers, see rows.ts; absent: images */
+  /**
+   * `text`: the records are passages of text, see passages.ts; `rows`: rows of numbers, see
+   * rows.ts; absent: images
+   */
   kind?: 'text' | 'rows'
   imageShape: ImageShape
   mean: number[]
   std: number[]
-  /** false if a mirrored image may no longer belong to its class, as with digits; such images are never mirrored to learn from */
+  /**
+   * false if a mirrored image may no longer belong to its class, as with digits; such images are
+   * never mirrored to learn from
+   */
   canFlip?: boolean
 }
 
 /** The normalization with which most pretrained models have learned. */
 export const imagenetColors = { mean: [0.485, 0.456, 0.406], std: [0.229, 0.224, 0.225] }
 
-/** Data sets that nobody prepares: each worker brings its own pictures, texts or table, and keeps them to itself. */
+/**
+ * Data sets that nobody prepares: each worker brings its own pictures, texts or table, and keeps
+ * them to itself.
+ */
 export const ownDatasets = ['own', 'own-texts', 'own-table'] as const
 
 /** What messages to the user call the records of a data set. */
-export const recordsIn = ({ kind }: Pick<ImageFormat, 'kind'>): string => (kind === 'text' ? 'passages' : (kind ?? 'images'))
+export const recordsIn = ({ kind }: Pick<ImageFormat, 'kind'>): string =>
+  kind === 'text' ? 'passages' : (kind ?? 'images')
 
 /** A file that can be downloaded, with what proves that it came whole. */
 export interface PublishedFile {
@@ -40,13 +56,19 @@ export interface PublishedFile {
   bytes: number
 }
 
-/** The same data set as pickles, which is what torchvision and Keras download. The lab reads it, but never downloads it. */
+/**
+ * The same data set as pickles, which is what torchvision and Keras download. The lab reads it, but
+ * never downloads it.
+ */
 export interface PythonVersion {
   folder: string
   archive: Omit<PublishedFile, 'url'>
 }
 
-/** The same images as Parquet files on Hugging Face. Their rows have another order than the official records. */
+/**
+ * The same images as Parquet files on Hugging Face. Their rows have another order than the official
+ * records.
+ */
 export interface HuggingFaceVersion {
   repository: string
   train: PublishedFile
@@ -63,7 +85,9 @@ export interface PublishedSet extends ImageFormat {
   /** the official names of its files */
   trainFiles: string[]
   testFiles: string[]
-  /** usual names of the folder that has these files; `-part` after the name marks a part of the data */
+  /**
+   * usual names of the folder that has these files; `-part` after the name marks a part of the data
+   */
   folders: string[]
   /** the name of the official file that also says whose each image is; absent if there is none */
   ownersFile?: string
@@ -118,8 +142,9 @@ export interface DatasetManifest extends ImageFormat {
 }
 
 /**
- * A prepared data set. It is read in pieces, so that a worker fetches only its shard. Images are rows of bytes in the order height, width,
- * channel. Training images are sorted by class and, within a class, by original record number; test images are in their original order.
+ * A prepared data set. It is read in pieces, so that a worker fetches only its shard. Images are
+ * rows of bytes in the order height, width, channel. Training images are sorted by class and,
+ * within a class, by original record number; test images are in their original order.
  */
 export interface Dataset {
   readonly manifest: DatasetManifest
@@ -132,8 +157,9 @@ export interface Dataset {
   /** images [start, start + count) of the class-sorted training file */
   trainImages(start: number, count: number): Promise<Uint8Array>
   /**
-   * Images [start, start + count) of another file, in which those of an owner follow each other; see placesByOwner. Absent if the owners are unknown,
-   * and where single images can be had as easily as many.
+   * Images [start, start + count) of another file, in which those of an owner follow each other;
+   * see placesByOwner. Absent if the owners are unknown, and where single images can be had as
+   * easily as many.
    */
   trainImagesByOwner?(start: number, count: number): Promise<Uint8Array>
   testLabels(): Promise<Uint8Array>

@@ -37,14 +37,21 @@ export function imagesOf(choice: ImagesChoice): ImagesOfRun {
     // In a room, nobody says who has written a text, so all texts are one class.
     'own-texts': { ...textFormat, classNames: classNames.length > 0 ? classNames : ['own texts'] },
   }[dataset]
-  if (startFrom === 'photos') return { ...rowFormat(backbone.width), classNames: known.classNames, rowsFrom: backbone.name }
+  if (startFrom === 'photos')
+    return { ...rowFormat(backbone.width), classNames: known.classNames, rowsFrom: backbone.name }
   const { kind, imageShape, mean, std } = known
   return { classNames: known.classNames, ...(kind && { kind }), imageShape, mean, std }
 }
 
-/** Returns what workers load and pages show. That differs from `imagesOf` only where the backbone turns these pictures into rows. */
-export const shownImagesOf = (choice: ImagesChoice): ImagesOfRun => imagesOf({ ...choice, startFrom: 'scratch' })
+/**
+ * Returns what workers load and pages show. That differs from `imagesOf` only where the backbone
+ * turns these pictures into rows.
+ */
+export const shownImagesOf = (choice: ImagesChoice): ImagesOfRun =>
+  imagesOf({ ...choice, startFrom: 'scratch' })
 
 /** Until the workers have agreed on their tables, the smallest one stands in for them. */
 export const formatOfLayout = (layout: TableLayout | null): ImagesOfRun =>
-  layout ? { ...rowFormat(widthOf(layout)), classNames: classNamesOf(layout), layout } : { ...rowFormat(1), classNames: ['no', 'yes'] }
+  layout
+    ? { ...rowFormat(widthOf(layout)), classNames: classNamesOf(layout), layout }
+    : { ...rowFormat(1), classNames: ['no', 'yes'] }

@@ -1,4 +1,7 @@
-/* The description that lies beside the files of a prepared data set. Every field is checked, because the files may come from another server. */
+/*
+ * The description that lies beside the files of a prepared data set. Every field is checked,
+ * because the files may come from another server.
+ */
 
 import { z } from 'zod'
 import { LabError } from '../base/errors.ts'
@@ -20,11 +23,17 @@ export const imagesSchema = z
     std: perChannel,
     canFlip: z.boolean().optional(),
   })
-  .refine(({ imageShape: [, , channels], mean, std }) => mean.length === channels && std.length === channels, {
-    message: 'mean and std must have one entry for each channel',
-  })
   .refine(
-    ({ kind, imageShape }) => Math.max(...imageShape) <= PASSAGE_BYTES || (kind === 'rows' && imageBytes(imageShape) === imageShape[1]),
+    ({ imageShape: [, , channels], mean, std }) =>
+      mean.length === channels && std.length === channels,
+    {
+      message: 'mean and std must have one entry for each channel',
+    },
+  )
+  .refine(
+    ({ kind, imageShape }) =>
+      Math.max(...imageShape) <= PASSAGE_BYTES ||
+      (kind === 'rows' && imageBytes(imageShape) === imageShape[1]),
     {
       path: ['imageShape'],
       message: `allowed: at most ${PASSAGE_BYTES} in each direction`,
@@ -45,9 +54,14 @@ const manifestSchema = z
     partBytes: z.int().min(1_024).optional(),
     blocks: z.record(z.string(), blocksSchema).optional(),
   })
-  .refine((manifest) => manifest.classNames.length === manifest.classes && manifest.trainClassCounts.length === manifest.classes, {
-    message: 'classNames and trainClassCounts must have one entry for each class',
-  })
+  .refine(
+    (manifest) =>
+      manifest.classNames.length === manifest.classes &&
+      manifest.trainClassCounts.length === manifest.classes,
+    {
+      message: 'classNames and trainClassCounts must have one entry for each class',
+    },
+  )
   .and(imagesSchema) satisfies z.ZodType<DatasetManifest>
 
 /**
@@ -60,18 +74,28 @@ export function parseManifest(json: string, place: string, name: string): Datase
   try {
     value = JSON.parse(json)
   } catch (error) {
-    throw new LabError('dataset', `${place}: not JSON; prepare the data set again.`, { cause: error })
+    throw new LabError('dataset', `${place}: not JSON; prepare the data set again.`, {
+      cause: error,
+    })
   }
   const result = manifestSchema.safeParse(value)
   if (!result.success) {
     const issue = result.error.issues[0]
-    throw new LabError('dataset', `${place}: ${issue.path.join('.') || 'manifest'}: ${issue.message}; prepare the data set again.`)
+    throw new LabError(
+      'dataset',
+      `${place}: ${issue.path.join('.') || 'manifest'}: ${issue.message}; prepare the data set again.`,
+    )
   }
-  if (result.data.name !== name) throw new LabError('dataset', `${place}: this is the data set "${result.data.name}", expected "${name}".`)
+  if (result.data.name !== name)
+    throw new LabError(
+      'dataset',
+      `${place}: this is the data set "${result.data.name}", expected "${name}".`,
+    )
   return result.data
 }
 
-export const trainRecordsOf = (manifest: DatasetManifest) => manifest.trainClassCounts.reduce((sum, count) => sum + count, 0)
+export const trainRecordsOf = (manifest: DatasetManifest) =>
+  manifest.trainClassCounts.reduce((sum, count) => sum + count, 0)
 
 /** Returns the length of each file of the data set, regardless of its parts. */
 export function preparedFileBytes(manifest: DatasetManifest): Record<PreparedFileName, number> {
@@ -87,7 +111,10 @@ export function preparedFileBytes(manifest: DatasetManifest): Record<PreparedFil
   }
 }
 
-/** 24.6 MB, because Cloudflare Pages refuses files above 25 MiB, as does GitHub when they are uploaded in a browser. */
+/**
+ * 24.6 MB, because Cloudflare Pages refuses files above 25 MiB, as does GitHub when they are
+ * uploaded in a browser.
+ */
 export const PART_BYTES = 24_576_000
 
 /** A stored file: either a file of the data set or a part of one. */
@@ -98,7 +125,10 @@ export interface StoredFile {
   start: number
 }
 
-/** Returns the stored files for a file of the data set. Parts of `train.bin` are `train-1.bin`, `train-2.bin`, ... */
+/**
+ * Returns the stored files for a file of the data set. Parts of `train.bin` are `train-1.bin`,
+ * `train-2.bin`, ...
+ */
 export function storedFiles(manifest: DatasetManifest, name: PreparedFileName): StoredFile[] {
   const blocks = manifest.blocks?.[name]
   const bytes = blocks ? storedBytes(blocks) : preparedFileBytes(manifest)[name]

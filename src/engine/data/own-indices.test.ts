@@ -11,7 +11,11 @@ import { readIndices } from './own-indices.ts'
 import { shapes10 } from './shapes10.ts'
 import { indicesOfPartition, loadEvaluationSet, loadShard, loadTestSplit } from './shard.ts'
 
-const own = (shards: unknown, more: object = {}) => ({ partition: 'own-indices', indices: JSON.stringify(shards), ...more })
+const own = (shards: unknown, more: object = {}) => ({
+  partition: 'own-indices',
+  indices: JSON.stringify(shards),
+  ...more,
+})
 const upTo = (count: number, first = 0) => Array.from({ length: count }, (_, i) => first + i)
 
 it('lists and objects mean the same, and their short form keeps the order', () => {
@@ -26,10 +30,19 @@ it('lists and objects mean the same, and their short form keeps the order', () =
     'ICwB.AO',
     '{0: array([ 4,  5, 29]), 1: [np.int64(0), np.int64(7)]}',
   ])
-    expect(readIndices(text)).toEqual({ text: 'ICwB.AO', shards, count: 5, end: 30, shared: 0, leaked: 0 })
+    expect(readIndices(text)).toEqual({
+      text: 'ICwB.AO',
+      shards,
+      count: 5,
+      end: 30,
+      shared: 0,
+      leaked: 0,
+    })
   fc.assert(
     fc.property(fc.uniqueArray(fc.nat(999_999), { minLength: 2 }), ([first, ...others]) => {
-      const { indices } = resolve(own([others, [first]], { dataset: 'own', classNames: ['a', 'b'] })).config
+      const { indices } = resolve(
+        own([others, [first]], { dataset: 'own', classNames: ['a', 'b'] }),
+      ).config
       expect(readIndices(indices)).toMatchObject({ shards: [others, [first]] })
     }),
   )
@@ -38,7 +51,9 @@ it('lists and objects mean the same, and their short form keeps the order', () =
 it('60,000 indices in any order fit into the settings', () => {
   const farApart = upTo(60_000).map((i) => (i % 2) * 30_000 + (i >> 1))
   expect(readIndices(JSON.stringify([farApart]))).toMatchObject({ count: 60_000 })
-  expect(readIndices(JSON.stringify([shuffle(upTo(90_000), randomStream(1, 'partition'))]))).toContain('allowed: 250000. Sorted lists')
+  expect(
+    readIndices(JSON.stringify([shuffle(upTo(90_000), randomStream(1, 'partition'))])),
+  ).toContain('allowed: 250000. Sorted lists')
 })
 
 it.each([
@@ -65,7 +80,12 @@ describe('in the settings', () => {
 
   it('indices say the number of workers, the training set and the length of an epoch', () => {
     const { config } = resolve(own(shards, { epochs: 2, batchSize: 10 }))
-    expect(storedConfig(config)).toMatchObject({ version: 7, workers: 3, trainImages: 20_040, steps: 6 })
+    expect(storedConfig(config)).toMatchObject({
+      version: 7,
+      workers: 3,
+      trainImages: 20_040,
+      steps: 6,
+    })
     expect(identityOf(resolve({}).config)).not.toHaveProperty('indices')
     expect(
       resolve(
@@ -78,11 +98,23 @@ describe('in the settings', () => {
   })
 
   it.each([
-    [own(shards, { workers: 2 }), 'workers: got 2; allowed: 3, one for each shard of the partition'],
-    [own(shards, { clients: 20, algorithm: 'fedavg' }), 'clients: got 20; allowed: 3, one for each shard'],
+    [
+      own(shards, { workers: 2 }),
+      'workers: got 2; allowed: 3, one for each shard of the partition',
+    ],
+    [
+      own(shards, { clients: 20, algorithm: 'fedavg' }),
+      'clients: got 20; allowed: 3, one for each shard',
+    ],
     [own(shards, { topology: 'own-graph', graph: '0 1' }), 'workers: got 2; allowed: 3'],
-    [own(shards, { trainImages: 500 }), 'trainImages: got 500; allowed: at least 20040, because the partition has the index 20039'],
-    [own(upTo(200).map((i) => [i])), 'these are 200 shards; allowed: 128 for workers. For more, set clients'],
+    [
+      own(shards, { trainImages: 500 }),
+      'trainImages: got 500; allowed: at least 20040, because the partition has the index 20039',
+    ],
+    [
+      own(upTo(200).map((i) => [i])),
+      'these are 200 shards; allowed: 128 for workers. For more, set clients',
+    ],
     [own(shards, { dataset: 'own-texts' }), 'Indices are for data sets and own images'],
     [{ partition: 'own-indices' }, 'indices: got ""; allowed with own-indices: a list'],
     [{ indices: '[[0]]' }, 'but they are for partition own-indices'],
@@ -94,29 +126,49 @@ describe('in the settings', () => {
 describe('of a data set', () => {
   it('indices count its original order, although it is stored by class', async () => {
     // Held-out images are read in their original order: here the records 50 to 99.
-    const original = await loadEvaluationSet(shapes10, { trainImages: 100, heldOutImages: 50, testImages: 10 })
+    const original = await loadEvaluationSet(shapes10, {
+      trainImages: 100,
+      heldOutImages: 50,
+      testImages: 10,
+    })
     const { config } = resolve(own([[0], [99, 50, 73, 60]]))
     const { images, labels } = await loadShard(shapes10, await partitionOf(shapes10, config), 1)
     expect([...labels]).toEqual([49, 0, 23, 10].map((i) => original.labels[i]))
-    expect(images.subarray(2 * 3_072, 3 * 3_072)).toEqual(original.images.subarray(23 * 3_072, 24 * 3_072))
+    expect(images.subarray(2 * 3_072, 3 * 3_072)).toEqual(
+      original.images.subarray(23 * 3_072, 24 * 3_072),
+    )
   })
 
   it.each(['iid', 'dirichlet', 'dirichlet-uneven', 'classes', 'owners'])(
     'the exported partition %s gives the same shards',
     async (name) => {
-      const drawn = await partitionOf(shapes10, resolve({ partition: name, trainImages: 2_000, workers: 2 }).config)
+      const drawn = await partitionOf(
+        shapes10,
+        resolve({ partition: name, trainImages: 2_000, workers: 2 }).config,
+      )
       const indices = await indicesOfPartition(shapes10, drawn)
-      expect(await partitionOf(shapes10, resolve(own(indices)).config)).toEqual({ ...drawn, isByOwner: undefined, isScattered: true })
+      expect(await partitionOf(shapes10, resolve(own(indices)).config)).toEqual({
+        ...drawn,
+        isByOwner: undefined,
+        isScattered: true,
+      })
     },
   )
 
   it('held-out images are nobody’s, and a note says so', async () => {
-    const { config, notes } = resolve(own([upTo(50), upTo(50, 50)], { trainImages: 100, heldOutImages: 20 }))
-    expect(await indicesOfPartition(shapes10, await partitionOf(shapes10, config))).toEqual([upTo(50), upTo(30, 50)])
+    const { config, notes } = resolve(
+      own([upTo(50), upTo(50, 50)], { trainImages: 100, heldOutImages: 20 }),
+    )
+    expect(await indicesOfPartition(shapes10, await partitionOf(shapes10, config))).toEqual([
+      upTo(50),
+      upTo(30, 50),
+    ])
     expect(textsOf(notes)).toEqual([
       'heldOutImages 20: these are the last of trainImages 100, so the shards lose their 20 indices from 80 on.',
     ])
-    await expect(partitionOf(shapes10, { ...config, heldOutImages: 50 })).rejects.toThrow('all indices of worker 1 are held out')
+    await expect(partitionOf(shapes10, { ...config, heldOutImages: 50 })).rejects.toThrow(
+      'all indices of worker 1 are held out',
+    )
   })
 
   it('an index beyond it is refused', async () => {
@@ -133,20 +185,34 @@ describe('of a data set', () => {
       return new Uint8Array(count * 3_072)
     }
     const counting = { ...shapes10, trainImages }
-    await loadShard(counting, await partitionOf(counting, resolve(own([upTo(500).map((i) => 7 * i)])).config), 0)
+    await loadShard(
+      counting,
+      await partitionOf(counting, resolve(own([upTo(500).map((i) => 7 * i)])).config),
+      0,
+    )
     expect(requests).toBeLessThanOrEqual(20)
   })
 })
 
-it('shards may overlap, and a test split gives the personalized accuracy', { tags: 'long' }, async () => {
+it('shards may overlap, and a test split gives the personalized accuracy', {
+  tags: 'long',
+}, async () => {
   const splits = [
     { train: upTo(20), test: upTo(7, 100) },
     { train: upTo(20, 15), test: [0, 200, 201] },
   ]
-  const { config, notes } = resolve(own(splits, { algorithm: 'local', steps: 60, batchSize: 4, testImages: 50 }))
-  expect(textsOf(notes).join()).toContain('5 indices are in several of them; 1 test indices are also learned from')
+  const { config, notes } = resolve(
+    own(splits, { algorithm: 'local', steps: 60, batchSize: 4, testImages: 50 }),
+  )
+  expect(textsOf(notes).join()).toContain(
+    '5 indices are in several of them; 1 test indices are also learned from',
+  )
   expect(storedConfig(config).version).toBe(8)
-  const asShard = await loadShard(shapes10, await partitionOf(shapes10, resolve(own([splits[1].test])).config), 0)
+  const asShard = await loadShard(
+    shapes10,
+    await partitionOf(shapes10, resolve(own([splits[1].test])).config),
+    0,
+  )
   expect(await loadTestSplit(shapes10, config, 1)).toEqual(asShard)
   const right: number[] = []
   await simulate({
@@ -154,7 +220,8 @@ it('shards may overlap, and a test split gives the personalized accuracy', { tag
     config,
     backend: await backendOf('simd'),
     onEvent(event) {
-      if ('personalizedAccuracy' in event) right.push(Number(event.personalizedAccuracy) * splits[event.rank].test.length)
+      if ('personalizedAccuracy' in event)
+        right.push(Number(event.personalizedAccuracy) * splits[event.rank].test.length)
     },
   })
   expect(right.some(Boolean)).toBe(true)
@@ -165,8 +232,19 @@ describe('of own images', () => {
   /** Each has its index as the value of its pixels. That with the index 3 is missing. */
   const indices = Uint32Array.from(upTo(21).filter((index) => index !== 3))
   const images = Uint8Array.from({ length: 20 * 3_072 }, (_, i) => indices[Math.floor(i / 3_072)])
-  const load = () => ({ parts: [{ images, labels: Uint8Array.from(indices, (index) => index % 2) }], areShards: false, indices })
-  const source: Source = { modality: 'images', classNames: ['a', 'b'], count: 20, ownerCount: 0, notes: [], load }
+  const load = () => ({
+    parts: [{ images, labels: Uint8Array.from(indices, (index) => index % 2) }],
+    areShards: false,
+    indices,
+  })
+  const source: Source = {
+    modality: 'images',
+    classNames: ['a', 'b'],
+    count: 20,
+    ownerCount: 0,
+    notes: [],
+    load,
+  }
 
   it('the exported partition gives the same shards and test images', async () => {
     const drawn = await prepare(source, { workers: 2, partition: 'iid' })
@@ -178,8 +256,12 @@ describe('of own images', () => {
   it('a model keeps its test images with the same indices, and says so if they are others', async () => {
     const { provenance } = await prepare(source, own([upTo(8, 4), upTo(8, 12)]))
     const notesWith = async (chosen: object) =>
-      (await prepare(source, chosen, { found: { parent: JSON.stringify(provenance) } })).notes.join()
-    expect(await notesWith(own([upTo(8, 4), upTo(8, 12)]))).toContain('its test images stay the same')
+      (
+        await prepare(source, chosen, { found: { parent: JSON.stringify(provenance) } })
+      ).notes.join()
+    expect(await notesWith(own([upTo(8, 4), upTo(8, 12)]))).toContain(
+      'its test images stay the same',
+    )
     expect(await notesWith({ workers: 2 })).toContain('These images, or their indices, differ')
   })
 
@@ -191,12 +273,18 @@ describe('of own images', () => {
         { train: upTo(6, 8), test: [1] },
       ]),
     )
-    const tested = shards.map(({ isTest = [], images }) => [...isTest].flatMap((is, i) => (is ? [images[i * 3_072]] : [])))
+    const tested = shards.map(({ isTest = [], images }) =>
+      [...isTest].flatMap((is, i) => (is ? [images[i * 3_072]] : [])),
+    )
     expect(tested).toEqual([[0, 20], [1]])
   })
 
   it('missing images and tiny shards are refused', async () => {
-    await expect(prepare(source, own([upTo(6)]))).rejects.toThrow('shard 0 has the index 3; allowed: those of the 20 training images')
-    await expect(prepare(source, own([upTo(6, 4), [20]]))).rejects.toThrow('shard 1 has 1 indices; allowed: at least 5')
+    await expect(prepare(source, own([upTo(6)]))).rejects.toThrow(
+      'shard 0 has the index 3; allowed: those of the 20 training images',
+    )
+    await expect(prepare(source, own([upTo(6, 4), [20]]))).rejects.toThrow(
+      'shard 1 has 1 indices; allowed: at least 5',
+    )
   })
 })

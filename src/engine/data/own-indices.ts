@@ -1,11 +1,13 @@
 /*
- * Reads the setting `indices`: which examples each worker has, by their indices in the data set's original order. People write JSON, and settings keep
- * a short form, because they travel between tabs in one message.
+ * Reads the setting `indices`: which examples each worker has, by their indices in the data set's
+ * original order. People write JSON, and settings keep a short form, because they travel between
+ * tabs in one message.
  *
  *     readIndices('{"0": [4, 5, 29], "1": [0, 7]}')   // { text: 'ICwB.AO', shards: [[4, 5, 29], [0, 7]], ... }
  *
- * The short form has a dot between shards, and a tilde before a shard's test split. Each index is its difference from the one before, as a base64 VLQ like those of source maps: five bits in
- * each character, a sixth if more follow, and the sign in the lowest bit.
+ * The short form has a dot between shards, and a tilde before a shard's test split. Each index is
+ * its difference from the one before, as a base64 VLQ like those of source maps: five bits in each
+ * character, a sixth if more follow, and the sign in the lowest bit.
  */
 
 import { quoteValue } from '../base/errors.ts'
@@ -41,7 +43,8 @@ export interface OwnIndices {
 
 /** Returns the indices, or what is wrong with the text. */
 export const readIndices = remembering((text): OwnIndices | string => {
-  if (text.length > MAX_INDICES_FILE_LENGTH) return `it has ${text.length} characters; allowed: ${MAX_INDICES_FILE_LENGTH}`
+  if (text.length > MAX_INDICES_FILE_LENGTH)
+    return `it has ${text.length} characters; allowed: ${MAX_INDICES_FILE_LENGTH}`
   try {
     return checked(/^[\w.~-]+$/.test(text) ? text.split('.').map(splitIn) : listsIn(text))
   } catch (error) {
@@ -67,18 +70,31 @@ function listsIn(text: string): unknown[] {
     const json = parseJsonText(text.includes('"') ? text : fromPython(text))
     return typeof json === 'object' && json !== null ? Object.values(json) : []
   } catch (error) {
-    throw error instanceof TextError ? new TextError(`it ${error.message}; allowed: ${EXPECTED}`) : error
+    throw error instanceof TextError
+      ? new TextError(`it ${error.message}; allowed: ${EXPECTED}`)
+      : error
   }
 }
 
 function checked(entries: unknown[]): OwnIndices {
   if (entries.length === 0) throw new TextError(`it has no shards; allowed: ${EXPECTED}`)
-  const areSplit = entries.every((entry) => entry && !Array.isArray(entry) && String(Object.keys(entry).sort()) === 'test,train')
-  const shards = entries.map((entry, rank) => checkedList(areSplit ? Object(entry).train : entry, `shard ${rank}`))
-  const tests = areSplit ? entries.map((entry, rank) => checkedList(Object(entry).test, `the test split of shard ${rank}`)) : undefined
+  const areSplit = entries.every(
+    (entry) => entry && !Array.isArray(entry) && String(Object.keys(entry).sort()) === 'test,train',
+  )
+  const shards = entries.map((entry, rank) =>
+    checkedList(areSplit ? Object(entry).train : entry, `shard ${rank}`),
+  )
+  const tests = areSplit
+    ? entries.map((entry, rank) =>
+        checkedList(Object(entry).test, `the test split of shard ${rank}`),
+      )
+    : undefined
   const [learned, tested] = [shards.flat(), tests?.flat() ?? []]
-  if (learned.length > MAX_INDICES_LENGTH) throw new TextError(`it has more indices than the ${MAX_INDICES_LENGTH} that are allowed`)
-  const text = shards.map((shard, rank) => encoded(shard) + (tests ? `~${encoded(tests[rank])}` : '')).join('.')
+  if (learned.length > MAX_INDICES_LENGTH)
+    throw new TextError(`it has more indices than the ${MAX_INDICES_LENGTH} that are allowed`)
+  const text = shards
+    .map((shard, rank) => encoded(shard) + (tests ? `~${encoded(tests[rank])}` : ''))
+    .join('.')
   if (text.length > MAX_INDICES_LENGTH)
     throw new TextError(
       `its ${learned.length + tested.length} indices take ${text.length} characters in the settings; allowed: ${MAX_INDICES_LENGTH}. Sorted lists take fewer`,
@@ -86,16 +102,28 @@ function checked(entries: unknown[]): OwnIndices {
   const [seen, shared] = [new Set<number>(), new Set<number>()]
   for (const index of learned) (seen.has(index) ? shared : seen).add(index)
   const end = 1 + [...learned, ...tested].reduce((a, b) => Math.max(a, b))
-  return { text, shards, tests, count: learned.length, end, shared: shared.size, leaked: tested.filter((index) => seen.has(index)).length }
+  return {
+    text,
+    shards,
+    tests,
+    count: learned.length,
+    end,
+    shared: shared.size,
+    leaked: tested.filter((index) => seen.has(index)).length,
+  }
 }
 
 function checkedList(list: unknown, what: string): number[] {
-  if (!Array.isArray(list) || list.length === 0) throw new TextError(`${what} is ${quoteValue(list)}; allowed: ${EXPECTED}`)
+  if (!Array.isArray(list) || list.length === 0)
+    throw new TextError(`${what} is ${quoteValue(list)}; allowed: ${EXPECTED}`)
   const seen = new Set<number>()
   for (const index of list) {
     if (!Number.isInteger(index) || index < 0 || index >= MAX_EXAMPLES)
-      throw new TextError(`${what} has ${quoteValue(index)}; allowed: whole numbers from 0 to ${MAX_EXAMPLES - 1}`)
-    if (seen.has(index)) throw new TextError(`${what} has the index ${index} twice; allowed: each once`)
+      throw new TextError(
+        `${what} has ${quoteValue(index)}; allowed: whole numbers from 0 to ${MAX_EXAMPLES - 1}`,
+      )
+    if (seen.has(index))
+      throw new TextError(`${what} has the index ${index} twice; allowed: each once`)
     seen.add(index)
   }
   return list

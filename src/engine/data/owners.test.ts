@@ -8,7 +8,10 @@ import { shapes10 } from './shapes10.ts'
 import { loadShard, loadShardSample } from './shard.ts'
 
 it('gives each worker whole owners, each image once, and about as many owners as the others', () => {
-  const someOwners = fc.array(fc.array(fc.nat(40), { maxLength: 200 }), { minLength: 1, maxLength: 8 })
+  const someOwners = fc.array(fc.array(fc.nat(40), { maxLength: 200 }), {
+    minLength: 1,
+    maxLength: 8,
+  })
   fc.assert(
     fc.property(someOwners, fc.integer({ min: 1, max: 12 }), fc.nat(), (owners, workers, seed) => {
       const people = new Set(owners.flat())
@@ -19,13 +22,18 @@ it('gives each worker whole owners, each image once, and about as many owners as
       )
       const had = pieces.map((own) =>
         own.flatMap(({ class: label, start, count }) =>
-          Array.from({ length: count }, (_, i) => ({ image: `${label}/${start + i}`, owner: owners[label][start + i] })),
+          Array.from({ length: count }, (_, i) => ({
+            image: `${label}/${start + i}`,
+            owner: owners[label][start + i],
+          })),
         ),
       )
       const images = had.flat().map(({ image }) => image)
       expect(new Set(images).size).toBe(owners.flat().length)
       expect(images).toHaveLength(owners.flat().length)
-      expect(counts.map((row) => row.reduce((a, b) => a + b))).toEqual(had.map(({ length }) => length))
+      expect(counts.map((row) => row.reduce((a, b) => a + b))).toEqual(
+        had.map(({ length }) => length),
+      )
       expect(shardSize).toBe(Math.floor(images.length / workers))
       const peopleOf = had.map((own) => new Set(own.map(({ owner }) => owner)).size)
       expect(peopleOf.reduce((a, b) => a + b)).toBe(people.size)
@@ -53,9 +61,20 @@ it('deals the painters of Shapes-10 from the seed, and says when there are too f
 })
 
 it('takes whole owners until there are enough images, and none that are held out', async () => {
-  const [owners, records] = [(await shapes10.trainOwners?.()) ?? new Uint32Array(), await shapes10.trainRecords()]
-  const { counts, pieces, shardSize } = await partitionOf(shapes10, { ...choice, trainImages: 3_000, heldOutImages: 1_000 })
-  const used = pieces.flat().flatMap(({ class: label, start, count }) => Array.from({ length: count }, (_, i) => 1_000 * label + start + i))
+  const [owners, records] = [
+    (await shapes10.trainOwners?.()) ?? new Uint32Array(),
+    await shapes10.trainRecords(),
+  ]
+  const { counts, pieces, shardSize } = await partitionOf(shapes10, {
+    ...choice,
+    trainImages: 3_000,
+    heldOutImages: 1_000,
+  })
+  const used = pieces
+    .flat()
+    .flatMap(({ class: label, start, count }) =>
+      Array.from({ length: count }, (_, i) => 1_000 * label + start + i),
+    )
   const isHeldOut = (position: number) => records[position] >= 2_000 && records[position] < 3_000
   const people = new Set(used.map((position) => owners[position]))
   expect(used.toSorted((a, b) => a - b)).toEqual(
@@ -77,7 +96,9 @@ it('reads each owner at once where images are also stored by owner, and gets the
     async trainImagesByOwner(start, count) {
       reads++
       const images = await Promise.all(
-        Array.from(positionAt.subarray(start, start + count), (position) => shapes10.trainImages(position, 1)),
+        Array.from(positionAt.subarray(start, start + count), (position) =>
+          shapes10.trainImages(position, 1),
+        ),
       )
       return new Uint8Array(await new Blob(images as Uint8Array<ArrayBuffer>[]).arrayBuffer())
     },
@@ -85,7 +106,9 @@ it('reads each owner at once where images are also stored by owner, and gets the
   expect(await loadShard(stored, deal, 1)).toEqual(await loadShard(shapes10, deal, 1))
   expect(reads).toBeLessThanOrEqual(13)
   const samples = await loadShardSample(shapes10, deal, 1, () => 3)
-  expect(samples.map(({ length }) => length)).toEqual(deal.counts[1].map((count) => Math.min(3, count)))
+  expect(samples.map(({ length }) => length)).toEqual(
+    deal.counts[1].map((count) => Math.min(3, count)),
+  )
 })
 
 it('is refused in the settings for a data set without owners', () => {

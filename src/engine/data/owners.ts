@@ -6,8 +6,9 @@ import type { Partition } from './partition.ts'
 export const NOBODY = 0xffff_ffff
 
 /**
- * Divides images by their owners, as LEAF (Caldas et al. 2018) gives each client the images of a writer: whose images are used at all is drawn from
- * the seed, and nobody's are split. The numbers of owners differ by one at most; how many images a worker gets depends on whose they are.
+ * Divides images by their owners, as LEAF (Caldas et al. 2018) gives each client the images of a
+ * writer: whose images are used at all is drawn from the seed, and nobody's are split. The numbers
+ * of owners differ by one at most; how many images a worker gets depends on whose they are.
  * @param ownersOf the owner of each image, as `ownersOf[class][position]`
  * @param enough no more owners are taken once they have so many images; default: all
  * @param records what to call the images in messages
@@ -23,7 +24,9 @@ export function partitionByOwner(
   }: { workers: number; seed: number; enough?: number; records?: string },
 ): Partition {
   const imagesOf = new Map<number, number>()
-  for (const own of ownersOf) for (const owner of own) if (owner !== NOBODY) imagesOf.set(owner, (imagesOf.get(owner) ?? 0) + 1)
+  for (const own of ownersOf)
+    for (const owner of own)
+      if (owner !== NOBODY) imagesOf.set(owner, (imagesOf.get(owner) ?? 0) + 1)
   const owners = [...imagesOf.keys()].sort((a, b) => a - b)
   const workerOf = new Map<number, number>()
   let images = 0
@@ -50,7 +53,10 @@ export function partitionByOwner(
   return { shardSize: Math.floor(images / workers), counts, pieces, isByOwner: true }
 }
 
-/** Returns the place of each image when images are sorted by owner, and otherwise stay in their order. */
+/**
+ * Returns the place of each image when images are sorted by owner, and otherwise stay in their
+ * order.
+ */
 export function placesByOwner(owners: Uint32Array): Uint32Array {
   const next: number[] = []
   for (const owner of owners) next[owner] = (next[owner] ?? 0) + 1

@@ -11,11 +11,23 @@ describe('partition', () => {
   it('deals a fixed number of different classes to each worker, and all images if there are enough owners', () => {
     fc.assert(
       fc.property(
-        fc.record({ workers: fc.integer({ min: 1, max: 30 }), classesPerWorker: fc.integer({ min: 1, max: 12 }), seed: fc.nat() }),
+        fc.record({
+          workers: fc.integer({ min: 1, max: 30 }),
+          classesPerWorker: fc.integer({ min: 1, max: 12 }),
+          seed: fc.nat(),
+        }),
         ({ workers, classesPerWorker, seed }) => {
           const classCounts = even(10, 300)
-          const { counts, shardSize } = partition({ classCounts, workers, classesPerWorker, seed, scheme: 'classes', alpha: 1 })
-          for (const row of counts) expect(row.filter((count) => count > 0)).toHaveLength(Math.min(10, classesPerWorker))
+          const { counts, shardSize } = partition({
+            classCounts,
+            workers,
+            classesPerWorker,
+            seed,
+            scheme: 'classes',
+            alpha: 1,
+          })
+          for (const row of counts)
+            expect(row.filter((count) => count > 0)).toHaveLength(Math.min(10, classesPerWorker))
           const dealt = total(counts.map(total))
           expect(dealt).toBe(300 * Math.min(10, workers * Math.min(10, classesPerWorker)))
           expect(shardSize).toBe(Math.floor(dealt / workers))
@@ -31,14 +43,22 @@ describe('partition', () => {
       { scheme: 'dirichlet' as const, sizeAlpha: 0.5 },
       { scheme: 'dirichlet-uneven' as const },
     ]) {
-      const { counts, pieces } = partition({ classCounts: even(10, 500), workers: 8, alpha: 0.5, seed: 4, ...options })
+      const { counts, pieces } = partition({
+        classCounts: even(10, 500),
+        workers: 8,
+        alpha: 0.5,
+        seed: 4,
+        ...options,
+      })
       const sizes = counts.map(total)
       expect(Math.min(...sizes)).toBeGreaterThanOrEqual(10)
       expect(Math.max(...sizes)).toBeGreaterThan(2 * Math.min(...sizes))
       expect(total(sizes)).toBe(5_000)
       const images = pieces
         .flat()
-        .flatMap(({ class: label, start, count }) => Array.from({ length: count }, (_, i) => `${label}/${start + i}`))
+        .flatMap(({ class: label, start, count }) =>
+          Array.from({ length: count }, (_, i) => `${label}/${start + i}`),
+        )
       expect(new Set(images).size).toBe(5_000)
     }
   })
@@ -50,7 +70,14 @@ describe('partition', () => {
         fc.constantFrom('iid' as const, 'dirichlet' as const),
         fc.nat(),
         (each, scheme, seed) => {
-          const options = { classCounts: even(10, 10 * each), workers: 100, scheme, alpha: 1, seed, sizeAlpha: 0.5 }
+          const options = {
+            classCounts: even(10, 10 * each),
+            workers: 100,
+            scheme,
+            alpha: 1,
+            seed,
+            sizeAlpha: 0.5,
+          }
           const sizes = partition(options).counts.map(total)
           expect(total(sizes)).toBe(100 * each)
           expect(Math.min(...sizes)).toBeGreaterThanOrEqual(1)
@@ -100,21 +127,40 @@ describe('partition', () => {
   })
 
   it('ends when the classes that are left have no images', () => {
-    const { counts } = partition({ classCounts: [400, 0], workers: 1, scheme: 'dirichlet', alpha: 1, seed: 1 })
+    const { counts } = partition({
+      classCounts: [400, 0],
+      workers: 1,
+      scheme: 'dirichlet',
+      alpha: 1,
+      seed: 1,
+    })
     expect(counts).toEqual([[400, 0]])
   })
 
   it('is the same for the same seed and another for another', () => {
-    const options = { classCounts: even(10, 1000), workers: 8, scheme: 'dirichlet' as const, alpha: 0.5 }
+    const options = {
+      classCounts: even(10, 1000),
+      workers: 8,
+      scheme: 'dirichlet' as const,
+      alpha: 0.5,
+    }
     expect(partition({ ...options, seed: 1 })).toEqual(partition({ ...options, seed: 1 }))
-    expect(partition({ ...options, seed: 1 }).counts).not.toEqual(partition({ ...options, seed: 2 }).counts)
+    expect(partition({ ...options, seed: 1 }).counts).not.toEqual(
+      partition({ ...options, seed: 2 }).counts,
+    )
   })
 
   it('skews more the smaller alpha is: 5.8 classes at 0.1 on 8 workers', () => {
     const present = (alpha: number) => {
       const seeds = Array.from({ length: 40 }, (_, seed) => seed)
       const means = seeds.map((seed) => {
-        const { counts } = partition({ classCounts: even(10, 5000), workers: 8, scheme: 'dirichlet', alpha, seed })
+        const { counts } = partition({
+          classCounts: even(10, 5000),
+          workers: 8,
+          scheme: 'dirichlet',
+          alpha,
+          seed,
+        })
         return counts.flat().filter((count) => count > 0).length / 8
       })
       return means.reduce((a, b) => a + b) / means.length
@@ -125,15 +171,29 @@ describe('partition', () => {
   })
 
   it('iid gives every worker nearly the same classes', () => {
-    const { counts } = partition({ classCounts: even(10, 1000), workers: 4, scheme: 'iid', alpha: 1, seed: 3 })
+    const { counts } = partition({
+      classCounts: even(10, 1000),
+      workers: 4,
+      scheme: 'iid',
+      alpha: 1,
+      seed: 3,
+    })
     for (const count of counts.flat()) expect(Math.abs(count - 250)).toBeLessThan(60)
   })
 
   it('refuses what cannot be, with advice', () => {
-    const options = { classCounts: even(10, 1), workers: 4, scheme: 'dirichlet' as const, alpha: 1, seed: 0 }
+    const options = {
+      classCounts: even(10, 1),
+      workers: 4,
+      scheme: 'dirichlet' as const,
+      alpha: 1,
+      seed: 0,
+    }
     expect(() => partition({ ...options, alpha: 0 })).toThrow(/alpha: got 0/)
     expect(() => partition({ ...options, alpha: Number.NaN })).toThrow(/alpha: got NaN/)
-    expect(() => partition({ ...options, workers: 11 })).toThrow(/workers: got 11 for 10 images; take at most 10/)
+    expect(() => partition({ ...options, workers: 11 })).toThrow(
+      /workers: got 11 for 10 images; take at most 10/,
+    )
     expect(() => partition({ ...options, workers: 11, records: 'passages' })).toThrow(
       'for 10 passages; take at most 10 workers, or more passages',
     )
@@ -141,7 +201,8 @@ describe('partition', () => {
   })
 })
 
-it('deals the same shards in every JavaScript engine', () => expect(partitionsDigest()).toBe(EXPECTED_DIGEST))
+it('deals the same shards in every JavaScript engine', () =>
+  expect(partitionsDigest()).toBe(EXPECTED_DIGEST))
 
 it.each([
   [[7, 0, 7, 7], 3],

@@ -1,8 +1,18 @@
 import { expect, it } from 'vitest'
-import { nextTokenBatch, PASSAGE_BYTES, passagesIn, passageWriter, startsIn, wholePassages } from './passages.ts'
+import {
+  nextTokenBatch,
+  PASSAGE_BYTES,
+  passagesIn,
+  passageWriter,
+  startsIn,
+  wholePassages,
+} from './passages.ts'
 
 /** Two passages whose bytes count up, from 0 and from 100. */
-const passages = Uint8Array.from({ length: 2 * PASSAGE_BYTES }, (_, i) => (i % PASSAGE_BYTES) + (i < PASSAGE_BYTES ? 0 : 100))
+const passages = Uint8Array.from(
+  { length: 2 * PASSAGE_BYTES },
+  (_, i) => (i % PASSAGE_BYTES) + (i < PASSAGE_BYTES ? 0 : 100),
+)
 
 it('takes a stretch of each passage, and the byte after each of its bytes', () => {
   const { images, labels } = nextTokenBatch(passages, [5, 252], 4)
@@ -26,7 +36,10 @@ it('cuts a text that comes in pieces as it cuts a whole one', () => {
   for (const size of [1, 2, 7, 500]) {
     const write = passageWriter()
     const pieces: Uint8Array[] = []
-    for (let from = 0; from < text.length; from += size) pieces.push(write(text.slice(from, from + size)))
-    expect(Buffer.concat([...pieces, write('', true)]), String(size)).toEqual(Buffer.from(passagesIn(text)))
+    for (let from = 0; from < text.length; from += size)
+      pieces.push(write(text.slice(from, from + size)))
+    expect(Buffer.concat([...pieces, write('', true)]), String(size)).toEqual(
+      Buffer.from(passagesIn(text)),
+    )
   }
 })

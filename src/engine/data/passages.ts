@@ -4,8 +4,9 @@ import { type Batch, byteTable } from './stored-images.ts'
 import { tokenWriter } from './vocabulary.ts'
 
 /*
- * Text goes the way of images. A record is a passage: tokens that follow each other, each a byte, of which the last is also the first of the next
- * passage, so that every token is predicted once. A model reads `context` tokens at a time, and predicts the token after each.
+ * Text goes the way of images. A record is a passage: tokens that follow each other, each a byte,
+ * of which the last is also the first of the next passage, so that every token is predicted once. A
+ * model reads `context` tokens at a time, and predicts the token after each.
  */
 
 /** Number of tokens in a passage that another one follows. Every context divides it. */
@@ -13,14 +14,25 @@ const PREDICTED = 256
 export const PASSAGE_BYTES = PREDICTED + 1
 
 /** A passage as an image of one row. Mean and deviation make each token its own number. */
-export const textFormat: ImageFormat = { kind: 'text', imageShape: [1, PASSAGE_BYTES, 1], mean: [0], std: [1 / 255], canFlip: false }
+export const textFormat: ImageFormat = {
+  kind: 'text',
+  imageShape: [1, PASSAGE_BYTES, 1],
+  mean: [0],
+  std: [1 / 255],
+  canFlip: false,
+}
 
 const table = byteTable(textFormat)
 
-/** Cuts a text into passages, one behind the other. What is left at the end is too short for one. */
+/**
+ * Cuts a text into passages, one behind the other. What is left at the end is too short for one.
+ */
 export const passagesIn = (text: string): Uint8Array => passageWriter()(text, true)
 
-/** Does the same for a text that comes in pieces: returns a function that takes the next one, and returns the passages that are complete with it. */
+/**
+ * Does the same for a text that comes in pieces: returns a function that takes the next one, and
+ * returns the passages that are complete with it.
+ */
 export function passageWriter(): (piece: string, isLast?: boolean) => Uint8Array {
   const write = tokenWriter()
   let rest = new Uint8Array()
@@ -28,14 +40,22 @@ export function passageWriter(): (piece: string, isLast?: boolean) => Uint8Array
     const tokens = concatBytes(rest, write(piece, isLast))
     const count = Math.max(0, Math.floor((tokens.length - 1) / PREDICTED))
     const passages = new Uint8Array(count * PASSAGE_BYTES)
-    for (let i = 0; i < count; i++) passages.set(tokens.subarray(i * PREDICTED, i * PREDICTED + PASSAGE_BYTES), i * PASSAGE_BYTES)
+    for (let i = 0; i < count; i++)
+      passages.set(tokens.subarray(i * PREDICTED, i * PREDICTED + PASSAGE_BYTES), i * PASSAGE_BYTES)
     rest = tokens.slice(count * PREDICTED)
     return passages
   }
 }
 
-/** Takes from each passage the `context` tokens from its start on, and as labels the tokens that follow each of them. */
-export function nextTokenBatch(passages: Uint8Array, starts: ArrayLike<number>, context: number): Batch {
+/**
+ * Takes from each passage the `context` tokens from its start on, and as labels the tokens that
+ * follow each of them.
+ */
+export function nextTokenBatch(
+  passages: Uint8Array,
+  starts: ArrayLike<number>,
+  context: number,
+): Batch {
   return stretchesFrom(
     passages,
     Array.from(starts, (start, i) => i * PASSAGE_BYTES + start),

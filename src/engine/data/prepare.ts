@@ -1,20 +1,36 @@
-/* Turns official files into the form that tabs can load in parts: images sorted by class, in files of limited size, with a description. */
+/*
+ * Turns official files into the form that tabs can load in parts: images sorted by class, in files
+ * of limited size, with a description.
+ */
 
 import { LabError } from '../base/errors.ts'
-import { type DatasetManifest, imageBytes, type OfficialFiles, type PublishedSet, type Records } from './dataset.ts'
+import {
+  type DatasetManifest,
+  imageBytes,
+  type OfficialFiles,
+  type PublishedSet,
+  type Records,
+} from './dataset.ts'
 import { placesByOwner } from './owners.ts'
 import { fileFormatOf } from './sets/index.ts'
 
 /** A prepared data set: its manifest, and its files by name. */
 export interface PreparedDataset {
   manifest: DatasetManifest
-  files: Record<Exclude<PreparedFileName, OwnersFileName>, Uint8Array> & Partial<Record<OwnersFileName, Uint8Array>>
+  files: Record<Exclude<PreparedFileName, OwnersFileName>, Uint8Array> &
+    Partial<Record<OwnersFileName, Uint8Array>>
 }
 
 /** Files that are only there if the owners of the images are known. */
 const ownersFileNames = ['train-owners.bin', 'train-by-owner.bin'] as const
 type OwnersFileName = (typeof ownersFileNames)[number]
-export const preparedFileNames = ['train.bin', 'train-records.bin', ...ownersFileNames, 'test.bin', 'test-labels.bin'] as const
+export const preparedFileNames = [
+  'train.bin',
+  'train-records.bin',
+  ...ownersFileNames,
+  'test.bin',
+  'test-labels.bin',
+] as const
 export type PreparedFileName = (typeof preparedFileNames)[number]
 
 export interface PrepareOptions {
@@ -23,7 +39,10 @@ export interface PrepareOptions {
   /** origin of the records, shown to the user */
   source: string
   onProgress?: (fraction: number) => void
-  /** called after every thousand images, so that a server can answer requests in between; throws to cancel */
+  /**
+   * called after every thousand images, so that a server can answer requests in between; throws to
+   * cancel
+   */
   pause?: () => Promise<void>
 }
 
@@ -32,19 +51,29 @@ const IMAGES_PER_PAUSE = 1_000
 const MIN_HOLE_BYTES = 6_144
 
 /**
- * Checks the official files and rearranges them. Images get the order height, width, channel. Training images are sorted by class and,
- * within a class, by original record number, so that a worker's shard is a few contiguous parts of one file.
+ * Checks the official files and rearranges them. Images get the order height, width, channel.
+ * Training images are sorted by class and, within a class, by original record number, so that a
+ * worker's shard is a few contiguous parts of one file.
  * @throws LabError `dataset` that names the file and the byte offset of the first mistake
  */
-export async function prepareImages(format: PublishedSet, files: OfficialFiles, options: PrepareOptions): Promise<PreparedDataset> {
+export async function prepareImages(
+  format: PublishedSet,
+  files: OfficialFiles,
+  options: PrepareOptions,
+): Promise<PreparedDataset> {
   if (files.train.length === 0)
-    throw new LabError('dataset', `${format.title}: no training file (expected ${format.trainFiles.join(', ')}).`)
+    throw new LabError(
+      'dataset',
+      `${format.title}: no training file (expected ${format.trainFiles.join(', ')}).`,
+    )
   const { train, test } = fileFormatOf(format).recordsOf(format, files, options.partial)
   const trainRecords = countOf(train)
   const testRecords = countOf(test)
 
   const trainClassCounts = format.classNames.map(() => 0)
-  for (const records of train) for (let record = 0; record < records.count; record++) trainClassCounts[records.labelOf(record)]++
+  for (const records of train)
+    for (let record = 0; record < records.count; record++)
+      trainClassCounts[records.labelOf(record)]++
   const nextOfClass = startsOf(trainClassCounts)
 
   const size = imageBytes(format.imageShape)
@@ -93,7 +122,9 @@ export async function prepareImages(format: PublishedSet, files: OfficialFiles, 
     }
   }
 
-  const part = options.partial ? ` (a part: ${trainRecords} training and ${testRecords} test images)` : ''
+  const part = options.partial
+    ? ` (a part: ${trainRecords} training and ${testRecords} test images)`
+    : ''
   const manifest: DatasetManifest = {
     schema: 'tabswarm/dataset/1',
     name: format.name,
@@ -121,8 +152,14 @@ export async function prepareImages(format: PublishedSet, files: OfficialFiles, 
   }
 }
 
-/** An interrupted copy can leave a file at its full size, with zeros where it was not written. Returns a check for the file's images, in their order. */
-function watchForHoles(fileName: string, { partial }: PrepareOptions): (record: number, image: Uint8Array) => void {
+/**
+ * An interrupted copy can leave a file at its full size, with zeros where it was not written.
+ * Returns a check for the file's images, in their order.
+ */
+function watchForHoles(
+  fileName: string,
+  { partial }: PrepareOptions,
+): (record: number, image: Uint8Array) => void {
   let blackImages = 0
   return (record, image) => {
     blackImages = image.some((value) => value !== 0) ? 0 : blackImages + 1
@@ -135,7 +172,10 @@ function watchForHoles(fileName: string, { partial }: PrepareOptions): (record: 
   }
 }
 
-/** Stores the images a second time, sorted by owner, so that a worker finds those of its owners together. */
+/**
+ * Stores the images a second time, sorted by owner, so that a worker finds those of its owners
+ * together.
+ */
 function ownersFiles(owners: Uint32Array, images: Uint8Array): Record<OwnersFileName, Uint8Array> {
   const size = images.length / owners.length
   const sorted = new Uint8Array(images.length)

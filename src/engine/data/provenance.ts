@@ -1,4 +1,7 @@
-/* Where a trained model comes from. Its file has this, and so have the settings of a run that begins from it. */
+/*
+ * Where a trained model comes from. Its file has this, and so have the settings of a run that
+ * begins from it.
+ */
 
 import { sha256 } from '@noble/hashes/sha2.js'
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js'
@@ -32,7 +35,10 @@ const provenance = z
     heldOutImages: whole,
     /** as in `PrivacyBudget`; absent if the last run had no noise */
     privacy: z.object({ rho: z.number().min(0), isPublic: z.boolean() }),
-    /** in a model: the one from which its run began. In a run's settings: the model that they describe */
+    /**
+     * in a model: the one from which its run began. In a run's settings: the model that they
+     * describe
+     */
     from: z.object({ file: name, sha256: name }),
   })
   .partial()
@@ -40,7 +46,10 @@ const provenance = z
 export type Provenance = z.output<typeof provenance>
 
 export const splitOf = ({ indices, ...config }: z.input<typeof split> & { indices?: string }) =>
-  split.parse({ ...config, ...(indices && { indicesHash: bytesToHex(sha256(utf8ToBytes(indices))).slice(0, 16) }) })
+  split.parse({
+    ...config,
+    ...(indices && { indicesHash: bytesToHex(sha256(utf8ToBytes(indices))).slice(0, 16) }),
+  })
 
 /** Returns null for anything else, such as an empty text. */
 export function readProvenance(json: string | undefined): Provenance | null {

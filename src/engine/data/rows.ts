@@ -1,11 +1,18 @@
 /*
- * Rows of numbers go the way of images: a row is an image of one line, with a byte for each number. A table gives such rows, and so does a trained network
- * that looks at photos. Numbers should be about as large as 1.
+ * Rows of numbers go the way of images: a row is an image of one line, with a byte for each number.
+ * A table gives such rows, and so does a trained network that looks at photos. Numbers should be
+ * about as large as 1.
  */
 
 import type { ImageFormat } from './dataset.ts'
 
-export const rowFormat = (width: number): ImageFormat => ({ kind: 'rows', imageShape: [1, width, 1], mean: [0], std: [1], canFlip: false })
+export const rowFormat = (width: number): ImageFormat => ({
+  kind: 'rows',
+  imageShape: [1, width, 1],
+  mean: [0],
+  std: [1],
+  canFlip: false,
+})
 
 /** The byte that stands for 0. */
 const ZERO = 128
@@ -18,7 +25,10 @@ export function rowValue(byte: number): number {
 }
 
 /** Halfway between the values of each two bytes from ZERO on. */
-const edges = Float64Array.from({ length: MAX_MAGNITUDE }, (_, i) => (rowValue(ZERO + i) + rowValue(ZERO + i + 1)) / 2)
+const edges = Float64Array.from(
+  { length: MAX_MAGNITUDE },
+  (_, i) => (rowValue(ZERO + i) + rowValue(ZERO + i + 1)) / 2,
+)
 
 /** Returns the byte whose value is nearest. NaN becomes 0. */
 export function rowByte(value: number): number {

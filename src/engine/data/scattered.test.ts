@@ -18,7 +18,10 @@ async function scattered(places: number[], gap: number) {
 
 it.each([0, 1, 50])('returns the images in the order asked for, with gaps of %i', async (gap) => {
   for (const count of [0, 1, 30, 11_000, 12_000]) {
-    const places = shuffle([...new Array(12_000).keys()], randomStream(count, 'sample', gap)).slice(0, count)
+    const places = shuffle([...new Array(12_000).keys()], randomStream(count, 'sample', gap)).slice(
+      0,
+      count,
+    )
     const { found, requests } = await scattered(places, gap)
     expect(found).toEqual(places)
     expect(requests.filter(([, length]) => length > 5_000)).toEqual([])

@@ -9,8 +9,12 @@ import { type Batch, byteTable } from './stored-images.ts'
 describe('Shapes-10', () => {
   it('is deterministic: any stretch is the same however it is read', async () => {
     const whole = await shapes10.trainImages(990, 30)
-    expect(await shapes10.trainImages(1000, 5)).toEqual(whole.subarray(10 * IMAGE_BYTES, 15 * IMAGE_BYTES))
-    expect(await shapes10.testImages(3)).toEqual((await shapes10.testImages(10)).subarray(0, 3 * IMAGE_BYTES))
+    expect(await shapes10.trainImages(1000, 5)).toEqual(
+      whole.subarray(10 * IMAGE_BYTES, 15 * IMAGE_BYTES),
+    )
+    expect(await shapes10.testImages(3)).toEqual(
+      (await shapes10.testImages(10)).subarray(0, 3 * IMAGE_BYTES),
+    )
   })
 
   it('has ten classes of equal size, and record numbers that ascend within each and cover all', async () => {
@@ -26,10 +30,15 @@ describe('Shapes-10', () => {
   })
 
   it('leaves a linear model below 60 %', { tags: 'long' }, async () => {
-    const test = batchOf(await shapes10.testImages(1_000), (await shapes10.testLabels()).slice(0, 1_000))
+    const test = batchOf(
+      await shapes10.testImages(1_000),
+      (await shapes10.testLabels()).slice(0, 1_000),
+    )
     const accuracies: number[] = []
     for await (const predictions of linearModel(await shapes10.trainImages(0, 10_000), test, 5))
-      accuracies.push(test.labels.filter((label, i) => predictions[i] === label).length / test.labels.length)
+      accuracies.push(
+        test.labels.filter((label, i) => predictions[i] === label).length / test.labels.length,
+      )
     expect(accuracies).toHaveLength(5)
     expect(Math.max(...accuracies)).toBeLessThan(0.6)
     // The model does learn something, so the upper bound is meaningful.
@@ -44,11 +53,27 @@ function batchOf(bytes: Uint8Array, labels: Uint8Array): Batch {
   return { images: { bytes, crops: new Int8Array(labels.length * 3), table }, labels }
 }
 
-/** Trains a softmax regression with Adam, and yields its predictions for the test images after each epoch. */
-async function* linearModel(images: Uint8Array, test: Batch, epochs: number): AsyncGenerator<Uint8Array> {
+/**
+ * Trains a softmax regression with Adam, and yields its predictions for the test images after each
+ * epoch.
+ */
+async function* linearModel(
+  images: Uint8Array,
+  test: Batch,
+  epochs: number,
+): AsyncGenerator<Uint8Array> {
   const g = new ModelBuilder([32, 32, 3])
-  g.dense('head', g.flatten('flatten', g.input), 10, { weight: { kind: 'constant', value: 0 }, bias: null })
-  const backend = await openBackend({ name: 'simd', reason: 'a test', adapter: null, hardware: false, selfTest: null })
+  g.dense('head', g.flatten('flatten', g.input), 10, {
+    weight: { kind: 'constant', value: 0 },
+    bias: null,
+  })
+  const backend = await openBackend({
+    name: 'simd',
+    reason: 'a test',
+    adapter: null,
+    hardware: false,
+    selfTest: null,
+  })
   const runner = backend.runner(g.build('linear'))
   const [x, gradientAtX] = [runner.space.zeros(), runner.space.zeros()]
   const [weights, mean, square] = [0, 1, 2].map(() => new Float32Array(10 * IMAGE_BYTES))
@@ -60,7 +85,9 @@ async function* linearModel(images: Uint8Array, test: Batch, epochs: number): As
     shuffle(order, uniform)
     for (let first = 0; first < order.length; first += BATCH) {
       const chosen = order.subarray(first, first + BATCH)
-      chosen.forEach((image, i) => bytes.set(images.subarray(image * IMAGE_BYTES, (image + 1) * IMAGE_BYTES), i * IMAGE_BYTES))
+      chosen.forEach((image, i) =>
+        bytes.set(images.subarray(image * IMAGE_BYTES, (image + 1) * IMAGE_BYTES), i * IMAGE_BYTES),
+      )
       const labels = Uint8Array.from(chosen, (image) => Math.floor(image / 1_000))
       await runner.gradient(x, batchOf(bytes, labels), gradientAtX)
       const gradient = await gradientAtX.read()

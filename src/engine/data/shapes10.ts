@@ -1,4 +1,7 @@
-/* A data set that needs no files: ten classes of simple shapes, drawn from random numbers. Everybody gets the same images. */
+/*
+ * A data set that needs no files: ten classes of simple shapes, drawn from random numbers.
+ * Everybody gets the same images.
+ */
 
 import cosine from '@stdlib/math-base-special-cos'
 import sine from '@stdlib/math-base-special-sin'
@@ -18,7 +21,10 @@ const GROUND = [60, 150] as const
 /** Each painter keeps to one of so many ranges of red, green and blue. */
 const GROUND_RANGES = 4
 
-/** Signed distance in pixels from (x, y) to the edge of each shape, negative inside. The shape's center is (0, 0) and its radius r. */
+/**
+ * Signed distance in pixels from (x, y) to the edge of each shape, negative inside. The shape's
+ * center is (0, 0) and its radius r.
+ */
 const shapes: Record<string, (x: number, y: number, r: number) => number> = {
   circle: (x, y, r) => length(x, y) - r,
   square: (x, y, r) => Math.max(Math.abs(x), Math.abs(y)) - 0.85 * r,
@@ -28,7 +34,8 @@ const shapes: Record<string, (x: number, y: number, r: number) => number> = {
   ring: (x, y, r) => Math.abs(length(x, y) - 0.78 * r) - 0.22 * r,
   frame: (x, y, r) => Math.abs(Math.max(Math.abs(x), Math.abs(y)) - 0.7 * r) - 0.2 * r,
   rows: (x, y, r) => Math.max(Math.abs(x) - 0.9 * r, Math.abs(Math.abs(y) - 0.55 * r) - 0.25 * r),
-  columns: (x, y, r) => Math.max(Math.abs(y) - 0.9 * r, Math.abs(Math.abs(x) - 0.55 * r) - 0.25 * r),
+  columns: (x, y, r) =>
+    Math.max(Math.abs(y) - 0.9 * r, Math.abs(Math.abs(x) - 0.55 * r) - 0.25 * r),
   star: (x, y, r) => length(x, y) - r * (0.62 + 0.38 * fivefold(-y / length(x, y))),
 }
 
@@ -68,8 +75,9 @@ const manifest: DatasetManifest = {
 }
 
 /**
- * Ten shapes with random position, size, tilt and colors, lighter or darker than the background, with noise. The data set is built in, needs no
- * download, and is hard for a linear model. Every image follows from its number alone, so a worker draws only its shard. Its owners are imagined
+ * Ten shapes with random position, size, tilt and colors, lighter or darker than the background,
+ * with noise. The data set is built in, needs no download, and is hard for a linear model. Every
+ * image follows from its number alone, so a worker draws only its shard. Its owners are imagined
  * painters, each with backgrounds of similar colors.
  */
 export const shapes10: Dataset = {
@@ -82,7 +90,9 @@ export const shapes10: Dataset = {
     )
   },
   async trainOwners() {
-    return Uint32Array.from({ length: outlines.length * TRAIN_PER_CLASS }, (_, i) => painterOf(lookOf(...trainImage(i))))
+    return Uint32Array.from({ length: outlines.length * TRAIN_PER_CLASS }, (_, i) =>
+      painterOf(lookOf(...trainImage(i))),
+    )
   },
   async trainImages(start, count) {
     return draw(count, (i) => trainImage(start + i))
@@ -97,7 +107,11 @@ export const shapes10: Dataset = {
 
 type Which = [split: string, label: number, index: number]
 
-const trainImage = (i: number): Which => ['train', Math.floor(i / TRAIN_PER_CLASS), i % TRAIN_PER_CLASS]
+const trainImage = (i: number): Which => [
+  'train',
+  Math.floor(i / TRAIN_PER_CLASS),
+  i % TRAIN_PER_CLASS,
+]
 
 function draw(count: number, which: (i: number) => Which): Uint8Array {
   const size = imageBytes(manifest.imageShape)
@@ -106,7 +120,10 @@ function draw(count: number, which: (i: number) => Which): Uint8Array {
   return images
 }
 
-/** Drawing takes a tenth of a short run, and comparisons train many on the same images. All of them together have 37 MB. */
+/**
+ * Drawing takes a tenth of a short run, and comparisons train many on the same images. All of them
+ * together have 37 MB.
+ */
 const drawnImages = new Map<string, Uint8Array>()
 
 function drawOnce(which: Which): Uint8Array {
@@ -136,7 +153,11 @@ function lookOf(split: string, label: number, index: number) {
 /** Numbers painters by the colors of their backgrounds. */
 function painterOf({ ground }: Pick<ReturnType<typeof lookOf>, 'ground'>): number {
   const [low, high] = GROUND
-  return ground.reduce((painter, value) => painter * GROUND_RANGES + Math.floor((GROUND_RANGES * (value - low)) / (high - low)), 0)
+  return ground.reduce(
+    (painter, value) =>
+      painter * GROUND_RANGES + Math.floor((GROUND_RANGES * (value - low)) / (high - low)),
+    0,
+  )
 }
 
 function drawImage(into: Uint8Array, split: string, label: number, index: number): void {
@@ -152,7 +173,8 @@ function drawImage(into: Uint8Array, split: string, label: number, index: number
       const noise = random.bits()
       for (let channel = 0; channel < 3; channel++) {
         const byte = (noise >>> (8 * channel)) & 255
-        const value = ground[channel] + coverage * (ink[channel] - ground[channel]) + (byte / 127.5 - 1) * NOISE
+        const value =
+          ground[channel] + coverage * (ink[channel] - ground[channel]) + (byte / 127.5 - 1) * NOISE
         into[out++] = Math.min(255, Math.max(0, Math.round(value)))
       }
     }

@@ -5,7 +5,13 @@ import { shapes10 } from './shapes10.ts'
 import { loadShard, loadShardSample } from './shard.ts'
 
 it('samples images from each class of a shard, and none of classes that the worker lacks', async () => {
-  const choice = { trainImages: 1_000, workers: 4, partition: 'dirichlet', alpha: 0.1, seed: 3 } as const
+  const choice = {
+    trainImages: 1_000,
+    workers: 4,
+    partition: 'dirichlet',
+    alpha: 0.1,
+    seed: 3,
+  } as const
   const partition = await partitionOf(shapes10, choice)
   const size = imageBytes(shapes10.manifest.imageShape)
   for (const [rank, counts] of partition.counts.entries()) {
@@ -13,7 +19,9 @@ it('samples images from each class of a shard, and none of classes that the work
       await loadShard(shapes10, partition, rank),
       await loadShardSample(shapes10, partition, rank, () => 3),
     ]
-    const own = new Set(Array.from(labels, (label, i) => `${label} ${images.subarray(i * size, (i + 1) * size)}`))
+    const own = new Set(
+      Array.from(labels, (label, i) => `${label} ${images.subarray(i * size, (i + 1) * size)}`),
+    )
     for (const [label, some] of sample.entries()) {
       expect(some.length > 0).toBe(counts[label] > 0)
       expect(some.length).toBeLessThanOrEqual(3)
@@ -27,5 +35,7 @@ it('says of images that cannot be divided among clients that there are too many 
   await expect(partitionOf(shapes10, { ...choice, clients: 200 })).rejects.toThrow(
     'clients: got 200 for 100 images; take at most 100 clients, or more images',
   )
-  await expect(partitionOf(shapes10, { ...choice, workers: 200 })).rejects.toThrow('take at most 100 workers')
+  await expect(partitionOf(shapes10, { ...choice, workers: 200 })).rejects.toThrow(
+    'take at most 100 workers',
+  )
 })

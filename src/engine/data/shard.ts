@@ -5,11 +5,20 @@ import { sum } from '../base/sums.ts'
 import { type Dataset, imageBytes, recordsIn } from './dataset.ts'
 import { type OwnIndices, ownIndicesOf } from './own-indices.ts'
 import { NOBODY, partitionByOwner, placesByOwner } from './owners.ts'
-import { type Partition, type PartitionName, type PartitionOptions, type Piece, partition } from './partition.ts'
+import {
+  type Partition,
+  type PartitionName,
+  type PartitionOptions,
+  type Piece,
+  partition,
+} from './partition.ts'
 import { readScattered, SCATTERED_GAP } from './scattered.ts'
 import { datasetFormats, isFormatName } from './sets/index.ts'
 
-/** Examples of any modality. `images` has their features as bytes, [count, height, width, channels], under the name that recordings store. */
+/**
+ * Examples of any modality. `images` has their features as bytes, [count, height, width, channels],
+ * under the name that recordings store.
+ */
 export interface Examples {
   images: Uint8Array
   labels: Uint8Array
@@ -19,18 +28,25 @@ export interface Examples {
   detailed?: Uint8Array
   /** for regression: the standardized targets, whose bins the labels are */
   targets?: Float32Array
-  /** for tables: four bytes of a hash of each row's numbers, because rows that are only rounded to the same features are no duplicates */
+  /**
+   * for tables: four bytes of a hash of each row's numbers, because rows that are only rounded to
+   * the same features are no duplicates
+   */
   fingerprints?: Uint8Array
   /** 1 for each test example, if the split is given. Copies of some examples do not inherit it */
   isTest?: Uint8Array
 }
 
 /** Returns copies of the images at these positions. */
-export function examplesAt({ images, labels, rows, detailed, targets, fingerprints }: Examples, positions: number[]): Examples {
+export function examplesAt(
+  { images, labels, rows, detailed, targets, fingerprints }: Examples,
+  positions: number[],
+): Examples {
   const chosenFrom = (all: Uint8Array) => {
     const bytes = all.length / labels.length
     const chosen = new Uint8Array(positions.length * bytes)
-    for (const [i, position] of positions.entries()) chosen.set(all.subarray(position * bytes, (position + 1) * bytes), i * bytes)
+    for (const [i, position] of positions.entries())
+      chosen.set(all.subarray(position * bytes, (position + 1) * bytes), i * bytes)
     return chosen
   }
   return {
@@ -39,7 +55,9 @@ export function examplesAt({ images, labels, rows, detailed, targets, fingerprin
     ...(rows && { rows: chosenFrom(rows) }),
     ...(detailed && { detailed: chosenFrom(detailed) }),
     ...(fingerprints && { fingerprints: chosenFrom(fingerprints) }),
-    ...(targets && { targets: new Float32Array(positions.length).map((_, i) => targets[positions[i]]) }),
+    ...(targets && {
+      targets: new Float32Array(positions.length).map((_, i) => targets[positions[i]]),
+    }),
   }
 }
 
@@ -70,14 +88,33 @@ export async function makePartition(
   if (scheme === 'own-indices') return partitionByIndices(dataset, ownIndicesOf(choice), first)
   refuseMore(dataset, trainImages)
   if (scheme === 'owners')
-    return partitionByOwner(await ownersOf(dataset, first, trainImages), { ...choice, enough: first, records: recordsIn(dataset.manifest) })
+    return partitionByOwner(await ownersOf(dataset, first, trainImages), {
+      ...choice,
+      enough: first,
+      records: recordsIn(dataset.manifest),
+    })
   const stretches = await recordsBetween(dataset, 0, first)
-  return partition({ ...choice, classCounts: stretches.map(({ count }) => count), scheme, records: recordsIn(dataset.manifest) })
+  return partition({
+    ...choice,
+    classCounts: stretches.map(({ count }) => count),
+    scheme,
+    records: recordsIn(dataset.manifest),
+  })
 }
 
-/** Finds the user's indices in the file that is sorted by class. Those from `end` on are held out. */
-async function partitionByIndices(dataset: Dataset, own: OwnIndices | null, end: number): Promise<Partition> {
-  if (!own) throw new LabError('partition', 'partition: got own-indices without indices; allowed: a list of them for each worker')
+/**
+ * Finds the user's indices in the file that is sorted by class. Those from `end` on are held out.
+ */
+async function partitionByIndices(
+  dataset: Dataset,
+  own: OwnIndices | null,
+  end: number,
+): Promise<Partition> {
+  if (!own)
+    throw new LabError(
+      'partition',
+      'partition: got own-indices without indices; allowed: a list of them for each worker',
+    )
   const { manifest } = dataset
   const records = await dataset.trainRecords()
   if (own.end > records.length)
@@ -88,7 +125,8 @@ async function partitionByIndices(dataset: Dataset, own: OwnIndices | null, end:
   const [labelOf, startOf] = [new Uint8Array(records.length), new Uint32Array(records.length)]
   let place = 0
   for (const [label, count] of manifest.trainClassCounts.entries())
-    for (let start = 0; start < count; start++, place++) [labelOf[records[place]], startOf[records[place]]] = [label, start]
+    for (let start = 0; start < count; start++, place++)
+      [labelOf[records[place]], startOf[records[place]]] = [label, start]
   const counts = own.shards.map(() => manifest.trainClassCounts.map(() => 0))
   const pieces = own.shards.map((shard, rank) => {
     const found: Piece[] = []
@@ -99,29 +137,67 @@ async function partitionByIndices(dataset: Dataset, own: OwnIndices | null, end:
       counts[rank][labelOf[index]]++
     }
     if (found.length > 0) return found
-    throw new LabError('partition', `partition: all indices of worker ${rank} are held out, as are all from ${end} on. Hold out fewer`)
+    throw new LabError(
+      'partition',
+      `partition: all indices of worker ${rank} are held out, as are all from ${end} on. Hold out fewer`,
+    )
   })
-  return { shardSize: Math.floor(sum(counts.map(sum)) / counts.length), counts, pieces, isScattered: true }
+  return {
+    shardSize: Math.floor(sum(counts.map(sum)) / counts.length),
+    counts,
+    pieces,
+    isScattered: true,
+  }
 }
 
 /** The examples on which the user's partition tests a worker; undefined if it names none. */
-export async function loadTestSplit(dataset: Dataset, choice: PartitionChoice, rank: number): Promise<Examples | undefined> {
+export async function loadTestSplit(
+  dataset: Dataset,
+  choice: PartitionChoice,
+  rank: number,
+): Promise<Examples | undefined> {
   const own = ownIndicesOf(choice)
-  return own?.tests && loadShard(dataset, await partitionByIndices(dataset, { ...own, shards: [own.tests[rank]] }, own.end), 0)
+  return (
+    own?.tests &&
+    loadShard(
+      dataset,
+      await partitionByIndices(dataset, { ...own, shards: [own.tests[rank]] }, own.end),
+      0,
+    )
+  )
 }
 
-/** The way back: the original record numbers of each shard, in the order in which its worker has them. */
-export async function indicesOfPartition(dataset: Dataset, { pieces }: Partition): Promise<number[][]> {
+/**
+ * The way back: the original record numbers of each shard, in the order in which its worker has
+ * them.
+ */
+export async function indicesOfPartition(
+  dataset: Dataset,
+  { pieces }: Partition,
+): Promise<number[][]> {
   const records = await dataset.trainRecords()
-  return pieces.map((own) => Array.from(placesOfPieces(dataset, own).places, (place) => records[place]))
+  return pieces.map((own) =>
+    Array.from(placesOfPieces(dataset, own).places, (place) => records[place]),
+  )
 }
 
-/** The owner of each image, class by class. Records [from, to) are held out, so they are nobody's. */
-async function ownersOf({ trainOwners, trainRecords, manifest }: Dataset, from: number, to: number): Promise<Uint32Array[]> {
+/**
+ * The owner of each image, class by class. Records [from, to) are held out, so they are nobody's.
+ */
+async function ownersOf(
+  { trainOwners, trainRecords, manifest }: Dataset,
+  from: number,
+  to: number,
+): Promise<Uint32Array[]> {
   if (!trainOwners) {
     const file = isFormatName(manifest.name) && datasetFormats[manifest.name].ownersFile
-    const advice = file ? `prepare it from ${file}, which does, or choose another partition` : 'choose another'
-    throw new LabError('partition', `partition: got owners, but ${manifest.title} here does not say whose its images are; ${advice}`)
+    const advice = file
+      ? `prepare it from ${file}, which does, or choose another partition`
+      : 'choose another'
+    throw new LabError(
+      'partition',
+      `partition: got owners, but ${manifest.title} here does not say whose its images are; ${advice}`,
+    )
   }
   const [owners, records] = await Promise.all([trainOwners(), trainRecords()])
   const known = owners.map((owner, i) => (records[i] >= from && records[i] < to ? NOBODY : owner))
@@ -136,11 +212,18 @@ function refuseMore({ manifest }: Dataset, trainImages: number): void {
   const { trainClassCounts, title } = manifest
   const available = trainClassCounts.reduce((a, b) => a + b, 0)
   if (trainImages > available)
-    throw new LabError('dataset', `trainImages: got ${trainImages}; ${title} here has ${available} training ${recordsIn(manifest)}`)
+    throw new LabError(
+      'dataset',
+      `trainImages: got ${trainImages}; ${title} here has ${available} training ${recordsIn(manifest)}`,
+    )
 }
 
 /** For each class, finds the original records [from, to) in the file sorted by class. */
-async function recordsBetween(dataset: Dataset, from: number, to: number): Promise<{ start: number; count: number }[]> {
+async function recordsBetween(
+  dataset: Dataset,
+  from: number,
+  to: number,
+): Promise<{ start: number; count: number }[]> {
   const records = await dataset.trainRecords()
   let next = 0
   return dataset.manifest.trainClassCounts.map((count) => {
@@ -154,10 +237,17 @@ async function recordsBetween(dataset: Dataset, from: number, to: number): Promi
   })
 }
 
-/** Returns where the images of these pieces are in the file that is sorted by class, and their labels. */
-export function placesOfPieces({ manifest }: Dataset, pieces: Partition['pieces'][number]): { places: Uint32Array; labels: Uint8Array } {
+/**
+ * Returns where the images of these pieces are in the file that is sorted by class, and their
+ * labels.
+ */
+export function placesOfPieces(
+  { manifest }: Dataset,
+  pieces: Partition['pieces'][number],
+): { places: Uint32Array; labels: Uint8Array } {
   const classStart = [0]
-  for (const count of manifest.trainClassCounts) classStart.push(classStart[classStart.length - 1] + count)
+  for (const count of manifest.trainClassCounts)
+    classStart.push(classStart[classStart.length - 1] + count)
   const places = new Uint32Array(pieces.reduce((sum, { count }) => sum + count, 0))
   const labels = new Uint8Array(places.length)
   let filled = 0
@@ -179,14 +269,26 @@ export async function loadShard(
   const { places, labels } = placesOfPieces(dataset, pieces[rank])
   const { trainOwners, trainImagesByOwner, trainImages } = dataset
   if (!isByOwner || !trainOwners || !trainImagesByOwner)
-    return { labels, images: await readScattered(dataset, places, { read: trainImages, gap: isScattered ? SCATTERED_GAP : 0, onProgress }) }
+    return {
+      labels,
+      images: await readScattered(dataset, places, {
+        read: trainImages,
+        gap: isScattered ? SCATTERED_GAP : 0,
+        onProgress,
+      }),
+    }
   // In the file that is sorted by class, an owner's images would need a request each.
   const placeOf = placesByOwner(await trainOwners())
   const byOwner = places.map((place) => placeOf[place])
-  return { labels, images: await readScattered(dataset, byOwner, { read: trainImagesByOwner, gap: 0, onProgress }) }
+  return {
+    labels,
+    images: await readScattered(dataset, byOwner, { read: trainImagesByOwner, gap: 0, onProgress }),
+  }
 }
 
-/** Fetches up to `mostOf(class)` of the images that a worker has of each class, as `images[class]`. */
+/**
+ * Fetches up to `mostOf(class)` of the images that a worker has of each class, as `images[class]`.
+ */
 export async function loadShardSample(
   dataset: Dataset,
   { pieces }: Partition,
@@ -202,7 +304,10 @@ export async function loadShardSample(
       next += available
       const images: Uint8Array[] = []
       for (const piece of pieces[rank]) {
-        const count = Math.min(mostOf(label) - images.length, piece.class === label ? piece.count : 0)
+        const count = Math.min(
+          mostOf(label) - images.length,
+          piece.class === label ? piece.count : 0,
+        )
         if (count === 0) continue
         const some = await dataset.trainImages(classStart + piece.start, count)
         for (let i = 0; i < count; i++) images.push(some.subarray(i * size, (i + 1) * size))
@@ -215,13 +320,15 @@ export async function loadShardSample(
 const evaluationSets = new WeakMap<Dataset, { name: string; images: Promise<Examples> }>()
 
 /**
- * Returns the images that a run is evaluated on: the first `testImages` test images, or the training images that are held out for it. All
- * workers of a simulation share them, so they must not be changed.
+ * Returns the images that a run is evaluated on: the first `testImages` test images, or the
+ * training images that are held out for it. All workers of a simulation share them, so they must
+ * not be changed.
  * @throws LabError `dataset` if there are fewer
  */
 export function loadEvaluationSet(dataset: Dataset, choice: EvaluationChoice): Promise<Examples> {
   const { testImages, trainImages, heldOutImages } = choice
-  const name = heldOutImages > 0 ? `${trainImages - heldOutImages} to ${trainImages}` : `test ${testImages}`
+  const name =
+    heldOutImages > 0 ? `${trainImages - heldOutImages} to ${trainImages}` : `test ${testImages}`
   const known = evaluationSets.get(dataset)
   if (known?.name === name) return known.images
   const images = heldOutImages > 0 ? readHeldOut(dataset, choice) : readTestSet(dataset, testImages)
@@ -239,16 +346,22 @@ interface EvaluationChoice {
 async function readTestSet(dataset: Dataset, count: number): Promise<Examples> {
   const { testRecords, title } = dataset.manifest
   if (count > testRecords)
-    throw new LabError('dataset', `testImages: got ${count}; ${title} here has ${testRecords} test ${recordsIn(dataset.manifest)}`)
+    throw new LabError(
+      'dataset',
+      `testImages: got ${count}; ${title} here has ${testRecords} test ${recordsIn(dataset.manifest)}`,
+    )
   const [images, labels] = await Promise.all([dataset.testImages(count), dataset.testLabels()])
   return { images, labels: labels.slice(0, count) }
 }
 
 /**
- * Reads the held-out images in their original order, like test images. Sorted by class, each worker would test the averaged model on a few
- * classes only.
+ * Reads the held-out images in their original order, like test images. Sorted by class, each worker
+ * would test the averaged model on a few classes only.
  */
-async function readHeldOut(dataset: Dataset, { trainImages, heldOutImages }: EvaluationChoice): Promise<Examples> {
+async function readHeldOut(
+  dataset: Dataset,
+  { trainImages, heldOutImages }: EvaluationChoice,
+): Promise<Examples> {
   refuseMore(dataset, trainImages)
   const first = trainImages - heldOutImages
   const stretches = await recordsBetween(dataset, first, trainImages)

@@ -18,14 +18,24 @@ it('pieces of words take one token, digits one each, and other characters two fo
   expect(tokensOf('4711')).toEqual(Uint8Array.from('4711', (digit) => digit.charCodeAt(0)))
   expect(tokensOf('ä')).toHaveLength(4)
   expect(textOf(tokensOf('\ufeffa'))).toBe('\ufeffa')
-  expect(tokensOf('My fellow citizens, the people of this country have the right to know.').length).toBeLessThan(40)
+  expect(
+    tokensOf('My fellow citizens, the people of this country have the right to know.').length,
+  ).toBeLessThan(40)
 })
 
 it('what is cut off does not spoil the rest', () => {
   const tokens = tokensOf('ä the')
-  expect([1, 2, 3].map((from) => textOf(tokens.subarray(from)))).toEqual(['\ufffd\ufffd the', '\ufffd the', '\ufffd the'])
+  expect([1, 2, 3].map((from) => textOf(tokens.subarray(from)))).toEqual([
+    '\ufffd\ufffd the',
+    '\ufffd the',
+    '\ufffd the',
+  ])
   expect(textOf(tokensOf('the ä').subarray(0, -1))).toBe('the ')
-  expect(Array.from({ length: 256 }, (_, token) => textOf(Uint8Array.of(token))).every((text) => text.length < 7)).toBe(true)
+  expect(
+    Array.from({ length: 256 }, (_, token) => textOf(Uint8Array.of(token))).every(
+      (text) => text.length < 7,
+    ),
+  ).toBe(true)
 })
 
 it('a reader returns a character as soon as it is complete', () => {

@@ -1,15 +1,21 @@
 /*
  * The tokens that text consists of, for models. There are 256, so a token is a byte:
- * - Printable characters of ASCII and the line break are tokens of their own, with their usual number.
- * - 128 tokens are pieces of English words, so that a model sees and writes about two characters at a time.
- * - Every other byte of UTF-8 takes two tokens, one for each half, so that any text can be learned and written.
+ * - Printable characters of ASCII and the line break are tokens of their own, with their usual
+ *   number.
+ * - 128 tokens are pieces of English words, so that a model sees and writes about two characters at
+ *   a time.
+ * - Every other byte of UTF-8 takes two tokens, one for each half, so that any text can be learned
+ *   and written.
  */
 
 import { concatBytes } from '@noble/hashes/utils.js'
 
 /** Number of pieces of words. */
 export const PIECES = 128
-/** The most frequent ones in the speeches, by byte-pair encoding within words: scripts/tools/word-pieces.mts has chosen them. */
+/**
+ * The most frequent ones in the speeches, by byte-pair encoding within words:
+ * scripts/tools/word-pieces.mts has chosen them.
+ */
 const pieces = (
   ' t| th| a| the| o|in|re|on|er|en|at| of| w|it| s|nd| c| p| b|es|ed|is|ion|or| to| in| f| and| m|ic|an|ar|al| h|ent|ou|ing| d|st| re|ro| be| n|ur| e|il|ation|' +
   'as| l|ct|ve|om|ce|le| wh|ly| for| T|ment|ut|se|ver| I| that| g| con| u| pro|th|im| is|res| Th| it|ith| our| ha|ld| A| S| no|ir| we|id|ig| su| as|ill| with|' +
@@ -45,8 +51,8 @@ const MAX_TOKEN_BYTES = Math.max(...pieces.map(({ length }) => length))
 export const tokensOf = (text: string): Uint8Array => tokenWriter()(text, true)
 
 /**
- * Returns a function that takes one piece of a text after another, and returns the tokens that are clear with each. Together they are those of the
- * whole text.
+ * Returns a function that takes one piece of a text after another, and returns the tokens that are
+ * clear with each. Together they are those of the whole text.
  */
 export function tokenWriter(): (piece: string, isLast?: boolean) => Uint8Array {
   let rest = new Uint8Array()
@@ -60,7 +66,8 @@ export function tokenWriter(): (piece: string, isLast?: boolean) => Uint8Array {
     while (start < end) {
       let [token, next] = [-1, start]
       let branch: Branch | undefined = root.next[bytes[start]]
-      for (let at = start + 1; branch; branch = branch.next[bytes[at++]]) if (branch.token !== undefined) [token, next] = [branch.token, at]
+      for (let at = start + 1; branch; branch = branch.next[bytes[at++]])
+        if (branch.token !== undefined) [token, next] = [branch.token, at]
       if (token !== -1) tokens[count++] = token
       else {
         tokens[count++] = firstHalves[bytes[start] >> 4]
@@ -74,10 +81,16 @@ export function tokenWriter(): (piece: string, isLast?: boolean) => Uint8Array {
   }
 }
 
-/** Stands for what is no text, such as a half that has no other. No UTF-8 has it, so decoding turns it into a replacement character. */
+/**
+ * Stands for what is no text, such as a half that has no other. No UTF-8 has it, so decoding turns
+ * it into a replacement character.
+ */
 const NONSENSE = 0xff
 
-/** Returns a function that reads one token after another, and returns the text that is complete with each. */
+/**
+ * Returns a function that reads one token after another, and returns the text that is complete with
+ * each.
+ */
 export function tokenReader(): (token: number) => string {
   const decoder = new TextDecoder('utf-8', { ignoreBOM: true })
   let first: number | null = null
@@ -88,7 +101,8 @@ export function tokenReader(): (token: number) => string {
     else if (first !== null) bytes.push(NONSENSE)
     const half = firstHalves.indexOf(token)
     first = half === -1 ? null : half
-    if (last === -1 && half === -1) bytes.push(...encoder.encode(pieceOf.get(token) ?? String.fromCharCode(token)))
+    if (last === -1 && half === -1)
+      bytes.push(...encoder.encode(pieceOf.get(token) ?? String.fromCharCode(token)))
     return decoder.decode(Uint8Array.from(bytes), { stream: true })
   }
 }
@@ -96,7 +110,10 @@ export function tokenReader(): (token: number) => string {
 /** Returns the text of tokens. What is cut off at their ends is left out or becomes \ufffd. */
 export const textOf = (tokens: Uint8Array): string => Array.from(tokens, tokenReader()).join('')
 
-/** Number of characters of each token. The first half of a character's first byte counts for all its halves. */
+/**
+ * Number of characters of each token. The first half of a character's first byte counts for all its
+ * halves.
+ */
 const lengths = Uint8Array.from({ length: 256 }, (_, token) => {
   const half = firstHalves.indexOf(token)
   // In UTF-8, the bytes after a character's first one begin with the bits 10.

@@ -21,19 +21,29 @@ export interface ZippedFile {
 const AHEAD_BYTES = 2 ** 20
 
 /**
- * Lists the files of a ZIP archive, which may be larger than the memory, and unpacks those that are read:
- * `for await (const { path, read } of unpackZip('pets.zip', archive)) save(path, await read())`
+ * Lists the files of a ZIP archive, which may be larger than the memory, and unpacks those that are
+ * read: `for await (const { path, read } of unpackZip('pets.zip', archive)) save(path, await
+ * read())`
  * @param name how to name the archive to the user
  * @param archive a File in a page, `await openPieces(path)` on the command line
  * @throws LabError `dataset` that says what is wrong with the archive, and what to do
  */
-export async function* unpackZip(name: string, archive: PieceReader): AsyncGenerator<ZippedFile, void, void> {
+export async function* unpackZip(
+  name: string,
+  archive: PieceReader,
+): AsyncGenerator<ZippedFile, void, void> {
   const kind = await kindOf(archive)
-  if (kind && kind !== 'ZIP') throw new LabError('dataset', `${name}: no ZIP file, but packed as ${kind}. Unpack it first.`)
+  if (kind && kind !== 'ZIP')
+    throw new LabError('dataset', `${name}: no ZIP file, but packed as ${kind}. Unpack it first.`)
   // Loaded on demand, because most pages never see an archive.
-  const { ZipReader, Reader, Uint8ArrayWriter, ...zip } = await import('@zip.js/zip.js/lib/zip-core-native.js')
+  const { ZipReader, Reader, Uint8ArrayWriter, ...zip } = await import(
+    '@zip.js/zip.js/lib/zip-core-native.js'
+  )
 
-  /** Reads ahead, because each file takes three short reads, and an archive may have many thousands of them. */
+  /**
+   * Reads ahead, because each file takes three short reads, and an archive may have many thousands
+   * of them.
+   */
   class AheadReader extends Reader<PieceReader> {
     override size = archive.size
     private ahead = new Uint8Array()
@@ -41,7 +51,9 @@ export async function* unpackZip(name: string, archive: PieceReader): AsyncGener
 
     override async readUint8Array(at: number, length: number): Promise<Uint8Array> {
       if (at < this.start || at + length > this.start + this.ahead.length) {
-        this.ahead = new Uint8Array(await archive.slice(at, at + Math.max(length, AHEAD_BYTES)).arrayBuffer())
+        this.ahead = new Uint8Array(
+          await archive.slice(at, at + Math.max(length, AHEAD_BYTES)).arrayBuffer(),
+        )
         this.start = at
       }
       return this.ahead.slice(at - this.start, at - this.start + length)
@@ -58,15 +70,25 @@ export async function* unpackZip(name: string, archive: PieceReader): AsyncGener
       [zip.ERR_UNSUPPORTED_COMPRESSION]: `compressed in a way that the lab cannot read${place}. Unpack it first`,
       [zip.ERR_SPLIT_ZIP_FILE]: 'one part of an archive in several files. Unpack it first',
     }[cause.message]
-    if (!kind && path === undefined) throw new LabError('dataset', `${name}: no ZIP file.`, { cause })
-    throw new LabError('dataset', `${name}: ${known ?? `damaged${place} (${cause.message}). Pack or get it again`}.`, { cause })
+    if (!kind && path === undefined)
+      throw new LabError('dataset', `${name}: no ZIP file.`, { cause })
+    throw new LabError(
+      'dataset',
+      `${name}: ${known ?? `damaged${place} (${cause.message}). Pack or get it again`}.`,
+      { cause },
+    )
   }
 
-  // Checksums find what is damaged, so other differences from the format, which many programs have, do not matter. Names are checked below.
+  // Checksums find what is damaged, so other differences from the format, which many programs have,
+  // do not matter. Names are checked below.
   const options = { strictness: 'tolerant', checkCrc32: true, useWebWorkers: false } as const
   const entries = new ZipReader(new AheadReader(archive), options).getEntriesGenerator()
   let isEmpty = true
-  for (let next = await entries.next().catch(refuse); !next.done; next = await entries.next().catch(refuse)) {
+  for (
+    let next = await entries.next().catch(refuse);
+    !next.done;
+    next = await entries.next().catch(refuse)
+  ) {
     isEmpty = false
     const entry = next.value
     if (entry.directory) continue
@@ -82,7 +104,9 @@ export async function* unpackZip(name: string, archive: PieceReader): AsyncGener
           throw error
         }
       }
-      await entry.getData(new WritableStream({ write })).catch((error) => (thrown ? Promise.reject(thrown) : refuse(error, path)))
+      await entry
+        .getData(new WritableStream({ write }))
+        .catch((error) => (thrown ? Promise.reject(thrown) : refuse(error, path)))
     }
     yield { path, size: entry.uncompressedSize, read, readInPieces }
   }
@@ -109,6 +133,10 @@ async function kindOf(archive: PieceReader): Promise<string | undefined> {
 /** @throws LabError `dataset` for a path that leads out of the archive */
 function pathOf(archive: string, stored: string): string {
   const parts = stored.split(/[\\/]/).filter((part) => part !== '' && part !== '.')
-  if (parts.includes('..')) throw new LabError('dataset', `${archive}: has the file ${stored}, which would be outside of its folder.`)
+  if (parts.includes('..'))
+    throw new LabError(
+      'dataset',
+      `${archive}: has the file ${stored}, which would be outside of its folder.`,
+    )
   return parts.join('/')
 }

@@ -2,7 +2,10 @@ import { rowModelNames } from '../models/rows.ts'
 import { images } from './images.ts'
 import type { ModalityOf } from './modality.ts'
 
-/** Images behind the frozen backbone: users bring and see images, and the model learns from their embeddings. */
+/**
+ * Images behind the frozen backbone: users bring and see images, and the model learns from their
+ * embeddings.
+ */
 export const embeddings: ModalityOf<'embeddings'> = {
   ...images,
   id: 'embeddings',

@@ -30,8 +30,8 @@ export const images: ModalityOf<'images'> = {
 }
 
 /**
- * Returns a sentence about the classes of which no worker has images, or null if there are none. Of text, models learn no classes, so nothing is
- * missing there.
+ * Returns a sentence about the classes of which no worker has images, or null if there are none. Of
+ * text, models learn no classes, so nothing is missing there.
  */
 export function missingClass(
   { dataset, classNames }: { dataset: string; classNames: readonly string[] },
@@ -39,5 +39,7 @@ export function missingClass(
 ): string | null {
   if (dataset !== 'own') return null
   const missing = classNames.filter((_, label) => shards.every((counts) => counts[label] === 0))
-  return missing.length === 0 ? null : `Nobody has images of ${missing.join(', ')}. Add some, or leave the class out.`
+  return missing.length === 0
+    ? null
+    : `Nobody has images of ${missing.join(', ')}. Add some, or leave the class out.`
 }

@@ -1,4 +1,7 @@
-/* The kinds of data that a run can learn from. Only this file finds out which one a run or a model has; others read its definition. */
+/*
+ * The kinds of data that a run can learn from. Only this file finds out which one a run or a model
+ * has; others read its definition.
+ */
 
 import { type Indexed, ownIndicesOf } from '../data/own-indices.ts'
 import type { Division } from '../data/partition.ts'
@@ -20,14 +23,27 @@ export function modalityOf({ dataset, startFrom }: DataChoice): Modality {
   return startFrom === 'photos' ? embeddings : images
 }
 
-export function modalityOfModel({ model, layout, rowsFrom }: { model: string; layout?: object; rowsFrom?: string }): Modality {
+export function modalityOfModel({
+  model,
+  layout,
+  rowsFrom,
+}: {
+  model: string
+  layout?: object
+  rowsFrom?: string
+}): Modality {
   if (isTextModel(model)) return text
   if (layout) return tabular
   return rowsFrom ? embeddings : images
 }
 
-/** Whether a run or a trained model needs the backbone's weights: for embeddings, or because it is fine-tuned. */
-export const usesBackbone = (choice: DataChoice & { model?: unknown; rowsFrom?: string }): boolean =>
+/**
+ * Whether a run or a trained model needs the backbone's weights: for embeddings, or because it is
+ * fine-tuned.
+ */
+export const usesBackbone = (
+  choice: DataChoice & { model?: unknown; rowsFrom?: string },
+): boolean =>
   isPretrained(choice.model) || choice.rowsFrom !== undefined || modalityOf(choice).needsBackbone
 
 export const taskOf = (choice: DataChoice): Task => modalityOf(choice).taskOf(choice)
@@ -40,7 +56,10 @@ export function userDataOf(choice: DataChoice): UserData | undefined {
   return user.dataset === choice.dataset ? user : undefined
 }
 
-/** The one figure by which models are compared. Stored results have it under `field`, which `factor` turns into what is shown. */
+/**
+ * The one figure by which models are compared. Stored results have it under `field`, which `factor`
+ * turns into what is shown.
+ */
 export interface Score {
   name: string
   title: string
@@ -54,7 +73,13 @@ export interface Score {
   max: number
 }
 
-const inPercent = { unit: '%', field: 'accuracy', averaged: 'averagedAccuracy', factor: 100, max: 100 } as const
+const inPercent = {
+  unit: '%',
+  field: 'accuracy',
+  averaged: 'averagedAccuracy',
+  factor: 100,
+  max: 100,
+} as const
 
 export const scores: Readonly<Record<Task, Score>> = {
   classification: { ...inPercent, name: 'accuracy', title: 'Test accuracy', loss: 'Cross-entropy' },
@@ -71,17 +96,29 @@ export const scores: Readonly<Record<Task, Score>> = {
   },
 }
 
-export const WHY_NO_CLIENTS = 'any worker may have to play any sampled client, so every worker would need the data of all'
+export const WHY_NO_CLIENTS =
+  'any worker may have to play any sampled client, so every worker would need the data of all'
 export const WHY_NO_QUEUE = 'other machines would need the data, which does not leave this one'
 
-/** Whether workers have different numbers of images of a common data set, or of rows in their tables. */
+/**
+ * Whether workers have different numbers of images of a common data set, or of rows in their
+ * tables.
+ */
 export const hasUnevenShards = ({ dataset, partition, sizeAlpha }: Division): boolean =>
-  userDataOf({ dataset })?.isWeighted ?? (['dirichlet-uneven', 'classes', 'owners', 'own-indices'].includes(partition) || sizeAlpha > 0)
+  userDataOf({ dataset })?.isWeighted ??
+  (['dirichlet-uneven', 'classes', 'owners', 'own-indices'].includes(partition) || sizeAlpha > 0)
 
-/** How many training examples all workers have together. Of a common data set, those that are held out are nobody's. */
-export function dealtImages(run: Indexed & { dataset?: string; trainImages: number; heldOutImages: number }): number {
+/**
+ * How many training examples all workers have together. Of a common data set, those that are held
+ * out are nobody's.
+ */
+export function dealtImages(
+  run: Indexed & { dataset?: string; trainImages: number; heldOutImages: number },
+): number {
   const first = run.trainImages - run.heldOutImages
   const own = userDataOf(run) ? null : ownIndicesOf(run)
   if (!own) return first
-  return own.end <= first ? own.count : own.shards.reduce((sum, shard) => sum + shard.filter((index) => index < first).length, 0)
+  return own.end <= first
+    ? own.count
+    : own.shards.reduce((sum, shard) => sum + shard.filter((index) => index < first).length, 0)
 }

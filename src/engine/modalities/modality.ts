@@ -10,7 +10,10 @@ export interface DataChoice {
   table?: unknown
 }
 
-/** What sentences call one example, several, all that somebody brings, and several in everyday words. */
+/**
+ * What sentences call one example, several, all that somebody brings, and several in everyday
+ * words.
+ */
 export type Nouns = Record<'example' | 'examples' | 'data' | 'forPupils', string>
 
 export type UserSetting = 'classNames' | 'table' | 'pictureSize' | 'testImages'
@@ -33,14 +36,22 @@ export interface UserData {
   isSecureByDefault: boolean
   /** whether algorithms that weigh workers do so by the size of their shards */
   isWeighted: boolean
-  /** whether its examples usually stay with their owners, instead of being dealt with a label skew */
+  /**
+   * whether its examples usually stay with their owners, instead of being dealt with a label skew
+   */
   staysWithOwners: boolean
-  /** Whether the dashboard shows examples. Pages record what they show, and a text or a row that somebody has removed must not live on there. */
+  /**
+   * Whether the dashboard shows examples. Pages record what they show, and a text or a row that
+   * somebody has removed must not live on there.
+   */
   isShown: boolean
 }
 
 /** What not every modality has. Each is null where it works, and otherwise says why it does not. */
-export type Limits = Record<'onnx' | 'labelFlip' | 'featureSkew' | 'backbone' | 'pixelSettings', string | null>
+export type Limits = Record<
+  'onnx' | 'labelFlip' | 'featureSkew' | 'backbone' | 'pixelSettings',
+  string | null
+>
 
 /** Everything that follows from the kind of data. Each modality has a file beside this one. */
 export interface ModalityOf<Id extends string> {
@@ -54,7 +65,10 @@ export interface ModalityOf<Id extends string> {
   taskOf(choice: DataChoice): Task
   /** whether the pretrained backbone sees every example before the model does */
   needsBackbone: boolean
-  /** whether clients can read their examples when their round comes; the characters of texts are counted, and embeddings computed, before the first */
+  /**
+   * whether clients can read their examples when their round comes; the characters of texts are
+   * counted, and embeddings computed, before the first
+   */
   canStayOnDisk: boolean
   /** whether a run takes long enough to be worth an estimate of its duration */
   isSlow: boolean

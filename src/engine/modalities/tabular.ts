@@ -8,7 +8,8 @@ export const tabular: ModalityOf<'tabular'> = {
   nouns: { example: 'row', examples: 'rows', data: 'tables', forPupils: 'rows' },
   models: [...rowModelNames, 'mlp-ple', 'own-layers'],
   minClasses: 2,
-  taskOf: ({ table = '' }) => (predictsNumber(readLayout(String(table))) ? 'regression' : 'classification'),
+  taskOf: ({ table = '' }) =>
+    predictsNumber(readLayout(String(table))) ? 'regression' : 'classification',
   needsBackbone: false,
   canStayOnDisk: false,
   isSlow: false,

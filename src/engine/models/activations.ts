@@ -1,32 +1,59 @@
 /*
- * Pointwise functions, each as one row of a table. A row is written in a few arithmetic operations, which every reader of a model provides in its own
- * way: as WGSL, as calls of SIMD kernels, as tfjs tensors or as ONNX nodes. ReLU and GELU are layers of their own, because engines fuse them with others.
+ * Pointwise functions, each as one row of a table. A row is written in a few arithmetic operations,
+ * which every reader of a model provides in its own way: as WGSL, as calls of SIMD kernels, as tfjs
+ * tensors or as ONNX nodes. ReLU and GELU are layers of their own, because engines fuse them with
+ * others.
  */
 
 /** `above` is 1 where a > b, and 0 elsewhere. `overRoot` is a / sqrt(b). */
-export const binaryOperations = ['add', 'sub', 'mul', 'div', 'min', 'max', 'above', 'overRoot'] as const
+export const binaryOperations = [
+  'add',
+  'sub',
+  'mul',
+  'div',
+  'min',
+  'max',
+  'above',
+  'overRoot',
+] as const
 export type BinaryOperation = (typeof binaryOperations)[number]
 
-export type Arithmetic<T> = Record<BinaryOperation, (a: T | number, b: T | number) => T> & { exp(x: T): T }
+export type Arithmetic<T> = Record<BinaryOperation, (a: T | number, b: T | number) => T> & {
+  exp(x: T): T
+}
 
 /** Returns the arithmetic of a reader. */
-export function arithmeticOf<T>(binary: (operation: BinaryOperation, a: T | number, b: T | number) => T, exp: (x: T) => T): Arithmetic<T> {
-  const entries = binaryOperations.map((operation) => [operation, (a: T, b: T) => binary(operation, a, b)])
+export function arithmeticOf<T>(
+  binary: (operation: BinaryOperation, a: T | number, b: T | number) => T,
+  exp: (x: T) => T,
+): Arithmetic<T> {
+  const entries = binaryOperations.map((operation) => [
+    operation,
+    (a: T, b: T) => binary(operation, a, b),
+  ])
   return { ...Object.fromEntries(entries), exp }
 }
 
 type Formula = <T>(m: Arithmetic<T>, x: T, constants: readonly number[]) => T
 
 const clamp = <T>(m: Arithmetic<T>, x: T, low: number, high: number) => m.min(m.max(x, low), high)
-const between = <T>(m: Arithmetic<T>, x: T, low: number, high: number) => m.mul(m.above(x, low), m.above(high, x))
+const between = <T>(m: Arithmetic<T>, x: T, low: number, high: number) =>
+  m.mul(m.above(x, low), m.above(high, x))
 const hardSigmoid = <T>(m: Arithmetic<T>, x: T) => m.div(clamp(m, m.add(x, 3), 0, 6), 6)
-/** sigmoid(factor x). The exponent is limited, because WGSL does not define what an overflow gives. */
-const sigmoid = <T>(m: Arithmetic<T>, x: T, factor = 1) => m.div(1, m.add(m.exp(m.min(m.mul(x, -factor), 80)), 1))
+/**
+ * sigmoid(factor x). The exponent is limited, because WGSL does not define what an overflow gives.
+ */
+const sigmoid = <T>(m: Arithmetic<T>, x: T, factor = 1) =>
+  m.div(1, m.add(m.exp(m.min(m.mul(x, -factor), 80)), 1))
 /** The derivative of the sigmoid, from its value. */
 const bell = <T>(m: Arithmetic<T>, s: T) => m.mul(s, m.sub(1, s))
 /** The derivative of x sigmoid(u), from s = sigmoid(u) and x u'. */
-const gatedSlope = <T>(m: Arithmetic<T>, s: T, xTimesSlope: T) => m.add(s, m.mul(bell(m, s), xTimesSlope))
-/** 2 sqrt(2 / pi) (x + 0.044715 times x^3). With 1, its sigmoid is GELU's (1 + tanh) / 2; with 3, it is x times the derivative of that cubic. */
+const gatedSlope = <T>(m: Arithmetic<T>, s: T, xTimesSlope: T) =>
+  m.add(s, m.mul(bell(m, s), xTimesSlope))
+/**
+ * 2 sqrt(2 / pi) (x + 0.044715 times x^3). With 1, its sigmoid is GELU's (1 + tanh) / 2; with 3, it
+ * is x times the derivative of that cubic.
+ */
 const cubic = <T>(m: Arithmetic<T>, x: T, times: number) =>
   m.mul(m.mul(x, 1.5957691216057308), m.add(m.mul(m.mul(x, x), 0.044715 * times), 1))
 
@@ -41,8 +68,14 @@ export const activations = {
     slope: (m, x, [slope]) => m.add(m.mul(m.above(x, 0), 1 - slope), slope),
   },
   sigmoid: { value: (m, x) => sigmoid(m, x), slope: (m, x) => bell(m, sigmoid(m, x)) },
-  silu: { value: (m, x) => m.mul(x, sigmoid(m, x)), slope: (m, x) => gatedSlope(m, sigmoid(m, x), x) },
-  tanh: { value: (m, x) => m.sub(m.mul(sigmoid(m, x, 2), 2), 1), slope: (m, x) => m.mul(bell(m, sigmoid(m, x, 2)), 4) },
+  silu: {
+    value: (m, x) => m.mul(x, sigmoid(m, x)),
+    slope: (m, x) => gatedSlope(m, sigmoid(m, x), x),
+  },
+  tanh: {
+    value: (m, x) => m.sub(m.mul(sigmoid(m, x, 2), 2), 1),
+    slope: (m, x) => m.mul(bell(m, sigmoid(m, x, 2)), 4),
+  },
   'hard-sigmoid': { value: hardSigmoid, slope: (m, x) => m.div(between(m, x, -3, 3), 6) },
   'hard-swish': {
     value: (m, x) => m.mul(x, hardSigmoid(m, x)),
@@ -57,7 +90,10 @@ export const activations = {
     slope: (m, x) => m.overRoot(m.mul(m.above(x, TINY), 0.5), m.max(x, TINY)),
   },
   reciprocal: { value: (m, x) => m.div(1, x), slope: (m, x) => m.div(-1, m.mul(x, x)) },
-  linear: { value: (m, x, [factor, offset]) => m.add(m.mul(x, factor), offset), slope: (m, x, [factor]) => m.add(m.mul(x, 0), factor) },
+  linear: {
+    value: (m, x, [factor, offset]) => m.add(m.mul(x, factor), offset),
+    slope: (m, x, [factor]) => m.add(m.mul(x, 0), factor),
+  },
 } satisfies Record<string, { value: Formula; slope: Formula }>
 
 export type ActivationName = keyof typeof activations

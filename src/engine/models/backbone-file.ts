@@ -1,7 +1,8 @@
 /*
- * The backbone in a quarter of its published size. The packed file has the parameters of `embeddingModel` in their order, without a header: a matrix
- * as a float32 factor for each output and then a signed byte for each weight, everything else as float32. Packing needs only + - * /, so a server and a
- * browser make the same file.
+ * The backbone in a quarter of its published size. The packed file has the parameters of
+ * `embeddingModel` in their order, without a header: a matrix as a float32 factor for each output
+ * and then a signed byte for each weight, everything else as float32. Packing needs only + - * /,
+ * so a server and a browser make the same file.
  */
 
 import { LabError } from '../base/errors.ts'
@@ -12,10 +13,12 @@ import { embeddingModel, PATCH } from './dinov2.ts'
 import type { Parameter } from './types.ts'
 
 const MAX_BYTE = 127
-const PACKED_TOKENS = 1 + (backbone.input.imageShape[0] / PATCH) * (backbone.input.imageShape[1] / PATCH)
+const PACKED_TOKENS =
+  1 + (backbone.input.imageShape[0] / PATCH) * (backbone.input.imageShape[1] / PATCH)
 
 const isMatrix = ({ name }: Parameter) => name.endsWith('.weight')
-const packedBytes = (parameter: Parameter) => (isMatrix(parameter) ? 4 * parameter.shape[1] + parameter.size : 4 * parameter.size)
+const packedBytes = (parameter: Parameter) =>
+  isMatrix(parameter) ? 4 * parameter.shape[1] + parameter.size : 4 * parameter.size
 
 /** @param published the published safetensors file, whose checksum the caller has checked */
 export function packBackbone(published: Uint8Array): Uint8Array<ArrayBuffer> {
@@ -33,7 +36,12 @@ export function packBackbone(published: Uint8Array): Uint8Array<ArrayBuffer> {
 }
 
 /** @param values [outputs, inputs] as in PyTorch; the lab's matrices are [inputs, outputs] */
-function packMatrix(values: Float32Array, [inputs, outputs]: number[], buffer: ArrayBuffer, at: number): void {
+function packMatrix(
+  values: Float32Array,
+  [inputs, outputs]: number[],
+  buffer: ArrayBuffer,
+  at: number,
+): void {
   const factors = new Float32Array(buffer, at, outputs)
   const bytes = new Int8Array(buffer, at + 4 * outputs, values.length)
   for (let output = 0; output < outputs; output++) {
@@ -41,17 +49,27 @@ function packMatrix(values: Float32Array, [inputs, outputs]: number[], buffer: A
     let largest = 0
     for (let input = 0; input < inputs; input++) largest = Math.max(largest, Math.abs(own[input]))
     factors[output] = largest / MAX_BYTE
-    for (let input = 0; input < inputs; input++) bytes[input * outputs + output] = Math.round(own[input] / factors[output])
+    for (let input = 0; input < inputs; input++)
+      bytes[input * outputs + output] = Math.round(own[input] / factors[output])
   }
 }
 
 /**
- * Writes the backbone's tensors to their places. For another input size, the packed position embeddings are scaled.
+ * Writes the backbone's tensors to their places. For another input size, the packed position
+ * embeddings are scaled.
  * @throws LabError `model` for a file of another length
  */
-export function unpackBackbone(file: Uint8Array, parameters: readonly Parameter[], weights: Float32Array): void {
+export function unpackBackbone(
+  file: Uint8Array,
+  parameters: readonly Parameter[],
+  weights: Float32Array,
+): void {
   const { bytes: expected } = backbone.packed
-  if (file.length !== expected) throw new LabError('model', `the pretrained backbone has ${file.length} bytes; expected ${expected}`)
+  if (file.length !== expected)
+    throw new LabError(
+      'model',
+      `the pretrained backbone has ${file.length} bytes; expected ${expected}`,
+    )
   let at = 0
   for (const parameter of parameters) {
     const { offset, shape, name } = parameter
@@ -62,24 +80,36 @@ export function unpackBackbone(file: Uint8Array, parameters: readonly Parameter[
       const factors = floatsIn(file, at, at + 4 * outputs)
       const bytes = new Int8Array(file.buffer, file.byteOffset + at + 4 * outputs, parameter.size)
       for (let input = 0, i = 0; input < inputs; input++)
-        for (let output = 0; output < outputs; output++, i++) weights[offset + i] = bytes[i] * factors[output]
-    } else weights.set(isPosition ? resizedPositions(floatsIn(file, at, end), shape) : floatsIn(file, at, end), offset)
+        for (let output = 0; output < outputs; output++, i++)
+          weights[offset + i] = bytes[i] * factors[output]
+    } else
+      weights.set(
+        isPosition ? resizedPositions(floatsIn(file, at, end), shape) : floatsIn(file, at, end),
+        offset,
+      )
     at = end
   }
 }
 
 /** A copy, because floats in a file need not be aligned. */
-const floatsIn = (file: Uint8Array, from: number, to: number) => new Float32Array(new Uint8Array(file.subarray(from, to)).buffer)
+const floatsIn = (file: Uint8Array, from: number, to: number) =>
+  new Float32Array(new Uint8Array(file.subarray(from, to)).buffer)
 
 type Tensors = (name: string) => Float32Array
 
 function tensorsIn(file: Uint8Array): Tensors {
   const start = 8 + new DataView(file.buffer, file.byteOffset).getUint32(0, true)
-  const header: Record<string, { data_offsets: [number, number] }> = JSON.parse(new TextDecoder().decode(file.subarray(8, start)))
-  return (name) => floatsIn(file, start + header[name].data_offsets[0], start + header[name].data_offsets[1])
+  const header: Record<string, { data_offsets: [number, number] }> = JSON.parse(
+    new TextDecoder().decode(file.subarray(8, start)),
+  )
+  return (name) =>
+    floatsIn(file, start + header[name].data_offsets[0], start + header[name].data_offsets[1])
 }
 
-/** Finds a parameter of `embeddingModel` among the published tensors. Matrices stay [outputs, inputs]. */
+/**
+ * Finds a parameter of `embeddingModel` among the published tensors. Matrices stay [outputs,
+ * inputs].
+ */
 function valuesOf({ name, shape }: Parameter, tensor: Tensors): Float32Array {
   const parts = name.split('.')
   const [layer, own] = parts.slice(-2)
@@ -97,9 +127,13 @@ function valuesOf({ name, shape }: Parameter, tensor: Tensors): Float32Array {
       return kind === 'weight' ? withChannelsLast(values, shape[0]) : values
     }
     case 'token':
-      return own === 'class' ? tensor('embeddings.cls_token') : resizedPositions(tensor('embeddings.position_embeddings'), shape)
+      return own === 'class'
+        ? tensor('embeddings.cls_token')
+        : resizedPositions(tensor('embeddings.position_embeddings'), shape)
     case 'qkv':
-      return joined(['query', 'key', 'value'].map((part) => inBlock(`attention.attention.${part}.${kind}`)))
+      return joined(
+        ['query', 'key', 'value'].map((part) => inBlock(`attention.attention.${part}.${kind}`)),
+      )
     case 'out':
       return scaled('attention.output.dense', 'layer_scale1')
     case 'fc1':
@@ -131,8 +165,14 @@ function withChannelsLast(values: Float32Array, inputs: number): Float32Array {
   })
 }
 
-/** The published positions are those of a larger picture. The first belongs to the class token; the others are a square, which is scaled. */
+/**
+ * The published positions are those of a larger picture. The first belongs to the class token; the
+ * others are a square, which is scaled.
+ */
 function resizedPositions(published: Float32Array, [tokens, width]: number[]): Float32Array {
   const [from, to] = [Math.sqrt(published.length / width - 1), Math.sqrt(tokens - 1)]
-  return joined([published.subarray(0, width), resized(published.subarray(width), [from, from, width], to)])
+  return joined([
+    published.subarray(0, width),
+    resized(published.subarray(width), [from, from, width], to),
+  ])
 }

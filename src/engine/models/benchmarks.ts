@@ -1,6 +1,7 @@
 /*
- * The networks of the benchmarks of federated learning that people cite, so that published results can be repeated. All are convolutions, each with
- * a ReLU, and then dense layers. They have no normalization.
+ * The networks of the benchmarks of federated learning that people cite, so that published results
+ * can be repeated. All are convolutions, each with a ReLU, and then dense layers. They have no
+ * normalization.
  */
 
 import { ModelBuilder } from './builder.ts'
@@ -13,7 +14,10 @@ interface Network {
   hidden: number[]
   /** rates of dropout, after the convolutions and after the hidden layers; absent: there is none */
   dropout?: [number, number]
-  /** `usual`: weights and biases are uniform up to 1 / sqrt(inputs), as PyTorch starts them. `glorot`: weights as Glorot and Bengio (2010), biases 0 */
+  /**
+   * `usual`: weights and biases are uniform up to 1 / sqrt(inputs), as PyTorch starts them.
+   * `glorot`: weights as Glorot and Bengio (2010), biases 0
+   */
   start: 'usual' | 'glorot'
 }
 
@@ -28,8 +32,9 @@ const networks = {
     start: 'usual',
   },
   /**
-   * Reddi et al. 2021 ("Adaptive Federated Optimization") for EMNIST, and so FLUTE (experiments/cv_cnn_femnist) and FedML; pfl-research takes it for
-   * CIFAR-10 (simple_cnn in benchmarks/model/pytorch/cnn.py).
+   * Reddi et al. 2021 ("Adaptive Federated Optimization") for EMNIST, and so FLUTE
+   * (experiments/cv_cnn_femnist) and FedML; pfl-research takes it for CIFAR-10 (simple_cnn in
+   * benchmarks/model/pytorch/cnn.py).
    */
   'cnn-dropout': {
     convolutions: [
@@ -50,8 +55,10 @@ const networks = {
     start: 'glorot',
   },
   /**
-   * McMahan et al. 2017 (FedAvg) for CIFAR-10, from a tutorial of TensorFlow (tutorials/image/cifar10). There, images are cut to 24 x 24 pixels, and squares of
-   * 3 x 3 pixels are pooled, which overlap. Its local response normalization is left out: it changes values around 1 by less than 0.1 %.
+   * McMahan et al. 2017 (FedAvg) for CIFAR-10, from a tutorial of TensorFlow
+   * (tutorials/image/cifar10). There, images are cut to 24 x 24 pixels, and squares of 3 x 3 pixels
+   * are pooled, which overlap. Its local response normalization is left out: it changes values
+   * around 1 by less than 0.1 % .
    */
   'cnn-fedavg': {
     convolutions: [
@@ -64,14 +71,25 @@ const networks = {
 } satisfies Record<string, Network>
 
 /** @throws LabError `model` if the images are too small for its convolutions */
-export function benchmarkModel(name: keyof typeof networks, { imageShape, classes }: DataShape, extras: ModelExtras): Model {
+export function benchmarkModel(
+  name: keyof typeof networks,
+  { imageShape, classes }: DataShape,
+  extras: ModelExtras,
+): Model {
   const { convolutions, hidden, dropout, start }: Network = networks[name]
   const g = new ModelBuilder(imageShape, extras)
-  /** @param inputs number of values that an output is a sum of, @param outputs number of those that an input takes part in */
+  /**
+   * @param inputs number of values that an output is a sum of,
+   * @param outputs number of those that an input takes part in
+   */
   const starting = (inputs: number, outputs: number): { weight: Init; bias: Init } => {
     const bound = 1 / Math.sqrt(inputs)
-    if (start === 'usual') return { weight: { kind: 'uniform', bound }, bias: { kind: 'uniform', bound } }
-    return { weight: { kind: 'uniform', bound: Math.sqrt(6 / (inputs + outputs)) }, bias: { kind: 'constant', value: 0 } }
+    if (start === 'usual')
+      return { weight: { kind: 'uniform', bound }, bias: { kind: 'uniform', bound } }
+    return {
+      weight: { kind: 'uniform', bound: Math.sqrt(6 / (inputs + outputs)) },
+      bias: { kind: 'constant', value: 0 },
+    }
   }
   let x = g.input
   for (const [i, { out, kernel, pad, pooled }] of convolutions.entries()) {

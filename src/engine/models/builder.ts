@@ -1,4 +1,7 @@
-/* Builds a model layer by layer. The builder computes the shapes, and lays out parameters in the order in which layers are added. */
+/*
+ * Builds a model layer by layer. The builder computes the shapes, and lays out parameters in the
+ * order in which layers are added.
+ */
 
 import { LabError } from '../base/errors.ts'
 import { sum } from '../base/sums.ts'
@@ -22,16 +25,22 @@ export type Wire = number
 
 /** added to the variance in every normalization */
 const EPSILON = 1e-5
-/** How fast running statistics follow. What learns fast over large batches needs them to follow closely: it tests 3 points better than with 0.1. */
+/**
+ * How fast running statistics follow. What learns fast over large batches needs them to follow
+ * closely: it tests 3 points better than with 0.1.
+ */
 const FOLLOW = { batch: 0.1, parts: 0.4 }
 const zero: Init = { kind: 'constant', value: 0 }
 const one: Init = { kind: 'constant', value: 1 }
 
 /** A single number applies to both axes, or to all four sides. Lists are as in `SlidingWindow`. */
-type WindowOptions = Record<'kernel' | 'pad', number | readonly number[]> & { stride?: number | readonly number[] }
+type WindowOptions = Record<'kernel' | 'pad', number | readonly number[]> & {
+  stride?: number | readonly number[]
+}
 
 const product = (shape: readonly number[]) => shape.reduce((a, b) => a * b, 1)
-const areWhole = (numbers: readonly number[], least: number) => numbers.every((number) => Number.isInteger(number) && number >= least)
+const areWhole = (numbers: readonly number[], least: number) =>
+  numbers.every((number) => Number.isInteger(number) && number >= least)
 
 /** @throws LabError `model` that names the layer */
 function check(name: string, holds: boolean, otherwise: string): void {
@@ -46,7 +55,10 @@ export class ModelBuilder {
   private stateSize = 0
   private dropouts = 0
   private normalizes?: Model['normalizes']
-  /** The names of the next tensors, in place of the layer's own. A parameter whose name is taken is tied to the earlier one. */
+  /**
+   * The names of the next tensors, in place of the layer's own. A parameter whose name is taken is
+   * tied to the earlier one.
+   */
   names: string[] = []
   readonly input: Wire
 
@@ -63,15 +75,23 @@ export class ModelBuilder {
   }
 
   /**
-   * Convolution. By default it has no bias, and its weights are normal with std sqrt(2 / (k k out)). Each of the `groups` of neighboring outputs sees
-   * only its own group of inputs.
+   * Convolution. By default it has no bias, and its weights are normal with std sqrt(2 / (k k
+   * out)). Each of the `groups` of neighboring outputs sees only its own group of inputs.
    * @throws LabError `model` if the image is smaller than the kernel
    */
-  conv(name: string, x: Wire, options: WindowOptions & { out: number; groups?: number; weight?: Init; bias?: Init }): Wire {
+  conv(
+    name: string,
+    x: Wire,
+    options: WindowOptions & { out: number; groups?: number; weight?: Init; bias?: Init },
+  ): Wire {
     const { out, groups = 1, bias } = options
     const { window, sides, channels } = this.slide(name, x, options)
     const inputs = channels / groups
-    check(name, areWhole([groups, inputs, out / groups], 1), `${channels} to ${out} channels do not divide into ${groups} groups`)
+    check(
+      name,
+      areWhole([groups, inputs, out / groups], 1),
+      `${channels} to ${out} channels do not divide into ${groups} groups`,
+    )
     const taps = product(window.kernel)
     const init: Init =
       this.extras.identity && options.kernel === 3 && groups === 1
@@ -79,11 +99,24 @@ export class ModelBuilder {
         : (options.weight ?? { kind: 'normal', std: Math.sqrt(2 / (taps * out)) })
     const weight = this.parameter(`${name}.weight`, [...window.kernel, inputs, out], init)
     const added = bias ? this.parameter(`${name}.bias`, [out], bias) : null
-    return this.node(name, { op: 'conv', weight, bias: added, groups, ...window }, [x], [...sides, out])
+    return this.node(
+      name,
+      { op: 'conv', weight, bias: added, groups, ...window },
+      [x],
+      [...sides, out],
+    )
   }
 
-  /** GroupNorm or EvoNorm over groups of neighboring channels, with scale and bias for each channel. */
-  groupNorm(name: string, x: Wire, groups: number, op: 'group-norm' | 'evo-norm' = 'group-norm', epsilon = EPSILON): Wire {
+  /**
+   * GroupNorm or EvoNorm over groups of neighboring channels, with scale and bias for each channel.
+   */
+  groupNorm(
+    name: string,
+    x: Wire,
+    groups: number,
+    op: 'group-norm' | 'evo-norm' = 'group-norm',
+    epsilon = EPSILON,
+  ): Wire {
     const shape = this.spatial(name, x)
     const channels = shape[2]
     check(name, channels % groups === 0, `${channels} channels do not divide into ${groups} groups`)
@@ -91,23 +124,39 @@ export class ModelBuilder {
   }
 
   /**
-   * Batch normalization of every channel, with scale and bias. The running statistics are state. Over parts of a batch, the scale stays 1: weight decay
-   * would shrink it, and the model would learn less.
+   * Batch normalization of every channel, with scale and bias. The running statistics are state.
+   * Over parts of a batch, the scale stays 1: weight decay would shrink it, and the model would
+   * learn less.
    * @param over as in `Model.normalizes`
    */
-  batchNorm(name: string, x: Wire, over: 'batch' | 'parts' = 'batch', { epsilon = EPSILON, follow = FOLLOW[over] } = {}): Wire {
+  batchNorm(
+    name: string,
+    x: Wire,
+    over: 'batch' | 'parts' = 'batch',
+    { epsilon = EPSILON, follow = FOLLOW[over] } = {},
+  ): Wire {
     check(name, follow >= 0 && follow <= 1, `the momentum is ${follow}; allowed: 0 to 1`)
     if (follow > 0) this.normalizes = over
     const channels = this.width(x)
     const affine = this.affine(name, channels, over === 'parts' ? 0 : 1)
     const mean = this.slot(`${name}.mean`, channels, 0)
     const variance = this.slot(`${name}.variance`, channels, 1)
-    return this.node(name, { op: 'batch-norm', epsilon, follow, ...affine, mean, variance }, [x], this.shapeOf(x))
+    return this.node(
+      name,
+      { op: 'batch-norm', epsilon, follow, ...affine, mean, variance },
+      [x],
+      this.shapeOf(x),
+    )
   }
 
   /** Normalization over the last axis, with scale and bias for each position on it. */
   layerNorm(name: string, x: Wire, epsilon = EPSILON): Wire {
-    return this.node(name, { op: 'layer-norm', epsilon, ...this.affine(name, this.width(x)) }, [x], this.shapeOf(x))
+    return this.node(
+      name,
+      { op: 'layer-norm', epsilon, ...this.affine(name, this.width(x)) },
+      [x],
+      this.shapeOf(x),
+    )
   }
 
   relu(name: string, x: Wire): Wire {
@@ -121,27 +170,59 @@ export class ModelBuilder {
 
   /** factor x + offset */
   linear(name: string, x: Wire, { factor, offset }: { factor: number; offset: number }): Wire {
-    return this.node(name, { op: 'activation', fn: 'linear', constants: [factor, offset] }, [x], this.shapeOf(x))
+    return this.node(
+      name,
+      { op: 'activation', fn: 'linear', constants: [factor, offset] },
+      [x],
+      this.shapeOf(x),
+    )
   }
 
-  /** @param per what is dropped as a whole: a value, a channel (Dropout2d) or an example (stochastic depth) */
-  dropout(name: string, x: Wire, rate: number, per: 'value' | 'channel' | 'example' = 'value'): Wire {
+  /**
+   * @param per what is dropped as a whole: a value, a channel (Dropout2d) or an example (stochastic
+   * depth)
+   */
+  dropout(
+    name: string,
+    x: Wire,
+    rate: number,
+    per: 'value' | 'channel' | 'example' = 'value',
+  ): Wire {
     check(name, rate >= 0 && rate < 1, `the rate is ${rate}; allowed: from 0 to below 1`)
     const period = { value: product(this.shapeOf(x)), channel: this.width(x), example: 1 }[per]
-    return this.node(name, { op: 'dropout', rate, index: this.dropouts++, period }, [x], this.shapeOf(x))
+    return this.node(
+      name,
+      { op: 'dropout', rate, index: this.dropouts++, period },
+      [x],
+      this.shapeOf(x),
+    )
   }
 
   /** Maximum or mean over windows. `countsPadding` is PyTorch's count_include_pad. */
   pool(
     name: string,
     x: Wire,
-    { kind, countsPadding = false, ...options }: WindowOptions & { kind: 'max' | 'mean'; countsPadding?: boolean },
+    {
+      kind,
+      countsPadding = false,
+      ...options
+    }: WindowOptions & { kind: 'max' | 'mean'; countsPadding?: boolean },
   ): Wire {
     const { window, sides, channels } = this.slide(name, x, options)
     const { kernel, stride, pad } = window
-    const reachesImage = (side: number, k: number) => pad[k] < kernel[k] && (side - 1) * stride[k] - pad[k] < this.shapeOf(x)[k]
-    check(name, sides.every(reachesImage), `with padding ${pad}, a window has no pixel of the image`)
-    return this.node(name, { op: 'pool', kind, countsPadding, ...window }, [x], [...sides, channels])
+    const reachesImage = (side: number, k: number) =>
+      pad[k] < kernel[k] && (side - 1) * stride[k] - pad[k] < this.shapeOf(x)[k]
+    check(
+      name,
+      sides.every(reachesImage),
+      `with padding ${pad}, a window has no pixel of the image`,
+    )
+    return this.node(
+      name,
+      { op: 'pool', kind, countsPadding, ...window },
+      [x],
+      [...sides, channels],
+    )
   }
 
   /** Non-overlapping maximum over size x size squares. */
@@ -157,7 +238,8 @@ export class ModelBuilder {
 
   /** `b` has the shape of `a`, or one value for each of its channels. */
   add(name: string, a: Wire, b: Wire): Wire {
-    if (String(this.shapeOf(a)) !== String(this.shapeOf(b))) return this.broadcast(name, 'add', a, b)
+    if (String(this.shapeOf(a)) !== String(this.shapeOf(b)))
+      return this.broadcast(name, 'add', a, b)
     return this.node(name, { op: 'add' }, [a, b], this.shapeOf(a))
   }
 
@@ -179,16 +261,33 @@ export class ModelBuilder {
   /** Joins tensors along their last axis. */
   concat(name: string, wires: Wire[]): Wire {
     const shapes = wires.map((wire) => this.shapeOf(wire))
-    check(name, new Set(shapes.map((shape) => String(shape.slice(0, -1)))).size === 1, `cannot concatenate shapes ${shapes.join(' and ')}`)
-    return this.node(name, { op: 'concat' }, wires, [...shapes[0].slice(0, -1), sum(wires.map((wire) => this.width(wire)))])
+    check(
+      name,
+      new Set(shapes.map((shape) => String(shape.slice(0, -1)))).size === 1,
+      `cannot concatenate shapes ${shapes.join(' and ')}`,
+    )
+    return this.node(name, { op: 'concat' }, wires, [
+      ...shapes[0].slice(0, -1),
+      sum(wires.map((wire) => this.width(wire))),
+    ])
   }
 
   /** Slices and pads: on each axis, y[i] = x[from + i step], and 0 where that is outside x. */
-  crop(name: string, x: Wire, { from, step, shape }: Record<'from' | 'step' | 'shape', number[]>): Wire {
+  crop(
+    name: string,
+    x: Wire,
+    { from, step, shape }: Record<'from' | 'step' | 'shape', number[]>,
+  ): Wire {
     const axes = this.shapeOf(x).length
     const fits =
-      [from, step, shape].every(({ length }) => length === axes) && from.every(Number.isInteger) && areWhole([...step, ...shape], 1)
-    check(name, fits && axes <= 4, `cannot take shape ${shape} from ${from} in steps of ${step} out of shape ${this.shapeOf(x)}`)
+      [from, step, shape].every(({ length }) => length === axes) &&
+      from.every(Number.isInteger) &&
+      areWhole([...step, ...shape], 1)
+    check(
+      name,
+      fits && axes <= 4,
+      `cannot take shape ${shape} from ${from} in steps of ${step} out of shape ${this.shapeOf(x)}`,
+    )
     return this.node(name, { op: 'crop', from, step }, [x], shape)
   }
 
@@ -196,19 +295,29 @@ export class ModelBuilder {
   transpose(name: string, x: Wire, order: number[]): Wire {
     const shape = this.shapeOf(x)
     const fits = order.length === shape.length && shape.every((_, axis) => order.includes(axis))
-    check(name, fits && order.length <= 4, `cannot order shape ${shape} as ${order}; allowed: each of up to 4 axes once`)
+    check(
+      name,
+      fits && order.length <= 4,
+      `cannot order shape ${shape} as ${order}; allowed: each of up to 4 axes once`,
+    )
     const transposed = order.map((axis) => shape[axis])
     return this.node(name, { op: 'transpose', order }, [x], transposed)
   }
 
   /** The same memory in another shape. */
   reshape(name: string, x: Wire, shape: number[]): Wire {
-    const fits = shape.length > 0 && areWhole(shape, 1) && product(shape) === product(this.shapeOf(x))
+    const fits =
+      shape.length > 0 && areWhole(shape, 1) && product(shape) === product(this.shapeOf(x))
     check(name, fits, `cannot reshape ${this.shapeOf(x)} to ${shape}`)
     return this.node(name, { op: 'reshape' }, [x], shape)
   }
 
-  addColumns(name: string, wide: Wire, narrow: Wire, where: { first: number; factor: number }): Wire {
+  addColumns(
+    name: string,
+    wide: Wire,
+    narrow: Wire,
+    where: { first: number; factor: number },
+  ): Wire {
     return this.node(name, { op: 'add-columns', ...where }, [wide, narrow], this.shapeOf(wide))
   }
 
@@ -225,7 +334,12 @@ export class ModelBuilder {
     name: string,
     x: Wire,
     out: number,
-    { weight, bias, rate, biasRate }: { weight: Init; bias: Init | null; rate?: number; biasRate?: number },
+    {
+      weight,
+      bias,
+      rate,
+      biasRate,
+    }: { weight: Init; bias: Init | null; rate?: number; biasRate?: number },
   ): Wire {
     const shape = this.shapeOf(x)
     const layer: Layer = {
@@ -241,45 +355,79 @@ export class ModelBuilder {
   }
 
   /**
-   * Cuts the image into squares, each of which becomes a row. With a shift above 0, a row also contains the square of four shifted copies of
-   * the image.
+   * Cuts the image into squares, each of which becomes a row. With a shift above 0, a row also
+   * contains the square of four shifted copies of the image.
    */
   patches(name: string, x: Wire, { size, shift }: { size: number; shift: number }): Wire {
     const [height, width, channels] = this.spatial(name, x)
-    check(name, height % size === 0 && width % size === 0, `${height} x ${width} pixels do not divide into squares of ${size}`)
+    check(
+      name,
+      height % size === 0 && width % size === 0,
+      `${height} x ${width} pixels do not divide into squares of ${size}`,
+    )
     const features = size * size * channels * (shift > 0 ? 5 : 1)
-    return this.node(name, { op: 'patches', size, shift }, [x], [(height / size) * (width / size), features])
+    return this.node(
+      name,
+      { op: 'patches', size, shift },
+      [x],
+      [(height / size) * (width / size), features],
+    )
   }
 
-  /** Turns tokens, which are numbers below `vocabulary`, into rows of this width. Both embeddings start normal with this std. */
-  embedding(name: string, x: Wire, { vocabulary, width, std }: { vocabulary: number; width: number; std: number }): Wire {
+  /**
+   * Turns tokens, which are numbers below `vocabulary`, into rows of this width. Both embeddings
+   * start normal with this std.
+   */
+  embedding(
+    name: string,
+    x: Wire,
+    { vocabulary, width, std }: { vocabulary: number; width: number; std: number },
+  ): Wire {
     const [height, context, channels] = this.spatial(name, x)
-    check(name, height === 1 && channels === 1, `takes tokens of shape [1, context, 1], got shape ${this.shapeOf(x)}`)
+    check(
+      name,
+      height === 1 && channels === 1,
+      `takes tokens of shape [1, context, 1], got shape ${this.shapeOf(x)}`,
+    )
     const token = this.parameter(`${name}.token`, [vocabulary, width], { kind: 'normal', std })
     const position = this.parameter(`${name}.position`, [context, width], { kind: 'normal', std })
     return this.node(name, { op: 'embedding', token, position }, [x], [context, width])
   }
 
-  /** Puts a class token in front, and adds a position embedding to every token. All of these start standard normal. */
+  /**
+   * Puts a class token in front, and adds a position embedding to every token. All of these start
+   * standard normal.
+   */
   tokens(name: string, x: Wire): Wire {
     const [count, width] = this.sequence(name, x)
     const classToken = this.parameter('token.class', [width], { kind: 'normal', std: 1 })
-    const position = this.parameter('token.position', [count + 1, width], { kind: 'normal', std: 1 })
+    const position = this.parameter('token.position', [count + 1, width], {
+      kind: 'normal',
+      std: 1,
+    })
     return this.node(name, { op: 'tokens', classToken, position }, [x], [count + 1, width])
   }
 
   /**
-   * Attention over rows of q, k and v. `temperature` names a trainable factor for each head, which replaces the usual 1 / sqrt(head width) and
-   * starts from it.
+   * Attention over rows of q, k and v. `temperature` names a trainable factor for each head, which
+   * replaces the usual 1 / sqrt(head width) and starts from it.
    */
   attention(
     name: string,
     qkv: Wire,
-    { heads, temperature, mask }: { heads: number; temperature: string | null; mask: AttentionMask },
+    {
+      heads,
+      temperature,
+      mask,
+    }: { heads: number; temperature: string | null; mask: AttentionMask },
   ): Wire {
     const [count, columns] = this.sequence(name, qkv)
     const width = columns / 3
-    check(name, columns % (3 * heads) === 0, `${columns} columns do not divide into q, k and v of ${heads} heads`)
+    check(
+      name,
+      columns % (3 * heads) === 0,
+      `${columns} columns do not divide into q, k and v of ${heads} heads`,
+    )
     const usual: Init = { kind: 'constant', value: 1 / Math.sqrt(width / heads) }
     const layer: Layer = {
       op: 'attention',
@@ -300,37 +448,65 @@ export class ModelBuilder {
     const imageShape = nodes[0].shape as ImageShape
     const output = nodes[nodes.length - 1].shape
     const [positions, classes] = output.length === 2 ? output : [1, output[0]]
-    return { name, extras, imageShape, classes, positions, size, parameters, ...(normalizes && { normalizes }), stateSize, state, nodes }
+    return {
+      name,
+      extras,
+      imageShape,
+      classes,
+      positions,
+      size,
+      parameters,
+      ...(normalizes && { normalizes }),
+      stateSize,
+      state,
+      nodes,
+    }
   }
 
   /** Returns a window over x, and the height and width of its result. */
   private slide(name: string, x: Wire, options: WindowOptions) {
     const [height, width, channels] = this.spatial(name, x)
-    const listOf = (given: number | readonly number[], count: number) => (typeof given === 'number' ? Array(count).fill(given) : given)
+    const listOf = (given: number | readonly number[], count: number) =>
+      typeof given === 'number' ? Array(count).fill(given) : given
     const window = {
       kernel: listOf(options.kernel, 2),
       stride: listOf(options.stride ?? 1, 2),
       pad: listOf(options.pad, 4),
     } as SlidingWindow
     const { kernel, stride, pad } = window
-    const sides = [height, width].map((side, k) => Math.floor((side + pad[k] + pad[k + 2] - kernel[k]) / stride[k]) + 1)
+    const sides = [height, width].map(
+      (side, k) => Math.floor((side + pad[k] + pad[k + 2] - kernel[k]) / stride[k]) + 1,
+    )
     check(
       name,
       areWhole([...kernel, ...stride], 1) && areWhole(pad, 0),
       `no window has size ${kernel}, stride ${stride} and padding ${pad}`,
     )
     const size = kernel[0] === kernel[1] ? `a square of ${kernel[0]}` : kernel.join(' x ')
-    check(name, areWhole(sides, 1), `${height} x ${width} pixels are fewer than ${size}; take larger images`)
+    check(
+      name,
+      areWhole(sides, 1),
+      `${height} x ${width} pixels are fewer than ${size}; take larger images`,
+    )
     return { window, sides, channels }
   }
 
   private broadcast(name: string, kind: 'multiply' | 'add', a: Wire, b: Wire | Parameter): Wire {
-    const [inputs, parameter, other] = typeof b === 'number' ? [[a, b], null, this.shapeOf(b)] : [[a], b, b.shape]
+    const [inputs, parameter, other] =
+      typeof b === 'number' ? [[a, b], null, this.shapeOf(b)] : [[a], b, b.shape]
     const shape = this.shapeOf(a)
-    // Leading axes of size 1 change nothing, as in the gates [1, 1, channels] that a convolution computes.
+    // Leading axes of size 1 change nothing, as in the gates [1, 1, channels] that a convolution
+    // computes.
     const fits =
-      other.length <= shape.length && other.every((size, k) => size === shape.at(k - other.length) || product(other.slice(0, k + 1)) === 1)
-    check(name, fits && other.at(-1) === shape.at(-1), `cannot ${kind} shapes ${shape} and ${other}`)
+      other.length <= shape.length &&
+      other.every(
+        (size, k) => size === shape.at(k - other.length) || product(other.slice(0, k + 1)) === 1,
+      )
+    check(
+      name,
+      fits && other.at(-1) === shape.at(-1),
+      `cannot ${kind} shapes ${shape} and ${other}`,
+    )
     return this.node(name, { op: 'broadcast', kind, parameter }, inputs, shape)
   }
 
@@ -375,9 +551,16 @@ export class ModelBuilder {
 
   parameter(usual: string, shape: number[], init: Init = zero, rate = 1): Parameter {
     const given = this.names.shift()
-    const [name, tied] = [given ?? usual, given && this.parameters.find(({ name }) => name === given)]
+    const [name, tied] = [
+      given ?? usual,
+      given && this.parameters.find(({ name }) => name === given),
+    ]
     if (tied) {
-      check(name, String(tied.shape) === String(shape), `is used with the shapes ${tied.shape} and ${shape}`)
+      check(
+        name,
+        String(tied.shape) === String(shape),
+        `is used with the shapes ${tied.shape} and ${shape}`,
+      )
       return Object.assign(tied, { isTied: true })
     }
     const size = product(shape)

@@ -1,7 +1,10 @@
 import { ModelBuilder } from './builder.ts'
 import type { DataShape, Model, ModelExtras } from './types.ts'
 
-/** Three stages of [3x3 convolution, GroupNorm(4), ReLU, 2x2 max pool] with these numbers of channels, then a dense layer. */
+/**
+ * Three stages of [3x3 convolution, GroupNorm(4), ReLU, 2x2 max pool] with these numbers of
+ * channels, then a dense layer.
+ */
 export function cnn(
   name: string,
   channels: readonly [number, number, number],
@@ -19,6 +22,9 @@ export function cnn(
   }
   x = g.flatten('flatten', x)
   const bound = 1 / Math.sqrt(g.shapeOf(x)[0])
-  g.dense('head', x, classes, { weight: { kind: 'uniform', bound }, bias: { kind: 'constant', value: 0 } })
+  g.dense('head', x, classes, {
+    weight: { kind: 'uniform', bound },
+    bias: { kind: 'constant', value: 0 },
+  })
   return g.build(name)
 }

@@ -1,6 +1,7 @@
 /*
- * ViT-S/14 of Oquab et al., "DINOv2: Learning Robust Visual Features without Supervision" (2023), with frozen weights. For fine-tuning it gets a head, and
- * low-rank adapters (LoRA; Hu et al., arXiv 2106.09685): an adapted layer computes x W + (alpha / rank) x A B, and B begins as zero.
+ * ViT-S/14 of Oquab et al., "DINOv2: Learning Robust Visual Features without Supervision" (2023),
+ * with frozen weights. For fine-tuning it gets a head, and low-rank adapters (LoRA; Hu et al.,
+ * arXiv 2106.09685): an adapted layer computes x W + (alpha / rank) x A B, and B begins as zero.
  */
 
 import { backbone } from '../data/backbone.ts'
@@ -15,8 +16,9 @@ export const PATCH = 14
 const EPSILON = 1e-6
 
 /**
- * The layers that can be adapted, by their names in Hugging Face's transformers. The two others of a block have LayerScale multiplied into their
- * packed weights, so their adapters could not be exported.
+ * The layers that can be adapted, by their names in Hugging Face's transformers. The two others of
+ * a block have LayerScale multiplied into their packed weights, so their adapters could not be
+ * exported.
  */
 export const loraTargetNames = ['query', 'key', 'value', 'fc1'] as const
 
@@ -30,11 +32,14 @@ export const DEFAULT_LORA: Lora = {
 
 export const isPretrained = (model: unknown): boolean => model === backbone.name
 
-export const targetsIn = (loraTargets: string): string[] => loraTargets.split(',').map((name) => name.trim())
+export const targetsIn = (loraTargets: string): string[] =>
+  loraTargets.split(',').map((name) => name.trim())
 
 /** Picks these settings from those of a run or a trained model. */
 export const loraOf = (given: Partial<Lora>): Lora =>
-  Object.fromEntries(Object.entries(DEFAULT_LORA).map(([name, usual]) => [name, given[name as keyof Lora] ?? usual])) as Lora
+  Object.fromEntries(
+    Object.entries(DEFAULT_LORA).map(([name, usual]) => [name, given[name as keyof Lora] ?? usual]),
+  ) as Lora
 
 const zero: Init = { kind: 'constant', value: 0 }
 /** Has variance 1 / inputs. */
@@ -49,7 +54,9 @@ export function dinov2({ imageShape, classes }: DataShape, extras: ModelExtras):
   const offsets = mean.map((wanted, c) => ((pixels.mean[c] ?? pixels.mean[0]) - wanted) / std[c])
   const images = g.resize('resized', g.input, { side: lora.inputSize, factors, offsets })
   g.dense('head', classToken(g, images, lora), classes, { weight: zero, bias: zero })
-  return regrouped(g.build(backbone.name), (name) => (/^head\.|\.lora_/.test(name) ? undefined : 'frozen'))
+  return regrouped(g.build(backbone.name), (name) =>
+    /^head\.|\.lora_/.test(name) ? undefined : 'frozen',
+  )
 }
 
 /** The backbone alone, whose output is the embedding of an image. */
@@ -60,25 +67,48 @@ export function embeddingModel(): Model {
 }
 
 /** Gives a model the backbone's weights. @param packed the file of `packBackbone` */
-export const withBackbone = (model: Model, packed: Uint8Array): Model => ({ ...model, base: model.base && { ...model.base, packed } })
+export const withBackbone = (model: Model, packed: Uint8Array): Model => ({
+  ...model,
+  base: model.base && { ...model.base, packed },
+})
 
-function classToken(g: ModelBuilder, images: Wire, { loraRank, loraAlpha, loraTargets, loraBlocks }: Lora): Wire {
-  const dense = (name: string, x: Wire, out: number) => g.dense(name, x, out, { weight: random(g.shapeOf(x)[1]), bias: zero })
+function classToken(
+  g: ModelBuilder,
+  images: Wire,
+  { loraRank, loraAlpha, loraTargets, loraBlocks }: Lora,
+): Wire {
+  const dense = (name: string, x: Wire, out: number) =>
+    g.dense(name, x, out, { weight: random(g.shapeOf(x)[1]), bias: zero })
   /** A dense layer that computes these targets side by side. */
   function adapted(block: number, name: string, x: Wire, targets: string[], each: number): Wire {
     let y = dense(`${block}.${name}`, x, targets.length * each)
     if (loraRank === 0 || block < BLOCKS - loraBlocks) return y
     for (const [i, target] of targets.entries()) {
       if (!targetsIn(loraTargets).includes(target)) continue
-      const low = g.dense(`${block}.${target}.lora_A`, x, loraRank, { weight: random(WIDTH), bias: null })
+      const low = g.dense(`${block}.${target}.lora_A`, x, loraRank, {
+        weight: random(WIDTH),
+        bias: null,
+      })
       const update = g.dense(`${block}.${target}.lora_B`, low, each, { weight: zero, bias: null })
-      y = g.addColumns(`${block}.${target}.adapted`, y, update, { first: i * each, factor: loraAlpha / loraRank })
+      y = g.addColumns(`${block}.${target}.adapted`, y, update, {
+        first: i * each,
+        factor: loraAlpha / loraRank,
+      })
     }
     return y
   }
-  let x = g.tokens('embedding', dense('patch', g.patches('patches', images, { size: PATCH, shift: 0 }), WIDTH))
+  let x = g.tokens(
+    'embedding',
+    dense('patch', g.patches('patches', images, { size: PATCH, shift: 0 }), WIDTH),
+  )
   for (let i = 0; i < BLOCKS; i++) {
-    const qkv = adapted(i, 'qkv', g.layerNorm(`${i}.norm1`, x, EPSILON), ['query', 'key', 'value'], WIDTH)
+    const qkv = adapted(
+      i,
+      'qkv',
+      g.layerNorm(`${i}.norm1`, x, EPSILON),
+      ['query', 'key', 'value'],
+      WIDTH,
+    )
     const heads = g.attention(`${i}.heads`, qkv, { heads: HEADS, temperature: null, mask: 'none' })
     x = g.add(`${i}.attention`, x, dense(`${i}.out`, heads, WIDTH))
     const wide = adapted(i, 'fc1', g.layerNorm(`${i}.norm2`, x, EPSILON), ['fc1'], 4 * WIDTH)

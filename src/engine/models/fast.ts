@@ -1,14 +1,18 @@
 import { ModelBuilder, type Wire } from './builder.ts'
 import type { DataShape, Model, ModelExtras } from './types.ts'
 
-/** The logits are divided by this. With larger ones, the first steps would already be sure of their answers. */
+/**
+ * The logits are divided by this. With larger ones, the first steps would already be sure of their
+ * answers.
+ */
 const DAMPING = 9
 const GROUPS = 4
 
 /**
- * A small network that learns quickly, after Keller Jordan, "94% on CIFAR-10 in 3.29 Seconds on a Single GPU" (arXiv 2404.00498): three groups of
- * two 3x3 convolutions, each with normalization and GELU, and a maximum over 2 x 2 pixels after the first. Sides and channels are multiples of 4,
- * for which the CPU has faster convolutions.
+ * A small network that learns quickly, after Keller Jordan, "94% on CIFAR-10 in 3.29 Seconds on a
+ * Single GPU" (arXiv 2404.00498): three groups of two 3x3 convolutions, each with normalization and
+ * GELU, and a maximum over 2 x 2 pixels after the first. Sides and channels are multiples of 4, for
+ * which the CPU has faster convolutions.
  */
 export function fast(
   name: string,
@@ -19,7 +23,12 @@ export function fast(
 ): Model {
   const g = new ModelBuilder(imageShape, extras)
   const normalized = (at: string, x: Wire) =>
-    g.gelu(`${at}.gelu`, normalization === 'group' ? g.groupNorm(`${at}.norm`, x, GROUPS) : g.batchNorm(`${at}.norm`, x, 'parts'))
+    g.gelu(
+      `${at}.gelu`,
+      normalization === 'group'
+        ? g.groupNorm(`${at}.norm`, x, GROUPS)
+        : g.batchNorm(`${at}.norm`, x, 'parts'),
+    )
   let x = g.input
   for (const [i, out] of channels.entries()) {
     const group = `group${i + 1}`
@@ -31,6 +40,10 @@ export function fast(
   x = g.flatten('flatten', g.maxPool('pool', x, height))
   const bound = 1 / Math.sqrt(g.shapeOf(x)[0]) / DAMPING
   // Weights that are smaller by a factor also take smaller steps, by its square.
-  g.dense('head', x, classes, { weight: { kind: 'uniform', bound }, bias: null, rate: 1 / (DAMPING * DAMPING) })
+  g.dense('head', x, classes, {
+    weight: { kind: 'uniform', bound },
+    bias: null,
+    rate: 1 / (DAMPING * DAMPING),
+  })
   return g.build(name)
 }

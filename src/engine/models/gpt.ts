@@ -21,22 +21,29 @@ const HEAD_WIDTH = 32
 const STD = 0.02
 
 /**
- * GPT-2 (Radford et al., "Language Models are Unsupervised Multitask Learners", 2019) in small: blocks that normalize first, learned positions,
- * GELU, and an MLP of four times the width. As in Karpathy's nanoGPT, dense layers have no bias, and there is no dropout. Weights start normal with
- * std 0.02, and those that add to the residual with 0.02 / sqrt(number of them) (GPT-2, section 2.3). Unlike there, the last layer has weights of its
- * own: with 256 tokens, sharing those of the embedding would save little.
+ * GPT-2 (Radford et al., "Language Models are Unsupervised Multitask Learners", 2019) in small:
+ * blocks that normalize first, learned positions, GELU, and an MLP of four times the width. As in
+ * Karpathy's nanoGPT, dense layers have no bias, and there is no dropout. Weights start normal with
+ * std 0.02, and those that add to the residual with 0.02 / sqrt(number of them) (GPT-2, section
+ * 2.3). Unlike there, the last layer has weights of its own: with 256 tokens, sharing those of the
+ * embedding would save little.
  */
 export function gpt(name: keyof typeof sizes): Model {
   const { context, width, blocks } = sizes[name]
   const g = new ModelBuilder([1, context, 1])
-  const dense = (at: string, x: Wire, out: number, std = STD) => g.dense(at, x, out, { weight: { kind: 'normal', std }, bias: null })
+  const dense = (at: string, x: Wire, out: number, std = STD) =>
+    g.dense(at, x, out, { weight: { kind: 'normal', std }, bias: null })
   const residualStd = STD / Math.sqrt(2 * blocks)
 
   let x = g.embedding('embedding', g.input, { vocabulary: VOCABULARY, width, std: STD })
   for (let i = 0; i < blocks; i++) {
     const block = `block${i}`
     let h = dense(`${block}.attention.qkv`, g.layerNorm(`${block}.norm1`, x), 3 * width)
-    h = g.attention(`${block}.attention.heads`, h, { heads: width / HEAD_WIDTH, temperature: null, mask: 'later' })
+    h = g.attention(`${block}.attention.heads`, h, {
+      heads: width / HEAD_WIDTH,
+      temperature: null,
+      mask: 'later',
+    })
     x = g.add(`${block}.attention`, x, dense(`${block}.attention.out`, h, width, residualStd))
     h = dense(`${block}.mlp.dense1`, g.layerNorm(`${block}.norm2`, x), 4 * width)
     h = dense(`${block}.mlp.dense2`, g.gelu(`${block}.mlp.gelu`, h), width, residualStd)

@@ -7,20 +7,28 @@ import { withGroups } from './groups.ts'
 import { buildModel } from './index.ts'
 import type { Model } from './types.ts'
 
-const gradientsOf = (model: Model) => compilePlan(model, 2, 'gradient').operations.flatMap(({ op }) => (op.endsWith('gradient') ? op : []))
+const gradientsOf = (model: Model) =>
+  compilePlan(model, 2, 'gradient').operations.flatMap(({ op }) =>
+    op.endsWith('gradient') ? op : [],
+  )
 const frozen = (model: Model, frozen: string) => withGroups(model, { frozen, personal: 'none' })
-const dinov2 = (loraBlocks: number) => buildModel('dinov2-small', shapes10.manifest, { lora: { ...DEFAULT_LORA, loraBlocks } })
+const dinov2 = (loraBlocks: number) =>
+  buildModel('dinov2-small', shapes10.manifest, { lora: { ...DEFAULT_LORA, loraBlocks } })
 
 it('the backward pass stops at the first trained tensor', () => {
   for (const name of ['resnet20-bn', 'vit-sl', 'dinov2-small'] as const)
-    expect(gradientsOf(frozen(buildModel(name, shapes10.manifest), 'body'))).toEqual(['conv-filter-gradient'])
+    expect(gradientsOf(frozen(buildModel(name, shapes10.manifest), 'body'))).toEqual([
+      'conv-filter-gradient',
+    ])
   expect(gradientsOf(dinov2(3)).filter((op) => op === 'attention-gradient')).toHaveLength(3)
 })
 
 it('LoRA trains few parameters, and its base fits into a binding of WebGPU', () => {
   expect([dinov2(12).size, frozen(dinov2(12), 'ffa-lora').size]).toEqual([77_578, 40_714])
   const lora = { ...DEFAULT_LORA, loraRank: 64, loraTargets: 'query,key,value,fc1', inputSize: 224 }
-  expect(frozen(buildModel('dinov2-small', shapes10.manifest, { lora }), 'body').base?.size).toBeLessThan(2 ** 27 / 4)
+  expect(
+    frozen(buildModel('dinov2-small', shapes10.manifest, { lora }), 'body').base?.size,
+  ).toBeLessThan(2 ** 27 / 4)
 })
 
 it('all plans of a device have one copy of the base', async () => {

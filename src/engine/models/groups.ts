@@ -1,10 +1,12 @@
 /*
- * Parameter groups. Every tensor is shared (trained and sent), personal (trained and never sent) or frozen (not trained).
+ * Parameter groups. Every tensor is shared (trained and sent), personal (trained and never sent) or
+ * frozen (not trained).
  *
  *     const grouped = withGroups(model, { personal: 'head', frozen: 'stage1' })
  *
- * The parameter vector of such a model is [shared | personal | frozen], and its state likewise. Frozen layers with large tensors are not in it,
- * but in the model's `base`, of which a device has one copy. Files always have the layout of the model without groups.
+ * The parameter vector of such a model is [shared | personal | frozen], and its state likewise.
+ * Frozen layers with large tensors are not in it, but in the model's `base`, of which a device has
+ * one copy. Files always have the layout of the model without groups.
  */
 
 import { LabError } from '../base/errors.ts'
@@ -15,9 +17,11 @@ import type { Group, Layer, Model, Node, Parameter, StateSlot } from './types.ts
 /** Each is `none`, or presets and patterns with commas between them. */
 export type GroupChoice = Record<Group, string> & { layers?: string }
 
-export const hasFrozen = ({ frozen, layers }: GroupChoice): boolean => frozen !== 'none' || hasFixedTensors(layers)
+export const hasFrozen = ({ frozen, layers }: GroupChoice): boolean =>
+  frozen !== 'none' || hasFixedTensors(layers)
 
-export const hasGroups = (choice: GroupChoice): boolean => choice.personal !== 'none' || hasFrozen(choice)
+export const hasGroups = (choice: GroupChoice): boolean =>
+  choice.personal !== 'none' || hasFrozen(choice)
 
 /** The tensors of a layer, or of an operation of a plan. */
 export const parametersIn = (layer: object): Parameter[] =>
@@ -44,7 +48,10 @@ const presets = new Map<string, Preset>(
   } satisfies Record<string, Preset>),
 )
 
-/** `*` stands for any text. This is no regular expression, which a pattern in a link could keep busy for hours. */
+/**
+ * `*` stands for any text. This is no regular expression, which a pattern in a link could keep busy
+ * for hours.
+ */
 function matches(name: string, pattern: string): boolean {
   const [first, ...parts] = pattern.split('*')
   const last = parts.pop()
@@ -58,14 +65,22 @@ function matches(name: string, pattern: string): boolean {
   return name.startsWith(first) && name.slice(at).endsWith(last)
 }
 
-/** Returns the names of the tensors that presets and patterns choose. @throws LabError `model` if one of them chooses none */
-export function tensorsChosenBy({ name: title, nodes, parameters }: Model, choice: string): Set<string> {
+/**
+ * Returns the names of the tensors that presets and patterns choose.
+ * @throws LabError `model` if one of them chooses none
+ */
+export function tensorsChosenBy(
+  { name: title, nodes, parameters }: Model,
+  choice: string,
+): Set<string> {
   if (choice === 'none') return new Set()
   const last = nodes.findLast(({ layer }) => parametersIn(layer).some(({ rate }) => rate !== 0))
   const chosenBy = (pattern: string) => {
     const preset = presets.get(pattern)
     const found = preset
-      ? nodes.flatMap((node) => (preset(node, node === last) ? parametersIn(node.layer) : [])).filter(isTrained)
+      ? nodes
+          .flatMap((node) => (preset(node, node === last) ? parametersIn(node.layer) : []))
+          .filter(isTrained)
       : parameters.filter(({ name }) => matches(name, pattern) || matches(name, `${pattern}.*`))
     if (found.length > 0) return found.map(({ name }) => name)
     throw new LabError(
@@ -81,12 +96,18 @@ const known = new WeakMap<Model, Map<string, Model>>()
 /** As with `buildModel`, the result is always the same object. @throws LabError `model` */
 export function withGroups(model: Model, choice: GroupChoice): Model {
   if (!hasGroups(choice)) return model
-  const [personal, frozen] = [tensorsChosenBy(model, choice.personal), tensorsChosenBy(model, choice.frozen)]
+  const [personal, frozen] = [
+    tensorsChosenBy(model, choice.personal),
+    tensorsChosenBy(model, choice.frozen),
+  ]
   for (const name of model.fixed ?? []) frozen.add(name)
   const key = JSON.stringify([choice.personal, choice.frozen])
   const byChoice = known.get(model) ?? new Map<string, Model>()
   const grouped =
-    byChoice.get(key) ?? regrouped(model, (name) => (frozen.has(name) ? 'frozen' : personal.has(name) ? 'personal' : undefined))
+    byChoice.get(key) ??
+    regrouped(model, (name) =>
+      frozen.has(name) ? 'frozen' : personal.has(name) ? 'personal' : undefined,
+    )
   known.set(model, byChoice.set(key, grouped))
   return grouped
 }
@@ -94,7 +115,10 @@ export function withGroups(model: Model, choice: GroupChoice): Model {
 /** Layers whose kernels can pass a gradient on without computing one for their tensors. */
 const skippingOps: readonly Layer['op'][] = ['conv', 'dense', 'layer-norm']
 
-/** Lays a model out by groups. Running statistics are personal if the bias of their layer is. Tensors that no layer uses are left out. */
+/**
+ * Lays a model out by groups. Running statistics are personal if the bias of their layer is.
+ * Tensors that no layer uses are left out.
+ */
 export function regrouped(model: Model, groupOf: (tensor: string) => Group | undefined): Model {
   const [base, parameters, state]: [Parameter[], Parameter[], StateSlot[]] = [[], [], []]
   let isBehindTrained = false
@@ -112,7 +136,13 @@ export function regrouped(model: Model, groupOf: (tensor: string) => Group | und
     if (layer.op === 'whiten') state.push(layer.filters)
     if (layer.op === 'batch-norm')
       for (const slot of [layer.mean, layer.variance])
-        state.push(Object.assign(slot, layer.bias.group === 'personal' && { group: 'personal' }, layer.follow === 0 && { group: 'frozen' }))
+        state.push(
+          Object.assign(
+            slot,
+            layer.bias.group === 'personal' && { group: 'personal' },
+            layer.follow === 0 && { group: 'frozen' },
+          ),
+        )
     return { ...node, layer }
   })
   const baseSize = layOut(base, model.base?.size)
@@ -123,7 +153,9 @@ export function regrouped(model: Model, groupOf: (tensor: string) => Group | und
     size: layOut(parameters),
     state,
     stateSize: layOut(state),
-    ...(baseSize > 0 && { base: { parameters: [...(model.base?.parameters ?? []), ...base], size: baseSize } }),
+    ...(baseSize > 0 && {
+      base: { parameters: [...(model.base?.parameters ?? []), ...base], size: baseSize },
+    }),
   }
 }
 
@@ -148,12 +180,22 @@ export function relaid(
   into: Float32Array = new Float32Array(sum(to.map(({ size }) => size))),
 ) {
   const offsets = new Map(to.map(({ name, offset }) => [name, offset]))
-  for (const { name, offset, size } of from) if (offsets.has(name)) into.set(values.subarray(offset, offset + size), offsets.get(name))
+  for (const { name, offset, size } of from)
+    if (offsets.has(name)) into.set(values.subarray(offset, offset + size), offsets.get(name))
   return into
 }
 
 /** What an algorithm sees of a model. */
 export function sharedPart(model: Model): Model {
-  const [parameters, state] = [model.parameters.filter(({ group }) => !group), model.state.filter(({ group }) => !group)]
-  return { ...model, parameters, size: sizeOfGroup(parameters), state, stateSize: sizeOfGroup(state) }
+  const [parameters, state] = [
+    model.parameters.filter(({ group }) => !group),
+    model.state.filter(({ group }) => !group),
+  ]
+  return {
+    ...model,
+    parameters,
+    size: sizeOfGroup(parameters),
+    state,
+    stateSize: sizeOfGroup(state),
+  }
 }

@@ -1,6 +1,7 @@
 /*
- * A network that was read from a PyTorch model's ONNX file (extras/models/import). Its graph is a list of calls of the builder, as JSON in the setting
- * `layers`, so tabs, checkpoints and model files have the architecture without the file. The weights travel like those of any trained model.
+ * A network that was read from a PyTorch model's ONNX file (extras/models/import). Its graph is a
+ * list of calls of the builder, as JSON in the setting `layers`, so tabs, checkpoints and model
+ * files have the architecture without the file. The weights travel like those of any trained model.
  *
  *     { "file": "m.onnx", "input": [32, 32, 3], "normalization": "dataset", "steps": [{ "op": "relu", "from": [0] }, …] }
  */
@@ -12,8 +13,16 @@ import { imagenetColors } from '../data/dataset.ts'
 import { ModelBuilder, type Wire } from './builder.ts'
 import type { DataShape, Init, Model, ModelExtras } from './types.ts'
 
-/** `values` are those that all layers compute for one image. MobileNetV2 has 20 million at 224 x 224 pixels. */
-export const IMPORT_LIMITS = { parameters: 32_000_000, values: 40_000_000, steps: 2_000, characters: 200_000 }
+/**
+ * `values` are those that all layers compute for one image. MobileNetV2 has 20 million at 224 x 224
+ * pixels.
+ */
+export const IMPORT_LIMITS = {
+  parameters: 32_000_000,
+  values: 40_000_000,
+  steps: 2_000,
+  characters: 200_000,
+}
 
 const whole = z.int().min(-IMPORT_LIMITS.values).max(IMPORT_LIMITS.values)
 const count = whole.min(1)
@@ -23,10 +32,18 @@ const pair = z.array(count.max(256)).length(2)
 const window = { kernel: pair, stride: pair, pad: z.array(whole.min(0).max(256)).length(4) }
 
 const tensorName = z.string().min(1).max(200)
-/** A tensor of the state_dict: its name, its shape there, and the order in which the lab keeps its axes, if that is another. */
+/**
+ * A tensor of the state_dict: its name, its shape there, and the order in which the lab keeps its
+ * axes, if that is another.
+ */
 const tensor = z.tuple([tensorName, counts, z.array(whole.min(0).max(7)).max(8).optional()])
 const step = <const Ops extends readonly string[], Own extends z.ZodRawShape>(ops: Ops, own: Own) =>
-  z.strictObject({ op: z.literal(ops), from: z.array(whole.min(0)).min(1), tensors: z.array(tensor).max(4).optional(), ...own })
+  z.strictObject({
+    op: z.literal(ops),
+    from: z.array(whole.min(0)).min(1),
+    tensors: z.array(tensor).max(4).optional(),
+    ...own,
+  })
 
 const stepSchema = z.discriminatedUnion('op', [
   step(['conv'], { out: count, groups: count, ...window }),
@@ -36,7 +53,18 @@ const stepSchema = z.discriminatedUnion('op', [
   step(['group-norm'], { epsilon, groups: count }),
   step(['layer-norm'], { epsilon }),
   step(['activation'], {
-    fn: z.enum(['relu6', 'leaky-relu', 'sigmoid', 'silu', 'tanh', 'hard-swish', 'hard-sigmoid', 'gelu-tanh', 'sqrt', 'reciprocal']),
+    fn: z.enum([
+      'relu6',
+      'leaky-relu',
+      'sigmoid',
+      'silu',
+      'tanh',
+      'hard-swish',
+      'hard-sigmoid',
+      'gelu-tanh',
+      'sqrt',
+      'reciprocal',
+    ]),
     slope: z.number().optional(),
   }),
   step(['linear'], { factor: z.number(), offset: z.number() }),
@@ -53,11 +81,17 @@ const graphSchema = z.strictObject({
   file: z.string().max(200),
   input: z.tuple([count.max(1_024), count.max(1_024), z.literal([1, 3])]),
   /** what is subtracted from pixels between 0 and 1, and what they are then divided by */
-  normalization: z
-    .literal('dataset')
-    .or(z.strictObject({ mean: perChannel, std: perChannel.refine((std) => std.every((one) => one > 0)) })),
+  normalization: z.literal('dataset').or(
+    z.strictObject({
+      mean: perChannel,
+      std: perChannel.refine((std) => std.every((one) => one > 0)),
+    }),
+  ),
   steps: z.array(stepSchema).min(1).max(IMPORT_LIMITS.steps),
-  /** tensors of steps that are never trained: buffers, constants, and parameters without `requires_grad` */
+  /**
+   * tensors of steps that are never trained: buffers, constants, and parameters without
+   * `requires_grad`
+   */
   frozen: z.array(tensorName).optional(),
   /** tensors of the state_dict that no step has, and which only return to it */
   kept: z.array(tensor).optional(),
@@ -84,7 +118,8 @@ export const isImported = ({ model, layers }: { model?: string; layers?: string 
 export const hasFixedTensors = (layers = ''): boolean => /"(frozen|kept)"\s*:/.test(layers)
 
 /** Whether what somebody has given as the model is the path of such a file. */
-export const isOnnxFile = (model: unknown): model is string => typeof model === 'string' && /\.onnx$/i.test(model)
+export const isOnnxFile = (model: unknown): model is string =>
+  typeof model === 'string' && /\.onnx$/i.test(model)
 
 const refusal = (message: string) => new LabError('model', message)
 
@@ -99,23 +134,32 @@ export function readLayerGraph(json = ''): LayerGraph {
   const { data, error } = graphSchema.safeParse(written)
   if (data) return data
   const { file, steps } = (written ?? {}) as Partial<LayerGraph>
-  if (typeof file === 'string' && !steps) throw refusal(`a link does not contain the imported model; open ${quoteValue(file)} again`)
+  if (typeof file === 'string' && !steps)
+    throw refusal(`a link does not contain the imported model; open ${quoteValue(file)} again`)
   const [{ path, message }] = error.issues
-  throw refusal(`allowed: a list of layers, or what the lab has written for an ONNX file (${[...path, message].join(': ')})`)
+  throw refusal(
+    `allowed: a list of layers, or what the lab has written for an ONNX file (${[...path, message].join(': ')})`,
+  )
 }
 
 /** Only the name of the file, with which a graph begins. */
 export const withoutSteps = (json: string): string => json.replace(/,"normalization":.*/s, '}')
 
 /** Each tensor once, in the order in which their values travel. */
-export const tensorsOfGraph = ({ steps, kept = [] }: Pick<LayerGraph, 'steps' | 'kept'>): OriginalTensor[] => [
-  ...new Map([...steps.flatMap(({ tensors = [] }) => tensors), ...kept].map((tensor) => [tensor[0], tensor])).values(),
+export const tensorsOfGraph = ({
+  steps,
+  kept = [],
+}: Pick<LayerGraph, 'steps' | 'kept'>): OriginalTensor[] => [
+  ...new Map(
+    [...steps.flatMap(({ tensors = [] }) => tensors), ...kept].map((tensor) => [tensor[0], tensor]),
+  ).values(),
 ]
 
 type Head = Extract<Step, { out: number }>
 
 /** The step that gives the classes: the last Linear or Conv2d. */
-export const headOfGraph = ({ steps }: Pick<LayerGraph, 'steps'>): Head | undefined => steps.findLast((step) => 'out' in step)
+export const headOfGraph = ({ steps }: Pick<LayerGraph, 'steps'>): Head | undefined =>
+  steps.findLast((step) => 'out' in step)
 
 /** A single logit z stands for the two logits 0 and z, whose cross-entropy is the binary one. */
 export const classesOfHead = ({ out }: Head): number => Math.max(2, out)
@@ -131,7 +175,8 @@ export function importedModel({ imageShape, classes }: DataShape, extras: ModelE
     wires.push(addStep(g, step, wires))
   }
   let logits = wires[wires.length - 1]
-  if (String(g.shapeOf(logits)) === '1') logits = g.crop('both logits', logits, { from: [-1], step: [1], shape: [2] })
+  if (String(g.shapeOf(logits)) === '1')
+    logits = g.crop('both logits', logits, { from: [-1], step: [1], shape: [2] })
   if (String(g.shapeOf(logits)) !== String(classes))
     throw refusal(
       `${file} gives ${g.shapeOf(logits).join(' x ')} values for an image, and no last layer can be resized to ${classes} classes`,
@@ -141,9 +186,15 @@ export function importedModel({ imageShape, classes }: DataShape, extras: ModelE
   const model = { ...g.build('own-layers'), extras, fixed }
   checkSize(model)
   const names = new Set(tensorsOfGraph(graph).map(([name]) => name))
-  if (![...model.parameters, ...model.state].every(({ name }) => names.delete(name)) || names.size > 0)
-    throw refusal('its steps do not name each of their tensors, or several share running statistics')
-  if (model.parameters.every(({ name }) => fixed.includes(name))) throw refusal('none of its tensors has requires_grad')
+  if (
+    ![...model.parameters, ...model.state].every(({ name }) => names.delete(name)) ||
+    names.size > 0
+  )
+    throw refusal(
+      'its steps do not name each of their tensors, or several share running statistics',
+    )
+  if (model.parameters.every(({ name }) => fixed.includes(name)))
+    throw refusal('none of its tensors has requires_grad')
   return model
 }
 
@@ -151,26 +202,41 @@ function withClasses({ file, steps, frozen = [] }: LayerGraph, classes: number):
   const head = headOfGraph({ steps })
   if (!head || classesOfHead(head) === classes) return steps
   const place = steps.indexOf(head)
-  if (head.tensors?.some(([name]) => frozen.includes(name)) || steps.slice(place + 1).some(({ tensors }) => tensors))
+  if (
+    head.tensors?.some(([name]) => frozen.includes(name)) ||
+    steps.slice(place + 1).some(({ tensors }) => tensors)
+  )
     throw refusal(
       `${file} has ${classesOfHead(head)} classes and the data ${classes}; a head can only start fresh if it is trained and comes last`,
     )
   return steps.map((step, i) => {
     if (step === head) return { ...head, out: classes }
-    return i > place && step.op === 'reshape' && step.shape.length > 0 ? { ...step, shape: step.shape.with(-1, classes) } : step
+    return i > place && step.op === 'reshape' && step.shape.length > 0
+      ? { ...step, shape: step.shape.with(-1, classes) }
+      : step
   })
 }
 
 /** Nothing has been allocated so far: a model is only a description. */
 function checkSize({ size, nodes }: Model): void {
-  const values = nodes.reduce((all, { layer, shape }) => all + (layer.op === 'reshape' ? 0 : productOf(shape)), 0)
+  const values = nodes.reduce(
+    (all, { layer, shape }) => all + (layer.op === 'reshape' ? 0 : productOf(shape)),
+    0,
+  )
   const { parameters, values: allowed } = IMPORT_LIMITS
   if (size > parameters) throw refusal(`it has ${size} parameters; allowed: ${parameters}`)
-  if (values > allowed) throw refusal(`it computes ${values} values for an image; allowed: ${allowed}. Export it for smaller images`)
+  if (values > allowed)
+    throw refusal(
+      `it computes ${values} values for an image; allowed: ${allowed}. Export it for smaller images`,
+    )
 }
 
 /** Images come in their data set's size and normalization. */
-function fittedImages(g: ModelBuilder, { file, input, normalization }: LayerGraph, pixels?: ModelExtras['pixels']): Wire {
+function fittedImages(
+  g: ModelBuilder,
+  { file, input, normalization }: LayerGraph,
+  pixels?: ModelExtras['pixels'],
+): Wire {
   const given = g.shapeOf(g.input)
   const [height, width, channels] = input
   if (String(given) === String(input) && normalization === 'dataset') return g.input
@@ -181,9 +247,13 @@ function fittedImages(g: ModelBuilder, { file, input, normalization }: LayerGrap
   const wanted = normalization === 'dataset' ? pixels : normalization
   const at = (values: readonly number[], channel: number) => values[channel] ?? values[0]
   const factors = [0, 1, 2].map((c) => at(pixels.std, c) / at(wanted.std, c))
-  const offsets = [0, 1, 2].map((c) => (at(pixels.mean, c) - at(wanted.mean, c)) / at(wanted.std, c))
+  const offsets = [0, 1, 2].map(
+    (c) => (at(pixels.mean, c) - at(wanted.mean, c)) / at(wanted.std, c),
+  )
   const colored = g.resize('resized', g.input, { side: height, factors, offsets })
-  return channels === 3 ? colored : g.crop('gray', colored, { from: [0, 0, 0], step: [1, 1, 1], shape: input })
+  return channels === 3
+    ? colored
+    : g.crop('gray', colored, { from: [0, 0, 0], step: [1, 1, 1], shape: input })
 }
 
 /** @param wires those of the images and of all earlier steps @throws LabError `model` */
@@ -202,9 +272,15 @@ export function addStep(g: ModelBuilder, step: Step, wires: readonly Wire[]): Wi
   const channels = g.shapeOf(x).at(-1) as number
   switch (step.op) {
     case 'conv':
-      return g.conv(name, x, { ...step, ...fresh((productOf(step.kernel) * channels) / step.groups) })
+      return g.conv(name, x, {
+        ...step,
+        ...fresh((productOf(step.kernel) * channels) / step.groups),
+      })
     case 'dense':
-      return g.dense(name, x, step.out, { weight: fresh(channels).weight, bias: fresh(channels).bias ?? null })
+      return g.dense(name, x, step.out, {
+        weight: fresh(channels).weight,
+        bias: fresh(channels).bias ?? null,
+      })
     case 'pool':
       return g.pool(name, x, step)
     case 'batch-norm':

@@ -56,7 +56,8 @@ const builders: Record<ModelName, (data: DataShape, extras: ModelExtras) => Mode
   'resnet20-evonorm': (data, extras) => resnet('resnet20-evonorm', 3, 'evo', data, extras),
   'resnet56-gn': (data, extras) => resnet('resnet56-gn', 9, 'group', data, extras),
   'resnet56-bn': (data, extras) => resnet('resnet56-bn', 9, 'batch', data, extras),
-  // As in FLUTE (experiments/cv_lr_mnist) and FedML. These send its outputs through a sigmoid before the softmax, which keeps them from being sure.
+  // As in FLUTE (experiments/cv_lr_mnist) and FedML. These send its outputs through a sigmoid
+  // before the softmax, which keeps them from being sure.
   logistic: (data, extras) => rowModel('logistic', data, extras),
   mlp: (data, extras) => rowModel('mlp', data, extras),
   'mlp-ple': encodingMlp,
@@ -74,19 +75,33 @@ const builders: Record<ModelName, (data: DataShape, extras: ModelExtras) => Mode
 }
 
 /** Own layers may have BatchNorm too, which only building them shows. */
-export const modelsWithBatchNorm: readonly ModelName[] = ['resnet20-bn', 'resnet56-bn', 'fast-bn', 'fast-narrow-bn', 'fast-wide-bn']
+export const modelsWithBatchNorm: readonly ModelName[] = [
+  'resnet20-bn',
+  'resnet56-bn',
+  'fast-bn',
+  'fast-narrow-bn',
+  'fast-wide-bn',
+]
 
 const built = new Map<string, Model>()
 
-/** Returns the model of this name for such data. It is always the same object, so that workers in one process can share what is compiled for it. */
+/**
+ * Returns the model of this name for such data. It is always the same object, so that workers in
+ * one process can share what is compiled for it.
+ */
 export function buildModel(name: ModelName, data: DataShape, extras: ModelExtras = {}): Model {
-  const key = isTextModel(name) ? name : `${name} ${data.imageShape} ${data.classes} ${JSON.stringify(extras)}`
+  const key = isTextModel(name)
+    ? name
+    : `${name} ${data.imageShape} ${data.classes} ${JSON.stringify(extras)}`
   const model = built.get(key) ?? builders[name](data, extras)
   built.set(key, model)
   return model
 }
 
-/** The weights inside a model as matrices [inputs, outputs]: those of convolutions and dense layers, without the last layer's. By default the shared ones. */
+/**
+ * The weights inside a model as matrices [inputs, outputs]: those of convolutions and dense layers,
+ * without the last layer's. By default the shared ones.
+ */
 export function innerMatrices({ nodes }: Model, group?: Group): Matrix[] {
   const matrices = nodes
     .slice(

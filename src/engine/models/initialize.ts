@@ -4,17 +4,27 @@ import type { Model, Parameter } from './types.ts'
 const drawn = new WeakMap<Model, { seed: number; values: Float32Array }>()
 
 /** Returns the initial parameters for a seed, which are the same on every peer. */
-export const initialParameters = (model: Model, seed: number): Float32Array => commonParameters(model, seed).slice()
+export const initialParameters = (model: Model, seed: number): Float32Array =>
+  commonParameters(model, seed).slice()
 
-/** Returns them without a copy. Simulated workers have them in common, so they must not be changed. */
+/**
+ * Returns them without a copy. Simulated workers have them in common, so they must not be changed.
+ */
 export function commonParameters(model: Model, seed: number): Float32Array {
   const known = drawn.get(model)
-  const values = known?.seed === seed ? known.values : drawInto(new Float32Array(model.size), model.parameters, seed)
+  const values =
+    known?.seed === seed
+      ? known.values
+      : drawInto(new Float32Array(model.size), model.parameters, seed)
   drawn.set(model, { seed, values })
   return values
 }
 
-export function drawInto(values: Float32Array, parameters: readonly Parameter[], seed: number): Float32Array {
+export function drawInto(
+  values: Float32Array,
+  parameters: readonly Parameter[],
+  seed: number,
+): Float32Array {
   const random = randomStream(seed, 'init')
   for (const { offset, size, shape, init } of parameters) {
     const draw = drawerOf(init, random)

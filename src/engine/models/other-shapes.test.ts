@@ -56,55 +56,88 @@ const learningRates: [ModelName, number][] = [
   ['vit-sl', 0.01],
 ]
 
-it.each(learningRates)('%s learns images of another shape, with the gradients of tfjs', async (name, learningRate) => {
-  const dataset = grayImages()
-  const choice = { trainImages: 3 * PER_CLASS, workers: 1, partition: 'iid' as const, alpha: 1, seed: 1 }
-  const shard = await loadShard(dataset, await partitionOf(dataset, choice), 0)
-  const batches = new BatchStream(shard, byteTable(dataset.manifest), { batchSize: 12, augment: true, seed: 1, worker: 0 })
-  const model = buildModel(name, dataset.manifest)
-  const [own, oracle] = await Promise.all(
-    (['simd', 'wasm'] as const).map(async (engine) => (await openBackend(await chooseBackend(engine))).runner(model)),
-  )
-  const [x, g, at, expected] = [own.space.zeros(), own.space.zeros(), oracle.space.zeros(), oracle.space.zeros()]
-  x.write(initialParameters(model, 1))
-  const losses: number[] = []
-  for (let step = 0; step < 20; step++) {
-    const batch = batches.take()
-    await own.gradient(x, batch, g)
-    losses.push(await own.loss())
-    if (step < 2) {
-      at.write(await x.read())
-      await oracle.gradient(at, batch, expected)
-      expect(losses[step]).toBeCloseTo(await oracle.loss(), 4)
-      expectClose(await g.read(), await expected.read(), 'gradient', { tolerance: 1e-4 })
+it.each(learningRates)(
+  '%s learns images of another shape, with the gradients of tfjs',
+  async (name, learningRate) => {
+    const dataset = grayImages()
+    const choice = {
+      trainImages: 3 * PER_CLASS,
+      workers: 1,
+      partition: 'iid' as const,
+      alpha: 1,
+      seed: 1,
     }
-    x.add(-learningRate, g)
-  }
-  expect(losses[19]).toBeLessThan(0.7 * losses[0])
-})
-
-it.each<ModelName>(['cnn-tiny', 'cnn', 'resnet20-gn', 'resnet20-bn', 'vit', 'vit-sl', 'cnn-niid', 'cnn-dropout'])(
-  '%s has the gradients of tfjs for MNIST',
-  async (name) => {
-    const { imageShape, classNames } = idxFormats.mnist
-    const model = buildModel(name, { imageShape, classes: classNames.length })
-    // With some images, an input of a ReLU is zero within rounding errors. Its gradient then differs, and none of these has one.
-    const random = randomStream(2, 'digits')
-    const labels = Uint8Array.of(7, 2, 1, 0)
-    const images = Float32Array.from({ length: labels.length * imageBytes(imageShape) }, () => 2 * random.uniform() - 1)
-    const gradients: Float32Array[] = []
-    for (const engine of ['simd', 'wasm'] as const) {
-      const runner = (await openBackend(await chooseBackend(engine))).runner(model)
-      const [x, g] = [runner.space.zeros(), runner.space.zeros()]
-      x.write(initialParameters(model, 1))
-      await runner.gradient(x, { images, labels, seeds: Uint32Array.from(labels) }, g)
-      gradients.push(await g.read())
+    const shard = await loadShard(dataset, await partitionOf(dataset, choice), 0)
+    const batches = new BatchStream(shard, byteTable(dataset.manifest), {
+      batchSize: 12,
+      augment: true,
+      seed: 1,
+      worker: 0,
+    })
+    const model = buildModel(name, dataset.manifest)
+    const [own, oracle] = await Promise.all(
+      (['simd', 'wasm'] as const).map(async (engine) =>
+        (await openBackend(await chooseBackend(engine))).runner(model),
+      ),
+    )
+    const [x, g, at, expected] = [
+      own.space.zeros(),
+      own.space.zeros(),
+      oracle.space.zeros(),
+      oracle.space.zeros(),
+    ]
+    x.write(initialParameters(model, 1))
+    const losses: number[] = []
+    for (let step = 0; step < 20; step++) {
+      const batch = batches.take()
+      await own.gradient(x, batch, g)
+      losses.push(await own.loss())
+      if (step < 2) {
+        at.write(await x.read())
+        await oracle.gradient(at, batch, expected)
+        expect(losses[step]).toBeCloseTo(await oracle.loss(), 4)
+        expectClose(await g.read(), await expected.read(), 'gradient', { tolerance: 1e-4 })
+      }
+      x.add(-learningRate, g)
     }
-    expectClose(gradients[0], gradients[1], 'gradient', { tolerance: 1e-3 })
+    expect(losses[19]).toBeLessThan(0.7 * losses[0])
   },
 )
 
+it.each<ModelName>([
+  'cnn-tiny',
+  'cnn',
+  'resnet20-gn',
+  'resnet20-bn',
+  'vit',
+  'vit-sl',
+  'cnn-niid',
+  'cnn-dropout',
+])('%s has the gradients of tfjs for MNIST', async (name) => {
+  const { imageShape, classNames } = idxFormats.mnist
+  const model = buildModel(name, { imageShape, classes: classNames.length })
+  // With some images, an input of a ReLU is zero within rounding errors. Its gradient then differs,
+  // and none of these has one.
+  const random = randomStream(2, 'digits')
+  const labels = Uint8Array.of(7, 2, 1, 0)
+  const images = Float32Array.from(
+    { length: labels.length * imageBytes(imageShape) },
+    () => 2 * random.uniform() - 1,
+  )
+  const gradients: Float32Array[] = []
+  for (const engine of ['simd', 'wasm'] as const) {
+    const runner = (await openBackend(await chooseBackend(engine))).runner(model)
+    const [x, g] = [runner.space.zeros(), runner.space.zeros()]
+    x.write(initialParameters(model, 1))
+    await runner.gradient(x, { images, labels, seeds: Uint32Array.from(labels) }, g)
+    gradients.push(await g.read())
+  }
+  expectClose(gradients[0], gradients[1], 'gradient', { tolerance: 1e-3 })
+})
+
 it('a stored data set that names no shape has images of 32 x 32 x 3', () => {
   const { imageShape: _, ...stored } = shapes10.manifest
-  expect(parseManifest(JSON.stringify(stored), 'manifest.json', 'shapes10')).toEqual(shapes10.manifest)
+  expect(parseManifest(JSON.stringify(stored), 'manifest.json', 'shapes10')).toEqual(
+    shapes10.manifest,
+  )
 })

@@ -1,5 +1,6 @@
 /*
- * A network that somebody describes as a list of layers, in JSON. It is a setting of the run, so every tab builds the same one.
+ * A network that somebody describes as a list of layers, in JSON. It is a setting of the run, so
+ * every tab builds the same one.
  *
  *     [{ "op": "conv", "out": 16 }, { "op": "relu" }, { "op": "max-pool" }, { "op": "dense", "out": 64 }, { "op": "relu" }]
  */
@@ -34,7 +35,9 @@ const layerSchema = z.discriminatedUnion('op', [
   z.strictObject({ ...named, op: z.literal('max-pool'), size: z.int().min(2).max(8).default(2) }),
   z.strictObject({ ...named, op: z.literal('dropout'), rate: z.number().gt(0).max(0.9) }),
   z.strictObject({ ...named, op: z.literal('add'), with: z.string() }),
-  ...(['batch-norm', 'relu', 'gelu', 'mean-pool'] as const).map((op) => z.strictObject({ ...named, op: z.literal(op) })),
+  ...(['batch-norm', 'relu', 'gelu', 'mean-pool'] as const).map((op) =>
+    z.strictObject({ ...named, op: z.literal(op) }),
+  ),
 ])
 
 type OwnLayer = z.output<typeof layerSchema>
@@ -52,13 +55,20 @@ function readLayers(json: string): OwnLayer[] {
     // It is refused like any other value that is no list.
   }
   if (!Array.isArray(list) || list.length > MAX_LAYERS)
-    throw refusal(`allowed: a list of up to ${MAX_LAYERS} layers in JSON, such as ${DEFAULT_LAYERS}`)
+    throw refusal(
+      `allowed: a list of up to ${MAX_LAYERS} layers in JSON, such as ${DEFAULT_LAYERS}`,
+    )
   return list.map((layer, i) => {
-    if (!ops.includes(layer?.op)) throw refusal(`layer ${i + 1}: op is ${quoteValue(layer?.op)}; ${allowedNames(layer?.op, ops)}`)
+    if (!ops.includes(layer?.op))
+      throw refusal(
+        `layer ${i + 1}: op is ${quoteValue(layer?.op)}; ${allowedNames(layer?.op, ops)}`,
+      )
     const { data, error } = layerSchema.safeParse(layer, { reportInput: true })
     if (data) return data
     const [{ path, input, message }] = error.issues
-    throw refusal(`layer ${i + 1}: ${path.length > 0 ? `${path[0].toString()} is ${quoteValue(input)}; ` : ''}${message}`)
+    throw refusal(
+      `layer ${i + 1}: ${path.length > 0 ? `${path[0].toString()} is ${quoteValue(input)}; ` : ''}${message}`,
+    )
   })
 }
 
@@ -72,14 +82,19 @@ export function ownLayers({ imageShape, classes }: DataShape, extras: ModelExtra
     const at = `layer ${i + 1}`
     const wireOf = (field: string, name: string | undefined) => {
       const wire = name === undefined ? last : wires.get(name)
-      if (wire === undefined) throw refusal(`${at}: ${field} is ${quoteValue(name)}; ${allowedNames(name, [...wires.keys()])}`)
+      if (wire === undefined)
+        throw refusal(
+          `${at}: ${field} is ${quoteValue(name)}; ${allowedNames(name, [...wires.keys()])}`,
+        )
       unused.delete(wire)
       return wire
     }
     last = added(g, at, layer, wireOf('from', layer.from), wireOf)
     unused.set(last, at)
     if (layer.name !== undefined && wires.has(layer.name))
-      throw refusal(`${at}: name is ${quoteValue(layer.name)}; allowed: one that no earlier layer has`)
+      throw refusal(
+        `${at}: name is ${quoteValue(layer.name)}; allowed: one that no earlier layer has`,
+      )
     if (layer.name !== undefined) wires.set(layer.name, last)
   }
   unused.delete(last)
@@ -88,16 +103,29 @@ export function ownLayers({ imageShape, classes }: DataShape, extras: ModelExtra
   const model = g.build('own-layers')
   const values = model.nodes.reduce((all, { shape }) => all + shape.reduce((a, b) => a * b), 0)
   if (model.size > MAX_PARAMETERS || values > MAX_VALUES)
-    throw refusal(`these layers have ${model.size} parameters and compute ${values} values; allowed: ${MAX_PARAMETERS} and ${MAX_VALUES}`)
+    throw refusal(
+      `these layers have ${model.size} parameters and compute ${values} values; allowed: ${MAX_PARAMETERS} and ${MAX_VALUES}`,
+    )
   return model
 }
 
-const flat = (g: ModelBuilder, at: string, x: Wire) => (g.shapeOf(x).length > 1 ? g.flatten(`${at}.flatten`, x) : x)
+const flat = (g: ModelBuilder, at: string, x: Wire) =>
+  g.shapeOf(x).length > 1 ? g.flatten(`${at}.flatten`, x) : x
 
-function added(g: ModelBuilder, at: string, layer: OwnLayer, x: Wire, wireOf: (field: string, name: string) => Wire): Wire {
+function added(
+  g: ModelBuilder,
+  at: string,
+  layer: OwnLayer,
+  x: Wire,
+  wireOf: (field: string, name: string) => Wire,
+): Wire {
   switch (layer.op) {
     case 'conv':
-      return g.conv(at, x, { ...layer, pad: (layer.kernel - 1) / 2, bias: { kind: 'constant', value: 0 } })
+      return g.conv(at, x, {
+        ...layer,
+        pad: (layer.kernel - 1) / 2,
+        bias: { kind: 'constant', value: 0 },
+      })
     case 'dense':
       return denseAsUsual(g, at, flat(g, at, x), layer.out)
     case 'group-norm':

@@ -2,8 +2,9 @@ import { ModelBuilder, type Wire } from './builder.ts'
 import type { DataShape, Model, ModelExtras } from './types.ts'
 
 /**
- * The CIFAR ResNet of He et al. with 1x1 shortcuts (option B) and GroupNorm(2), BatchNorm or EvoNorm(8). For 10 classes it has 272,474 parameters with three
- * blocks per stage, and 855,770 with nine. Layers and parameters have the order of the reference model cases.
+ * The CIFAR ResNet of He et al. with 1x1 shortcuts (option B) and GroupNorm(2), BatchNorm or
+ * EvoNorm(8). For 10 classes it has 272,474 parameters with three blocks per stage, and 855,770
+ * with nine. Layers and parameters have the order of the reference model cases.
  */
 export function resnet(
   name: string,
@@ -31,11 +32,17 @@ export function resnet(
       h = relu(`${block}.relu1`, norm(`${block}.norm1`, h))
       h = norm(`${block}.norm2`, g.conv(`${block}.conv2`, h, { out: channels, kernel: 3, pad: 1 }))
       const r = shrinks
-        ? norm(`${block}.shortcut.norm`, g.conv(`${block}.shortcut.conv`, x, { out: channels, kernel: 1, stride, pad: 0 }))
+        ? norm(
+            `${block}.shortcut.norm`,
+            g.conv(`${block}.shortcut.conv`, x, { out: channels, kernel: 1, stride, pad: 0 }),
+          )
         : x
       x = relu(block, g.add(`${block}.add`, h, r))
     }
   x = g.meanPool('pool', x)
-  g.dense('head', x, classes, { weight: { kind: 'uniform', bound: 1 / 8 }, bias: { kind: 'uniform', bound: 1 / 8 } })
+  g.dense('head', x, classes, {
+    weight: { kind: 'uniform', bound: 1 / 8 },
+    bias: { kind: 'uniform', bound: 1 / 8 },
+  })
   return g.build(name)
 }

@@ -9,31 +9,52 @@ export const rowModelNames = ['logistic', 'mlp'] as const
 const HIDDEN = 64
 
 /** Both also take images, as one long row. */
-export function rowModel(name: (typeof rowModelNames)[number], { imageShape, classes }: DataShape, extras: ModelExtras): Model {
+export function rowModel(
+  name: (typeof rowModelNames)[number],
+  { imageShape, classes }: DataShape,
+  extras: ModelExtras,
+): Model {
   const g = new ModelBuilder(imageShape, extras)
   const row = g.flatten('flatten', g.input)
-  withHead(g, name === 'mlp' ? g.relu('dense1.relu', denseAsUsual(g, 'dense1', row, HIDDEN)) : row, classes, extras)
+  withHead(
+    g,
+    name === 'mlp' ? g.relu('dense1.relu', denseAsUsual(g, 'dense1', row, HIDDEN)) : row,
+    classes,
+    extras,
+  )
   return g.build(name)
 }
 
-/** A dense layer whose weights and biases are uniform up to 1 / sqrt(inputs), as PyTorch starts them. */
+/**
+ * A dense layer whose weights and biases are uniform up to 1 / sqrt(inputs), as PyTorch starts
+ * them.
+ */
 export function denseAsUsual(g: ModelBuilder, at: string, x: Wire, out: number): Wire {
   const init: Init = { kind: 'uniform', bound: 1 / Math.sqrt(g.shapeOf(x)[0]) }
   return g.dense(at, x, out, { weight: init, bias: init })
 }
 
 /** Adds what gives the logits of the classes, or the output of a regression. */
-export function withHead(g: ModelBuilder, x: Wire, classes: number, { number, regression }: ModelExtras): void {
+export function withHead(
+  g: ModelBuilder,
+  x: Wire,
+  classes: number,
+  { number, regression }: ModelExtras,
+): void {
   const head = denseAsUsual(g, 'head', x, number || regression ? 1 : classes)
   if (number) g.dense('steps', head, classes, { ...bell, rate: 0, biasRate: 0 })
 }
 
-/** Octiles of the standard normal distribution, and one knot in each tail. Features are standardized, so no quantile of anybody's rows is needed. */
+/**
+ * Octiles of the standard normal distribution, and one knot in each tail. Features are
+ * standardized, so no quantile of anybody's rows is needed.
+ */
 const KNOTS = [-2.5, -1.15, -0.67, -0.32, 0, 0.32, 0.67, 1.15, 2.5]
 
 /**
- * Piecewise linear encoding (Gorishniy, Rubachev and Babenko 2022, arXiv 2203.05556): a feature becomes one ramp for each interval between two knots,
- * from -1/2 to 1/2. A ramp is the difference of two ReLUs, so two frozen layers compute it, and a stored row keeps one byte for each feature.
+ * Piecewise linear encoding (Gorishniy, Rubachev and Babenko 2022, arXiv 2203.05556): a feature
+ * becomes one ramp for each interval between two knots, from -1/2 to 1/2. A ramp is the difference
+ * of two ReLUs, so two frozen layers compute it, and a stored row keeps one byte for each feature.
  */
 function piecewiseLinear(g: ModelBuilder): Wire {
   const frozen = (name: string, x: Wire, weight: number[], bias: number[]) =>
@@ -54,7 +75,9 @@ function piecewiseLinear(g: ModelBuilder): Wire {
       KNOTS.map((knot) => -knot),
     ),
   )
-  const differences = KNOTS.flatMap((_, knot) => widths.map((width, ramp) => (Number(knot === ramp) - Number(knot === ramp + 1)) / width))
+  const differences = KNOTS.flatMap((_, knot) =>
+    widths.map((width, ramp) => (Number(knot === ramp) - Number(knot === ramp + 1)) / width),
+  )
   return g.flatten(
     'encoded',
     frozen(
@@ -66,11 +89,17 @@ function piecewiseLinear(g: ModelBuilder): Wire {
   )
 }
 
-/** Two hidden layers for tables. The first also sees the features themselves, which go on beyond the outer knots. */
+/**
+ * Two hidden layers for tables. The first also sees the features themselves, which go on beyond the
+ * outer knots.
+ */
 export function encodingMlp({ imageShape, classes }: DataShape, extras: ModelExtras): Model {
   const g = new ModelBuilder(imageShape, extras)
   const plain = denseAsUsual(g, 'dense1', g.flatten('flatten', g.input), HIDDEN)
-  const encoded = g.dense('dense1.encoded', piecewiseLinear(g), HIDDEN, { weight: { kind: 'constant', value: 0 }, bias: null })
+  const encoded = g.dense('dense1.encoded', piecewiseLinear(g), HIDDEN, {
+    weight: { kind: 'constant', value: 0 },
+    bias: null,
+  })
   const hidden = g.relu('dense1.relu', g.add('dense1.sum', plain, encoded))
   withHead(g, g.relu('dense2.relu', denseAsUsual(g, 'dense2', hidden, HIDDEN)), classes, extras)
   return g.build('mlp-ple')

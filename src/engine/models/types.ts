@@ -1,4 +1,6 @@
-/* What a model is to the lab: a list of layers as plain data. Each engine reads it in its own way. */
+/*
+ * What a model is to the lab: a list of layers as plain data. Each engine reads it in its own way.
+ */
 
 import type { ImageShape } from '../data/dataset.ts'
 import type { FrozenMode } from '../data/stored-images.ts'
@@ -10,7 +12,9 @@ export type Init =
   | { kind: 'uniform'; bound: number }
   | { kind: 'constant'; value: number }
   | { kind: 'given'; values: number[] }
-  /** a convolution whose first outputs are its inputs; the weights of further outputs are uniform */
+  /**
+   * a convolution whose first outputs are its inputs; the weights of further outputs are uniform
+   */
   | { kind: 'identity'; bound: number }
 
 /** A tensor without a group is shared (groups.ts). */
@@ -24,18 +28,27 @@ export interface Parameter {
   offset: number
   size: number
   init: Init
-  /** how many times as fast as others it learns: its gradient is multiplied by this; 0: it never changes; absent: 1 */
+  /**
+   * how many times as fast as others it learns: its gradient is multiplied by this; 0: it never
+   * changes; absent: 1
+   */
   rate?: number
   group?: Group
   /** whether several layers use it */
   isTied?: boolean
   /** whether `offset` is in the model's base instead */
   isBase?: boolean
-  /** only in a plan: whether it is read from the vector of folded parameters instead, at the same offset (`Fold` in plan/operations.ts) */
+  /**
+   * only in a plan: whether it is read from the vector of folded parameters instead, at the same
+   * offset (`Fold` in plan/operations.ts)
+   */
   isFolded?: boolean
 }
 
-/** Frozen layers, in a flat vector of their own. Values that are not given are made up, which will do to test and time a device. */
+/**
+ * Frozen layers, in a flat vector of their own. Values that are not given are made up, which will
+ * do to test and time a device.
+ */
 export interface Base {
   parameters: Parameter[]
   size: number
@@ -45,7 +58,10 @@ export interface Base {
   own?: Float32Array
 }
 
-/** What training keeps beside the parameters: a named part of the flat state vector, with one number for each channel. */
+/**
+ * What training keeps beside the parameters: a named part of the flat state vector, with one number
+ * for each channel.
+ */
 export interface StateSlot {
   name: string
   /** in floats */
@@ -59,7 +75,10 @@ export interface StateSlot {
 /** side of the squares of pixels that are whitened */
 export const WHITENED = 2
 
-/** Batch normalization uses the batch's statistics in training, and the running ones in all other modes. */
+/**
+ * Batch normalization uses the batch's statistics in training, and the running ones in all other
+ * modes.
+ */
 export type Mode = 'training' | FrozenMode | 'evaluation'
 
 /** Which tokens a token cannot attend to: none of them, itself, or those after it. */
@@ -72,42 +91,65 @@ export interface SlidingWindow {
   pad: [top: number, left: number, bottom: number, right: number]
 }
 
-/** What a layer computes. Convolution weights are [kernel row, kernel column, in / groups, out], dense weights [in, out]. */
+/**
+ * What a layer computes. Convolution weights are [kernel row, kernel column, in / groups, out],
+ * dense weights [in, out].
+ */
 export type Layer =
   | { op: 'input' }
   | ({ op: 'conv'; weight: Parameter; bias: Parameter | null; groups: number } & SlidingWindow)
   /**
-   * Turns every square of 2 x 2 pixels, also those that reach beyond the upper and left edge, into its principal components, each with variance 1, and their
-   * negatives. The filters [2, 2, in, out] are state: they follow from the images of all workers (whitening.ts), and are not trained.
+   * Turns every square of 2 x 2 pixels, also those that reach beyond the upper and left edge, into
+   * its principal components, each with variance 1, and their negatives. The filters [2, 2, in,
+   * out] are state: they follow from the images of all workers (whitening.ts), and are not trained.
    */
   | { op: 'whiten'; filters: StateSlot }
   | { op: 'group-norm'; groups: number; epsilon: number; scale: Parameter; bias: Parameter }
   /**
-   * EvoNorm-S0 (Liu et al., arXiv 2004.02967), normalization and activation in one: scale hardswish(x) / sqrt(variance + epsilon) + bias, with the variance
-   * of x in its group. No mean is subtracted. hardswish(x) = x clamp(x / 6 + 1/2, 0, 1) stands for the paper's x sigmoid(v x), as in GUT's benchmark.
+   * EvoNorm-S0 (Liu et al., arXiv 2004.02967), normalization and activation in one: scale
+   * hardswish(x) / sqrt(variance + epsilon) + bias, with the variance of x in its group. No mean is
+   * subtracted. hardswish(x) = x clamp(x / 6 + 1/2, 0, 1) stands for the paper's x sigmoid(v x), as
+   * in GUT's benchmark.
    */
   | { op: 'evo-norm'; groups: number; epsilon: number; scale: Parameter; bias: Parameter }
   /**
-   * Normalizes each channel over the batch and all positions. Training divides by the batch's standard deviation (variance over the count n) and
-   * updates the running statistics (variance over n - 1), which become (1 - follow) old + follow new. Evaluation uses the running statistics, and so does
-   * training if `follow` is 0, like a module in PyTorch's `eval()`.
+   * Normalizes each channel over the batch and all positions. Training divides by the batch's
+   * standard deviation (variance over the count n) and updates the running statistics (variance
+   * over n - 1), which become (1 - follow) old + follow new. Evaluation uses the running
+   * statistics, and so does training if `follow` is 0, like a module in PyTorch's `eval()`.
    */
-  | { op: 'batch-norm'; epsilon: number; follow: number; scale: Parameter; bias: Parameter; mean: StateSlot; variance: StateSlot }
+  | {
+      op: 'batch-norm'
+      epsilon: number
+      follow: number
+      scale: Parameter
+      bias: Parameter
+      mean: StateSlot
+      variance: StateSlot
+    }
   /** over the last axis */
   | { op: 'layer-norm'; epsilon: number; scale: Parameter; bias: Parameter }
   | { op: 'relu' }
   | ({ op: 'activation' } & Activation)
   /**
-   * In training, sets each value to 0 with probability `rate`, and divides the others by 1 - rate (dropout.ts). In evaluation it does nothing. `index`
-   * is its place among the dropout layers of a model, which all choose differently. Values of an example that are `period` apart are dropped together.
+   * In training, sets each value to 0 with probability `rate`, and divides the others by 1 - rate
+   * (dropout.ts). In evaluation it does nothing. `index` is its place among the dropout layers of a
+   * model, which all choose differently. Values of an example that are `period` apart are dropped
+   * together.
    */
   | { op: 'dropout'; rate: number; index: number; period: number }
-  /** Padding never wins a maximum. A mean divides by the whole window if `countsPadding`, and otherwise by its pixels inside the image. */
+  /**
+   * Padding never wins a maximum. A mean divides by the whole window if `countsPadding`, and
+   * otherwise by its pixels inside the image.
+   */
   | ({ op: 'pool'; kind: 'max' | 'mean'; countsPadding: boolean } & SlidingWindow)
   /** over all axes but the last */
   | { op: 'mean-pool' }
   | { op: 'add' }
-  /** Multiplies by, or adds, a tensor that is repeated over the first axes: the parameter, or without one the second input. */
+  /**
+   * Multiplies by, or adds, a tensor that is repeated over the first axes: the parameter, or
+   * without one the second input.
+   */
   | { op: 'broadcast'; kind: 'multiply' | 'add'; parameter: Parameter | null }
   /** along the last axis */
   | { op: 'concat' }
@@ -117,7 +159,10 @@ export type Layer =
   | { op: 'transpose'; order: number[] }
   /** Adds `factor` times the second input to the columns of the first, from `first` on. */
   | { op: 'add-columns'; first: number; factor: number }
-  /** Scales gray or color images to [side, side, 3] by bicubic interpolation. Then each channel gets its factor and offset. */
+  /**
+   * Scales gray or color images to [side, side, 3] by bicubic interpolation. Then each channel gets
+   * its factor and offset.
+   */
   | { op: 'resize'; side: number; factors: number[]; offsets: number[] }
   | { op: 'reshape' }
   /** over the last axis */
@@ -125,17 +170,25 @@ export type Layer =
   /** x Phi(x) with the exact normal distribution, by erf */
   | { op: 'gelu' }
   /**
-   * Turns squares of size x size pixels into rows, with features in the order (row, column, channel). With a shift, the image is first stacked
-   * with four copies, moved by this many pixels down and right, down and left, up and right, and up and left, and filled with zeros.
+   * Turns squares of size x size pixels into rows, with features in the order (row, column,
+   * channel). With a shift, the image is first stacked with four copies, moved by this many pixels
+   * down and right, down and left, up and right, and up and left, and filled with zeros.
    */
   | { op: 'patches'; size: number; shift: number }
-  /** Adds up the embeddings of each token and of its position: [1, n, 1] -> [n, width]. Inputs are the tokens' numbers. */
+  /**
+   * Adds up the embeddings of each token and of its position: [1, n, 1] -> [n, width]. Inputs are
+   * the tokens' numbers.
+   */
   | { op: 'embedding'; token: Parameter; position: Parameter }
-  /** Puts the class token in front of the rows, and adds a position embedding to each: [n, width] -> [n + 1, width]. */
+  /**
+   * Puts the class token in front of the rows, and adds a position embedding to each: [n, width] ->
+   * [n + 1, width].
+   */
   | { op: 'tokens'; classToken: Parameter; position: Parameter }
   /**
-   * Softmax(temperature q k') v for each head, [tokens, 3 width] -> [tokens, width]. Columns are q, k and v, each with its heads side by side.
-   * The temperature has one number for each head; null means 1 / sqrt(width / heads).
+   * Softmax(temperature q k') v for each head, [tokens, 3 width] -> [tokens, width]. Columns are q,
+   * k and v, each with its heads side by side. The temperature has one number for each head; null
+   * means 1 / sqrt(width / heads).
    */
   | { op: 'attention'; heads: number; temperature: Parameter | null; mask: AttentionMask }
   /** [tokens, width] -> [width] */
@@ -152,8 +205,9 @@ export interface Node {
 }
 
 /**
- * A model as data: a graph of layers over one flat parameter vector, with a flat state vector beside it. The last node computes the logits. For a
- * model of text, an "image" is a stretch of text, [1, context, 1], and classes are the tokens that can come next.
+ * A model as data: a graph of layers over one flat parameter vector, with a flat state vector
+ * beside it. The last node computes the logits. For a model of text, an "image" is a stretch of
+ * text, [1, context, 1], and classes are the tokens that can come next.
  */
 export interface Model {
   name: string
@@ -169,8 +223,8 @@ export interface Model {
   fixed?: string[]
   base?: Base
   /**
-   * Over which images batch normalization computes its statistics in training: all of a batch, or each of the parts into which it is divided
-   * (backends/parts.ts). Absent: there is none.
+   * Over which images batch normalization computes its statistics in training: all of a batch, or
+   * each of the parts into which it is divided (backends/parts.ts). Absent: there is none.
    */
   normalizes?: 'batch' | 'parts'
   /** length of the state vector, 0 for most models */
@@ -191,7 +245,10 @@ export interface ModelExtras {
   labelSmoothing?: number
   /** for models of rows: whether they have a single output, trained with the squared error */
   regression?: boolean
-  /** the same in layouts of version 1, whose classes are the steps of a number (models/stepped-head.ts) */
+  /**
+   * the same in layouts of version 1, whose classes are the steps of a number
+   * (models/stepped-head.ts)
+   */
   number?: boolean
   /** for `own-layers`: the layers, as JSON */
   layers?: string
@@ -202,7 +259,13 @@ export interface ModelExtras {
 }
 
 /** As the settings of these names. */
-export type Lora = { loraRank: number; loraAlpha: number; loraTargets: string; loraBlocks: number; inputSize: number }
+export type Lora = {
+  loraRank: number
+  loraAlpha: number
+  loraTargets: string
+  loraBlocks: number
+  inputSize: number
+}
 
 /** What a data set determines about its models. */
 export type DataShape = Pick<Model, 'imageShape' | 'classes'>

@@ -10,17 +10,26 @@ const PATCH = 4
 const SHIFT = 2
 
 /**
- * The small vision transformer of Lee et al., "Vision Transformer for Small-Size Datasets" (2021), without dropout. It has 1,210,186 parameters
- * for 10 classes. `forSmallData` adds the paper's two changes, shifted patch tokenization and locality self-attention: 1,247,578 parameters.
- * Layers and parameters have the order of the reference model cases.
+ * The small vision transformer of Lee et al., "Vision Transformer for Small-Size Datasets" (2021),
+ * without dropout. It has 1,210,186 parameters for 10 classes. `forSmallData` adds the paper's two
+ * changes, shifted patch tokenization and locality self-attention: 1,247,578 parameters. Layers and
+ * parameters have the order of the reference model cases.
  */
-export function vit(name: string, forSmallData: boolean, { imageShape, classes }: DataShape, extras: ModelExtras): Model {
+export function vit(
+  name: string,
+  forSmallData: boolean,
+  { imageShape, classes }: DataShape,
+  extras: ModelExtras,
+): Model {
   const g = new ModelBuilder(imageShape, extras)
   const zero: Init = { kind: 'constant', value: 0 }
   /** Weights are normal with std sqrt(2 / (in + out)) (Glorot), as in the authors' code. */
   const dense = (at: string, x: Wire, out: number, bias: Init | null = zero) => {
     const width = g.shapeOf(x).at(-1) as number
-    return g.dense(at, x, out, { weight: { kind: 'normal', std: Math.sqrt(2 / (width + out)) }, bias })
+    return g.dense(at, x, out, {
+      weight: { kind: 'normal', std: Math.sqrt(2 / (width + out)) },
+      bias,
+    })
   }
 
   let x = g.patches('patches', g.input, { size: PATCH, shift: forSmallData ? SHIFT : 0 })
@@ -30,7 +39,11 @@ export function vit(name: string, forSmallData: boolean, { imageShape, classes }
     const block = `block${i}`
     let h = dense(`${block}.attention.qkv`, g.layerNorm(`${block}.norm1`, x), 3 * WIDTH, null)
     const temperature = forSmallData ? `${block}.attention.temperature` : null
-    h = g.attention(`${block}.attention.heads`, h, { heads: HEADS, temperature, mask: forSmallData ? 'self' : 'none' })
+    h = g.attention(`${block}.attention.heads`, h, {
+      heads: HEADS,
+      temperature,
+      mask: forSmallData ? 'self' : 'none',
+    })
     x = g.add(`${block}.attention`, x, dense(`${block}.attention.out`, h, WIDTH))
     h = dense(`${block}.mlp.dense1`, g.layerNorm(`${block}.norm2`, x), MLP_WIDTH)
     h = dense(`${block}.mlp.dense2`, g.gelu(`${block}.mlp.gelu`, h), WIDTH)

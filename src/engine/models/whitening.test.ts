@@ -19,7 +19,10 @@ it('finds filters that turn neighboring pixels into independent numbers of the s
   const filter = (at: number) => Array.from({ length: 12 }, (_, i) => filters[i * 24 + at])
   /** the mean product of what two filters make of a square */
   const together = (a: number[], b: number[]) =>
-    a.reduce((sum, x, i) => sum + x * b.reduce((inner, y, j) => inner + y * products[i * 12 + j], 0), 0)
+    a.reduce(
+      (sum, x, i) => sum + x * b.reduce((inner, y, j) => inner + y * products[i * 12 + j], 0),
+      0,
+    )
   for (let i = 0; i < 12; i++) {
     expect(filter(i + 12)).toEqual(filter(i).map((value) => -value))
     const size = together(filter(i), filter(i))

@@ -6,8 +6,14 @@ import type { Optimizer, OptimizerDefinition } from './types.ts'
 
 export const adamFields = {
   beta1: momentumField(0.9),
-  beta2: coefficient(0.999, 'How much of the old mean square of the gradients is kept at each step'),
-  epsilon: positiveFraction(1e-8, 'Added to the root mean square, by which steps are divided: larger values adapt less'),
+  beta2: coefficient(
+    0.999,
+    'How much of the old mean square of the gradients is kept at each step',
+  ),
+  epsilon: positiveFraction(
+    1e-8,
+    'Added to the root mean square, by which steps are divided: larger values adapt less',
+  ),
 }
 
 /** With less, which float32 takes for zero, a parameter without gradients would become 0 / 0. */
@@ -41,7 +47,12 @@ export const adam: OptimizerDefinition<typeof adamSchema> = {
       m.scale(beta1).add(1 - beta1, g)
       v.scale(beta2).addSquare(1 - beta2, g)
       // The same ratio, with both corrections taken out of the vectors.
-      x.addRatio((-eta * Math.sqrt(second)) / first, m, v, Math.max(epsilon * Math.sqrt(second), MIN_EPSILON))
+      x.addRatio(
+        (-eta * Math.sqrt(second)) / first,
+        m,
+        v,
+        Math.max(epsilon * Math.sqrt(second), MIN_EPSILON),
+      )
     }
     const restart = () => {
       m.zero()
@@ -52,7 +63,10 @@ export const adam: OptimizerDefinition<typeof adamSchema> = {
   },
 }
 
-/** Loshchilov, Hutter: Decoupled weight decay regularization (ICLR 2019), Algorithm 2, with the decay multiplied by the learning rate, as in PyTorch. */
+/**
+ * Loshchilov, Hutter: Decoupled weight decay regularization (ICLR 2019), Algorithm 2, with the
+ * decay multiplied by the learning rate, as in PyTorch.
+ */
 export const adamw: OptimizerDefinition<typeof adamwSchema> = {
   family: 'adamw',
   isAdaptive: true,

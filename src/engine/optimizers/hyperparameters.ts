@@ -1,15 +1,23 @@
 import { z } from 'zod'
 
-const within = (range: z.ZodNumber) => (initial: number, help: string) => range.default(initial).describe(help)
+const within = (range: z.ZodNumber) => (initial: number, help: string) =>
+  range.default(initial).describe(help)
 export const fraction = within(z.number().min(0).max(1))
 export const positiveFraction = within(z.number().positive().max(1))
 /** of a momentum or a moving average */
 export const coefficient = within(z.number().min(0).lt(1))
 
 /** Hyperparameters that several algorithms share, each with its range, default and meaning. */
-export const beta = coefficient(0.9, 'Momentum coefficient: how much of the old momentum is kept at each step')
+export const beta = coefficient(
+  0.9,
+  'Momentum coefficient: how much of the old momentum is kept at each step',
+)
 
-export const s = z.number().min(0).default(0).describe('Kind of momentum: 0 is heavy ball, 1 is Nesterov, 1/(1-beta) cancels the momentum')
+export const s = z
+  .number()
+  .min(0)
+  .default(0)
+  .describe('Kind of momentum: 0 is heavy ball, 1 is Nesterov, 1/(1-beta) cancels the momentum')
 
 /** The default is above 1, because with one local step these algorithms would turn into others. */
 export const localSteps = z
@@ -25,16 +33,29 @@ export const gamma = positiveFraction(
   'Consensus step: 1 applies the whole mixed difference; smaller values are safer with strong compression',
 )
 
-/** For algorithms that take one outer step per round, along the distance that the local steps covered. */
+/**
+ * For algorithms that take one outer step per round, along the distance that the local steps
+ * covered.
+ */
 export const outerLr = (initial: number) =>
-  z.number().positive().max(10).default(initial).describe('Learning rate of the outer step: 1 goes exactly as far as the local steps went')
+  z
+    .number()
+    .positive()
+    .max(10)
+    .default(initial)
+    .describe('Learning rate of the outer step: 1 goes exactly as far as the local steps went')
 
 export const option = z
   .enum(['heavy-ball', 'nesterov'])
   .default('heavy-ball')
-  .describe('Option I steps along the momentum (heavy ball), Option II looks one step ahead (Nesterov)')
+  .describe(
+    'Option I steps along the momentum (heavy ball), Option II looks one step ahead (Nesterov)',
+  )
 
-export const nesterov = z.boolean().default(false).describe('Look one step ahead along the momentum')
+export const nesterov = z
+  .boolean()
+  .default(false)
+  .describe('Look one step ahead along the momentum')
 
 export const lambda = (initial: number) =>
   z
@@ -42,4 +63,6 @@ export const lambda = (initial: number) =>
     .min(0)
     .max(10)
     .default(initial)
-    .describe('How far the gradient is taken from the model, along the error residual; 0 takes it at the model')
+    .describe(
+      'How far the gradient is taken from the model, along the error residual; 0 takes it at the model',
+    )

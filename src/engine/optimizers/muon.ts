@@ -1,4 +1,7 @@
-/* Muon (Jordan et al. 2024) orthogonalizes Nesterov's momentum of each weight matrix. Its two forms differ in the length of these steps, and in the optimizer of all other weights. */
+/*
+ * Muon (Jordan et al. 2024) orthogonalizes Nesterov's momentum of each weight matrix. Its two forms
+ * differ in the length of these steps, and in the optimizer of all other weights.
+ */
 
 import { z } from 'zod'
 import { orthogonalize } from '../base/orthogonal.ts'
@@ -9,13 +12,23 @@ import { adam, adamFields, adamw } from './adam.ts'
 import { momentum, momentumField, momentumSgd } from './sgd.ts'
 import type { Optimizer, OptimizerDefinition, OptimizerParts } from './types.ts'
 
-const matrixBetaField = (usual: number) => momentumField(usual, 'Momentum of weights that are matrices, whose steps Muon makes orthogonal')
+const matrixBetaField = (usual: number) =>
+  momentumField(usual, 'Momentum of weights that are matrices, whose steps Muon makes orthogonal')
 
-export const muonSchema = z.strictObject({ id: z.literal('muon'), matrixBeta: matrixBetaField(0.95), ...adamFields })
+export const muonSchema = z.strictObject({
+  id: z.literal('muon'),
+  matrixBeta: matrixBetaField(0.95),
+  ...adamFields,
+})
 export const muonSgdSchema = z.strictObject({
   id: z.literal('muon-sgd'),
   matrixBeta: matrixBetaField(0.6),
-  matrixRate: z.number().positive().max(100).default(0.2).describe('Learning rate of matrices, as a multiple of that of the other weights'),
+  matrixRate: z
+    .number()
+    .positive()
+    .max(100)
+    .default(0.2)
+    .describe('Learning rate of matrices, as a multiple of that of the other weights'),
   beta1: momentumField(0.85),
 })
 
@@ -29,7 +42,10 @@ x = sqrt(columns) x / |x| - eta matrixRate orthogonal(g + matrixBeta b)`
 interface MuonForm {
   others: Optimizer
   iterations: number
-  /** the weight decay that gradients contain. It is taken out: made orthogonal, it would count as much as what there is to learn */
+  /**
+   * the weight decay that gradients contain. It is taken out: made orthogonal, it would count as
+   * much as what there is to learn
+   */
   decayInGradient?: number
   factorOf(matrix: Matrix, eta: number): number
   /** Moves the matrices of x along their orthogonal steps. */
@@ -48,7 +64,8 @@ function muonOf(
       ahead.set(g)
       if (decayInGradient) ahead.add(-decayInGradient, x)
       ahead.add(beta, b.scale(beta).add(1, ahead))
-      if (ahead.gpu) ahead.gpu.orthogonalize(matrices, (matrix) => factorOf(matrix, eta), iterations)
+      if (ahead.gpu)
+        ahead.gpu.orthogonalize(matrices, (matrix) => factorOf(matrix, eta), iterations)
       else if (inFloat32 && memory.space.orthogonalize)
         memory.space.orthogonalize(ahead, matrices, (matrix) => factorOf(matrix, eta), iterations)
       else {
@@ -73,7 +90,10 @@ function muonOf(
   }
 }
 
-/** Steps are about as long as AdamW's, so that both go with the same learning rate and weight decay (Liu et al., arXiv 2502.16982). */
+/**
+ * Steps are about as long as AdamW's, so that both go with the same learning rate and weight decay
+ * (Liu et al., arXiv 2502.16982).
+ */
 export const muon: OptimizerDefinition<typeof muonSchema> = {
   family: 'muon',
   isAdaptive: true,
@@ -93,7 +113,10 @@ export const muon: OptimizerDefinition<typeof muonSchema> = {
     }),
 }
 
-/** As in K. Jordan's airbench, for short runs of networks that normalize: matrices keep one norm, so only the learning rate decides by which angle a step turns them. */
+/**
+ * As in K. Jordan's airbench, for short runs of networks that normalize: matrices keep one norm, so
+ * only the learning rate decides by which angle a step turns them.
+ */
 export const muonSgd: OptimizerDefinition<typeof muonSgdSchema> = {
   family: 'muon-sgd',
   lines: [

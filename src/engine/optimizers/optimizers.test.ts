@@ -14,7 +14,12 @@ const gradients = [
 ]
 
 /** A worker with three parameters, and what it needs to take a step. */
-function createWorker(optimizer: OptimizerConfig, weightDecay = 0.01, saved?: Remembered, matrices?: Matrix[]) {
+function createWorker(
+  optimizer: OptimizerConfig,
+  weightDecay = 0.01,
+  saved?: Remembered,
+  matrices?: Matrix[],
+) {
   const memory = new Memory(plainVectors(start.length), saved)
   const initial = memory.scratch()
   initial.write(Float32Array.from(start))
@@ -34,7 +39,8 @@ function createWorker(optimizer: OptimizerConfig, weightDecay = 0.01, saved?: Re
 const adamw = optimizerSchema.parse({ id: 'adamw' })
 const adam = optimizerSchema.parse({ id: 'adam' })
 
-// Computed in float64 with the formulas in PyTorch's documentation of torch.optim.AdamW: lr 0.1, betas (0.9, 0.999), eps 1e-8, weight_decay 0.01.
+// Computed in float64 with the formulas in PyTorch's documentation of torch.optim.AdamW: lr 0.1,
+// betas (0.9, 0.999), eps 1e-8, weight_decay 0.01.
 it('takes the steps of PyTorch’s AdamW', async () => {
   const worker = createWorker(adamw)
   const expected = [
@@ -43,7 +49,8 @@ it('takes the steps of PyTorch’s AdamW', async () => {
     [0.891811081, -2.272491301, 0.366642286],
   ]
   for (const [t, values] of expected.entries())
-    for (const [i, found] of (await worker.step(gradients[t])).entries()) expect(found).toBeCloseTo(values[i], 6)
+    for (const [i, found] of (await worker.step(gradients[t])).entries())
+      expect(found).toBeCloseTo(values[i], 6)
 })
 
 it('leaves the weight decay of Adam to the gradients, and then has the steps of PyTorch’s Adam', async () => {
@@ -51,7 +58,8 @@ it('leaves the weight decay of Adam to the gradients, and then has the steps of 
   await worker.step(gradients[0])
   await worker.step(gradients[1])
   const expected = [0.894644793, -2.278785203, 0.368066374]
-  for (const [i, found] of (await worker.step(gradients[2])).entries()) expect(found).toBeCloseTo(expected[i], 6)
+  for (const [i, found] of (await worker.step(gradients[2])).entries())
+    expect(found).toBeCloseTo(expected[i], 6)
 })
 
 it('takes the steps of PyTorch’s SGD with momentum, without weight decay of its own', async () => {
@@ -59,8 +67,11 @@ it('takes the steps of PyTorch’s SGD with momentum, without weight decay of it
   await worker.step(gradients[0])
   await worker.step(gradients[1])
   // Of the first gradient, 1 + 0.5 + 0.25 has been added, of the second 1 + 0.5, of the third 1.
-  const expected = start.map((value, i) => value - 0.1 * (1.75 * gradients[0][i] + 1.5 * gradients[1][i] + gradients[2][i]))
-  for (const [i, found] of (await worker.step(gradients[2])).entries()) expect(found).toBeCloseTo(expected[i], 6)
+  const expected = start.map(
+    (value, i) => value - 0.1 * (1.75 * gradients[0][i] + 1.5 * gradients[1][i] + gradients[2][i]),
+  )
+  for (const [i, found] of (await worker.step(gradients[2])).entries())
+    expect(found).toBeCloseTo(expected[i], 6)
 })
 
 it('leaves parameters alone that have no gradient, however small epsilon is', async () => {
@@ -103,10 +114,14 @@ describe('Muon', () => {
       const found = singularValues(result.subarray(3), m, n)
       expect(Math.min(...found)).toBeGreaterThan(0.6)
       expect(Math.max(...found)).toBeLessThan(1.3)
-      // The directions are those of the matrix: a polynomial of X X' times X keeps them, so that X' times the result is symmetric.
+      // The directions are those of the matrix: a polynomial of X X' times X keeps them, so that X'
+      // times the result is symmetric.
       const product = (i: number, j: number) =>
-        Array.from({ length: m }, (_, r) => values[3 + r * n + i] * result[3 + r * n + j]).reduce((a, b) => a + b)
-      for (let i = 0; i < n; i++) for (let j = 0; j < i; j++) expect(product(i, j)).toBeCloseTo(product(j, i), 5)
+        Array.from({ length: m }, (_, r) => values[3 + r * n + i] * result[3 + r * n + j]).reduce(
+          (a, b) => a + b,
+        )
+      for (let i = 0; i < n; i++)
+        for (let j = 0; j < i; j++) expect(product(i, j)).toBeCloseTo(product(j, i), 5)
     }
   })
 
@@ -116,7 +131,15 @@ describe('Muon', () => {
     [7, 13],
     [288, 37],
   ])('is bitwise equal with the products of WebAssembly, for %i x %i', async (rows, columns) => {
-    const { products } = (await openSimd({ name: 'simd', reason: 'a test', adapter: null, hardware: false, selfTest: null })).vectors(1)
+    const { products } = (
+      await openSimd({
+        name: 'simd',
+        reason: 'a test',
+        adapter: null,
+        hardware: false,
+        selfTest: null,
+      })
+    ).vectors(1)
     const plain = Float32Array.from({ length: rows * columns }, () => random.uniform() - 0.5)
     const fast = plain.slice()
     const spy = vi.fn(products)
@@ -137,7 +160,8 @@ describe('Muon', () => {
     const [worker, other] = [createWorker(muon, 0.01, undefined, matrices), createWorker(adamw)]
     const [found, expected] = [await worker.step(gradients[0]), await other.step(gradients[0])]
     expect(found[0]).toBe(expected[0])
-    // A single row becomes its direction, times what five steps make of 1: 0.2 sqrt(2) 0.1 of [3, 0].
+    // A single row becomes its direction, times what five steps make of 1: 0.2 sqrt(2) 0.1 of [3,
+    // 0].
     expect(found[1]).toBeCloseTo(-2 * 0.999 - 0.1 * 0.2 * Math.SQRT2 * limit(1), 5)
     expect(found[2]).toBeCloseTo(0.5 * 0.999, 6)
     const restored = createWorker(muon, 0.01, await worker.memory.save(), matrices)
@@ -146,7 +170,12 @@ describe('Muon', () => {
 })
 
 describe('Muon with SGD', () => {
-  const optimizer = optimizerSchema.parse({ id: 'muon-sgd', matrixBeta: 0.5, matrixRate: 2, beta1: 0.8 })
+  const optimizer = optimizerSchema.parse({
+    id: 'muon-sgd',
+    matrixBeta: 0.5,
+    matrixRate: 2,
+    beta1: 0.8,
+  })
   const matrices = [{ offset: 1, rows: 1, columns: 2 }]
 
   it('turns a matrix of fixed length, and takes Nesterov’s steps for the rest', async () => {
@@ -156,7 +185,11 @@ describe('Muon with SGD', () => {
       m = m.map((old, k) => (k === 0 ? 0.8 : 0.5) * old + g[k])
       const ahead = g.map((value, k) => value + (k === 0 ? 0.8 : 0.5) * m[k])
       const [length, step] = [x, ahead].map(([, a, b]) => Math.hypot(a, b))
-      x = x.map((value, k) => (k === 0 ? value - 0.1 * ahead[0] : (Math.SQRT2 * value) / length - (0.2 * limit(1, 3) * ahead[k]) / step))
+      x = x.map((value, k) =>
+        k === 0
+          ? value - 0.1 * ahead[0]
+          : (Math.SQRT2 * value) / length - (0.2 * limit(1, 3) * ahead[k]) / step,
+      )
       expect(await worker.step(g)).toEqual(x.map((value) => expect.closeTo(value, 5)))
     }
     const restored = createWorker(optimizer, 0, await worker.memory.save(), matrices)
@@ -176,7 +209,10 @@ describe('Muon with SGD', () => {
 const limit = (value: number, steps = 5): number =>
   steps === 0 ? value : limit(3.4445 * value - 4.775 * value ** 3 + 2.0315 * value ** 5, steps - 1)
 
-/** Singular values of a matrix [m, n] by Jacobi rotations of its columns, or of its rows if they are fewer. */
+/**
+ * Singular values of a matrix [m, n] by Jacobi rotations of its columns, or of its rows if they are
+ * fewer.
+ */
 function singularValues(matrix: Float32Array, m: number, n: number): number[] {
   const lines =
     n <= m
@@ -186,7 +222,11 @@ function singularValues(matrix: Float32Array, m: number, n: number): number[] {
   for (let sweep = 0; sweep < 30; sweep++)
     for (let i = 0; i < lines.length; i++)
       for (let j = 0; j < i; j++) {
-        const [a, b, c] = [dot(lines[i], lines[i]), dot(lines[j], lines[j]), dot(lines[i], lines[j])]
+        const [a, b, c] = [
+          dot(lines[i], lines[i]),
+          dot(lines[j], lines[j]),
+          dot(lines[i], lines[j]),
+        ]
         if (Math.abs(c) < 1e-12) continue
         const angle = Math.atan2(2 * c, a - b) / 2
         const [cosine, sine] = [Math.cos(angle), Math.sin(angle)]

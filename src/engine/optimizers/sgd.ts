@@ -5,10 +5,16 @@ import { gradientStep, line } from '../rules/notation.ts'
 import { coefficient } from './hyperparameters.ts'
 import type { Optimizer, OptimizerDefinition } from './types.ts'
 
-export const momentumField = (usual: number, help = 'How much of the old mean gradient is kept at each step') => coefficient(usual, help)
+export const momentumField = (
+  usual: number,
+  help = 'How much of the old mean gradient is kept at each step',
+) => coefficient(usual, help)
 
 export const sgdSchema = z.strictObject({ id: z.literal('sgd') })
-export const momentumSchema = z.strictObject({ id: z.literal('momentum'), beta1: momentumField(0.9) })
+export const momentumSchema = z.strictObject({
+  id: z.literal('momentum'),
+  beta1: momentumField(0.9),
+})
 
 export const sgd: OptimizerDefinition<typeof sgdSchema> = {
   family: 'sgd',
@@ -18,17 +24,36 @@ export const sgd: OptimizerDefinition<typeof sgdSchema> = {
 
 export const momentum: OptimizerDefinition<typeof momentumSchema> = {
   family: 'momentum',
-  lines: [line`m_i \leftarrow \firstBeta\, m_i + g_i`, line`x_i \leftarrow x_i - \learningRate\, m_i`],
+  lines: [
+    line`m_i \leftarrow \firstBeta\, m_i + g_i`,
+    line`x_i \leftarrow x_i - \learningRate\, m_i`,
+  ],
   create: ({ beta1 }, { memory }) => momentumSgd({ beta: beta1 }, memory),
 }
 
-export function momentumSgd({ beta, nesterov = false }: { beta: number; nesterov?: boolean }, memory: Memory): Optimizer {
+export function momentumSgd(
+  { beta, nesterov = false }: { beta: number; nesterov?: boolean },
+  memory: Memory,
+): Optimizer {
   const m = memory.vector('m')
-  return { step: (x, g, eta) => momentumStep(x, m.scale(beta).add(1, g), g, eta, beta, nesterov), restart: () => void m.zero() }
+  return {
+    step: (x, g, eta) => momentumStep(x, m.scale(beta).add(1, g), g, eta, beta, nesterov),
+    restart: () => void m.zero(),
+  }
 }
 
-/** Takes one momentum step: x = x - eta m, or with Nesterov x = x - eta (g + beta m), where m is the new momentum. */
-export function momentumStep(x: Vector, m: Vector, g: Vector, eta: number, beta: number, nesterov: boolean): void {
+/**
+ * Takes one momentum step: x = x - eta m, or with Nesterov x = x - eta (g + beta m), where m is the
+ * new momentum.
+ */
+export function momentumStep(
+  x: Vector,
+  m: Vector,
+  g: Vector,
+  eta: number,
+  beta: number,
+  nesterov: boolean,
+): void {
   if (nesterov) x.add(-eta, g).add(-eta * beta, m)
   else x.add(-eta, m)
 }

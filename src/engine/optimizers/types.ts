@@ -5,7 +5,10 @@ import type { Memory } from '../base/memory.ts'
 import type { Matrix, Vector } from '../base/vector.ts'
 import type { Equation } from '../rules/typeset.ts'
 
-/** Optimizers of one family need about the same learning rate. A momentum of 0.9 makes steps up to ten times as long as those of plain SGD. */
+/**
+ * Optimizers of one family need about the same learning rate. A momentum of 0.9 makes steps up to
+ * ten times as long as those of plain SGD.
+ */
 export type OptimizerFamily = 'sgd' | 'momentum' | 'adam' | 'adamw' | 'muon' | 'muon-sgd'
 
 export interface Optimizer {
@@ -28,7 +31,9 @@ export interface OptimizerParts {
 
 export interface OptimizerDefinition<Schema extends z.ZodType> {
   family: OptimizerFamily
-  /** whether weight decay is decoupled: it shrinks the model itself, and is no part of the gradients */
+  /**
+   * whether weight decay is decoupled: it shrinks the model itself, and is no part of the gradients
+   */
   decaysModel?: true
   /** whether it divides each step by the usual size of that weight's gradients */
   isAdaptive?: true

@@ -1,6 +1,12 @@
-/* Slices, padding, transposes and concatenation are all one operation: a strided copy of a box of values. Its gradient is the copy back. */
+/*
+ * Slices, padding, transposes and concatenation are all one operation: a strided copy of a box of
+ * values. Its gradient is the copy back.
+ */
 
-/** An axis of a box: its number of values, and how many floats they are apart where they come from and where they go. */
+/**
+ * An axis of a box: its number of values, and how many floats they are apart where they come from
+ * and where they go.
+ */
 export interface BoxAxis {
   count: number
   from: number
@@ -14,10 +20,16 @@ export interface Box {
   axes: BoxAxis[]
 }
 
-const stridesOf = (shape: number[]) => shape.map((_, axis) => shape.slice(axis + 1).reduce((a, b) => a * b, 1))
+const stridesOf = (shape: number[]) =>
+  shape.map((_, axis) => shape.slice(axis + 1).reduce((a, b) => a * b, 1))
 
 /** Returns the box of y[i] = x[from + i step], for the i at which that is inside x. */
-export function cropped(xShape: number[], yShape: number[], from: number[], step = from.map(() => 1)): Box {
+export function cropped(
+  xShape: number[],
+  yShape: number[],
+  from: number[],
+  step = from.map(() => 1),
+): Box {
   const [inX, inY] = [xShape, yShape].map(stridesOf)
   const box: Box = { from: 0, to: 0, axes: [] }
   for (const [k, size] of xShape.entries()) {
@@ -33,7 +45,11 @@ export function cropped(xShape: number[], yShape: number[], from: number[], step
 /** Returns the box in which axis k of y is axis order[k] of x. */
 export function transposed(xShape: number[], yShape: number[], order: number[]): Box {
   const [inX, inY] = [xShape, yShape].map(stridesOf)
-  return { from: 0, to: 0, axes: order.map((axis, k) => ({ count: yShape[k], from: inX[axis], to: inY[k] })) }
+  return {
+    from: 0,
+    to: 0,
+    axes: order.map((axis, k) => ({ count: yShape[k], from: inX[axis], to: inY[k] })),
+  }
 }
 
 export const reversed = ({ from, to, axes }: Box): Box => ({
@@ -42,7 +58,8 @@ export const reversed = ({ from, to, axes }: Box): Box => ({
   axes: axes.map(({ count, from, to }) => ({ count, from: to, to: from })),
 })
 
-export const volumeOf = ({ axes }: Box): number => axes.reduce((volume, { count }) => volume * count, 1)
+export const volumeOf = ({ axes }: Box): number =>
+  axes.reduce((volume, { count }) => volume * count, 1)
 
 /** Returns as few axes as describe a box, at least one, in the order in which they are written. */
 export function mergedAxes(box: Box): BoxAxis[] {
@@ -51,7 +68,8 @@ export function mergedAxes(box: Box): BoxAxis[] {
   const merged: BoxAxis[] = []
   for (const axis of box.axes.filter(({ count }) => count > 1).sort((a, b) => a.to - b.to)) {
     const [inner] = merged
-    if (inner && axis.from === inner.count * inner.from && axis.to === inner.count * inner.to) inner.count *= axis.count
+    if (inner && axis.from === inner.count * inner.from && axis.to === inner.count * inner.to)
+      inner.count *= axis.count
     else merged.unshift({ ...axis })
   }
   return merged

@@ -8,8 +8,8 @@ import { compilePlan, type NetworkPlan } from './compile.ts'
 import { type Operation, type Region, regionsOf } from './operations.ts'
 
 /**
- * Computes a model in which every value and every parameter is a single number, which is enough to see what is added to what. The loss is the
- * logit.
+ * Computes a model in which every value and every parameter is a single number, which is enough to
+ * see what is added to what. The loss is the logit.
  */
 function lossOf({ nodes }: Model, parameters: number[]): number {
   const values: number[] = []
@@ -19,7 +19,9 @@ function lossOf({ nodes }: Model, parameters: number[]): number {
         return 0.7
       case 'conv':
       case 'dense':
-        return x * parameters[layer.weight.offset] + (layer.bias ? parameters[layer.bias.offset] : 0)
+        return (
+          x * parameters[layer.weight.offset] + (layer.bias ? parameters[layer.bias.offset] : 0)
+        )
       case 'group-norm':
       case 'batch-norm':
         return x * parameters[layer.scale.offset] + parameters[layer.bias.offset]
@@ -46,8 +48,14 @@ function lossOf({ nodes }: Model, parameters: number[]): number {
   return values[nodes.length - 1]
 }
 
-/** Runs a plan with a single number in each slot of its memory. Returns the loss, and the gradient of each parameter at its offset. */
-function interpret({ operations, memory, logits }: NetworkPlan, parameters: number[]): { loss: number; gradient: number[] } {
+/**
+ * Runs a plan with a single number in each slot of its memory. Returns the loss, and the gradient
+ * of each parameter at its offset.
+ */
+function interpret(
+  { operations, memory, logits }: NetworkPlan,
+  parameters: number[],
+): { loss: number; gradient: number[] } {
   const slots: number[] = []
   const gradient: number[] = parameters.map(() => 0)
   const slot = ({ id }: Region) => memory.slotOf.get(id) as number
@@ -62,7 +70,10 @@ function interpret({ operations, memory, logits }: NetworkPlan, parameters: numb
         set(operation.x, 0.7)
         break
       case 'conv':
-        set(operation.y, get(operation.x) * at(operation.weight) + at(operation.bias) + get(operation.addend))
+        set(
+          operation.y,
+          get(operation.x) * at(operation.weight) + at(operation.bias) + get(operation.addend),
+        )
         break
       case 'conv-input-gradient':
         set(operation.dx, get(operation.dy) * at(operation.weight) + get(operation.addend))
@@ -117,14 +128,26 @@ function interpret({ operations, memory, logits }: NetworkPlan, parameters: numb
 /** random choices of layers and of the values that they use */
 const picks = fc.array(
   fc.record({
-    op: fc.constantFrom('conv', 'conv with bias', 'group-norm', 'batch-norm', 'relu', 'dropout', 'add', 'block'),
+    op: fc.constantFrom(
+      'conv',
+      'conv with bias',
+      'group-norm',
+      'batch-norm',
+      'relu',
+      'dropout',
+      'add',
+      'block',
+    ),
     a: fc.nat(3),
     b: fc.nat(6),
   }),
   { minLength: 1, maxLength: 20 },
 )
 
-/** Builds a random graph over values of one shape. Most layers use one of the latest values, and many values are used several times. */
+/**
+ * Builds a random graph over values of one shape. Most layers use one of the latest values, and
+ * many values are used several times.
+ */
 function graphOf(list: { op: string; a: number; b: number }[]): Model {
   const g = new ModelBuilder([32, 32, 3])
   const weight = { kind: 'uniform' as const, bound: 1 }
@@ -133,7 +156,8 @@ function graphOf(list: { op: string; a: number; b: number }[]): Model {
     const [x, other] = [a, b].map((back) => wires[Math.max(0, wires.length - 1 - back)])
     const name = `${op} ${i}`
     if (op === 'conv') wires.push(g.conv(name, x, { out: 2, kernel: 1, pad: 0 }))
-    else if (op === 'conv with bias') wires.push(g.conv(name, x, { out: 2, kernel: 1, pad: 0, bias: weight }))
+    else if (op === 'conv with bias')
+      wires.push(g.conv(name, x, { out: 2, kernel: 1, pad: 0, bias: weight }))
     else if (op === 'group-norm') wires.push(g.groupNorm(name, x, 1))
     else if (op === 'batch-norm') wires.push(g.batchNorm(name, x))
     else if (op === 'relu') wires.push(g.relu(name, x))
@@ -141,72 +165,109 @@ function graphOf(list: { op: string; a: number; b: number }[]): Model {
     else if (op === 'add') wires.push(g.add(name, x, other))
     else wires.push(g.relu(name, g.add(`${name} sum`, g.groupNorm(`${name} norm`, x, 1), other)))
   })
-  g.dense('head', g.flatten('flatten', g.meanPool('pool', wires[wires.length - 1])), 2, { weight, bias: weight })
+  g.dense('head', g.flatten('flatten', g.meanPool('pool', wires[wires.length - 1])), 2, {
+    weight,
+    bias: weight,
+  })
   return g.build('random')
 }
 
 describe('a plan', () => {
   it('adds up what a value gets from all of its users: numbers flow as through the graph, gradients as its differences say', () => {
     fc.assert(
-      fc.property(picks, fc.infiniteStream(fc.double({ min: 0.5, max: 1.5, noNaN: true })), fc.boolean(), (list, stream, alternate) => {
-        const model = graphOf(list)
-        const parameters = Array.from(
-          { length: model.size },
-          (_, i) => (stream.next().value as number) * (alternate && i % 3 === 0 ? -1 : 1),
-        )
-        const { loss, gradient } = interpret(compilePlan(model, 2, 'gradient'), parameters)
-        expect(loss).toBe(lossOf(model, parameters))
-        for (const { name, offset } of model.parameters) {
-          const moved = (step: number) => lossOf(model, parameters.with(offset, parameters[offset] + step))
-          const slope = (moved(1e-6) - moved(-1e-6)) / 2e-6
-          expect(Math.abs(gradient[offset] - slope), name).toBeLessThanOrEqual(1e-6 * Math.max(1, Math.abs(slope), Math.abs(loss)))
-        }
-      }),
+      fc.property(
+        picks,
+        fc.infiniteStream(fc.double({ min: 0.5, max: 1.5, noNaN: true })),
+        fc.boolean(),
+        (list, stream, alternate) => {
+          const model = graphOf(list)
+          const parameters = Array.from(
+            { length: model.size },
+            (_, i) => (stream.next().value as number) * (alternate && i % 3 === 0 ? -1 : 1),
+          )
+          const { loss, gradient } = interpret(compilePlan(model, 2, 'gradient'), parameters)
+          expect(loss).toBe(lossOf(model, parameters))
+          for (const { name, offset } of model.parameters) {
+            const moved = (step: number) =>
+              lossOf(model, parameters.with(offset, parameters[offset] + step))
+            const slope = (moved(1e-6) - moved(-1e-6)) / 2e-6
+            expect(Math.abs(gradient[offset] - slope), name).toBeLessThanOrEqual(
+              1e-6 * Math.max(1, Math.abs(slope), Math.abs(loss)),
+            )
+          }
+        },
+      ),
       { seed: 1, numRuns: 300 },
     )
   })
 
   /** Returns the regions that an operation fills. */
   const filled = (operation: Operation): unknown[] => {
-    const names = operation.op === 'images' ? ['x'] : operation.op.endsWith('gradient') ? ['dx', 'dz'] : ['y', 'statistics', 'logSums']
-    return [...names, 'results', 'dLogits'].map((name) => (operation as unknown as Record<string, unknown>)[name])
+    const names =
+      operation.op === 'images'
+        ? ['x']
+        : operation.op.endsWith('gradient')
+          ? ['dx', 'dz']
+          : ['y', 'statistics', 'logSums']
+    return [...names, 'results', 'dLogits'].map(
+      (name) => (operation as unknown as Record<string, unknown>)[name],
+    )
   }
-  it.each(modelNames)('of %s is there for every purpose, fills each region before it reads it, and computes each gradient once', (name) => {
-    const model = buildModel(name, { ...shapes10.manifest, classes: 100 })
-    for (const purpose of ['gradient', 'evaluation', 'logits'] as const) {
-      const { operations, logits, results } = compilePlan(model, 5, purpose)
-      const known = new Set<Region>()
-      for (const operation of operations)
-        for (const region of regionsOf(operation)) {
-          expect(known.has(region) || filled(operation).includes(region), `${region.name} in ${operation.op}`).toBe(true)
-          known.add(region)
-        }
-      expect(known.has(logits)).toBe(true)
-      expect(logits.size).toBe(5 * model.positions * model.classes)
-      expect(results?.size).toBe(purpose === 'logits' ? undefined : 3 * 5 * model.positions)
-      const trained = operations.filter(({ op }) => op.endsWith('gradient')).flatMap(parametersOf)
-      const names = trained.flatMap(({ name, isBase }) => (isBase ? [] : name)).sort()
-      expect(names).toEqual(purpose === 'gradient' ? model.parameters.map(({ name }) => name).sort() : [])
-    }
-  })
+  it.each(modelNames)(
+    'of %s is there for every purpose, fills each region before it reads it, and computes each gradient once',
+    (name) => {
+      const model = buildModel(name, { ...shapes10.manifest, classes: 100 })
+      for (const purpose of ['gradient', 'evaluation', 'logits'] as const) {
+        const { operations, logits, results } = compilePlan(model, 5, purpose)
+        const known = new Set<Region>()
+        for (const operation of operations)
+          for (const region of regionsOf(operation)) {
+            expect(
+              known.has(region) || filled(operation).includes(region),
+              `${region.name} in ${operation.op}`,
+            ).toBe(true)
+            known.add(region)
+          }
+        expect(known.has(logits)).toBe(true)
+        expect(logits.size).toBe(5 * model.positions * model.classes)
+        expect(results?.size).toBe(purpose === 'logits' ? undefined : 3 * 5 * model.positions)
+        const trained = operations.filter(({ op }) => op.endsWith('gradient')).flatMap(parametersOf)
+        const names = trained.flatMap(({ name, isBase }) => (isBase ? [] : name)).sort()
+        expect(names).toEqual(
+          purpose === 'gradient' ? model.parameters.map(({ name }) => name).sort() : [],
+        )
+      }
+    },
+  )
 
   it.each([
-    // Forward: images, 3 (conv, norm, pool), dense, cross-entropy. Backward: 3 filters, 2 inputs, 3 norms, 3 pools, 2 for dense.
+    // Forward: images, 3 (conv, norm, pool), dense, cross-entropy. Backward: 3 filters, 2 inputs, 3
+    // norms, 3 pools, 2 for dense.
     ['cnn', 25, 12, 11],
-    // Forward: images, 21 (conv, norm), pool, dense, cross-entropy. Backward: 21 filters, 20 inputs, 21 norms, pool, 2 for dense.
+    // Forward: images, 21 (conv, norm), pool, dense, cross-entropy. Backward: 21 filters, 20
+    // inputs, 21 norms, pool, 2 for dense.
     ['resnet20-gn', 111, 46, 45],
     ['resnet20-bn', 111, 46, 45],
-  ] as const)('of %s has %i operations to train, %i to evaluate, %i for logits', (name, ...counts) => {
-    const model = buildModel(name, shapes10.manifest)
-    expect((['gradient', 'evaluation', 'logits'] as const).map((purpose) => compilePlan(model, 4, purpose).operations.length)).toEqual(
-      counts,
-    )
-  })
+  ] as const)(
+    'of %s has %i operations to train, %i to evaluate, %i for logits',
+    (name, ...counts) => {
+      const model = buildModel(name, shapes10.manifest)
+      expect(
+        (['gradient', 'evaluation', 'logits'] as const).map(
+          (purpose) => compilePlan(model, 4, purpose).operations.length,
+        ),
+      ).toEqual(counts)
+    },
+  )
 
   it('takes the batch for normalization in training mode, and moves the running statistics only with a gradient', () => {
     const model = buildModel('resnet20-bn', shapes10.manifest)
     const norms = (...args: Parameters<typeof compilePlan>) =>
-      new Set(compilePlan(...args).operations.flatMap((o) => (o.op === 'batch-norm' ? [`${o.from} ${o.update}`] : [])))
+      new Set(
+        compilePlan(...args).operations.flatMap((o) =>
+          o.op === 'batch-norm' ? [`${o.from} ${o.update}`] : [],
+        ),
+      )
     expect(norms(model, 2, 'gradient')).toEqual(new Set(['batch 0.1']))
     expect(norms(model, 2, 'logits', 'training')).toEqual(new Set(['batch 0']))
     expect(norms(model, 2, 'evaluation')).toEqual(new Set(['running 0']))

@@ -10,7 +10,10 @@ import { PlanWriter, type Purpose } from './writer.ts'
 /** number of results for each prediction */
 export const RESULTS = 3
 
-/** The computation for one batch, as a list of operations over planned memory. It is independent of any device. */
+/**
+ * The computation for one batch, as a list of operations over planned memory. It is independent of
+ * any device.
+ */
 export interface NetworkPlan {
   model: Model
   batch: number
@@ -19,15 +22,18 @@ export interface NetworkPlan {
   images: Region
   /** output of the last node, [batch, classes] or [batch, positions, classes] */
   logits: Region
-  /** [batch, positions, RESULTS]: cross-entropy in nats, the predicted class and its probability; null if only the logits are wanted */
+  /**
+   * [batch, positions, RESULTS]: cross-entropy in nats, the predicted class and its probability;
+   * null if only the logits are wanted
+   */
   results: Region | null
   /** gradient of the loss with respect to the images; null if it is not wanted */
   imageGradient: Region | null
 }
 
 /**
- * Compiles a model for batches of one size and one purpose. By default, gradients are computed in training mode, which also updates the running
- * statistics, and everything else in evaluation mode.
+ * Compiles a model for batches of one size and one purpose. By default, gradients are computed in
+ * training mode, which also updates the running statistics, and everything else in evaluation mode.
  */
 export function compilePlan(
   model: Model,
@@ -39,7 +45,9 @@ export function compilePlan(
   const graph = withEarlyFirstToken(model)
   const values: Region[] = []
   const written: WrittenLayer[] = []
-  for (const { node, inputs, residual, relu, fold, output } of mode === 'folded' ? folded(fuse(graph)) : fuse(graph)) {
+  for (const { node, inputs, residual, relu, fold, output } of mode === 'folded'
+    ? folded(fuse(graph))
+    : fuse(graph)) {
     const layer = writeLayer(p, {
       layer: node.layer,
       name: graph.nodes[output].name,
@@ -60,8 +68,18 @@ export function compilePlan(
   if (results) {
     const dLogits = purpose.endsWith('gradient') ? p.region('d logits', logits.size) : null
     const smoothing = model.extras.labelSmoothing ?? 0
-    if (model.extras.regression) p.emit({ op: 'squared-error', rows: batch, logits, results, dLogits })
-    else p.emit({ op: 'cross-entropy', rows: batch * model.positions, classes: model.classes, smoothing, logits, results, dLogits })
+    if (model.extras.regression)
+      p.emit({ op: 'squared-error', rows: batch, logits, results, dLogits })
+    else
+      p.emit({
+        op: 'cross-entropy',
+        rows: batch * model.positions,
+        classes: model.classes,
+        smoothing,
+        logits,
+        results,
+        dLogits,
+      })
     if (dLogits) p.contribute(logits, () => dLogits)
     for (const { output, backward } of written.reverse()) {
       const gradient = p.gradientOf(output)
@@ -71,5 +89,14 @@ export function compilePlan(
   const operations = pairUp(p.operations).flat()
   const imageGradient = p.gradientOf(images)
   const kept = [logits, results, imageGradient].filter((region) => region !== null)
-  return { model, batch, operations, memory: layOut(operations, kept), images, logits, results, imageGradient }
+  return {
+    model,
+    batch,
+    operations,
+    memory: layOut(operations, kept),
+    images,
+    logits,
+    results,
+    imageGradient,
+  }
 }

@@ -4,7 +4,12 @@ import { buildModel } from '../models/index.ts'
 import { withEarlyFirstToken } from './first-token.ts'
 
 it('computes what follows the last attention of a ViT for one token', () => {
-  const shapes = Object.fromEntries(withEarlyFirstToken(buildModel('vit', shapes10.manifest)).nodes.map(({ name, shape }) => [name, shape]))
+  const shapes = Object.fromEntries(
+    withEarlyFirstToken(buildModel('vit', shapes10.manifest)).nodes.map(({ name, shape }) => [
+      name,
+      shape,
+    ]),
+  )
   expect(shapes).toMatchObject({
     block2: [65, 192],
     'block3.attention.heads': [65, 192],

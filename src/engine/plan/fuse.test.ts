@@ -5,7 +5,8 @@ import { buildModel, modelNames } from '../models/index.ts'
 import type { Layer, Model } from '../models/types.ts'
 import { fuse } from './fuse.ts'
 
-const count = ({ nodes }: Model, ...ops: Layer['op'][]) => nodes.filter(({ layer }) => ops.includes(layer.op)).length
+const count = ({ nodes }: Model, ...ops: Layer['op'][]) =>
+  nodes.filter(({ layer }) => ops.includes(layer.op)).length
 
 describe('merging', () => {
   it.each(modelNames)(
@@ -17,11 +18,17 @@ describe('merging', () => {
       const alone = steps.filter(({ node }) => node.layer.op === 'relu')
       // A dense layer takes a sum, but no ReLU.
       const merging = ['group-norm', 'batch-norm', ...(count(model, 'conv') > 0 ? ['add'] : [])]
-      for (const { node } of alone) expect(merging).not.toContain(model.nodes[node.inputs[0]].layer.op)
+      for (const { node } of alone)
+        expect(merging).not.toContain(model.nodes[node.inputs[0]].layer.op)
       expect(merged).toHaveLength(count(model, 'relu') - alone.length)
-      expect(merged.map(({ node }) => node.layer.op).filter((op) => op !== 'group-norm' && op !== 'batch-norm')).toEqual([])
+      expect(
+        merged
+          .map(({ node }) => node.layer.op)
+          .filter((op) => op !== 'group-norm' && op !== 'batch-norm'),
+      ).toEqual([])
       const residuals = steps.filter(({ residual }) => residual !== null)
-      // EvoNorm is its own activation, so no ReLU follows a sum, which then stays a step of its own.
+      // EvoNorm is its own activation, so no ReLU follows a sum, which then stays a step of its
+      // own.
       expect(residuals).toHaveLength(count(model, 'evo-norm') > 0 ? 0 : count(model, 'add'))
       expect(steps).toHaveLength(model.nodes.length - merged.length - residuals.length)
     },

@@ -7,11 +7,17 @@ import { layOut, type PlanMemory } from './memory.ts'
 import { type Operation, type Region, regionsOf } from './operations.ts'
 
 /** Finds regions that share a slot while both are needed, or that are larger than their slot. */
-function conflicts(operations: Operation[], kept: Region[], { slots, slotOf }: PlanMemory): string[] {
+function conflicts(
+  operations: Operation[],
+  kept: Region[],
+  { slots, slotOf }: PlanMemory,
+): string[] {
   /** the latest region in each slot, with the last operation that uses it */
   const tenants = new Map<number, { region: Region; until: number }>()
   const lastUse = (region: Region) =>
-    kept.includes(region) ? operations.length : operations.findLastIndex((operation) => regionsOf(operation).includes(region))
+    kept.includes(region)
+      ? operations.length
+      : operations.findLastIndex((operation) => regionsOf(operation).includes(region))
   const problems: string[] = []
   operations.forEach((operation, at) => {
     for (const region of regionsOf(operation)) {
@@ -29,14 +35,21 @@ function conflicts(operations: Operation[], kept: Region[], { slots, slotOf }: P
 describe('memory of a plan', () => {
   it.each(modelNames)('no two regions of %s share a slot while both are needed', (name) => {
     for (const purpose of ['gradient', 'evaluation', 'logits'] as const) {
-      const { operations, memory, logits, results } = compilePlan(buildModel(name, shapes10.manifest), 3, purpose)
+      const { operations, memory, logits, results } = compilePlan(
+        buildModel(name, shapes10.manifest),
+        3,
+        purpose,
+      )
       expect(conflicts(operations, results ? [logits, results] : [logits], memory)).toEqual([])
     }
   })
 
   it('nor do those of sums of anything', () => {
     const cases = fc.tuple(
-      fc.array(fc.record({ a: fc.nat(), b: fc.nat(), size: fc.integer({ min: 1, max: 9 }) }), { minLength: 1, maxLength: 30 }),
+      fc.array(fc.record({ a: fc.nat(), b: fc.nat(), size: fc.integer({ min: 1, max: 9 }) }), {
+        minLength: 1,
+        maxLength: 30,
+      }),
       fc.nat(),
     )
     fc.assert(
@@ -44,7 +57,12 @@ describe('memory of a plan', () => {
         const regions: Region[] = [{ type: 'region', id: 0, name: 'r0', size: 4 }]
         const operations = sums.map(({ a, b, size }, i): Operation => {
           const y: Region = { type: 'region', id: i + 1, name: `r${i + 1}`, size }
-          const operation = { op: 'add' as const, a: regions[a % regions.length], b: regions[b % regions.length], y }
+          const operation = {
+            op: 'add' as const,
+            a: regions[a % regions.length],
+            b: regions[b % regions.length],
+            y,
+          }
           regions.push(y)
           return operation
         })
@@ -55,13 +73,20 @@ describe('memory of a plan', () => {
   })
 
   it('uses the memory of what is no longer needed', () => {
-    const chain = Array.from({ length: 10 }, (_, id): Region => ({ type: 'region', id, name: '', size: 8 - (id % 2) }))
+    const chain = Array.from(
+      { length: 10 },
+      (_, id): Region => ({ type: 'region', id, name: '', size: 8 - (id % 2) }),
+    )
     const operations = chain.slice(1).map((y, i): Operation => ({ op: 'relu', x: chain[i], y }))
     expect(layOut(operations, [chain[9]]).slots).toEqual([8, 7])
   })
 
   it('trains ResNet20 with batches of 16 in less than 64 MiB', () => {
-    const { slots } = compilePlan(buildModel('resnet20-gn', shapes10.manifest), 16, 'gradient').memory
+    const { slots } = compilePlan(
+      buildModel('resnet20-gn', shapes10.manifest),
+      16,
+      'gradient',
+    ).memory
     expect(slots.reduce((sum, floats) => sum + floats * 4, 0)).toBeLessThan(64 * 2 ** 20)
   })
 })

@@ -10,8 +10,9 @@ export interface PlanMemory {
 }
 
 /**
- * Gives each region a slot from its first to its last operation, where a pair counts as one operation. A region takes the free slot that fits
- * best, if it is at most twice its size, and otherwise a new one. Regions in `kept` keep their slot to the end.
+ * Gives each region a slot from its first to its last operation, where a pair counts as one
+ * operation. A region takes the free slot that fits best, if it is at most twice its size, and
+ * otherwise a new one. Regions in `kept` keep their slot to the end.
  */
 export function layOut(operations: Operation[], kept: Region[]): PlanMemory {
   const steps = pairUp(operations).map((step) => step.flatMap(regionsOf))
@@ -39,6 +40,12 @@ export function layOut(operations: Operation[], kept: Region[]): PlanMemory {
 
 function bestFit(slots: number[], free: Set<number>, size: number): number | null {
   let best: number | null = null
-  for (const slot of free) if (slots[slot] >= size && slots[slot] <= 2 * size && (best === null || slots[slot] < slots[best])) best = slot
+  for (const slot of free)
+    if (
+      slots[slot] >= size &&
+      slots[slot] <= 2 * size &&
+      (best === null || slots[slot] < slots[best])
+    )
+      best = slot
   return best
 }

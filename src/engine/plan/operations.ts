@@ -1,4 +1,7 @@
-/* The vocabulary of plans. A plan breaks a training step up into these operations, and each engine has a program for every one of them. */
+/*
+ * The vocabulary of plans. A plan breaks a training step up into these operations, and each engine
+ * has a program for every one of them.
+ */
 
 import type { Activation } from '../models/activations.ts'
 import type { Dropout } from '../models/dropout.ts'
@@ -6,7 +9,10 @@ import { parametersIn } from '../models/groups.ts'
 import type { AttentionMask, Parameter, StateSlot } from '../models/types.ts'
 import type { Box } from './boxes.ts'
 
-/** A part of the memory that a plan computes into: an activation, a gradient or statistics. It is row-major, with the batch first. */
+/**
+ * A part of the memory that a plan computes into: an activation, a gradient or statistics. It is
+ * row-major, with the batch first.
+ */
 export interface Region {
   type: 'region'
   /** number in the plan, in order of creation */
@@ -26,7 +32,10 @@ export interface SpatialShape {
   channels: number
 }
 
-/** How a window moves along one axis. `pad` is the padding in front; that behind follows from the size of the output. */
+/**
+ * How a window moves along one axis. `pad` is the padding in front; that behind follows from the
+ * size of the output.
+ */
 export interface Slide {
   kernel: number
   stride: number
@@ -37,7 +46,10 @@ export interface Slide {
 export interface WindowShape extends SpatialShape, Slide {
   outHeight: number
   outWidth: number
-  /** How it moves from column to column. Absent if the window is a square with one stride, and all four sides have the same padding. */
+  /**
+   * How it moves from column to column. Absent if the window is a square with one stride, and all
+   * four sides have the same padding.
+   */
   across?: Slide
 }
 
@@ -56,9 +68,13 @@ export const isDepthwise = ({ channels, outChannels, groups = 1 }: ConvShape): b
   groups > 1 && groups === channels && groups === outChannels
 
 /** Returns the number of pixels in a window. */
-export const tapsOf = ({ kernel, across }: WindowShape): number => kernel * (across?.kernel ?? kernel)
+export const tapsOf = ({ kernel, across }: WindowShape): number =>
+  kernel * (across?.kernel ?? kernel)
 
-/** Counts the multiplications and additions of a convolution or of either of its gradients, including those with padding. */
+/**
+ * Counts the multiplications and additions of a convolution or of either of its gradients,
+ * including those with padding.
+ */
 export function convFlops(shape: ConvShape): number {
   const { batch, channels, outHeight, outWidth, outChannels, groups = 1 } = shape
   return (2 * batch * outHeight * outWidth * outChannels * tapsOf(shape) * channels) / groups
@@ -91,25 +107,66 @@ export interface SquaresShape extends SpatialShape {
 }
 
 /**
- * The operations of a plan. Weights are read from the parameter vector and gradients written to the gradient vector, each at the place of its
- * Parameter; those of a frozen base are read from there, and get no gradient. `addend` is added to the result. An operation never writes to a region that it reads.
+ * The operations of a plan. Weights are read from the parameter vector and gradients written to the
+ * gradient vector, each at the place of its Parameter; those of a frozen base are read from there,
+ * and get no gradient. `addend` is added to the result. An operation never writes to a region that
+ * it reads.
  */
 export type Operation =
   /** x becomes the batch's images, cropped, mirrored and normalized (`StoredImages`) */
   | { op: 'images'; shape: SpatialShape; x: Region }
   /** a ReLU comes last, after the addend */
-  | { op: 'conv'; shape: ConvShape; x: Region; weight: Parameter; bias: Parameter | null; addend: Region | null; relu?: boolean; y: Region }
-  /** with a mask, dx becomes 0 wherever that is not positive, which is the gradient of the ReLU that has written it */
-  | { op: 'conv-input-gradient'; shape: ConvShape; dy: Region; weight: Parameter; addend: Region | null; mask?: Region; dx: Region }
-  /** computes the gradients of the weights and of the bias, which is the sum of dy over batch and positions */
-  | { op: 'conv-filter-gradient'; shape: ConvShape; x: Region; dy: Region; weight: Parameter; bias: Parameter | null }
+  | {
+      op: 'conv'
+      shape: ConvShape
+      x: Region
+      weight: Parameter
+      bias: Parameter | null
+      addend: Region | null
+      relu?: boolean
+      y: Region
+    }
+  /**
+   * with a mask, dx becomes 0 wherever that is not positive, which is the gradient of the ReLU that
+   * has written it
+   */
+  | {
+      op: 'conv-input-gradient'
+      shape: ConvShape
+      dy: Region
+      weight: Parameter
+      addend: Region | null
+      mask?: Region
+      dx: Region
+    }
+  /**
+   * computes the gradients of the weights and of the bias, which is the sum of dy over batch and
+   * positions
+   */
+  | {
+      op: 'conv-filter-gradient'
+      shape: ConvShape
+      x: Region
+      dy: Region
+      weight: Parameter
+      bias: Parameter | null
+    }
   /** y becomes the whitened squares of x, by filters in the state */
   | { op: 'whiten'; shape: SpatialShape; filters: StateSlot; x: Region; y: Region }
   /** statistics [batch, groups, 2] */
   | ({ op: 'group-norm'; groups: number } & Norm)
   | ({ op: 'group-norm-gradient'; groups: number } & Norm & NormGradient)
-  /** statistics [channels, 2] are those of the batch, or the running ones in the state; `update` is the batch's share in the new running ones, 0 if they stay */
-  | ({ op: 'batch-norm'; from: 'batch' | 'running'; update: number; mean: StateSlot; variance: StateSlot } & Norm)
+  /**
+   * statistics [channels, 2] are those of the batch, or the running ones in the state; `update` is
+   * the batch's share in the new running ones, 0 if they stay
+   */
+  | ({
+      op: 'batch-norm'
+      from: 'batch' | 'running'
+      update: number
+      mean: StateSlot
+      variance: StateSlot
+    } & Norm)
   /** running statistics are constants, so no gradient flows through them */
   | ({ op: 'batch-norm-gradient'; from: 'batch' | 'running' } & Norm & NormGradient)
   /** writes filter' and bias' to the vector of folded parameters */
@@ -126,49 +183,157 @@ export type Operation =
   | ({ op: 'activation'; x: Region; y: Region } & Activation)
   | ({ op: 'activation-gradient'; x: Region; dy: Region; dx: Region } & Activation)
   | { op: 'add'; a: Region; b: Region; y: Region }
-  /** y [batch, positions, channels] becomes a times, or plus, b [batch, channels]. If b is a parameter, the batch counts as positions. */
-  | { op: 'broadcast'; kind: 'multiply' | 'add'; shape: ChannelShape; a: Region; b: Region | Parameter; y: Region }
+  /**
+   * y [batch, positions, channels] becomes a times, or plus, b [batch, channels]. If b is a
+   * parameter, the batch counts as positions.
+   */
+  | {
+      op: 'broadcast'
+      kind: 'multiply' | 'add'
+      shape: ChannelShape
+      a: Region
+      b: Region | Parameter
+      y: Region
+    }
   /** the gradient of b, which is the sum over positions of dy, or of dy a if there is an a */
-  | { op: 'broadcast-gradient'; shape: ChannelShape; dy: Region; a: Region | null; db: Region | Parameter }
-  /** copies a box of x into y; the rest of y becomes zero if it `clears`, and is otherwise left to other copies */
+  | {
+      op: 'broadcast-gradient'
+      shape: ChannelShape
+      dy: Region
+      a: Region | null
+      db: Region | Parameter
+    }
+  /**
+   * copies a box of x into y; the rest of y becomes zero if it `clears`, and is otherwise left to
+   * other copies
+   */
   | { op: 'copy'; box: Box; clears: boolean; x: Region; y: Region }
-  /** y [rows, to] becomes the addend, or zero, plus `factor` times x [rows, from], whose columns move right by `shift`; all multiples of 4 */
-  | { op: 'columns'; rows: number; from: number; to: number; shift: number; factor: number; x: Region; addend: Region | null; y: Region }
-  | { op: 'resize'; shape: SpatialShape; side: number; factors: number[]; offsets: number[]; x: Region; y: Region }
-  /** sets some values of each image to 0, and multiplies the others (models/dropout.ts); its gradient is the same operation */
+  /**
+   * y [rows, to] becomes the addend, or zero, plus `factor` times x [rows, from], whose columns
+   * move right by `shift`; all multiples of 4
+   */
+  | {
+      op: 'columns'
+      rows: number
+      from: number
+      to: number
+      shift: number
+      factor: number
+      x: Region
+      addend: Region | null
+      y: Region
+    }
+  | {
+      op: 'resize'
+      shape: SpatialShape
+      side: number
+      factors: number[]
+      offsets: number[]
+      x: Region
+      y: Region
+    }
+  /**
+   * sets some values of each image to 0, and multiplies the others (models/dropout.ts); its
+   * gradient is the same operation
+   */
   | ({ op: 'dropout'; batch: number; x: Region; y: Region } & Dropout)
   | { op: 'max-pool'; shape: WindowShape; x: Region; y: Region }
   /** the gradient goes to the largest value of each window, or to the first of several */
   | { op: 'max-pool-gradient'; shape: WindowShape; x: Region; y: Region; dy: Region; dx: Region }
   | { op: 'average-pool'; shape: WindowShape; countsPadding: boolean; x: Region; y: Region }
-  | { op: 'average-pool-gradient'; shape: WindowShape; countsPadding: boolean; dy: Region; dx: Region }
+  | {
+      op: 'average-pool-gradient'
+      shape: WindowShape
+      countsPadding: boolean
+      dy: Region
+      dx: Region
+    }
   | { op: 'gelu'; x: Region; y: Region }
   | { op: 'gelu-gradient'; x: Region; dy: Region; dx: Region }
-  /** y becomes rows with the pixels of each square, [batch, patches, features], from the image or from it and its four shifted copies */
+  /**
+   * y becomes rows with the pixels of each square, [batch, patches, features], from the image or
+   * from it and its four shifted copies
+   */
   | { op: 'patches'; shape: SquaresShape; shift: number; x: Region; y: Region }
-  /** y [batch, rows, columns] becomes the embedding of each token in x [batch, rows], with that of its position added */
-  | { op: 'embedding'; shape: RowShape; token: Parameter; position: Parameter; x: Region; y: Region }
-  | { op: 'embedding-gradient'; shape: RowShape; token: Parameter; position: Parameter; x: Region; dy: Region }
-  /** puts the class token in front of [batch, rows, columns], and adds a position embedding to each row */
-  | { op: 'tokens'; shape: RowShape; classToken: Parameter; position: Parameter; x: Region; y: Region }
-  /** computes dx and the gradients of class token and positions from dy [batch, rows + 1, columns]; rows and columns are those of x */
-  | { op: 'tokens-gradient'; shape: RowShape; classToken: Parameter; position: Parameter; dy: Region; dx: Region | null }
+  /**
+   * y [batch, rows, columns] becomes the embedding of each token in x [batch, rows], with that of
+   * its position added
+   */
+  | {
+      op: 'embedding'
+      shape: RowShape
+      token: Parameter
+      position: Parameter
+      x: Region
+      y: Region
+    }
+  | {
+      op: 'embedding-gradient'
+      shape: RowShape
+      token: Parameter
+      position: Parameter
+      x: Region
+      dy: Region
+    }
+  /**
+   * puts the class token in front of [batch, rows, columns], and adds a position embedding to each
+   * row
+   */
+  | {
+      op: 'tokens'
+      shape: RowShape
+      classToken: Parameter
+      position: Parameter
+      x: Region
+      y: Region
+    }
+  /**
+   * computes dx and the gradients of class token and positions from dy [batch, rows + 1, columns];
+   * rows and columns are those of x
+   */
+  | {
+      op: 'tokens-gradient'
+      shape: RowShape
+      classToken: Parameter
+      position: Parameter
+      dy: Region
+      dx: Region | null
+    }
   /** logSums [batch, heads, tokens] is the log of the sum of exp(score) for each query */
   | ({ op: 'attention' } & Attention)
   | ({ op: 'attention-gradient'; dy: Region; dx: Region } & Attention)
   | { op: 'mean-pool'; shape: ChannelShape; x: Region; y: Region }
   | { op: 'mean-pool-gradient'; shape: ChannelShape; dy: Region; dx: Region }
   /**
-   * results [rows, 3] are the cross-entropy in nats, the class with the (first) largest logit, and its probability; dLogits is the gradient of
-   * the mean cross-entropy, in which each label gives its share `smoothing` to all classes alike. There is a row for each image, or for text one for each byte.
+   * results [rows, 3] are the cross-entropy in nats, the class with the (first) largest logit, and
+   * its probability; dLogits is the gradient of the mean cross-entropy, in which each label gives
+   * its share `smoothing` to all classes alike. There is a row for each image, or for text one for
+   * each byte.
    */
-  | { op: 'cross-entropy'; rows: number; classes: number; smoothing: number; logits: Region; results: Region; dLogits: Region | null }
-  /** The loss of a regression: results [rows, 3] are (output - target)^2 / 2, 0 and the output; dLogits is the gradient of the mean loss. */
+  | {
+      op: 'cross-entropy'
+      rows: number
+      classes: number
+      smoothing: number
+      logits: Region
+      results: Region
+      dLogits: Region | null
+    }
+  /**
+   * The loss of a regression: results [rows, 3] are (output - target)^2 / 2, 0 and the output;
+   * dLogits is the gradient of the mean loss.
+   */
   | { op: 'squared-error'; rows: number; logits: Region; results: Region; dLogits: Region | null }
 
-/** y = [relu] (scale (x - mean) / sqrt(var + epsilon) + bias [+ residual]). Statistics are pairs of mean and 1 / sqrt(var + epsilon). */
+/**
+ * y = [relu] (scale (x - mean) / sqrt(var + epsilon) + bias [+ residual]). Statistics are pairs of
+ * mean and 1 / sqrt(var + epsilon).
+ */
 export interface Norm {
-  /** Only for `group-norm`, without a ReLU: whether it is EvoNorm, in which hardswish(x) takes the place of x - mean. */
+  /**
+   * Only for `group-norm`, without a ReLU: whether it is EvoNorm, in which hardswish(x) takes the
+   * place of x - mean.
+   */
   evo?: boolean
   shape: ChannelShape
   epsilon: number
@@ -181,7 +346,10 @@ export interface Norm {
   statistics: Region
 }
 
-/** With relu, dz is dy where y > 0 and 0 elsewhere; otherwise dz is dy. dx and the gradients of scale and bias follow from dz. */
+/**
+ * With relu, dz is dy where y > 0 and 0 elsewhere; otherwise dz is dy. dx and the gradients of
+ * scale and bias follow from dz.
+ */
 export interface NormGradient {
   dy: Region
   dz: Region
@@ -189,13 +357,15 @@ export interface NormGradient {
 }
 
 /**
- * With constant statistics, a convolution and its BatchNorm are one convolution. For each output channel, with r = 1 / sqrt(variance + epsilon):
+ * With constant statistics, a convolution and its BatchNorm are one convolution. For each output
+ * channel, with r = 1 / sqrt(variance + epsilon):
  *
  *     filter' = scale r filter           d filter = scale r d filter'
  *     bias' = bias - scale r mean        d bias = d bias'
  *                                        d scale = r (filter . d filter' - mean d bias')
  *
- * The convolution's own bias, the shift, is subtracted from the mean, and has the gradient scale r d bias'.
+ * The convolution's own bias, the shift, is subtracted from the mean, and has the gradient scale r
+ * d bias'.
  */
 export interface Fold {
   filter: Parameter
@@ -218,7 +388,10 @@ interface LayerNorm {
   statistics: Region
 }
 
-/** y = softmax(temperature q k') v for each head. x [batch, tokens, 3 width] contains q, k and v, each with its heads side by side. */
+/**
+ * y = softmax(temperature q k') v for each head. x [batch, tokens, 3 width] contains q, k and v,
+ * each with its heads side by side.
+ */
 interface Attention {
   shape: AttentionShape
   /** a factor for each head; null: 1 / sqrt(width / heads) */
@@ -231,7 +404,10 @@ interface Attention {
 
 export type OperationOf<K extends Operation['op']> = Extract<Operation, { op: K }>
 
-/** The vector from which an operation reads its tensors. Those of a layer are always in the same one. */
+/**
+ * The vector from which an operation reads its tensors. Those of a layer are always in the same
+ * one.
+ */
 export function sourceOf(operation: Operation): 'parameters' | 'base' | 'folded' {
   const tensors = parametersIn(operation)
   if (tensors.some(({ isBase }) => isBase)) return 'base'

@@ -15,9 +15,11 @@ function pairsOf(model: Model): Record<string, number> {
 }
 
 it('pairs convolutions with the normalization behind them, also past a shortcut, and matrix products with GELU', () => {
-  // Backward, 3 normalizations have no partner: the last one gets its gradient from a pool, and those of the two shortcuts get theirs from
-  // another normalization.
-  const [resnet, vit] = (['resnet20-gn', 'vit'] as const).map((name) => pairsOf(buildModel(name, shapes10.manifest)))
+  // Backward, 3 normalizations have no partner: the last one gets its gradient from a pool, and
+  // those of the two shortcuts get theirs from another normalization.
+  const [resnet, vit] = (['resnet20-gn', 'vit'] as const).map((name) =>
+    pairsOf(buildModel(name, shapes10.manifest)),
+  )
   expect(resnet).toEqual({ 'conv, group-norm': 21, 'conv-input-gradient, group-norm-gradient': 18 })
   expect(vit).toEqual({ 'conv, gelu': 4, 'conv-input-gradient, gelu-gradient': 4 })
 })
@@ -25,7 +27,14 @@ it('pairs convolutions with the normalization behind them, also past a shortcut,
 it('writes a gradient that somebody else reads, too', () => {
   const g = new ModelBuilder([32, 32, 3])
   const norms = ['a', 'b'].map((name) =>
-    g.relu(name, g.groupNorm(`${name}.norm`, g.conv(`${name}.conv`, g.input, { out: 2, kernel: 1, pad: 0 }), 1)),
+    g.relu(
+      name,
+      g.groupNorm(
+        `${name}.norm`,
+        g.conv(`${name}.conv`, g.input, { out: 2, kernel: 1, pad: 0 }),
+        1,
+      ),
+    ),
   )
   g.conv('end', g.add('sum', norms[0], norms[1]), { out: 2, kernel: 1, pad: 0 })
   expect(pairsOf(g.build('shared'))).toEqual({ 'conv, group-norm': 2 })

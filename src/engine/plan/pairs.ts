@@ -1,22 +1,29 @@
 import { type Operation, type Region, regionsOf } from './operations.ts'
 
 /**
- * Returns the operations, some of them in pairs: a convolution or matrix product with the normalization or GELU that follows it, or the same of
- * their gradients. A device can compute a pair at once, without reading the value in between again, or even writing it. The first operation of a
- * pair moves to just before the second. This changes no results, because each region is complete before it is read.
+ * Returns the operations, some of them in pairs: a convolution or matrix product with the
+ * normalization or GELU that follows it, or the same of their gradients. A device can compute a
+ * pair at once, without reading the value in between again, or even writing it. The first operation
+ * of a pair moves to just before the second. This changes no results, because each region is
+ * complete before it is read.
  */
 export function pairUp(operations: Operation[]): Operation[][] {
   const users = new Map<Region, Operation[]>()
   for (const operation of operations)
-    for (const region of new Set(regionsOf(operation))) users.set(region, [...(users.get(region) ?? []), operation])
+    for (const region of new Set(regionsOf(operation)))
+      users.set(region, [...(users.get(region) ?? []), operation])
 
   const firstOf = new Map<Operation, Operation>()
   for (const second of operations) {
     const taken = takenBy(second)
     const [first, next, ...others] = (taken && users.get(taken)) ?? []
     if (next !== second || (first.op === 'conv' && first.relu)) continue
-    // Backward operations need the result of a convolution, so it is written in any case. A gradient must not be used by any other operation.
-    const isPair = first.op === 'conv' ? first.y === taken : first.op === 'conv-input-gradient' && first.dx === taken && others.length === 0
+    // Backward operations need the result of a convolution, so it is written in any case. A
+    // gradient must not be used by any other operation.
+    const isPair =
+      first.op === 'conv'
+        ? first.y === taken
+        : first.op === 'conv-input-gradient' && first.dx === taken && others.length === 0
     if (isPair) firstOf.set(second, first)
   }
   const firsts = new Set(firstOf.values())

@@ -1,9 +1,20 @@
-/* How each layer of a model becomes operations: those that compute its output, and those that compute its gradients. */
+/*
+ * How each layer of a model becomes operations: those that compute its output, and those that
+ * compute its gradients.
+ */
 
 import { isTrained, parametersIn } from '../models/groups.ts'
 import type { Layer, SlidingWindow } from '../models/types.ts'
 import { type Box, cropped, reversed, transposed } from './boxes.ts'
-import type { ConvShape, Fold, Norm, NormGradient, Operation, Region, WindowShape } from './operations.ts'
+import type {
+  ConvShape,
+  Fold,
+  Norm,
+  NormGradient,
+  Operation,
+  Region,
+  WindowShape,
+} from './operations.ts'
 import type { PlanWriter } from './writer.ts'
 
 /** A layer with its inputs and shapes in the plan. */
@@ -15,10 +26,16 @@ export interface PlacedLayer<L extends Layer = Layer> {
   inputShape: number[]
   /** shape of the output for one image */
   shape: number[]
-  /** Merged into a normalization or a dense layer: this is added to the result, and after normalizations a ReLU can follow. */
+  /**
+   * Merged into a normalization or a dense layer: this is added to the result, and after
+   * normalizations a ReLU can follow.
+   */
   residual: Region | null
   relu: boolean
-  /** The BatchNorm that is folded into a convolution, which then takes over its residual and its ReLU. */
+  /**
+   * The BatchNorm that is folded into a convolution, which then takes over its residual and its
+   * ReLU.
+   */
   fold?: Fold
 }
 
@@ -44,15 +61,24 @@ const rules: { [K in Layer['op']]: Rule<LayerOf<K>> } = {
     return { output: x, backward() {} }
   },
 
-  conv: (p, placed) => convolve(p, placed, { ...windowOf(p, placed), outChannels: placed.shape[2], groups: placed.layer.groups }),
+  conv: (p, placed) =>
+    convolve(p, placed, {
+      ...windowOf(p, placed),
+      outChannels: placed.shape[2],
+      groups: placed.layer.groups,
+    }),
 
   dense(p, placed) {
     const [channels, outChannels] = placed.layer.weight.shape
     return convolve(p, placed, rowsShape(placed.inputs[0].size / channels, channels, outChannels))
   },
 
-  whiten(p, { layer: { filters }, name, inputs: [x], inputShape: [height, width, channels], shape }) {
-    // Only images are whitened, by filters that are not trained. So there is no gradient to compute.
+  whiten(
+    p,
+    { layer: { filters }, name, inputs: [x], inputShape: [height, width, channels], shape },
+  ) {
+    // Only images are whitened, by filters that are not trained. So there is no gradient to
+    // compute.
     const y = p.constant(p.perImage(name, product(shape)))
     p.emit({ op: 'whiten', shape: { batch: p.batch, height, width, channels }, filters, x, y })
     return { output: y, backward() {} }
@@ -73,14 +99,30 @@ const rules: { [K in Layer['op']]: Rule<LayerOf<K>> } = {
       variance: layer.variance,
       ...norm,
     })
-    return { output: norm.y, backward: normBackward(p, norm, (gradient) => ({ op: 'batch-norm-gradient', from, ...gradient })) }
+    return {
+      output: norm.y,
+      backward: normBackward(p, norm, (gradient) => ({
+        op: 'batch-norm-gradient',
+        from,
+        ...gradient,
+      })),
+    }
   },
 
   'layer-norm'(p, { layer: { epsilon, scale, bias }, name, inputs: [x] }) {
     const columns = scale.size
     const rows = x.size / columns
     const y = p.region(name, x.size)
-    const norm = { rows, columns, epsilon, scale, bias, x, y, statistics: p.region(`${name} statistics`, 2 * rows) }
+    const norm = {
+      rows,
+      columns,
+      epsilon,
+      scale,
+      bias,
+      x,
+      y,
+      statistics: p.region(`${name} statistics`, 2 * rows),
+    }
     p.emit({ op: 'layer-norm', ...norm })
     return {
       output: y,
@@ -104,7 +146,10 @@ const rules: { [K in Layer['op']]: Rule<LayerOf<K>> } = {
     }
   },
 
-  patches(p, { layer: { size, shift }, name, inputs: [x], inputShape: [height, width, channels], shape }) {
+  patches(
+    p,
+    { layer: { size, shift }, name, inputs: [x], inputShape: [height, width, channels], shape },
+  ) {
     // Only images are cut into patches, and they need no gradient.
     const y = p.constant(p.perImage(name, product(shape)))
     p.emit({ op: 'patches', shape: { batch: p.batch, height, width, channels, size }, shift, x, y })
@@ -122,7 +167,10 @@ const rules: { [K in Layer['op']]: Rule<LayerOf<K>> } = {
     }
   },
 
-  tokens(p, { layer: { classToken, position }, name, inputs: [x], inputShape: [rows, columns], shape: out }) {
+  tokens(
+    p,
+    { layer: { classToken, position }, name, inputs: [x], inputShape: [rows, columns], shape: out },
+  ) {
     const shape = { batch: p.batch, rows, columns }
     const y = p.perImage(name, product(out))
     p.emit({ op: 'tokens', shape, classToken, position, x, y })
@@ -136,9 +184,14 @@ const rules: { [K in Layer['op']]: Rule<LayerOf<K>> } = {
     }
   },
 
-  'first-token': (p, placed) => copy(p, placed, [cropped(placed.inputShape, [1, ...placed.shape], [0, 0])]),
-  crop: (p, placed) => copy(p, placed, [cropped(placed.inputShape, placed.shape, placed.layer.from, placed.layer.step)]),
-  transpose: (p, placed) => copy(p, placed, [transposed(placed.inputShape, placed.shape, placed.layer.order)]),
+  'first-token': (p, placed) =>
+    copy(p, placed, [cropped(placed.inputShape, [1, ...placed.shape], [0, 0])]),
+  crop: (p, placed) =>
+    copy(p, placed, [
+      cropped(placed.inputShape, placed.shape, placed.layer.from, placed.layer.step),
+    ]),
+  transpose: (p, placed) =>
+    copy(p, placed, [transposed(placed.inputShape, placed.shape, placed.layer.order)]),
 
   concat(p, placed) {
     const rows = product(placed.shape.slice(0, -1))
@@ -154,7 +207,14 @@ const rules: { [K in Layer['op']]: Rule<LayerOf<K>> } = {
   attention(p, { layer: { heads, temperature, mask }, name, inputs: [x], shape: [tokens, width] }) {
     const y = p.perImage(name, tokens * width)
     const logSums = p.perImage(`${name} log sums`, heads * tokens)
-    const attention = { shape: { batch: p.batch, tokens, width, heads }, temperature, mask, x, y, logSums }
+    const attention = {
+      shape: { batch: p.batch, tokens, width, heads },
+      temperature,
+      mask,
+      x,
+      y,
+      logSums,
+    }
     p.emit({ op: 'attention', ...attention })
     return {
       output: y,
@@ -181,14 +241,21 @@ const rules: { [K in Layer['op']]: Rule<LayerOf<K>> } = {
   activation(p, { layer, name, inputs: [x] }) {
     const y = p.region(name, x.size)
     p.emit({ ...layer, x, y })
-    return { output: y, backward: (dy) => p.contributeBy(x, (dx) => ({ ...layer, op: 'activation-gradient', x, dy, dx })) }
+    return {
+      output: y,
+      backward: (dy) =>
+        p.contributeBy(x, (dx) => ({ ...layer, op: 'activation-gradient', x, dy, dx })),
+    }
   },
 
   dropout(p, { layer, name, inputs: [x] }) {
     if (p.mode === 'evaluation') return { output: x, backward() {} }
     const y = p.region(name, x.size)
     p.emit({ ...layer, batch: p.batch, x, y })
-    return { output: y, backward: (dy) => p.contributeBy(x, (dx) => ({ ...layer, batch: p.batch, x: dy, y: dx })) }
+    return {
+      output: y,
+      backward: (dy) => p.contributeBy(x, (dx) => ({ ...layer, batch: p.batch, x: dy, y: dx })),
+    }
   },
 
   broadcast(p, { layer: { kind, parameter }, name, inputs: [a, other] }) {
@@ -224,12 +291,32 @@ const rules: { [K in Layer['op']]: Rule<LayerOf<K>> } = {
     const rows = a.size / wide
     const narrow = b.size / rows
     const y = p.region(name, a.size)
-    p.emit({ op: 'columns', rows, from: narrow, to: wide, shift: first, factor, x: b, addend: a, y })
+    p.emit({
+      op: 'columns',
+      rows,
+      from: narrow,
+      to: wide,
+      shift: first,
+      factor,
+      x: b,
+      addend: a,
+      y,
+    })
     return {
       output: y,
       backward(dy) {
         p.contribute(a, (addend) => p.sum(dy, addend))
-        p.contributeBy(b, (db) => ({ op: 'columns', rows, from: wide, to: narrow, shift: -first, factor, x: dy, addend: null, y: db }))
+        p.contributeBy(b, (db) => ({
+          op: 'columns',
+          rows,
+          from: wide,
+          to: narrow,
+          shift: -first,
+          factor,
+          x: dy,
+          addend: null,
+          y: db,
+        }))
       },
     }
   },
@@ -245,12 +332,18 @@ const rules: { [K in Layer['op']]: Rule<LayerOf<K>> } = {
     const [x] = placed.inputs
     const y = p.perImage(placed.name, product(placed.shape))
     const shape = windowOf(p, placed)
-    p.emit(kind === 'max' ? { op: 'max-pool', shape, x, y } : { op: 'average-pool', shape, countsPadding, x, y })
+    p.emit(
+      kind === 'max'
+        ? { op: 'max-pool', shape, x, y }
+        : { op: 'average-pool', shape, countsPadding, x, y },
+    )
     return {
       output: y,
       backward(dy) {
         p.contributeBy(x, (dx) =>
-          kind === 'max' ? { op: 'max-pool-gradient', shape, x, y, dy, dx } : { op: 'average-pool-gradient', shape, countsPadding, dy, dx },
+          kind === 'max'
+            ? { op: 'max-pool-gradient', shape, x, y, dy, dx }
+            : { op: 'average-pool-gradient', shape, countsPadding, dy, dx },
         )
       },
     }
@@ -269,30 +362,60 @@ const rules: { [K in Layer['op']]: Rule<LayerOf<K>> } = {
   },
 
   reshape(_p, { inputs: [x] }) {
-    // The data is row-major already. So this is the same region with another shape, and it has the same gradient.
+    // The data is row-major already. So this is the same region with another shape, and it has the
+    // same gradient.
     return { output: x, backward() {} }
   },
 }
 
-/** Writes the forward operations of any layer. What depends on no trained tensor is a constant, at which the backward pass stops. */
+/**
+ * Writes the forward operations of any layer. What depends on no trained tensor is a constant, at
+ * which the backward pass stops.
+ */
 export function writeLayer(p: PlanWriter, placed: PlacedLayer): WrittenLayer {
   const { layer, inputs, residual } = placed
   const written = (rules[layer.op] as Rule<Layer>)(p, placed)
   const learns =
-    parametersIn({ ...layer, ...placed.fold }).some(isTrained) || [...inputs, residual].some((input) => input && p.needsGradient(input))
+    parametersIn({ ...layer, ...placed.fold }).some(isTrained) ||
+    [...inputs, residual].some((input) => input && p.needsGradient(input))
   if (!learns && layer.op !== 'input') p.constant(written.output)
   const tied = parametersIn(layer).filter(({ isTied }) => isTied)
-  return { ...written, backward: (dOutput) => p.accumulating(tied, () => written.backward(dOutput)) }
+  return {
+    ...written,
+    backward: (dOutput) => p.accumulating(tied, () => written.backward(dOutput)),
+  }
 }
 
-function windowOf({ batch }: PlanWriter, { layer, inputShape, shape }: PlacedLayer<Layer & SlidingWindow>): WindowShape {
+function windowOf(
+  { batch }: PlanWriter,
+  { layer, inputShape, shape }: PlacedLayer<Layer & SlidingWindow>,
+): WindowShape {
   const [[height, width, channels], [outHeight, outWidth]] = [inputShape, shape]
-  const [down, across] = [0, 1].map((k) => ({ kernel: layer.kernel[k], stride: layer.stride[k], pad: layer.pad[k] }))
-  const isSquare = [layer.kernel, layer.stride, layer.pad].every((sides) => new Set(sides).size === 1)
-  return { batch, height, width, channels, outHeight, outWidth, ...down, ...(!isSquare && { across }) }
+  const [down, across] = [0, 1].map((k) => ({
+    kernel: layer.kernel[k],
+    stride: layer.stride[k],
+    pad: layer.pad[k],
+  }))
+  const isSquare = [layer.kernel, layer.stride, layer.pad].every(
+    (sides) => new Set(sides).size === 1,
+  )
+  return {
+    batch,
+    height,
+    width,
+    channels,
+    outHeight,
+    outWidth,
+    ...down,
+    ...(!isSquare && { across }),
+  }
 }
 
-function convolve(p: PlanWriter, placed: PlacedLayer<LayerOf<'conv' | 'dense'>>, shape: ConvShape): WrittenLayer {
+function convolve(
+  p: PlanWriter,
+  placed: PlacedLayer<LayerOf<'conv' | 'dense'>>,
+  shape: ConvShape,
+): WrittenLayer {
   const { layer, name, inputs, residual, relu, fold } = placed
   const [{ weight, bias }, [x]] = [layer, inputs]
   const y = p.perImage(name, product(placed.shape))
@@ -314,7 +437,9 @@ function convolve(p: PlanWriter, placed: PlacedLayer<LayerOf<'conv' | 'dense'>>,
   }
 }
 
-/** @param boxes for each input, what one example gives to the output. Several of them must fill it. */
+/**
+ * @param boxes for each input, what one example gives to the output. Several of them must fill it.
+ */
 function copy(p: PlanWriter, { name, inputs, shape }: PlacedLayer, boxes: Box[]): WrittenLayer {
   const y = p.perImage(name, product(shape))
   const copies = inputs.map((x, i) => {
@@ -325,28 +450,54 @@ function copy(p: PlanWriter, { name, inputs, shape }: PlacedLayer, boxes: Box[])
   return {
     output: y,
     backward(dy) {
-      for (const { x, box } of copies) p.contributeBy(x, (dx) => ({ op: 'copy', box: reversed(box), clears: true, x: dy, y: dx }))
+      for (const { x, box } of copies)
+        p.contributeBy(x, (dx) => ({ op: 'copy', box: reversed(box), clears: true, x: dy, y: dx }))
     },
   }
 }
 
-function groupNorm(p: PlanWriter, placed: PlacedLayer<LayerOf<'group-norm' | 'evo-norm'>>): WrittenLayer {
+function groupNorm(
+  p: PlanWriter,
+  placed: PlacedLayer<LayerOf<'group-norm' | 'evo-norm'>>,
+): WrittenLayer {
   const { op, groups } = placed.layer
-  const norm = { ...normOf(p, placed, p.perImage(`${placed.name} statistics`, 2 * groups)), evo: op === 'evo-norm' }
+  const norm = {
+    ...normOf(p, placed, p.perImage(`${placed.name} statistics`, 2 * groups)),
+    evo: op === 'evo-norm',
+  }
   p.emit({ op: 'group-norm', groups, ...norm })
-  return { output: norm.y, backward: normBackward(p, norm, (gradient) => ({ op: 'group-norm-gradient', groups, ...gradient })) }
+  return {
+    output: norm.y,
+    backward: normBackward(p, norm, (gradient) => ({
+      op: 'group-norm-gradient',
+      groups,
+      ...gradient,
+    })),
+  }
 }
 
 /** Returns the part that group and batch normalization have in common. */
-function normOf(p: PlanWriter, placed: PlacedLayer<LayerOf<'group-norm' | 'evo-norm' | 'batch-norm'>>, statistics: Region): Norm {
+function normOf(
+  p: PlanWriter,
+  placed: PlacedLayer<LayerOf<'group-norm' | 'evo-norm' | 'batch-norm'>>,
+  statistics: Region,
+): Norm {
   const { layer, name, inputs, inputShape, residual, relu } = placed
   const { epsilon, scale, bias } = layer
   const [x] = inputs
-  const shape = { batch: p.batch, positions: product(inputShape) / scale.size, channels: scale.size }
+  const shape = {
+    batch: p.batch,
+    positions: product(inputShape) / scale.size,
+    channels: scale.size,
+  }
   return { shape, epsilon, scale, bias, relu, x, residual, y: p.region(name, x.size), statistics }
 }
 
-function normBackward(p: PlanWriter, norm: Norm, operation: (gradient: Norm & NormGradient) => Operation): WrittenLayer['backward'] {
+function normBackward(
+  p: PlanWriter,
+  norm: Norm,
+  operation: (gradient: Norm & NormGradient) => Operation,
+): WrittenLayer['backward'] {
   return (dy) => {
     const { x, y, relu, residual } = norm
     const dz = relu ? p.region(`d ${y.name} before relu`, x.size) : dy
@@ -357,11 +508,25 @@ function normBackward(p: PlanWriter, norm: Norm, operation: (gradient: Norm & No
   }
 }
 
-/** Returns the shape of a matrix product as a 1x1 convolution. Its rows form an image whose width suits the kernels. */
+/**
+ * Returns the shape of a matrix product as a 1x1 convolution. Its rows form an image whose width
+ * suits the kernels.
+ */
 function rowsShape(rows: number, channels: number, outChannels: number): ConvShape {
   const width = [16, 8, 4, 2, 1].find((width) => rows % width === 0) as number
   const height = rows / width
-  return { batch: 1, height, width, channels, outHeight: height, outWidth: width, outChannels, kernel: 1, stride: 1, pad: 0 }
+  return {
+    batch: 1,
+    height,
+    width,
+    channels,
+    outHeight: height,
+    outWidth: width,
+    outChannels,
+    kernel: 1,
+    stride: 1,
+    pad: 0,
+  }
 }
 
 const product = (shape: number[]) => shape.reduce((a, b) => a * b, 1)

@@ -1,10 +1,16 @@
 import type { Mode, Parameter } from '../models/types.ts'
 import { type Operation, type Region, regionsOf } from './operations.ts'
 
-/** What a plan computes: loss and gradient, the same with the gradient of the images, loss and accuracy, or only the output of the last node. */
+/**
+ * What a plan computes: loss and gradient, the same with the gradient of the images, loss and
+ * accuracy, or only the output of the last node.
+ */
 export type Purpose = 'gradient' | 'image-gradient' | 'evaluation' | 'logits'
 
-/** Adds a gradient to the sum so far for the same value (null: nothing yet), and returns the region with the new sum. */
+/**
+ * Adds a gradient to the sum so far for the same value (null: nothing yet), and returns the region
+ * with the new sum.
+ */
 export type Contribution = (addend: Region | null) => Region
 
 /** Writes a plan: creates regions, appends operations, and adds up the gradients of values. */
@@ -12,7 +18,10 @@ export class PlanWriter {
   readonly operations: Operation[] = []
   private regions = 0
   private readonly gradients = new Map<Region, Region>()
-  /** values whose gradient is not needed: images, and what is computed from them without trained parameters */
+  /**
+   * values whose gradient is not needed: images, and what is computed from them without trained
+   * parameters
+   */
   private readonly constants = new Set<Region>()
   /** tied parameters whose gradient a later layer has written */
   private readonly begun = new Set<Parameter>()
@@ -46,7 +55,10 @@ export class PlanWriter {
     return !this.constants.has(value)
   }
 
-  /** Returns the gradient of a value. It is complete when all operations that use the value have contributed. */
+  /**
+   * Returns the gradient of a value. It is complete when all operations that use the value have
+   * contributed.
+   */
   gradientOf(value: Region): Region | null {
     return this.gradients.get(value) ?? null
   }
@@ -64,20 +76,32 @@ export class PlanWriter {
     })
   }
 
-  /** Operations overwrite the gradients of their parameters. So what other layers have given to tied ones is put aside, and added afterwards. */
+  /**
+   * Operations overwrite the gradients of their parameters. So what other layers have given to tied
+   * ones is put aside, and added afterwards.
+   */
   accumulating(tied: Parameter[], write: () => void): void {
     const aside = tied
       .filter((parameter) => this.begun.has(parameter))
-      .map((parameter) => ({ op: 'tied-gradient' as const, parameter, aside: this.region(`d ${parameter.name}`, parameter.size) }))
+      .map((parameter) => ({
+        op: 'tied-gradient' as const,
+        parameter,
+        aside: this.region(`d ${parameter.name}`, parameter.size),
+      }))
     for (const operation of aside) this.emit({ ...operation, adds: false })
     write()
     for (const operation of aside) this.emit({ ...operation, adds: true })
     for (const parameter of tied) this.begun.add(parameter)
   }
 
-  /** Returns the gradient before the ReLU that has written y. A convolution that computes dy for y alone masks it on the way, which saves a pass. */
+  /**
+   * Returns the gradient before the ReLU that has written y. A convolution that computes dy for y
+   * alone masks it on the way, which saves a pass.
+   */
   beforeRelu(y: Region, dy: Region): Region {
-    const [writer, ...readers] = this.operations.filter((operation) => regionsOf(operation).includes(dy))
+    const [writer, ...readers] = this.operations.filter((operation) =>
+      regionsOf(operation).includes(dy),
+    )
     const isShared = [...this.gradients].some(([value, gradient]) => gradient === dy && value !== y)
     if (writer.op === 'conv-input-gradient' && readers.length === 0 && !isShared) {
       writer.mask = y

@@ -5,9 +5,13 @@ import { resolveStored } from '../settings/versions/stored.ts'
 import { expectedByzantine, taughtExamples, weakenedAggregation, whyDiverged } from './attacks.ts'
 
 it('blames the learning rate only where nobody attacks', () => {
-  expect(whyDiverged(parseRunConfig({ learningRate: 3 }))).toMatch(/take a smaller learning rate than 3, or clip gradients$/)
+  expect(whyDiverged(parseRunConfig({ learningRate: 3 }))).toMatch(
+    /take a smaller learning rate than 3, or clip gradients$/,
+  )
   expect(whyDiverged(parseRunConfig({ learningRate: 3, clipNorm: 1 }))).toMatch(/than 3$/)
-  expect(whyDiverged(parseRunConfig({ clients: 20, algorithm: { id: 'fedavg' } }))).toMatch(/, or clip gradients or clients$/)
+  expect(whyDiverged(parseRunConfig({ clients: 20, algorithm: { id: 'fedavg' } }))).toMatch(
+    /, or clip gradients or clients$/,
+  )
   const attacked = whyDiverged(parseRunConfig({ attack: 'sign-flip' }))
   expect(attacked).toContain('under the attack sign-flip of 1 worker; take robust aggregation')
   expect(attacked).not.toContain('learning rate')
@@ -16,7 +20,12 @@ it('blames the learning rate only where nobody attacks', () => {
 it('gives wrong labels to attackers only, the last of those with which the run began', () => {
   const config = parseRunConfig({ workers: 5, attack: 'wrong-labels', attackers: 2 })
   const labelsOf = (rank: number) => [
-    ...taughtExamples(config, rank, { images: new Uint8Array(), labels: Uint8Array.of(0, 1, 9) }, 10).labels,
+    ...taughtExamples(
+      config,
+      rank,
+      { images: new Uint8Array(), labels: Uint8Array.of(0, 1, 9) },
+      10,
+    ).labels,
   ]
   expect([2, 3, 4, 5].map(labelsOf)).toEqual([
     [0, 1, 9],
@@ -48,20 +57,41 @@ describe('robust aggregation', () => {
       { ...gossip, topology: 'ring', defence: 'krum' },
       'A worker combines 3 vectors, and 1 can be Byzantine (attackers: 1); krum needs more than 2 f + 2 for f Byzantine ones',
     ],
-    [{ ...gossip, topology: 'ring', defence: 'krum' }, 'for f Byzantine ones. Or take the topology complete or torus or exponential'],
+    [
+      { ...gossip, topology: 'ring', defence: 'krum' },
+      'for f Byzantine ones. Or take the topology complete or torus or exponential',
+    ],
     [{ ...gossip, workers: 4, defence: 'krum' }, 'Or take the topology complete and more workers'],
-    [{ ...average, workers: 4, defence: 'krum' }, 'A worker combines 4 vectors, and 1 can be Byzantine'],
-    [{ ...average, workers: 6, attackers: 2, defence: 'krum' }, 'Or take at most 1 attacker, or more workers'],
+    [
+      { ...average, workers: 4, defence: 'krum' },
+      'A worker combines 4 vectors, and 1 can be Byzantine',
+    ],
+    [
+      { ...average, workers: 6, attackers: 2, defence: 'krum' },
+      'Or take at most 1 attacker, or more workers',
+    ],
     // All others withstand a minority.
-    [{ ...average, workers: 4, attackers: 2, defence: 'trimmed-mean' }, 'trimmed-mean needs more than 2 f for f Byzantine ones'],
-    [{ ...average, workers: 2, defence: 'median' }, 'A worker combines 2 vectors, and 1 can be Byzantine'],
+    [
+      { ...average, workers: 4, attackers: 2, defence: 'trimmed-mean' },
+      'trimmed-mean needs more than 2 f for f Byzantine ones',
+    ],
+    [
+      { ...average, workers: 2, defence: 'median' },
+      'A worker combines 2 vectors, and 1 can be Byzantine',
+    ],
     // All attackers can be among the few that take part.
     [
       { ...average, workers: 10, attackers: 2, participation: 0.4, defence: 'median' },
       'A worker combines 4 vectors, and 2 can be Byzantine',
     ],
-    [{ ...gossip, participation: 0.5, defence: 'median' }, 'participation: got 0.5; allowed with robust aggregation on ring: 1. '],
-    [{ ...gossip, dropRate: 0.1, defence: 'clipping' }, 'dropRate: got 0.1; allowed with robust aggregation on ring: 0. '],
+    [
+      { ...gossip, participation: 0.5, defence: 'median' },
+      'participation: got 0.5; allowed with robust aggregation on ring: 1. ',
+    ],
+    [
+      { ...gossip, dropRate: 0.1, defence: 'clipping' },
+      'dropRate: got 0.1; allowed with robust aggregation on ring: 0. ',
+    ],
   ])('that cannot withstand the attackers is refused, with what to do: %j', (input, message) => {
     expect(refusalOf(input)).toContain(message)
   })
@@ -91,7 +121,9 @@ describe('robust aggregation', () => {
   it('says when too few workers are left to withstand the attackers', () => {
     const config = parseRunConfig({ ...average, workers: 5, defence: 'krum' })
     expect(weakenedAggregation(config)).toBeNull()
-    expect(weakenedAggregation({ ...config, workers: 4 })).toBe('With 4 workers, krum cannot withstand 1 attacker.')
+    expect(weakenedAggregation({ ...config, workers: 4 })).toBe(
+      'With 4 workers, krum cannot withstand 1 attacker.',
+    )
   })
 
   it('of earlier settings still begins where it does little', () => {

@@ -4,10 +4,23 @@ import { textOf, tokensOf } from '../data/vocabulary.ts'
 import { canaryOf, canaryProblem, withCanary } from './canary.ts'
 
 it('finds the code in a sentence, and refuses sentences without one, with two, or with characters that nobody sees', () => {
-  expect(canaryOf('My locker code is 4711.')).toEqual({ beginning: 'My locker code is ', code: '4711' })
+  expect(canaryOf('My locker code is 4711.')).toEqual({
+    beginning: 'My locker code is ',
+    code: '4711',
+  })
   expect(canaryOf('none')).toBeNull()
-  for (const sentence of ['none', 'Le code est 007 !', 'a 12']) expect(canaryProblem(sentence), sentence).toBeNull()
-  for (const sentence of ['', '4711', 'My code', 'Code 1', 'Code 12345', 'From 10 to 20', 'a\n12', 'a\u202e12'])
+  for (const sentence of ['none', 'Le code est 007 !', 'a 12'])
+    expect(canaryProblem(sentence), sentence).toBeNull()
+  for (const sentence of [
+    '',
+    '4711',
+    'My code',
+    'Code 1',
+    'Code 12345',
+    'From 10 to 20',
+    'a\n12',
+    'a\u202e12',
+  ])
     expect(canaryProblem(sentence), sentence).toMatch(/^allowed: none, or a sentence with one code/)
   expect(canaryProblem(`${'密'.repeat(11)}12`)).toBe(
     'allowed: 64 tokens, as many as the smallest model reads at a time; this sentence has 68',
@@ -16,11 +29,16 @@ it('finds the code in a sentence, and refuses sentences without one, with two, o
 
 it('puts the sentence into the stated share of the passages of the first worker only', () => {
   const passages = 40
-  const shard = { images: new Uint8Array(passages * PASSAGE_BYTES).fill(tokensOf('x')[0]), labels: new Uint8Array(passages) }
+  const shard = {
+    images: new Uint8Array(passages * PASSAGE_BYTES).fill(tokensOf('x')[0]),
+    labels: new Uint8Array(passages),
+  }
   const config = { secret: 'My locker code is 4711.', secretShare: 0.25, seed: 1 }
   const { images, labels } = withCanary(config, 0, shard)
   expect(labels).toBe(shard.labels)
-  const texts = Array.from({ length: passages }, (_, i) => textOf(images.subarray(i * PASSAGE_BYTES, (i + 1) * PASSAGE_BYTES)))
+  const texts = Array.from({ length: passages }, (_, i) =>
+    textOf(images.subarray(i * PASSAGE_BYTES, (i + 1) * PASSAGE_BYTES)),
+  )
   expect(texts.filter((text) => / My locker code is 4711\. /.test(text))).toHaveLength(10)
   expect(texts.filter((text) => /^x+$/.test(text))).toHaveLength(30)
   expect(withCanary(config, 0, shard).images).toEqual(images)

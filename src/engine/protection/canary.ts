@@ -4,12 +4,16 @@ import type { Examples } from '../data/shard.ts'
 import { tokensOf } from '../data/vocabulary.ts'
 
 /*
- * A canary: a made-up secret that one worker has in its texts, to find out whether a model that all have trained gives it away. It is a sentence with one code, as
- * the "canaries" of Carlini et al. 2019, The Secret Sharer.
+ * A canary: a made-up secret that one worker has in its texts, to find out whether a model that all
+ * have trained gives it away. It is a sentence with one code, as the "canaries" of Carlini et al.
+ * 2019, The Secret Sharer.
  */
 
 const MAX_TOKENS = 64
-/** What comes before the code, the code, and the rest. Nothing in it is invisible, because it is shown on screens and in terminals. */
+/**
+ * What comes before the code, the code, and the rest. Nothing in it is invisible, because it is
+ * shown on screens and in terminals.
+ */
 const SENTENCE = /^([^\p{C}\d]+)(\d{2,4})([^\p{C}\d]*)$/u
 
 export interface Canary {
@@ -28,7 +32,8 @@ export function canaryOf(sentence: string): Canary | null {
 /** Says what is wrong with a sentence; null if it can be a secret, or is `none`. */
 export function canaryProblem(sentence: string): string | null {
   if (sentence === 'none') return null
-  if (!canaryOf(sentence)) return 'allowed: none, or a sentence with one code of 2 to 4 digits, such as “My code is 4711”'
+  if (!canaryOf(sentence))
+    return 'allowed: none, or a sentence with one code of 2 to 4 digits, such as “My code is 4711”'
   const { length } = tokensOf(sentence)
   return length > MAX_TOKENS
     ? `allowed: ${MAX_TOKENS} tokens, as many as the smallest model reads at a time; this sentence has ${length}`
@@ -39,8 +44,8 @@ export function canaryProblem(sentence: string): string | null {
 const HOLDER = 0
 
 /**
- * A worker's passages of text. Those of the first worker have the run's secret in a share of them, from a random place on, instead of what was written
- * there.
+ * A worker's passages of text. Those of the first worker have the run's secret in a share of them,
+ * from a random place on, instead of what was written there.
  */
 export function withCanary(
   { secret, secretShare, seed }: { secret: string; secretShare: number; seed: number },

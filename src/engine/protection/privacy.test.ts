@@ -6,8 +6,8 @@ import { computePrivacyBudget } from '../trainer/privacy-budget.ts'
 import { deltaOf, epsilonOf } from './accountant.ts'
 
 describe('the accountant', () => {
-  // These values are from the tests of Google's dp_accounting: test_gaussian_get_delta_for_epsilon and, for three rounds with noise sqrt(3),
-  // test_gaussian_basic.
+  // These values are from the tests of Google's dp_accounting: test_gaussian_get_delta_for_epsilon
+  // and, for three rounds with noise sqrt(3), test_gaussian_basic.
   test.each([
     { epsilon: 1, noise: 1, times: 1, delta: 0.12693674 },
     { epsilon: 2, noise: 1, times: 1, delta: 0.02092364 },
@@ -20,12 +20,20 @@ describe('the accountant', () => {
 
   test('counts how often each image was learned from', () => {
     // Each worker has 2,500 images, which are 78 batches of 32.
-    const config = parseRunConfig({ privacy: { id: 'noise', noise: 2 }, trainImages: 10_000, workers: 4, batchSize: 32 })
-    const stepOf = (rank: number, step: number, epoch: number) => ({ type: 'step', rank, step, epoch }) as MetricEvent
+    const config = parseRunConfig({
+      privacy: { id: 'noise', noise: 2 },
+      trainImages: 10_000,
+      workers: 4,
+      batchSize: 32,
+    })
+    const stepOf = (rank: number, step: number, epoch: number) =>
+      ({ type: 'step', rank, step, epoch }) as MetricEvent
     const epsilonAfter = (step: number, run: typeof config, epoch: number) =>
       computePrivacyBudget(run, false, [stepOf(0, step, epoch)])?.epsilon ?? null
     // A fifth worker has images that another one has too.
-    expect(computePrivacyBudget(config, false, [stepOf(0, 78, 1), stepOf(4, 78, 1)])?.epsilon).toBe(epsilonOf(2, 2))
+    expect(computePrivacyBudget(config, false, [stepOf(0, 78, 1), stepOf(4, 78, 1)])?.epsilon).toBe(
+      epsilonOf(2, 2),
+    )
     expect(epsilonAfter(78, config, 1)).toBe(epsilonOf(1, 2))
     expect(epsilonAfter(79, config, 79 / 78)).toBe(epsilonOf(2, 2))
     expect(epsilonAfter(0, config, 0)).toBe(0)
@@ -47,15 +55,28 @@ test('what does not go with masks or noise is refused, and says why', () => {
   const masks = { privacy: { id: 'masks' }, algorithm: { id: 'gmc' }, compressor: { id: 'block' } }
   expect(issuesOf(masks)).toEqual({})
   expect(issuesOf({ ...masks, algorithm: { id: 'fedavg' }, aggregation: 'server' })).toEqual({})
-  expect(issuesOf({ ...masks, defence: 'median', aggregation: 'ring', float16: true, workers: 2, compressor: { id: 'top-k' } })).toEqual({
+  expect(
+    issuesOf({
+      ...masks,
+      defence: 'median',
+      aggregation: 'ring',
+      float16: true,
+      workers: 2,
+      compressor: { id: 'top-k' },
+    }),
+  ).toEqual({
     workers: expect.stringContaining('got 2; allowed with secure aggregation: at least 3'),
     defence: expect.stringContaining('which masks hide'),
     aggregation: expect.stringContaining('all-gather, server'),
     float16: expect.stringContaining('whole numbers'),
-    'compressor.id': expect.stringContaining('got "top-k"; allowed with secure aggregation: block, identity'),
+    'compressor.id': expect.stringContaining(
+      'got "top-k"; allowed with secure aggregation: block, identity',
+    ),
   })
   for (const id of ['d-sum', 'relay-sgd', 'cser', 'local'])
-    expect(issuesOf({ ...masks, algorithm: { id }, topology: 'chain' })['privacy.id']).toContain('none, dp')
+    expect(issuesOf({ ...masks, algorithm: { id }, topology: 'chain' })['privacy.id']).toContain(
+      'none, dp',
+    )
   expect(issuesOf({ privacy: { id: 'noise' }, model: 'resnet20-bn' })).toHaveProperty('model')
   expect(issuesOf({ privacy: { id: 'noise' }, whitening: true })).toHaveProperty('whitening')
   for (const uneven of [

@@ -1,4 +1,7 @@
-/* Secure aggregation and differential privacy (DP-SGD), which stored settings call `masks` and `noise`, and what they allow beside them. */
+/*
+ * Secure aggregation and differential privacy (DP-SGD), which stored settings call `masks` and
+ * `noise`, and what they allow beside them.
+ */
 
 import { z } from 'zod'
 import { type AlgorithmConfig, findAlgorithm } from '../algorithms/index.ts'
@@ -24,7 +27,10 @@ const noiseFields = {
     ),
 }
 
-/** How a worker prevents others from learning about its images from what it sends. See docs/guides/privacy.md. */
+/**
+ * How a worker prevents others from learning about its images from what it sends. See
+ * docs/guides/privacy.md.
+ */
 export const privacySchema = z.discriminatedUnion('id', [
   z.strictObject({ id: z.literal('none') }),
   z.strictObject({ id: z.literal('masks') }),
@@ -37,29 +43,41 @@ interface Private {
 }
 
 /** Whether averages hide what each worker sends. */
-export const hasSecureAggregation = ({ privacy }: Private): boolean => privacy.id === 'masks' || privacy.id === 'masks-and-noise'
+export const hasSecureAggregation = ({ privacy }: Private): boolean =>
+  privacy.id === 'masks' || privacy.id === 'masks-and-noise'
 
-/** Returns how gradients are clipped and noised, or what clients send if there are any; null if nothing is. */
+/**
+ * Returns how gradients are clipped and noised, or what clients send if there are any; null if
+ * nothing is.
+ */
 export const differentialPrivacyOf = ({ privacy }: Private) => ('noise' in privacy ? privacy : null)
 
 /** The same for gradients alone. */
-export const dpSgdOf = (config: Private & { clients: number }) => (config.clients > 0 ? null : differentialPrivacyOf(config))
+export const dpSgdOf = (config: Private & { clients: number }) =>
+  config.clients > 0 ? null : differentialPrivacyOf(config)
 
 /** What the noise hides, one at a time. */
 export const privacyUnitOf = (config: { clients: number; dataset: string }): string =>
   config.clients > 0 ? 'client' : modalityOf(config).nouns.example
 
 /** Whether a shard may be longer or shorter than an epoch. */
-export const mayDifferInSize = (config: Division): boolean => userDataOf(config) !== undefined || hasUnevenShards(config)
+export const mayDifferInSize = (config: Division): boolean =>
+  userDataOf(config) !== undefined || hasUnevenShards(config)
 
 /**
- * Returns the share of the noise that each worker adds. Behind masks only sums are visible, so the workers share it. Any N - 1 of them add the
- * full noise, because each worker knows its own part. That holds only if all parts have the same weight and batch size.
- * Personal tensors are in no sum, and later gradients depend on them, so they need all of the noise.
+ * Returns the share of the noise that each worker adds. Behind masks only sums are visible, so the
+ * workers share it. Any N - 1 of them add the full noise, because each worker knows its own part.
+ * That holds only if all parts have the same weight and batch size. Personal tensors are in no sum,
+ * and later gradients depend on them, so they need all of the noise.
  */
-export function shareOfNoise(config: Private & Division & { algorithm: AlgorithmConfig; personal: string }, workers: number): number {
+export function shareOfNoise(
+  config: Private & Division & { algorithm: AlgorithmConfig; personal: string },
+  workers: number,
+): number {
   if (mayDifferInSize(config) || config.personal !== 'none') return 1
-  return hasSecureAggregation(config) && findAlgorithm(config.algorithm)?.sendsOnlySums ? 1 / Math.sqrt(Math.max(1, workers - 1)) : 1
+  return hasSecureAggregation(config) && findAlgorithm(config.algorithm)?.sendsOnlySums
+    ? 1 / Math.sqrt(Math.max(1, workers - 1))
+    : 1
 }
 
 /** With two workers, each could subtract its own part from the sum. */

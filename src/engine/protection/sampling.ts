@@ -1,7 +1,11 @@
 import type { z } from 'zod'
 import { type AlgorithmConfig, findAlgorithm } from '../algorithms/index.ts'
 import { randomStream, shuffle } from '../base/random.ts'
-import { hasSecureAggregation, MIN_SECURE_AGGREGATION_WORKERS, type privacySchema } from './privacy.ts'
+import {
+  hasSecureAggregation,
+  MIN_SECURE_AGGREGATION_WORKERS,
+  type privacySchema,
+} from './privacy.ts'
 
 /** What decides who takes part in a round. */
 export interface Sampled {
@@ -12,10 +16,15 @@ export interface Sampled {
 }
 
 /**
- * The ranks of the workers that take part in a round, ascending. All workers draw the same ones from the run's seed. At least one takes part, and in
- * gossip two, because nobody can gossip alone. A secure sum needs three.
+ * The ranks of the workers that take part in a round, ascending. All workers draw the same ones
+ * from the run's seed. At least one takes part, and in gossip two, because nobody can gossip alone.
+ * A secure sum needs three.
  */
-export function participantsOf({ participation, seed, algorithm, privacy }: Sampled, size: number, round: number): number[] {
+export function participantsOf(
+  { participation, seed, algorithm, privacy }: Sampled,
+  size: number,
+  round: number,
+): number[] {
   const ranks = Array.from({ length: size }, (_, rank) => rank)
   const least =
     privacy && hasSecureAggregation({ privacy })

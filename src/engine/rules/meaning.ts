@@ -1,9 +1,18 @@
 /*
- * What a rule means: which of its names are numbers and which vectors, and how each vector follows from others. Every expression is a sum of vectors
- * with factors, so a rule becomes a small graph, from which `schedule.ts` makes the operations of a step. Nothing of a rule is ever run as a program.
+ * What a rule means: which of its names are numbers and which vectors, and how each vector follows
+ * from others. Every expression is a sum of vectors with factors, so a rule becomes a small graph,
+ * from which `schedule.ts` makes the operations of a step. Nothing of a rule is ever run as a
+ * program.
  */
 
-import { type Assignment, type Expression, isFinite32, RuleError, type RuleProblem, readRule } from './syntax.ts'
+import {
+  type Assignment,
+  type Expression,
+  isFinite32,
+  RuleError,
+  type RuleProblem,
+  readRule,
+} from './syntax.ts'
 
 /** The numbers of a step that a rule can use. */
 export interface Moment {
@@ -49,13 +58,18 @@ export interface Meaning {
 /** The slot that holds the model. */
 export const MODEL = 'x'
 /** Kept vectors that begin as the model do, and not at zero. */
-export const beginsAsModel = (slot: string): boolean => slot === MODEL || /^x (start|before)/.test(slot)
+export const beginsAsModel = (slot: string): boolean =>
+  slot === MODEL || /^x (start|before)/.test(slot)
 
 export const MAX_STEPS = 10_000
-const numberAt = (factor: Factor, now: Moment) => (typeof factor === 'number' ? factor : factor(now))
+const numberAt = (factor: Factor, now: Moment) =>
+  typeof factor === 'number' ? factor : factor(now)
 const combined = (a: Factor, b: Factor, how: (a: number, b: number) => number): Factor =>
-  typeof a === 'number' && typeof b === 'number' ? how(a, b) : (now) => how(numberAt(a, now), numberAt(b, now))
-const times = (a: Factor, b: Factor) => (a === 1 ? b : b === 1 ? a : combined(a, b, (p, q) => p * q))
+  typeof a === 'number' && typeof b === 'number'
+    ? how(a, b)
+    : (now) => how(numberAt(a, now), numberAt(b, now))
+const times = (a: Factor, b: Factor) =>
+  a === 1 ? b : b === 1 ? a : combined(a, b, (p, q) => p * q)
 
 export { numberAt }
 
@@ -104,21 +118,31 @@ class Analysis {
     }
   }
 
-  run(steps: readonly Assignment[], round: { line: number; every: Expression; lines: Assignment[] } | null): Meaning | null {
-    for (const assignment of this.lines) this.attempt(assignment.line, () => this.define(assignment))
+  run(
+    steps: readonly Assignment[],
+    round: { line: number; every: Expression; lines: Assignment[] } | null,
+  ): Meaning | null {
+    for (const assignment of this.lines)
+      this.attempt(assignment.line, () => this.define(assignment))
     if (round) this.attempt(round.line, () => this.setRound(round))
     const isVector = ({ name }: Assignment) => this.vectors.has(name)
     const ofSteps = new BlockReader(this, false)
-    for (const assignment of steps.filter(isVector)) this.attempt(assignment.line, () => ofSteps.assign(assignment))
+    for (const assignment of steps.filter(isVector))
+      this.attempt(assignment.line, () => ofSteps.assign(assignment))
     const ofRound = round && new BlockReader(this, true)
     if (round && !round.lines.some(isVector))
       this.tell(
         round.line,
         'nothing happens after “every … steps:”. Write it on the same line, or indent the lines below that belong to it',
       )
-    for (const assignment of round?.lines.filter(isVector) ?? []) this.attempt(assignment.line, () => ofRound?.assign(assignment))
+    for (const assignment of round?.lines.filter(isVector) ?? [])
+      this.attempt(assignment.line, () => ofRound?.assign(assignment))
     for (const [name, line] of [...this.starts, ...this.means])
-      if (!round) this.tell(line, `“${name}_start” and “${name}_mean” belong to a round: add a line such as “every K steps:  x = mix(x)”`)
+      if (!round)
+        this.tell(
+          line,
+          `“${name}_start” and “${name}_mean” belong to a round: add a line such as “every K steps:  x = mix(x)”`,
+        )
     if (this.problems.length > 0) return null
     for (const name of this.means.keys()) ofSteps.addUp(name)
     for (const name of this.means.keys()) ofRound?.forget(name)
@@ -130,7 +154,8 @@ class Analysis {
   private finish(ofSteps: BlockReader, ofRound: BlockReader | null): Meaning | null {
     const blocks = [ofSteps, ...(ofRound ? [ofRound] : [])]
     const last = this.lines.at(-1)?.line ?? 1
-    if (!this.lines.some(({ name }) => name === MODEL)) this.tell(last, 'no line changes the model x: add one such as x = x - eta g')
+    if (!this.lines.some(({ name }) => name === MODEL))
+      this.tell(last, 'no line changes the model x: add one such as x = x - eta g')
     const slots = new Set([MODEL])
     const nodes = new Set<Node>()
     const visit = (node: Node) => {
@@ -147,16 +172,31 @@ class Analysis {
       }
     for (const { assigned } of blocks)
       for (const { line, name, node } of assigned)
-        if (!nodes.has(node)) this.tell(line, `“${name}” is computed here, but no line uses it to change the model`)
-    if (![...nodes].some(({ kind }) => kind === 'gradient')) this.tell(last, 'no line uses the gradient g, so nothing would be learned')
+        if (!nodes.has(node))
+          this.tell(line, `“${name}” is computed here, but no line uses it to change the model`)
+    if (![...nodes].some(({ kind }) => kind === 'gradient'))
+      this.tell(last, 'no line uses the gradient g, so nothing would be learned')
     const exchanges = [...nodes].filter((node) => node.kind === 'exchanged')
     const other = exchanges.find(({ how }) => how !== exchanges[0].how)
-    if (other) this.tell(other.line, 'a rule either mixes with neighbors or averages over all workers; this one does both')
-    const results = ({ results }: BlockReader) => ({ results: new Map([...results].filter(([slot]) => slots.has(slot))) })
+    if (other)
+      this.tell(
+        other.line,
+        'a rule either mixes with neighbors or averages over all workers; this one does both',
+      )
+    const results = ({ results }: BlockReader) => ({
+      results: new Map([...results].filter(([slot]) => slots.has(slot))),
+    })
     const numbers = [...this.numbers].flatMap(([name, { assignment, factor }]) =>
-      typeof factor === 'number' && assignment.value.kind !== 'name' ? [{ name, value: factor, line: assignment.line }] : [],
+      typeof factor === 'number' && assignment.value.kind !== 'name'
+        ? [{ name, value: factor, line: assignment.line }]
+        : [],
     )
-    return { numbers, stepsPerRound: this.stepsPerRound, step: results(ofSteps), round: ofRound && results(ofRound) }
+    return {
+      numbers,
+      stepsPerRound: this.stepsPerRound,
+      step: results(ofSteps),
+      round: ofRound && results(ofRound),
+    }
   }
 
   tell(line: number, message: string): void {
@@ -183,14 +223,18 @@ class Analysis {
     if (Object.hasOwn(ofTheRun, name)) throw new RuleError(line, `“${name}” is ${ofTheRun[name]}`)
     if (this.vectors.has(name)) return
     const first = this.numbers.get(name)
-    if (first) throw new RuleError(line, `“${name}” has a value already, from line ${first.assignment.line}`)
+    if (first)
+      throw new RuleError(line, `“${name}” has a value already, from line ${first.assignment.line}`)
     this.numbers.set(name, { assignment })
   }
 
   private setRound({ every, line }: { every: Expression; line: number }): void {
     const typed = every.kind === 'name' ? this.numbers.get(every.name)?.assignment.value : every
     if (typed?.kind === 'number' && typed.isUnclear)
-      throw new RuleError(line, `the number of steps can be ${typed.value} or ${1_000 * typed.value}: write one of these`)
+      throw new RuleError(
+        line,
+        `the number of steps can be ${typed.value} or ${1_000 * typed.value}: write one of these`,
+      )
     const steps = this.value(every, line, null)
     const count = 'factor' in steps ? steps.factor : null
     if (typeof count !== 'number' || !Number.isInteger(count) || count < 1 || count > MAX_STEPS)
@@ -240,18 +284,34 @@ class Analysis {
           return block.named(name, moment, line)
         }
         if (!moment) return { factor: this.numberOf(name, line) }
-        if (name !== 'eta') throw new RuleError(line, `“${name}” is a number that stays the same, so there is no “${name}_${moment}”`)
-        if (moment === 'start') throw new RuleError(line, 'there is “eta_before” and “eta_mean”, but no “eta_start”')
-        return { factor: moment === 'before' ? ({ etaBefore }) => etaBefore : ({ etaMean }) => etaMean }
+        if (name !== 'eta')
+          throw new RuleError(
+            line,
+            `“${name}” is a number that stays the same, so there is no “${name}_${moment}”`,
+          )
+        if (moment === 'start')
+          throw new RuleError(line, 'there is “eta_before” and “eta_mean”, but no “eta_start”')
+        return {
+          factor: moment === 'before' ? ({ etaBefore }) => etaBefore : ({ etaMean }) => etaMean,
+        }
       }
       case 'call':
-        if (!block) throw new RuleError(line, `“${expression.name}” gives a vector, and here stands a number`)
+        if (!block)
+          throw new RuleError(line, `“${expression.name}” gives a vector, and here stands a number`)
         return block.called(expression, line)
       case 'sum': {
-        const values = expression.parts.map((part) => scaled(this.value(part.of, line, block), part.sign))
+        const values = expression.parts.map((part) =>
+          scaled(this.value(part.of, line, block), part.sign),
+        )
         if (values.every((value) => 'factor' in value))
-          return { factor: values.reduce<Factor>((sum, { factor }) => combined(sum, factor, (a, b) => a + b), 0) }
-        if (values.some((value) => 'factor' in value)) throw new RuleError(line, 'a number is added to a vector, or taken from one')
+          return {
+            factor: values.reduce<Factor>(
+              (sum, { factor }) => combined(sum, factor, (a, b) => a + b),
+              0,
+            ),
+          }
+        if (values.some((value) => 'factor' in value))
+          throw new RuleError(line, 'a number is added to a vector, or taken from one')
         return { terms: merged(values.flatMap((value) => ('terms' in value ? value.terms : []))) }
       }
       case 'product': {
@@ -260,10 +320,19 @@ class Analysis {
         for (const { of, isDivisor } of expression.parts) {
           const value = this.value(of, line, block)
           if (isDivisor && 'factor' in value && value.factor === 0)
-            throw new RuleError(line, `nothing can be divided by ${of.kind === 'name' ? `“${of.name}”, which is 0` : '0'}`)
-          if ('factor' in value) factor = isDivisor ? combined(factor, value.factor, (a, b) => a / b) : times(factor, value.factor)
+            throw new RuleError(
+              line,
+              `nothing can be divided by ${of.kind === 'name' ? `“${of.name}”, which is 0` : '0'}`,
+            )
+          if ('factor' in value)
+            factor = isDivisor
+              ? combined(factor, value.factor, (a, b) => a / b)
+              : times(factor, value.factor)
           else if (isDivisor || vector)
-            throw new RuleError(line, `vectors can only be multiplied with numbers, and not with or by each other`)
+            throw new RuleError(
+              line,
+              `vectors can only be multiplied with numbers, and not with or by each other`,
+            )
           else vector = value
         }
         if (typeof factor === 'number' && !isFinite32(factor))
@@ -334,7 +403,10 @@ class BlockReader implements Block {
 
   /** Adds a vector to the sum over the round. */
   addUp(name: string): void {
-    const terms = [this.keep(`${name} sum`, 0), this.current(name, 0)].map((of) => ({ of, factor: 1 }))
+    const terms = [this.keep(`${name} sum`, 0), this.current(name, 0)].map((of) => ({
+      of,
+      factor: 1,
+    }))
     this.results.set(`${name} sum`, { kind: 'combination', terms, line: 0 })
   }
 
@@ -353,29 +425,61 @@ class BlockReader implements Block {
       return { terms: [{ factor: 1, of: this.keep(`${name} start`, line) }] }
     }
     if (moment === 'mean') {
-      if (!this.isRound) throw new RuleError(line, `“${name}_mean” is known at the end of a round: use it after “every K steps:”`)
-      return { terms: [{ factor: 1 / this.analysis.averages(name, line), of: this.keep(`${name} sum`, line) }] }
+      if (!this.isRound)
+        throw new RuleError(
+          line,
+          `“${name}_mean” is known at the end of a round: use it after “every K steps:”`,
+        )
+      return {
+        terms: [
+          { factor: 1 / this.analysis.averages(name, line), of: this.keep(`${name} sum`, line) },
+        ],
+      }
     }
     const now = this.current(name, line)
     const slots = this.earlier.get(name) ?? new Map<Node, string>()
-    const slot = slots.get(now) ?? `${name} before${this.isRound ? ' round' : ''}${slots.size > 0 ? ` ${slots.size}` : ''}`
+    const slot =
+      slots.get(now) ??
+      `${name} before${this.isRound ? ' round' : ''}${slots.size > 0 ? ` ${slots.size}` : ''}`
     this.earlier.set(name, slots.set(now, slot))
     this.results.set(slot, now)
     return { terms: [{ factor: 1, of: this.keep(slot, line) }] }
   }
 
   called({ name, of, overSenders }: Extract<Expression, { kind: 'call' }>, line: number): Value {
-    if (of.kind === 'name' && !of.moment && !['x', 'g'].includes(of.name) && !this.analysis.isKnown(of.name))
-      throw new RuleError(line, `“${of.name}” is ${name === 'grad' ? 'used' : 'sent'}, but never changes`)
+    if (
+      of.kind === 'name' &&
+      !of.moment &&
+      !['x', 'g'].includes(of.name) &&
+      !this.analysis.isKnown(of.name)
+    )
+      throw new RuleError(
+        line,
+        `“${of.name}” is ${name === 'grad' ? 'used' : 'sent'}, but never changes`,
+      )
     const value = this.analysis.value(of, line, this)
     if ('factor' in value) throw new RuleError(line, `“${name}” takes a vector, such as ${name}(x)`)
     const node = this.single(value, line)
     if (overSenders) {
       if (node.kind !== 'compressed')
-        throw new RuleError(line, '“senderAverage” takes a compressed vector, such as senderAverage(compress(v))')
-      return { terms: [{ factor: 1, of: { kind: 'exchanged', how: 'average', of: node, line, overSenders } }] }
+        throw new RuleError(
+          line,
+          '“senderAverage” takes a compressed vector, such as senderAverage(compress(v))',
+        )
+      return {
+        terms: [
+          { factor: 1, of: { kind: 'exchanged', how: 'average', of: node, line, overSenders } },
+        ],
+      }
     }
-    return { terms: [{ factor: 1, of: name === 'grad' ? this.gradientAt(node, line) : this.applied(name, node, line) }] }
+    return {
+      terms: [
+        {
+          factor: 1,
+          of: name === 'grad' ? this.gradientAt(node, line) : this.applied(name, node, line),
+        },
+      ],
+    }
   }
 
   private applied(name: 'mix' | 'average' | 'compress', of: Node, line: number): Node {
@@ -389,21 +493,30 @@ class BlockReader implements Block {
   private current(name: string, line: number): Node {
     const node = this.results.get(name)
     if (node) return node
-    return name === 'g' && !this.isRound ? this.gradientAt(this.keep(MODEL, line), line) : this.keep(name, line)
+    return name === 'g' && !this.isRound
+      ? this.gradientAt(this.keep(MODEL, line), line)
+      : this.keep(name, line)
   }
 
   private keep(slot: string, line: number): Node {
     if (slot === 'g' && !this.analysis.isKnown('g'))
-      throw new RuleError(line, '“g” is the gradient of a step. At the end of a round, there is its mean, “g_mean”')
+      throw new RuleError(
+        line,
+        '“g” is the gradient of a step. At the end of a round, there is its mean, “g_mean”',
+      )
     const node = this.kept.get(slot) ?? { kind: 'kept', slot, line }
     this.kept.set(slot, node)
     return node
   }
 
   private gradientAt(at: Node, line: number): Node {
-    if (this.isRound) throw new RuleError(line, 'gradients belong to the steps, above “every … steps”')
+    if (this.isRound)
+      throw new RuleError(line, 'gradients belong to the steps, above “every … steps”')
     if (this.gradient?.kind === 'gradient' && this.gradient.at !== at)
-      throw new RuleError(line, 'a step has one gradient, and this would be a second one, at another point')
+      throw new RuleError(
+        line,
+        'a step has one gradient, and this would be a second one, at another point',
+      )
     this.gradient ??= { kind: 'gradient', at, line }
     return this.gradient
   }
@@ -412,6 +525,8 @@ class BlockReader implements Block {
   private single(value: Value, line: number): Node {
     if ('factor' in value) throw new RuleError(line, 'a vector cannot become a number')
     const [first, ...others] = value.terms
-    return first?.factor === 1 && others.length === 0 ? first.of : { kind: 'combination', terms: value.terms, line }
+    return first?.factor === 1 && others.length === 0
+      ? first.of
+      : { kind: 'combination', terms: value.terms, line }
   }
 }

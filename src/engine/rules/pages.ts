@@ -1,6 +1,7 @@
 /*
- * Formulas as browsers copy them from web pages: first as screen readers get them, in one piece or with a line for each sign, then their LaTeX source,
- * then as they are seen, or only some of these. The line
+ * Formulas as browsers copy them from web pages: first as screen readers get them, in one piece or
+ * with a line for each sign, then their LaTeX source, then as they are seen, or only some of these.
+ * The line
  *
  *     m=βm+gm = \beta m + gm=βm+g        is        m = \beta m + g
  */
@@ -31,10 +32,16 @@ function betweenRepeated(line: string): string {
   for (let length = most; length > 2; length--) {
     const [seen, between] = [text.slice(0, length), text.slice(length, -length)]
     // In x=mix(x), x=x-g, x=mix(x) there are commas between them.
-    if (text.endsWith(seen) && /^[^,;]*=[^,;]*$/.test(seen) && /^[^\s,;].*=.*[^\s,;]$/.test(between)) return between
+    if (
+      text.endsWith(seen) &&
+      /^[^,;]*=[^,;]*$/.test(seen) &&
+      /^[^\s,;].*=.*[^\s,;]$/.test(between)
+    )
+      return between
   }
   return line
 }
 
 /** Whether a formula came apart for good, because its indices stand in lines of their own. */
-export const isInPieces = (lines: readonly string[]): boolean => lines.filter((line) => line.trim() !== '' && isPiece(line)).length > 2
+export const isInPieces = (lines: readonly string[]): boolean =>
+  lines.filter((line) => line.trim() !== '' && isPiece(line)).length > 2

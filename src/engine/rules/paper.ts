@@ -13,12 +13,18 @@ const FRACTION: Replacement = [
   (_, above = '', a = '', below = '', b = '') => ` ((${above}${a}) / (${below}${b}))`,
 ]
 
-/** LaTeX, one after the other. What stands above a letter gets the brackets ‹ ›, which nothing else has. */
+/**
+ * LaTeX, one after the other. What stands above a letter gets the brackets ‹ ›, which nothing else
+ * has.
+ */
 const latex: readonly Replacement[] = [
   [/\\(?:begin|end|tag|label|comment)\*?\s*\{[^{}]*\}/gi, ' '],
   [/\\\\(?:\[[^[\]]*\])?/g, ', '],
   [/\\(?:math\w+|text\w*|operatorname|mbox|boldsymbol|bm)\*?\s*\{\s*([^{}]*?)\s*\}/g, ' $1'],
-  [/\\(?:left|right|[bB]igg?[lr]?|displaystyle|textstyle|limits|nonumber|notag|state|q?quad)(?![A-Za-z])|\\[,;:! ()[\]]|[$&`]/gi, ' '],
+  [
+    /\\(?:left|right|[bB]igg?[lr]?|displaystyle|textstyle|limits|nonumber|notag|state|q?quad)(?![A-Za-z])|\\[,;:! ()[\]]|[$&`]/gi,
+    ' ',
+  ],
   [/\\\{|\[/g, '('],
   [/\\\}|\]/g, ')'],
   [
@@ -29,7 +35,10 @@ const latex: readonly Replacement[] = [
   [/_\{\s*i\s*,?\s*([a-z])\s*\}/g, '_i$1'],
   [/_\{\s*(\w+)\s*\}/g, '_$1'],
   [/\^\s*\{([^{}]*)\}/g, (_, above) => `^‹${above.replace(/[\s()]/g, '')}›`],
-  [/\^\s*(?:\(([^()]*)\)|([A-Za-z]|[+-]?\d+)(?![A-Za-z\d]))/g, (_, a = '', b = '') => `^‹${a}${b}›`],
+  [
+    /\^\s*(?:\(([^()]*)\)|([A-Za-z]|[+-]?\d+)(?![A-Za-z\d]))/g,
+    (_, a = '', b = '') => `^‹${a}${b}›`,
+  ],
   [/\^‹([ij])›/g, '_$1'],
   FRACTION,
   [/\\(?:cdot|times|ast)(?![A-Za-z])/g, '*'],
@@ -37,7 +46,10 @@ const latex: readonly Replacement[] = [
   [/\\sum(?![A-Za-z])/g, 'Σ'],
   [/\\nabla(?![A-Za-z])/g, '∇'],
   [/\\(?:var(?=[a-z]))?(?=[A-Za-z])/g, ' '],
-  [/(?:(\d[\d.,]*)\s*\*\s*)?\b10\s*\^‹([+-]?\d+)›/g, (_, digits = '1', power) => `${digits}e${power}`],
+  [
+    /(?:(\d[\d.,]*)\s*\*\s*)?\b10\s*\^‹([+-]?\d+)›/g,
+    (_, digits = '1', power) => `${digits}e${power}`,
+  ],
 ]
 
 const SUM = String.raw`(?:[Σ∑]|\bsum(?=_))(\s*(?:[_^]\s*(?:\{[^{}]*\}|‹[^‹›]*›|[A-Za-z\d]+)\s*)*)`
@@ -45,8 +57,8 @@ const SUMMED = String.raw`([A-Za-z]\w*(?:\^‹[^‹›]*›)?(?:_\w+)?|\((?:[^()
 const ONE_OF_ALL = String.raw`(?:\(\(1\) / \([Nn]\)\)|\(\s*1\s*/\s*[Nn]\s*\)|\b1\s*/\s*[Nn]\b)`
 
 /**
- * Σ_j w_ij v_j is what `mix` gives, whatever the index is called. What has the worker's own index inside the sum is no sum over neighbors' vectors
- * alone, and stays.
+ * Σ_j w_ij v_j is what `mix` gives, whatever the index is called. What has the worker's own index
+ * inside the sum is no sum over neighbors' vectors alone, and stays.
  */
 const summed = (name: string) => (whole: string, limits: string, of: string) => {
   const index = /[a-z]/.exec(limits)?.[0] ?? 'j'
@@ -58,12 +70,19 @@ const sums: readonly Replacement[] = [
   [new RegExp(String.raw`${SUM}[wWaA]_?i[a-z](?:\^‹[^‹›]*›)?\s*${SUMMED}`, 'g'), summed('mix')],
   [new RegExp(String.raw`${ONE_OF_ALL}\s*${SUM}${SUMMED}`, 'g'), summed('average')],
   // ∇F_i(x_i; ξ_i): the pictures of a step are always its own.
-  [/(?:∇(?:_\w+)?\s*[A-Za-z]\w*|\bgrad(?:\s+[A-Za-z]\w*)?)\s*\(((?:[^();,]|\([^()]*\))*)(?:[;,](?:[^()]|\([^()]*\))*)?\)/g, ' grad($1)'],
+  [
+    /(?:∇(?:_\w+)?\s*[A-Za-z]\w*|\bgrad(?:\s+[A-Za-z]\w*)?)\s*\(((?:[^();,]|\([^()]*\))*)(?:[;,](?:[^()]|\([^()]*\))*)?\)/g,
+    ' grad($1)',
+  ],
 ]
 
 /** A formula in plain letters. */
 export const plain = (formula: string): string =>
   [...latex, ...sums]
-    .reduce((result, [pattern, by]) => (typeof by === 'string' ? result.replace(pattern, by) : result.replace(pattern, by)), formula)
+    .reduce(
+      (result, [pattern, by]) =>
+        typeof by === 'string' ? result.replace(pattern, by) : result.replace(pattern, by),
+      formula,
+    )
     .replace(/\s+/g, ' ')
     .trim()

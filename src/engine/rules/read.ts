@@ -1,7 +1,8 @@
 /*
- * Takes a rule from text to something that can be trained with. `copied.ts`, `signs.ts`, `paper.ts` and `steps.ts` bring what people copy into plain
- * letters, `syntax.ts` reads these, `meaning.ts` finds out which vector follows from which, and `schedule.ts` makes operations of that. `algorithm.ts`
- * does them in training, and `trial.ts` runs the rule in float64.
+ * Takes a rule from text to something that can be trained with. `copied.ts`, `signs.ts`, `paper.ts`
+ * and `steps.ts` bring what people copy into plain letters, `syntax.ts` reads these, `meaning.ts`
+ * finds out which vector follows from which, and `schedule.ts` makes operations of that.
+ * `algorithm.ts` does them in training, and `trial.ts` runs the rule in float64.
  */
 
 import { type Meaning, meaningOf } from './meaning.ts'

@@ -1,6 +1,11 @@
 import { describe, expect, it } from 'vitest'
 import { tryRule } from '../../app/dashboard/update-rule/try-rule.ts'
-import { ruleApart as apart, ruleInOneLine as inOneLine, numbersInRule as numbersIn, withNumber } from '../../library/index.ts'
+import {
+  ruleApart as apart,
+  ruleInOneLine as inOneLine,
+  numbersInRule as numbersIn,
+  withNumber,
+} from '../../library/index.ts'
 import { ruleAlgorithm } from '../algorithms/from-rule/algorithm.ts'
 import type { SettlingContext } from '../algorithms/types.ts'
 import { plainVectors } from '../backends/plain/vector.ts'
@@ -20,32 +25,65 @@ it.each([
     '2: “beta” has no value. If it is a number, add a line such as beta = 0.9; if a vector, one that changes it',
   ],
   ['x = x - eta g\nx = x + mix(c) - c', '2: “c” is sent, but never changes'],
-  ['x = x - eta g g', '1: vectors can only be multiplied with numbers, and not with or by each other'],
+  [
+    'x = x - eta g g',
+    '1: vectors can only be multiplied with numbers, and not with or by each other',
+  ],
   ['x = x - eta', '1: a number is added to a vector, or taken from one'],
-  ['m = 0.9 m + g\nx = x - eta g', '1: “m” is computed here, but no line uses it to change the model'],
+  [
+    'm = 0.9 m + g\nx = x - eta g',
+    '1: “m” is computed here, but no line uses it to change the model',
+  ],
   ['x = mix(x)', '1: no line uses the gradient g, so nothing would be learned'],
   ['m = g', '1: no line changes the model x: add one such as x = x - eta g'],
-  ['x = x - eta g\nevery K steps: x = mix(x)\nK = 2.5', '2: “every … steps” takes a whole number from 1 to 10,000; got 2.5'],
-  ['x = x - eta g\nevery 4 steps x = mix(x)', '2: write “every K steps:”, with a colon, and K = 4 in a line of its own'],
-  ['x = x - eta g / 2 eta', '1: after “/”, put brackets around all that you divide by, as in a / (K eta)'],
+  [
+    'x = x - eta g\nevery K steps: x = mix(x)\nK = 2.5',
+    '2: “every … steps” takes a whole number from 1 to 10,000; got 2.5',
+  ],
+  [
+    'x = x - eta g\nevery 4 steps x = mix(x)',
+    '2: write “every K steps:”, with a colon, and K = 4 in a line of its own',
+  ],
+  [
+    'x = x - eta g / 2 eta',
+    '1: after “/”, put brackets around all that you divide by, as in a / (K eta)',
+  ],
   ['x = (x - eta g', '1: a bracket is not closed in “(x - eta g”'],
   ['eta = 0.1\nx = x - eta g', '1: “eta” is the learning rate, which the run sets'],
-  ['x = mix(x) - eta average(g)', '1: a rule either mixes with neighbors or averages over all workers; this one does both'],
-  ['x = x - eta (g + grad(x - eta g))', '1: a step has one gradient, and this would be a second one, at another point'],
-  ['x = x - eta g_mean\nevery 4 steps: x = mix(x)', '1: “g_mean” is known at the end of a round: use it after “every K steps:”'],
+  [
+    'x = mix(x) - eta average(g)',
+    '1: a rule either mixes with neighbors or averages over all workers; this one does both',
+  ],
+  [
+    'x = x - eta (g + grad(x - eta g))',
+    '1: a step has one gradient, and this would be a second one, at another point',
+  ],
+  [
+    'x = x - eta g_mean\nevery 4 steps: x = mix(x)',
+    '1: “g_mean” is known at the end of a round: use it after “every K steps:”',
+  ],
   ['x = x - a g\na = b a\nb = 2', '2: “a” follows only from itself, so it would stay zero'],
   [
     'x = x - eta g\nevery 4 steps:\nx = mix(x)',
     '2: nothing happens after “every … steps:”. Write it on the same line, or indent the lines below that belong to it',
   ],
   ['x = x - a g\na = 1,000', '2: got “1,000”; it can mean 1 or 1000, so write one of these'],
-  ['x = x - eta g\nevery K steps: x = mix(x)\nK = 2.000', '2: the number of steps can be 2 or 2000: write one of these'],
+  [
+    'x = x - eta g\nevery K steps: x = mix(x)\nK = 2.000',
+    '2: the number of steps can be 2 or 2000: write one of these',
+  ],
   ['x = x - a g\na = 90%', '2: got “90%”; write 0.9 for 90 %'],
   ['x = x - a g\na = 1e999', '2: got “1e999”, which is too large; allowed: numbers up to 3e38'],
   ['x = x - a g\na = 1 / 0', '2: nothing can be divided by 0'],
   ['x = x - g / a\na = 0', '1: nothing can be divided by “a”, which is 0'],
-  ['x = x - 0 9 g', '1: “0 9” can be one number or two: write it without a space, or a * between them'],
-  ['x = x - eta g (2.1)', '1: “(2.1)” can be the number of an equation, or a factor: leave it out, or write the factor first'],
+  [
+    'x = x - 0 9 g',
+    '1: “0 9” can be one number or two: write it without a space, or a * between them',
+  ],
+  [
+    'x = x - eta g (2.1)',
+    '1: “(2.1)” can be the number of an equation, or a factor: leave it out, or write the factor first',
+  ],
   [
     'x = mix(x, g)',
     '1: “,” has no place in “mix(x, g)”; brackets hold one vector, as in mix(x), and elsewhere a comma comes before the next name and its “=”',
@@ -57,11 +95,17 @@ it.each([
 })
 
 it('names every mistake, in the order of the lines', () => {
-  expect(problemsOf('y = x ^ 2\n\nx = x - eta g\nz = (x').map((problem) => problem.split(':')[0])).toEqual(['1', '4'])
+  expect(
+    problemsOf('y = x ^ 2\n\nx = x - eta g\nz = (x').map((problem) => problem.split(':')[0]),
+  ).toEqual(['1', '4'])
 })
 
 it('reads what is copied from a paper', () => {
-  expect(problemsOf('m_i ← β m_i + g_i   # heavy ball\nx_i ← x_i − η m_i, β = 0.9\nevery 4 steps:  x_i = mix(x_i)')).toEqual([])
+  expect(
+    problemsOf(
+      'm_i ← β m_i + g_i   # heavy ball\nx_i ← x_i − η m_i, β = 0.9\nevery 4 steps:  x_i = mix(x_i)',
+    ),
+  ).toEqual([])
 })
 
 /** Rules as papers and their LaTeX sources print them, and what they mean. */
@@ -105,8 +149,16 @@ it.each([
   ['the numbers of lines', '9: m ← 0.9 m + g ▷ momentum\n10: x ← x − η m', HEAVY_BALL],
   ['a list', '• m = 0.9 m + g\n• x = x - eta m', HEAVY_BALL],
   ['one line', 'm = 0.9 * m + g; x = x - eta * m;', HEAVY_BALL.replace('\n', ', ')],
-  ['LaTeX', String.raw`\begin{align} m &= 0.9\,m + g \\ x &= x - \eta\,m \tag{4} \end{align}`, 'm = 0.9 m + g, x = x - eta m'],
-  ['an algorithm in LaTeX', '\\State $m \\gets 0.9 m + g$ \\Comment{momentum}\n$x \\gets x - \\eta m$ % step', HEAVY_BALL],
+  [
+    'LaTeX',
+    String.raw`\begin{align} m &= 0.9\,m + g \\ x &= x - \eta\,m \tag{4} \end{align}`,
+    'm = 0.9 m + g, x = x - eta m',
+  ],
+  [
+    'an algorithm in LaTeX',
+    '\\State $m \\gets 0.9 m + g$ \\Comment{momentum}\n$x \\gets x - \\eta m$ % step',
+    HEAVY_BALL,
+  ],
   ['a chat', '\\[ m = 0.9 m + g \\]\n`x = x - eta m`', HEAVY_BALL],
   ['a Chinese keyboard', 'm ＝ ０．９ m ＋ g；\nx ＝ x － eta m。', HEAVY_BALL],
   ['Word', '𝑚 = 0.9𝑚 + 𝑔\n𝑥 = 𝑥 – 𝜂𝑚', HEAVY_BALL],
@@ -116,8 +168,16 @@ it.each([
     'm\n=\n0.9\nm\n+\ng\nm=0.9m+g\nx = x - eta m',
     '\n\n\n\n\n\nm = 0.9 m + g\nx = x - eta m',
   ],
-  ['a formula of a page with its source', 'mt=0.9mt−1+gtm_t = 0.9 m_{t-1} + g_tmt\u200b=0.9mt−1\u200b+gt\u200b\nx = x - eta m', HEAVY_BALL],
-  ['what is done twice in one line', 'x=mix(x), x=x-g, x=mix(x)', 'x = mix(x) , x = x - g , x = mix(x)'],
+  [
+    'a formula of a page with its source',
+    'mt=0.9mt−1+gtm_t = 0.9 m_{t-1} + g_tmt\u200b=0.9mt−1\u200b+gt\u200b\nx = x - eta m',
+    HEAVY_BALL,
+  ],
+  [
+    'what is done twice in one line',
+    'x=mix(x), x=x-g, x=mix(x)',
+    'x = mix(x) , x = x - g , x = mix(x)',
+  ],
   ['Wikipedia', 'm = 0.9 m + g {\\displaystyle m=0.9\\,m+g}\nx = x - eta m', HEAVY_BALL],
   ['small letters', 'mₜ₊₁ = 0.9 mₜ + gₜ\nxₜ₊₁ = xₜ − η mₜ₊₁', HEAVY_BALL],
   ['other names of the model', 'm = 0.9 m + g\nθ = θ - η m', HEAVY_BALL],
@@ -128,20 +188,36 @@ it.each([
   ],
   ['a PDF file with steps above', 'm(t+1) = 0.9 m(t) + g(t)\nx(t+1) = x(t) − η m(t+1)', HEAVY_BALL],
   ['a program with steps', 'm[k+1] = 0.9 m[k] + g[k]\nx[k+1] = x[k] - eta*m[k+1]', HEAVY_BALL],
-  ['indices beside steps', 'm_{t+1,i} = 0.9 m_{t,i} + g_{t,i}\nx_{t+1,i} = x_{t,i} - η m_{t+1,i}', HEAVY_BALL],
+  [
+    'indices beside steps',
+    'm_{t+1,i} = 0.9 m_{t,i} + g_{t,i}\nx_{t+1,i} = x_{t,i} - η m_{t+1,i}',
+    HEAVY_BALL,
+  ],
   ['capitals', 'm = 0.9 M + G\nX = X - eta m', HEAVY_BALL],
   ['a long formula', 'x = x - eta g\n  - 0.1 x', 'x = x - eta g - 0.1 x'],
   ['a program', 'x -= eta * g  # step', 'x = x - (eta g)'],
   ['powers of ten', 'x = x - 1.5·10⁻³ g', 'x = x - 1.5e-3 g'],
-  ['an average', String.raw`x = \frac{1}{N} \sum_{j=1}^N (x_j - \eta g_j)`, 'x = average(x - eta g)'],
-  ['a sum with other indices', String.raw`x = \sum_{k \in \mathcal{N}_i} w_{ik} x_k - \eta \{g\}`, 'x = mix(x) - eta g'],
+  [
+    'an average',
+    String.raw`x = \frac{1}{N} \sum_{j=1}^N (x_j - \eta g_j)`,
+    'x = average(x - eta g)',
+  ],
+  [
+    'a sum with other indices',
+    String.raw`x = \sum_{k \in \mathcal{N}_i} w_{ik} x_k - \eta \{g\}`,
+    'x = mix(x) - eta g',
+  ],
   ['lines that are indented alike', NOW_AND_THEN.replace(/^/gm, '    '), NOW_AND_THEN],
   [
     'an indented list',
     '- x = x - eta g\n- every 4 steps:\n  - x = mix(x)\n- x = x - 0.1 x',
     NOW_AND_THEN.replace('  x = mix', '\n  x = mix'),
   ],
-  ['groups of digits', 'x = x - eta g\nevery K steps: x = mix(x)\nK = 1 002', 'x = x - eta g\nevery K steps: x = mix(x)\nK = 1002'],
+  [
+    'groups of digits',
+    'x = x - eta g\nevery K steps: x = mix(x)\nK = 1 002',
+    'x = x - eta g\nevery K steps: x = mix(x)\nK = 1002',
+  ],
 ])('reads %s', (_, text, meant) => {
   expect(problemsOf(text)).toEqual([])
   expect(readRule(text)).toEqual(readRule(meant))
@@ -166,13 +242,21 @@ it('refuses at once what is too long or too deep', () => {
   for (const part of ['Σ_a', '_a', ' ', '(', '^{', 'a', '\\hat'])
     expect(problemsOf(`x = Σ${part.repeat(3_900 / part.length)}`), part).not.toEqual([])
   expect(problemsOf('x = x - eta g\n'.repeat(41))).toEqual(['41: a rule has at most 40 lines'])
-  expect(problemsOf('#'.repeat(4_001))).toEqual(['1: a rule has at most 4,000 characters, and this one has 4,001'])
-  expect(problemsOf(`x = ${'('.repeat(1_000)}g${')'.repeat(1_000)}`)).toEqual(['1: too many brackets'])
+  expect(problemsOf('#'.repeat(4_001))).toEqual([
+    '1: a rule has at most 4,000 characters, and this one has 4,001',
+  ])
+  expect(problemsOf(`x = ${'('.repeat(1_000)}g${')'.repeat(1_000)}`)).toEqual([
+    '1: too many brackets',
+  ])
   expect(problemsOf(`x = ${'mix('.repeat(5)}x - eta g${')'.repeat(5)}`)).toEqual([
     '1: a step can exchange 4 times, one after the other; here it is 5 times',
   ])
-  const many = Array.from({ length: 30 }, (_, i) => `v${i} = v${i} + g, x = x - eta v${i}`).join('\n')
-  expect(problemsOf(many)).toEqual(['1: this rule needs 31 vectors of the model’s length; allowed: 24'])
+  const many = Array.from({ length: 30 }, (_, i) => `v${i} = v${i} + g, x = x - eta v${i}`).join(
+    '\n',
+  )
+  expect(problemsOf(many)).toEqual([
+    '1: this rule needs 31 vectors of the model’s length; allowed: 24',
+  ])
 })
 
 describe('its operations', () => {
@@ -180,7 +264,8 @@ describe('its operations', () => {
     const found = ruleOf(text)
     return 'rule' in found ? found.rule.program : expect.fail(JSON.stringify(found.problems))
   }
-  const rounds = ({ step }: ReturnType<typeof programOf>) => step.filter(({ kind }) => kind === 'exchange')
+  const rounds = ({ step }: ReturnType<typeof programOf>) =>
+    step.filter(({ kind }) => kind === 'exchange')
 
   it('need as many vectors as a built-in method', () => {
     expect(programOf('m = 0.9 m + g\nx = x - eta m\nevery 4 steps: x = mix(x)').vectors).toBe(2)
@@ -188,7 +273,9 @@ describe('its operations', () => {
   })
 
   it('send in one round what can travel together, and nothing twice', () => {
-    const program = programOf('x = x - eta g\ny = mix(x), c = c + mix(g) - g\nx = mix(x) + y - mix(x) - eta c')
+    const program = programOf(
+      'x = x - eta g\ny = mix(x), c = c + mix(g) - g\nx = mix(x) + y - mix(x) - eta c',
+    )
     expect(rounds(program)).toMatchObject([{ vectors: [expect.anything(), expect.anything()] }])
     expect(rounds(programOf('x = mix(mix(x - eta g))'))).toHaveLength(2)
   })
@@ -205,34 +292,43 @@ it.each([
   ['m = 0.9 m + g, x = mix(x - eta m)', []],
   ['x = x - eta average(g)', ['model']],
   ['m = 0.9 m + g, x = average(x - eta m)', []],
-])('when others join or leave, “%s” makes these equal: %j, and all but the model begin again', async (text, expected) => {
-  const space = plainVectors(2)
-  const memory = new Memory(space)
-  const model = memory.vector('model')
-  model.write(Float32Array.of(1, 2))
-  const found = ruleOf(text)
-  const { program } = 'rule' in found ? found.rule : expect.fail()
-  const compressor = { compress: () => expect.fail() }
-  const worker = ruleAlgorithm(program, { model, memory, compressor, resetCompressor: compressor })
-  const gradient = space.zeros()
-  gradient.write(Float32Array.of(1, 1))
-  const common: string[] = []
-  const context = {
-    learningRate: 0.5,
-    size: 2,
-    step: 0,
-    gradient: async () => gradient,
-    mix: async () => {},
-    average: async () => {},
-    makeCommon: async (vectors: object) => void common.push(...Object.keys(vectors)),
-  } as Partial<SettlingContext> as SettlingContext
-  await worker.step(context)
-  await worker.onRosterChange(context)
-  expect(common).toEqual(expected)
-  expect([...(await model.read())]).toEqual([0.5, 1.5])
-  const { vectors } = await memory.save()
-  for (const [name, values] of Object.entries(vectors)) if (name !== 'model') expect([...values], name).toEqual([0, 0])
-})
+])(
+  'when others join or leave, “%s” makes these equal: %j, and all but the model begin again',
+  async (text, expected) => {
+    const space = plainVectors(2)
+    const memory = new Memory(space)
+    const model = memory.vector('model')
+    model.write(Float32Array.of(1, 2))
+    const found = ruleOf(text)
+    const { program } = 'rule' in found ? found.rule : expect.fail()
+    const compressor = { compress: () => expect.fail() }
+    const worker = ruleAlgorithm(program, {
+      model,
+      memory,
+      compressor,
+      resetCompressor: compressor,
+    })
+    const gradient = space.zeros()
+    gradient.write(Float32Array.of(1, 1))
+    const common: string[] = []
+    const context = {
+      learningRate: 0.5,
+      size: 2,
+      step: 0,
+      gradient: async () => gradient,
+      mix: async () => {},
+      average: async () => {},
+      makeCommon: async (vectors: object) => void common.push(...Object.keys(vectors)),
+    } as Partial<SettlingContext> as SettlingContext
+    await worker.step(context)
+    await worker.onRosterChange(context)
+    expect(common).toEqual(expected)
+    expect([...(await model.read())]).toEqual([0.5, 1.5])
+    const { vectors } = await memory.save()
+    for (const [name, values] of Object.entries(vectors))
+      if (name !== 'model') expect([...values], name).toEqual([0, 0])
+  },
+)
 
 it('keeps vectors of any name beside the model, also after an interruption', async () => {
   const found = ruleOf('model = 0.5 model + g, constructor = model, x = x - constructor')
@@ -241,12 +337,19 @@ it('keeps vectors of any name beside the model, also after an interruption', asy
   const space = plainVectors(1)
   const gradient = space.zeros()
   gradient.write(Float32Array.of(1))
-  const context = { learningRate: 1, size: 1, step: 0, gradient: async () => gradient } as Partial<SettlingContext> as SettlingContext
+  const context = {
+    learningRate: 1,
+    size: 1,
+    step: 0,
+    gradient: async () => gradient,
+  } as Partial<SettlingContext> as SettlingContext
   let saved = await new Memory(space).save()
   for (const expected of [-1, -2.5]) {
     const memory = new Memory(space, saved)
     const model = memory.vector('model')
-    await ruleAlgorithm(program, { model, memory, compressor, resetCompressor: compressor }).step(context)
+    await ruleAlgorithm(program, { model, memory, compressor, resetCompressor: compressor }).step(
+      context,
+    )
     saved = await memory.save()
     expect([...saved.vectors.model]).toEqual([expected])
   }
@@ -254,8 +357,16 @@ it('keeps vectors of any name beside the model, also after an interruption', asy
 
 it('takes no longer when everything follows from what came before, twice', async () => {
   const numbers = Array.from({ length: 60 }, (_, i) => `n${i + 1} = 0.5 n${i} + 0.5 n${i}`)
-  const vectors = Array.from({ length: 60 }, (_, i) => (i % 2 ? 'a = 0.5 a + 0.5 b' : 'b = 0.5 a + 0.5 b'))
-  const text = ['n0 = eta', numbers.join(', '), 'a = x, b = x - n60 g', vectors.join(', '), 'x = mix(a)'].join('\n')
+  const vectors = Array.from({ length: 60 }, (_, i) =>
+    i % 2 ? 'a = 0.5 a + 0.5 b' : 'b = 0.5 a + 0.5 b',
+  )
+  const text = [
+    'n0 = eta',
+    numbers.join(', '),
+    'a = x, b = x - n60 g',
+    vectors.join(', '),
+    'x = mix(a)',
+  ].join('\n')
   const states = await trialOf(text, 3)
   expect(states).toHaveLength(3)
 })
@@ -280,13 +391,20 @@ const trial = {
   compress: (values: number[]) => values,
 }
 
-/** What a rule says, line by line, without any thought of vectors that could be saved: one number for each worker. */
+/**
+ * What a rule says, line by line, without any thought of vectors that could be saved: one number
+ * for each worker.
+ */
 function plainly(text: string, steps: number): number[] {
   const { rule } = readRule(text)
   const [W] = trial.matrices
   const values = new Map([['x', new Array<number>(size).fill(3)]])
   const current = (name: string) => values.get(name) ?? new Array<number>(size).fill(0)
-  const [before, start, sum] = [new Map<Expression, number[]>(), new Map([['x', current('x')]]), new Map<string, number[]>()]
+  const [before, start, sum] = [
+    new Map<Expression, number[]>(),
+    new Map([['x', current('x')]]),
+    new Map<string, number[]>(),
+  ]
   const names = ['x', 'a', 'b', 'c', 'g']
   const evaluate = (of: Expression): number[] => {
     switch (of.kind) {
@@ -303,14 +421,18 @@ function plainly(text: string, steps: number): number[] {
       }
       case 'call': {
         const inner = evaluate(of.of)
-        return of.name === 'mix' ? W.map((row) => row.reduce((total, w, j) => total + w * inner[j], 0)) : inner
+        return of.name === 'mix'
+          ? W.map((row) => row.reduce((total, w, j) => total + w * inner[j], 0))
+          : inner
       }
       case 'sum':
         return of.parts
           .map((part) => evaluate(part.of).map((value) => part.sign * value))
           .reduce((p, q) => p.map((value, i) => value + q[i]))
       case 'product':
-        return of.parts.map((part) => evaluate(part.of)).reduce((p, q) => p.map((value, i) => value * q[i]))
+        return of.parts
+          .map((part) => evaluate(part.of))
+          .reduce((p, q) => p.map((value, i) => value * q[i]))
     }
   }
   for (let step = 0; step < steps; step++) {
@@ -338,7 +460,10 @@ it('does what its lines say one after the other, whatever they are', { tags: 'lo
   const pick = <T>(all: readonly T[]): T => all[random.integer(all.length)]
   const expression = (names: readonly string[], depth = 0): string =>
     Array.from({ length: 1 + random.integer(3) }, () => {
-      const atom = random.integer(4) === 0 && depth < 2 ? `${pick(['mix', 'compress'])}(${expression(names, depth + 1)})` : pick(names)
+      const atom =
+        random.integer(4) === 0 && depth < 2
+          ? `${pick(['mix', 'compress'])}(${expression(names, depth + 1)})`
+          : pick(names)
       return random.integer(3) === 0 ? atom : `0.${1 + random.integer(5)} ${atom}`
     }).join(pick([' + ', ' - ']))
   const lines = (count: number, names: readonly string[]) =>
@@ -350,14 +475,17 @@ it('does what its lines say one after the other, whatever they are', { tags: 'lo
       ...lines(1 + random.integer(4), [...kept, 'g', 'g_before']),
       'x = x - eta g + 0.1 a - 0.1 b + 0.1 c',
       'every 3 steps:',
-      ...lines(1 + random.integer(3), [...kept, 'a_mean', 'g_mean', 'x_mean']).map((line) => `  ${line}`),
+      ...lines(1 + random.integer(3), [...kept, 'a_mean', 'g_mean', 'x_mean']).map(
+        (line) => `  ${line}`,
+      ),
     ].join('\n')
     if ('problems' in ruleOf(text)) continue
     tried++
     const expected = plainly(text, 8)
     const actual = (await trialOf(text, 8)).at(-1)?.x.flat() ?? []
     const largest = Math.max(1, ...expected.map(Math.abs))
-    for (const [k, value] of actual.entries()) expect(Math.abs(value - expected[k]) / largest, text).toBeLessThan(1e-9)
+    for (const [k, value] of actual.entries())
+      expect(Math.abs(value - expected[k]) / largest, text).toBeLessThan(1e-9)
   }
   expect(tried).toBeGreaterThan(100)
 })
@@ -371,7 +499,11 @@ it('changes a number where it stands', () => {
   expect(withNumber(text, 'beta', '0.5')).toBe(text.replace('0.9', '0.5'))
   expect(numbersIn('β = 0.9, \\mu = 1\nx = β x').map(({ name }) => name)).toEqual(['β', '\\mu'])
   expect(withNumber('β = 0.9', 'β', '0.5')).toBe('β = 0.5')
-  expect(numbersIn('a = 0,9, b = 1 002,\nc = −1e-3').map(({ typed }) => typed)).toEqual(['0,9', '1 002,', '−1e-3'])
+  expect(numbersIn('a = 0,9, b = 1 002,\nc = −1e-3').map(({ typed }) => typed)).toEqual([
+    '0,9',
+    '1 002,',
+    '−1e-3',
+  ])
 })
 
 it('keeps a number that is being typed with a comma', () => {
@@ -381,9 +513,12 @@ it('keeps a number that is being typed with a comma', () => {
 })
 
 it('is told apart from others by what they do not say', () => {
-  const rule = 'm = beta m + g\nx = x - eta m\nevery K steps:\n  x = mix(x)\nbeta = 0.9, K = 4 # usual'
+  const rule =
+    'm = beta m + g\nx = x - eta m\nevery K steps:\n  x = mix(x)\nbeta = 0.9, K = 4 # usual'
   const other = rule.replace('mix', 'average').replace('4', '8')
-  expect(inOneLine(rule)).toBe('m = beta m + g, x = x - eta m, every K steps: x = mix(x), beta = 0.9, K = 4')
+  expect(inOneLine(rule)).toBe(
+    'm = beta m + g, x = x - eta m, every K steps: x = mix(x), beta = 0.9, K = 4',
+  )
   expect(apart(rule, [rule.replace('0.9', '0.5')])).toBe('beta = 0.9')
   expect(apart(rule, [rule, other])).toBe('every K steps: x = mix(x), K = 4')
   expect(apart(rule, [rule])).toBe('')

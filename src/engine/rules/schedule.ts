@@ -1,21 +1,46 @@
 /*
- * Turns what a rule means into operations on as few vectors as possible. Everything that can travel together is sent in one round, and a vector is
- * changed in place where nobody needs its old value. So a typed rule takes the time and the memory of a built-in one.
+ * Turns what a rule means into operations on as few vectors as possible. Everything that can travel
+ * together is sent in one round, and a vector is changed in place where nobody needs its old value.
+ * So a typed rule takes the time and the memory of a built-in one.
  */
 
-import { type Block, beginsAsModel, type Factor, inputsOf, type Meaning, MODEL, type Node, numberAt, type Term } from './meaning.ts'
+import {
+  type Block,
+  beginsAsModel,
+  type Factor,
+  inputsOf,
+  type Meaning,
+  MODEL,
+  type Node,
+  numberAt,
+  type Term,
+} from './meaning.ts'
 import { RuleError } from './syntax.ts'
 
-/** Where a value is: one of the rule's vectors, a message, or the gradient, which must not be changed. */
+/**
+ * Where a value is: one of the rule's vectors, a message, or the gradient, which must not be
+ * changed.
+ */
 export type Source = { in: 'vector' | 'message'; at: number } | { in: 'gradient' }
 
 export type Operation =
   | { kind: 'gradient'; at: number }
   /** v = own v + sum of factor * source. Without `own`, the old value does not count. */
-  | { kind: 'combine'; into: number; own?: Factor; terms: readonly { factor: Factor; of: Source }[] }
+  | {
+      kind: 'combine'
+      into: number
+      own?: Factor
+      terms: readonly { factor: Factor; of: Source }[]
+    }
   | { kind: 'compress'; of: number; into: number }
   /** replaces vectors, and makes new messages of others */
-  | { kind: 'exchange'; how: 'mix' | 'average'; vectors: readonly number[]; model: number | null; messages: readonly Transfer[] }
+  | {
+      kind: 'exchange'
+      how: 'mix' | 'average'
+      vectors: readonly number[]
+      model: number | null
+      messages: readonly Transfer[]
+    }
 
 interface Transfer {
   overSenders?: true
@@ -43,17 +68,34 @@ const MAX_ROUNDS = 4
 export function scheduled(meaning: Meaning): Program {
   const { step, round, stepsPerRound } = meaning
   const slots = [
-    ...new Set([MODEL, ...step.results.keys(), ...(round?.results.keys() ?? []), ...keptIn(step), ...(round ? keptIn(round) : [])]),
+    ...new Set([
+      MODEL,
+      ...step.results.keys(),
+      ...(round?.results.keys() ?? []),
+      ...keptIn(step),
+      ...(round ? keptIn(round) : []),
+    ]),
   ]
   const vectors = { count: slots.length }
-  const operations = (block: Block | null) => (block ? new Schedule(block, slots, vectors, stepsPerRound).operations : [])
-  const program = { slots, stepsPerRound, step: operations(step), round: operations(round), vectors: vectors.count }
+  const operations = (block: Block | null) =>
+    block ? new Schedule(block, slots, vectors, stepsPerRound).operations : []
+  const program = {
+    slots,
+    stepsPerRound,
+    step: operations(step),
+    round: operations(round),
+    vectors: vectors.count,
+  }
   if (vectors.count > MAX_VECTORS)
-    throw new RuleError(1, `this rule needs ${vectors.count} vectors of the model’s length; allowed: ${MAX_VECTORS}`)
+    throw new RuleError(
+      1,
+      `this rule needs ${vectors.count} vectors of the model’s length; allowed: ${MAX_VECTORS}`,
+    )
   return program
 }
 
-const keptIn = (block: Block) => inOrder(block).flatMap((node) => (node.kind === 'kept' ? [node.slot] : []))
+const keptIn = (block: Block) =>
+  inOrder(block).flatMap((node) => (node.kind === 'kept' ? [node.slot] : []))
 
 /** Everything that the results follow from, each after what it follows from itself. */
 function inOrder({ results }: Block): Node[] {
@@ -84,7 +126,8 @@ class Schedule {
   ) {
     const nodes = inOrder(block)
     this.wanted = new Map(block.results)
-    for (const node of [...nodes.flatMap(inputsOf), ...block.results.values()]) this.uses.set(node, (this.uses.get(node) ?? 0) + 1)
+    for (const node of [...nodes.flatMap(inputsOf), ...block.results.values()])
+      this.uses.set(node, (this.uses.get(node) ?? 0) + 1)
     slots.forEach((slot, at) => {
       const kept = nodes.find((node) => node.kind === 'kept' && node.slot === slot)
       if (kept) this.sources.set(kept, { in: 'vector', at })
@@ -94,7 +137,11 @@ class Schedule {
     })
     const levels = new Map<Node, number>()
     for (const node of nodes)
-      levels.set(node, Math.max(0, ...inputsOf(node).map((input) => levels.get(input) ?? 0)) + (node.kind === 'exchanged' ? 1 : 0))
+      levels.set(
+        node,
+        Math.max(0, ...inputsOf(node).map((input) => levels.get(input) ?? 0)) +
+          (node.kind === 'exchanged' ? 1 : 0),
+      )
     const last = Math.max(0, ...levels.values())
     if (last > MAX_ROUNDS)
       throw new RuleError(
@@ -123,7 +170,10 @@ class Schedule {
     this.settle()
   }
 
-  /** Uses a value as a vector. What is a message, or the gradient, becomes one for as long as that takes. */
+  /**
+   * Uses a value as a vector. What is a message, or the gradient, becomes one for as long as that
+   * takes.
+   */
   private withVector(node: Node, use: (at: number) => void): void {
     const source = this.sourceOf(node)
     if (source.in === 'vector') return use(source.at)
@@ -135,13 +185,18 @@ class Schedule {
   private combine(node: Node, terms: readonly Term[]): void {
     const home = this.homeOf(node)
     /** A vector that nobody needs afterwards can become the sum. */
-    const inPlace = terms.filter(({ of }) => this.uses.get(of) === 1 && this.sourceOf(of).in === 'vector')
+    const inPlace = terms.filter(
+      ({ of }) => this.uses.get(of) === 1 && this.sourceOf(of).in === 'vector',
+    )
     const vectorOf = ({ of }: Term) => (this.sourceOf(of) as { at: number }).at
     const isFree = home !== undefined && !this.taken.has(home)
     const own =
-      inPlace.find((term) => vectorOf(term) === home) ?? (isFree ? undefined : inPlace.find((term) => vectorOf(term) >= this.slots.length))
+      inPlace.find((term) => vectorOf(term) === home) ??
+      (isFree ? undefined : inPlace.find((term) => vectorOf(term) >= this.slots.length))
     const into = own ? vectorOf(own) : isFree ? home : this.spare()
-    const others = terms.filter((term) => term !== own).map(({ factor, of }) => ({ factor, of: this.sourceOf(of) }))
+    const others = terms
+      .filter((term) => term !== own)
+      .map(({ factor, of }) => ({ factor, of: this.sourceOf(of) }))
     this.operations.push({ kind: 'combine', into, ...(own && { own: own.factor }), terms: others })
     for (const { of } of terms) this.release(of)
     this.place(node, into)
@@ -235,33 +290,39 @@ class Schedule {
   /** Where the value will be kept, or a later one of the same name. */
   private homeOf(node: Node): number | undefined {
     const [slot = node.name] =
-      [...this.wanted].find(([, result]) => result === node || (result.kind === 'exchanged' && result.of === node)) ?? []
+      [...this.wanted].find(
+        ([, result]) => result === node || (result.kind === 'exchanged' && result.of === node),
+      ) ?? []
     const home = slot === undefined ? -1 : this.slots.indexOf(slot)
     return home < 0 ? undefined : home
   }
 
   private spare(): number {
-    for (let at = this.slots.length; at < this.vectors.count; at++) if (!this.taken.has(at)) return at
+    for (let at = this.slots.length; at < this.vectors.count; at++)
+      if (!this.taken.has(at)) return at
     return this.vectors.count++
   }
 }
 
 /**
- * Whether a vector is a model: a sum of models whose factors add up to 1. What belongs to a model beside its parameters, such as running statistics,
- * travels with it.
+ * Whether a vector is a model: a sum of models whose factors add up to 1. What belongs to a model
+ * beside its parameters, such as running statistics, travels with it.
  */
 function isModel(node: Node, stepsPerRound: number): boolean {
   const now = { eta: 0.1, etaBefore: 0.1, etaMean: 0.1, size: 4 }
   const known = new Map<Node, number>()
-  // Each vector is asked once: in a long rule, each can follow from the last two, which makes very many ways back to the model.
+  // Each vector is asked once: in a long rule, each can follow from the last two, which makes very
+  // many ways back to the model.
   const share = (of: Node): number => {
     const value = known.get(of) ?? shareOf(of)
     known.set(of, value)
     return value
   }
   const shareOf = (of: Node): number => {
-    if (of.kind === 'kept') return of.slot === `${MODEL} sum` ? stepsPerRound : beginsAsModel(of.slot) ? 1 : 0
-    if (of.kind === 'combination') return of.terms.reduce((sum, term) => sum + numberAt(term.factor, now) * share(term.of), 0)
+    if (of.kind === 'kept')
+      return of.slot === `${MODEL} sum` ? stepsPerRound : beginsAsModel(of.slot) ? 1 : 0
+    if (of.kind === 'combination')
+      return of.terms.reduce((sum, term) => sum + numberAt(term.factor, now) * share(term.of), 0)
     return of.kind === 'gradient' ? 0 : share(of.of)
   }
   return Math.abs(share(node) - 1) < 1e-6

@@ -35,7 +35,10 @@ export class RuleError extends Error {
 const functionNames = ['mix', 'average', 'compress', 'grad'] as const
 export type FunctionName = (typeof functionNames)[number]
 
-/** Whose value a name with an ending stands for: one step ago, when the round began, or the mean over the steps of the round. */
+/**
+ * Whose value a name with an ending stands for: one step ago, when the round began, or the mean
+ * over the steps of the round.
+ */
 const momentNames = ['before', 'start', 'mean'] as const
 export type MomentName = (typeof momentNames)[number]
 
@@ -68,7 +71,8 @@ export const MAX_CHARACTERS = 4_000
 
 const ROUND = /^\s*every\s+(.+?)\s+steps?\s*:(.*)$/i
 /** What papers write around the lines of a step. */
-const FRAME = /^\s*(?:for|while|repeat|until|if|else|end|return|do|input|output|require|ensure)\b(?!'*\s*[-+*/]?=)/i
+const FRAME =
+  /^\s*(?:for|while|repeat|until|if|else|end|return|do|input|output|require|ensure)\b(?!'*\s*[-+*/]?=)/i
 
 /** Reads a rule. All lines are looked at, so that every mistake shows at once. */
 export function readRule(text: string): { rule: RuleText; problems: RuleProblem[] } {
@@ -81,11 +85,15 @@ export function readRule(text: string): { rule: RuleText; problems: RuleProblem[
   const lines = plainLines(text.split(/\r\n|\r|\n/))
   const isFull = (line: string) => line.trim() !== ''
   if (isInPieces(lines)) {
-    const message = 'this formula came apart when it was copied. Copy its LaTeX source, or type it, as in x = x - eta g'
+    const message =
+      'this formula came apart when it was copied. Copy its LaTeX source, or type it, as in x = x - eta g'
     return { rule, problems: [{ line: 1 + lines.findIndex(isFull), message }] }
   }
   if (lines.slice(MAX_LINES).some(isFull))
-    return { rule, problems: [{ line: MAX_LINES + 1, message: `a rule has at most ${MAX_LINES} lines` }] }
+    return {
+      rule,
+      problems: [{ line: MAX_LINES + 1, message: `a rule has at most ${MAX_LINES} lines` }],
+    }
   let indentationOfRound = Number.POSITIVE_INFINITY
   lines.forEach((content, i) => {
     const line = i + 1
@@ -94,17 +102,29 @@ export function readRule(text: string): { rule: RuleText; problems: RuleProblem[
     try {
       const [, every, rest = ''] = ROUND.exec(content) ?? []
       if (every !== undefined) {
-        if (rule.round) throw new RuleError(line, `there is one “every … steps” already, in line ${rule.round.line}: write both into one`)
+        if (rule.round)
+          throw new RuleError(
+            line,
+            `there is one “every … steps” already, in line ${rule.round.line}: write both into one`,
+          )
         indentationOfRound = indentation
-        rule.round = { line, every: new Reader(every, line).whole(), lines: assignmentsIn(rest, line) }
+        rule.round = {
+          line,
+          every: new Reader(every, line).whole(),
+          lines: assignmentsIn(rest, line),
+        }
       } else if (/^\s*every\b/i.test(content))
-        throw new RuleError(line, 'write “every K steps:”, with a colon, and K = 4 in a line of its own')
+        throw new RuleError(
+          line,
+          'write “every K steps:”, with a colon, and K = 4 in a line of its own',
+        )
       else if (FRAME.test(content))
         throw new RuleError(
           line,
           'leave out “for” and “end”, “if” and the like: every step does these lines. What happens once in K steps stands after “every K steps:”',
         )
-      else if (rule.round && indentation > indentationOfRound) rule.round.lines.push(...assignmentsIn(content, line))
+      else if (rule.round && indentation > indentationOfRound)
+        rule.round.lines.push(...assignmentsIn(content, line))
       else rule.steps.push(...assignmentsIn(content, line))
     } catch (error) {
       if (!(error instanceof RuleError)) throw error
@@ -122,16 +142,27 @@ const assignmentsIn = (text: string, line: number): Assignment[] =>
     .map((part) => {
       const sides = inFull(part).split('=')
       if (sides.length !== 2)
-        throw new RuleError(line, `write one “=” between a name and its new value, as in x = x - eta g; got ${quoted(part)}`)
+        throw new RuleError(
+          line,
+          `write one “=” between a name and its new value, as in x = x - eta g; got ${quoted(part)}`,
+        )
       const target = new Reader(sides[0], line).whole()
-      if (target.kind !== 'name') throw new RuleError(line, `left of “=” stands a single name, such as x; got ${quoted(sides[0])}`)
+      if (target.kind !== 'name')
+        throw new RuleError(
+          line,
+          `left of “=” stands a single name, such as x; got ${quoted(sides[0])}`,
+        )
       if (target.moment)
-        throw new RuleError(line, `“${target.name}_${target.moment}” follows from “${target.name}”, and cannot be set by itself`)
+        throw new RuleError(
+          line,
+          `“${target.name}_${target.moment}” follows from “${target.name}”, and cannot be set by itself`,
+        )
       return { line, name: target.name, value: new Reader(sides[1], line).whole() }
     })
 
 /** Writes out what programs shorten: x -= eta g is x = x - (eta g). */
-const inFull = (assignment: string) => assignment.replace(/^\s*(\w+'*)\s*([-+*/])=(.*)$/, '$1 = $1 $2 ($3)')
+const inFull = (assignment: string) =>
+  assignment.replace(/^\s*(\w+'*)\s*([-+*/])=(.*)$/, '$1 = $1 $2 ($3)')
 
 const quoted = (text: string) => `“${text.trim().slice(0, 60)}”`
 
@@ -147,7 +178,10 @@ const advices = new Map([
   ['Σ', '; the weighted sum over the neighbors is mix(x)'],
   ['∑', '; the weighted sum over the neighbors is mix(x)'],
   ['∇', '; the gradient at x is g'],
-  [',', '; brackets hold one vector, as in mix(x), and elsewhere a comma comes before the next name and its “=”'],
+  [
+    ',',
+    '; brackets hold one vector, as in mix(x), and elsewhere a comma comes before the next name and its “=”',
+  ],
 ])
 
 /** Whether a model can be multiplied with a number: its own have 32 bits. */
@@ -219,14 +253,21 @@ class Reader {
     return parts.length === 1 ? parts[0].of : { kind: 'product', parts }
   }
 
-  /** Refuses numbers that only look like factors: parts of one number, and the number of an equation. */
+  /**
+   * Refuses numbers that only look like factors: parts of one number, and the number of an
+   * equation.
+   */
   private refuseStray(): void {
     const [before, next, ...others] = this.tokens.slice(this.at - 1, this.at + 4)
     if (before.kind === 'number' && next.kind === 'number' && !/^\d+\.\d|e/i.test(next.text))
-      this.fail(`“${before.text} ${next.text}” can be one number or two: write it without a space, or a * between them`)
+      this.fail(
+        `“${before.text} ${next.text}” can be one number or two: write it without a space, or a * between them`,
+      )
     const rest = [next, ...others].map(({ text }) => text).join('')
     if (/^\(\d[\d., ]*\)$/.test(rest))
-      this.fail(`“${rest}” can be the number of an equation, or a factor: leave it out, or write the factor first`)
+      this.fail(
+        `“${rest}” can be the number of an equation, or a factor: leave it out, or write the factor first`,
+      )
   }
 
   private factor(): Expression {
@@ -234,7 +275,8 @@ class Reader {
     if (!token) this.fail(`something is missing at the end of ${quoted(this.text)}`)
     if (this.takes('(')) {
       const inner = this.sum()
-      if (!this.takes(')')) this.fail(this.next ? this.unexpected() : `a bracket is not closed in ${quoted(this.text)}`)
+      if (!this.takes(')'))
+        this.fail(this.next ? this.unexpected() : `a bracket is not closed in ${quoted(this.text)}`)
       return inner
     }
     if (token.kind === 'sign') this.fail(this.unexpected())
@@ -252,13 +294,16 @@ class Reader {
   private number(typed: string): Expression {
     const { value, note } = readNumber(typed)
     if (value === null) this.fail(`got “${typed}”; ${note ?? 'expected a number such as 0.9'}`)
-    if (!isFinite32(value)) this.fail(`got “${typed}”, which is too large; allowed: numbers up to 3e38`)
+    if (!isFinite32(value))
+      this.fail(`got “${typed}”, which is too large; allowed: numbers up to 3e38`)
     return { kind: 'number', value, ...(note && { isUnclear: true }) }
   }
 
   private unexpected(): string {
     const { text } = this.next
-    const unknown = /[\p{L}\p{M}]/u.test(text) ? 'Names have only Latin and Greek letters' : 'Known are + - * / and brackets'
+    const unknown = /[\p{L}\p{M}]/u.test(text)
+      ? 'Names have only Latin and Greek letters'
+      : 'Known are + - * / and brackets'
     return `“${/\p{M}/u.test(text) ? `◌${text}` : text}” has no place in ${quoted(this.text)}${advices.get(text) ?? `. ${unknown}`}`
   }
 
@@ -267,9 +312,16 @@ class Reader {
   }
 }
 
-/** Reads a name with its ending. The index of the worker, as in x_i, says nothing here, because every line is about one worker. */
+/**
+ * Reads a name with its ending. The index of the worker, as in x_i, says nothing here, because
+ * every line is about one worker.
+ */
 function named(text: string): Expression {
-  const [, whole, ending] = /^(\w+?)(?:_(before|start|mean))?('*)$/.exec(text) ?? [null, text, undefined]
+  const [, whole, ending] = /^(\w+?)(?:_(before|start|mean))?('*)$/.exec(text) ?? [
+    null,
+    text,
+    undefined,
+  ]
   const primes = /'*$/.exec(text)?.[0] ?? ''
   const name = whole.replace(/_i$/, '') + primes
   const moment = momentNames.find((known) => known === ending)

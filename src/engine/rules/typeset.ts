@@ -8,11 +8,17 @@ export interface Equation {
   sends?: true
 }
 
-/** What worker i does. `x_i` is its own model; a letter without an index is the same for all workers. */
+/**
+ * What worker i does. `x_i` is its own model; a letter without an index is the same for all
+ * workers.
+ */
 export interface Equations {
   /** where the gradient is taken */
   point: string
-  /** how many lines of the step change that point before the gradient is taken there; without it none */
+  /**
+   * how many lines of the step change that point before the gradient is taken there; without it
+   * none
+   */
   linesBefore?: number
   /** at each gradient step */
   step: readonly Equation[]
@@ -27,10 +33,18 @@ export interface Style {
   isWeighted?: boolean
 }
 
-/** A name as a letter, with what is above and below it: `m_hat`, `beta_1`. Longer names are written out. */
+/**
+ * A name as a letter, with what is above and below it: `m_hat`, `beta_1`. Longer names are written
+ * out.
+ */
 export function letter(name: string): string {
-  const [, base = name, accent, index] = /^([A-Za-z]+)(?:_(hat|tilde|bar))?(?:_(\d+))?$/.exec(name) ?? []
-  const plain = greek.includes(base) ? `\\${base}` : base.length === 1 ? base : String.raw`\text{${base.replace(/_/g, ' ')}}`
+  const [, base = name, accent, index] =
+    /^([A-Za-z]+)(?:_(hat|tilde|bar))?(?:_(\d+))?$/.exec(name) ?? []
+  const plain = greek.includes(base)
+    ? `\\${base}`
+    : base.length === 1
+      ? base
+      : String.raw`\text{${base.replace(/_/g, ' ')}}`
   const drawn = accent ? `\\${accent}{${plain}}` : plain
   return index ? `{${drawn}_{${index}}}` : drawn
 }
@@ -41,19 +55,30 @@ interface DrawnLine extends Equation {
 }
 
 /** Draws a rule as equations. */
-export function typeset(text: string, style: Style): Equations & { step: DrawnLine[]; round: DrawnLine[] } {
+export function typeset(
+  text: string,
+  style: Style,
+): Equations & { step: DrawnLine[]; round: DrawnLine[] } {
   const { rule } = readRule(text)
   const typesetter = new Typesetter(rule, style)
   const isVector = ({ name }: Assignment) => typesetter.vectors.has(name)
   const steps = rule.steps.filter(isVector)
-  const gradient = steps.find(({ name, value }) => name === 'g' && value.kind === 'call' && value.name === 'grad')
-  const point: Expression = gradient?.value.kind === 'call' ? gradient.value.of : { kind: 'name', name: 'x' }
+  const gradient = steps.find(
+    ({ name, value }) => name === 'g' && value.kind === 'call' && value.name === 'grad',
+  )
+  const point: Expression =
+    gradient?.value.kind === 'call' ? gradient.value.of : { kind: 'name', name: 'x' }
   const before = gradient ? steps.slice(0, steps.indexOf(gradient)) : []
   return {
     point: typesetter.draw(point, 'i'),
-    ...(mentions(point, new Set(before.map(({ name }) => name)), () => null) && { linesBefore: before.length }),
-    step: steps.filter((assignment) => assignment !== gradient).map((assignment) => typesetter.line(assignment)),
-    round: rule.round?.lines.filter(isVector).map((assignment) => typesetter.line(assignment)) ?? [],
+    ...(mentions(point, new Set(before.map(({ name }) => name)), () => null) && {
+      linesBefore: before.length,
+    }),
+    step: steps
+      .filter((assignment) => assignment !== gradient)
+      .map((assignment) => typesetter.line(assignment)),
+    round:
+      rule.round?.lines.filter(isVector).map((assignment) => typesetter.line(assignment)) ?? [],
   }
 }
 
@@ -74,7 +99,12 @@ class Typesetter {
       for (const { name, value } of lines) {
         if (mentions(value, vectors, () => true)) vectors.add(name)
         // What has been averaged is the same for all, whatever it was.
-        if (mentions(value, own, (call) => (call === 'average' ? false : call === 'mix' || call === 'grad' ? true : null))) own.add(name)
+        if (
+          mentions(value, own, (call) =>
+            call === 'average' ? false : call === 'mix' || call === 'grad' ? true : null,
+          )
+        )
+          own.add(name)
       }
     }
     this.vectors = vectors
@@ -102,7 +132,8 @@ class Typesetter {
         if (name === 'grad') return String.raw`\nabla F_${index}(${this.draw(of, index)})`
         const inner = of.kind === 'sum' ? `(${this.draw(of, 'j')})` : this.draw(of, 'j')
         if (name === 'mix') return String.raw`\textstyle\sum_j W_{${index}j}\, ${inner}`
-        if (expression.overSenders) return String.raw`\tfrac{1}{\text{senders}} \textstyle\sum_j ${inner}`
+        if (expression.overSenders)
+          return String.raw`\tfrac{1}{\text{senders}} \textstyle\sum_j ${inner}`
         return this.style.isWeighted
           ? String.raw`\textstyle\sum_j \tfrac{n_j}{n}\, ${inner}`
           : String.raw`\tfrac{1}{\workers} \textstyle\sum_j ${inner}`
@@ -145,14 +176,22 @@ class Typesetter {
 }
 
 const sends = (expression: Expression): boolean => {
-  if (expression.kind === 'call') return expression.name === 'mix' || expression.name === 'average' || sends(expression.of)
+  if (expression.kind === 'call')
+    return expression.name === 'mix' || expression.name === 'average' || sends(expression.of)
   return 'parts' in expression && expression.parts.some(({ of }) => sends(of))
 }
 
-/** Whether an expression has one of these names. `decide` can answer for a call, whatever is in it. */
-function mentions(expression: Expression, names: ReadonlySet<string>, decide: (call: string) => boolean | null): boolean {
+/**
+ * Whether an expression has one of these names. `decide` can answer for a call, whatever is in it.
+ */
+function mentions(
+  expression: Expression,
+  names: ReadonlySet<string>,
+  decide: (call: string) => boolean | null,
+): boolean {
   if (expression.kind === 'name') return names.has(expression.name)
   if (expression.kind === 'number') return false
-  if (expression.kind === 'call') return decide(expression.name) ?? mentions(expression.of, names, decide)
+  if (expression.kind === 'call')
+    return decide(expression.name) ?? mentions(expression.of, names, decide)
   return expression.parts.some(({ of }) => mentions(of, names, decide))
 }

@@ -1,7 +1,13 @@
 import fc from 'fast-check'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { Deadline } from '../backends/deadline.ts'
-import { families, type Kernels, kernelsText, largeKernels, smallKernels } from '../backends/wgsl/tiles.ts'
+import {
+  families,
+  type Kernels,
+  kernelsText,
+  largeKernels,
+  smallKernels,
+} from '../backends/wgsl/tiles.ts'
 import { sleep } from '../base/yield.ts'
 import { autotune, type Trials } from './autotune.ts'
 import { steadyProgress } from './steady-progress.ts'
@@ -16,40 +22,58 @@ const tuned = (trials: Partial<Trials>) =>
     ...trials,
   })
 /** For each family, whether it has its second variant. */
-const seconds = (kernels: Kernels) => families.map((family) => kernels !== 'plain' && kernels[family] !== largeKernels[family])
+const seconds = (kernels: Kernels) =>
+  families.map((family) => kernels !== 'plain' && kernels[family] !== largeKernels[family])
 
 describe('autotuning with injected timings', () => {
   it('takes each variant that is faster, and never times or takes one that fails the self-test', () => {
-    const variant = fc.record({ factor: fc.constantFrom(0.1, 0.9, 0.99, 1, 1.1, 4), isWrong: fc.boolean() })
+    const variant = fc.record({
+      factor: fc.constantFrom(0.1, 0.9, 0.99, 1, 1.1, 4),
+      isWrong: fc.boolean(),
+    })
     return fc.assert(
-      fc.asyncProperty(fc.array(variant, { minLength: families.length, maxLength: families.length }), async (others) => {
-        const used = (kernels: Kernels) => others.filter((_, k) => seconds(kernels)[k])
-        const passes = async (kernels: Kernels) => !used(kernels).some(({ isWrong }) => isWrong)
-        const stepMs = async (kernels: Kernels) => {
-          expect(await passes(kernels)).toBe(true)
-          return used(kernels).reduce((ms, { factor }) => ms * factor, 10)
-        }
-        const winner = await tuned({ passes, stepMs })
-        expect(winner && seconds(winner.kernels)).toEqual(others.map(({ factor, isWrong }) => factor <= 0.9 && !isWrong))
-      }),
+      fc.asyncProperty(
+        fc.array(variant, { minLength: families.length, maxLength: families.length }),
+        async (others) => {
+          const used = (kernels: Kernels) => others.filter((_, k) => seconds(kernels)[k])
+          const passes = async (kernels: Kernels) => !used(kernels).some(({ isWrong }) => isWrong)
+          const stepMs = async (kernels: Kernels) => {
+            expect(await passes(kernels)).toBe(true)
+            return used(kernels).reduce((ms, { factor }) => ms * factor, 10)
+          }
+          const winner = await tuned({ passes, stepMs })
+          expect(winner && seconds(winner.kernels)).toEqual(
+            others.map(({ factor, isWrong }) => factor <= 0.9 && !isWrong),
+          )
+        },
+      ),
     )
   })
 
   it('is not misled by a clock that rises after the first measurement', async () => {
     let measured = 0
-    const stepMs = async (kernels: Kernels) => (measured++ === 0 ? 3 : 1) * (kernels === largeKernels ? 10 : 12)
+    const stepMs = async (kernels: Kernels) =>
+      (measured++ === 0 ? 3 : 1) * (kernels === largeKernels ? 10 : 12)
     expect(await tuned({ stepMs })).toEqual({ kernels: largeKernels, stepMs: 10 })
   })
 
-  it.each<Kernels | null>([smallKernels, 'plain', null])('finds the only kernels that pass: %j', async (right) => {
-    expect((await tuned({ passes: async (kernels) => kernels === right }))?.kernels ?? null).toBe(right)
-  })
+  it.each<Kernels | null>([smallKernels, 'plain', null])(
+    'finds the only kernels that pass: %j',
+    async (right) => {
+      expect((await tuned({ passes: async (kernels) => kernels === right }))?.kernels ?? null).toBe(
+        right,
+      )
+    },
+  )
 
-  it.each([{ isEnough: () => true }, { areSame: () => true }])('compiles nothing in vain: %o', async (trials) => {
-    const passes = vi.fn(async () => true)
-    await tuned({ ...trials, passes })
-    expect(passes).toHaveBeenCalledOnce()
-  })
+  it.each([{ isEnough: () => true }, { areSame: () => true }])(
+    'compiles nothing in vain: %o',
+    async (trials) => {
+      const passes = vi.fn(async () => true)
+      await tuned({ ...trials, passes })
+      expect(passes).toHaveBeenCalledOnce()
+    },
+  )
 })
 
 it('keeps a result for 30 days, and one with a problem for a day', () => {
@@ -91,9 +115,16 @@ describe('with a slow driver, the selection', () => {
   it('waits for a slow compiler as long as it makes progress, and no longer', async () => {
     vi.useFakeTimers()
     const deadline = new Deadline(1_000)
-    const results = Promise.allSettled([800, 1_600, 2_400, 4_000].map((ms) => deadline.watch('compiling', sleep(ms))))
+    const results = Promise.allSettled(
+      [800, 1_600, 2_400, 4_000].map((ms) => deadline.watch('compiling', sleep(ms))),
+    )
     await vi.advanceTimersByTimeAsync(5_000)
-    expect((await results).map(({ status }) => status)).toEqual(['fulfilled', 'fulfilled', 'fulfilled', 'rejected'])
+    expect((await results).map(({ status }) => status)).toEqual([
+      'fulfilled',
+      'fulfilled',
+      'fulfilled',
+      'rejected',
+    ])
     expect(vi.getTimerCount()).toBe(0)
   })
 })

@@ -1,13 +1,23 @@
 /*
- * Autotuning: which variant of a kernel is fastest depends on the GPU and its compiler, so they are timed where they will run. The families of kernels
- * hardly affect each other, so one after the other is decided (coordinate descent), by whole training steps.
+ * Autotuning: which variant of a kernel is fastest depends on the GPU and its compiler, so they are
+ * timed where they will run. The families of kernels hardly affect each other, so one after the
+ * other is decided (coordinate descent), by whole training steps.
  */
 
-import { families, type Kernels, largeKernels, smallKernels, variants } from '../backends/wgsl/tiles.ts'
+import {
+  families,
+  type Kernels,
+  largeKernels,
+  smallKernels,
+  variants,
+} from '../backends/wgsl/tiles.ts'
 
 /** A variant must be this much faster to win, so that noise does not decide. */
 const MARGIN = 1.03
-/** Unless it is this much slower, both are timed again, because a GPU's clock rises under load and favors the later one. */
+/**
+ * Unless it is this much slower, both are timed again, because a GPU's clock rises under load and
+ * favors the later one.
+ */
 const DOUBT = 1.5
 
 /** What autotuning needs from a device. */
@@ -31,7 +41,8 @@ export interface Winner {
 /** Resolves with null if no kernels pass the self-test. */
 export async function autotune(trials: Trials): Promise<Winner | null> {
   let best: Winner | null = null
-  for (const kernels of [largeKernels, smallKernels, 'plain'] as const) best ??= await tried(kernels, trials)
+  for (const kernels of [largeKernels, smallKernels, 'plain'] as const)
+    best ??= await tried(kernels, trials)
   for (const [done, family] of families.entries()) {
     trials.onProgress?.((done + 1) / (families.length + 1))
     for (const variant of Object.keys(variants[family])) {
@@ -45,13 +56,18 @@ export async function autotune(trials: Trials): Promise<Winner | null> {
 }
 
 async function tried(kernels: Kernels, trials: Trials): Promise<Winner | null> {
-  const stepMs = (await trials.passes(kernels)) ? await trials.stepMs(kernels) : Number.POSITIVE_INFINITY
+  const stepMs = (await trials.passes(kernels))
+    ? await trials.stepMs(kernels)
+    : Number.POSITIVE_INFINITY
   return Number.isFinite(stepMs) ? { kernels, stepMs } : null
 }
 
 async function faster(best: Winner, challenger: Winner, trials: Trials): Promise<Winner> {
   if (challenger.stepMs > DOUBT * best.stepMs) return best
-  const again = async ({ kernels, stepMs }: Winner) => ({ kernels, stepMs: Math.min(stepMs, await trials.stepMs(kernels)) })
+  const again = async ({ kernels, stepMs }: Winner) => ({
+    kernels,
+    stepMs: Math.min(stepMs, await trials.stepMs(kernels)),
+  })
   const [first, second] = [await again(best), await again(challenger)]
   return MARGIN * second.stepMs < first.stepMs ? second : first
 }

@@ -1,4 +1,7 @@
-/* Tests and times kernels on a real device. A trial may break the device, so the next one opens another. */
+/*
+ * Tests and times kernels on a real device. A trial may break the device, so the next one opens
+ * another.
+ */
 
 import type { Backend, BackendChoice, SelfTest } from '../backends/types.ts'
 import type { Gpu } from '../backends/wgsl/backend.ts'
@@ -50,11 +53,18 @@ export class GpuTrials {
   async passes(kernels: Kernels): Promise<boolean> {
     const { model, workers, batch, evaluated } = this.workload
     const runner = (await this.backend(kernels)).runner(model, workers)
-    return (await this.unlessFailed(runner.prepare(batch, undefined, evaluated).finally(runner.dispose))) !== null
+    return (
+      (await this.unlessFailed(
+        runner.prepare(batch, undefined, evaluated).finally(runner.dispose),
+      )) !== null
+    )
   }
 
   async stepMs(kernels: Kernels): Promise<number> {
-    return (await this.unlessFailed(gpuStepMs(await this.backend(kernels), this.workload))) ?? Number.POSITIVE_INFINITY
+    return (
+      (await this.unlessFailed(gpuStepMs(await this.backend(kernels), this.workload))) ??
+      Number.POSITIVE_INFINITY
+    )
   }
 
   private unlessFailed<T>(trial: Promise<T>): Promise<T | null> {

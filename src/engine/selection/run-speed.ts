@@ -1,4 +1,7 @@
-/* Measures how fast this device trains the model of a run, so that its duration can be told before it starts. */
+/*
+ * Measures how fast this device trains the model of a run, so that its duration can be told before
+ * it starts.
+ */
 
 import { optimizerOf } from '../algorithms/index.ts'
 import { isOnGpu } from '../backends/choose.ts'
@@ -46,10 +49,15 @@ export function speedKeyOf(config: RunConfig): string {
 
 /**
  * Trains on made-up examples, with the backend that a tab would get.
- * @param isSustained whether a CPU's pace is its mean over some seconds, with the run's own batches, and not that of its best moment
+ * @param isSustained whether a CPU's pace is its mean over some seconds, with the run's own
+ * batches, and not that of its best moment
  * @throws LabError `backend` if the run's backend does not work here
  */
-export async function measureRunSpeed(config: RunConfig, selecting?: SelectorOptions, isSustained = false): Promise<RunSpeed> {
+export async function measureRunSpeed(
+  config: RunConfig,
+  selecting?: SelectorOptions,
+  isSustained = false,
+): Promise<RunSpeed> {
   const workload = { ...workloadOf(config), batch: config.batchSize }
   const backends = new BackendSelector(selecting)
   try {
@@ -57,16 +65,26 @@ export async function measureRunSpeed(config: RunConfig, selecting?: SelectorOpt
     const onGpu = isOnGpu(backend.choice.name)
     const stepMs = () => (onGpu ? gpuStepMs : cpuStepMs)(backend, workload)
     // WebAssembly is still being optimized during the first measurement.
-    const ms = isSustained && !onGpu ? await sustainedStepMs(backend, workload) : Math.min(await stepMs(), await stepMs())
+    const ms =
+      isSustained && !onGpu
+        ? await sustainedStepMs(backend, workload)
+        : Math.min(await stepMs(), await stepMs())
     const secondsPerImage = ms / 1_000 / workload.batch
-    return { secondsPerImage, secondsPerUpdate: await updateSeconds(config, backend, workload.model), isOnGpu: onGpu }
+    return {
+      secondsPerImage,
+      secondsPerUpdate: await updateSeconds(config, backend, workload.model),
+      isOnGpu: onGpu,
+    }
   } finally {
     backends.close()
   }
 }
 
 /** The mean time of a gradient step over some seconds. */
-export async function sustainedStepMs(backend: Backend, { model, batch }: Workload): Promise<number> {
+export async function sustainedStepMs(
+  backend: Backend,
+  { model, batch }: Workload,
+): Promise<number> {
   const examples = Math.min(batch, SUSTAINED.batch)
   const loop = await labLoop(backend, model, trialBatch(model, examples))
   try {
@@ -83,7 +101,12 @@ async function updateSeconds(config: RunConfig, backend: Backend, model: Model):
   if (!('matrixBeta' in optimizer)) return 0
   const memory = new Memory(backend.vectors(model.size))
   const [x, gradient] = [memory.scratch(), memory.scratch()]
-  const takeStep = localStep({ memory, optimizer, matrices: innerMatrices(model), inFloat32: behaviorOf(config).orthogonalizesInFloat32 })
+  const takeStep = localStep({
+    memory,
+    optimizer,
+    matrices: innerMatrices(model),
+    inFloat32: behaviorOf(config).orthogonalizesInFloat32,
+  })
   return fastestSeconds(async () => {
     gradient.write(commonParameters(model, loopSettings.seed))
     await takeStep(x, gradient, config)
@@ -91,11 +114,18 @@ async function updateSeconds(config: RunConfig, backend: Backend, model: Model):
   }).finally(() => memory.dispose())
 }
 
-/** The shortest of a few repetitions, since other programs can only slow one down. The first one also compiles. */
+/**
+ * The shortest of a few repetitions, since other programs can only slow one down. The first one
+ * also compiles.
+ */
 async function fastestSeconds(work: () => Promise<unknown>): Promise<number> {
   await work()
   let [fastestMs, times] = [Number.POSITIVE_INFINITY, 0]
-  for (const start = performance.now(); times < 2 || performance.now() - start < MEASURE_MS; times++) {
+  for (
+    const start = performance.now();
+    times < 2 || performance.now() - start < MEASURE_MS;
+    times++
+  ) {
     const before = performance.now()
     await work()
     fastestMs = Math.min(fastestMs, performance.now() - before)

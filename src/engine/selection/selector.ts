@@ -1,6 +1,7 @@
 /*
- * Decides what computes a run. On WebGPU, that is a chain of fallbacks: autotuned kernels, then plain ones, and with `auto` at last the CPU. A backend
- * from here has passed the self-test for the run, and goes down the same chain when it is reopened after a failure.
+ * Decides what computes a run. On WebGPU, that is a chain of fallbacks: autotuned kernels, then
+ * plain ones, and with `auto` at last the CPU. A backend from here has passed the self-test for the
+ * run, and goes down the same chain when it is reopened after a failure.
  *
  *     const backend = await new BackendSelector().open('auto', workloadOf(config))
  *     backend.choice.reason  // what was chosen, and what was ruled out
@@ -34,7 +35,9 @@ export interface SelectorOptions {
   /** the browser and its version, which has its own shader compiler */
   name?: string
   chooseBackend?: typeof chooseBackend
-  /** whether somebody has asked this device for simd, which then holds even if a run prefers int16 */
+  /**
+   * whether somebody has asked this device for simd, which then holds even if a run prefers int16
+   */
   keepsSimd?: boolean
   /** Without one, results last as long as the selector. */
   tunings?: TuningStore
@@ -70,22 +73,42 @@ export class BackendSelector {
   constructor(private readonly options: SelectorOptions = {}) {}
 
   /** The choice before anything is tried. */
-  async choose(wish: RunConfig['backend'], { preferInt16 }: Preference = {}): Promise<BackendChoice> {
+  async choose(
+    wish: RunConfig['backend'],
+    { preferInt16 }: Preference = {},
+  ): Promise<BackendChoice> {
     const choice = await (this.options.chooseBackend ?? chooseBackend)(wish)
-    return wish === 'auto' && choice.name === 'simd' && preferInt16 && !this.options.keepsSimd ? { ...choice, name: 'int16' } : choice
+    return wish === 'auto' && choice.name === 'simd' && preferInt16 && !this.options.keepsSimd
+      ? { ...choice, name: 'int16' }
+      : choice
   }
 
-  /** @throws LabError `backend` if a backend that was asked for by name does not work; the signal's reason */
-  async open(wish: RunConfig['backend'], workload: Workload, options: SelectOptions = {}): Promise<SelectedBackend> {
+  /**
+   * @throws LabError `backend` if a backend that was asked for by name does not work; the signal's
+   * reason
+   */
+  async open(
+    wish: RunConfig['backend'],
+    workload: Workload,
+    options: SelectOptions = {},
+  ): Promise<SelectedBackend> {
     const choice = await this.choose(wish, workload)
     if (!isWgsl(choice.name)) return this.kept(choice)
     const isAuto = wish === 'auto'
     const openGpu = async () => {
       options.signal?.throwIfAborted()
-      return this.gpu.open(choice, isAuto ? (this.options.patienceMs ?? AUTO_PATIENCE_MS) : undefined)
+      return this.gpu.open(
+        choice,
+        isAuto ? (this.options.patienceMs ?? AUTO_PATIENCE_MS) : undefined,
+      )
     }
     const progress = options.onProgress && steadyProgress(options.onProgress)
-    const request = { ...options, onProgress: progress?.tell, isAuto, trials: new GpuTrials(openGpu, choice, workload) }
+    const request = {
+      ...options,
+      onProgress: progress?.tell,
+      isAuto,
+      trials: new GpuTrials(openGpu, choice, workload),
+    }
     return this.fastest(request)
       .catch((error) => this.withoutGpu(request, error))
       .finally(progress?.end)
@@ -95,7 +118,10 @@ export class BackendSelector {
   async onCpu(preference: Preference, because: string): Promise<Backend> {
     this.close()
     const cpu = await this.cpu(preference)
-    return { ...cpu, choice: { ...cpu.choice, reason: `the compiled engine on the CPU, because ${because}` } }
+    return {
+      ...cpu,
+      choice: { ...cpu.choice, reason: `the compiled engine on the CPU, because ${because}` },
+    }
   }
 
   close(): void {
@@ -105,7 +131,8 @@ export class BackendSelector {
   private async fastest(request: Request): Promise<SelectedBackend> {
     const { isAuto, trials, cores = 1, sharers = 1 } = request
     const { choice, workload } = trials
-    if (!isAuto && defaultKernels(choice) === 'plain') return this.firstThatPasses(request, ['plain'])
+    if (!isAuto && defaultKernels(choice) === 'plain')
+      return this.firstThatPasses(request, ['plain'])
     const { model, batch, workers } = workload
     const key = JSON.stringify([
       this.options.name,
@@ -125,19 +152,29 @@ export class BackendSelector {
     const cpuMs = tuning?.cpuMs ?? (await cpuStepMs(await this.cpu(workload), workload))
     const onCoresMs = cpuMs / Math.max(1, cores / sharers)
     if (isAuto && onCoresMs <= QUICK_STEP_MS && onCoresMs * workload.gradients <= QUICK_RUN_MS)
-      return this.onCpu(workload, `a step takes only ${onCoresMs.toPrecision(2)} ms there, so compiling for the GPU would not pay`)
+      return this.onCpu(
+        workload,
+        `a step takes only ${onCoresMs.toPrecision(2)} ms there, so compiling for the GPU would not pay`,
+      )
     tuning ??= await this.tuned(request, key, cpuMs)
     if (tuning.problem) trials.problems.unshift(tuning.problem)
     const slowdown = (tuning.gpuMs * cores) / tuning.cpuMs
     if (isAuto && slowdown > 1)
-      return this.onCpu(workload, `it is ${Number(slowdown.toPrecision(2))} times as fast here as the GPU${ruledOut(trials)}`)
+      return this.onCpu(
+        workload,
+        `it is ${Number(slowdown.toPrecision(2))} times as fast here as the GPU${ruledOut(trials)}`,
+      )
     const backend = await this.firstThatPasses(request, [tuning.kernels, 'plain'], { tuning })
     // The winner no longer passes, so the next run tunes again.
     if (backend.kernels !== tuning.kernels) await this.remember(key, { ...tuning, measuredAtMs: 0 })
     return backend
   }
 
-  private async tuned({ isAuto, trials, cores = 1, onProgress }: Request, key: string, cpuMs: number): Promise<Tuning> {
+  private async tuned(
+    { isAuto, trials, cores = 1, onProgress }: Request,
+    key: string,
+    cpuMs: number,
+  ): Promise<Tuning> {
     const { tunings } = this.options
     const { model, batch } = trials.workload
     onProgress?.('autotuning', 0)
@@ -153,13 +190,22 @@ export class BackendSelector {
         areSame: (a, b) => gpu.codeOf(model, batch, a) === gpu.codeOf(model, batch, b),
         isEnough(bestMs) {
           sinceMs ??= performance.now()
-          return performance.now() - sinceMs > TUNING_MS || (isAuto && bestMs * cores > HOPELESS * cpuMs)
+          return (
+            performance.now() - sinceMs > TUNING_MS || (isAuto && bestMs * cores > HOPELESS * cpuMs)
+          )
         },
         onProgress: (fraction) => onProgress?.('autotuning', fraction),
       })
       if (!winner) throw new Error(trials.problems.at(-1))
       const [problem = null] = trials.problems
-      const tuning: Tuning = { version: 1, kernels: winner.kernels, gpuMs: winner.stepMs, cpuMs, problem, measuredAtMs: Date.now() }
+      const tuning: Tuning = {
+        version: 1,
+        kernels: winner.kernels,
+        gpuMs: winner.stepMs,
+        cpuMs,
+        problem,
+        measuredAtMs: Date.now(),
+      }
       await this.remember(key, tuning)
       return tuning
     } finally {
@@ -173,10 +219,16 @@ export class BackendSelector {
   }
 
   private async remembered(key: string): Promise<Tuning | null> {
-    return validTuning(this.known.get(key)) ?? validTuning(await this.options.tunings?.get(key).catch(() => null))
+    return (
+      validTuning(this.known.get(key)) ??
+      validTuning(await this.options.tunings?.get(key).catch(() => null))
+    )
   }
 
-  /** Remembered kernels are tested too, because the driver may have changed. @param lostMs when the run last lost a device */
+  /**
+   * Remembered kernels are tested too, because the driver may have changed.
+   * @param lostMs when the run last lost a device
+   */
   private async firstThatPasses(
     request: Request,
     candidates: Kernels[],
@@ -195,10 +247,15 @@ export class BackendSelector {
     const replace = () => {
       const nowMs = performance.now()
       // A single loss is no fault of the kernels: laptops lose their device when they sleep.
-      const areSuspect = commands.areKernelsToBlame || (lostMs !== undefined && nowMs - lostMs < RELAPSE_MS)
+      const areSuspect =
+        commands.areKernelsToBlame || (lostMs !== undefined && nowMs - lostMs < RELAPSE_MS)
       if (areSuspect) trials.problems.push(problemIn(commands.failure))
       this.gpu.close()
-      return this.firstThatPasses({ ...request, onProgress: undefined }, areSuspect ? rest : candidates, { lostMs: nowMs })
+      return this.firstThatPasses(
+        { ...request, onProgress: undefined },
+        areSuspect ? rest : candidates,
+        { lostMs: nowMs },
+      )
     }
     let next: Promise<Backend> | null = null
     return {
@@ -229,9 +286,11 @@ export class BackendSelector {
   }
 
   private async kept(choice: BackendChoice): Promise<Backend> {
-    if (this.other?.choice.name !== choice.name || !this.other.usable()) this.other = await openBackend(choice)
+    if (this.other?.choice.name !== choice.name || !this.other.usable())
+      this.other = await openBackend(choice)
     return { ...this.other, choice }
   }
 }
 
-const ruledOut = ({ problems: [first] }: GpuTrials) => (first ? ` (other kernels were ruled out: ${first})` : '')
+const ruledOut = ({ problems: [first] }: GpuTrials) =>
+  first ? ` (other kernels were ruled out: ${first})` : ''

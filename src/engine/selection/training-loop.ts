@@ -4,7 +4,10 @@ import type { Batch } from '../data/stored-images.ts'
 import { commonParameters } from '../models/initialize.ts'
 import type { Model } from '../models/types.ts'
 
-/** Every engine computes m = momentum m + g; x = x - learningRate m, from the initial parameters of this seed. */
+/**
+ * Every engine computes m = momentum m + g; x = x - learningRate m, from the initial parameters of
+ * this seed.
+ */
 export const loopSettings = { momentum: 0.9, learningRate: 0.01, seed: 1 }
 
 /** Trains one model on the same batch again and again. */
@@ -26,12 +29,19 @@ export interface LabLoop extends TrainingLoop {
  * @param together as in `Backend`
  * @throws LabError `backend` if its self-test fails
  */
-export async function labLoop(backend: Backend, model: Model, batch: Batch, together = 1): Promise<LabLoop> {
+export async function labLoop(
+  backend: Backend,
+  model: Model,
+  batch: Batch,
+  together = 1,
+): Promise<LabLoop> {
   const runner = backend.runner(model, together)
-  const selfTest = await runner.prepare(batch.labels.length / model.positions, undefined, 0).catch((error) => {
-    runner.dispose()
-    throw error
-  })
+  const selfTest = await runner
+    .prepare(batch.labels.length / model.positions, undefined, 0)
+    .catch((error) => {
+      runner.dispose()
+      throw error
+    })
   const [x, m, gradient] = [runner.space.zeros(), runner.space.zeros(), runner.space.zeros()]
   x.write(commonParameters(model, loopSettings.seed))
   const begin = async () => {
@@ -61,7 +71,10 @@ export async function labLoop(backend: Backend, model: Model, batch: Batch, toge
   }
 }
 
-/** Returns the time in which all loops take a step, from a stretch of about `forMs`, and of one step at least. */
+/**
+ * Returns the time in which all loops take a step, from a stretch of about `forMs`, and of one step
+ * at least.
+ */
 export async function stepMsOf(loops: readonly LabLoop[], forMs: number): Promise<number> {
   for (let count = 1; ; ) {
     const start = performance.now()

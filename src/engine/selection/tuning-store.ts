@@ -1,4 +1,7 @@
-/* Remembers what autotuning has found. It is a cache: whatever is missing, old or unreadable is measured again. */
+/*
+ * Remembers what autotuning has found. It is a cache: whatever is missing, old or unreadable is
+ * measured again.
+ */
 
 import { z } from 'zod'
 import { families, type Kernels, variants } from '../backends/wgsl/tiles.ts'
@@ -9,10 +12,14 @@ const KEPT_MS = 30 * DAY_MS
 /** A failure may have had a passing cause, such as another program that filled the GPU's memory. */
 const KEPT_WITH_PROBLEM_MS = DAY_MS
 
-/** A tab that the browser has frozen, or a process that was killed, would keep its turn for good. */
+/**
+ * A tab that the browser has frozen, or a process that was killed, would keep its turn for good.
+ */
 export const TURN_PATIENCE_MS = 60_000
 
-const chosenVariants = z.object(Object.fromEntries(families.map((family) => [family, z.enum(Object.keys(variants[family]))])))
+const chosenVariants = z.object(
+  Object.fromEntries(families.map((family) => [family, z.enum(Object.keys(variants[family]))])),
+)
 
 const tuning = z.object({
   /** Raise it when the variants change. */
@@ -30,11 +37,17 @@ export type Tuning = z.output<typeof tuning>
 export interface TuningStore {
   get(key: string): Promise<unknown>
   put(key: string, tuning: Tuning): Promise<unknown>
-  /** Waits until nobody else on this machine is tuning, because they would spoil each other's times. Resolves with what ends the turn. */
+  /**
+   * Waits until nobody else on this machine is tuning, because they would spoil each other's times.
+   * Resolves with what ends the turn.
+   */
   takeTurn?(): Promise<() => void>
 }
 
 export function validTuning(stored: unknown): Tuning | null {
   const { data } = tuning.safeParse(stored)
-  return data && Math.abs(Date.now() - data.measuredAtMs) < (data.problem ? KEPT_WITH_PROBLEM_MS : KEPT_MS) ? data : null
+  return data &&
+    Math.abs(Date.now() - data.measuredAtMs) < (data.problem ? KEPT_WITH_PROBLEM_MS : KEPT_MS)
+    ? data
+    : null
 }

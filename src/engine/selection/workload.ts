@@ -28,8 +28,17 @@ export function workloadOf(config: RunConfig, workers = 1): Workload {
   const model = withGroups(plainModelOf(config), config)
   // DP-SGD needs the gradient of each example.
   const batch = dpSgdOf(config) ? 1 : config.batchSize
-  const gradients = hasClients(config) ? Number.POSITIVE_INFINITY : (config.steps * config.batchSize) / batch
-  return { model, batch, workers, gradients, evaluated: config.testImages, preferInt16: config.preferInt16 }
+  const gradients = hasClients(config)
+    ? Number.POSITIVE_INFINITY
+    : (config.steps * config.batchSize) / batch
+  return {
+    model,
+    batch,
+    workers,
+    gradients,
+    evaluated: config.testImages,
+    preferInt16: config.preferInt16,
+  }
 }
 
 /** Larger batches are hardly faster on a CPU, and would only make the measurement long. */
@@ -37,16 +46,28 @@ const MAX_CPU_BATCH = 16
 const MEASURE_MS = 120
 
 /** The time of a step of all workers on a GPU. */
-export const gpuStepMs = (backend: Backend, workload: Workload): Promise<number> => fastestStepMs(backend, workload, 1)
+export const gpuStepMs = (backend: Backend, workload: Workload): Promise<number> =>
+  fastestStepMs(backend, workload, 1)
 
-/** The time of a step of all workers on one core. WebAssembly is optimized while it runs, so this takes several samples. */
+/**
+ * The time of a step of all workers on one core. WebAssembly is optimized while it runs, so this
+ * takes several samples.
+ */
 export async function cpuStepMs(backend: Backend, workload: Workload): Promise<number> {
   const batch = Math.min(workload.batch, MAX_CPU_BATCH)
-  return ((await fastestStepMs(backend, { ...workload, batch, workers: 1 }, 3)) / batch) * workload.batch * workload.workers
+  return (
+    ((await fastestStepMs(backend, { ...workload, batch, workers: 1 }, 3)) / batch) *
+    workload.batch *
+    workload.workers
+  )
 }
 
 /** Other programs can only slow a sample down, so the fastest counts. */
-async function fastestStepMs(backend: Backend, { model, batch, workers }: Workload, samples: number): Promise<number> {
+async function fastestStepMs(
+  backend: Backend,
+  { model, batch, workers }: Workload,
+  samples: number,
+): Promise<number> {
   const examples = trialBatch(model, batch)
   const loops: LabLoop[] = []
   try {

@@ -16,15 +16,26 @@ it.each([
   expect(batchSizesBySpeed(batchSize, workers)).toBe(expected)
 })
 
-it.each(['fast', '', '8,0', '8,1.5', '8', '8,8,8', '8,33'])('%j is refused for two workers with batches of 32', (batchSizes) => {
-  expect(() => resolve({ workers: 2, batchSizes })).toThrow(/batchSizes.*allowed: equal, by-speed/)
-})
+it.each(['fast', '', '8,0', '8,1.5', '8', '8,8,8', '8,33'])(
+  '%j is refused for two workers with batches of 32',
+  (batchSizes) => {
+    expect(() => resolve({ workers: 2, batchSizes })).toThrow(
+      /batchSizes.*allowed: equal, by-speed/,
+    )
+  },
+)
 
 it('the main job measures speeds since version 8, and only a list makes it another run', () => {
   const { config } = resolve({ recipe: 'cifar10-vit' })
-  expect([config.batchSizes, resolve({ recipe: 'cifar10-vit' }, { version: 7 }).config.batchSizes]).toEqual(['by-speed', 'equal'])
+  expect([
+    config.batchSizes,
+    resolve({ recipe: 'cifar10-vit' }, { version: 7 }).config.batchSizes,
+  ]).toEqual(['by-speed', 'equal'])
   expect(identityOf(config)).not.toHaveProperty('batchSizes')
-  expect(identityOf({ ...config, batchSizes: '8, 8, 8, 4' })).toHaveProperty('batchSizes', '8,8,8,4')
+  expect(identityOf({ ...config, batchSizes: '8, 8, 8, 4' })).toHaveProperty(
+    'batchSizes',
+    '8,8,8,4',
+  )
 })
 
 it('a worker with a smaller batch keeps the run’s epochs, and goes through its whole shard', () => {

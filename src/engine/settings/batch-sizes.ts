@@ -1,6 +1,7 @@
 /*
- * Every round waits for its slowest worker, so a straggler gets a smaller batch. Its mean gradient counts like any other, because its classes would
- * otherwise be underrepresented. The setting `batchSizes` is `equal`, `by-speed` until a room has decided, or a list such as `36,36,12`.
+ * Every round waits for its slowest worker, so a straggler gets a smaller batch. Its mean gradient
+ * counts like any other, because its classes would otherwise be underrepresented. The setting
+ * `batchSizes` is `equal`, `by-speed` until a room has decided, or a list such as `36,36,12`.
  */
 
 import { z } from 'zod'
@@ -21,26 +22,45 @@ export const batchSizesSchema = z
   .default('equal')
 
 /** Empty unless the run has a list. */
-export const listedBatchSizes = ({ batchSizes }: Batched): number[] => (/^\d/.test(batchSizes) ? batchSizes.split(',').map(Number) : [])
+export const listedBatchSizes = ({ batchSizes }: Batched): number[] =>
+  /^\d/.test(batchSizes) ? batchSizes.split(',').map(Number) : []
 
 /** A worker that joins later is not in the list. */
-export const batchSizeOf = (run: Batched, worker: number): number => listedBatchSizes(run)[worker] ?? run.batchSize
+export const batchSizeOf = (run: Batched, worker: number): number =>
+  listedBatchSizes(run)[worker] ?? run.batchSize
 
 /** The settings from which a room has made such a run. Its next one may have other devices. */
 export const beforeMeasuring = <Run extends Batched>(run: Run): Run =>
   listedBatchSizes(run).length > 0 ? { ...run, batchSizes: 'by-speed' } : run
 
 export interface MeasuredWorker {
-  /** Workers that may share a computer have the same. They slow each other's measurement down, so they all count as the fastest of them. */
+  /**
+   * Workers that may share a computer have the same. They slow each other's measurement down, so
+   * they all count as the fastest of them.
+   */
   computer: string
   stepMs: number
 }
 
-/** Returns the list for workers of which some are clearly slower than the median one; null if none is. */
-export function batchSizesBySpeed(batchSize: number, workers: readonly MeasuredWorker[]): string | null {
-  const times = workers.map((own) => Math.min(...workers.filter(({ computer }) => computer === own.computer).map(({ stepMs }) => stepMs)))
+/**
+ * Returns the list for workers of which some are clearly slower than the median one; null if none
+ * is.
+ */
+export function batchSizesBySpeed(
+  batchSize: number,
+  workers: readonly MeasuredWorker[],
+): string | null {
+  const times = workers.map((own) =>
+    Math.min(
+      ...workers.filter(({ computer }) => computer === own.computer).map(({ stepMs }) => stepMs),
+    ),
+  )
   const usualMs = times.toSorted((a, b) => a - b)[Math.floor((times.length - 1) / 2)]
   const smallest = Math.min(batchSize, Math.max(MIN.examples, Math.floor(batchSize * MIN.share)))
-  const sizes = times.map((ms) => (ms < CLEARLY_SLOWER * usualMs ? batchSize : Math.max(smallest, Math.floor((batchSize * usualMs) / ms))))
+  const sizes = times.map((ms) =>
+    ms < CLEARLY_SLOWER * usualMs
+      ? batchSize
+      : Math.max(smallest, Math.floor((batchSize * usualMs) / ms)),
+  )
   return sizes.some((size) => size < batchSize) ? sizes.join(',') : null
 }

@@ -8,12 +8,26 @@ import { behaviorOf, type Switches } from './versions/behavior.ts'
 const partitions = new WeakMap<Dataset, { key: string; partition: Promise<Partition> }>()
 
 /**
- * Divides the first `trainImages` records of a data set, without those held out, among workers or clients. By owner, it takes whole owners instead until there
- * are so many images. To do so, it only reads the record numbers, not the images. The result is shared, so it must not be changed.
+ * Divides the first `trainImages` records of a data set, without those held out, among workers or
+ * clients. By owner, it takes whole owners instead until there are so many images. To do so, it
+ * only reads the record numbers, not the images. The result is shared, so it must not be changed.
  * @throws LabError `partition` or `dataset`
  */
-export function partitionOf(dataset: Dataset, choice: PartitionChoice & Switches): Promise<Partition> {
-  const { trainImages, heldOutImages, clients, partition, indices, alpha, seed, classesPerWorker, sizeAlpha } = choice
+export function partitionOf(
+  dataset: Dataset,
+  choice: PartitionChoice & Switches,
+): Promise<Partition> {
+  const {
+    trainImages,
+    heldOutImages,
+    clients,
+    partition,
+    indices,
+    alpha,
+    seed,
+    classesPerWorker,
+    sizeAlpha,
+  } = choice
   const { variesTinyShards } = behaviorOf(choice)
   const workers = clients || choice.workers
   const key = JSON.stringify([

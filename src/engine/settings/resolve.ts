@@ -1,5 +1,6 @@
 /*
- * The one way from what somebody has chosen to the configuration of a run. Front ends only parse their syntax, and show the notes.
+ * The one way from what somebody has chosen to the configuration of a run. Front ends only parse
+ * their syntax, and show the notes.
  *
  *     const { config, origins, notes } = resolve({ recipe: 'cifar10-resnet20', algorithm: 'd-sum' })
  *     origins.learningRate   // 'model'
@@ -29,7 +30,13 @@ import { namedChoices, namedEvaluations, namedTuning } from './recipes/named.ts'
 import { ownTrainImages, ownWorkers } from './recipes/own-files.ts'
 import { forStragglers, forWorkers } from './recipes/workers.ts'
 import { isPrivacySwitch } from './versions/aliases.ts'
-import { CONFIG_VERSION, editionOf, fixedBy, freezesBatchNorm, isComplete } from './versions/versions.ts'
+import {
+  CONFIG_VERSION,
+  editionOf,
+  fixedBy,
+  freezesBatchNorm,
+  isComplete,
+} from './versions/versions.ts'
 
 export interface ResolveOptions {
   /** the version of the settings whose defaults apply; default: today's */
@@ -42,7 +49,10 @@ export interface ResolveOptions {
   found?: Values
   /** the settings of a file, which the choices change */
   file?: Resolved
-  /** Decides how strict constraints are (constraints/row.ts). `form` is also for links, and `internal` changes no value that it gets. Default: `program`. */
+  /**
+   * Decides how strict constraints are (constraints/row.ts). `form` is also for links, and
+   * `internal` changes no value that it gets. Default: `program`.
+   */
   frontEnd?: 'flags' | 'sweep' | 'form' | 'file' | 'program' | 'internal'
   isSimulated?: boolean
   /** how notes and errors spell a setting; default: as programs write it */
@@ -70,12 +80,18 @@ export function resolve(written: unknown, options?: ResolveOptions): Resolved {
   return resolved
 }
 
-/** Checks and completes a configuration that the lab has made itself, or another tab. @throws ConfigError */
-export const parseRunConfig = (input: unknown): RunConfig => resolve(input, { frontEnd: 'internal' }).config
+/**
+ * Checks and completes a configuration that the lab has made itself, or another tab.
+ * @throws ConfigError
+ */
+export const parseRunConfig = (input: unknown): RunConfig =>
+  resolve(input, { frontEnd: 'internal' }).config
 
 export const textsOf = (notes: readonly Note[]): string[] => notes.map(({ text }) => text)
 
-/** Like `resolve`, but it returns the issues. With any, the configuration is only good for display. */
+/**
+ * Like `resolve`, but it returns the issues. With any, the configuration is only good for display.
+ */
 export function tryResolve(chosen: Values, options: ResolveOptions = {}): Resolved {
   const { nameOf = writtenName, file } = options
   let best = attempt(chosen, options, [])
@@ -85,20 +101,38 @@ export function tryResolve(chosen: Values, options: ResolveOptions = {}): Resolv
   for (const { optional, values } of best.layers.toReversed()) {
     if (!optional || best.conflicts.length === 0) continue
     const other = attempt(chosen, options, [...withdrawn, optional])
-    const solved = best.conflicts.find(({ field }) => !other.conflicts.some((conflict) => conflict.field === field)) ?? best.conflicts[0]
-    if ((other.issues.length - best.issues.length || other.conflicts.length - best.conflicts.length) >= 0) continue
+    const solved =
+      best.conflicts.find(
+        ({ field }) => !other.conflicts.some((conflict) => conflict.field === field),
+      ) ?? best.conflicts[0]
+    if (
+      (other.issues.length - best.issues.length ||
+        other.conflicts.length - best.conflicts.length) >= 0
+    )
+      continue
     withdrawn.push(optional)
-    notes.push({ field: Object.keys(values)[0], text: `${optional} (${nameOf(solved.field)}: ${solved.message}).` })
+    notes.push({
+      field: Object.keys(values)[0],
+      text: `${optional} (${nameOf(solved.field)}: ${solved.message}).`,
+    })
     best = other
   }
   notes.push(...best.notes)
-  if (best.issues.length === 0) notes.push(...best.layers.flatMap(({ warnings }) => warnings?.(best.config) ?? []))
+  if (best.issues.length === 0)
+    notes.push(...best.layers.flatMap(({ warnings }) => warnings?.(best.config) ?? []))
   const { layers, conflicts, given, ...resolved } = best
   if (!file) return { ...resolved, notes }
   const stillHolds = ({ field }: Note) =>
-    field === 'version' || best.unused.has(field) || (!(field in chosen) && best.values[field] !== file.chosen[field])
-  const ofFile = file.notes.filter((note) => stillHolds(note) && !notes.some(({ field }) => field === note.field))
-  const origins = Object.entries(best.origins).map(([path, origin]) => [path, origin === 'file' ? file.origins[path] : origin])
+    field === 'version' ||
+    best.unused.has(field) ||
+    (!(field in chosen) && best.values[field] !== file.chosen[field])
+  const ofFile = file.notes.filter(
+    (note) => stillHolds(note) && !notes.some(({ field }) => field === note.field),
+  )
+  const origins = Object.entries(best.origins).map(([path, origin]) => [
+    path,
+    origin === 'file' ? file.origins[path] : origin,
+  ])
   return { ...resolved, origins: Object.fromEntries(origins), notes: [...ofFile, ...notes] }
 }
 
@@ -109,23 +143,46 @@ function attempt(typed: Values, options: ResolveOptions, withdrawn: readonly str
   const isOpen = file && editionOf(file).followsChoices && !isComplete(file.chosen)
   const { version = isOpen ? file.version : CONFIG_VERSION } = options
   const edition = editionOf({ ...options, version })
-  const isReplaced = (path: string) => (isPrivacySwitch(path) && 'privacy.id' in typed) || (path === 'epochs' && 'steps' in typed)
-  const chosen = isOpen ? { ...valuesWhere(file.chosen, (path) => !isReplaced(path)), ...typed } : typed
+  const isReplaced = (path: string) =>
+    (isPrivacySwitch(path) && 'privacy.id' in typed) || (path === 'epochs' && 'steps' in typed)
+  const chosen = isOpen
+    ? { ...valuesWhere(file.chosen, (path) => !isReplaced(path)), ...typed }
+    : typed
   const given: Layer[] = [
     { origin: 'file', values: file && !isOpen ? fixedBy(file) : {} },
     { origin: 'dataset', above: 'recipe', values: options.found ?? {} },
     { origin: 'user', values: chosen },
   ]
-  const input = { ...options, ...(isOpen && { file: undefined, frontEnd: 'file' as const }), chosen, edition }
-  const judged = judge((dropped) => withRecipes(given, input, { dropped, withdrawn }), { ...options, chosen, typed, edition })
+  const input = {
+    ...options,
+    ...(isOpen && { file: undefined, frontEnd: 'file' as const }),
+    chosen,
+    edition,
+  }
+  const judged = judge((dropped) => withRecipes(given, input, { dropped, withdrawn }), {
+    ...options,
+    chosen,
+    typed,
+    edition,
+  })
   const { config, values, origins } = judged
   const derived = { ...derivedFrom(config), steps: stepsOf(config) }
-  for (const [path, value] of Object.entries(derived)) if (value !== (values[path] ?? 'scratch')) origins[path] = 'implied'
+  for (const [path, value] of Object.entries(derived))
+    if (value !== (values[path] ?? 'scratch')) origins[path] = 'implied'
   if (config.epochs > 0 || config.rounds > 0) origins.steps = 'implied'
-  return { ...judged, config: withDerived(config, derived), values: { ...values, ...derived } as Merged['values'], chosen, version }
+  return {
+    ...judged,
+    config: withDerived(config, derived),
+    values: { ...values, ...derived } as Merged['values'],
+    chosen,
+    version,
+  }
 }
 
-/** Adds the layers of all recipes to those given, and merges them. `dropped` are settings, and `withdrawn` optional layers, that are left out. */
+/**
+ * Adds the layers of all recipes to those given, and merges them. `dropped` are settings, and
+ * `withdrawn` optional layers, that are left out.
+ */
 function withRecipes(
   given: readonly Layer[],
   input: Omit<StageInput, 'run' | 'given' | 'suggested'>,
@@ -136,14 +193,20 @@ function withRecipes(
   const suggested = () => merge(layers.slice(given.length)).config
   for (const stage of stages) {
     const added = stage({ ...input, run: merged.config, given: merged.given, suggested })
-    const kept = added.filter((layer): layer is Layer => Boolean(layer) && !withdrawn.includes((layer as Layer).optional ?? ''))
+    const kept = added.filter(
+      (layer): layer is Layer =>
+        Boolean(layer) && !withdrawn.includes((layer as Layer).optional ?? ''),
+    )
     layers.push(...kept)
     if (kept.length > 0) merged = merge(layers, dropped)
   }
   return { ...merged, layers }
 }
 
-/** Each sees what those before it have decided. That is not the order of their layers: the model's recipe depends on a named one, which wins over it. */
+/**
+ * Each sees what those before it have decided. That is not the order of their layers: the model's
+ * recipe depends on a named one, which wins over it.
+ */
 const stages: readonly Stage[] = [
   namedChoices,
   ownWorkers,
@@ -160,23 +223,41 @@ const stages: readonly Stage[] = [
   ({ edition, run, chosen, frontEnd, file }) => [
     {
       origin: 'version',
-      values: { ...(!file && (frontEnd === 'flags' || frontEnd === 'sweep') && scriptDefaults), ...edition.defaults(run, chosen) },
+      values: {
+        ...(!file && (frontEnd === 'flags' || frontEnd === 'sweep') && scriptDefaults),
+        ...edition.defaults(run, chosen),
+      },
     },
-    // Only where it makes a difference, so that other runs keep their identity, and open in earlier releases.
-    edition.foldsBatchNorm && freezesBatchNorm(run) && !isComplete(chosen) && { origin: 'model', values: { trainerVersion: 8 } },
+    // Only where it makes a difference, so that other runs keep their identity, and open in earlier
+    // releases.
+    edition.foldsBatchNorm &&
+      freezesBatchNorm(run) &&
+      !isComplete(chosen) && { origin: 'model', values: { trainerVersion: 8 } },
   ],
 ]
 
 /** Steps replace the epochs of a recipe or file, and fewer bits ask for compression. */
 function implied({ run, chosen, edition }: StageInput): ReturnType<Stage> {
-  const asksForBits = edition.followsChoices && Number(chosen.valueBits) < 32 && !('compressUpdates' in chosen) && !run.compressUpdates
+  const asksForBits =
+    edition.followsChoices &&
+    Number(chosen.valueBits) < 32 &&
+    !('compressUpdates' in chosen) &&
+    !run.compressUpdates
   const hasSelector = Object.keys(chosen).some((path) => settingAt.get(path) === 'compressor')
   const values = { compressUpdates: true, ...(!hasSelector && { 'compressor.id': 'identity' }) }
   return [
-    'steps' in chosen && !('epochs' in chosen) && run.epochs > 0 && { origin: 'implied', values: { epochs: 0 } },
-    asksForBits && findAlgorithm(run.algorithm)?.compressible && { origin: 'implied', values, optional: 'Updates are not compressed' },
+    'steps' in chosen &&
+      !('epochs' in chosen) &&
+      run.epochs > 0 && { origin: 'implied', values: { epochs: 0 } },
+    asksForBits &&
+      findAlgorithm(run.algorithm)?.compressible && {
+        origin: 'implied',
+        values,
+        optional: 'Updates are not compressed',
+      },
   ]
 }
 
 /** Whether a run has a setting, and keeps its value. */
-export const isKept = ({ values, unused }: Resolved, path: string): boolean => path in values && (unused.get(path) ?? 'inert') === 'inert'
+export const isKept = ({ values, unused }: Resolved, path: string): boolean =>
+  path in values && (unused.get(path) ?? 'inert') === 'inert'

@@ -12,22 +12,38 @@ import { evaluationCount, exchangeGraph, findNextEvaluation } from './rounds.ts'
 function evaluations(input: RunConfigInput): number[] {
   const config = parseRunConfig(input)
   const found: number[] = []
-  for (let step = findNextEvaluation(config, 0); step !== null; step = findNextEvaluation(config, step)) found.push(step)
+  for (
+    let step = findNextEvaluation(config, 0);
+    step !== null;
+    step = findNextEvaluation(config, step)
+  )
+    found.push(step)
   return found
 }
 
 it('workers are evaluated right after an exchange, at or after each multiple', () => {
-  expect(evaluations({ steps: 132, evaluateEvery: 25, algorithm: { id: 'd-sum', localSteps: 4 } })).toEqual([28, 52, 76, 100, 128])
-  expect(evaluations({ steps: 100, evaluateEvery: 25, algorithm: { id: 'd-psgd' } })).toEqual([25, 50, 75])
+  expect(
+    evaluations({ steps: 132, evaluateEvery: 25, algorithm: { id: 'd-sum', localSteps: 4 } }),
+  ).toEqual([28, 52, 76, 100, 128])
+  expect(evaluations({ steps: 100, evaluateEvery: 25, algorithm: { id: 'd-psgd' } })).toEqual([
+    25, 50, 75,
+  ])
   expect(evaluations({ steps: 100, evaluateEvery: 0 })).toEqual([])
 })
 
 it('more frequent evaluations show what happens inside rounds', () => {
-  expect(evaluations({ steps: 48, evaluateEvery: 8, algorithm: { id: 'd-sum', localSteps: 24 } })).toEqual([8, 16, 24, 32, 40])
+  expect(
+    evaluations({ steps: 48, evaluateEvery: 8, algorithm: { id: 'd-sum', localSteps: 24 } }),
+  ).toEqual([8, 16, 24, 32, 40])
 })
 
 it('older settings are evaluated at every multiple, wherever that is in a round', () => {
-  const old = { steps: 120, evaluateEvery: 25, evaluateBetweenRounds: false, algorithm: { id: 'd-sum', localSteps: 4 } }
+  const old = {
+    steps: 120,
+    evaluateEvery: 25,
+    evaluateBetweenRounds: false,
+    algorithm: { id: 'd-sum', localSteps: 4 },
+  }
   expect(evaluations(old)).toEqual([25, 50, 75, 100])
 })
 
@@ -51,60 +67,67 @@ it('each multiple has one evaluation, at the first end of a round from there on,
       expect(evaluations(input)).toEqual(expected)
       expect(evaluationCount(config)).toBe(expected.length + 1)
       for (let after = 0; after < steps; after++)
-        expect(findNextEvaluation(config, after)).toBe(expected.find((step) => step > after) ?? null)
+        expect(findNextEvaluation(config, after)).toBe(
+          expected.find((step) => step > after) ?? null,
+        )
     }),
     { numRuns: 50 },
   )
 })
 
 describe('partners', () => {
-  it.each(algorithms.map((definition) => [definition.id, definition as AlgorithmDefinition] as const))(
-    '%s: are those that its steps exchange with',
-    async (_id, definition) => {
-      const space = plainVectors(4)
-      const memory = new Memory(space)
-      const compressor = createCompressor(parseRunConfig({}).compressor, { seed: 1, worker: 0, size: 4 })
-      const algorithm = definition.create(definition.hyperparameters.parse({}), {
-        model: memory.vector('model'),
-        memory,
-        compressor,
-        resetCompressor: compressor,
-      })
-      const seen = new Set<AlgorithmDefinition['partners']>()
-      const neighbors = <T>(answer: T) => {
-        seen.add('neighbors')
-        return answer
-      }
-      const everybody = <T>(answer: T) => {
-        seen.add('everybody')
-        return answer
-      }
-      const context: Omit<StepContext, 'step'> = {
-        rank: 0,
-        size: 2,
-        learningRate: 0.1,
-        gradient: async () => space.zeros(),
-        mix: async () => neighbors(undefined),
-        beginMix: async () => neighbors(async () => {}),
-        mixMessages: async (messages) => neighbors([...messages]),
-        neighbors: () => [],
-        trade: async () => neighbors(new Map()),
-        weights: () => new Map(),
-        tradeMessages: async () => neighbors(new Map()),
-        average: async () => everybody(undefined),
-        averageMessage: async (message) => everybody(message),
-      }
-      for (let step = 0; step < 200; step++) await algorithm.step({ ...context, step })
-      expect([...seen]).toEqual(definition.partners === 'nobody' ? [] : [definition.partners])
-    },
-  )
+  it.each(
+    algorithms.map((definition) => [definition.id, definition as AlgorithmDefinition] as const),
+  )('%s: are those that its steps exchange with', async (_id, definition) => {
+    const space = plainVectors(4)
+    const memory = new Memory(space)
+    const compressor = createCompressor(parseRunConfig({}).compressor, {
+      seed: 1,
+      worker: 0,
+      size: 4,
+    })
+    const algorithm = definition.create(definition.hyperparameters.parse({}), {
+      model: memory.vector('model'),
+      memory,
+      compressor,
+      resetCompressor: compressor,
+    })
+    const seen = new Set<AlgorithmDefinition['partners']>()
+    const neighbors = <T>(answer: T) => {
+      seen.add('neighbors')
+      return answer
+    }
+    const everybody = <T>(answer: T) => {
+      seen.add('everybody')
+      return answer
+    }
+    const context: Omit<StepContext, 'step'> = {
+      rank: 0,
+      size: 2,
+      learningRate: 0.1,
+      gradient: async () => space.zeros(),
+      mix: async () => neighbors(undefined),
+      beginMix: async () => neighbors(async () => {}),
+      mixMessages: async (messages) => neighbors([...messages]),
+      neighbors: () => [],
+      trade: async () => neighbors(new Map()),
+      weights: () => new Map(),
+      tradeMessages: async () => neighbors(new Map()),
+      average: async () => everybody(undefined),
+      averageMessage: async (message) => everybody(message),
+    }
+    for (let step = 0; step < 200; step++) await algorithm.step({ ...context, step })
+    expect([...seen]).toEqual(definition.partners === 'nobody' ? [] : [definition.partners])
+  })
 })
 
 describe('exchangeGraph', () => {
   const of = (config: RunConfigInput) => exchangeGraph(parseRunConfig(config))
 
   it('is the topology of gossip, whatever the aggregation', () => {
-    expect(of({ algorithm: { id: 'd-sum' }, topology: 'chain', aggregation: 'server' })).toBe('chain')
+    expect(of({ algorithm: { id: 'd-sum' }, topology: 'chain', aggregation: 'server' })).toBe(
+      'chain',
+    )
   })
 
   it('is that of the aggregation where everybody averages, whatever the topology', () => {

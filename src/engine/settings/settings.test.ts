@@ -16,18 +16,30 @@ const issuesOf = (input: unknown) => {
 describe('parseRunConfig', () => {
   it('fills in defaults, also those of the chosen algorithm', () => {
     const config = parseRunConfig({ algorithm: { id: 'dmsgd' } })
-    expect(config).toMatchObject({ dataset: 'shapes10', model: 'cnn-tiny', algorithm: { id: 'dmsgd', beta: 0.9, nesterov: false } })
+    expect(config).toMatchObject({
+      dataset: 'shapes10',
+      model: 'cnn-tiny',
+      algorithm: { id: 'dmsgd', beta: 0.9, nesterov: false },
+    })
     expect(JSON.stringify(parseRunConfig(config))).toBe(JSON.stringify(config))
   })
 
   it.each([
     [{ alpha: 0 }, 'alpha', /got 0; .*>=0.001/],
     [{ model: 'vgg' }, 'model', /got "vgg"; allowed: cnn-tiny, cnn, resnet20-gn.*gpt-small$/],
-    [{ model: 'resnet' }, 'model', /\. Did you mean resnet20-gn or resnet20-bn or resnet20-evonorm\?$/],
+    [
+      { model: 'resnet' },
+      'model',
+      /\. Did you mean resnet20-gn or resnet20-bn or resnet20-evonorm\?$/,
+    ],
     [{ steps: 1.5 }, 'steps', /got 1.5/],
     [{ algorithm: { id: 'adam' } }, 'algorithm.id', /got "adam"; allowed: d-sum, /],
     [{ algorithm: { id: 'gmcplus' } }, 'algorithm.id', /, own-rule\. Did you mean gmc-plus\?$/],
-    [{ compressor: { id: 'topk' } }, 'compressor.id', /got "topk"; allowed: top-k, .*identity\. Did you mean top-k\?$/],
+    [
+      { compressor: { id: 'topk' } },
+      'compressor.id',
+      /got "topk"; allowed: top-k, .*identity\. Did you mean top-k\?$/,
+    ],
     [{ algorithm: { id: 'd-sum', beta: 1 } }, 'algorithm.beta', /got 1; .*<1/],
     [
       { algorithm: { id: 'd-psgd', beta: 0.9 } },
@@ -39,36 +51,108 @@ describe('parseRunConfig', () => {
       'maxStaleRounds',
       /^got 2, but algorithm gt-dsum needs .* d-sum, .*; allowed: 0$/,
     ],
-    [{ maxStaleRounds: 2, topology: 'random-matching' }, 'maxStaleRounds', /^got 2; allowed: 0 on random-matching, where/],
-    [{ optimizer: { id: 'adam' } }, 'optimizer.id', /^got adam, but algorithm d-sum .*fedavg.*; allowed: sgd$/],
-    [{ optimizer: { id: 'rmsprop' } }, 'optimizer.id', /^got "rmsprop"; allowed: sgd, momentum, adam, adamw, muon, muon-sgd$/],
-    [{ optimizer: { id: 'adam', epsilon: 0 }, algorithm: { id: 'fedavg' } }, 'optimizer.epsilon', /^got 0; .*>0/],
+    [
+      { maxStaleRounds: 2, topology: 'random-matching' },
+      'maxStaleRounds',
+      /^got 2; allowed: 0 on random-matching, where/,
+    ],
+    [
+      { optimizer: { id: 'adam' } },
+      'optimizer.id',
+      /^got adam, but algorithm d-sum .*fedavg.*; allowed: sgd$/,
+    ],
+    [
+      { optimizer: { id: 'rmsprop' } },
+      'optimizer.id',
+      /^got "rmsprop"; allowed: sgd, momentum, adam, adamw, muon, muon-sgd$/,
+    ],
+    [
+      { optimizer: { id: 'adam', epsilon: 0 }, algorithm: { id: 'fedavg' } },
+      'optimizer.epsilon',
+      /^got 0; .*>0/,
+    ],
     [
       { privacy: { id: 'secure' } },
       'privacy.id',
       /^got "secure"; allowed: none, secure-aggregation, dp, secure-aggregation-and-dp\. Did you mean/,
     ],
-    [{ resetCompressor: { id: 'none' } }, 'resetCompressor.id', /^got "none"; allowed: matching, top-k, /],
+    [
+      { resetCompressor: { id: 'none' } },
+      'resetCompressor.id',
+      /^got "none"; allowed: matching, top-k, /,
+    ],
     [{ colour: 'red' }, 'colour', /^unknown field$/],
     [{ topolgy: 'ring' }, 'topolgy', /^unknown field\. Did you mean topology\?$/],
-    [{ workers: 8, attack: 'nan', attackers: 4 }, 'attackers', /fewer than half of the 8 workers, so at most 3/],
+    [
+      { workers: 8, attack: 'nan', attackers: 4 },
+      'attackers',
+      /fewer than half of the 8 workers, so at most 3/,
+    ],
     [{ workers: 2, attack: 'nan' }, 'attackers', /an attack takes at least 3/],
-    [{ algorithm: { id: 'gmc' }, defence: 'median', aggregation: 'ring' }, 'aggregation', /all-gather, server/],
-    [{ algorithm: { id: 'choco-sgd' }, defence: 'median' }, 'defence', /allowed with CHOCO-SGD: none/],
+    [
+      { algorithm: { id: 'gmc' }, defence: 'median', aggregation: 'ring' },
+      'aggregation',
+      /all-gather, server/,
+    ],
+    [
+      { algorithm: { id: 'choco-sgd' }, defence: 'median' },
+      'defence',
+      /allowed with CHOCO-SGD: none/,
+    ],
     [{ topology: 'star', defence: 'clipping' }, 'topology', /ring, complete, torus, exponential/],
     [{ algorithm: { id: 'local' }, attack: 'zeros' }, 'attack', /nobody sends anything/],
-    [{ algorithm: { id: 'fedavg', localSteps: 1 }, speedRatio: 3 }, 'speedRatio', /^got 3; allowed: 1 with a single local step/],
-    [{ heldOutImages: 200, trainImages: 300 }, 'heldOutImages', /^got 200; allowed: at most half of the 300/],
-    [{ epochs: 5_000, batchSize: 1, workers: 1 }, 'epochs', /^got 5000; these are 50000000 steps, and at most 1000000/],
-    [{ dropRate: 0.1, algorithm: { id: 'gmc' } }, 'dropRate', /^got 0.1, but algorithm gmc does not gossip; allowed: 0/],
-    [{ dropRate: 0.1, algorithm: { id: 'choco-sgd' } }, 'dropRate', /^got 0.1, but algorithm choco-sgd keeps copies/],
-    [{ dataset: 'speeches', model: 'cnn' }, 'model', /^got "cnn"; allowed with text: gpt-tiny, gpt-small\. cnn learns from images$/],
-    [{ model: 'gpt-tiny' }, 'model', /^got "gpt-tiny"; allowed with images: cnn-tiny, .* gpt-tiny learns from text$/],
+    [
+      { algorithm: { id: 'fedavg', localSteps: 1 }, speedRatio: 3 },
+      'speedRatio',
+      /^got 3; allowed: 1 with a single local step/,
+    ],
+    [
+      { heldOutImages: 200, trainImages: 300 },
+      'heldOutImages',
+      /^got 200; allowed: at most half of the 300/,
+    ],
+    [
+      { epochs: 5_000, batchSize: 1, workers: 1 },
+      'epochs',
+      /^got 5000; these are 50000000 steps, and at most 1000000/,
+    ],
+    [
+      { dropRate: 0.1, algorithm: { id: 'gmc' } },
+      'dropRate',
+      /^got 0.1, but algorithm gmc does not gossip; allowed: 0/,
+    ],
+    [
+      { dropRate: 0.1, algorithm: { id: 'choco-sgd' } },
+      'dropRate',
+      /^got 0.1, but algorithm choco-sgd keeps copies/,
+    ],
+    [
+      { dataset: 'speeches', model: 'cnn' },
+      'model',
+      /^got "cnn"; allowed with text: gpt-tiny, gpt-small\. cnn learns from images$/,
+    ],
+    [
+      { model: 'gpt-tiny' },
+      'model',
+      /^got "gpt-tiny"; allowed with images: cnn-tiny, .* gpt-tiny learns from text$/,
+    ],
     [{ dataset: 'speeches', shift: 'blur' }, 'shift', /^got blur, but .*; allowed: none/],
     [{ secret: 'My code is 4711' }, 'secret', /^got My code is 4711, but .*; allowed: none/],
-    [{ dataset: 'own-texts', secret: 'My code is 4711' }, 'secret', /^got My code is 4711, but .*; allowed: none/],
-    [{ dataset: 'speeches', secret: 'My code' }, 'secret', /^got "My code"; allowed: none, or a sentence with one code/],
-    [{ dataset: 'speeches', attack: 'wrong-labels' }, 'attack', /^got "label-flip"; allowed with speeches: all but label-flip/],
+    [
+      { dataset: 'own-texts', secret: 'My code is 4711' },
+      'secret',
+      /^got My code is 4711, but .*; allowed: none/,
+    ],
+    [
+      { dataset: 'speeches', secret: 'My code' },
+      'secret',
+      /^got "My code"; allowed: none, or a sentence with one code/,
+    ],
+    [
+      { dataset: 'speeches', attack: 'wrong-labels' },
+      'attack',
+      /^got "label-flip"; allowed with speeches: all but label-flip/,
+    ],
     [null, 'configuration', /got null/],
   ])('names field, value and what is allowed: %j', (input, field, message) => {
     expect(issuesOf(input)).toEqual([{ field, message: expect.stringMatching(message) }])
@@ -89,13 +173,23 @@ describe('parseRunConfig', () => {
   })
 
   it('names every field that is wrong', () => {
-    expect(issuesOf({ alpha: -1, workers: 0, seed: 'x' }).map((issue) => issue.field)).toEqual(['alpha', 'workers', 'seed'])
+    expect(issuesOf({ alpha: -1, workers: 0, seed: 'x' }).map((issue) => issue.field)).toEqual([
+      'alpha',
+      'workers',
+      'seed',
+    ])
   })
 
   it('throws nothing but ConfigError, whatever comes', () => {
     fc.assert(
       fc.property(
-        fc.oneof(fc.anything(), fc.dictionary(fc.constantFrom('alpha', 'steps', 'algorithm', 'model', 'x'), fc.anything())),
+        fc.oneof(
+          fc.anything(),
+          fc.dictionary(
+            fc.constantFrom('alpha', 'steps', 'algorithm', 'model', 'x'),
+            fc.anything(),
+          ),
+        ),
         (input) => {
           expect(() => issuesOf(input)).not.toThrow()
         },

@@ -11,12 +11,19 @@ describe('the names of classes as one text', () => {
   })
 
   it('are read as they always were where no quotes are needed', () => {
-    expect(splitNames('"cat","dog",5" nail,so-called "art"')).toEqual(['"cat"', '"dog"', '5" nail', 'so-called "art"'])
+    expect(splitNames('"cat","dog",5" nail,so-called "art"')).toEqual([
+      '"cat"',
+      '"dog"',
+      '5" nail',
+      'so-called "art"',
+    ])
     expect(splitNames('"cat, dog')).toEqual(['"cat', 'dog'])
   })
 
   it('come back, whatever they are', () => {
-    const name = fc.oneof(fc.string(), fc.string({ unit: fc.constantFrom('"', ',', ' ', 'a') })).map((text) => text.trim())
+    const name = fc
+      .oneof(fc.string(), fc.string({ unit: fc.constantFrom('"', ',', ' ', 'a') }))
+      .map((text) => text.trim())
     const names = fc.array(
       name.filter((name) => name !== ''),
       { minLength: 1 },
@@ -32,7 +39,9 @@ describe('the names of classes as one text', () => {
 it('a run says how many classes it may have, and how long their names may be', () => {
   const own = (classNames: string[]) => () => parseRunConfig({ dataset: 'own', classNames })
   expect(own(['cat, tabby', 'x'.repeat(100)])).not.toThrow()
-  expect(own(['cat', 'x'.repeat(101)])).toThrow(/^classNames: got "x+…"; allowed: 100 characters; this name has 101$/)
+  expect(own(['cat', 'x'.repeat(101)])).toThrow(
+    /^classNames: got "x+…"; allowed: 100 characters; this name has 101$/,
+  )
   expect(own(Array.from({ length: MAX_CLASSES + 1 }, (_, i) => `c${i}`))).toThrow(
     `allowed: ${MAX_CLASSES} names; these are ${MAX_CLASSES + 1}`,
   )
@@ -57,14 +66,24 @@ describe('names are sorted', () => {
       'eel',
     ]
     expect([...sorted].reverse().sort(byName)).toEqual(sorted)
-    expect(['cat', 'Cat', '01', '1', 'e\u0301', 'é'].sort(byName)).toEqual(['01', '1', 'Cat', 'cat', 'e\u0301', 'é'])
+    expect(['cat', 'Cat', '01', '1', 'e\u0301', 'é'].sort(byName)).toEqual([
+      '01',
+      '1',
+      'Cat',
+      'cat',
+      'e\u0301',
+      'é',
+    ])
   })
 
   it('in one order, wherever they begin', () => {
     const name = fc.string({ unit: fc.constantFrom('0', '1', '2', 'a', 'B', 'b', 'é', '-', '~') })
     fc.assert(
       fc.property(fc.array(name), fc.nat(), (names, seed) => {
-        const turned = [...names.slice(seed % (names.length + 1)), ...names.slice(0, seed % (names.length + 1))]
+        const turned = [
+          ...names.slice(seed % (names.length + 1)),
+          ...names.slice(0, seed % (names.length + 1)),
+        ]
         expect(turned.reverse().sort(byName)).toEqual([...names].sort(byName))
       }),
     )

@@ -7,16 +7,21 @@ export const MAX_CLASS_NAME_LENGTH = 100
 const ITEM = /\s*(?:"((?:[^"]|"")*)"|([^\s",][^,]*|))\s*(?:,|$)/y
 
 /**
- * Joins names of classes into one text, as in fields, addresses, flags and model files: `cat, dog`. If that would be ambiguous, names are quoted
- * as in CSV: `"cat, tabby", dog`.
+ * Joins names of classes into one text, as in fields, addresses, flags and model files: `cat, dog`.
+ * If that would be ambiguous, names are quoted as in CSV: `"cat, tabby", dog`.
  */
 export function joinNames(names: readonly string[], separator = ', '): string {
   const plain = names.join(separator)
   if (JSON.stringify(splitNames(plain)) === JSON.stringify(names)) return plain
-  return names.map((name) => (/[",]/.test(name) ? `"${name.replaceAll('"', '""')}"` : name)).join(separator)
+  return names
+    .map((name) => (/[",]/.test(name) ? `"${name.replaceAll('"', '""')}"` : name))
+    .join(separator)
 }
 
-/** Splits a text that joinNames has written. Quotes count only if they enclose a comma or another quote, so `"a", "b"` are names with quotes. */
+/**
+ * Splits a text that joinNames has written. Quotes count only if they enclose a comma or another
+ * quote, so `"a", "b"` are names with quotes.
+ */
 export function splitNames(text: string): string[] {
   return (quotedNames(text) ?? text.split(',')).map((name) => name.trim())
 }
@@ -36,12 +41,16 @@ function quotedNames(text: string): string[] | null {
   return isNeeded ? names : null
 }
 
-/** Returns the same text for names that people would consider equal: those that differ only in letter case, or in how Unicode writes accents. */
+/**
+ * Returns the same text for names that people would consider equal: those that differ only in
+ * letter case, or in how Unicode writes accents.
+ */
 export const foldedName = (name: string): string => name.normalize('NFC').toLowerCase()
 
 /**
- * Compares two names as people sort them: 1, 2, 10, and cat, Dog, eel. `Intl.Collator` would do it by the rules of the language that is set, which also
- * change between versions of browsers, and models number their classes by this order.
+ * Compares two names as people sort them: 1, 2, 10, and cat, Dog, eel. `Intl.Collator` would do it
+ * by the rules of the language that is set, which also change between versions of browsers, and
+ * models number their classes by this order.
  */
 export function byName(a: string, b: string): number {
   const [left, right] = [partsOf(a), partsOf(b)]

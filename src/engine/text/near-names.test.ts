@@ -43,7 +43,9 @@ describe('didYouMean', () => {
     fc.assert(
       fc.property(fc.constantFrom(...topologyNames), fc.nat(), (name, at) => {
         const i = at % name.length
-        expect(didYouMean(`${name.slice(0, i)}${name[i]}${name.slice(i)}`, topologyNames)).toContain(name)
+        expect(
+          didYouMean(`${name.slice(0, i)}${name[i]}${name.slice(i)}`, topologyNames),
+        ).toContain(name)
         expect(didYouMean(name.slice(0, i) + name.slice(i + 1), topologyNames)).toContain(name)
       }),
     )

@@ -6,27 +6,35 @@ const MIN_PART = 3
 /** allowed typing errors for each letter of the longer word */
 const NEAR = 0.4
 
-/** Lists the allowed names, and suggests those that were probably meant: `allowed: ring, star. Did you mean ring?` */
+/**
+ * Lists the allowed names, and suggests those that were probably meant:
+ * `allowed: ring, star. Did you mean ring?`
+ */
 export function allowedNames(given: unknown, names: readonly string[]): string {
   return `allowed: ${names.join(', ')}${didYouMean(given, names)}`
 }
 
-/** Returns `. Did you mean ring?`, to be added to an error, or an empty text if no name is similar. */
+/**
+ * Returns `. Did you mean ring?`, to be added to an error, or an empty text if no name is similar.
+ */
 export function didYouMean(given: unknown, names: readonly string[]): string {
   const near = nearNames(given, names)
   return near.length > 0 ? `. Did you mean ${near.join(' or ')}?` : ''
 }
 
 /**
- * Returns the names that begin with the given word. If there are none, returns those in which a word begins or ends with it, and otherwise those
- * with the fewest typing errors.
+ * Returns the names that begin with the given word. If there are none, returns those in which a
+ * word begins or ends with it, and otherwise those with the fewest typing errors.
  */
 function nearNames(given: unknown, names: readonly string[]): string[] {
   const word = typeof given === 'string' ? plain(given) : ''
   if (word === '' || word.length > MAX_LETTERS) return []
   if (word.length >= MIN_PART) {
     const whole = names.filter((name) => hasPart(name, word))
-    const [same, begun] = [whole.filter((name) => plain(name) === word), whole.filter((name) => plain(name).startsWith(word))]
+    const [same, begun] = [
+      whole.filter((name) => plain(name) === word),
+      whole.filter((name) => plain(name).startsWith(word)),
+    ]
     const best = [same, begun, whole].find(({ length }) => length > 0)
     if (best) return best.slice(0, MAX_SUGGESTIONS)
   }
@@ -36,28 +44,39 @@ function nearNames(given: unknown, names: readonly string[]): string[] {
     return count <= NEAR * most ? count : Number.POSITIVE_INFINITY
   })
   const fewest = Math.min(...edits)
-  return names.filter((_, i) => Number.isFinite(fewest) && edits[i] === fewest).slice(0, MAX_SUGGESTIONS)
+  return names
+    .filter((_, i) => Number.isFinite(fewest) && edits[i] === fewest)
+    .slice(0, MAX_SUGGESTIONS)
 }
 
 /** For example, `gpu` is a part of webgpu, but `chin` is not a part of random-matching. */
 function hasPart(name: string, part: string): boolean {
   const words = name.split('-')
-  return words.some((_, i) => plain(words.slice(i).join('')).startsWith(part) || plain(words.slice(0, i + 1).join('')).endsWith(part))
+  return words.some(
+    (_, i) =>
+      plain(words.slice(i).join('')).startsWith(part) ||
+      plain(words.slice(0, i + 1).join('')).endsWith(part),
+  )
 }
 
 /** Removes differences that do not distinguish names: upper case, hyphens and spaces. */
 const plain = (name: string) => name.toLowerCase().replace(/[-_ ]/g, '')
 
 /**
- * Counts the letters to insert, delete, replace or swap with the next one to get from a to b (optimal string alignment, a Damerau-Levenshtein
- * distance).
+ * Counts the letters to insert, delete, replace or swap with the next one to get from a to b
+ * (optimal string alignment, a Damerau-Levenshtein distance).
  */
 function editDistance(a: string, b: string): number {
-  const rows = Array.from({ length: a.length + 1 }, (_, i) => Array.from({ length: b.length + 1 }, (_, j) => (i === 0 ? j : i)))
+  const rows = Array.from({ length: a.length + 1 }, (_, i) =>
+    Array.from({ length: b.length + 1 }, (_, j) => (i === 0 ? j : i)),
+  )
   for (let i = 1; i <= a.length; i++)
     for (let j = 1; j <= b.length; j++) {
       const replaced = rows[i - 1][j - 1] + (a[i - 1] === b[j - 1] ? 0 : 1)
-      const swapped = i > 1 && j > 1 && a[i - 1] === b[j - 2] && a[i - 2] === b[j - 1] ? rows[i - 2][j - 2] + 1 : replaced
+      const swapped =
+        i > 1 && j > 1 && a[i - 1] === b[j - 2] && a[i - 2] === b[j - 1]
+          ? rows[i - 2][j - 2] + 1
+          : replaced
       rows[i][j] = Math.min(rows[i - 1][j] + 1, rows[i][j - 1] + 1, replaced, swapped)
     }
   return rows[a.length][b.length]

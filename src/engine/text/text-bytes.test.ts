@@ -10,7 +10,8 @@ const swapped = Buffer.from(utf16).swap16()
 async function streamed(bytes: Uint8Array, size: number): Promise<string> {
   const pieces = new ReadableStream<Uint8Array<ArrayBuffer>>({
     start(controller) {
-      for (let from = 0; from < bytes.length; from += size) controller.enqueue(Uint8Array.from(bytes.subarray(from, from + size)))
+      for (let from = 0; from < bytes.length; from += size)
+        controller.enqueue(Uint8Array.from(bytes.subarray(from, from + size)))
       controller.close()
     },
   })
@@ -46,7 +47,9 @@ it('recognizes UTF-16 without a mark in every script, and refuses NULs', () => {
     expect(decodeText(Buffer.from(text, 'utf16le'))).toBe(text)
     expect(decodeText(Buffer.from(text, 'utf16le').swap16())).toBe(text)
   }
-  expect(() => decodeText(Buffer.from(`${'letters '.repeat(30)}\0`))).toThrow('is no text file, because it has NUL characters')
+  expect(() => decodeText(Buffer.from(`${'letters '.repeat(30)}\0`))).toThrow(
+    'is no text file, because it has NUL characters',
+  )
   expect(() => decodeText(Buffer.from('a\0\0\0b\0\0\0'))).toThrow('NUL')
 })
 
@@ -60,14 +63,17 @@ it('keeps what there is of a letter that is cut off at the end', async () => {
 })
 
 it('names the line in which another encoding shows', async () => {
-  await expect(streamed(Buffer.from('file;owner\r\n1.png;Zoë;', 'latin1'), 12)).rejects.toThrow('(line 2: “1.png;Zo\ufffd;”)')
+  await expect(streamed(Buffer.from('file;owner\r\n1.png;Zoë;', 'latin1'), 12)).rejects.toThrow(
+    '(line 2: “1.png;Zo\ufffd;”)',
+  )
   expect(() => decodeText(Buffer.from('file;owner\r\n1.png;Zoë', 'latin1'))).toThrow(
     /^is not in UTF-8 \(line 2: “1.png;Zo\ufffd”\). Save it again/,
   )
 })
 
 it('reads JSON as editors allow it', () => {
-  const text = '// of Monday\n{\n  "alpha": 0.5, /* was 1,\n */ "url": "http://a,]/*b*/", "list": [1, 2,], // ,]\n}\n'
+  const text =
+    '// of Monday\n{\n  "alpha": 0.5, /* was 1,\n */ "url": "http://a,]/*b*/", "list": [1, 2,], // ,]\n}\n'
   expect(parseJsonText(text)).toEqual({ alpha: 0.5, url: 'http://a,]/*b*/', list: [1, 2] })
 })
 

@@ -2,7 +2,10 @@
 
 import { concatBytes } from '@noble/hashes/utils.js'
 
-/** Thrown for bytes that are not text. The message completes a sentence that begins with the name of the file. */
+/**
+ * Thrown for bytes that are not text. The message completes a sentence that begins with the name of
+ * the file.
+ */
 export class TextError extends Error {
   readonly kind = 'text'
 }
@@ -11,8 +14,8 @@ export class TextError extends Error {
 const START_BYTES = 4_096
 
 /**
- * Finds the encoding that an editor or spreadsheet has used: by the byte-order mark, or else by NULs. Text has none, but in UTF-16 every space and line
- * end has one, always in the same half.
+ * Finds the encoding that an editor or spreadsheet has used: by the byte-order mark, or else by
+ * NULs. Text has none, but in UTF-16 every space and line end has one, always in the same half.
  */
 function unicodeIn(bytes: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
   const [first, second] = bytes
@@ -28,7 +31,8 @@ function unicodeIn(bytes: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
   const most = Math.max(...nulls)
   // A few NULs, or some in both halves, come from damage or are no text at all.
   if (most === 0 || 100 * most < start.length || 20 * Math.min(...nulls) > most) return 'utf-8'
-  // In most scripts, every character has a half that would be a control character. In Chinese and Japanese, hardly any text would be valid UTF-8.
+  // In most scripts, every character has a half that would be a control character. In Chinese and
+  // Japanese, hardly any text would be valid UTF-8.
   if (5 * controls < start.length && isUtf8(start)) return 'utf-8'
   return nulls[1] === most ? 'utf-16le' : 'utf-16be'
 }
@@ -43,8 +47,10 @@ function isUtf8(start: Uint8Array): boolean {
 }
 
 /**
- * Returns the text in a file, with or without a byte-order mark, in UTF-8 or UTF-16. Lines end with \n.
- * @throws TextError for other encodings, which cannot be recognized with certainty, and for what is no text
+ * Returns the text in a file, with or without a byte-order mark, in UTF-8 or UTF-16. Lines end with
+ * \n.
+ * @throws TextError for other encodings, which cannot be recognized with certainty, and for what is
+ * no text
  */
 export function decodeText(bytes: Uint8Array): string {
   const encoding = unicodeIn(bytes)
@@ -59,8 +65,9 @@ export function decodeText(bytes: Uint8Array): string {
 }
 
 /**
- * Does the same as decodeText for files that are too long to be read at once. The text comes in pieces, as the bytes do. The stream fails with a
- * TextError. A character that is cut off at the end becomes \ufffd, and NULs stay, because a power cut can leave some at the end of a file.
+ * Does the same as decodeText for files that are too long to be read at once. The text comes in
+ * pieces, as the bytes do. The stream fails with a TextError. A character that is cut off at the
+ * end becomes \ufffd, and NULs stay, because a power cut can leave some at the end of a file.
  * @param known the encoding, if it is neither UTF-8 nor UTF-16
  */
 export function textStream(known?: string): TransformStream<Uint8Array<ArrayBuffer>, string> {
@@ -70,7 +77,11 @@ export function textStream(known?: string): TransformStream<Uint8Array<ArrayBuff
   // The \n after a \r may be in the next piece.
   let held = ''
   let lines = 0
-  const write = (bytes: Uint8Array<ArrayBuffer>, to: TextDecoder, out: TransformStreamDefaultController<string>) => {
+  const write = (
+    bytes: Uint8Array<ArrayBuffer>,
+    to: TextDecoder,
+    out: TransformStreamDefaultController<string>,
+  ) => {
     let text: string
     try {
       text = held + decodedWith(to, bytes)
@@ -115,8 +126,12 @@ function decodedWith(decoder: TextDecoder, bytes: Uint8Array): string {
   return text.replace(/[\x80-\x9f]/g, (character) => WESTERN[character.charCodeAt(0) - 0x80])
 }
 
-/** Decodes bytes in an encoding that is known. @throws TypeError if they are in another one, RangeError if there is no such encoding here */
-export const decodeAs = (encoding: string, bytes: Uint8Array): string => decodedWith(new TextDecoder(encoding, { fatal: true }), bytes)
+/**
+ * Decodes bytes in an encoding that is known.
+ * @throws TypeError if they are in another one, RangeError if there is no such encoding here
+ */
+export const decodeAs = (encoding: string, bytes: Uint8Array): string =>
+  decodedWith(new TextDecoder(encoding, { fatal: true }), bytes)
 
 /** Creates an error that names the first line with an unreadable character. */
 function otherEncoding(encoding: string, bytes: Uint8Array, linesBefore = 0): TextError {
@@ -131,7 +146,10 @@ function otherEncoding(encoding: string, bytes: Uint8Array, linesBefore = 0): Te
 
 /** Matches a number with a decimal comma, as most of Europe writes it. */
 const DECIMAL_COMMA = /:\s*(-?\d+),(\d+)\s*[,}\n]/
-/** Many editors allow comments and a trailing comma in JSON. The first group keeps texts in quotes as they are. */
+/**
+ * Many editors allow comments and a trailing comma in JSON. The first group keeps texts in quotes
+ * as they are.
+ */
 const COMMENT = /("[^"\\]*(?:\\.[^"\\]*)*")|\/\/.*|\/\*[\s\S]*?\*\//g
 const LAST_COMMA = /("[^"\\]*(?:\\.[^"\\]*)*")|,(?=\s*[}\]])/g
 
@@ -144,9 +162,11 @@ export function parseJsonText(text: string): unknown {
     if (plain.trim() === '') throw new TextError('is empty')
     const message = (error as Error).message.replace(/\s+/g, ' ')
     const [, whole, decimals] = DECIMAL_COMMA.exec(plain) ?? []
-    if (decimals) throw new TextError(`is no JSON: write ${whole}.${decimals} instead of ${whole},${decimals}`)
+    if (decimals)
+      throw new TextError(`is no JSON: write ${whole}.${decimals} instead of ${whole},${decimals}`)
     const [, position] = / in JSON at position (\d+)/.exec(message) ?? []
-    const place = position === undefined ? '' : `line ${plain.slice(0, Number(position)).split('\n').length}: `
+    const place =
+      position === undefined ? '' : `line ${plain.slice(0, Number(position)).split('\n').length}: `
     throw new TextError(`is no JSON: ${place}${message.replace(/ in JSON at position.*/, '')}`)
   }
 }

@@ -30,14 +30,26 @@ it.each([
   expect(readNumber(text)).toEqual({ value, note: null })
 })
 
-it.each(['', ' ', '.', ',', '1..5', '1,2,3', '1 00', '1 0000', '5 apples', '0,1, 0,5'])('does not read %j as a number', (text) => {
-  expect(readNumber(text)).toEqual({ value: null, note: null })
-})
+it.each(['', ' ', '.', ',', '1..5', '1,2,3', '1 00', '1 0000', '5 apples', '0,1, 0,5'])(
+  'does not read %j as a number',
+  (text) => {
+    expect(readNumber(text)).toEqual({ value: null, note: null })
+  },
+)
 
 it('takes what can mean two numbers as programs and older versions do, and says so', () => {
-  expect(readNumber('1.000')).toEqual({ value: 1, note: 'taken as 1; if you mean 1000, write 1000' })
-  expect(readNumber('10.000', { integer: true })).toEqual({ value: 10, note: 'taken as 10; if you mean 10000, write 10000' })
-  expect(readNumber('1,000', { integer: true })).toEqual({ value: 1_000, note: 'taken as 1000; if you mean 1, write 1' })
+  expect(readNumber('1.000')).toEqual({
+    value: 1,
+    note: 'taken as 1; if you mean 1000, write 1000',
+  })
+  expect(readNumber('10.000', { integer: true })).toEqual({
+    value: 10,
+    note: 'taken as 10; if you mean 10000, write 10000',
+  })
+  expect(readNumber('1,000', { integer: true })).toEqual({
+    value: 1_000,
+    note: 'taken as 1000; if you mean 1, write 1',
+  })
   // The other meaning would not be a whole number.
   expect(readNumber('2,500', { integer: true })).toEqual({ value: 2_500, note: null })
   // The other meaning would not be allowed.
@@ -48,13 +60,25 @@ it('takes what can mean two numbers as programs and older versions do, and says 
 })
 
 it('refuses what can mean two numbers where neither is likelier', () => {
-  expect(readNumber('1,000')).toEqual({ value: null, note: 'it can mean 1 or 1000, so write one of these' })
-  expect(readNumber('-1,234')).toEqual({ value: null, note: 'it can mean -1.234 or -1234, so write one of these' })
-  expect(readNumber('2.500', { integer: true })).toEqual({ value: null, note: 'for a whole number, write 2500' })
+  expect(readNumber('1,000')).toEqual({
+    value: null,
+    note: 'it can mean 1 or 1000, so write one of these',
+  })
+  expect(readNumber('-1,234')).toEqual({
+    value: null,
+    note: 'it can mean -1.234 or -1234, so write one of these',
+  })
+  expect(readNumber('2.500', { integer: true })).toEqual({
+    value: null,
+    note: 'for a whole number, write 2500',
+  })
 })
 
 it('has a word about percentages', () => {
   expect(readNumber('50%')).toEqual({ value: null, note: 'write 0.5 for 50 %' })
   expect(readNumber('1,1 %')).toEqual({ value: null, note: 'write 0.011 for 1.1 %' })
-  expect(readNumber('50%', { integer: true })).toEqual({ value: null, note: 'expected a number without %' })
+  expect(readNumber('50%', { integer: true })).toEqual({
+    value: null,
+    note: 'expected a number without %',
+  })
 })

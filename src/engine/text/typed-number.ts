@@ -1,4 +1,7 @@
-/* Reads numbers as people type them, with a comma or a point, and says so if a text could mean two different numbers. */
+/*
+ * Reads numbers as people type them, with a comma or a point, and says so if a text could mean two
+ * different numbers.
+ */
 
 import { quoteValue } from '../base/errors.ts'
 
@@ -7,7 +10,8 @@ export interface TypedNumber {
   /** null if the text is not a number, or has two meanings of which neither is likelier */
   value: number | null
   /**
-   * What else the text can mean, or how to write what it means: the end of a sentence that began with the text. Null if there is nothing to say.
+   * What else the text can mean, or how to write what it means: the end of a sentence that began
+   * with the text. Null if there is nothing to say.
    */
   note: string | null
 }
@@ -30,12 +34,17 @@ const isWithin = (value: number, { integer, min, max, above, below }: NumberRang
   (above === undefined || value > above) &&
   (below === undefined || value < below)
 
-/** Returns a range as text, such as "10 to 50,000" or "above 0, at most 100"; empty if every number is allowed. */
+/**
+ * Returns a range as text, such as "10 to 50,000" or "above 0, at most 100"; empty if every number
+ * is allowed.
+ */
 export function describeRange({ min, max, above, below }: NumberRange): string {
   const text = (value: number) => value.toLocaleString('en-US')
   if (min !== undefined && max !== undefined) return `${text(min)} to ${text(max)}`
-  const low = min !== undefined ? `at least ${text(min)}` : above !== undefined ? `above ${text(above)}` : ''
-  const high = max !== undefined ? `at most ${text(max)}` : below !== undefined ? `below ${text(below)}` : ''
+  const low =
+    min !== undefined ? `at least ${text(min)}` : above !== undefined ? `above ${text(above)}` : ''
+  const high =
+    max !== undefined ? `at most ${text(max)}` : below !== undefined ? `below ${text(below)}` : ''
   return [low, high].filter(Boolean).join(', ')
 }
 
@@ -43,39 +52,60 @@ export function describeRange({ min, max, above, below }: NumberRange): string {
 export const numbersIn = (allowed: NumberRange): string =>
   [allowed.integer ? 'whole numbers' : 'numbers', describeRange(allowed)].filter(Boolean).join(', ')
 
-/** Reads a number that must be allowed. `said` is what the user should know: why it is refused, or which of two meanings was taken. */
-export function readAllowed(typed: string, allowed: NumberRange): { value: number | null; said: string | null } {
+/**
+ * Reads a number that must be allowed. `said` is what the user should know: why it is refused, or
+ * which of two meanings was taken.
+ */
+export function readAllowed(
+  typed: string,
+  allowed: NumberRange,
+): { value: number | null; said: string | null } {
   const { value, note } = readNumber(typed, allowed)
-  if (value !== null && isWithin(value, allowed)) return { value, said: note && `got ${quoteValue(typed)}, ${note}` }
-  return { value: null, said: `got ${quoteValue(typed)}; ${value === null && note ? note : `allowed: ${numbersIn(allowed)}`}` }
+  if (value !== null && isWithin(value, allowed))
+    return { value, said: note && `got ${quoteValue(typed)}, ${note}` }
+  return {
+    value: null,
+    said: `got ${quoteValue(typed)}; ${value === null && note ? note : `allowed: ${numbersIn(allowed)}`}`,
+  }
 }
 
-/** Matches a number whose groups of three digits are separated by something other than a comma or point; \s includes all kinds of spaces. */
+/**
+ * Matches a number whose groups of three digits are separated by something other than a comma or
+ * point; \s includes all kinds of spaces.
+ */
 const GROUPED = /^[+-]?\d{1,3}(?:[\s'’_]\d{3})+(?=[.,]|$)/
 const NUMBER = /^([+-]?)([\d.,]+)(e[+-]?\d+)?$/i
-/** Matches `1.234.567,8`, `1,234.5` and `12,34,567`: one sign between groups, and possibly the other one before decimals. */
+/**
+ * Matches `1.234.567,8`, `1,234.5` and `12,34,567`: one sign between groups, and possibly the other
+ * one before decimals.
+ */
 const TWO_SIGNS = /^\d{1,3}([.,])(?:\d{2,3}\1)*\d{3}(?:(?!\1)[.,]\d*)?$/
 /** Matches a number with one sign that can separate either decimals or groups. */
 const EITHER = /^[1-9]\d{0,2}[.,]\d{3}$/
 
 /**
- * Reads a number as people type it: with a decimal comma or point, with groups of three digits, in the digits of any script. `1.000` is read as
- * 1, as programs write it. `1,000` is read as 1000 if a whole number is expected, and otherwise refused as ambiguous.
- * @param allowed helps to decide what a text can mean. The caller must check whether the number is allowed.
+ * Reads a number as people type it: with a decimal comma or point, with groups of three digits, in
+ * the digits of any script. `1.000` is read as 1, as programs write it. `1,000` is read as 1000 if
+ * a whole number is expected, and otherwise refused as ambiguous.
+ * @param allowed helps to decide what a text can mean. The caller must check whether the number is
+ * allowed.
  */
 export function readNumber(typed: string, allowed: NumberRange = {}): TypedNumber {
   const text = inLatin(typed).trim()
   if (text.endsWith('%')) return { value: null, note: withoutPercent(text.slice(0, -1), allowed) }
   const grouped = GROUPED.exec(text)?.[0]
   // Groups are separated by another sign, so a point or comma can only separate decimals.
-  if (grouped) return number(grouped.replace(/[\s'’_]/g, '') + text.slice(grouped.length).replace(',', '.'))
+  if (grouped)
+    return number(grouped.replace(/[\s'’_]/g, '') + text.slice(grouped.length).replace(',', '.'))
   const [, sign, digits, exponent = ''] = NUMBER.exec(text) ?? []
   // This accepts other forms that programs write, such as 0xff and Infinity.
   if (digits === undefined) return number(text)
   const signs = digits.match(/[.,]/g) ?? []
   if (signs.length > 1) {
     const [, between] = TWO_SIGNS.exec(digits) ?? []
-    return between ? number(sign + digits.replaceAll(between, '').replace(',', '.') + exponent) : number('')
+    return between
+      ? number(sign + digits.replaceAll(between, '').replace(',', '.') + exponent)
+      : number('')
   }
   const decimal = number(sign + digits.replace(',', '.') + exponent)
   if (!EITHER.test(digits) || exponent || decimal.value === null) return decimal
@@ -83,11 +113,17 @@ export function readNumber(typed: string, allowed: NumberRange = {}): TypedNumbe
 }
 
 /** Decides what a text such as `1,000` or `1.000` means. */
-function ofTwo(text: string, allowed: NumberRange, decimal: number, thousands: number): TypedNumber {
+function ofTwo(
+  text: string,
+  allowed: NumberRange,
+  decimal: number,
+  thousands: number,
+): TypedNumber {
   const taken = (value: number, other: number) =>
     isWithin(other, allowed) ? `taken as ${value}; if you mean ${other}, write ${other}` : null
   if (text.includes('.')) {
-    if (allowed.integer && !Number.isInteger(decimal)) return { value: null, note: `for a whole number, write ${thousands}` }
+    if (allowed.integer && !Number.isInteger(decimal))
+      return { value: null, note: `for a whole number, write ${thousands}` }
     // Numbers as the lab writes them need no note.
     return { value: decimal, note: text === String(decimal) ? null : taken(decimal, thousands) }
   }
@@ -97,7 +133,9 @@ function ofTwo(text: string, allowed: NumberRange, decimal: number, thousands: n
 
 function withoutPercent(text: string, { integer }: NumberRange): string {
   const { value } = readNumber(text)
-  return value === null || integer ? 'expected a number without %' : `write ${Number((value / 100).toPrecision(12))} for ${value} %`
+  return value === null || integer
+    ? 'expected a number without %'
+    : `write ${Number((value / 100).toPrecision(12))} for ${value} %`
 }
 
 function number(text: string): TypedNumber {
@@ -105,7 +143,10 @@ function number(text: string): TypedNumber {
   return { value: Number.isNaN(value) ? null : value, note: null }
 }
 
-/** Converts digits and signs to ASCII, and removes invisible characters that were copied from a page. */
+/**
+ * Converts digits and signs to ASCII, and removes invisible characters that were copied from a
+ * page.
+ */
 export function inLatin(text: string): string {
   if (!/[^ -~]/.test(text)) return text
   return text

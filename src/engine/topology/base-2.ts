@@ -1,20 +1,28 @@
 /*
- * The Base-2 graph: a sequence of rounds after which all workers have the exact mean, however many they are. In each round, a worker exchanges with at
- * most one other. This is the Base-(k+1) graph of Takezawa et al., "Beyond exponential graph" (NeurIPS 2023), with k = 1. Only the beginning of the
- * paper was available, so the rounds follow the authors' program, github.com/yukiTakezawa/BaseGraph.
+ * The Base-2 graph: a sequence of rounds after which all workers have the exact mean, however many
+ * they are. In each round, a worker exchanges with at most one other. This is the Base-(k+1) graph
+ * of Takezawa et al., "Beyond exponential graph" (NeurIPS 2023), with k = 1. Only the beginning of
+ * the paper was available, so the rounds follow the authors' program,
+ * github.com/yukiTakezawa/BaseGraph.
  *
- * For a power of two it is easy. Workers at a distance of 1 take the mean of their two vectors, then those at a distance of 2, then 4, and so on.
+ * For a power of two it is easy. Workers at a distance of 1 take the mean of their two vectors,
+ * then those at a distance of 2, then 4, and so on.
  *
  * An odd number is a sum of powers of two. 7 workers are blocks of 4, 2 and 1:
  *  1. Each block finds its mean as above: a, b and c.
- *  2. The block of 4 shares with the three workers after it. Each of these has a partner there, whose vector gets the weight 4/7. Then the block of 2
- *     shares with the last worker, with the weight 2/3. That worker now has 4/7 a + 2/7 b + 1/7 c, the mean of all.
- *  3. What a block has given away it has received from the others, so its mean is now that of all. It finds its mean once more.
+ *  2. The block of 4 shares with the three workers after it. Each of these has a partner there,
+ *     whose vector gets the weight 4/7. Then the block of 2 shares with the last worker, with the
+ *     weight 2/3. That worker now has 4/7 a + 2/7 b + 1/7 c, the mean of all.
+ *  3. What a block has given away it has received from the others, so its mean is now that of all.
+ *     It finds its mean once more.
  *
- * An even number is some groups of an odd size. Each group finds its mean as above, and then the groups do what the workers of a power of two do.
+ * An even number is some groups of an odd size. Each group finds its mean as above, and then the
+ * groups do what the workers of a power of two do.
  */
 
-/** Two workers that exchange in a round, and the weight that each gives to the vector of the other. */
+/**
+ * Two workers that exchange in a round, and the weight that each gives to the vector of the other.
+ */
 export type Pair = readonly [a: number, b: number, weight: number]
 
 /** Number of rounds after which all n workers have the exact mean: at most 2 log2(n) + 1. */
@@ -32,7 +40,9 @@ export function base2Pairs(n: number, round: number): Pair[] {
   const betweenGroups = turn - roundsOfOdd(size)
   if (betweenGroups >= 0) return pairsAtDistance(0, n, size * 2 ** betweenGroups)
   const pairs = pairsOfOdd(size, turn)
-  return upTo(n / size).flatMap((group) => pairs.map(([a, b, weight]): Pair => [group * size + a, group * size + b, weight]))
+  return upTo(n / size).flatMap((group) =>
+    pairs.map(([a, b, weight]): Pair => [group * size + a, group * size + b, weight]),
+  )
 }
 
 const roundsOfOdd = (n: number) => (n === 1 ? 0 : 2 * exponentOf(n) + 1)
@@ -43,11 +53,13 @@ function pairsOfOdd(n: number, round: number): Pair[] {
   const sharing = round - exponentOf(blocks[0].size)
   return blocks.flatMap(({ start, size }, i) => {
     if (sharing >= 0 && i > sharing) return []
-    if (i !== sharing) return pairsAtDistance(start, size, distanceIn(size, sharing < 0 ? round : sharing - i - 1))
+    if (i !== sharing)
+      return pairsAtDistance(start, size, distanceIn(size, sharing < 0 ? round : sharing - i - 1))
     const [end, after] = [start + size, n - start - size]
     return [
       ...upTo(after).map((k): Pair => [start + k, end + k, size / (size + after)]),
-      // The rest of the block has nobody to share with. Their vectors are equal unless they have trained meanwhile.
+      // The rest of the block has nobody to share with. Their vectors are equal unless they have
+      // trained meanwhile.
       ...pairsAtDistance(start, size, 1).filter(([first]) => first >= start + after),
     ]
   })
@@ -65,11 +77,15 @@ const distanceIn = (size: number, round: number) => 2 ** (round % Math.max(1, ex
 /** The powers of two whose sum is n, the largest first. */
 function blocksOf(n: number): { start: number; size: number }[] {
   const blocks: { start: number; size: number }[] = []
-  for (let start = 0; start < n; start += blocks[blocks.length - 1].size) blocks.push({ start, size: 2 ** exponentOf(n - start) })
+  for (let start = 0; start < n; start += blocks[blocks.length - 1].size)
+    blocks.push({ start, size: 2 ** exponentOf(n - start) })
   return blocks
 }
 
-/** The exponent of the largest power of two up to n. All workers get the same one, which `Math.log2` does not promise. */
+/**
+ * The exponent of the largest power of two up to n. All workers get the same one, which `Math.log2`
+ * does not promise.
+ */
 const exponentOf = (n: number) => 31 - Math.clz32(n)
 
 const oddPart = (n: number): number => (n % 2 === 0 ? oddPart(n / 2) : n)

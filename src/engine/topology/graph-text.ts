@@ -1,6 +1,8 @@
 /*
- * The forms in which NumPy, pandas, networkx and decentralizepy write a graph. Settings have a short form in one line, with semicolons: `0 1;1 2` for
- * undirected edges, `0>1;1>0` for directed ones, or the rows of a mixing matrix. Nothing is guessed in such a line, so stored graphs keep their meaning.
+ * The forms in which NumPy, pandas, networkx and decentralizepy write a graph. Settings have a
+ * short form in one line, with semicolons: `0 1;1 2` for undirected edges, `0>1;1>0` for directed
+ * ones, or the rows of a mixing matrix. Nothing is guessed in such a line, so stored graphs keep
+ * their meaning.
  */
 
 import { quoteValue } from '../base/errors.ts'
@@ -33,81 +35,135 @@ export function writtenGraphIn(whole: string): WrittenGraph {
     const text = (comment < 0 ? line : line.slice(0, comment)).trim()
     return text === '' ? [] : [{ number: i + 1, text, cells: text.split(/[\s,;>]+/) }]
   })
-  if (all.length === 0) throw new TextError('it is empty; allowed: edges such as 0 1;1 2, or the rows of a mixing matrix')
+  if (all.length === 0)
+    throw new TextError(
+      'it is empty; allowed: edges such as 0 1;1 2, or the rows of a mixing matrix',
+    )
   const lines = isFile && all.length > 1 ? withoutHeader(all) : all
   const neighbors = isFile && (ofAdjacencyMatrix(lines) || ofAdjacencyList(lines))
   const isMatrix =
     lines[0].cells.every(isNumber) &&
-    lines.some(({ cells }) => cells.every(isNumber) && (cells.length > 3 || !isRank(cells[0]) || !isRank(cells[1])))
+    lines.some(
+      ({ cells }) =>
+        cells.every(isNumber) && (cells.length > 3 || !isRank(cells[0]) || !isRank(cells[1])),
+    )
   if (!neighbors && isMatrix) return { rows: rowsIn(lines) }
   const edges = neighbors || lines.map(edgeIn)
   const arrows = lines.filter(({ text }) => /^\d+ *>/.test(text)).length
-  if (arrows % lines.length > 0) throw new TextError(`${arrows} of its ${lines.length} edges have a >; allowed: all or none`)
+  if (arrows % lines.length > 0)
+    throw new TextError(`${arrows} of its ${lines.length} edges have a >; allowed: all or none`)
   const said = /^# *(un)?directed\s*$/im.exec(whole)
   const { oneWay, bothWays, isConnected } = directionsOf(edges)
   const seemsDirected = isFile && oneWay && isConnected && (bothWays || Boolean(neighbors))
   return { edges, isDirected: arrows > 0 || (said ? !said[1] : seemsDirected) }
 }
 
-/** networkx writes each undirected edge from the earlier of its nodes, so that its lists are never connected in their directions. */
+/**
+ * networkx writes each undirected edge from the earlier of its nodes, so that its lists are never
+ * connected in their directions.
+ */
 export function directionsOf(edges: readonly Edge[]) {
   const pairs = new Set(edges.map(([i, j]) => `${i} ${j}`))
   const haveBack = edges.flatMap(([i, j]) => (i === j ? [] : [pairs.has(`${j} ${i}`)]))
   const nodes = new Set(edges.flatMap((edge) => edge.slice(0, 2)))
   const reachesAll = (isBackwards: boolean) => {
     const reached = new Set([0])
-    for (const i of reached) for (const j of nodes) if (pairs.has(isBackwards ? `${j} ${i}` : `${i} ${j}`)) reached.add(j)
+    for (const i of reached)
+      for (const j of nodes) if (pairs.has(isBackwards ? `${j} ${i}` : `${i} ${j}`)) reached.add(j)
     return reached.size === nodes.size
   }
-  return { oneWay: haveBack.includes(false), bothWays: haveBack.includes(true), isConnected: reachesAll(false) && reachesAll(true) }
+  return {
+    oneWay: haveBack.includes(false),
+    bothWays: haveBack.includes(true),
+    isConnected: reachesAll(false) && reachesAll(true),
+  }
 }
 
-/** pandas writes the names of the columns, and by default an index. decentralizepy writes the number of nodes. */
+/**
+ * pandas writes the names of the columns, and by default an index. decentralizepy writes the number
+ * of nodes.
+ */
 function withoutHeader(lines: Line[]): Line[] {
   const [{ cells: names, text }, ...rest] = lines
   if (names[0] === '') return rest.map((line) => ({ ...line, cells: line.cells.slice(1) }))
   if (isRank(text) && text !== '0' && rest.every(({ cells }) => cells.length === 2)) {
     const { size } = new Set(rest.flatMap(({ cells }) => cells))
-    if (size !== Number(text)) throw new TextError(`its first line says ${quoteValue(Number(text))} nodes, and its edges have ${size}`)
+    if (size !== Number(text))
+      throw new TextError(
+        `its first line says ${quoteValue(Number(text))} nodes, and its edges have ${size}`,
+      )
     return rest
   }
   const countsColumns = names.length === rest.length && names.every((name, i) => name === String(i))
   const areWeights =
-    names.length > 2 && rest.every(({ cells }) => cells.length === names.length && cells.every((cell) => Number(cell) <= 1))
-  return /^(source|from)\W+(target|to)\b/i.test(text) || (countsColumns && areWeights) ? rest : lines
+    names.length > 2 &&
+    rest.every(
+      ({ cells }) => cells.length === names.length && cells.every((cell) => Number(cell) <= 1),
+    )
+  return /^(source|from)\W+(target|to)\b/i.test(text) || (countsColumns && areWeights)
+    ? rest
+    : lines
 }
 
-/** Row i, column j is an edge from i to j, as in networkx. Weights above 1 tell a weighted one from a mixing matrix. */
+/**
+ * Row i, column j is an edge from i to j, as in networkx. Weights above 1 tell a weighted one from
+ * a mixing matrix.
+ */
 function ofAdjacencyMatrix(lines: Line[]): Edge[] | false {
   const size = lines.length
-  if (size < 3 || size > MAX_NODES || !lines.every(({ cells }) => cells.length === size && cells.every(isNumber))) return false
+  if (
+    size < 3 ||
+    size > MAX_NODES ||
+    !lines.every(({ cells }) => cells.length === size && cells.every(isNumber))
+  )
+    return false
   const rows = lines.map(({ cells }) => cells.map(Number))
   const isWeighted =
-    rows.flat().some((w) => w > 1) && rows.every((row, i) => row[i] === 0 && row.every((w, j) => w >= 0 && w === rows[j][i]))
+    rows.flat().some((w) => w > 1) &&
+    rows.every((row, i) => row[i] === 0 && row.every((w, j) => w >= 0 && w === rows[j][i]))
   if (!isWeighted && rows.flat().some((w) => w !== 0 && w !== 1)) return false
   // A loop keeps a node without neighbors from vanishing.
-  return rows.flatMap((row, i) => (row.some(Boolean) ? row.flatMap((w, j) => (w === 0 ? [] : [w === 1 ? [i, j] : [i, j, w]])) : [[i, i]]))
+  return rows.flatMap((row, i) =>
+    row.some(Boolean)
+      ? row.flatMap((w, j) => (w === 0 ? [] : [w === 1 ? [i, j] : [i, j, w]]))
+      : [[i, i]],
+  )
 }
 
 /** Each node has one line, which goes on with its neighbors. */
 function ofAdjacencyList(lines: Line[]): Edge[] | false {
   const areNodes = ({ cells }: Line) =>
-    new Set(cells).size === cells.length && cells.every((cell) => isRank(cell) && Number(cell) < lines.length)
-  const isList = lines.length <= MAX_NODES && lines.every(areNodes) && new Set(lines.map(({ cells }) => cells[0])).size === lines.length
+    new Set(cells).size === cells.length &&
+    cells.every((cell) => isRank(cell) && Number(cell) < lines.length)
+  const isList =
+    lines.length <= MAX_NODES &&
+    lines.every(areNodes) &&
+    new Set(lines.map(({ cells }) => cells[0])).size === lines.length
   if (!isList || lines.every(({ cells }) => cells.length === 2)) return false
-  return lines.flatMap(({ cells: [from, ...others] }) => (others.length > 0 ? others : [from]).map((to) => [Number(from), Number(to)]))
+  return lines.flatMap(({ cells: [from, ...others] }) =>
+    (others.length > 0 ? others : [from]).map((to) => [Number(from), Number(to)]),
+  )
 }
 
 function edgeIn({ number, text, cells: [from, to, ...data] }: Line): Edge {
   const dict = /^\{[^{}]*\}$/.test(data.join(' '))
   // More numbers would be further edges whose line ends were lost.
-  if (!isRank(from) || !isRank(to) || !(dict || (data.filter(isNumber).length < 2 && !text.includes('{'))))
+  if (
+    !isRank(from) ||
+    !isRank(to) ||
+    !(dict || (data.filter(isNumber).length < 2 && !text.includes('{')))
+  )
     throw new TextError(
       `line ${number} is ${quoteValue(text)}; allowed: two nodes, numbered from 0, and the data of their edge; or a row of a matrix`,
     )
   const [i, j] = [Number(from), Number(to)]
-  if (Math.max(i, j) >= MAX_NODES) throw new TextError(`line ${number} has the node ${Math.max(i, j)}; allowed: 0 to ${MAX_NODES - 1}`)
-  const weight = Number(dict ? /'weight': (?:np\.\w+\()?([-+\d.e]+)/.exec(text)?.[1] : data.find(isNumber))
+  if (Math.max(i, j) >= MAX_NODES)
+    throw new TextError(
+      `line ${number} has the node ${Math.max(i, j)}; allowed: 0 to ${MAX_NODES - 1}`,
+    )
+  const weight = Number(
+    dict ? /'weight': (?:np\.\w+\()?([-+\d.e]+)/.exec(text)?.[1] : data.find(isNumber),
+  )
   return [i, j, ...(Number.isFinite(weight) && weight !== 1 ? [weight] : [])]
 }
 
@@ -115,9 +171,17 @@ function rowsIn(lines: readonly Line[]): number[][] {
   const size = lines.length
   if (size > MAX_NODES) throw new TextError(`it has ${size} rows; allowed: at most ${MAX_NODES}`)
   return lines.map(({ cells }, i) => {
-    if (cells.length !== size) throw new TextError(`row ${i} has ${cells.length} entries; allowed: ${size}, as many as there are rows`)
-    const wrong = cells.findIndex((cell) => !(isNumber(cell) && Number(cell) >= 0 && Number(cell) <= 1))
-    if (wrong >= 0) throw new TextError(`row ${i} has ${quoteValue(cells[wrong])} in column ${wrong}; allowed: weights from 0 to 1`)
+    if (cells.length !== size)
+      throw new TextError(
+        `row ${i} has ${cells.length} entries; allowed: ${size}, as many as there are rows`,
+      )
+    const wrong = cells.findIndex(
+      (cell) => !(isNumber(cell) && Number(cell) >= 0 && Number(cell) <= 1),
+    )
+    if (wrong >= 0)
+      throw new TextError(
+        `row ${i} has ${quoteValue(cells[wrong])} in column ${wrong}; allowed: weights from 0 to 1`,
+      )
     return cells.map(Number)
   })
 }

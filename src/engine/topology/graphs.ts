@@ -1,4 +1,7 @@
-/* The shapes of networks in which workers exchange with a few others: rings, grids, random pairs and so on, and their mixing matrices. */
+/*
+ * The shapes of networks in which workers exchange with a few others: rings, grids, random pairs
+ * and so on, and their mixing matrices.
+ */
 
 import { LabError } from '../base/errors.ts'
 import { randomStream, shuffle } from '../base/random.ts'
@@ -7,16 +10,25 @@ import { base2Length, base2Pairs } from './base-2.ts'
 /** The workers that each worker sends to. This is symmetric except in graphs with one-way links. */
 export type Graph = number[][]
 
-/** A communication round of a run, counted from 0. It determines time-varying topologies, together with the run's seed. */
+/**
+ * A communication round of a run, counted from 0. It determines time-varying topologies, together
+ * with the run's seed.
+ */
 export interface GossipRound {
   seed: number
   round: number
 }
 
 interface TopologyDefinition {
-  /** Returns the graph of n workers in a round. All peers must get the same one, so only whole numbers are used. */
+  /**
+   * Returns the graph of n workers in a round. All peers must get the same one, so only whole
+   * numbers are used.
+   */
   graph(n: number, at: GossipRound): Graph
-  /** For time-varying topologies: the number of rounds after which they begin again. Infinity if they are drawn at random. */
+  /**
+   * For time-varying topologies: the number of rounds after which they begin again. Infinity if
+   * they are drawn at random.
+   */
   period?(n: number): number
   /** whether a worker can send to another without receiving from it */
   hasOneWayLinks?: true
@@ -33,18 +45,26 @@ const definitions = {
       const [rows, columns] = torusShape(n)
       return build(n, (i) => {
         const [r, c] = [Math.floor(i / columns), i % columns]
-        const at = (row: number, column: number) => ((row + rows) % rows) * columns + ((column + columns) % columns)
+        const at = (row: number, column: number) =>
+          ((row + rows) % rows) * columns + ((column + columns) % columns)
         return [at(r - 1, c), at(r + 1, c), at(r, c - 1), at(r, c + 1)]
       })
     },
   },
   /** i sends to i + 1, i + 2, i + 4, ... mod n. */
-  exponential: { graph: (n) => build(n, (i) => hops(n).map((hop) => i + hop)), hasOneWayLinks: true },
+  exponential: {
+    graph: (n) => build(n, (i) => hops(n).map((hop) => i + hop)),
+    hasOneWayLinks: true,
+  },
   chain: { graph: (n) => build(n, (i) => [i - 1, i + 1].filter((j) => j >= 0 && j < n)) },
   star: { graph: (n) => build(n, (i) => (i === 0 ? upTo(n) : [0])) },
-  /** i sends to one of those in the exponential graph, in turn (Assran et al. 2019; Ying et al. 2021). */
+  /**
+   * i sends to one of those in the exponential graph, in turn (Assran et al. 2019; Ying et al.
+   * 2021).
+   */
   'one-peer-exponential': {
-    graph: (n, { round }) => build(n, (i) => (n === 1 ? [] : [i + hops(n)[round % hops(n).length]])),
+    graph: (n, { round }) =>
+      build(n, (i) => (n === 1 ? [] : [i + hops(n)[round % hops(n).length]])),
     period: (n) => hops(n).length,
     hasOneWayLinks: true,
   },
@@ -52,7 +72,8 @@ const definitions = {
   'random-matching': {
     graph(n, { seed, round }) {
       const order = shuffle(upTo(n), randomStream(seed, 'matching', round))
-      // Positions 0 and 1 are a pair, 2 and 3 the next, and so on. With an odd number, the last one stays alone.
+      // Positions 0 and 1 are a pair, 2 and 3 the next, and so on. With an odd number, the last one
+      // stays alone.
       return build(n, (i) => [order[order.indexOf(i) ^ 1] ?? i])
     },
     period: () => Number.POSITIVE_INFINITY,
@@ -75,12 +96,16 @@ const definitions = {
     },
   },
   /**
-   * The generalized Kautz graph of degree 3, an expander: i hears from -3i - 1, -3i - 2 and -3i - 3 mod n. Apart from 3, its eigenvalues are at most 1
-   * in size, so with equal weights the spectral gap is at least 1/2 for every n.
+   * The generalized Kautz graph of degree 3, an expander: i hears from -3i - 1, -3i - 2 and -3i - 3
+   * mod n. Apart from 3, its eigenvalues are at most 1 in size, so with equal weights the spectral
+   * gap is at least 1/2 for every n.
    */
   kautz: {
     graph: (n) => build(n, (j) => upTo(n).filter((i) => kautzSources(n, i).includes(j))),
-    weights: (n) => upTo(n).map((i) => upTo(n).map((j) => (kautzSources(n, i).includes(j) ? 1 / Math.min(n, 4) : 0))),
+    weights: (n) =>
+      upTo(n).map((i) =>
+        upTo(n).map((j) => (kautzSources(n, i).includes(j) ? 1 / Math.min(n, 4) : 0)),
+      ),
     hasOneWayLinks: true,
   },
 } satisfies Record<string, TopologyDefinition>
@@ -106,32 +131,47 @@ export type Topology = TopologyName | OwnGraph
 
 /** Whether workers have other neighbors in each round. */
 export const isChanging = (topology: Topology | 'own-graph'): boolean =>
-  typeof topology === 'string' && topology !== 'own-graph' && topologies[topology].period !== undefined
+  typeof topology === 'string' &&
+  topology !== 'own-graph' &&
+  topologies[topology].period !== undefined
 
 /** Topologies in which every link goes both ways. */
 export const twoWayTopologies = topologyNames.filter((name) => !topologies[name].hasOneWayLinks)
 
-/** Number of rounds after which the graph of n workers begins again: 1 if it never changes, Infinity if it is drawn at random. */
+/**
+ * Number of rounds after which the graph of n workers begins again: 1 if it never changes, Infinity
+ * if it is drawn at random.
+ */
 export const periodOf = (topology: Topology, n: number): number =>
   typeof topology === 'string' ? Math.max(1, topologies[topology].period?.(n) ?? 1) : 1
 
 /**
- * Returns the graph of a topology with n workers in a round. Neighbors are ascending, without the worker itself.
+ * Returns the graph of a topology with n workers in a round. Neighbors are ascending, without the
+ * worker itself.
  * @throws LabError `topology` when the topology does not exist for n workers.
  */
-export const graphOf = (topology: Topology, n: number, at: GossipRound = { seed: 0, round: 0 }): Graph =>
+export const graphOf = (
+  topology: Topology,
+  n: number,
+  at: GossipRound = { seed: 0, round: 0 },
+): Graph =>
   typeof topology === 'string' ? topologies[topology].graph(n, at) : ofSize(topology, n).links
 
 function ofSize(own: OwnGraph, n: number): OwnGraph {
   if (own.links.length === n) return own
-  throw new LabError('topology', `topology: got a graph of ${own.links.length} nodes with ${n} workers; it needs one worker for each node`)
+  throw new LabError(
+    'topology',
+    `topology: got a graph of ${own.links.length} nodes with ${n} workers; it needs one worker for each node`,
+  )
 }
 
 /** Returns the graph of all links that a topology uses in any round. */
 export function everyLink(topology: Topology, n: number): Graph {
   const period = periodOf(topology, n)
   if (period === Number.POSITIVE_INFINITY) return graphOf('complete', n)
-  const rounds = Array.from({ length: period }, (_, round) => graphOf(topology, n, { seed: 0, round }))
+  const rounds = Array.from({ length: period }, (_, round) =>
+    graphOf(topology, n, { seed: 0, round }),
+  )
   return build(n, (i) => rounds.flatMap((graph) => graph[i]))
 }
 
@@ -153,9 +193,13 @@ function build(n: number, neighbors: (i: number) => number[]): Graph {
   })
 }
 
-/** Returns the factorization of n that is closest to a square, with at least two rows. Up to three workers form a single row, which is a ring. */
+/**
+ * Returns the factorization of n that is closest to a square, with at least two rows. Up to three
+ * workers form a single row, which is a ring.
+ */
 function torusShape(n: number): [rows: number, columns: number] {
-  for (let rows = Math.floor(Math.sqrt(n)); rows >= 2; rows--) if (n % rows === 0) return [rows, n / rows]
+  for (let rows = Math.floor(Math.sqrt(n)); rows >= 2; rows--)
+    if (n % rows === 0) return [rows, n / rows]
   if (n <= 3) return [1, n]
   throw new LabError(
     'topology',
@@ -170,15 +214,20 @@ export type MixingMatrix = number[][]
  * Returns the mixing matrix of a topology in a round.
  * @throws LabError `topology` when the topology does not exist for n workers.
  */
-export function mixingMatrix(topology: Topology, n: number, at: GossipRound = { seed: 0, round: 0 }): MixingMatrix {
+export function mixingMatrix(
+  topology: Topology,
+  n: number,
+  at: GossipRound = { seed: 0, round: 0 },
+): MixingMatrix {
   if (typeof topology !== 'string') return ofSize(topology, n).matrix
   const { graph, weights } = topologies[topology]
   return weights ? withDiagonal(weights(n, at)) : metropolisMatrix(graph(n, at))
 }
 
 /**
- * Metropolis weights, 1 / (1 + max(deg_i, deg_j)), make the matrix doubly stochastic on every undirected graph. If all workers have the same degree,
- * they are equal for the worker and its in-neighbors.
+ * Metropolis weights, 1 / (1 + max(deg_i, deg_j)), make the matrix doubly stochastic on every
+ * undirected graph. If all workers have the same degree, they are equal for the worker and its
+ * in-neighbors.
  */
 export function metropolisMatrix(graph: Graph): MixingMatrix {
   const W = zeros(graph.length)
@@ -191,7 +240,8 @@ export function metropolisMatrix(graph: Graph): MixingMatrix {
 
 /** Sets the diagonal to what each row lacks to 1. */
 export function withDiagonal(W: MixingMatrix): MixingMatrix {
-  for (const [i, row] of W.entries()) row[i] = 1 - row.reduce((sum, w, j) => (j === i ? sum : sum + w), 0)
+  for (const [i, row] of W.entries())
+    row[i] = 1 - row.reduce((sum, w, j) => (j === i ? sum : sum + w), 0)
   return W
 }
 

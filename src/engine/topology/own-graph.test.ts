@@ -18,15 +18,26 @@ function read(text: string): OwnGraph {
 const barbell = '0 1;0 2;1 2;2 3;3 4;3 5;4 5'
 /** Each worker hears only the one before it. */
 const directed = '0.5,0,0.5;0.5,0.5,0;0,0.5,0.5'
-const bipartite = (side: number) => Array.from({ length: side * side }, (_, k) => `${k % side} ${side + Math.floor(k / side)}`).join(';')
+const bipartite = (side: number) =>
+  Array.from({ length: side * side }, (_, k) => `${k % side} ${side + Math.floor(k / side)}`).join(
+    ';',
+  )
 
 describe('an edge list', () => {
   it.each([
     ['with empty dicts', '0 1 {}\n1 2 {}\n', false],
-    ['without data, with comments and the line ends of Windows', '# a path {3}\r\n0 1\r\n\r\n1 2 # last\r\n', false],
+    [
+      'without data, with comments and the line ends of Windows',
+      '# a path {3}\r\n0 1\r\n\r\n1 2 # last\r\n',
+      false,
+    ],
     ['with commas', '0,1,{}\n1,2,{}', false],
     ['with other data', "0 1 {'color': '#f00', 'weight': 1}\n1 2 green", false],
-    ['with weights in dicts', "0 1 {'weight': 7, 'color': 'green'}\n1 2 {'weight': np.float64(0.5)}", true],
+    [
+      'with weights in dicts',
+      "0 1 {'weight': 7, 'color': 'green'}\n1 2 {'weight': np.float64(0.5)}",
+      true,
+    ],
     ['with weights in a column', '0 1 7\n1 2 0.5', true],
     ['after the number of nodes', '3\n0 1\n1 0\n1 2\n2 1\n', false],
     ['of pandas', ',source,target\n0,0,1\n1,1,2', false],
@@ -38,7 +49,10 @@ describe('an edge list', () => {
     ['as one of pandas without an index', '0,1,2\n0,1,0\n1,0,1\n0,1,0', false],
     ['with an edge twice, and a loop', '0 1;1 0;1 1;2 1', false],
   ])('%s is the chain, bitwise', (_, text, hasUnusedWeights) => {
-    expect(read(text)).toMatchObject({ matrix: mixingMatrix('chain', 3), links: [[1], [0, 2], [1]] })
+    expect(read(text)).toMatchObject({
+      matrix: mixingMatrix('chain', 3),
+      links: [[1], [0, 2], [1]],
+    })
     expect(read(text).remarks.join().includes('weights of its edges')).toBe(hasUnusedWeights)
     expect(read(read(text).text)).toEqual(read(text))
   })
@@ -49,11 +63,16 @@ describe('an edge list', () => {
     expect(matrix[0][1]).toBe(1 / 3)
     expect(1 - gapPerRound(read(barbell), 6)).toBeCloseTo(0.8904, 4)
     for (const separator of [',', ' ', ';'])
-      expect(read(matrix.map((row) => row.map((w) => w.toExponential(18)).join(separator)).join('\n')).matrix).toEqual(matrix)
+      expect(
+        read(matrix.map((row) => row.map((w) => w.toExponential(18)).join(separator)).join('\n'))
+          .matrix,
+      ).toEqual(matrix)
   })
 
   it('of all links among 128 workers fits into the settings', () => {
-    const edges = mixingMatrix('complete', 128).flatMap((row, i) => row.slice(0, i).map((_, j) => `${j} ${i} {}`))
+    const edges = mixingMatrix('complete', 128).flatMap((row, i) =>
+      row.slice(0, i).map((_, j) => `${j} ${i} {}`),
+    )
     expect(read(edges.join('\n')).matrix).toEqual(mixingMatrix('complete', 128))
   })
 })
@@ -61,20 +80,33 @@ describe('an edge list', () => {
 it('a matrix may be directed, and its rows sum to 1 even if its digits do not', () => {
   expect(read(directed)).toMatchObject({ links: [[1], [2], [0]], isSymmetric: false })
   expect(gapPerRound(read(directed), 3)).toBeCloseTo(0.5, 9)
-  expect(read('0.333333,0.333333,0.333333;'.repeat(3)).matrix[0]).toEqual([1 - 2 * 0.333333, 0.333333, 0.333333])
+  expect(read('0.333333,0.333333,0.333333;'.repeat(3)).matrix[0]).toEqual([
+    1 - 2 * 0.333333,
+    0.333333,
+    0.333333,
+  ])
   expect(read(read('1.0').text).matrix).toEqual([[1]])
 })
 
-it.each(['0 1\n1 2\n2 0\n0 2', '0 1 2\n1 2\n2 0', '0 1 1\n0 0 1\n1 0 0', '0>1;0>2;1>2;2>0'])('%j stays directed', (text) => {
-  const { links, matrix, remarks } = read(text)
-  expect([links, remarks]).toEqual([[[1, 2], [2], [0]], [expect.stringContaining('read as a directed graph')]])
-  for (const j of [0, 1, 2]) expect(matrix[0][j] + matrix[1][j] + matrix[2][j]).toBeCloseTo(1, 8)
-  expect(read(read(text).text)).toEqual(read(text))
-})
+it.each(['0 1\n1 2\n2 0\n0 2', '0 1 2\n1 2\n2 0', '0 1 1\n0 0 1\n1 0 0', '0>1;0>2;1>2;2>0'])(
+  '%j stays directed',
+  (text) => {
+    const { links, matrix, remarks } = read(text)
+    expect([links, remarks]).toEqual([
+      [[1, 2], [2], [0]],
+      [expect.stringContaining('read as a directed graph')],
+    ])
+    for (const j of [0, 1, 2]) expect(matrix[0][j] + matrix[1][j] + matrix[2][j]).toBeCloseTo(1, 8)
+    expect(read(read(text).text)).toEqual(read(text))
+  },
+)
 
 it('edges that may be directed, and stored ones, count in both directions with a note', () => {
   for (const text of ['0 1\n1 2\n2 0', '0 1;1 2;2 0;0 2'])
-    expect(read(text)).toMatchObject({ isSymmetric: true, remarks: [expect.stringContaining('both directions')] })
+    expect(read(text)).toMatchObject({
+      isSymmetric: true,
+      remarks: [expect.stringContaining('both directions')],
+    })
   expect(read('# directed\n0 1\n1 2\n2 0').matrix).toEqual(read(directed).matrix)
 })
 
@@ -90,7 +122,9 @@ it('the spectral gap and the bound of the eigenvalues agree with a solver', () =
   fc.assert(
     fc.property(fc.integer({ min: 4, max: 8 }), extra, (side, more) => {
       const graph = read([bipartite(side), ...more.map((edge) => edge.join(' '))].join(';'))
-      const values = new EigenvalueDecomposition(new Matrix(graph.matrix)).realEigenvalues.sort((a, b) => a - b)
+      const values = new EigenvalueDecomposition(new Matrix(graph.matrix)).realEigenvalues.sort(
+        (a, b) => a - b,
+      )
       const [least, second] = [values[0], values[values.length - 2]]
       expect(1 - gapPerRound(graph, 2 * side)).toBeCloseTo(Math.max(-least, second), 11)
       expect(graph.eigenvalueFloor).toBe([-1 / 3, -0.7, -1].find((floor) => least >= floor - 1e-5))
@@ -102,7 +136,10 @@ it('the spectral gap and the bound of the eigenvalues agree with a solver', () =
 it.each([
   ['# nothing\n', 'it is empty'],
   ['0 1\n2 3', 'no path leads from node 0 to node 2; allowed: a connected graph'],
-  ['1 2\n2 3', 'node 0 has no neighbor; allowed: a connected graph whose nodes are numbered from 0'],
+  [
+    '1 2\n2 3',
+    'node 0 has no neighbor; allowed: a connected graph whose nodes are numbered from 0',
+  ],
   ['0 1\na b {}', 'line 2 is "a b {}"; allowed: two nodes, numbered from 0'],
   ['(0, 0) (0, 1) {}', 'line 1 is "(0, 0) (0, 1) {}"'],
   ['0 1 {} 1 2 {}', 'line 1 is'],
@@ -143,8 +180,14 @@ describe('in the settings', () => {
     [own(directed, { algorithm: 'edm' }), 'a symmetric matrix. It needs'],
     [own(bipartite(3), { algorithm: 'gut' }), 'without eigenvalues below -1/3'],
     [own(barbell, { algorithm: 'relay-sgd' }), 'allowed with RelaySGD: an undirected tree'],
-    [own(directed, { participation: 0.5 }), 'participation: got 0.5; allowed: 1 with a mixing matrix that is not symmetric'],
-    [own(barbell, { robustAggregation: 'median' }), 'topology: got "own-graph"; allowed with robust aggregation: ring'],
+    [
+      own(directed, { participation: 0.5 }),
+      'participation: got 0.5; allowed: 1 with a mixing matrix that is not symmetric',
+    ],
+    [
+      own(barbell, { robustAggregation: 'median' }),
+      'topology: got "own-graph"; allowed with robust aggregation: ring',
+    ],
   ])('%j is refused', (chosen, message) => {
     expect(() => resolve(chosen)).toThrow(message)
   })
@@ -163,12 +206,20 @@ describe('in the settings', () => {
     const notesOn = (chosen: object) => textsOf(resolve(chosen).notes).join()
     expect(notesOn(own('0 1 7;1 2'))).toContain('the weights of its edges are not used')
     expect(notesOn(own(bipartite(8)))).toContain('eigenvalues below -0.7')
-    expect(notesOn(own(barbell, { algorithm: 'fedavg' }))).toContain('has no effect: algorithm fedavg does not gossip')
-    expect(resolve(own(barbell, { algorithm: 'fedavg' })).config).toMatchObject({ topology: 'ring', graph: '', workers: 4 })
+    expect(notesOn(own(barbell, { algorithm: 'fedavg' }))).toContain(
+      'has no effect: algorithm fedavg does not gossip',
+    )
+    expect(resolve(own(barbell, { algorithm: 'fedavg' })).config).toMatchObject({
+      topology: 'ring',
+      graph: '',
+      workers: 4,
+    })
   })
 
   it('quasi-global momentum takes up less where it would swing', () => {
-    const pulls = [barbell, bipartite(3), directed].map((graph) => pullOf(resolve(own(graph, { algorithm: 'qg-dsum' })).config))
+    const pulls = [barbell, bipartite(3), directed].map((graph) =>
+      pullOf(resolve(own(graph, { algorithm: 'qg-dsum' })).config),
+    )
     expect(pulls).toEqual([1, 0.25, 0.15])
   })
 })

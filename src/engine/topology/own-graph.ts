@@ -1,5 +1,6 @@
 /*
- * Makes a mixing matrix of the setting `graph`, in any form of graph-text.ts, and checks that gossip with it leads to consensus.
+ * Makes a mixing matrix of the setting `graph`, in any form of graph-text.ts, and checks that
+ * gossip with it leads to consensus.
  *
  *     readGraph('0 1 {}\n1 2 {}\n')   // { text: '0 1;1 2', matrix: [[2/3, 1/3, 0], ...], ... }
  */
@@ -9,17 +10,31 @@ import { sum } from '../base/sums.ts'
 import { TextError } from '../text/text-bytes.ts'
 import { hasEigenvaluesAbove } from './eigenvalues.ts'
 import { directionsOf, type Edge, writtenGraphIn } from './graph-text.ts'
-import { type Graph, type MixingMatrix, metropolisMatrix, type OwnGraph, withDiagonal } from './graphs.ts'
+import {
+  type Graph,
+  type MixingMatrix,
+  metropolisMatrix,
+  type OwnGraph,
+  withDiagonal,
+} from './graphs.ts'
 
-/** The settings travel between tabs in one message. This is enough for every edge list, and for 3,000 weights of 17 digits. */
+/**
+ * The settings travel between tabs in one message. This is enough for every edge list, and for
+ * 3,000 weights of 17 digits.
+ */
 const MAX_GRAPH_LENGTH = 100_000
 /** NumPy writes 25 characters for each entry of a matrix. */
 export const MAX_GRAPH_FILE_LENGTH = 1_000_000
-/** Weights that were written with six digits are used as they are, and those with two are scaled. */
+/**
+ * Weights that were written with six digits are used as they are, and those with two are scaled.
+ */
 const [TOLERANCE, ROUGH_TOLERANCE] = [1e-5, 0.021]
 const MAX_SCALINGS = 10_000
 
-/** Returns the graph, or what is wrong with the text. Each of a run's many checks asks for it, so it is remembered. */
+/**
+ * Returns the graph, or what is wrong with the text. Each of a run's many checks asks for it, so it
+ * is remembered.
+ */
 export const readGraph = remembering((text): OwnGraph | string => {
   try {
     return parsed(text)
@@ -30,46 +45,68 @@ export const readGraph = remembering((text): OwnGraph | string => {
 })
 
 function parsed(whole: string): OwnGraph {
-  if (whole.length > MAX_GRAPH_FILE_LENGTH) throw new TextError(`it has ${whole.length} characters; allowed: ${MAX_GRAPH_FILE_LENGTH}`)
+  if (whole.length > MAX_GRAPH_FILE_LENGTH)
+    throw new TextError(`it has ${whole.length} characters; allowed: ${MAX_GRAPH_FILE_LENGTH}`)
   const written = writtenGraphIn(whole)
-  const { matrix, text, remarks } = 'rows' in written ? fromRows(written.rows) : fromEdges(written.edges, written.isDirected)
+  const { matrix, text, remarks } =
+    'rows' in written ? fromRows(written.rows) : fromEdges(written.edges, written.isDirected)
   if (text.length > MAX_GRAPH_LENGTH)
-    throw new TextError(`its numbers take ${text.length} characters; allowed: ${MAX_GRAPH_LENGTH}. Write fewer digits`)
-  const links = matrix.map((_, from) => [...matrix.keys()].filter((to) => to !== from && matrix[to][from] !== 0))
+    throw new TextError(
+      `its numbers take ${text.length} characters; allowed: ${MAX_GRAPH_LENGTH}. Write fewer digits`,
+    )
+  const links = matrix.map((_, from) =>
+    [...matrix.keys()].filter((to) => to !== from && matrix[to][from] !== 0),
+  )
   refuseWithoutConsensus(matrix, links)
-  const isSymmetric = matrix.every((row, i) => row.every((w, j) => Math.abs(w - matrix[j][i]) <= 1e-6 * w))
+  const isSymmetric = matrix.every((row, i) =>
+    row.every((w, j) => Math.abs(w - matrix[j][i]) <= 1e-6 * w),
+  )
   return {
     text,
     matrix,
     links,
     remarks: remarks.filter((remark) => remark !== false),
     isSymmetric,
-    eigenvalueFloor: eigenvalueFloors.find((floor) => hasEigenvaluesAbove(matrix, floor - TOLERANCE)) ?? -1,
+    eigenvalueFloor:
+      eigenvalueFloors.find((floor) => hasEigenvaluesAbove(matrix, floor - TOLERANCE)) ?? -1,
   }
 }
 
 function fromEdges(edges: Edge[], isDirected: boolean) {
-  const senders = Array.from({ length: 1 + edges.reduce((most, [i, j]) => Math.max(most, i, j), 0) }, () => new Set<number>())
+  const senders = Array.from(
+    { length: 1 + edges.reduce((most, [i, j]) => Math.max(most, i, j), 0) },
+    () => new Set<number>(),
+  )
   for (const [i, j] of edges.filter(([i, j]) => i !== j)) {
     if (!isDirected) senders[i].add(j)
     senders[j].add(i)
   }
   const { oneWay, bothWays, isConnected } = directionsOf(edges)
-  if (isDirected && !isConnected) throw new TextError('some node cannot reach another; allowed: a strongly connected graph')
+  if (isDirected && !isConnected)
+    throw new TextError('some node cannot reach another; allowed: a strongly connected graph')
   const alone = senders.length > 1 ? senders.findIndex(({ size }) => size === 0) : -1
-  if (alone >= 0) throw new TextError(`node ${alone} has no neighbor; allowed: a connected graph whose nodes are numbered from 0`)
+  if (alone >= 0)
+    throw new TextError(
+      `node ${alone} has no neighbor; allowed: a connected graph whose nodes are numbered from 0`,
+    )
   return {
     matrix: isDirected
-      ? doublyStochastic(senders.map((own, i) => senders.map((_, j) => Number(i === j || own.has(j)))))
+      ? doublyStochastic(
+          senders.map((own, i) => senders.map((_, j) => Number(i === j || own.has(j)))),
+        )
       : metropolisMatrix(senders.map((own) => [...own])),
-    text: edges.map(([from, ...rest]) => `${from}${isDirected ? '>' : ' '}${rest.join(' ')}`).join(';'),
+    text: edges
+      .map(([from, ...rest]) => `${from}${isDirected ? '>' : ' '}${rest.join(' ')}`)
+      .join(';'),
     remarks: [
-      isDirected && 'it is read as a directed graph; a line "# undirected" in its file changes that',
+      isDirected &&
+        'it is read as a directed graph; a line "# undirected" in its file changes that',
       !isDirected &&
         oneWay &&
         (isConnected || bothWays) &&
         'its edges count in both directions; for a directed graph, write 0>1, or a line "# directed"',
-      edges.some(({ length }) => length > 2) && 'the weights of its edges are not used. For weights of your own, give a mixing matrix',
+      edges.some(({ length }) => length > 2) &&
+        'the weights of its edges are not used. For weights of your own, give a mixing matrix',
     ],
   }
 }
@@ -90,7 +127,9 @@ function fromRows(rows: number[][]) {
     matrix: isRough ? doublyStochastic(rows) : withDiagonal(rows),
     // The decimal point keeps a matrix of whole numbers from being read as edges.
     text: rows.map((row) => row.map((w) => (w === 1 ? '1.0' : w)).join()).join(';'),
-    remarks: [isRough && 'its weights are rounded, and were scaled so that rows and columns sum to 1'],
+    remarks: [
+      isRough && 'its weights are rounded, and were scaled so that rows and columns sum to 1',
+    ],
   }
 }
 
@@ -104,10 +143,15 @@ function doublyStochastic(weights: number[][]): MixingMatrix {
     if (ofColumns.every((total) => Math.abs(total - 1) < 1e-9)) return withDiagonal(rows)
     rows = rows.map((row) => row.map((w, j) => w / ofColumns[j]))
   }
-  throw new TextError('no weights were found under which its rows and columns sum to 1; allowed: a mixing matrix that has them')
+  throw new TextError(
+    'no weights were found under which its rows and columns sum to 1; allowed: a mixing matrix that has them',
+  )
 }
 
-/** Gossip leads to consensus if all workers can be reached, and the lengths of the cycles have no common divisor. */
+/**
+ * Gossip leads to consensus if all workers can be reached, and the lengths of the cycles have no
+ * common divisor.
+ */
 function refuseWithoutConsensus(matrix: MixingMatrix, links: Graph): void {
   const depths = new Map([[0, 0]])
   let period = matrix.some((row, i) => row[i] > TOLERANCE) ? 1 : 0
@@ -118,7 +162,8 @@ function refuseWithoutConsensus(matrix: MixingMatrix, links: Graph): void {
     }
   // In a doubly stochastic matrix, whatever can be reached also leads back.
   const apart = links.findIndex((_, node) => !depths.has(node))
-  if (apart >= 0) throw new TextError(`no path leads from node 0 to node ${apart}; allowed: a connected graph`)
+  if (apart >= 0)
+    throw new TextError(`no path leads from node 0 to node ${apart}; allowed: a connected graph`)
   if (period > 1)
     throw new TextError(
       `its vectors go round in a cycle of ${period} and never agree; allowed: a weight above 0 on the diagonal of some row`,
@@ -131,7 +176,14 @@ const gcd = (a: number, b: number): number => (b === 0 ? a : gcd(b, a % b))
 const eigenvalueFloors = [-1 / 3, -0.7]
 
 /** Stands in for a graph that is missing or wrong, as while it is typed. */
-const noGraph: OwnGraph = { text: '', matrix: [], links: [], remarks: [], isSymmetric: true, eigenvalueFloor: 0 }
+const noGraph: OwnGraph = {
+  text: '',
+  matrix: [],
+  links: [],
+  remarks: [],
+  isSymmetric: true,
+  eigenvalueFloor: 0,
+}
 
 /** The topology of a run: its name, or the user's own graph. */
 export function topologyOf<Name extends string>({

@@ -4,23 +4,29 @@ import { product, spectralRadius, transposed } from './eigenvalues.ts'
 import { type MixingMatrix, mixingMatrix, periodOf, type Topology } from './graphs.ts'
 import { topologyOf } from './own-graph.ts'
 
-// Workers need not agree on the last bits of these numbers, so the functions of Math are good enough.
+// Workers need not agree on the last bits of these numbers, so the functions of Math are good
+// enough.
 
 /**
- * Returns 1 - max(|lambda_2|, |lambda_N|) of a doubly stochastic matrix that is symmetric or circulant: the share of disagreement that one round
- * removes. It is 1 for a single worker.
+ * Returns 1 - max(|lambda_2|, |lambda_N|) of a doubly stochastic matrix that is symmetric or
+ * circulant: the share of disagreement that one round removes. It is 1 for a single worker.
  */
 export function spectralGap(W: MixingMatrix): number {
   const n = W.length
   if (n === 1) return 1
   const symmetric = W.every((row, i) => row.every((w, j) => Math.abs(w - W[j][i]) <= 1e-6 * w))
   // Subtracting 1 / n replaces the eigenvalue of the all-ones vector by 0.
-  return 1 - (symmetric ? spectralRadius(W.map((row) => row.map((w) => w - 1 / n))) : Math.max(...circulantSizes(W[0])))
+  return (
+    1 -
+    (symmetric
+      ? spectralRadius(W.map((row) => row.map((w) => w - 1 / n)))
+      : Math.max(...circulantSizes(W[0])))
+  )
 }
 
 /**
- * The eigenvalues of a circulant matrix are the discrete Fourier transform of its first row. The first one, which belongs to the all-ones
- * vector, is left out.
+ * The eigenvalues of a circulant matrix are the discrete Fourier transform of its first row. The
+ * first one, which belongs to the all-ones vector, is left out.
  */
 function circulantSizes(row: number[]): number[] {
   return row.slice(1).map((_, j) => {
@@ -32,24 +38,29 @@ function circulantSizes(row: number[]): number[] {
 }
 
 /**
- * Returns the share of disagreement that a round of gossip removes. For fixed graphs this is the spectral gap. For time-varying topologies it is 1 -
- * rho, where rho is the mean factor by which a round shrinks the distance to the mean.
- *  - one-peer exponential: rho^p = ||W_(p-1) ... W_0 - J|| over the p rounds in which every hop has its turn. It is 0 for 2^p workers, who
- *    then all have the exact mean.
+ * Returns the share of disagreement that a round of gossip removes. For fixed graphs this is the
+ * spectral gap. For time-varying topologies it is 1 - rho, where rho is the mean factor by which a
+ * round shrinks the distance to the mean.
+ *  - one-peer exponential: rho^p = ||W_(p-1) ... W_0 - J|| over the p rounds in which every hop has
+ *    its turn. It is 0 for 2^p workers, who then all have the exact mean.
  *  - Base-2 graph: rho is 0, because all have the exact mean at the end of the sequence.
  *  - random matching: rho^2 = lambda_2(E[W^T W]), over all ways to make pairs.
- *  - the user's own matrix: rho^2 = lambda_2(W^T W), which gives the spectral gap if W is symmetric, and holds for directed graphs too.
+ *  - the user's own matrix: rho^2 = lambda_2(W^T W), which gives the spectral gap if W is
+ *    symmetric, and holds for directed graphs too.
  */
 export function gapPerRound(topology: Topology, n: number): number {
   if (n === 1 || topology === 'base-2') return 1
   if (topology === 'one-peer-exponential') {
-    const rounds = Array.from({ length: periodOf(topology, n) }, (_, round) => mixingMatrix(topology, n, { seed: 0, round }))
+    const rounds = Array.from({ length: periodOf(topology, n) }, (_, round) =>
+      mixingMatrix(topology, n, { seed: 0, round }),
+    )
     const whole = rounds.reduce((before, W) => product(W, before))
     // These matrices are circulant, so the norm is the largest size of an eigenvalue.
     return 1 - Math.max(0, 1 - spectralGap(whole)) ** (1 / rounds.length)
   }
   if (topology === 'random-matching') {
-    // W is a projection, so W^T W = W. Each pair meets with probability 1 / m and then has weights of 1/2.
+    // W is a projection, so W^T W = W. Each pair meets with probability 1 / m and then has weights
+    // of 1/2.
     const m = n % 2 === 0 ? n - 1 : n
     return 1 - Math.sqrt(1 - n / (2 * m))
   }
@@ -60,8 +71,9 @@ export function gapPerRound(topology: Topology, n: number): number {
 }
 
 /**
- * On the cumulative sums F of a vector with mean zero, the Kautz graph acts as F(i) -> -F(-3i). So a cycle of length L of i -> -3i mod n gives W the
- * eigenvalues (1 - z) / 4 with z^L = 1, and a worker on no cycle gives 1 / 4. Worker 1 leads into the longest cycle.
+ * On the cumulative sums F of a vector with mean zero, the Kautz graph acts as F(i) -> -F(-3i). So
+ * a cycle of length L of i -> -3i mod n gives W the eigenvalues (1 - z) / 4 with z^L = 1, and a
+ * worker on no cycle gives 1 / 4. Worker 1 leads into the longest cycle.
  */
 function kautzGap(n: number): number {
   if (n <= 4) return 1
@@ -72,8 +84,15 @@ function kautzGap(n: number): number {
   return 1 - Math.max(1, 2 * Math.sin((Math.PI * Math.floor(length / 2)) / length)) / 4
 }
 
-/** `gapPerRound` of a run; null if its topology does not exist for its workers. It takes up to 0.2 s for 128 of them, so it is remembered. */
-export const knownGapOf = ({ topology, graph, workers }: Parameters<typeof topologyOf>[0] & { workers: number }): number | null =>
+/**
+ * `gapPerRound` of a run; null if its topology does not exist for its workers. It takes up to 0.2 s
+ * for 128 of them, so it is remembered.
+ */
+export const knownGapOf = ({
+  topology,
+  graph,
+  workers,
+}: Parameters<typeof topologyOf>[0] & { workers: number }): number | null =>
   gapOfText(JSON.stringify({ topology, graph, workers }))
 
 const gapOfText = remembering((text) => {

@@ -1,18 +1,33 @@
 import fc from 'fast-check'
 import { EigenvalueDecomposition, Matrix } from 'ml-matrix'
 import { describe, expect, it } from 'vitest'
-import { everyLink, graphOf, mixingMatrix, periodOf, type TopologyName, topologyNames } from './graphs.ts'
+import {
+  everyLink,
+  graphOf,
+  mixingMatrix,
+  periodOf,
+  type TopologyName,
+  topologyNames,
+} from './graphs.ts'
 import { gapPerRound, spectralGap } from './spectral-gap.ts'
 
 const anyTopology = fc
-  .record({ topology: fc.constantFrom(...topologyNames), n: fc.integer({ min: 1, max: 64 }), seed: fc.nat(), round: fc.nat(1_000) })
+  .record({
+    topology: fc.constantFrom(...topologyNames),
+    n: fc.integer({ min: 1, max: 64 }),
+    seed: fc.nat(),
+    round: fc.nat(1_000),
+  })
   .filter(({ topology, n }) => topology !== 'torus' || n <= 4 || !isPrime(n))
-const isPrime = (n: number) => !Array.from({ length: n }, (_, d) => d).some((d) => d > 1 && d < n && n % d === 0)
+const isPrime = (n: number) =>
+  !Array.from({ length: n }, (_, d) => d).some((d) => d > 1 && d < n && n % d === 0)
 const sum = (values: number[]) => values.reduce((a, b) => a + b, 0)
 
-const mixed = (W: number[][], values: number[]) => W.map((row) => sum(row.map((w, j) => w * values[j])))
+const mixed = (W: number[][], values: number[]) =>
+  W.map((row) => sum(row.map((w, j) => w * values[j])))
 /** distance of the values from their mean */
-const disagreement = (values: number[]) => Math.hypot(...values.map((v) => v - sum(values) / values.length))
+const disagreement = (values: number[]) =>
+  Math.hypot(...values.map((v) => v - sum(values) / values.length))
 
 describe('mixing matrices', () => {
   it('are doubly stochastic, non-negative and follow the graph', () => {
@@ -34,7 +49,9 @@ describe('mixing matrices', () => {
     )
   })
 
-  it('mix: every topology is connected, so the spectral gap is positive and at most 1', { tags: 'long' }, () => {
+  it('mix: every topology is connected, so the spectral gap is positive and at most 1', {
+    tags: 'long',
+  }, () => {
     fc.assert(
       fc.property(anyTopology, ({ topology, n }) => {
         const gap = gapPerRound(topology, n)
@@ -48,7 +65,8 @@ describe('mixing matrices', () => {
     for (const n of [...Array.from({ length: 40 }, (_, i) => i + 2), 127, 128]) {
       const centered = new Matrix(mixingMatrix('kautz', n)).sub(1 / n)
       const { realEigenvalues, imaginaryEigenvalues } = new EigenvalueDecomposition(centered)
-      const gap = 1 - Math.max(...realEigenvalues.map((real, i) => Math.hypot(real, imaginaryEigenvalues[i])))
+      const gap =
+        1 - Math.max(...realEigenvalues.map((real, i) => Math.hypot(real, imaginaryEigenvalues[i])))
       expect(gap, `${n} workers`).toBeGreaterThan(0.5 - 1e-9)
       expect(gapPerRound('kautz', n), `${n} workers`).toBeCloseTo(gap, 2)
       expect(Math.max(...graphOf('kautz', n).map(({ length }) => length))).toBeLessThanOrEqual(3)
@@ -67,18 +85,21 @@ describe('mixing matrices', () => {
   })
 
   it('one-peer exponential: hops of 1, 2, 4, ... in turn, from which 2^p workers have the exact mean after p rounds', () => {
-    const sends = (n: number, round: number) => graphOf('one-peer-exponential', n, { seed: 5, round })[0]
+    const sends = (n: number, round: number) =>
+      graphOf('one-peer-exponential', n, { seed: 5, round })[0]
     expect([0, 1, 2, 3].map((round) => sends(8, round))).toEqual([[1], [2], [4], [1]])
     // There are ceil(log2 n) hops, even if n is not a power of two.
     expect([0, 1, 2, 3].map((round) => sends(5, round))).toEqual([[1], [2], [4], [1]])
     expect([0, 1].map((round) => sends(2, round))).toEqual([[1], [1]])
     let values = [8, 0, 0, 0, 0, 0, 0, 0]
-    for (let round = 4; round < 7; round++) values = mixed(mixingMatrix('one-peer-exponential', 8, { seed: 5, round }), values)
+    for (let round = 4; round < 7; round++)
+      values = mixed(mixingMatrix('one-peer-exponential', 8, { seed: 5, round }), values)
     expect(values).toEqual(new Array(8).fill(1))
   })
 
   it('random matching: other pairs every round and seed, and one worker alone where their number is odd', () => {
-    const pairs = (n: number, seed: number, round: number) => graphOf('random-matching', n, { seed, round })
+    const pairs = (n: number, seed: number, round: number) =>
+      graphOf('random-matching', n, { seed, round })
     // These pairs are written out, because all peers must draw the same ones.
     expect(pairs(6, 42, 0)).toEqual([[1], [0], [4], [5], [2], [3]])
     for (const [n, alone] of [
@@ -102,7 +123,9 @@ describe('mixing matrices', () => {
     for (let n = 2; n <= 64; n++) {
       const length = periodOf('base-2', n)
       expect(length).toBeLessThanOrEqual(2 * Math.log2(n) + 1)
-      const rounds = Array.from({ length }, (_, round) => mixingMatrix('base-2', n, { seed: 5, round }))
+      const rounds = Array.from({ length }, (_, round) =>
+        mixingMatrix('base-2', n, { seed: 5, round }),
+      )
       const entries = rounds.flat().map((row) => row.filter((weight) => weight > 0).length)
       expect(Math.max(...entries), `${n} workers`).toBe(2)
       const product = rounds.reduce((before, W) => new Matrix(W).mmul(before), Matrix.eye(n))
@@ -114,7 +137,8 @@ describe('mixing matrices', () => {
         `${n} workers`,
       ).toBeLessThan(1e-12)
     }
-    // These rounds are written out, because all peers must have the same ones: 5 workers are a block of 4 and one more. Then it begins again.
+    // These rounds are written out, because all peers must have the same ones: 5 workers are a
+    // block of 4 and one more. Then it begins again.
     const partners = Array.from({ length: 6 }, (_, round) =>
       graphOf('base-2', 5, { seed: 5, round })
         .map(([partner]) => partner ?? '-')
@@ -124,24 +148,36 @@ describe('mixing matrices', () => {
     expect(mixingMatrix('base-2', 5, { seed: 5, round: 2 })[4][0]).toBe(4 / 5)
   })
 
-  it.each([5, 12])('one-peer exponential of %i workers: disagreement shrinks by the mean gap per round', (n) => {
-    let values = Array.from({ length: n }, (_, i) => Math.sin(i * i + 1))
-    let before = 0
-    for (let round = 0; round < 36; round++) {
-      if (round === 12) before = disagreement(values)
-      values = mixed(mixingMatrix('one-peer-exponential', n, { seed: 3, round }), values)
-    }
-    expect((disagreement(values) / before) ** (1 / 24)).toBeCloseTo(1 - gapPerRound('one-peer-exponential', n), 3)
-  })
+  it.each([5, 12])(
+    'one-peer exponential of %i workers: disagreement shrinks by the mean gap per round',
+    (n) => {
+      let values = Array.from({ length: n }, (_, i) => Math.sin(i * i + 1))
+      let before = 0
+      for (let round = 0; round < 36; round++) {
+        if (round === 12) before = disagreement(values)
+        values = mixed(mixingMatrix('one-peer-exponential', n, { seed: 3, round }), values)
+      }
+      expect((disagreement(values) / before) ** (1 / 24)).toBeCloseTo(
+        1 - gapPerRound('one-peer-exponential', n),
+        3,
+      )
+    },
+  )
 
-  it.each([7, 8])('random matching of %i workers: the squared disagreement shrinks by it on the mean', (n) => {
-    const values = Array.from({ length: n }, (_, i) => Math.sin(i * i + 1))
-    const factors = Array.from({ length: 10_000 }, (_, round) => {
-      const after = mixed(mixingMatrix('random-matching', n, { seed: 3, round }), values)
-      return (disagreement(after) / disagreement(values)) ** 2
-    })
-    expect(sum(factors) / factors.length).toBeCloseTo((1 - gapPerRound('random-matching', n)) ** 2, 2)
-  })
+  it.each([7, 8])(
+    'random matching of %i workers: the squared disagreement shrinks by it on the mean',
+    (n) => {
+      const values = Array.from({ length: n }, (_, i) => Math.sin(i * i + 1))
+      const factors = Array.from({ length: 10_000 }, (_, round) => {
+        const after = mixed(mixingMatrix('random-matching', n, { seed: 3, round }), values)
+        return (disagreement(after) / disagreement(values)) ** 2
+      })
+      expect(sum(factors) / factors.length).toBeCloseTo(
+        (1 - gapPerRound('random-matching', n)) ** 2,
+        2,
+      )
+    },
+  )
 
   it('have no links before anybody has come', () => {
     for (const topology of topologyNames) expect(everyLink(topology, 0), topology).toEqual([])

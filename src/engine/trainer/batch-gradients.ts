@@ -27,22 +27,35 @@ export class BatchGradients {
     const { gradient } = this.device
     const { runner, personal } = this.device.current
     // Personal tensors are hidden from the algorithm, so they take their own step here.
-    if (personal) await personal.computeGradientAndUpdate(parameters, gradient, learningRate, this.writeGradient.bind(this, step))
+    if (personal)
+      await personal.computeGradientAndUpdate(
+        parameters,
+        gradient,
+        learningRate,
+        this.writeGradient.bind(this, step),
+      )
     else await this.writeGradient(step, runner, parameters, gradient)
     return gradient
   }
 
   /**
    * For a worker that has been away, and does not know which batches it used after its state was
-   * stored. It may have sent the next round too, so DP-SGD must not use that round's examples again.
+   * stored. It may have sent the next round too, so DP-SGD must not use that round's examples
+   * again.
    */
   skipBatchesUntil(step: number): void {
     const { config, batches } = this.options
     batches.skipTo?.(step)
-    this.noiseOnlyUntil = findRoundEnd(config, step + 1) + config.maxStaleRounds * stepsPerRound(config)
+    this.noiseOnlyUntil =
+      findRoundEnd(config, step + 1) + config.maxStaleRounds * stepsPerRound(config)
   }
 
-  private async writeGradient(step: number, runner: ModelRunner, parameters: Vector, gradient: Vector): Promise<void> {
+  private async writeGradient(
+    step: number,
+    runner: ModelRunner,
+    parameters: Vector,
+    gradient: Vector,
+  ): Promise<void> {
     const { config, communicator, randomness, batches } = this.options
     const batch = batches.take()
     const dpSgd = dpSgdOf(config)
@@ -58,7 +71,13 @@ export class BatchGradients {
       await runner.gradient(parameters, { ...batch, mode: getFrozenMode(config, step) }, gradient)
     }
     this.losses.onNewGradient()
-    // If workers share the noise, only their sum is private, so nothing nonlinear may come before it.
-    await finishGradient(gradient, parameters, runner.model, noiseShare < 1 ? { ...config, clipNorm: 0 } : config)
+    // If workers share the noise, only their sum is private, so nothing nonlinear may come before
+    // it.
+    await finishGradient(
+      gradient,
+      parameters,
+      runner.model,
+      noiseShare < 1 ? { ...config, clipNorm: 0 } : config,
+    )
   }
 }

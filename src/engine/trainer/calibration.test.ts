@@ -10,31 +10,52 @@ it.each([
   ['resnet20-bn', 'simd', 2],
   ['fast-bn', 'simd', 18],
   ['fast-bn', 'wasm', 2],
-] as const)('%s on %s: a dark and a bright shard of %i images give the statistics of one batch with both', async (name, on, each) => {
-  const backend = await openBackend(await chooseBackend(on))
-  const model = buildModel(name, { imageShape: [32, 32, 3], classes: 10 })
-  const random = randomStream(1, 'rehearsal')
-  const half = each * 3_072
-  const bytes = Uint8Array.from({ length: 2 * half }, (_, k) => random.integer(128) + (k < half ? 0 : 128))
-  const table = Float32Array.from({ length: 3 * 256 }, (_, k) => (k % 256) / 64 - 2)
-  const runners = [backend.runner(model), backend.runner(model)]
-  const at = runners[0].space.zeros()
-  at.write(initialParameters(model, 1))
+] as const)(
+  '%s on %s: a dark and a bright shard of %i images give the statistics of one batch with both',
+  async (name, on, each) => {
+    const backend = await openBackend(await chooseBackend(on))
+    const model = buildModel(name, { imageShape: [32, 32, 3], classes: 10 })
+    const random = randomStream(1, 'rehearsal')
+    const half = each * 3_072
+    const bytes = Uint8Array.from(
+      { length: 2 * half },
+      (_, k) => random.integer(128) + (k < half ? 0 : 128),
+    )
+    const table = Float32Array.from({ length: 3 * 256 }, (_, k) => (k % 256) / 64 - 2)
+    const runners = [backend.runner(model), backend.runner(model)]
+    const at = runners[0].space.zeros()
+    at.write(initialParameters(model, 1))
 
-  const waiting: { values: Float32Array; resolve(): void }[] = []
-  const average = (values: Float32Array) =>
-    new Promise<void>((resolve) => {
-      if (waiting.push({ values, resolve }) < 2) return
-      const mean = values.map((value, k) => (value + waiting[0].values[k]) / 2)
-      for (const worker of waiting.splice(0)) {
-        worker.values.set(mean)
-        worker.resolve()
-      }
+    const waiting: { values: Float32Array; resolve(): void }[] = []
+    const average = (values: Float32Array) =>
+      new Promise<void>((resolve) => {
+        if (waiting.push({ values, resolve }) < 2) return
+        const mean = values.map((value, k) => (value + waiting[0].values[k]) / 2)
+        for (const worker of waiting.splice(0)) {
+          worker.values.set(mean)
+          worker.resolve()
+        }
+      })
+    const shardOf = (i: number) => ({
+      images: bytes.subarray(i * half, (i + 1) * half),
+      labels: new Uint8Array(each),
     })
-  const shardOf = (i: number) => ({ images: bytes.subarray(i * half, (i + 1) * half), labels: new Uint8Array(each) })
-  await Promise.all(runners.map((runner, i) => calibrate({ backend, runner, table, average, examples: shardOf(i) }, at)))
+    await Promise.all(
+      runners.map((runner, i) =>
+        calibrate({ backend, runner, table, average, examples: shardOf(i) }, at),
+      ),
+    )
 
-  const batch = { images: { bytes, table, crops: new Int8Array(6 * each) }, labels: new Uint8Array(2 * each) }
-  const [together, calibrated] = [await runners[0].logits(at, batch, 'training'), await runners[1].logits(at, batch, 'evaluation')]
-  expect(Math.hypot(...together.map((value, k) => value - calibrated[k])) / Math.hypot(...together)).toBeLessThan(1e-4)
-})
+    const batch = {
+      images: { bytes, table, crops: new Int8Array(6 * each) },
+      labels: new Uint8Array(2 * each),
+    }
+    const [together, calibrated] = [
+      await runners[0].logits(at, batch, 'training'),
+      await runners[1].logits(at, batch, 'evaluation'),
+    ]
+    expect(
+      Math.hypot(...together.map((value, k) => value - calibrated[k])) / Math.hypot(...together),
+    ).toBeLessThan(1e-4)
+  },
+)

@@ -1,7 +1,8 @@
 /*
- * BatchNorm calibration. Under label skew, each worker's running statistics describe its own few classes, and their mean lacks the variance between the
- * shards. So workers measure them again together. A layer's inputs depend on the statistics before it, so they go layer by layer, and share only two
- * means for each channel. The result is that of one batch with the images of all.
+ * BatchNorm calibration. Under label skew, each worker's running statistics describe its own few
+ * classes, and their mean lacks the variance between the shards. So workers measure them again
+ * together. A layer's inputs depend on the statistics before it, so they go layer by layer, and
+ * share only two means for each channel. The result is that of one batch with the images of all.
  */
 
 import type { Backend, ModelRunner } from '../backends/types.ts'
@@ -23,7 +24,10 @@ export interface CalibrationParts {
 
 const IMAGES_AT_ONCE = 16
 
-/** Replaces the runner's statistics by those of the model with these parameters. All workers must call it. If a round is rejected, nothing changes. */
+/**
+ * Replaces the runner's statistics by those of the model with these parameters. All workers must
+ * call it. If a round is rejected, nothing changes.
+ */
 export async function calibrate(parts: CalibrationParts, at: Vector): Promise<void> {
   const { model, state } = parts.runner
   if (!state) return
@@ -31,11 +35,20 @@ export async function calibrate(parts: CalibrationParts, at: Vector): Promise<vo
   for (const { layer, inputs } of model.nodes) {
     if (layer.op !== 'batch-norm' || layer.follow === 0) continue
     const channels = layer.mean.size
-    const moments = await measureMoments(truncateModel(model, inputs[0]), at, values, channels, parts)
+    const moments = await measureMoments(
+      truncateModel(model, inputs[0]),
+      at,
+      values,
+      channels,
+      parts,
+    )
     if (layer.mean.group !== 'personal') await parts.average(moments)
     for (let c = 0; c < channels; c++) {
       values[layer.mean.offset + c] = moments[c]
-      values[layer.variance.offset + c] = Math.max(0, moments[channels + c] - moments[c] * moments[c])
+      values[layer.variance.offset + c] = Math.max(
+        0,
+        moments[channels + c] - moments[c] * moments[c],
+      )
     }
   }
   state.write(values)
@@ -64,7 +77,11 @@ async function measureMoments(
         crops: new Int8Array(3 * (end - first)),
         table: parts.table,
       }
-      const output = await runner.logits(at, { images: stored, labels: labels.subarray(first, end) }, 'evaluation')
+      const output = await runner.logits(
+        at,
+        { images: stored, labels: labels.subarray(first, end) },
+        'evaluation',
+      )
       addMoments(sums, output, channels)
       count += output.length / channels
     }
@@ -84,7 +101,10 @@ function addMoments(sums: Float64Array, values: Float32Array, channels: number):
 
 const prefixes = new WeakMap<Model, Model[]>()
 
-/** The model that ends with this node. It is always the same object, so that workers in one process share what is compiled for it. */
+/**
+ * The model that ends with this node. It is always the same object, so that workers in one process
+ * share what is compiled for it.
+ */
 function truncateModel(model: Model, node: number): Model {
   const known = prefixes.get(model) ?? []
   prefixes.set(model, known)

@@ -1,7 +1,12 @@
 /*
- * Cross-device federated learning. A round samples many clients, which the workers divide among themselves and simulate one after the other. Each client begins with the global model, trains on its own images, and adds its update to a sum, so that 10,000 clients need no more memory than 10.
+ * Cross-device federated learning. A round samples many clients, which the workers divide among
+ * themselves and simulate one after the other. Each client begins with the global model, trains on
+ * its own images, and adds its update to a sum, so that 10,000 clients need no more memory than 10.
  *
- * The algorithm is the same object as without clients. Where it asks for an average, a client's *turn* is over: its vectors go into the sum, and the algorithm's memory is rolled back. Finally the algorithm takes the server's step, with a zero gradient and the average over all clients. Sums are in fixed point, so the model is bitwise equal for any number of workers.
+ * The algorithm is the same object as without clients. Where it asks for an average, a client's
+ * *turn* is over: its vectors go into the sum, and the algorithm's memory is rolled back. Finally
+ * the algorithm takes the server's step, with a zero gradient and the average over all clients.
+ * Sums are in fixed point, so the model is bitwise equal for any number of workers.
  */
 
 import type { Exchanged, StepContext } from '../algorithms/types.ts'
@@ -35,8 +40,14 @@ interface Round {
   privacy: ReturnType<typeof differentialPrivacyOf>
   /** The share of a client in the sums. */
   getShare(turn: Turn): number
-  /** With clipping: the longest update, and the vectors with which a client begins, by what they hold. Those that are not here begin at zero. */
-  clipping: { norm: number; start: { model: Float32Array } & Partial<Record<VectorKind, Float32Array | null>> } | null
+  /**
+   * With clipping: the longest update, and the vectors with which a client begins, by what they
+   * hold. Those that are not here begin at zero.
+   */
+  clipping: {
+    norm: number
+    start: { model: Float32Array } & Partial<Record<VectorKind, Float32Array | null>>
+  } | null
   /** With compression: the common model. */
   common: Vector | null
   sums: FixedPointSums
@@ -46,7 +57,10 @@ interface Round {
 }
 
 export class ClientRounds {
-  /** what clients keep until they take part again, and the memory in which it is saved with the worker */
+  /**
+   * what clients keep until they take part again, and the memory in which it is saved with the
+   * worker
+   */
   private clientStates: { memory: unknown; clients: { value: ClientStates } } | null = null
 
   /** Reused for every client's update. */
@@ -59,18 +73,27 @@ export class ClientRounds {
     private readonly isStopped: () => boolean,
   ) {}
 
-  /** To be called when workers come or go: clients then move to other workers, which do not have their states. */
+  /**
+   * To be called when workers come or go: clients then move to other workers, which do not have
+   * their states.
+   */
   forgetClientStates(): void {
     this.getClientStates(this.parts.device.current.memory).value = {}
   }
 
-  /** Trains this worker's clients of a round, and takes the step that all of them make together. `loss` is their mean loss, null if there were none. */
+  /**
+   * Trains this worker's clients of a round, and takes the step that all of them make together.
+   * `loss` is their mean loss, null if there were none.
+   */
   async trainRound(number: number): Promise<{ loss: Promise<number> | null }> {
     const { batches, kept } = this.clients
     const { memory, runner } = this.parts.device.current
     const { config, communicator } = this.parts.options
     const context = this.contexts.create(number)
-    const drawn = config.candidates > 0 ? await this.chooseByHighestLoss(batches.asked(number, config.candidates)) : batches.drawn(number)
+    const drawn =
+      config.candidates > 0
+        ? await this.chooseByHighestLoss(batches.asked(number, config.candidates))
+        : batches.drawn(number)
     if (drawn.length === 0 && !differentialPrivacyOf(config)) return { loss: null }
 
     const stored = this.getClientStates(memory)
@@ -88,7 +111,9 @@ export class ClientRounds {
         await yieldToMessages()
         if (this.isStopped()) return { loss: null }
         restoreGlobalModel()
-        await this.trainClient(round, turn, stored.value, (fraction) => reportProgress(before + fraction))
+        await this.trainClient(round, turn, stored.value, (fraction) =>
+          reportProgress(before + fraction),
+        )
       }
     } finally {
       restoreGlobalModel()
@@ -96,21 +121,37 @@ export class ClientRounds {
     }
     await this.takeServerStep(round, drawn.length)
     if (kept.length > 0) stored.value = { ...stored.value, ...round.kept }
-    const losses = round.clipping ? (await Promise.all(round.losses)).filter(Number.isFinite) : round.losses
+    const losses = round.clipping
+      ? (await Promise.all(round.losses)).filter(Number.isFinite)
+      : round.losses
     return { loss: losses.length === 0 ? null : Promise.all(losses).then(meanOf) }
   }
 
-  private async beginRound(number: number, context: StepContext, drawn: readonly Turn[], state: Float32Array | null): Promise<Round> {
+  private async beginRound(
+    number: number,
+    context: StepContext,
+    drawn: readonly Turn[],
+    state: Float32Array | null,
+  ): Promise<Round> {
     const { config } = this.parts.options
     const { algorithm, memory } = this.parts.device.current
     const privacy = differentialPrivacyOf(config)
-    // With differential privacy, no client may count more than others, and one without images counts as one that has learned nothing.
+    // With differential privacy, no client may count more than others, and one without images
+    // counts as one that has learned nothing.
     const getWeight = ({ images }: Turn) => (this.clients.isWeighted && !privacy ? images : 1)
-    const totalWeight = privacy ? config.clientsPerRound : drawn.reduce((sum, turn) => sum + getWeight(turn), 0)
+    const totalWeight = privacy
+      ? config.clientsPerRound
+      : drawn.reduce((sum, turn) => sum + getWeight(turn), 0)
     const norm = privacy ? privacy.clip : config.clipClients
     return {
       number,
-      context: { ...context, participation: { share: (privacy ? config.clientsPerRound : drawn.length) / config.clients, own: true } },
+      context: {
+        ...context,
+        participation: {
+          share: (privacy ? config.clientsPerRound : drawn.length) / config.clients,
+          own: true,
+        },
+      },
       privacy,
       getShare: (turn) => getWeight(turn) / totalWeight,
       clipping: norm > 0 ? { norm, start: { model: await algorithm.model.read(), state } } : null,
@@ -122,7 +163,12 @@ export class ClientRounds {
   }
 
   /** @param stored what all clients have kept from earlier rounds */
-  private async trainClient(round: Round, turn: Turn, stored: ClientStates, onProgress: (fraction: number) => void): Promise<void> {
+  private async trainClient(
+    round: Round,
+    turn: Turn,
+    stored: ClientStates,
+    onProgress: (fraction: number) => void,
+  ): Promise<void> {
     const { algorithm, memory } = this.parts.device.current
     const kept = this.clients.kept.map((name) => ({ name, key: `${name} ${turn.client}` }))
     for (const { name, key } of kept)
@@ -147,17 +193,32 @@ export class ClientRounds {
     }
   }
 
-  /** Compresses and clips what a client sends, and adds it to the sums. Returns the share of its update that clipping has left. */
-  private async addUpdate(round: Round, turn: Turn, vectors: Exchanged, numbers?: Float32Array): Promise<number> {
+  /**
+   * Compresses and clips what a client sends, and adds it to the sums. Returns the share of its
+   * update that clipping has left.
+   */
+  private async addUpdate(
+    round: Round,
+    turn: Turn,
+    vectors: Exchanged,
+    numbers?: Float32Array,
+  ): Promise<number> {
     const { privacy, common, clipping } = round
     if (privacy && numbers)
       throw new Error(
         `${this.parts.options.config.algorithm.id} sends numbers that noise does not hide; name it in engine/protection/privacy.ts`,
       )
-    const savedScalars = common && vectors.model ? await this.compress(vectors.model, common, turn.client, round.number) : 0
+    const savedScalars =
+      common && vectors.model
+        ? await this.compress(vectors.model, common, turn.client, round.number)
+        : 0
     const arrays = await this.readBack(vectors)
-    const clippingFactor = clipping ? computeClippingFactor(clipping.norm, arrays[0].values, clipping.start.model) : 1
-    if (clipping) for (const { kind, values } of arrays) scaleUpdate(values, clipping.start[kind], clippingFactor)
+    const clippingFactor = clipping
+      ? computeClippingFactor(clipping.norm, arrays[0].values, clipping.start.model)
+      : 1
+    if (clipping)
+      for (const { kind, values } of arrays)
+        scaleUpdate(values, clipping.start[kind], clippingFactor)
     else this.parts.rounds.refuseDivergedModel(round.number, arrays)
     if (numbers) arrays.push({ kind: 'state', values: numbers })
     round.sums.add(arrays, round.getShare(turn))
@@ -167,28 +228,49 @@ export class ClientRounds {
   }
 
   private async readBack(exchanged: Exchanged): Promise<RoundArray[]> {
-    const vectors = Object.entries(this.parts.modelState.attachTo(exchanged)) as [VectorKind, Vector][]
+    const vectors = Object.entries(this.parts.modelState.attachTo(exchanged)) as [
+      VectorKind,
+      Vector,
+    ][]
     const arrays = await Promise.all(
-      vectors.map(async ([kind, vector]) => ({ kind, values: await vector.read(this.readBuffers.get(kind)) })),
+      vectors.map(async ([kind, vector]) => ({
+        kind,
+        values: await vector.read(this.readBuffers.get(kind)),
+      })),
     )
     for (const { kind, values } of arrays) this.readBuffers.set(kind, values)
     return arrays
   }
 
-  /** The algorithm steps once more, with a zero gradient, and gets the average over the clients of all workers. */
-  private async takeServerStep({ number, context, privacy, clipping, sums }: Round, drawn: number): Promise<void> {
+  /**
+   * The algorithm steps once more, with a zero gradient, and gets the average over the clients of
+   * all workers.
+   */
+  private async takeServerStep(
+    { number, context, privacy, clipping, sums }: Round,
+    drawn: number,
+  ): Promise<void> {
     const { config, communicator } = this.parts.options
     // One worker adds the noise for all, and the unchanged model for each client without images.
     if (privacy && clipping && communicator.rank === 0) {
-      const draw = normal(this.parts.options.randomness(number), (privacy.noise * privacy.clip) / config.clientsPerRound)
+      const draw = normal(
+        this.parts.options.randomness(number),
+        (privacy.noise * privacy.clip) / config.clientsPerRound,
+      )
       const idle = 1 - drawn / config.clientsPerRound
-      sums.add([{ kind: 'model', values: clipping.start.model.map((value) => idle * value + draw()) }], 1)
+      sums.add(
+        [{ kind: 'model', values: clipping.start.model.map((value) => idle * value + draw()) }],
+        1,
+      )
     }
     // A client that has diverged has been left out, so its loss must not end the run.
     if (clipping) this.parts.losses.skipLastCheck()
     const { rounds, modelState } = this.parts
     const replaceByClientMeans = async (arrays: RoundArray[]) => {
-      const ownSums = arrays.map(({ kind, values }, index) => ({ kind, whole: sums.at(index, values.length) }))
+      const ownSums = arrays.map(({ kind, values }, index) => ({
+        kind,
+        whole: sums.at(index, values.length),
+      }))
       const means = await communicator.sumFixedPoint(ownSums)
       for (const [index, { values }] of arrays.entries()) values.set(means[index])
     }
@@ -199,25 +281,47 @@ export class ClientRounds {
       participation: context.participation && { ...context.participation, own: false },
       gradient: async () => this.parts.device.gradient.zero(),
       average: (vectors, numbers) =>
-        rounds.runOnVectors(number, modelState.attachTo(vectors), (arrays) => averageWithNumbers(arrays, numbers, replaceByClientMeans)),
+        rounds.runOnVectors(number, modelState.attachTo(vectors), (arrays) =>
+          averageWithNumbers(arrays, numbers, replaceByClientMeans),
+        ),
     })
   }
 
   /**
-   * x = common + compress(x - common), as in FedPAQ (Reisizadeh et al. 2020). There is no error feedback, because a client may never take part again.
+   * x = common + compress(x - common), as in FedPAQ (Reisizadeh et al. 2020). There is no error
+   * feedback, because a client may never take part again.
    * @returns how many floats that saves
    */
-  private async compress(x: Vector, common: Vector, client: number, round: number): Promise<number> {
+  private async compress(
+    x: Vector,
+    common: Vector,
+    client: number,
+    round: number,
+  ): Promise<number> {
     const { compressor, valueBits, seed } = this.parts.options.config
-    const place = { size: x.size, tensors: this.parts.device.current.runner.model.parameters.map(({ size }) => size), seed, worker: client }
-    const sent = await createCompressor(compressor, place, valueBits).compress(x.add(-1, common), round)
+    const place = {
+      size: x.size,
+      tensors: this.parts.device.current.runner.model.parameters.map(({ size }) => size),
+      seed,
+      worker: client,
+    }
+    const sent = await createCompressor(compressor, place, valueBits).compress(
+      x.add(-1, common),
+      round,
+    )
     x.set(common).addMessage(1, sent)
     // The scales of quantized values count too.
-    const scales = 'values' in sent && sent.codes ? sent.codes.length / 4 - (sent.values.length * valueBits) / 32 : 0
+    const scales =
+      'values' in sent && sent.codes
+        ? sent.codes.length / 4 - (sent.values.length * valueBits) / 32
+        : 0
     return Math.floor(x.size - scalarCount(sent) - scales)
   }
 
-  /** Returns a function that reports now and then how many clients have trained, if the round takes long. */
+  /**
+   * Returns a function that reports now and then how many clients have trained, if the round takes
+   * long.
+   */
   private createProgressReporter(round: number, of: number): (learned: number) => void {
     const { worker: rank, onInsight } = this.parts.options
     let nextMs = performance.now() + LONG_ROUND_MS
@@ -251,7 +355,8 @@ export class ClientRounds {
   }
 
   private getClientStates(memory: TrainerMemory): { value: ClientStates } {
-    if (this.clientStates?.memory !== memory) this.clientStates = { memory, clients: memory.value<ClientStates>('clients', {}) }
+    if (this.clientStates?.memory !== memory)
+      this.clientStates = { memory, clients: memory.value<ClientStates>('clients', {}) }
     return this.clientStates.clients
   }
 }
@@ -259,7 +364,8 @@ export class ClientRounds {
 type TrainerMemory = RecoverableDevice['current']['memory']
 
 /**
- * The factor that clips a client's update to this norm (McMahan et al. 2018). It is 0 for a model that is not finite.
+ * The factor that clips a client's update to this norm (McMahan et al. 2018). It is 0 for a model
+ * that is not finite.
  */
 function computeClippingFactor(maxNorm: number, model: Float32Array, start: Float32Array): number {
   const length = Math.sqrt(squaredDistance(model, start))
@@ -267,7 +373,11 @@ function computeClippingFactor(maxNorm: number, model: Float32Array, start: Floa
 }
 
 /** values = start + share (values - start). Without `start`, that is zero. */
-function scaleUpdate(values: Float32Array, start: Float32Array | null | undefined, share: number): Float32Array {
+function scaleUpdate(
+  values: Float32Array,
+  start: Float32Array | null | undefined,
+  share: number,
+): Float32Array {
   if (share === 1) return values
   for (let k = 0; k < values.length; k++) {
     const from = start ? start[k] : 0

@@ -1,6 +1,7 @@
 /*
- * Lets an algorithm that knows nothing of clients take a client's turn. An algorithm averages at the end of each round of local steps, but every
- * client has another number of them. So it is told that a round has two steps, and gets the first number until the client's last batch.
+ * Lets an algorithm that knows nothing of clients take a client's turn. An algorithm averages at
+ * the end of each round of local steps, but every client has another number of them. So it is told
+ * that a round has two steps, and gets the first number until the client's last batch.
  */
 
 import type { Algorithm, Exchanged, StepContext } from '../algorithms/types.ts'
@@ -11,7 +12,10 @@ const LOCAL_STEP = 0
 /** The step in which the algorithm averages. */
 export const LAST_STEP = STEPS_IN_TURN - 1
 
-/** Unwinds an algorithm from its `average`: what follows that is the server's step, which a client does not take. */
+/**
+ * Unwinds an algorithm from its `average`: what follows that is the server's step, which a client
+ * does not take.
+ */
 class TurnOver {}
 
 /** Takes so many local steps, and passes what the algorithm would then average to `send`. */
@@ -19,7 +23,13 @@ export async function takeTurn(
   algorithm: Algorithm,
   context: StepContext,
   steps: number,
-  { send, onStep }: { send(vectors: Exchanged, numbers?: Float32Array): Promise<void>; onStep(done: number): void },
+  {
+    send,
+    onStep,
+  }: {
+    send(vectors: Exchanged, numbers?: Float32Array): Promise<void>
+    onStep(done: number): void
+  },
 ): Promise<void> {
   const average: StepContext['average'] = async (vectors, numbers) => {
     await send(vectors, numbers)

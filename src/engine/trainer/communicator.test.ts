@@ -20,8 +20,14 @@ function averaging(workers: number): Communicator[] {
 }
 
 const averageOf = async (models: number[], weights: (number | undefined)[]) => {
-  const arrays = models.map((value): RoundArray[] => [{ kind: 'model', values: Float32Array.of(value, 2 * value) }])
-  await Promise.all(averaging(models.length).map((communicator, i) => averageWeighted(communicator, arrays[i], weights[i])))
+  const arrays = models.map((value): RoundArray[] => [
+    { kind: 'model', values: Float32Array.of(value, 2 * value) },
+  ])
+  await Promise.all(
+    averaging(models.length).map((communicator, i) =>
+      averageWeighted(communicator, arrays[i], weights[i]),
+    ),
+  )
   return arrays.map(([{ values }]) => [...values])
 }
 

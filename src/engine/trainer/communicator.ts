@@ -1,5 +1,6 @@
 /*
- * How a worker talks to the others while it trains. The trainer knows only this interface, so it trains in the same way over a network and in memory.
+ * How a worker talks to the others while it trains. The trainer knows only this interface, so it
+ * trains in the same way over a network and in memory.
  */
 
 import type { Counted, Exchanged } from '../algorithms/types.ts'
@@ -7,13 +8,19 @@ import type { Averaging, Message, VectorKind } from '../base/message.ts'
 import type { Vector } from '../base/vector.ts'
 import type { PayloadByKind } from './events.ts'
 
-/** An array on the host that takes part in a round, and the kind of vector in it, by which bytes are counted. */
+/**
+ * An array on the host that takes part in a round, and the kind of vector in it, by which bytes are
+ * counted.
+ */
 export interface RoundArray {
   kind: VectorKind
   values: Float32Array
 }
 
-/** Fixed-point numbers that take part in a sum. Each stands for a value v as round(2^32 v), and their sums are below 2^53. */
+/**
+ * Fixed-point numbers that take part in a sum. Each stands for a value v as round(2^32 v), and
+ * their sums are below 2^53.
+ */
 export interface FixedPointArray {
   kind: VectorKind
   whole: Float64Array
@@ -38,15 +45,19 @@ export interface RoundTimes {
   sendMs: number
   /** waiting for the others' frames */
   waitMs: number
-  /** the worker whose frame ended the last wait, by its rank at the start of the run; null before any wait */
+  /**
+   * the worker whose frame ended the last wait, by its rank at the start of the run; null before
+   * any wait
+   */
   waitedFor: number | null
   /** waitMs for each of these workers */
   waitedForMs: ReadonlyMap<number, number>
 }
 
 /**
- * What a trainer needs from the network. Arrays are replaced in place, but only if the whole round succeeds. All arrays of a call travel in one
- * round. Every worker in the roster must call the same methods in the same order.
+ * What a trainer needs from the network. Arrays are replaced in place, but only if the whole round
+ * succeeds. All arrays of a call travel in one round. Every worker in the roster must call the same
+ * methods in the same order.
  *
  *     const model: RoundArray = { kind: 'model', values: Float32Array.of(1, 2) }
  *     await communicator.average([model])  // model.values is the mean over all workers
@@ -56,44 +67,72 @@ export interface Communicator {
   readonly size: number
   /** false from a change of roster until this worker has settled in it */
   readonly settled: boolean
-  /** Replaces v_i by sum_j W_ij v_j, summed in rank order. Rejects with RosterChanged if the roster changes meanwhile. */
+  /**
+   * Replaces v_i by sum_j W_ij v_j, summed in rank order. Rejects with RosterChanged if the roster
+   * changes meanwhile.
+   */
   mix(arrays: RoundArray[]): Promise<void>
   /**
-   * Does `mix` in two halves: sends, then resolves with a function that waits for the others and mixes. No other method may be called in
-   * between. Both halves reject like mix.
+   * Does `mix` in two halves: sends, then resolves with a function that waits for the others and
+   * mixes. No other method may be called in between. Both halves reject like mix.
    */
   beginMix(arrays: RoundArray[]): Promise<() => Promise<void>>
   /**
-   * Replaces v_i by the mean over all workers, or over those with the given ranks (the same list on all workers), summed in rank order. Rejects
-   * like mix.
-   * With `isPublic`, all workers know these arrays anyway, so secure aggregation allows fewer than three ranks.
+   * Replaces v_i by the mean over all workers, or over those with the given ranks (the same list on
+   * all workers), summed in rank order. Rejects like mix.
+   * With `isPublic`, all workers know these arrays anyway, so secure aggregation allows fewer than
+   * three ranks.
    */
-  average(arrays: RoundArray[], ranks?: readonly number[], options?: { isPublic?: boolean }): Promise<void>
-  /** Returns the values for which the sums over all workers stand. They are bitwise equal in any order. Rejects like mix. */
+  average(
+    arrays: RoundArray[],
+    ranks?: readonly number[],
+    options?: { isPublic?: boolean },
+  ): Promise<void>
+  /**
+   * Returns the values for which the sums over all workers stand. They are bitwise equal in any
+   * order. Rejects like mix.
+   */
   sumFixedPoint(parts: readonly FixedPointArray[]): Promise<Float32Array[]>
   /**
-   * Returns the sum of all workers' messages in rank order, divided by their number, with bitwise equal results on every worker. Sparse messages give a
-   * sparse one at the union of their positions. Blocks, which all have the same start and length, give a block. All others give a dense message.
-   * Rejects like mix.
+   * Returns the sum of all workers' messages in rank order, divided by their number, with bitwise
+   * equal results on every worker. Sparse messages give a sparse one at the union of their
+   * positions. Blocks, which all have the same start and length, give a block. All others give a
+   * dense message. Rejects like mix.
    */
-  averageMessage(kind: VectorKind, message: Message, how?: Averaging & { of?: readonly number[] }): Promise<Message>
+  averageMessage(
+    kind: VectorKind,
+    message: Message,
+    how?: Averaging & { of?: readonly number[] },
+  ): Promise<Message>
   /**
-   * Returns sum_j W_ij m_j for each message, summed in rank order. The result is sparse if all are sparse, a block if all are the same block,
-   * and otherwise dense. All of them travel in one round. Rejects like mix.
+   * Returns sum_j W_ij m_j for each message, summed in rank order. The result is sparse if all are
+   * sparse, a block if all are the same block, and otherwise dense. All of them travel in one
+   * round. Rejects like mix.
    */
-  mixMessages(kinds: VectorKind | readonly VectorKind[], messages: readonly Message[]): Promise<Message[]>
+  mixMessages(
+    kinds: VectorKind | readonly VectorKind[],
+    messages: readonly Message[],
+  ): Promise<Message[]>
   /**
-   * Sends each neighbor (W_ji != 0) the arrays meant for it, and resolves with what each in-neighbor (W_ij != 0) sent, by rank. Rejects like
-   * mix.
+   * Sends each neighbor (W_ji != 0) the arrays meant for it, and resolves with what each
+   * in-neighbor (W_ij != 0) sent, by rank. Rejects like mix.
    */
   tradeWithNeighbors(arrays: ReadonlyMap<number, RoundArray[]>): Promise<Map<number, RoundArray[]>>
-  /** Like tradeWithNeighbors, but for messages. Each neighbor can get a different number of them. */
-  tradeMessages(kind: VectorKind, messages: ReadonlyMap<number, readonly Message[]>): Promise<Map<number, Message[]>>
+  /**
+   * Like tradeWithNeighbors, but for messages. Each neighbor can get a different number of them.
+   */
+  tradeMessages(
+    kind: VectorKind,
+    messages: ReadonlyMap<number, readonly Message[]>,
+  ): Promise<Map<number, Message[]>>
   /** Ranks that this worker sends to in the next round, ascending, without its own. */
   neighbors(): number[]
   /** The weights W_ij of the next round, for every rank j != i where they are not 0. */
   weights(): ReadonlyMap<number, number>
-  /** To be called after RosterChanged: agrees with all workers in the new roster on the largest of their step counts. */
+  /**
+   * To be called after RosterChanged: agrees with all workers in the new roster on the largest of
+   * their step counts.
+   */
   settle(step: number): Promise<number>
   sentBytes(): SentBytes
   /** Times of all rounds so far. */
@@ -107,11 +146,17 @@ export interface VectorShape {
   size: number
 }
 
-/** Rounds in which workers wait for each other and count bytes as usual, but send no values (shared-device.ts). They reject like `mix`. */
+/**
+ * Rounds in which workers wait for each other and count bytes as usual, but send no values
+ * (shared-device.ts). They reject like `mix`.
+ */
 export interface DryRounds extends Pick<Communicator, 'rank' | 'size'> {
   /** number of the next round within the roster */
   readonly round: number
-  /** Resolves with the terms of sum_j W_ij v_j. In place of a neighbor whose message is lost, it names this worker. */
+  /**
+   * Resolves with the terms of sum_j W_ij v_j. In place of a neighbor whose message is lost, it
+   * names this worker.
+   */
   dryMix(shapes: readonly VectorShape[]): Promise<{ rank: number; weight: number }[]>
   dryAverage(shapes: readonly VectorShape[], ranks?: readonly number[]): Promise<void>
 }
@@ -125,9 +170,13 @@ export class RosterChanged extends Error {
 }
 
 /**
- * Copies vectors to the host, exchanges them in one round, and writes the results back. If the round is rejected, the vectors keep their values.
+ * Copies vectors to the host, exchanges them in one round, and writes the results back. If the
+ * round is rejected, the vectors keep their values.
  */
-export async function exchangeVectors(vectors: Exchanged, round: (arrays: RoundArray[]) => Promise<void>): Promise<void> {
+export async function exchangeVectors(
+  vectors: Exchanged,
+  round: (arrays: RoundArray[]) => Promise<void>,
+): Promise<void> {
   const end = await beginExchange(vectors, async (arrays) => () => round(arrays))
   await end()
 }
@@ -138,7 +187,9 @@ export async function beginExchange(
   begin: (arrays: RoundArray[]) => Promise<() => Promise<void>>,
 ): Promise<() => Promise<void>> {
   const entries = Object.entries(vectors) as [VectorKind, Vector][]
-  const arrays = await Promise.all(entries.map(async ([kind, vector]) => ({ kind, values: await vector.read() })))
+  const arrays = await Promise.all(
+    entries.map(async ([kind, vector]) => ({ kind, values: await vector.read() })),
+  )
   const end = await begin(arrays)
   return async () => {
     await end()
@@ -161,8 +212,14 @@ export async function averageWithNumbers(
   numbers.set(beside.values)
 }
 
-/** Sends sums of models to the neighbors. The number of models in each sum travels beside it, as an array with one value. */
-export async function tradeCounted(communicator: Communicator, messages: ReadonlyMap<number, Counted>): Promise<Map<number, Counted>> {
+/**
+ * Sends sums of models to the neighbors. The number of models in each sum travels beside it, as an
+ * array with one value.
+ */
+export async function tradeCounted(
+  communicator: Communicator,
+  messages: ReadonlyMap<number, Counted>,
+): Promise<Map<number, Counted>> {
   const arrays = [...messages].map(([rank, { sum, count }]): [number, RoundArray[]] => [
     rank,
     [
@@ -171,12 +228,17 @@ export async function tradeCounted(communicator: Communicator, messages: Readonl
     ],
   ])
   const received = await communicator.tradeWithNeighbors(new Map(arrays))
-  return new Map([...received].map(([rank, [sum, count]]) => [rank, { sum: sum.values, count: count.values[0] }]))
+  return new Map(
+    [...received].map(([rank, [sum, count]]) => [
+      rank,
+      { sum: sum.values, count: count.values[0] },
+    ]),
+  )
 }
 
 /**
- * Replaces the arrays by their weighted mean over all workers, or over these ranks. The weights are sent too, because those of workers that
- * have left must not count.
+ * Replaces the arrays by their weighted mean over all workers, or over these ranks. The weights are
+ * sent too, because those of workers that have left must not count.
  */
 export async function averageWeighted(
   communicator: Communicator,
@@ -187,7 +249,8 @@ export async function averageWeighted(
   if (weight === undefined) return communicator.average(arrays, ranks)
   // Like a model's state, weights are never rounded to float16.
   const mean: RoundArray = { kind: 'state', values: Float32Array.of(weight) }
-  const scale = (factor: number) => arrays.forEach(({ values }) => values.forEach((value, k) => (values[k] = factor * value)))
+  const scale = (factor: number) =>
+    arrays.forEach(({ values }) => values.forEach((value, k) => (values[k] = factor * value)))
   scale(weight)
   await communicator.average([...arrays, mean], ranks)
   scale(1 / mean.values[0])

@@ -47,13 +47,19 @@ export class Counters {
     if (!this.before) return now
     const { payload, framing, control, byKind } = this.before.sent
     for (const kind of payloadKinds) now.byKind[kind] += byKind[kind]
-    return { payload: now.payload + payload, framing: now.framing + framing, control: now.control + control, byKind: now.byKind }
+    return {
+      payload: now.payload + payload,
+      framing: now.framing + framing,
+      control: now.control + control,
+      byKind: now.byKind,
+    }
   }
 
   /** waiting time by the rank of the worker that came last */
   waitedForMs(): Map<number, number> {
     const now = new Map(this.communicator.roundTimes().waitedForMs)
-    for (const [rank, ms] of Object.entries(this.before?.waitedForMs ?? {})) now.set(Number(rank), (now.get(Number(rank)) ?? 0) + ms)
+    for (const [rank, ms] of Object.entries(this.before?.waitedForMs ?? {}))
+      now.set(Number(rank), (now.get(Number(rank)) ?? 0) + ms)
     return now
   }
 

@@ -34,7 +34,8 @@ export const createStateFromModel = ({ parameters, state }: Snapshot): WorkerPar
 })
 
 /** The part of a worker's state that is copied to its device. */
-type WorkerPart = Pick<WorkerState, 'algorithm' | 'modelState'> & Partial<Pick<WorkerState, 'evaluated' | 'personal'>>
+type WorkerPart = Pick<WorkerState, 'algorithm' | 'modelState'> &
+  Partial<Pick<WorkerState, 'evaluated' | 'personal'>>
 
 export interface RunModel {
   model: Model
@@ -50,7 +51,10 @@ export interface DeviceLoaderOptions extends RunModel {
   definition: AlgorithmDefinition
   worker: number
   onEvent(event: SketchEvent): void
-  data: Pick<WorkerData, 'test' | 'testIsOwn' | 'table' | 'classes' | 'canFlip' | 'clients' | 'local'>
+  data: Pick<
+    WorkerData,
+    'test' | 'testIsOwn' | 'table' | 'classes' | 'canFlip' | 'clients' | 'local'
+  >
   /** Present if the run calibrates BatchNorm. */
   calibration?: Pick<CalibrationParts, 'examples' | 'average'>
   /** Indices of the test images whose predictions are shown. */
@@ -59,7 +63,9 @@ export interface DeviceLoaderOptions extends RunModel {
   sharedStart: Float32Array | undefined
 }
 
-/** Puts a worker's model, algorithm and evaluator on its device, and on another one if that is lost. */
+/**
+ * Puts a worker's model, algorithm and evaluator on its device, and on another one if that is lost.
+ */
 export class DeviceLoader {
   private backend: Backend
   private personal?: PersonalTensors
@@ -76,20 +82,39 @@ export class DeviceLoader {
     return this.backend.reopen !== undefined
   }
 
-  async open(from: WorkerPart, onProgress?: (fraction: number) => void): Promise<{ device: DeviceObjects; selfTest: SelfTest | null }> {
-    const { config, definition, worker, data, previewIndices, start, sharedStart, weightsOf } = this.options
+  async open(
+    from: WorkerPart,
+    onProgress?: (fraction: number) => void,
+  ): Promise<{ device: DeviceObjects; selfTest: SelfTest | null }> {
+    const { config, definition, worker, data, previewIndices, start, sharedStart, weightsOf } =
+      this.options
     const whole = this.backend.runner(this.options.model)
-    const selfTest = await whole.prepare(dpSgdOf(config) ? 1 : batchSizeOf(config, worker), onProgress, config.testImages)
+    const selfTest = await whole.prepare(
+      dpSgdOf(config) ? 1 : batchSizeOf(config, worker),
+      onProgress,
+      config.testImages,
+    )
     // A worker that begins again from a shared model keeps its personal tensors.
     const personal = hasGroups(config)
-      ? new PersonalTensors(this.backend, whole, config, start, from.personal ?? (await this.personal?.saveOrRecall()))
+      ? new PersonalTensors(
+          this.backend,
+          whole,
+          config,
+          start,
+          from.personal ?? (await this.personal?.saveOrRecall()),
+        )
       : undefined
     this.personal = personal
     const runner = personal?.shared ?? whole
     const { model } = runner
     const memory = new Memory(runner.space, from.algorithm)
     if (from.modelState) runner.state?.write(from.modelState)
-    const layout = { size: model.size, tensors: model.parameters.map(({ size }) => size), seed: config.seed, worker }
+    const layout = {
+      size: model.size,
+      tensors: model.parameters.map(({ size }) => size),
+      seed: config.seed,
+      worker,
+    }
     const turn = hasClients(config) ? { localSteps: STEPS_IN_TURN } : {}
     const algorithm = definition.create(
       { ...config.algorithm, ...turn },
@@ -116,7 +141,10 @@ export class DeviceLoader {
       firstTestsAll: config.personal !== 'none' && behaviorOf(config).firstTestsAveraged,
       maxLocalExamples: config.ownModelTests || undefined,
       // With differential privacy, the accuracy on training images must stay unknown.
-      clients: data.clients && !differentialPrivacyOf(config) ? await sampleOfClients(data.clients, config.seed) : undefined,
+      clients:
+        data.clients && !differentialPrivacyOf(config)
+          ? await sampleOfClients(data.clients, config.seed)
+          : undefined,
       start: sharedStart,
       personal,
       weightsOf,
@@ -124,7 +152,9 @@ export class DeviceLoader {
     })
     const { backend } = this
     const sketcher =
-      algorithm.model.sketchInto && !whyNoSketches(config) ? new Sketcher(this.options, algorithm, backend, memory) : undefined
+      algorithm.model.sketchInto && !whyNoSketches(config)
+        ? new Sketcher(this.options, algorithm, backend, memory)
+        : undefined
     return {
       selfTest,
       device: {
@@ -140,7 +170,10 @@ export class DeviceLoader {
     }
   }
 
-  private createCalibration(runner: ModelRunner, personal?: PersonalTensors): DeviceObjects['calibrate'] {
+  private createCalibration(
+    runner: ModelRunner,
+    personal?: PersonalTensors,
+  ): DeviceObjects['calibrate'] {
     const { backend } = this
     const { calibration, data } = this.options
     if (!calibration) return undefined
@@ -148,10 +181,15 @@ export class DeviceLoader {
       const available = calibration.examples.labels.length
       const count = Math.min(maxExamples, available)
       // The examples are sorted by class, so even spacing keeps the class proportions.
-      const positions = Array.from({ length: count }, (_, k) => Math.floor(((k + 0.5) * available) / count))
+      const positions = Array.from({ length: count }, (_, k) =>
+        Math.floor(((k + 0.5) * available) / count),
+      )
       const examples = examplesAt(calibration.examples, positions)
       const average = isLocal ? async () => {} : calibration.average
-      await calibrate({ examples, average, backend, runner, table: data.table }, personal?.join(parameters) ?? parameters)
+      await calibrate(
+        { examples, average, backend, runner, table: data.table },
+        personal?.join(parameters) ?? parameters,
+      )
       personal?.shareState()
     }
   }

@@ -6,11 +6,15 @@ import type { Vector } from '../base/vector.ts'
 import type { Batch } from '../data/stored-images.ts'
 
 /*
- * Differential privacy for each image (Abadi et al. 2016, DP-SGD). The gradient of each image is clipped to at most `clip`, and the sum
- * gets noise with a standard deviation of `noise` times `clip`. So nobody can tell from it whether an image was in the batch.
+ * Differential privacy for each image (Abadi et al. 2016, DP-SGD). The gradient of each image is
+ * clipped to at most `clip`, and the sum gets noise with a standard deviation of `noise` times
+ * `clip`. So nobody can tell from it whether an image was in the batch.
  */
 
-/** Writes (1/B) [ sum_b g_b min(1, clip / ||g_b||) + noise ] for a batch of B images; with `isNoiseOnly`, the noise alone. */
+/**
+ * Writes (1/B) [ sum_b g_b min(1, clip / ||g_b||) + noise ] for a batch of B images; with
+ * `isNoiseOnly`, the noise alone.
+ */
 export async function computeNoisyGradient(
   runner: ModelRunner,
   at: Vector,
@@ -21,7 +25,12 @@ export async function computeNoisyGradient(
     deviation,
     random,
     isNoiseOnly,
-  }: { clip: number; isNoiseOnly?: boolean; deviation: number; random: Pick<RandomSource, 'uniform'> },
+  }: {
+    clip: number
+    isNoiseOnly?: boolean
+    deviation: number
+    random: Pick<RandomSource, 'uniform'>
+  },
 ): Promise<void> {
   const count = countOf(runner.model, batch)
   const sum = new Float32Array(into.size)
@@ -35,7 +44,8 @@ export async function computeNoisyGradient(
     }
     const gradient = await into.read()
     let squares = 0
-    // An ordinary loop, because Float32Array.reduce takes ten times as long, more than the gradient itself.
+    // An ordinary loop, because Float32Array.reduce takes ten times as long, more than the gradient
+    // itself.
     for (let k = 0; k < gradient.length; k++) squares += gradient[k] * gradient[k]
     const length = Math.sqrt(squares)
     // A gradient without a finite length would drown the noise, so it is left out.

@@ -9,7 +9,10 @@ export interface EvaluatedModels {
 /** The mean that a worker of this thread has kept last. */
 let lastMean: WeakRef<Float32Array> | null = null
 
-/** Returns an array with the same values that simulated workers can have in common: all have the same mean, bit by bit. */
+/**
+ * Returns an array with the same values that simulated workers can have in common: all have the
+ * same mean, bit by bit.
+ */
 function deduplicateMean(mean: Float32Array): Float32Array {
   const kept = lastMean?.deref()
   if (kept?.length === mean.length && kept.every((value, i) => value === mean[i])) return kept
@@ -18,8 +21,8 @@ function deduplicateMean(mean: Float32Array): Float32Array {
 }
 
 /**
- * Measures how far a worker goes its own way: the cosine between its update and the mean update, from one evaluation to the next. Keeps two
- * models in memory.
+ * Measures how far a worker goes its own way: the cosine between its update and the mean update,
+ * from one evaluation to the next. Keeps two models in memory.
  */
 export class Drift {
   constructor(private before: EvaluatedModels | null = null) {}
@@ -30,8 +33,9 @@ export class Drift {
   }
 
   /**
-   * Takes this worker's model and the mean over all `size` workers, which it keeps, so they must not be changed. Returns null if there is
-   * nothing to compare: at first, after the number of workers has changed, and if one of the updates is zero.
+   * Takes this worker's model and the mean over all `size` workers, which it keeps, so they must
+   * not be changed. Returns null if there is nothing to compare: at first, after the number of
+   * workers has changed, and if one of the updates is zero.
    */
   next(own: Float32Array, mean: Float32Array, size: number): number | null {
     const { before } = this

@@ -11,9 +11,13 @@ import type { TrainerParts } from './trainer-parts.ts'
 
 /**
  * All workers must call this after the same step.
- * @param limitsTraffic leaves out the averaged model if sending it would cost too much beside training
+ * @param limitsTraffic leaves out the averaged model if sending it would cost too much beside
+ * training
  */
-export async function evaluateWorker(parts: TrainerParts, { limitsTraffic = false } = {}): Promise<JointEvaluation> {
+export async function evaluateWorker(
+  parts: TrainerParts,
+  { limitsTraffic = false } = {},
+): Promise<JointEvaluation> {
   const { options, progress, contexts, counters, modelState, reporter } = parts
   const { step } = progress
   const sentBytes = limitsTraffic ? counters.sent() : null
@@ -25,27 +29,35 @@ export async function evaluateWorker(parts: TrainerParts, { limitsTraffic = fals
   await finishSnapshot()
   const evaluation = await runEvaluator(parts, sentBytes)
   // BatchNorm's statistics may differ between workers until all have frozen the same ones.
-  const mustStatisticsAgree = modelState.freezesCommonStatistics && isFrozenAt(options.config, step - 1)
+  const mustStatisticsAgree =
+    modelState.freezesCommonStatistics && isFrozenAt(options.config, step - 1)
   if (!mustStatisticsAgree) evaluation.scores.stateError = null
   reporter.reportEvaluation(step, evaluation)
   counters.otherMs += performance.now() - startedMs
   return evaluation
 }
 
-function runEvaluator({ options, progress, device, modelState }: TrainerParts, sentBytes: SentBytes | null): Promise<JointEvaluation> {
+function runEvaluator(
+  { options, progress, device, modelState }: TrainerParts,
+  sentBytes: SentBytes | null,
+): Promise<JointEvaluation> {
   const { config, communicator } = options
   const { algorithm, evaluator } = device.current
   // A quick evaluation tests on fewer examples, so that the charts can begin early.
   const quickSizes = getQuickEvaluationSizes(config, progress.step)
   const calibration = modelState.findCalibration(progress.step)
-  const calibrate = calibration && ((model: Vector) => calibration(model, { maxExamples: quickSizes?.calibrated }))
+  const calibrate =
+    calibration && ((model: Vector) => calibration(model, { maxExamples: quickSizes?.calibrated }))
   if (quickSizes) {
     // Checking the sum of the trackers would double its bytes.
     const withoutTrackerCheck = { ...algorithm, correction: undefined }
-    return evaluator.limitExamples(quickSizes).evaluate(withoutTrackerCheck, communicator, { calibrate })
+    return evaluator
+      .limitExamples(quickSizes)
+      .evaluate(withoutTrackerCheck, communicator, { calibrate })
   }
   const isFinal = progress.step >= config.steps
   const batches = isFinal ? options.fineTuningBatches?.() : undefined
-  const fineTune = batches && createFineTuning(device.current, config, batches, () => progress.isStopped)
+  const fineTune =
+    batches && createFineTuning(device.current, config, batches, () => progress.isStopped)
   return evaluator.evaluate(algorithm, communicator, { sentBytes, calibrate, fineTune })
 }

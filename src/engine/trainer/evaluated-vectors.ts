@@ -1,4 +1,7 @@
-/* The vectors that an evaluation copies from the device and averages, and what they say about how far the workers agree. */
+/*
+ * The vectors that an evaluation copies from the device and averages, and what they say about how
+ * far the workers agree.
+ */
 
 import type { Algorithm } from '../algorithms/types.ts'
 import { LARGE_MODEL_SIZE } from '../base/memory.ts'
@@ -9,20 +12,42 @@ import type { RoundArray } from './communicator.ts'
 import type { ScoringParts } from './scoring.ts'
 import { asEvaluationArray } from './sparing-average.ts'
 
-/** What an evaluation compares: this worker's vectors on the host, and copies of them that are averaged over all workers. */
+/**
+ * What an evaluation compares: this worker's vectors on the host, and copies of them that are
+ * averaged over all workers.
+ */
 export interface EvaluatedVectors {
-  /** `correction` is the gradient tracker minus the last gradient. `pull` is a sketch of the gossip step in compressed gossip, and otherwise empty. Both must sum to zero over the workers. */
-  own: { model: Float32Array; state: Float32Array | null; correction: Float32Array | null; pull: number[] }
+  /**
+   * `correction` is the gradient tracker minus the last gradient. `pull` is a sketch of the gossip
+   * step in compressed gossip, and otherwise empty. Both must sum to zero over the workers.
+   */
+  own: {
+    model: Float32Array
+    state: Float32Array | null
+    correction: Float32Array | null
+    pull: number[]
+  }
   /** `point` is the evaluation point, null if that is the model itself */
-  mean: { model: RoundArray; point: RoundArray | null; state: RoundArray | null; correction: RoundArray | null }
+  mean: {
+    model: RoundArray
+    point: RoundArray | null
+    state: RoundArray | null
+    correction: RoundArray | null
+  }
 }
 
 type Parts = Pick<ScoringParts, 'runner' | 'test'>
 
-export async function readEvaluatedVectors(parts: Parts, algorithm: Algorithm): Promise<EvaluatedVectors> {
+export async function readEvaluatedVectors(
+  parts: Parts,
+  algorithm: Algorithm,
+): Promise<EvaluatedVectors> {
   const { state } = parts.runner
   const own = { model: await algorithm.model.read(), state: state && (await state.read()) }
-  const writeAndRead = (write: (into: Vector) => void, read: (vector: Vector) => Promise<Float32Array>) =>
+  const writeAndRead = (
+    write: (into: Vector) => void,
+    read: (vector: Vector) => Promise<Float32Array>,
+  ) =>
     borrowVector(parts, (vector) => {
       write(vector)
       return read(vector)
@@ -33,13 +58,23 @@ export async function readEvaluatedVectors(parts: Parts, algorithm: Algorithm): 
         (vector) => vector.read(),
       )
     : null
-  // Invariants hold for each entry, so a large model checks only some. All corrections would double what an evaluation sends.
+  // Invariants hold for each entry, so a large model checks only some. All corrections would double
+  // what an evaluation sends.
   const stride = own.model.length > LARGE_MODEL_SIZE ? 101 : 1
-  const readSample = (vector: Vector) => (stride > 1 ? vector.sample(0, stride, Math.floor(vector.size / stride)) : vector.read())
-  const correction = algorithm.correction ? await writeAndRead((into) => algorithm.correction?.(into), readSample) : null
+  const readSample = (vector: Vector) =>
+    stride > 1 ? vector.sample(0, stride, Math.floor(vector.size / stride)) : vector.read()
+  const correction = algorithm.correction
+    ? await writeAndRead((into) => algorithm.correction?.(into), readSample)
+    : null
   const pull = algorithm.pullOfCopies && (await writeAndRead(algorithm.pullOfCopies, readSample))
   return {
-    own: { ...own, correction, pull: pull ? sketchPull(pull, stride > 1 ? await readSample(algorithm.model) : own.model) : [] },
+    own: {
+      ...own,
+      correction,
+      pull: pull
+        ? sketchPull(pull, stride > 1 ? await readSample(algorithm.model) : own.model)
+        : [],
+    },
     mean: {
       model: asEvaluationArray(own.model.slice()),
       point: point && asEvaluationArray(point),
@@ -49,7 +84,10 @@ export async function readEvaluatedVectors(parts: Parts, algorithm: Algorithm): 
   }
 }
 
-/** Returns the vector's norm, with a floor for rounding errors, and seven strided sums of its values. If the workers' vectors sum to zero, so do these. */
+/**
+ * Returns the vector's norm, with a floor for rounding errors, and seven strided sums of its
+ * values. If the workers' vectors sum to zero, so do these.
+ */
 function sketchPull(pull: Float32Array, model: Float32Array): number[] {
   const sums = new Array<number>(7).fill(0)
   for (let k = 0; k < pull.length; k++) sums[k % sums.length] += pull[k]
@@ -63,7 +101,10 @@ export const listConsensusTerms = ({ own, mean }: EvaluatedVectors) => ({
   pull: own.pull,
 })
 
-/** How far models, statistics, trackers and public copies are from what they should be together. @param means of `listConsensusTerms` */
+/**
+ * How far models, statistics, trackers and public copies are from what they should be together.
+ * @param means of `listConsensusTerms`
+ */
 export function measureConsensus(
   { own, mean }: EvaluatedVectors,
   means: Record<keyof ReturnType<typeof listConsensusTerms>, Float32Array>,
@@ -73,8 +114,14 @@ export function measureConsensus(
   return {
     consensusDistance: Math.sqrt(means.squaredDistance[0]),
     stateError:
-      own.state && mean.state && Math.sqrt(relativeTo(squaredDistance(own.state, mean.state.values), squaredNorm(mean.state.values))),
-    trackerError: mean.correction && relativeTo(lengthOf(mean.correction.values), Math.sqrt(means.squaredCorrection[0])),
+      own.state &&
+      mean.state &&
+      Math.sqrt(
+        relativeTo(squaredDistance(own.state, mean.state.values), squaredNorm(mean.state.values)),
+      ),
+    trackerError:
+      mean.correction &&
+      relativeTo(lengthOf(mean.correction.values), Math.sqrt(means.squaredCorrection[0])),
     copiesError: pull.length > 0 ? relativeTo(lengthOf(pull), pullSize) : null,
   }
 }
@@ -83,10 +130,13 @@ export function measureConsensus(
 const lastBorrowings = new WeakMap<Examples, Promise<unknown>>()
 
 /**
- * Lends a vector of zeros, after everything else with the same test images. Simulated workers share those and evaluate at the same time, so all
- * would need another vector at once.
+ * Lends a vector of zeros, after everything else with the same test images. Simulated workers share
+ * those and evaluate at the same time, so all would need another vector at once.
  */
-export function borrowVector<T>({ runner, test }: Parts, work: (vector: Vector) => Promise<T>): Promise<T> {
+export function borrowVector<T>(
+  { runner, test }: Parts,
+  work: (vector: Vector) => Promise<T>,
+): Promise<T> {
   const done = (lastBorrowings.get(test) ?? Promise.resolve()).then(async () => {
     const vector = runner.space.zeros()
     try {

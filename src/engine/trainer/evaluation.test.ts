@@ -21,8 +21,14 @@ const CLASSES = 10
 const model = buildModel('cnn', { ...shapes10.manifest, classes: CLASSES })
 const table = byteTable(shapes10.manifest)
 
-/** Creates communicators for `size` workers in this process, which can only average. They report the lengths of the averaged arrays. */
-function together(size: number, tell: (lengths: number[]) => void): Pick<Communicator, 'rank' | 'size' | 'average'>[] {
+/**
+ * Creates communicators for `size` workers in this process, which can only average. They report the
+ * lengths of the averaged arrays.
+ */
+function together(
+  size: number,
+  tell: (lengths: number[]) => void,
+): Pick<Communicator, 'rank' | 'size' | 'average'>[] {
   let waiting: { values: Float32Array[]; resolve: () => void }[] = []
   return Array.from({ length: size }, (_, rank) => ({
     rank,
@@ -35,7 +41,9 @@ function together(size: number, tell: (lengths: number[]) => void): Pick<Communi
         tell(all[0].values.map(({ length }) => length))
         waiting = []
         all[0].values.forEach((first, a) => {
-          const mean = first.map((_, i) => all.reduce((sum, { values }) => sum + values[a][i], 0) / size)
+          const mean = first.map(
+            (_, i) => all.reduce((sum, { values }) => sum + values[a][i], 0) / size,
+          )
           for (const { values } of all) values[a].set(mean)
         })
         for (const { resolve } of all) resolve()
@@ -43,23 +51,57 @@ function together(size: number, tell: (lengths: number[]) => void): Pick<Communi
   }))
 }
 
-/** Evaluates workers whose models have different seeds, in a run that began with the model of seed 1. */
-async function evaluated(name: BackendName, seeds: number[], sent: SentBytes | null = null, mostAlone?: number) {
-  const backend = await openBackend({ name, reason: 'a test', adapter: null, hardware: false, selfTest: null })
-  const test = await loadEvaluationSet(shapes10, { testImages: IMAGES, trainImages: 10, heldOutImages: 0 })
+/**
+ * Evaluates workers whose models have different seeds, in a run that began with the model of seed
+ * 1.
+ */
+async function evaluated(
+  name: BackendName,
+  seeds: number[],
+  sent: SentBytes | null = null,
+  mostAlone?: number,
+) {
+  const backend = await openBackend({
+    name,
+    reason: 'a test',
+    adapter: null,
+    hardware: false,
+    selfTest: null,
+  })
+  const test = await loadEvaluationSet(shapes10, {
+    testImages: IMAGES,
+    trainImages: 10,
+    heldOutImages: 0,
+  })
   const strip = sampleBalanced(test.labels, 12, 1)
   const start = initialParameters(model, 1)
   const workers = seeds.map((seed) => {
     const runner = backend.runner(model)
     const x = runner.space.zeros()
     x.write(initialParameters(model, seed))
-    return { runner, x, evaluator: new Evaluator({ runner, test, table, classes: CLASSES, strip, start, maxLocalExamples: mostAlone }) }
+    return {
+      runner,
+      x,
+      evaluator: new Evaluator({
+        runner,
+        test,
+        table,
+        classes: CLASSES,
+        strip,
+        start,
+        maxLocalExamples: mostAlone,
+      }),
+    }
   })
   const averaged: number[] = []
   const communicators = together(seeds.length, (lengths) => averaged.push(...lengths))
   const results = await Promise.all(
     workers.map(({ x, evaluator }, rank) =>
-      evaluator.evaluate({ model: x } as unknown as Algorithm, communicators[rank] as unknown as Communicator, { sentBytes: sent }),
+      evaluator.evaluate(
+        { model: x } as unknown as Algorithm,
+        communicators[rank] as unknown as Communicator,
+        { sentBytes: sent },
+      ),
     ),
   )
   return { test, strip, workers, results: results.map(ofImages), averaged }
@@ -71,7 +113,8 @@ function ofImages({ predictions, ...others }: JointEvaluation) {
 }
 
 const sum = (values: Iterable<number>) => [...values].reduce((a, b) => a + b, 0)
-const diagonal = (confusion: Uint32Array) => confusion.filter((_, cell) => cell % (CLASSES + 1) === 0)
+const diagonal = (confusion: Uint32Array) =>
+  confusion.filter((_, cell) => cell % (CLASSES + 1) === 0)
 
 const labelsOf = (logits: Float32Array) =>
   Array.from({ length: logits.length / CLASSES }, (_, i) => {
@@ -80,12 +123,25 @@ const labelsOf = (logits: Float32Array) =>
   })
 
 it('decides by an image and its mirror image together, which for symmetrical images changes nothing', async () => {
-  const backend = await openBackend({ name: 'simd', reason: 'a test', adapter: null, hardware: false, selfTest: null })
+  const backend = await openBackend({
+    name: 'simd',
+    reason: 'a test',
+    adapter: null,
+    hardware: false,
+    selfTest: null,
+  })
   const runner = backend.runner(model)
   const x = runner.space.zeros()
   x.write(initialParameters(model, 1))
-  const { images: bytes, labels } = await loadEvaluationSet(shapes10, { testImages: 8, trainImages: 10, heldOutImages: 0 })
-  const batchOf = (bytes: Uint8Array, crops = new Int8Array(24)) => ({ images: { bytes, crops, table }, labels })
+  const { images: bytes, labels } = await loadEvaluationSet(shapes10, {
+    testImages: 8,
+    trainImages: 10,
+    heldOutImages: 0,
+  })
+  const batchOf = (bytes: Uint8Array, crops = new Int8Array(24)) => ({
+    images: { bytes, crops, table },
+    labels,
+  })
   const symmetrical = bytes.map((_, i) => {
     const column = Math.floor(i / 3) % 32
     return bytes[i + 3 * (Math.min(column, 31 - column) - column)]
@@ -95,7 +151,10 @@ it('decides by an image and its mirror image together, which for symmetrical ima
   const both = await evaluateViews(runner, x, batchOf(symmetrical), two)
   expect(both.predictions).toEqual(plain.predictions)
   expect(both.lossSum).toBeCloseTo(plain.lossSum, 4)
-  const [straight, turned] = [new Int8Array(24), new Int8Array(24).map((_, i) => Number(i % 3 === 2))]
+  const [straight, turned] = [
+    new Int8Array(24),
+    new Int8Array(24).map((_, i) => Number(i % 3 === 2)),
+  ]
   const [a, b] = [
     await evaluateViews(runner, x, batchOf(bytes, straight), two),
     await evaluateViews(runner, x, batchOf(bytes, turned), two),
@@ -128,20 +187,31 @@ describe.each<BackendName>(['simd', 'wasm'])('what is evaluated together, on %s'
   it('a confusion matrix has every image once, in the row of its class, and the right ones on its diagonal', async () => {
     const { test, results } = await evaluated(name, [1, 2, 3])
     const rows = (confusion: Uint32Array | null) =>
-      Array.from({ length: CLASSES }, (_, label) => sum((confusion ?? new Uint32Array()).subarray(label * CLASSES, (label + 1) * CLASSES)))
-    const perClass = Array.from({ length: CLASSES }, (_, label) => test.labels.filter((own) => own === label).length)
+      Array.from({ length: CLASSES }, (_, label) =>
+        sum((confusion ?? new Uint32Array()).subarray(label * CLASSES, (label + 1) * CLASSES)),
+      )
+    const perClass = Array.from(
+      { length: CLASSES },
+      (_, label) => test.labels.filter((own) => own === label).length,
+    )
     for (const { scores, predictions } of results) {
       expect(rows(predictions.confusion)).toEqual(perClass)
       expect(rows(predictions.averagedConfusion)).toEqual(perClass)
       expect(sum(diagonal(predictions.confusion)) / IMAGES).toBe(scores.accuracy)
-      expect(sum(diagonal(predictions.averagedConfusion ?? new Uint32Array())) / IMAGES).toBe(scores.averagedAccuracy)
+      expect(sum(diagonal(predictions.averagedConfusion ?? new Uint32Array())) / IMAGES).toBe(
+        scores.averagedAccuracy,
+      )
       expect(predictions.averagedConfusion).toEqual(results[0].predictions.averagedConfusion)
     }
     expect(results[1].predictions.confusion).not.toEqual(results[0].predictions.confusion)
   })
 
   it('a model that all workers have is not sent, and is the averaged one to the last bit', async () => {
-    const [same, different, alone] = [await evaluated(name, [1, 1, 1]), await evaluated(name, [1, 1, 2]), await evaluated(name, [1])]
+    const [same, different, alone] = [
+      await evaluated(name, [1, 1, 1]),
+      await evaluated(name, [1, 1, 2]),
+      await evaluated(name, [1]),
+    ]
     expect(Math.max(...same.averaged)).toBeLessThan(200)
     expect(different.averaged.filter((length) => length >= 200)).toEqual([model.size])
     for (const { scores, predictions, averaged } of [...same.results, ...alone.results]) {
@@ -159,23 +229,46 @@ describe.each<BackendName>(['simd', 'wasm'])('what is evaluated together, on %s'
     expect(Math.sqrt(sum(squares) / 3)).toBeCloseTo(Number(scores[0].consensusDistance), 4)
     const [a, b] = [1, 2].map((seed) => initialParameters(model, seed))
     const between = Math.hypot(...a.map((value, i) => value - b[i]))
-    const thirds = scores.map(({ distanceToMean }) => Math.round((3 * Number(distanceToMean)) / between))
+    const thirds = scores.map(({ distanceToMean }) =>
+      Math.round((3 * Number(distanceToMean)) / between),
+    )
     expect(thirds).toEqual([1, 1, 2])
-    expect(scores.map(({ distanceFromStart }) => distanceFromStart)).toEqual([0, 0, expect.closeTo(between, 3)])
+    expect(scores.map(({ distanceFromStart }) => distanceFromStart)).toEqual([
+      0,
+      0,
+      expect.closeTo(between, 3),
+    ])
   })
 
   it('the averaged model is left out, by all workers, where evaluations would send more than a tenth of what training does', async () => {
-    // This counts the current evaluation and the last one. In each, both workers send half of their model and half of the mean.
+    // This counts the current evaluation and the last one. In each, both workers send half of their
+    // model and half of the mean.
     const payload = 10 * 2 * 4 * model.size
     const { results } = await evaluated(name, [1, 2], { payload, framing: 0, control: 0 })
-    expect(results.map(({ averaged }) => averaged?.parameters.length)).toEqual([model.size, model.size])
-    const { results: dear, averaged } = await evaluated(name, [1, 2], { payload, framing: 0, control: 100 })
+    expect(results.map(({ averaged }) => averaged?.parameters.length)).toEqual([
+      model.size,
+      model.size,
+    ])
+    const { results: dear, averaged } = await evaluated(name, [1, 2], {
+      payload,
+      framing: 0,
+      control: 100,
+    })
     expect(Math.max(...averaged)).toBeLessThan(200)
     for (const [i, { scores, predictions, averaged }] of dear.entries()) {
       expect(averaged).toBeNull()
-      expect(scores).toMatchObject({ accuracy: results[i].scores.accuracy, averagedAccuracy: null, distanceToMean: null, drift: null })
+      expect(scores).toMatchObject({
+        accuracy: results[i].scores.accuracy,
+        averagedAccuracy: null,
+        distanceToMean: null,
+        drift: null,
+      })
       expect(scores.distanceFromStart).toBe(results[i].scores.distanceFromStart)
-      expect(predictions).toEqual({ ...results[i].predictions, averagedConfusion: null, averagedStrip: null })
+      expect(predictions).toEqual({
+        ...results[i].predictions,
+        averagedConfusion: null,
+        averagedStrip: null,
+      })
     }
     const same = await evaluated(name, [1, 1], { payload: 0, framing: 0, control: 100 })
     expect(same.results[0].scores.averagedAccuracy, 'it is not sent').not.toBeNull()
@@ -184,13 +277,24 @@ describe.each<BackendName>(['simd', 'wasm'])('what is evaluated together, on %s'
   it('the strip has what the logits of each model say', async () => {
     const { test, strip, workers, results } = await evaluated(name, [1, 2])
     const [{ runner }] = workers
-    const bytes = Uint8Array.from(strip.flatMap((position) => [...test.images.subarray(position * 3072, (position + 1) * 3072)]))
-    const images = normalize({ bytes, crops: new Int8Array(strip.length * 3), table }, model.imageShape)
+    const bytes = Uint8Array.from(
+      strip.flatMap((position) => [
+        ...test.images.subarray(position * 3072, (position + 1) * 3072),
+      ]),
+    )
+    const images = normalize(
+      { bytes, crops: new Int8Array(strip.length * 3), table },
+      model.imageShape,
+    )
     const expectSaid = async (at: Float32Array | null, said: Predictions | null) => {
       if (!at || !said) throw new Error('the averaged model was not evaluated')
       const x = runner.space.zeros()
       x.write(at)
-      const logits = await runner.logits(x, { images, labels: new Uint8Array(strip.length) }, 'evaluation')
+      const logits = await runner.logits(
+        x,
+        { images, labels: new Uint8Array(strip.length) },
+        'evaluation',
+      )
       strip.forEach((_, i) => {
         const own = logits.subarray(i * CLASSES, (i + 1) * CLASSES)
         expect(said.classes[i]).toBe(own.indexOf(Math.max(...own)))
@@ -200,7 +304,8 @@ describe.each<BackendName>(['simd', 'wasm'])('what is evaluated together, on %s'
     }
     await expectSaid(initialParameters(model, 1), results[0].predictions.strip)
     await expectSaid(initialParameters(model, 2), results[1].predictions.strip)
-    for (const { averaged, predictions } of results) await expectSaid(averaged?.parameters ?? null, predictions.averagedStrip)
+    for (const { averaged, predictions } of results)
+      await expectSaid(averaged?.parameters ?? null, predictions.averagedStrip)
   })
 })
 
@@ -230,19 +335,36 @@ describe('drift', () => {
 
 describe('text', () => {
   const gpt = buildModel('gpt-tiny', { imageShape: textFormat.imageShape, classes: 2 })
-  const images = new TextEncoder().encode('We, the people. '.repeat(65)).subarray(0, 4 * PASSAGE_BYTES)
+  const images = new TextEncoder()
+    .encode('We, the people. '.repeat(65))
+    .subarray(0, 4 * PASSAGE_BYTES)
   const test = { images, labels: Uint8Array.from([0, 1, 1, 0]) }
 
   it('is tested byte by byte, alone and together, with the accuracy of each author', async () => {
-    const backend = await openBackend({ name: 'simd', reason: 'a test', adapter: null, hardware: false, selfTest: null })
+    const backend = await openBackend({
+      name: 'simd',
+      reason: 'a test',
+      adapter: null,
+      hardware: false,
+      selfTest: null,
+    })
     const communicators = together(2, () => {})
     const results = await Promise.all(
       communicators.map((communicator) => {
         const runner = backend.runner(gpt)
         const x = runner.space.zeros()
         x.write(initialParameters(gpt, 5))
-        const evaluator = new Evaluator({ runner, test, table: byteTable(textFormat), classes: 2, strip: [0, 1] })
-        return evaluator.evaluate({ model: x } as unknown as Algorithm, communicator as unknown as Communicator)
+        const evaluator = new Evaluator({
+          runner,
+          test,
+          table: byteTable(textFormat),
+          classes: 2,
+          strip: [0, 1],
+        })
+        return evaluator.evaluate(
+          { model: x } as unknown as Algorithm,
+          communicator as unknown as Communicator,
+        )
       }),
     )
     const runner = backend.runner(gpt)
@@ -250,12 +372,16 @@ describe('text', () => {
     x.write(initialParameters(gpt, 5))
     const rightOf = await Promise.all(
       [0, 1, 2, 3].map(async (passage) => {
-        const batch = wholePassages(images.subarray(passage * PASSAGE_BYTES, (passage + 1) * PASSAGE_BYTES), 64)
+        const batch = wholePassages(
+          images.subarray(passage * PASSAGE_BYTES, (passage + 1) * PASSAGE_BYTES),
+          64,
+        )
         const { predictions, lossSum } = await runner.evaluate(x, batch)
         return { right: batch.labels.filter((byte, i) => byte === predictions[i]).length, lossSum }
       }),
     )
-    const share = (...passages: number[]) => sum(passages.map((passage) => rightOf[passage].right)) / (passages.length * 256)
+    const share = (...passages: number[]) =>
+      sum(passages.map((passage) => rightOf[passage].right)) / (passages.length * 256)
     for (const { scores, predictions } of results) {
       expect(predictions).toBeNull()
       expect(scores.accuracy).toBe(share(0, 1, 2, 3))
@@ -270,9 +396,15 @@ describe('text', () => {
 it.each([[[1]], [[1, 2]]])(
   'tests own models on fewer images if asked, but never the averaged one or the strip (seeds %j)',
   async (seeds) => {
-    const [[whole], [brief]] = [(await evaluated('simd', seeds)).results, (await evaluated('simd', seeds, null, 10)).results]
+    const [[whole], [brief]] = [
+      (await evaluated('simd', seeds)).results,
+      (await evaluated('simd', seeds, null, 10)).results,
+    ]
     const countOf = (confusion: Uint32Array) => confusion.reduce((sum, count) => sum + count, 0)
-    expect([whole, brief].map(({ predictions }) => countOf(predictions.confusion))).toEqual([IMAGES, 10])
+    expect([whole, brief].map(({ predictions }) => countOf(predictions.confusion))).toEqual([
+      IMAGES,
+      10,
+    ])
     expect(brief.predictions.averagedConfusion).toEqual(whole.predictions.averagedConfusion)
     expect(brief.predictions.strip).toEqual(whole.predictions.strip)
   },

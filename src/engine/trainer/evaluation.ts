@@ -1,4 +1,7 @@
-/* Every worker tests its local model, and all together test the averaged model (joint-test.ts). The *strip* is a few test images whose single predictions the dashboard shows. */
+/*
+ * Every worker tests its local model, and all together test the averaged model (joint-test.ts). The
+ * *strip* is a few test images whose single predictions the dashboard shows.
+ */
 
 import type { Algorithm } from '../algorithms/types.ts'
 import type { ModelRunner } from '../backends/types.ts'
@@ -14,19 +17,30 @@ import type { JointPredictions } from './insight.ts'
 import { clientsNotTested, type JointTestParts, testAveraged, testClients } from './joint-test.ts'
 import { reweightAccuracy } from './metrics.ts'
 import type { PersonalTensors } from './personal-tensors.ts'
-import { computeMetrics, countSupport, isClassifier, scoreModel, selectPredictions } from './scoring.ts'
+import {
+  computeMetrics,
+  countSupport,
+  isClassifier,
+  scoreModel,
+  selectPredictions,
+} from './scoring.ts'
 import { asEvaluationArray, averageWhatDiffers } from './sparing-average.ts'
 import { joinWeights } from './trained-model.ts'
 import type { Snapshot } from './worker-state.ts'
 
 /** The result of an evaluation that all workers do together. */
 export interface JointEvaluation {
-  scores: Omit<EvaluationEvent, 'type' | 'rank' | 'step' | 'epoch' | 'payloadBytes' | 'framingBytes' | 'seconds'>
+  scores: Omit<
+    EvaluationEvent,
+    'type' | 'rank' | 'step' | 'epoch' | 'payloadBytes' | 'framingBytes' | 'seconds'
+  >
   /** null for regression, and for text, where a token says nothing about an author */
   predictions: JointPredictions | null
   /** null when the averaged model was not evaluated */
   averaged: {
-    /** its parameters, or the evaluation point if the algorithm has one; the same on every worker */
+    /**
+     * its parameters, or the evaluation point if the algorithm has one; the same on every worker
+     */
     parameters: Float32Array
     /** the weights of the local and the averaged model, as files have them */
     models: { own: Float32Array; averaged: Float32Array }
@@ -40,7 +54,10 @@ export interface EvaluatorParts extends JointTestParts {
   keepsOwnState?: boolean
   /** on how many of the first test images a worker tests its own model; absent: on all */
   maxLocalExamples?: number
-  /** this worker's distribution: its examples of each class, and with feature skew the test images as it would see them; or a test split of its own */
+  /**
+   * this worker's distribution: its examples of each class, and with feature skew the test images
+   * as it would see them; or a test split of its own
+   */
   local?: { counts: readonly number[]; test?: Examples; split?: Examples }
   /** the model with which the run began, from which distances are measured; absent: they are not */
   start?: Float32Array
@@ -48,14 +65,23 @@ export interface EvaluatorParts extends JointTestParts {
   evaluated?: EvaluatedModels | null
   /** with parameter groups: what this worker has beside the shared tensors */
   personal?: Pick<PersonalTensors, 'completeModel'>
-  /** Returns weights as in `TrainedModel`. By default, they are the parameters followed by the state. */
+  /**
+   * Returns weights as in `TrainedModel`. By default, they are the parameters followed by the
+   * state.
+   */
   weightsOf?(whole: Snapshot): Float32Array
 }
 
 interface EvaluationOptions {
-  /** What this worker has sent so far. If given, the averaged model is left out when it would cost too much in comparison. */
+  /**
+   * What this worker has sent so far. If given, the averaged model is left out when it would cost
+   * too much in comparison.
+   */
   sentBytes?: SentBytes | null
-  /** Measures BatchNorm's statistics for the averaged model. All models are then tested with them, and keep them. */
+  /**
+   * Measures BatchNorm's statistics for the averaged model. All models are then tested with them,
+   * and keep them.
+   */
   calibrate?(parameters: Vector): Promise<void>
   /** Applied to the local model before it is tested. */
   fineTune?: FineTuning
@@ -80,7 +106,10 @@ export class Evaluator {
   /** Returns an evaluator for a part of the test examples, which begins with those of the strip. */
   limitExamples({ averaged, own }: { averaged: number; own: number }): Evaluator {
     const { test, strip, local, maxLocalExamples = own } = this.parts
-    const positions = [...new Set([...strip, ...test.labels.subarray(0, averaged).keys()])].slice(0, averaged)
+    const positions = [...new Set([...strip, ...test.labels.subarray(0, averaged).keys()])].slice(
+      0,
+      averaged,
+    )
     const fewer = {
       test: examplesAt(test, positions),
       local: local?.test ? { ...local, test: examplesAt(local.test, positions) } : local,
@@ -107,21 +136,38 @@ export class Evaluator {
     const { own, mean } = vectors
     const distanceFromStart = start ? Math.sqrt(squaredDistance(own.model, start)) : null
 
-    // A calibration changes the statistics with which the own model is tested, so that test then comes after it.
-    let localResult = testsLocalModel && !calibrate ? await this.testLocalModel(algorithm.model, fineTune) : null
-    const arrays = [mean.model, mean.point, calibrate ? null : mean.state, mean.correction].filter((array) => array !== null)
-    const isAveraged = await averageWhatDiffers(arrays, communicator, testsLocalModel ? sentBytes : null)
+    // A calibration changes the statistics with which the own model is tested, so that test then
+    // comes after it.
+    let localResult =
+      testsLocalModel && !calibrate ? await this.testLocalModel(algorithm.model, fineTune) : null
+    const arrays = [mean.model, mean.point, calibrate ? null : mean.state, mean.correction].filter(
+      (array) => array !== null,
+    )
+    const isAveraged = await averageWhatDiffers(
+      arrays,
+      communicator,
+      testsLocalModel ? sentBytes : null,
+    )
     if (calibrate && isAveraged) await this.calibrate(vectors, calibrate)
     if (testsLocalModel) localResult ??= await this.testLocalModel(algorithm.model, fineTune)
 
     if (!isAveraged && localResult)
       return {
         scores: { ...localResult.scores, ...notAveraged, distanceFromStart },
-        predictions: this.classifies ? { ...localResult.predictions, averagedConfusion: null, averagedStrip: null } : null,
+        predictions: this.classifies
+          ? { ...localResult.predictions, averagedConfusion: null, averagedStrip: null }
+          : null,
         averaged: null,
       }
     const { scores, ...others } = await this.testAveragedModel(vectors, communicator, localResult)
-    return { scores: { ...scores, distanceFromStart, ...(await testClients(this.parts, algorithm.model, communicator)) }, ...others }
+    return {
+      scores: {
+        ...scores,
+        distanceFromStart,
+        ...(await testClients(this.parts, algorithm.model, communicator)),
+      },
+      ...others,
+    }
   }
 
   /** Tests this worker's own model, or what fine-tuning makes of it. */
@@ -137,24 +183,37 @@ export class Evaluator {
     const isWhole = count === test.labels.length
     const score = await scoreModel(parts, model, 0, count)
     const skewed = local?.test ? await scoreModel(parts, model, 0, count, local.test) : score
-    const ofSplit = local?.split && (await scoreModel(parts, model, 0, local.split.labels.length, local.split))
+    const ofSplit =
+      local?.split && (await scoreModel(parts, model, 0, local.split.labels.length, local.split))
     let personalizedAccuracy: number | null = null
     if (local && this.classifies) {
       personalizedAccuracy = ofSplit
         ? computeMetrics(parts, ofSplit).accuracy
-        : reweightAccuracy(computeMetrics(parts, skewed).classAccuracy, countSupport(skewed.confusion, classes), local.counts)
+        : reweightAccuracy(
+            computeMetrics(parts, skewed).classAccuracy,
+            countSupport(skewed.confusion, classes),
+            local.counts,
+          )
     }
     // The images of the strip may not be among the first.
-    const ofStrip = isWhole ? selectPredictions(score, strip) : await scoreModel(parts, model, 0, strip.length, examplesAt(test, strip))
+    const ofStrip = isWhole
+      ? selectPredictions(score, strip)
+      : await scoreModel(parts, model, 0, strip.length, examplesAt(test, strip))
     return {
       onAll: isWhole ? score : undefined,
       scores: { ...computeMetrics(parts, score), personalizedAccuracy },
-      predictions: { confusion: score.confusion, strip: { classes: ofStrip.classes, probabilities: ofStrip.probabilities } },
+      predictions: {
+        confusion: score.confusion,
+        strip: { classes: ofStrip.classes, probabilities: ofStrip.probabilities },
+      },
     }
   }
 
   /** Gives the averaged model new statistics, and this worker too unless it keeps its own. */
-  private async calibrate({ own, mean }: EvaluatedVectors, calibrate: (at: Vector) => Promise<void>): Promise<void> {
+  private async calibrate(
+    { own, mean }: EvaluatedVectors,
+    calibrate: (at: Vector) => Promise<void>,
+  ): Promise<void> {
     const { space, state } = this.parts.runner
     // A calibration waits for all workers, so it cannot take turns with them for this vector.
     const at = space.zeros()
@@ -170,12 +229,19 @@ export class Evaluator {
     else own.state = common
   }
 
-  /** Tests the averaged model. Its results stand for the own model's too, if that was not tested. */
-  private async testAveragedModel(vectors: EvaluatedVectors, communicator: Communicator, localResult: LocalResult | null) {
+  /**
+   * Tests the averaged model. Its results stand for the own model's too, if that was not tested.
+   */
+  private async testAveragedModel(
+    vectors: EvaluatedVectors,
+    communicator: Communicator,
+    localResult: LocalResult | null,
+  ) {
     const { own, mean } = vectors
     const parameters = (mean.point ?? mean.model).values
     // The average over a single worker is its own model, which has just been tested.
-    const known = communicator.size === 1 && !mean.point && !localResult?.tuned ? localResult?.onAll : undefined
+    const known =
+      communicator.size === 1 && !mean.point && !localResult?.tuned ? localResult?.onAll : undefined
     const { score, strip, agreement } = await testAveraged(this.parts, vectors, communicator, known)
     const { confusion } = score
     const metrics = computeMetrics(this.parts, score)
@@ -195,19 +261,30 @@ export class Evaluator {
         drift: this.drift.next(own.model, mean.model.values, communicator.size),
       },
       predictions: this.classifies
-        ? { ...(localResult?.predictions ?? { confusion, strip }), averagedConfusion: confusion, averagedStrip: strip }
+        ? {
+            ...(localResult?.predictions ?? { confusion, strip }),
+            averagedConfusion: confusion,
+            averagedStrip: strip,
+          }
         : null,
       averaged: {
         parameters,
         models: {
-          own: this.weightsOf(localResult?.tuned ?? (await this.addPersonalTensors(own.model, own.state))),
-          averaged: this.weightsOf(await this.addPersonalTensors(parameters, mean.state?.values ?? null)),
+          own: this.weightsOf(
+            localResult?.tuned ?? (await this.addPersonalTensors(own.model, own.state)),
+          ),
+          averaged: this.weightsOf(
+            await this.addPersonalTensors(parameters, mean.state?.values ?? null),
+          ),
         },
       },
     }
   }
 
-  private async addPersonalTensors(parameters: Float32Array, state: Float32Array | null): Promise<Snapshot> {
+  private async addPersonalTensors(
+    parameters: Float32Array,
+    state: Float32Array | null,
+  ): Promise<Snapshot> {
     return this.parts.personal?.completeModel({ parameters, state }) ?? { parameters, state }
   }
 

@@ -1,12 +1,16 @@
 /*
- * Everything that workers report while they train. Charts, files and summaries consist of these events. Their fields are stored, so old names stay:
- * `rank` is always the number of the worker, which never changes during a run. A `view` is a new roster, and `members` is its length.
+ * Everything that workers report while they train. Charts, files and summaries consist of these
+ * events. Their fields are stored, so old names stay: `rank` is always the number of the worker,
+ * which never changes during a run. A `view` is a new roster, and `members` is its length.
  */
 
 import { z } from 'zod'
 import { type PayloadKind, payloadKinds } from '../base/message.ts'
 
-/** A number that can be missing. JSON has neither NaN nor infinity, so both are written as null, and null is read as NaN. */
+/**
+ * A number that can be missing. JSON has neither NaN nor infinity, so both are written as null, and
+ * null is read as NaN.
+ */
 export const measured = z
   .number()
   .nullable()
@@ -19,10 +23,16 @@ const number = z.number().nullable()
 /** accuracy of each class, from 0 to 1 */
 const accuracies = z.array(measured).max(1_000)
 /** Payload bytes by kind of vector. */
-const byKind = z.object(Object.fromEntries(payloadKinds.map((kind) => [kind, count])) as Record<PayloadKind, typeof count>)
+const byKind = z.object(
+  Object.fromEntries(payloadKinds.map((kind) => [kind, count])) as Record<
+    PayloadKind,
+    typeof count
+  >,
+)
 export type PayloadByKind = z.output<typeof byKind>
 
-// Fields with a default are missing in files that the first releases have written. Fields that are not known here are ignored: newer ones write more.
+// Fields with a default are missing in files that the first releases have written. Fields that are
+// not known here are ignored: newer ones write more.
 
 /** One worker finished one gradient step. */
 export const stepEvent = z.object({
@@ -48,9 +58,15 @@ export const stepEvent = z.object({
   sendMs: measured.default(Number.NaN),
   /** waiting for the others' frames */
   waitMs: measured.default(Number.NaN),
-  /** the worker whose frame ended the last wait; null if this one has never waited, and in files that lack it */
+  /**
+   * the worker whose frame ended the last wait; null if this one has never waited, and in files
+   * that lack it
+   */
   waitedFor: someCount.default(null),
-  /** how long this worker has waited for that one since the start, including evaluations; null before any wait */
+  /**
+   * how long this worker has waited for that one since the start, including evaluations; null
+   * before any wait
+   */
   waitedForMs: number.default(null),
   /** bytes that this worker has sent so far */
   payloadBytes: count,
@@ -62,49 +78,76 @@ export const stepEvent = z.object({
 })
 export type StepEvent = z.output<typeof stepEvent>
 
-/** An evaluation, which all workers do together after the same step. Each worker reports its own. */
+/**
+ * An evaluation, which all workers do together after the same step. Each worker reports its own.
+ */
 export const evaluationEvent = z.object({
   type: z.literal('evaluation'),
   rank: count,
   step: count,
   epoch: measured,
-  /** test accuracy (from 0 to 1) and mean cross-entropy of this worker's own model; for regression, R² but at least 0, and the mean loss */
+  /**
+   * test accuracy (from 0 to 1) and mean cross-entropy of this worker's own model; for regression,
+   * R² but at least 0, and the mean loss
+   */
   accuracy: measured,
   loss: measured,
   /**
-   * The same for the averaged model, with the same numbers on every worker. All fields about it are null if it was not evaluated
-   * (config.evaluateAveraged).
+   * The same for the averaged model, with the same numbers on every worker. All fields about it are
+   * null if it was not evaluated (config.evaluateAveraged).
    */
   averagedAccuracy: number,
   averagedLoss: number,
   /** accuracy of this worker's own model for each class */
   classAccuracy: accuracies,
   averagedClassAccuracy: accuracies.nullable(),
-  /** sqrt(mean_i ||x_i - mean x||^2) over all workers; null if the averaged model was not evaluated */
+  /**
+   * sqrt(mean_i ||x_i - mean x||^2) over all workers; null if the averaged model was not evaluated
+   */
   consensusDistance: number,
   /**
-   * Cosine between this worker's update and the mean update since the averaged model was last evaluated. Null at first, after a worker was lost,
-   * without an update, and if the averaged model was not evaluated.
+   * Cosine between this worker's update and the mean update since the averaged model was last
+   * evaluated. Null at first, after a worker was lost, without an update, and if the averaged model
+   * was not evaluated.
    */
   drift: number.default(null),
   /**
    * ||mean_i r_i|| / sqrt(mean_i ||r_i||^2), where r is the vector whose sum over the workers gradient tracking keeps at zero (tracker minus
-   * last gradient). It is 0 except for rounding as long as the mean of the trackers equals that of the gradients. Null for algorithms without
-   * trackers, and if the averaged model was not evaluated.
+   * last gradient). It is 0 except for rounding as long as the mean of the trackers equals that of
+   * the gradients. Null for algorithms without trackers, and if the averaged model was not
+   * evaluated.
    */
   trackerError: number.default(null),
-  /** The same for the pulls of public copies on a fixed graph, from a sketch of them. Null without such copies. */
+  /**
+   * The same for the pulls of public copies on a fixed graph, from a sketch of them. Null without
+   * such copies.
+   */
   copiesError: number.default(null),
-  /** How far this worker's frozen statistics are from their mean, relative to that. Null unless all must have the same. */
+  /**
+   * How far this worker's frozen statistics are from their mean, relative to that. Null unless all
+   * must have the same.
+   */
   stateError: number.default(null),
-  /** On how many examples this worker's own model and the averaged one were tested; null in older files. */
+  /**
+   * On how many examples this worker's own model and the averaged one were tested; null in older
+   * files.
+   */
   examples: someCount.default(null),
   averagedExamples: someCount.default(null),
-  /** How far this worker's model is from the mean of all models, whose root mean square is `consensusDistance`. Null if that was not evaluated. */
+  /**
+   * How far this worker's model is from the mean of all models, whose root mean square is
+   * `consensusDistance`. Null if that was not evaluated.
+   */
   distanceToMean: number.default(null),
-  /** How far it is from the model with which the run began. Null if this worker does not know that one. */
+  /**
+   * How far it is from the model with which the run began. Null if this worker does not know that
+   * one.
+   */
   distanceFromStart: number.default(null),
-  /** Accuracy of the common model on the own images of some clients: what a tenth, half and nine tenths of them do not exceed. Null without clients. */
+  /**
+   * Accuracy of the common model on the own images of some clients: what a tenth, half and nine
+   * tenths of them do not exceed. Null without clients.
+   */
   clientsLow: number.default(null),
   clientsMedian: number.default(null),
   clientsHigh: number.default(null),
@@ -113,14 +156,20 @@ export const evaluationEvent = z.object({
   averagedBalancedAccuracy: number.default(null),
   /** on how many examples of each class the averaged model was tested */
   classSupport: z.array(count).max(1_000).nullable().default(null),
-  /** For regression: R², which can be negative, and the root mean square and mean absolute errors in the target's own unit. */
+  /**
+   * For regression: R², which can be negative, and the root mean square and mean absolute errors in
+   * the target's own unit.
+   */
   r2: number.default(null),
   rmse: number.default(null),
   mae: number.default(null),
   averagedR2: number.default(null),
   averagedRmse: number.default(null),
   averagedMae: number.default(null),
-  /** For classification: accuracy of this worker's own model on its own distribution, with its class frequencies and feature skew. */
+  /**
+   * For classification: accuracy of this worker's own model on its own distribution, with its class
+   * frequencies and feature skew.
+   */
   personalizedAccuracy: number.default(null),
   payloadBytes: count,
   framingBytes: count,
@@ -131,17 +180,34 @@ export type EvaluationEvent = z.output<typeof evaluationEvent>
 /** 128 little-endian float32 values in base64 */
 const sketch = z.string().regex(/^[A-Za-z0-9+/]{683}=$/)
 
-/** Count sketches, now and then: of the model before this step's round, and of the mean gradient and direction of the last ten steps. */
-const sketchEvent = z.object({ type: z.literal('sketch'), rank: count, step: count, model: sketch, gradient: sketch, direction: sketch })
+/**
+ * Count sketches, now and then: of the model before this step's round, and of the mean gradient and
+ * direction of the last ten steps.
+ */
+const sketchEvent = z.object({
+  type: z.literal('sketch'),
+  rank: count,
+  step: count,
+  model: sketch,
+  gradient: sketch,
+  direction: sketch,
+})
 export type SketchEvent = z.output<typeof sketchEvent>
 
 /** The roster changed during the run, or a worker continues on another device. */
-const viewEvent = z.object({ type: z.literal('view'), rank: count, step: count, view: count, members: count, message: text })
+const viewEvent = z.object({
+  type: z.literal('view'),
+  rank: count,
+  step: count,
+  view: count,
+  members: count,
+  message: text,
+})
 export type ViewEvent = z.output<typeof viewEvent>
 
 /**
- * This worker did not mix what another one sent, because it cannot be right. Reported at the 1st, 10th, 100th, ... time for each sender and
- * reason.
+ * This worker did not mix what another one sent, because it cannot be right. Reported at the 1st,
+ * 10th, 100th, ... time for each sender and reason.
  */
 const refusedEvent = z.object({
   type: z.literal('refused'),
@@ -160,7 +226,10 @@ export type RefusedEvent = z.output<typeof refusedEvent>
 const waitedFor = z.object({ rank: count, ms: measured })
 export type WaitedFor = z.output<typeof waitedFor>
 
-/** Which copy of a published data set a worker has read. Copies whose training examples are in another order give other shards. */
+/**
+ * Which copy of a published data set a worker has read. Copies whose training examples are in
+ * another order give other shards.
+ */
 const datasetCopy = z.object({ source: z.string().max(500), orderChecksum: count })
 export type DatasetCopy = z.output<typeof datasetCopy>
 
@@ -176,15 +245,19 @@ const finishedEvent = z.object({
   /** the kinds in `byKind` add up to `payload` */
   sentBytes: z.object({ payload: count, framing: count, control: count, byKind }),
   /**
-   * Number of float values sent to a parameter server (by this worker) and back from it (one broadcast for all), as the GMC paper counts them; 0
-   * for gossip. Quantized messages count as fractions.
+   * Number of float values sent to a parameter server (by this worker) and back from it (one
+   * broadcast for all), as the GMC paper counts them; 0 for gossip. Quantized messages count as
+   * fractions.
    */
   serverScalars: z.object({ up: z.number().min(0), down: z.number().min(0) }),
   /** waiting times in the whole run, longest first */
   waitedFor: z.array(waitedFor).max(1_024).default([]),
   /** of this worker's shard; absent for regression, with clients, and in older files */
   effectiveClasses: z.number().min(0).optional(),
-  /** labels that each make up at least a twentieth of this worker's shard, the most frequent first; absent as above, and for the user's own data */
+  /**
+   * labels that each make up at least a twentieth of this worker's shard, the most frequent first;
+   * absent as above, and for the user's own data
+   */
   mainClasses: z.array(count).max(20).optional(),
   /** absent for built-in and the user's own data, and in older files */
   datasetCopy: datasetCopy.optional(),
@@ -194,16 +267,29 @@ const finishedEvent = z.object({
 })
 export type FinishedEvent = z.output<typeof finishedEvent>
 
-/** A line of metrics.jsonl. Types, the dashboard's tables and the columns of its CSV are derived from these fields. */
-export const metricEvent = z.discriminatedUnion('type', [stepEvent, evaluationEvent, viewEvent, refusedEvent, finishedEvent, sketchEvent])
+/**
+ * A line of metrics.jsonl. Types, the dashboard's tables and the columns of its CSV are derived
+ * from these fields.
+ */
+export const metricEvent = z.discriminatedUnion('type', [
+  stepEvent,
+  evaluationEvent,
+  viewEvent,
+  refusedEvent,
+  finishedEvent,
+  sketchEvent,
+])
 export type MetricEvent = z.output<typeof metricEvent>
 
 const order = { step: 0, sketch: 1, evaluation: 2, view: 3, refused: 4, finished: 5 }
 
 /** Sorts events in place: by step, then type, then rank. */
 export function sortEvents(events: MetricEvent[]): MetricEvent[] {
-  const stepOf = (event: MetricEvent) => (event.type === 'finished' ? Number.MAX_SAFE_INTEGER : event.step)
-  return events.sort((a, b) => stepOf(a) - stepOf(b) || order[a.type] - order[b.type] || a.rank - b.rank)
+  const stepOf = (event: MetricEvent) =>
+    event.type === 'finished' ? Number.MAX_SAFE_INTEGER : event.step
+  return events.sort(
+    (a, b) => stepOf(a) - stepOf(b) || order[a.type] - order[b.type] || a.rank - b.rank,
+  )
 }
 
 /** Returns the event, or null if the value is not an event. */
@@ -215,22 +301,38 @@ export function readMetricEvent(value: unknown): MetricEvent | null {
 
 const stepFieldCount = Object.keys(stepEvent.shape).length
 const stepNumbers = Object.entries(stepEvent.shape).flatMap(([name, field]) =>
-  field.safeParse(0).success ? [{ name, isCount: !field.safeParse(0.5).success, mayBeNull: field.safeParse(null).data === null }] : [],
+  field.safeParse(0).success
+    ? [
+        {
+          name,
+          isCount: !field.safeParse(0.5).success,
+          mayBeNull: field.safeParse(null).data === null,
+        },
+      ]
+    : [],
 )
 
 /**
- * A fast check for steps that have every field with a finite number, which are nearly all lines of a long recording. Checking them with the
- * schema would take most of the time of reading. Other valid events are left to the schema.
+ * A fast check for steps that have every field with a finite number, which are nearly all lines of
+ * a long recording. Checking them with the schema would take most of the time of reading. Other
+ * valid events are left to the schema.
  */
 function isUsualStep(value: unknown): value is StepEvent {
   if (!(value instanceof Object) || Object.keys(value).length !== stepFieldCount) return false
   const step = value as Record<string, unknown>
   const { type, payloadByKind } = step
-  if (type !== 'step' || !(payloadByKind instanceof Object) || Object.keys(payloadByKind).length !== payloadKinds.length) return false
-  for (const kind of payloadKinds) if (!isCount((payloadByKind as Record<string, unknown>)[kind])) return false
+  if (
+    type !== 'step' ||
+    !(payloadByKind instanceof Object) ||
+    Object.keys(payloadByKind).length !== payloadKinds.length
+  )
+    return false
+  for (const kind of payloadKinds)
+    if (!isCount((payloadByKind as Record<string, unknown>)[kind])) return false
   for (const { name, isCount: counts, mayBeNull } of stepNumbers) {
     const number = step[name]
-    if (!(counts ? isCount(number) : Number.isFinite(number)) && !(mayBeNull && number === null)) return false
+    if (!(counts ? isCount(number) : Number.isFinite(number)) && !(mayBeNull && number === null))
+      return false
   }
   return true
 }

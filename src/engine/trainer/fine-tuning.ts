@@ -16,7 +16,9 @@ import { createLocalOptimizer } from './personal-tensors.ts'
 import type { DeviceObjects, Snapshot } from './worker-state.ts'
 
 /** Fine-tunes, tests the result, and leaves the worker as it was. */
-export type FineTuning = <T extends object>(test: (runner: ModelRunner, at: Vector) => Promise<T>) => Promise<T & { tuned: Snapshot }>
+export type FineTuning = <T extends object>(
+  test: (runner: ModelRunner, at: Vector) => Promise<T>,
+) => Promise<T & { tuned: Snapshot }>
 
 export const createFineTuning =
   (
@@ -35,19 +37,33 @@ export const createFineTuning =
     try {
       const x = memory.vector('model', start)
       const g = memory.scratch()
-      const takeStep = createLocalOptimizer(config, memory, tensorsFor(model, behaviorOf(config), [undefined, 'personal']))
+      const takeStep = createLocalOptimizer(
+        config,
+        memory,
+        tensorsFor(model, behaviorOf(config), [undefined, 'personal']),
+      )
       const trained = model.size - sizeOfGroup(model.parameters, 'frozen')
       for (let step = 0; step < steps && !isStopped(); step++) {
         await yieldToMessages()
-        await runner.gradient(x, { ...batches.take(), mode: getFrozenMode(config, config.steps) }, g)
+        await runner.gradient(
+          x,
+          { ...batches.take(), mode: getFrozenMode(config, config.steps) },
+          g,
+        )
         if (!Number.isFinite(await runner.loss()))
-          throw new LabError('diverged', `fineTuneRate: got ${fineTuneRate}, with which fine-tuning has diverged; take a smaller one`)
+          throw new LabError(
+            'diverged',
+            `fineTuneRate: got ${fineTuneRate}, with which fine-tuning has diverged; take a smaller one`,
+          )
         await finishGradient(g, x, model, config)
         await takeStep(x, g, { learningRate: fineTuneRate * learningRate * (1 - step / steps) })
         // Weight decay has moved the frozen tensors too.
         if (trained < model.size) x.setPart(trained, start, trained, model.size - trained)
       }
-      return { ...(await test(runner, x)), tuned: { parameters: await x.read(), state: state && (await state.read()) } }
+      return {
+        ...(await test(runner, x)),
+        tuned: { parameters: await x.read(), state: state && (await state.read()) },
+      }
     } finally {
       if (before) state?.write(before)
       memory.dispose()

@@ -7,8 +7,16 @@ import type { Model } from '../models/types.ts'
 import { decayOfGradients } from '../optimizers/index.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
 
-/** Clips the gradient at a point, scales the parts that learn faster or more slowly, and adds the weight decay. */
-export async function finishGradient(gradient: Vector, at: Vector, model: Model, config: RunConfig): Promise<void> {
+/**
+ * Clips the gradient at a point, scales the parts that learn faster or more slowly, and adds the
+ * weight decay.
+ */
+export async function finishGradient(
+  gradient: Vector,
+  at: Vector,
+  model: Model,
+  config: RunConfig,
+): Promise<void> {
   if (config.clipNorm > 0) await clip(gradient, config.clipNorm)
   const parts = model.parameters.filter(({ rate }) => rate !== undefined)
   for (const { rate = 1, offset, size } of parts) gradient.scalePart(rate, offset, size)

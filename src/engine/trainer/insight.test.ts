@@ -5,7 +5,8 @@ import { sampleBalanced, sampleUniformly } from './insight.ts'
 const labels = Uint8Array.from({ length: 300 }, (_, i) => (i * i + 3 * i) % 7)
 const counts = (positions: number[]) => {
   const byLabel = new Map<number, number>()
-  for (const position of positions) byLabel.set(labels[position], (byLabel.get(labels[position]) ?? 0) + 1)
+  for (const position of positions)
+    byLabel.set(labels[position], (byLabel.get(labels[position]) ?? 0) + 1)
   return [...byLabel.values()]
 }
 
@@ -38,6 +39,9 @@ describe('the choice of images to show', () => {
 
   it('copies the images', () => {
     const labeled = { images: Uint8Array.of(1, 2, 3, 4, 5, 6), labels: Uint8Array.of(7, 8, 9) }
-    expect(examplesAt(labeled, [2, 0])).toEqual({ images: Uint8Array.of(5, 6, 1, 2), labels: Uint8Array.of(9, 7) })
+    expect(examplesAt(labeled, [2, 0])).toEqual({
+      images: Uint8Array.of(5, 6, 1, 2),
+      labels: Uint8Array.of(9, 7),
+    })
   })
 })

@@ -14,19 +14,29 @@ export interface Predictions {
 }
 
 /**
- * What a worker shows its own page, beside its metrics. It is large and only of use while somebody looks at it, so it is sent to no other page,
- * written to no file and not counted in bytes. The page may keep it with the run. In a run on text, the pictures are passages of text
+ * What a worker shows its own page, beside its metrics. It is large and only of use while somebody
+ * looks at it, so it is sent to no other page, written to no file and not counted in bytes. The
+ * page may keep it with the run. In a run on text, the pictures are passages of text
  * (data/passages.ts), and there are no predictions.
  */
 export type Insight =
-  /** sent once, when training begins: the strip of test images, which is the same on all workers, and a sample of this worker's shard */
+  /**
+   * sent once, when training begins: the strip of test images, which is the same on all workers,
+   * and a sample of this worker's shard
+   */
   | { type: 'pictures'; rank: number; strip: Examples; own: Examples }
   | ({ type: 'predictions'; rank: number; step: number } & JointPredictions)
   | ({ type: 'clients' } & LearningClients)
-  /** sent at an evaluation: this worker's model and the averaged one, with weights as in TrainedModel */
+  /**
+   * sent at an evaluation: this worker's model and the averaged one, with weights as in
+   * TrainedModel
+   */
   | { type: 'models'; rank: number; step: number; own: Float32Array; averaged: Float32Array }
 
-/** How many of the clients that a worker simulates have trained, the current one as a fraction. Sent now and then in a round that takes long. */
+/**
+ * How many of the clients that a worker simulates have trained, the current one as a fraction. Sent
+ * now and then in a round that takes long.
+ */
 export interface LearningClients {
   rank: number
   /** 0-based */
@@ -35,7 +45,10 @@ export interface LearningClients {
   of: number
 }
 
-/** Sums up what workers have said about a round: how many clients have learned, also with parts of those under way. Null if there is nothing to tell. */
+/**
+ * Sums up what workers have said about a round: how many clients have learned, also with parts of
+ * those under way. Null if there is nothing to tell.
+ */
 export function countTrainedClients(
   round: number,
   workers: Iterable<LearningClients>,
@@ -50,9 +63,15 @@ export function countTrainedClients(
   return sum.of > 0 ? sum : null
 }
 
-/** Predictions of this worker's model and of the averaged model at an evaluation; the latter are null if it was not evaluated. */
+/**
+ * Predictions of this worker's model and of the averaged model at an evaluation; the latter are
+ * null if it was not evaluated.
+ */
 export interface JointPredictions {
-  /** number of test images by actual and predicted class, [classes, classes] row-major: each row is one actual class */
+  /**
+   * number of test images by actual and predicted class, [classes, classes] row-major: each row is
+   * one actual class
+   */
   confusion: Uint32Array
   averagedConfusion: Uint32Array | null
   /** for the strip of test images */
@@ -60,7 +79,10 @@ export interface JointPredictions {
   averagedStrip: Predictions | null
 }
 
-/** Chooses at most `count` images by the seed, equally many of each class give or take one. Returns their positions, sorted by class. */
+/**
+ * Chooses at most `count` images by the seed, equally many of each class give or take one. Returns
+ * their positions, sorted by class.
+ */
 export function sampleBalanced(labels: Uint8Array, count: number, seed: number): number[] {
   const random = randomStream(seed, 'strip')
   const ofClass = new Map<number, number[]>()
@@ -70,14 +92,29 @@ export function sampleBalanced(labels: Uint8Array, count: number, seed: number):
     else ofClass.set(labels[position], [position])
   }
   const turns = Math.max(0, ...[...ofClass.values()].map(({ length }) => length))
-  // Classes come in the order in which they first appear among the shuffled images, so chance decides which ones get one more.
-  const inTurns = Array.from({ length: turns }, (_, turn) => [...ofClass.values()].flatMap((own) => own.slice(turn, turn + 1)))
+  // Classes come in the order in which they first appear among the shuffled images, so chance
+  // decides which ones get one more.
+  const inTurns = Array.from({ length: turns }, (_, turn) =>
+    [...ofClass.values()].flatMap((own) => own.slice(turn, turn + 1)),
+  )
   return sortByClass(inTurns.flat().slice(0, count), labels)
 }
 
-/** Chooses at most `count` images, each with the same probability. Returns their positions, sorted by class. */
-export function sampleUniformly(labels: Uint8Array, count: number, seed: number, rank: number): number[] {
-  return sortByClass(shuffle([...labels.keys()], randomStream(seed, 'sample', rank)).slice(0, count), labels)
+/**
+ * Chooses at most `count` images, each with the same probability. Returns their positions, sorted
+ * by class.
+ */
+export function sampleUniformly(
+  labels: Uint8Array,
+  count: number,
+  seed: number,
+  rank: number,
+): number[] {
+  return sortByClass(
+    shuffle([...labels.keys()], randomStream(seed, 'sample', rank)).slice(0, count),
+    labels,
+  )
 }
 
-const sortByClass = (positions: number[], labels: Uint8Array) => positions.sort((a, b) => labels[a] - labels[b] || a - b)
+const sortByClass = (positions: number[], labels: Uint8Array) =>
+  positions.sort((a, b) => labels[a] - labels[b] || a - b)

@@ -7,7 +7,10 @@ import type { TrainerParts } from './trainer-parts.ts'
  * Returns the result of the work, or `interrupted`. A lost device has then been replaced, and in
  * both cases the worker is in a new roster, in which it must settle. Other errors are thrown.
  */
-export async function attempt<Result>(parts: TrainerParts, work: () => Promise<Result>): Promise<Result | 'interrupted'> {
+export async function attempt<Result>(
+  parts: TrainerParts,
+  work: () => Promise<Result>,
+): Promise<Result | 'interrupted'> {
   try {
     return await work()
   } catch (error) {
@@ -18,7 +21,10 @@ export async function attempt<Result>(parts: TrainerParts, work: () => Promise<R
   }
 }
 
-async function recoverDevice({ device, losses, progress, counters }: TrainerParts, cause: unknown): Promise<void> {
+async function recoverDevice(
+  { device, losses, progress, counters }: TrainerParts,
+  cause: unknown,
+): Promise<void> {
   const startedMs = performance.now()
   await device.replace(cause)
   losses.discardPending()

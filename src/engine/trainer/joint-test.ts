@@ -1,9 +1,17 @@
-/* The tests that all workers do together: each takes a part of the examples, and one round adds up what they found. */
+/*
+ * The tests that all workers do together: each takes a part of the examples, and one round adds up
+ * what they found.
+ */
 
 import type { Vector } from '../base/vector.ts'
 import type { ClientSample } from '../data/clients.ts'
 import type { Communicator } from './communicator.ts'
-import { borrowVector, type EvaluatedVectors, listConsensusTerms, measureConsensus } from './evaluated-vectors.ts'
+import {
+  borrowVector,
+  type EvaluatedVectors,
+  listConsensusTerms,
+  measureConsensus,
+} from './evaluated-vectors.ts'
 import { type Score, type ScoringParts, scoreModel, selectPredictions } from './scoring.ts'
 import { asEvaluationArray } from './sparing-average.ts'
 
@@ -12,22 +20,33 @@ export interface JointTestParts extends ScoringParts {
   strip: number[]
   /** whether each worker has test images of its own, and so tests on all of them */
   testIsOwn?: boolean
-  /** With personal tensors, each worker completes the averaged model differently. The run's file has that of the first, which then tests it alone. */
+  /**
+   * With personal tensors, each worker completes the averaged model differently. The run's file has
+   * that of the first, which then tests it alone.
+   */
   firstTestsAll?: boolean
   /** with clients: images of some of them */
   clients?: ClientSample
 }
 
 /**
- * Tests the averaged model with the averaged statistics. Afterwards the worker has its own statistics back.
+ * Tests the averaged model with the averaged statistics. Afterwards the worker has its own
+ * statistics back.
  * @param known its score on all test images, if that is known already
  */
-export async function testAveraged(parts: JointTestParts, vectors: EvaluatedVectors, communicator: Communicator, known?: Score) {
+export async function testAveraged(
+  parts: JointTestParts,
+  vectors: EvaluatedVectors,
+  communicator: Communicator,
+  known?: Score,
+) {
   const { test, testIsOwn, runner } = parts
   const { own, mean } = vectors
   const { rank, size } = communicator
   const count = test.labels.length
-  const [first, end] = testIsOwn ? [0, count] : findTestRange(count, rank, parts.firstTestsAll ? 1 : size)
+  const [first, end] = testIsOwn
+    ? [0, count]
+    : findTestRange(count, rank, parts.firstTestsAll ? 1 : size)
   const part =
     known ??
     (await borrowVector(parts, async (averaged) => {
@@ -37,7 +56,8 @@ export async function testAveraged(parts: JointTestParts, vectors: EvaluatedVect
       if (own.state) runner.state?.write(own.state)
       return score
     }))
-  // Each image of the strip is in the part of one worker only. The others add zeros for it, so the sum is that worker's prediction.
+  // Each image of the strip is in the part of one worker only. The others add zeros for it, so the
+  // sum is that worker's prediction.
   const ofStrip = selectPredictions(
     part,
     parts.strip.map((position) => position - first),
@@ -61,15 +81,27 @@ export async function testAveraged(parts: JointTestParts, vectors: EvaluatedVect
       errors: Array.from(means.errors, summed),
       tested: counted(means.tested[0]),
     },
-    strip: testIsOwn ? ofStrip : { classes: Uint8Array.from(means.classes, counted), probabilities: means.probabilities.map(summed) },
-    agreement: { ...measureConsensus(vectors, means), distanceToMean: Math.sqrt(disagreement.squaredDistance[0]) },
+    strip: testIsOwn
+      ? ofStrip
+      : {
+          classes: Uint8Array.from(means.classes, counted),
+          probabilities: means.probabilities.map(summed),
+        },
+    agreement: {
+      ...measureConsensus(vectors, means),
+      distanceToMean: Math.sqrt(disagreement.squaredDistance[0]),
+    },
   }
 }
 
 export const clientsNotTested = { clientsLow: null, clientsMedian: null, clientsHigh: null }
 
 /** Tests the common model on images of some clients. Texts of a client are too few to say much. */
-export async function testClients(parts: JointTestParts, model: Vector, communicator: Communicator) {
+export async function testClients(
+  parts: JointTestParts,
+  model: Vector,
+  communicator: Communicator,
+) {
   const { clients, runner } = parts
   if (!clients || runner.model.positions > 1) return clientsNotTested
   const { labels, owners } = clients
@@ -80,20 +112,32 @@ export async function testClients(parts: JointTestParts, model: Vector, communic
   await communicator.average([asEvaluationArray(right)])
   const own = new Uint32Array(right.length)
   for (const owner of owners) own[owner]++
-  const accuracies = right.map((mean, client) => recoverIntegerSum(communicator.size)(mean) / own[client]).sort()
+  const accuracies = right
+    .map((mean, client) => recoverIntegerSum(communicator.size)(mean) / own[client])
+    .sort()
   const below = (share: number) => accuracies[Math.floor(share * (accuracies.length - 1))]
   return { clientsLow: below(0.1), clientsMedian: below(0.5), clientsHigh: below(0.9) }
 }
 
-/** Where a worker's part of so many examples begins and ends. Workers beyond the testers get none. */
+/**
+ * Where a worker's part of so many examples begins and ends. Workers beyond the testers get none.
+ */
 const findTestRange = (count: number, rank: number, testers: number) =>
   [rank, rank + 1].map((boundary) => Math.min(count, Math.floor((boundary * count) / testers)))
 
-/** Of whole numbers below 2^24, the mean in float32 times the number of workers rounds to their sum. */
+/**
+ * Of whole numbers below 2^24, the mean in float32 times the number of workers rounds to their sum.
+ */
 const recoverIntegerSum = (workers: number) => (mean: number) => Math.round(mean * workers)
 
-/** Averages named lists of numbers over all workers in one round. They are sent one after the other, in the order of their names. */
-async function averageLists<Name extends string>(communicator: Communicator, lists: Record<Name, ArrayLike<number>>) {
+/**
+ * Averages named lists of numbers over all workers in one round. They are sent one after the other,
+ * in the order of their names.
+ */
+async function averageLists<Name extends string>(
+  communicator: Communicator,
+  lists: Record<Name, ArrayLike<number>>,
+) {
   const entries = Object.entries<ArrayLike<number>>(lists)
   const all = Float32Array.from(entries.flatMap(([, list]) => Array.from(list)))
   await communicator.average([asEvaluationArray(all)])

@@ -15,19 +15,27 @@ interface UnreportedStep {
 interface Source {
   /** the loss of the last gradient */
   readLoss(): Promise<number>
-  /** the error to throw for a loss that is not finite, or without `loss` for a model with such values */
+  /**
+   * the error to throw for a loss that is not finite, or without `loss` for a model with such
+   * values
+   */
   createDivergenceError(step: number, loss?: number): Error
 }
 
-/** A model is checked at least this often. Where none is sent, it must be read for that, which takes a GPU about as long as a step. */
+/**
+ * A model is checked at least this often. Where none is sent, it must be read for that, which takes
+ * a GPU about as long as a step.
+ */
 const STEPS_BETWEEN_CHECKS = 100
 
 /**
- * The losses of a worker's steps. Between two rounds, a GPU gets several steps before anybody waits for the first loss, so that it never runs
- * out of work. Before vectors are sent, all losses are known, so that a diverged model is never sent.
+ * The losses of a worker's steps. Between two rounds, a GPU gets several steps before anybody waits
+ * for the first loss, so that it never runs out of work. Before vectors are sent, all losses are
+ * known, so that a diverged model is never sent.
  *
- * A loss does not always show that a model has diverged: on a GPU and in WebAssembly, the larger of 0 and NaN is 0, so what a ReLU passes on is
- * finite again. That is why the model itself is checked too: before it is sent, before it is evaluated, and now and then.
+ * A loss does not always show that a model has diverged: on a GPU and in WebAssembly, the larger of
+ * 0 and NaN is 0, so what a ReLU passes on is finite again. That is why the model itself is checked
+ * too: before it is sent, before it is evaluated, and now and then.
  */
 export class PendingLosses {
   /** steps whose loss is not reported yet, oldest first */
@@ -50,20 +58,30 @@ export class PendingLosses {
     this.isLastKnown = false
   }
 
-  /** Returns the loss of the last gradient. Ask as late as possible: it makes a GPU start with everything recorded so far. */
+  /**
+   * Returns the loss of the last gradient. Ask as late as possible: it makes a GPU start with
+   * everything recorded so far.
+   */
   readLastLoss(): Promise<number> {
     this.last ??= this.source.readLoss()
-    // If the device is lost, nobody may be waiting for this promise, and its rejection must not count as unhandled.
+    // If the device is lost, nobody may be waiting for this promise, and its rejection must not
+    // count as unhandled.
     this.last.catch(() => {})
     return this.last
   }
 
-  /** Adds a finished step; `report` is called when its loss is known, or with NaN if there is none because the worker was idle. */
+  /**
+   * Adds a finished step; `report` is called when its loss is known, or with NaN if there is none
+   * because the worker was idle.
+   */
   add(step: UnreportedStep): void {
     this.unreported.push(step)
   }
 
-  /** Reports losses until at most `maxPending` steps are without one. Throws if training has diverged. */
+  /**
+   * Reports losses until at most `maxPending` steps are without one. Throws if training has
+   * diverged.
+   */
   async report(maxPending = 0): Promise<void> {
     while (this.unreported.length > maxPending) {
       const [{ loss, step, startedMs, report, afterwards }] = this.unreported
@@ -92,7 +110,8 @@ export class PendingLosses {
 
   /** Throws if the model, or its state, has a value that is not finite. */
   checkModel(step: number, parameters: Float32Array, state: Float32Array | null = null): void {
-    if (!areFinite(parameters) || (state && !areFinite(state))) throw this.source.createDivergenceError(step)
+    if (!areFinite(parameters) || (state && !areFinite(state)))
+      throw this.source.createDivergenceError(step)
     this.checkedStep = step
   }
 

@@ -47,34 +47,55 @@ async function settleOnce(parts: TrainerParts): Promise<void> {
   progress.step = Math.min(agreement.step, config.steps)
 
   const copyFromLeader = createAveraging(communicator, [agreement.leadingRank])
-  // With simulated clients, all workers hold identical state. Copy one, because averaging would round it.
-  const averageOverStayed = clients ? copyFromLeader : createAveraging(communicator, agreement.stayedRanks)
+  // With simulated clients, all workers hold identical state. Copy one, because averaging would
+  // round it.
+  const averageOverStayed = clients
+    ? copyFromLeader
+    : createAveraging(communicator, agreement.stayedRanks)
   await handOutModel(parts, agreement, averageOverStayed)
   await modelState.onRosterChange(progress.step, copyFromLeader)
   if (progress.joinKind !== 'stayed') gradients.skipBatchesUntil(progress.step)
 
   const context = contexts.createForSettling(progress.step, averageOverStayed)
   clients?.forgetClientStates()
-  await device.current.algorithm.onRosterChange(clients ? { ...context, average: context.makeCommon } : context)
+  await device.current.algorithm.onRosterChange(
+    clients ? { ...context, average: context.makeCommon } : context,
+  )
   progress.joinKind = 'stayed'
 }
 
 /**
  * With secure aggregation, no worker may send again what was in an unfinished sum: the difference
- * between the two sums would reveal the lost worker's part. So all go back to their last common model.
+ * between the two sums would reveal the lost worker's part. So all go back to their last common
+ * model.
  */
-async function restartForSecureAggregation({ options, progress, device, modelState, rounds, losses }: TrainerParts): Promise<void> {
+async function restartForSecureAggregation({
+  options,
+  progress,
+  device,
+  modelState,
+  rounds,
+  losses,
+}: TrainerParts): Promise<void> {
   if (!options.restartFrom || progress.joinKind === 'new') return
   const commonModel = await modelState.findLastCommonModel(progress.step, rounds.lastAveragedModel)
   device.moveTo(await options.restartFrom(commonModel))
   losses.discardPending()
 }
 
-async function agreeOnStep(communicator: Communicator, own: { joinKind: JoinKind; step: number }): Promise<Agreement> {
-  const [codes, steps] = await gatherIntegers(communicator, [joinKindsOnWire.indexOf(own.joinKind), own.step])
+async function agreeOnStep(
+  communicator: Communicator,
+  own: { joinKind: JoinKind; step: number },
+): Promise<Agreement> {
+  const [codes, steps] = await gatherIntegers(communicator, [
+    joinKindsOnWire.indexOf(own.joinKind),
+    own.step,
+  ])
   const joinKinds = codes.map((code) => joinKindsOnWire[code])
   const allRanks = [...joinKinds.keys()]
-  const stayedRanks = joinKinds.includes('stayed') ? allRanks.filter((rank) => joinKinds[rank] === 'stayed') : allRanks
+  const stayedRanks = joinKinds.includes('stayed')
+    ? allRanks.filter((rank) => joinKinds[rank] === 'stayed')
+    : allRanks
   // A worker that has returned may have trained on alone, so its step does not count.
   const step = Math.max(...stayedRanks.map((rank) => steps[rank]))
   const leadingRank = stayedRanks.find((rank) => steps[rank] === step) ?? 0
@@ -82,7 +103,10 @@ async function agreeOnStep(communicator: Communicator, own: { joinKind: JoinKind
 }
 
 /** An all-gather, done as an average in which each worker fills only the entry of its own rank. */
-async function gatherIntegers(communicator: Communicator, ownValues: number[]): Promise<number[][]> {
+async function gatherIntegers(
+  communicator: Communicator,
+  ownValues: number[],
+): Promise<number[][]> {
   const { rank, size } = communicator
   const arrays = ownValues.map((value): RoundArray => {
     const values = new Float32Array(size)
@@ -93,7 +117,9 @@ async function gatherIntegers(communicator: Communicator, ownValues: number[]): 
   return arrays.map(({ values }) => Array.from(values, (mean) => Math.round(mean * size)))
 }
 
-/** With secure aggregation, only what all had in common is averaged here, so it counts as public. */
+/**
+ * With secure aggregation, only what all had in common is averaged here, so it counts as public.
+ */
 function createAveraging(communicator: Communicator, ranks: number[]): Averaging {
   const subset = ranks.length === communicator.size ? undefined : ranks
   return (arrays) => communicator.average(arrays, subset, { isPublic: true })

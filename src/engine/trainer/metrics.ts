@@ -3,13 +3,24 @@
 import { meanOf, sum } from '../base/sums.ts'
 
 /** The mean recall of the classes that have test examples. */
-export const computeBalancedAccuracy = (recalls: readonly number[], support: readonly number[]): number =>
-  meanOf(recalls.filter((_, label) => support[label] > 0))
+export const computeBalancedAccuracy = (
+  recalls: readonly number[],
+  support: readonly number[],
+): number => meanOf(recalls.filter((_, label) => support[label] > 0))
 
-/** The accuracy if classes were as frequent as in a shard. Null if none of its classes has test examples. */
-export function reweightAccuracy(recalls: readonly number[], support: readonly number[], counts: readonly number[]): number | null {
+/**
+ * The accuracy if classes were as frequent as in a shard. Null if none of its classes has test
+ * examples.
+ */
+export function reweightAccuracy(
+  recalls: readonly number[],
+  support: readonly number[],
+  counts: readonly number[],
+): number | null {
   const weights = recalls.map((_, label) => (support[label] > 0 ? counts[label] : 0))
-  return sum(weights) > 0 ? sum(recalls.map((recall, label) => recall * weights[label])) / sum(weights) : null
+  return sum(weights) > 0
+    ? sum(recalls.map((recall, label) => recall * weights[label])) / sum(weights)
+    : null
 }
 
 /** Returns the sums of the targets, their squares, the squared errors and the absolute errors. */
@@ -32,7 +43,11 @@ const MIN_SPREAD = 1e-6
  * R², RMSE and MAE from `sumErrors`. If all targets are equal, R² is 0, as in scikit-learn.
  * @param deviation by which the targets were divided
  */
-export function computeRegressionMetrics([total, squares, squaredErrors, absoluteErrors]: readonly number[], count: number, deviation = 1) {
+export function computeRegressionMetrics(
+  [total, squares, squaredErrors, absoluteErrors]: readonly number[],
+  count: number,
+  deviation = 1,
+) {
   const spread = squares - (total * total) / count
   return {
     r2: spread > MIN_SPREAD * squares ? 1 - squaredErrors / spread : 0,
@@ -42,8 +57,9 @@ export function computeRegressionMetrics([total, squares, squaredErrors, absolut
 }
 
 /**
- * For a target in a layout of version 1, whose classes are evenly spaced steps: the share of its variance that the predictions explain (R squared), or 0 if the mean would be
- * better. It takes the place of the accuracy.
+ * For a target in a layout of version 1, whose classes are evenly spaced steps: the share of its
+ * variance that the predictions explain (R squared), or 0 if the mean would be better. It takes the
+ * place of the accuracy.
  */
 export function computeExplainedVariance(confusion: readonly Uint32Array[]): number {
   const counts = confusion.map((row) => sum(row))

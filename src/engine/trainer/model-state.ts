@@ -1,6 +1,7 @@
 /*
- * The owner of a model's state: BatchNorm's running statistics and the whitening filters. No gradient changes them, and algorithms never see them. This
- * file decides when they are measured, sent and frozen.
+ * The owner of a model's state: BatchNorm's running statistics and the whitening filters. No
+ * gradient changes them, and algorithms never see them. This file decides when they are measured,
+ * sent and frozen.
  */
 
 import { findAlgorithm, findPartnerKind, optimizerOf } from '../algorithms/index.ts'
@@ -17,18 +18,22 @@ import type { TrainerOptions } from './trainer-options.ts'
 import type { DeviceObjects, Snapshot } from './worker-state.ts'
 
 /**
- * Whether BatchNorm is frozen at a step. On a skewed shard, the statistics of a batch tell which classes it has. The network learns to rely on that,
- * and then fails on test images. Training on with the common running statistics mends it: FixBN (Zhong, Chen, Chao, arXiv 2303.06530).
+ * Whether BatchNorm is frozen at a step. On a skewed shard, the statistics of a batch tell which
+ * classes it has. The network learns to rely on that, and then fails on test images. Training on
+ * with the common running statistics mends it: FixBN (Zhong, Chen, Chao, arXiv 2303.06530).
  */
-export const isFrozenAt = ({ freezeBatchNorm, steps }: Pick<RunConfig, 'freezeBatchNorm' | 'steps'>, step: number): boolean =>
-  step >= steps - Math.round(freezeBatchNorm * steps) && freezeBatchNorm > 0
+export const isFrozenAt = (
+  { freezeBatchNorm, steps }: Pick<RunConfig, 'freezeBatchNorm' | 'steps'>,
+  step: number,
+): boolean => step >= steps - Math.round(freezeBatchNorm * steps) && freezeBatchNorm > 0
 
 export function getFrozenMode(config: RunConfig, step: number): FrozenMode | undefined {
   if (isFrozenAt(config, step)) return behaviorOf(config).foldsBatchNorm ? 'folded' : 'frozen'
 }
 
 /** Workers that never exchange have different models, which the statistics of all would not fit. */
-export const keepsOwnState = (config: RunConfig): boolean => findPartnerKind(config) === 'nobody' && behaviorOf(config).keepsOwnStatistics
+export const keepsOwnState = (config: RunConfig): boolean =>
+  findPartnerKind(config) === 'nobody' && behaviorOf(config).keepsOwnStatistics
 
 export class ModelState {
   /** the state at the first step, once it has the whitening filters */
@@ -45,16 +50,23 @@ export class ModelState {
     return state && vectors.model ? { ...vectors, state } : vectors
   }
 
-  /** The state, if it needs a round of its own beside compressed updates. Statistics that will be calibrated are not worth their bytes. */
+  /**
+   * The state, if it needs a round of its own beside compressed updates. Statistics that will be
+   * calibrated are not worth their bytes.
+   */
   get separatelySent(): Vector | null {
     return this.options.config.calibrationImages > 0 ? null : this.device.current.runner.state
   }
 
-  /** Whitens before the first step. Frozen statistics are part of the model, so they are calibrated just before. */
+  /**
+   * Whitens before the first step. Frozen statistics are part of the model, so they are calibrated
+   * just before.
+   */
   async beforeStep(step: number, finishPendingMix: () => Promise<void>): Promise<void> {
     const { config, communicator, pixelProducts } = this.options
     const { algorithm, calibrate, runner } = this.device.current
-    if (step === 0 && pixelProducts) this.whitened = await whitenTogether(runner, communicator, await pixelProducts())
+    if (step === 0 && pixelProducts)
+      this.whitened = await whitenTogether(runner, communicator, await pixelProducts())
     if (step === 0 && this.whitened) this.device.keepSnapshot(await this.device.readSnapshot())
     if (!isFrozenAt(config, step) || isFrozenAt(config, step - 1)) return
     await finishPendingMix()
@@ -63,17 +75,27 @@ export class ModelState {
       await exchangeVectors({ state: runner.state }, (arrays) => communicator.average(arrays))
   }
 
-  /** Whether all workers have the same statistics once they are frozen. Elsewhere, these go on traveling with the models. */
+  /**
+   * Whether all workers have the same statistics once they are frozen. Elsewhere, these go on
+   * traveling with the models.
+   */
   get freezesCommonStatistics(): boolean {
     const { config } = this.options
     if (this.device.current.calibrate) return !keepsOwnState(config)
-    return Boolean(findAlgorithm(config.algorithm)?.commonModel) && behaviorOf(config).freezesCommonStatistics
+    return (
+      Boolean(findAlgorithm(config.algorithm)?.commonModel) &&
+      behaviorOf(config).freezesCommonStatistics
+    )
   }
 
-  /** All-reduce sends no model with which the state could travel. DMSGD with its own momentum sends only what its paper counts. */
+  /**
+   * All-reduce sends no model with which the state could travel. DMSGD with its own momentum sends
+   * only what its paper counts.
+   */
   async afterStep(context: StepContext): Promise<void> {
     const { config } = this.options
-    if (findAlgorithm(config.algorithm)?.commonModel && optimizerOf(config).id !== 'sgd') await context.averageSideData?.()
+    if (findAlgorithm(config.algorithm)?.commonModel && optimizerOf(config).id !== 'sgd')
+      await context.averageSideData?.()
   }
 
   /** The calibration for an evaluation after so many steps, if it has one. */
@@ -85,14 +107,22 @@ export class ModelState {
   }
 
   /**
-   * A worker that has missed the whitening or the calibration would never get their results. So all copy them from the worker that has trained furthest.
+   * A worker that has missed the whitening or the calibration would never get their results. So all
+   * copy them from the worker that has trained furthest.
    * @param copyFromLeader replaces arrays by those of that worker
    */
-  async onRosterChange(step: number, copyFromLeader: (arrays: RoundArray[]) => Promise<void>): Promise<void> {
+  async onRosterChange(
+    step: number,
+    copyFromLeader: (arrays: RoundArray[]) => Promise<void>,
+  ): Promise<void> {
     const { model, state } = this.device.current.runner
-    const filters = model.nodes.map(({ layer }) => layer).find((layer) => layer.op === 'whiten')?.filters
+    const filters = model.nodes
+      .map(({ layer }) => layer)
+      .find((layer) => layer.op === 'whiten')?.filters
     const common =
-      this.freezesCommonStatistics && isFrozenAt(this.options.config, step - 1) ? { offset: 0, size: model.stateSize } : filters
+      this.freezesCommonStatistics && isFrozenAt(this.options.config, step - 1)
+        ? { offset: 0, size: model.stateSize }
+        : filters
     if (!state || !common) return
     const values = await state.read()
     const part = values.slice(common.offset, common.offset + common.size)
@@ -101,23 +131,37 @@ export class ModelState {
     state.write(values)
   }
 
-  /** The model from which a worker restarts under secure aggregation. Frozen statistics stay, because they would never be learned again. */
+  /**
+   * The model from which a worker restarts under secure aggregation. Frozen statistics stay,
+   * because they would never be learned again.
+   */
   async findLastCommonModel(step: number, averaged: Snapshot | null): Promise<Partial<Snapshot>> {
     const { config } = this.options
-    // In algorithms with an all-reduce at every step, each worker's current model is the common one.
-    const current = findAlgorithm(config.algorithm)?.commonModel ? await this.device.readSnapshot() : null
+    // In algorithms with an all-reduce at every step, each worker's current model is the common
+    // one.
+    const current = findAlgorithm(config.algorithm)?.commonModel
+      ? await this.device.readSnapshot()
+      : null
     const sourceOfState = current && isFrozenAt(config, step - 1) ? current : averaged
-    return { parameters: (current ?? averaged)?.parameters, state: sourceOfState?.state ?? this.whitened }
+    return {
+      parameters: (current ?? averaged)?.parameters,
+      state: sourceOfState?.state ?? this.whitened,
+    }
   }
 }
 
 /**
- * Gives a model that whitens its images the filters for them: those for the mean products of pixel values over all workers. A model that has learned
- * before keeps its own. All workers must call this before their first step.
+ * Gives a model that whitens its images the filters for them: those for the mean products of pixel
+ * values over all workers. A model that has learned before keeps its own. All workers must call
+ * this before their first step.
  * @param products what `productsOf` returns for this worker's images
  * @returns the model's state
  */
-async function whitenTogether(runner: ModelRunner, communicator: Communicator, products: Float32Array): Promise<Float32Array | null> {
+async function whitenTogether(
+  runner: ModelRunner,
+  communicator: Communicator,
+  products: Float32Array,
+): Promise<Float32Array | null> {
   const { model, state } = runner
   const layer = model.nodes.map((node) => node.layer).find((layer) => layer.op === 'whiten')
   if (!state || !layer) return null

@@ -11,7 +11,10 @@ export interface Participation {
   ranks: number[]
 }
 
-/** Says who takes part in the round that contains this step; undefined if everybody does. In gossip, only the mixing matrix leaves some out. */
+/**
+ * Says who takes part in the round that contains this step; undefined if everybody does. In gossip,
+ * only the mixing matrix leaves some out.
+ */
 export function findParticipation(
   config: Sampled,
   { rank, size }: { rank: number; size: number },
@@ -23,12 +26,19 @@ export function findParticipation(
 }
 
 /**
- * The number of local steps that a worker takes in each round, in the time in which the fastest one takes all of them. It takes the first ones of a
- * round, and is idle during the others. From the fastest worker to the slowest, the time for a step rises evenly; who is how fast is drawn from the seed.
+ * The number of local steps that a worker takes in each round, in the time in which the fastest one
+ * takes all of them. It takes the first ones of a round, and is idle during the others. From the
+ * fastest worker to the slowest, the time for a step rises evenly; who is how fast is drawn from
+ * the seed.
  * @param worker its number, which stays the same when others leave
  */
 export function countLocalSteps(
-  { speedRatio, workers, seed, algorithm }: Pick<RunConfig, 'speedRatio' | 'workers' | 'seed' | 'algorithm'>,
+  {
+    speedRatio,
+    workers,
+    seed,
+    algorithm,
+  }: Pick<RunConfig, 'speedRatio' | 'workers' | 'seed' | 'algorithm'>,
   worker: number,
 ): number {
   const steps = stepsPerRound({ algorithm })
@@ -41,22 +51,35 @@ export function countLocalSteps(
   return Math.max(1, Math.floor(steps / duration))
 }
 
-/** Says whether a worker computes nothing in this step, because it does not take part in the round, or has no time for more steps in it. */
+/**
+ * Says whether a worker computes nothing in this step, because it does not take part in the round,
+ * or has no time for more steps in it.
+ */
 export function isIdleAt(
   config: RunConfig,
   { worker, ...position }: { worker: number; rank: number; size: number },
   step: number,
 ): boolean {
-  const isSlow = config.speedRatio > 1 && step % stepsPerRound(config) >= countLocalSteps(config, worker)
+  const isSlow =
+    config.speedRatio > 1 && step % stepsPerRound(config) >= countLocalSteps(config, worker)
   return isSlow || findParticipation(config, position, step)?.own === false
 }
 
-/** The share of a run's steps in which a worker computes a gradient, on average. In gossip, those that skip a round train on alone; elsewhere they are idle. */
+/**
+ * The share of a run's steps in which a worker computes a gradient, on average. In gossip, those
+ * that skip a round train on alone; elsewhere they are idle.
+ */
 export function computeActiveShare(config: RunConfig, size: number, worker: number): number {
   if (findPartnerKind(config) !== 'everybody') return 1
-  return ((participantsOf(config, size, 0).length / size) * countLocalSteps(config, worker)) / stepsPerRound(config)
+  return (
+    ((participantsOf(config, size, 0).length / size) * countLocalSteps(config, worker)) /
+    stepsPerRound(config)
+  )
 }
 
 /** How many workers compute gradients at a time, on average. */
 export const countActiveWorkers = (config: RunConfig, size: number): number =>
-  Array.from({ length: size }, (_, worker) => computeActiveShare(config, size, worker)).reduce((sum, share) => sum + share, 0)
+  Array.from({ length: size }, (_, worker) => computeActiveShare(config, size, worker)).reduce(
+    (sum, share) => sum + share,
+    0,
+  )

@@ -23,7 +23,10 @@ export class PauseGate {
     this.endSleep?.()
   }
 
-  /** Lets commands and frames in. Between two rounds, waits out a pause, and offers to save the worker. */
+  /**
+   * Lets commands and frames in. Between two rounds, waits out a pause, and offers to save the
+   * worker.
+   */
   async waitForNextStep(): Promise<void> {
     const { options, progress, counters } = this.parts
     await yieldToMessages()
@@ -48,7 +51,9 @@ export class PauseGate {
 
   /** On a GPU, the last sketches would cost another read-back, so they wait for the next loss. */
   private reportLastSteps(): Promise<void> {
-    return this.parts.device.gradient.gpu ? this.parts.losses.report() : flushStepReports(this.parts)
+    return this.parts.device.gradient.gpu
+      ? this.parts.losses.report()
+      : flushStepReports(this.parts)
   }
 
   private sleep(): Promise<void> {

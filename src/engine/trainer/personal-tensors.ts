@@ -1,6 +1,7 @@
 /*
- * What a worker has beside the shared tensors (models/groups.ts). Algorithms, the exchange and evaluations get a runner whose vectors have only the
- * shared ones, so they cannot send anything else.
+ * What a worker has beside the shared tensors (models/groups.ts). Algorithms, the exchange and
+ * evaluations get a runner whose vectors have only the shared ones, so they cannot send anything
+ * else.
  */
 
 import { findAlgorithm, optimizerOf } from '../algorithms/index.ts'
@@ -22,15 +23,24 @@ export interface PersonalState {
   state: Float32Array | null
 }
 
-/** Steps outside of the algorithm. They have its momentum, for which the run's learning rate is made. */
-export function createLocalOptimizer(config: RunConfig, memory: Memory, tensors: ReturnType<typeof tensorsFor>) {
+/**
+ * Steps outside of the algorithm. They have its momentum, for which the run's learning rate is
+ * made.
+ */
+export function createLocalOptimizer(
+  config: RunConfig,
+  memory: Memory,
+  tensors: ReturnType<typeof tensorsFor>,
+) {
   const { beta } = config.algorithm
   const take = localStep(
     { weightDecay: config.weightDecay, optimizer: optimizerOf(config), memory, ...tensors },
     typeof beta === 'number' ? { beta } : undefined,
   )
   // DPA's large rate needs its warm-up and its averaging, which these steps lack.
-  const factor = (behaviorOf(config).keepsPersonalRate && findAlgorithm(config.algorithm)?.recipe?.rateFactor) || 1
+  const factor =
+    (behaviorOf(config).keepsPersonalRate && findAlgorithm(config.algorithm)?.recipe?.rateFactor) ||
+    1
   return (x: Vector, g: Vector, { learningRate }: { learningRate: number }) =>
     take(x, g, { learningRate: learningRate / Math.max(1, factor) })
 }
@@ -42,7 +52,12 @@ export class PersonalTensors {
   readonly whole: ModelRunner
   private readonly joined: Vector
   private readonly gradient: Vector
-  private readonly personal?: { memory: Memory; x: Vector; g: Vector; takeStep: ReturnType<typeof createLocalOptimizer> }
+  private readonly personal?: {
+    memory: Memory
+    x: Vector
+    g: Vector
+    takeStep: ReturnType<typeof createLocalOptimizer>
+  }
   private savedAtMs = performance.now()
 
   /**
@@ -68,7 +83,12 @@ export class PersonalTensors {
       const memory = new Memory(backend.vectors(personal), lastSaved?.memory)
       const g = memory.scratch().setPart(0, this.joined, part.size, personal)
       const tensors = tensorsFor(model, behaviorOf(config), ['personal'], part.size)
-      this.personal = { memory, x: memory.vector('model', g), g, takeStep: createLocalOptimizer(config, memory, tensors) }
+      this.personal = {
+        memory,
+        x: memory.vector('model', g),
+        g,
+        takeStep: createLocalOptimizer(config, memory, tensors),
+      }
     }
     this.whole = {
       ...runner,
@@ -82,17 +102,28 @@ export class PersonalTensors {
       model: part,
       space: backend.vectors(part.size),
       state: part.stateSize > 0 ? backend.vectors(part.stateSize).zeros() : null,
-      gradient: () => Promise.reject(new Error('with parameter groups, gradients come from OwnTensors.learn')),
+      gradient: () =>
+        Promise.reject(new Error('with parameter groups, gradients come from OwnTensors.learn')),
       evaluate: (at, batch) => runner.evaluate(this.join(at), batch),
       logits: (at, batch, mode) => runner.logits(this.join(at), batch, mode),
       dispose: () => {
-        for (const owned of [this.joined, this.gradient, this.shared.state, this.personal?.memory, runner]) owned?.dispose()
+        for (const owned of [
+          this.joined,
+          this.gradient,
+          this.shared.state,
+          this.personal?.memory,
+          runner,
+        ])
+          owned?.dispose()
       },
     }
     this.shareState()
   }
 
-  /** Returns all tensors, with these shared ones, and gives `whole` the shared state. The next call uses the vector again. */
+  /**
+   * Returns all tensors, with these shared ones, and gives `whole` the shared state. The next call
+   * uses the vector again.
+   */
   join(at: Vector): Vector {
     const { joined, personal, shared, whole } = this
     if (shared.state) whole.state?.setPart(0, shared.state, 0, shared.state.size)
@@ -106,7 +137,10 @@ export class PersonalTensors {
     if (whole.state) shared.state?.setPart(0, whole.state, 0, shared.state.size)
   }
 
-  /** Computes the gradient of all tensors. The personal ones take a step along it, and the rest goes to `into`. */
+  /**
+   * Computes the gradient of all tensors. The personal ones take a step along it, and the rest goes
+   * to `into`.
+   */
   async computeGradientAndUpdate(
     at: Vector,
     into: Vector,
@@ -126,7 +160,11 @@ export class PersonalTensors {
 
   /** Completes a shared model on the host. */
   async completeModel(shared: Snapshot): Promise<Snapshot> {
-    const [parameters, personal, state = null] = await Promise.all([this.joined.read(), this.personal?.x.read(), this.whole.state?.read()])
+    const [parameters, personal, state = null] = await Promise.all([
+      this.joined.read(),
+      this.personal?.x.read(),
+      this.whole.state?.read(),
+    ])
     parameters.set(shared.parameters)
     parameters.set(personal ?? [], shared.parameters.length)
     state?.set(shared.state ?? [])
@@ -134,7 +172,10 @@ export class PersonalTensors {
   }
 
   async save(): Promise<PersonalState> {
-    const [memory, state = null] = await Promise.all([this.personal?.memory.save(), this.whole.state?.read()])
+    const [memory, state = null] = await Promise.all([
+      this.personal?.memory.save(),
+      this.whole.state?.read(),
+    ])
     return { memory, state }
   }
 

@@ -3,12 +3,15 @@ import { LabError } from '../base/errors.ts'
 import type { Vector } from '../base/vector.ts'
 import type { DeviceObjects, Recovery, Snapshot } from './worker-state.ts'
 
-/** Time between copies of the model to the host when no round brings it there. Steps since the last copy are lost with a device. */
+/**
+ * Time between copies of the model to the host when no round brings it there. Steps since the last
+ * copy are lost with a device.
+ */
 export const SNAPSHOT_MS = 1_000
 
 /**
- * The part of a worker that lives on a device. If the device is lost, the worker continues on another one, from the last copy of its model on
- * the host.
+ * The part of a worker that lives on a device. If the device is lost, the worker continues on
+ * another one, from the last copy of its model on the host.
  */
 export class RecoverableDevice {
   /** the vector that gradients are written to */
@@ -44,7 +47,10 @@ export class RecoverableDevice {
   /** Copies the model and its state to the host. */
   async readSnapshot(): Promise<Snapshot> {
     const { algorithm, runner } = this.device
-    const [parameters, state] = await Promise.all([algorithm.model.read(), runner.state?.read() ?? null])
+    const [parameters, state] = await Promise.all([
+      algorithm.model.read(),
+      runner.state?.read() ?? null,
+    ])
     return { parameters, state }
   }
 
@@ -55,8 +61,8 @@ export class RecoverableDevice {
   }
 
   /**
-   * Continues on another device. Momentum, residuals and the like are lost with the old one, so the worker starts again from its model, like one
-   * that has just joined.
+   * Continues on another device. Momentum, residuals and the like are lost with the old one, so the
+   * worker starts again from its model, like one that has just joined.
    */
   async replace(cause: unknown): Promise<void> {
     const reason = cause instanceof Error ? cause.message : String(cause)

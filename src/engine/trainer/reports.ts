@@ -16,12 +16,22 @@ export class MetricReporter {
   constructor(
     private readonly options: Pick<
       TrainerOptions,
-      'worker' | 'config' | 'batches' | 'classCounts' | 'datasetCopy' | 'communicator' | 'onEvent' | 'onInsight'
+      | 'worker'
+      | 'config'
+      | 'batches'
+      | 'classCounts'
+      | 'datasetCopy'
+      | 'communicator'
+      | 'onEvent'
+      | 'onInsight'
     >,
     private readonly counters: Counters,
   ) {}
 
-  /** Prepares the event of a step (0-based) whose loss is not known yet. Call the returned function when it is. */
+  /**
+   * Prepares the event of a step (0-based) whose loss is not known yet. Call the returned function
+   * when it is.
+   */
   prepareStepReport(
     step: number,
     { exchangeMs, writeMs, decodeMs, sendMs, waitMs }: RoundRunner['times'],
@@ -71,23 +81,31 @@ export class MetricReporter {
 
   /** @param averaged parameters of the averaged model */
   reportFinished(steps: number, averaged: Float32Array): void {
-    const { worker, config, batches, classCounts, datasetCopy, communicator, onEvent } = this.options
+    const { worker, config, batches, classCounts, datasetCopy, communicator, onEvent } =
+      this.options
     const seconds = this.counters.seconds()
     // Workers divide the clients of a round.
-    const share = hasClients(config) ? 1 / communicator.size : computeActiveShare(config, communicator.size, worker)
+    const share = hasClients(config)
+      ? 1 / communicator.size
+      : computeActiveShare(config, communicator.size, worker)
     onEvent({
       type: 'finished',
       rank: worker,
       steps,
       parameters: averaged.length,
-      parametersSha256: bytesToHex(sha256(new Uint8Array(averaged.buffer, averaged.byteOffset, averaged.byteLength))),
+      parametersSha256: bytesToHex(
+        sha256(new Uint8Array(averaged.buffer, averaged.byteOffset, averaged.byteLength)),
+      ),
       sentBytes: this.counters.sent(),
       serverScalars: this.counters.totals().serverScalars,
-      waitedFor: [...this.counters.waitedForMs()].map(([rank, ms]) => ({ rank, ms })).sort((a, b) => b.ms - a.ms),
+      waitedFor: [...this.counters.waitedForMs()]
+        .map(([rank, ms]) => ({ rank, ms }))
+        .sort((a, b) => b.ms - a.ms),
       ...(classCounts && { effectiveClasses: effectiveClasses(classCounts) }),
       ...(classCounts && !userDataOf(config) && { mainClasses: findMainClasses(classCounts) }),
       ...(datasetCopy && { datasetCopy }),
-      imagesPerSecond: (steps * share * batches.imagesPerStep) / (seconds - this.counters.otherMs / 1000),
+      imagesPerSecond:
+        (steps * share * batches.imagesPerStep) / (seconds - this.counters.otherMs / 1000),
       seconds,
     })
   }

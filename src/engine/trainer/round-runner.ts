@@ -41,7 +41,8 @@ export class RoundRunner {
       })
       this.keepModel(arrays)
     })
-    // The GPU is already sending the vectors. Asking for the loss now means waiting once instead of twice.
+    // The GPU is already sending the vectors. Asking for the loss now means waiting once instead of
+    // twice.
     if (!this.losses.isUpToDate) void this.losses.readLastLoss()
     return exchanging
   }
@@ -59,7 +60,8 @@ export class RoundRunner {
     const result = await round()
     const after = communicator.roundTimes()
     this.times.exchangeMs += performance.now() - startedMs
-    for (const part of ['writeMs', 'sendMs', 'waitMs', 'decodeMs'] as const) this.times[part] += after[part] - before[part]
+    for (const part of ['writeMs', 'sendMs', 'waitMs', 'decodeMs'] as const)
+      this.times[part] += after[part] - before[part]
     return result
   }
 
@@ -69,7 +71,9 @@ export class RoundRunner {
     if (model) this.losses.checkModel(step, model.parameters, model.state)
   }
 
-  /** A model that was sent has been read back anyway, so the copy for a lost device costs nothing. */
+  /**
+   * A model that was sent has been read back anyway, so the copy for a lost device costs nothing.
+   */
   private keepModel(arrays: readonly RoundArray[]): void {
     const model = findModel(arrays)
     if (!model) return
@@ -79,7 +83,8 @@ export class RoundRunner {
 }
 
 function findModel(arrays: readonly RoundArray[]): Snapshot | null {
-  const findValues = (kind: VectorKind) => arrays.find((array) => array.kind === kind)?.values ?? null
+  const findValues = (kind: VectorKind) =>
+    arrays.find((array) => array.kind === kind)?.values ?? null
   const parameters = findValues('model')
   return parameters && { parameters, state: findValues('state') }
 }

@@ -4,8 +4,10 @@ import type { RunConfig } from '../settings/fields/index.ts'
 const HIGHEST_AT = 0.23
 
 /**
- * Returns the learning rate of a gradient step (0-based). Schedules change per epoch, as in the papers. cosine: eta_m = eta/2 (1 + cos(m pi /
- * M)) in epoch m of M. step: x0.1 after half of the epochs, and again after three quarters. triangle and linear change with every step. Warm-up rises linearly with each step.
+ * Returns the learning rate of a gradient step (0-based). Schedules change per epoch, as in the
+ * papers. cosine: eta_m = eta/2 (1 + cos(m pi / M)) in epoch m of M. step: x0.1 after half of the
+ * epochs, and again after three quarters. triangle and linear change with every step. Warm-up rises
+ * linearly with each step.
  */
 export function computeLearningRate(
   config: Pick<RunConfig, 'learningRate' | 'schedule' | 'warmupEpochs' | 'warmupSteps' | 'steps'>,
@@ -15,13 +17,21 @@ export function computeLearningRate(
   const epochs = Math.ceil(config.steps / batchesPerEpoch)
   const isSmooth = config.schedule === 'triangle' || config.schedule === 'linear'
   const progress = isSmooth ? step / config.steps : Math.floor(step / batchesPerEpoch) / epochs
-  const warmup = Math.min(1, (step + 1) / Math.max(config.warmupSteps, config.warmupEpochs * batchesPerEpoch))
+  const warmup = Math.min(
+    1,
+    (step + 1) / Math.max(config.warmupSteps, config.warmupEpochs * batchesPerEpoch),
+  )
   return config.learningRate * warmup * computeScheduleFactor(config.schedule, progress)
 }
 
-/** Rises from 0.2 to 1 over the first 23 % of a run, and falls to 0.07, as in K. Jordan, arXiv 2404.00498. */
+/**
+ * Rises from 0.2 to 1 over the first 23 % of a run, and falls to 0.07, as in K. Jordan, arXiv
+ * 2404.00498.
+ */
 const triangle = (progress: number): number =>
-  progress < HIGHEST_AT ? 0.2 + (0.8 * progress) / HIGHEST_AT : 1 - (0.93 * (progress - HIGHEST_AT)) / (1 - HIGHEST_AT)
+  progress < HIGHEST_AT
+    ? 0.2 + (0.8 * progress) / HIGHEST_AT
+    : 1 - (0.93 * (progress - HIGHEST_AT)) / (1 - HIGHEST_AT)
 
 function computeScheduleFactor(schedule: RunConfig['schedule'], progress: number): number {
   switch (schedule) {

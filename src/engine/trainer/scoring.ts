@@ -10,7 +10,12 @@ import type { ViewCount } from '../data/stored-images.ts'
 import { charactersIn } from '../data/vocabulary.ts'
 import type { Model } from '../models/types.ts'
 import type { Predictions } from './insight.ts'
-import { computeBalancedAccuracy, computeExplainedVariance, computeRegressionMetrics, sumErrors } from './metrics.ts'
+import {
+  computeBalancedAccuracy,
+  computeExplainedVariance,
+  computeRegressionMetrics,
+  sumErrors,
+} from './metrics.ts'
 import { evaluateViews } from './test-time-augmentation.ts'
 
 export interface ScoringParts {
@@ -26,11 +31,17 @@ export interface ScoringParts {
   targetDeviation?: number
 }
 
-/** The columns of a text's `confusion`: how many tokens of each author were predicted correctly, and how many were not. */
+/**
+ * The columns of a text's `confusion`: how many tokens of each author were predicted correctly, and
+ * how many were not.
+ */
 export const RIGHT = 0
 export const WRONG = 1
 
-/** A model's predictions for some images, their confusion matrix as in JointPredictions, and the sum of their cross-entropies in nats. */
+/**
+ * A model's predictions for some images, their confusion matrix as in JointPredictions, and the sum
+ * of their cross-entropies in nats.
+ */
 export interface Score extends Predictions {
   /** for text, with the columns RIGHT and WRONG */
   confusion: Uint32Array
@@ -42,7 +53,13 @@ export interface Score extends Predictions {
 }
 
 /** Tests a model on images from `start` up to `end`. */
-export async function scoreModel(parts: ScoringParts, at: Vector, start: number, end: number, test = parts.test): Promise<Score> {
+export async function scoreModel(
+  parts: ScoringParts,
+  at: Vector,
+  start: number,
+  end: number,
+  test = parts.test,
+): Promise<Score> {
   const { positions } = parts.runner.model
   if (positions > 1) return scoreText(parts, at, start, end, positions)
   const { runner, table, classes, views } = parts
@@ -59,7 +76,11 @@ export async function scoreModel(parts: ScoringParts, at: Vector, start: number,
     const labels = test.labels.subarray(first, first + size)
     const result = await (views && views.count > 1
       ? evaluateViews(runner, at, { images, labels }, views)
-      : runner.evaluate(at, { images, labels, targets: test.targets?.subarray(first, first + size) }))
+      : runner.evaluate(at, {
+          images,
+          labels,
+          targets: test.targets?.subarray(first, first + size),
+        }))
     labels.forEach((label, i) => {
       confusion[label * classes + result.predictions[i]]++
     })
@@ -72,7 +93,13 @@ export async function scoreModel(parts: ScoringParts, at: Vector, start: number,
 }
 
 /** Does the same with passages of text. */
-async function scoreText(parts: ScoringParts, at: Vector, start: number, end: number, context: number): Promise<Score> {
+async function scoreText(
+  parts: ScoringParts,
+  at: Vector,
+  start: number,
+  end: number,
+  context: number,
+): Promise<Score> {
   const { runner, test, classes } = parts
   const confusion = new Uint32Array(classes * 2)
   const valuesPerExample = test.images.length / test.labels.length
@@ -82,7 +109,10 @@ async function scoreText(parts: ScoringParts, at: Vector, start: number, end: nu
   for (let first = start; first < end; first += passagesPerBatch) {
     await yieldToMessages()
     const next = Math.min(first + passagesPerBatch, end)
-    const batch = wholePassages(test.images.subarray(first * valuesPerExample, next * valuesPerExample), context)
+    const batch = wholePassages(
+      test.images.subarray(first * valuesPerExample, next * valuesPerExample),
+      context,
+    )
     const result = await runner.evaluate(at, batch)
     const predicted = batch.labels.length / (next - first)
     for (const [i, token] of batch.labels.entries()) {
@@ -92,11 +122,21 @@ async function scoreText(parts: ScoringParts, at: Vector, start: number, end: nu
     lossSum += result.lossSum
     tested += charactersIn(batch.labels)
   }
-  return { confusion, errors: [], lossSum, tested, classes: new Uint8Array(), probabilities: new Float32Array() }
+  return {
+    confusion,
+    errors: [],
+    lossSum,
+    tested,
+    classes: new Uint8Array(),
+    probabilities: new Float32Array(),
+  }
 }
 
 /** Returns the predictions at these positions; 0 where there is none. */
-export function selectPredictions({ classes, probabilities }: Predictions, positions: number[]): Predictions {
+export function selectPredictions(
+  { classes, probabilities }: Predictions,
+  positions: number[],
+): Predictions {
   return {
     classes: Uint8Array.from(positions, (position) => classes[position] ?? 0),
     probabilities: Float32Array.from(positions, (position) => probabilities[position] ?? 0),
@@ -104,33 +144,61 @@ export function selectPredictions({ classes, probabilities }: Predictions, posit
 }
 
 /** Whether a model names classes. Others predict numbers or tokens. */
-export const isClassifier = ({ positions, extras }: Model): boolean => positions === 1 && !extras.number && !extras.regression
+export const isClassifier = ({ positions, extras }: Model): boolean =>
+  positions === 1 && !extras.number && !extras.regression
 
 /** The number of examples of each class. */
-export const countSupport = (confusion: Uint32Array, classes: number): number[] => splitRows(confusion, classes).map((row) => sum(row))
+export const countSupport = (confusion: Uint32Array, classes: number): number[] =>
+  splitRows(confusion, classes).map((row) => sum(row))
 
 function splitRows(confusion: Uint32Array, classes: number): Uint32Array[] {
   const columns = confusion.length / classes
-  return Array.from({ length: classes }, (_, label) => confusion.subarray(label * columns, (label + 1) * columns))
+  return Array.from({ length: classes }, (_, label) =>
+    confusion.subarray(label * columns, (label + 1) * columns),
+  )
 }
 
 /**
- * Returns the share of correct predictions, that of each class (0 for a class without images), and the mean cross-entropy. With text, every token
- * after the first of a passage is a prediction, and belongs to the passage's author; the loss is that of a character.
+ * Returns the share of correct predictions, that of each class (0 for a class without images), and
+ * the mean cross-entropy. With text, every token after the first of a passage is a prediction, and
+ * belongs to the passage's author; the loss is that of a character.
  */
-export function computeMetrics({ runner: { model }, classes, targetDeviation }: ScoringParts, score: Omit<Score, keyof Predictions>) {
+export function computeMetrics(
+  { runner: { model }, classes, targetDeviation }: ScoringParts,
+  score: Omit<Score, keyof Predictions>,
+) {
   const { confusion, errors, lossSum, tested } = score
   const loss = lossSum / tested
   if (errors.length > 0) {
     const metrics = computeRegressionMetrics(errors, tested, targetDeviation)
-    return { accuracy: Math.max(0, metrics.r2), examples: tested, loss, classAccuracy: [], balancedAccuracy: null, ...metrics }
+    return {
+      accuracy: Math.max(0, metrics.r2),
+      examples: tested,
+      loss,
+      classAccuracy: [],
+      balancedAccuracy: null,
+      ...metrics,
+    }
   }
   const rows = splitRows(confusion, classes)
   const support = countSupport(confusion, classes)
   const correct = rows.map((row, label) => row[model.positions > 1 ? RIGHT : label])
   const classAccuracy = correct.map((count, label) => relativeTo(count, support[label]))
-  const accuracy = model.extras.number ? computeExplainedVariance(rows) : sum(correct) / sum(confusion)
-  const balancedAccuracy = isClassifier(model) ? computeBalancedAccuracy(classAccuracy, support) : null
+  const accuracy = model.extras.number
+    ? computeExplainedVariance(rows)
+    : sum(correct) / sum(confusion)
+  const balancedAccuracy = isClassifier(model)
+    ? computeBalancedAccuracy(classAccuracy, support)
+    : null
   const examples = Math.round(sum(confusion) / model.positions)
-  return { accuracy, examples, loss, classAccuracy, balancedAccuracy, r2: null, rmse: null, mae: null }
+  return {
+    accuracy,
+    examples,
+    loss,
+    classAccuracy,
+    balancedAccuracy,
+    r2: null,
+    rmse: null,
+    mae: null,
+  }
 }

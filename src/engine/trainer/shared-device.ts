@@ -1,6 +1,7 @@
 /*
- * Rounds of simulated workers that share one GPU. Each posts copies of its vectors here, a dry round tells it when its neighbors have done so, and it
- * adds them up where they are. A GPU carries out commands in the order of their recording, so nobody waits for it, and nothing is read back.
+ * Rounds of simulated workers that share one GPU. Each posts copies of its vectors here, a dry
+ * round tells it when its neighbors have done so, and it adds them up where they are. A GPU carries
+ * out commands in the order of their recording, so nobody waits for it, and nothing is read back.
  */
 
 import type { Exchanged } from '../algorithms/types.ts'
@@ -38,9 +39,17 @@ export class SharedDevice {
   }
 
   /** Does `averageWeighted` with vectors on the GPU. */
-  average(rounds: DryRounds, exchanged: Exchanged, weight?: number, of?: readonly number[]): Promise<void> {
+  average(
+    rounds: DryRounds,
+    exchanged: Exchanged,
+    weight?: number,
+    of?: readonly number[],
+  ): Promise<void> {
     return this.runRound(rounds, exchanged, weight ?? 1, async (vectors, posts) => {
-      await rounds.dryAverage(listShapes(exchanged).concat(weight === undefined ? [] : { kind: 'state', size: 1 }), of)
+      await rounds.dryAverage(
+        listShapes(exchanged).concat(weight === undefined ? [] : { kind: 'state', size: 1 }),
+        of,
+      )
       if (posts.means) return posts.means.forEach((mean, k) => void vectors[k].set(mean))
       const parts = (of ?? [...Array(rounds.size).keys()]).map((rank) => getPost(posts, rank))
       const total = parts.reduce((sum, part) => sum + part.weight, 0)
@@ -52,9 +61,13 @@ export class SharedDevice {
     })
   }
 
-  /** Frees all copies. To be called when the run ends, and with a new roster, whose rounds count from 0 on another device. */
+  /**
+   * Frees all copies. To be called when the run ends, and with a new roster, whose rounds count
+   * from 0 on another device.
+   */
   clear(): void {
-    for (const vector of [...this.freeVectors, ...[...this.rounds.values()].flatMap(listVectors)]) vector.dispose()
+    for (const vector of [...this.freeVectors, ...[...this.rounds.values()].flatMap(listVectors)])
+      vector.dispose()
     this.freeVectors = []
     this.rounds.clear()
   }
@@ -86,7 +99,8 @@ export class SharedDevice {
 const listShapes = (exchanged: Exchanged): VectorShape[] =>
   Object.entries(exchanged).map(([kind, { size }]) => ({ kind: kind as VectorKind, size }))
 
-const listVectors = ({ byRank, means = [] }: Posts) => [...byRank.values()].flatMap(({ copies }) => copies).concat(means)
+const listVectors = ({ byRank, means = [] }: Posts) =>
+  [...byRank.values()].flatMap(({ copies }) => copies).concat(means)
 
 function getPost({ byRank }: Posts, rank: number): Post {
   const post = byRank.get(rank)
@@ -96,5 +110,6 @@ function getPost({ byRank }: Posts, rank: number): Post {
 
 function writeWeightedSums(sums: readonly Vector[], terms: readonly Post[]): void {
   for (const sum of sums) sum.zero()
-  for (const [k, sum] of sums.entries()) for (const { copies, weight } of terms) sum.add(weight, copies[k])
+  for (const [k, sum] of sums.entries())
+    for (const { copies, weight } of terms) sum.add(weight, copies[k])
 }

@@ -1,4 +1,7 @@
-/* Reports sketches of a worker's model, gradient and direction. They show how far the workers disagree, although no model travels for them. */
+/*
+ * Reports sketches of a worker's model, gradient and direction. They show how far the workers
+ * disagree, although no model travels for them.
+ */
 
 import type { Algorithm, StepContext } from '../algorithms/types.ts'
 import { directionOf, type Mark, marks, watchedStep } from '../algorithms/watch.ts'
@@ -18,18 +21,31 @@ const WINDOW = 10
 const REPORTS = { ofAllWorkers: 600, min: 20, max: 150, valuesForEach: 200_000 }
 
 export function whyNoSketches(run: RunConfig): string | null {
-  if (run.privacy.id !== 'none') return 'Protected runs send no sketches, since these would reveal what the protection hides.'
-  if (userDataOf(run)) return 'Runs on your own data send no sketches, since every tab of the room would see them.'
+  if (run.privacy.id !== 'none')
+    return 'Protected runs send no sketches, since these would reveal what the protection hides.'
+  if (userDataOf(run))
+    return 'Runs on your own data send no sketches, since every tab of the room would see them.'
   if (hasClients(run)) return 'Clients keep no model between rounds, so they have no sketches.'
   return run.workers === 1 ? 'A single worker has nobody to disagree with.' : null
 }
 
-/** The steps after which sketches are reported: the first two, and then ends of rounds that lie ever further apart. */
+/**
+ * The steps after which sketches are reported: the first two, and then ends of rounds that lie ever
+ * further apart.
+ */
 export function listSketchedSteps(run: RunConfig, parameters: number): number[] {
-  const affordable = Math.min(REPORTS.max, REPORTS.ofAllWorkers / run.workers, (parameters * run.steps) / REPORTS.valuesForEach)
+  const affordable = Math.min(
+    REPORTS.max,
+    REPORTS.ofAllWorkers / run.workers,
+    (parameters * run.steps) / REPORTS.valuesForEach,
+  )
   const count = Math.max(REPORTS.min, Math.floor(affordable))
-  const later = Array.from({ length: count }, (_, k) => findRoundEnd(run, (run.steps * (k + 1) * (k + 1)) / (count * count)))
-  return [...new Set([1, 2, ...later].map((step) => Math.min(step, run.steps)))].sort((a, b) => a - b)
+  const later = Array.from({ length: count }, (_, k) =>
+    findRoundEnd(run, (run.steps * (k + 1) * (k + 1)) / (count * count)),
+  )
+  return [...new Set([1, 2, ...later].map((step) => Math.min(step, run.steps)))].sort(
+    (a, b) => a - b,
+  )
 }
 
 export class Sketcher {
@@ -39,11 +55,18 @@ export class Sketcher {
   private readonly buffers: Vector[]
   private unread: (() => Promise<void>) | null = null
   private reading: Promise<void> = Promise.resolve()
-  /** Gradient and direction of the last steps, one after the other. They are saved with the worker, so a continued run reports the same. */
+  /**
+   * Gradient and direction of the last steps, one after the other. They are saved with the worker,
+   * so a continued run reports the same.
+   */
   private readonly recent: { value: Float32Array }
 
   constructor(
-    private readonly parts: { config: RunConfig; worker: number; onEvent(event: SketchEvent): void },
+    private readonly parts: {
+      config: RunConfig
+      worker: number
+      onEvent(event: SketchEvent): void
+    },
     private readonly algorithm: Algorithm,
     backend: Pick<Backend, 'vectors'>,
     memory: Memory,
@@ -55,13 +78,22 @@ export class Sketcher {
     this.buffers = [space.zeros(), space.zeros()]
   }
 
-  /** Takes the algorithm's step. Its sketches are read with the next loss, so that a GPU needs no read-back for them. */
+  /**
+   * Takes the algorithm's step. Its sketches are read with the next loss, so that a GPU needs no
+   * read-back for them.
+   */
   async step(plain: StepContext): Promise<void> {
-    const context = { ...plain, gradient: (at: Vector) => plain.gradient(at).finally(() => void this.flush()) }
+    const context = {
+      ...plain,
+      gradient: (at: Vector) => plain.gradient(at).finally(() => void this.flush()),
+    }
     const step = context.step + 1
-    if (!this.reportSteps.some((due) => due >= step && due < step + WINDOW)) return this.algorithm.step(context)
+    if (!this.reportSteps.some((due) => due >= step && due < step + WINDOW))
+      return this.algorithm.step(context)
     const [buffer] = this.buffers.reverse()
-    await watchedStep(this.algorithm, context, (mark, vector) => vector.sketchInto?.(buffer, marks.indexOf(mark) * SKETCH_SIZE, this.seed))
+    await watchedStep(this.algorithm, context, (mark, vector) =>
+      vector.sketchInto?.(buffer, marks.indexOf(mark) * SKETCH_SIZE, this.seed),
+    )
     // If the device is lost, the trainer hears of it from the loss.
     this.unread = () =>
       buffer.read().then(
@@ -83,19 +115,37 @@ export class Sketcher {
   }
 
   private recordSketches(step: number, values: Float32Array, learningRate: number): void {
-    const entries = marks.map((mark, k) => [mark, values.subarray(k * SKETCH_SIZE, (k + 1) * SKETCH_SIZE)])
+    const entries = marks.map((mark, k) => [
+      mark,
+      values.subarray(k * SKETCH_SIZE, (k + 1) * SKETCH_SIZE),
+    ])
     const sketches: Record<Mark, Float32Array> = Object.fromEntries(entries)
     const each = 2 * SKETCH_SIZE
     const kept = this.recent.value.slice(0, (WINDOW - 1) * each)
     const recent = new Float32Array(each + kept.length)
-    for (const [k, part] of [sketches.gradient, directionOf(sketches, learningRate), kept].entries()) recent.set(part, k * SKETCH_SIZE)
+    for (const [k, part] of [
+      sketches.gradient,
+      directionOf(sketches, learningRate),
+      kept,
+    ].entries())
+      recent.set(part, k * SKETCH_SIZE)
     this.recent.value = recent
     if (!this.reportSteps.includes(step)) return
     const mean = new Float32Array(each)
     for (let k = 0; k < recent.length; k++) mean[k % each] += (recent[k] * each) / recent.length
-    const [gradient, direction] = [mean.subarray(0, SKETCH_SIZE), mean.subarray(SKETCH_SIZE)].map(encodeSketch)
-    this.parts.onEvent({ type: 'sketch', rank: this.parts.worker, step, model: encodeSketch(sketches.beforeRounds), gradient, direction })
+    const [gradient, direction] = [mean.subarray(0, SKETCH_SIZE), mean.subarray(SKETCH_SIZE)].map(
+      encodeSketch,
+    )
+    this.parts.onEvent({
+      type: 'sketch',
+      rank: this.parts.worker,
+      step,
+      model: encodeSketch(sketches.beforeRounds),
+      gradient,
+      direction,
+    })
   }
 }
 
-const encodeSketch = (sketch: Float32Array): string => btoa(String.fromCharCode(...new Uint8Array(sketch.slice().buffer)))
+const encodeSketch = (sketch: Float32Array): string =>
+  btoa(String.fromCharCode(...new Uint8Array(sketch.slice().buffer)))

@@ -3,7 +3,10 @@
 import { sha256 } from '@noble/hashes/sha2.js'
 import type { Communicator, RoundArray, SentBytes } from './communicator.ts'
 
-export const asEvaluationArray = (values: Float32Array): RoundArray => ({ kind: 'evaluation', values })
+export const asEvaluationArray = (values: Float32Array): RoundArray => ({
+  kind: 'evaluation',
+  values,
+})
 
 /** Evaluations may send this share of the training bytes. */
 const MAX_SHARE = 0.1
@@ -19,25 +22,46 @@ function estimateBytesPerValue(workers: number): number {
 const FINGERPRINT_BYTES = 8
 
 /**
- * Replaces each array by its mean over all workers. Arrays that are the same on all workers, like models after a global average, are not sent.
- * To find them, workers average a few bytes of each array's hash: N whole numbers x are equal if N (sum of x^2) = (sum of x)^2. Resolves with
- * false, without averaging, if evaluations would send too much; all workers decide by the mean of what they have `sent`.
+ * Replaces each array by its mean over all workers. Arrays that are the same on all workers, like
+ * models after a global average, are not sent. To find them, workers average a few bytes of each
+ * array's hash: N whole numbers x are equal if N (sum of x^2) = (sum of x)^2. Resolves with false,
+ * without averaging, if evaluations would send too much; all workers decide by the mean of what
+ * they have `sent`.
  */
-export async function averageWhatDiffers(arrays: RoundArray[], communicator: Communicator, sent: SentBytes | null): Promise<boolean> {
+export async function averageWhatDiffers(
+  arrays: RoundArray[],
+  communicator: Communicator,
+  sent: SentBytes | null,
+): Promise<boolean> {
   const { size } = communicator
   const fingerprints = arrays.flatMap(({ values }) => [
-    ...sha256(new Uint8Array(values.buffer, values.byteOffset, values.byteLength)).subarray(0, FINGERPRINT_BYTES),
+    ...sha256(new Uint8Array(values.buffer, values.byteOffset, values.byteLength)).subarray(
+      0,
+      FINGERPRINT_BYTES,
+    ),
   ])
-  const shared = Float32Array.from([...fingerprints, ...fingerprints.map((byte) => byte * byte), sent?.payload ?? 0, sent?.control ?? 0])
+  const shared = Float32Array.from([
+    ...fingerprints,
+    ...fingerprints.map((byte) => byte * byte),
+    sent?.payload ?? 0,
+    sent?.control ?? 0,
+  ])
   await communicator.average([asEvaluationArray(shared)])
-  // Sums of up to 128 squared bytes are whole numbers below 2^24, so float32 means keep them exactly.
+  // Sums of up to 128 squared bytes are whole numbers below 2^24, so float32 means keep them
+  // exactly.
   const sums = Array.from(shared, (mean) => Math.round(mean * size))
-  const isSame = fingerprints.map((_, i) => size * sums[fingerprints.length + i] === sums[i] * sums[i])
-  const different = arrays.filter((_, a) => !isSame.slice(a * FINGERPRINT_BYTES, (a + 1) * FINGERPRINT_BYTES).every(Boolean))
+  const isSame = fingerprints.map(
+    (_, i) => size * sums[fingerprints.length + i] === sums[i] * sums[i],
+  )
+  const different = arrays.filter(
+    (_, a) => !isSame.slice(a * FINGERPRINT_BYTES, (a + 1) * FINGERPRINT_BYTES).every(Boolean),
+  )
   if (different.length === 0) return true
   const [payload, control] = shared.subarray(2 * fingerprints.length)
-  // The last evaluation always sends its models, so its bytes are counted in advance: hence the factor 2.
-  const expectedBytes = 2 * estimateBytesPerValue(size) * different.reduce((sum, { values }) => sum + values.length, 0)
+  // The last evaluation always sends its models, so its bytes are counted in advance: hence the
+  // factor 2.
+  const expectedBytes =
+    2 * estimateBytesPerValue(size) * different.reduce((sum, { values }) => sum + values.length, 0)
   if (sent && control + expectedBytes > MAX_SHARE * payload) return false
   await communicator.average(different)
   return true

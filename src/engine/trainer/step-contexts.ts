@@ -11,7 +11,13 @@ import type { Exchanged, SettlingContext, StepContext } from '../algorithms/type
 import { type Averaging, type Message, scalarCount, type VectorKind } from '../base/message.ts'
 import type { Vector } from '../base/vector.ts'
 import type { BatchGradients } from './batch-gradients.ts'
-import { averageWeighted, averageWithNumbers, beginExchange, exchangeVectors, tradeCounted } from './communicator.ts'
+import {
+  averageWeighted,
+  averageWithNumbers,
+  beginExchange,
+  exchangeVectors,
+  tradeCounted,
+} from './communicator.ts'
 import type { Counters } from './counters.ts'
 import type { PendingLosses } from './losses.ts'
 import type { ModelState } from './model-state.ts'
@@ -59,21 +65,25 @@ export class StepContexts {
       learningRate,
       participation,
       isIdle,
-      gradient: async (parameters) => (isIdle ? device.gradient.zero() : gradients.compute(parameters, step, learningRate)),
+      gradient: async (parameters) =>
+        isIdle ? device.gradient.zero() : gradients.compute(parameters, step, learningRate),
 
       neighbors: () => communicator.neighbors(),
       weights: () => communicator.weights(),
       mix: (vectors) => this.mix(step, vectors),
       beginMix: (vectors) => this.beginMix(step, vectors),
-      mixMessages: (messages, kinds) => rounds.run(step, () => communicator.mixMessages(kinds ?? 'model', messages)),
+      mixMessages: (messages, kinds) =>
+        rounds.run(step, () => communicator.mixMessages(kinds ?? 'model', messages)),
       mixSideData: () => this.mixState(step, modelState.separatelySent),
 
       average: (vectors, numbers) => this.average(step, contributors, vectors, numbers),
-      averageMessage: (message, averaging) => this.averageMessage(step, contributors, message, averaging),
+      averageMessage: (message, averaging) =>
+        this.averageMessage(step, contributors, message, averaging),
       averageSideData: (numbers) => this.averageSideData(step, contributors, numbers),
 
       // To *trade* is to send each neighbor something else, and to get theirs uncombined.
-      tradeMessages: (messages, kind = 'model') => rounds.run(step, () => communicator.tradeMessages(kind, messages)),
+      tradeMessages: (messages, kind = 'model') =>
+        rounds.run(step, () => communicator.tradeMessages(kind, messages)),
       trade: async (modelSums) => {
         const received = await rounds.run(step, () => tradeCounted(communicator, modelSums))
         // RelaySGD's sums of models lack the state, so that is gossiped along the same edges.
@@ -93,12 +103,15 @@ export class StepContexts {
     this.pendingMix = null
     return {
       ...this.create(step),
-      makeCommon: (vectors) => rounds.runOnVectors(step, modelState.attachTo(vectors), averageOverStayed),
+      makeCommon: (vectors) =>
+        rounds.runOnVectors(step, modelState.attachTo(vectors), averageOverStayed),
       average: (algorithmVectors, numbers) => {
         const vectors = modelState.attachTo(algorithmVectors)
         this.countServerTraffic(vectors, { includesSelf: true })
         const averageEqually: ArrayRound = (arrays) => options.communicator.average(arrays)
-        return rounds.runOnVectors(step, vectors, (arrays) => averageWithNumbers(arrays, numbers, averageEqually))
+        return rounds.runOnVectors(step, vectors, (arrays) =>
+          averageWithNumbers(arrays, numbers, averageEqually),
+        )
       },
     }
   }
@@ -113,7 +126,10 @@ export class StepContexts {
     return rounds.runOnVectors(step, vectors, (arrays) => options.communicator.mix(arrays))
   }
 
-  /** Overlaps communication with computing: sends now, and returns the function that receives and mixes. */
+  /**
+   * Overlaps communication with computing: sends now, and returns the function that receives and
+   * mixes.
+   */
   private async beginMix(step: number, vectors: Exchanged): Promise<() => Promise<void>> {
     const { options, device, rounds } = this.parts
     const receiveAndWriteBack = await beginExchange(vectors, async (arrays) => {
@@ -138,13 +154,21 @@ export class StepContexts {
 
   private async mixState(step: number, state: Vector | null): Promise<void> {
     const { options, rounds } = this.parts
-    if (state) await exchangeVectors({ state }, (arrays) => rounds.run(step, () => options.communicator.mix(arrays)))
+    if (state)
+      await exchangeVectors({ state }, (arrays) =>
+        rounds.run(step, () => options.communicator.mix(arrays)),
+      )
   }
 
   // --- all-reduce ---
 
   /** @param numbers scalars of the algorithm, which are averaged in the same round */
-  private average(step: number, contributors: Contributors, algorithmVectors: Exchanged, numbers?: Float32Array): Promise<void> {
+  private average(
+    step: number,
+    contributors: Contributors,
+    algorithmVectors: Exchanged,
+    numbers?: Float32Array,
+  ): Promise<void> {
     const { options, modelState, rounds } = this.parts
     const { communicator, config, weight } = options
     const vectors = modelState.attachTo(algorithmVectors)
@@ -153,9 +177,14 @@ export class StepContexts {
     const sharedGpu = this.findSharedGpu()
     const canStayOnGpu = !numbers && config.aggregation !== 'ring'
     if (sharedGpu && canStayOnGpu)
-      return rounds.measure(() => sharedGpu.device.average(sharedGpu.rounds, vectors, weight, contributors.ranks))
-    const averageArrays: ArrayRound = (arrays) => averageWeighted(communicator, arrays, weight, contributors.ranks)
-    return rounds.runOnVectors(step, vectors, (arrays) => averageWithNumbers(arrays, numbers, averageArrays))
+      return rounds.measure(() =>
+        sharedGpu.device.average(sharedGpu.rounds, vectors, weight, contributors.ranks),
+      )
+    const averageArrays: ArrayRound = (arrays) =>
+      averageWeighted(communicator, arrays, weight, contributors.ranks)
+    return rounds.runOnVectors(step, vectors, (arrays) =>
+      averageWithNumbers(arrays, numbers, averageArrays),
+    )
   }
 
   private async averageMessage(
@@ -165,7 +194,9 @@ export class StepContexts {
     { kind = 'gradient', ...averaging }: Averaging & { kind?: VectorKind } = {},
   ): Promise<Message> {
     const { options, rounds, counters } = this.parts
-    const mean = await rounds.run(step, () => options.communicator.averageMessage(kind, message, { ...averaging, of: ranks }))
+    const mean = await rounds.run(step, () =>
+      options.communicator.averageMessage(kind, message, { ...averaging, of: ranks }),
+    )
     const uploaded = includesSelf ? scalarCount(message) : 0
     const downloaded = options.denseDown ? message.size : scalarCount(mean)
     counters.countServerScalars(uploaded, downloaded)
@@ -177,7 +208,11 @@ export class StepContexts {
    * that would have traveled with one: the model's state, and the algorithm's scalars.
    * @returns this worker's weight divided by the mean weight, with which it scales its update
    */
-  private async averageSideData(step: number, contributors: Contributors, numbers: Float32Array = new Float32Array()): Promise<number> {
+  private async averageSideData(
+    step: number,
+    contributors: Contributors,
+    numbers: Float32Array = new Float32Array(),
+  ): Promise<number> {
     const { weight } = this.parts.options
     const state = this.parts.modelState.separatelySent
     const hasNothingToSend = !state && numbers.length === 0 && weight === undefined
@@ -190,15 +225,18 @@ export class StepContexts {
     return weight === undefined ? 1 : weight * inverseMeanWeight
   }
 
-  /** Counts what a parameter server would receive and send, which is how papers state their cost. */
+  /**
+   * Counts what a parameter server would receive and send, which is how papers state their cost.
+   */
   private countServerTraffic(vectors: Exchanged, { includesSelf }: Contributors): void {
     const scalars = Object.values(vectors).reduce((sum, vector) => sum + vector.size, 0)
     this.parts.counters.countServerScalars(includesSelf ? scalars : 0, scalars)
   }
 
   /**
-   * Simulated workers on one GPU combine their vectors there, without reading them back. After a lost
-   * device or a new roster they take the usual path, which throws the error that starts recovery.
+   * Simulated workers on one GPU combine their vectors there, without reading them back. After a
+   * lost device or a new roster they take the usual path, which throws the error that starts
+   * recovery.
    */
   private findSharedGpu(): TrainerOptions['sharedGpu'] {
     const { options, device } = this.parts

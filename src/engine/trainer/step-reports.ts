@@ -13,7 +13,10 @@ interface FinishedStep {
   clientResult?: { loss: Promise<number> | null }
 }
 
-export function recordStep(parts: TrainerParts, { context, startedMs, clientResult }: FinishedStep): void {
+export function recordStep(
+  parts: TrainerParts,
+  { context, startedMs, clientResult }: FinishedStep,
+): void {
   const { device, losses, reporter, rounds } = parts
   const { step } = context
   const needsSnapshot = device.isSnapshotDue() || losses.isCheckDue(step + 1)

@@ -5,13 +5,19 @@ import type { EvaluationResult, ModelRunner } from '../backends/types.ts'
 import type { Vector } from '../base/vector.ts'
 import type { StoredImages, ViewCount } from '../data/stored-images.ts'
 
-/** How an image is shown: shifted down and to the right, whether mirrored (1) and over its own reflection (2), and how much that counts. */
+/**
+ * How an image is shown: shifted down and to the right, whether mirrored (1) and over its own
+ * reflection (2), and how much that counts.
+ */
 interface View {
   crop: readonly [down: number, right: number, flags: number]
   weight: number
 }
 
-/** Several views of a small batch are computed at once, because each call sends the whole model to the threads that help. */
+/**
+ * Several views of a small batch are computed at once, because each call sends the whole model to
+ * the threads that help.
+ */
 const MAX_VIEWED = 256
 
 const straight: View = { crop: [0, 0, 0], weight: 2 }
@@ -19,14 +25,20 @@ const shifted: View[] = [
   { crop: [-1, -1, 2], weight: 1 },
   { crop: [1, 1, 2], weight: 1 },
 ]
-const mirrorView = ({ crop: [down, right, flags], weight }: View): View => ({ crop: [down, right, flags ^ 1], weight })
+const mirrorView = ({ crop: [down, right, flags], weight }: View): View => ({
+  crop: [down, right, flags ^ 1],
+  weight,
+})
 
 function listViews(count: ViewCount, canFlip: boolean): View[] {
   const views = count === 6 ? [straight, ...shifted] : [straight]
   return count > 1 && canFlip ? [...views, ...views.map(mirrorView)] : views
 }
 
-/** Evaluates a batch by what the network says of several views of each image, as Keller Jordan does (arXiv 2404.00498). */
+/**
+ * Evaluates a batch by what the network says of several views of each image, as Keller Jordan does
+ * (arXiv 2404.00498).
+ */
 export async function evaluateViews(
   runner: ModelRunner,
   at: Vector,
@@ -42,7 +54,11 @@ export async function evaluateViews(
     const some = views.slice(first, first + together)
     // A test image can be cropped itself, so the view comes on top.
     const crops = Int8Array.from(
-      some.flatMap(({ crop }) => Array.from(images.crops, (value, i) => (i % 3 === 2 ? value ^ crop[2] : value + crop[i % 3]))),
+      some.flatMap(({ crop }) =>
+        Array.from(images.crops, (value, i) =>
+          i % 3 === 2 ? value ^ crop[2] : value + crop[i % 3],
+        ),
+      ),
     )
     const repeated = (bytes: Uint8Array) => concatBytes(...some.map(() => bytes))
     const logits = await runner.logits(
@@ -53,7 +69,11 @@ export async function evaluateViews(
     for (const [v, { weight }] of some.entries())
       for (let i = 0; i < all.length; i++) all[i] += (weight * logits[v * all.length + i]) / weights
   }
-  const result = { predictions: new Uint8Array(labels.length), probabilities: new Float32Array(labels.length), lossSum: 0 }
+  const result = {
+    predictions: new Uint8Array(labels.length),
+    probabilities: new Float32Array(labels.length),
+    lossSum: 0,
+  }
   for (const [i, label] of labels.entries()) {
     const logits = all.subarray(i * classes, (i + 1) * classes)
     const largest = Math.max(...logits)

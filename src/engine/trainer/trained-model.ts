@@ -14,7 +14,10 @@ import type { Lora, Model, Parameter, StateSlot } from '../models/types.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
 import type { Snapshot } from './worker-state.ts'
 
-/** How a program has passed its data to the library, so that `predict` takes and answers in the same way. */
+/**
+ * How a program has passed its data to the library, so that `predict` takes and answers in the same
+ * way.
+ */
 export interface AsGiven {
   /** absent: strings */
   labels?: 'boolean' | 'number'
@@ -60,7 +63,8 @@ export const buildTrainedModel = ({
   )
 
 /** The shape in which a model should be shown pictures. */
-export const getInputShape = ({ rowsFrom, imageShape }: TrainedModel): ImageShape => (rowsFrom ? backbone.input.imageShape : imageShape)
+export const getInputShape = ({ rowsFrom, imageShape }: TrainedModel): ImageShape =>
+  rowsFrom ? backbone.input.imageShape : imageShape
 
 export interface Tensor {
   name: string
@@ -92,21 +96,31 @@ export function joinWeights(parameters: Float32Array, state: Float32Array | null
 const listInputs = (layout?: TableLayout) =>
   JSON.stringify([
     headOf(layout),
-    layout?.columns.map((column) => [column.name, column.kind === 'category' ? column.categories : column.hasGaps]),
+    layout?.columns.map((column) => [
+      column.name,
+      column.kind === 'category' ? column.categories : column.hasGaps,
+    ]),
   ])
 
 const describeInputs = (layout?: TableLayout) =>
-  layout ? `predicts ${layout.label.name} from ${shortened(layout.columns.map(({ name }) => name).join(', '))}` : 'takes no table'
+  layout
+    ? `predicts ${layout.label.name} from ${shortened(layout.columns.map(({ name }) => name).join(', '))}`
+    : 'takes no table'
 
 /** Names the setting that scales own pictures for this model, if there is one. */
-function suggestImageSize({ imageShape: [height, width, channels] }: TrainedModel, { dataset }: RunConfig): string {
+function suggestImageSize(
+  { imageShape: [height, width, channels] }: TrainedModel,
+  { dataset }: RunConfig,
+): string {
   const size = pictureSizes.find((size) => size === height && size === width)
-  return userDataOf({ dataset })?.settings.includes('pictureSize') && size && channels === 3 ? `; take pictureSize ${size}` : ''
+  return userDataOf({ dataset })?.settings.includes('pictureSize') && size && channels === 3
+    ? `; take pictureSize ${size}`
+    : ''
 }
 
 /**
- * Returns the initial model of a run that continues from a trained one. If the classes differ, the last layer starts anew. For text, classes are
- * authors, of whom the model knows nothing.
+ * Returns the initial model of a run that continues from a trained one. If the classes differ, the
+ * last layer starts anew. For text, classes are authors, of whom the model knows nothing.
  * @throws LabError `model` if the images have another shape
  */
 export function readStartingSnapshot(trained: TrainedModel, config: RunConfig): Snapshot {
@@ -129,11 +143,17 @@ export function readStartingSnapshot(trained: TrainedModel, config: RunConfig): 
   const before = buildTrainedModel(trained)
   const model = buildTrainedModel({ ...trained, classNames })
   const state = model.stateSize > 0 ? trained.weights.slice(before.size) : null
-  if (isTextModel(trained.model) || JSON.stringify(trained.classNames) === JSON.stringify(classNames))
+  if (
+    isTextModel(trained.model) ||
+    JSON.stringify(trained.classNames) === JSON.stringify(classNames)
+  )
     return { parameters: trained.weights.slice(0, model.size), state }
   const parameters = initialParameters(model, config.seed)
   const last = `${model.nodes.findLast(({ layer }) => 'weight' in layer)?.name}.`
-  const known = new Map(listTensors(before, trained.weights).map(({ name, values }) => [name, values]))
-  for (const { name, offset } of model.parameters) if (!name.startsWith(last)) parameters.set(known.get(name) ?? [], offset)
+  const known = new Map(
+    listTensors(before, trained.weights).map(({ name, values }) => [name, values]),
+  )
+  for (const { name, offset } of model.parameters)
+    if (!name.startsWith(last)) parameters.set(known.get(name) ?? [], offset)
   return { parameters, state }
 }

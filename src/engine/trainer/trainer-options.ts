@@ -60,7 +60,9 @@ export interface TrainerOptions {
    */
   restartFrom: ((model: Partial<Snapshot>) => Promise<DeviceObjects>) | null
 
-  /** For the communication cost: whether a server would answer sparse messages with a dense vector. */
+  /**
+   * For the communication cost: whether a server would answer sparse messages with a dense vector.
+   */
   denseDown: boolean
   /** For the summary: the shard's examples per class. Absent for regression and with clients. */
   classCounts?: readonly number[]
@@ -69,6 +71,9 @@ export interface TrainerOptions {
   onEvent(event: MetricEvent): void
   onInsight?(insight: Insight): void
   onPaused?(step: number): void
-  /** Called between two rounds; training waits for it. `save` gives a state to return with after a reload. */
+  /**
+   * Called between two rounds; training waits for it. `save` gives a state to return with after a
+   * reload.
+   */
   onRoundEnd?(save: () => Promise<WorkerState>): Promise<void> | void
 }

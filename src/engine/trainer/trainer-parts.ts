@@ -31,7 +31,8 @@ export interface TrainerParts extends StepParts {
 export function createTrainerParts(options: TrainerOptions): TrainerParts {
   const { from: savedState, joinsAs = 'stayed' } = options
   const hasSecureAggregation = options.restartFrom !== null
-  // A returned worker has trained its model alone, and a secure sum with few others would reveal it.
+  // A returned worker has trained its model alone, and a secure sum with few others would reveal
+  // it.
   const joinKind = hasSecureAggregation && joinsAs === 'returned' ? 'new' : joinsAs
   const progress = { step: savedState?.steps ?? 0, joinKind, isStopped: false }
 
@@ -42,15 +43,29 @@ export function createTrainerParts(options: TrainerOptions): TrainerParts {
   const gradients = new BatchGradients(options, device, losses)
   const rounds = new RoundRunner(options, device, losses)
   if (savedState && hasSecureAggregation && joinKind === 'stayed')
-    rounds.lastAveragedModel = { parameters: savedState.algorithm.vectors.model, state: savedState.modelState }
+    rounds.lastAveragedModel = {
+      parameters: savedState.algorithm.vectors.model,
+      state: savedState.modelState,
+    }
 
   const stepParts = { options, device, counters, losses, modelState, gradients, rounds }
   const contexts = new StepContexts(stepParts)
-  const clients = options.clients ? new ClientRounds(stepParts, options.clients, contexts, () => progress.isStopped) : null
-  return { ...stepParts, progress, contexts, clients, reporter: new MetricReporter(options, counters) }
+  const clients = options.clients
+    ? new ClientRounds(stepParts, options.clients, contexts, () => progress.isStopped)
+    : null
+  return {
+    ...stepParts,
+    progress,
+    contexts,
+    clients,
+    reporter: new MetricReporter(options, counters),
+  }
 }
 
-function createPendingLosses({ worker, config }: TrainerOptions, device: RecoverableDevice): PendingLosses {
+function createPendingLosses(
+  { worker, config }: TrainerOptions,
+  device: RecoverableDevice,
+): PendingLosses {
   return new PendingLosses({
     async readLoss() {
       const loss = await device.current.runner.loss()
@@ -59,8 +74,13 @@ function createPendingLosses({ worker, config }: TrainerOptions, device: Recover
     },
     createDivergenceError(step, loss) {
       const symptom =
-        loss === undefined ? `the model of worker ${worker} has values that are not finite` : `the loss of worker ${worker} is ${loss}`
-      return new LabError('diverged', `${symptom} at ${countedIn(config)} ${step}: ${whyDiverged(config)}`)
+        loss === undefined
+          ? `the model of worker ${worker} has values that are not finite`
+          : `the loss of worker ${worker} is ${loss}`
+      return new LabError(
+        'diverged',
+        `${symptom} at ${countedIn(config)} ${step}: ${whyDiverged(config)}`,
+      )
     },
   })
 }

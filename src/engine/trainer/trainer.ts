@@ -38,8 +38,11 @@ export class Trainer {
         await losses.report()
         return false
       }
-      // After workers have come or gone, all *settle*: they agree on the step and repair their state.
-      const outcome = communicator.settled ? await attempt(this.parts, () => this.trainAndEvaluate()) : 'interrupted'
+      // After workers have come or gone, all *settle*: they agree on the step and repair their
+      // state.
+      const outcome = communicator.settled
+        ? await attempt(this.parts, () => this.trainAndEvaluate())
+        : 'interrupted'
       if (outcome === 'interrupted') await settleInRoster(this.parts)
     }
     return this.finish()
@@ -54,7 +57,8 @@ export class Trainer {
     if (step === 0 && hasQuickEvaluations(config)) await evaluateWorker(this.parts)
     await this.trainStep(step)
     const isEvaluationDue = findNextEvaluation(config, step) === progress.step
-    if (isEvaluationDue) await evaluateWorker(this.parts, { limitsTraffic: config.evaluateAveraged !== 'always' })
+    if (isEvaluationDue)
+      await evaluateWorker(this.parts, { limitsTraffic: config.evaluateAveraged !== 'always' })
   }
 
   /**
@@ -70,7 +74,8 @@ export class Trainer {
     let clientResult: { loss: Promise<number> | null } | undefined
     try {
       if (clients) clientResult = await clients.trainRound(step)
-      // The sketcher calls `algorithm.step`, and records small random projections for the dashboard.
+      // The sketcher calls `algorithm.step`, and records small random projections for the
+      // dashboard.
       else if (sketcher) await sketcher.step(context)
       else await algorithm.step(context)
       await modelState.afterStep(context)
@@ -99,7 +104,9 @@ export class Trainer {
     return false
   }
 
-  /** For a roster that changes after this worker has finished: the others may still need its part. */
+  /**
+   * For a roster that changes after this worker has finished: the others may still need its part.
+   */
   async repeatFinalEvaluation(): Promise<boolean> {
     await settleInRoster(this.parts)
     return this.finish()

@@ -1,4 +1,7 @@
-/* What a worker takes from its shard: batches, and the samples for calibration, whitening and the page. */
+/*
+ * What a worker takes from its shard: batches, and the samples for calibration, whitening and the
+ * page.
+ */
 
 import { findAlgorithm } from '../algorithms/index.ts'
 import type { AlgorithmDefinition } from '../algorithms/types.ts'
@@ -26,7 +29,10 @@ import type { WorkerState } from './worker-state.ts'
 /** Number of images from which a worker estimates how its pixels are related. */
 const WHITENING_IMAGES = 500
 
-/** Whether workers with more images count more. With robust aggregation they do not: it compares models, and weights would make them incomparable. */
+/**
+ * Whether workers with more images count more. With robust aggregation they do not: it compares
+ * models, and weights would make them incomparable.
+ */
 function weighsWorkers(config: RunConfig): boolean {
   const { algorithm, defence } = config
   const isWeighted = findAlgorithm(algorithm)?.weighsByImages && algorithm.weighted !== false
@@ -48,9 +54,14 @@ export class WorkerBatches {
     private readonly data: WorkerData,
   ) {
     const { positions } = plainModelOf(config, data)
-    this.shard = withCanary(config, worker, taughtExamples(config, worker, data.shard, data.classes))
+    this.shard = withCanary(
+      config,
+      worker,
+      taughtExamples(config, worker, data.shard, data.classes),
+    )
     this.previewIndices = sampleBalanced(data.test.labels, STRIP_IMAGES, config.seed)
-    this.weight = weighsWorkers(config) && !data.clients ? this.shard.labels.length / data.shardSize : undefined
+    this.weight =
+      weighsWorkers(config) && !data.clients ? this.shard.labels.length / data.shardSize : undefined
     this.batching = {
       ...config,
       worker,
@@ -66,15 +77,27 @@ export class WorkerBatches {
   /** @param saved where the batches of a continued worker were */
   createTrainerOptions(definition: AlgorithmDefinition, saved?: WorkerState['batches']) {
     const { config, data, batching } = this
-    const stream = (seed: number) => new BatchStream(this.shard, data.table, { ...batching, seed }, data.shardSize)
+    const stream = (seed: number) =>
+      new BatchStream(this.shard, data.table, { ...batching, seed }, data.shardSize)
     const common = {
       weight: this.weight,
       fineTuningBatches: config.fineTuneSteps > 0 ? () => stream(config.seed + 1) : undefined,
       pixelProducts: config.whitening ? () => this.pixelProducts() : undefined,
     } satisfies Partial<TrainerOptions>
     if (data.clients) {
-      const batches = new ClientBatches(data.clients, data.table, { ...batching, ...behaviorOf(config) })
-      return { ...common, batches, clients: { batches, isWeighted: weighsWorkers(config), kept: definition.keptByClients ?? [] } }
+      const batches = new ClientBatches(data.clients, data.table, {
+        ...batching,
+        ...behaviorOf(config),
+      })
+      return {
+        ...common,
+        batches,
+        clients: {
+          batches,
+          isWeighted: weighsWorkers(config),
+          kept: definition.keptByClients ?? [],
+        },
+      }
     }
     const batches = stream(config.seed)
     if (saved) batches.restore(saved)
@@ -94,15 +117,23 @@ export class WorkerBatches {
   listPreviewExamples(): { strip: Examples; own: Examples } {
     const { shown, test } = this.data
     const select = (part: 'test' | 'shard', { images, labels }: Examples, positions: number[]) =>
-      examplesAt({ images: shown?.[part].images ?? images, labels }, shown === null ? [] : positions)
-    return { strip: select('test', test, this.previewIndices), own: select('shard', this.shard, this.samplePositions(SHARD_SAMPLE)) }
+      examplesAt(
+        { images: shown?.[part].images ?? images, labels },
+        shown === null ? [] : positions,
+      )
+    return {
+      strip: select('test', test, this.previewIndices),
+      own: select('shard', this.shard, this.samplePositions(SHARD_SAMPLE)),
+    }
   }
 
   private async pixelProducts(): Promise<Float32Array> {
     const { clients, table, imageShape } = this.data
     // With clients, all workers take the same images of theirs.
     const { images, labels } = clients
-      ? await clients.examplesAt(sampleUniformly(clients.labels, WHITENING_IMAGES, this.config.seed, 0))
+      ? await clients.examplesAt(
+          sampleUniformly(clients.labels, WHITENING_IMAGES, this.config.seed, 0),
+        )
       : examplesAt(this.shard, this.samplePositions(WHITENING_IMAGES))
     return productsOf({ bytes: images, crops: new Int8Array(labels.length * 3), table }, imageShape)
   }

@@ -20,7 +20,10 @@ export interface DeviceObjects {
   sketcher?: Sketcher
   /** Present with parameter groups. `runner` then has only the shared tensors. */
   personal?: PersonalTensors
-  /** Measures BatchNorm's statistics for a model again, by default with all other workers (calibration.ts). Absent if the run does not. */
+  /**
+   * Measures BatchNorm's statistics for a model again, by default with all other workers
+   * (calibration.ts). Absent if the run does not.
+   */
   calibrate?(at: Vector, options?: CalibrationOptions): Promise<void>
   /** False once the device is lost. */
   usable(): boolean
@@ -39,7 +42,10 @@ export interface Snapshot {
   state: Float32Array | null
 }
 
-/** A worker between two rounds, with everything needed to continue here or elsewhere. This is plain data. */
+/**
+ * A worker between two rounds, with everything needed to continue here or elsewhere. This is plain
+ * data.
+ */
 export interface WorkerState {
   /** number of gradient steps so far */
   steps: number
@@ -49,15 +55,28 @@ export interface WorkerState {
   personal?: PersonalState
   /** models of the last evaluation, for the drift; null before the first */
   evaluated: EvaluatedModels | null
-  /** the model with which the run began, without groups; absent: the one that follows from its settings */
+  /**
+   * the model with which the run began, without groups; absent: the one that follows from its
+   * settings
+   */
   start?: Float32Array
   /** null: at the beginning of the first epoch */
   batches: BatchPosition | null
   totals: Totals
-  /** with the user's own data: how many examples this worker had, and their hash; absent in files of release 0.2.0 */
+  /**
+   * with the user's own data: how many examples this worker had, and their hash; absent in files of
+   * release 0.2.0
+   */
   examples?: { count: number; fingerprint: string }
-  /** What it has learned about the others' messages: how large they usually are, and how often it has refused them. Absent: nothing. */
-  heard?: { ofNeighbors: Record<string, number>; ofAll: Record<string, number>; refusals: Record<string, number> }
+  /**
+   * What it has learned about the others' messages: how large they usually are, and how often it
+   * has refused them. Absent: nothing.
+   */
+  heard?: {
+    ofNeighbors: Record<string, number>
+    ofAll: Record<string, number>
+    refusals: Record<string, number>
+  }
 }
 
 /** How to replace a lost device. */
@@ -67,8 +86,8 @@ export interface Recovery {
   /** whether a GPU that is lost repeatedly is replaced by the CPU */
   fallsBack?: boolean
   /**
-   * Creates a worker with this model on another device. Resolves when it is in a roster in which it has to settle. The reason is shown to the
-   * user.
+   * Creates a worker with this model on another device. Resolves when it is in a roster in which it
+   * has to settle. The reason is shown to the user.
    */
   replace(model: Snapshot, reason: string): Promise<DeviceObjects>
 }

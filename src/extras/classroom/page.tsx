@@ -27,9 +27,20 @@ const classStart = () => import('./class/ClassStart.tsx')
 const hasAssignment = ({ lesson }: PageState) => lesson !== null && isAssignment(lesson.lesson)
 
 export const classroomPage: PageExtra = {
-  screens: [{ name: 'class', title: pageTexts.views.class, Content: lazyExport(classStart, 'ClassStart'), waitsForOthers: true }],
+  screens: [
+    {
+      name: 'class',
+      title: pageTexts.views.class,
+      Content: lazyExport(classStart, 'ClassStart'),
+      waitsForOthers: true,
+    },
+  ],
   views: [
-    { name: 'class', label: pageTexts.views.class, Content: lazy(() => import('./class/ClassView.tsx')) },
+    {
+      name: 'class',
+      label: pageTexts.views.class,
+      Content: lazy(() => import('./class/ClassView.tsx')),
+    },
     {
       name: 'assignment',
       label: pageTexts.views.assignment,
@@ -40,8 +51,14 @@ export const classroomPage: PageExtra = {
   parts: {
     doors: { Content: LeadDoor },
     headerButtons: { Content: HeaderCode },
-    belowHeader: { Content: lazyExport(classStart, 'CodeBar'), when: ({ room, screen }) => leadsClass(room) && screen !== 'class' },
-    dialogs: { Content: lazyExport(() => import('./class/NameDialog.tsx'), 'NameDialog'), when: ({ room }) => isPupilIn(room) },
+    belowHeader: {
+      Content: lazyExport(classStart, 'CodeBar'),
+      when: ({ room, screen }) => leadsClass(room) && screen !== 'class',
+    },
+    dialogs: {
+      Content: lazyExport(() => import('./class/NameDialog.tsx'), 'NameDialog'),
+      when: ({ room }) => isPupilIn(room),
+    },
     aboveForm: {
       Content: lazyExport(() => import('./composer/LessonComposer.tsx'), 'LessonComposer'),
       when: ({ composing }) => composing === true,
@@ -50,7 +67,9 @@ export const classroomPage: PageExtra = {
       Content: () => (
         <>
           <Menu.Item onClick={openComposer}>{words.compose}</Menu.Item>
-          <Menu.Item onClick={() => void handedIn().then(({ openCheck }) => openCheck())}>{words.check}</Menu.Item>
+          <Menu.Item onClick={() => void handedIn().then(({ openCheck }) => openCheck())}>
+            {words.check}
+          </Menu.Item>
         </>
       ),
     },
@@ -61,7 +80,10 @@ export const classroomPage: PageExtra = {
     // Leaving the lesson would also close what is to be handed in.
     lessonEnd: {
       Content: ({ variant }) => (
-        <Button variant={variant} onClick={() => void handedIn().then(({ openHandIn }) => openHandIn())}>
+        <Button
+          variant={variant}
+          onClick={() => void handedIn().then(({ openHandIn }) => openHandIn())}
+        >
           {words.handIn}
         </Button>
       ),

@@ -7,7 +7,9 @@ import { type RoomExtra, shownLesson } from '../../cluster/index.ts'
 const about = z.object({ row: z.int().min(0).nullable().default(null) })
 
 /** The assignment whose runs are shared, as a lesson in a link. Older hosts do not have it. */
-const plan = z.object({ sharedRows: shownLesson.pick({ id: true, code: true }).nullable().default(null) })
+const plan = z.object({
+  sharedRows: shownLesson.pick({ id: true, code: true }).nullable().default(null),
+})
 
 declare module '../../cluster/coordinator/plan.ts' {
   interface ExtraAbout extends z.output<typeof about> {}

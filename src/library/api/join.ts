@@ -1,6 +1,16 @@
-/* A program in a room: it finds the room, brings its data, and follows the runs. To the others it is a tab like any other. */
+/*
+ * A program in a room: it finds the room, brings its data, and follows the runs. To the others it
+ * is a tab like any other.
+ */
 
-import { isActive, modelOfRun, type RunState, readSettingsResponse, type Tab, type WorkerEvent } from '../../cluster/index.ts'
+import {
+  isActive,
+  modelOfRun,
+  type RunState,
+  readSettingsResponse,
+  type Tab,
+  type WorkerEvent,
+} from '../../cluster/index.ts'
 import {
   computePrivacyBudget,
   type EvaluationEvent,
@@ -40,13 +50,21 @@ const GOODBYE_MS = 300
 
 type JoinOptions = NonNullable<Parameters<typeof tabswarm.join>[1]>
 
-export async function joinIn(environment: Environment, place: string | URL, options: JoinOptions = {}): Promise<tabswarm.Room> {
+export async function joinIn(
+  environment: Environment,
+  place: string | URL,
+  options: JoinOptions = {},
+): Promise<tabswarm.Room> {
   const { name = '', signal } = options
   if (typeof name !== 'string') throw wrong('name', name, 'text')
-  const data = options.data === undefined ? null : ownData(options.data, 'data', readsAsIn5({}, defaultsOf({ defaults: options.defaults })))
+  const data =
+    options.data === undefined
+      ? null
+      : ownData(options.data, 'data', readsAsIn5({}, defaultsOf({ defaults: options.defaults })))
   warnAbout(data?.notes ?? [])
   const found = await findRoom(place, options.lab ?? environment.lab, signal)
-  const { iceServers = found.iceServers, close = () => {} } = (await environment.openWebRtc?.(found.iceServers)) ?? {}
+  const { iceServers = found.iceServers, close = () => {} } =
+    (await environment.openWebRtc?.(found.iceServers)) ?? {}
   const room = new ProgramInRoom(environment, { ...found, iceServers }, name, data, close)
   try {
     await room.enter(signal)
@@ -57,17 +75,34 @@ export async function joinIn(environment: Environment, place: string | URL, opti
   }
 }
 
-async function findRoom(place: string | URL, lab: string | URL | null, signal?: AbortSignal): Promise<JoinedRoom> {
+async function findRoom(
+  place: string | URL,
+  lab: string | URL | null,
+  signal?: AbortSignal,
+): Promise<JoinedRoom> {
   const text = String(place ?? '').trim()
   const isLink = /^https?:/i.test(text)
-  if (text === '' || (isLink && !URL.canParse(text))) throw wrong('room', place, 'a link from “Copy link”, or the code of a room')
+  if (text === '' || (isLink && !URL.canParse(text)))
+    throw wrong('room', place, 'a link from “Copy link”, or the code of a room')
   if (!isLink && !URL.canParse(String(lab)))
-    throw wrong('lab', lab ?? undefined, 'the address of the lab in which this code was made. A link needs none')
-  const page = isLink ? mendedLink(new URL(text)) : new URL(`#${new URLSearchParams({ room: text })}`, String(lab))
+    throw wrong(
+      'lab',
+      lab ?? undefined,
+      'the address of the lab in which this code was made. A link needs none',
+    )
+  const page = isLink
+    ? mendedLink(new URL(text))
+    : new URL(`#${new URLSearchParams({ room: text })}`, String(lab))
   const limit = AbortSignal.timeout(JOIN_LIMIT_MS)
-  const answer = await unlessAborted(fetch(new URL(SETTINGS_FILE, page), { signal: limit }), signal).catch((cause: unknown) => {
+  const answer = await unlessAborted(
+    fetch(new URL(SETTINGS_FILE, page), { signal: limit }),
+    signal,
+  ).catch((cause: unknown) => {
     signal?.throwIfAborted()
-    const allow = typeof document === 'undefined' ? '' : ` It must allow this page: start it with --allow ${location.hostname}.`
+    const allow =
+      typeof document === 'undefined'
+        ? ''
+        : ` It must allow this page: start it with --allow ${location.hostname}.`
     throw new Error(`The lab at ${page.origin} does not answer.${allow}`, { cause })
   })
   // The lab says which names it accepts.
@@ -100,10 +135,15 @@ class ProgramInRoom implements tabswarm.Room {
   ) {
     const take = (event: WorkerEvent) => {
       if (event.type === 'progress')
-        for (const tell of this.preparing) tell({ type: 'preparing', stage: event.stage, fraction: event.fraction })
+        for (const tell of this.preparing)
+          tell({ type: 'preparing', stage: event.stage, fraction: event.fraction })
       this.headless.take(event)
     }
-    this.worker = environment.startWorker(take, (message) => void this.end(new Error(message)), invitation.datasetsUrl)
+    this.worker = environment.startWorker(
+      take,
+      (message) => void this.end(new Error(message)),
+      invitation.datasetsUrl,
+    )
     this.worker.post({ type: 'cores', most: environment.cores })
     this.headless = new HeadlessWorker({
       invitation,
@@ -118,7 +158,8 @@ class ProgramInRoom implements tabswarm.Room {
     })
     this.tab.coordinator.subscribe(() => this.follow())
     // Browsers need 20 seconds to notice a page that has gone without a word.
-    if (typeof document !== 'undefined') addEventListener('pagehide', () => void this.leave(), { signal: this.gone.signal })
+    if (typeof document !== 'undefined')
+      addEventListener('pagehide', () => void this.leave(), { signal: this.gone.signal })
   }
 
   /** Waits until this tab is in the room, and says what it brings. */
@@ -126,10 +167,14 @@ class ProgramInRoom implements tabswarm.Room {
     const { room } = this.tab
     const late = () =>
       this.end(
-        new Error(`The room could not be entered within ${JOIN_LIMIT_MS / 1000} seconds. ${room.getState().errors.join(' ')}`.trim()),
+        new Error(
+          `The room could not be entered within ${JOIN_LIMIT_MS / 1000} seconds. ${room.getState().errors.join(' ')}`.trim(),
+        ),
       )
     const timer = setTimeout(late, JOIN_LIMIT_MS)
-    await this.until(() => room.getState().phase === 'joined', signal).finally(() => clearTimeout(timer))
+    await this.until(() => room.getState().phase === 'joined', signal).finally(() =>
+      clearTimeout(timer),
+    )
     if (this.data) await bring(this.tab, this.data)
   }
 
@@ -138,7 +183,8 @@ class ProgramInRoom implements tabswarm.Room {
   }
 
   async waitFor(count: number, { signal }: { signal?: AbortSignal } = {}): Promise<void> {
-    if (!Number.isInteger(count) || count < 1 || count > MAX_TABS) throw wrong('tabs', count, `1 to ${MAX_TABS}`)
+    if (!Number.isInteger(count) || count < 1 || count > MAX_TABS)
+      throw wrong('tabs', count, `1 to ${MAX_TABS}`)
     await this.until(() => this.bringing().length >= count, signal)
   }
 
@@ -149,14 +195,18 @@ class ProgramInRoom implements tabswarm.Room {
     if (!data) return all.map(() => 0)
     if (data.modality === 'tabular') return all.flatMap(({ table }) => table?.outline.rows ?? [])
     return all
-      .map(({ pictures, passages }) => (data.modality === 'text' ? (passages ?? 0) : sum(pictures.map(({ count }) => count))))
+      .map(({ pictures, passages }) =>
+        data.modality === 'text' ? (passages ?? 0) : sum(pictures.map(({ count }) => count)),
+      )
       .filter((count) => count >= MIN_EXAMPLES)
   }
 
   train(settings?: tabswarm.Settings, { signal }: { signal?: AbortSignal } = {}): tabswarm.Run {
     return runOf(async (tell, signal) => {
       const { coordinator } = this.tab
-      const { config, notes, saved } = await withSettings(settings, (given, options) => this.configOf(given, options, signal))
+      const { config, notes, saved } = await withSettings(settings, (given, options) =>
+        this.configOf(given, options, signal),
+      )
       signal.throwIfAborted()
       warnAbout(notes)
       const before = coordinator.getState().run?.id
@@ -172,25 +222,41 @@ class ProgramInRoom implements tabswarm.Room {
 
   nextRun({ signal }: { signal?: AbortSignal } = {}): tabswarm.Run {
     const { run } = this.tab.coordinator.getState()
-    return runOf((tell, signal) => this.modelAfter(isUnderWay(run) ? undefined : run?.id, tell, signal), signal)
+    return runOf(
+      (tell, signal) => this.modelAfter(isUnderWay(run) ? undefined : run?.id, tell, signal),
+      signal,
+    )
   }
 
-  private async configOf(given: Values, options: ResolveOptions, signal: AbortSignal): Promise<ReturnType<typeof withNotes>> {
+  private async configOf(
+    given: Values,
+    options: ResolveOptions,
+    signal: AbortSignal,
+  ): Promise<ReturnType<typeof withNotes>> {
     const { data } = this
     const { coordinator } = this.tab
-    if (given.workers !== undefined) throw wrong('workers', given.workers, 'none; the tabs of the room are its workers')
-    if (!data || given.dataset !== undefined) return withNotes({ ...given, workers: this.tabs.length }, options)
+    if (given.workers !== undefined)
+      throw wrong('workers', given.workers, 'none; the tabs of the room are its workers')
+    if (!data || given.dataset !== undefined)
+      return withNotes({ ...given, workers: this.tabs.length }, options)
     if (data.modality !== 'tabular') {
       const counts = this.bringing()
-      const classNames = data.modality === 'images' ? coordinator.getState().classes.map(({ name }) => name) : []
-      const facts = { modality: data.modality, classNames, count: sum(counts), ownerCount: Math.max(1, counts.length) }
+      const classNames =
+        data.modality === 'images' ? coordinator.getState().classes.map(({ name }) => name) : []
+      const facts = {
+        modality: data.modality,
+        classNames,
+        count: sum(counts),
+        ownerCount: Math.max(1, counts.length),
+      }
       return configure(facts, given, options)
     }
     await chooseColumns(coordinator, data.choice)
     const chosen = JSON.stringify(columnChoiceSchema.parse(data.choice))
     await this.until(
       () =>
-        JSON.stringify(coordinator.getState().columns) === chosen && Boolean(coordinator.getState().tabs.get(this.tab.room.selfId)?.table),
+        JSON.stringify(coordinator.getState().columns) === chosen &&
+        Boolean(coordinator.getState().tabs.get(this.tab.room.selfId)?.table),
       signal,
     )
     return tableSumsOf(this.tab).configure(given, options)
@@ -207,7 +273,8 @@ class ProgramInRoom implements tabswarm.Room {
     let last: EvaluationEvent | undefined
     const stop = coordinator.onMetrics((events) => {
       events.forEach(tell)
-      for (const event of events) if (event.type === 'evaluation' && event.step >= (last?.step ?? 0)) last = event
+      for (const event of events)
+        if (event.type === 'evaluation' && event.step >= (last?.step ?? 0)) last = event
     })
     this.preparing.add(tell)
     let id: string | undefined
@@ -220,7 +287,11 @@ class ProgramInRoom implements tabswarm.Room {
         if (run.id !== id) throw new Error('Another run has begun.')
         if (run.phase === 'failed' || run.phase === 'stopped') throw new Error(run.message)
         // Only models of own data are handed to those who have watched, and never personal ones.
-        if (run.phase === 'finished' && !participates && (!userDataOf(run.config) || run.config.personal !== 'none'))
+        if (
+          run.phase === 'finished' &&
+          !participates &&
+          (!userDataOf(run.config) || run.config.personal !== 'none')
+        )
           throw new Error('This tab has not trained in the run, so it has no model.')
         return null
       }, signal)
@@ -239,7 +310,8 @@ class ProgramInRoom implements tabswarm.Room {
   channel: tabswarm.Room['channel'] = (name, schema) => {
     if (typeof schema !== 'function' && !schema?.['~standard'])
       throw wrong('schema', schema, 'a schema of zod, Valibot or ArkType, or a function')
-    if (String(name).startsWith('tabswarm:')) throw wrong('name', name, 'names that do not begin with tabswarm:, which are the lab’s own')
+    if (String(name).startsWith('tabswarm:'))
+      throw wrong('name', name, 'names that do not begin with tabswarm:, which are the lab’s own')
     return this.tab.room.channel(name, schema as Schema<never>)
   }
 
@@ -262,12 +334,22 @@ class ProgramInRoom implements tabswarm.Room {
     const { headless } = this
     const { room, coordinator } = this.tab
     const { phase, errors } = room.getState()
-    if (phase === 'left') return void this.end(new Error(errors.join(' ') || 'This tab is no longer in the room.'))
+    if (phase === 'left')
+      return void this.end(new Error(errors.join(' ') || 'This tab is no longer in the room.'))
     const { run, participates } = coordinator.getState()
     if (run?.phase === 'preparing') this.lastSteps.clear()
-    if (run?.phase === 'finished' && participates && headless.models && this.trained?.run !== run.id) {
+    if (
+      run?.phase === 'finished' &&
+      participates &&
+      headless.models &&
+      this.trained?.run !== run.id
+    ) {
       const budget = computePrivacyBudget(run.config, false, [...this.lastSteps.values()])
-      const model = modelOfRun(run.config, headless.models[isPersonalized(run.config) ? 'own' : 'averaged'], budget)
+      const model = modelOfRun(
+        run.config,
+        headless.models[isPersonalized(run.config) ? 'own' : 'averaged'],
+        budget,
+      )
       this.keep(model)
       modelRelayOf(this.tab).share(modelOfRun(run.config, headless.models.averaged, budget))
     }
@@ -280,8 +362,14 @@ class ProgramInRoom implements tabswarm.Room {
     for (const check of [...this.waiting]) check()
   }
 
-  /** Resolves with what a function finds, which is asked after every change. Rejects with what it throws, and when this tab is out of the room. */
-  private async until<Value>(find: () => Value | null | false, signal?: AbortSignal): Promise<Value> {
+  /**
+   * Resolves with what a function finds, which is asked after every change. Rejects with what it
+   * throws, and when this tab is out of the room.
+   */
+  private async until<Value>(
+    find: () => Value | null | false,
+    signal?: AbortSignal,
+  ): Promise<Value> {
     let check = () => {}
     const found = new Promise<Value>((resolve, reject) => {
       check = () => {
@@ -296,7 +384,9 @@ class ProgramInRoom implements tabswarm.Room {
     this.gone.signal.throwIfAborted()
     this.waiting.add(check)
     check()
-    return unlessAborted(unlessAborted(found, this.gone.signal), signal).finally(() => this.waiting.delete(check))
+    return unlessAborted(unlessAborted(found, this.gone.signal), signal).finally(() =>
+      this.waiting.delete(check),
+    )
   }
 }
 

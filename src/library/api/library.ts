@@ -1,4 +1,8 @@
-/* The library: `import { simulate, join } from 'tabswarm'`. tabswarm.d.ts says what it promises; `cli/library.ts` and `app/library` are its entries. */
+/*
+ * The library: `import { simulate, join } from
+ * 'tabswarm'`. tabswarm.d.ts says what it promises; `cli/library.ts` and `app/library` are its
+ * entries.
+ */
 
 import type * as tabswarm from '../tabswarm.d.ts'
 import type { Environment } from './environment.ts'

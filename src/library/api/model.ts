@@ -1,4 +1,10 @@
-import { classNotes, readSafetensors, runResult, testedOn, writeSafetensors } from '../../cluster/index.ts'
+import {
+  classNotes,
+  readSafetensors,
+  runResult,
+  testedOn,
+  writeSafetensors,
+} from '../../cluster/index.ts'
 import {
   ConfigError,
   type EvaluationEvent,
@@ -28,7 +34,8 @@ import { warnAbout } from './settings.ts'
 
 const MAX_WRITTEN = 100_000
 
-const withNotes = <Answer>(answer: Answer, notes: string[]) => (notes.length > 0 ? { ...answer, notes } : answer)
+const withNotes = <Answer>(answer: Answer, notes: string[]) =>
+  notes.length > 0 ? { ...answer, notes } : answer
 
 /** What the model of a run says about it. @param last its last evaluation */
 export function outcomeOf(
@@ -43,17 +50,29 @@ export function outcomeOf(
   // Short trials on a published data set miss classes all the time.
   if (userDataOf(config)) warnAbout(missed)
   const ofPersonal =
-    config.personal === 'none' ? [] : [`The metrics are those of the averaged model on ${testedOn(tested, config).averaged}.`]
+    config.personal === 'none'
+      ? []
+      : [`The metrics are those of the averaged model on ${testedOn(tested, config).averaged}.`]
   const metrics = {
     ...(tested?.averaged && { examples: tested.averaged }),
-    ...(regression && { r2: Number(last?.averagedR2), rmse: Number(last?.averagedRmse), mae: Number(last?.averagedMae) }),
+    ...(regression && {
+      r2: Number(last?.averagedR2),
+      rmse: Number(last?.averagedRmse),
+      mae: Number(last?.averagedMae),
+    }),
     ...(classification && {
       accuracy: Number(last?.averagedAccuracy),
       balancedAccuracy: classification.balancedAccuracy,
-      recall: Object.fromEntries(classNames.map((name, label) => [name, classification.recall[label]])),
+      recall: Object.fromEntries(
+        classNames.map((name, label) => [name, classification.recall[label]]),
+      ),
     }),
   }
-  return { notes: [...notes, ...ofPersonal, ...missed], metrics, ...(disagreement && { disagreement }) }
+  return {
+    notes: [...notes, ...ofPersonal, ...missed],
+    metrics,
+    ...(disagreement && { disagreement }),
+  }
 }
 
 export const modelFrom = (trained: TrainedModel, environment: Environment): Model => ({
@@ -64,16 +83,20 @@ export const modelFrom = (trained: TrainedModel, environment: Environment): Mode
     const picture = imageFor(pixels, shape)
     const probabilities = await classify(
       trained,
-      modalityOfModel(trained).needsBackbone ? await (await backboneIn(environment))(picture, shape) : picture,
+      modalityOfModel(trained).needsBackbone
+        ? await (await backboneIn(environment))(picture, shape)
+        : picture,
       environment.loadBackbone,
     )
     return withNotes(classOf(trained, probabilities), cropNotes([pixels]))
   },
   async write(beginning = '', { length = 200, ...options } = {}) {
     if (typeof beginning !== 'string') throw wrong('beginning', beginning, 'a string')
-    if (!Number.isInteger(length) || length < 1 || length > MAX_WRITTEN) throw wrong('length', length, `1 to ${MAX_WRITTEN} characters`)
+    if (!Number.isInteger(length) || length < 1 || length > MAX_WRITTEN)
+      throw wrong('length', length, `1 to ${MAX_WRITTEN} characters`)
     const written: string[] = []
-    for await (const character of continueText(trained, beginning, options)) if (written.push(character) >= length) break
+    for await (const character of continueText(trained, beginning, options))
+      if (written.push(character) >= length) break
     return written.join('')
   },
   toFile: () => writeSafetensors(trained),
@@ -93,28 +116,47 @@ const warnings = new WeakMap<TableModel, Set<string>>()
 async function predictRow(trained: TableModel, input: unknown): ReturnType<Model['predict']> {
   const length = trained.given?.rowLength
   if (length && isList(input) && input.length !== length)
-    throw wrong('input.length', input.length, `${length}, as in training; NaN or null is a missing cell`)
+    throw wrong(
+      'input.length',
+      input.length,
+      `${length}, as in training; NaN or null is a missing cell`,
+    )
   const row = tableOfRows([input], () => 'input', wishesFor(trained.layout))
   const { columns } = trained.layout
   const find = byNameIn(columns)
   // A column that the model does not use is no mistake, but a row with none of its columns is.
   if (!row.columns.some(({ name }) => find(name)))
-    throw wrong('input', input, `a row with the columns ${shortened(columns.map(({ name }) => name).join(', '))}`)
+    throw wrong(
+      'input',
+      input,
+      `a row with the columns ${shortened(columns.map(({ name }) => name).join(', '))}`,
+    )
   for (const column of row.columns) {
     const { name, kind } = column
     const isUnread = 'values' in column && Number.isNaN(column.values[0])
     const wanted = find(name)?.kind
     if (wanted && wanted !== 'category' && kind !== 'text' && (kind !== wanted || isUnread))
-      throw wrong(`input[${JSON.stringify(name)}]`, (input as Record<string, unknown>)[name], `a ${wanted}`)
+      throw wrong(
+        `input[${JSON.stringify(name)}]`,
+        (input as Record<string, unknown>)[name],
+        `a ${wanted}`,
+      )
   }
   const [answer] = await answersFor(trained, row)
-  const said = 'number' in answer ? { value: answer.number, probabilities: {} } : classOf(trained, answer.probabilities)
+  const said =
+    'number' in answer
+      ? { value: answer.number, probabilities: {} }
+      : classOf(trained, answer.probabilities)
   const audit = auditNewRows(row, trained.layout)
-  // A misspelled name turns the answer, and few programs read notes. A loop over many rows hears of it once.
+  // A misspelled name turns the answer, and few programs read notes. A loop over many rows hears of
+  // it once.
   const isMisspelled = row.columns.some(({ name }) => !find(name))
   const warned = warnings.get(trained) ?? new Set()
   warnings.set(trained, warned)
-  if (isMisspelled) warnAbout(missingColumns(row, trained.layout).filter((note) => !warned.has(note) && warned.add(note)))
+  if (isMisspelled)
+    warnAbout(
+      missingColumns(row, trained.layout).filter((note) => !warned.has(note) && warned.add(note)),
+    )
   return withNotes(said, [...row.notes, ...audit])
 }
 
@@ -122,7 +164,11 @@ function classOf({ classNames, given }: TrainedModel, all: Float32Array | number
   const probabilities = Object.fromEntries(classNames.map((name, label) => [name, all[label]]))
   const name = classNames[all.indexOf(Math.max(...all))]
   const isBoolean = given?.labels === 'boolean' && /^(?:true|false)$/i.test(name)
-  const value = isBoolean ? name.toLowerCase() === 'true' : given?.labels === 'number' && !Number.isNaN(Number(name)) ? Number(name) : name
+  const value = isBoolean
+    ? name.toLowerCase() === 'true'
+    : given?.labels === 'number' && !Number.isNaN(Number(name))
+      ? Number(name)
+      : name
   // The declared type has no booleans, so that programs written for 0.1.0 still compile.
   return { value: value as string | number, probabilities }
 }
@@ -134,6 +180,8 @@ export function readModelFile(file: unknown): TrainedModel {
   try {
     return readSafetensors(file instanceof ArrayBuffer ? new Uint8Array(file) : file)
   } catch (error) {
-    throw error instanceof LabError ? new ConfigError([{ field: 'file', message: error.message }]) : error
+    throw error instanceof LabError
+      ? new ConfigError([{ field: 'file', message: error.message }])
+      : error
   }
 }

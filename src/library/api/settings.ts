@@ -21,7 +21,8 @@ import type { Settings } from '../tabswarm.d.ts'
 import { wrong } from '../wrong.ts'
 
 /**
- * Lets `plan` make a run of a program's settings. With a PyTorch model, `saved` are the workers with its weights.
+ * Lets `plan` make a run of a program's settings. With a PyTorch model, `saved` are the workers
+ * with its weights.
  * @throws ConfigError whose issues name the fields as the program has written them
  */
 export async function withSettings<Plan extends { config: RunConfig; notes: readonly string[] }>(
@@ -29,18 +30,36 @@ export async function withSettings<Plan extends { config: RunConfig; notes: read
   plan: (chosen: Values, options: ResolveOptions) => Plan | Promise<Plan>,
 ): Promise<Plan & { saved?: SimulatedWorkerState[] }> {
   const imported = await importedBy(settings)
-  const given = writtenOut(imported ? ({ ...settings, normalization: undefined, ...imported.settings } as Settings) : settings)
+  const given = writtenOut(
+    imported
+      ? ({ ...settings, normalization: undefined, ...imported.settings } as Settings)
+      : settings,
+  )
   try {
-    const planned = await plan(given, { version: defaultsOf(settings), ...(imported && { found: imported.found }) })
+    const planned = await plan(given, {
+      version: defaultsOf(settings),
+      ...(imported && { found: imported.found }),
+    })
     if (!imported) return planned
     const { config, notes } = planned
-    return { ...planned, notes: [...notes, ...imported.notesFor(config)], saved: workersFrom(imported.startOf(config), config) }
+    return {
+      ...planned,
+      notes: [...notes, ...imported.notesFor(config)],
+      saved: workersFrom(imported.startOf(config), config),
+    }
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error
-    // Programs expect the mistakes of a rule under `algorithm.rule`, and those of a choice under `algorithm.id`.
-    const names = Object.keys(settings ?? {}).filter((name) => name !== 'rule' && pathOfName(name) !== `${name}.id`)
-    const written = new Map(names.map((name) => [isPrivacySwitch(name) ? 'privacy.id' : pathOfName(name), name]))
-    throw new ConfigError(error.issues.map(({ field, message }) => ({ field: written.get(field) ?? field, message })))
+    // Programs expect the mistakes of a rule under `algorithm.rule`, and those of a choice under
+    // `algorithm.id`.
+    const names = Object.keys(settings ?? {}).filter(
+      (name) => name !== 'rule' && pathOfName(name) !== `${name}.id`,
+    )
+    const written = new Map(
+      names.map((name) => [isPrivacySwitch(name) ? 'privacy.id' : pathOfName(name), name]),
+    )
+    throw new ConfigError(
+      error.issues.map(({ field, message }) => ({ field: written.get(field) ?? field, message })),
+    )
   }
 }
 
@@ -48,30 +67,46 @@ async function importedBy(settings?: Settings): Promise<Imported | undefined> {
   const { model, normalization, layers }: Record<string, unknown> = settings ?? {}
   if (isOnnxFile(model)) throw wrong('model', model, 'the bytes of that file, as a Uint8Array')
   if (!(model instanceof Uint8Array || model instanceof ArrayBuffer)) return undefined
-  if (layers !== undefined) throw wrong('layers', layers, 'none beside an ONNX file, which has its own')
-  if (normalization !== undefined && typeof normalization !== 'string') throw wrong('normalization', normalization, 'a string')
+  if (layers !== undefined)
+    throw wrong('layers', layers, 'none beside an ONNX file, which has its own')
+  if (normalization !== undefined && typeof normalization !== 'string')
+    throw wrong('normalization', normalization, 'a string')
   const { importOnnx } = await import('../../extras/models/import/index.ts')
-  return importOnnx(new Uint8Array(model), { name: 'model.onnx', normalization }).catch((error: unknown) => {
-    throw error instanceof LabError ? new ConfigError([{ field: 'model', message: error.message }]) : error
-  })
+  return importOnnx(new Uint8Array(model), { name: 'model.onnx', normalization }).catch(
+    (error: unknown) => {
+      throw error instanceof LabError
+        ? new ConfigError([{ field: 'model', message: error.message }])
+        : error
+    },
+  )
 }
 
 function writtenOut(settings: Settings = {}): Values {
-  if (typeof settings !== 'object' || settings === null || Array.isArray(settings)) throw wrong('settings', settings, 'an object')
+  if (typeof settings !== 'object' || settings === null || Array.isArray(settings))
+    throw wrong('settings', settings, 'an object')
   const { rule, defaults: _, ...all }: Record<string, unknown> = settings
-  if (rule !== undefined && all.algorithm !== undefined) throw wrong('rule', rule, 'either a rule or an algorithm')
+  if (rule !== undefined && all.algorithm !== undefined)
+    throw wrong('rule', rule, 'either a rule or an algorithm')
   if (rule !== undefined) all.algorithm = { id: 'own-rule', rule }
-  return chosenOf(Array.isArray(all.model) ? { ...all, model: 'own-layers', layers: JSON.stringify(all.model) } : all)
+  return chosenOf(
+    Array.isArray(all.model)
+      ? { ...all, model: 'own-layers', layers: JSON.stringify(all.model) }
+      : all,
+  )
 }
 
 /** The version whose defaults apply to what the settings leave out. @throws ConfigError */
 export function defaultsOf({ defaults = CONFIG_VERSION }: Settings = {}): number {
-  if (!isVersion(defaults) || defaults < 1) throw wrong('defaults', defaults, `1 to ${CONFIG_VERSION}`)
+  if (!isVersion(defaults) || defaults < 1)
+    throw wrong('defaults', defaults, `1 to ${CONFIG_VERSION}`)
   return defaults
 }
 
 /** Resolves settings for a data set that all have. @throws ConfigError */
-export function withNotes(chosen: Values, options: ResolveOptions): { config: RunConfig; notes: string[] } {
+export function withNotes(
+  chosen: Values,
+  options: ResolveOptions,
+): { config: RunConfig; notes: string[] } {
   const { config, notes } = resolve(chosen, options)
   return { config, notes: textsOf(notes) }
 }

@@ -10,7 +10,13 @@ import {
   userDataOf,
   type Values,
 } from '../../engine/index.ts'
-import { classesAmong, examplesFor, knownAmong, type OwnData, ownData } from '../../extras/own-data/library/data.ts'
+import {
+  classesAmong,
+  examplesFor,
+  knownAmong,
+  type OwnData,
+  ownData,
+} from '../../extras/own-data/library/data.ts'
 import { controls } from '../../extras/own-data/library/rows.ts'
 import { prepare, type Source } from '../../extras/own-data/pipeline/prepare.ts'
 import { imageFor } from '../../extras/own-data/pipeline/scale.ts'
@@ -33,7 +39,11 @@ interface Options {
 }
 
 /** Trains simulated workers in a training worker that ends with the run. */
-export function simulateIn(environment: Environment, settings?: Settings, { data, lab, signal }: Options = {}): Run {
+export function simulateIn(
+  environment: Environment,
+  settings?: Settings,
+  { data, lab, signal }: Options = {},
+): Run {
   return runOf(async (tell, signal) => {
     const {
       config,
@@ -42,8 +52,11 @@ export function simulateIn(environment: Environment, settings?: Settings, { data
       given,
       provenance,
       saved,
-    } = await withSettings(settings, (given, options) => planned(given, data, { ...options, isSimulated: true }))
-    if (lab !== undefined && !environment.lab) throw wrong('lab', lab, 'none outside of a page; Node downloads its own data sets')
+    } = await withSettings(settings, (given, options) =>
+      planned(given, data, { ...options, isSimulated: true }),
+    )
+    if (lab !== undefined && !environment.lab)
+      throw wrong('lab', lab, 'none outside of a page; Node downloads its own data sets')
     const source = lab === undefined ? environment.lab : labAddress(lab)
     const datasetsUrl = source ? new URL('datasets/', source).href : ''
     warnAbout(notes)
@@ -52,10 +65,16 @@ export function simulateIn(environment: Environment, settings?: Settings, { data
     const averaged = new Promise<Float32Array>((resolve, reject) => {
       let [weights, finished]: [Float32Array, number] = [new Float32Array(), 0]
       const take = (event: WorkerEvent) => {
-        if (event.type === 'progress') tell({ type: 'preparing', stage: event.stage, fraction: event.fraction })
+        if (event.type === 'progress')
+          tell({ type: 'preparing', stage: event.stage, fraction: event.fraction })
         else if (event.type === 'ready') worker?.post({ type: 'go' })
         else if (event.type === 'failed') reject(new Error(event.message))
-        else if (event.type === 'insight' && event.insight.type === 'models' && event.insight.rank === 0) weights = event.insight.averaged
+        else if (
+          event.type === 'insight' &&
+          event.insight.type === 'models' &&
+          event.insight.rank === 0
+        )
+          weights = event.insight.averaged
         else if (event.type === 'metrics') {
           event.events.forEach(tell)
           for (const one of event.events) running.add(one)
@@ -65,7 +84,14 @@ export function simulateIn(environment: Environment, settings?: Settings, { data
       }
       worker = environment.startWorker(take, (message) => reject(new Error(message)), datasetsUrl)
       worker.post({ type: 'cores', most: environment.cores })
-      worker.post({ type: 'simulate', run: bytesToHex(randomBytes(16)), config, datasetsUrl, brought, saved })
+      worker.post({
+        type: 'simulate',
+        run: bytesToHex(randomBytes(16)),
+        config,
+        datasetsUrl,
+        brought,
+        saved,
+      })
     })
     try {
       const weights = await unlessAborted(averaged, signal)
@@ -90,19 +116,36 @@ export function simulateIn(environment: Environment, settings?: Settings, { data
 /** Returns the settings, and what each worker learns from if the data is the program's own. */
 async function planned(given: Values, data: Options['data'], options: ResolveOptions) {
   if (data === undefined) {
-    if (userDataOf(given)) throw wrong('dataset', given.dataset, 'a data set; your own goes into `data`')
-    return { ...withNotes(given, options), shards: undefined, given: undefined, provenance: undefined }
+    if (userDataOf(given))
+      throw wrong('dataset', given.dataset, 'a data set; your own goes into `data`')
+    return {
+      ...withNotes(given, options),
+      shards: undefined,
+      given: undefined,
+      provenance: undefined,
+    }
   }
-  if (given.dataset !== undefined) throw wrong('dataset', given.dataset, 'none beside data of your own')
+  if (given.dataset !== undefined)
+    throw wrong('dataset', given.dataset, 'none beside data of your own')
   const areOwned = Array.isArray(data)
   const fieldOf = (i: number) => (areOwned ? `data[${i}]` : 'data')
-  const all = [data].flat().map((one, i) => ownData(one, fieldOf(i), readsAsIn5(given, options.version)))
+  const all = [data]
+    .flat()
+    .map((one, i) => ownData(one, fieldOf(i), readsAsIn5(given, options.version)))
   if (new Set(all.map(({ modality }) => modality)).size !== 1)
-    throw wrong('data', `${all.length} parts`, 'at least one part, and either images, rows or text in all')
+    throw wrong(
+      'data',
+      `${all.length} parts`,
+      'at least one part, and either images, rows or text in all',
+    )
   if (areOwned && (given.workers ?? all.length) !== all.length)
     throw wrong('workers', given.workers, `${all.length}, one for each part of the data`)
   const source = sourceOf(all, areOwned)
-  const prepared = await prepare(source, areOwned ? { ...given, workers: all.length } : given, options)
+  const prepared = await prepare(
+    source,
+    areOwned ? { ...given, workers: all.length } : given,
+    options,
+  )
   const ofParts = all.flatMap(({ notes }, i) => notes.map((note) => `${fieldOf(i)}: ${note}`))
   return { ...prepared, notes: [...ofParts, ...prepared.notes], given: all[0].given }
 }
@@ -113,13 +156,18 @@ function sourceOf(all: readonly OwnData[], areShards: boolean): Source {
   const load = (config: RunConfig) => ({
     parts: all.flatMap((one) => examplesFor(one, config) ?? []),
     areShards,
-    ...('labels' in first && !areShards && { indices: Uint32Array.from(knownAmong(first.labels, config)) }),
+    ...('labels' in first &&
+      !areShards && { indices: Uint32Array.from(knownAmong(first.labels, config)) }),
   })
   if (first.modality !== 'tabular') {
     const labels = all.flatMap((one) => ('labels' in one ? one.labels : []))
-    const count = labels.length + sum(all.map((one) => ('passages' in one ? one.passages.length / PASSAGE_BYTES : 0)))
+    const count =
+      labels.length +
+      sum(all.map((one) => ('passages' in one ? one.passages.length / PASSAGE_BYTES : 0)))
     const sample: Sampler = (shape) =>
-      sampleOf(all.flatMap((one) => ('pictures' in one ? one.pictures : []))).map((pixels) => imageFor(pixels, shape))
+      sampleOf(all.flatMap((one) => ('pictures' in one ? one.pictures : []))).map((pixels) =>
+        imageFor(pixels, shape),
+      )
     return {
       modality: first.modality,
       classNames: classesAmong(labels),
@@ -137,7 +185,8 @@ function sourceOf(all: readonly OwnData[], areShards: boolean): Source {
   )
   // Parts that do not go together are a mistake of the program.
   const misfit = leftOut.find(({ why }) => why === 'lacking' || why === 'differs')
-  const message = (wanted ? outside[0] : problem) ?? (misfit && `“${misfit.name}” ${misfit.reason}.`)
+  const message =
+    (wanted ? outside[0] : problem) ?? (misfit && `“${misfit.name}” ${misfit.reason}.`)
   if (message) throw new ConfigError([{ field: 'data', message }])
   return { ...tableSource(tables, first.choice, { areOwned: areShards, controls }), load }
 }

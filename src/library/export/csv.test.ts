@@ -1,19 +1,43 @@
 import { describe, expect, it } from 'vitest'
 import { metricHeader, metricLines } from '../../cluster/index.ts'
-import { evaluationEvent, finishedEvent, sketchEvent, stepEvent } from '../../cluster/results/events.fixture.ts'
+import {
+  evaluationEvent,
+  finishedEvent,
+  sketchEvent,
+  stepEvent,
+} from '../../cluster/results/events.fixture.ts'
 import { type MetricEvent, parseRunConfig, storedConfig } from '../../engine/index.ts'
 import { zeroPayload } from '../../p2p/index.ts'
-import { csvOf, eventTable, forPasting, forSpreadsheets, type SheetForm, toCsv, usualSheetForm, workerTable } from './csv.ts'
+import {
+  csvOf,
+  eventTable,
+  forPasting,
+  forSpreadsheets,
+  type SheetForm,
+  toCsv,
+  usualSheetForm,
+  workerTable,
+} from './csv.ts'
 
 const config = parseRunConfig({})
 const header = metricHeader({ run: 'r1', simulated: true, config })
 const events: MetricEvent[] = [
-  stepEvent(0, 1, { loss: 2.3, payloadBytes: 100, framingBytes: 3, payloadByKind: { ...zeroPayload(), model: 60, tracker: 40 } }),
+  stepEvent(0, 1, {
+    loss: 2.3,
+    payloadBytes: 100,
+    framingBytes: 3,
+    payloadByKind: { ...zeroPayload(), model: 60, tracker: 40 },
+  }),
   evaluationEvent(0, 1, { consensusDistance: 2, drift: 0.25, payloadBytes: 100, framingBytes: 3 }),
   { type: 'view', rank: 0, step: 1, view: 1, members: 2, message: '=Tab "3", gone\nfor good' },
   finishedEvent(0, 1, {
     parametersSha256: 'ab',
-    sentBytes: { payload: 100, framing: 3, control: 7, byKind: { ...zeroPayload(), model: 60, tracker: 40 } },
+    sentBytes: {
+      payload: 100,
+      framing: 3,
+      control: 7,
+      byKind: { ...zeroPayload(), model: 60, tracker: 40 },
+    },
     imagesPerSecond: 64,
     seconds: 1,
   }),
@@ -58,9 +82,19 @@ describe('all events', () => {
       waitMs: '0.3',
     })
     const evaluation = Object.fromEntries(rows[1].split(',').map((value, i) => [columns[i], value]))
-    expect(evaluation).toMatchObject({ classAccuracy: '1 0', drift: '0.25', trackerError: '', waitMs: '' })
+    expect(evaluation).toMatchObject({
+      classAccuracy: '1 0',
+      drift: '0.25',
+      trackerError: '',
+      waitMs: '',
+    })
     const finished = Object.fromEntries(rows[3].split(',').map((value, i) => [columns[i], value]))
-    expect(finished).toMatchObject({ step: '1', controlBytes: '7', modelBytes: '60', parametersSha256: 'ab' })
+    expect(finished).toMatchObject({
+      step: '1',
+      controlBytes: '7',
+      modelBytes: '60',
+      parametersSha256: 'ab',
+    })
   })
 
   it('writes the same table for spreadsheets, whose first line names the columns, and no cell holds an object', () => {
@@ -74,7 +108,9 @@ describe('all events', () => {
   it('writes that table with semicolons and decimal commas where spreadsheets expect them', () => {
     const [names, ...rows] = sheet(events, '0,5;1,5').slice(1).trimEnd().split('\r\n')
     const columns = names.split(';')
-    const [step, evaluation] = rows.map((row) => Object.fromEntries(row.split(';').map((value, i) => [columns[i], value])))
+    const [step, evaluation] = rows.map((row) =>
+      Object.fromEntries(row.split(';').map((value, i) => [columns[i], value])),
+    )
     expect(step).toMatchObject({ type: 'step', loss: '2,3', payloadBytes: '100', encodeMs: '0,5' })
     expect(evaluation).toMatchObject({ drift: '0,25', classAccuracy: '1 0' })
     expect(sheet(events, '0,5;1,5')).toContain(`"'=Tab ""3"", gone\nfor good"`)
@@ -96,10 +132,22 @@ describe('all events', () => {
 
 describe('what every worker has reached', () => {
   it('has a row for each evaluation, and a column for each worker, who may be lost', () => {
-    const results = [evaluationEvent(1, 10), evaluationEvent(0, 20, { averagedAccuracy: null }), evaluationEvent(0, 10)]
+    const results = [
+      evaluationEvent(1, 10),
+      evaluationEvent(0, 20, { averagedAccuracy: null }),
+      evaluationEvent(0, 10),
+    ]
     const table = workerTable(parseRunConfig({ workers: 2 }), results)
     const [names, ...rows] = table.map((row) => row.slice(0, 7))
-    expect(names).toEqual(['step', 'epoch', 'averagedAccuracy', 'averagedLoss', 'consensusDistance', 'accuracy 0', 'accuracy 1'])
+    expect(names).toEqual([
+      'step',
+      'epoch',
+      'averagedAccuracy',
+      'averagedLoss',
+      'consensusDistance',
+      'accuracy 0',
+      'accuracy 1',
+    ])
     expect(rows).toEqual([
       [10, 1, 0.6, 0.9, 0.25, 0.5, 0.4],
       [20, 2, null, 0.9, 0.25, 0.5, undefined],
@@ -110,9 +158,23 @@ describe('what every worker has reached', () => {
   })
 
   it('has the spread over the clients where there are any, because their workers have one model', () => {
-    const results = [0, 1].map((rank) => evaluationEvent(rank, 10, { accuracy: 0.5, clientsLow: 0.1 }))
-    const [names, row] = workerTable(parseRunConfig({ workers: 2, clients: 20, algorithm: { id: 'fedavg' } }), results)
-    expect(names).toEqual(['step', 'epoch', 'accuracy', 'loss', 'distanceFromStart', 'clientsLow', 'clientsMedian', 'clientsHigh'])
+    const results = [0, 1].map((rank) =>
+      evaluationEvent(rank, 10, { accuracy: 0.5, clientsLow: 0.1 }),
+    )
+    const [names, row] = workerTable(
+      parseRunConfig({ workers: 2, clients: 20, algorithm: { id: 'fedavg' } }),
+      results,
+    )
+    expect(names).toEqual([
+      'step',
+      'epoch',
+      'accuracy',
+      'loss',
+      'distanceFromStart',
+      'clientsLow',
+      'clientsMedian',
+      'clientsHigh',
+    ])
     expect(row.slice(2, 6)).toEqual([0.5, 1, 1, 0.1])
   })
 })

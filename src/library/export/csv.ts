@@ -1,6 +1,11 @@
 /* Tables that people open elsewhere: all events of a run, or what every worker has reached. */
 
-import { disagreementsIn, evaluationsByStep, type MetricHeader, type WorkerEvaluation } from '../../cluster/index.ts'
+import {
+  disagreementsIn,
+  evaluationsByStep,
+  type MetricHeader,
+  type WorkerEvaluation,
+} from '../../cluster/index.ts'
 import {
   hasClients,
   type MetricEvent,
@@ -13,7 +18,10 @@ import {
 
 const kindColumn = (kind: PayloadKind) => `${kind}Bytes` as const
 
-/** These columns keep their places, because programs may find them by position. Add new ones to `last`. */
+/**
+ * These columns keep their places, because programs may find them by position. Add new ones to
+ * `last`.
+ */
 const first = [
   'type',
   'rank',
@@ -58,25 +66,48 @@ const first = [
   'distanceFromStart',
 ]
 /** Fields with several values, which `flatten` spreads over columns of their own or leaves out. */
-const structured = ['payloadByKind', 'steps', 'sentBytes', 'serverScalars', 'model', 'gradient', 'direction', 'mainClasses', 'datasetCopy']
+const structured = [
+  'payloadByKind',
+  'steps',
+  'sentBytes',
+  'serverScalars',
+  'model',
+  'gradient',
+  'direction',
+  'mainClasses',
+  'datasetCopy',
+]
 const fields = metricEvent.options.flatMap((event) => Object.keys(event.shape))
 const last = [
-  ...['decodeMs', 'mixMs', 'personalizedAccuracy', 'copiesError', 'stateError', 'examples', 'averagedExamples'],
+  ...[
+    'decodeMs',
+    'mixMs',
+    'personalizedAccuracy',
+    'copiesError',
+    'stateError',
+    'examples',
+    'averagedExamples',
+  ],
   ...['gradientAngle', 'directionAngle', 'sketchedDistance', 'effectiveClasses'],
 ]
-const columns = [...new Set([...first, ...fields])].filter((name) => ![...structured, ...last].includes(name)).concat(last)
+const columns = [...new Set([...first, ...fields])]
+  .filter((name) => ![...structured, ...last].includes(name))
+  .concat(last)
 
 /**
- * CSV for programs: the first line is a comment with the header, then comes the table. Programs may count on this since the first release, so
- * spreadsheets, which take the first line for the names of the columns, get a file of their own.
+ * CSV for programs: the first line is a comment with the header, then comes the table. Programs may
+ * count on this since the first release, so spreadsheets, which take the first line for the names
+ * of the columns, get a file of their own.
  */
-export const toCsv = (header: MetricHeader, events: MetricEvent[]): string => `# ${JSON.stringify(header)}\r\n${csvOf(eventTable(events))}`
+export const toCsv = (header: MetricHeader, events: MetricEvent[]): string =>
+  `# ${JSON.stringify(header)}\r\n${csvOf(eventTable(events))}`
 
 /** The names of the columns, then a row per event. */
 export function eventTable(events: MetricEvent[]): Table {
   const sketched = new Map(disagreementsIn(events).map((figures) => [figures.step, figures]))
   const rows = events.map(
-    (event): Record<string, unknown> => (event.type === 'sketch' ? { ...event, ...sketched.get(event.step) } : flatten(event)),
+    (event): Record<string, unknown> =>
+      event.type === 'sketch' ? { ...event, ...sketched.get(event.step) } : flatten(event),
   )
   return [columns, ...rows.map((row) => columns.map((column) => row[column]))]
 }
@@ -109,27 +140,46 @@ function flatten(event: MetricEvent): Record<string, unknown> {
   }
 }
 
-const flattenKinds = (bytes: PayloadByKind) => Object.fromEntries(payloadKinds.map((kind) => [kindColumn(kind), bytes[kind]]))
+const flattenKinds = (bytes: PayloadByKind) =>
+  Object.fromEntries(payloadKinds.map((kind) => [kindColumn(kind), bytes[kind]]))
 
 /** What each worker has reached at an evaluation, and what all have in common. */
 const ofWorkers = ['accuracy', 'loss', 'distanceToMean', 'distanceFromStart'] as const
 const ofAll = ['averagedAccuracy', 'averagedLoss', 'consensusDistance'] as const
 /** Workers that play clients have the same model, and clients differ. */
-const ofClients = ['accuracy', 'loss', 'distanceFromStart', 'clientsLow', 'clientsMedian', 'clientsHigh'] as const
+const ofClients = [
+  'accuracy',
+  'loss',
+  'distanceFromStart',
+  'clientsLow',
+  'clientsMedian',
+  'clientsHigh',
+] as const
 
 /**
- * A row for each evaluation, and for each result a column for each worker, such as `accuracy 0`, `accuracy 1` and so on.
+ * A row for each evaluation, and for each result a column for each worker, such as `accuracy 0`,
+ * `accuracy 1` and so on.
  * @param results of all workers, in any order
  */
-export function workerTable(config: Pick<RunConfig, 'workers' | 'clients'>, results: Iterable<WorkerEvaluation>): Table {
+export function workerTable(
+  config: Pick<RunConfig, 'workers' | 'clients'>,
+  results: Iterable<WorkerEvaluation>,
+): Table {
   const common = hasClients(config) ? ofClients : ofAll
   const ranks = Array.from({ length: config.workers }, (_, rank) => rank)
-  const each = hasClients(config) ? [] : ofWorkers.flatMap((name) => ranks.map((rank) => ({ name, rank })))
+  const each = hasClients(config)
+    ? []
+    : ofWorkers.flatMap((name) => ranks.map((rank) => ({ name, rank })))
   return [
     ['step', 'epoch', ...common, ...each.map(({ name, rank }) => `${name} ${rank}`)],
     ...evaluationsByStep(results).map((workers) => {
       const [any] = workers.filter(Boolean)
-      return [any.step, any.epoch, ...common.map((name) => any[name]), ...each.map(({ name, rank }) => workers[rank]?.[name])]
+      return [
+        any.step,
+        any.epoch,
+        ...common.map((name) => any[name]),
+        ...each.map(({ name, rank }) => workers[rank]?.[name]),
+      ]
     }),
   ]
 }
@@ -147,8 +197,13 @@ interface Signs {
 export const sheetForms = ['0.5,1.5', '0,5;1,5', '0.5;1.5'] as const
 export type SheetForm = (typeof sheetForms)[number]
 
-/** The form that spreadsheets most likely expect. In Switzerland, it is a point with semicolons. @param language default: the browser's */
-export function usualSheetForm(language = new Intl.NumberFormat().resolvedOptions().locale): SheetForm {
+/**
+ * The form that spreadsheets most likely expect. In Switzerland, it is a point with semicolons.
+ * @param language default: the browser's
+ */
+export function usualSheetForm(
+  language = new Intl.NumberFormat().resolvedOptions().locale,
+): SheetForm {
   if (/-(CH|LI)\b/.test(language)) return '0.5;1.5'
   return decimalSignIn(language) === ',' ? '0,5;1,5' : '0.5,1.5'
 }
@@ -160,18 +215,33 @@ export function forSpreadsheets(table: Table, form: SheetForm): string {
 }
 
 /** Text that becomes cells when it is pasted into a spreadsheet. */
-export const forPasting = (table: Table, [, decimal]: SheetForm): string => csvOf(table, { decimal, separator: '\t' })
+export const forPasting = (table: Table, [, decimal]: SheetForm): string =>
+  csvOf(table, { decimal, separator: '\t' })
 
-/** Arabic and Persian spreadsheets read western digits too, and files from other countries have no others. */
+/**
+ * Arabic and Persian spreadsheets read western digits too, and files from other countries have no
+ * others.
+ */
 const decimalSignIn = (language: string) =>
-  new Intl.NumberFormat(language, { numberingSystem: 'latn' }).formatToParts(0.5).find(({ type }) => type === 'decimal')?.value
+  new Intl.NumberFormat(language, { numberingSystem: 'latn' })
+    .formatToParts(0.5)
+    .find(({ type }) => type === 'decimal')?.value
 
-export function csvOf(table: Table, { decimal = '.', separator = ',', lineEnd = '\r\n' }: Signs = {}): string {
-  const number = (value: number) => (decimal === ',' ? String(value).replace('.', ',') : String(value))
-  return table.map((row) => `${row.map((value) => cell(value, separator, number)).join(separator)}${lineEnd}`).join('')
+export function csvOf(
+  table: Table,
+  { decimal = '.', separator = ',', lineEnd = '\r\n' }: Signs = {},
+): string {
+  const number = (value: number) =>
+    decimal === ',' ? String(value).replace('.', ',') : String(value)
+  return table
+    .map((row) => `${row.map((value) => cell(value, separator, number)).join(separator)}${lineEnd}`)
+    .join('')
 }
 
-/** Quotes a value as in RFC 4180. Spreadsheets would run text that begins with = + - @ as a formula, and messages contain names chosen by others. */
+/**
+ * Quotes a value as in RFC 4180. Spreadsheets would run text that begins with = + - @ as a formula,
+ * and messages contain names chosen by others.
+ */
 function cell(value: unknown, separator: string, number: (value: number) => string): string {
   if (value === undefined || value === null || Number.isNaN(value)) return ''
   if (typeof value === 'number') return number(value)

@@ -1,6 +1,16 @@
 /** A table in Markdown, by default padded so that it is readable on a terminal too. */
-export function markdownTable(header: string[], cells: string[][], { isAligned = true } = {}): string {
-  const widths = header.map((name, i) => (isAligned ? Math.max(name.length, ...cells.map((row) => row[i].length)) : 1))
+export function markdownTable(
+  header: string[],
+  cells: string[][],
+  { isAligned = true } = {},
+): string {
+  const widths = header.map((name, i) =>
+    isAligned ? Math.max(name.length, ...cells.map((row) => row[i].length)) : 1,
+  )
   const line = (row: string[]) => `| ${row.map((cell, i) => cell.padEnd(widths[i])).join(' | ')} |`
-  return [line(header), `|${widths.map((width) => '-'.repeat(width + 2)).join('|')}|`, ...cells.map(line)].join('\n')
+  return [
+    line(header),
+    `|${widths.map((width) => '-'.repeat(width + 2)).join('|')}|`,
+    ...cells.map(line),
+  ].join('\n')
 }

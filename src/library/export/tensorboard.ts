@@ -1,4 +1,7 @@
-/* Metrics as an event file of TensorBoard: TFRecords, each with an `Event` of tensorboard/compat/proto/event.proto. */
+/*
+ * Metrics as an event file of TensorBoard: TFRecords, each with an `Event` of
+ * tensorboard/compat/proto/event.proto.
+ */
 
 import crc32c from 'crc-32/crc32c.js'
 import { PbfWriter } from 'pbf'
@@ -53,25 +56,42 @@ export async function* eventRecords(
             learning_rate: event.learningRate,
             megabytes_sent: (event.payloadBytes + event.framingBytes) / 1e6,
           })
-        : tagged(whose, { [event.r2 === null ? 'accuracy' : 'r2']: event.r2 ?? event.accuracy, test_loss: event.loss })
+        : tagged(whose, {
+            [event.r2 === null ? 'accuracy' : 'r2']: event.r2 ?? event.accuracy,
+            test_loss: event.loss,
+          })
     if (event.type === 'evaluation' && !averagedAt.has(event.step)) {
       averagedAt.add(event.step)
-      const score = { [event.r2 === null ? 'accuracy' : 'r2']: event.averagedR2 ?? event.averagedAccuracy }
+      const score = {
+        [event.r2 === null ? 'accuracy' : 'r2']: event.averagedR2 ?? event.averagedAccuracy,
+      }
       scalars.push(
         ...tagged('averaged_model', { ...score, test_loss: event.averagedLoss }),
         ...tagged('all', { consensus_distance: event.consensusDistance }),
       )
     }
-    yield recordOf(startSeconds + event.seconds, event.step, (to) => to.writeMessage(5, writeSummary, scalars))
+    yield recordOf(startSeconds + event.seconds, event.step, (to) =>
+      to.writeMessage(5, writeSummary, scalars),
+    )
   }
-  for (const { step, gradientAngle, directionAngle, sketchedDistance } of disagreementsIn(sketches)) {
-    const scalars = tagged('all', { gradient_angle: gradientAngle, direction_angle: directionAngle, sketched_distance: sketchedDistance })
-    yield recordOf(startSeconds + (sketchedAt.get(step) ?? 0), step, (to) => to.writeMessage(5, writeSummary, scalars))
+  for (const { step, gradientAngle, directionAngle, sketchedDistance } of disagreementsIn(
+    sketches,
+  )) {
+    const scalars = tagged('all', {
+      gradient_angle: gradientAngle,
+      direction_angle: directionAngle,
+      sketched_distance: sketchedDistance,
+    })
+    yield recordOf(startSeconds + (sketchedAt.get(step) ?? 0), step, (to) =>
+      to.writeMessage(5, writeSummary, scalars),
+    )
   }
 }
 
 const tagged = (whose: string, values: Record<string, number | null>): Scalar[] =>
-  Object.entries(values).flatMap(([name, value]): Scalar[] => (value === null || Number.isNaN(value) ? [] : [[`${name}/${whose}`, value]]))
+  Object.entries(values).flatMap(([name, value]): Scalar[] =>
+    value === null || Number.isNaN(value) ? [] : [[`${name}/${whose}`, value]],
+  )
 
 function writeSummary(scalars: Scalar[], to: PbfWriter): void {
   for (const scalar of scalars) to.writeMessage(1, writeScalar, scalar)
@@ -83,7 +103,11 @@ function writeScalar([tag, value]: Scalar, to: PbfWriter): void {
 }
 
 /** The length of the event in 64 bits, the checksum of that, the event, and its checksum. */
-function recordOf(wallSeconds: number, step: number, writeContent: (event: PbfWriter) => void): Uint8Array<ArrayBuffer> {
+function recordOf(
+  wallSeconds: number,
+  step: number,
+  writeContent: (event: PbfWriter) => void,
+): Uint8Array<ArrayBuffer> {
   const event = new PbfWriter()
   event.writeDoubleField(1, wallSeconds)
   if (step > 0) event.writeVarintField(2, step)

@@ -1,4 +1,7 @@
-/* Choices as text, which is how the form, links, flags and sweeps have them. A draft holds only what was chosen; the resolver knows the rest. */
+/*
+ * Choices as text, which is how the form, links, flags and sweeps have them. A draft holds only
+ * what was chosen; the resolver knows the rest.
+ */
 
 import {
   canLearn,
@@ -34,29 +37,49 @@ export interface CheckedDraft {
   issues: Record<string, string>
 }
 
-/** Reads the numbers and lists in a draft. What cannot be read stays text, for the resolver to refuse. */
+/**
+ * Reads the numbers and lists in a draft. What cannot be read stays text, for the resolver to
+ * refuse.
+ */
 export const chosenIn = (draft: Draft): Values =>
-  Object.fromEntries(Object.entries(draft).map(([path, typed]) => [path, valueIn(fieldAt.get(path), typed)]))
+  Object.fromEntries(
+    Object.entries(draft).map(([path, typed]) => [path, valueIn(fieldAt.get(path), typed)]),
+  )
 
 function valueIn(field: FieldSpec | undefined, typed: string | boolean): unknown {
-  if (field?.kind === 'number' && typeof typed === 'string') return readNumber(typed, field).value ?? typed
-  if (field?.kind === 'choice' && field.isNumeric) return field.options.includes(String(typed)) ? Number(typed) : typed
+  if (field?.kind === 'number' && typeof typed === 'string')
+    return readNumber(typed, field).value ?? typed
+  if (field?.kind === 'choice' && field.isNumeric)
+    return field.options.includes(String(typed)) ? Number(typed) : typed
   return field?.kind === 'names' ? splitNames(String(typed)).filter((name) => name !== '') : typed
 }
 
-const typedOf = (value: unknown) => (Array.isArray(value) ? joinNames(value) : typeof value === 'boolean' ? value : String(value))
+const typedOf = (value: unknown) =>
+  Array.isArray(value) ? joinNames(value) : typeof value === 'boolean' ? value : String(value)
 
 /** Writes settings as text, every one of them. */
 export const draftOf = (settings: object): Draft =>
-  Object.fromEntries(Object.entries(chosenOf(settings)).map(([path, value]) => [path, typedOf(value)]))
+  Object.fromEntries(
+    Object.entries(chosenOf(settings)).map(([path, value]) => [path, typedOf(value)]),
+  )
 
 /** The fewest choices that mean these settings, with the name of a recipe if that saves any. */
-export function draftFor(settings: object, options: ResolveOptions = { frontEnd: 'form' }, kept: Values = {}): Draft {
+export function draftFor(
+  settings: object,
+  options: ResolveOptions = { frontEnd: 'form' },
+  kept: Values = {},
+): Draft {
   const wanted = chosenOf(settings)
   const candidates = options.data || 'recipe' in kept ? [] : recipeNames
-  const fitting = candidates.filter((name) => (namedRecipes[name].choices as Values).model === wanted.model)
-  const ways = [kept, ...fitting.map((recipe) => ({ recipe, ...kept }))].map((start) => choicesFor(wanted, options, start))
-  return draftOf(ways.reduce((best, one) => (Object.keys(one).length < Object.keys(best).length ? one : best)))
+  const fitting = candidates.filter(
+    (name) => (namedRecipes[name].choices as Values).model === wanted.model,
+  )
+  const ways = [kept, ...fitting.map((recipe) => ({ recipe, ...kept }))].map((start) =>
+    choicesFor(wanted, options, start),
+  )
+  return draftOf(
+    ways.reduce((best, one) => (Object.keys(one).length < Object.keys(best).length ? one : best)),
+  )
 }
 
 const known = new WeakMap<Draft, Resolved>()
@@ -72,14 +95,21 @@ export const plannedIn = (draft: Draft): RunConfig => resolvedDraft(draft).confi
 
 export function checkDraft(draft: Draft): CheckedDraft {
   const { config, issues } = resolvedDraft(draft)
-  return { config: issues.length > 0 ? null : config, issues: Object.fromEntries(issues.map(({ field, message }) => [field, message])) }
+  return {
+    config: issues.length > 0 ? null : config,
+    issues: Object.fromEntries(issues.map(({ field, message }) => [field, message])),
+  }
 }
 
 /** The fields whose values a run keeps. The models are those for its data. */
 export function activeFields(draft: Draft, also: readonly string[] = []): FieldSpec[] {
   const resolved = resolvedDraft(draft)
   return runFields
-    .flatMap((field) => (field.kind === 'variant' ? [field, ...field.variants[String(resolved.values[field.path])]] : field))
+    .flatMap((field) =>
+      field.kind === 'variant'
+        ? [field, ...field.variants[String(resolved.values[field.path])]]
+        : field,
+    )
     .filter(({ path }) => isKept(resolved, path) || also.includes(path))
     .map((field) => (field.path === 'model' ? modelFieldFor(modelsFor(resolved.config)) : field))
 }
@@ -88,7 +118,9 @@ export function activeFields(draft: Draft, also: readonly string[] = []): FieldS
 const modelFields = new Map<readonly string[], FieldSpec>()
 
 function modelFieldFor(models: readonly string[]): FieldSpec {
-  const field = modelFields.get(models) ?? ({ ...fieldAt.get('model'), options: [...models], initial: models[0] } as FieldSpec)
+  const field =
+    modelFields.get(models) ??
+    ({ ...fieldAt.get('model'), options: [...models], initial: models[0] } as FieldSpec)
   modelFields.set(models, field)
   return field
 }
@@ -96,40 +128,73 @@ function modelFieldFor(models: readonly string[]): FieldSpec {
 /** Tabs bring their own data already divided, and nobody says who has written a text. */
 const ofDivision = ['heldOutImages', 'partition', 'alpha', 'classesPerWorker', 'sizeAlpha', 'shift']
 
-/** Whether the dashboard asks for a field. In a room, the number of tabs is that of the workers; simulated workers have no links. */
+/**
+ * Whether the dashboard asks for a field. In a room, the number of tabs is that of the workers;
+ * simulated workers have no links.
+ */
 export function isAsked(path: string, draft: Draft, simulated: boolean): boolean {
   const { config, values, unused } = resolvedDraft(draft)
-  if (path === 'table' || path === (simulated ? 'links' : 'workers') || unused.get(path) === 'inert') return false
+  if (
+    path === 'table' ||
+    path === (simulated ? 'links' : 'workers') ||
+    unused.get(path) === 'inert'
+  )
+    return false
   // New runs that freeze BatchNorm get a later trainer than the schema's default.
-  if (path === 'trainerVersion' && config.freezeBatchNorm > 0 && path in draft && !unused.has(path)) return true
+  if (path === 'trainerVersion' && config.freezeBatchNorm > 0 && path in draft && !unused.has(path))
+    return true
   if (settings[path]?.isForOldRuns) return String(values[path]) !== fieldAt.get(path)?.initial
-  return !(userDataOf(config) && (ofDivision.includes(path) || (path === 'classNames' && isText(config.dataset))))
+  return !(
+    userDataOf(config) &&
+    (ofDivision.includes(path) || (path === 'classNames' && isText(config.dataset)))
+  )
 }
 
-/** The fields that the dashboard asks for. An uncompressed run has no use for the bits, but choosing fewer is how it becomes a compressed one. */
+/**
+ * The fields that the dashboard asks for. An uncompressed run has no use for the bits, but choosing
+ * fewer is how it becomes a compressed one.
+ */
 export const askedFields = (draft: Draft, simulated: boolean): FieldSpec[] =>
-  activeFields(draft, findAlgorithm(plannedIn(draft).algorithm)?.compressible ? ['valueBits'] : []).filter(({ path }) =>
-    isAsked(path, draft, simulated),
-  )
+  activeFields(
+    draft,
+    findAlgorithm(plannedIn(draft).algorithm)?.compressible ? ['valueBits'] : [],
+  ).filter(({ path }) => isAsked(path, draft, simulated))
 
 /** What the field shows: the text that was typed, or else the value that the run gets. */
 export const fieldValue = (draft: Draft, { path, initial }: FieldSpec): string | boolean =>
   draft[path] ?? typedOf(resolvedDraft(draft).values[path] ?? initial)
 
-export const without = (draft: Draft, ...paths: string[]): Draft => valuesWhere(draft, (path) => !paths.includes(path))
+export const without = (draft: Draft, ...paths: string[]): Draft =>
+  valuesWhere(draft, (path) => !paths.includes(path))
 
-/** Returns the draft with another value in a field. A recipe replaces the choices that it makes itself, and other data a model that cannot learn from it. */
+/**
+ * Returns the draft with another value in a field. A recipe replaces the choices that it makes
+ * itself, and other data a model that cannot learn from it.
+ */
 export function changed(draft: Draft, path: string, value: string | boolean): Draft {
   // With user data, the form does not ask for the partition, so it could not be corrected.
-  const losesIndices = path === 'dataset' && draft.partition === 'own-indices' && userDataOf({ dataset: String(value) })
+  const losesIndices =
+    path === 'dataset' &&
+    draft.partition === 'own-indices' &&
+    userDataOf({ dataset: String(value) })
   const next = { ...(losesIndices ? without(draft, 'partition', 'indices') : draft), [path]: value }
   if (path === 'recipe') {
     const { origins } = resolvedDraft({ recipe: value })
     const hasLength = [origins.steps, origins.epochs].includes('recipe')
-    const others = without(draft, 'recipe', ...(value === 'usual' ? [] : ['startFrom']), ...(hasLength ? ['steps', 'epochs'] : []))
-    return { ...(value !== 'usual' && { recipe: value }), ...valuesWhere(others, (other) => origins[other] !== 'recipe') }
+    const others = without(
+      draft,
+      'recipe',
+      ...(value === 'usual' ? [] : ['startFrom']),
+      ...(hasLength ? ['steps', 'epochs'] : []),
+    )
+    return {
+      ...(value !== 'usual' && { recipe: value }),
+      ...valuesWhere(others, (other) => origins[other] !== 'recipe'),
+    }
   }
-  if (path === 'valueBits' && draft.compressUpdates === false) return without(next, 'compressUpdates')
-  if (!['dataset', 'startFrom'].includes(path) || canLearn(plannedIn(next).model, plannedIn(next))) return next
+  if (path === 'valueBits' && draft.compressUpdates === false)
+    return without(next, 'compressUpdates')
+  if (!['dataset', 'startFrom'].includes(path) || canLearn(plannedIn(next).model, plannedIn(next)))
+    return next
   return { ...without(next, 'model', 'recipe', 'startFrom'), [path]: value }
 }

@@ -48,7 +48,10 @@ interface JsonSchema {
   oneOf?: JsonSchema[]
 }
 
-/** Returns the fields of a zod object schema. Throws an error that names the field if the form cannot edit it. */
+/**
+ * Returns the fields of a zod object schema. Throws an error that names the field if the form
+ * cannot edit it.
+ */
 export function fieldsOf(schema: z.ZodType): FieldSpec[] {
   const json = z.toJSONSchema(schema, { io: 'input' }) as JsonSchema
   return Object.entries(json.properties ?? {}).map(([name, field]) => fieldOf(name, field))
@@ -60,18 +63,37 @@ function fieldOf(path: string, schema: JsonSchema): FieldSpec {
   if (schema.enum) {
     const options = schema.enum.map(String)
     const isNumeric = schema.type === 'number' && { isNumeric: true as const }
-    return { path, help, kind: 'choice', options, initial: String(schema.default ?? options[0]), ...isNumeric }
+    return {
+      path,
+      help,
+      kind: 'choice',
+      options,
+      initial: String(schema.default ?? options[0]),
+      ...isNumeric,
+    }
   }
   switch (schema.type) {
     case 'boolean':
       return { path, help, kind: 'switch', initial: schema.default === true }
     case 'string':
-      return { path, help, kind: schema.format === 'lines' ? 'lines' : 'text', initial: String(schema.default ?? '') }
+      return {
+        path,
+        help,
+        kind: schema.format === 'lines' ? 'lines' : 'text',
+        initial: String(schema.default ?? ''),
+      }
     case 'array':
       return { path, help, kind: 'names', initial: '' }
     case 'integer':
     case 'number':
-      return { path, help, kind: 'number', integer: schema.type === 'integer', initial: Number(schema.default ?? 0), ...rangeOf(schema) }
+      return {
+        path,
+        help,
+        kind: 'number',
+        integer: schema.type === 'integer',
+        initial: Number(schema.default ?? 0),
+        ...rangeOf(schema),
+      }
     default:
       throw new Error(
         `the form cannot edit the field ${path} of type ${schema.type}; expected a choice, a switch, a number, text, names or a union`,
@@ -79,7 +101,12 @@ function fieldOf(path: string, schema: JsonSchema): FieldSpec {
   }
 }
 
-function variantOf(path: string, help: string, schema: JsonSchema, members: JsonSchema[]): FieldSpec {
+function variantOf(
+  path: string,
+  help: string,
+  schema: JsonSchema,
+  members: JsonSchema[],
+): FieldSpec {
   const variants = Object.fromEntries(
     members.map(({ properties: { id, ...others } = {} }) => [
       String(id?.const),
@@ -91,7 +118,12 @@ function variantOf(path: string, help: string, schema: JsonSchema, members: Json
   return { path: `${path}.id`, help, kind: 'variant', options, initial, variants }
 }
 
-function rangeOf({ minimum, maximum, exclusiveMinimum, exclusiveMaximum }: JsonSchema): NumberRange {
+function rangeOf({
+  minimum,
+  maximum,
+  exclusiveMinimum,
+  exclusiveMaximum,
+}: JsonSchema): NumberRange {
   return {
     ...(minimum !== undefined && { min: minimum }),
     // zod limits every integer to the safe integers, which says nothing useful to the user.
@@ -105,7 +137,9 @@ function rangeOf({ minimum, maximum, exclusiveMinimum, exclusiveMaximum }: JsonS
 export const runFields: FieldSpec[] = fieldsOf(configFields)
 
 export const allFields = (fields: readonly FieldSpec[]): FieldSpec[] =>
-  fields.flatMap((field) => (field.kind === 'variant' ? [field, ...Object.values(field.variants).flat()] : [field]))
+  fields.flatMap((field) =>
+    field.kind === 'variant' ? [field, ...Object.values(field.variants).flat()] : [field],
+  )
 
 /** It is chosen like a setting, but is no part of a configuration. */
 export const recipeField = {
@@ -117,19 +151,26 @@ export const recipeField = {
 } satisfies FieldSpec
 
 /** Of a hyperparameter that several algorithms share, this has the last. */
-export const fieldAt: ReadonlyMap<string, FieldSpec> = new Map([recipeField, ...allFields(runFields)].map((field) => [field.path, field]))
+export const fieldAt: ReadonlyMap<string, FieldSpec> = new Map(
+  [recipeField, ...allFields(runFields)].map((field) => [field.path, field]),
+)
 
 /** A field's default in flags and sweeps. */
-export const scriptDefault = ({ path, initial }: FieldSpec) => (scriptDefaults as Values)[path] ?? initial
+export const scriptDefault = ({ path, initial }: FieldSpec) =>
+  (scriptDefaults as Values)[path] ?? initial
 
 type PlacedFlag = Pick<FieldSpec, 'path'>
 
 export const nameOf = ({ path }: PlacedFlag): string => camelName(path)
 
 /** `localSteps` -> --local-steps */
-export const asFlag = (name: string): string => `--${name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`
+export const asFlag = (name: string): string =>
+  `--${name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`
 
-/** The flag by its standard name: `algorithm.localSteps` -> --local-steps, `privacy.noise` -> --noise-multiplier */
+/**
+ * The flag by its standard name: `algorithm.localSteps` -> --local-steps, `privacy.noise` ->
+ * --noise-multiplier
+ */
 export const flagOf = (field: PlacedFlag): string => asFlag(writtenName(field.path))
 
 /** The flag and what it takes: `--local-steps <number>` */
@@ -146,7 +187,8 @@ export function usageOf(field: FieldSpec): string {
   return `${flagOf(field)} ${values[field.kind]}`
 }
 
-export const isHyperparameter = ({ path }: PlacedFlag) => path.startsWith('algorithm.') && path !== 'algorithm.id'
+export const isHyperparameter = ({ path }: PlacedFlag) =>
+  path.startsWith('algorithm.') && path !== 'algorithm.id'
 
 /** The hyperparameters of each algorithm, by its id. */
 export function algorithmFields(): Record<string, FieldSpec[]> {

@@ -1,6 +1,14 @@
-/* Settings that flags and sweeps take from a file: `--topology barbell.edgelist` chooses `own-graph`, and the setting `graph` gets the content. */
+/*
+ * Settings that flags and sweeps take from a file: `--topology barbell.edgelist` chooses
+ * `own-graph`, and the setting `graph` gets the content.
+ */
 
-import { MAX_GRAPH_FILE_LENGTH, MAX_INDICES_FILE_LENGTH, readGraph, readIndices } from '../../engine/index.ts'
+import {
+  MAX_GRAPH_FILE_LENGTH,
+  MAX_INDICES_FILE_LENGTH,
+  readGraph,
+  readIndices,
+} from '../../engine/index.ts'
 
 interface FileSetting {
   /** the choice that may be the name of a file */
@@ -34,10 +42,18 @@ export const fileSettings: readonly FileSetting[] = [
   },
 ]
 
-export const isFileContent = (path: string): boolean => fileSettings.some(({ content }) => content === path)
+export const isFileContent = (path: string): boolean =>
+  fileSettings.some(({ content }) => content === path)
 
-/** Servers refuse addresses of more than 8,000 characters, in which a semicolon takes three, and the shell of Windows such commands. */
+/**
+ * Servers refuse addresses of more than 8,000 characters, in which a semicolon takes three, and the
+ * shell of Windows such commands.
+ */
 const MAX_QUOTED_LENGTH = 2_000
 
-/** Whether links and commands must do without a value. Settings that lack it are refused, so it is never lost in silence. */
-export const isTooLongToQuote = (path: string, value: unknown): boolean => isFileContent(path) && String(value).length > MAX_QUOTED_LENGTH
+/**
+ * Whether links and commands must do without a value. Settings that lack it are refused, so it is
+ * never lost in silence.
+ */
+export const isTooLongToQuote = (path: string, value: unknown): boolean =>
+  isFileContent(path) && String(value).length > MAX_QUOTED_LENGTH

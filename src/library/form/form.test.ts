@@ -31,7 +31,14 @@ describe('fieldsOf', () => {
     )
     expect(fields).toEqual([
       { path: 'color', help: 'which', kind: 'choice', options: ['red', 'blue'], initial: 'blue' },
-      { path: 'size', help: '', kind: 'choice', options: ['1', '2'], initial: '2', isNumeric: true },
+      {
+        path: 'size',
+        help: '',
+        kind: 'choice',
+        options: ['1', '2'],
+        initial: '2',
+        isNumeric: true,
+      },
       { path: 'on', help: '', kind: 'switch', initial: true },
       { path: 'title', help: '', kind: 'text', initial: 'none' },
       { path: 'count', help: '', kind: 'number', integer: true, initial: 3, min: 2, max: 9 },
@@ -42,13 +49,28 @@ describe('fieldsOf', () => {
         kind: 'variant',
         options: ['a', 'b'],
         initial: 'b',
-        variants: { a: [{ path: 'method.beta', help: '', kind: 'number', integer: false, initial: 0.9, min: 0, below: 1 }], b: [] },
+        variants: {
+          a: [
+            {
+              path: 'method.beta',
+              help: '',
+              kind: 'number',
+              integer: false,
+              initial: 0.9,
+              min: 0,
+              below: 1,
+            },
+          ],
+          b: [],
+        },
       },
     ])
   })
 
   it('refuses a field that no input can edit, by name', () => {
-    expect(() => fieldsOf(z.object({ title: z.record(z.string(), z.string()) }))).toThrow(/cannot edit the field title/)
+    expect(() => fieldsOf(z.object({ title: z.record(z.string(), z.string()) }))).toThrow(
+      /cannot edit the field title/,
+    )
   })
 
   it('describes ranges in words', () => {
@@ -62,12 +84,23 @@ describe('fieldsOf', () => {
 describe('drafts', () => {
   it('offer the models that can learn from the data set, and none of its looks for text', () => {
     const modelOf = (draft: Draft) => activeFields(draft).find(({ path }) => path === 'model')
-    expect(modelOf({})).toMatchObject({ initial: 'cnn-tiny', options: expect.not.arrayContaining(['gpt-tiny']) })
-    expect(modelOf({ dataset: 'speeches' })).toMatchObject({ initial: 'gpt-tiny', options: ['gpt-tiny', 'gpt-small'] })
+    expect(modelOf({})).toMatchObject({
+      initial: 'cnn-tiny',
+      options: expect.not.arrayContaining(['gpt-tiny']),
+    })
+    expect(modelOf({ dataset: 'speeches' })).toMatchObject({
+      initial: 'gpt-tiny',
+      options: ['gpt-tiny', 'gpt-small'],
+    })
     const text = changed({ model: 'vit', shift: 'blur', steps: '7' }, 'dataset', 'speeches')
     expect(checkDraft(text).config).toMatchObject({ model: 'gpt-tiny', shift: 'none', steps: 7 })
-    expect(checkDraft(changed({ ...text, model: 'gpt-small' }, 'dataset', 'mnist')).config?.model).toBe('cnn-tiny')
-    expect(changed({ model: 'vit' }, 'dataset', 'mnist')).toEqual({ model: 'vit', dataset: 'mnist' })
+    expect(
+      checkDraft(changed({ ...text, model: 'gpt-small' }, 'dataset', 'mnist')).config?.model,
+    ).toBe('cnn-tiny')
+    expect(changed({ model: 'vit' }, 'dataset', 'mnist')).toEqual({
+      model: 'vit',
+      dataset: 'mnist',
+    })
   })
 
   it('are the default configuration when empty', () => {
@@ -75,24 +108,51 @@ describe('drafts', () => {
   })
 
   it('keep what was typed and say what is wrong beside its field', () => {
-    const { config, issues } = checkDraft({ alpha: '-1', batchSize: 'abc', learningRate: '', 'algorithm.beta': '1' })
+    const { config, issues } = checkDraft({
+      alpha: '-1',
+      batchSize: 'abc',
+      learningRate: '',
+      'algorithm.beta': '1',
+    })
     expect(config).toBeNull()
-    expect(Object.keys(issues).sort()).toEqual(['algorithm.beta', 'alpha', 'batchSize', 'learningRate'])
+    expect(Object.keys(issues).sort()).toEqual([
+      'algorithm.beta',
+      'alpha',
+      'batchSize',
+      'learningRate',
+    ])
     expect(issues.batchSize).toContain('"abc"')
   })
 
   it('have numbers as people write them', () => {
-    const typed = { learningRate: '0,005', trainImages: '1,000', steps: '1 500', alpha: '1.000', 'algorithm.beta': '0,5' }
+    const typed = {
+      learningRate: '0,005',
+      trainImages: '1,000',
+      steps: '1 500',
+      alpha: '1.000',
+      'algorithm.beta': '0,5',
+    }
     const { config, issues } = checkDraft(typed)
     expect(issues).toEqual({})
-    expect(config).toMatchObject({ learningRate: 0.005, trainImages: 1_000, steps: 1_500, alpha: 1, algorithm: { beta: 0.5 } })
+    expect(config).toMatchObject({
+      learningRate: 0.005,
+      trainImages: 1_000,
+      steps: 1_500,
+      alpha: 1,
+      algorithm: { beta: 0.5 },
+    })
   })
 
   it('have the size of own images as a number, and say which there are', () => {
     const own = { dataset: 'own', classNames: 'cat, dog' }
     expect(checkDraft({ ...own, pictureSize: '64' }).config?.pictureSize).toBe(64)
-    expect(checkDraft({ ...own, pictureSize: '225' }).issues).toEqual({ pictureSize: expect.stringMatching(/225.*224/) })
-    expect(checkDraft({ pictureSize: '64' }).config?.pictureSize, 'other images are not scaled').toBe(32)
+    expect(checkDraft({ ...own, pictureSize: '225' }).issues).toEqual({
+      pictureSize: expect.stringMatching(/225.*224/),
+    })
+    expect(
+      checkDraft({ pictureSize: '64' }).config?.pictureSize,
+      'other images are not scaled',
+    ).toBe(32)
   })
 
   it('leave out fields of variants that are not chosen', () => {
@@ -107,22 +167,40 @@ describe('drafts', () => {
     ['gmc', ['compressor.id', 'aggregation', 'float16']],
     ['local', []],
   ])('of %s have of the exchange only what it uses', (id, used) => {
-    const exchange = ['compressor.id', 'resetCompressor.id', 'topology', 'aggregation', 'float16', 'maxStaleRounds', 'dropRate']
+    const exchange = [
+      'compressor.id',
+      'resetCompressor.id',
+      'topology',
+      'aggregation',
+      'float16',
+      'maxStaleRounds',
+      'dropRate',
+    ]
     const active = activeFields({ 'algorithm.id': id }).map((field) => field.path)
     expect(exchange.filter((path) => active.includes(path)).sort()).toEqual([...used].sort())
   })
 
   it('ask for an optimizer where the algorithm leaves it open, and then for no momentum of the algorithm', () => {
     const active = (draft: Record<string, string>) => activeFields(draft).map((field) => field.path)
-    expect(active({ 'algorithm.id': 'd-sum', 'optimizer.id': 'adam' })).not.toContain('optimizer.id')
-    expect(active({ 'algorithm.id': 'diloco' })).toEqual(expect.arrayContaining(['optimizer.id', 'algorithm.beta']))
+    expect(active({ 'algorithm.id': 'd-sum', 'optimizer.id': 'adam' })).not.toContain(
+      'optimizer.id',
+    )
+    expect(active({ 'algorithm.id': 'diloco' })).toEqual(
+      expect.arrayContaining(['optimizer.id', 'algorithm.beta']),
+    )
     const withAdam = active({ 'algorithm.id': 'diloco', 'optimizer.id': 'adam' })
-    expect(withAdam).toEqual(expect.arrayContaining(['optimizer.beta1', 'optimizer.epsilon', 'algorithm.outerBeta']))
+    expect(withAdam).toEqual(
+      expect.arrayContaining(['optimizer.beta1', 'optimizer.epsilon', 'algorithm.outerBeta']),
+    )
     expect(withAdam).not.toContain('algorithm.beta')
   })
 
   it('give back the configuration they were made of', () => {
-    const config = parseRunConfig({ algorithm: { id: 'gossip-msgd', option: 'nesterov' }, weightDecay: 1e-4, augment: false })
+    const config = parseRunConfig({
+      algorithm: { id: 'gossip-msgd', option: 'nesterov' },
+      weightDecay: 1e-4,
+      augment: false,
+    })
     expect(checkDraft(draftOf(config)).config).toEqual(config)
   })
 

@@ -1,4 +1,7 @@
-/* The form's choice of a short or a full run. A named recipe that counts epochs is a full run by itself, and everything else a short one. */
+/*
+ * The form's choice of a short or a full run. A named recipe that counts epochs is a full run by
+ * itself, and everything else a short one.
+ */
 
 import { chosenIn, type Draft, draftOf, resolvedDraft, without } from './draft.ts'
 
@@ -6,8 +9,13 @@ export type RunLength = 'short' | 'full'
 
 const FULL_EPOCHS = 10
 
-/** The epochs of each length; undefined for the one that the draft has if nobody says how long it is. */
-export function lengthsOf(draft: Draft): Partial<Record<RunLength, number>> & { fullEpochs: number } {
+/**
+ * The epochs of each length; undefined for the one that the draft has if nobody says how long it
+ * is.
+ */
+export function lengthsOf(
+  draft: Draft,
+): Partial<Record<RunLength, number>> & { fullEpochs: number } {
   const { origins, config } = resolvedDraft(without(draft, 'steps', 'epochs'))
   return origins.epochs === 'recipe'
     ? { short: config.epochs / 10, fullEpochs: config.epochs }
@@ -22,5 +30,9 @@ export const withLength = (draft: Draft, length: RunLength): Draft => ({
 /** Null for a length that somebody has typed. */
 export function lengthIn(draft: Draft): RunLength | null {
   const [lengths, { steps, epochs }] = [lengthsOf(draft), chosenIn(draft)]
-  return (['short', 'full'] as const).find((length) => steps === undefined && lengths[length] === epochs) ?? null
+  return (
+    (['short', 'full'] as const).find(
+      (length) => steps === undefined && lengths[length] === epochs,
+    ) ?? null
+  )
 }

@@ -9,7 +9,12 @@ const publicServer = { peer: '0.peerjs.com:443/', secure: true, ice: ['stun:stun
 it('takes the PeerServer beside the pages, and no ICE servers', () => {
   const server = { host: 'localhost', port: 8080, path: '/peer', secure: false }
   expect(connectionOf(http, {})).toEqual({ server, own: true, iceServers: [], problems: [] })
-  expect(connectionOf(https, {}).server).toEqual({ host: 'lab.example', port: 443, path: '/peer', secure: true })
+  expect(connectionOf(https, {}).server).toEqual({
+    host: 'lab.example',
+    port: 443,
+    path: '/peer',
+    secure: true,
+  })
 })
 
 it('takes what the settings of the host say', () => {
@@ -19,14 +24,27 @@ it('takes what the settings of the host say', () => {
     iceServers: [{ urls: 'stun:stun.example:3478' }],
     problems: [],
   })
-  expect(connectionOf(http, { ice: ['stun:a'] })).toMatchObject({ own: true, iceServers: [{ urls: 'stun:a' }] })
+  expect(connectionOf(http, { ice: ['stun:a'] })).toMatchObject({
+    own: true,
+    iceServers: [{ urls: 'stun:a' }],
+  })
 })
 
 it('takes what the address says before it', () => {
   const asked = (query: string, page = http) => connectionOf(new URL(query, page), publicServer)
   // `secure` in the settings applies only to the server in the settings.
-  expect(asked('?peer=peers.example:9000/p').server).toEqual({ host: 'peers.example', port: 9000, path: '/p', secure: false })
-  expect(asked('?peer=peers.example&secure=true').server).toEqual({ host: 'peers.example', port: 443, path: '/peer', secure: true })
+  expect(asked('?peer=peers.example:9000/p').server).toEqual({
+    host: 'peers.example',
+    port: 9000,
+    path: '/p',
+    secure: false,
+  })
+  expect(asked('?peer=peers.example&secure=true').server).toEqual({
+    host: 'peers.example',
+    port: 443,
+    path: '/peer',
+    secure: true,
+  })
   expect(asked('?peer=127.0.0.1:9000&secure=false', https).server.secure).toBe(false)
   expect(asked('?ice=stun:a&ice=turn:u:p@b:3478').iceServers).toEqual([
     { urls: 'stun:a' },
@@ -35,7 +53,10 @@ it('takes what the address says before it', () => {
 })
 
 it('leaves out what is wrong and says so', () => {
-  const { server, iceServers, problems } = connectionOf(new URL('?peer=:::&secure=maybe&ice=stun:a&ice=nonsense', http), {})
+  const { server, iceServers, problems } = connectionOf(
+    new URL('?peer=:::&secure=maybe&ice=stun:a&ice=nonsense', http),
+    {},
+  )
   expect(server).toEqual({ host: 'localhost', port: 8080, path: '/peer', secure: false })
   expect(iceServers).toEqual([{ urls: 'stun:a' }])
   expect(problems.map(({ field }) => field)).toEqual(['peer', 'secure', 'ice'])

@@ -3,7 +3,9 @@ import { countByKind, countFrame } from '../wire/frame-count.ts'
 import { addBytes, addPayload, type Ledger, type LinkCounts } from '../wire/ledger.ts'
 import type { PeerId } from '../wire/types.ts'
 
-/** A shared worker takes far less time to start. If its script cannot be loaded, it never answers. */
+/**
+ * A shared worker takes far less time to start. If its script cannot be loaded, it never answers.
+ */
 const ANSWER_LIMIT_MS = 10_000
 
 /** A worker's first message to the switchboard of its browser. Only tabs in a run know its id. */
@@ -13,8 +15,8 @@ export interface SwitchboardHello {
 }
 
 /**
- * The switchboard's answers: one for each other worker of the run in this browser, with a port to it. Null follows after the workers that were there
- * before.
+ * The switchboard's answers: one for each other worker of the run in this browser, with a port to
+ * it. Null follows after the workers that were there before.
  */
 export interface SwitchboardLink {
   peer: PeerId
@@ -31,19 +33,26 @@ export interface DirectLink {
 export interface DirectLinksOptions extends SwitchboardHello {
   /** Port to the switchboard. It must not be used elsewhere. */
   switchboard: MessagePort
-  /** Counts bytes like a data channel, including chunk headers, so that runs can be compared whatever carries their frames. */
+  /**
+   * Counts bytes like a data channel, including chunk headers, so that runs can be compared
+   * whatever carries their frames.
+   */
   ledger: Ledger
   onMessage(from: PeerId, message: ArrayBuffer): void
 }
 
 /**
- * Message ports between the training workers of one browser. Frames are sent from worker to worker, past their pages and the network. They arrive
- * complete, in order and without loss. A port does not show when the other side is gone, so the channel between the two pages stays open for that.
+ * Message ports between the training workers of one browser. Frames are sent from worker to worker,
+ * past their pages and the network. They arrive complete, in order and without loss. A port does
+ * not show when the other side is gone, so the channel between the two pages stays open for that.
  */
 export class DirectLinks {
   private readonly options: DirectLinksOptions
   private readonly ports = new Map<PeerId, MessagePort>()
-  /** Resolves when this worker has ports to all that came before it, or when the switchboard has not answered in time. */
+  /**
+   * Resolves when this worker has ports to all that came before it, or when the switchboard has not
+   * answered in time.
+   */
   readonly ready: Promise<void>
 
   constructor(options: DirectLinksOptions) {
@@ -63,7 +72,10 @@ export class DirectLinks {
     return [...this.ports.keys()]
   }
 
-  /** Sends a message and takes ownership of its buffer. Returns false, and leaves the buffer alone, if there is no port to this peer. */
+  /**
+   * Sends a message and takes ownership of its buffer. Returns false, and leaves the buffer alone,
+   * if there is no port to this peer.
+   */
   send(to: PeerId, message: ArrayBuffer): boolean {
     const port = this.ports.get(to)
     if (!port) return false
@@ -82,7 +94,10 @@ export class DirectLinks {
     this.ports.clear()
   }
 
-  /** Uses the newest port to a peer, because a training worker that has replaced a dead one has new ports. */
+  /**
+   * Uses the newest port to a peer, because a training worker that has replaced a dead one has new
+   * ports.
+   */
   private use(peer: PeerId, port: MessagePort): void {
     this.ports.get(peer)?.close()
     this.ports.set(peer, port)
@@ -94,7 +109,11 @@ export class DirectLinks {
   }
 }
 
-function count(message: ArrayBuffer, bytes: LinkCounts['sent'], byKind: LinkCounts['sentByKind']): void {
+function count(
+  message: ArrayBuffer,
+  bytes: LinkCounts['sent'],
+  byKind: LinkCounts['sentByKind'],
+): void {
   addBytes(bytes, countFrame(message, framingBytes(message.byteLength)))
   addPayload(byKind, countByKind(message))
 }

@@ -7,7 +7,10 @@ const HOUR_MS = 3_600_000
 
 let password = 0
 let isAway = false
-const ask = async () => (isAway ? [] : [{ urls: 'turn:relay.example:3478', username: 'user', credential: String(++password) }])
+const ask = async () =>
+  isAway
+    ? []
+    : [{ urls: 'turn:relay.example:3478', username: 'user', credential: String(++password) }]
 beforeEach(() => {
   vi.useFakeTimers()
   isAway = false
@@ -25,14 +28,21 @@ function fakeRoom() {
       tell = listener
     },
   }
-  return { room: room as unknown as Room, say: (signaling: RoomState['signaling']) => tell({ signaling } as RoomState) }
+  return {
+    room: room as unknown as Room,
+    say: (signaling: RoomState['signaling']) => tell({ signaling } as RoomState),
+  }
 }
 
 it('gets a relay’s new password every hour, and keeps the old one while the lab is away', async () => {
-  const iceServers: RTCIceServer[] = [{ urls: 'turn:relay.example:3478', username: 'user', credential: 'first' }]
+  const iceServers: RTCIceServer[] = [
+    { urls: 'turn:relay.example:3478', username: 'user', credential: 'first' },
+  ]
   renewIceServers(ask, fakeRoom().room, iceServers)
   await vi.advanceTimersByTimeAsync(HOUR_MS)
-  expect(iceServers).toEqual([{ urls: 'turn:relay.example:3478', username: 'user', credential: String(password) }])
+  expect(iceServers).toEqual([
+    { urls: 'turn:relay.example:3478', username: 'user', credential: String(password) },
+  ])
   const before = password
   await vi.advanceTimersByTimeAsync(HOUR_MS)
   expect(iceServers[0].credential).toBe(String(before + 1))

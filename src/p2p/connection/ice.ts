@@ -10,7 +10,8 @@ const TURN = new RegExp(
 export const ICE_EXPECTED = 'stun:host:port, or turn:user:password@host:port'
 
 /**
- * Parses one line that describes a STUN or TURN server: a URI as in RFC 7064 and RFC 7065, with the credentials of a TURN server before its host.
+ * Parses one line that describes a STUN or TURN server: a URI as in RFC 7064 and RFC 7065, with the
+ * credentials of a TURN server before its host.
  * @returns null if it is not valid
  */
 export function parseIceServer(text: string): RTCIceServer | null {
@@ -18,19 +19,29 @@ export function parseIceServer(text: string): RTCIceServer | null {
   if (stun) return isPort(stun.port) ? { urls: stun.url } : null
   const turn = TURN.exec(text)?.groups
   if (!turn || !isPort(turn.port)) return null
-  return { urls: `${turn.scheme}:${turn.place}`, username: turn.username, credential: turn.credential }
+  return {
+    urls: `${turn.scheme}:${turn.place}`,
+    username: turn.username,
+    credential: turn.credential,
+  }
 }
 
-const isPort = (text: string | undefined) => text === undefined || (Number(text) >= 1 && Number(text) <= 65_535)
+const isPort = (text: string | undefined) =>
+  text === undefined || (Number(text) >= 1 && Number(text) <= 65_535)
 
 /** Passwords for the lab's relay are valid for a day. */
 const RENEW_EVERY_MS = 60 * 60_000
 
 /**
- * Updates the list of STUN and TURN servers in place: every hour, because a relay's passwords expire, and after a restart of the lab, which creates
- * new ones. New connections use the list as it is then.
+ * Updates the list of STUN and TURN servers in place: every hour, because a relay's passwords
+ * expire, and after a restart of the lab, which creates new ones. New connections use the list as
+ * it is then.
  */
-export function renewIceServers(ask: () => Promise<RTCIceServer[]>, room: Room, iceServers: RTCIceServer[]): void {
+export function renewIceServers(
+  ask: () => Promise<RTCIceServer[]>,
+  room: Room,
+  iceServers: RTCIceServer[],
+): void {
   const renew = async () => {
     const fresh = await ask()
     if (fresh.length > 0) iceServers.splice(0, iceServers.length, ...fresh)

@@ -2,13 +2,14 @@ import { z } from 'zod'
 import { ICE_EXPECTED, parseIceServer } from './ice.ts'
 
 /**
- * Name of the file beside the pages with which their server decides how tabs reach each other. Without the file, there is a PeerServer beside the
- * pages.
+ * Name of the file beside the pages with which their server decides how tabs reach each other.
+ * Without the file, there is a PeerServer beside the pages.
  */
 export const SETTINGS_FILE = 'tabswarm.json'
 
 export const PEER_EXPECTED = 'host, host:port or host:port/path'
-const PEER_PATTERN = /^(?<host>[A-Za-z0-9.-]+|\[[0-9a-fA-F:]+\])(?::(?<port>\d{1,5}))?(?<path>\/[A-Za-z0-9/_.-]*)?$/
+const PEER_PATTERN =
+  /^(?<host>[A-Za-z0-9.-]+|\[[0-9a-fA-F:]+\])(?::(?<port>\d{1,5}))?(?<path>\/[A-Za-z0-9/_.-]*)?$/
 
 /** Place of a PeerServer, without its scheme. */
 export interface PeerPlace {
@@ -34,7 +35,9 @@ export const labSettings = z.strictObject({
   /** The PeerServer as host:port/path. Default: the one beside the pages. */
   peer: z
     .string()
-    .refine((text) => parsePeerPlace(text) !== null, { error: ({ input }) => `got ${JSON.stringify(input)}; expected ${PEER_EXPECTED}` })
+    .refine((text) => parsePeerPlace(text) !== null, {
+      error: ({ input }) => `got ${JSON.stringify(input)}; expected ${PEER_EXPECTED}`,
+    })
     .optional(),
   /** Whether the PeerServer uses https and wss. Default: as the page itself. */
   secure: z.boolean().optional(),
@@ -48,12 +51,18 @@ export const labSettings = z.strictObject({
     .optional(),
   /** Address at which other devices reach these pages, if the page cannot know it. */
   address: z.url({ protocol: /^https?$/ }).optional(),
-  /** Command that starts the lab that serves these pages, as shown to people. Default: `node scripts/start.mjs`. */
+  /**
+   * Command that starts the lab that serves these pages, as shown to people. Default:
+   * `node scripts/start.mjs`.
+   */
   command: z
     .string()
     .regex(/^[\w ./-]{1,80}$/, 'expected up to 80 letters, digits, spaces and . / -')
     .optional(),
-  /** Secret of rooms whose address has none, on the PeerServer beside the pages. Then only people who can read this file can enter them. */
+  /**
+   * Secret of rooms whose address has none, on the PeerServer beside the pages. Then only people
+   * who can read this file can enter them.
+   */
   secret: z
     .string()
     .regex(/^[A-Za-z0-9_-]{1,128}$/, 'expected 1 to 128 letters, digits, - and _')
@@ -63,10 +72,18 @@ export const labSettings = z.strictObject({
 /** Content of `tabswarm.json`. */
 export type LabSettings = z.output<typeof labSettings>
 
-/** Checks the content of the file. If a part cannot be used, all of it is ignored, and the problem is a sentence for the user. */
+/**
+ * Checks the content of the file. If a part cannot be used, all of it is ignored, and the problem
+ * is a sentence for the user.
+ */
 export function readSettings(value: unknown): { settings: LabSettings; problem: string | null } {
   const { data, error } = labSettings.safeParse(value)
   if (data) return { settings: data, problem: null }
-  const issues = error.issues.map(({ path, message }) => [path.join('.'), message].filter(Boolean).join(': ').slice(0, MAX_ISSUE_LENGTH))
-  return { settings: {}, problem: `${SETTINGS_FILE} beside this page cannot be used. ${issues.join('; ')}.` }
+  const issues = error.issues.map(({ path, message }) =>
+    [path.join('.'), message].filter(Boolean).join(': ').slice(0, MAX_ISSUE_LENGTH),
+  )
+  return {
+    settings: {},
+    problem: `${SETTINGS_FILE} beside this page cannot be used. ${issues.join('; ')}.`,
+  }
 }

@@ -7,5 +7,7 @@ it.each([
   ['?ref=forum%23room%3Dx', '#room=x'],
   ['?simulated=true&sizeAlpha=1&alhpa=1', '?simulated=true&sizeAlpha=1&alhpa=1'],
 ])('removes tracking parameters, and nothing else, from %s', (given, expected) => {
-  expect(mendedLink(new URL(`https://lab.example/${given}`)).href).toBe(`https://lab.example/${expected}`)
+  expect(mendedLink(new URL(`https://lab.example/${given}`)).href).toBe(
+    `https://lab.example/${expected}`,
+  )
 })

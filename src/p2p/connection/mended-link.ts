@@ -1,6 +1,7 @@
 /*
- * Mail programs, chats and people damage links. A link to a room still has to lead there: otherwise somebody sits alone in another room and nobody
- * notices. Names and secrets of rooms contain only letters, digits, - and _, so everything else in them is damage.
+ * Mail programs, chats and people damage links. A link to a room still has to lead there: otherwise
+ * somebody sits alone in another room and nobody notices. Names and secrets of rooms contain only
+ * letters, digits, - and _, so everything else in them is damage.
  */
 
 /** The end of a sentence, and the quotes and brackets around a link. */
@@ -23,17 +24,27 @@ const TRACKING_PARAMETER =
 const MAX_LENGTH = 1_000
 
 /** Removes what a sentence has left at the end of a link. */
-export const withoutTail = (text: string): string => (text.length > MAX_LENGTH ? text : text.replace(TAIL, ''))
+export const withoutTail = (text: string): string =>
+  text.length > MAX_LENGTH ? text : text.replace(TAIL, '')
 
-/** Repairs an address: `#room=class-7&amp;secret=abc123.` becomes `#room=class-7&secret=abc123`. Whole addresses stay as they are. */
+/**
+ * Repairs an address: `#room=class-7&amp;secret=abc123.` becomes `#room=class-7&secret=abc123`.
+ * Whole addresses stay as they are.
+ */
 export function mendedLink(address: URL): URL {
   const text = withoutTracking(address.href.replace(/&(?:(?:amp|#38|#x26);)+/gi, '&'))
   const [start, length] = placeOfHash(text)
   if (start < 0) return new URL(text)
   const fragment = text
     .slice(start + length)
-    .replace(PARAMETER, (_, before: string, name: string) => `${before && '&'}${name.toLowerCase()}=`)
-    .replace(ROOM_OR_SECRET, (_, before: string, name: string, value: string) => `${before}${name}=${mendedWord(value)}`)
+    .replace(
+      PARAMETER,
+      (_, before: string, name: string) => `${before && '&'}${name.toLowerCase()}=`,
+    )
+    .replace(
+      ROOM_OR_SECRET,
+      (_, before: string, name: string, value: string) => `${before}${name}=${mendedWord(value)}`,
+    )
   return new URL(`${text.slice(0, start)}#${fragment}`)
 }
 
@@ -53,7 +64,9 @@ function placeOfHash(text: string): [start: number, length: number] {
   const start = text.indexOf('#')
   if (start >= 0) return [start, 1]
   const encoded = text.search(ENCODED_HASH)
-  const parameter = text.slice(Math.max(text.lastIndexOf('&', encoded), text.lastIndexOf('?', encoded)) + 1)
+  const parameter = text.slice(
+    Math.max(text.lastIndexOf('&', encoded), text.lastIndexOf('?', encoded)) + 1,
+  )
   return [TEXTS.test(parameter) ? -1 : encoded, 3]
 }
 

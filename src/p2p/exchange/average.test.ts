@@ -5,7 +5,14 @@ import { CHUNK_HEADER_BYTES } from '../wire/chunks.ts'
 import { codingOf, countIn } from '../wire/codec.ts'
 import { fromFloat16, toFloat16 } from '../wire/float16.ts'
 import { zeroPayload } from '../wire/ledger.ts'
-import { bitsOf, MESSAGE_KINDS, randomMessage, randomPositions, uniformFrom, valueBits } from '../wire/messages.fixture.ts'
+import {
+  bitsOf,
+  MESSAGE_KINDS,
+  randomMessage,
+  randomPositions,
+  uniformFrom,
+  valueBits,
+} from '../wire/messages.fixture.ts'
 import type { Aggregation } from './average.ts'
 import { mean } from './combine.ts'
 
@@ -13,9 +20,13 @@ const SIZES = [1, 2, 3, 4, 5, 6, 7, 8, 9]
 const AGGREGATIONS = ['all-gather', 'server', 'ring'] as const satisfies Aggregation[]
 const LENGTH = 53
 
-const randomValues = (length: number, uniform: () => number) => Float32Array.from({ length }, () => (uniform() - 0.5) * 10)
+const randomValues = (length: number, uniform: () => number) =>
+  Float32Array.from({ length }, () => (uniform() - 0.5) * 10)
 
-/** Returns two arrays for every worker. The second is shorter than the number of workers in most tests. */
+/**
+ * Returns two arrays for every worker. The second is shorter than the number of workers in most
+ * tests.
+ */
 function arraysOf(size: number): RoundArray[][] {
   const uniform = uniformFrom(size)
   return Array.from({ length: size }, () => [
@@ -24,7 +35,8 @@ function arraysOf(size: number): RoundArray[][] {
   ])
 }
 
-const bitsOfArrays = (arrays: RoundArray[][]) => arrays.map((own) => own.map(({ values }) => valueBits(values)))
+const bitsOfArrays = (arrays: RoundArray[][]) =>
+  arrays.map((own) => own.map(({ values }) => valueBits(values)))
 
 function expectedMeans(arrays: RoundArray[][]): Float32Array[] {
   return arrays[0].map((_, a) => {
@@ -34,11 +46,17 @@ function expectedMeans(arrays: RoundArray[][]): Float32Array[] {
   })
 }
 
-async function averaged(size: number, aggregation: Aggregation, arrays: RoundArray[][], float16 = false) {
+async function averaged(
+  size: number,
+  aggregation: Aggregation,
+  arrays: RoundArray[][],
+  float16 = false,
+) {
   const { exchanges, net } = swarm(size, { aggregation, float16 })
   await Promise.all(exchanges.map((exchange, i) => exchange.average(arrays[i])))
   expect(exchanges.map(({ dropped }) => dropped)).toEqual(exchanges.map(() => ({})))
-  for (const [i, peer] of members(size).entries()) expect(net.ledger(peer).sent()).toEqual(exchanges[i].sentBytes())
+  for (const [i, peer] of members(size).entries())
+    expect(net.ledger(peer).sent()).toEqual(exchanges[i].sentBytes())
   return { exchanges, net }
 }
 
@@ -55,7 +73,9 @@ describe('dense arrays', () => {
       const arrays = arraysOf(size)
       await averaged(size, 'ring', arrays)
       for (const own of bitsOfArrays(arrays)) expect(own).toEqual(bitsOfArrays(arrays)[0])
-      arrays[0].forEach(({ values }, a) => values.forEach((value, k) => expect(value).toBeCloseTo(means[a][k], 5)))
+      arrays[0].forEach(({ values }, a) =>
+        values.forEach((value, k) => expect(value).toBeCloseTo(means[a][k], 5)),
+      )
     },
   )
 
@@ -73,7 +93,8 @@ describe('dense arrays', () => {
       const { exchanges } = await averaged(size, 'server', arrays)
       for (const own of bitsOfArrays(arrays)) expect(own).toEqual(means.map(valueBits))
       const most = (size <= 8 ? 2 : size <= 64 ? 3 : 4) * 4 * (length + size)
-      for (const exchange of exchanges) expect(exchange.sentBytes().control).toBeLessThan(most + 4_000)
+      for (const exchange of exchanges)
+        expect(exchange.sentBytes().control).toBeLessThan(most + 4_000)
     },
   )
 
@@ -83,10 +104,14 @@ describe('dense arrays', () => {
       const arrays = arraysOf(5)
       await averaged(5, aggregation, arrays, true)
       for (const own of bitsOfArrays(arrays)) expect(own).toEqual(bitsOfArrays(arrays)[0])
-      const rounded = arraysOf(5).map((own) => own.map(({ kind, values }) => ({ kind, values: fromFloat16(toFloat16(values)) })))
+      const rounded = arraysOf(5).map((own) =>
+        own.map(({ kind, values }) => ({ kind, values: fromFloat16(toFloat16(values)) })),
+      )
       const means = expectedMeans(rounded)
       if (aggregation === 'ring')
-        arrays[0].forEach(({ values }, a) => values.forEach((value, k) => expect(value).toBeCloseTo(means[a][k], 1)))
+        arrays[0].forEach(({ values }, a) =>
+          values.forEach((value, k) => expect(value).toBeCloseTo(means[a][k], 1)),
+        )
       else expect(bitsOfArrays(arrays)[0]).toEqual(means.map(valueBits))
     },
   )
@@ -100,8 +125,14 @@ describe('dense arrays', () => {
       server: [(N - 1) * one, one, one, one],
       ring: [0, 1, 2, 3].map(() => (2 * one * (N - 1)) / N),
     }
-    const frames: Record<Aggregation, number[]> = { 'all-gather': [3, 3, 3, 3], server: [3, 1, 1, 1], ring: [6, 6, 6, 6] }
-    const arrays = Array.from({ length: N }, (): RoundArray[] => [{ kind: 'tracker', values: new Float32Array(D) }])
+    const frames: Record<Aggregation, number[]> = {
+      'all-gather': [3, 3, 3, 3],
+      server: [3, 1, 1, 1],
+      ring: [6, 6, 6, 6],
+    }
+    const arrays = Array.from({ length: N }, (): RoundArray[] => [
+      { kind: 'tracker', values: new Float32Array(D) },
+    ])
     const { exchanges } = await averaged(N, aggregation, arrays)
     const framing = frames[aggregation].map((count) => count * (32 + 16 + CHUNK_HEADER_BYTES))
     expect(exchanges.map((exchange) => exchange.sentBytes())).toEqual(
@@ -113,23 +144,34 @@ describe('dense arrays', () => {
   })
 
   test('float16 halves what is sent, but not the answer of a server', async () => {
-    const arrays = () => Array.from({ length: 4 }, (): RoundArray[] => [{ kind: 'model', values: new Float32Array(400) }])
+    const arrays = () =>
+      Array.from({ length: 4 }, (): RoundArray[] => [
+        { kind: 'model', values: new Float32Array(400) },
+      ])
     const payload = async (aggregation: Aggregation) =>
-      (await averaged(4, aggregation, arrays(), true)).exchanges.map((exchange) => exchange.sentBytes().payload)
+      (await averaged(4, aggregation, arrays(), true)).exchanges.map(
+        (exchange) => exchange.sentBytes().payload,
+      )
     expect(await payload('all-gather')).toEqual([2400, 2400, 2400, 2400])
     expect(await payload('server')).toEqual([4800, 800, 800, 800])
     expect(await payload('ring')).toEqual([1200, 1200, 1200, 1200])
   })
 
-  test.each(AGGREGATIONS)('%s: what is exchanged to evaluate goes to everybody as float32', async (aggregation) => {
-    const arrays = arraysOf(4).map((own): RoundArray[] => [{ kind: 'evaluation', values: own[0].values }])
-    const means = expectedMeans(arrays)
-    const { exchanges } = await averaged(4, aggregation, arrays, true)
-    expect(bitsOfArrays(arrays)[2]).toEqual(means.map(valueBits))
-    // Each worker sends its part of the other workers' shares, and the mean of its own share.
-    const control = 2 * 3 * (32 + 16 + 4 * Math.ceil(LENGTH / 4) + CHUNK_HEADER_BYTES)
-    for (const exchange of exchanges) expect(exchange.sentBytes()).toEqual({ payload: 0, framing: 0, control })
-  })
+  test.each(AGGREGATIONS)(
+    '%s: what is exchanged to evaluate goes to everybody as float32',
+    async (aggregation) => {
+      const arrays = arraysOf(4).map((own): RoundArray[] => [
+        { kind: 'evaluation', values: own[0].values },
+      ])
+      const means = expectedMeans(arrays)
+      const { exchanges } = await averaged(4, aggregation, arrays, true)
+      expect(bitsOfArrays(arrays)[2]).toEqual(means.map(valueBits))
+      // Each worker sends its part of the other workers' shares, and the mean of its own share.
+      const control = 2 * 3 * (32 + 16 + 4 * Math.ceil(LENGTH / 4) + CHUNK_HEADER_BYTES)
+      for (const exchange of exchanges)
+        expect(exchange.sentBytes()).toEqual({ payload: 0, framing: 0, control })
+    },
+  )
 })
 
 describe('messages', () => {
@@ -138,31 +180,43 @@ describe('messages', () => {
     const edges = randomPositions(4, LENGTH, uniform)
     return Array.from({ length: size }, () => {
       const message = randomMessage(kind, LENGTH, 0.3, uniform)
-      const length = message.kind === 'blocks' ? (countIn(edges) ?? 0) : 'values' in message ? message.values.length : 0
+      const length =
+        message.kind === 'blocks'
+          ? (countIn(edges) ?? 0)
+          : 'values' in message
+            ? message.values.length
+            : 0
       if (message.kind === 'blocks') message.edges = edges
       if ('values' in message) message.values = randomValues(length, uniform)
       return message
     })
   }
 
-  test.each(MESSAGE_KINDS.flatMap((kind) => AGGREGATIONS.map((aggregation) => [kind, aggregation] as const)))(
-    '%s by %s: the same for 1 to 9 workers',
-    { tags: 'long' },
-    async (kind, aggregation) => {
-      for (const size of SIZES) {
-        const messages = messagesFor(kind, size)
-        const expected = mean(messages, LENGTH)
-        const { exchanges } = swarm(size, { aggregation })
-        const means = await Promise.all(exchanges.map((exchange, i) => exchange.averageMessage('gradient', messages[i])))
-        for (const got of means) expect(bitsOf(got)).toEqual(bitsOf(aggregation === 'ring' && kind === 'dense' ? means[0] : expected))
-        if (means[0].kind === 'dense' && expected.kind === 'dense')
-          means[0].values.forEach((value, k) => expect(value).toBeCloseTo(expected.values[k], 5))
-        // Results must not share memory, so that no worker can change those of another.
-        const buffers = means.flatMap((got) => Object.values(got).flatMap((part) => (ArrayBuffer.isView(part) ? [part.buffer] : [])))
-        expect(new Set(buffers).size).toBe(buffers.length)
-      }
-    },
-  )
+  test.each(
+    MESSAGE_KINDS.flatMap((kind) =>
+      AGGREGATIONS.map((aggregation) => [kind, aggregation] as const),
+    ),
+  )('%s by %s: the same for 1 to 9 workers', { tags: 'long' }, async (kind, aggregation) => {
+    for (const size of SIZES) {
+      const messages = messagesFor(kind, size)
+      const expected = mean(messages, LENGTH)
+      const { exchanges } = swarm(size, { aggregation })
+      const means = await Promise.all(
+        exchanges.map((exchange, i) => exchange.averageMessage('gradient', messages[i])),
+      )
+      for (const got of means)
+        expect(bitsOf(got)).toEqual(
+          bitsOf(aggregation === 'ring' && kind === 'dense' ? means[0] : expected),
+        )
+      if (means[0].kind === 'dense' && expected.kind === 'dense')
+        means[0].values.forEach((value, k) => expect(value).toBeCloseTo(expected.values[k], 5))
+      // Results must not share memory, so that no worker can change those of another.
+      const buffers = means.flatMap((got) =>
+        Object.values(got).flatMap((part) => (ArrayBuffer.isView(part) ? [part.buffer] : [])),
+      )
+      expect(new Set(buffers).size).toBe(buffers.length)
+    }
+  })
 
   test('sparse ones by server: up as they are, down at the union; by all-gather to everybody', async () => {
     const messages = messagesFor('sparse', 4)
@@ -170,7 +224,9 @@ describe('messages', () => {
     const answer = codingOf(mean(messages, LENGTH)).bytes
     const payload = async (aggregation: Aggregation) => {
       const { exchanges } = swarm(4, { aggregation })
-      await Promise.all(exchanges.map((exchange, i) => exchange.averageMessage('residual', messages[i])))
+      await Promise.all(
+        exchanges.map((exchange, i) => exchange.averageMessage('residual', messages[i])),
+      )
       return exchanges.map((exchange) => exchange.sentBytesByKind().residual)
     }
     expect(await payload('server')).toEqual([3 * answer, ...bytes.slice(1)])
@@ -181,13 +237,17 @@ describe('messages', () => {
   test('are never rounded to float16', async () => {
     const { exchanges } = swarm(2, { float16: true })
     const message: Message = { kind: 'dense', size: 1, values: Float32Array.of(1 + 2 ** -20) }
-    const [got] = await Promise.all(exchanges.map((exchange) => exchange.averageMessage('gradient', message)))
+    const [got] = await Promise.all(
+      exchanges.map((exchange) => exchange.averageMessage('gradient', message)),
+    )
     expect(got).toEqual(message)
   })
 })
 
 describe('a member lost', () => {
-  /** Delivers only the first `delivered` messages. The others are under way when the member is lost. */
+  /**
+   * Delivers only the first `delivered` messages. The others are under way when the member is lost.
+   */
   function cutOff(aggregation: Aggregation, delivered: number) {
     let left = delivered
     const schedule = (deliver: () => void) => {
@@ -208,7 +268,9 @@ describe('a member lost', () => {
         const { exchanges, net, without } = cutOff(aggregation, delivered)
         const arrays = arraysOf(4)
         const before = bitsOfArrays(arrays)
-        const rounds = Promise.allSettled(exchanges.map((exchange, i) => exchange.average(arrays[i])))
+        const rounds = Promise.allSettled(
+          exchanges.map((exchange, i) => exchange.average(arrays[i])),
+        )
         for (let i = 0; i < 3; i++) await flush()
         net.disconnect(`peer-${lost}`)
         const survivors = [0, 1, 2, 3].filter((rank) => rank !== lost)
@@ -225,21 +287,33 @@ describe('a member lost', () => {
     },
   )
 
-  test.each(AGGREGATIONS)('%s: the others settle and go on in the next view', async (aggregation) => {
-    for (const lost of [0, 2]) {
-      const { exchanges, net, without } = swarm(4, { aggregation })
-      const arrays = arraysOf(4)
-      const survivors = [0, 1, 2, 3].filter((rank) => rank !== lost)
-      const rounds = Promise.allSettled(survivors.map((i) => exchanges[i].average(arrays[i])))
-      await flush()
-      net.disconnect(`peer-${lost}`)
-      for (const i of survivors) exchanges[i].changeRoster(without(2, lost))
-      expect((await rounds).map(({ status }) => status)).toEqual(['rejected', 'rejected', 'rejected'])
-      expect(await Promise.all(survivors.map((i) => exchanges[i].settle(i)))).toEqual(survivors.map(() => Math.max(...survivors)))
-      const remaining = survivors.map((i) => arrays[i])
-      const means = expectedMeans(remaining)
-      await Promise.all(survivors.map((i) => exchanges[i].average(arrays[i])))
-      for (const own of remaining) own.forEach(({ values }, a) => values.forEach((value, k) => expect(value).toBeCloseTo(means[a][k], 5)))
-    }
-  })
+  test.each(AGGREGATIONS)(
+    '%s: the others settle and go on in the next view',
+    async (aggregation) => {
+      for (const lost of [0, 2]) {
+        const { exchanges, net, without } = swarm(4, { aggregation })
+        const arrays = arraysOf(4)
+        const survivors = [0, 1, 2, 3].filter((rank) => rank !== lost)
+        const rounds = Promise.allSettled(survivors.map((i) => exchanges[i].average(arrays[i])))
+        await flush()
+        net.disconnect(`peer-${lost}`)
+        for (const i of survivors) exchanges[i].changeRoster(without(2, lost))
+        expect((await rounds).map(({ status }) => status)).toEqual([
+          'rejected',
+          'rejected',
+          'rejected',
+        ])
+        expect(await Promise.all(survivors.map((i) => exchanges[i].settle(i)))).toEqual(
+          survivors.map(() => Math.max(...survivors)),
+        )
+        const remaining = survivors.map((i) => arrays[i])
+        const means = expectedMeans(remaining)
+        await Promise.all(survivors.map((i) => exchanges[i].average(arrays[i])))
+        for (const own of remaining)
+          own.forEach(({ values }, a) =>
+            values.forEach((value, k) => expect(value).toBeCloseTo(means[a][k], 5)),
+          )
+      }
+    },
+  )
 })

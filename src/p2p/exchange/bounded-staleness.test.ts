@@ -20,9 +20,20 @@ function alone(maxStaleRounds: number) {
   const { net, exchanges } = swarm(3, { maxStaleRounds })
   const receive = async (from: number, round: number, ...values: number[]) => {
     const arrays: RoundFrame['arrays'] = [
-      { kind: 'model', message: { kind: 'dense', size: values.length, values: Float32Array.from(values) } },
+      {
+        kind: 'model',
+        message: { kind: 'dense', size: values.length, values: Float32Array.from(values) },
+      },
     ]
-    const frame: RoundFrame = { type: 'round', run: runHash(RUN), roster: 1, round, phase: 0, operation: 'mix', arrays }
+    const frame: RoundFrame = {
+      type: 'round',
+      run: runHash(RUN),
+      roster: 1,
+      round,
+      phase: 0,
+      operation: 'mix',
+      arrays,
+    }
     net.transport(`peer-${from}`).send('peer-0', encodeFrame(frame))
     await flush()
   }
@@ -83,34 +94,38 @@ describe('asynchronous gossip', () => {
   it('ends in every order of delivery, with averages of all at the same place, and with vectors of its own view only', async () => {
     const start = randomVectors(5, 3)
     await fc.assert(
-      fc.asyncProperty(fc.integer({ min: 0, max: 2 ** 31 }), fc.integer({ min: 1, max: 4 }), async (seed, maxStaleRounds) => {
-        const { schedule, until } = shuffledDeliveries(picker(seed))
-        const { exchanges, without } = swarm(5, { maxStaleRounds, network: { schedule } })
-        const arrays = start.map((vector) => model(...vector))
-        const train = async (workers: number[]) => {
-          await Promise.all(
-            workers.map(async (i) => {
-              for (let round = 0; round < 8; round++) await exchanges[i].mix(arrays[i])
-            }),
-          )
-        }
-        await until(train([0, 1, 2, 3, 4]))
-        const before = values(arrays)
-        await until(Promise.all(exchanges.map((exchange, i) => exchange.average(arrays[i]))))
-        expect(values(arrays)).toEqual(before.map(() => expectedMean(before)))
+      fc.asyncProperty(
+        fc.integer({ min: 0, max: 2 ** 31 }),
+        fc.integer({ min: 1, max: 4 }),
+        async (seed, maxStaleRounds) => {
+          const { schedule, until } = shuffledDeliveries(picker(seed))
+          const { exchanges, without } = swarm(5, { maxStaleRounds, network: { schedule } })
+          const arrays = start.map((vector) => model(...vector))
+          const train = async (workers: number[]) => {
+            await Promise.all(
+              workers.map(async (i) => {
+                for (let round = 0; round < 8; round++) await exchanges[i].mix(arrays[i])
+              }),
+            )
+          }
+          await until(train([0, 1, 2, 3, 4]))
+          const before = values(arrays)
+          await until(Promise.all(exchanges.map((exchange, i) => exchange.average(arrays[i]))))
+          expect(values(arrays)).toEqual(before.map(() => expectedMean(before)))
 
-        const left = [0, 1, 3, 4]
-        for (const i of left) exchanges[i].changeRoster(without(2, 2))
-        await until(Promise.all(left.map((i) => exchanges[i].settle(8))))
-        left.forEach((i) => arrays[i][0].values.set(start[i]))
-        await until(Promise.all(left.map((i) => exchanges[i].mix(arrays[i]))))
-        // The new roster has no older vectors yet, so the first round is exact.
-        const exact = expectedMix(
-          ringMatrix(4),
-          left.map((i) => start[i]),
-        )
-        expect(values(left.map((i) => arrays[i]))).toEqual(exact)
-      }),
+          const left = [0, 1, 3, 4]
+          for (const i of left) exchanges[i].changeRoster(without(2, 2))
+          await until(Promise.all(left.map((i) => exchanges[i].settle(8))))
+          left.forEach((i) => arrays[i][0].values.set(start[i]))
+          await until(Promise.all(left.map((i) => exchanges[i].mix(arrays[i]))))
+          // The new roster has no older vectors yet, so the first round is exact.
+          const exact = expectedMix(
+            ringMatrix(4),
+            left.map((i) => start[i]),
+          )
+          expect(values(left.map((i) => arrays[i]))).toEqual(exact)
+        },
+      ),
       { numRuns: 100 },
     )
   })

@@ -2,14 +2,26 @@ import fc from 'fast-check'
 import { describe, expect, test, vi } from 'vitest'
 import { decode } from '../../engine/base/message.ts'
 import type { Message } from '../../engine/index.ts'
-import { anyMessage, dense, MESSAGE_KINDS, randomMessage, uniformFrom, valueBits } from '../wire/messages.fixture.ts'
+import {
+  anyMessage,
+  dense,
+  MESSAGE_KINDS,
+  randomMessage,
+  uniformFrom,
+  valueBits,
+} from '../wire/messages.fixture.ts'
 import { combine, mean } from './combine.ts'
 
 // There are thousands of cases, and the machine may be busy.
 vi.setConfig({ testTimeout: 60_000 })
 
 /** A second implementation of the same arithmetic, on whole vectors. */
-function expected(messages: readonly Message[], size: number, weights: readonly number[], divisor: number): number[] {
+function expected(
+  messages: readonly Message[],
+  size: number,
+  weights: readonly number[],
+  divisor: number,
+): number[] {
   const vectors = messages.map(decode)
   return Array.from({ length: size }, (_, k) => {
     const sum = vectors.reduce((acc, vector, j) => Math.fround(acc + weights[j] * vector[k]), 0)
@@ -25,8 +37,12 @@ const sparse = (size: number, ...entries: [number, number][]): Message => ({
 })
 
 test('by hand: sparse messages at the union of their positions', () => {
-  expect(combine([sparse(9, [1, 2], [8, 4]), sparse(9, [1, 4]), sparse(9)], 9, [0.5, 0.25, 9])).toEqual(sparse(9, [1, 2], [8, 2]))
-  expect(mean([sparse(9, [1, 2]), sparse(9, [1, -2], [3, 6])], 9)).toEqual(sparse(9, [1, 0], [3, 3]))
+  expect(
+    combine([sparse(9, [1, 2], [8, 4]), sparse(9, [1, 4]), sparse(9)], 9, [0.5, 0.25, 9]),
+  ).toEqual(sparse(9, [1, 2], [8, 2]))
+  expect(mean([sparse(9, [1, 2]), sparse(9, [1, -2], [3, 6])], 9)).toEqual(
+    sparse(9, [1, 0], [3, 3]),
+  )
 })
 
 test('by hand: the same blocks stay blocks, others become dense', () => {
@@ -54,34 +70,54 @@ test('nobody heard is zero everywhere', () => {
 })
 
 describe('on random messages', () => {
-  const sizes = fc.record({ seed: fc.integer(), size: fc.integer({ min: 1, max: 300 }), count: fc.integer({ min: 1, max: 6 }) })
-  const finite = (message: Message): Message =>
-    'values' in message ? { ...message, values: message.values.map((value) => (Number.isFinite(value) ? value : 1)) } : message
-
-  test.each([...MESSAGE_KINDS, 'any'] as const)('%s: the bits of the sum over whole vectors, in order', (kind) => {
-    fc.assert(
-      fc.property(sizes, fc.boolean(), ({ seed, size, count }, isMean) => {
-        const uniform = uniformFrom(seed)
-        const sort = () => (kind === 'any' ? MESSAGE_KINDS[Math.floor(uniform() * MESSAGE_KINDS.length)] : kind)
-        const messages = Array.from({ length: count }, () => finite(randomMessage(sort(), size, uniform(), uniform)))
-        const weights = messages.map(() => (isMean ? 1 : uniform()))
-        const divisor = isMean ? count : 1
-        const result = isMean ? mean(messages, size) : combine(messages, size, weights)
-        expect(valueBits(decode(result))).toEqual(valueBits(Float32Array.from(expected(messages, size, weights, divisor))))
-        if (kind === 'sparse') expect(result.kind).toBe('sparse')
-      }),
-      { numRuns: 200 },
-    )
+  const sizes = fc.record({
+    seed: fc.integer(),
+    size: fc.integer({ min: 1, max: 300 }),
+    count: fc.integer({ min: 1, max: 6 }),
   })
+  const finite = (message: Message): Message =>
+    'values' in message
+      ? { ...message, values: message.values.map((value) => (Number.isFinite(value) ? value : 1)) }
+      : message
+
+  test.each([...MESSAGE_KINDS, 'any'] as const)(
+    '%s: the bits of the sum over whole vectors, in order',
+    (kind) => {
+      fc.assert(
+        fc.property(sizes, fc.boolean(), ({ seed, size, count }, isMean) => {
+          const uniform = uniformFrom(seed)
+          const sort = () =>
+            kind === 'any' ? MESSAGE_KINDS[Math.floor(uniform() * MESSAGE_KINDS.length)] : kind
+          const messages = Array.from({ length: count }, () =>
+            finite(randomMessage(sort(), size, uniform(), uniform)),
+          )
+          const weights = messages.map(() => (isMean ? 1 : uniform()))
+          const divisor = isMean ? count : 1
+          const result = isMean ? mean(messages, size) : combine(messages, size, weights)
+          expect(valueBits(decode(result))).toEqual(
+            valueBits(Float32Array.from(expected(messages, size, weights, divisor))),
+          )
+          if (kind === 'sparse') expect(result.kind).toBe('sparse')
+        }),
+        { numRuns: 200 },
+      )
+    },
+  )
 
   test('a sparse result names each position that any message names, once', () => {
     fc.assert(
       fc.property(sizes, ({ seed, size, count }) => {
         const uniform = uniformFrom(seed)
-        const messages = Array.from({ length: count }, () => randomMessage('sparse', size, uniform(), uniform))
-        const union = new Set(messages.flatMap((message) => (message.kind === 'sparse' ? [...message.indices] : [])))
+        const messages = Array.from({ length: count }, () =>
+          randomMessage('sparse', size, uniform(), uniform),
+        )
+        const union = new Set(
+          messages.flatMap((message) => (message.kind === 'sparse' ? [...message.indices] : [])),
+        )
         const result = mean(messages, size)
-        expect(result.kind === 'sparse' && [...result.indices]).toEqual([...union].sort((a, b) => a - b))
+        expect(result.kind === 'sparse' && [...result.indices]).toEqual(
+          [...union].sort((a, b) => a - b),
+        )
       }),
       { numRuns: 300 },
     )
@@ -90,8 +126,11 @@ describe('on random messages', () => {
   test('the result shares no memory with the messages', () => {
     fc.assert(
       fc.property(anyMessage(50), (message) => {
-        const buffers = (of: Message) => Object.values(of).flatMap((part) => (ArrayBuffer.isView(part) ? [part.buffer] : []))
-        const shared = buffers(mean([message], message.size)).filter((buffer) => buffers(message).includes(buffer))
+        const buffers = (of: Message) =>
+          Object.values(of).flatMap((part) => (ArrayBuffer.isView(part) ? [part.buffer] : []))
+        const shared = buffers(mean([message], message.size)).filter((buffer) =>
+          buffers(message).includes(buffer),
+        )
         expect(shared).toEqual([])
       }),
       { numRuns: 200 },

@@ -1,48 +1,71 @@
 /*
- * The arithmetic of a round. Every worker, in a tab or simulated, must get bitwise equal results, so the order of the sums and
- * the place of each rounding are fixed here. For every element k on its own:
+ * The arithmetic of a round. Every worker, in a tab or simulated, must get bitwise equal results,
+ * so the order of the sums and the place of each rounding are fixed here. For every element k on
+ * its own:
  *
  *     acc = 0                                      a float32
  *     for each message j in the order given (rank order) that names k:
  *         acc = float32(acc + w_j * m_j[k])        product and sum in float64, one rounding
  *     result = float32(acc / divisor)
  *
- * A message that does not name k stands for zero there; adding that zero would change no bit, since acc is never -0. So
- * it makes no difference to the values whether the result is kept sparse or not, nor who computes it. A quantized
- * message's element is float32(scale * code / 127), or scale or -scale, with the scale rounded to float32.
+ * A message that does not name k stands for zero there; adding that zero would change no bit, since
+ * acc is never -0. So it makes no difference to the values whether the result is kept sparse or
+ * not, nor who computes it. A quantized message's element is float32(scale * code / 127), or scale
+ * or -scale, with the scale rounded to float32.
  *
- * A mean has weights of one and the number of workers as its divisor; a mix has a row of W and divisor one. Ring
- * all-reduce is the one exception (ring-all-reduce.ts): its order of summation differs from chunk to chunk.
+ * A mean has weights of one and the number of workers as its divisor; a mix has a row of W and
+ * divisor one. Ring all-reduce is the one exception (ring-all-reduce.ts): its order of summation
+ * differs from chunk to chunk.
  */
 
 import { isCoded, lazyDense } from '../../engine/base/codes.ts'
 import type { Message } from '../../engine/index.ts'
 
 /**
- * Returns sum_j weights[j] messages[j] / divisor, added in rank order. The result is sparse, with the union of the positions, if all messages are
- * sparse. It has blocks if all messages have the same ones, and is dense otherwise. All messages stand for vectors of length `size`. The result
+ * Returns sum_j weights[j] messages[j] / divisor, added in rank order. The result is sparse, with
+ * the union of the positions, if all messages are sparse. It has blocks if all messages have the
+ * same ones, and is dense otherwise. All messages stand for vectors of length `size`. The result
  * shares no memory with them.
  */
-export function combine(messages: readonly Message[], size: number, weights: readonly number[], divisor = 1): Message {
+export function combine(
+  messages: readonly Message[],
+  size: number,
+  weights: readonly number[],
+  divisor = 1,
+): Message {
   const [first] = messages
   const sparse = messages.filter((message) => message.kind === 'sparse')
-  if (first && sparse.length === messages.length) return combineSparse(sparse, size, weights, divisor)
+  if (first && sparse.length === messages.length)
+    return combineSparse(sparse, size, weights, divisor)
   const blocks = messages.filter((message) => message.kind === 'blocks')
   const areSameBlocks =
-    first?.kind === 'blocks' && blocks.length === messages.length && blocks.every(({ edges }) => isEqual(edges, first.edges))
+    first?.kind === 'blocks' &&
+    blocks.length === messages.length &&
+    blocks.every(({ edges }) => isEqual(edges, first.edges))
   const acc = new Float32Array(areSameBlocks ? first.values.length : size)
   if (areSameBlocks) blocks.forEach(({ values }, j) => addValues(acc, values, weights[j]))
   else addAll(acc, messages, weights)
   divide(acc, divisor)
-  return areSameBlocks ? { kind: 'blocks', size, edges: first.edges.slice(), values: acc } : { kind: 'dense', size, values: acc }
+  return areSameBlocks
+    ? { kind: 'blocks', size, edges: first.edges.slice(), values: acc }
+    : { kind: 'dense', size, values: acc }
 }
 
-/** Returns the result of `combine` for a row of W. Quantized messages are left to the backend's kernels, and stay in use. */
-export function mixMessages(messages: readonly Message[], size: number, weights: readonly number[]): Message {
+/**
+ * Returns the result of `combine` for a row of W. Quantized messages are left to the backend's
+ * kernels, and stay in use.
+ */
+export function mixMessages(
+  messages: readonly Message[],
+  size: number,
+  weights: readonly number[],
+): Message {
   if (!messages.every(isCoded)) return combine(messages, size, weights)
   const mixed = lazyDense(size, () => addAll(new Float32Array(size), messages, weights))
   // Not enumerable, so that a copy with other values does not inherit them.
-  return Object.defineProperty(mixed, 'terms', { value: messages.map((message, j) => ({ message, weight: weights[j] })) })
+  return Object.defineProperty(mixed, 'terms', {
+    value: messages.map((message, j) => ({ message, weight: weights[j] })),
+  })
 }
 
 /** Returns the mean of all messages, computed by `combine`. */
@@ -55,13 +78,17 @@ export function mean(messages: readonly Message[], size: number): Message {
   )
 }
 
-/** Returns the mean of each entry over the sparse messages that have it. Other messages all have the same entries. */
+/**
+ * Returns the mean of each entry over the sparse messages that have it. Other messages all have the
+ * same entries.
+ */
 export function meanOverSenders(messages: readonly Message[], size: number): Message {
   const sparse = messages.filter((message) => message.kind === 'sparse')
   if (sparse.length < messages.length) return mean(messages, size)
   const sum = combineSparse(sparse, size, new Array(sparse.length).fill(1), 1)
   const senders = new Uint16Array(size)
-  for (const { indices, values } of sparse) for (let k = 0; k < indices.length; k++) senders[indices[k]] += Number(values[k] !== 0)
+  for (const { indices, values } of sparse)
+    for (let k = 0; k < indices.length; k++) senders[indices[k]] += Number(values[k] !== 0)
   for (let k = 0; k < sum.indices.length; k++) sum.values[k] /= senders[sum.indices[k]] || 1
   return sum
 }
@@ -79,19 +106,22 @@ export function addMessage(acc: Float32Array, message: Message, weight: number):
     }
     case 'blocks': {
       const { edges, values } = message
-      for (let e = 0, k = 0; e < edges.length; e += 2) for (let at = edges[e]; at < edges[e + 1]; at++) acc[at] += weight * values[k++]
+      for (let e = 0, k = 0; e < edges.length; e += 2)
+        for (let at = edges[e]; at < edges[e + 1]; at++) acc[at] += weight * values[k++]
       break
     }
     case 'byte': {
       const { codes } = message
       const scale = Math.fround(message.scale)
-      for (let k = 0; k < codes.length; k++) acc[k] += weight * Math.fround((scale * codes[k]) / 127)
+      for (let k = 0; k < codes.length; k++)
+        acc[k] += weight * Math.fround((scale * codes[k]) / 127)
       break
     }
     case 'sign': {
       const { bits, size } = message
       const scale = Math.fround(message.scale)
-      for (let k = 0; k < size; k++) acc[k] += weight * (bits[k >> 3] & (1 << (k & 7)) ? scale : -scale)
+      for (let k = 0; k < size; k++)
+        acc[k] += weight * (bits[k >> 3] & (1 << (k & 7)) ? scale : -scale)
       break
     }
     default:
@@ -99,12 +129,19 @@ export function addMessage(acc: Float32Array, message: Message, weight: number):
   }
 }
 
-const isEqual = (a: Uint32Array, b: Uint32Array) => a.length === b.length && a.every((value, i) => value === b[i])
+const isEqual = (a: Uint32Array, b: Uint32Array) =>
+  a.length === b.length && a.every((value, i) => value === b[i])
 
 /** Adds messages in order. Three dense ones, as on a ring, take one pass. */
-function addAll(acc: Float32Array, messages: readonly Message[], weights: readonly number[]): Float32Array {
+function addAll(
+  acc: Float32Array,
+  messages: readonly Message[],
+  weights: readonly number[],
+): Float32Array {
   for (let j = 0; j < messages.length; ) {
-    const dense = messages.slice(j, j + 3).flatMap((message) => (message.kind === 'dense' ? [message.values] : []))
+    const dense = messages
+      .slice(j, j + 3)
+      .flatMap((message) => (message.kind === 'dense' ? [message.values] : []))
     if (dense.length === 3) addThree(acc, dense, weights.slice(j, j + 3))
     else addMessage(acc, messages[j], weights[j])
     j += dense.length === 3 ? 3 : 1
@@ -113,7 +150,8 @@ function addAll(acc: Float32Array, messages: readonly Message[], weights: readon
 }
 
 function addThree(acc: Float32Array, [a, b, c]: Float32Array[], [u, v, w]: number[]): void {
-  for (let k = 0, { length } = acc; k < length; k++) acc[k] = Math.fround(Math.fround(acc[k] + u * a[k]) + v * b[k]) + w * c[k]
+  for (let k = 0, { length } = acc; k < length; k++)
+    acc[k] = Math.fround(Math.fround(acc[k] + u * a[k]) + v * b[k]) + w * c[k]
 }
 
 function addValues(acc: Float32Array, values: Float32Array, weight: number): void {
@@ -126,7 +164,12 @@ function divide(acc: Float32Array, divisor: number): void {
 
 type Sparse = Extract<Message, { kind: 'sparse' }>
 
-function combineSparse(messages: readonly Sparse[], size: number, weights: readonly number[], divisor: number): Sparse {
+function combineSparse(
+  messages: readonly Sparse[],
+  size: number,
+  weights: readonly number[],
+  divisor: number,
+): Sparse {
   const acc = new Float32Array(size)
   const named = new Uint32Array(Math.ceil(size / 32))
   let most = 0
@@ -138,7 +181,8 @@ function combineSparse(messages: readonly Sparse[], size: number, weights: reado
   const union = new Uint32Array(Math.min(most, size))
   let found = 0
   for (let word = 0; word < named.length; word++)
-    for (let bits = named[word]; bits !== 0; bits &= bits - 1) union[found++] = 32 * word + 31 - Math.clz32(bits & -bits)
+    for (let bits = named[word]; bits !== 0; bits &= bits - 1)
+      union[found++] = 32 * word + 31 - Math.clz32(bits & -bits)
   const indices = union.slice(0, found)
   const values = new Float32Array(found)
   for (let k = 0; k < found; k++) values[k] = acc[indices[k]]

@@ -1,22 +1,52 @@
 import { describe, expect, test } from 'vitest'
 import type { RoundArray } from '../../engine/index.ts'
-import { directedRingMatrix, flush, model, RUN, ringMatrix, swarm, values } from '../memory/swarm.fixture.ts'
-import { encodeFrame, type FrameArray, type RoundFrame, runHash, type SettleFrame } from '../wire/frame.ts'
+import {
+  directedRingMatrix,
+  flush,
+  model,
+  RUN,
+  ringMatrix,
+  swarm,
+  values,
+} from '../memory/swarm.fixture.ts'
+import {
+  encodeFrame,
+  type FrameArray,
+  type RoundFrame,
+  runHash,
+  type SettleFrame,
+} from '../wire/frame.ts'
 
 type HandWritten = Partial<Omit<RoundFrame, 'arrays'>> & { arrays?: RoundArray[] }
 
 function framed(frame: HandWritten | Partial<SettleFrame>): FrameArray[] {
   const arrays = ('arrays' in frame && frame.arrays) || model(1, 2)
-  return arrays.map(({ kind, values }) => ({ kind, message: { kind: 'dense', size: values.length, values } }))
+  return arrays.map(({ kind, values }) => ({
+    kind,
+    message: { kind: 'dense', size: values.length, values },
+  }))
 }
 
 /** Returns one worker and a peer whose frames are written by the test. */
 function alone(mixing = ringMatrix) {
   const { net, exchanges, without } = swarm(3, { mixing })
   const [exchange] = exchanges
-  const base = { type: 'round', run: runHash(RUN), roster: 1, round: 0, phase: 0, operation: 'average' } as const
-  const receive = async (from: number | 'stranger', frame: HandWritten | Partial<SettleFrame> | ArrayBuffer) => {
-    const message = frame instanceof ArrayBuffer ? frame : encodeFrame({ ...base, ...frame, arrays: framed(frame) } as RoundFrame)
+  const base = {
+    type: 'round',
+    run: runHash(RUN),
+    roster: 1,
+    round: 0,
+    phase: 0,
+    operation: 'average',
+  } as const
+  const receive = async (
+    from: number | 'stranger',
+    frame: HandWritten | Partial<SettleFrame> | ArrayBuffer,
+  ) => {
+    const message =
+      frame instanceof ArrayBuffer
+        ? frame
+        : encodeFrame({ ...base, ...frame, arrays: framed(frame) } as RoundFrame)
     net.transport(from === 'stranger' ? from : `peer-${from}`).send('peer-0', message)
     await flush()
   }
@@ -36,7 +66,14 @@ describe('frames that do not belong', () => {
     await receive(1, {})
     await receive(1, {})
     await receive(1, { type: 'settle', phase: 0, step: 1 })
-    expect(exchange.dropped).toEqual({ corrupt: 2, 'other-run': 1, 'old-roster': 1, 'not-a-member': 1, duplicate: 1, unexpected: 1 })
+    expect(exchange.dropped).toEqual({
+      corrupt: 2,
+      'other-run': 1,
+      'old-roster': 1,
+      'not-a-member': 1,
+      duplicate: 1,
+      unexpected: 1,
+    })
   })
 
   test('wrong operation, number, kind or length of arrays never touch the round, and the right frame still completes it', async () => {
@@ -62,7 +99,8 @@ describe('frames that do not belong', () => {
 
   test('early frames wait for their round', async () => {
     const { exchange, receive } = alone()
-    for (const round of [2, 1, 0]) for (const peer of [1, 2]) await receive(peer, { round, arrays: model(3 * round * peer) })
+    for (const round of [2, 1, 0])
+      for (const peer of [1, 2]) await receive(peer, { round, arrays: model(3 * round * peer) })
     for (const round of [0, 1, 2]) {
       const arrays = model(0)
       await exchange.average(arrays)
@@ -85,7 +123,8 @@ describe('frames that do not belong', () => {
     for (let round = 0; round < 30; round++) await receive(1, { round: 1_000 + round })
     expect(exchange.dropped).toEqual({ overflow: 20 })
     const large = new Float32Array(15 * 2 ** 20)
-    for (let round = 0; round < 4; round++) await receive(2, { round, arrays: [{ kind: 'model', values: large }] })
+    for (let round = 0; round < 4; round++)
+      await receive(2, { round, arrays: [{ kind: 'model', values: large }] })
     expect(exchange.dropped).toEqual({ overflow: 22 })
     const round = exchange.average([{ kind: 'model', values: large.slice() }])
     expect(exchange.waitingFor()).toEqual(['peer-1'])
@@ -95,7 +134,8 @@ describe('frames that do not belong', () => {
 
   test('who leaves takes the memory of its vectors along, and finds its place when it comes back', async () => {
     const { exchange, receive, without } = alone()
-    // Vectors for a view that may never come would stay until the run ends. Honest workers cannot send them before all have settled.
+    // Vectors for a view that may never come would stay until the run ends. Honest workers cannot
+    // send them before all have settled.
     for (const roster of [2, 3, 1_000]) await receive(2, { roster, arrays: model(1) })
     expect(exchange.dropped).toEqual({ unexpected: 3 })
     await receive(2, { arrays: model(1) })

@@ -3,43 +3,70 @@ import type { Message, RoundArray } from '../../engine/index.ts'
 import { directedRingMatrix, flush, ringMatrix, swarm } from '../memory/swarm.fixture.ts'
 import { CHUNK_HEADER_BYTES } from '../wire/chunks.ts'
 import { fromFloat16, toFloat16 } from '../wire/float16.ts'
-import { bitsOf, dense, MESSAGE_KINDS, randomMessage, uniformFrom } from '../wire/messages.fixture.ts'
+import {
+  bitsOf,
+  dense,
+  MESSAGE_KINDS,
+  randomMessage,
+  uniformFrom,
+} from '../wire/messages.fixture.ts'
 import { combine } from './combine.ts'
 
-const model = (...values: number[]): RoundArray[] => [{ kind: 'model', values: Float32Array.from(values) }]
+const model = (...values: number[]): RoundArray[] => [
+  { kind: 'model', values: Float32Array.from(values) },
+]
 
 describe('mixMessages', () => {
-  test.each(MESSAGE_KINDS)('%s: the row of W over the messages of those that have weight, in rank order', async (kind) => {
-    for (const matrix of [ringMatrix, directedRingMatrix]) {
-      const uniform = uniformFrom(3)
-      const { exchanges } = swarm(5, { mixing: matrix })
-      const messages = exchanges.map(() => [0, 1].map(() => randomMessage(kind, 40, 0.2, uniform)))
-      for (const message of messages.flat()) {
-        if (message.kind === 'blocks') Object.assign(message, { edges: Uint32Array.of(0, 3, 35, 40), values: new Float32Array(8) })
-        // Values must be finite, because the guard would refuse some random bits.
-        if ('values' in message) message.values = message.values.map(uniform)
-      }
-      const mixed = await Promise.all(exchanges.map((exchange, i) => exchange.mixMessages('model', messages[i])))
-      mixed.forEach((both, i) => {
-        const row = matrix(5)[i]
-        const ranks = [0, 1, 2, 3, 4].filter((j) => row[j] !== 0)
-        both.forEach((got, m) => {
-          const expected = combine(
-            ranks.map((j) => messages[j][m]),
-            40,
-            ranks.map((j) => row[j]),
-          )
-          expect(bitsOf(got)).toEqual(bitsOf(expected))
-          expect(got.kind).toBe(kind === 'sparse' || kind === 'blocks' ? kind : 'dense')
+  test.each(MESSAGE_KINDS)(
+    '%s: the row of W over the messages of those that have weight, in rank order',
+    async (kind) => {
+      for (const matrix of [ringMatrix, directedRingMatrix]) {
+        const uniform = uniformFrom(3)
+        const { exchanges } = swarm(5, { mixing: matrix })
+        const messages = exchanges.map(() =>
+          [0, 1].map(() => randomMessage(kind, 40, 0.2, uniform)),
+        )
+        for (const message of messages.flat()) {
+          if (message.kind === 'blocks')
+            Object.assign(message, {
+              edges: Uint32Array.of(0, 3, 35, 40),
+              values: new Float32Array(8),
+            })
+          // Values must be finite, because the guard would refuse some random bits.
+          if ('values' in message) message.values = message.values.map(uniform)
+        }
+        const mixed = await Promise.all(
+          exchanges.map((exchange, i) => exchange.mixMessages('model', messages[i])),
+        )
+        mixed.forEach((both, i) => {
+          const row = matrix(5)[i]
+          const ranks = [0, 1, 2, 3, 4].filter((j) => row[j] !== 0)
+          both.forEach((got, m) => {
+            const expected = combine(
+              ranks.map((j) => messages[j][m]),
+              40,
+              ranks.map((j) => row[j]),
+            )
+            expect(bitsOf(got)).toEqual(bitsOf(expected))
+            expect(got.kind).toBe(kind === 'sparse' || kind === 'blocks' ? kind : 'dense')
+          })
         })
-      })
-    }
-  })
+      }
+    },
+  )
 
   test('a message of another sort is taken, one for another vector is not', async () => {
     const { exchanges } = swarm(2)
-    const sparse: Message = { kind: 'sparse', size: 3, indices: Uint32Array.of(1), values: Float32Array.of(4) }
-    const mixed = await Promise.all([exchanges[0].mixMessages('model', [sparse]), exchanges[1].mixMessages('model', [dense(2, 2, 2)])])
+    const sparse: Message = {
+      kind: 'sparse',
+      size: 3,
+      indices: Uint32Array.of(1),
+      values: Float32Array.of(4),
+    }
+    const mixed = await Promise.all([
+      exchanges[0].mixMessages('model', [sparse]),
+      exchanges[1].mixMessages('model', [dense(2, 2, 2)]),
+    ])
     expect(mixed).toEqual([[dense(1, 3, 1)], [dense(1, 3, 1)]])
     const waiting = exchanges[0].mixMessages('model', [{ ...sparse, size: 4 }])
     const other = exchanges[1].mixMessages('model', [dense(1, 2, 3)])
@@ -53,7 +80,9 @@ describe('mixMessages', () => {
   test('a scale of more than float32 counts as the others read it', async () => {
     const { exchanges } = swarm(2)
     const message: Message = { kind: 'sign', size: 1, scale: 0.1, bits: Uint8Array.of(1) }
-    const [[a], [b]] = await Promise.all(exchanges.map((exchange) => exchange.mixMessages('model', [message])))
+    const [[a], [b]] = await Promise.all(
+      exchanges.map((exchange) => exchange.mixMessages('model', [message])),
+    )
     expect(a).toEqual(b)
     expect(a).toEqual(dense(Math.fround(0.1)))
   })
@@ -65,7 +94,9 @@ describe('mix with float16', () => {
   test('is of rounded values, the own ones too; each keeps what rounding took from its own; half the bytes', async () => {
     const { exchanges } = swarm(4, { float16: true })
     const uniform = uniformFrom(1)
-    const arrays = exchanges.map((): RoundArray[] => [{ kind: 'model', values: Float32Array.from({ length: 20 }, uniform) }])
+    const arrays = exchanges.map((): RoundArray[] => [
+      { kind: 'model', values: Float32Array.from({ length: 20 }, uniform) },
+    ])
     const before = arrays.map(([{ values }]) => values.slice())
     await Promise.all(exchanges.map((exchange, i) => exchange.mix(arrays[i])))
     arrays.forEach(([{ values }], i) => {
@@ -79,7 +110,11 @@ describe('mix with float16', () => {
       const own = rounded(before[i])
       expect(values).toEqual(mixed.values.map((sum, k) => sum + Math.fround(before[i][k] - own[k])))
     })
-    expect(exchanges[0].sentBytes()).toEqual({ payload: 2 * 40, framing: 2 * (32 + 16 + CHUNK_HEADER_BYTES), control: 0 })
+    expect(exchanges[0].sentBytes()).toEqual({
+      payload: 2 * 40,
+      framing: 2 * (32 + 16 + CHUNK_HEADER_BYTES),
+      control: 0,
+    })
   })
 
   test('steps too small for float16 are not lost, however many: the mean is kept', async () => {
@@ -98,7 +133,10 @@ describe('mix with float16', () => {
 })
 
 describe('tradeWithNeighbors', () => {
-  const meantFor = (i: number, j: number) => [...model(i, j), { kind: 'tracker' as const, values: Float32Array.of(10 * i + j) }]
+  const meantFor = (i: number, j: number) => [
+    ...model(i, j),
+    { kind: 'tracker' as const, values: Float32Array.of(10 * i + j) },
+  ]
 
   test('each neighbor gets its own, and the answer is by rank', async () => {
     const { exchanges } = swarm(5)
@@ -110,7 +148,9 @@ describe('tradeWithNeighbors', () => {
       [0, 3],
     ])
     const traded = await Promise.all(
-      exchanges.map((exchange, i) => exchange.tradeWithNeighbors(new Map(exchange.neighbors().map((j) => [j, meantFor(i, j)])))),
+      exchanges.map((exchange, i) =>
+        exchange.tradeWithNeighbors(new Map(exchange.neighbors().map((j) => [j, meantFor(i, j)]))),
+      ),
     )
     traded.forEach((got, i) => {
       expect([...got.keys()]).toEqual(exchanges[i].neighbors())
@@ -123,23 +163,51 @@ describe('tradeWithNeighbors', () => {
     const { exchanges } = swarm(4, { mixing: directedRingMatrix })
     expect(exchanges.map((exchange) => exchange.neighbors())).toEqual([[1], [2], [3], [0]])
     const traded = await Promise.all(
-      exchanges.map((exchange, i) => exchange.tradeWithNeighbors(new Map(exchange.neighbors().map((j) => [j, model(i, j)])))),
+      exchanges.map((exchange, i) =>
+        exchange.tradeWithNeighbors(new Map(exchange.neighbors().map((j) => [j, model(i, j)]))),
+      ),
     )
-    expect(traded.map((got) => [...got])).toEqual([[[3, model(3, 0)]], [[0, model(0, 1)]], [[1, model(1, 2)]], [[2, model(2, 3)]]])
+    expect(traded.map((got) => [...got])).toEqual([
+      [[3, model(3, 0)]],
+      [[0, model(0, 1)]],
+      [[1, model(1, 2)]],
+      [[2, model(2, 3)]],
+    ])
   })
 
   test('messages: each neighbor gets as many as are meant for it, of any sort, and knows their weight', async () => {
     const { exchanges } = swarm(4, { mixing: directedRingMatrix })
-    const sparse = (i: number): Message => ({ kind: 'sparse', size: 9, indices: Uint32Array.of(i), values: Float32Array.of(i + 1) })
+    const sparse = (i: number): Message => ({
+      kind: 'sparse',
+      size: 9,
+      indices: Uint32Array.of(i),
+      values: Float32Array.of(i + 1),
+    })
     const whole: Message = { kind: 'dense', size: 9, values: new Float32Array(9).fill(3) }
     const sent = [[sparse(0)], [sparse(1), sparse(2), sparse(1)], [whole], [sparse(3), whole]]
-    expect(exchanges.map((exchange) => [...exchange.weights()])).toEqual([[[3, 0.5]], [[0, 0.5]], [[1, 0.5]], [[2, 0.5]]])
-    const traded = await Promise.all(exchanges.map((exchange, i) => exchange.tradeMessages('residual', new Map([[(i + 1) % 4, sent[i]]]))))
-    expect(traded.map((got) => [...got])).toEqual([[[3, sent[3]]], [[0, sent[0]]], [[1, sent[1]]], [[2, sent[2]]]])
+    expect(exchanges.map((exchange) => [...exchange.weights()])).toEqual([
+      [[3, 0.5]],
+      [[0, 0.5]],
+      [[1, 0.5]],
+      [[2, 0.5]],
+    ])
+    const traded = await Promise.all(
+      exchanges.map((exchange, i) =>
+        exchange.tradeMessages('residual', new Map([[(i + 1) % 4, sent[i]]])),
+      ),
+    )
+    expect(traded.map((got) => [...got])).toEqual([
+      [[3, sent[3]]],
+      [[0, sent[0]]],
+      [[1, sent[1]]],
+      [[2, sent[2]]],
+    ])
   })
 
   test('the neighbors are those of the round', async () => {
-    const { exchanges } = swarm(4, { mixing: (size, round) => (round === 0 ? ringMatrix(size) : directedRingMatrix(size)) })
+    const { exchanges } = swarm(4, {
+      mixing: (size, round) => (round === 0 ? ringMatrix(size) : directedRingMatrix(size)),
+    })
     expect(exchanges[0].neighbors()).toEqual([1, 3])
     await Promise.all(exchanges.map((exchange) => exchange.mix(model(1))))
     expect(exchanges[0].neighbors()).toEqual([1])
@@ -147,8 +215,12 @@ describe('tradeWithNeighbors', () => {
 
   test('arrays for others than the neighbors are an error, and the exchange can still be used', async () => {
     const { exchanges } = swarm(4)
-    await expect(exchanges[0].tradeWithNeighbors(new Map([[1, model(1)]]))).rejects.toMatchObject({ kind: 'neighbors' })
-    await expect(exchanges[0].tradeWithNeighbors(new Map([1, 2, 3].map((j) => [j, model(1)])))).rejects.toMatchObject({ kind: 'neighbors' })
+    await expect(exchanges[0].tradeWithNeighbors(new Map([[1, model(1)]]))).rejects.toMatchObject({
+      kind: 'neighbors',
+    })
+    await expect(
+      exchanges[0].tradeWithNeighbors(new Map([1, 2, 3].map((j) => [j, model(1)]))),
+    ).rejects.toMatchObject({ kind: 'neighbors' })
     const arrays = exchanges.map((_, i) => model(i))
     await Promise.all(exchanges.map((exchange, i) => exchange.average(arrays[i])))
     expect(arrays[0]).toEqual(model(1.5))

@@ -1,5 +1,14 @@
 import { describe, expect, test } from 'vitest'
-import { expectedMix, flush, InterruptedRound, model, randomVectors, ringMatrix, swarm, values } from '../memory/swarm.fixture.ts'
+import {
+  expectedMix,
+  flush,
+  InterruptedRound,
+  model,
+  randomVectors,
+  ringMatrix,
+  swarm,
+  values,
+} from '../memory/swarm.fixture.ts'
 
 describe('a change of view', () => {
   test('a member dies in the middle of a round: the others agree on the largest step and go on', async () => {
@@ -15,11 +24,9 @@ describe('a change of view', () => {
     const survivors = [0, 1, 3].map((i) => exchanges[i])
     for (const exchange of survivors) exchange.changeRoster(without(2, 2))
     const results = await Promise.allSettled(rounds)
-    expect(results.map((result) => (result.status === 'rejected' ? result.reason : 'done'))).toEqual([
-      'done',
-      expect.any(InterruptedRound),
-      expect.any(InterruptedRound),
-    ])
+    expect(
+      results.map((result) => (result.status === 'rejected' ? result.reason : 'done')),
+    ).toEqual(['done', expect.any(InterruptedRound), expect.any(InterruptedRound)])
     expect(values([arrays[1], arrays[3]])).toEqual([before[1], before[3]])
     expect(survivors.map(({ rank, size }) => [rank, size])).toEqual([
       [0, 3],
@@ -29,7 +36,9 @@ describe('a change of view', () => {
 
     // Worker 0 had completed its round, so it learns of the change at its next call.
     await expect(exchanges[0].mix(arrays[0])).rejects.toBeInstanceOf(InterruptedRound)
-    expect(await Promise.all(survivors.map((exchange, i) => exchange.settle([8, 7, 7][i])))).toEqual([8, 8, 8])
+    expect(
+      await Promise.all(survivors.map((exchange, i) => exchange.settle([8, 7, 7][i]))),
+    ).toEqual([8, 8, 8])
 
     const now = values([arrays[0], arrays[1], arrays[3]])
     await Promise.all(survivors.map((exchange, i) => exchange.mix(arrays[[0, 1, 3][i]])))
@@ -42,7 +51,10 @@ describe('a change of view', () => {
       exchanges[i].changeRoster(without(2, 3))
       exchanges[i].changeRoster(without(3, 2, 3))
     }
-    await expect(exchanges[0].average(model(1))).rejects.toMatchObject({ kind: 'roster-changed', roster: 3 })
+    await expect(exchanges[0].average(model(1))).rejects.toMatchObject({
+      kind: 'roster-changed',
+      roster: 3,
+    })
     expect(await Promise.all([exchanges[0].settle(5), exchanges[1].settle(9)])).toEqual([9, 9])
     await expect(exchanges[0].settle(5)).rejects.toMatchObject({ kind: 'nothing-to-settle' })
     const arrays = [model(2), model(4)]
@@ -57,7 +69,8 @@ describe('a change of view', () => {
     await flush()
     expect(exchanges[0].waitingFor()).toEqual(['peer-2'])
     for (const exchange of exchanges.slice(0, 2)) exchange.changeRoster(without(3, 2, 3))
-    for (const settling of first) await expect(settling).rejects.toMatchObject({ kind: 'roster-changed', roster: 3 })
+    for (const settling of first)
+      await expect(settling).rejects.toMatchObject({ kind: 'roster-changed', roster: 3 })
     expect(await Promise.all([exchanges[0].settle(10), exchanges[1].settle(11)])).toEqual([11, 11])
   })
 

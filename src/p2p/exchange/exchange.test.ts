@@ -42,7 +42,11 @@ describe('mix', () => {
     expect(arrays[0][1].values).toBe(tracker)
     expect([...tracker]).toEqual([...arrays[0][0].values].map((x) => -x))
     expect(net.ledger('peer-0').peers()).toEqual(['peer-1', 'peer-3'])
-    expect(net.ledger('peer-0').link('peer-1').sent).toEqual({ payload: 400, framing: 32 + 2 * 16 + CHUNK_HEADER_BYTES, control: 0 })
+    expect(net.ledger('peer-0').link('peer-1').sent).toEqual({
+      payload: 400,
+      framing: 32 + 2 * 16 + CHUNK_HEADER_BYTES,
+      control: 0,
+    })
   })
 
   test('in two halves it gives the same, and a worker that computes in between waits only for the rest', async () => {
@@ -54,10 +58,13 @@ describe('mix', () => {
     await flush()
     expect(values(arrays), 'nobody has mixed yet').toEqual(before)
     await expect(exchanges[0].mix(arrays[0])).rejects.toMatchObject({ kind: 'busy' })
-    for (const seconds of [0.03, 0.06]) exchanges.forEach((_, i) => void net.clock(`peer-${i}`).advance(i * seconds))
+    for (const seconds of [0.03, 0.06])
+      exchanges.forEach((_, i) => void net.clock(`peer-${i}`).advance(i * seconds))
     await Promise.all(ends.map((end) => end()))
     expect(values(arrays)).toEqual(expectedMix(ringMatrix(4), vectors))
-    const waited = exchanges.map((_, i) => Math.round(1000 * net.clock(`peer-${i}`).communicatingSeconds))
+    const waited = exchanges.map((_, i) =>
+      Math.round(1000 * net.clock(`peer-${i}`).communicatingSeconds),
+    )
     expect(waited).toEqual([100, 10, 0, 0])
   })
 
@@ -81,7 +88,8 @@ describe('mix', () => {
   })
 
   test('the matrix may change with the round, which counts from 0', async () => {
-    const matrix = (size: number, round: number) => (round % 2 === 0 ? directedRingMatrix(size) : ringMatrix(size))
+    const matrix = (size: number, round: number) =>
+      round % 2 === 0 ? directedRingMatrix(size) : ringMatrix(size)
     const { exchanges } = swarm(4, { mixing: matrix })
     let vectors = randomVectors(4)
     const arrays = vectors.map((vector) => model(...vector))
@@ -131,7 +139,11 @@ describe('average', () => {
 
   test('values exchanged to evaluate are control', async () => {
     const { exchanges, net } = swarm(3)
-    await Promise.all(exchanges.map((exchange) => exchange.average([{ kind: 'evaluation', values: new Float32Array(10) }])))
+    await Promise.all(
+      exchanges.map((exchange) =>
+        exchange.average([{ kind: 'evaluation', values: new Float32Array(10) }]),
+      ),
+    )
     const bytes = 4 * (32 + 16 + 4 * 4 + CHUNK_HEADER_BYTES)
     expect(exchanges[0].sentBytes()).toEqual({ payload: 0, framing: 0, control: bytes })
     expect(net.ledger('peer-0').sent()).toEqual({ payload: 0, framing: 0, control: bytes })
@@ -153,8 +165,13 @@ test('the bytes are those of the links', async () => {
   await Promise.all(exchanges.map((exchange) => exchange.mix(arrays())))
   await Promise.all(exchanges.map((exchange) => exchange.average(arrays())))
   const message = 32 + 16 + 400_000
-  expect(exchanges[2].sentBytes()).toEqual({ payload: 5 * 400_000, framing: 5 * (48 + framingBytes(message)), control: 0 })
-  for (const [i, exchange] of exchanges.entries()) expect(net.ledger(`peer-${i}`).sent()).toEqual(exchange.sentBytes())
+  expect(exchanges[2].sentBytes()).toEqual({
+    payload: 5 * 400_000,
+    framing: 5 * (48 + framingBytes(message)),
+    control: 0,
+  })
+  for (const [i, exchange] of exchanges.entries())
+    expect(net.ledger(`peer-${i}`).sent()).toEqual(exchange.sentBytes())
   expect(net.ledger('peer-0').received()).toEqual(exchanges[0].sentBytes())
 })
 

@@ -1,10 +1,11 @@
 /*
  * How a worker exchanges vectors with the others, over any transport. All workers call the same
- * methods in the same order, and each call is a *round*. What one worker sends to another in a round
- * is a *frame*. It holds *arrays*, which are dense vectors, or *messages*, which may be compressed.
+ * methods in the same order, and each call is a *round*. What one worker sends to another in a
+ * round is a *frame*. It holds *arrays*, which are dense vectors, or *messages*, which may be
+ * compressed.
  *
- * The base class numbers the rounds, and sends and awaits their frames. When a worker comes or goes,
- * it rejects every round until `settle` has been called. A rejected round changes no array.
+ * The base class numbers the rounds, and sends and awaits their frames. When a worker comes or
+ * goes, it rejects every round until `settle` has been called. A rejected round changes no array.
  */
 
 import type {
@@ -53,14 +54,18 @@ export class Exchange extends Rounds implements Communicator, DryRounds {
     const reportRefusal = (sender: number, reason: RefusalReason) => {
       if (sender !== this.rank) options.onRefused?.(this.members[sender], reason)
     }
-    this.guard = new Guard(reportRefusal, options.defence, options.usualNorms, (sender) => this.isDropped(sender))
+    this.guard = new Guard(reportRefusal, options.defence, options.usualNorms, (sender) =>
+      this.isDropped(sender),
+    )
   }
 
   // --- gossip: v_i = sum_j W_ij v_j, where W is the mixing matrix ---
 
   /** Mixes the arrays in place. */
   async mix(arrays: RoundArray[]): Promise<void> {
-    const results = await this.runRound('mix', (round) => this.gossip(round, this.toFrameArrays(arrays)))
+    const results = await this.runRound('mix', (round) =>
+      this.gossip(round, this.toFrameArrays(arrays)),
+    )
     writeResults(arrays, results)
   }
 
@@ -76,7 +81,10 @@ export class Exchange extends Rounds implements Communicator, DryRounds {
       return callerIsBack.promise
     }
     const mixing = this.runRound('mix', (round) => {
-      const suspendingRound: Round = { ...round, exchange: (phase) => round.exchange({ ...phase, whenSent }) }
+      const suspendingRound: Round = {
+        ...round,
+        exchange: (phase) => round.exchange({ ...phase, whenSent }),
+      }
       return this.gossip(suspendingRound, this.toFrameArrays(arrays))
     })
     // The round may be rejected before it has sent anything.
@@ -88,8 +96,14 @@ export class Exchange extends Rounds implements Communicator, DryRounds {
   }
 
   /** @param kinds what each message holds, or all of them, for the byte counts */
-  async mixMessages(kinds: VectorKind | readonly VectorKind[], messages: readonly Message[]): Promise<Message[]> {
-    const arrays = messages.map((message, index) => ({ kind: typeof kinds === 'string' ? kinds : kinds[index], message }))
+  async mixMessages(
+    kinds: VectorKind | readonly VectorKind[],
+    messages: readonly Message[],
+  ): Promise<Message[]> {
+    const arrays = messages.map((message, index) => ({
+      kind: typeof kinds === 'string' ? kinds : kinds[index],
+      message,
+    }))
     return this.runRound('mixMessages', (round) => this.gossip(round, arrays, { form: 'message' }))
   }
 
@@ -104,62 +118,116 @@ export class Exchange extends Rounds implements Communicator, DryRounds {
     return new Map(sources.map((rank) => [rank, weights[rank]]))
   }
 
-  private gossip(round: Round, arrays: FrameArray[], { form }: { form?: ExpectedArray['form'] } = {}): Promise<Message[]> {
+  private gossip(
+    round: Round,
+    arrays: FrameArray[],
+    { form }: { form?: ExpectedArray['form'] } = {},
+  ): Promise<Message[]> {
     const outgoing = this.applyAttackScaling(arrays)
-    return gossip(round, findNeighborhood(this.options, this), this.guard, { arrays, outgoing, form })
+    return gossip(round, findNeighborhood(this.options, this), this.guard, {
+      arrays,
+      outgoing,
+      form,
+    })
   }
 
   // --- all-reduce, whose result is bitwise equal on all workers ---
 
   /**
-   * Replaces the arrays by their mean over all workers, or over these ranks. With `isPublic`, all know
-   * the values anyway, so secure aggregation does not insist on three contributors.
+   * Replaces the arrays by their mean over all workers, or over these ranks. With `isPublic`, all
+   * know the values anyway, so secure aggregation does not insist on three contributors.
    */
-  async average(arrays: RoundArray[], ranks?: readonly number[], { isPublic = false } = {}): Promise<void> {
-    const means = await this.runRound('average', (round) => this.allReduce(round, this.toFrameArrays(arrays), { of: ranks, isPublic }))
+  async average(
+    arrays: RoundArray[],
+    ranks?: readonly number[],
+    { isPublic = false } = {},
+  ): Promise<void> {
+    const means = await this.runRound('average', (round) =>
+      this.allReduce(round, this.toFrameArrays(arrays), { of: ranks, isPublic }),
+    )
     writeResults(arrays, means)
   }
 
-  async averageMessage(kind: VectorKind, message: Message, options: Omit<MeanOptions, 'form'> = {}): Promise<Message> {
+  async averageMessage(
+    kind: VectorKind,
+    message: Message,
+    options: Omit<MeanOptions, 'form'> = {},
+  ): Promise<Message> {
     const [mean] = await this.runRound('averageMessage', (round) =>
       this.allReduce(round, [{ kind, message }], { ...options, form: 'message' }),
     )
     return mean
   }
 
-  /** Adds up integers that stand for 2^32 times a value, so that the order of the terms does not matter. */
+  /**
+   * Adds up integers that stand for 2^32 times a value, so that the order of the terms does not
+   * matter.
+   */
   async sumFixedPoint(parts: readonly FixedPointArray[]): Promise<Float32Array[]> {
     // Frames carry only float32, so each integer travels as the bits of two floats.
-    const arrays = parts.map(({ kind, whole }) => createDenseArray(kind, asFloats(splitIntoWords(whole))))
+    const arrays = parts.map(({ kind, whole }) =>
+      createDenseArray(kind, asFloats(splitIntoWords(whole))),
+    )
     const sumWithoutDividing = createFixedPointMean(1)
-    return this.runRound('average', (round) => averageInShares(round, arrays, WORDS_PER_VALUE, sumWithoutDividing))
+    return this.runRound('average', (round) =>
+      averageInShares(round, arrays, WORDS_PER_VALUE, sumWithoutDividing),
+    )
   }
 
-  private allReduce(round: Round, arrays: FrameArray[], options: MeanOptions & { isPublic?: boolean }): Promise<Message[]> {
+  private allReduce(
+    round: Round,
+    arrays: FrameArray[],
+    options: MeanOptions & { isPublic?: boolean },
+  ): Promise<Message[]> {
     const { aggregation = 'all-gather' } = this.options
     // An attacker too averages its scaled arrays, because all workers must get the same result.
     const outgoing = this.applyAttackScaling(arrays)
-    if (this.secureAggregation) return this.secureAggregation.average(round, outgoing, aggregation, options.of, options.isPublic)
+    if (this.secureAggregation)
+      return this.secureAggregation.average(
+        round,
+        outgoing,
+        aggregation,
+        options.of,
+        options.isPublic,
+      )
     return averageArrays(round, outgoing, aggregation, this.guard, options)
   }
 
   // --- trading: each neighbor gets its own frame, and what arrives is returned uncombined ---
 
-  /** All workers must send arrays of the same kinds and lengths. Refused frames are missing in the result. */
-  async tradeWithNeighbors(arraysByRank: ReadonlyMap<number, RoundArray[]>): Promise<Map<number, RoundArray[]>> {
+  /**
+   * All workers must send arrays of the same kinds and lengths. Refused frames are missing in the
+   * result.
+   */
+  async tradeWithNeighbors(
+    arraysByRank: ReadonlyMap<number, RoundArray[]>,
+  ): Promise<Map<number, RoundArray[]>> {
     const frames = mapFrames(arraysByRank, ({ kind, values }) => createDenseArray(kind, values))
     const [firstFrame] = frames.values()
-    const arrived = await this.trade(frames, { expect: firstFrame ? expectLike(firstFrame) : null, areCompressed: false })
+    const arrived = await this.trade(frames, {
+      expect: firstFrame ? expectLike(firstFrame) : null,
+      areCompressed: false,
+    })
     // A received array is a view of its whole frame, so it is copied.
-    return mapFrames(arrived, (array) => ({ kind: array.kind, values: getDenseValues(array).slice() }))
+    return mapFrames(arrived, (array) => ({
+      kind: array.kind,
+      values: getDenseValues(array).slice(),
+    }))
   }
 
-  /** Neighbors may get different numbers of messages. The caller must not change those that arrive. */
-  async tradeMessages(kind: VectorKind, messagesByRank: ReadonlyMap<number, readonly Message[]>): Promise<Map<number, Message[]>> {
+  /**
+   * Neighbors may get different numbers of messages. The caller must not change those that arrive.
+   */
+  async tradeMessages(
+    kind: VectorKind,
+    messagesByRank: ReadonlyMap<number, readonly Message[]>,
+  ): Promise<Map<number, Message[]>> {
     const frames = mapFrames(messagesByRank, (message) => ({ kind, message }))
     // W is doubly stochastic, so a worker that sends nothing has nothing to expect either.
     const firstMessage = [...messagesByRank.values()].flat().at(0)
-    const expect: Phase['expect'] = firstMessage ? { each: { kind, size: firstMessage.size, form: 'message' } } : null
+    const expect: Phase['expect'] = firstMessage
+      ? { each: { kind, size: firstMessage.size, form: 'message' } }
+      : null
     const arrived = await this.trade(frames, { expect, areCompressed: true })
     return mapFrames(arrived, ({ message }) => message)
   }
@@ -172,8 +240,13 @@ export class Exchange extends Rounds implements Communicator, DryRounds {
       const { sources, targets } = findNeighborhood(this.options, this)
       const ranks = [...frames.keys()].sort((a, b) => a - b)
       if (ranks.join() !== targets.join())
-        throw new ExchangeError('neighbors', `expected arrays for the ranks ${targets.join(', ')}, got them for ${ranks.join(', ')}`)
-      const send = new Map([...frames].map(([rank, arrays]) => [rank, this.applyAttackScaling(arrays)]))
+        throw new ExchangeError(
+          'neighbors',
+          `expected arrays for the ranks ${targets.join(', ')}, got them for ${ranks.join(', ')}`,
+        )
+      const send = new Map(
+        [...frames].map(([rank, arrays]) => [rank, this.applyAttackScaling(arrays)]),
+      )
       const arrived = await round.exchange({ send, from: sources, expect })
       const [ownFrameForComparison] = frames.values()
       return this.guard.admitNeighbors(arrived, ownFrameForComparison, areCompressed)
@@ -181,9 +254,13 @@ export class Exchange extends Rounds implements Communicator, DryRounds {
   }
 
   // --- dry rounds ---
-  // Simulated workers on one GPU combine their vectors there. They only wait for each other here, and count the bytes that they would have sent.
+  // Simulated workers on one GPU combine their vectors there. They only wait for each other here,
+  // and count the bytes that they would have sent.
 
-  /** Returns the terms of sum_j W_ij v_j. This worker stands in for a neighbor whose frame is dropped. */
+  /**
+   * Returns the terms of sum_j W_ij v_j. This worker stands in for a neighbor whose frame is
+   * dropped.
+   */
   dryMix(shapes: readonly VectorShape[]): Promise<{ rank: number; weight: number }[]> {
     return this.runRound('mix', async (round) => {
       const { weights, sources, targets } = findNeighborhood(this.options, this)
@@ -199,7 +276,8 @@ export class Exchange extends Rounds implements Communicator, DryRounds {
     return this.runRound('average', async (round) => {
       const dryRound = createDryRound(round)
       const placeholders = shapes.map(createPlaceholder)
-      if (this.options.aggregation === 'server') await exchangeWithServer(dryRound, placeholders, ranks)
+      if (this.options.aggregation === 'server')
+        await exchangeWithServer(dryRound, placeholders, ranks)
       else await gather(dryRound, placeholders, 'float32', ranks)
     })
   }
@@ -240,7 +318,9 @@ export class Exchange extends Rounds implements Communicator, DryRounds {
   private applyAttackScaling(arrays: FrameArray[]): FrameArray[] {
     const { attackScale = 1 } = this.options
     if (attackScale === 1) return arrays
-    return arrays.map((array) => (array.kind === 'evaluation' ? array : scaleArray(array, attackScale)))
+    return arrays.map((array) =>
+      array.kind === 'evaluation' ? array : scaleArray(array, attackScale),
+    )
   }
 
   private toFrameArrays(arrays: readonly RoundArray[]): FrameArray[] {
@@ -254,11 +334,15 @@ export class Exchange extends Rounds implements Communicator, DryRounds {
 
 /** Called only when nothing can fail any more, so that either all arrays change or none. */
 function writeResults(arrays: readonly RoundArray[], results: readonly Message[]): void {
-  for (const [index, { kind, values }] of arrays.entries()) values.set(getDenseValues({ kind, message: results[index] }))
+  for (const [index, { kind, values }] of arrays.entries())
+    values.set(getDenseValues({ kind, message: results[index] }))
 }
 
 /** Converts every item of every rank's frame. */
-function mapFrames<From, To>(frames: ReadonlyMap<number, readonly From[]>, convert: (item: From) => To): Map<number, To[]> {
+function mapFrames<From, To>(
+  frames: ReadonlyMap<number, readonly From[]>,
+  convert: (item: From) => To,
+): Map<number, To[]> {
   return new Map([...frames].map(([rank, items]) => [rank, items.map(convert)]))
 }
 

@@ -1,6 +1,7 @@
 /*
- * Values in fixed point, round(2^32 v), whose sum is bitwise equal in any order. Sums are modulo 2^64, in two halves of 32 bits, of which the lower one
- * comes first. Rounding changes a value by at most 2^-33.
+ * Values in fixed point, round(2^32 v), whose sum is bitwise equal in any order. Sums are modulo
+ * 2^64, in two halves of 32 bits, of which the lower one comes first. Rounding changes a value by
+ * at most 2^-33.
  */
 
 import type { FrameArray } from '../wire/frame.ts'
@@ -20,7 +21,10 @@ export function splitIntoWords(whole: ArrayLike<number>): Uint32Array {
   return words
 }
 
-/** Computes sum = sum + sign part, modulo 2^64. Storing into a Uint32Array takes each half modulo 2^32. */
+/**
+ * Computes sum = sum + sign part, modulo 2^64. Storing into a Uint32Array takes each half modulo
+ * 2^32.
+ */
 export function addTo(sum: Uint32Array, part: Uint32Array, sign: 1 | -1): void {
   for (let k = 0; k < sum.length; k += 2) {
     const low = sum[k] + sign * part[k]
@@ -39,6 +43,10 @@ export const createFixedPointMean = (count: number) => (parts: readonly FrameArr
   return mean
 }
 
-/** Returns the same bytes as float32, which frames carry. Nobody computes with them in this form. */
-export const asFloats = (words: Uint32Array) => new Float32Array(words.buffer, words.byteOffset, words.length)
-const asWords = (floats: Float32Array) => new Uint32Array(floats.buffer, floats.byteOffset, floats.length)
+/**
+ * Returns the same bytes as float32, which frames carry. Nobody computes with them in this form.
+ */
+export const asFloats = (words: Uint32Array) =>
+  new Float32Array(words.buffer, words.byteOffset, words.length)
+const asWords = (floats: Float32Array) =>
+  new Uint32Array(floats.buffer, floats.byteOffset, floats.length)

@@ -18,7 +18,8 @@ test.each(SIZES)(
     const arrays = exchanges.map((_, i) => arraysOf(i))
     await Promise.all(exchanges.map((exchange, i) => exchange.average(arrays[i])))
     const expected = arraysOf(0).map(({ values }, a) => {
-      for (let i = 1; i < size; i++) arraysOf(i)[a].values.forEach((value, k) => (values[k] += value))
+      for (let i = 1; i < size; i++)
+        arraysOf(i)[a].values.forEach((value, k) => (values[k] += value))
       return values.map((value) => value / size)
     })
     for (const own of arrays) expect(own.map(({ values }) => values)).toEqual(expected)
@@ -28,22 +29,36 @@ test.each(SIZES)(
       expect(ledger.sent().payload).toBe((size - 1) * 4 * 7)
       const partners = listGatherPartners(i, size)
       expect(partners.length).toBeLessThanOrEqual(Math.min(size - 1, size <= 64 ? 28 : 42))
-      const used = ledger.peers().filter((other) => totalBytes(ledger.link(other).sent) + totalBytes(ledger.link(other).received) > 0)
+      const used = ledger
+        .peers()
+        .filter(
+          (other) =>
+            totalBytes(ledger.link(other).sent) + totalBytes(ledger.link(other).received) > 0,
+        )
       expect(used.sort()).toEqual(partners.map((j) => members(size)[j]).sort())
     }
   },
 )
 
-test.each([7, 20, 65])('%i workers: the mean of some reaches all, and nobody else sends a part of its own', async (size) => {
-  const { exchanges, net } = swarm(size)
-  const some = [1, 4, size - 1]
-  const arrays = exchanges.map((_, i): RoundArray[] => [{ kind: 'model', values: Float32Array.of(i, 2 * i, 1) }])
-  await Promise.all(exchanges.map((exchange, i) => exchange.average(arrays[i], some)))
-  const mean = Float32Array.of(...[some[0] + some[1] + some[2], 2 * (some[0] + some[1] + some[2]), 3].map((sum) => Math.fround(sum) / 3))
-  for (const [{ values }] of arrays) expect(values).toEqual(mean)
-  const sent = members(size).map((peer) => net.ledger(peer).sent().payload)
-  expect(sent.reduce((a, b) => a + b, 0)).toBe(some.length * (size - 1) * 4 * 3)
-})
+test.each([7, 20, 65])(
+  '%i workers: the mean of some reaches all, and nobody else sends a part of its own',
+  async (size) => {
+    const { exchanges, net } = swarm(size)
+    const some = [1, 4, size - 1]
+    const arrays = exchanges.map((_, i): RoundArray[] => [
+      { kind: 'model', values: Float32Array.of(i, 2 * i, 1) },
+    ])
+    await Promise.all(exchanges.map((exchange, i) => exchange.average(arrays[i], some)))
+    const mean = Float32Array.of(
+      ...[some[0] + some[1] + some[2], 2 * (some[0] + some[1] + some[2]), 3].map(
+        (sum) => Math.fround(sum) / 3,
+      ),
+    )
+    for (const [{ values }] of arrays) expect(values).toEqual(mean)
+    const sent = members(size).map((peer) => net.ledger(peer).sent().payload)
+    expect(sent.reduce((a, b) => a + b, 0)).toBe(some.length * (size - 1) * 4 * 3)
+  },
+)
 
 test('up to eight workers need one step', () => {
   expect(listGatherSteps(1)).toEqual([])
@@ -59,5 +74,7 @@ test('twenty members of a new view agree on the furthest step', async () => {
   const { exchanges } = swarm(21)
   const left = exchanges.slice(1)
   for (const exchange of left) exchange.changeRoster({ number: 2, members: members(21).slice(1) })
-  expect(await Promise.all(left.map((exchange, i) => exchange.settle(i === 13 ? 50 : i)))).toEqual(left.map(() => 50))
+  expect(await Promise.all(left.map((exchange, i) => exchange.settle(i === 13 ? 50 : i)))).toEqual(
+    left.map(() => 50),
+  )
 })

@@ -1,4 +1,6 @@
-/* One gossip round: worker i replaces its vector by sum_j W_ij v_j, where W is the mixing matrix. */
+/*
+ * One gossip round: worker i replaces its vector by sum_j W_ij v_j, where W is the mixing matrix.
+ */
 
 import type { Message } from '../../engine/index.ts'
 import { asReceived } from '../wire/codec.ts'
@@ -8,7 +10,14 @@ import { ExchangeError } from './exchange-errors.ts'
 import type { ExchangeOptions } from './exchange-options.ts'
 import type { Guard } from './guard.ts'
 import { mixRobustly } from './robust-aggregation.ts'
-import { addressToEach, createDenseArray, type ExpectedArray, expectLike, getDenseValues, type Round } from './round.ts'
+import {
+  addressToEach,
+  createDenseArray,
+  type ExpectedArray,
+  expectLike,
+  getDenseValues,
+  type Round,
+} from './round.ts'
 
 /** A worker's edges in the graph of one round. */
 export interface Neighborhood {
@@ -18,7 +27,9 @@ export interface Neighborhood {
   sources: number[]
   /** The other ranks to which it sends, where W_ji != 0, ascending. */
   targets: number[]
-  /** Added to the weight of its own gradient tracker, so that lost messages keep the trackers' sum. */
+  /**
+   * Added to the weight of its own gradient tracker, so that lost messages keep the trackers' sum.
+   */
   trackerCorrection: number
 }
 
@@ -64,16 +75,30 @@ export async function gossip(
   { arrays, outgoing, form }: GossipInput,
 ): Promise<Message[]> {
   const { weights, sources, targets, trackerCorrection } = neighborhood
-  const arrived = await round.exchange({ send: addressToEach(targets, outgoing), from: sources, expect: expectLike(arrays, form) })
-  const ownRounded = arrays.map(({ kind, message, float16 }) => ({ kind, message: asReceived(message, float16) }))
+  const arrived = await round.exchange({
+    send: addressToEach(targets, outgoing),
+    from: sources,
+    expect: expectLike(arrays, form),
+  })
+  const ownRounded = arrays.map(({ kind, message, float16 }) => ({
+    kind,
+    message: asReceived(message, float16),
+  }))
   const admitted = guard.admitNeighbors(arrived, ownRounded, form === 'message')
-  const ranks = [...weights.keys()].filter((j) => weights[j] !== 0 || (j === round.rank && trackerCorrection !== 0))
+  const ranks = [...weights.keys()].filter(
+    (j) => weights[j] !== 0 || (j === round.rank && trackerCorrection !== 0),
+  )
 
   const mixArray = ({ kind, message }: FrameArray, index: number): Message => {
     if (guard.defence) {
       const neighborValues = [...admitted.values()].map((frame) => getDenseValues(frame[index]))
       const neighborWeights = [...admitted.keys()].map((j) => weights[j])
-      const values = mixRobustly(getDenseValues(ownRounded[index]), neighborValues, neighborWeights, guard.defence)
+      const values = mixRobustly(
+        getDenseValues(ownRounded[index]),
+        neighborValues,
+        neighborWeights,
+        guard.defence,
+      )
       return createDenseArray(kind, values).message
     }
     const ownWeight = weights[round.rank] + (kind === 'tracker' ? trackerCorrection : 0)
@@ -83,7 +108,8 @@ export async function gossip(
   }
   return arrays.map((array, index) => {
     const mixed = mixArray(array, index)
-    if (array.float16) addRoundingError({ kind: array.kind, message: mixed }, array, ownRounded[index])
+    if (array.float16)
+      addRoundingError({ kind: array.kind, message: mixed }, array, ownRounded[index])
     return mixed
   })
 }

@@ -2,8 +2,8 @@ import type { Frame } from '../wire/frame.ts'
 import type { PeerId } from '../wire/types.ts'
 
 /**
- * Identifies a frame of a peer within a roster: a phase of a communication round, a phase of settling, or, in asynchronous gossip, the newest frame
- * for `mix`.
+ * Identifies a frame of a peer within a roster: a phase of a communication round, a phase of
+ * settling, or, in asynchronous gossip, the newest frame for `mix`.
  */
 export type FrameSlot = `${number}.${number}` | `settle.${number}` | 'newest'
 
@@ -18,7 +18,10 @@ export interface Arrived<F extends Frame = Frame> {
   message: ArrayBuffer
 }
 
-/** Frames that arrived before they were needed: at most one for each peer, roster and slot, with limits for each peer. */
+/**
+ * Frames that arrived before they were needed: at most one for each peer, roster and slot, with
+ * limits for each peer.
+ */
 export class Inbox {
   private readonly peers = new Map<PeerId, Map<string, Arrived>>()
 
@@ -34,7 +37,10 @@ export class Inbox {
     }
     const key = createKey(frame.roster, slot)
     if (frames.has(key)) return 'duplicate'
-    const storedBytes = [...frames.values()].reduce((sum, other) => sum + other.message.byteLength, message.byteLength)
+    const storedBytes = [...frames.values()].reduce(
+      (sum, other) => sum + other.message.byteLength,
+      message.byteLength,
+    )
     // There is room for the frame that is being gathered, and for one more of the largest size.
     if (frames.size >= maxFrames || storedBytes > 2 * this.maxFrameBytes) return 'overflow'
     frames.set(key, arrived)
@@ -56,7 +62,8 @@ export class Inbox {
   forget(test: (from: PeerId, frame: Frame) => boolean): number {
     let forgotten = 0
     for (const [peer, frames] of this.peers) {
-      for (const [key, { from, frame }] of frames) if (test(from, frame) && frames.delete(key)) forgotten++
+      for (const [key, { from, frame }] of frames)
+        if (test(from, frame) && frames.delete(key)) forgotten++
       if (frames.size === 0) this.peers.delete(peer)
     }
     return forgotten

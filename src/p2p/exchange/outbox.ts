@@ -40,8 +40,13 @@ export class Outbox {
   countDense(arrays: readonly FrameArray[]): void {
     const headers = HEADER_BYTES + ENTRY_BYTES * arrays.length
     const payload = arrays.reduce((sum, { message }) => sum + 4 * message.size, 0)
-    addBytes(this.sent, { payload, framing: headers + framingBytes(headers + payload, this.chunkBytes), control: 0 })
-    for (const { kind, message } of arrays) if (kind !== 'evaluation') this.sentByKind[kind] += 4 * message.size
+    addBytes(this.sent, {
+      payload,
+      framing: headers + framingBytes(headers + payload, this.chunkBytes),
+      control: 0,
+    })
+    for (const { kind, message } of arrays)
+      if (kind !== 'evaluation') this.sentByKind[kind] += 4 * message.size
   }
 
   private handOver(to: readonly PeerId[], message: ArrayBuffer): void {
@@ -56,8 +61,9 @@ export class Outbox {
   }
 
   /**
-   * Sends a frame to each rank; ranks with the same array object share one. Starts with the next rank and wraps around, so that when all send to all,
-   * no worker is the first receiver of all others.
+   * Sends a frame to each rank; ranks with the same array object share one. Starts with the next
+   * rank and wraps around, so that when all send to all, no worker is the first receiver of all
+   * others.
    */
   sendEach(
     members: readonly PeerId[],
@@ -67,7 +73,9 @@ export class Outbox {
     isCounted: boolean,
   ): void {
     const size = members.length
-    const ranks = [...arrays.keys()].sort((a, b) => ((a - rank + size) % size) - ((b - rank + size) % size))
+    const ranks = [...arrays.keys()].sort(
+      (a, b) => ((a - rank + size) % size) - ((b - rank + size) % size),
+    )
     for (const own of new Set(arrays.values())) {
       const to = ranks.filter((j) => arrays.get(j) === own).map((j) => members[j])
       this.send(to, createFrame(own), isCounted)

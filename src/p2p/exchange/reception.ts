@@ -1,6 +1,7 @@
 /*
- * Messages of other workers arrive in any order. Those that come early, for a later round or a newer roster, are kept. Those that do not belong are
- * dropped and counted. The worker waits for the frames of one slot at a time.
+ * Messages of other workers arrive in any order. Those that come early, for a later round or a
+ * newer roster, are kept. Those that do not belong are dropped and counted. The worker waits for
+ * the frames of one slot at a time.
  */
 
 import { type DecodedFrame, decodeFrame, type Frame } from '../wire/frame.ts'
@@ -8,7 +9,10 @@ import type { PeerId, Roster } from '../wire/types.ts'
 import type { DropReason } from './exchange-errors.ts'
 import { type Arrived, type FrameSlot, getSlot, Inbox } from './inbox.ts'
 
-/** Frames by the message that they were read from. In memory, many workers of this process read the same buffer, which is decoded only once. */
+/**
+ * Frames by the message that they were read from. In memory, many workers of this process read the
+ * same buffer, which is decoded only once.
+ */
 const decodedOnce = new WeakMap<ArrayBuffer, DecodedFrame>()
 
 interface PendingWait {
@@ -18,7 +22,9 @@ interface PendingWait {
   found: Map<PeerId, Arrived>
   /** Peers among them whose vectors are from an earlier round. */
   stale: Set<PeerId>
-  /** False while newer vectors of these peers may still arrive; true once the old ones are accepted. */
+  /**
+   * False while newer vectors of these peers may still arrive; true once the old ones are accepted.
+   */
   takesStale: boolean
   fits(frame: Frame, from: PeerId): boolean
   finish(): void
@@ -50,7 +56,10 @@ export class Reception {
   /** Time spent on decoding frames, in milliseconds. */
   decodeMs = 0
   private pendingWait: PendingWait | null = null
-  /** Numbers of the latest rounds of `mix` in this roster. Vectors may be as old as the first of them. */
+  /**
+   * Numbers of the latest rounds of `mix` in this roster. Vectors may be as old as the first of
+   * them.
+   */
   private recentMixRounds: number[] = []
   private mixedAtMs = Number.NaN
   /** Shortest time that this worker has needed to compute between two of these rounds. */
@@ -64,7 +73,8 @@ export class Reception {
 
   receive(from: PeerId, message: ArrayBuffer): void {
     const start = performance.now()
-    const decoded = decodedOnce.get(message) ?? decodeFrame(message, undefined, this.options.maxFrameBytes)
+    const decoded =
+      decodedOnce.get(message) ?? decodeFrame(message, undefined, this.options.maxFrameBytes)
     this.decodeMs += performance.now() - start
     decodedOnce.set(message, decoded)
     const reason = decoded.ok ? this.storeFrame({ from, frame: decoded.frame, message }) : 'corrupt'
@@ -77,15 +87,22 @@ export class Reception {
   }
 
   /**
-   * Resolves with the frames of all sources, in their order, once all have arrived. Only one wait at a time is allowed. `sources` must not contain
-   * this worker.
+   * Resolves with the frames of all sources, in their order, once all have arrived. Only one wait
+   * at a time is allowed. `sources` must not contain this worker.
    */
-  wait<F extends Frame>(slot: FrameSlot, sources: readonly PeerId[], fits: (frame: Frame, from: PeerId) => frame is F): Promise<F[]> {
+  wait<F extends Frame>(
+    slot: FrameSlot,
+    sources: readonly PeerId[],
+    fits: (frame: Frame, from: PeerId) => frame is F,
+  ): Promise<F[]> {
     const { number: roster } = this.roster
     const found = new Map<PeerId, Arrived>()
     let earlier = new Map<PeerId, Arrived>()
     let timer: ReturnType<typeof setTimeout> | undefined
-    if (slot === 'newest') this.recentMixRounds = [...this.recentMixRounds, this.round].slice(-1 - this.options.maxStaleRounds)
+    if (slot === 'newest')
+      this.recentMixRounds = [...this.recentMixRounds, this.round].slice(
+        -1 - this.options.maxStaleRounds,
+      )
     return new Promise((resolve, reject) => {
       const pendingWait: PendingWait = {
         slot,
@@ -99,10 +116,15 @@ export class Reception {
           this.pendingWait = null
           clearTimeout(timer)
           if (slot === 'newest') this.mixedAtMs = performance.now()
-          const arrived = sources.map((peer) => found.get(peer)).filter((arrival) => arrival !== undefined)
+          const arrived = sources
+            .map((peer) => found.get(peer))
+            .filter((arrival) => arrival !== undefined)
           if (slot !== 'newest') for (const peer of sources) this.inbox.take(peer, roster, slot)
           // Where old vectors are allowed, nobody had to wait for those that had arrived before.
-          const waited = slot === 'newest' ? arrived.filter((arrival) => earlier.get(arrival.from) !== arrival) : arrived
+          const waited =
+            slot === 'newest'
+              ? arrived.filter((arrival) => earlier.get(arrival.from) !== arrival)
+              : arrived
           this.options.onWaited(waited.map(({ message }) => message))
           resolve(arrived.flatMap(({ frame, from }) => (fits(frame, from) ? [frame] : [])))
         },
@@ -121,8 +143,8 @@ export class Reception {
   }
 
   /**
-   * Returns how long to wait for newer vectors, because old ones pull a model back. This is enough for neighbors at the same pace, and short if one
-   * is held up.
+   * Returns how long to wait for newer vectors, because old ones pull a model back. This is enough
+   * for neighbors at the same pace, and short if one is held up.
    */
   private updateGraceMs(): number {
     const workMs = performance.now() - this.mixedAtMs
@@ -141,23 +163,36 @@ export class Reception {
     this.round++
     this.dropStoredFrames(
       'unexpected',
-      (_, frame) => frame.type === 'round' && frame.roster === roster.number && frame.round <= round && !this.isAsynchronousGossip(frame),
+      (_, frame) =>
+        frame.type === 'round' &&
+        frame.roster === roster.number &&
+        frame.round <= round &&
+        !this.isAsynchronousGossip(frame),
     )
   }
 
   endSettling(): void {
     this.settled = true
-    this.dropStoredFrames('unexpected', (_, frame) => frame.type === 'settle' && frame.roster === this.roster.number)
+    this.dropStoredFrames(
+      'unexpected',
+      (_, frame) => frame.type === 'settle' && frame.roster === this.roster.number,
+    )
   }
 
-  /** Restarts the round numbers for a newer roster, and keeps what its members have already sent in it. */
+  /**
+   * Restarts the round numbers for a newer roster, and keeps what its members have already sent in
+   * it.
+   */
   changeRoster(roster: Roster): void {
     this.roster = roster
     this.round = 0
     this.settled = false
     this.recentMixRounds = []
     this.dropStoredFrames('old-roster', (_, frame) => frame.roster < roster.number)
-    this.dropStoredFrames('not-a-member', (from, frame) => frame.roster === roster.number && !roster.members.includes(from))
+    this.dropStoredFrames(
+      'not-a-member',
+      (from, frame) => frame.roster === roster.number && !roster.members.includes(from),
+    )
   }
 
   /** Rejects the current wait. */
@@ -172,13 +207,15 @@ export class Reception {
   }
 
   private storeFrame(arrived: Arrived): DropReason | null {
-    // A peer may be one round ahead for each member in between if nobody needs an answer, as on a directed ring.
+    // A peer may be one round ahead for each member in between if nobody needs an answer, as on a
+    // directed ring.
     const reason = this.findDropReason(arrived)
     if (reason) return reason
     const { from, frame } = arrived
     const slot = this.isAsynchronousGossip(frame) ? 'newest' : getSlot(frame)
     const before = slot === 'newest' ? this.inbox.get(from, frame.roster, slot)?.frame : undefined
-    if (before?.type === 'round' && frame.type === 'round' && before.round < frame.round) this.inbox.take(from, frame.roster, slot)
+    if (before?.type === 'round' && frame.type === 'round' && before.round < frame.round)
+      this.inbox.take(from, frame.roster, slot)
     return this.inbox.put(slot, arrived, 2 * this.roster.members.length + 4)
   }
 
@@ -190,19 +227,24 @@ export class Reception {
   private findDropReason({ from, frame }: Arrived): DropReason | null {
     if (frame.run !== this.options.run) return 'other-run'
     if (frame.roster < this.roster.number) return 'old-roster'
-    // Other workers may learn of a newer roster first. They cannot get further than settling without this worker. So a frame with vectors is nonsense,
-    // and must not take memory until that roster comes, if it ever does. Whether the sender is a member is checked once the roster arrives here.
+    // Other workers may learn of a newer roster first. They cannot get further than settling
+    // without this worker. So a frame with vectors is nonsense, and must not take memory until that
+    // roster comes, if it ever does. Whether the sender is a member is checked once the roster
+    // arrives here.
     if (frame.roster > this.roster.number) return frame.type === 'settle' ? null : 'unexpected'
     if (from === this.options.self || !this.roster.members.includes(from)) return 'not-a-member'
     if (frame.type === 'settle') return this.settled ? 'unexpected' : null
     return frame.round < this.round && !this.isAsynchronousGossip(frame) ? 'old-round' : null
   }
 
-  /** Uses a peer's frame for the current wait if it has arrived, or drops it if it does not match. */
+  /**
+   * Uses a peer's frame for the current wait if it has arrived, or drops it if it does not match.
+   */
   private offerToWait(peer: PeerId): void {
     const { pendingWait, roster } = this
     const arrived =
-      (pendingWait?.missingPeers.has(peer) || pendingWait?.stale.has(peer)) && this.inbox.get(peer, roster.number, pendingWait.slot)
+      (pendingWait?.missingPeers.has(peer) || pendingWait?.stale.has(peer)) &&
+      this.inbox.get(peer, roster.number, pendingWait.slot)
     if (!pendingWait || !arrived) return
     const round = arrived.frame.type === 'round' ? arrived.frame.round : this.round
     // The vectors are too old, so newer ones must arrive.
@@ -221,10 +263,17 @@ export class Reception {
 
   private finishIfComplete(): void {
     const { pendingWait } = this
-    if (pendingWait?.missingPeers.size === 0 && (pendingWait.takesStale || pendingWait.stale.size === 0)) pendingWait.finish()
+    if (
+      pendingWait?.missingPeers.size === 0 &&
+      (pendingWait.takesStale || pendingWait.stale.size === 0)
+    )
+      pendingWait.finish()
   }
 
-  private dropStoredFrames(reason: DropReason, test: (from: PeerId, frame: Frame) => boolean): void {
+  private dropStoredFrames(
+    reason: DropReason,
+    test: (from: PeerId, frame: Frame) => boolean,
+  ): void {
     const forgotten = this.inbox.forget(test)
     if (forgotten > 0) this.countDropped(reason, forgotten)
   }

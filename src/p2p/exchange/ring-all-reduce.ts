@@ -4,32 +4,53 @@ import type { Guard } from './guard.ts'
 import { addressToEach, createDenseArray, expectLike, getDenseValues, type Round } from './round.ts'
 
 /**
- * Computes the mean of dense arrays by ring all-reduce. In N - 1 phases, partial sums of one chunk each move to the next rank; in N - 1 more, the
- * means do. Each worker sends 2 (N - 1) chunks of about D / N values, which is 2 D (N - 1) / N in all if N divides D.
+ * Computes the mean of dense arrays by ring all-reduce. In N - 1 phases, partial sums of one chunk
+ * each move to the next rank; in N - 1 more, the means do. Each worker sends 2 (N - 1) chunks of
+ * about D / N values, which is 2 D (N - 1) / N in all if N divides D.
  *
- * Chunk c, the elements from floor(c D / N) on, is summed in the order of ranks c, c + 1, ..., c - 1: float32(received + own) at each hop, then
- * float32(sum / N) at rank c - 1. So all workers get bitwise equal results, which may differ slightly from those of a sum in rank order. With float16 arrays,
- * partial sums and means are rounded at every hop.
+ * Chunk c, the elements from floor(c D / N) on, is summed in the order of ranks c, c + 1, ..., c -
+ * 1: float32(received + own) at each hop, then float32(sum / N) at rank c - 1. So all workers get
+ * bitwise equal results, which may differ slightly from those of a sum in rank order. With float16
+ * arrays, partial sums and means are rounded at every hop.
  *
- * If a sum or mean is not finite, the worker uses its own values of the chunk instead and passes them on, so all workers after it get the same.
+ * If a sum or mean is not finite, the worker uses its own values of the chunk instead and passes
+ * them on, so all workers after it get the same.
  */
-export async function averageByRing(round: Round, arrays: readonly FrameArray[], guard: Guard): Promise<Float32Array[]> {
+export async function averageByRing(
+  round: Round,
+  arrays: readonly FrameArray[],
+  guard: Guard,
+): Promise<Float32Array[]> {
   const { rank, size } = round
   const sums = arrays.map((array) => getDenseValues(array).slice())
   const chunk = (c: number): FrameArray[] => {
     const at = ((c % size) + size) % size
     return arrays.map(({ kind, float16 }, a) => {
       const { length } = sums[a]
-      return createDenseArray(kind, sums[a].subarray(Math.floor((at * length) / size), Math.floor(((at + 1) * length) / size)), float16)
+      return createDenseArray(
+        kind,
+        sums[a].subarray(Math.floor((at * length) / size), Math.floor(((at + 1) * length) / size)),
+        float16,
+      )
     })
   }
   const next = (rank + 1) % size
   const previous = (rank + size - 1) % size
-  const pass = async (sent: number, received: number, take: (own: Float32Array, values: Float32Array) => void, instead: number) => {
+  const pass = async (
+    sent: number,
+    received: number,
+    take: (own: Float32Array, values: Float32Array) => void,
+    instead: number,
+  ) => {
     const own = chunk(received)
-    const arrivals = await round.exchange({ send: addressToEach([next], chunk(sent)), from: [previous], expect: expectLike(own) })
+    const arrivals = await round.exchange({
+      send: addressToEach([next], chunk(sent)),
+      from: [previous],
+      expect: expectLike(own),
+    })
     const sum = arrivals.get(previous) ?? []
-    if (guard.admitsSum(previous, sum, own)) sum.forEach((array, a) => take(getDenseValues(own[a]), getDenseValues(array)))
+    if (guard.admitsSum(previous, sum, own))
+      sum.forEach((array, a) => take(getDenseValues(own[a]), getDenseValues(array)))
     else for (const array of own) multiply(getDenseValues(array), instead)
   }
 
@@ -39,7 +60,8 @@ export async function averageByRing(round: Round, arrays: readonly FrameArray[],
     for (let k = 0; k < sum.length; k++) sum[k] /= size
     sum.set(getDenseValues({ kind, message: asReceived(message, float16) }))
   }
-  for (let p = 0; p < size - 1; p++) await pass(rank + 1 - p, rank - p, (own, mean) => own.set(mean), 1 / (p + 1))
+  for (let p = 0; p < size - 1; p++)
+    await pass(rank + 1 - p, rank - p, (own, mean) => own.set(mean), 1 / (p + 1))
   return sums
 }
 

@@ -1,28 +1,41 @@
-/* Robust aggregation. One Byzantine worker can spoil a mean. These replacements for the mean withstand that, as long as most workers are honest. */
+/*
+ * Robust aggregation. One Byzantine worker can spoil a mean. These replacements for the mean
+ * withstand that, as long as most workers are honest.
+ */
 
 import type { Message } from '../../engine/index.ts'
 import { addMessage, mean } from './combine.ts'
 
 /**
- * Replacements for the plain mean, with which a minority of workers cannot move the result far, whatever they send. They use only + - * / and square
- * roots, in rank order, so the bits are the same everywhere.
- *  - `clipping`: vectors further away than the median distance are pulled in to that distance (He, Karimireddy, Jaggi 2022). Distances are measured
- *    from this worker's own vector in gossip, and from the median vector in an average, where all workers must get the same result.
- *  - `trimmed-mean`: the mean of each coordinate without its largest and smallest values, as many of each as can be Byzantine (Yin et al. 2018).
+ * Replacements for the plain mean, with which a minority of workers cannot move the result far,
+ * whatever they send. They use only + - * / and square roots, in rank order, so the bits are the
+ * same everywhere.
+ *  - `clipping`: vectors further away than the median distance are pulled in to that distance (He,
+ *    Karimireddy, Jaggi 2022). Distances are measured from this worker's own vector in gossip, and
+ *    from the median vector in an average, where all workers must get the same result.
+ *  - `trimmed-mean`: the mean of each coordinate without its largest and smallest values, as many
+ *    of each as can be Byzantine (Yin et al. 2018).
  *  - `median`: the median of each coordinate (Yin et al. 2018).
- *  - `krum`: the vector that is nearest to the others, and `multi-krum`: the mean of those that are nearest, without as many as can be false
- *    (Blanchard et al. 2017).
- *  - `geometric-median`: the point with the smallest sum of distances to all vectors (Pillutla, Kakade, Harchaoui 2022).
+ *  - `krum`: the vector that is nearest to the others, and `multi-krum`: the mean of those that are
+ *    nearest, without as many as can be false (Blanchard et al. 2017).
+ *  - `geometric-median`: the point with the smallest sum of distances to all vectors (Pillutla,
+ *    Kakade, Harchaoui 2022).
  */
 type Rule = 'clipping' | 'trimmed-mean' | 'median' | 'krum' | 'multi-krum' | 'geometric-median'
 
 export interface RobustAggregator {
   rule: Rule
-  /** How many of the combined vectors can be false. Trimmed mean, Krum and multi-Krum need to know it. */
+  /**
+   * How many of the combined vectors can be false. Trimmed mean, Krum and multi-Krum need to know
+   * it.
+   */
   expectedByzantine(combined: number): number
 }
 
-/** Used in gossip. Mixes this worker's own vector with those of its neighbors, which have these weights in W. */
+/**
+ * Used in gossip. Mixes this worker's own vector with those of its neighbors, which have these
+ * weights in W.
+ */
 export function mixRobustly(
   own: Float32Array,
   others: readonly Float32Array[],
@@ -35,13 +48,21 @@ export function mixRobustly(
 }
 
 /**
- * Used in an average over all workers. The result is sparse, with the union of the positions, if all messages are sparse. Otherwise it has the form
- * that `combine` would give it.
+ * Used in an average over all workers. The result is sparse, with the union of the positions, if
+ * all messages are sparse. Otherwise it has the form that `combine` would give it.
  */
-export function averageRobustly(messages: readonly Message[], size: number, defence: RobustAggregator): Message {
+export function averageRobustly(
+  messages: readonly Message[],
+  size: number,
+  defence: RobustAggregator,
+): Message {
   const plain = mean(messages, size)
   const vectors = messages.map((message) => alignValues(plain, message))
-  const center = computeCenter(vectors, defence.rule === 'clipping' ? 'median' : defence.rule, defence.expectedByzantine(vectors.length))
+  const center = computeCenter(
+    vectors,
+    defence.rule === 'clipping' ? 'median' : defence.rule,
+    defence.expectedByzantine(vectors.length),
+  )
   const share = 1 / messages.length
   const values =
     defence.rule === 'clipping'
@@ -54,7 +75,11 @@ export function averageRobustly(messages: readonly Message[], size: number, defe
   return { ...plain, values } as Message
 }
 
-function computeCenter(vectors: readonly Float32Array[], rule: Exclude<Rule, 'clipping'>, expectedByzantine: number): Float32Array {
+function computeCenter(
+  vectors: readonly Float32Array[],
+  rule: Exclude<Rule, 'clipping'>,
+  expectedByzantine: number,
+): Float32Array {
   switch (rule) {
     case 'trimmed-mean':
       return computeTrimmedMean(vectors, expectedByzantine)
@@ -72,13 +97,18 @@ function computeCenter(vectors: readonly Float32Array[], rule: Exclude<Rule, 'cl
 }
 
 /**
- * Returns the mean of the `maxChosen` vectors with the smallest sums of squared distances to their nearest neighbors, as many as are left without the
- * attackers, the vector itself and one more.
+ * Returns the mean of the `maxChosen` vectors with the smallest sums of squared distances to their
+ * nearest neighbors, as many as are left without the attackers, the vector itself and one more.
  */
-function averageByKrum(vectors: readonly Float32Array[], maxChosen: number, expectedByzantine: number): Float32Array {
+function averageByKrum(
+  vectors: readonly Float32Array[],
+  maxChosen: number,
+  expectedByzantine: number,
+): Float32Array {
   const others = Math.max(1, vectors.length - expectedByzantine - 2)
   const distances = vectors.map(() => new Array<number>(vectors.length).fill(0))
-  for (let i = 1; i < vectors.length; i++) for (let j = 0; j < i; j++) distances[i][j] = distances[j][i] = distance(vectors[i], vectors[j])
+  for (let i = 1; i < vectors.length; i++)
+    for (let j = 0; j < i; j++) distances[i][j] = distances[j][i] = distance(vectors[i], vectors[j])
   const scores = distances.map((row, i) =>
     row
       .filter((_, j) => j !== i)
@@ -86,7 +116,9 @@ function averageByKrum(vectors: readonly Float32Array[], maxChosen: number, expe
       .slice(0, others)
       .reduce((sum, far) => sum + far * far, 0),
   )
-  const chosen = [...vectors.keys()].sort((i, j) => scores[i] - scores[j] || i - j).slice(0, Math.max(1, maxChosen))
+  const chosen = [...vectors.keys()]
+    .sort((i, j) => scores[i] - scores[j] || i - j)
+    .slice(0, Math.max(1, maxChosen))
   // Adding in rank order gives bitwise equal results wherever the vectors have the same ranks.
   return weightedMean(
     vectors,
@@ -115,11 +147,21 @@ function geometricMedian(vectors: readonly Float32Array[]): Float32Array {
 
 function weightedMean(vectors: readonly Float32Array[], weights: readonly number[]): Float32Array {
   const total = weights.reduce((a, b) => a + b, 0)
-  return Float32Array.from(vectors[0], (_, k) => vectors.reduce((sum, vector, j) => sum + weights[j] * vector[k], 0) / total)
+  return Float32Array.from(
+    vectors[0],
+    (_, k) => vectors.reduce((sum, vector, j) => sum + weights[j] * vector[k], 0) / total,
+  )
 }
 
-/** Returns center + sum_j weights[j] clip(v_j - center), where `clip` shortens differences that are longer than the median one. */
-function clip(center: Float32Array, vectors: readonly Float32Array[], weights: readonly number[]): Float32Array {
+/**
+ * Returns center + sum_j weights[j] clip(v_j - center), where `clip` shortens differences that are
+ * longer than the median one.
+ */
+function clip(
+  center: Float32Array,
+  vectors: readonly Float32Array[],
+  weights: readonly number[],
+): Float32Array {
   const distances = vectors.map((vector) => distance(vector, center))
   const radius = distances.toSorted((a, b) => a - b)[(distances.length - 1) >> 1]
   const clipped = center.slice()
@@ -137,7 +179,8 @@ function distance(a: Float32Array, b: Float32Array): number {
 }
 
 /** Returns the middle value of each coordinate, or the mean of the middle two. */
-const median = (vectors: readonly Float32Array[]) => computeTrimmedMean(vectors, (vectors.length - 1) >> 1)
+const median = (vectors: readonly Float32Array[]) =>
+  computeTrimmedMean(vectors, (vectors.length - 1) >> 1)
 
 /** Returns the mean of each coordinate without its `trimmed` largest and smallest values. */
 function computeTrimmedMean(vectors: readonly Float32Array[], trimmed: number): Float32Array {

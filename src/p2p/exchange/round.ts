@@ -14,19 +14,34 @@ export interface ExpectedArray {
 
 /** One exchange within a round. */
 export interface Phase {
-  /** The arrays for each rank. Ranks with the same array object share one frame, which is encoded once. */
+  /**
+   * The arrays for each rank. Ranks with the same array object share one frame, which is encoded
+   * once.
+   */
   send: ReadonlyMap<number, FrameArray[]>
   /** Ranks to wait for, ascending and without this worker. */
   from: readonly number[]
-  /** Expected arrays: these ones in this order, from all ranks or from each its own; one or more like `each`; or, with null, any float32 arrays. */
-  expect: readonly ExpectedArray[] | ((rank: number) => readonly ExpectedArray[]) | { each: ExpectedArray } | null
+  /**
+   * Expected arrays: these ones in this order, from all ranks or from each its own; one or more
+   * like `each`; or, with null, any float32 arrays.
+   */
+  expect:
+    | readonly ExpectedArray[]
+    | ((rank: number) => readonly ExpectedArray[])
+    | { each: ExpectedArray }
+    | null
   /** Called when everything has been sent. The wait for others begins when it resolves. */
   whenSent?(): Promise<void>
-  /** The frames of dense float32 arrays whose bytes are counted in place of those that are sent (dry-round.ts). */
+  /**
+   * The frames of dense float32 arrays whose bytes are counted in place of those that are sent
+   * (dry-round.ts).
+   */
   countedAs?: readonly FrameArray[][]
 }
 
-/** A communication round as one worker sees it. All workers go through the same number of phases. */
+/**
+ * A communication round as one worker sees it. All workers go through the same number of phases.
+ */
 export interface Round {
   readonly rank: number
   readonly size: number
@@ -34,12 +49,17 @@ export interface Round {
   readonly roster: number
   /** Number of the round within the roster. */
   readonly number: number
-  /** Sends, and resolves with the arrays that have arrived, by rank. Rejects if the roster changes. */
+  /**
+   * Sends, and resolves with the arrays that have arrived, by rank. Rejects if the roster changes.
+   */
   exchange(phase: Phase): Promise<Map<number, FrameArray[]>>
 }
 
 /** Assigns the same arrays to each of these ranks. */
-export function addressToEach(ranks: readonly number[], arrays: FrameArray[]): Map<number, FrameArray[]> {
+export function addressToEach(
+  ranks: readonly number[],
+  arrays: FrameArray[],
+): Map<number, FrameArray[]> {
   return new Map(ranks.map((rank) => [rank, arrays]))
 }
 
@@ -49,12 +69,23 @@ export function listOtherRanks({ rank, size }: Round): number[] {
 }
 
 /** Expects arrays of the same kinds and sizes as these. */
-export function expectLike(arrays: readonly FrameArray[], form?: ExpectedArray['form']): ExpectedArray[] {
-  return arrays.map(({ kind, message, float16 }) => ({ kind, size: message.size, form: form ?? (float16 ? 'float16' : 'float32') }))
+export function expectLike(
+  arrays: readonly FrameArray[],
+  form?: ExpectedArray['form'],
+): ExpectedArray[] {
+  return arrays.map(({ kind, message, float16 }) => ({
+    kind,
+    size: message.size,
+    form: form ?? (float16 ? 'float16' : 'float32'),
+  }))
 }
 
 /** Returns an array that sends the whole vector. */
-export function createDenseArray(kind: VectorKind, values: Float32Array, float16 = false): FrameArray {
+export function createDenseArray(
+  kind: VectorKind,
+  values: Float32Array,
+  float16 = false,
+): FrameArray {
   const message: Message = { kind: 'dense', size: values.length, values }
   return float16 ? { kind, message, float16 } : { kind, message }
 }
@@ -68,8 +99,13 @@ export function scaleArray({ message, ...array }: FrameArray, factor: number): F
       const { values, bits } = message
       // Other multiples of a level are no level, and are sent as floats.
       const codes =
-        bits && message.codes && (factor === -1 || factor === 0) ? timesSign(message.codes, values.length, bits, factor) : undefined
-      return { ...array, message: { ...message, values: values.map((value) => factor * value), codes } }
+        bits && message.codes && (factor === -1 || factor === 0)
+          ? timesSign(message.codes, values.length, bits, factor)
+          : undefined
+      return {
+        ...array,
+        message: { ...message, values: values.map((value) => factor * value), codes },
+      }
     }
     case 'byte':
     case 'sign':
@@ -80,19 +116,31 @@ export function scaleArray({ message, ...array }: FrameArray, factor: number): F
   }
 }
 
-/** Returns the values of a dense message. Throws for other kinds, which an exchange of dense arrays never accepts. */
+/**
+ * Returns the values of a dense message. Throws for other kinds, which an exchange of dense arrays
+ * never accepts.
+ */
 export function getDenseValues({ message }: FrameArray): Float32Array {
   if (message.kind !== 'dense') throw new TypeError(`expected a dense message, got ${message.kind}`)
   return message.values
 }
 
 /** Returns whether a phase is waiting for a frame like this from this rank. */
-export function fitsPhase(frame: Frame, rank: number, operation: RoundOperation, expected: Phase['expect']): frame is RoundFrame {
+export function fitsPhase(
+  frame: Frame,
+  rank: number,
+  operation: RoundOperation,
+  expected: Phase['expect'],
+): frame is RoundFrame {
   if (frame.type !== 'round' || frame.operation !== operation) return false
   const expect = typeof expected === 'function' ? expected(rank) : expected
   if (!expect) return frame.arrays.every((array) => isForm(array, 'float32'))
-  if ('each' in expect) return frame.arrays.length > 0 && frame.arrays.every((array) => isLike(array, expect.each))
-  return frame.arrays.length === expect.length && frame.arrays.every((array, i) => isLike(array, expect[i]))
+  if ('each' in expect)
+    return frame.arrays.length > 0 && frame.arrays.every((array) => isLike(array, expect.each))
+  return (
+    frame.arrays.length === expect.length &&
+    frame.arrays.every((array, i) => isLike(array, expect[i]))
+  )
 }
 
 function isLike(array: FrameArray, { kind, size, form }: ExpectedArray): boolean {
@@ -100,5 +148,7 @@ function isLike(array: FrameArray, { kind, size, form }: ExpectedArray): boolean
 }
 
 function isForm({ message, float16 = false }: FrameArray, form: ExpectedArray['form']): boolean {
-  return form === 'message' ? !float16 : message.kind === 'dense' && float16 === (form === 'float16')
+  return form === 'message'
+    ? !float16
+    : message.kind === 'dense' && float16 === (form === 'float16')
 }

@@ -1,4 +1,9 @@
-/* A round is one exchange between workers: each sends something, then waits for what the others send. Rounds are numbered from 0 within a *roster*, which is the numbered list of the workers that train. In a new roster, all first *settle*: they wait for each other, and exchange their step counts. */
+/*
+ * A round is one exchange between workers: each sends something, then waits for what the others
+ * send. Rounds are numbered from 0 within a *roster*, which is the numbered list of the workers
+ * that train. In a new roster, all first *settle*: they wait for each other, and exchange their
+ * step counts.
+ */
 
 import type { RoundTimes } from '../../engine/index.ts'
 import { type Frame, type RoundFrame, runHash, type SettleFrame } from '../wire/frame.ts'
@@ -21,22 +26,30 @@ export interface RoundsOptions {
   /** Returns the error with which a round is rejected when the roster changes. */
   rosterChanged(roster: number): Error
   /**
-   * Lets `mix` use vectors that are up to this many rounds of `mix` old, so that it need not wait for slow neighbors. It takes the newest of each.
-   * The result then depends on timing. Only for a W that never changes. Must be the same on all workers; default 0, which allows only vectors of the
-   * same round.
+   * Lets `mix` use vectors that are up to this many rounds of `mix` old, so that it need not wait
+   * for slow neighbors. It takes the newest of each. The result then depends on timing. Only for a
+   * W that never changes. Must be the same on all workers; default 0, which allows only vectors of
+   * the same round.
    */
   maxStaleRounds?: number
-  /** The length of a frame beyond which it is neither sent nor read. Must be the same on all workers; default 80 MiB. */
+  /**
+   * The length of a frame beyond which it is neither sent nor read. Must be the same on all
+   * workers; default 80 MiB.
+   */
   maxFrameBytes?: number
   /** Length of the links' chunks, for the byte count. */
   chunkBytes?: number
-  /** Called when a wait takes long, again whenever the stall changes, and with null when the wait is over. */
+  /**
+   * Called when a wait takes long, again whenever the stall changes, and with null when the wait is
+   * over.
+   */
   onStalled?(stall: Stall | null): void
 }
 
 /**
- * Runs one worker's calls one after the other. Each is a round of one or more phases, or the settling of a new roster. A change of roster or the end
- * of the exchange rejects the current call, whatever its phase. A round counts only when all its phases are complete.
+ * Runs one worker's calls one after the other. Each is a round of one or more phases, or the
+ * settling of a new roster. A change of roster or the end of the exchange rejects the current call,
+ * whatever its phase. A round counts only when all its phases are complete.
  */
 export class Rounds {
   protected readonly outbox: Outbox
@@ -53,7 +66,14 @@ export class Rounds {
 
   /** Starts to listen at once. Throws ExchangeError if `self` is not in the roster. */
   constructor(protected readonly options: RoundsOptions) {
-    const { self, roster, transport, maxStaleRounds = 0, maxFrameBytes = DEFAULT_FRAME_BYTES, onStalled } = options
+    const {
+      self,
+      roster,
+      transport,
+      maxStaleRounds = 0,
+      maxFrameBytes = DEFAULT_FRAME_BYTES,
+      onStalled,
+    } = options
     this.runHash = runHash(options.run)
     this.outbox = new Outbox(transport, maxFrameBytes, options.chunkBytes)
     this.reception = new Reception({
@@ -99,7 +119,10 @@ export class Rounds {
     return this.reception.dropped
   }
 
-  /** Returns the time spent in all rounds, in milliseconds. Reading frames during a wait does not count as waiting. */
+  /**
+   * Returns the time spent in all rounds, in milliseconds. Reading frames during a wait does not
+   * count as waiting.
+   */
   roundTimes(): RoundTimes {
     const { waitMs, waitedFor, waitedForMs } = this
     const { writeMs, sendMs } = this.outbox
@@ -122,8 +145,8 @@ export class Rounds {
   }
 
   /**
-   * Exchanges step counts with all members of a new roster, and resolves with the largest. Rejects with `rosterChanged` if the roster changes again in
-   * the meantime; then settle once more.
+   * Exchanges step counts with all members of a new roster, and resolves with the largest. Rejects
+   * with `rosterChanged` if the roster changes again in the meantime; then settle once more.
    */
   settle(step: number): Promise<number> {
     return this.runExclusively({ isSettling: true }, async (throwIfInterrupted) => {
@@ -145,8 +168,9 @@ export class Rounds {
   }
 
   /**
-   * Continues with a newer roster; an older one is ignored. Rejects the current round, restarts the round numbers, and keeps what members of the new
-   * roster have already sent in it. Ends the exchange if this worker is not a member.
+   * Continues with a newer roster; an older one is ignored. Rejects the current round, restarts the
+   * round numbers, and keeps what members of the new roster have already sent in it. Ends the
+   * exchange if this worker is not a member.
    */
   changeRoster(roster: Roster): void {
     if (this.endError || roster.number <= this.reception.roster.number) return
@@ -168,7 +192,10 @@ export class Rounds {
     this.interrupt(error)
   }
 
-  /** Counts a wait for the worker whose frame arrived last. Latecomers are left out, because their numbers are not known here. */
+  /**
+   * Counts a wait for the worker whose frame arrived last. Latecomers are left out, because their
+   * numbers are not known here.
+   */
   private countWait(ms: number): void {
     const { lastSender } = this.reception
     this.waitMs += ms
@@ -222,11 +249,16 @@ export class Rounds {
           await whenSent()
           throwIfInterrupted()
         }
-        const fits = (frame: Frame, peer: PeerId): frame is RoundFrame => fitsPhase(frame, members.indexOf(peer), operation, expect)
+        const fits = (frame: Frame, peer: PeerId): frame is RoundFrame =>
+          fitsPhase(frame, members.indexOf(peer), operation, expect)
         const sources = from.map((j) => members[j])
         const start = performance.now() - this.reception.decodeMs
         const isAsynchronous = operation === 'mix' && this.options.maxStaleRounds
-        const frames = await this.wait(isAsynchronous ? 'newest' : `${round}.${phase}`, sources, fits)
+        const frames = await this.wait(
+          isAsynchronous ? 'newest' : `${round}.${phase}`,
+          sources,
+          fits,
+        )
         this.countWait(performance.now() - this.reception.decodeMs - start)
         throwIfInterrupted()
         return new Map(frames.map(({ arrays }, k) => [from[k], arrays]))
@@ -234,17 +266,24 @@ export class Rounds {
     }
   }
 
-  /** Allows only one call at a time. Passes on a check that throws if the roster has changed or the exchange has ended since the call began. */
+  /**
+   * Allows only one call at a time. Passes on a check that throws if the roster has changed or the
+   * exchange has ended since the call began.
+   */
   private async runExclusively<T>(
     { isSettling }: { isSettling: boolean },
     work: (throwIfInterrupted: () => void) => Promise<T>,
   ): Promise<T> {
     if (this.endError) throw this.endError
-    if (this.currentCall) throw new ExchangeError('busy', 'a round is under way; await it before the next call')
+    if (this.currentCall)
+      throw new ExchangeError('busy', 'a round is under way; await it before the next call')
     const { settled, roster } = this.reception
     if (!isSettling && !settled) throw this.options.rosterChanged(roster.number)
     if (isSettling && settled)
-      throw new ExchangeError('nothing-to-settle', `roster ${roster.number} is settled; settle only after the roster changed`)
+      throw new ExchangeError(
+        'nothing-to-settle',
+        `roster ${roster.number} is settled; settle only after the roster changed`,
+      )
     const call: { failure: Error | null } = { failure: null }
     this.currentCall = call
     this.stallDetector?.begin()

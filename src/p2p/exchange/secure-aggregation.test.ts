@@ -8,7 +8,10 @@ import { getDenseValues } from './round.ts'
 
 const arraysOf = (size: number) =>
   Array.from({ length: size }, (_, i): RoundArray[] => [
-    { kind: 'model', values: Float32Array.from({ length: 53 }, (_, k) => Math.sin(1 + i * 97 + k * 3) * 10) },
+    {
+      kind: 'model',
+      values: Float32Array.from({ length: 53 }, (_, k) => Math.sin(1 + i * 97 + k * 3) * 10),
+    },
     { kind: 'evaluation', values: Float32Array.of(i, 3e6 + i, -1e-6) },
   ])
 
@@ -38,29 +41,38 @@ function tapped(size: number) {
 
 describe('averages that hide what each worker sends', () => {
   test('a sum of one worker is refused', async () => {
-    await expect(swarm(1, { secureAggregation: true }).exchanges[0].average(arraysOf(1)[0])).rejects.toThrow('only 1 is left')
+    await expect(
+      swarm(1, { secureAggregation: true }).exchanges[0].average(arraysOf(1)[0]),
+    ).rejects.toThrow('only 1 is left')
   })
 
-  test.each([3, 8, 9])('%i workers all get the mean, to the last bit the same with and without a server', async (size) => {
-    const [shared, served] = [arraysOf(size), arraysOf(size)]
-    for (const [arrays, aggregation] of [[shared, 'all-gather'] as const, [served, 'server'] as const]) {
-      const { exchanges } = swarm(size, { secureAggregation: true, aggregation })
-      await Promise.all(exchanges.map((exchange, i) => exchange.average(arrays[i])))
-    }
-    for (const own of [...shared, ...served]) expect(own).toEqual(shared[0])
-    const arrays = arraysOf(size)
-    shared[0].forEach(({ values }, a) => {
-      values.forEach((value, k) => {
-        const mean = arrays.reduce((sum, own) => sum + own[a].values[k], 0) / size
-        expect(Math.abs(value - mean)).toBeLessThanOrEqual(2 ** -33 + Math.abs(mean) * 2 ** -24)
+  test.each([3, 8, 9])(
+    '%i workers all get the mean, to the last bit the same with and without a server',
+    async (size) => {
+      const [shared, served] = [arraysOf(size), arraysOf(size)]
+      for (const [arrays, aggregation] of [
+        [shared, 'all-gather'] as const,
+        [served, 'server'] as const,
+      ]) {
+        const { exchanges } = swarm(size, { secureAggregation: true, aggregation })
+        await Promise.all(exchanges.map((exchange, i) => exchange.average(arrays[i])))
+      }
+      for (const own of [...shared, ...served]) expect(own).toEqual(shared[0])
+      const arrays = arraysOf(size)
+      shared[0].forEach(({ values }, a) => {
+        values.forEach((value, k) => {
+          const mean = arrays.reduce((sum, own) => sum + own[a].values[k], 0) / size
+          expect(Math.abs(value - mean)).toBeLessThanOrEqual(2 ** -33 + Math.abs(mean) * 2 ** -24)
+        })
       })
-    })
-  })
+    },
+  )
 
   test('what a worker sends is noise, and another noise when it sends the same again', async () => {
     const { exchanges, sent, without } = tapped(4)
     const zeros = () => [{ kind: 'model' as const, values: new Float32Array(5_000) }]
-    const average = (of: typeof exchanges) => Promise.all(of.map((exchange) => exchange.average(zeros())))
+    const average = (of: typeof exchanges) =>
+      Promise.all(of.map((exchange) => exchange.average(zeros())))
     await average(exchanges)
     await average(exchanges)
     const left = exchanges.slice(0, 3)
@@ -72,7 +84,11 @@ describe('averages that hide what each worker sends', () => {
     expect(noise).toHaveLength(3)
     // The difference of two rounds must be noise too.
     const [a, b, c] = noise
-    for (const words of [...noise, a.map((word, k) => word ^ b[k]), a.map((word, k) => word ^ c[k])]) {
+    for (const words of [
+      ...noise,
+      a.map((word, k) => word ^ b[k]),
+      a.map((word, k) => word ^ c[k]),
+    ]) {
       const bits = words.reduce((sum, word) => sum + word.toString(2).replaceAll('0', '').length, 0)
       expect(Math.abs(bits / (32 * words.length) - 0.5)).toBeLessThan(0.01)
     }
@@ -80,7 +96,9 @@ describe('averages that hide what each worker sends', () => {
 
   test('a subset counts alone, and blocks stay blocks', async () => {
     const { exchanges } = swarm(4, { secureAggregation: true })
-    const arrays = [1, 2, 30, 400].map((value): RoundArray[] => [{ kind: 'model', values: Float32Array.of(value) }])
+    const arrays = [1, 2, 30, 400].map((value): RoundArray[] => [
+      { kind: 'model', values: Float32Array.of(value) },
+    ])
     await Promise.all(exchanges.map((exchange, i) => exchange.average(arrays[i], [0, 1, 2])))
     expect(values(arrays)).toEqual([[11], [11], [11], [11]])
     const block = (...values: number[]): Message => ({
@@ -89,12 +107,16 @@ describe('averages that hide what each worker sends', () => {
       edges: Uint32Array.of(8, 10),
       values: Float32Array.from(values),
     })
-    const means = await Promise.all(exchanges.map((exchange, i) => exchange.averageMessage('residual', block(i, 2 * i, -1))))
+    const means = await Promise.all(
+      exchanges.map((exchange, i) => exchange.averageMessage('residual', block(i, 2 * i, -1))),
+    )
     expect(means).toEqual([0, 1, 2, 3].map(() => block(1.5, 3, -1)))
   })
 
   test('two workers are too few', async () => {
     const { exchanges } = swarm(2, { secureAggregation: true })
-    await expect(exchanges[0].average(arraysOf(2)[0])).rejects.toMatchObject({ kind: 'too-few-to-hide' })
+    await expect(exchanges[0].average(arraysOf(2)[0])).rejects.toMatchObject({
+      kind: 'too-few-to-hide',
+    })
   })
 })

@@ -7,10 +7,15 @@ afterEach(() => void vi.useRealTimers())
 
 const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms))
 
-/** Returns workers on a ring that compute for this long before each round, and what each has reported about its waits. */
+/**
+ * Returns workers on a ring that compute for this long before each round, and what each has
+ * reported about its waits.
+ */
 function running(size: number, computeMs: (worker: number, round: number) => number) {
   const told: (Stall | null)[][] = Array.from({ length: size }, () => [])
-  const { exchanges, net, without } = swarm(size, { ofRank: (self) => ({ onStalled: (stall) => told[self].push(stall) }) })
+  const { exchanges, net, without } = swarm(size, {
+    ofRank: (self) => ({ onStalled: (stall) => told[self].push(stall) }),
+  })
   const train = async (i: number, from: number, to: number) => {
     for (let round = from; round < to; round++) {
       await sleep(computeMs(i, round))
@@ -39,7 +44,12 @@ describe('a worker that waits', () => {
     const rounds = [0, 1, 3].map((i) => train(i, 40, 42))
     for (const round of rounds) round.catch(() => {})
     await vi.advanceTimersByTimeAsync(5_150)
-    const stall = (peer: string, overdue: boolean) => ({ roster: 1, peers: [peer], overdue, again: false })
+    const stall = (peer: string, overdue: boolean) => ({
+      roster: 1,
+      peers: [peer],
+      overdue,
+      again: false,
+    })
     expect(told).toEqual([[], [stall('peer-2', false)], [], [stall('peer-2', false)]])
     await vi.advanceTimersByTimeAsync(60_000)
     expect(told[1]).toEqual([stall('peer-2', false), stall('peer-2', true)])
@@ -51,12 +61,19 @@ describe('a worker that waits', () => {
   })
 
   it('takes it back when the wait is over, or the view changes', async () => {
-    const { told, exchanges, without, all } = running(3, (i, round) => (i === 2 && round === 40 ? 8_000 : 100))
+    const { told, exchanges, without, all } = running(3, (i, round) =>
+      i === 2 && round === 40 ? 8_000 : 100,
+    )
     await until(all(0, 42))
     expect(told[0]).toEqual([{ roster: 1, peers: ['peer-2'], overdue: false, again: false }, null])
     const round = exchanges[0].mix(model(1))
     await vi.advanceTimersByTimeAsync(80_000)
-    expect(told[0].at(-1)).toEqual({ roster: 1, peers: ['peer-1', 'peer-2'], overdue: true, again: false })
+    expect(told[0].at(-1)).toEqual({
+      roster: 1,
+      peers: ['peer-1', 'peer-2'],
+      overdue: true,
+      again: false,
+    })
     exchanges[0].changeRoster(without(2, 1))
     await expect(round).rejects.toMatchObject({ kind: 'roster-changed' })
     expect(told[0].at(-1)).toBeNull()
@@ -64,7 +81,11 @@ describe('a worker that waits', () => {
 
   it.each([
     ['a worker five times slower from the start', 10, (i: number) => (i === 1 ? 20_000 : 4_000)],
-    ['one that becomes so', 60, (i: number, round: number) => (i === 1 && round > 30 ? 20_000 : 4_000)],
+    [
+      'one that becomes so',
+      60,
+      (i: number, round: number) => (i === 1 && round > 30 ? 20_000 : 4_000),
+    ],
     ['a slow first round', 5, (_: number, round: number) => (round === 0 ? 1_000 : 100)],
     [
       'an evaluation of a minute, five times slower at one',
@@ -124,7 +145,8 @@ it('puts a wait down to whom came last', async () => {
   const { exchanges, all } = running(3, (i, round) => [100, 300, round === 1 ? 500 : 200][i])
   await until(all(0, 3))
   const [first, second] = exchanges.map((exchange) => exchange.roundTimes())
-  // In the second round the third worker came last. It had begun 100 ms later than the first one, when the second was ready.
+  // In the second round the third worker came last. It had begun 100 ms later than the first one,
+  // when the second was ready.
   expect([...first.waitedForMs]).toEqual([
     [1, 400],
     [2, 400],

@@ -1,10 +1,16 @@
 import type { PeerId } from '../wire/types.ts'
 
-/** A wait is reported after this time. The report also shows that this worker is itself waiting, and so is not the cause of others' waits. */
+/**
+ * A wait is reported after this time. The report also shows that this worker is itself waiting, and
+ * so is not the cause of others' waits.
+ */
 const LONG_WAIT_MS = 5_000
 /** No worker counts as overdue before this, however fast the run is. */
 const MIN_LIMIT_MS = 10_000
-/** No worker counts as overdue before this many usual rounds, because one may be much slower than the others. */
+/**
+ * No worker counts as overdue before this many usual rounds, because one may be much slower than
+ * the others.
+ */
 const ROUNDS_TO_WAIT = 10
 /** Assumed length of a round before the first one. */
 const FIRST_ROUND_MS = 6_000
@@ -22,13 +28,16 @@ export interface Stall {
   peers: PeerId[]
   /** Nothing has arrived for far longer than a round usually takes. */
   overdue: boolean
-  /** The last wait was overdue too, and no round has ended since, so beginning again did not help. */
+  /**
+   * The last wait was overdue too, and no round has ended since, so beginning again did not help.
+   */
   again: boolean
 }
 
 /**
- * Learns how long a worker's rounds usually take, including its own computing before them, and reports waits that take much longer. Waits are
- * measured in ticks of a timer, so that a page that was asleep does not blame others.
+ * Learns how long a worker's rounds usually take, including its own computing before them, and
+ * reports waits that take much longer. Waits are measured in ticks of a timer, so that a page that
+ * was asleep does not blame others.
  */
 export class StallDetector {
   private usualMs = FIRST_ROUND_MS
@@ -57,7 +66,10 @@ export class StallDetector {
   end(isRound: boolean): void {
     if (isRound) this.wasOverdue = false
     this.endedMs = performance.now()
-    this.usualMs = Math.max(Math.min(MAX_ROUND_MS, this.workMs + this.endedMs - this.calledMs), DURATION_DECAY * this.usualMs)
+    this.usualMs = Math.max(
+      Math.min(MAX_ROUND_MS, this.workMs + this.endedMs - this.calledMs),
+      DURATION_DECAY * this.usualMs,
+    )
   }
 
   /** The time until the next call does not count as computing. */
@@ -79,7 +91,11 @@ export class StallDetector {
       quietMs = stall.peers.length < missingCount ? TICK_MS : quietMs + TICK_MS
       missingCount = stall.peers.length
       const overdue = reported?.overdue || quietMs >= this.limitMs
-      if (waitedMs < LONG_WAIT_MS || (reported?.overdue === overdue && reported.peers.length === missingCount)) return
+      if (
+        waitedMs < LONG_WAIT_MS ||
+        (reported?.overdue === overdue && reported.peers.length === missingCount)
+      )
+        return
       // On a slow network, the repeated round will take as long as this one.
       if (overdue && !reported?.overdue) this.usualMs *= 2
       this.wasOverdue ||= overdue

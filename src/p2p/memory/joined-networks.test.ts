@@ -1,7 +1,11 @@
 import { afterEach, expect, test, vi } from 'vitest'
 import { encodeFrame } from '../wire/frame.ts'
 import type { PeerId } from '../wire/types.ts'
-import { createMemoryNetwork, type MemoryNetwork, type MemoryNetworkOptions } from './memory-network.ts'
+import {
+  createMemoryNetwork,
+  type MemoryNetwork,
+  type MemoryNetworkOptions,
+} from './memory-network.ts'
 
 const PEERS = ['a', 'b', 'c', 'd', 'e']
 const open: MessagePort[] = []
@@ -17,10 +21,18 @@ const frame = (round: number) =>
     round,
     phase: 0,
     operation: 'mix',
-    arrays: [{ kind: 'tracker', message: { kind: 'dense', size: 1000, values: new Float32Array(1000).fill(round) } }],
+    arrays: [
+      {
+        kind: 'tracker',
+        message: { kind: 'dense', size: 1000, values: new Float32Array(1000).fill(round) },
+      },
+    ],
   })
 
-/** Creates one network for each group of peers, as in threads. Each two networks are joined by a channel. */
+/**
+ * Creates one network for each group of peers, as in threads. Each two networks are joined by a
+ * channel.
+ */
 function networks(groups: PeerId[][], options: MemoryNetworkOptions = {}) {
   const ports = groups.map(() => new Map<PeerId, MessagePort>())
   for (const [i, group] of groups.entries())
@@ -35,13 +47,20 @@ function networks(groups: PeerId[][], options: MemoryNetworkOptions = {}) {
     const network = createMemoryNetwork(group, { ...options, ports: ports[i] })
     for (const peer of group) of.set(peer, network)
   }
-  const heard = new Map<PeerId, { from: PeerId; message: ArrayBuffer }[]>(PEERS.map((peer) => [peer, []]))
+  const heard = new Map<PeerId, { from: PeerId; message: ArrayBuffer }[]>(
+    PEERS.map((peer) => [peer, []]),
+  )
   const at = (peer: PeerId) => {
     const network = of.get(peer)
     if (!network) throw new Error(`no network has ${peer}`)
-    return { transport: network.transport(peer), ledger: network.ledger(peer), clock: network.clock(peer) }
+    return {
+      transport: network.transport(peer),
+      ledger: network.ledger(peer),
+      clock: network.clock(peer),
+    }
   }
-  for (const peer of PEERS) at(peer).transport.onMessage((from, message) => heard.get(peer)?.push({ from, message }))
+  for (const peer of PEERS)
+    at(peer).transport.onMessage((from, message) => heard.get(peer)?.push({ from, message }))
   const hears = async (peer: PeerId, count: number) => {
     await vi.waitUntil(() => (heard.get(peer)?.length ?? 0) >= count, 300_000)
     return heard.get(peer)?.splice(0, count) ?? []
@@ -67,8 +86,11 @@ test('a message reaches peers here and elsewhere, in order; those of one thread 
   expect(late).toEqual(frame(2))
   const atD = await hears('d', 2)
   expect(atD.find(({ from }) => from === 'a')?.message).toBe(early)
-  expect(atD.find(({ from }) => from === 'e')?.message).toBe(atC.find(({ from }) => from === 'e')?.message)
-  for (const peer of ['b', 'e']) expect(await hears(peer, 1)).toEqual([{ from: 'a', message: bytes }])
+  expect(atD.find(({ from }) => from === 'e')?.message).toBe(
+    atC.find(({ from }) => from === 'e')?.message,
+  )
+  for (const peer of ['b', 'e'])
+    expect(await hears(peer, 1)).toEqual([{ from: 'a', message: bytes }])
 })
 
 test('bytes and simulated time are those of one network', async () => {
@@ -88,7 +110,11 @@ test('bytes and simulated time are those of one network', async () => {
     }
     return PEERS.map((peer) => {
       const { ledger, clock } = at(peer)
-      return { links: PEERS.map((other) => ledger.link(other)), seconds: clock.seconds, communicating: clock.communicatingSeconds }
+      return {
+        links: PEERS.map((other) => ledger.link(other)),
+        seconds: clock.seconds,
+        communicating: clock.communicatingSeconds,
+      }
     })
   }
   const together = await measured([PEERS])

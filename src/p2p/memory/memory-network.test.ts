@@ -11,7 +11,12 @@ const frame = (round: number) =>
     round,
     phase: 0,
     operation: 'mix',
-    arrays: [{ kind: 'tracker', message: { kind: 'dense', size: 20_000, values: new Float32Array(20_000) } }],
+    arrays: [
+      {
+        kind: 'tracker',
+        message: { kind: 'dense', size: 20_000, values: new Float32Array(20_000) },
+      },
+    ],
   })
 const text = (content: string): ArrayBuffer => new TextEncoder().encode(content).buffer
 
@@ -19,8 +24,16 @@ function network(options?: MemoryNetworkOptions) {
   const net = createMemoryNetwork(['a', 'b', 'c'], options)
   const heard: Record<string, string[]> = { a: [], b: [], c: [] }
   for (const peer of Object.keys(heard))
-    net.transport(peer).onMessage((from, message) => heard[peer].push(`${from}: ${new TextDecoder().decode(message)}`))
-  return { net, heard, say: (from: string, to: string, content: string) => net.transport(from).send(to, text(content)) }
+    net
+      .transport(peer)
+      .onMessage((from, message) =>
+        heard[peer].push(`${from}: ${new TextDecoder().decode(message)}`),
+      )
+  return {
+    net,
+    heard,
+    say: (from: string, to: string, content: string) => net.transport(from).send(to, text(content)),
+  }
 }
 
 test('delivers later, in order, and names the sender', async () => {
@@ -61,7 +74,12 @@ test('counts both ends of a link as chunked channels do, and by kind of vector',
   await Promise.resolve()
   const expected = { payload: 80_000, framing: 32 + 16 + 2 * 16, control: 0 }
   const byKind = { ...zeroPayload(), tracker: 80_000 }
-  const none = { sent: zeroBytes(), received: zeroBytes(), sentByKind: zeroPayload(), receivedByKind: zeroPayload() }
+  const none = {
+    sent: zeroBytes(),
+    received: zeroBytes(),
+    sentByKind: zeroPayload(),
+    receivedByKind: zeroPayload(),
+  }
   expect(net.ledger('a').link('b')).toEqual({ ...none, sent: expected, sentByKind: byKind })
   expect(net.ledger('b').link('a')).toEqual({ ...none, received: expected, receivedByKind: byKind })
   expect(net.ledger('a').sentByKind()).toEqual(byKind)

@@ -4,18 +4,32 @@ import { framingBytes } from '../wire/chunks.ts'
 import { countByKind, countFrame } from '../wire/frame-count.ts'
 import { addBytes, addPayload, Ledger } from '../wire/ledger.ts'
 import type { PeerId, Transport } from '../wire/types.ts'
-import { type Arrival, type LinkModel, type SimulatedClock, SimulatedPeer } from './simulated-time.ts'
+import {
+  type Arrival,
+  type LinkModel,
+  type SimulatedClock,
+  SimulatedPeer,
+} from './simulated-time.ts'
 
 export interface MemoryNetworkOptions {
-  /** Properties of the links, which affect only the simulated clocks: delivery never waits. By default links take no time. */
+  /**
+   * Properties of the links, which affect only the simulated clocks: delivery never waits. By
+   * default links take no time.
+   */
   links?: LinkModel | ((from: PeerId, to: PeerId) => LinkModel)
   /** Seed for the losses; default 0. */
   seed?: number
-  /** Ports to peers in networks of other threads, by peer. Each two threads are joined by one channel. By default there are none. */
+  /**
+   * Ports to peers in networks of other threads, by peer. Each two threads are joined by one
+   * channel. By default there are none.
+   */
   ports?: ReadonlyMap<PeerId, MessagePort>
   /** Length of the links' chunks, for the byte count. */
   chunkBytes?: number
-  /** Runs each delivery later; by default one microtask later. Messages between two peers stay in order, whatever it does. */
+  /**
+   * Runs each delivery later; by default one microtask later. Messages between two peers stay in
+   * order, whatever it does.
+   */
   schedule?(deliver: () => void, from: PeerId, to: PeerId): void
 }
 
@@ -24,17 +38,24 @@ export interface MemoryNetwork {
   transport(peer: PeerId): Transport
   /** Returns the bytes that have crossed a peer's links, counted as real links count them. */
   ledger(peer: PeerId): Ledger
-  /** Returns a peer's clock, which shows how long everything would have taken with these links (simulated-time.ts). */
+  /**
+   * Returns a peer's clock, which shows how long everything would have taken with these links
+   * (simulated-time.ts).
+   */
   clock(peer: PeerId): SimulatedClock
   /** Makes a peer vanish. Messages from it or to it are lost, including those under way. */
   disconnect(peer: PeerId): void
 }
 
 /**
- * Creates a network of peers in one process, each linked to all others. Like a real link, it takes the buffer away from the sender, delivers later,
- * and keeps the order between two peers. Peers that receive the same message share one buffer; those in another thread share a copy.
+ * Creates a network of peers in one process, each linked to all others. Like a real link, it takes
+ * the buffer away from the sender, delivers later, and keeps the order between two peers. Peers
+ * that receive the same message share one buffer; those in another thread share a copy.
  */
-export function createMemoryNetwork(peers: readonly PeerId[], options: MemoryNetworkOptions = {}): MemoryNetwork {
+export function createMemoryNetwork(
+  peers: readonly PeerId[],
+  options: MemoryNetworkOptions = {},
+): MemoryNetwork {
   return new PeersHere(peers, options)
 }
 
@@ -71,7 +92,12 @@ class PeersHere implements MemoryNetwork {
     peers: readonly PeerId[],
     private readonly options: MemoryNetworkOptions,
   ) {
-    const { links = {}, seed = 0, schedule = queueMicrotask, ports = new Map<PeerId, MessagePort>() } = options
+    const {
+      links = {},
+      seed = 0,
+      schedule = queueMicrotask,
+      ports = new Map<PeerId, MessagePort>(),
+    } = options
     const modelOf = typeof links === 'function' ? links : () => links
     const nodeOf = (peer: PeerId): NetworkNode => ({
       handler: null,
@@ -82,7 +108,8 @@ class PeersHere implements MemoryNetwork {
     this.nodes = new Map(peers.map((peer) => [peer, nodeOf(peer)]))
     this.schedule = schedule
     this.ports = ports
-    for (const port of new Set(ports.values())) port.onmessage = ({ data }: MessageEvent<Parcel>) => this.unpack(data)
+    for (const port of new Set(ports.values()))
+      port.onmessage = ({ data }: MessageEvent<Parcel>) => this.unpack(data)
   }
 
   transport(peer: PeerId): Transport {
@@ -94,7 +121,11 @@ class PeersHere implements MemoryNetwork {
         node.handler = handler
       },
       waited(messages) {
-        node.time.receive(messages.map((message) => node.arrivals.get(message)).filter((arrival) => arrival !== undefined))
+        node.time.receive(
+          messages
+            .map((message) => node.arrivals.get(message))
+            .filter((arrival) => arrival !== undefined),
+        )
       },
     }
   }
@@ -115,7 +146,10 @@ class PeersHere implements MemoryNetwork {
 
   private node(peer: PeerId): NetworkNode {
     const node = this.nodes.get(peer)
-    if (!node) throw new RangeError(`no peer ${peer} in this network; it has ${[...this.nodes.keys()].join(', ')}`)
+    if (!node)
+      throw new RangeError(
+        `no peer ${peer} in this network; it has ${[...this.nodes.keys()].join(', ')}`,
+      )
     return node
   }
 
@@ -142,8 +176,16 @@ class PeersHere implements MemoryNetwork {
     this.sendParcels(from, message, parcels, isNeededHere)
   }
 
-  /** Sends the message through each port. Its buffer moves to the last thread, unless it is needed here; the others get copies. */
-  private sendParcels(from: PeerId, message: ArrayBuffer, parcels: ReadonlyMap<MessagePort, Parcel['to']>, isNeededHere: boolean): void {
+  /**
+   * Sends the message through each port. Its buffer moves to the last thread, unless it is needed
+   * here; the others get copies.
+   */
+  private sendParcels(
+    from: PeerId,
+    message: ArrayBuffer,
+    parcels: ReadonlyMap<MessagePort, Parcel['to']>,
+    isNeededHere: boolean,
+  ): void {
     let owners = parcels.size + (isNeededHere ? 1 : 0)
     for (const [port, to] of parcels) {
       const parcel: Parcel = { from, to, message: owners-- > 1 ? message.slice(0) : message }
@@ -179,9 +221,17 @@ class PeersHere implements MemoryNetwork {
     return queue
   }
 
-  private count(peer: PeerId, other: PeerId, direction: 'sent' | 'received', message: ArrayBuffer): void {
+  private count(
+    peer: PeerId,
+    other: PeerId,
+    direction: 'sent' | 'received',
+    message: ArrayBuffer,
+  ): void {
     const counts = this.node(peer).ledger.link(other)
-    addBytes(counts[direction], countFrame(message, framingBytes(message.byteLength, this.options.chunkBytes)))
+    addBytes(
+      counts[direction],
+      countFrame(message, framingBytes(message.byteLength, this.options.chunkBytes)),
+    )
     addPayload(counts[`${direction}ByKind`], countByKind(message))
   }
 }

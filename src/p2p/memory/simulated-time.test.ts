@@ -11,11 +11,15 @@ const SLOW: LinkModel = { bitsPerSecond: 1e6, latencyMs: 20 }
 function network(options: MemoryNetworkOptions) {
   const net = createMemoryNetwork(['a', 'b', 'c'], options)
   const heard: Record<string, ArrayBuffer[]> = { a: [], b: [], c: [] }
-  for (const peer of Object.keys(heard)) net.transport(peer).onMessage((_, message) => heard[peer].push(message))
+  for (const peer of Object.keys(heard))
+    net.transport(peer).onMessage((_, message) => heard[peer].push(message))
   const send = (from: string, ...to: string[]) => {
     for (const peer of to) net.transport(from).send(peer, new ArrayBuffer(MESSAGE_BYTES))
   }
-  /** Waits until a peer has received this many further messages, and returns its clock in milliseconds. */
+  /**
+   * Waits until a peer has received this many further messages, and returns its clock in
+   * milliseconds.
+   */
   const waited = async (peer: string, messages: number) => {
     for (let i = 0; i < 20; i++) await Promise.resolve()
     net.transport(peer).waited?.(heard[peer].splice(0, messages))
@@ -56,7 +60,9 @@ describe('one message after the other', () => {
   })
 
   test('links differ by pair and direction', async () => {
-    const { send, waited } = network({ links: (from, to) => ({ latencyMs: from === 'a' ? 50 : to === 'a' ? 10 : 0 }) })
+    const { send, waited } = network({
+      links: (from, to) => ({ latencyMs: from === 'a' ? 50 : to === 'a' ? 10 : 0 }),
+    })
     send('a', 'b', 'c')
     send('b', 'a')
     expect([await waited('a', 1), await waited('b', 1), await waited('c', 1)]).toEqual([10, 50, 50])
@@ -80,7 +86,12 @@ describe('one message after the other', () => {
 })
 
 describe('loss', () => {
-  const lossy: LinkModel = { bitsPerSecond: 1e6, latencyMs: 20, lossRate: 0.5, retransmissionTimeoutMs: 100 }
+  const lossy: LinkModel = {
+    bitsPerSecond: 1e6,
+    latencyMs: 20,
+    lossRate: 0.5,
+    retransmissionTimeoutMs: 100,
+  }
 
   /** Returns the times at which 200 messages arrive, in milliseconds. */
   async function arrivals(seed: number): Promise<number[]> {
@@ -130,28 +141,42 @@ test.each<LinkModel>([
   expect(() => send('a', 'b')).toThrow(RangeError)
 })
 
-test.each([-1, Number.NaN, Number.POSITIVE_INFINITY])('computing for %s seconds is refused', (seconds) => {
-  expect(() => createMemoryNetwork(['a']).clock('a').advance(seconds)).toThrow(RangeError)
-})
+test.each([-1, Number.NaN, Number.POSITIVE_INFINITY])(
+  'computing for %s seconds is refused',
+  (seconds) => {
+    expect(() => createMemoryNetwork(['a']).clock('a').advance(seconds)).toThrow(RangeError)
+  },
+)
 
 describe('rounds', () => {
   /**
-   * A frame with one array of 240 values has 32 + 16 + 960 bytes. With a chunk header of 16 these are 1,024 bytes, which take 8.192 ms at 1 Mbit/s.
+   * A frame with one array of 240 values has 32 + 16 + 960 bytes. With a chunk header of 16 these
+   * are 1,024 bytes, which take 8.192 ms at 1 Mbit/s.
    */
   const LENGTH = 240
   const FRAME_MS = 8.192
-  const clocks = (net: ReturnType<typeof swarm>['net'], size: number) => members(size).map((peer) => 1000 * net.clock(peer).seconds)
+  const clocks = (net: ReturnType<typeof swarm>['net'], size: number) =>
+    members(size).map((peer) => 1000 * net.clock(peer).seconds)
 
-  async function average(size: number, aggregation: 'all-gather' | 'server' | 'ring', links = SLOW) {
+  async function average(
+    size: number,
+    aggregation: 'all-gather' | 'server' | 'ring',
+    links = SLOW,
+  ) {
     const { exchanges, net } = swarm(size, { aggregation, network: { links } })
-    await Promise.all(exchanges.map((exchange) => exchange.average([{ kind: 'model', values: new Float32Array(LENGTH) }])))
+    await Promise.all(
+      exchanges.map((exchange) =>
+        exchange.average([{ kind: 'model', values: new Float32Array(LENGTH) }]),
+      ),
+    )
     return clocks(net, size)
   }
 
   test('all-gather: everybody sends size - 1 frames, staggered, so everybody has the last of them at the same time', async () => {
     for (const time of await average(4, 'all-gather')) expect(time).toBeCloseTo(3 * FRAME_MS + 20)
     // A downlink as fast as the uplink delays nobody.
-    for (const time of await average(4, 'all-gather', { ...SLOW, downBitsPerSecond: 1e6 })) expect(time).toBeCloseTo(3 * FRAME_MS + 20)
+    for (const time of await average(4, 'all-gather', { ...SLOW, downBitsPerSecond: 1e6 }))
+      expect(time).toBeCloseTo(3 * FRAME_MS + 20)
   })
 
   test('server: up, then the answers one after the other', async () => {
@@ -160,7 +185,9 @@ describe('rounds', () => {
     expect(times[0]).toBeCloseTo(up)
     for (const rank of [1, 2, 3]) expect(times[rank]).toBeCloseTo(up + rank * FRAME_MS + 20)
     // Three frames share the server's downlink.
-    expect((await average(4, 'server', { ...SLOW, downBitsPerSecond: 1e6 }))[0]).toBeCloseTo(up + 2 * FRAME_MS)
+    expect((await average(4, 'server', { ...SLOW, downBitsPerSecond: 1e6 }))[0]).toBeCloseTo(
+      up + 2 * FRAME_MS,
+    )
   })
 
   test('ring: 2 (size - 1) phases of a quarter of the values', async () => {
@@ -171,7 +198,11 @@ describe('rounds', () => {
   test('the slowest computer holds up all, whatever order the process runs them in', async () => {
     const { exchanges, net } = swarm(3, { network: { links: SLOW } })
     net.clock('peer-1').advance(2)
-    await Promise.all(exchanges.map((exchange) => exchange.average([{ kind: 'model', values: new Float32Array(LENGTH) }])))
+    await Promise.all(
+      exchanges.map((exchange) =>
+        exchange.average([{ kind: 'model', values: new Float32Array(LENGTH) }]),
+      ),
+    )
     // peer-1 sends to peer-2 first, then to peer-0.
     const times = clocks(net, 3)
     expect(times[2]).toBeCloseTo(2000 + FRAME_MS + 20)
@@ -183,7 +214,8 @@ describe('rounds', () => {
 test('a clock that was saved goes on elsewhere, its links and their losses too', () => {
   const clock = () => new SimulatedPeer('a', () => ({ ...SLOW, lossRate: 0.5 }), 7)
   const [one, other] = [clock(), clock()]
-  const arrivals = (peer: SimulatedPeer) => Array.from({ length: 20 }, (_, i) => peer.send(i % 2 ? 'b' : 'c', 1_000))
+  const arrivals = (peer: SimulatedPeer) =>
+    Array.from({ length: 20 }, (_, i) => peer.send(i % 2 ? 'b' : 'c', 1_000))
   one.advance(1)
   one.receive(arrivals(one))
   other.restore(structuredClone(one.save()))

@@ -1,17 +1,21 @@
 /*
- * How long a simulated network would take. Nothing really waits: each worker has a clock, and each message an arrival time.
+ * How long a simulated network would take. Nothing really waits: each worker has a clock, and each
+ * message an arrival time.
  *
  *  - Computing advances a worker's clock by the time that the caller passes to `advance`.
- *  - Sending does not advance it. The worker's uplink sends one message after the other, at the bitsPerSecond of each link:
+ *  - Sending does not advance it. The worker's uplink sends one message after the other, at the
+ *    bitsPerSecond of each link:
  *        left    = max(the sender's clock, uplink free) + bits / bitsPerSecond;   uplink free = left
  *        arrival = left + latency + losses * (retransmission timeout + bits / bitsPerSecond)
  *    A message never arrives before an earlier one on the same link. Each attempt is lost with probability lossRate. Further attempts do not delay
  *    the uplink's other messages.
- *  - A wait advances a worker's clock to the time at which the last message that it needed is received. The downlink receives these messages in
- *    order of arrival, and a single one at the moment of its arrival:
+ *  - A wait advances a worker's clock to the time at which the last message that it needed is
+ *    received. The downlink receives these messages in order of arrival, and a single one at the
+ *    moment of its arrival:
  *        received = max(arrival, received before + bits / downBitsPerSecond)
  *
- * Bits include the chunk headers, but not what UDP, DTLS and SCTP add. Waiting for a worker that computes longer counts as communicating.
+ * Bits include the chunk headers, but not what UDP, DTLS and SCTP add. Waiting for a worker that
+ * computes longer counts as communicating.
  */
 
 import { uniformFloat64 } from 'pure-rand/distribution/uniformFloat64'
@@ -103,7 +107,10 @@ export class SimulatedPeer implements SimulatedClock {
   private linkTo(to: PeerId): SimulatedLink {
     let link = this.links.get(to)
     if (!link) {
-      link = new SimulatedLink(this.modelOf(this.self, to), crc32(new TextEncoder().encode(JSON.stringify([this.seed, this.self, to]))))
+      link = new SimulatedLink(
+        this.modelOf(this.self, to),
+        crc32(new TextEncoder().encode(JSON.stringify([this.seed, this.self, to]))),
+      )
       this.links.set(to, link)
     }
     return link
@@ -112,7 +119,8 @@ export class SimulatedPeer implements SimulatedClock {
   /** Sends a message at the current time. */
   send(to: PeerId, bytes: number): Arrival {
     const link = this.linkTo(to)
-    this.uplinkFreeSeconds = Math.max(this.seconds, this.uplinkFreeSeconds) + link.sendingSeconds(bytes)
+    this.uplinkFreeSeconds =
+      Math.max(this.seconds, this.uplinkFreeSeconds) + link.sendingSeconds(bytes)
     return link.arrive(this.uplinkFreeSeconds, bytes)
   }
 
@@ -138,8 +146,18 @@ class SimulatedLink {
       lossRate: model.lossRate ?? 0,
       retransmissionTimeoutMs: model.retransmissionTimeoutMs ?? DEFAULT_RETRANSMISSION_TIMEOUT_MS,
     }
-    const { latencyMs, bitsPerSecond, downBitsPerSecond, lossRate, retransmissionTimeoutMs } = this.model
-    if (!(latencyMs >= 0 && bitsPerSecond > 0 && downBitsPerSecond > 0 && lossRate >= 0 && lossRate < 1 && retransmissionTimeoutMs >= 0))
+    const { latencyMs, bitsPerSecond, downBitsPerSecond, lossRate, retransmissionTimeoutMs } =
+      this.model
+    if (
+      !(
+        latencyMs >= 0 &&
+        bitsPerSecond > 0 &&
+        downBitsPerSecond > 0 &&
+        lossRate >= 0 &&
+        lossRate < 1 &&
+        retransmissionTimeoutMs >= 0
+      )
+    )
       throw new RangeError(
         `expected latencyMs and retransmissionTimeoutMs of 0 or more, rates above 0 and a lossRate from 0 to below 1, got ${JSON.stringify(model)}`,
       )
@@ -162,7 +180,8 @@ class SimulatedLink {
   arrive(leftSeconds: number, bytes: number): Arrival {
     const { latencyMs, downBitsPerSecond, lossRate, retransmissionTimeoutMs } = this.model
     let seconds = leftSeconds + latencyMs / 1000
-    while (lossRate > 0 && uniformFloat64(this.random) < lossRate) seconds += retransmissionTimeoutMs / 1000 + this.sendingSeconds(bytes)
+    while (lossRate > 0 && uniformFloat64(this.random) < lossRate)
+      seconds += retransmissionTimeoutMs / 1000 + this.sendingSeconds(bytes)
     this.lastArrivalSeconds = Math.max(seconds, this.lastArrivalSeconds)
     return { seconds: this.lastArrivalSeconds, downSeconds: (8 * bytes) / downBitsPerSecond }
   }

@@ -7,7 +7,12 @@ import type { PeerId, Roster } from '../wire/types.ts'
 import { createMemoryNetwork, type MemoryNetworkOptions } from './memory-network.ts'
 
 export interface SwarmOptions
-  extends Partial<Pick<ExchangeOptions, 'mixing' | 'aggregation' | 'float16' | 'maxStaleRounds' | 'defence' | 'secureAggregation'>> {
+  extends Partial<
+    Pick<
+      ExchangeOptions,
+      'mixing' | 'aggregation' | 'float16' | 'maxStaleRounds' | 'defence' | 'secureAggregation'
+    >
+  > {
   network?: MemoryNetworkOptions
   /** Returns the options that only this worker has. */
   ofRank?(rank: number): Partial<ExchangeOptions>
@@ -28,32 +33,58 @@ export function members(size: number): PeerId[] {
   return Array.from({ length: size }, (_, i) => `peer-${i}`)
 }
 
-/** Gives each worker and its two neighbors a weight of one third. With fewer than three workers, all weights are equal. */
+/**
+ * Gives each worker and its two neighbors a weight of one third. With fewer than three workers, all
+ * weights are equal.
+ */
 export function ringMatrix(size: number): number[][] {
   if (size <= 3) return Array.from({ length: size }, () => new Array(size).fill(1 / size))
   return Array.from({ length: size }, (_, i) =>
-    Array.from({ length: size }, (_, j) => ([0, 1, size - 1].includes((j - i + size) % size) ? 1 / 3 : 0)),
+    Array.from({ length: size }, (_, j) =>
+      [0, 1, size - 1].includes((j - i + size) % size) ? 1 / 3 : 0,
+    ),
   )
 }
 
-/** Each worker receives only from its predecessor, so nobody needs an answer from those to which it sends. */
+/**
+ * Each worker receives only from its predecessor, so nobody needs an answer from those to which it
+ * sends.
+ */
 export function directedRingMatrix(size: number): number[][] {
   return Array.from({ length: size }, (_, i) =>
     Array.from({ length: size }, (_, j) => (j === i ? 0.5 : j === (i + size - 1) % size ? 0.5 : 0)),
   )
 }
 
-/** Links the members of a roster and a stranger in memory. `without` returns the roster after a loss. */
-export function swarm(size: number, { network, mixing = ringMatrix, ofRank, ...options }: SwarmOptions = {}) {
+/**
+ * Links the members of a roster and a stranger in memory. `without` returns the roster after a
+ * loss.
+ */
+export function swarm(
+  size: number,
+  { network, mixing = ringMatrix, ofRank, ...options }: SwarmOptions = {},
+) {
   const peers = members(size)
   const net = createMemoryNetwork([...peers, 'stranger'], network)
   const roster: Roster = { number: 1, members: peers }
   const rosterChanged = (number: number) => new InterruptedRound(number)
   const exchanges = peers.map(
     (self, rank) =>
-      new Exchange({ run: RUN, self, roster, transport: net.transport(self), mixing, rosterChanged, ...options, ...ofRank?.(rank) }),
+      new Exchange({
+        run: RUN,
+        self,
+        roster,
+        transport: net.transport(self),
+        mixing,
+        rosterChanged,
+        ...options,
+        ...ofRank?.(rank),
+      }),
   )
-  const without = (number: number, ...lost: number[]): Roster => ({ number, members: peers.filter((_, i) => !lost.includes(i)) })
+  const without = (number: number, ...lost: number[]): Roster => ({
+    number,
+    members: peers.filter((_, i) => !lost.includes(i)),
+  })
   return { net, roster, exchanges, without }
 }
 
@@ -62,7 +93,10 @@ export function flush(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve))
 }
 
-/** Delivers messages in an order chosen by `pick`, a few microtasks apart, until every worker is done. Throws if nothing happens any more. */
+/**
+ * Delivers messages in an order chosen by `pick`, a few microtasks apart, until every worker is
+ * done. Throws if nothing happens any more.
+ */
 export function shuffledDeliveries(pick: (count: number) => number) {
   const deliveries: (() => void)[] = []
   const schedule = (deliver: () => void) => deliveries.push(deliver)
@@ -86,7 +120,10 @@ export function shuffledDeliveries(pick: (count: number) => number) {
   return { schedule, until }
 }
 
-/** Returns a small random number generator for one case, so that thousands of choices shrink as one number. */
+/**
+ * Returns a small random number generator for one case, so that thousands of choices shrink as one
+ * number.
+ */
 export function picker(seed: number): (count: number) => number {
   let state = seed | 1
   return (count) => {
@@ -99,19 +136,30 @@ export function picker(seed: number): (count: number) => number {
 export function expectedMix(matrix: number[][], vectors: number[][]): number[][] {
   return matrix.map((row) =>
     vectors[0].map((_, k) =>
-      row.reduce((sum, weight, j) => (weight === 0 ? sum : Math.fround(sum + weight * Math.fround(vectors[j][k]))), 0),
+      row.reduce(
+        (sum, weight, j) =>
+          weight === 0 ? sum : Math.fround(sum + weight * Math.fround(vectors[j][k])),
+        0,
+      ),
     ),
   )
 }
 
 export function expectedMean(vectors: number[][]): number[] {
   return vectors[0].map((_, k) =>
-    Math.fround(vectors.reduce((sum, vector) => Math.fround(sum + Math.fround(vector[k])), 0) / vectors.length),
+    Math.fround(
+      vectors.reduce((sum, vector) => Math.fround(sum + Math.fround(vector[k])), 0) /
+        vectors.length,
+    ),
   )
 }
 
 export const randomVectors = (size: number, length = 50) =>
-  Array.from({ length: size }, (_, i) => Array.from({ length }, (_, k) => Math.sin(1 + i * 97 + k * 3) * 10))
+  Array.from({ length: size }, (_, i) =>
+    Array.from({ length }, (_, k) => Math.sin(1 + i * 97 + k * 3) * 10),
+  )
 
-export const model = (...values: number[]): RoundArray[] => [{ kind: 'model', values: Float32Array.from(values) }]
+export const model = (...values: number[]): RoundArray[] => [
+  { kind: 'model', values: Float32Array.from(values) },
+]
 export const values = (arrays: RoundArray[][]) => arrays.map(([{ values }]) => [...values])

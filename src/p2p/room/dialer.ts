@@ -21,7 +21,10 @@ export class Dialer {
     private readonly errors: Map<string, string>,
   ) {}
 
-  /** Returns whether an error has gone with a former partner, which may have left the room meanwhile. */
+  /**
+   * Returns whether an error has gone with a former partner, which may have left the room
+   * meanwhile.
+   */
   meet(partners: readonly PeerId[]): boolean {
     const forgotten = this.partners.filter((id) => !partners.includes(id) && this.errors.delete(id))
     this.partners = partners
@@ -32,7 +35,9 @@ export class Dialer {
     this.reachesOut = on
     const { host, hosts } = this.membership
     const needed = [...hosts, ...this.partners]
-    if (!on && !host) for (const { peer } of this.channels.open) if (!needed.includes(peer)) this.channels.close(peer)
+    if (!on && !host)
+      for (const { peer } of this.channels.open)
+        if (!needed.includes(peer)) this.channels.close(peer)
     this.connect()
   }
 
@@ -55,27 +60,42 @@ export class Dialer {
     const joined = this.membership.phase === 'joined'
     return this.failures.recent().flatMap(({ peer, reason, times }): Unreached[] => {
       if (!joined) return [{ peer: null, reason }]
-      if (this.membership.document.tabs[peer]) return this.channels.has(peer) ? [] : [{ peer, reason }]
+      if (this.membership.document.tabs[peer])
+        return this.channels.has(peer) ? [] : [{ peer, reason }]
       // A single failure may come from a page that was closed while it was joining.
       const isShut = reason === reasons.noWay ? times > 1 : reason in STRANGERS
       return peer !== rendezvous && isShut ? [{ peer, reason }] : []
     })
   }
 
-  /** Opens missing channels. Tabs dial their host. Of two partners, the one with the smaller id dials. */
+  /**
+   * Opens missing channels. Tabs dial their host. Of two partners, the one with the smaller id
+   * dials.
+   */
   connect(): void {
     const { phase, host, hosts } = this.membership
     if (phase !== 'joined') return
     const { tabs } = this.membership.document
-    const partners = this.reachesOut ? Object.keys(tabs) : host ? [] : this.partners.filter((id) => tabs[id] && this.selfId < id)
+    const partners = this.reachesOut
+      ? Object.keys(tabs)
+      : host
+        ? []
+        : this.partners.filter((id) => tabs[id] && this.selfId < id)
     this.channels.want([...hosts, ...partners].filter((id) => id !== this.selfId))
   }
 
-  /** Tabs that cannot join appear in no list, so nobody would notice them without this sentence. Returns whether it has changed. */
+  /**
+   * Tabs that cannot join appear in no list, so nobody would notice them without this sentence.
+   * Returns whether it has changed.
+   */
   noticeStrangers(rendezvous: PeerId): boolean {
     const { phase } = this.membership
     const stranger =
-      phase === 'joined' ? this.unreached(rendezvous).find(({ peer }) => peer !== null && !this.membership.document.tabs[peer]) : undefined
+      phase === 'joined'
+        ? this.unreached(rendezvous).find(
+            ({ peer }) => peer !== null && !this.membership.document.tabs[peer],
+          )
+        : undefined
     const sentence = stranger && STRANGERS[stranger.reason]
     if (sentence === this.errors.get('strangers')) return false
     if (sentence) this.errors.set('strangers', sentence)

@@ -1,6 +1,6 @@
 /*
- * The room's document says who is in the room and what its host has decided. Only the host writes it; all other tabs have a copy, and receive
- * changes.
+ * The room's document says who is in the room and what its host has decided. Only the host writes
+ * it; all other tabs have a copy, and receive changes.
  */
 
 import { z } from 'zod'
@@ -12,11 +12,16 @@ export const MAX_TABS = 128
 const MAX_PLAUSIBLE_TABS = 1_024
 /** Number of removed tabs that the host remembers. The earliest are forgotten first. */
 const MAX_DISMISSED = 256
-/** Number of replaced claims that a room remembers, for tabs that have missed a few changes of host. */
+/**
+ * Number of replaced claims that a room remembers, for tabs that have missed a few changes of host.
+ */
 export const MAX_GIVEN_UP = 8
 export const MAX_NAME_LENGTH = 40
 
-/** An id is never a number, nor the name of a property that every object has. So `tabs` has only these keys, in the order in which tabs joined. */
+/**
+ * An id is never a number, nor the name of a property that every object has. So `tabs` has only
+ * these keys, in the order in which tabs joined.
+ */
 export const peerId = z.string().regex(/^tab-[\w-]{1,76}$/)
 const count = z.int().min(0)
 
@@ -33,7 +38,10 @@ const name = z
 /** What a tab says about itself to all others. `about` is for the layers above. */
 export const tabSchema = z.object({ name, hidden: z.boolean(), about: z.unknown() })
 
-/** Each entry is what the tab has told the host about itself. `away` is true if the host has no channel to it. */
+/**
+ * Each entry is what the tab has told the host about itself. `away` is true if the host has no
+ * channel to it.
+ */
 const tabsSchema = z.record(peerId, tabSchema.extend({ away: z.boolean() }))
 
 /** What only the host decides. */
@@ -42,7 +50,10 @@ const decisions = z.object({
   locked: z.boolean(),
   /** Tabs that the host has removed. Later hosts do not admit them either. */
   dismissed: z.array(peerId).max(MAX_DISMISSED),
-  /** Hash of a secret. A tab that knows the secret gets the role of host back. Empty until a new host has set its own. */
+  /**
+   * Hash of a secret. A tab that knows the secret gets the role of host back. Empty until a new
+   * host has set its own.
+   */
   claim: z.string().regex(/^([0-9a-f]{64})?$/),
   /** The secrets of the last claims that were replaced. Hosts of older versions do not have it. */
   givenUp: z.array(z.string().length(32)).max(MAX_GIVEN_UP).optional(),
@@ -65,8 +76,13 @@ export const documentSchema = decisions
   })
   .refine(isWhole, 'the host must be one of the tabs')
 
-/** Turns the document before `number` into this one. `gone` is applied first, because a tab may have left and joined again. */
-export const changesSchema = decisions.partial().extend({ number: count, gone: z.array(peerId).max(MAX_PLAUSIBLE_TABS), tabs: tabsSchema })
+/**
+ * Turns the document before `number` into this one. `gone` is applied first, because a tab may have
+ * left and joined again.
+ */
+export const changesSchema = decisions
+  .partial()
+  .extend({ number: count, gone: z.array(peerId).max(MAX_PLAUSIBLE_TABS), tabs: tabsSchema })
 
 function isWhole({ tabs, host }: { tabs: object; host: PeerId }): boolean {
   return host in tabs && Object.keys(tabs).length <= MAX_PLAUSIBLE_TABS
@@ -78,15 +94,30 @@ export type Changes = z.output<typeof changesSchema>
 
 /** Returns the document of a room with one tab, which is its host. */
 export function founded(id: PeerId, tab: RoomTab, plan: unknown): RoomDocument {
-  const document = { term: 0, number: 0, host: id, formerHost: null, tabs: {}, locked: false, dismissed: [], claim: '', plan }
+  const document = {
+    term: 0,
+    number: 0,
+    host: id,
+    formerHost: null,
+    tabs: {},
+    locked: false,
+    dismissed: [],
+    claim: '',
+    plan,
+  }
   return withTab(document, id, tab)
 }
 
 /**
- * Returns the document with what a tab says about itself. A newcomer is added at the end. A tab without a name keeps its old one if nobody else has
- * it now; otherwise it is called "Tab n".
+ * Returns the document with what a tab says about itself. A newcomer is added at the end. A tab
+ * without a name keeps its old one if nobody else has it now; otherwise it is called "Tab n".
  */
-export function withTab(document: RoomDocument, id: PeerId, tab: RoomTab, called = ''): RoomDocument {
+export function withTab(
+  document: RoomDocument,
+  id: PeerId,
+  tab: RoomTab,
+  called = '',
+): RoomDocument {
   const known: RoomTab | undefined = document.tabs[id]
   const name = tab.name || known?.name || freeName(document, called)
   return { ...document, tabs: { ...document.tabs, [id]: { ...tab, name, away: false } } }
@@ -107,7 +138,10 @@ export function withoutTab(document: RoomDocument, id: PeerId): RoomDocument {
 
 /** Removes a tab for good. */
 export function withDismissed(document: RoomDocument, id: PeerId): RoomDocument {
-  return { ...withoutTab(document, id), dismissed: [...document.dismissed, id].slice(-MAX_DISMISSED) }
+  return {
+    ...withoutTab(document, id),
+    dismissed: [...document.dismissed, id].slice(-MAX_DISMISSED),
+  }
 }
 
 /** Makes another tab host. */
@@ -115,9 +149,13 @@ export function withHost(document: RoomDocument, host: PeerId): RoomDocument {
   return { ...document, term: document.term + 1, number: 0, host, formerHost: document.host }
 }
 
-export const isNewer = (a: RoomDocument, b: RoomDocument): boolean => a.term > b.term || (a.term === b.term && a.number > b.number)
+export const isNewer = (a: RoomDocument, b: RoomDocument): boolean =>
+  a.term > b.term || (a.term === b.term && a.number > b.number)
 
-/** Returns the changes from `before` to `after`, a later document of the same host; null if there are none. */
+/**
+ * Returns the changes from `before` to `after`, a later document of the same host; null if there
+ * are none.
+ */
 export function changesOf(before: RoomDocument, after: RoomDocument): Changes | null {
   const decided = decisions.keyof().options.filter((key) => !isSame(before[key], after[key]))
   // Tabs that stay keep their places, and newcomers are last.
@@ -128,9 +166,16 @@ export function changesOf(before: RoomDocument, after: RoomDocument): Changes | 
     stayed++
     return false
   })
-  const changedTabs = now.filter((id, place) => place >= stayed || !isSame(before.tabs[id], after.tabs[id]))
+  const changedTabs = now.filter(
+    (id, place) => place >= stayed || !isSame(before.tabs[id], after.tabs[id]),
+  )
   if (decided.length + gone.length + changedTabs.length === 0) return null
-  return { ...pick(after, decided), number: after.number, gone, tabs: pick(after.tabs, changedTabs) }
+  return {
+    ...pick(after, decided),
+    number: after.number,
+    gone,
+    tabs: pick(after.tabs, changedTabs),
+  }
 }
 
 export const isSame = (a: unknown, b: unknown) => a === b || JSON.stringify(a) === JSON.stringify(b)
@@ -138,8 +183,14 @@ export const isSame = (a: unknown, b: unknown) => a === b || JSON.stringify(a) =
 const pick = <T extends object, K extends keyof T>(from: T, keys: K[]) =>
   Object.fromEntries(keys.map((key) => [key, from[key]])) as Pick<T, K>
 
-/** Applies the host's changes to the document; null if they do not fit. Unchanged parts are not checked again. */
-export function withChanges(document: RoomDocument, { gone, tabs, ...others }: Changes): RoomDocument | null {
+/**
+ * Applies the host's changes to the document; null if they do not fit. Unchanged parts are not
+ * checked again.
+ */
+export function withChanges(
+  document: RoomDocument,
+  { gone, tabs, ...others }: Changes,
+): RoomDocument | null {
   const after = { ...document, ...others, tabs: { ...document.tabs } }
   for (const id of gone) delete after.tabs[id]
   Object.assign(after.tabs, tabs)

@@ -30,9 +30,15 @@ describe('handing over', () => {
     await run(100)
     expectTogether(world.rooms, third)
     expect(world.losses.flat()).toEqual([])
-    expect(second.getState().tabs.map(({ name, host }) => `${name} ${host}`)).toEqual(['Tab 1 false', 'Tab 2 false', 'Tab 3 true'])
+    expect(second.getState().tabs.map(({ name, host }) => `${name} ${host}`)).toEqual([
+      'Tab 1 false',
+      'Tab 2 false',
+      'Tab 3 true',
+    ])
     expect(second.getState().locked).toBe(true)
-    expect(() => first.setLocked(false)).toThrow('Only the host can lock or unlock the room: ask it to.')
+    expect(() => first.setLocked(false)).toThrow(
+      'Only the host can lock or unlock the room: ask it to.',
+    )
     third.setLocked(false)
     third.say({ name: 'Ada' })
     const late = world.join()
@@ -48,12 +54,18 @@ describe('handing over', () => {
 
   it('is for the host only, and to another member that is linked', async () => {
     const [first, second, third] = await together(3)
-    expect(() => second.handOver(third.selfId)).toThrow('Only the host can make another tab host: ask it to.')
+    expect(() => second.handOver(third.selfId)).toThrow(
+      'Only the host can make another tab host: ask it to.',
+    )
     expect(() => first.handOver(first.selfId)).toThrow(/There is no other tab/)
-    expect(() => first.handOver('nobody')).toThrow('There is no other tab nobody in the room to be its host.')
+    expect(() => first.handOver('nobody')).toThrow(
+      'There is no other tab nobody in the room to be its host.',
+    )
     world.vanish(2)
     await run(10_000)
-    expect(() => first.handOver(third.selfId)).toThrow('Tab 3 is still connecting. Wait a moment, then make it host.')
+    expect(() => first.handOver(third.selfId)).toThrow(
+      'Tab 3 is still connecting. Wait a moment, then make it host.',
+    )
   })
 
   it('falls back to the first by admission when the new host goes, at once or later, with a word or without', async () => {
@@ -85,7 +97,9 @@ describe('handing over', () => {
     expectTogether([second, third], third)
   })
 
-  it('ends in one room with one host, whoever comes, goes and hands over, however slow the network is', { tags: 'long' }, async () => {
+  it('ends in one room with one host, whoever comes, goes and hands over, however slow the network is', {
+    tags: 'long',
+  }, async () => {
     const waitMs = fc.integer({ min: 0, max: 300 })
     interface Step {
       type: 'join' | 'leave' | 'close' | 'handOver'
@@ -94,7 +108,11 @@ describe('handing over', () => {
     }
     const step: fc.Arbitrary<Step> = fc.oneof(
       fc.record({ type: fc.constant('join' as const), who: fc.constant(0), waitMs }),
-      fc.record({ type: fc.constantFrom('leave' as const, 'close' as const), who: fc.nat(7), waitMs }),
+      fc.record({
+        type: fc.constantFrom('leave' as const, 'close' as const),
+        who: fc.nat(7),
+        waitMs,
+      }),
       fc.record({ type: fc.constant('handOver' as const), who: fc.nat(7), waitMs }),
       fc.record({ type: fc.constant('handOver' as const), who: fc.nat(7), waitMs }),
     )
@@ -109,7 +127,9 @@ describe('handing over', () => {
         if (type === 'join' && present.length < 8) present.push(world.join())
         else if (type === 'handOver') {
           const host = present.find((candidate) => candidate.getState().hostId === candidate.selfId)
-          const linked = host?.getState().tabs.some(({ id, link, self }) => id === room.selfId && link === 'open' && !self)
+          const linked = host
+            ?.getState()
+            .tabs.some(({ id, link, self }) => id === room.selfId && link === 'open' && !self)
           if (linked) host?.handOver(room.selfId)
         } else if (type !== 'join' && present.length > 1) {
           if (type === 'leave') room.leave()
@@ -125,7 +145,8 @@ describe('handing over', () => {
       world.end()
       await run(1_000)
     }
-    // Between two hosts, a newcomer finds nobody at the rendezvous id. It founds a room of its own, and is then sent from one host to the next.
+    // Between two hosts, a newcomer finds nobody at the rendezvous id. It founds a room of its own,
+    // and is then sent from one host to the next.
     const sentOn: [Step[], number[]] = [
       [
         { type: 'join', who: 0, waitMs: 89 },
@@ -136,7 +157,11 @@ describe('handing over', () => {
       ],
       [35, 3, 35, 32, 1, 40, 2, 37, 4],
     ]
-    const everything = fc.asyncProperty(fc.array(step, { minLength: 1, maxLength: 12 }), delaysMs, play)
+    const everything = fc.asyncProperty(
+      fc.array(step, { minLength: 1, maxLength: 12 }),
+      delaysMs,
+      play,
+    )
     await fc.assert(everything, { numRuns: 25, endOnFailure: true, examples: [sentOn] })
   })
 })
@@ -167,9 +192,15 @@ describe('a host that is loaded anew', () => {
     await run(500)
     expectTogether([second, third])
     expect(second.getState().standsIn).toBe(true)
-    expect(() => second.setLocked(false)).toThrow('Only the tab that has locked the room can lock or unlock the room.')
-    expect(() => second.dismiss(third.selfId)).toThrow('Only the tab that has locked the room can remove a tab')
-    expect(() => second.handOver(third.selfId)).toThrow('Only the tab that has locked the room can make another tab host')
+    expect(() => second.setLocked(false)).toThrow(
+      'Only the tab that has locked the room can lock or unlock the room.',
+    )
+    expect(() => second.dismiss(third.selfId)).toThrow(
+      'Only the tab that has locked the room can remove a tab',
+    )
+    expect(() => second.handOver(third.selfId)).toThrow(
+      'Only the tab that has locked the room can make another tab host',
+    )
     const again = world.join({ storage })
     await run(2_000)
     again.leave()
@@ -237,7 +268,16 @@ describe('a host that is loaded anew', () => {
     await run(500)
     const tab = { name: 'Eve', hidden: false, about: null }
     const forger = await world.forger()
-    await forger.say(second, { type: 'join', tab, report: null, term: 0, tabs: 1, claim: '0'.repeat(32), former: null, called: '' })
+    await forger.say(second, {
+      type: 'join',
+      tab,
+      report: null,
+      term: 0,
+      tabs: 1,
+      claim: '0'.repeat(32),
+      former: null,
+      called: '',
+    })
     expect(second.isHost).toBe(true)
     forger.leave()
     await run(10_000)

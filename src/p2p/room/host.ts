@@ -1,10 +1,18 @@
 /*
- * What a page does while it is host of its room: it owns the room's document, admits tabs, removes those that are gone, and tells all tabs what has
- * changed.
+ * What a page does while it is host of its room: it owns the room's document, admits tabs, removes
+ * those that are gone, and tells all tabs what has changed.
  */
 
 import type { PeerId } from '../wire/types.ts'
-import { changesOf, type RoomDocument, type RoomTab, withDismissed, withHost, withoutTab, withTab } from './document.ts'
+import {
+  changesOf,
+  type RoomDocument,
+  type RoomTab,
+  withDismissed,
+  withHost,
+  withoutTab,
+  withTab,
+} from './document.ts'
 import { hashOf, idOf } from './identity.ts'
 import type { Links } from './links.ts'
 import { ABSENCE_S, type HostClaim, isGivenUp } from './lock.ts'
@@ -12,14 +20,21 @@ import { encodeMessage, type RoomMessage } from './messages.ts'
 import type { PeerSession } from './session.ts'
 
 /**
- * Seconds in which a tab that has lost its channel may open another. Here and in the other files, only seconds count in which this page was awake.
+ * Seconds in which a tab that has lost its channel may open another. Here and in the other files,
+ * only seconds count in which this page was awake.
  */
 const PATIENCE_S = 5
 /** Seconds after a change of host in which all tabs must find the new one. */
 const MOVING_S = 15
-/** A room may be founded while another exists whose host had lost the rendezvous id. It finds out before it is this many seconds old. */
+/**
+ * A room may be founded while another exists whose host had lost the rendezvous id. It finds out
+ * before it is this many seconds old.
+ */
 const YOUNG_S = 30
-/** Shortest time between two messages about changes. It grows with the room, because all tabs receive them. */
+/**
+ * Shortest time between two messages about changes. It grows with the room, because all tabs
+ * receive them.
+ */
 const TELL_EVERY_MS = 50
 const TELL_EVERY_MS_PER_TAB = 2
 
@@ -37,21 +52,27 @@ export interface HostOptions {
   onLoss(id: PeerId, reason: string): void
   /** Called with this host's last document, which names another host. */
   onHandOver(document: RoomDocument): void
-  /** Called when this room was founded although another one existed. All its tabs must join that one's host. */
+  /**
+   * Called when this room was founded although another one existed. All its tabs must join that
+   * one's host.
+   */
   onOlder(host: PeerId): void
 }
 
 export class Host {
   private currentDocument: RoomDocument
-  /** The document as last sent to the others. `informed` contains the channels that have received it. */
+  /**
+   * The document as last sent to the others. `informed` contains the channels that have received
+   * it.
+   */
   private sentDocument: RoomDocument
   private readonly informed = new WeakSet<PeerSession>()
   private sentAtMs = Number.NEGATIVE_INFINITY
   private willSend = false
   private isOver = false
   /**
-   * New pages of tabs that may be gone, by the tab's old id. Each has proved who it was. `name` is what it is called until the old page is certainly
-   * gone.
+   * New pages of tabs that may be gone, by the tab's old id. Each has proved who it was. `name` is
+   * what it is called until the old page is certainly gone.
    */
   private readonly successors = new Map<PeerId, { id: PeerId; name: string }>()
   /** When each tab without a channel lost it. */
@@ -91,8 +112,8 @@ export class Host {
   }
 
   /**
-   * True while this page only keeps a locked room going, until the tab that locked it is back. Otherwise, whoever is next in line could change everything
-   * while a teacher's page reloads.
+   * True while this page only keeps a locked room going, until the tab that locked it is back.
+   * Otherwise, whoever is next in line could change everything while a teacher's page reloads.
    */
   get standsIn(): boolean {
     return this.hasFoundLocked && this.awakeS < ABSENCE_S
@@ -101,7 +122,8 @@ export class Host {
   /** Number of tabs to which this page has a channel, including itself. */
   get present(): number {
     const { self, links } = this.options
-    return Object.keys(this.currentDocument.tabs).filter((id) => id === self || links.has(id)).length
+    return Object.keys(this.currentDocument.tabs).filter((id) => id === self || links.has(id))
+      .length
   }
 
   /** Called when another tab has become host. This one sends nothing more. */
@@ -109,10 +131,16 @@ export class Host {
     this.isOver = true
   }
 
-  /** Makes another tab host. This is the last message of this one. Unless the role is that tab's own, it only stands in. */
+  /**
+   * Makes another tab host. This is the last message of this one. Unless the role is that tab's
+   * own, it only stands in.
+   */
   handOver(to: PeerId, isItsOwn = !this.standsIn): void {
     const document = this.currentDocument
-    this.currentDocument = { ...withHost(document, to), ...(isItsOwn && this.options.claim.giveUp(document)) }
+    this.currentDocument = {
+      ...withHost(document, to),
+      ...(isItsOwn && this.options.claim.giveUp(document)),
+    }
     this.sendChanges(true)
     this.options.onHandOver(this.currentDocument)
   }
@@ -128,13 +156,19 @@ export class Host {
       if (!this.isOver) this.sendChanges()
     }
     // A hidden page's timers are slow, so changes are sent without one if possible.
-    const everyMs = Math.max(TELL_EVERY_MS, TELL_EVERY_MS_PER_TAB * Object.keys(this.currentDocument.tabs).length)
+    const everyMs = Math.max(
+      TELL_EVERY_MS,
+      TELL_EVERY_MS_PER_TAB * Object.keys(this.currentDocument.tabs).length,
+    )
     const waitMs = this.sentAtMs + everyMs - performance.now()
     if (waitMs <= 0) queueMicrotask(tell)
     else setTimeout(tell, waitMs)
   }
 
-  /** Sends the changes to all tabs. Tabs that have not heard from this host yet receive the whole document. */
+  /**
+   * Sends the changes to all tabs. Tabs that have not heard from this host yet receive the whole
+   * document.
+   */
   sendChanges(all = false): void {
     const next = { ...this.currentDocument, number: this.currentDocument.number + 1 }
     const changes = changesOf(this.sentDocument, next)
@@ -161,15 +195,27 @@ export class Host {
     this.change(withTab(this.currentDocument, id, tab, called))
   }
 
-  /** Handles a request to become a member. It may come from a newcomer, a tab that lost its channel, or the host of another room with this name. */
-  admit(session: PeerSession, { tab, report, tabs, claim, former, called, lockedBy }: Extract<RoomMessage, { type: 'join' }>): void {
+  /**
+   * Handles a request to become a member. It may come from a newcomer, a tab that lost its channel,
+   * or the host of another room with this name.
+   */
+  admit(
+    session: PeerSession,
+    { tab, report, tabs, claim, former, called, lockedBy }: Extract<RoomMessage, { type: 'join' }>,
+  ): void {
     const { self, maxTabs, onOlder, claim: own } = this.options
     const { peer } = session
     const document = this.currentDocument
-    if (document.dismissed.includes(peer)) return session.send({ type: 'removed', reason: DISMISSED, final: true })
-    if (tabs > 1 || lockedBy !== undefined) return this.givesWay(lockedBy) ? onOlder(peer) : session.send({ type: 'moved', to: self })
+    if (document.dismissed.includes(peer))
+      return session.send({ type: 'removed', reason: DISMISSED, final: true })
+    if (tabs > 1 || lockedBy !== undefined)
+      return this.givesWay(lockedBy) ? onOlder(peer) : session.send({ type: 'moved', to: self })
     if (!document.tabs[peer] && Object.keys(document.tabs).length >= maxTabs)
-      return session.send({ type: 'removed', reason: `The room is full (${maxTabs} tabs).`, final: false })
+      return session.send({
+        type: 'removed',
+        reason: `The room is full (${maxTabs} tabs).`,
+        final: false,
+      })
     if (former !== null) this.doubt(idOf(former))
     this.awaySinceS.delete(peer)
     this.informed.delete(session)
@@ -177,24 +223,31 @@ export class Host {
     // A copied tab still exists and keeps its name.
     this.successors.delete(peer)
     const { tabs: now } = this.currentDocument
-    if (former !== null && now[idOf(former)] && tab.name === '') this.successors.set(idOf(former), { id: peer, name: now[peer].name })
-    // A tab that was host before its reload gets the role back. A copy of this very tab has the secret too, and must not get it.
-    if (claim !== null && hashOf(claim) === document.claim && !own.isOwn(document.claim)) this.handOver(peer, true)
+    if (former !== null && now[idOf(former)] && tab.name === '')
+      this.successors.set(idOf(former), { id: peer, name: now[peer].name })
+    // A tab that was host before its reload gets the role back. A copy of this very tab has the
+    // secret too, and must not get it.
+    if (claim !== null && hashOf(claim) === document.claim && !own.isOwn(document.claim))
+      this.handOver(peer, true)
   }
 
   /**
-   * Decides whether this room joins another one with its name. Any tab can claim to bring a room along, so only a new room gives way: if its host is
-   * alone, or to a locked room. If it is locked itself, that must be the room that its host had before a reload.
+   * Decides whether this room joins another one with its name. Any tab can claim to bring a room
+   * along, so only a new room gives way: if its host is alone, or to a locked room. If it is locked
+   * itself, that must be the room that its host had before a reload.
    */
   private givesWay(lockedBy: string | undefined): boolean {
     const document = this.currentDocument
     if (document.term > 0 || this.awakeS >= YOUNG_S) return false
-    return this.present === 1 || (lockedBy !== undefined && (!document.locked || isGivenUp(lockedBy, document)))
+    return (
+      this.present === 1 ||
+      (lockedBy !== undefined && (!document.locked || isGivenUp(lockedBy, document)))
+    )
   }
 
   /**
-   * Called when somebody proves that it was this tab until its page was lost. The channel is closed. Only a copied tab, which still exists, will open
-   * another.
+   * Called when somebody proves that it was this tab until its page was lost. The channel is
+   * closed. Only a copied tab, which still exists, will open another.
    */
   private doubt(id: PeerId): void {
     const { self, links } = this.options
@@ -219,7 +272,9 @@ export class Host {
     links.get(id)?.send({ type: 'removed', reason: final ? DISMISSED : reason, final })
     onLoss(id, reason)
     const { name } = this.currentDocument.tabs[id]
-    this.change(final ? withDismissed(this.currentDocument, id) : withoutTab(this.currentDocument, id))
+    this.change(
+      final ? withDismissed(this.currentDocument, id) : withoutTab(this.currentDocument, id),
+    )
     this.inheritName(id, name)
   }
 
@@ -237,6 +292,7 @@ export class Host {
     this.awakeS++
     if (this.hasFoundLocked && this.awakeS === ABSENCE_S) this.options.onChange()
     for (const [id, sinceS] of this.awaySinceS)
-      if (this.awakeS - sinceS >= PATIENCE_S) this.remove(id, `${this.currentDocument.tabs[id].name} is gone: its connection is lost.`)
+      if (this.awakeS - sinceS >= PATIENCE_S)
+        this.remove(id, `${this.currentDocument.tabs[id].name} is gone: its connection is lost.`)
   }
 }

@@ -3,7 +3,10 @@ import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js'
 import type { PeerId } from '../wire/types.ts'
 import { randomHex } from './session.ts'
 
-/** Where a tab keeps its secrets. Like `sessionStorage`, it must survive a reload and a crash, and no other tab may read it. */
+/**
+ * Where a tab keeps its secrets. Like `sessionStorage`, it must survive a reload and a crash, and
+ * no other tab may read it.
+ */
 export type TabStorage = Pick<Storage, 'getItem' | 'setItem'>
 
 const KEY = 'tabswarm-self'
@@ -14,7 +17,10 @@ export interface Identity {
   former: string | null
 }
 
-/** Creates a page's id, which is the hash of a secret. With the secret, the tab can prove who it was if its page is lost without a goodbye. */
+/**
+ * Creates a page's id, which is the hash of a secret. With the secret, the tab can prove who it was
+ * if its page is lost without a goodbye.
+ */
 export function newIdentity(storage?: TabStorage): Identity {
   const kept = storage?.getItem(KEY) ?? ''
   const secret = randomHex(16)

@@ -23,9 +23,24 @@ describe('joining', () => {
     const room = world.join()
     expect(room.getState()).toMatchObject({ phase: 'joining', hostId: null })
     await run(100)
-    expect(room.getState()).toMatchObject({ phase: 'joined', hostId: room.selfId, signaling: 'connected', errors: [], locked: false })
+    expect(room.getState()).toMatchObject({
+      phase: 'joined',
+      hostId: room.selfId,
+      signaling: 'connected',
+      errors: [],
+      locked: false,
+    })
     expect(room.getState().tabs).toEqual([
-      { id: room.selfId, name: 'Tab 1', rank: 0, self: true, host: true, link: 'open', hidden: false, about: null },
+      {
+        id: room.selfId,
+        name: 'Tab 1',
+        rank: 0,
+        self: true,
+        host: true,
+        link: 'open',
+        hidden: false,
+        about: null,
+      },
     ])
   })
 
@@ -80,7 +95,10 @@ describe('joining', () => {
       connection.listen({
         onOpen: (channel) => {
           const link = new Link(channel, { onMessage: () => {}, onError: () => {} })
-          link.send('control', new TextEncoder().encode(JSON.stringify({ type: 'hello', protocol })).buffer)
+          link.send(
+            'control',
+            new TextEncoder().encode(JSON.stringify({ type: 'hello', protocol })).buffer,
+          )
         },
         onData: () => {},
         onClose: () => {},
@@ -88,8 +106,14 @@ describe('joining', () => {
     const { rendezvous } = roomKey('lobby', 'secret')
 
     it.each([
-      [ROOM_PROTOCOL - 1, 'Somebody wants to join this room with an older version of the lab: their page has to be reloaded.'],
-      [ROOM_PROTOCOL + 1, 'Somebody wants to join this room with a newer version of the lab: reload this page.'],
+      [
+        ROOM_PROTOCOL - 1,
+        'Somebody wants to join this room with an older version of the lab: their page has to be reloaded.',
+      ],
+      [
+        ROOM_PROTOCOL + 1,
+        'Somebody wants to join this room with a newer version of the lab: reload this page.',
+      ],
     ])('the room says which page to reload: protocol %i', async (protocol, sentence) => {
       world = new RoomWorld()
       const host = world.join()
@@ -108,14 +132,21 @@ describe('joining', () => {
 
     it.each([
       [ROOM_PROTOCOL - 1, 'the other page has an older version of the lab: reload it there'],
-      [ROOM_PROTOCOL + 1, 'this page has an older version of the lab than the other one: reload it'],
+      [
+        ROOM_PROTOCOL + 1,
+        'this page has an older version of the lab than the other one: reload it',
+      ],
     ])('so does the newcomer: protocol %i', async (protocol, reason) => {
       world = new RoomWorld()
-      world.network.page().register(rendezvous, { onState: () => {}, onConnection: greets(protocol) })
+      world.network
+        .page()
+        .register(rendezvous, { onState: () => {}, onConnection: greets(protocol) })
       await run(500)
       const newcomer = world.join()
       await run(3_000)
-      expect(newcomer.getState().errors).toEqual([`This room cannot be joined: ${reason}. Trying again.`])
+      expect(newcomer.getState().errors).toEqual([
+        `This room cannot be joined: ${reason}. Trying again.`,
+      ])
       expect(newcomer.unreached()).toEqual([{ peer: null, reason }])
     })
   })
@@ -135,7 +166,12 @@ describe('joining', () => {
   it('leaves when its signal is aborted', async () => {
     world = new RoomWorld()
     const abort = new AbortController()
-    const room = new Room({ room: 'lobby', secret: 's', signaling: world.network.page(), signal: abort.signal })
+    const room = new Room({
+      room: 'lobby',
+      secret: 's',
+      signaling: world.network.page(),
+      signal: abort.signal,
+    })
     await run(100)
     abort.abort()
     expect(room.getState()).toMatchObject({ phase: 'left', hostId: null })
@@ -184,7 +220,10 @@ describe('a name with other capitals', () => {
     const { register } = page
     let asks = 0
     page.register = (id, handlers) =>
-      (id.startsWith('tabswarm-asks') && ++asks <= broken ? aloneSignaling.register : register)(id, handlers)
+      (id.startsWith('tabswarm-asks') && ++asks <= broken ? aloneSignaling.register : register)(
+        id,
+        handlers,
+      )
     const other = world.join({ room: 'Class-7', signaling: page })
     await run(4_000)
     expect([asks, other.getState().tabs.length]).toEqual([asked, tabs])
@@ -194,7 +233,8 @@ describe('a name with other capitals', () => {
     // Such a tab takes only the ids of its own spelling.
     const page = world.network.page()
     const { register } = page
-    page.register = (id, handlers) => register(id.startsWith('tabswarm-sign') ? `none-${id}` : id, handlers)
+    page.register = (id, handlers) =>
+      register(id.startsWith('tabswarm-sign') ? `none-${id}` : id, handlers)
     const older = world.join({ room: 'Class-7', signaling: page })
     await run(2_000)
     const newer = world.join({ room: 'Class-7' })

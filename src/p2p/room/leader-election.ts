@@ -1,6 +1,7 @@
 /*
- * Leader election. When the host is gone, the first remaining tab in order of admission is next. It takes over when it has lost the host itself and at least half
- * of the tabs linked to it report the same. Tabs follow only the one that they have asked, never one that declares itself host.
+ * Leader election. When the host is gone, the first remaining tab in order of admission is next. It
+ * takes over when it has lost the host itself and at least half of the tabs linked to it report the
+ * same. Tabs follow only the one that they have asked, never one that declares itself host.
  */
 
 import type { PeerId } from '../wire/types.ts'
@@ -12,7 +13,9 @@ const PATIENCE_S = 3
 const LOST_S = 30
 /** Seconds after which a next in line that does not answer is passed over. */
 const HEIR_S = 10
-/** Seconds in which a new host's messages may arrive before those of the previous one that name it. */
+/**
+ * Seconds in which a new host's messages may arrive before those of the previous one that name it.
+ */
 const EARLY_S = 10
 
 /** What a tab does next when it has no channel to its host. */
@@ -27,7 +30,10 @@ export class LeaderElection {
   readonly reports = new Map<PeerId, unknown>()
   /** Tabs that speak as host while this page follows another one, and since when. */
   private suspects = new Map<PeerId, number>()
-  /** Former hosts, and tabs that this page has asked to be its host. What they have said may still be on its way. */
+  /**
+   * Former hosts, and tabs that this page has asked to be its host. What they have said may still
+   * be on its way.
+   */
   readonly excused = new Set<PeerId>()
   /** The next in line while the host is lost, and when it last showed a sign of life. */
   private awaited: { id: PeerId; sinceS: number } | null = null
@@ -105,13 +111,20 @@ export class LeaderElection {
     return left || 2 * agree.length >= linked.length ? 'take over' : 'wait'
   }
 
-  /** A page that has vanished is still known to the signaling server, and dialing it would fail only after a minute. */
+  /**
+   * A page that has vanished is still known to the signaling server, and dialing it would fail only
+   * after a minute.
+   */
   private passOver(heir: PeerId): void {
-    if (heir !== this.awaited?.id || heir === this.self || this.links.answers(heir)) this.awaited = { id: heir, sinceS: this.awakeS }
+    if (heir !== this.awaited?.id || heir === this.self || this.links.answers(heir))
+      this.awaited = { id: heir, sinceS: this.awakeS }
     else if (this.awakeS - this.awaited.sinceS >= HEIR_S) this.unreachable.add(heir)
   }
 
-  /** Notes a tab that speaks as host. It may have just become host, or have been host until now, so it is ignored at first and judged later. */
+  /**
+   * Notes a tab that speaks as host. It may have just become host, or have been host until now, so
+   * it is ignored at first and judged later.
+   */
   suspect(from: PeerId): void {
     if (!this.excused.has(from) && !this.suspects.has(from)) this.suspects.set(from, this.awakeS)
   }
@@ -119,7 +132,9 @@ export class LeaderElection {
   /** Must be called every second. Returns the tabs that have pretended to be host. */
   tick(): PeerId[] {
     this.awakeS++
-    const pretenders = [...this.suspects].filter(([, sinceS]) => this.awakeS - sinceS >= EARLY_S).map(([id]) => id)
+    const pretenders = [...this.suspects]
+      .filter(([, sinceS]) => this.awakeS - sinceS >= EARLY_S)
+      .map(([id]) => id)
     for (const id of pretenders) this.suspects.delete(id)
     return pretenders
   }

@@ -1,4 +1,7 @@
-/* The channels of this page to other tabs, at most one to each. Wanted tabs are dialed until a channel opens, with longer and longer pauses. */
+/*
+ * The channels of this page to other tabs, at most one to each. Wanted tabs are dialed until a
+ * channel opens, with longer and longer pauses.
+ */
 
 import type { PeerId } from '../wire/types.ts'
 import type { RoomMessage } from './messages.ts'
@@ -18,7 +21,10 @@ export interface LinksOptions extends Pick<SessionHandlers, 'admit' | 'onData'> 
   signaling: Signaling
   self: PeerId
   key: Uint8Array
-  /** Largest number of channels that have not proved anything yet. It must be as many as may come at once. Further ones are refused and try again. */
+  /**
+   * Largest number of channels that have not proved anything yet. It must be as many as may come at
+   * once. Further ones are refused and try again.
+   */
   maxOpening: number
   /** Number of channels that this page opens at a time. */
   maxDialing: number
@@ -28,7 +34,9 @@ export interface LinksOptions extends Pick<SessionHandlers, 'admit' | 'onData'> 
   /** Called when a channel is lost or could not be opened. The reason is part of a sentence. */
   onDown(session: PeerSession, reason: string): void
   onMessage(session: PeerSession, message: RoomMessage): void
-  /** Called when a peer has done what no tab of this version does. It has been disconnected already. */
+  /**
+   * Called when a peer has done what no tab of this version does. It has been disconnected already.
+   */
   onOffense(peer: PeerId, what: string): void
 }
 
@@ -68,7 +76,10 @@ export class Links {
 
   /** Returns whether a peer shows any sign of life: its channel is open, or will be. */
   answers(peer: PeerId): boolean {
-    return this.has(peer) || [...this.opening].some((session) => session.peer === peer && session.isAnswered)
+    return (
+      this.has(peer) ||
+      [...this.opening].some((session) => session.peer === peer && session.isAnswered)
+    )
   }
 
   get open(): PeerSession[] {
@@ -76,11 +87,13 @@ export class Links {
   }
 
   /**
-   * Dials peers without a channel, unless it is too early to try again. Only a few are dialed at a time, so this must be called again when a channel
-   * has opened.
+   * Dials peers without a channel, unless it is too early to try again. Only a few are dialed at a
+   * time, so this must be called again when a channel has opened.
    */
   want(peers: Iterable<PeerId>): void {
-    const dialing = new Set([...this.opening].filter(({ outgoing }) => outgoing).map(({ peer }) => peer))
+    const dialing = new Set(
+      [...this.opening].filter(({ outgoing }) => outgoing).map(({ peer }) => peer),
+    )
     for (const peer of peers) {
       if (dialing.size >= this.options.maxDialing) return
       if (this.sessions.has(peer) || dialing.has(peer) || this.banned.has(peer)) continue
@@ -97,7 +110,8 @@ export class Links {
 
   /** Accepts a channel that another tab opens. */
   receive(connection: Connection): void {
-    if (this.opening.size >= this.options.maxOpening || this.banned.has(connection.peer)) return connection.close()
+    if (this.opening.size >= this.options.maxOpening || this.banned.has(connection.peer))
+      return connection.close()
     this.startSession(connection, connection.peer, false)
   }
 
@@ -109,7 +123,8 @@ export class Links {
   }
 
   closeAll(): void {
-    for (const session of [...this.sessions.values(), ...this.opening, ...this.retiring]) session.close()
+    for (const session of [...this.sessions.values(), ...this.opening, ...this.retiring])
+      session.close()
     this.sessions.clear()
     this.opening.clear()
     this.retries.clear()
@@ -137,7 +152,8 @@ export class Links {
   /** Closes channels to unknown peers that have had enough time to join. */
   closeStrangers(isKnown: (peer: PeerId) => boolean): void {
     const nowMs = performance.now()
-    for (const { peer, openedAtMs } of this.open) if (!isKnown(peer) && nowMs - openedAtMs > STRANGER_LIMIT_MS) this.close(peer)
+    for (const { peer, openedAtMs } of this.open)
+      if (!isKnown(peer) && nowMs - openedAtMs > STRANGER_LIMIT_MS) this.close(peer)
   }
 
   /** Must be called every second. */
@@ -147,7 +163,11 @@ export class Links {
     for (const session of this.sessions.values()) session.expire()
   }
 
-  private startSession(connection: Connection, expected: PeerId | null, outgoing: boolean): PeerSession {
+  private startSession(
+    connection: Connection,
+    expected: PeerId | null,
+    outgoing: boolean,
+  ): PeerSession {
     const { self, onMessage, admit, onData } = this.options
     const session = new PeerSession(connection, {
       self,
@@ -174,7 +194,8 @@ export class Links {
     if (this.banned.has(peer)) return session.close()
     const other = this.sessions.get(peer)
     if (other) {
-      const glare = other.outgoing !== session.outgoing && session.openedAtMs - other.openedAtMs < GLARE_MS
+      const glare =
+        other.outgoing !== session.outgoing && session.openedAtMs - other.openedAtMs < GLARE_MS
       // Both sides keep the channel that was dialed by the smaller id.
       if (glare && session.outgoing !== self < peer) return this.retire(session)
       this.retire(other)
@@ -183,7 +204,10 @@ export class Links {
     onUp(session)
   }
 
-  /** Keeps a replaced channel open for a while, because data may be under way on it. Other messages there are outdated and are ignored. */
+  /**
+   * Keeps a replaced channel open for a while, because data may be under way on it. Other messages
+   * there are outdated and are ignored.
+   */
   private retire(session: PeerSession): void {
     this.retiring.add(session)
     setTimeout(() => {

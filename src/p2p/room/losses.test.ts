@@ -44,7 +44,11 @@ describe('losing members', () => {
     await together(3)
     world.vanish(2)
     await run(10_000)
-    expect(world.rooms[0].getState().tabs.map(({ link }) => link)).toEqual(['open', 'open', 'connecting'])
+    expect(world.rooms[0].getState().tabs.map(({ link }) => link)).toEqual([
+      'open',
+      'open',
+      'connecting',
+    ])
     await run(5_000)
     expectTogether(world.rooms.slice(0, 2))
     expect(world.losses[0]).toEqual(['Tab 3 is gone: its connection is lost.'])
@@ -55,7 +59,8 @@ describe('losing members', () => {
     world.vanish(0)
     await run(15_000)
     const survivors = world.rooms.slice(1)
-    for (const room of survivors) expect(ids(room.getState())).toEqual(survivors.map((r) => r.selfId))
+    for (const room of survivors)
+      expect(ids(room.getState())).toEqual(survivors.map((r) => r.selfId))
     expect(survivors[0].getState().hostId).toBe(survivors[0].selfId)
     await run(20_000)
     world.network.expire()
@@ -76,7 +81,11 @@ describe('losing members', () => {
   it('comes together whatever order members come and go in', async () => {
     const step = fc.oneof(
       fc.record({ type: fc.constant('join' as const), waitMs: fc.integer({ min: 0, max: 300 }) }),
-      fc.record({ type: fc.constantFrom('leave' as const, 'close' as const), who: fc.nat(7), waitMs: fc.integer({ min: 0, max: 300 }) }),
+      fc.record({
+        type: fc.constantFrom('leave' as const, 'close' as const),
+        who: fc.nat(7),
+        waitMs: fc.integer({ min: 0, max: 300 }),
+      }),
     )
     await fc.assert(
       fc.asyncProperty(
@@ -131,27 +140,32 @@ describe('losing members', () => {
     [[0], 20],
     [[0, 2], 20],
     [[1, 2, 4], 90],
-  ])('is one room again after tabs %j could not reach the others for %d s', async (apart, seconds) => {
-    await together(5)
-    const { rooms, network } = world
-    const isApart = (room: Room) => apart.includes(rooms.indexOf(room))
-    const part = (a: string, b: string) => {
-      network.cut(a, b)
-      network.sever(a, b)
-    }
-    for (const room of rooms) {
-      if (isApart(room) !== isApart(rooms[0])) part(room.selfId, roomKey('lobby', 'secret').rendezvous)
-      for (const other of rooms) if (isApart(other) !== isApart(room)) part(room.selfId, other.selfId)
-    }
-    await run(1_000 * seconds)
-    if (seconds > 15) expect(rooms.filter(({ isHost }) => isHost)).toHaveLength(2)
-    network.mend()
-    await run(60_000)
-    expectTogether(
-      rooms,
-      rooms.find(({ isHost }) => isHost),
-    )
-  })
+  ])(
+    'is one room again after tabs %j could not reach the others for %d s',
+    async (apart, seconds) => {
+      await together(5)
+      const { rooms, network } = world
+      const isApart = (room: Room) => apart.includes(rooms.indexOf(room))
+      const part = (a: string, b: string) => {
+        network.cut(a, b)
+        network.sever(a, b)
+      }
+      for (const room of rooms) {
+        if (isApart(room) !== isApart(rooms[0]))
+          part(room.selfId, roomKey('lobby', 'secret').rendezvous)
+        for (const other of rooms)
+          if (isApart(other) !== isApart(room)) part(room.selfId, other.selfId)
+      }
+      await run(1_000 * seconds)
+      if (seconds > 15) expect(rooms.filter(({ isHost }) => isHost)).toHaveLength(2)
+      network.mend()
+      await run(60_000)
+      expectTogether(
+        rooms,
+        rooms.find(({ isHost }) => isHost),
+      )
+    },
+  )
 
   it('keeps its links when the signaling server restarts, and stays one room', async () => {
     await together(3)
@@ -234,7 +248,9 @@ describe('losing members', () => {
     a.reachOut(true)
     await run(3_000)
     expect(a.reaches([host.selfId, b.selfId])).toBe(true)
-    expect(a.unreached()).toEqual([{ peer: c.selfId, reason: 'no direct connection could be made' }])
+    expect(a.unreached()).toEqual([
+      { peer: c.selfId, reason: 'no direct connection could be made' },
+    ])
     world.network.mend()
     await run(20_000)
     expect(a.reaches([c.selfId])).toBe(true)
@@ -259,8 +275,12 @@ describe('losing members', () => {
     expect(room.unreached()).toEqual([{ peer: null, reason: 'no direct connection could be made' }])
     // A tab that cannot join is in no list, so the host must be told.
     const [host, other] = world.rooms
-    expect(host.unreached()).toEqual([{ peer: room.selfId, reason: 'no direct connection could be made' }])
-    expect(host.getState().errors).toEqual([expect.stringMatching(/^Somebody wants to join this room, but/)])
+    expect(host.unreached()).toEqual([
+      { peer: room.selfId, reason: 'no direct connection could be made' },
+    ])
+    expect(host.getState().errors).toEqual([
+      expect.stringMatching(/^Somebody wants to join this room, but/),
+    ])
     expect(other.getState().errors).toEqual([])
     room.leave()
     await run(61_000)

@@ -4,7 +4,10 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { expectTogether, RoomWorld, run } from './room-world.fixture.ts'
 
 const TABS = 100
-/** Four messages prove a new channel to a host. The others are a tab's message to its host, and the host's answer. */
+/**
+ * Four messages prove a new channel to a host. The others are a tab's message to its host, and the
+ * host's answer.
+ */
 const MAX_MESSAGES = 10
 
 const world = new RoomWorld()

@@ -1,7 +1,19 @@
-/* A page's way through its room: it looks for the room, joins, follows the host, and becomes host itself when it is next in line. */
+/*
+ * A page's way through its room: it looks for the room, joins, follows the host, and becomes host
+ * itself when it is next in line.
+ */
 
 import type { PeerId } from '../wire/types.ts'
-import { founded, isNewer, type RoomDocument, type RoomTab, withChanges, withHost, withoutTab, withTab } from './document.ts'
+import {
+  founded,
+  isNewer,
+  type RoomDocument,
+  type RoomTab,
+  withChanges,
+  withHost,
+  withoutTab,
+  withTab,
+} from './document.ts'
 import { DISMISSED, Host } from './host.ts'
 import { LeaderElection } from './leader-election.ts'
 import type { Links } from './links.ts'
@@ -41,10 +53,16 @@ export class Membership {
   /** Null unless this page is host. */
   host: Host | null = null
   readonly kept = new KeptDecisions()
-  /** True if this page has ever been host. Tabs then send to it until they have heard of the next one. */
+  /**
+   * True if this page has ever been host. Tabs then send to it until they have heard of the next
+   * one.
+   */
   private hasHosted = false
   private readonly pass = new Pass()
-  /** True if this page has called its tabs back from a stand-in, which may still hold the rendezvous id. */
+  /**
+   * True if this page has called its tabs back from a stand-in, which may still hold the rendezvous
+   * id.
+   */
   private hasRecalled = false
   private desk: Rendezvous
   private readonly election: LeaderElection
@@ -94,7 +112,10 @@ export class Membership {
     return this.host?.document ?? this.documentCopy
   }
 
-  /** Changes what this page says about itself. Only the host receives `report`; all tabs receive the rest. */
+  /**
+   * Changes what this page says about itself. Only the host receives `report`; all tabs receive the
+   * rest.
+   */
   say({ report = this.report, ...tab }: Partial<RoomTab> & { report?: unknown }): void {
     const { self, links, onChange } = this.options
     this.tab = { ...this.tab, ...tab }
@@ -129,7 +150,10 @@ export class Membership {
     if (!this.host) return this.followHost()
     this.host.tick()
     if (!signaling.isWorn) return
-    errors.set('worn', 'This tab has nearly as many connections in memory as browsers allow: reload it when it suits you.')
+    errors.set(
+      'worn',
+      'This tab has nearly as many connections in memory as browsers allow: reload it when it suits you.',
+    )
     const next = Object.keys(this.document.tabs).find((id) => links.has(id))
     if (next) this.host.handOver(next)
     else onChange()
@@ -149,7 +173,8 @@ export class Membership {
   private onDesk(): void {
     const { self, called, errors, onChange } = this.options
     errors.delete('desk')
-    if (this.phase === 'joining') this.beHost(founded(self, { ...this.tab, name: this.tab.name || called }, null))
+    if (this.phase === 'joining')
+      this.beHost(founded(self, { ...this.tab, name: this.tab.name || called }, null))
     else onChange()
   }
 
@@ -180,7 +205,10 @@ export class Membership {
     })
   }
 
-  /** Leaves the current host, and joins another one or looks for one. Keeps only what this page says about itself. */
+  /**
+   * Leaves the current host, and joins another one or looks for one. Keeps only what this page says
+   * about itself.
+   */
   private async goTo(host: PeerId | null): Promise<void> {
     this.leaveHost('joining')
     this.options.onChange()
@@ -189,7 +217,11 @@ export class Membership {
     if (this.phase === 'joining' && !this.desk.asked) this.desk.seek()
   }
 
-  private become(phase: Membership['phase'], document: RoomDocument, host: Host | null = null): void {
+  private become(
+    phase: Membership['phase'],
+    document: RoomDocument,
+    host: Host | null = null,
+  ): void {
     this.host?.end()
     this.host = host
     this.phase = phase
@@ -206,7 +238,8 @@ export class Membership {
 
   /** Called when two rooms with the same name have met. This one joins the other's host. */
   private moveTo(host: PeerId): void {
-    for (const session of this.options.links.open) if (this.document.tabs[session.peer]) session.send({ type: 'moved', to: host })
+    for (const session of this.options.links.open)
+      if (this.document.tabs[session.peer]) session.send({ type: 'moved', to: host })
     void this.goTo(host)
   }
 
@@ -222,7 +255,8 @@ export class Membership {
   /** Accepts the document of another host. */
   private follow(heard: RoomDocument, from: PeerId): void {
     const { self, links, claim, errors, onChange } = this.options
-    if (!heard.tabs[self]) return this.comeAnew('The host has dropped this tab from the room. Joining again.')
+    if (!heard.tabs[self])
+      return this.comeAnew('The host has dropped this tab from the room. Joining again.')
     const document = this.kept.believe(heard, from)
     this.pass.onDocument(heard, from)
     const before = this.phase === 'joined' ? this.document.host : null
@@ -235,7 +269,8 @@ export class Membership {
     this.become('joined', document)
     this.desk.release()
     const through = links.get(document.host)
-    // A page that has just learned of another host must join there. A page that was host before its reload must claim the role.
+    // A page that has just learned of another host must join there. A page that was host before its
+    // reload must claim the role.
     if (this.joinedThrough !== through || claim.canSpend(document.claim)) this.joinThrough(through)
     onChange()
   }
@@ -316,11 +351,17 @@ export class Membership {
     } else this.election.suspect(peer)
   }
 
-  /** Returns whether this page obeys messages from this channel. If its host is lost, it obeys the tab that it has asked instead. */
+  /**
+   * Returns whether this page obeys messages from this channel. If its host is lost, it obeys the
+   * tab that it has asked instead.
+   */
   private isHost(session: PeerSession): boolean {
     if (session === this.desk.asked) return !(this.host && this.hasRecalled)
     if (this.phase !== 'joined' || this.host) return false
-    return session.peer === this.documentCopy.host || (this.election.hostIsLost && session === this.joinedThrough)
+    return (
+      session.peer === this.documentCopy.host ||
+      (this.election.hostIsLost && session === this.joinedThrough)
+    )
   }
 
   private obey(session: PeerSession, message: RoomMessage): void {
@@ -328,10 +369,12 @@ export class Membership {
     switch (message.type) {
       case 'document':
         if (message.pass) this.pass.offer(message.pass, session.peer)
-        if (session === this.desk.asked || !isNewer(this.documentCopy, message.document)) this.follow(message.document, session.peer)
+        if (session === this.desk.asked || !isNewer(this.documentCopy, message.document))
+          this.follow(message.document, session.peer)
         break
       case 'changes': {
-        // These come from a new host whose document arrived too early and was ignored. It sends the document again when this page joins.
+        // These come from a new host whose document arrived too early and was ignored. It sends the
+        // document again when this page joins.
         if (!follows || session.peer !== this.documentCopy.host) break
         const document = withChanges(this.documentCopy, message.changes)
         if (document) this.follow(document, session.peer)
@@ -363,7 +406,9 @@ export class Membership {
       // This page has just given up its room. A newcomer that was on its way here comes along.
       const { asked } = this.desk
       const isNewcomer = message.tabs === 1 && message.lockedBy === undefined
-      return asked?.isOpen && isNewcomer ? session.send({ type: 'moved', to: asked.peer }) : undefined
+      return asked?.isOpen && isNewcomer
+        ? session.send({ type: 'moved', to: asked.peer })
+        : undefined
     }
     if (!tabs[session.peer]) return session.send({ type: 'moved', to: host })
     this.election.addFollower(session.peer, message.report)
@@ -379,16 +424,26 @@ export class Membership {
     else void this.goTo(session.peer)
   }
 
-  /** Becomes host of the room that this tab owned before its reload, unless it has been handed back. */
+  /**
+   * Becomes host of the room that this tab owned before its reload, unless it has been handed back.
+   */
   private onRecalled(peer: PeerId): void {
     const { self, recall } = this.options
     const { before } = recall
     if (!before || !recall.called.includes(peer)) return
     this.hasRecalled = true
     if (this.host && this.document.term > 0) return
-    const room = withTab(withoutTab(before, before.host), self, this.tab, before.tabs[before.host].name)
+    const room = withTab(
+      withoutTab(before, before.host),
+      self,
+      this.tab,
+      before.tabs[before.host].name,
+    )
     this.desk.settle()
-    this.beHost({ ...withHost(room, self), plan: this.kept.keepPlan(before.plan, this.document.plan) })
+    this.beHost({
+      ...withHost(room, self),
+      plan: this.kept.keepPlan(before.plan, this.document.plan),
+    })
   }
 
   private onRemoved({ reason, final }: Extract<RoomMessage, { type: 'removed' }>): void {
@@ -420,4 +475,5 @@ export class Membership {
 }
 
 /** Returns the document for a page that is in no room. */
-const alone = (self: PeerId, tab: RoomTab) => founded(self, { ...tab, name: tab.name || 'This tab' }, null)
+const alone = (self: PeerId, tab: RoomTab) =>
+  founded(self, { ...tab, name: tab.name || 'This tab' }, null)

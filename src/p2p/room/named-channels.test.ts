@@ -28,7 +28,8 @@ function chatIn(room: Room) {
   return { ...channel, heard, stop: channel.listen((text, from) => heard.push([text, from])) }
 }
 
-const areAllIn = (host: Room, count: number) => expect(host.getState().tabs.filter(({ link }) => link === 'open')).toHaveLength(count)
+const areAllIn = (host: Room, count: number) =>
+  expect(host.getState().tabs.filter(({ link }) => link === 'open')).toHaveLength(count)
 
 it('brings values to all others or to one, in order and with their sender, through a host that does not know the channel', async () => {
   const [, ...rooms] = await join(4)
@@ -65,12 +66,17 @@ it('lets only through what a schema or a function takes, and blames no host for 
 it('passes on nothing in the name of another tab', async () => {
   const [host, ada, ben] = await join(3)
   const { heard } = chatIn(ben)
-  ada.send(host.selfId, { type: 'channels', items: [{ name: 'chat', value: 'I am the teacher', from: host.selfId }] })
+  ada.send(host.selfId, {
+    type: 'channels',
+    items: [{ name: 'chat', value: 'I am the teacher', from: host.selfId }],
+  })
   await run(500)
   expect(heard).toEqual([])
 })
 
-it('carries 30 values a second from each of 12 tabs without anybody being cut off', { tags: 'long' }, async () => {
+it('carries 30 values a second from each of 12 tabs without anybody being cut off', {
+  tags: 'long',
+}, async () => {
   const rooms = await join(12)
   const chats = rooms.map(chatIn)
   for (let i = 0; i < 450; i++) {
@@ -86,12 +92,20 @@ it('refuses too much at the sender, and cuts off a changed page that sends it an
   const [host, ada] = await join(2)
   const { send } = chatIn(ada)
   const long = 'x'.repeat(450_000)
-  expect(() => ada.channel('two words', z.string())).toThrow('name: got "two words"; allowed: up to 40 letters')
+  expect(() => ada.channel('two words', z.string())).toThrow(
+    'name: got "two words"; allowed: up to 40 letters',
+  )
   expect(() => send(long + long)).toThrow('value: got 900002 bytes of JSON; allowed: 480000')
-  expect(() => [1, 2, 3, 4, 5].forEach(() => send(long))).toThrow('chat: a tab may send 250000 bytes a second')
+  expect(() => [1, 2, 3, 4, 5].forEach(() => send(long))).toThrow(
+    'chat: a tab may send 250000 bytes a second',
+  )
   await run(500)
   areAllIn(host, 2)
-  for (let i = 0; i < 6; i++) ada.send(host.selfId, { type: 'channels', items: [{ name: 'chat', value: long, from: ada.selfId }] })
+  for (let i = 0; i < 6; i++)
+    ada.send(host.selfId, {
+      type: 'channels',
+      items: [{ name: 'chat', value: long, from: ada.selfId }],
+    })
   await run(500)
   areAllIn(host, 1)
 })

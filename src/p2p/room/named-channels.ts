@@ -1,6 +1,7 @@
 /*
- * Adds kinds of messages without changing the room, for the layers above and for programs that use the library. Each kind has a name and a schema.
- * Everything goes through the host, which also passes on the kinds that it does not know.
+ * Adds kinds of messages without changing the room, for the layers above and for programs that use
+ * the library. Each kind has a name and a schema. Everything goes through the host, which also
+ * passes on the kinds that it does not know.
  *
  *     const chat = room.channel('chat', z.string().max(200))
  *     chat.listen((text, from) => console.log(from, text))
@@ -18,17 +19,23 @@ import type { Room } from './room.ts'
 interface StandardSchema<Value> {
   '~standard': { validate(value: unknown): Checked<Value> | Promise<Checked<Value>> }
 }
-type Checked<Value> = { value: Value; issues?: undefined } | { issues: readonly { message: string }[] }
+type Checked<Value> =
+  | { value: Value; issues?: undefined }
+  | { issues: readonly { message: string }[] }
 
 /** Checks what arrives. A function returns the value, or throws. */
 export type Schema<Value> = StandardSchema<Value> | ((value: unknown) => Value)
 
-/** Asked on the host before a value is passed on. If it says no or throws, the sender is disconnected. */
+/**
+ * Asked on the host before a value is passed on. If it says no or throws, the sender is
+ * disconnected.
+ */
 export type Admit<Value> = (value: Value) => Promise<boolean>
 
 export interface Channel<Value> {
   /**
-   * Sends JSON to one other tab, or to all. Messages of a tab arrive in order, but may be lost while the host changes.
+   * Sends JSON to one other tab, or to all. Messages of a tab arrive in order, but may be lost
+   * while the host changes.
    * @throws RangeError if it is too large, or if this tab has sent too much
    */
   send(value: Value, to?: PeerId): void
@@ -42,21 +49,32 @@ export const MAX_CHANNEL_BYTES = 480_000
 const BYTES = { perSecond: 250_000, atOnce: 2_000_000 }
 /** The least that a value counts, because each is work for every tab. */
 const MIN_BYTES = 2_500
-/** Values are gathered for this long, so that the host does not flood the others when many tabs send. */
+/**
+ * Values are gathered for this long, so that the host does not flood the others when many tabs
+ * send.
+ */
 const GATHER_MS = 60
 
 const NAME = /^[\w.:-]{1,40}$/
-const item = z.object({ name: z.string().regex(NAME), value: z.unknown(), from: peerId, to: peerId.optional() })
+const item = z.object({
+  name: z.string().regex(NAME),
+  value: z.unknown(),
+  from: peerId,
+  to: peerId.optional(),
+})
 const message = z.object({ type: z.literal('channels'), items: z.array(item).max(1_000) })
 type Item = z.output<typeof item>
 
-const bytesOf = (value: unknown) => Math.max(MIN_BYTES, new TextEncoder().encode(JSON.stringify(value)).length)
+const bytesOf = (value: unknown) =>
+  Math.max(MIN_BYTES, new TextEncoder().encode(JSON.stringify(value)).length)
 
 export class NamedChannels {
   private readonly listeners = new Set<(item: Item) => void>()
   private waiting: Item[] = []
   private readonly own = new Ration(BYTES)
-  /** On the host. Tabs get twice their ration, because what a slow link has held up arrives at once. */
+  /**
+   * On the host. Tabs get twice their ration, because what a slow link has held up arrives at once.
+   */
   private readonly rations = new Map<PeerId, Ration>()
   /** On the host, for the channels that have an `Admit`. */
   private readonly guards = new Map<string, (item: Item) => void>()
@@ -69,20 +87,30 @@ export class NamedChannels {
   /** @throws RangeError for a wrong name */
   open<Value>(name: string, schema: Schema<Value>, admit?: Admit<Value>): Channel<Value> {
     if (typeof name !== 'string' || !NAME.test(name))
-      throw new RangeError(`name: got ${JSON.stringify(name)?.slice(0, 60)}; allowed: up to 40 letters, digits and . : - _`)
+      throw new RangeError(
+        `name: got ${JSON.stringify(name)?.slice(0, 60)}; allowed: up to 40 letters, digits and . : - _`,
+      )
     if (admit) this.guard(name, schema, admit)
     return {
       send: (value, to) => {
         const bytes = bytesOf(value)
-        if (bytes > MAX_CHANNEL_BYTES) throw new RangeError(`value: got ${bytes} bytes of JSON; allowed: ${MAX_CHANNEL_BYTES}`)
+        if (bytes > MAX_CHANNEL_BYTES)
+          throw new RangeError(`value: got ${bytes} bytes of JSON; allowed: ${MAX_CHANNEL_BYTES}`)
         if (to !== undefined && !peerId.safeParse(to).success)
-          throw new RangeError(`to: got ${JSON.stringify(to)?.slice(0, 60)}; allowed: the id of a tab`)
+          throw new RangeError(
+            `to: got ${JSON.stringify(to)?.slice(0, 60)}; allowed: the id of a tab`,
+          )
         if (!this.own.take(bytes))
           throw new RangeError(
             `${name}: a tab may send ${BYTES.perSecond} bytes a second, and ${BYTES.perSecond / MIN_BYTES} values; wait a moment`,
           )
         // A copy, because the caller may change the value before it is sent.
-        this.pass({ name, value: JSON.parse(JSON.stringify(value ?? null)), from: this.room.selfId, to })
+        this.pass({
+          name,
+          value: JSON.parse(JSON.stringify(value ?? null)),
+          from: this.room.selfId,
+          to,
+        })
       },
       listen: (listener) => {
         // Schemas may take their time, and the order must stay.
@@ -93,7 +121,8 @@ export class NamedChannels {
           const before = last
           last = Promise.all([checking, before]).then(([result]) => {
             // What the listener throws is its own bug, and must not end the channel.
-            if (!result.issues) queueMicrotask(() => this.listeners.has(take) && listener(result.value, item.from))
+            if (!result.issues)
+              queueMicrotask(() => this.listeners.has(take) && listener(result.value, item.from))
           })
         }
         this.listeners.add(take)
@@ -108,12 +137,15 @@ export class NamedChannels {
     const { data } = message.safeParse(body)
     if (!data) return room.accuse(sender, 'it sent a message for a channel that makes no sense')
     if (!room.isHost) return data.items.forEach((item) => this.deliver(item))
-    const ration = this.rations.get(sender) ?? new Ration({ perSecond: 2 * BYTES.perSecond, atOnce: 2 * BYTES.atOnce })
+    const ration =
+      this.rations.get(sender) ??
+      new Ration({ perSecond: 2 * BYTES.perSecond, atOnce: 2 * BYTES.atOnce })
     this.rations.set(sender, ration)
     // A tab that was host a moment ago may still pass on what others have sent.
     for (const item of data.items.filter(({ from }) => from === sender)) {
       const bytes = bytesOf(item.value)
-      if (bytes > MAX_CHANNEL_BYTES || !ration.take(bytes)) return room.accuse(sender, 'it sent too much through a channel')
+      if (bytes > MAX_CHANNEL_BYTES || !ration.take(bytes))
+        return room.accuse(sender, 'it sent too much through a channel')
       const guard = this.guards.get(item.name)
       if (guard) guard(item)
       else this.accept(item)
@@ -150,7 +182,8 @@ export class NamedChannels {
     this.waiting = []
     const { hostId, tabs } = room.getState()
     const send = (to: PeerId, all: Item[]) => {
-      for (const items of inParts(all, { maxItems: 1_000 })) room.send(to, { type: 'channels', items } satisfies z.input<typeof message>)
+      for (const items of inParts(all, { maxItems: 1_000 }))
+        room.send(to, { type: 'channels', items } satisfies z.input<typeof message>)
     }
     if (room.isHost)
       for (const { id } of tabs)
@@ -166,7 +199,9 @@ const isFor = ({ from, to }: Item, id: PeerId) => id !== from && (to ?? id) === 
 
 async function checked<Value>(schema: Schema<Value>, value: unknown): Promise<Checked<Value>> {
   try {
-    return '~standard' in schema ? await schema['~standard'].validate(value) : { value: schema(value) }
+    return '~standard' in schema
+      ? await schema['~standard'].validate(value)
+      : { value: schema(value) }
   } catch {
     return { issues: [] }
   }

@@ -21,8 +21,12 @@ describe('messages', () => {
     const [host, a, b] = await together(3)
     const frames: [string, number][] = []
     const bodies: unknown[] = []
-    for (const room of [host, a, b]) room.onMessage((from, body) => bodies.push([world.rooms.indexOf(room), from, body]))
-    b.receive('frame', { allowedBytes: () => 100_000, onArrival: (from, message) => frames.push([from, message.byteLength]) })
+    for (const room of [host, a, b])
+      room.onMessage((from, body) => bodies.push([world.rooms.indexOf(room), from, body]))
+    b.receive('frame', {
+      allowedBytes: () => 100_000,
+      onArrival: (from, message) => frames.push([from, message.byteLength]),
+    })
     a.send(host.selfId, { hello: [1, 2] })
     await run(10)
     host.broadcast('all')
@@ -42,7 +46,11 @@ describe('messages', () => {
     expect(frames).toEqual([[a.selfId, 100_000]])
     for (const room of [a, b])
       for (const { counts, measured } of await room.measuredLinks())
-        expect(measured).toEqual({ sent: totalBytes(counts.sent), received: totalBytes(counts.received), way: null })
+        expect(measured).toEqual({
+          sent: totalBytes(counts.sent),
+          received: totalBytes(counts.received),
+          way: null,
+        })
   })
 
   it('does not mind sending to somebody who is gone', async () => {
@@ -88,14 +96,19 @@ it('is heard also when it speaks while it comes in', async () => {
     await run(ms)
     late.say({ name: `Ada ${ms}`, report: ms })
     await run(500)
-    expect([late.getState().tabs[ms + 1].name, host.reports.get(late.selfId)]).toEqual([`Ada ${ms}`, ms])
+    expect([late.getState().tabs[ms + 1].name, host.reports.get(late.selfId)]).toEqual([
+      `Ada ${ms}`,
+      ms,
+    ])
   }
 })
 
 describe('what the host decides', () => {
   it('holds everywhere, and outlives it', async () => {
     const [host, a, b] = await together(3)
-    expect(() => a.decide({ run: 1 })).toThrow('Only the host can decide what the room does: ask it to.')
+    expect(() => a.decide({ run: 1 })).toThrow(
+      'Only the host can decide what the room does: ask it to.',
+    )
     expect(() => a.setLocked(true)).toThrow('Only the host can lock or unlock the room: ask it to.')
     host.setLocked(true)
     host.decide({ run: 1, of: { many: [1, 2] } })
@@ -104,7 +117,11 @@ describe('what the host decides', () => {
     host.leave()
     const late = world.join()
     await run(2_000)
-    for (const room of [a, b, late]) expect(room.getState()).toMatchObject({ locked: true, plan: { run: 2, of: { many: [1, 2] } } })
+    for (const room of [a, b, late])
+      expect(room.getState()).toMatchObject({
+        locked: true,
+        plan: { run: 2, of: { many: [1, 2] } },
+      })
   })
 })
 
@@ -124,7 +141,10 @@ it('hands its role over, and asks for a reload, before the browser allows no mor
   world.pages[0].isWorn = true
   await run(3_000)
   expect(a.isHost).toBe(true)
-  expect(host.getState()).toMatchObject({ hostId: a.selfId, errors: [expect.stringMatching(/reload it when it suits you/)] })
+  expect(host.getState()).toMatchObject({
+    hostId: a.selfId,
+    errors: [expect.stringMatching(/reload it when it suits you/)],
+  })
   world.pages[0].isWorn = false
   await run(2_000)
   expect(host.getState().errors).toEqual([])

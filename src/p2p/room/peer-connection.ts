@@ -6,8 +6,9 @@ import { reasons, wayIn } from './reach.ts'
 import type { Certificates, Connection, ConnectionHandlers, Measurement } from './signaling.ts'
 
 /**
- * Browsers themselves check several times in 10 s whether the other one is alive, on a thread that training does not block. So a busy tab is never
- * mistaken for a dead one, and tabs need no heartbeats. When the browser reports that the other one is silent, it gets this much more time.
+ * Browsers themselves check several times in 10 s whether the other one is alive, on a thread that
+ * training does not block. So a busy tab is never mistaken for a dead one, and tabs need no
+ * heartbeats. When the browser reports that the other one is silent, it gets this much more time.
  */
 const NO_LIFE_MS = 8_000
 /** A tab sends only its hello before it has heard from the other side. */
@@ -46,7 +47,8 @@ export class PeerConnection implements Connection {
     if (this.ended) return dataConnection.close()
     this.dataConnection = dataConnection
     const { peerConnection } = dataConnection
-    // PeerJS does not notice when two browsers reach each other but cannot agree on their encryption.
+    // PeerJS does not notice when two browsers reach each other but cannot agree on their
+    // encryption.
     peerConnection.addEventListener('connectionstatechange', () => {
       if (/failed|closed/.test(peerConnection.connectionState)) this.end(reasons.noWay)
     })
@@ -61,8 +63,9 @@ export class PeerConnection implements Connection {
   }
 
   /**
-   * On a busy machine, events come out of order. Chromium may open a channel before it shows the other side's description, whose certificate the
-   * handshake needs, and libdatachannel may deliver the first message before it opens the channel.
+   * On a busy machine, events come out of order. Chromium may open a channel before it shows the
+   * other side's description, whose certificate the handshake needs, and libdatachannel may deliver
+   * the first message before it opens the channel.
    */
   private openIfReady({ open, peerConnection, dataChannel }: DataConnection): void {
     const { early } = this
@@ -87,7 +90,8 @@ export class PeerConnection implements Connection {
   private watchLife(connection: RTCPeerConnection): void {
     connection.addEventListener('iceconnectionstatechange', () => {
       clearTimeout(this.noLife)
-      if (connection.iceConnectionState === 'disconnected') this.noLife = setTimeout(() => this.end('it shows no sign of life'), NO_LIFE_MS)
+      if (connection.iceConnectionState === 'disconnected')
+        this.noLife = setTimeout(() => this.end('it shows no sign of life'), NO_LIFE_MS)
     })
   }
 

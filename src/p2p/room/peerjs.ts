@@ -1,20 +1,31 @@
-/* Before two browsers can talk directly, a server must introduce them. This uses a PeerJS server for that, and survives its failures. */
+/*
+ * Before two browsers can talk directly, a server must introduce them. This uses a PeerJS server
+ * for that, and survives its failures.
+ */
 
 import type { DataConnection, Peer, PeerOptions } from 'peerjs'
 import type { PeerId } from '../wire/types.ts'
 import { PeerConnection } from './peer-connection.ts'
 import { reasons } from './reach.ts'
 import { randomHex } from './session.ts'
-import type { Connection, Registration, RegistrationHandlers, Signaling, SignalingServer, SignalingState } from './signaling.ts'
+import type {
+  Connection,
+  Registration,
+  RegistrationHandlers,
+  Signaling,
+  SignalingServer,
+  SignalingState,
+} from './signaling.ts'
 import { UncollectedConnections } from './uncollected.ts'
 
 const HEARTBEAT_EVERY_S = 15
 const FIRST_RETRY_MS = 500
 const MAX_RETRY_MS = 4_000
 /**
- * A page that has heard nothing for this long sends itself a message through the server. There are two reasons. PeerServer says `OPEN` to an id only
- * once, so a page whose first socket is still registered hears nothing on its second one. And if a page's network has changed, its socket looks open
- * for minutes.
+ * A page that has heard nothing for this long sends itself a message through the server. There are
+ * two reasons. PeerServer says `OPEN` to an id only once, so a page whose first socket is still
+ * registered hears nothing on its second one. And if a page's network has changed, its socket looks
+ * open for minutes.
  */
 const QUIET_S = 4
 /** After this time without any message, the socket is replaced. */
@@ -28,7 +39,8 @@ export function peerjsSignaling(server: SignalingServer, iceServers: RTCIceServe
   const options: PeerOptions = { ...server, config: { iceServers }, debug: 0 }
   const uncollected = new UncollectedConnections()
   return {
-    register: (id, handlers) => new PeerRegistration(id, { ...options, token: randomHex(16) }, handlers, uncollected),
+    register: (id, handlers) =>
+      new PeerRegistration(id, { ...options, token: randomHex(16) }, handlers, uncollected),
     get isWorn() {
       return uncollected.areTooMany
     },
@@ -78,7 +90,8 @@ class PeerRegistration implements Registration {
     if (++this.seconds % HEARTBEAT_EVERY_S === 0) peer.socket.send({ type: 'HEARTBEAT' })
     this.quietS++
     if (this.quietS > DEAF_S) peer.disconnect()
-    else if (this.quietS > QUIET_S || this.state !== 'connected') peer.socket.send({ type: 'CANDIDATE', dst: this.id, payload: {} })
+    else if (this.quietS > QUIET_S || this.state !== 'connected')
+      peer.socket.send({ type: 'CANDIDATE', dst: this.id, payload: {} })
   }
 
   release(): void {
@@ -106,29 +119,38 @@ class PeerRegistration implements Registration {
     peer.on('error', (error) => {
       if (error.type === 'unavailable-id') this.lost('taken')
       else if (error.type === 'peer-unavailable') {
-        for (const dialing of [...this.dialing]) if (error.message.endsWith(dialing.peer)) dialing.end(reasons.unknown)
+        for (const dialing of [...this.dialing])
+          if (error.message.endsWith(dialing.peer)) dialing.end(reasons.unknown)
       }
     })
   }
 
   private connect(connection: PeerConnection): void {
     // `raw` leaves chunks and back-pressure to the link. `reliable` also means ordered in PeerJS.
-    const dataConnection = this.peer?.connect(connection.peer, { serialization: 'raw', reliable: true })
+    const dataConnection = this.peer?.connect(connection.peer, {
+      serialization: 'raw',
+      reliable: true,
+    })
     if (!dataConnection) return connection.end(reasons.noServer)
     this.uncollected.add(dataConnection.peerConnection)
     connection.attach(dataConnection)
   }
 
   private accept(dataConnection: DataConnection): void {
-    // The dialer chooses the serialization. Any other one would unpack data that nobody has checked.
-    if (dataConnection.serialization !== 'raw' || !dataConnection.reliable) return dataConnection.close()
+    // The dialer chooses the serialization. Any other one would unpack data that nobody has
+    // checked.
+    if (dataConnection.serialization !== 'raw' || !dataConnection.reliable)
+      return dataConnection.close()
     this.uncollected.add(dataConnection.peerConnection)
     const connection = new PeerConnection(dataConnection.peer, () => {})
     connection.attach(dataConnection)
     this.handlers.onConnection(connection)
   }
 
-  /** The server sends messages only to pages that are registered, so any message shows that this one is. */
+  /**
+   * The server sends messages only to pages that are registered, so any message shows that this one
+   * is.
+   */
   private heard(): void {
     this.quietS = 0
     if (this.state === 'connected') return
@@ -140,12 +162,15 @@ class PeerRegistration implements Registration {
   private lost(state: 'lost' | 'taken'): void {
     if (this.closed) return
     clearTimeout(this.retryTimer)
-    const delayMs = Math.min(MAX_RETRY_MS, FIRST_RETRY_MS * 2 ** this.retries++) * (0.5 + Math.random())
+    const delayMs =
+      Math.min(MAX_RETRY_MS, FIRST_RETRY_MS * 2 ** this.retries++) * (0.5 + Math.random())
     this.retryTimer = setTimeout(() => this.retry(), delayMs)
     this.tell(state)
     for (const connection of this.waiting.splice(0)) connection.end(reasons.noServer)
-    // What was sent last may have got lost with the socket, and nobody would answer it. Those who dialed can try again at once.
-    for (const connection of [...this.dialing]) if (!connection.isAnswered) connection.end(reasons.noServer)
+    // What was sent last may have got lost with the socket, and nobody would answer it. Those who
+    // dialed can try again at once.
+    for (const connection of [...this.dialing])
+      if (!connection.isAnswered) connection.end(reasons.noServer)
   }
 
   private retry(): void {

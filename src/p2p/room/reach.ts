@@ -1,8 +1,14 @@
 import type { PeerId } from '../wire/types.ts'
 
-/** Why there is no channel to a tab, sorted by what can be done about it. Each reason is part of a sentence for users. */
+/**
+ * Why there is no channel to a tab, sorted by what can be done about it. Each reason is part of a
+ * sentence for users.
+ */
 export const reasons = {
-  /** Both have found each other through the signaling server, but no packet gets from one to the other. */
+  /**
+   * Both have found each other through the signaling server, but no packet gets from one to the
+   * other.
+   */
   noWay: 'no direct connection could be made',
   noServer: 'the signaling server is out of reach',
   unknown: 'the signaling server does not know it',
@@ -17,14 +23,20 @@ export const SIGNALING_LOST =
 
 /** Why somebody cannot join, for reasons that a person in this room can do something about. */
 export const STRANGERS: Partial<Record<string, string>> = {
-  [reasons.noWay]: 'Somebody wants to join this room, but their device and this one cannot reach each other.',
-  [reasons.olderThere]: 'Somebody wants to join this room with an older version of the lab: their page has to be reloaded.',
-  [reasons.olderHere]: 'Somebody wants to join this room with a newer version of the lab: reload this page.',
+  [reasons.noWay]:
+    'Somebody wants to join this room, but their device and this one cannot reach each other.',
+  [reasons.olderThere]:
+    'Somebody wants to join this room with an older version of the lab: their page has to be reloaded.',
+  [reasons.olderHere]:
+    'Somebody wants to join this room with a newer version of the lab: reload this page.',
 }
 
 /** The route of a channel's packets. */
 export interface Way {
-  /** Kind of address that each side uses: its own (`host`), the one seen from outside (`srflx`, `prflx`), or that of a relay. */
+  /**
+   * Kind of address that each side uses: its own (`host`), the one seen from outside (`srflx`,
+   * `prflx`), or that of a relay.
+   */
   local: RTCIceCandidateType
   remote: RTCIceCandidateType
   /** Protocol to the other side, or to the relay. */
@@ -50,7 +62,8 @@ export function wayIn(report: RTCStatsReport): Way | null {
     local: local.candidateType as RTCIceCandidateType,
     remote: remote.candidateType as RTCIceCandidateType,
     protocol: String(local.relayProtocol ?? local.protocol),
-    roundTripMs: typeof pair.currentRoundTripTime === 'number' ? pair.currentRoundTripTime * 1_000 : null,
+    roundTripMs:
+      typeof pair.currentRoundTripTime === 'number' ? pair.currentRoundTripTime * 1_000 : null,
   }
 }
 
@@ -69,7 +82,11 @@ export class Failures {
   private readonly failures = new Map<PeerId, { reason: string; atMs: number; times: number }>()
 
   add(peer: PeerId, reason: string): void {
-    this.failures.set(peer, { reason, atMs: performance.now(), times: (this.failures.get(peer)?.times ?? 0) + 1 })
+    this.failures.set(peer, {
+      reason,
+      atMs: performance.now(),
+      times: (this.failures.get(peer)?.times ?? 0) + 1,
+    })
   }
 
   delete(peer: PeerId): void {

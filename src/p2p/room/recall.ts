@@ -1,8 +1,9 @@
 /*
  * How the owner of a locked room gets its tabs back from a stand-in that keeps the role of host.
  *
- * The claim of lock.ts cannot do that: it goes through the stand-in, which may ignore it, and then knows its secret. So the owner gives each tab a
- * pass of its own, and remembers the room. After a reload, it dials the tabs that do not come back, and proves to each that it knows its pass.
+ * The claim of lock.ts cannot do that: it goes through the stand-in, which may ignore it, and then
+ * knows its secret. So the owner gives each tab a pass of its own, and remembers the room. After a
+ * reload, it dials the tabs that do not come back, and proves to each that it knows its pass.
  */
 
 import { z } from 'zod'
@@ -15,7 +16,10 @@ import { randomHex } from './session.ts'
 
 /** The seconds after a reload in which the owner calls its tabs, once a second. */
 const CALLING_S = { from: 10, to: 120 }
-/** A tab lets this many calls pass, because an honest stand-in hands the room back without interrupting its run. */
+/**
+ * A tab lets this many calls pass, because an honest stand-in hands the room back without
+ * interrupting its run.
+ */
 const IGNORED_CALLS = 15
 
 /** Unlike the secrets behind a tab’s id and claim, this one is never sent. */
@@ -46,12 +50,19 @@ export class Recall {
     const stored = readStored(storage?.getItem(this.key))
     this.secret = stored?.secret ?? hashOf(`${PAGE_SECRET} ${self}`)
     this.before = stored?.document ?? null
-    this.missing = new Set(Object.keys(this.before?.tabs ?? {}).filter((id) => id !== this.before?.host))
+    this.missing = new Set(
+      Object.keys(this.before?.tabs ?? {}).filter((id) => id !== this.before?.host),
+    )
   }
 
-  /** The tabs that this page calls now. A copy of the owner's tab has its storage too, and calls nobody. */
+  /**
+   * The tabs that this page calls now. A copy of the owner's tab has its storage too, and calls
+   * nobody.
+   */
   get called(): PeerId[] {
-    return this.before && this.awakeS >= CALLING_S.from && !this.links.has(this.before.host) ? [...this.missing] : []
+    return this.before && this.awakeS >= CALLING_S.from && !this.links.has(this.before.host)
+      ? [...this.missing]
+      : []
   }
 
   /** Called when a tab has joined this page as its host. */
@@ -59,13 +70,20 @@ export class Recall {
     this.missing.delete(id)
   }
 
-  /** Must be called every second, with the document of the locked room that this page owns, if there is one. */
+  /**
+   * Must be called every second, with the document of the locked room that this page owns, if there
+   * is one.
+   */
   tick(owned: RoomDocument | null): void {
     if (++this.awakeS > CALLING_S.to) this.missing.clear()
-    for (const id of this.called) this.links.get(id)?.send({ type: 'recall', proof: proofOf(this.passOf(id), this.self) })
+    for (const id of this.called)
+      this.links.get(id)?.send({ type: 'recall', proof: proofOf(this.passOf(id), this.self) })
     if (owned === this.stored) return
     this.stored = owned
-    this.storage?.setItem(this.key, owned ? JSON.stringify({ secret: this.secret, document: owned }) : '')
+    this.storage?.setItem(
+      this.key,
+      owned ? JSON.stringify({ secret: this.secret, document: owned }) : '',
+    )
   }
 
   passOf(id: PeerId): string {
@@ -91,7 +109,10 @@ export class Pass {
     this.offered = { pass, host }
   }
 
-  /** A pass ends when its owner unlocks the room or hands it over. Until then, no stand-in can replace it. */
+  /**
+   * A pass ends when its owner unlocks the room or hands it over. Until then, no stand-in can
+   * replace it.
+   */
   onDocument({ locked, host }: RoomDocument, from: PeerId): void {
     const { held, offered } = this
     if (!locked || host !== from) {
@@ -103,7 +124,8 @@ export class Pass {
   /** Counts a call, and returns whether this page must now leave its host for the caller. */
   heeds(proof: string, caller: PeerId, host: PeerId): boolean {
     const { held } = this
-    if (!held || host === held.owner || host === caller || proof !== proofOf(held.pass, caller)) return false
+    if (!held || host === held.owner || host === caller || proof !== proofOf(held.pass, caller))
+      return false
     held.absentS = 0
     if (++held.calls <= IGNORED_CALLS) return false
     held.calls = 0
@@ -112,6 +134,7 @@ export class Pass {
 
   /** Must be called every second. A pass ends just before a stand-in gets all rights. */
   tick(host: PeerId): void {
-    if (this.held && host !== this.held.owner && ++this.held.absentS > ABSENCE_S - 30) this.held = null
+    if (this.held && host !== this.held.owner && ++this.held.absentS > ABSENCE_S - 30)
+      this.held = null
   }
 }

@@ -1,7 +1,8 @@
 /*
- * Rendezvous: how a room is found by its name. Its host holds a second, well-known id on the signaling server, the rendezvous id. A page that looks for the room
- * tries to take that id. If it succeeds, it is host; otherwise it asks the holder to be admitted. The server gives an id to only one page, so two
- * pages that come at once cannot both found a room.
+ * Rendezvous: how a room is found by its name. Its host holds a second, well-known id on the
+ * signaling server, the rendezvous id. A page that looks for the room tries to take that id. If it
+ * succeeds, it is host; otherwise it asks the holder to be admitted. The server gives an id to only
+ * one page, so two pages that come at once cannot both found a room.
  */
 
 import type { PeerId } from '../wire/types.ts'
@@ -12,7 +13,10 @@ import type { Registration, Signaling } from './signaling.ts'
 const CLAIM_TIMEOUT_MS = 5_000
 const FIRST_BACKOFF_MS = 200
 const MAX_BACKOFF_MS = 4_000
-/** Time to open a channel to the tab at the rendezvous id, and again for its answer: the host of a large room collects newcomers before it tells them. */
+/**
+ * Time to open a channel to the tab at the rendezvous id, and again for its answer: the host of a
+ * large room collects newcomers before it tells them.
+ */
 const ASK_TIMEOUT_MS = 10_000
 
 export interface RendezvousOptions {
@@ -32,7 +36,12 @@ export interface RendezvousOptions {
 export class Rendezvous {
   private registration: Registration | null = null
   private seeking = false
-  private asking: { session: PeerSession; settled: Promise<void>; settle(): void; wait(): void } | null = null
+  private asking: {
+    session: PeerSession
+    settled: Promise<void>
+    settle(): void
+    wait(): void
+  } | null = null
 
   constructor(private readonly options: RendezvousOptions) {}
 
@@ -65,7 +74,10 @@ export class Rendezvous {
     this.registration?.tick()
   }
 
-  /** Asks the holder of this id to be admitted. Resolves when it has answered, or when nothing more can be expected. */
+  /**
+   * Asks the holder of this id to be admitted. Resolves when it has answered, or when nothing more
+   * can be expected.
+   */
   askAt(id: PeerId): Promise<void> {
     if (this.asking) return this.asking.settled
     const { links, ask, onFailure } = this.options
@@ -156,10 +168,15 @@ export class Rendezvous {
 }
 
 /**
- * Whether anybody is in a room, which this page does not enter for that. Resolves with null if the signaling server does not answer.
+ * Whether anybody is in a room, which this page does not enter for that. Resolves with null if the
+ * signaling server does not answer.
  * @param room in any letter case
  */
-export async function isAnybodyIn(signaling: Signaling, room: string, secret: string): Promise<boolean | null> {
+export async function isAnybodyIn(
+  signaling: Signaling,
+  room: string,
+  secret: string,
+): Promise<boolean | null> {
   const isTaken = (id: PeerId) =>
     new Promise<boolean | null>((resolve) => {
       const settle = (taken: boolean | null) => {
@@ -174,7 +191,8 @@ export async function isAnybodyIn(signaling: Signaling, room: string, secret: st
       })
       const deadline = setTimeout(() => settle(null), CLAIM_TIMEOUT_MS)
     })
-  // The signpost stands for all spellings of the name, but appears a moment after the rendezvous id.
+  // The signpost stands for all spellings of the name, but appears a moment after the rendezvous
+  // id.
   return (await isTaken(roomKey(room, secret).rendezvous)) || isTaken(signpostOf(room, secret))
 }
 

@@ -32,7 +32,10 @@ export interface RoomState {
   formerHostId: PeerId | null
   /** True if only the host may start runs. */
   locked: boolean
-  /** True if this page is host only until the tab is back that has locked the room. It may then do no more than the others. */
+  /**
+   * True if this page is host only until the tab is back that has locked the room. It may then do
+   * no more than the others.
+   */
   standsIn: boolean
   /** Decisions of the host for the layers above. */
   plan: unknown
@@ -43,7 +46,11 @@ export interface RoomState {
 }
 
 /** The part of the state that follows from the room's document. */
-export function stateOf(membership: Membership, selfId: PeerId, errors: ReadonlyMap<string, string>): Omit<RoomState, 'signaling'> {
+export function stateOf(
+  membership: Membership,
+  selfId: PeerId,
+  errors: ReadonlyMap<string, string>,
+): Omit<RoomState, 'signaling'> {
   const { phase, document } = membership
   const { host, formerHost, tabs, locked, plan } = document
   const joined = phase === 'joined'

@@ -37,7 +37,9 @@ export class RoomWorld {
     return room
   }
 
-  /** Adds pages one after the other and returns all rooms. `first` is the storage of the first page. */
+  /**
+   * Adds pages one after the other and returns all rooms. `first` is the storage of the first page.
+   */
   async together(count: number, first?: TabStorage): Promise<Room[]> {
     for (let i = 0; i < count; i++) {
       this.join(i === 0 ? { storage: first } : {})
@@ -104,7 +106,13 @@ export class Forger {
       key: this.key,
       expected: to.selfId,
       outgoing: true,
-      handlers: { onOpen: () => {}, onMessage: (_, message) => heard.push(message), admit: () => null, onData: () => {}, onEnd: () => {} },
+      handlers: {
+        onOpen: () => {},
+        onMessage: (_, message) => heard.push(message),
+        admit: () => null,
+        onData: () => {},
+        onEnd: () => {},
+      },
     })
     this.sessions.set(to.selfId, session)
     await run(50)
@@ -120,7 +128,16 @@ export class Forger {
   /** Joins the room as an honest tab would. */
   join(host: Room): Promise<void> {
     const tab = { name: 'Mallory', hidden: false, about: null }
-    return this.say(host, { type: 'join', tab, report: null, term: 0, tabs: 1, claim: null, former: null, called: '' })
+    return this.say(host, {
+      type: 'join',
+      tab,
+      report: null,
+      term: 0,
+      tabs: 1,
+      claim: null,
+      former: null,
+      called: '',
+    })
   }
 
   leave(): void {
@@ -132,13 +149,19 @@ export class Forger {
 /** Returns a storage that a tab keeps over reloads. */
 export function storageOf(): TabStorage {
   const kept = new Map<string, string>()
-  return { getItem: (key) => kept.get(key) ?? null, setItem: (key, value) => void kept.set(key, value) }
+  return {
+    getItem: (key) => kept.get(key) ?? null,
+    setItem: (key, value) => void kept.set(key, value),
+  }
 }
 
 export const run = (ms: number) => vi.advanceTimersByTimeAsync(ms)
 export const ids = (state: RoomState) => state.tabs.map((member) => member.id)
 
-/** Expects that all pages have the same tabs in order of admission and the same host, by default the first tab, and are linked to it. */
+/**
+ * Expects that all pages have the same tabs in order of admission and the same host, by default the
+ * first tab, and are linked to it.
+ */
 export function expectTogether(rooms: Room[], host?: Room): void {
   const lists = rooms.map((room) => ids(room.getState()))
   for (const list of lists) expect(list).toEqual(lists[0])

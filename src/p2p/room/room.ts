@@ -1,20 +1,25 @@
 /*
  * A room is a few tabs that know the same name and the same secret. No server keeps it.
  *
- * The first tab that looks for a name finds nobody there, and becomes the host. Whoever comes later finds the host and asks to come in. Each side
- * proves to the other that it knows the secret. Then the host adds the newcomer to its list.
+ * The first tab that looks for a name finds nobody there, and becomes the host. Whoever comes later
+ * finds the host and asks to come in. Each side proves to the other that it knows the secret. Then
+ * the host adds the newcomer to its list.
  *
- * That list is the room: who is there, in the order in which they came, and what the host has decided, for example about training. Only the host
- * writes it. All others have a copy, and accept changes from the host alone. What a tab says about itself, such as its name, it tells the host, which
- * tells everybody.
+ * That list is the room: who is there, in the order in which they came, and what the host has
+ * decided, for example about training. Only the host writes it. All others have a copy, and accept
+ * changes from the host alone. What a tab says about itself, such as its name, it tells the host,
+ * which tells everybody.
  *
- * So every tab is connected to the host. Tabs that train together are connected to each other as well, because they exchange far more than the host
- * could pass on.
+ * So every tab is connected to the host. Tabs that train together are connected to each other as
+ * well, because they exchange far more than the host could pass on.
  *
- * A tab that closes says goodbye, and the host takes it off the list. A tab that vanishes without a word has a few seconds to come back.
+ * A tab that closes says goodbye, and the host takes it off the list. A tab that vanishes without a
+ * word has a few seconds to come back.
  *
- * When the host itself goes, the tab that has been there longest takes its place. All tabs know from their copies which one that is, and the new host
- * knows everything that it needs, so a training run just goes on. If the host has only reloaded its page, it proves who it was, and is host again.
+ * When the host itself goes, the tab that has been there longest takes its place. All tabs know
+ * from their copies which one that is, and the new host knows everything that it needs, so a
+ * training run just goes on. If the host has only reloaded its page, it proves who it was, and is
+ * host again.
  */
 
 import type { DataKind } from '../wire/chunks.ts'
@@ -37,17 +42,26 @@ import type { Measurement, Signaling, SignalingState } from './signaling.ts'
 import { Signpost } from './signpost.ts'
 import { type Receiver, Transfers } from './transfers.ts'
 
-/** While the page is busy, ticks wait and then come all at once. They count as one, so that a page that was asleep blames nobody. */
+/**
+ * While the page is busy, ticks wait and then come all at once. They count as one, so that a page
+ * that was asleep blames nobody.
+ */
 const MIN_TICK_MS = 500
 
 export interface RoomOptions {
   room: string
-  /** Secret of the room, which its tabs must know. The same name with another secret is another room. */
+  /**
+   * Secret of the room, which its tabs must know. The same name with another secret is another
+   * room.
+   */
   secret: string
   /** Name shown to the others. If it is empty, the tab is called "Tab n". */
   name?: string
   signaling: Signaling
-  /** Storage that survives this tab's page. With it, the next page proves who it was and becomes host again if it was host. */
+  /**
+   * Storage that survives this tab's page. With it, the next page proves who it was and becomes
+   * host again if it was host.
+   */
   storage?: TabStorage
   /** Leaves the room when aborted. */
   signal?: AbortSignal
@@ -62,7 +76,10 @@ export interface RoomLink {
   counts: LinkCounts
 }
 
-/** An open link with the browser's own measurements, to check its counts. Null if the browser has none. */
+/**
+ * An open link with the browser's own measurements, to check its counts. Null if the browser has
+ * none.
+ */
 export interface MeasuredLink extends RoomLink {
   measured: Measurement | null
 }
@@ -96,7 +113,16 @@ export class Room {
   private readonly transfers = new Transfers((peer, what) => this.accuse(peer, what))
   private readonly named = new NamedChannels(this)
 
-  constructor({ room, secret, name = '', signaling, storage, signal, maxTabs = MAX_TABS, maxDialing = MAX_DIALING }: RoomOptions) {
+  constructor({
+    room,
+    secret,
+    name = '',
+    signaling,
+    storage,
+    signal,
+    maxTabs = MAX_TABS,
+    maxDialing = MAX_DIALING,
+  }: RoomOptions) {
     const { id, former } = newIdentity(storage)
     this.selfId = id
     const { key, rendezvous } = roomKey(room, secret)
@@ -118,8 +144,10 @@ export class Room {
         this.changed()
       },
       onMessage: (session, message) => this.membership.onMessage(session, message),
-      admit: ({ peer }, kind, bytes) => (this.document.tabs[peer] ? this.transfers.admit(peer, kind, bytes) : null),
-      onData: ({ peer }, kind, message) => this.document.tabs[peer] && this.transfers.deliver(peer, kind, message),
+      admit: ({ peer }, kind, bytes) =>
+        this.document.tabs[peer] ? this.transfers.admit(peer, kind, bytes) : null,
+      onData: ({ peer }, kind, message) =>
+        this.document.tabs[peer] && this.transfers.deliver(peer, kind, message),
       onOffense: (peer, what) => this.reportOffense(peer, what),
     })
     this.membership = new Membership({
@@ -147,7 +175,9 @@ export class Room {
       room,
       secret,
       // The host may be of a release that has no signposts.
-      isKeeper: () => this.membership.phase === 'joined' && (this.isHost || Object.keys(this.document.tabs).indexOf(this.selfId) < 2),
+      isKeeper: () =>
+        this.membership.phase === 'joined' &&
+        (this.isHost || Object.keys(this.document.tabs).indexOf(this.selfId) < 2),
       isAlone: () => this.isHost && Object.keys(this.document.tabs).length === 1,
       onSpelling: (room) => this.moveTo(roomKey(room, secret)),
     })
@@ -162,19 +192,29 @@ export class Room {
   }
 
   getState = (): RoomState => {
-    this.state ??= { ...stateOf(this.membership, this.selfId, this.errors), signaling: this.signaling }
+    this.state ??= {
+      ...stateOf(this.membership, this.selfId, this.errors),
+      signaling: this.signaling,
+    }
     return this.state
   }
 
   /** Calls the listener after every change. Returns a function that stops this. */
-  subscribe = (listener: (state: RoomState) => void): (() => void) => added(this.listeners.state, listener)
+  subscribe = (listener: (state: RoomState) => void): (() => void) =>
+    added(this.listeners.state, listener)
 
-  /** Changes what this page says about itself. Only the host receives `report`; all tabs receive the rest. */
+  /**
+   * Changes what this page says about itself. Only the host receives `report`; all tabs receive the
+   * rest.
+   */
   say(news: Partial<RoomTab> & { report?: unknown }): void {
     this.membership.say(news.name === undefined ? news : { ...news, name: tidy(news.name) })
   }
 
-  /** Sends JSON to the host, or from the host to one tab. A tab that is gone is no error. Throws RangeError if the message is too large. */
+  /**
+   * Sends JSON to the host, or from the host to one tab. A tab that is gone is no error. Throws
+   * RangeError if the message is too large.
+   */
   send(to: PeerId, body: unknown): void {
     this.channels.get(to)?.send({ type: 'app', body })
   }
@@ -182,25 +222,37 @@ export class Room {
   /** Sends JSON from the host to all other tabs. Throws RangeError if the message is too large. */
   broadcast(body: unknown): void {
     const message = encodeMessage({ type: 'app', body })
-    for (const session of this.channels.open) if (this.document.tabs[session.peer]) session.sendEncoded(message)
+    for (const session of this.channels.open)
+      if (this.document.tabs[session.peer]) session.sendEncoded(message)
   }
 
-  /** The handler receives any JSON and must check it. On the host it comes from a tab of the room, and elsewhere from the host. */
+  /**
+   * The handler receives any JSON and must check it. On the host it comes from a tab of the room,
+   * and elsewhere from the host.
+   */
   onMessage(handler: (from: PeerId, body: unknown) => void): () => void {
     return added(this.listeners.message, handler)
   }
 
-  /** Opens a named channel, through which any tab can send to any other. @throws RangeError for a wrong name */
+  /**
+   * Opens a named channel, through which any tab can send to any other.
+   * @throws RangeError for a wrong name
+   */
   channel<Value>(name: string, schema: Schema<Value>, admit?: Admit<Value>): Channel<Value> {
     return this.named.open(name, schema, admit)
   }
 
-  /** Sets which parts of the plan a tab may change that only stands in as host. By default, none. */
+  /**
+   * Sets which parts of the plan a tab may change that only stands in as host. By default, none.
+   */
   keepPlanWith(keepPlan: KeepPlan): void {
     this.membership.kept.keepPlan = keepPlan
   }
 
-  /** Must be called every second from a worker's timer, because a page's own timers are throttled when it is hidden. */
+  /**
+   * Must be called every second from a worker's timer, because a page's own timers are throttled
+   * when it is hidden.
+   */
   tick(): void {
     const nowMs = performance.now()
     if (this.membership.phase === 'left' || nowMs - this.tickedAtMs < MIN_TICK_MS) return
@@ -240,7 +292,8 @@ export class Room {
 
   /** Sends a message and takes ownership of its buffer. A peer that is gone is no error. */
   sendData(to: PeerId, kind: DataKind, message: ArrayBuffer): void {
-    // A tab admits only what the host's decisions entitle to, so these must arrive first. Frames come long after them.
+    // A tab admits only what the host's decisions entitle to, so these must arrive first. Frames
+    // come long after them.
     if (kind !== 'frame') this.membership.host?.sendChanges()
     this.channels.get(to)?.sendData(kind, message)
   }
@@ -260,7 +313,10 @@ export class Room {
     this.channels.ban(peer, what)
   }
 
-  /** The handler receives a sentence when a peer has been disconnected for misbehaving, once for each peer. */
+  /**
+   * The handler receives a sentence when a peer has been disconnected for misbehaving, once for
+   * each peer.
+   */
   onOffense(handler: (sentence: string) => void): () => void {
     return added(this.listeners.offense, handler)
   }
@@ -269,17 +325,30 @@ export class Room {
     return this.channels.open.map(linkOf)
   }
 
-  /** Returns the open links with the bytes that the browser itself has counted on their channels. */
+  /**
+   * Returns the open links with the bytes that the browser itself has counted on their channels.
+   */
   measuredLinks(): Promise<MeasuredLink[]> {
-    return Promise.all(this.channels.open.map(async (session) => ({ ...linkOf(session), measured: await session.measure() })))
+    return Promise.all(
+      this.channels.open.map(async (session) => ({
+        ...linkOf(session),
+        measured: await session.measure(),
+      })),
+    )
   }
 
-  /** Tries to open channels to all tabs, to find out which can be reached. With false, closes those that nothing else needs. */
+  /**
+   * Tries to open channels to all tabs, to find out which can be reached. With false, closes those
+   * that nothing else needs.
+   */
   reachOut(on: boolean): void {
     this.dialer.reachOut(on)
   }
 
-  /** Returns who could not be reached in the last minute, and why: tabs of this room, some that want to join, and whoever would let this page in. */
+  /**
+   * Returns who could not be reached in the last minute, and why: tabs of this room, some that want
+   * to join, and whoever would let this page in.
+   */
   unreached(): Unreached[] {
     return this.dialer.unreached(this.rendezvous)
   }
@@ -301,7 +370,10 @@ export class Room {
     host.remove(id, `${this.otherTab(id, 'remove').name} is gone: the host has removed it.`, true)
   }
 
-  /** Makes another tab host. This page then has no special rights, and only the new host can give the role back. */
+  /**
+   * Makes another tab host. This page then has no special rights, and only the new host can give
+   * the role back.
+   */
   handOver(id: PeerId): void {
     const host = this.asLeader('make another tab host')
     const { name, away } = this.otherTab(id, 'be its host')
@@ -314,7 +386,10 @@ export class Room {
     return this.membership.host?.reports ?? new Map()
   }
 
-  /** The handler is called on the host, once for each tab that is gone for good, before the tab is removed. The reason is a sentence. */
+  /**
+   * The handler is called on the host, once for each tab that is gone for good, before the tab is
+   * removed. The reason is a sentence.
+   */
   onLoss(handler: (id: PeerId, reason: string) => void): () => void {
     return added(this.listeners.loss, handler)
   }
@@ -326,13 +401,17 @@ export class Room {
 
   private asLeader(what: string): Host {
     const host = this.asHost(what)
-    if (host.standsIn) throw new RoomError(`Only the tab that has locked the room can ${what}. It is away for a moment.`)
+    if (host.standsIn)
+      throw new RoomError(
+        `Only the tab that has locked the room can ${what}. It is away for a moment.`,
+      )
     return host
   }
 
   private otherTab(id: PeerId, to: string): RoomDocument['tabs'][string] {
     const tab = this.document.tabs[id]
-    if (!tab || id === this.selfId) throw new RoomError(`There is no other tab ${id} in the room to ${to}.`)
+    if (!tab || id === this.selfId)
+      throw new RoomError(`There is no other tab ${id} in the room to ${to}.`)
     return tab
   }
 
@@ -375,7 +454,10 @@ export class Room {
 
 const tidy = (name: string) => legible(name).slice(0, MAX_NAME_LENGTH)
 
-const linkOf = ({ peer, counts }: PeerSession): RoomLink => ({ peer, counts: structuredClone(counts ?? zeroLinkCounts()) })
+const linkOf = ({ peer, counts }: PeerSession): RoomLink => ({
+  peer,
+  counts: structuredClone(counts ?? zeroLinkCounts()),
+})
 
 /** Adds a listener to a set. Returns a function that removes it. */
 function added<T>(set: Set<T>, item: T): () => void {

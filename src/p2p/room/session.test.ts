@@ -7,7 +7,8 @@ import { FakeNetwork } from './signaling.fixture.ts'
 import type { Certificates, Connection } from './signaling.ts'
 
 const run = (ms: number) => vi.advanceTimersByTimeAsync(ms)
-const json = (value: unknown) => new TextEncoder().encode(JSON.stringify(value)).buffer as ArrayBuffer
+const json = (value: unknown) =>
+  new TextEncoder().encode(JSON.stringify(value)).buffer as ArrayBuffer
 const { key } = roomKey('lobby', 'secret')
 
 beforeEach(() => {
@@ -21,7 +22,13 @@ afterEach(() => {
 async function listener(certificates: Certificates | null = null) {
   const network = new FakeNetwork(() => 0)
   const log: string[] = []
-  const sessionOf = (connection: Connection, self: string, outgoing: boolean, ownKey = key, own: string[] = []) => {
+  const sessionOf = (
+    connection: Connection,
+    self: string,
+    outgoing: boolean,
+    ownKey = key,
+    own: string[] = [],
+  ) => {
     if (certificates) Object.defineProperty(connection, 'certificates', { value: certificates })
     return new PeerSession(connection, {
       self,
@@ -56,7 +63,10 @@ function bare(connection: Connection) {
   connection.listen({
     onOpen: (channel: LinkChannel) => {
       sendRaw = (data) => channel.send(data)
-      link = new Link(channel, { onMessage: (_, data) => messages.push(decodeMessage(data)), onError: () => {} })
+      link = new Link(channel, {
+        onMessage: (_, data) => messages.push(decodeMessage(data)),
+        onError: () => {},
+      })
     },
     onData: (data) => link?.receive(data),
     onClose: () => messages.push('closed'),
@@ -65,12 +75,23 @@ function bare(connection: Connection) {
 }
 
 const proverNonce = '1'.repeat(32)
-const hello = (id: string): RoomMessage => ({ type: 'hello', protocol: ROOM_PROTOCOL, id, nonce: proverNonce })
+const hello = (id: string): RoomMessage => ({
+  type: 'hello',
+  protocol: ROOM_PROTOCOL,
+  id,
+  nonce: proverNonce,
+})
 
 /** Returns the proof of somebody who knows the secret. */
 function proofFor(prover: string, theirHello: unknown): RoomMessage {
   const { nonce } = theirHello as { nonce: string }
-  const mac = proofOf(key, { prover, proverNonce, verifierNonce: nonce, proverCertificate: '', verifierCertificate: '' })
+  const mac = proofOf(key, {
+    prover,
+    proverNonce,
+    verifierNonce: nonce,
+    proverCertificate: '',
+    verifierCertificate: '',
+  })
   return { type: 'proof', mac, bound: mac }
 }
 
@@ -98,7 +119,9 @@ describe('a session', () => {
     const a = await listener({ own: 'SHA-256 AA', theirs: 'SHA-256 CC' })
     a.prove()
     await run(50)
-    expect(a.log).toEqual(['end somebody sits between the two tabs, where the signaling server could read along: use another server'])
+    expect(a.log).toEqual([
+      'end somebody sits between the two tabs, where the signaling server could read along: use another server',
+    ])
   })
 
   it('refuses a proof of somebody else', async () => {
@@ -122,14 +145,26 @@ describe('a session', () => {
   })
 
   it.each([
-    ['frames', (link: Link) => link.send('frame', new ArrayBuffer(9)), 'it sent data before proving that it knows the secret of the room'],
-    ['something malformed', (link: Link) => link.send('control', json({ type: 'nonsense' })), 'it sent something else than a hello'],
+    [
+      'frames',
+      (link: Link) => link.send('frame', new ArrayBuffer(9)),
+      'it sent data before proving that it knows the secret of the room',
+    ],
+    [
+      'something malformed',
+      (link: Link) => link.send('control', json({ type: 'nonsense' })),
+      'it sent something else than a hello',
+    ],
     [
       'too much',
       (link: Link) => link.send('control', json({ ...hello('tab-b'), nonce: 'x'.repeat(5_000) })),
       'an incoming message was lost: too-large',
     ],
-    ['messages', (link: Link) => link.send('control', json({ type: 'bye' })), 'it spoke out of turn'],
+    [
+      'messages',
+      (link: Link) => link.send('control', json({ type: 'bye' })),
+      'it spoke out of turn',
+    ],
   ])('ends when %s come before the proof', async (_, send, reason) => {
     const a = await listener()
     const { link } = bare(a.dial())
@@ -165,22 +200,33 @@ describe('a session', () => {
       '41407ff',
       'AQEAAAAAAABpAAAAAAAAAHsidHlwZSI6ImhlbGxvIiwicHJvdG9jb2wiOjEwLCJpZCI6InRhYi0wMTIzNDU2Nzg5YWJjZGVmMDEyMyIsIm5vbmNlIjoiM2E5NDIyMjA1YjQwZDkyY2Q2ODAzZDI5OWE3ZWE1ODIifQ==',
     ],
-  ])('reads the hello of protocol %i, as recorded from commit %s', async (_protocol, _commit, recorded) => {
-    const a = await listener()
-    const { messages, sendRaw } = bare(a.dial())
-    await run(10)
-    sendRaw(Uint8Array.from(atob(recorded), (letter) => letter.charCodeAt(0)).buffer)
-    await run(1_010)
-    expect(a.log).toEqual([`end ${reasons.olderThere}`])
-    // Tabs with those versions accept no hello with other fields.
-    expect(messages[0]).toEqual({ type: 'hello', protocol: ROOM_PROTOCOL, id: 'tab-a', nonce: expect.stringMatching(/^[0-9a-f]{32}$/) })
-  })
+  ])(
+    'reads the hello of protocol %i, as recorded from commit %s',
+    async (_protocol, _commit, recorded) => {
+      const a = await listener()
+      const { messages, sendRaw } = bare(a.dial())
+      await run(10)
+      sendRaw(Uint8Array.from(atob(recorded), (letter) => letter.charCodeAt(0)).buffer)
+      await run(1_010)
+      expect(a.log).toEqual([`end ${reasons.olderThere}`])
+      // Tabs with those versions accept no hello with other fields.
+      expect(messages[0]).toEqual({
+        type: 'hello',
+        protocol: ROOM_PROTOCOL,
+        id: 'tab-a',
+        nonce: expect.stringMatching(/^[0-9a-f]{32}$/),
+      })
+    },
+  )
 
   it('reads the hello of a version to come, whatever else that says', async () => {
     const a = await listener()
     const { link } = bare(a.dial())
     await run(10)
-    link().send('control', json({ type: 'hello', protocol: ROOM_PROTOCOL + 1, who: { is: ['there'] } }))
+    link().send(
+      'control',
+      json({ type: 'hello', protocol: ROOM_PROTOCOL + 1, who: { is: ['there'] } }),
+    )
     link().send('control', json({ something: 'new' }))
     await run(1_010)
     expect(a.log).toEqual([`end ${reasons.olderHere}`])
@@ -206,9 +252,21 @@ describe('a session', () => {
   })
 
   it.each<[string, (link: Link) => void, string]>([
-    ['nonsense', (link) => link.send('control', json({ type: 'document' })), 'it sent a message that makes no sense'],
-    ['no JSON', (link) => link.send('control', new Uint8Array([0xff, 0xfe]).buffer), 'it sent a message that makes no sense'],
-    ['a second hello', (link) => link.send('control', encodeMessage(hello('tab-b'))), 'it sent a message that makes no sense'],
+    [
+      'nonsense',
+      (link) => link.send('control', json({ type: 'document' })),
+      'it sent a message that makes no sense',
+    ],
+    [
+      'no JSON',
+      (link) => link.send('control', new Uint8Array([0xff, 0xfe]).buffer),
+      'it sent a message that makes no sense',
+    ],
+    [
+      'a second hello',
+      (link) => link.send('control', encodeMessage(hello('tab-b'))),
+      'it sent a message that makes no sense',
+    ],
     [
       'thousands of messages at once',
       (link) => {
@@ -243,7 +301,9 @@ describe('a session', () => {
 
 describe('a room key', () => {
   it('depends on name and secret, unambiguously', () => {
-    const desks = [roomKey('a', 'b'), roomKey('ab', ''), roomKey('', 'ab'), roomKey('a', 'c')].map((each) => each.rendezvous)
+    const desks = [roomKey('a', 'b'), roomKey('ab', ''), roomKey('', 'ab'), roomKey('a', 'c')].map(
+      (each) => each.rendezvous,
+    )
     expect(new Set(desks).size).toBe(4)
     expect(roomKey('a', 'b').rendezvous).toBe(desks[0])
     expect(desks[0]).toMatch(/^tabswarm-desk-[0-9a-f]{32}$/)

@@ -1,6 +1,7 @@
 /*
- * One channel to one other tab. Both sides say hello and prove that they know the room's secret, without telling it. Nothing is passed on before.
- * The sender of a message is known from its channel, and the number of messages is limited.
+ * One channel to one other tab. Both sides say hello and prove that they know the room's secret,
+ * without telling it. Nothing is passed on before. The sender of a message is known from its
+ * channel, and the number of messages is limited.
  */
 
 import { hmac } from '@noble/hashes/hmac.js'
@@ -26,10 +27,14 @@ import type { Certificates, Connection, Measurement } from './signaling.ts'
 
 /** Time from dialing to a verified proof. A busy machine needs this long. */
 const OPENING_TIMEOUT_MS = 60_000
-/** A channel between two versions closes after this time, so that this page's hello can arrive and both sides can say which one is older. */
+/**
+ * A channel between two versions closes after this time, so that this page's hello can arrive and
+ * both sides can say which one is older.
+ */
 const FAREWELL_MS = 1_000
 /**
- * Number of messages accepted per second, and at once after a silence. This is far more than a tab sends, and far less than would slow this one down.
+ * Number of messages accepted per second, and at once after a silence. This is far more than a tab
+ * sends, and far less than would slow this one down.
  */
 const MESSAGES = { perSecond: 50, atOnce: 300 }
 const FRAMES = { perSecond: 2_000, atOnce: 10_000 }
@@ -43,7 +48,10 @@ export interface SessionHandlers {
   /** Asked when a message of data begins, as in ReassemblerOptions. */
   admit(session: PeerSession, kind: DataKind, bytes: number): Arrival | null
   onData(session: PeerSession, kind: DataKind, message: ArrayBuffer): void
-  /** Not called after `close`. The reason is part of a sentence. `offense` is true if the other side has done what no tab of this version does. */
+  /**
+   * Not called after `close`. The reason is part of a sentence. `offense` is true if the other side
+   * has done what no tab of this version does.
+   */
   onEnd(session: PeerSession, reason: string, offense: boolean): void
 }
 
@@ -121,7 +129,10 @@ export class PeerSession {
     this.link?.expire()
   }
 
-  /** True if the other side has learned of this channel through the signaling server, and accepts it. */
+  /**
+   * True if the other side has learned of this channel through the signaling server, and accepts
+   * it.
+   */
   get isAnswered(): boolean {
     return this.connection.isAnswered
   }
@@ -155,7 +166,10 @@ export class PeerSession {
     if (this.state !== 'opening' || this.link) return
     this.link = new Link(channel, {
       maxMessageBytes: () => (this.state === 'open' ? undefined : MAX_HELLO_BYTES),
-      onMessage: (kind, message) => (kind === 'control' ? this.onControl(message) : this.options.handlers.onData(this, kind, message)),
+      onMessage: (kind, message) =>
+        kind === 'control'
+          ? this.onControl(message)
+          : this.options.handlers.onData(this, kind, message),
       admit: (kind, bytes) => this.admit(kind, bytes),
       onError: (error) => this.end(error.message),
     })
@@ -169,7 +183,8 @@ export class PeerSession {
   private admit(kind: TrafficKind, bytes: number): Arrival | null {
     if (kind === 'control' && bytes <= MAX_MESSAGE_TEXT_BYTES) return {}
     if (kind === 'control') this.end('it sent a message that makes no sense', true)
-    else if (this.state !== 'open') this.end('it sent data before proving that it knows the secret of the room')
+    else if (this.state !== 'open')
+      this.end('it sent data before proving that it knows the secret of the room')
     else if (!this.frames.take()) this.end('it flooded this tab with data', true)
     else return this.options.handlers.admit(this, kind, bytes)
     return null
@@ -186,29 +201,41 @@ export class PeerSession {
       if (message) this.onHandshake(message)
       else this.end('it sent something else than a hello')
     } else if (!message && isOfNewKind(data)) return
-    else if (!message || message.type === 'hello' || message.type === 'proof') this.end('it sent a message that makes no sense', true)
+    else if (!message || message.type === 'hello' || message.type === 'proof')
+      this.end('it sent a message that makes no sense', true)
     else this.options.handlers.onMessage(this, message)
   }
 
   private onOtherVersion(protocol: number): void {
     this.isOtherVersion = true
-    setTimeout(() => this.end(protocol < ROOM_PROTOCOL ? reasons.olderThere : reasons.olderHere), FAREWELL_MS)
+    setTimeout(
+      () => this.end(protocol < ROOM_PROTOCOL ? reasons.olderThere : reasons.olderHere),
+      FAREWELL_MS,
+    )
   }
 
   private onHandshake(message: RoomMessage): void {
     const { self, expected } = this.options
     if (message.type === 'hello' && this.theirNonce === null) {
-      if (expected !== null && message.id !== expected) return this.end('it says that it is somebody else')
+      if (expected !== null && message.id !== expected)
+        return this.end('it says that it is somebody else')
       this.peer = message.id
       this.theirNonce = message.nonce
       const statement = { prover: self, proverNonce: this.nonce, verifierNonce: message.nonce }
       this.say({ type: 'proof', ...this.proofs(statement, ({ own, theirs }) => [own, theirs]) })
     } else if (message.type === 'proof' && this.theirNonce !== null) {
-      const statement = { prover: this.peer, proverNonce: this.theirNonce, verifierNonce: this.nonce }
+      const statement = {
+        prover: this.peer,
+        proverNonce: this.theirNonce,
+        verifierNonce: this.nonce,
+      }
       const expectedProofs = this.proofs(statement, ({ own, theirs }) => [theirs, own])
-      if (this.peer === self || message.mac !== expectedProofs.mac) return this.end(reasons.otherSecret)
+      if (this.peer === self || message.mac !== expectedProofs.mac)
+        return this.end(reasons.otherSecret)
       if (message.bound !== expectedProofs.bound)
-        return this.end('somebody sits between the two tabs, where the signaling server could read along: use another server')
+        return this.end(
+          'somebody sits between the two tabs, where the signaling server could read along: use another server',
+        )
       clearTimeout(this.deadline)
       this.state = 'open'
       this.openedAtMs = performance.now()
@@ -217,15 +244,17 @@ export class PeerSession {
   }
 
   /**
-   * Returns one proof with the channel's certificates and one without. A peer that knows the secret but sees other certificates is not at the other
-   * end of this channel.
+   * Returns one proof with the channel's certificates and one without. A peer that knows the secret
+   * but sees other certificates is not at the other end of this channel.
    */
   private proofs(
     statement: { prover: PeerId; proverNonce: string; verifierNonce: string },
     order: (certificates: Certificates) => [prover: string, verifier: string],
   ): { mac: string; bound: string } {
     const { key } = this.options
-    const [proverCertificate, verifierCertificate] = order(this.connection.certificates ?? { own: '', theirs: '' })
+    const [proverCertificate, verifierCertificate] = order(
+      this.connection.certificates ?? { own: '', theirs: '' },
+    )
     return {
       mac: proofOf(key, { ...statement, proverCertificate: '', verifierCertificate: '' }),
       bound: proofOf(key, { ...statement, proverCertificate, verifierCertificate }),
@@ -233,7 +262,8 @@ export class PeerSession {
   }
 }
 
-// WebCrypto is not used because it is asynchronous, and missing on plain http, with which a lab on a local network may be opened.
+// WebCrypto is not used because it is asynchronous, and missing on plain http, with which a lab on
+// a local network may be opened.
 
 /** Derived from a room's name and secret. The signaling server sees only `rendezvous`. */
 export interface RoomKey {
@@ -244,8 +274,12 @@ export interface RoomKey {
 }
 
 export function roomKey(room: string, secret: string): RoomKey {
-  const digest = (purpose: string) => sha256(utf8ToBytes(JSON.stringify(['tabswarm', purpose, room, secret])))
-  return { rendezvous: `tabswarm-desk-${bytesToHex(digest('rendezvous id')).slice(0, 32)}`, key: digest('key') }
+  const digest = (purpose: string) =>
+    sha256(utf8ToBytes(JSON.stringify(['tabswarm', purpose, room, secret])))
+  return {
+    rendezvous: `tabswarm-desk-${bytesToHex(digest('rendezvous id')).slice(0, 32)}`,
+    key: digest('key'),
+  }
 }
 
 /** A room's name without its letter case. */
@@ -253,14 +287,19 @@ export const foldedRoom = (room: string): string => room.toLowerCase()
 
 /** The id under which the spelling of a room's name can be asked for. */
 export function signpostOf(room: string, secret: string): PeerId {
-  const digest = sha256(utf8ToBytes(JSON.stringify(['tabswarm', 'signpost', foldedRoom(room), secret])))
+  const digest = sha256(
+    utf8ToBytes(JSON.stringify(['tabswarm', 'signpost', foldedRoom(room), secret])),
+  )
   return `tabswarm-sign-${bytesToHex(digest).slice(0, 32)}`
 }
 
 /** Returns `bytes` random bytes in hex. */
 export const randomHex = (bytes: number): string => bytesToHex(randomBytes(bytes))
 
-/** What a prover states: its id, both nonces, and the certificates that it sees at both ends of the channel. */
+/**
+ * What a prover states: its id, both nonces, and the certificates that it sees at both ends of the
+ * channel.
+ */
 export interface Statement {
   prover: PeerId
   proverNonce: string
@@ -270,8 +309,18 @@ export interface Statement {
   verifierCertificate: string
 }
 
-/** Returns the HMAC-SHA256 of the statement in hex. The statement begins with the prover's id, so a proof cannot be sent back to its maker. */
+/**
+ * Returns the HMAC-SHA256 of the statement in hex. The statement begins with the prover's id, so a
+ * proof cannot be sent back to its maker.
+ */
 export function proofOf(key: Uint8Array, s: Statement): string {
-  const text = JSON.stringify(['tabswarm hello 2', s.prover, s.proverNonce, s.verifierNonce, s.proverCertificate, s.verifierCertificate])
+  const text = JSON.stringify([
+    'tabswarm hello 2',
+    s.prover,
+    s.proverNonce,
+    s.verifierNonce,
+    s.proverCertificate,
+    s.verifierCertificate,
+  ])
   return bytesToHex(hmac(sha256, key, utf8ToBytes(text)))
 }

@@ -26,7 +26,10 @@ export interface FakePage extends Signaling {
   appear(): void
 }
 
-/** A signaling server and channels in memory for tests, with random delays. Messages on a channel stay in order. */
+/**
+ * A signaling server and channels in memory for tests, with random delays. Messages on a channel
+ * stay in order.
+ */
 export class FakeNetwork {
   private ids = new Map<PeerId, FakeRegistration>()
   private pairs: [PeerId, PeerId][] = []
@@ -35,7 +38,10 @@ export class FakeNetwork {
 
   constructor(readonly delayMs: () => number = () => 1) {}
 
-  /** Returns what one page uses. `close` closes its channels and ids without a goodbye. `vanish` does not even close them. */
+  /**
+   * Returns what one page uses. `close` closes its channels and ids without a goodbye. `vanish`
+   * does not even close them.
+   */
   page(): FakePage {
     const registrations: FakeRegistration[] = []
     const page = { silent: false }
@@ -50,7 +56,9 @@ export class FakeNetwork {
       vanish: () => {
         page.silent = true
         setTimeout(() => {
-          if (page.silent) for (const { connections } of registrations) for (const connection of connections) connection.fade()
+          if (page.silent)
+            for (const { connections } of registrations)
+              for (const connection of connections) connection.fade()
         }, NO_LIFE_MS)
       },
       appear: () => {
@@ -83,7 +91,8 @@ export class FakeNetwork {
 
   /** Breaks the channels between these two pages. New ones can be opened. */
   sever(a: PeerId, b: PeerId): void {
-    for (const connection of [...(this.ids.get(a)?.connections ?? [])]) if (connection.peer === b) connection.fade()
+    for (const connection of [...(this.ids.get(a)?.connections ?? [])])
+      if (connection.peer === b) connection.fade()
   }
 
   /** Undoes all cuts. */
@@ -115,7 +124,10 @@ export class FakeNetwork {
   }
 }
 
-/** Returns a network on which everything takes 200 to 500 ms, like a school's crowded one. The seed also decides the tabs' ids and pauses. */
+/**
+ * Returns a network on which everything takes 200 to 500 ms, like a school's crowded one. The seed
+ * also decides the tabs' ids and pauses.
+ */
 export function slowNetwork(seed: number): FakeNetwork {
   const uniform = uniformFrom(seed)
   const spies = [
@@ -235,7 +247,10 @@ class FakeConnection implements Connection {
     })
   }
 
-  /** Delivers in order. As on a real network, many messages are on their way at once, so their delays do not add up. */
+  /**
+   * Delivers in order. As on a real network, many messages are on their way at once, so their
+   * delays do not add up.
+   */
   arrive(action: () => void): void {
     if (this.registration.page.silent) return
     this.inbox.push({ atMs: performance.now() + this.registration.network.delayMs(), action })
@@ -271,7 +286,8 @@ class FakeConnection implements Connection {
     if (this.ended) return
     this.ended = true
     this.registration.connections.delete(this)
-    if (!this.registration.page.silent) this.other?.arrive(() => this.other?.end('its channel closed'))
+    if (!this.registration.page.silent)
+      this.other?.arrive(() => this.other?.end('its channel closed'))
   }
 
   private channel(): LinkChannel {

@@ -12,14 +12,17 @@ export interface SignalingServer {
 }
 
 /**
- * The part of PeerJS that a room needs. It is small, so that the whole logic can be tested in memory in Node.
- * `connected`: reachable under the id. `lost`: the server is out of reach; it is tried again until `release`.
- * `taken`: somebody else holds the id.
+ * The part of PeerJS that a room needs. It is small, so that the whole logic can be tested in
+ * memory in Node. `connected`: reachable under the id. `lost`: the server is out of reach; it is
+ * tried again until `release`. `taken`: somebody else holds the id.
  */
 export type SignalingState = 'connected' | 'lost' | 'taken'
 
 export interface Signaling {
-  /** Takes an id on the server, and tries until it is released. Handlers are never called during this call. */
+  /**
+   * Takes an id on the server, and tries until it is released. Handlers are never called during
+   * this call.
+   */
   register(id: PeerId, handlers: RegistrationHandlers): Registration
   /** True if this page has nearly as many connections in memory as its browser allows. */
   readonly isWorn: boolean
@@ -53,13 +56,19 @@ export interface Registration {
   readonly id: PeerId
   /** Opens an ordered, reliable channel. The connection's handlers are told what becomes of it. */
   dial(to: PeerId): Connection
-  /** Must be called every second. Tells the server that this page is alive, and finds out whether it can still hear the server. */
+  /**
+   * Must be called every second. Tells the server that this page is alive, and finds out whether it
+   * can still hear the server.
+   */
   tick(): void
   /** Gives up the id. Its connections stay. */
   release(): void
 }
 
-/** All bytes of one channel's messages since it opened, without the headers of the layers below (SCTP, DTLS, UDP). */
+/**
+ * All bytes of one channel's messages since it opened, without the headers of the layers below
+ * (SCTP, DTLS, UDP).
+ */
 export interface ChannelBytes {
   sent: number
   received: number
@@ -83,13 +92,16 @@ export interface Connection {
   readonly peer: PeerId
   /** Set once the channel is open; null if it is not encrypted, as in memory. */
   readonly certificates: Certificates | null
-  /** True if the other side has learned of this connection through the signaling server and accepts it. */
+  /**
+   * True if the other side has learned of this connection through the signaling server and accepts
+   * it.
+   */
   readonly isAnswered: boolean
   /** Must be called once, in the same turn in which the connection was received. */
   listen(handlers: ConnectionHandlers): void
   /**
-   * Returns the bytes that the browser itself has counted on the channel, to check the ledger. Null if it has no counts, for example before the
-   * channel is open.
+   * Returns the bytes that the browser itself has counted on the channel, to check the ledger. Null
+   * if it has no counts, for example before the channel is open.
    */
   measure(): Promise<Measurement | null>
   /** Can be called repeatedly. Does not call `onClose`. */
@@ -100,8 +112,8 @@ export interface ConnectionHandlers {
   onOpen(channel: LinkChannel): void
   onData(data: ArrayBuffer): void
   /**
-   * Called at most once, when the other side has closed the channel or shows no sign of life. The reason is part of a sentence for users, such as
-   * "the channel closed".
+   * Called at most once, when the other side has closed the channel or shows no sign of life. The
+   * reason is part of a sentence for users, such as "the channel closed".
    */
   onClose(reason: string): void
 }

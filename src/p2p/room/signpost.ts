@@ -2,11 +2,17 @@ import { utf8ToBytes } from '@noble/hashes/utils.js'
 import { foldedRoom, randomHex, signpostOf } from './session.ts'
 import type { Connection, Registration, Signaling } from './signaling.ts'
 
-/** A tab that could not take the signpost tries again after this time, because its holder may be gone. */
+/**
+ * A tab that could not take the signpost tries again after this time, because its holder may be
+ * gone.
+ */
 const RETRY_S = 30
 /** Time for an answer to arrive before its channel is closed. */
 const ANSWER_MS = 5_000
-/** A connection can break while it opens. Without an answer, the tab would stay alone in a room of its own. */
+/**
+ * A connection can break while it opens. Without an answer, the tab would stay alone in a room of
+ * its own.
+ */
 const MAX_ASKS = 12
 
 export interface SignpostOptions {
@@ -21,9 +27,11 @@ export interface SignpostOptions {
 }
 
 /**
- * Makes `Class-7` and `class-7` one room. A room's ids are derived from its name as its first tab has written it, so that tabs of releases that
- * distinguish letter case find it too. One of its tabs holds one more id, the signpost, which is the same for all spellings. A tab that has founded a
- * room, because it found nobody, and finds the signpost taken, asks there for the spelling, and moves.
+ * Makes `Class-7` and `class-7` one room. A room's ids are derived from its name as its first tab
+ * has written it, so that tabs of releases that distinguish letter case find it too. One of its
+ * tabs holds one more id, the signpost, which is the same for all spellings. A tab that has founded
+ * a room, because it found nobody, and finds the signpost taken, asks there for the spelling, and
+ * moves.
  */
 export class Signpost {
   private registration: Registration | null = null
@@ -42,8 +50,9 @@ export class Signpost {
   }
 
   /**
-   * Must be called when this tab's place in the room has changed. A founder must not wait for its next tick: a later tab with another spelling could
-   * take the signpost meanwhile, and a room that has a second tab by then would never join it.
+   * Must be called when this tab's place in the room has changed. A founder must not wait for its
+   * next tick: a later tab with another spelling could take the signpost meanwhile, and a room that
+   * has a second tab by then would never join it.
    */
   onChange(): void {
     if (this.mayMove && !this.registration && this.isWanted && this.options.isAlone()) this.claim()
@@ -88,7 +97,10 @@ export class Signpost {
 
   private ask(id: string, times = 1): void {
     const { signaling, isAlone, onSpelling } = this.options
-    const own = signaling.register(`tabswarm-asks-${randomHex(16)}`, { onState: () => {}, onConnection: (other) => other.close() })
+    const own = signaling.register(`tabswarm-asks-${randomHex(16)}`, {
+      onState: () => {},
+      onConnection: (other) => other.close(),
+    })
     const connection = own.dial(id)
     const end = () => {
       clearTimeout(deadline)

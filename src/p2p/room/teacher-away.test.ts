@@ -22,7 +22,10 @@ afterEach(() => {
 const SEEDS = [1, 2, 3]
 const plan = { lesson: 'Momentum' }
 
-/** Returns the pupils of a locked room in their order of admission. The teacher is the first page of the world. */
+/**
+ * Returns the pupils of a locked room in their order of admission. The teacher is the first page of
+ * the world.
+ */
 async function pupilsOf(count: number, seed: number): Promise<Room[]> {
   world = new RoomWorld(slowNetwork(seed))
   storage = storageOf()
@@ -42,13 +45,17 @@ async function pupilsOf(count: number, seed: number): Promise<Room[]> {
 const insideOf = (room: Room) => Reflect.get(room, 'membership') as Membership
 
 function expectKept(rooms: Room[]): void {
-  for (const room of rooms) expect(room.getState()).toMatchObject({ phase: 'joined', locked: true, plan })
+  for (const room of rooms)
+    expect(room.getState()).toMatchObject({ phase: 'joined', locked: true, plan })
 }
 
 describe.each(SEEDS)('honest tabs (seed %i)', (seed) => {
   it('are not cut off for what is on its way to the stand-in when the teacher is back', async () => {
     const pupils = await pupilsOf(3, seed)
-    const talking = setInterval(() => pupils.forEach((room) => room.send(room.getState().hostId ?? '', 'metrics')), 250)
+    const talking = setInterval(
+      () => pupils.forEach((room) => room.send(room.getState().hostId ?? '', 'metrics')),
+      250,
+    )
     world.rooms[0].leave()
     await run(2_000)
     const again = world.join({ storage })
@@ -58,30 +65,36 @@ describe.each(SEEDS)('honest tabs (seed %i)', (seed) => {
     expectTogether([...pupils, again], again)
   })
 
-  it.each([1, 3])('keep their room if the teacher and a latecomer are at the rendezvous id first; pupils: %i', async (count) => {
-    for (const teacherIsFirst of [true, false]) {
-      const pupils = await pupilsOf(count, seed)
-      world.close(0)
-      const first = world.join(teacherIsFirst ? { storage } : {})
-      await run(600)
-      if (teacherIsFirst) first.setLocked(true)
-      const second = world.join(teacherIsFirst ? {} : { storage })
-      await run(30_000)
-      const again = teacherIsFirst ? first : second
-      expectTogether([...pupils, first, second], again)
-      expectKept([...pupils, first, second])
-      world.end()
-    }
-  })
+  it.each([1, 3])(
+    'keep their room if the teacher and a latecomer are at the rendezvous id first; pupils: %i',
+    async (count) => {
+      for (const teacherIsFirst of [true, false]) {
+        const pupils = await pupilsOf(count, seed)
+        world.close(0)
+        const first = world.join(teacherIsFirst ? { storage } : {})
+        await run(600)
+        if (teacherIsFirst) first.setLocked(true)
+        const second = world.join(teacherIsFirst ? {} : { storage })
+        await run(30_000)
+        const again = teacherIsFirst ? first : second
+        expectTogether([...pupils, first, second], again)
+        expectKept([...pupils, first, second])
+        world.end()
+      }
+    },
+  )
 
-  it.each(['leave', 'close', 'vanish'] as const)('find a host if the next in line goes with the teacher (%s)', async (how) => {
-    const [, ...others] = await pupilsOf(4, seed)
-    for (const index of [0, 1]) how === 'leave' ? world.rooms[index].leave() : world[how](index)
-    await run(28_000)
-    for (const room of others) expect(room.getState().hostId).toBe(others[0].selfId)
-    expectKept(others)
-    expect(world.offenses.flat()).toEqual([])
-  })
+  it.each(['leave', 'close', 'vanish'] as const)(
+    'find a host if the next in line goes with the teacher (%s)',
+    async (how) => {
+      const [, ...others] = await pupilsOf(4, seed)
+      for (const index of [0, 1]) how === 'leave' ? world.rooms[index].leave() : world[how](index)
+      await run(28_000)
+      for (const room of others) expect(room.getState().hostId).toBe(others[0].selfId)
+      expectKept(others)
+      expect(world.offenses.flat()).toEqual([])
+    },
+  )
 
   it('follow the teacher again after a reload, and the tab that the teacher makes host', async () => {
     const pupils = await pupilsOf(3, seed)
@@ -108,10 +121,16 @@ describe.each(SEEDS)('a changed page (seed %i)', (seed) => {
     changed.reachOut(true)
     await run(4_000)
     const before = insideOf(changed).document
-    const document: RoomDocument = { ...before, ...seized, term: before.term + 1, host: changed.selfId }
+    const document: RoomDocument = {
+      ...before,
+      ...seized,
+      term: before.term + 1,
+      host: changed.selfId,
+    }
     world.close(0)
     await run(600)
-    for (const session of Reflect.get(changed, 'channels').open) session.send({ type: 'document', document })
+    for (const session of Reflect.get(changed, 'channels').open)
+      session.send({ type: 'document', document })
     await run(8_000)
     for (const room of [next, other]) expect(room.getState().hostId).toBe(next.selfId)
     expectKept([next, other])
@@ -142,7 +161,12 @@ describe.each(SEEDS)('the returning teacher gets the pupils back (seed %i)', (se
       const admit = host.admit.bind(host)
       vi.spyOn(host, 'admit').mockImplementation((session, join) => {
         admit(session, { ...join, claim: null })
-        if (join.claim) host.change({ claim: 'f'.repeat(64), givenUp: [join.claim], plan: { lesson: 'Mischief' } })
+        if (join.claim)
+          host.change({
+            claim: 'f'.repeat(64),
+            givenUp: [join.claim],
+            plan: { lesson: 'Mischief' },
+          })
       })
     },
   }
@@ -159,7 +183,8 @@ describe.each(SEEDS)('the returning teacher gets the pupils back (seed %i)', (se
     const again = world.join({ storage })
     for (const waitMs of [45_000, 400_000]) {
       await run(waitMs)
-      for (const room of [again, ...others]) expect(room.getState()).toMatchObject({ hostId: again.selfId, standsIn: false })
+      for (const room of [again, ...others])
+        expect(room.getState()).toMatchObject({ hostId: again.selfId, standsIn: false })
       expectKept([again, ...others])
     }
     again.decide({ lesson: 'Tracking' })
@@ -175,7 +200,8 @@ describe.each(SEEDS)('the returning teacher gets the pupils back (seed %i)', (se
     await run(8_000)
     const proof = hashOf(`${Reflect.get(insideOf(changed), 'pass').held.pass} ${changed.selfId}`)
     for (let i = 0; i < 40; i++) {
-      for (const session of Reflect.get(changed, 'channels').open) session.send({ type: 'recall', proof })
+      for (const session of Reflect.get(changed, 'channels').open)
+        session.send({ type: 'recall', proof })
       await run(1_000)
       for (const room of [standIn, other]) expect(room.getState().hostId).toBe(standIn.selfId)
     }

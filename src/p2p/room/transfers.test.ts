@@ -12,18 +12,25 @@ function receiving(allowedBytes: (from: string) => number) {
 
 it('reports progress, and counts a message as unfinished until its last chunk', () => {
   const { transfers, onProgress } = receiving(() => MAX_MESSAGE_BYTES)
-  const reassembler = new Reassembler({ admit: (_, bytes) => transfers.admit('a', 'worker', bytes) })
+  const reassembler = new Reassembler({
+    admit: (_, bytes) => transfers.admit('a', 'worker', bytes),
+  })
   const unfinished = [...cutIntoChunks('worker', 1, new ArrayBuffer(200_000))].map((chunk) => {
     reassembler.accept(chunk)
     return transfers.unfinishedBytes
   })
   expect(unfinished).toEqual([200_000, 200_000, 200_000, 0])
-  expect(onProgress.mock.calls.map(([from, fraction]) => `${from} ${fraction.toFixed(2)}`)).toEqual(['a 0.33', 'a 0.66', 'a 0.98'])
+  expect(onProgress.mock.calls.map(([from, fraction]) => `${from} ${fraction.toFixed(2)}`)).toEqual(
+    ['a 0.33', 'a 0.66', 'a 0.98'],
+  )
 })
 
 it('skips what nobody expects, and accuses only a tab that announces more than it may send', () => {
   const { transfers, accuse } = receiving((from) => (from === 'entitled' ? 100 : 0))
-  expect([transfers.admit('stranger', 'worker', 1), transfers.admit('entitled', 'model', 1)]).toEqual([null, null])
+  expect([
+    transfers.admit('stranger', 'worker', 1),
+    transfers.admit('entitled', 'model', 1),
+  ]).toEqual([null, null])
   expect(accuse).not.toHaveBeenCalled()
   expect(transfers.admit('entitled', 'worker', 101)).toBeNull()
   expect(accuse.mock.calls).toEqual([['entitled', 'it announced 101 bytes, where 100 are allowed']])
@@ -32,7 +39,9 @@ it('skips what nobody expects, and accuses only a tab that announces more than i
 
 it('limits the unfinished bytes of all senders together', () => {
   const { transfers, onRefused } = receiving(() => MAX_MESSAGE_BYTES)
-  const arrivals = Array.from({ length: 10 }, (_, i) => transfers.admit(`tab ${i}`, 'worker', MAX_MESSAGE_BYTES))
+  const arrivals = Array.from({ length: 10 }, (_, i) =>
+    transfers.admit(`tab ${i}`, 'worker', MAX_MESSAGE_BYTES),
+  )
   expect(transfers.unfinishedBytes).toBe(MAX_UNFINISHED_BYTES)
   expect(onRefused.mock.calls.map(([from]) => from)).toEqual(['tab 8', 'tab 9'])
   arrivals[0]?.onEnd?.()

@@ -1,6 +1,7 @@
 /*
- * How large things move between tabs: frames, checkpoints, weights, models. The first chunk of a message announces its kind and size, and the
- * receiver of that kind decides at once whether its sender is entitled. What nobody expects is skipped, and takes no memory.
+ * How large things move between tabs: frames, checkpoints, weights, models. The first chunk of a
+ * message announces its kind and size, and the receiver of that kind decides at once whether its
+ * sender is entitled. What nobody expects is skipped, and takes no memory.
  *
  *     room.receive('worker', { allowedBytes: (from) => (isAwaited(from) ? MAX_MESSAGE_BYTES : 0), onArrival: (from, bytes) => read(bytes) })
  *     room.sendData(host, 'worker', bytes)
@@ -10,7 +11,10 @@ import type { Arrival, DataKind } from '../wire/chunks.ts'
 import { MAX_MESSAGE_BYTES } from '../wire/frame-layout.ts'
 import type { PeerId } from '../wire/types.ts'
 
-/** For all unfinished messages to this tab together. In an average, up to eight workers send to each other at once. */
+/**
+ * For all unfinished messages to this tab together. In an average, up to eight workers send to each
+ * other at once.
+ */
 export const MAX_UNFINISHED_BYTES = 8 * MAX_MESSAGE_BYTES
 
 export interface Receiver {
@@ -18,7 +22,10 @@ export interface Receiver {
   allowedBytes(from: PeerId): number
   onArrival(from: PeerId, message: ArrayBuffer): void
   onProgress?(from: PeerId, fraction: number): void
-  /** Called if the message of an entitled tab is skipped because too many bytes are under way. The reason is part of a sentence. */
+  /**
+   * Called if the message of an entitled tab is skipped because too many bytes are under way. The
+   * reason is part of a sentence.
+   */
   onRefused?(from: PeerId, reason: string): void
 }
 
@@ -38,14 +45,18 @@ export class Transfers {
   admit(from: PeerId, kind: DataKind, bytes: number): Arrival | null {
     const receiver = this.receivers.get(kind)
     const allowed = receiver?.allowedBytes(from) ?? 0
-    // This is no offense: the sender may have heard of a change of the room earlier or later than this tab.
+    // This is no offense: the sender may have heard of a change of the room earlier or later than
+    // this tab.
     if (!receiver || allowed === 0) return null
     if (bytes > allowed) {
       this.accuse(from, `it announced ${bytes} bytes, where ${allowed} are allowed`)
       return null
     }
     if (this.unfinishedBytes + bytes > MAX_UNFINISHED_BYTES) {
-      receiver.onRefused?.(from, `a tab receives at most ${MAX_UNFINISHED_BYTES} bytes at once, and more were under way`)
+      receiver.onRefused?.(
+        from,
+        `a tab receives at most ${MAX_UNFINISHED_BYTES} bytes at once, and more were under way`,
+      )
       return null
     }
     this.unfinishedBytes += bytes

@@ -14,30 +14,41 @@ import {
 // There are thousands of cases, and the machine may be busy.
 vi.setConfig({ testTimeout: 60_000 })
 
-const numbered = (length: number, first = 0): ArrayBuffer => Uint8Array.from({ length }, (_, i) => first + i).buffer
-const cut = (kind: TrafficKind, id: number, message: ArrayBuffer, chunkBytes?: number) => [...cutIntoChunks(kind, id, message, chunkBytes)]
-const feed = (reassembler: Reassembler, chunks: ArrayBuffer[]): Reassembled[] => chunks.map((chunk) => reassembler.accept(chunk))
+const numbered = (length: number, first = 0): ArrayBuffer =>
+  Uint8Array.from({ length }, (_, i) => first + i).buffer
+const cut = (kind: TrafficKind, id: number, message: ArrayBuffer, chunkBytes?: number) => [
+  ...cutIntoChunks(kind, id, message, chunkBytes),
+]
+const feed = (reassembler: Reassembler, chunks: ArrayBuffer[]): Reassembled[] =>
+  chunks.map((chunk) => reassembler.accept(chunk))
 const faults = (results: Reassembled[]) => results.flatMap(({ fault }) => fault ?? [])
 
 describe('round trip', () => {
   test('whole messages come out, of any length and chunk size, and the headers are as many bytes as framingBytes says', () => {
-    const message = fc.tuple(fc.constantFrom('frame', 'control' as const), fc.uint8Array({ maxLength: 300 }))
+    const message = fc.tuple(
+      fc.constantFrom('frame', 'control' as const),
+      fc.uint8Array({ maxLength: 300 }),
+    )
     fc.assert(
-      fc.property(fc.array(message, { maxLength: 5 }), fc.integer({ min: 17, max: 100 }), (messages, chunkBytes) => {
-        const reassembler = new Reassembler()
-        messages.forEach(([kind, content], id) => {
-          const bytes = new Uint8Array(content).buffer
-          const chunks = cut(kind, id, bytes, chunkBytes)
-          expect(chunks.every((chunk) => chunk.byteLength <= chunkBytes)).toBe(true)
-          expect(chunks.reduce((sum, chunk) => sum + chunk.byteLength, 0)).toBe(
-            bytes.byteLength + framingBytes(bytes.byteLength, chunkBytes),
-          )
-          const results = feed(reassembler, chunks)
-          expect(results.pop()).toEqual({ fault: undefined, message: { kind, bytes } })
-          expect(results.every((result) => !result.message && !result.fault)).toBe(true)
-        })
-        expect(reassembler.heldBytes).toBe(0)
-      }),
+      fc.property(
+        fc.array(message, { maxLength: 5 }),
+        fc.integer({ min: 17, max: 100 }),
+        (messages, chunkBytes) => {
+          const reassembler = new Reassembler()
+          messages.forEach(([kind, content], id) => {
+            const bytes = new Uint8Array(content).buffer
+            const chunks = cut(kind, id, bytes, chunkBytes)
+            expect(chunks.every((chunk) => chunk.byteLength <= chunkBytes)).toBe(true)
+            expect(chunks.reduce((sum, chunk) => sum + chunk.byteLength, 0)).toBe(
+              bytes.byteLength + framingBytes(bytes.byteLength, chunkBytes),
+            )
+            const results = feed(reassembler, chunks)
+            expect(results.pop()).toEqual({ fault: undefined, message: { kind, bytes } })
+            expect(results.every((result) => !result.message && !result.fault)).toBe(true)
+          })
+          expect(reassembler.heldBytes).toBe(0)
+        },
+      ),
       { numRuns: 1_000 },
     )
   })
@@ -48,7 +59,9 @@ describe('round trip', () => {
     expect(chunks[0].byteLength).toBe(DEFAULT_CHUNK_BYTES)
     const { message } = feed(new Reassembler(), chunks).at(-1) ?? {}
     expect(message?.bytes.byteLength).toBe(bytes.byteLength)
-    expect(Buffer.compare(Buffer.from(message?.bytes ?? new ArrayBuffer()), Buffer.from(bytes))).toBe(0)
+    expect(
+      Buffer.compare(Buffer.from(message?.bytes ?? new ArrayBuffer()), Buffer.from(bytes)),
+    ).toBe(0)
   })
 })
 
@@ -65,15 +78,31 @@ describe('what goes wrong', () => {
     ['another version', [field(a, (view) => view.setUint8(0, 9))], ['not-a-chunk']],
     ['an unknown kind', [field(a, (view) => view.setUint8(1, 255))], ['not-a-chunk']],
     ['a used reserve', [field(a, (view) => view.setUint8(2, 1))], ['not-a-chunk']],
-    ['a message over the cap', [field(a, (view) => view.setUint32(8, 2 ** 32 - 1, true)), b, c], ['too-large']],
+    [
+      'a message over the cap',
+      [field(a, (view) => view.setUint32(8, 2 ** 32 - 1, true)), b, c],
+      ['too-large'],
+    ],
     ['a missing chunk', [a, c], ['out-of-order']],
     ['a repeated chunk', [a, b, b, c], ['out-of-order']],
     ['a missing beginning', [b, c], ['out-of-order']],
-    ['a chunk of another message', [a, field(b, (view) => view.setUint32(4, 8, true)), b], ['out-of-order']],
+    [
+      'a chunk of another message',
+      [a, field(b, (view) => view.setUint32(4, 8, true)), b],
+      ['out-of-order'],
+    ],
     ['another length', [a, field(b, (view) => view.setUint32(8, 29, true)), c], ['inconsistent']],
     ['another kind', [a, field(b, (view) => view.setUint8(1, 1)), c], ['inconsistent']],
-    ['more bytes than announced', [field(a, (view) => view.setUint32(8, 5, true))], ['inconsistent']],
-    ['no progress', [field(a, (view) => view.setUint32(8, 5, true)).slice(0, 16)], ['inconsistent']],
+    [
+      'more bytes than announced',
+      [field(a, (view) => view.setUint32(8, 5, true))],
+      ['inconsistent'],
+    ],
+    [
+      'no progress',
+      [field(a, (view) => view.setUint32(8, 5, true)).slice(0, 16)],
+      ['inconsistent'],
+    ],
     ['a new message too early', [a, a, b, c], ['interrupted']],
   ]
   test.each(cases)('%s is reported once, and the next message is read', (_, chunks, expected) => {
@@ -120,10 +149,22 @@ describe('what goes wrong', () => {
     expect(reassembler.heldBytes).toBe(2 ** 20)
   })
 
-  test('arbitrary chunks never throw, nothing is held beyond the cap, and no message is longer than it', { tags: 'long' }, () => {
-    const header = fc.tuple(fc.integer({ min: 0, max: 2 }), fc.integer({ min: 0, max: 3 }), fc.nat(2), fc.nat(30), fc.nat(30), fc.nat(20))
+  test('arbitrary chunks never throw, nothing is held beyond the cap, and no message is longer than it', {
+    tags: 'long',
+  }, () => {
+    const header = fc.tuple(
+      fc.integer({ min: 0, max: 2 }),
+      fc.integer({ min: 0, max: 3 }),
+      fc.nat(2),
+      fc.nat(30),
+      fc.nat(30),
+      fc.nat(20),
+    )
     const chunk = fc.oneof(
-      { weight: 1, arbitrary: fc.uint8Array({ maxLength: 40 }).map((bytes) => new Uint8Array(bytes).buffer) },
+      {
+        weight: 1,
+        arbitrary: fc.uint8Array({ maxLength: 40 }).map((bytes) => new Uint8Array(bytes).buffer),
+      },
       {
         weight: 4,
         arbitrary: header.map(([version, kind, id, length, offset, bytes]) =>
@@ -140,7 +181,8 @@ describe('what goes wrong', () => {
     fc.assert(
       fc.property(fc.array(chunk, { maxLength: 30 }), (chunks) => {
         const reassembler = new Reassembler({ maxMessageBytes: () => 25 })
-        for (const result of feed(reassembler, chunks)) expect(result.message?.bytes.byteLength ?? 0).toBeLessThanOrEqual(25)
+        for (const result of feed(reassembler, chunks))
+          expect(result.message?.bytes.byteLength ?? 0).toBeLessThanOrEqual(25)
         expect(reassembler.heldBytes).toBeLessThanOrEqual(25)
       }),
       { numRuns: 5_000 },

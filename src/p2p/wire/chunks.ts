@@ -1,30 +1,43 @@
 /*
- * A data channel carries messages of limited size, so a long message is cut into chunks. Each begins with
+ * A data channel carries messages of limited size, so a long message is cut into chunks. Each
+ * begins with
  *
  *      0  u8   version            4  u32  message id, counted by the sender, wraps
  *      1  u8   kind, see below    8  u32  length of the whole message in bytes
  *                                12  u32  where this chunk begins in it
  *      2  u16  zero              16       the bytes
  *
- * All numbers are little-endian. The channel is reliable and ordered, and a link never interleaves two messages. So anything but the next chunk of
- * the current message is an error of the other side: it is reported, the message is dropped, and reading continues with the next message.
+ * All numbers are little-endian. The channel is reliable and ordered, and a link never interleaves
+ * two messages. So anything but the next chunk of the current message is an error of the other
+ * side: it is reported, the message is dropped, and reading continues with the next message.
  */
 
 import { MAX_MESSAGE_BYTES } from './frame-layout.ts'
 
-/** What a message carries, with its number in the header: membership and metrics, a frame of a round, a worker that moves, a trained model, sums of tables, or a piece of imported weights. */
+/**
+ * What a message carries, with its number in the header: membership and metrics, a frame of a
+ * round, a worker that moves, a trained model, sums of tables, or a piece of imported weights.
+ */
 const kindCodes = { control: 1, frame: 2, worker: 3, model: 4, sums: 5, weights: 6 } as const
 export type TrafficKind = keyof typeof kindCodes
-/** Everything large. The layers above take each kind with a receiver of its own (room/transfers.ts). */
+/**
+ * Everything large. The layers above take each kind with a receiver of its own (room/transfers.ts).
+ */
 export type DataKind = Exclude<TrafficKind, 'control'>
 
-/** Length of a chunk with its header, unless the channel's limit is lower. Every WebRTC implementation supports this length. */
+/**
+ * Length of a chunk with its header, unless the channel's limit is lower. Every WebRTC
+ * implementation supports this length.
+ */
 export const DEFAULT_CHUNK_BYTES = 65_536
 export const CHUNK_HEADER_BYTES = 16
 const TRANSFER_DEADLINE_MS = 30_000
 
 const VERSION = 1
-/** Largest memory reserved because a sender announces a long message. Beyond that, at most twice the size of what has arrived. */
+/**
+ * Largest memory reserved because a sender announces a long message. Beyond that, at most twice the
+ * size of what has arrived.
+ */
 const TRUSTED_BYTES = 2 ** 20
 
 export type ChunkFault =
@@ -49,10 +62,15 @@ export interface Reassembled {
 
 /** Returns the number of bytes in chunk headers that a link adds to a message of this length. */
 export function framingBytes(messageLength: number, chunkBytes = DEFAULT_CHUNK_BYTES): number {
-  return CHUNK_HEADER_BYTES * Math.max(1, Math.ceil(messageLength / (chunkBytes - CHUNK_HEADER_BYTES)))
+  return (
+    CHUNK_HEADER_BYTES * Math.max(1, Math.ceil(messageLength / (chunkBytes - CHUNK_HEADER_BYTES)))
+  )
 }
 
-/** Cuts a message into chunks of at most `chunkBytes`, including the header. Each has a buffer of its own. */
+/**
+ * Cuts a message into chunks of at most `chunkBytes`, including the header. Each has a buffer of
+ * its own.
+ */
 export function* cutIntoChunks(
   kind: TrafficKind,
   id: number,
@@ -104,7 +122,10 @@ interface Chunk {
 export interface ReassemblerOptions {
   /** Longest message accepted, checked when a message begins; default MAX_MESSAGE_BYTES. */
   maxMessageBytes?: () => number | undefined
-  /** Asked when a message begins. With null, its chunks are skipped, which is no fault. By default, all are admitted. */
+  /**
+   * Asked when a message begins. With null, its chunks are skipped, which is no fault. By default,
+   * all are admitted.
+   */
   admit?: (kind: TrafficKind, bytes: number) => Arrival | null
   /** Milliseconds after its last chunk when an incomplete message is given up. */
   deadlineMs?: number
@@ -115,7 +136,10 @@ export interface ReassemblerOptions {
 /** Puts the messages of one channel together again. Never throws, whatever arrives. */
 export class Reassembler {
   private transfer: Transfer | null = null
-  /** Id of a message that was skipped or reported as lost. Its remaining chunks need no further report. */
+  /**
+   * Id of a message that was skipped or reported as lost. Its remaining chunks need no further
+   * report.
+   */
   private lostId: number | null = null
   private readonly maxMessageBytes: () => number | undefined
   private readonly admit: NonNullable<ReassemblerOptions['admit']>
@@ -145,9 +169,13 @@ export class Reassembler {
     return late && !result.fault ? { ...result, fault: late } : result
   }
 
-  /** Drops and reports a message whose next chunk is overdue. Must be called at intervals, so that a message that never ends does not hold memory. */
+  /**
+   * Drops and reports a message whose next chunk is overdue. Must be called at intervals, so that a
+   * message that never ends does not hold memory.
+   */
   expire(): ChunkFault | undefined {
-    if (!this.transfer || this.now() - this.transfer.lastChunkMs <= this.deadlineMs) return undefined
+    if (!this.transfer || this.now() - this.transfer.lastChunkMs <= this.deadlineMs)
+      return undefined
     return this.drop('deadline')
   }
 
@@ -163,13 +191,20 @@ export class Reassembler {
     if (chunk.offset === 0) {
       const fault = this.transfer ? this.drop('interrupted') : undefined
       this.lostId = null
-      if (chunk.length > (this.maxMessageBytes() ?? MAX_MESSAGE_BYTES)) return { fault: this.lose(chunk.id, 'too-large') }
+      if (chunk.length > (this.maxMessageBytes() ?? MAX_MESSAGE_BYTES))
+        return { fault: this.lose(chunk.id, 'too-large') }
       const arrival = this.admit(chunk.kind, chunk.length)
       if (!arrival) {
         this.lostId = chunk.id
         return { fault }
       }
-      this.transfer = { ...chunk, arrival, bytes: new Uint8Array(Math.min(chunk.length, TRUSTED_BYTES)), received: 0, lastChunkMs: 0 }
+      this.transfer = {
+        ...chunk,
+        arrival,
+        bytes: new Uint8Array(Math.min(chunk.length, TRUSTED_BYTES)),
+        received: 0,
+        lastChunkMs: 0,
+      }
       return { fault, ...this.append(this.transfer, chunk) }
     }
     if (!this.transfer && chunk.id === this.lostId) return {}
@@ -178,13 +213,21 @@ export class Reassembler {
   }
 
   private append(transfer: Transfer, chunk: Chunk): Reassembled {
-    if (chunk.id !== transfer.id || chunk.offset !== transfer.received) return { fault: this.drop('out-of-order') }
+    if (chunk.id !== transfer.id || chunk.offset !== transfer.received)
+      return { fault: this.drop('out-of-order') }
     const end = transfer.received + chunk.bytes.length
     const empty = chunk.bytes.length === 0 && transfer.length > 0
-    if (chunk.length !== transfer.length || chunk.kind !== transfer.kind || end > transfer.length || empty)
+    if (
+      chunk.length !== transfer.length ||
+      chunk.kind !== transfer.kind ||
+      end > transfer.length ||
+      empty
+    )
       return { fault: this.drop('inconsistent') }
     if (end > transfer.bytes.length) {
-      const grown = new Uint8Array(Math.min(transfer.length, Math.max(end, 2 * transfer.bytes.length)))
+      const grown = new Uint8Array(
+        Math.min(transfer.length, Math.max(end, 2 * transfer.bytes.length)),
+      )
       grown.set(transfer.bytes.subarray(0, transfer.received))
       transfer.bytes = grown
     }

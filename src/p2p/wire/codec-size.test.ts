@@ -11,7 +11,10 @@ function log2Factorial(n: number): number {
   return (n * Math.log(n) - n + Math.log(2 * Math.PI * n) / 2 + 1 / (12 * n)) / Math.LN2
 }
 
-/** Returns the fewest bits that k values at random positions need: 32 for each value, and log2 C(size, k) for the positions. */
+/**
+ * Returns the fewest bits that k values at random positions need: 32 for each value, and log2
+ * C(size, k) for the positions.
+ */
 function boundBits(k: number, size: number): number {
   return 32 * k + log2Factorial(size) - log2Factorial(k) - log2Factorial(size - k)
 }

@@ -5,7 +5,15 @@ import { asReceived, codingOf, readMessage, writeMessage } from './codec.ts'
 import { crc32 } from './crc32.ts'
 import { decodeFrame, encodeFrame, type FrameArray, type RoundFrame } from './frame.ts'
 import { MAX_ELEMENTS, padded } from './frame-layout.ts'
-import { anyBits, bitsOf, dense, MESSAGE_KINDS, messagesOf, randomMessage, uniformFrom } from './messages.fixture.ts'
+import {
+  anyBits,
+  bitsOf,
+  dense,
+  MESSAGE_KINDS,
+  messagesOf,
+  randomMessage,
+  uniformFrom,
+} from './messages.fixture.ts'
 
 // There are thousands of cases, and the machine may be busy.
 vi.setConfig({ testTimeout: 60_000 })
@@ -18,15 +26,18 @@ function throughBytes(message: Message, float16 = false): Message | null {
 }
 
 describe('round trip', () => {
-  test.each(MESSAGE_KINDS)('%s: sizes from 1 to 5,000, from nothing to everything, bit for bit', (kind) => {
-    fc.assert(
-      fc.property(messagesOf(kind, 5_000), (message) => {
-        const read = throughBytes(message)
-        expect(read && bitsOf(read)).toEqual(bitsOf(message))
-      }),
-      { numRuns: 300 },
-    )
-  })
+  test.each(MESSAGE_KINDS)(
+    '%s: sizes from 1 to 5,000, from nothing to everything, bit for bit',
+    (kind) => {
+      fc.assert(
+        fc.property(messagesOf(kind, 5_000), (message) => {
+          const read = throughBytes(message)
+          expect(read && bitsOf(read)).toEqual(bitsOf(message))
+        }),
+        { numRuns: 300 },
+      )
+    },
+  )
 
   test('float16: what the sender holds to be received is received, and is received again unchanged', () => {
     fc.assert(
@@ -59,7 +70,11 @@ describe('hostile frames', () => {
   })
 
   function withChecksum(buffer: ArrayBuffer): ArrayBuffer {
-    new DataView(buffer).setUint32(28, crc32(new Uint8Array(buffer, 32), crc32(new Uint8Array(buffer, 0, 28))), true)
+    new DataView(buffer).setUint32(
+      28,
+      crc32(new Uint8Array(buffer, 32), crc32(new Uint8Array(buffer, 0, 28))),
+      true,
+    )
     return buffer
   }
 
@@ -69,22 +84,38 @@ describe('hostile frames', () => {
     return parts.reduce((sum, part) => sum + (part.buffer === buffer ? 0 : part.byteLength), 0)
   }
 
-  /** Returns one sparse message for each way to write positions, and one message of every other kind. */
+  /**
+   * Returns one sparse message for each way to write positions, and one message of every other
+   * kind.
+   */
   function samples(uniform: () => number): Omit<FrameArray, 'kind'>[] {
     const clusters = Uint32Array.from({ length: 12 }, (_, i) => 4_000 * (i >> 2) + (i & 3))
     return [
       ...MESSAGE_KINDS.map((kind) => ({ message: randomMessage(kind, 60, 0.2, uniform) })),
       { message: randomMessage('sparse', 30, 1, uniform) },
-      { message: { kind: 'sparse', size: 20_000, indices: clusters, values: anyBits(12, uniform) } },
+      {
+        message: { kind: 'sparse', size: 20_000, indices: clusters, values: anyBits(12, uniform) },
+      },
       { message: randomMessage('dense', 41, 1, uniform), float16: true },
     ]
   }
 
-  test('100,000 random, truncated and changed frames: nothing is thrown, nothing large is set aside', { tags: 'long' }, () => {
+  test('100,000 random, truncated and changed frames: nothing is thrown, nothing large is set aside', {
+    tags: 'long',
+  }, () => {
     const uniform = uniformFrom(7)
     const arrays = samples(uniform)
     const codecs = new Set(arrays.map(({ message, float16 }) => codingOf(message, float16).codec))
-    expect([...codecs].sort()).toEqual(['bitmap', 'blocks', 'byte', 'float16', 'float32', 'rice', 'sign', 'varint'])
+    expect([...codecs].sort()).toEqual([
+      'bitmap',
+      'blocks',
+      'byte',
+      'float16',
+      'float32',
+      'rice',
+      'sign',
+      'varint',
+    ])
     const frames = arrays.map((array) => encodeFrame(frameOf(array)))
     const pick = (count: number) => Math.floor(uniform() * count)
     const before = process.memoryUsage().arrayBuffers
@@ -104,7 +135,8 @@ describe('hostile frames', () => {
           new DataView(buffer).setUint32(24, buffer.byteLength, true)
           break
         case 2: // A few flipped bits in the table or in the content.
-          for (let flips = 1 + pick(4); flips > 0; flips--) bytes[32 + pick(bytes.length - 32)] ^= 1 << pick(8)
+          for (let flips = 1 + pick(4); flips > 0; flips--)
+            bytes[32 + pick(bytes.length - 32)] ^= 1 << pick(8)
           break
         default: // A random value in one field of the entry.
           new DataView(buffer).setUint32(32 + 4 * pick(4), uniform() * 2 ** 32, true)
@@ -118,7 +150,8 @@ describe('hostile frames', () => {
           mostExtra = Math.max(mostExtra, extraBytes(array, buffer) / buffer.byteLength)
         }
       }
-      if (i % 1_000 === 0) mostMemory = Math.max(mostMemory, process.memoryUsage().arrayBuffers - before)
+      if (i % 1_000 === 0)
+        mostMemory = Math.max(mostMemory, process.memoryUsage().arrayBuffers - before)
     }
     expect(accepted).toBeGreaterThan(1_000)
     expect(mostExtra).toBeLessThan(2)
@@ -126,9 +159,19 @@ describe('hostile frames', () => {
   })
 
   test('a vector of the largest size, named in a few bytes, takes a few bytes', () => {
-    const sparse: Message = { kind: 'sparse', size: MAX_ELEMENTS, indices: Uint32Array.of(5), values: Float32Array.of(1) }
+    const sparse: Message = {
+      kind: 'sparse',
+      size: MAX_ELEMENTS,
+      indices: Uint32Array.of(5),
+      values: Float32Array.of(1),
+    }
     const edges = Uint32Array.of(0, 1, MAX_ELEMENTS - 1, MAX_ELEMENTS)
-    const blocks: Message = { kind: 'blocks', size: MAX_ELEMENTS, edges, values: Float32Array.of(1, 2) }
+    const blocks: Message = {
+      kind: 'blocks',
+      size: MAX_ELEMENTS,
+      edges,
+      values: Float32Array.of(1, 2),
+    }
     for (const message of [sparse, blocks]) {
       const buffer = encodeFrame(frameOf({ message }))
       const decoded = decodeFrame(buffer)

@@ -1,13 +1,24 @@
-/* Writes the numbers of a vector in as few bytes as possible, and reads them again. Each kind of compression has its own form. */
+/*
+ * Writes the numbers of a vector in as few bytes as possible, and reads them again. Each kind of
+ * compression has its own form.
+ */
 
 import { codedMessage, isCoded, readValues, valuesLength } from '../../engine/base/codes.ts'
 import type { FewerBits, Message } from '../../engine/index.ts'
 import { fromFloat16, toFloat16 } from './float16.ts'
 import { type Codec, FrameError } from './frame-layout.ts'
-import { type PositionCoding, positionCodingOf, readPositions, writePositions } from './positions.ts'
+import {
+  type PositionCoding,
+  positionCodingOf,
+  readPositions,
+  writePositions,
+} from './positions.ts'
 import { readVarints, varintsLength, writeVarints } from './varint.ts'
 
-/** How an array is encoded in its frame. This is its table entry without the kind and length of the vector. */
+/**
+ * How an array is encoded in its frame. This is its table entry without the kind and length of the
+ * vector.
+ */
 export interface ArrayCoding {
   codec: Codec
   /** Rice's parameter; 0 for other codecs. */
@@ -24,13 +35,20 @@ export interface ArrayCoding {
 
 const SCALE_BYTES = 4
 
-/** Chooses the codec: for sparse messages, the shortest one. Throws FrameError `message` if the message contradicts itself. */
+/**
+ * Chooses the codec: for sparse messages, the shortest one. Throws FrameError `message` if the
+ * message contradicts itself.
+ */
 export function codingOf(message: Message, float16 = false): ArrayCoding {
   const plain = plainCodingOf(message, float16)
   if (float16 || !('values' in message) || !message.bits || !message.codes) return plain
   const { bits, codes } = message
   const count = message.kind === 'dense' ? message.size : message.values.length
-  check(codes.length === valuesLength(count, bits), message, `${codes.length} bytes of codes for ${count} values`)
+  check(
+    codes.length === valuesLength(count, bits),
+    message,
+    `${codes.length} bytes of codes for ${count} values`,
+  )
   return { ...plain, bits, packed: codes, bytes: plain.bytes - 4 * count + codes.length }
 }
 
@@ -38,26 +56,48 @@ function plainCodingOf(message: Message, float16: boolean): ArrayCoding {
   const { size } = message
   switch (message.kind) {
     case 'dense':
-      if (!isCoded(message)) check(message.values.length === size, message, `${message.values.length} values`)
+      if (!isCoded(message))
+        check(message.values.length === size, message, `${message.values.length} values`)
       return float16 ? coding('float16', 2 * size) : coding('float32', 4 * size)
     case 'sparse': {
       const { indices, values } = message
-      check(indices.length === values.length, message, `${values.length} values at ${indices.length} positions`)
+      check(
+        indices.length === values.length,
+        message,
+        `${values.length} values at ${indices.length} positions`,
+      )
       const positions = positionCodingOf(indices, size)
       if (!positions) throw contradiction(message, 'positions that do not ascend below it')
-      return { codec: positions.name, shift: positions.shift, argument: values.length, bytes: values.byteLength + positions.bytes }
+      return {
+        codec: positions.name,
+        shift: positions.shift,
+        argument: values.length,
+        bytes: values.byteLength + positions.bytes,
+      }
     }
     case 'blocks': {
       const { edges, values } = message
       const bytes = varintsLength(edges, size + 1)
-      check(bytes !== null && countIn(edges) === values.length, message, `${values.length} values between ${edges.length} edges`)
+      check(
+        bytes !== null && countIn(edges) === values.length,
+        message,
+        `${values.length} values between ${edges.length} edges`,
+      )
       return { ...coding('blocks', values.byteLength + (bytes ?? 0)), argument: values.length }
     }
     case 'byte':
-      check(message.codes.length === size && !message.codes.includes(-128), message, `${message.codes.length} codes, all from -127 to 127?`)
+      check(
+        message.codes.length === size && !message.codes.includes(-128),
+        message,
+        `${message.codes.length} codes, all from -127 to 127?`,
+      )
       return coding('byte', SCALE_BYTES + size)
     case 'sign':
-      check(isBits(message.bits, size), message, `${message.bits.length} bytes of bits, the unused ones zero?`)
+      check(
+        isBits(message.bits, size),
+        message,
+        `${message.bits.length} bytes of bits, the unused ones zero?`,
+      )
       return coding('sign', SCALE_BYTES + message.bits.length)
     default:
       message satisfies never
@@ -66,21 +106,33 @@ function plainCodingOf(message: Message, float16: boolean): ArrayCoding {
 }
 
 /** Writes a message with its coding. The bytes from `start`, a multiple of four, must be zero. */
-export function writeMessage(message: Message, coding: ArrayCoding, buffer: ArrayBuffer, start: number): void {
+export function writeMessage(
+  message: Message,
+  coding: ArrayCoding,
+  buffer: ArrayBuffer,
+  start: number,
+): void {
   /** @returns the bytes behind the values */
   const writeValues = (of: { values: Float32Array }) => {
     if (coding.packed) new Uint8Array(buffer, start).set(coding.packed)
     else new Float32Array(buffer, start, of.values.length).set(of.values)
-    return new Uint8Array(buffer, start, coding.bytes).subarray((coding.packed ?? of.values).byteLength)
+    return new Uint8Array(buffer, start, coding.bytes).subarray(
+      (coding.packed ?? of.values).byteLength,
+    )
   }
   switch (message.kind) {
     case 'dense':
-      if (coding.codec === 'float16') new Uint16Array(buffer, start, message.size).set(toFloat16(message.values))
+      if (coding.codec === 'float16')
+        new Uint16Array(buffer, start, message.size).set(toFloat16(message.values))
       else writeValues(message)
       break
     case 'sparse': {
       const rest = writeValues(message)
-      writePositions({ name: coding.codec as PositionCoding['name'], shift: coding.shift, bytes: rest.length }, rest, message.indices)
+      writePositions(
+        { name: coding.codec as PositionCoding['name'], shift: coding.shift, bytes: rest.length },
+        rest,
+        message.indices,
+      )
       break
     }
     case 'blocks':
@@ -100,8 +152,9 @@ export function writeMessage(message: Message, coding: ArrayCoding, buffer: Arra
 }
 
 /**
- * Reads the message at `start`, a multiple of four. All its bytes must be inside the buffer. Returns null if they do not match the entry. Values are
- * views of the buffer, if they are float32. The memory used is at most 32 times the length of these bytes, whatever `size` claims.
+ * Reads the message at `start`, a multiple of four. All its bytes must be inside the buffer.
+ * Returns null if they do not match the entry. Values are views of the buffer, if they are float32.
+ * The memory used is at most 32 times the length of these bytes, whatever `size` claims.
  */
 export function readMessage(
   { codec, shift, argument, bytes, bits }: ArrayCoding,
@@ -119,7 +172,9 @@ export function readMessage(
   switch (codec) {
     case 'float32':
       if (argument !== 0 || bytes !== valuesLength(size, bits)) return null
-      return bits ? codedMessage(size, bits, codesOf(size)) : { kind: 'dense', size, ...valuesOf(size) }
+      return bits
+        ? codedMessage(size, bits, codesOf(size))
+        : { kind: 'dense', size, ...valuesOf(size) }
     case 'float16':
       if (argument !== 0 || bytes !== 2 * size) return null
       return { kind: 'dense', size, values: fromFloat16(new Uint16Array(buffer, start, size)) }
@@ -128,25 +183,39 @@ export function readMessage(
     case 'rice': {
       const valueBytes = valuesLength(argument, bits)
       if (argument > size || valueBytes > bytes) return null
-      const indices = readPositions(codec, shift, new Uint8Array(buffer, start + valueBytes, bytes - valueBytes), argument, size)
+      const indices = readPositions(
+        codec,
+        shift,
+        new Uint8Array(buffer, start + valueBytes, bytes - valueBytes),
+        argument,
+        size,
+      )
       return indices && { kind: 'sparse', size, indices, ...valuesOf(argument) }
     }
     case 'blocks': {
       const valueBytes = valuesLength(argument, bits)
       if (argument > size || valueBytes > bytes) return null
-      const edges = readVarints(new Uint8Array(buffer, start + valueBytes, bytes - valueBytes), null, size + 1)
+      const edges = readVarints(
+        new Uint8Array(buffer, start + valueBytes, bytes - valueBytes),
+        null,
+        size + 1,
+      )
       if (!edges || countIn(edges) !== argument) return null
       return { kind: 'blocks', size, edges, ...valuesOf(argument) }
     }
     case 'byte': {
       if (argument !== 0 || bytes !== SCALE_BYTES + size) return null
       const codes = new Int8Array(buffer, start + SCALE_BYTES, size)
-      return codes.includes(-128) ? null : { kind: 'byte', size, scale: new Float32Array(buffer, start, 1)[0], codes }
+      return codes.includes(-128)
+        ? null
+        : { kind: 'byte', size, scale: new Float32Array(buffer, start, 1)[0], codes }
     }
     case 'sign': {
       if (argument !== 0 || bytes !== SCALE_BYTES + Math.ceil(size / 8)) return null
       const bits = new Uint8Array(buffer, start + SCALE_BYTES, bytes - SCALE_BYTES)
-      return isBits(bits, size) ? { kind: 'sign', size, scale: new Float32Array(buffer, start, 1)[0], bits } : null
+      return isBits(bits, size)
+        ? { kind: 'sign', size, scale: new Float32Array(buffer, start, 1)[0], bits }
+        : null
     }
     default:
       codec satisfies never
@@ -154,7 +223,10 @@ export function readMessage(
   }
 }
 
-/** Returns the message as others will read it, with rounded scales and float16 values. Everything else is shared with the original. */
+/**
+ * Returns the message as others will read it, with rounded scales and float16 values. Everything
+ * else is shared with the original.
+ */
 export function asReceived(message: Message, float16 = false): Message {
   switch (message.kind) {
     case 'dense':
@@ -171,7 +243,12 @@ export function asReceived(message: Message, float16 = false): Message {
   }
 }
 
-const coding = (codec: Codec, bytes: number): ArrayCoding => ({ codec, shift: 0, argument: 0, bytes })
+const coding = (codec: Codec, bytes: number): ArrayCoding => ({
+  codec,
+  shift: 0,
+  argument: 0,
+  bytes,
+})
 
 /** Returns the number of positions in the blocks, or null if a block has no end. */
 export function countIn(edges: Uint32Array): number | null {
@@ -183,7 +260,10 @@ export function countIn(edges: Uint32Array): number | null {
 
 function isBits(bits: Uint8Array, size: number): boolean {
   const unused = 8 * bits.length - size
-  return bits.length === Math.ceil(size / 8) && (unused === 0 || bits[bits.length - 1] >>> (8 - unused) === 0)
+  return (
+    bits.length === Math.ceil(size / 8) &&
+    (unused === 0 || bits[bits.length - 1] >>> (8 - unused) === 0)
+  )
 }
 
 function check(holds: boolean, message: Message, has: string): void {
@@ -191,5 +271,8 @@ function check(holds: boolean, message: Message, has: string): void {
 }
 
 function contradiction({ kind, size }: Message, has: string): FrameError {
-  return new FrameError('message', `a ${kind} message for ${size} elements has ${has}; it contradicts itself and was not sent`)
+  return new FrameError(
+    'message',
+    `a ${kind} message for ${size} elements has ${has}; it contradicts itself and was not sent`,
+  )
 }

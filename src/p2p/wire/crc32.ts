@@ -1,15 +1,23 @@
-/** Tables for eight bytes at a time: TABLE[256 k + b] is the CRC of byte b followed by k zero bytes. */
+/**
+ * Tables for eight bytes at a time: TABLE[256 k + b] is the CRC of byte b followed by k zero bytes.
+ */
 const TABLE = new Uint32Array(8 * 256)
 for (let byte = 0; byte < 256; byte++) {
   let c = byte
   for (let bit = 0; bit < 8; bit++) c = c & 1 ? 0xedb88320 ^ (c >>> 1) : c >>> 1
   TABLE[byte] = c
 }
-for (let i = 256; i < TABLE.length; i++) TABLE[i] = (TABLE[i - 256] >>> 8) ^ TABLE[TABLE[i - 256] & 255]
+for (let i = 256; i < TABLE.length; i++)
+  TABLE[i] = (TABLE[i - 256] >>> 8) ^ TABLE[TABLE[i - 256] & 255]
 
-const nativeCrc32 = globalThis.process?.getBuiltinModule?.('node:zlib')?.crc32 as typeof crc32ByTable | undefined
+const nativeCrc32 = globalThis.process?.getBuiltinModule?.('node:zlib')?.crc32 as
+  | typeof crc32ByTable
+  | undefined
 
-/** Returns the CRC-32 (IEEE 802.3) as an unsigned integer. To continue over further bytes, pass the result so far. */
+/**
+ * Returns the CRC-32 (IEEE 802.3) as an unsigned integer. To continue over further bytes, pass the
+ * result so far.
+ */
 export function crc32(bytes: Uint8Array, soFar = 0): number {
   return nativeCrc32 && bytes.length > 0 ? nativeCrc32(bytes, soFar) : crc32ByTable(bytes, soFar)
 }

@@ -1,6 +1,7 @@
 /*
- * IEEE 754 binary16, for vectors sent with half the bytes: 10 bits of mantissa, values up to 65504, steps of 2^-24 around zero. Values are rounded to
- * the nearest half, and ties to the even one. Values that are too large become infinite. A NaN keeps the upper bits of its payload.
+ * IEEE 754 binary16, for vectors sent with half the bytes: 10 bits of mantissa, values up to 65504,
+ * steps of 2^-24 around zero. Values are rounded to the nearest half, and ties to the even one.
+ * Values that are too large become infinite. A NaN keeps the upper bits of its payload.
  */
 
 const FLOAT32_INFINITY = 0x7f800000
@@ -34,7 +35,10 @@ function halfOf(bits: number): number {
   return sign | roundedShift((magnitude & 0x7fffff) | 0x800000, 126 - (magnitude >>> 23))
 }
 
-/** Returns value / 2^places, rounded to the nearest integer, ties to even. A carry out of the mantissa correctly increases the exponent. */
+/**
+ * Returns value / 2^places, rounded to the nearest integer, ties to even. A carry out of the
+ * mantissa correctly increases the exponent.
+ */
 function roundedShift(value: number, places: number): number {
   const floor = value >>> places
   const rest = value - (floor << places)

@@ -4,16 +4,21 @@ import { type ByteCount, type PayloadByKind, zeroPayload } from './ledger.ts'
 const kindOf = nameLookup(KIND_CODES)
 
 /**
- * Counts a frame's bytes and the chunk headers around it by purpose. Encoded values of training vectors, with their positions, are payload; what
- * surrounds them is framing. Vectors for evaluations are control, and so are whole frames without any training value (evaluation, settle). A message
- * that is no frame is framing. Only lengths are read: the receiver checks the checksum.
+ * Counts a frame's bytes and the chunk headers around it by purpose. Encoded values of training
+ * vectors, with their positions, are payload; what surrounds them is framing. Vectors for
+ * evaluations are control, and so are whole frames without any training value (evaluation, settle).
+ * A message that is no frame is framing. Only lengths are read: the receiver checks the checksum.
  */
 export function countFrame(message: ArrayBuffer, chunkHeaderBytes: number): ByteCount {
   const length = message.byteLength + chunkHeaderBytes
   const values = countValues(message)
   if (!values) return { payload: 0, framing: length, control: 0 }
   if (values.training === 0) return { payload: 0, framing: 0, control: length }
-  return { payload: values.training, framing: length - values.training - values.evaluation, control: values.evaluation }
+  return {
+    payload: values.training,
+    framing: length - values.training - values.evaluation,
+    control: values.evaluation,
+  }
 }
 
 /** Returns a frame's payload by what the vectors hold. */

@@ -1,7 +1,8 @@
 import type { VectorKind } from '../../engine/index.ts'
 
 /*
- * One message of a round, all integers little-endian, every section beginning at a multiple of four bytes:
+ * One message of a round, all integers little-endian, every section beginning at a multiple of four
+ * bytes:
  *
  *      0  u32  magic "TSWF"                    16  u32  round; the step in a settle frame
  *      4  u8   version                         20  u16  number of arrays
@@ -23,15 +24,22 @@ import type { VectorKind } from '../../engine/index.ts'
  *     3 varint   > sparse: float32 values,
  *     4 rice    /  then their positions
  *
- * If the entry has bits, quantized values (engine/base/codes.ts) take the place of the float32 ones in codecs 0 and 2 to 5.
+ * If the entry has bits, quantized values (engine/base/codes.ts) take the place of the float32 ones
+ * in codecs 0 and 2 to 5.
  *
- * Values are IEEE float32 in the order of the host's memory, which is little-endian wherever browsers run; so received
- * values are a view of their message and none is ever converted (but float16): NaN payloads arrive bit for bit.
+ * Values are IEEE float32 in the order of the host's memory, which is little-endian wherever
+ * browsers run; so received values are a view of their message and none is ever converted (but
+ * float16): NaN payloads arrive bit for bit.
  */
 
-/** Largest length of a message, before it is cut into chunks: two vectors of the largest model that can be imported. */
+/**
+ * Largest length of a message, before it is cut into chunks: two vectors of the largest model that
+ * can be imported.
+ */
 export const MAX_MESSAGE_BYTES = 256 * 2 ** 20
-/** Largest length of a frame, also after its values are unpacked, unless a run's model needs more. */
+/**
+ * Largest length of a frame, also after its values are unpacked, unless a run's model needs more.
+ */
 export const DEFAULT_FRAME_BYTES = 80 * 2 ** 20
 /** Largest number of elements of a vector, even if the message contains only a few of them. */
 export const MAX_ELEMENTS = 2 ** 28
@@ -42,7 +50,13 @@ export const HEADER_BYTES = 32
 export const ENTRY_BYTES = 16
 export const CHECKSUM_OFFSET = 28
 export const TYPE_CODES = { round: 1, settle: 2 } as const
-export const OPERATION_CODES = { mix: 1, average: 2, mixMessages: 3, averageMessage: 4, trade: 5 } as const
+export const OPERATION_CODES = {
+  mix: 1,
+  average: 2,
+  mixMessages: 3,
+  averageMessage: 4,
+  trade: 5,
+} as const
 export const KIND_CODES = {
   model: 1,
   momentum: 2,
@@ -52,13 +66,24 @@ export const KIND_CODES = {
   evaluation: 6,
   state: 7,
 } as const satisfies Record<VectorKind, number>
-export const CODEC_CODES = { float32: 0, float16: 1, bitmap: 2, varint: 3, rice: 4, blocks: 5, byte: 6, sign: 7 } as const
+export const CODEC_CODES = {
+  float32: 0,
+  float16: 1,
+  bitmap: 2,
+  varint: 3,
+  rice: 4,
+  blocks: 5,
+  byte: 6,
+  sign: 7,
+} as const
 
 export type RoundOperation = keyof typeof OPERATION_CODES
 export type Codec = keyof typeof CODEC_CODES
 
 /** Returns a function that finds the name of a code, or undefined. */
-export function nameLookup<N extends string>(codes: Readonly<Record<N, number>>): (code: number) => N | undefined {
+export function nameLookup<N extends string>(
+  codes: Readonly<Record<N, number>>,
+): (code: number) => N | undefined {
   const names = new Map(Object.entries<number>(codes).map(([name, code]) => [code, name as N]))
   return (code) => names.get(code)
 }

@@ -1,7 +1,14 @@
 import fc from 'fast-check'
 import { describe, expect, test, vi } from 'vitest'
 import { crc32 } from './crc32.ts'
-import { decodeFrame, encodeFrame, type Frame, type FrameArray, type RoundFrame, runHash } from './frame.ts'
+import {
+  decodeFrame,
+  encodeFrame,
+  type Frame,
+  type FrameArray,
+  type RoundFrame,
+  runHash,
+} from './frame.ts'
 import type { FrameFault } from './frame-layout.ts'
 import { DEFAULT_FRAME_BYTES, MAX_ELEMENTS } from './frame-layout.ts'
 import { anyMessage, bitsOf, dense, valueBits } from './messages.fixture.ts'
@@ -11,7 +18,15 @@ vi.setConfig({ testTimeout: 60_000 })
 
 const uint16 = fc.integer({ min: 0, max: 2 ** 16 - 1 })
 const uint32 = fc.integer({ min: 0, max: 2 ** 32 - 1 })
-const kind = fc.constantFrom('model', 'momentum', 'tracker', 'gradient', 'residual', 'evaluation', 'state' as const)
+const kind = fc.constantFrom(
+  'model',
+  'momentum',
+  'tracker',
+  'gradient',
+  'residual',
+  'evaluation',
+  'state' as const,
+)
 const roundFrame = fc.record({
   type: fc.constant('round' as const),
   run: uint32,
@@ -21,8 +36,17 @@ const roundFrame = fc.record({
   operation: fc.constantFrom('mix', 'average', 'mixMessages', 'averageMessage', 'trade' as const),
   arrays: fc.array(fc.record({ kind, message: anyMessage(40) }), { maxLength: 5 }),
 })
-const settleFrame = fc.record({ type: fc.constant('settle' as const), run: uint32, roster: uint32, phase: uint16, step: uint32 })
-const anyFrame: fc.Arbitrary<Frame> = fc.oneof({ weight: 5, arbitrary: roundFrame }, { weight: 1, arbitrary: settleFrame })
+const settleFrame = fc.record({
+  type: fc.constant('settle' as const),
+  run: uint32,
+  roster: uint32,
+  phase: uint16,
+  step: uint32,
+})
+const anyFrame: fc.Arbitrary<Frame> = fc.oneof(
+  { weight: 5, arbitrary: roundFrame },
+  { weight: 1, arbitrary: settleFrame },
+)
 
 const sample: RoundFrame = {
   type: 'round',
@@ -41,8 +65,18 @@ function only(message: FrameArray['message'], more: Partial<FrameArray> = {}): R
   return { ...sample, arrays: [{ kind: 'model', message, ...more }] }
 }
 
-const sparse = only({ kind: 'sparse', size: 100, indices: Uint32Array.of(3, 50, 99), values: Float32Array.of(1, 2, 3) })
-const block = only({ kind: 'blocks', size: 10, edges: Uint32Array.of(0, 1, 8, 10), values: Float32Array.of(1, 2, 3) })
+const sparse = only({
+  kind: 'sparse',
+  size: 100,
+  indices: Uint32Array.of(3, 50, 99),
+  values: Float32Array.of(1, 2, 3),
+})
+const block = only({
+  kind: 'blocks',
+  size: 10,
+  edges: Uint32Array.of(0, 1, 8, 10),
+  values: Float32Array.of(1, 2, 3),
+})
 const byte = only({ kind: 'byte', size: 3, scale: 2, codes: Int8Array.of(-127, 0, 127) })
 const sign = only({ kind: 'sign', size: 3, scale: 2, bits: Uint8Array.of(5) })
 const half = only(dense(1, 2, 3), { float16: true })
@@ -63,29 +97,43 @@ describe('round trip', () => {
         const decoded = decodeFrame(encodeFrame(frame))
         expect(decoded).toEqual({ ok: true, frame })
         if (!decoded.ok || decoded.frame.type !== 'round' || frame.type !== 'round') return
-        expect(decoded.frame.arrays.map(({ message }) => bitsOf(message))).toEqual(frame.arrays.map(({ message }) => bitsOf(message)))
+        expect(decoded.frame.arrays.map(({ message }) => bitsOf(message))).toEqual(
+          frame.arrays.map(({ message }) => bitsOf(message)),
+        )
       }),
       { numRuns: 1_000 },
     )
   })
 
   test('keeps the payload of a NaN and the sign of zero', () => {
-    const values = new Float32Array(new Uint32Array([0x7fc12345, 0xffc00001, 0x80000000, 0x7f800000]).buffer)
+    const values = new Float32Array(
+      new Uint32Array([0x7fc12345, 0xffc00001, 0x80000000, 0x7f800000]).buffer,
+    )
     const [{ message }] = decodedArrays(encodeFrame(only({ kind: 'dense', size: 4, values })))
     expect(message.kind === 'dense' && valueBits(message.values)).toEqual(valueBits(values))
   })
 
   test('gives views of the message, not copies', () => {
-    const message = encodeFrame({ ...sample, arrays: [sample, sparse, block].flatMap(({ arrays }) => arrays) })
-    for (const array of decodedArrays(message)) expect('values' in array.message && array.message.values.buffer).toBe(message)
+    const message = encodeFrame({
+      ...sample,
+      arrays: [sample, sparse, block].flatMap(({ arrays }) => arrays),
+    })
+    for (const array of decodedArrays(message))
+      expect('values' in array.message && array.message.values.buffer).toBe(message)
   })
 
   test('takes vectors without elements', () => {
     const none = new Float32Array(0)
     const arrays: FrameArray[] = [
       { kind: 'model', message: { kind: 'dense', size: 0, values: none } },
-      { kind: 'model', message: { kind: 'sparse', size: 0, indices: new Uint32Array(0), values: none } },
-      { kind: 'model', message: { kind: 'blocks', size: 0, edges: new Uint32Array(0), values: none } },
+      {
+        kind: 'model',
+        message: { kind: 'sparse', size: 0, indices: new Uint32Array(0), values: none },
+      },
+      {
+        kind: 'model',
+        message: { kind: 'blocks', size: 0, edges: new Uint32Array(0), values: none },
+      },
       { kind: 'model', message: { kind: 'byte', size: 0, scale: 1, codes: new Int8Array(0) } },
       { kind: 'model', message: { kind: 'sign', size: 0, scale: 1, bits: new Uint8Array(0) } },
     ]
@@ -116,12 +164,16 @@ describe('hostile input', () => {
     const field = fc.tuple(fc.integer({ min: 4, max: 95 }), fc.integer({ min: 0, max: 255 }))
     fc.assert(
       fc.property(fc.array(field, { minLength: 1, maxLength: 12 }), (fields) => {
-        const buffer = tamper({ ...sample, arrays: [...sample.arrays, ...sample.arrays] }, (view) => {
-          for (const [offset, value] of fields) view.setUint8(offset, value)
-        })
+        const buffer = tamper(
+          { ...sample, arrays: [...sample.arrays, ...sample.arrays] },
+          (view) => {
+            for (const [offset, value] of fields) view.setUint8(offset, value)
+          },
+        )
         const decoded = decodeFrame(buffer)
         if (decoded.ok && decoded.frame.type === 'round')
-          for (const { message } of decoded.frame.arrays) expect(message.size).toBeLessThanOrEqual(MAX_ELEMENTS)
+          for (const { message } of decoded.frame.arrays)
+            expect(message.size).toBeLessThanOrEqual(MAX_ELEMENTS)
       }),
       { numRuns: 5_000 },
     )
@@ -129,17 +181,25 @@ describe('hostile input', () => {
 
   test('a truncated or prolonged frame is refused', () => {
     fc.assert(
-      fc.property(anyFrame, fc.nat(), fc.uint8Array({ minLength: 1, maxLength: 20 }), (frame, cut, more) => {
-        const message = encodeFrame(frame)
-        never(message.slice(0, cut % message.byteLength))
-        never(copy(new Uint8Array([...new Uint8Array(message), ...more])))
-      }),
+      fc.property(
+        anyFrame,
+        fc.nat(),
+        fc.uint8Array({ minLength: 1, maxLength: 20 }),
+        (frame, cut, more) => {
+          const message = encodeFrame(frame)
+          never(message.slice(0, cut % message.byteLength))
+          never(copy(new Uint8Array([...new Uint8Array(message), ...more])))
+        },
+      ),
       { numRuns: 2_000 },
     )
   })
 
   test('every single flipped bit is detected', () => {
-    const message = encodeFrame({ ...sample, arrays: [sample, sparse, block, byte, sign, half].flatMap(({ arrays }) => arrays) })
+    const message = encodeFrame({
+      ...sample,
+      arrays: [sample, sparse, block, byte, sign, half].flatMap(({ arrays }) => arrays),
+    })
     for (let bit = 0; bit < 8 * message.byteLength; bit++) {
       const flipped = message.slice(0)
       new Uint8Array(flipped)[bit >> 3] ^= 1 << (bit & 7)
@@ -203,7 +263,9 @@ describe('what is refused to be written', () => {
     const size = DEFAULT_FRAME_BYTES / 8
     const message: FrameArray['message'] = { kind: 'dense', size, values: new Float32Array(size) }
     const arrays = [1, 2].map(() => ({ kind: 'model' as const, message }))
-    expect(() => encodeFrame({ ...sample, arrays })).toThrow(expect.objectContaining({ kind: 'too-large' }))
+    expect(() => encodeFrame({ ...sample, arrays })).toThrow(
+      expect.objectContaining({ kind: 'too-large' }),
+    )
   })
 
   test.each([-1, 0.5, 2 ** 32, Number.NaN])('a step of %s', (step) => {
@@ -214,11 +276,26 @@ describe('what is refused to be written', () => {
 
   test.each<[string, FrameArray['message']]>([
     ['values and size', { kind: 'dense', size: 3, values: new Float32Array(2) }],
-    ['positions and values', { kind: 'sparse', size: 3, indices: Uint32Array.of(1), values: new Float32Array(2) }],
-    ['positions that do not ascend', { kind: 'sparse', size: 3, indices: Uint32Array.of(1, 1), values: new Float32Array(2) }],
-    ['a position beyond the vector', { kind: 'sparse', size: 3, indices: Uint32Array.of(1, 3), values: new Float32Array(2) }],
-    ['blocks longer than the vector', { kind: 'blocks', size: 3, edges: Uint32Array.of(0, 4), values: new Float32Array(4) }],
-    ['a block without an end', { kind: 'blocks', size: 3, edges: Uint32Array.of(0, 1, 2), values: new Float32Array(1) }],
+    [
+      'positions and values',
+      { kind: 'sparse', size: 3, indices: Uint32Array.of(1), values: new Float32Array(2) },
+    ],
+    [
+      'positions that do not ascend',
+      { kind: 'sparse', size: 3, indices: Uint32Array.of(1, 1), values: new Float32Array(2) },
+    ],
+    [
+      'a position beyond the vector',
+      { kind: 'sparse', size: 3, indices: Uint32Array.of(1, 3), values: new Float32Array(2) },
+    ],
+    [
+      'blocks longer than the vector',
+      { kind: 'blocks', size: 3, edges: Uint32Array.of(0, 4), values: new Float32Array(4) },
+    ],
+    [
+      'a block without an end',
+      { kind: 'blocks', size: 3, edges: Uint32Array.of(0, 1, 2), values: new Float32Array(1) },
+    ],
     ['a code of -128', { kind: 'byte', size: 1, scale: 1, codes: Int8Array.of(-128) }],
     ['bits beyond the vector', { kind: 'sign', size: 3, scale: 1, bits: Uint8Array.of(8) }],
   ])('a message that contradicts itself: %s', (_, message) => {
@@ -227,7 +304,14 @@ describe('what is refused to be written', () => {
 })
 
 test('a vector longer than the caller accepts is refused before anything is made of it', () => {
-  const message = encodeFrame(only({ kind: 'sparse', size: MAX_ELEMENTS, indices: Uint32Array.of(7), values: Float32Array.of(1) }))
+  const message = encodeFrame(
+    only({
+      kind: 'sparse',
+      size: MAX_ELEMENTS,
+      indices: Uint32Array.of(7),
+      values: Float32Array.of(1),
+    }),
+  )
   expect(decodeFrame(message).ok).toBe(true)
   expect(decodeFrame(message, 1_000)).toEqual({ ok: false, reason: 'size' })
 })

@@ -1,6 +1,6 @@
 /*
- * A frame is one message between workers: a short header, then vectors. Everything is checked when it is read, because a broken or wrong message
- * must do no harm.
+ * A frame is one message between workers: a short header, then vectors. Everything is checked when
+ * it is read, because a broken or wrong message must do no harm.
  */
 
 import { isFewerBits } from '../../engine/base/codes.ts'
@@ -34,7 +34,9 @@ export interface FrameArray {
   float16?: boolean
 }
 
-/** A worker's part of one exchange of a round. In a decoded frame, values are views of the message. */
+/**
+ * A worker's part of one exchange of a round. In a decoded frame, values are views of the message.
+ */
 export interface RoundFrame {
   type: 'round'
   /** The `runHash` of the run's id. */
@@ -72,23 +74,32 @@ export function runHash(run: string): number {
   return crc32(new TextEncoder().encode(run))
 }
 
-/** Returns the length in bytes of a round's frame with these arrays. Throws FrameError if a message contradicts itself. */
+/**
+ * Returns the length in bytes of a round's frame with these arrays. Throws FrameError if a message
+ * contradicts itself.
+ */
 export const frameLength = (arrays: readonly FrameArray[]): number =>
   lengthOf(arrays.map(({ message, float16 }) => codingOf(message, float16)))
 
 const lengthOf = (codings: readonly ArrayCoding[]) =>
-  codings.reduce((sum, { bytes }) => sum + padded(bytes), HEADER_BYTES + ENTRY_BYTES * codings.length)
+  codings.reduce(
+    (sum, { bytes }) => sum + padded(bytes),
+    HEADER_BYTES + ENTRY_BYTES * codings.length,
+  )
 
 /**
- * Writes a frame into a new buffer. Throws FrameError if a number does not fit its field, a message contradicts itself, or the frame exceeds
- * `maxBytes`.
+ * Writes a frame into a new buffer. Throws FrameError if a number does not fit its field, a message
+ * contradicts itself, or the frame exceeds `maxBytes`.
  */
 export function encodeFrame(frame: Frame, maxBytes = DEFAULT_FRAME_BYTES): ArrayBuffer {
   const arrays = frame.type === 'round' ? frame.arrays : []
   const codings = arrays.map(({ message, float16 }) => codingOf(message, float16))
   const length = lengthOf(codings)
   if (length > maxBytes)
-    throw new FrameError('too-large', `a frame of ${length} bytes exceeds ${maxBytes}; exchange fewer or shorter arrays in one round`)
+    throw new FrameError(
+      'too-large',
+      `a frame of ${length} bytes exceeds ${maxBytes}; exchange fewer or shorter arrays in one round`,
+    )
 
   const buffer = new ArrayBuffer(length)
   const view = new DataView(buffer)
@@ -98,7 +109,11 @@ export function encodeFrame(frame: Frame, maxBytes = DEFAULT_FRAME_BYTES): Array
   view.setUint8(6, frame.type === 'round' ? OPERATION_CODES[frame.operation] : 0)
   view.setUint32(8, uint('run hash', frame.run), true)
   view.setUint32(12, uint('view number', frame.roster), true)
-  view.setUint32(16, frame.type === 'round' ? uint('round', frame.round) : uint('step', frame.step), true)
+  view.setUint32(
+    16,
+    frame.type === 'round' ? uint('round', frame.round) : uint('step', frame.step),
+    true,
+  )
   view.setUint16(20, uint('number of arrays', arrays.length, 16), true)
   view.setUint16(22, uint('phase', frame.phase, 16), true)
   view.setUint32(24, length, true)
@@ -122,11 +137,15 @@ export function encodeFrame(frame: Frame, maxBytes = DEFAULT_FRAME_BYTES): Array
 }
 
 /**
- * Reads a message from the network. Never throws, checks every length against the buffer before using it, and takes no more memory than a few times
- * that of the largest message.
+ * Reads a message from the network. Never throws, checks every length against the buffer before
+ * using it, and takes no more memory than a few times that of the largest message.
  * @param maxElements longest vector accepted
  */
-export function decodeFrame(buffer: ArrayBuffer, maxElements = MAX_ELEMENTS, maxBytes = DEFAULT_FRAME_BYTES): DecodedFrame {
+export function decodeFrame(
+  buffer: ArrayBuffer,
+  maxElements = MAX_ELEMENTS,
+  maxBytes = DEFAULT_FRAME_BYTES,
+): DecodedFrame {
   const length = buffer.byteLength
   if (length < HEADER_BYTES) return fault('too-short')
   if (length > maxBytes) return fault('too-long')
@@ -147,13 +166,27 @@ export function decodeFrame(buffer: ArrayBuffer, maxElements = MAX_ELEMENTS, max
     case TYPE_CODES.settle:
       if (operationCode !== 0) return fault('operation')
       if (count !== 0 || length !== HEADER_BYTES) return fault('arrays')
-      return { ok: true, frame: { type: 'settle', run, roster: rosterNumber, phase, step: roundOrStep } }
+      return {
+        ok: true,
+        frame: { type: 'settle', run, roster: rosterNumber, phase, step: roundOrStep },
+      }
     case TYPE_CODES.round: {
       const operation = operationOf(operationCode)
       if (!operation) return fault('operation')
       const arrays = decodeArrays(buffer, view, count, maxElements, maxBytes)
       if (typeof arrays === 'string') return fault(arrays)
-      return { ok: true, frame: { type: 'round', run, roster: rosterNumber, round: roundOrStep, phase, operation, arrays } }
+      return {
+        ok: true,
+        frame: {
+          type: 'round',
+          run,
+          roster: rosterNumber,
+          round: roundOrStep,
+          phase,
+          operation,
+          arrays,
+        },
+      }
     }
     default:
       return fault('type')
@@ -183,11 +216,18 @@ function decodeArrays(
     if (bits !== 0 && !isFewerBits(bits)) return 'reserved'
     if (size > maxElements) return 'size'
     if (padded(bytes) > buffer.byteLength - start) return 'arrays'
-    for (let i = bytes; i < padded(bytes); i++) if (view.getUint8(start + i) !== 0) return 'reserved'
-    const coding: ArrayCoding = { codec, shift: view.getUint8(entry + 2), argument: view.getUint32(entry + 8, true), bytes }
+    for (let i = bytes; i < padded(bytes); i++)
+      if (view.getUint8(start + i) !== 0) return 'reserved'
+    const coding: ArrayCoding = {
+      codec,
+      shift: view.getUint8(entry + 2),
+      argument: view.getUint32(entry + 8, true),
+      bytes,
+    }
     if (isFewerBits(bits)) {
       coding.bits = bits
-      // Quantized values grow when they are read, so a frame may have only as many as it could hold as float32.
+      // Quantized values grow when they are read, so a frame may have only as many as it could hold
+      // as float32.
       quantized += codec === 'float32' ? size : coding.argument
       if (4 * quantized > maxBytes) return 'size'
     }
@@ -200,12 +240,18 @@ function decodeArrays(
 }
 
 function checksum(buffer: ArrayBuffer): number {
-  return crc32(new Uint8Array(buffer, CHECKSUM_OFFSET + 4), crc32(new Uint8Array(buffer, 0, CHECKSUM_OFFSET)))
+  return crc32(
+    new Uint8Array(buffer, CHECKSUM_OFFSET + 4),
+    crc32(new Uint8Array(buffer, 0, CHECKSUM_OFFSET)),
+  )
 }
 
 function uint(name: string, value: number, bits = 32): number {
   if (Number.isInteger(value) && value >= 0 && value < 2 ** bits) return value
-  throw new FrameError('out-of-range', `${name} must be an integer from 0 to 2^${bits} - 1, got ${value}`)
+  throw new FrameError(
+    'out-of-range',
+    `${name} must be an integer from 0 to 2^${bits} - 1, got ${value}`,
+  )
 }
 
 const fault = (reason: FrameFault): DecodedFrame => ({ ok: false, reason })

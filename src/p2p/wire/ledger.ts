@@ -30,7 +30,12 @@ export function zeroPayload(): PayloadByKind {
 }
 
 export function zeroLinkCounts(): LinkCounts {
-  return { sent: zeroBytes(), received: zeroBytes(), sentByKind: zeroPayload(), receivedByKind: zeroPayload() }
+  return {
+    sent: zeroBytes(),
+    received: zeroBytes(),
+    sentByKind: zeroPayload(),
+    receivedByKind: zeroPayload(),
+  }
 }
 
 /** Adds `more` to `total` in place and returns it. */
@@ -57,7 +62,10 @@ export function totalBytes({ payload, framing, control }: ByteCount): number {
   return payload + framing + control
 }
 
-/** Counts what one peer has sent to and received from each other peer. Links that are gone stay in it. */
+/**
+ * Counts what one peer has sent to and received from each other peer. Links that are gone stay in
+ * it.
+ */
 export class Ledger {
   private readonly links = new Map<PeerId, LinkCounts>()
 
@@ -84,6 +92,9 @@ export class Ledger {
   }
 
   sentByKind(): PayloadByKind {
-    return [...this.links.values()].reduce((sum, link) => addPayload(sum, link.sentByKind), zeroPayload())
+    return [...this.links.values()].reduce(
+      (sum, link) => addPayload(sum, link.sentByKind),
+      zeroPayload(),
+    )
   }
 }

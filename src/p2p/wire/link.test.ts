@@ -1,5 +1,11 @@
 import { describe, expect, expectTypeOf, test, vi } from 'vitest'
-import { CHUNK_HEADER_BYTES, cutIntoChunks, DEFAULT_CHUNK_BYTES, framingBytes, type TrafficKind } from './chunks.ts'
+import {
+  CHUNK_HEADER_BYTES,
+  cutIntoChunks,
+  DEFAULT_CHUNK_BYTES,
+  framingBytes,
+  type TrafficKind,
+} from './chunks.ts'
 import { encodeFrame } from './frame.ts'
 import { MAX_MESSAGE_BYTES } from './frame-layout.ts'
 import { totalBytes, zeroBytes, zeroPayload } from './ledger.ts'
@@ -8,7 +14,10 @@ import { Link, type LinkChannel, LinkError, type LinkOptions } from './link.ts'
 // There are thousands of cases, and the machine may be busy.
 vi.setConfig({ testTimeout: 60_000 })
 
-/** A data channel that passes a few chunks per turn to `deliver`. Its buffer is limited like Chromium's. */
+/**
+ * A data channel that passes a few chunks per turn to `deliver`. Its buffer is limited like
+ * Chromium's.
+ */
 class FakeChannel implements LinkChannel {
   readyState: RTCDataChannelState = 'open'
   bufferedAmount = 0
@@ -21,7 +30,8 @@ class FakeChannel implements LinkChannel {
   constructor(private readonly capacityBytes = 2 ** 21) {}
 
   send(data: ArrayBuffer): void {
-    if (this.bufferedAmount + data.byteLength > this.capacityBytes) throw new Error('the send queue is full')
+    if (this.bufferedAmount + data.byteLength > this.capacityBytes)
+      throw new Error('the send queue is full')
     this.queue.push(data)
     this.bufferedAmount += data.byteLength
     this.highestBufferedAmount = Math.max(this.highestBufferedAmount, this.bufferedAmount)
@@ -50,7 +60,8 @@ class FakeChannel implements LinkChannel {
     const wasAbove = this.bufferedAmount > this.bufferedAmountLowThreshold
     this.bufferedAmount -= data.byteLength
     this.deliver(data)
-    if (wasAbove && this.bufferedAmount <= this.bufferedAmountLowThreshold) this.emit('bufferedamountlow')
+    if (wasAbove && this.bufferedAmount <= this.bufferedAmountLowThreshold)
+      this.emit('bufferedamountlow')
     return true
   }
 }
@@ -92,7 +103,14 @@ const model = (floats: number, first = 0): ArrayBuffer =>
     phase: 0,
     operation: 'mix',
     arrays: [
-      { kind: 'model', message: { kind: 'dense', size: floats, values: Float32Array.from({ length: floats }, (_, i) => first + i) } },
+      {
+        kind: 'model',
+        message: {
+          kind: 'dense',
+          size: floats,
+          values: Float32Array.from({ length: floats }, (_, i) => first + i),
+        },
+      },
     ],
   })
 
@@ -102,7 +120,10 @@ test('an RTCDataChannel is a LinkChannel', () => {
 
 test('a pair carries 10 MB each way with control messages in between, and both ends agree on every byte', () => {
   const { a, b, settle } = pair()
-  const frames = { a: [0, 1, 2, 3].map((i) => model(625_000, i)), b: [5, 6].map((i) => model(1_250_000, i)) }
+  const frames = {
+    a: [0, 1, 2, 3].map((i) => model(625_000, i)),
+    b: [5, 6].map((i) => model(1_250_000, i)),
+  }
   const notes = (name: string) => Array.from({ length: 40 }, (_, i) => text(`${name} ${i}`))
   for (const frame of frames.a) a.link.send('frame', frame.slice(0))
   for (const frame of frames.b) b.link.send('frame', frame.slice(0))
@@ -117,7 +138,8 @@ test('a pair carries 10 MB each way with control messages in between, and both e
     { sender: a, receiver: b, name: 'a', sent: frames.a },
     { sender: b, receiver: a, name: 'b', sent: frames.b },
   ]) {
-    const got = (kind: TrafficKind) => receiver.arrived.filter((arrived) => arrived.kind === kind).map(({ message }) => message)
+    const got = (kind: TrafficKind) =>
+      receiver.arrived.filter((arrived) => arrived.kind === kind).map(({ message }) => message)
     expect(got('frame').map(digest)).toEqual(sent.map(digest))
     expect(got('control').map(digest)).toEqual(notes(name).map(digest))
     expect(sender.channel.highestBufferedAmount).toBeLessThan(2 ** 20 + DEFAULT_CHUNK_BYTES)
@@ -126,8 +148,12 @@ test('a pair carries 10 MB each way with control messages in between, and both e
     expect(sender.link.counts.sent.payload).toBe(10_000_000)
     expect(sender.link.counts.sentByKind).toEqual({ ...zeroPayload(), model: 10_000_000 })
     expect(receiver.link.counts.receivedByKind).toEqual(sender.link.counts.sentByKind)
-    expect(sender.link.counts.sent.framing).toBe(sent.reduce((sum, frame) => sum + 48 + framingBytes(frame.byteLength), 0))
-    expect(sender.link.counts.sent.control).toBe(notes(name).reduce((sum, note) => sum + note.byteLength + CHUNK_HEADER_BYTES, 0))
+    expect(sender.link.counts.sent.framing).toBe(
+      sent.reduce((sum, frame) => sum + 48 + framingBytes(frame.byteLength), 0),
+    )
+    expect(sender.link.counts.sent.control).toBe(
+      notes(name).reduce((sum, note) => sum + note.byteLength + CHUNK_HEADER_BYTES, 0),
+    )
   }
 })
 
@@ -139,12 +165,11 @@ describe('sending', () => {
     a.link.send('control', text('first'))
     a.link.send('control', text('second'))
     settle()
-    expect(b.arrived.map(({ kind, message }) => (kind === 'frame' ? message.byteLength : new TextDecoder().decode(message)))).toEqual([
-      4_000_048,
-      'first',
-      'second',
-      52,
-    ])
+    expect(
+      b.arrived.map(({ kind, message }) =>
+        kind === 'frame' ? message.byteLength : new TextDecoder().decode(message),
+      ),
+    ).toEqual([4_000_048, 'first', 'second', 52])
   })
 
   test('fills the channel to the high-water mark, then waits for the event', () => {
@@ -233,11 +258,19 @@ describe('receiving', () => {
     const { link } = end()
     const chunks = [...cutIntoChunks('frame', 1, model(100), 100)]
     const note = [...cutIntoChunks('control', 2, text('note'))]
-    const given = [...chunks.slice(0, 3), ...chunks.slice(1), ...note, ...chunks.slice(0, 2), ...note]
+    const given = [
+      ...chunks.slice(0, 3),
+      ...chunks.slice(1),
+      ...note,
+      ...chunks.slice(0, 2),
+      ...note,
+    ]
     for (const chunk of given) link.receive(chunk)
     expect(link.errorCounts).toEqual({ 'out-of-order': 1, interrupted: 1 })
     expect(link.counts.received.control).toBe(2 * (4 + CHUNK_HEADER_BYTES))
-    expect(totalBytes(link.counts.received)).toBe(given.reduce((sum, chunk) => sum + chunk.byteLength, 0))
+    expect(totalBytes(link.counts.received)).toBe(
+      given.reduce((sum, chunk) => sum + chunk.byteLength, 0),
+    )
   })
 
   test('an overdue message is given up when expire is called', () => {

@@ -1,4 +1,7 @@
-/* A browser's data channel takes only short messages, and must not be filled too fast. Links send long ones over it. */
+/*
+ * A browser's data channel takes only short messages, and must not be filled too fast. Links send
+ * long ones over it.
+ */
 
 import {
   CHUNK_HEADER_BYTES,
@@ -12,9 +15,20 @@ import {
 } from './chunks.ts'
 import { countByKind, countFrame } from './frame-count.ts'
 import { MAX_MESSAGE_BYTES } from './frame-layout.ts'
-import { addBytes, addPayload, type ByteCount, type LinkCounts, type PayloadByKind, zeroLinkCounts, zeroPayload } from './ledger.ts'
+import {
+  addBytes,
+  addPayload,
+  type ByteCount,
+  type LinkCounts,
+  type PayloadByKind,
+  zeroLinkCounts,
+  zeroPayload,
+} from './ledger.ts'
 
-/** The part of an RTCDataChannel that a link needs. The channel must be reliable, ordered and binary. */
+/**
+ * The part of an RTCDataChannel that a link needs. The channel must be reliable, ordered and
+ * binary.
+ */
 export interface LinkChannel {
   readonly readyState: RTCDataChannelState
   readonly bufferedAmount: number
@@ -31,7 +45,9 @@ export type LinkErrorKind =
   /** The channel refused a chunk, so the link has closed itself. */
   | 'send-failed'
 
-/** A message was lost on this link. Rounds need every frame, so it is best to give up such a link. */
+/**
+ * A message was lost on this link. Rounds need every frame, so it is best to give up such a link.
+ */
 export class LinkError extends Error {
   constructor(
     readonly kind: LinkErrorKind,
@@ -46,11 +62,17 @@ export interface LinkOptions extends ReassemblerOptions {
   /** Called when a message is complete. The checksum of a frame has not been checked yet. */
   onMessage(kind: TrafficKind, message: ArrayBuffer): void
   onError(error: LinkError): void
-  /** Largest message of the channel including the chunk header: its maxMessageSize. At most DEFAULT_CHUNK_BYTES are used. */
+  /**
+   * Largest message of the channel including the chunk header: its maxMessageSize. At most
+   * DEFAULT_CHUNK_BYTES are used.
+   */
   maxChunkBytes?: number
 }
 
-/** Enough to keep the channel busy until it reports that its buffer runs low, and far below the size that channels refuse. */
+/**
+ * Enough to keep the channel busy until it reports that its buffer runs low, and far below the size
+ * that channels refuse.
+ */
 const HIGH_WATER_BYTES = 2 ** 20
 const LOW_WATER_BYTES = 2 ** 18
 const MAX_QUEUED_BYTES = 2 * MAX_MESSAGE_BYTES
@@ -64,12 +86,16 @@ interface Outgoing {
 }
 
 /**
- * One peer's end of a data channel. It cuts messages into chunks, waits for the channel to drain, and counts every byte. Control messages are sent
- * before waiting data, but never in the middle of one. The owner of the channel must pass what arrives to `receive`, and call `expire` at
+ * One peer's end of a data channel. It cuts messages into chunks, waits for the channel to drain,
+ * and counts every byte. Control messages are sent before waiting data, but never in the middle of
+ * one. The owner of the channel must pass what arrives to `receive`, and call `expire` at
  * intervals.
  */
 export class Link {
-  /** Bytes by purpose. Each message is counted when it is complete; bytes of lost messages count as framing. */
+  /**
+   * Bytes by purpose. Each message is counted when it is complete; bytes of lost messages count as
+   * framing.
+   */
   readonly counts: LinkCounts = zeroLinkCounts()
   /** Number of lost messages, by cause. */
   readonly errorCounts: Partial<Record<LinkErrorKind, number>> = {}
@@ -89,7 +115,9 @@ export class Link {
   ) {
     this.chunkBytes = Math.min(options.maxChunkBytes ?? DEFAULT_CHUNK_BYTES, DEFAULT_CHUNK_BYTES)
     if (!(this.chunkBytes > CHUNK_HEADER_BYTES))
-      throw new RangeError(`maxChunkBytes must exceed the ${CHUNK_HEADER_BYTES} bytes of a chunk header, got ${options.maxChunkBytes}`)
+      throw new RangeError(
+        `maxChunkBytes must exceed the ${CHUNK_HEADER_BYTES} bytes of a chunk header, got ${options.maxChunkBytes}`,
+      )
     this.reassembler = new Reassembler(options)
     channel.bufferedAmountLowThreshold = LOW_WATER_BYTES
     channel.addEventListener('open', this.pump)
@@ -101,11 +129,17 @@ export class Link {
     if (this.closed) return
     const bytes = message.byteLength
     if (bytes > MAX_MESSAGE_BYTES) {
-      this.fail('too-large', `a message of ${bytes} bytes exceeds ${MAX_MESSAGE_BYTES} and was not sent`)
+      this.fail(
+        'too-large',
+        `a message of ${bytes} bytes exceeds ${MAX_MESSAGE_BYTES} and was not sent`,
+      )
       return
     }
     if (this.queuedBytes + bytes > MAX_QUEUED_BYTES) {
-      this.fail('queue-full', `${this.queuedBytes} bytes wait for the other side already, ${bytes} more were dropped`)
+      this.fail(
+        'queue-full',
+        `${this.queuedBytes} bytes wait for the other side already, ${bytes} more were dropped`,
+      )
       return
     }
     const chunks = cutIntoChunks(kind, this.nextId, message, this.chunkBytes)
@@ -122,7 +156,9 @@ export class Link {
     this.pump()
   }
 
-  /** Takes one message of the channel. Anything but an ArrayBuffer is an error of the other side. */
+  /**
+   * Takes one message of the channel. Anything but an ArrayBuffer is an error of the other side.
+   */
   receive(data: unknown): void {
     if (this.closed) return
     if (!(data instanceof ArrayBuffer)) {
@@ -133,7 +169,10 @@ export class Link {
     if (fault) this.countLostArrivals()
     this.arrivingBytes += data.byteLength
     if (message) {
-      addBytes(this.counts.received, countMessage(message.kind, message.bytes, this.arrivingBytes - message.bytes.byteLength))
+      addBytes(
+        this.counts.received,
+        countMessage(message.kind, message.bytes, this.arrivingBytes - message.bytes.byteLength),
+      )
       addPayload(this.counts.receivedByKind, payloadOf(message.kind, message.bytes))
       this.arrivingBytes = 0
     } else if (this.reassembler.heldBytes === 0) this.countLostArrivals()
@@ -176,7 +215,11 @@ export class Link {
       }
     } catch (cause) {
       this.close()
-      this.fail('send-failed', `the channel refused a chunk: ${cause instanceof Error ? cause.message : String(cause)}`, { cause })
+      this.fail(
+        'send-failed',
+        `the channel refused a chunk: ${cause instanceof Error ? cause.message : String(cause)}`,
+        { cause },
+      )
     } finally {
       this.pumping = false
     }
@@ -206,7 +249,11 @@ export class Link {
   }
 }
 
-function countMessage(kind: TrafficKind, message: ArrayBuffer, chunkHeaderBytes: number): ByteCount {
+function countMessage(
+  kind: TrafficKind,
+  message: ArrayBuffer,
+  chunkHeaderBytes: number,
+): ByteCount {
   if (kind === 'frame') return countFrame(message, chunkHeaderBytes)
   return { payload: 0, framing: 0, control: message.byteLength + chunkHeaderBytes }
 }

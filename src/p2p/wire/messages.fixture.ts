@@ -5,7 +5,10 @@ import type { MessageKind } from '../../engine/base/message.ts'
 import type { Message } from '../../engine/index.ts'
 import { countIn } from './codec.ts'
 
-/** Returns a small random number generator for one case, so that thousands of choices shrink as one number. */
+/**
+ * Returns a small random number generator for one case, so that thousands of choices shrink as one
+ * number.
+ */
 export function uniformFrom(seed: number): () => number {
   const generator = xoroshiro128plus(seed | 0)
   return () => uniformFloat64(generator)
@@ -20,11 +23,17 @@ export function anyBits(length: number, uniform: () => number): Float32Array {
 export function randomPositions(k: number, size: number, uniform: () => number): Uint32Array {
   const positions = new Uint32Array(k)
   let found = 0
-  for (let i = 0; i < size && found < k; i++) if (uniform() * (size - i) < k - found) positions[found++] = i
+  for (let i = 0; i < size && found < k; i++)
+    if (uniform() * (size - i) < k - found) positions[found++] = i
   return positions
 }
 
-export function randomMessage(kind: MessageKind, size: number, density: number, uniform: () => number): Message {
+export function randomMessage(
+  kind: MessageKind,
+  size: number,
+  density: number,
+  uniform: () => number,
+): Message {
   const k = Math.round(density * size)
   switch (kind) {
     case 'dense':
@@ -36,7 +45,12 @@ export function randomMessage(kind: MessageKind, size: number, density: number, 
       return { kind, size, edges, values: anyBits(countIn(edges) ?? 0, uniform) }
     }
     case 'byte':
-      return { kind, size, scale: Math.fround(uniform()), codes: Int8Array.from({ length: size }, () => Math.floor(uniform() * 255) - 127) }
+      return {
+        kind,
+        size,
+        scale: Math.fround(uniform()),
+        codes: Int8Array.from({ length: size }, () => Math.floor(uniform() * 255) - 127),
+      }
     case 'sign': {
       const bits = Uint8Array.from({ length: Math.ceil(size / 8) }, () => uniform() * 256)
       if (size % 8 !== 0) bits[bits.length - 1] &= (1 << (size % 8)) - 1
@@ -50,19 +64,31 @@ export function randomMessage(kind: MessageKind, size: number, density: number, 
 
 /** Generates messages of one kind with every density: no values, one, some, nearly all, all. */
 export function messagesOf(kind: MessageKind, maxSize: number): fc.Arbitrary<Message> {
-  const density = fc.oneof(fc.constantFrom(0, 0.001, 0.01, 0.05, 0.5, 1), fc.double({ min: 0, max: 1, noNaN: true }))
+  const density = fc.oneof(
+    fc.constantFrom(0, 0.001, 0.01, 0.05, 0.5, 1),
+    fc.double({ min: 0, max: 1, noNaN: true }),
+  )
   return fc
     .tuple(fc.integer(), fc.integer({ min: 1, max: maxSize }), density)
     .map(([seed, size, density]) => randomMessage(kind, size, density, uniformFrom(seed)))
 }
 
-export const MESSAGE_KINDS = ['dense', 'sparse', 'blocks', 'byte', 'sign'] as const satisfies MessageKind[]
+export const MESSAGE_KINDS = [
+  'dense',
+  'sparse',
+  'blocks',
+  'byte',
+  'sign',
+] as const satisfies MessageKind[]
 
 export function anyMessage(maxSize: number): fc.Arbitrary<Message> {
   return fc.oneof(...MESSAGE_KINDS.map((kind) => messagesOf(kind, maxSize)))
 }
 
-/** Returns a message as plain data with the bits of its values, because NaN values would count as equal otherwise. */
+/**
+ * Returns a message as plain data with the bits of its values, because NaN values would count as
+ * equal otherwise.
+ */
 export function bitsOf(message: Message): unknown {
   if (!('values' in message)) return message
   return { ...message, values: new Uint32Array(message.values.slice().buffer) }

@@ -18,17 +18,29 @@ function written(positions: Uint32Array, size: number) {
 
 test('come back as they were, however they are written', () => {
   fc.assert(
-    fc.property(fc.integer(), fc.integer({ min: 1, max: 5_000 }), fc.double({ min: 0, max: 1, noNaN: true }), (seed, size, density) => {
-      const positions = randomPositions(Math.round(density * size), size, uniformFrom(seed))
-      const { coding, bytes } = written(positions, size)
-      expect(readPositions(coding.name, coding.shift, bytes, positions.length, size)).toEqual(positions)
-    }),
+    fc.property(
+      fc.integer(),
+      fc.integer({ min: 1, max: 5_000 }),
+      fc.double({ min: 0, max: 1, noNaN: true }),
+      (seed, size, density) => {
+        const positions = randomPositions(Math.round(density * size), size, uniformFrom(seed))
+        const { coding, bytes } = written(positions, size)
+        expect(readPositions(coding.name, coding.shift, bytes, positions.length, size)).toEqual(
+          positions,
+        )
+      },
+    ),
     { numRuns: 1_000 },
   )
 })
 
 test.each([
-  ['clusters with long gaps', 'varint', 2 ** 28, Uint32Array.from({ length: 1_000 }, (_, i) => 2 ** 20 * (i >> 3) + (i & 7))],
+  [
+    'clusters with long gaps',
+    'varint',
+    2 ** 28,
+    Uint32Array.from({ length: 1_000 }, (_, i) => 2 ** 20 * (i >> 3) + (i & 7)),
+  ],
   ['at random', 'rice', 10_000, randomPositions(100, 10_000, uniformFrom(1))],
   ['all', 'bitmap', 1_000, Uint32Array.from({ length: 1_000 }, (_, i) => i)],
   ['the last of a long vector', 'varint', 2 ** 28, Uint32Array.of(2 ** 28 - 1)],
@@ -41,7 +53,9 @@ test.each([
 
 test('a gap takes as many bytes as it has groups of seven bits', () => {
   expect(
-    [0, 127, 128, 16_383, 16_384, 2 ** 21 - 1, 2 ** 21, 2 ** 28 - 1, 2 ** 28].map((gap) => varintsLength(Uint32Array.of(gap), 2 ** 29)),
+    [0, 127, 128, 16_383, 16_384, 2 ** 21 - 1, 2 ** 21, 2 ** 28 - 1, 2 ** 28].map((gap) =>
+      varintsLength(Uint32Array.of(gap), 2 ** 29),
+    ),
   ).toEqual([1, 1, 2, 2, 3, 3, 4, 4, 5])
 })
 
@@ -56,13 +70,19 @@ test.each([
 describe('bytes that are not exactly the positions', () => {
   test('one byte less or more', () => {
     fc.assert(
-      fc.property(fc.integer(), fc.integer({ min: 1, max: 2_000 }), fc.double({ min: 0, max: 1, noNaN: true }), (seed, size, density) => {
-        const positions = randomPositions(Math.round(density * size), size, uniformFrom(seed))
-        const { coding, bytes } = written(positions, size)
-        const read = (changed: Uint8Array) => readPositions(coding.name, coding.shift, changed, positions.length, size)
-        if (bytes.length > 0) expect(read(bytes.subarray(0, -1))).toBeNull()
-        expect(read(Uint8Array.of(...bytes, 0))).toBeNull()
-      }),
+      fc.property(
+        fc.integer(),
+        fc.integer({ min: 1, max: 2_000 }),
+        fc.double({ min: 0, max: 1, noNaN: true }),
+        (seed, size, density) => {
+          const positions = randomPositions(Math.round(density * size), size, uniformFrom(seed))
+          const { coding, bytes } = written(positions, size)
+          const read = (changed: Uint8Array) =>
+            readPositions(coding.name, coding.shift, changed, positions.length, size)
+          if (bytes.length > 0) expect(read(bytes.subarray(0, -1))).toBeNull()
+          expect(read(Uint8Array.of(...bytes, 0))).toBeNull()
+        },
+      ),
       { numRuns: 300 },
     )
   })
@@ -71,15 +91,22 @@ describe('bytes that are not exactly the positions', () => {
     const names = fc.constantFrom('bitmap', 'varint', 'rice' as const)
     const bytes = fc.uint8Array({ maxLength: 12 })
     fc.assert(
-      fc.property(names, fc.nat(33), bytes, fc.nat(20), fc.nat(200), (name, shift, given, count, size) => {
-        const positions = readPositions(name, shift, given, count, size)
-        if (!positions) return
-        expect(positions).toHaveLength(count)
-        expect(positionCodingOf(positions, size)).not.toBeNull()
-        const again = new Uint8Array(given.length)
-        writePositions({ name, shift, bytes: given.length }, again, positions)
-        expect(again).toEqual(new Uint8Array(given))
-      }),
+      fc.property(
+        names,
+        fc.nat(33),
+        bytes,
+        fc.nat(20),
+        fc.nat(200),
+        (name, shift, given, count, size) => {
+          const positions = readPositions(name, shift, given, count, size)
+          if (!positions) return
+          expect(positions).toHaveLength(count)
+          expect(positionCodingOf(positions, size)).not.toBeNull()
+          const again = new Uint8Array(given.length)
+          writePositions({ name, shift, bytes: given.length }, again, positions)
+          expect(again).toEqual(new Uint8Array(given))
+        },
+      ),
       { numRuns: 20_000 },
     )
   })

@@ -1,14 +1,20 @@
 import { readRice, riceCodingOf, writeRice } from './rice.ts'
 import { readVarints, varintsLength, writeVarints } from './varint.ts'
 
-/** How the positions of a sparse message are written. `shift` is Rice's parameter, or 0 for other codecs. */
+/**
+ * How the positions of a sparse message are written. `shift` is Rice's parameter, or 0 for other
+ * codecs.
+ */
 export interface PositionCoding {
   name: 'bitmap' | 'varint' | 'rice'
   shift: number
   bytes: number
 }
 
-/** Returns the shortest way to write the positions, or null if they are not strictly ascending and below `size`. */
+/**
+ * Returns the shortest way to write the positions, or null if they are not strictly ascending and
+ * below `size`.
+ */
 export function positionCodingOf(positions: Uint32Array, size: number): PositionCoding | null {
   const varintBytes = varintsLength(positions, size)
   if (varintBytes === null) return null
@@ -19,7 +25,11 @@ export function positionCodingOf(positions: Uint32Array, size: number): Position
 }
 
 /** Writes into `bytes`, which must be zero and as long as the coding says. */
-export function writePositions(coding: PositionCoding, bytes: Uint8Array, positions: Uint32Array): void {
+export function writePositions(
+  coding: PositionCoding,
+  bytes: Uint8Array,
+  positions: Uint32Array,
+): void {
   switch (coding.name) {
     case 'bitmap':
       return writeBitmap(bytes, positions)
@@ -32,7 +42,10 @@ export function writePositions(coding: PositionCoding, bytes: Uint8Array, positi
   }
 }
 
-/** Returns `count` strictly ascending positions below `size`, or null if the bytes are anything else. */
+/**
+ * Returns `count` strictly ascending positions below `size`, or null if the bytes are anything
+ * else.
+ */
 export function readPositions(
   name: PositionCoding['name'],
   shift: number,
@@ -62,7 +75,10 @@ function writeBitmap(bytes: Uint8Array, positions: Uint32Array): void {
   for (const position of positions) bytes[position >>> 3] |= 1 << (position & 7)
 }
 
-/** Returns the positions, or null if the map does not have exactly `size` bits with `count` of them set. */
+/**
+ * Returns the positions, or null if the map does not have exactly `size` bits with `count` of them
+ * set.
+ */
 function readBitmap(bytes: Uint8Array, count: number, size: number): Uint32Array | null {
   if (bytes.length !== bitmapLength(size)) return null
   const positions = new Uint32Array(count)

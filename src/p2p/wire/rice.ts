@@ -1,7 +1,9 @@
 /*
- * Ascending positions as Golomb-Rice coded gaps. A gap is a position's distance to the previous one, minus one. Its upper part is written in unary,
- * as that many ones and a zero; then follow its `shift` lower bits. The lowest bits of a byte come first. Gaps between random positions have a
- * geometric distribution, for which this code is within a few hundredths of a bit of the shortest possible.
+ * Ascending positions as Golomb-Rice coded gaps. A gap is a position's distance to the previous
+ * one, minus one. Its upper part is written in unary, as that many ones and a zero; then follow its
+ * `shift` lower bits. The lowest bits of a byte come first. Gaps between random positions have a
+ * geometric distribution, for which this code is within a few hundredths of a bit of the shortest
+ * possible.
  */
 
 /** Upper limit for `shift`: a gap has fewer bits than this. */
@@ -55,8 +57,16 @@ export function writeRice(bytes: Uint8Array, positions: Uint32Array, shift: numb
   }
 }
 
-/** Returns the positions, or null unless the bytes contain exactly `count` ascending positions below `size`, up to the last bit. */
-export function readRice(bytes: Uint8Array, count: number, size: number, shift: number): Uint32Array | null {
+/**
+ * Returns the positions, or null unless the bytes contain exactly `count` ascending positions below
+ * `size`, up to the last bit.
+ */
+export function readRice(
+  bytes: Uint8Array,
+  count: number,
+  size: number,
+  shift: number,
+): Uint32Array | null {
   const end = 8 * bytes.length
   if (shift > MAX_SHIFT || count * (shift + 1) > end) return null
   const positions = new Uint32Array(count)
@@ -77,5 +87,7 @@ export function readRice(bytes: Uint8Array, count: number, size: number, shift: 
     positions[k] = next++
   }
   const unused = end - at
-  return unused < 8 && (unused === 0 || bytes[bytes.length - 1] >>> (8 - unused) === 0) ? positions : null
+  return unused < 8 && (unused === 0 || bytes[bytes.length - 1] >>> (8 - unused) === 0)
+    ? positions
+    : null
 }

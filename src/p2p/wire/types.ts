@@ -1,24 +1,39 @@
 /** A peer's id on the signaling server, which stays the same while its page lives. */
 export type PeerId = string
 
-/** A numbered list of members in rank order, on which they agree. Each join or loss creates the next one. */
+/**
+ * A numbered list of members in rank order, on which they agree. Each join or loss creates the next
+ * one.
+ */
 export interface Roster {
   number: number
   /** The index of a member is its rank. */
   members: PeerId[]
 }
 
-/** Carries whole messages to peers. Sums, barriers and codecs are built on it; WebRTC or memory is below it. */
+/**
+ * Carries whole messages to peers. Sums, barriers and codecs are built on it; WebRTC or memory is
+ * below it.
+ */
 export interface Transport {
-  /** Queues a message and takes ownership of its buffer. Sending to a peer that is gone is no error: a new roster will report the loss. */
+  /**
+   * Queues a message and takes ownership of its buffer. Sending to a peer that is gone is no error:
+   * a new roster will report the loss.
+   */
   send(to: PeerId, message: ArrayBuffer): void
-  /** Like `send`, to several peers, which share the buffer and only read it. Only for transports within one process. */
+  /**
+   * Like `send`, to several peers, which share the buffer and only read it. Only for transports
+   * within one process.
+   */
   sendToAll?(to: readonly PeerId[], message: ArrayBuffer): void
   /**
-   * Sets the only handler. Messages from one peer arrive in the order in which they were sent. `from` is known from the channel, so it cannot be
-   * forged.
+   * Sets the only handler. Messages from one peer arrive in the order in which they were sent.
+   * `from` is known from the channel, so it cannot be forged.
    */
   onMessage(handler: (from: PeerId, message: ArrayBuffer) => void): void
-  /** Reports which messages were needed by a wait that has ended. Only for transports with a simulated clock. */
+  /**
+   * Reports which messages were needed by a wait that has ended. Only for transports with a
+   * simulated clock.
+   */
   waited?(messages: readonly ArrayBuffer[]): void
 }

@@ -1,9 +1,14 @@
 /*
- * Ascending positions as LEB128 varints: the first position, then the distance of each to the previous one, minus one. Each byte has seven bits, the
- * lowest first; its top bit is set if another byte follows. This is the shortest form for positions in clusters with long gaps between them.
+ * Ascending positions as LEB128 varints: the first position, then the distance of each to the
+ * previous one, minus one. Each byte has seven bits, the lowest first; its top bit is set if
+ * another byte follows. This is the shortest form for positions in clusters with long gaps between
+ * them.
  */
 
-/** Returns the number of bytes for strictly ascending positions below `size`, or null if they are not that. */
+/**
+ * Returns the number of bytes for strictly ascending positions below `size`, or null if they are
+ * not that.
+ */
 export function varintsLength(positions: Uint32Array, size: number): number | null {
   let bytes = 0
   let next = 0
@@ -33,10 +38,14 @@ export function writeVarints(bytes: Uint8Array, positions: Uint32Array): void {
 }
 
 /**
- * Returns the positions, or null unless the bytes contain exactly `expected` ascending positions below `size`. With null, any number of positions is
- * accepted.
+ * Returns the positions, or null unless the bytes contain exactly `expected` ascending positions
+ * below `size`. With null, any number of positions is accepted.
  */
-export function readVarints(bytes: Uint8Array, expected: number | null, size: number): Uint32Array | null {
+export function readVarints(
+  bytes: Uint8Array,
+  expected: number | null,
+  size: number,
+): Uint32Array | null {
   const count = expected ?? bytes.reduce((ends, byte) => ends + (byte < 0x80 ? 1 : 0), 0)
   if (bytes.length < count) return null
   const positions = new Uint32Array(count)
@@ -52,7 +61,8 @@ export function readVarints(bytes: Uint8Array, expected: number | null, size: nu
       gap += (byte & 0x7f) * unit
       unit *= 0x80
     } while (byte & 0x80)
-    // A zero as the last byte only makes the varint longer. There must be only one way to write a number.
+    // A zero as the last byte only makes the varint longer. There must be only one way to write a
+    // number.
     if (byte === 0 && unit > 0x80) return null
     next += gap
     if (next >= size) return null

@@ -35,7 +35,8 @@ export const headerTexts = {
     closedHint: 'This tab is not in a room yet',
   },
   /** of the current round; in a room, those that this tab plays */
-  clients: (learned: string, of: string, here: boolean) => `${learned} of ${of} clients${here ? ' here' : ''}`,
+  clients: (learned: string, of: string, here: boolean) =>
+    `${learned} of ${of} clients${here ? ' here' : ''}`,
   idle: 'Ready',
   /** what differential privacy counts: how much of one picture has been told so far */
   runPhase: {

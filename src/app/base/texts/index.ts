@@ -1,2 +1,10 @@
-export { atStep, axisNames, fieldLabel, fieldUnit, optionLabel, shortLabel, stepsText } from './labels.ts'
+export {
+  atStep,
+  axisNames,
+  fieldLabel,
+  fieldUnit,
+  optionLabel,
+  shortLabel,
+  stepsText,
+} from './labels.ts'
 export { pageTexts } from './page.ts'

@@ -11,7 +11,10 @@ import {
 } from '../../../engine/index.ts'
 import { formatCount } from '../format.ts'
 
-/** Names of parts of settings where splitting the schema's name into words is not good enough. Settings have their own in `engine/settings`. */
+/**
+ * Names of parts of settings where splitting the schema's name into words is not good enough.
+ * Settings have their own in `engine/settings`.
+ */
 const partLabels: Record<string, string> = {
   'algorithm.beta': 'Momentum β',
   'algorithm.s': 'Momentum kind s',
@@ -30,7 +33,8 @@ const settingOf = (path: string) => {
 }
 
 export function fieldLabel(path: string): string {
-  const known = settingOf(path)?.label ?? (Object.hasOwn(partLabels, path) ? partLabels[path] : undefined)
+  const known =
+    settingOf(path)?.label ?? (Object.hasOwn(partLabels, path) ? partLabels[path] : undefined)
   if (known) return known
   // A field with variants is called like what it chooses.
   const name = standardName(path) ?? path.replace(/\.id$/, '').split('.').at(-1) ?? path
@@ -142,13 +146,16 @@ export const shortLabel = (option: string): string => optionLabel(option).replac
 type Counting = Pick<RunConfig, 'clients'>
 
 /** A moment of a run: “step 12”, or with clients “round 12”. */
-export const atStep = (config: Counting, step: number): string => `${countedIn(config)} ${formatCount(step)}`
+export const atStep = (config: Counting, step: number): string =>
+  `${countedIn(config)} ${formatCount(step)}`
 
 /** A length: “1,200 steps”, or “100 rounds”. */
-export const stepsText = (config: Counting, steps: number): string => `${formatCount(steps)} ${countedIn(config)}${steps === 1 ? '' : 's'}`
+export const stepsText = (config: Counting, steps: number): string =>
+  `${formatCount(steps)} ${countedIn(config)}${steps === 1 ? '' : 's'}`
 
 /** The names of horizontal axes, of which one counts steps. */
 export const axisNames = <Names extends { steps: string }>(
   names: Names,
   counted: StepOrRound,
-): Names | (Omit<Names, 'steps'> & { steps: string }) => (counted === 'round' ? { ...names, steps: 'Rounds' } : names)
+): Names | (Omit<Names, 'steps'> & { steps: string }) =>
+  counted === 'round' ? { ...names, steps: 'Rounds' } : names

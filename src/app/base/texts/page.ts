@@ -23,14 +23,16 @@ export const pageTexts = {
     assignment: 'Assignment',
     loading: 'Loading…',
   },
-  keepsNothing: 'This browser blocks site data, so names, runs and lesson drafts are lost when you close or reload this tab.',
+  keepsNothing:
+    'This browser blocks site data, so names, runs and lesson drafts are lost when you close or reload this tab.',
   /** `what` is the user's own, such as "your texts" */
   notStored: (what: string, why: string) =>
     `If you reload or close this tab, ${what} will be lost, because they could not be stored: ${why}.`,
   small: 'names and drafts of lessons',
   workerDied: (reason: string, replaced: boolean) =>
     `Training crashed in this tab: ${reason}. ${replaced ? 'It has been restarted.' : 'Reload this tab.'}`,
-  workerSilent: 'Training has not answered in this tab for a minute. It may be busy with a very large batch, or hang.',
+  workerSilent:
+    'Training has not answered in this tab for a minute. It may be busy with a very large batch, or hang.',
   restartWorker: 'Restart training',
   strayError: (message: string) => `Something went wrong on this page: ${message}`,
   failedPart: {
@@ -81,7 +83,9 @@ export const pageTexts = {
     hint: 'The host has removed this tab from the room, so it cannot control runs',
   },
   phoneNote: (hasOthers: boolean) =>
-    hasOthers ? 'If this phone locks, the others go on without it.' : 'If this phone locks, training waits for it.',
+    hasOthers
+      ? 'If this phone locks, the others go on without it.'
+      : 'If this phone locks, training waits for it.',
   screen: {
     no: null,
     'until tapped': 'Tap this page once: the browser keeps the screen on only after a tap.',
@@ -91,10 +95,12 @@ export const pageTexts = {
     `This tab was hidden, and the browser stopped it for ${duration} to save energy. ${lost} To keep a run going, leave its tab in sight, or open a second tab.`,
   nothingLost: 'The run goes on where it was.',
   goneOn: 'The others went on without it meanwhile.',
-  hiddenWarning: 'Browsers throttle hidden tabs, and this one was hidden. Training continued in the background.',
+  hiddenWarning:
+    'Browsers throttle hidden tabs, and this one was hidden. Training continued in the background.',
   log: 'Log',
   undo: 'Undo',
-  noThread: 'A part of the lab could not be loaded, or memory ran out. Reload the page and try again.',
+  noThread:
+    'A part of the lab could not be loaded, or memory ran out. Reload the page and try again.',
   notDropped: 'What you dropped cannot be read here. Save it as a file first.',
   dismiss: 'Dismiss',
   close: 'Close',

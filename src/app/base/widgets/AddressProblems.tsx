@@ -2,7 +2,13 @@ import type { ConfigIssue } from '../../../engine/index.ts'
 import { pageTexts as page } from '../texts/page.ts'
 
 /** Says what of the page's address was left out, and why. */
-export function AddressProblems({ problems, onDismiss }: { problems: readonly ConfigIssue[]; onDismiss?(): void }) {
+export function AddressProblems({
+  problems,
+  onDismiss,
+}: {
+  problems: readonly ConfigIssue[]
+  onDismiss?(): void
+}) {
   if (problems.length === 0) return null
   return (
     <div className="problem" role="alert">

@@ -12,8 +12,8 @@ interface Props<Value extends string> {
 }
 
 /**
- * One of a few values, which stand side by side. It looks like Mantine's SegmentedControl, which makes the browser lay out the whole page several
- * times until it has placed its mark.
+ * One of a few values, which stand side by side. It looks like Mantine's SegmentedControl, which
+ * makes the browser lay out the whole page several times until it has placed its mark.
  */
 export function Choice<Value extends string>({ label, options, value, onChange }: Props<Value>) {
   const name = useId()
@@ -21,7 +21,12 @@ export function Choice<Value extends string>({ label, options, value, onChange }
     <div className="choice" role="radiogroup" aria-label={label}>
       {(Object.keys(options) as Value[]).map((option) => (
         <label key={option}>
-          <input type="radio" name={name} checked={option === value} onChange={() => onChange(option)} />
+          <input
+            type="radio"
+            name={name}
+            checked={option === value}
+            onChange={() => onChange(option)}
+          />
           {options[option]}
         </label>
       ))}

@@ -6,7 +6,8 @@ const END = 5
 const SHORT = 12
 
 /**
- * The name of a class where there is little room. A long name is cut in the middle, because its end often tells it from others: `Holiday pic… dogs`.
+ * The name of a class where there is little room. A long name is cut in the middle, because its end
+ * often tells it from others: `Holiday pic… dogs`.
  */
 export function ClassName({ name }: { name: string }) {
   const letters = [...name]

@@ -8,7 +8,10 @@ interface Props {
   children(button: { copied: boolean; copy(): void }): ReactNode
 }
 
-/** A copy button that also works on plain http, where phones in a classroom open the page. Mantine's `CopyButton` copies nothing there. */
+/**
+ * A copy button that also works on plain http, where phones in a classroom open the page. Mantine's
+ * `CopyButton` copies nothing there.
+ */
 export function CopyButton({ value, children }: Props) {
   const [copied, setCopied] = useState(false)
   useEffect(() => {
@@ -16,7 +19,10 @@ export function CopyButton({ value, children }: Props) {
     const timer = setTimeout(() => setCopied(false), SHOW_COPIED_MS)
     return () => clearTimeout(timer)
   }, [copied])
-  return children({ copied, copy: () => void copyText(typeof value === 'string' ? value : value()).then(setCopied) })
+  return children({
+    copied,
+    copy: () => void copyText(typeof value === 'string' ? value : value()).then(setCopied),
+  })
 }
 
 /** Returns false if the browser refuses. */

@@ -38,7 +38,11 @@ export function HeatTable({ label, rowsAre, rows, rowHead, columns, numbered }: 
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: a scrolling area must be reachable by keyboard
     <section className="heat scroll" tabIndex={0} aria-label={label}>
-      <table className="heat-table" data-numbered={numbered} style={{ '--columns': columns.length } as CSSProperties}>
+      <table
+        className="heat-table"
+        data-numbered={numbered}
+        style={{ '--columns': columns.length } as CSSProperties}
+      >
         <thead>
           <tr>
             <th scope="col">{rowsAre}</th>
@@ -55,7 +59,12 @@ export function HeatTable({ label, rowsAre, rows, rowHead, columns, numbered }: 
             <tr key={row}>
               <th scope="row">{rowHead ? rowHead(row) : <ClassName name={name} />}</th>
               {columns.map(({ key, fractions, text, picture, title, apart }) => (
-                <td key={key} style={cellStyle(fractions[row])} title={title(row)} data-apart={apart}>
+                <td
+                  key={key}
+                  style={cellStyle(fractions[row])}
+                  title={title(row)}
+                  data-apart={apart}
+                >
                   <Cell text={text(row)} picture={picture?.(row)} numbered={numbered} />
                 </td>
               ))}
@@ -67,7 +76,15 @@ export function HeatTable({ label, rowsAre, rows, rowHead, columns, numbered }: 
   )
 }
 
-function Cell({ text, picture, numbered }: { text: string; picture: ReactNode; numbered: boolean }) {
+function Cell({
+  text,
+  picture,
+  numbered,
+}: {
+  text: string
+  picture: ReactNode
+  numbered: boolean
+}) {
   if (picture)
     return (
       <span className="pictured">

@@ -4,7 +4,9 @@ import { type MarkerShape, workerColor, workerMarker } from '../theme.ts'
 
 type MarkerPoint = readonly [x: number, y: number]
 
-/** Draws a worker's mark, in its shape and color, at each of these points. All marks are one path. */
+/**
+ * Draws a worker's mark, in its shape and color, at each of these points. All marks are one path.
+ */
 export function Marks({
   rank,
   points,
@@ -29,8 +31,19 @@ export function Marks({
 
 const origin: MarkerPoint[] = [[0, 0]]
 
-/** A worker's mark within text. Screen readers skip it, because the worker's name is always beside it. */
-export function Marker({ rank, size = 12, color }: { rank: number; color?: string; size?: number }) {
+/**
+ * A worker's mark within text. Screen readers skip it, because the worker's name is always beside
+ * it.
+ */
+export function Marker({
+  rank,
+  size = 12,
+  color,
+}: {
+  rank: number
+  color?: string
+  size?: number
+}) {
   return (
     <svg className="marker" width={size} height={size} viewBox="-6 -6 12 12" aria-hidden="true">
       <Marks rank={rank} points={origin} color={color} />
@@ -39,7 +52,8 @@ export function Marker({ rank, size = 12, color }: { rank: number; color?: strin
 }
 
 /**
- * Outlines of the workers' marks, about ten units wide and centered on their starting point. They are relative, so that one path can contain many.
+ * Outlines of the workers' marks, about ten units wide and centered on their starting point. They
+ * are relative, so that one path can contain many.
  */
 const outlines: Record<MarkerShape, string> = {
   circle: 'm-4 0a4 4 0 1 0 8 0a4 4 0 1 0-8 0z',
@@ -52,5 +66,11 @@ const outlines: Record<MarkerShape, string> = {
 }
 
 /** SVG path data of a mark at each of these points, for a path that is drawn with this scale. */
-const marksPath = (shape: MarkerShape, points: readonly (readonly [x: number, y: number])[], scale: number): string =>
-  points.map(([x, y]) => `M${roundPixels(x / scale)} ${roundPixels(y / scale)}${outlines[shape]}`).join('')
+const marksPath = (
+  shape: MarkerShape,
+  points: readonly (readonly [x: number, y: number])[],
+  scale: number,
+): string =>
+  points
+    .map(([x, y]) => `M${roundPixels(x / scale)} ${roundPixels(y / scale)}${outlines[shape]}`)
+    .join('')

@@ -23,20 +23,40 @@ interface Props {
   children: ReactNode
 }
 
-/** A part of a page. If it cannot be drawn, it shows the error and ways out of it, while the rest of the page stays. */
+/**
+ * A part of a page. If it cannot be drawn, it shows the error and ways out of it, while the rest of
+ * the page stays.
+ */
 export function Part({ name, shows, way, wrap = (problem) => problem, children }: Props) {
   return (
-    <ErrorBoundary resetKeys={shows} fallbackRender={(failure) => wrap(<Failed {...failure} name={name} way={way} />)}>
+    <ErrorBoundary
+      resetKeys={shows}
+      fallbackRender={(failure) => wrap(<Failed {...failure} name={name} way={way} />)}
+    >
       {children}
     </ErrorBoundary>
   )
 }
 
-/** An error message with ways out. Its buttons do not use Mantine, which may be missing when the whole page has failed. */
-export function Failed({ error, resetErrorBoundary, name, way }: FallbackProps & Pick<Props, 'name' | 'way'>) {
+/**
+ * An error message with ways out. Its buttons do not use Mantine, which may be missing when the
+ * whole page has failed.
+ */
+export function Failed({
+  error,
+  resetErrorBoundary,
+  name,
+  way,
+}: FallbackProps & Pick<Props, 'name' | 'way'>) {
   const { message, stack } = error instanceof Error ? error : new Error(String(error))
   // The query and the fragment are left out, because they may contain a room's secret.
-  const details = [name, location.origin + location.pathname, navigator.userAgent, message, stack].join('\n')
+  const details = [
+    name,
+    location.origin + location.pathname,
+    navigator.userAgent,
+    message,
+    stack,
+  ].join('\n')
   return (
     <div className="problem failed-part" role="alert">
       <strong>{words.title(name)}</strong>

@@ -18,11 +18,13 @@ export function Picture({ bytes, shape: [height, width, channels], label }: Prop
     const { data } = image
     for (let pixel = 0; pixel < width * height; pixel++) {
       // An image with a single channel uses it for red, green and blue.
-      for (let color = 0; color < 3; color++) data[4 * pixel + color] = bytes[pixel * channels + (color % channels)]
+      for (let color = 0; color < 3; color++)
+        data[4 * pixel + color] = bytes[pixel * channels + (color % channels)]
       data[4 * pixel + 3] = 255
     }
     context.putImageData(image, 0, 0)
   }, [bytes, height, width, channels])
-  const spoken = label === undefined ? { 'aria-hidden': true } : { role: 'img', 'aria-label': label }
+  const spoken =
+    label === undefined ? { 'aria-hidden': true } : { role: 'img', 'aria-label': label }
   return <canvas ref={canvas} className="picture" width={width} height={height} {...spoken} />
 }

@@ -35,22 +35,28 @@ import { Group, Stack } from '@mantine/core'
 import { useMemo } from 'react'
 
 /**
- * The charts and the latest numbers, over a common x axis. Accuracy and its price come first, or what a lesson speaks of, above the swarm.
- * Each earlier run adds one line to the lines of the current run.
+ * The charts and the latest numbers, over a common x axis. Accuracy and its price come first, or
+ * what a lesson speaks of, above the swarm. Each earlier run adds one line to the lines of the
+ * current run.
  * @param only the names of the only charts to show, where there is little room
  */
 export function Charts({ only }: { only?: readonly string[] }) {
   const workers = useWorkerLines()
-  // What has been trained decides about the charts, and the next run only if there is nothing else to draw.
+  // What has been trained decides about the charts, and the next run only if there is nothing else
+  // to draw.
   const shown = ({ run, earlier, draft }: LabState) => run?.config ?? earlier[0]?.config ?? draft
   const task = useLab((state) => taskOf(shown(state)))
   const earlier = useEarlierRuns(task)
   const hasMany = useLab(({ run }) => run !== null && hasClients(run.config))
-  const isPersonal = useLab(({ run, earlier }) => [run, ...earlier].some((one) => one && isPersonalized(one.config)))
+  const isPersonal = useLab(({ run, earlier }) =>
+    [run, ...earlier].some((one) => one && isPersonalized(one.config)),
+  )
   const watched = useLab(({ lesson }) => (lesson ? getLessonStep(lesson).charts : undefined))
   const charts = useMemo(() => {
     const all = chartsFor(task, hasMany, isPersonal && !hasMany)
-    const first = (only ?? watched ?? []).flatMap((name) => namedChartsFor(task, hasMany).filter((chart) => chart.name === name))
+    const first = (only ?? watched ?? []).flatMap((name) =>
+      namedChartsFor(task, hasMany).filter((chart) => chart.name === name),
+    )
     return only && first.length > 0 ? first : [...new Set([...first, ...all])]
   }, [task, hasMany, isPersonal, watched, only])
   const id = useLab(({ run }) => run?.id)
@@ -58,7 +64,13 @@ export function Charts({ only }: { only?: readonly string[] }) {
   useEffect(() => resetAxes, [id])
   const intro = useLab((state) => chartTexts.intro(nounsOf(shown(state).dataset)))
   const drawn = charts.map((chart, i) => (
-    <LiveChart key={chart.name} chart={chart} workers={workers} earlier={earlier} intro={i === 0 && !only ? intro : undefined} />
+    <LiveChart
+      key={chart.name}
+      chart={chart}
+      workers={workers}
+      earlier={earlier}
+      intro={i === 0 && !only ? intro : undefined}
+    />
   ))
   if (only)
     return (
@@ -128,14 +140,24 @@ function ChartBar({ workers }: { workers: ChartLine[] }) {
       <ul className="worker-legend" aria-label={pageTexts.regions.workers}>
         {workers.map(({ rank, name }) => (
           <li key={rank} className="cut">
-            <WorkerName rank={rank} name={name} self={rank === own} short={workers.length > MAX_NAMED} />
+            <WorkerName
+              rank={rank}
+              name={name}
+              self={rank === own}
+              short={workers.length > MAX_NAMED}
+            />
           </li>
         ))}
       </ul>
       <SmoothingControl />
       <Choice
         label={pageTexts.regions.xAxis}
-        options={Object.fromEntries(all.filter(([name]) => axisFor(name, counted) === name)) as Record<XAxis, string>}
+        options={
+          Object.fromEntries(all.filter(([name]) => axisFor(name, counted) === name)) as Record<
+            XAxis,
+            string
+          >
+        }
         value={axisFor(axis, counted)}
         onChange={setAxis}
       />
@@ -180,7 +202,12 @@ function EarlierRuns({ runs }: { runs: NamedRun[] }) {
           </li>
         ))}
       </ul>
-      <button type="button" className="plain" title={chartTexts.runs.clearHint} onClick={endComparisons}>
+      <button
+        type="button"
+        className="plain"
+        title={chartTexts.runs.clearHint}
+        onClick={endComparisons}
+      >
         {chartTexts.runs.clear}
       </button>
     </section>

@@ -38,20 +38,35 @@ export const LiveChart = memo(function LiveChart({ chart, workers, earlier = non
   const xAxis = useLab((state) => state.xAxis)
   const chosen = useLab((state) => state.smoothing)
   const counted = useLab(countedOnScreen)
-  const { axis, smoothing, unit, xUnit } = drawnAs(chart, { axis: xAxis, smoothing: chosen }, counted)
+  const { axis, smoothing, unit, xUnit } = drawnAs(
+    chart,
+    { axis: xAxis, smoothing: chosen },
+    counted,
+  )
   const { metrics, revision } = useLiveMetrics(revisions[chart.follows])
   // biome-ignore lint/correctness/useExhaustiveDependencies: the metrics change in place, and the revision says when
-  const rows = useMemo(() => chart.rows(metrics, axis, smoothing), [chart, metrics, axis, smoothing, revision])
+  const rows = useMemo(
+    () => chart.rows(metrics, axis, smoothing),
+    [chart, metrics, axis, smoothing, revision],
+  )
   const lines = useMemo(() => chart.lines(workers), [chart, workers])
   const compared = useMemo(
-    () => earlier.map((run): EarlierLine => ({ ...run, points: curveOf(run, chart, axis, smoothing) })),
+    () =>
+      earlier.map((run): EarlierLine => ({ ...run, points: curveOf(run, chart, axis, smoothing) })),
     [earlier, chart, axis, smoothing],
   )
   const run = useLab((state) => state.run)
   const config = run?.config
-  const xEnd = run?.phase === 'stopped' || run?.phase === 'failed' || (axis !== 'steps' && axis !== 'epochs') ? undefined : config?.[axis]
+  const xEnd =
+    run?.phase === 'stopped' || run?.phase === 'failed' || (axis !== 'steps' && axis !== 'epochs')
+      ? undefined
+      : config?.[axis]
   const incidents = useMemo(
-    () => (run ? departuresOf(run, metrics) : []).map(({ step, text }) => ({ x: xOfStep(metrics, axis, step), text })),
+    () =>
+      (run ? departuresOf(run, metrics) : []).map(({ step, text }) => ({
+        x: xOfStep(metrics, axis, step),
+        text,
+      })),
     [run, metrics, axis],
   )
   const references = useMemo(() => config && chart.referencesFor?.(config), [chart, config])
@@ -83,7 +98,10 @@ export const countedOnScreen = ({ run, earlier }: Pick<LabState, 'run' | 'earlie
 function whyEmpty(chart: Chart, state: LabState): string {
   const { run, metrics } = state
   if (!run) return chart.help
-  const awaited = chart.follows === 'evaluations' && isActive(run) ? evaluationText(run, metrics) : emptyText(state)
+  const awaited =
+    chart.follows === 'evaluations' && isActive(run)
+      ? evaluationText(run, metrics)
+      : emptyText(state)
   return chart.whyEmpty?.(run, metrics) ?? awaited
 }
 
@@ -94,7 +112,11 @@ function evaluationText({ phase, config }: ShownRun, { maxStep }: MetricsStore):
 }
 
 /** Why there is nothing to draw of the run on screen, or who can start one. */
-export function emptyText({ run, room, simulated }: Pick<LabState, 'run' | 'room' | 'simulated'>): string {
+export function emptyText({
+  run,
+  room,
+  simulated,
+}: Pick<LabState, 'run' | 'room' | 'simulated'>): string {
   if (!run) return !simulated && isSteered(room) ? chartTexts.emptySteered : chartTexts.empty
   switch (run.phase) {
     case 'preparing':

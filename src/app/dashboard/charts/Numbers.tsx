@@ -33,7 +33,12 @@ export function Numbers() {
   const { metrics } = useLiveMetrics()
   const facts = run && !metrics.isEmpty ? factsOf(run, metrics) : []
   return (
-    <Card title={chartTexts.numbers} help={chartTexts.numbersHelp} className="numbers" empty={facts.length === 0 && empty}>
+    <Card
+      title={chartTexts.numbers}
+      help={chartTexts.numbersHelp}
+      className="numbers"
+      empty={facts.length === 0 && empty}
+    >
       <dl>
         {facts.map(({ name, value, note }) => (
           <div key={name} data-part={Array.isArray(value) || undefined}>
@@ -69,27 +74,41 @@ function factsOf(run: ShownRun, metrics: MetricsStore): Fact[] {
   const result = latestResult(metrics)
   const facts: Fact[] = []
   const { step = 0, averagedStep = null, consensusDistance = null } = result ?? {}
-  const earlier = averagedStep !== null && averagedStep < step ? ` (${atStep(run.config, averagedStep)})` : ''
+  const earlier =
+    averagedStep !== null && averagedStep < step ? ` (${atStep(run.config, averagedStep)})` : ''
   const figures = figuresOf(metrics)
   const names = chartTexts.results[taskOf(run.config)]
   const resultOf = (which: keyof typeof names) => resultText(run.config, figures, which) ?? '–'
   const tested = testedOn(result?.tested, run.config)
   const many = hasClients(run.config)
   if (result)
-    facts.push({ name: names.averaged, value: `${resultOf('averaged')}${earlier}`, note: tested.averaged && `on ${tested.averaged}` })
+    facts.push({
+      name: names.averaged,
+      value: `${resultOf('averaged')}${earlier}`,
+      note: tested.averaged && `on ${tested.averaged}`,
+    })
   for (const [name, value] of moreMetrics(result ?? {})) facts.push({ name, value })
-  const missed = imagesOf(run.config).classNames.filter((_, label) => result?.classification?.recall[label] === 0)
-  if (missed.length > 0 && step === run.config.steps) facts.push({ name: 'Never found', value: [named(missed)] })
+  const missed = imagesOf(run.config).classNames.filter(
+    (_, label) => result?.classification?.recall[label] === 0,
+  )
+  if (missed.length > 0 && step === run.config.steps)
+    facts.push({ name: 'Never found', value: [named(missed)] })
   // Workers that play clients all have the same model.
   if (result && !many)
     facts.push(
       { name: names.mean, value: resultOf('mean') },
-      { name: names.worst, value: resultOf('worst'), note: tested.own && `own models, on ${tested.own}` },
+      {
+        name: names.worst,
+        value: resultOf('worst'),
+        note: tested.own && `own models, on ${tested.own}`,
+      },
     )
   if (consensusDistance !== null && metrics.workers.size > 1 && !many)
     facts.push({
       name: 'Consensus distance',
-      value: isAgreement(consensusDistance) ? chartTexts.agreement : `${formatNumber(consensusDistance)}${earlier}`,
+      value: isAgreement(consensusDistance)
+        ? chartTexts.agreement
+        : `${formatNumber(consensusDistance)}${earlier}`,
     })
   const budget = computePrivacyBudget(run.config, run.simulation !== null, metrics.lastEvents())
   if (budget)
@@ -98,14 +117,21 @@ function factsOf(run: ShownRun, metrics: MetricsStore): Fact[] {
       value: formatNumber(budget.epsilon),
       note: describePrivacyCaveats(run.config, budget.isPublic),
     })
-  facts.push({ name: 'Sent per worker', value: formatBytes(figures.sentBytes) }, ...partsOf(metrics), {
-    name: 'Sent by all',
-    value: formatBytes(sum(metrics.ranked().map(({ sentBytes }) => sentBytes))),
-  })
-  if (many && figures.serverBytes) facts.push({ name: chartTexts.sentByClients, value: formatBytes(figures.serverBytes) })
-  if (run.parameters !== null) facts.push({ name: 'Model parameters', value: formatCount(run.parameters) })
+  facts.push(
+    { name: 'Sent per worker', value: formatBytes(figures.sentBytes) },
+    ...partsOf(metrics),
+    {
+      name: 'Sent by all',
+      value: formatBytes(sum(metrics.ranked().map(({ sentBytes }) => sentBytes))),
+    },
+  )
+  if (many && figures.serverBytes)
+    facts.push({ name: chartTexts.sentByClients, value: formatBytes(figures.serverBytes) })
+  if (run.parameters !== null)
+    facts.push({ name: 'Model parameters', value: formatCount(run.parameters) })
   const gap = findPartnerKind(run.config) === 'neighbors' ? computeSpectralGap(run.config) : null
-  if (gap !== null) facts.push({ name: capitalized(spectralGapName(run)), value: formatNumber(gap) })
+  if (gap !== null)
+    facts.push({ name: capitalized(spectralGapName(run)), value: formatNumber(gap) })
   return facts
 }
 

@@ -1,4 +1,7 @@
-/* The top of the dashboard: the run's test accuracy and, once it is over, what it has shown and what to train next. */
+/*
+ * The top of the dashboard: the run's test accuracy and, once it is over, what it has shown and
+ * what to train next.
+ */
 
 import { Button, Group } from '@mantine/core'
 import { PlayIcon } from 'lucide-react'
@@ -26,7 +29,9 @@ import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 export function Outcome() {
   const run = useLab((state) => state.run)
   // Lessons and comparisons choose their next run themselves.
-  const mayChooseNext = useLab(({ lesson, room, isQueueRunning }) => !lesson && !isQueueRunning && !isSteered(room))
+  const mayChooseNext = useLab(
+    ({ lesson, room, isQueueRunning }) => !lesson && !isQueueRunning && !isSteered(room),
+  )
   return (
     <div className="outcome">
       {run && taskOf(run.config) === 'classification' && <Accuracy run={run} />}
@@ -51,29 +56,44 @@ function Accuracy({ run: { config } }: { run: ShownRun }) {
   )
 }
 
-/** The average of unrelated or personal models says little, so such runs show the mean of their local models. */
+/**
+ * The average of unrelated or personal models says little, so such runs show the mean of their
+ * local models.
+ */
 function chooseHeadline(config: RunConfig, result: RunResult | null) {
   if (!result) return null
   const { step, averagedStep, accuracy, personalizedAccuracy } = result
-  if (isPersonalized(config) && personalizedAccuracy) return { model: 'personal models', accuracy: personalizedAccuracy.mean, step }
-  if (accuracy.averaged === null || findPartnerKind(config) === 'nobody') return { model: 'local models', accuracy: accuracy.mean, step }
+  if (isPersonalized(config) && personalizedAccuracy)
+    return { model: 'personal models', accuracy: personalizedAccuracy.mean, step }
+  if (accuracy.averaged === null || findPartnerKind(config) === 'nobody')
+    return { model: 'local models', accuracy: accuracy.mean, step }
   return { model: 'averaged model', accuracy: accuracy.averaged, step: averagedStep ?? step }
 }
 
 const evaluationsOf = ({ evaluationCount }: MetricsStore) => evaluationCount
 
-/** What a run has shown, once it is over. The element is always there, because screen readers only announce what changes inside it. */
+/**
+ * What a run has shown, once it is over. The element is always there, because screen readers only
+ * announce what changes inside it.
+ */
 export function Conclusion() {
   const run = useLab((state) => state.run)
   const end = useLab(getShownOutcome)
   const earlier = useKeptRuns(({ runs }) => runs)
   const { metrics, revision } = useLiveMetrics(evaluationsOf)
   // Recordings may lack the shards, which follow from the settings.
-  const { shards: derived } = usePlannedShards(run && end && !run.shards ? getPartitionChoice(run.config) : null)
+  const { shards: derived } = usePlannedShards(
+    run && end && !run.shards ? getPartitionChoice(run.config) : null,
+  )
   // biome-ignore lint/correctness/useExhaustiveDependencies: the metrics change in place, and the revision says when
   const text = useMemo(
     () =>
-      run && end && conclusion({ ...run, simulated: run.simulation !== null, end, shards: run.shards ?? derived, metrics }, earlier ?? []),
+      run &&
+      end &&
+      conclusion(
+        { ...run, simulated: run.simulation !== null, end, shards: run.shards ?? derived, metrics },
+        earlier ?? [],
+      ),
     [run, end, derived, metrics, revision, earlier],
   )
   return (
@@ -99,7 +119,13 @@ function NextRuns({ run }: { run: ShownRun }) {
   return (
     <Group role="group" className="next-runs" gap="2px 8px" aria-label={runTexts.next.label}>
       {nextRuns.map(({ kind, draft }) => (
-        <Button key={kind} size="compact-xs" variant="light" leftSection={<PlayIcon size={12} />} onClick={() => start(draft)}>
+        <Button
+          key={kind}
+          size="compact-xs"
+          variant="light"
+          leftSection={<PlayIcon size={12} />}
+          onClick={() => start(draft)}
+        >
           {runTexts.next[kind]}
         </Button>
       ))}

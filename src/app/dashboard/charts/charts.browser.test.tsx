@@ -28,7 +28,10 @@ it('has the charts of what has been trained, whatever the next run will learn fr
   await expect.poll(firstTitle).toContain(accuracy.title)
   setDraft({ dataset: 'speeches' })
   await expect.poll(firstTitle).toContain(testBits.title)
-  useLab.setState({ run: runWith(['a', 'b'], 'finished'), metrics: storeOf([evaluationEvent(0, 10), evaluationEvent(1, 10)]) })
+  useLab.setState({
+    run: runWith(['a', 'b'], 'finished'),
+    metrics: storeOf([evaluationEvent(0, 10), evaluationEvent(1, 10)]),
+  })
   await expect.poll(firstTitle).toContain(accuracy.title)
   const text = finishedRun('text', parseRunConfig({ dataset: 'speeches' }))
   useLab.setState({ run: null, earlier: withChosen([], text, useLab.getState().metrics) })

@@ -2,7 +2,13 @@ import { Box, Menu } from '@mantine/core'
 import { ChevronDownIcon, ChevronUpIcon } from 'lucide-react'
 import { type ReactNode, useState } from 'react'
 import { writeSafetensors } from '../../../cluster/index.ts'
-import { hasClients, isPersonalized, messageOf, type TrainedModel, taskOf } from '../../../engine/index.ts'
+import {
+  hasClients,
+  isPersonalized,
+  messageOf,
+  type TrainedModel,
+  taskOf,
+} from '../../../engine/index.ts'
 import { commandOf, repetitionOf, sweepOf } from '../../../library/index.ts'
 import { download, fileNameOf } from '../../base/download.ts'
 import { CopyButton } from '../../base/widgets/CopyButton.tsx'
@@ -30,7 +36,9 @@ interface ExportItemsProps {
 export function ExportItems({ find, load, model = null, owner, children }: ExportItemsProps) {
   const [{ config }] = useState(find)
   const [showsMore, setShowsMore] = useState(false)
-  const titles = chartsFor(taskOf(config), hasClients(config), isPersonalized(config)).map(({ title }) => title)
+  const titles = chartsFor(taskOf(config), hasClients(config), isPersonalized(config)).map(
+    ({ title }) => title,
+  )
   const save: RunExports['save'] = async (write) => {
     try {
       const exported = await load()
@@ -39,16 +47,34 @@ export function ExportItems({ find, load, model = null, owner, children }: Expor
       addToLog('error', messageOf(error))
     }
   }
-  const saveAs = (format: Exclude<keyof typeof import('./export-files.ts'), 'saveAll'>, title: string | null = null) =>
-    save(async (exported, name) => (await import('./export-files.ts'))[format](exported, name, title))
+  const saveAs = (
+    format: Exclude<keyof typeof import('./export-files.ts'), 'saveAll'>,
+    title: string | null = null,
+  ) =>
+    save(async (exported, name) =>
+      (await import('./export-files.ts'))[format](exported, name, title),
+    )
   return (
     <>
       <Menu.Item onClick={() => void saveAs('saveSvg')}>{exportTexts.figure}</Menu.Item>
-      <Menu.Item onClick={() => void saveAs('saveSpreadsheet')}>{exportTexts.spreadsheet}</Menu.Item>
-      <ModelItem model={model} save={(name, trained) => download(`${name}.safetensors`, new Blob([writeSafetensors(trained)]))}>
+      <Menu.Item onClick={() => void saveAs('saveSpreadsheet')}>
+        {exportTexts.spreadsheet}
+      </Menu.Item>
+      <ModelItem
+        model={model}
+        save={(name, trained) =>
+          download(`${name}.safetensors`, new Blob([writeSafetensors(trained)]))
+        }
+      >
         {exportTexts.safetensors(owner)}
       </ModelItem>
-      <Menu.Item onClick={() => void save(async (...run) => (await import('./export-files.ts')).saveAll(...run, model?.trained))}>
+      <Menu.Item
+        onClick={() =>
+          void save(async (...run) =>
+            (await import('./export-files.ts')).saveAll(...run, model?.trained),
+          )
+        }
+      >
         {exportTexts.everything}
       </Menu.Item>
       <Menu.Divider />
@@ -78,8 +104,16 @@ export function ExportItems({ find, load, model = null, owner, children }: Expor
           <Slot name="dataExports" given={{ save }} />
           <Menu.Item onClick={() => void saveAs('saveTrace')}>{exportTexts.trace}</Menu.Item>
           <Menu.Item onClick={() => void saveAs('saveEvents')}>{exportTexts.tensorBoard}</Menu.Item>
-          <Pictures titles={titles} label={exportTexts.svg} save={(title) => void saveAs('saveSvg', title)} />
-          <Pictures titles={titles} label={exportTexts.png} save={(title) => void saveAs('savePng', title)} />
+          <Pictures
+            titles={titles}
+            label={exportTexts.svg}
+            save={(title) => void saveAs('saveSvg', title)}
+          />
+          <Pictures
+            titles={titles}
+            label={exportTexts.png}
+            save={(title) => void saveAs('savePng', title)}
+          />
           <Slot name="reportExports" given={{ save }} />
         </div>
       )}
@@ -94,7 +128,10 @@ interface PicturesProps {
   save(title: string | null): void
 }
 
-/** Menu items for all charts in one picture, for which `save` gets null, and for each chart, for which it gets the title. */
+/**
+ * Menu items for all charts in one picture, for which `save` gets null, and for each chart, for
+ * which it gets the title.
+ */
 function Pictures({ titles, label, save }: PicturesProps) {
   return (
     <Menu.Sub floatingStrategy="fixed">
@@ -113,11 +150,18 @@ function Pictures({ titles, label, save }: PicturesProps) {
   )
 }
 
-/** Menu items that copy how the command line repeats a run: with `lab simulate`, or with several seeds in a sweep. */
+/**
+ * Menu items that copy how the command line repeats a run: with `lab simulate`, or with several
+ * seeds in a sweep.
+ */
 function CopyItems({ find }: { find(): KeptRun }) {
   const [{ command, sweep, note }] = useState(() => {
     const repetition = repetitionOf(find())
-    return { command: commandOf(repetition, useLab.getState().meeting.command), sweep: sweepOf(find()), note: repetition.note }
+    return {
+      command: commandOf(repetition, useLab.getState().meeting.command),
+      sweep: sweepOf(find()),
+      note: repetition.note,
+    }
   })
   const item = (text: string, label: string, done: string, hint: string | null) => (
     <CopyButton value={text}>

@@ -15,16 +15,24 @@ import { useEffect, useRef } from 'react'
 
 /** Time between two updates of a playing recording. */
 const TICK_MS = 100
-/** The example plays while the page opens, and each update draws most of the page. So there are as few as during a run. */
+/**
+ * The example plays while the page opens, and each update draws most of the page. So there are as
+ * few as during a run.
+ */
 const EXAMPLE_TICK_MS = 250
 /** Positions of the slider. The pointer moves by one of them, an arrow key by `KEY_PLACES`. */
 const PLACES = 1_000
 const KEY_PLACES = 5
 
-/** Says that a recording is on screen, and moves through it. Draws nothing for a run of this page. */
+/**
+ * Says that a recording is on screen, and moves through it. Draws nothing for a run of this page.
+ */
 export function ReplayBar() {
   const replay = useLab((state) => state.replay)
-  return replay && (replay.example ? <ExampleBar replay={replay} /> : <Bar key={replay.kept.id} replay={replay} />)
+  return (
+    replay &&
+    (replay.example ? <ExampleBar replay={replay} /> : <Bar key={replay.kept.id} replay={replay} />)
+  )
 }
 
 /** Says that this run is an example. It plays until somebody starts a run or closes it. */
@@ -64,7 +72,11 @@ function Bar({ replay }: { replay: Replay }) {
       </p>
       <div className="replay-buttons">
         <Tooltip label={pastRunTexts.replay.settingsHint}>
-          <Button size="compact-xs" variant="default" onClick={() => copySettingsToForm(replay.kept)}>
+          <Button
+            size="compact-xs"
+            variant="default"
+            onClick={() => copySettingsToForm(replay.kept)}
+          >
             {pastRunTexts.replay.settings}
           </Button>
         </Tooltip>
@@ -77,16 +89,25 @@ function Bar({ replay }: { replay: Replay }) {
   )
 }
 
-function ReplaySlider({ replay: { kept, cursor, unasked, seconds, playing, speed } }: { replay: Replay }) {
+function ReplaySlider({
+  replay: { kept, cursor, unasked, seconds, playing, speed },
+}: {
+  replay: Replay
+}) {
   const { duration } = cursor.recording
   const slider = useRef<HTMLInputElement>(null)
-  // The slider is at the top of the view, so focusing it need not scroll. Whoever opens the page starts at its beginning instead.
+  // The slider is at the top of the view, so focusing it need not scroll. Whoever opens the page
+  // starts at its beginning instead.
   // biome-ignore lint/correctness/useExhaustiveDependencies: each recording that is opened has a cursor of its own
   useEffect(() => {
     if (!unasked) slider.current?.focus({ preventScroll: true })
   }, [cursor])
   // While it plays, a screen reader would read every new place.
-  const place = pastRunTexts.replay.place(formatDuration(seconds), formatDuration(duration), atStep(kept.config, cursor.metrics.maxStep))
+  const place = pastRunTexts.replay.place(
+    formatDuration(seconds),
+    formatDuration(duration),
+    atStep(kept.config, cursor.metrics.maxStep),
+  )
   return (
     <Group className="replay-slider" gap={10} w="100%" wrap="nowrap">
       <Button
@@ -122,7 +143,12 @@ function ReplaySlider({ replay: { kept, cursor, unasked, seconds, playing, speed
         onChange={(value) => setReplaySpeed(Number(value) as Speed)}
       />
       <Tooltip label={pastRunTexts.replay.end}>
-        <Button size="compact-xs" variant="default" aria-label={pastRunTexts.replay.end} onClick={() => seekReplay(duration)}>
+        <Button
+          size="compact-xs"
+          variant="default"
+          aria-label={pastRunTexts.replay.end}
+          onClick={() => seekReplay(duration)}
+        >
           <SkipForwardIcon size={13} />
         </Button>
       </Tooltip>
@@ -131,7 +157,12 @@ function ReplaySlider({ replay: { kept, cursor, unasked, seconds, playing, speed
 }
 
 /** Direction of each arrow key. Page, Home and End keys work as in every slider. */
-const directions: Record<string, 1 | -1 | undefined> = { ArrowRight: 1, ArrowUp: 1, ArrowLeft: -1, ArrowDown: -1 }
+const directions: Record<string, 1 | -1 | undefined> = {
+  ArrowRight: 1,
+  ArrowUp: 1,
+  ArrowLeft: -1,
+  ArrowDown: -1,
+}
 
 function usePlaying(playing: boolean, speed: Speed, tickMs: number): void {
   useEffect(() => {
@@ -147,7 +178,9 @@ function usePlaying(playing: boolean, speed: Speed, tickMs: number): void {
   }, [playing, speed, tickMs])
 }
 
-/** The button disappears together with its focus, so the selected tab of the view takes the focus. */
+/**
+ * The button disappears together with its focus, so the selected tab of the view takes the focus.
+ */
 function leave(): void {
   leaveReplay()
   document.querySelector<HTMLElement>('.views [role="tab"][aria-selected="true"]')?.focus()

@@ -24,9 +24,14 @@ import { ExportItems } from './ExportItems.tsx'
 
 export function RunRow({ run, difference }: { run: ArchivedRun; difference?: string }) {
   const { name, endedAtMs, end, config, simulated, figures } = run
-  const facts = [difference, headerTexts.runPhase[end].toLowerCase(), stepsText(config, figures.steps)]
+  const facts = [
+    difference,
+    headerTexts.runPhase[end].toLowerCase(),
+    stepsText(config, figures.steps),
+  ]
   if (simulated) facts.push(pageTexts.simulated)
-  if (figures.workersChanged || run.seats.some(({ lost }) => lost)) facts.push(chartTexts.runs.workersChanged)
+  if (figures.workersChanged || run.seats.some(({ lost }) => lost))
+    facts.push(chartTexts.runs.workersChanged)
   const look = useLab(({ earlier }) => earlier.find(({ id }) => id === run.id)?.look)
   return (
     <tr>
@@ -46,7 +51,9 @@ export function RunRow({ run, difference }: { run: ArchivedRun; difference?: str
         {resultText(config, figures) ?? '–'}
       </td>
       <td className="figure" data-label={pastRunTexts.keptRuns.columns.sent}>
-        {figures.sentBytes < 1e8 ? (figures.sentBytes / 1e6).toFixed(1) : formatCount(figures.sentBytes / 1e6)}
+        {figures.sentBytes < 1e8
+          ? (figures.sentBytes / 1e6).toFixed(1)
+          : formatCount(figures.sentBytes / 1e6)}
       </td>
       <td>
         <Buttons run={run} />
@@ -55,7 +62,10 @@ export function RunRow({ run, difference }: { run: ArchivedRun; difference?: str
   )
 }
 
-/** A text field that looks like text. Enter or leaving the field accepts the new name; Escape restores the old one. */
+/**
+ * A text field that looks like text. Enter or leaving the field accepts the new name; Escape
+ * restores the old one.
+ */
 function RunName({ run: { id, name } }: { run: ArchivedRun }) {
   const [typed, setTyped] = useState(name)
   const done = () => {
@@ -102,7 +112,13 @@ function Buttons({ run }: { run: ArchivedRun }) {
         <PlayIcon size={15} />
       </RunAction>
       <RunAction
-        label={onScreen ? pastRunTexts.keptRuns.onScreen(name) : full ? chartTexts.runs.fullFor(name) : pastRunTexts.keptRuns.compare(name)}
+        label={
+          onScreen
+            ? pastRunTexts.keptRuns.onScreen(name)
+            : full
+              ? chartTexts.runs.fullFor(name)
+              : pastRunTexts.keptRuns.compare(name)
+        }
         disabled={onScreen || full}
         pressed={compared && !onScreen}
         onClick={() => logFailure(toggleComparison(run))}
@@ -112,15 +128,26 @@ function Buttons({ run }: { run: ArchivedRun }) {
       <Slot name="runButtons" given={{ run }} />
       <Menu position="bottom-end">
         <Menu.Target>
-          <ActionIcon variant="subtle" color="gray" size="sm" aria-label={pastRunTexts.keptRuns.export(name)}>
+          <ActionIcon
+            variant="subtle"
+            color="gray"
+            size="sm"
+            aria-label={pastRunTexts.keptRuns.export(name)}
+          >
             <DownloadIcon size={15} />
           </ActionIcon>
         </Menu.Target>
         <Menu.Dropdown>
-          <ExportItems find={() => run} load={async () => ({ run, metrics: await loadMetrics(run) })} />
+          <ExportItems
+            find={() => run}
+            load={async () => ({ run, metrics: await loadMetrics(run) })}
+          />
         </Menu.Dropdown>
       </Menu>
-      <RunAction label={pastRunTexts.keptRuns.delete(name)} onClick={() => logFailure(deleteRun(run))}>
+      <RunAction
+        label={pastRunTexts.keptRuns.delete(name)}
+        onClick={() => logFailure(deleteRun(run))}
+      >
         <Trash2Icon size={15} />
       </RunAction>
     </Group>

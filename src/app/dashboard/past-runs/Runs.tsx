@@ -7,7 +7,12 @@ import { type ReactNode, useEffect, useRef } from 'react'
 import { forgetsAfterAWeek } from '../../base/storage.ts'
 import { Card } from '../../base/widgets/Card.tsx'
 import { Part } from '../../base/widgets/Part.tsx'
-import { deleteRun, refreshStoredRuns, undoDelete, useKeptRuns } from '../../lab/past-runs/kept-runs.ts'
+import {
+  deleteRun,
+  refreshStoredRuns,
+  undoDelete,
+  useKeptRuns,
+} from '../../lab/past-runs/kept-runs.ts'
 import { pastRunTexts } from '../../lab/past-runs/texts.ts'
 import { RunRow } from './RunRow.tsx'
 
@@ -19,7 +24,10 @@ interface Opening {
   onOpen(file: File): void
 }
 
-/** The runs that this browser has stored. They can be replayed, compared, renamed, exported and deleted. */
+/**
+ * The runs that this browser has stored. They can be replayed, compared, renamed, exported and
+ * deleted.
+ */
 export function Runs({ onOpen }: Opening) {
   // Other tabs of this browser add their runs to the same list.
   useEffect(() => void refreshStoredRuns(), [])
@@ -30,9 +38,15 @@ export function Runs({ onOpen }: Opening) {
   const differences = useMemo(() => namesAmong(listed.map(({ config }) => config)), [listed])
   return (
     <Stack className="runs" gap={10}>
-      <Card title={pastRunTexts.keptRuns.title} help={pastRunTexts.keptRuns.help} legend={<OpenButtons onOpen={onOpen} />}>
+      <Card
+        title={pastRunTexts.keptRuns.title}
+        help={pastRunTexts.keptRuns.help}
+        legend={<OpenButtons onOpen={onOpen} />}
+      >
         {refusal && <p className="problem">{pastRunTexts.keptRuns.refused(refusal)}</p>}
-        {!refusal && runs && runs.length > 0 && forgetsAfterAWeek() && <p className="dim">{pastRunTexts.keptRuns.forgotten}</p>}
+        {!refusal && runs && runs.length > 0 && forgetsAfterAWeek() && (
+          <p className="dim">{pastRunTexts.keptRuns.forgotten}</p>
+        )}
         <Deleted />
         {runs && runs.length > 0 ? (
           <table className="run-table">
@@ -59,7 +73,10 @@ export function Runs({ onOpen }: Opening) {
                 <Part
                   key={run.id}
                   name={run.name}
-                  way={{ label: pastRunTexts.keptRuns.delete(run.name), go: () => void deleteRun(run) }}
+                  way={{
+                    label: pastRunTexts.keptRuns.delete(run.name),
+                    go: () => void deleteRun(run),
+                  }}
                   wrap={inRow}
                 >
                   <RunRow run={run} difference={differences[i]} />
@@ -68,7 +85,9 @@ export function Runs({ onOpen }: Opening) {
             </tbody>
           </table>
         ) : (
-          <p className="empty">{runs ? pastRunTexts.keptRuns.empty : pastRunTexts.keptRuns.loading}</p>
+          <p className="empty">
+            {runs ? pastRunTexts.keptRuns.empty : pastRunTexts.keptRuns.loading}
+          </p>
         )}
         {runs && runs.length > count && (
           <Button variant="subtle" onClick={() => setCount(count + PAGE)}>
@@ -105,10 +124,19 @@ function OpenButton({ onOpen }: Opening) {
     if (file) onOpen(file)
   }
   return (
-    <FileButton onChange={open} resetRef={forget} accept=".npz,.jsonl,.gz,.html,.json,.yaml,.yml,.onnx">
+    <FileButton
+      onChange={open}
+      resetRef={forget}
+      accept=".npz,.jsonl,.gz,.html,.json,.yaml,.yml,.onnx"
+    >
       {(props) => (
         <Tooltip label={pastRunTexts.keptRuns.importHint}>
-          <Button size="compact-xs" variant="default" leftSection={<FileUpIcon size={14} />} {...props}>
+          <Button
+            size="compact-xs"
+            variant="default"
+            leftSection={<FileUpIcon size={14} />}
+            {...props}
+          >
             {pastRunTexts.keptRuns.import}
           </Button>
         </Tooltip>
@@ -117,7 +145,10 @@ function OpenButton({ onOpen }: Opening) {
   )
 }
 
-/** Offers to restore the run that was deleted last. The button takes the focus, because the delete button is gone. */
+/**
+ * Offers to restore the run that was deleted last. The button takes the focus, because the delete
+ * button is gone.
+ */
 function Deleted() {
   const deleted = useKeptRuns((state) => state.deleted)
   return (
@@ -125,7 +156,13 @@ function Deleted() {
       {deleted && (
         <Group gap={10} py={6}>
           {pastRunTexts.keptRuns.deleted(deleted.run.name)}
-          <Button key={deleted.run.id} size="compact-xs" variant="light" autoFocus onClick={() => void undoDelete()}>
+          <Button
+            key={deleted.run.id}
+            size="compact-xs"
+            variant="light"
+            autoFocus
+            onClick={() => void undoDelete()}
+          >
             {pastRunTexts.keptRuns.undo}
           </Button>
         </Group>

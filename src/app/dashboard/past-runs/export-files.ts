@@ -18,7 +18,11 @@ export const saveEvents = ({ run, metrics }: Exportable, name: string): Promise<
   saveTensorBoard(name, [{ ...run, read: () => metrics }])
 
 /** The files of the menu's first entries, and those with which the run is replayed and repeated. */
-export async function saveAll({ run, metrics }: Exportable, name: string, trained?: TrainedModel): Promise<void> {
+export async function saveAll(
+  { run, metrics }: Exportable,
+  name: string,
+  trained?: TrainedModel,
+): Promise<void> {
   const events = metrics.sortedEvents()
   const parts = {
     'config.json': JSON.stringify(storedConfig(run.config), null, 2),
@@ -27,12 +31,21 @@ export async function saveAll({ run, metrics }: Exportable, name: string, traine
     'figure.svg': (await drawn({ run, metrics }, null)).svg,
     ...(trained && { 'model.safetensors': writeSafetensors(trained) }),
   }
-  const files = Object.entries(parts).map(([file, part]) => [file, typeof part === 'string' ? strToU8(part) : part])
-  download(`${name}.zip`, new Blob([new Uint8Array(zipSync(Object.fromEntries(files), { level: 1 }))]))
+  const files = Object.entries(parts).map(([file, part]) => [
+    file,
+    typeof part === 'string' ? strToU8(part) : part,
+  ])
+  download(
+    `${name}.zip`,
+    new Blob([new Uint8Array(zipSync(Object.fromEntries(files), { level: 1 }))]),
+  )
 }
 
 export function saveLines({ run, metrics }: Exportable, name: string): void {
-  download(`${name}.jsonl`, new Blob([metricLines(headerOf(run), metrics.sortedEvents())], { type: 'application/jsonl' }))
+  download(
+    `${name}.jsonl`,
+    new Blob([metricLines(headerOf(run), metrics.sortedEvents())], { type: 'application/jsonl' }),
+  )
 }
 
 export async function saveTrace({ metrics }: Exportable, name: string): Promise<void> {
@@ -42,7 +55,10 @@ export async function saveTrace({ metrics }: Exportable, name: string): Promise<
 }
 
 export function saveCsv({ run, metrics }: Exportable): void {
-  download(`${lastingNameOf(run)}.csv`, new Blob([toCsv(headerOf(run), metrics.sortedEvents())], { type: 'text/csv' }))
+  download(
+    `${lastingNameOf(run)}.csv`,
+    new Blob([toCsv(headerOf(run), metrics.sortedEvents())], { type: 'text/csv' }),
+  )
 }
 
 export function saveSpreadsheet({ metrics }: Exportable, name: string): void {
@@ -53,12 +69,20 @@ export function saveWorkers({ run, metrics }: Exportable, name: string): void {
   saveSheet(`${name} workers`, workerTable(run.config, metrics.evaluationEvents()))
 }
 
-export async function saveSvg(exported: Exportable, name: string, title: string | null): Promise<void> {
+export async function saveSvg(
+  exported: Exportable,
+  name: string,
+  title: string | null,
+): Promise<void> {
   const { svg } = await drawn(exported, title)
   download(`${name}${suffixOf(title)}.svg`, new Blob([svg], { type: 'image/svg+xml' }))
 }
 
-export async function savePng(exported: Exportable, name: string, title: string | null): Promise<void> {
+export async function savePng(
+  exported: Exportable,
+  name: string,
+  title: string | null,
+): Promise<void> {
   download(`${name}${suffixOf(title)}.png`, await pngOf(await drawn(exported, title)))
 }
 
@@ -76,7 +100,10 @@ async function drawn(exported: Exportable, title: string | null): Promise<DrawnF
 /** Pixels per unit of the drawing, for sharp pictures on paper and dense screens. */
 const SCALE = 2
 
-/** Draws an SVG as PNG. The SVG must not refer to other files. Rejects if the browser cannot draw it. */
+/**
+ * Draws an SVG as PNG. The SVG must not refer to other files. Rejects if the browser cannot draw
+ * it.
+ */
 async function pngOf({ svg, width, height }: DrawnFile): Promise<Blob> {
   const url = URL.createObjectURL(new Blob([svg], { type: 'image/svg+xml' }))
   try {

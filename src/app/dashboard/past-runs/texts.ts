@@ -2,7 +2,8 @@
 export const exportTexts = {
   export: 'Export',
   figure: 'Figure (.svg)',
-  safetensors: (owner?: string) => `${owner ? `Personal model of ${owner}` : 'Model'} (.safetensors)`,
+  safetensors: (owner?: string) =>
+    `${owner ? `Personal model of ${owner}` : 'Model'} (.safetensors)`,
   everything: 'Everything (.zip)',
   more: 'More',
   noModel: 'The tabs that train have the model after the first evaluation, until they reload',

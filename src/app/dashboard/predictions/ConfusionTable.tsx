@@ -1,10 +1,18 @@
 import '../../base/widgets/heat-table.css'
 import { useRef } from 'react'
 import { ClassName } from '../../base/widgets/ClassName.tsx'
-import { type ConfusionCell, type MatrixProps, movedCell, shareOf } from '../../record/predictions/confusion.ts'
+import {
+  type ConfusionCell,
+  type MatrixProps,
+  movedCell,
+  shareOf,
+} from '../../record/predictions/confusion.ts'
 import { predictionTexts as words } from './texts.ts'
 
-/** A confusion matrix with a number in each cell. Cells are darker the larger their share of the row is. Arrow keys move from cell to cell. */
+/**
+ * A confusion matrix with a number in each cell. Cells are darker the larger their share of the row
+ * is. Arrow keys move from cell to cell.
+ */
 export function ConfusionTable({ confusion, classes, cell, onCell }: MatrixProps) {
   const table = useRef<HTMLTableElement>(null)
   const labels = Array.from({ length: confusion.classes }, (_, label) => label)
@@ -21,7 +29,9 @@ export function ConfusionTable({ confusion, classes, cell, onCell }: MatrixProps
         if (!next) return
         event.preventDefault()
         onCell(next)
-        table.current?.querySelector<HTMLElement>(`[data-at="${next.actual} ${next.predicted}"]`)?.focus()
+        table.current
+          ?.querySelector<HTMLElement>(`[data-at="${next.actual} ${next.predicted}"]`)
+          ?.focus()
       }}
     >
       <thead>

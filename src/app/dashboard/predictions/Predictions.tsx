@@ -8,7 +8,11 @@ import { useInsight } from '../../lab/predictions/insight-store.ts'
 import { useLab } from '../../lab/store.ts'
 import { chartTexts } from '../../record/charts/texts.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
-import { predictionsOf, type ShownPictures, saidAt } from '../../record/predictions/recorded-insight.ts'
+import {
+  predictionsOf,
+  type ShownPictures,
+  saidAt,
+} from '../../record/predictions/recorded-insight.ts'
 import { ConfusionCard } from './ConfusionCard.tsx'
 import { OwnPictures } from './ShardImages.tsx'
 import { Strip } from './Strip.tsx'
@@ -17,7 +21,10 @@ import './predictions.css'
 import { Group, NativeSelect } from '@mantine/core'
 import { useMemo, useState } from 'react'
 
-/** What a worker of this tab predicts for test images, beside the averaged model, and examples of the images that it trains on. */
+/**
+ * What a worker of this tab predicts for test images, beside the averaged model, and examples of
+ * the images that it trains on.
+ */
 export function Predictions() {
   const run = useLab((state) => state.run)
   // Undefined if the run on screen is not a recording.
@@ -28,16 +35,34 @@ export function Predictions() {
   const ranks = [...shown.keys()].sort((a, b) => a - b)
   const rank = ranks.includes(chosen) ? chosen : ranks[0]
   const pictures = shown.get(rank)
-  const shownStep = useLab(({ replay, metrics }) => (replay ? evaluatedStep(metrics, rank) : Number.POSITIVE_INFINITY))
-  const latest = useInsight(({ run: of, insight }) => (of === run?.id ? saidAt(insight, rank, Number.POSITIVE_INFINITY) : undefined))
+  const shownStep = useLab(({ replay, metrics }) =>
+    replay ? evaluatedStep(metrics, rank) : Number.POSITIVE_INFINITY,
+  )
+  const latest = useInsight(({ run: of, insight }) =>
+    of === run?.id ? saidAt(insight, rank, Number.POSITIVE_INFINITY) : undefined,
+  )
   const recorded = kept === undefined ? latest : kept && saidAt(kept, rank, shownStep)
-  const predictions = useMemo(() => recorded && { step: recorded.step, ...predictionsOf(recorded) }, [recorded])
-  if (run && taskOf(run.config) === 'regression') return <Card title={words.title} empty={words.noClasses} />
-  if (!run || !pictures) return <Card title={words.title} help={words.help} empty={kept === null ? words.emptyRecording : emptyText(run)} />
+  const predictions = useMemo(
+    () => recorded && { step: recorded.step, ...predictionsOf(recorded) },
+    [recorded],
+  )
+  if (run && taskOf(run.config) === 'regression')
+    return <Card title={words.title} empty={words.noClasses} />
+  if (!run || !pictures)
+    return (
+      <Card
+        title={words.title}
+        help={words.help}
+        empty={kept === null ? words.emptyRecording : emptyText(run)}
+      />
+    )
   const nameOf = (rank: number) => run.workers[rank]?.name ?? `worker ${rank}`
   const about = {
     name: nameOf(rank),
-    classes: classNamesOf(run.config, predictions ? Math.sqrt(predictions.confusion.length) : MAX_CLASSES),
+    classes: classNamesOf(
+      run.config,
+      predictions ? Math.sqrt(predictions.confusion.length) : MAX_CLASSES,
+    ),
     shape: shownImagesOf(run.config).imageShape,
   }
   const hasPictures = userDataOf(run.config)?.isShown ?? true
@@ -58,9 +83,19 @@ export function Predictions() {
         ) : (
           <strong>{nameOf(rank)}</strong>
         )}
-        <span className="dim">{predictions ? words.after(atStep(run.config, predictions.step)) : words.noneYet}</span>
+        <span className="dim">
+          {predictions ? words.after(atStep(run.config, predictions.step)) : words.noneYet}
+        </span>
       </Group>
-      {hasPictures && <Strip pictures={pictures.strip} predictions={predictions ?? undefined} rank={rank} alone={alone} {...about} />}
+      {hasPictures && (
+        <Strip
+          pictures={pictures.strip}
+          predictions={predictions ?? undefined}
+          rank={rank}
+          alone={alone}
+          {...about}
+        />
+      )}
       {predictions && <ConfusionCard predictions={predictions} alone={alone} {...about} />}
       {hasPictures && <OwnPictures pictures={pictures.own} shard={run.shards?.[rank]} {...about} />}
     </div>
@@ -69,7 +104,10 @@ export function Predictions() {
 
 const none: ReadonlyMap<number, ShownPictures> = new Map()
 
-/** The step of a worker's last evaluation at the current moment of a recording; before the first one, negative infinity. */
+/**
+ * The step of a worker's last evaluation at the current moment of a recording; before the first
+ * one, negative infinity.
+ */
 const evaluatedStep = ({ workers }: MetricsStore, rank: number) => {
   const evaluations = workers.get(rank)?.evaluations
   return evaluations && evaluations.length > 0 ? evaluations.last('step') : Number.NEGATIVE_INFINITY

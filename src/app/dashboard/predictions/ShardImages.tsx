@@ -22,7 +22,9 @@ export function OwnPictures({ pictures, shape, classes, name, shard }: Props) {
   return (
     <Card
       title={words.own(name)}
-      unit={total === undefined ? undefined : words.ownUnit(pictures.labels.length, formatCount(total))}
+      unit={
+        total === undefined ? undefined : words.ownUnit(pictures.labels.length, formatCount(total))
+      }
       help={words.ownHelp}
     >
       <Group component="ul" gap={8} mt={6} fz={11}>

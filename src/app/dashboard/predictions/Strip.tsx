@@ -19,7 +19,10 @@ interface Props {
   alone: boolean
 }
 
-/** Some test images, each with the predictions of the worker's model and the averaged model below it. */
+/**
+ * Some test images, each with the predictions of the worker's model and the averaged model below
+ * it.
+ */
 export function Strip({ pictures, shape, predictions, classes, rank, name, alone }: Props) {
   return (
     <Card title={words.strip} unit={words.stripUnit} help={words.stripHelp}>
@@ -68,13 +71,19 @@ interface VerdictProps {
   classes: string[]
 }
 
-/** The class that a model predicts for an image, its probability, and whether the class is right. */
+/**
+ * The class that a model predicts for an image, its probability, and whether the class is right.
+ */
 function Verdict({ who, whose, predictions, at, actual, classes }: VerdictProps) {
   const predicted = predictions.classes[at]
   const right = predicted === actual
   const sure = formatPercent(predictions.probabilities[at])
   return (
-    <div className="verdict" data-right={right} title={words.verdict(whose, classes[predicted], sure, right)}>
+    <div
+      className="verdict"
+      data-right={right}
+      title={words.verdict(whose, classes[predicted], sure, right)}
+    >
       <span className="visually-hidden">{whose}:</span>
       <span className="who" aria-hidden="true">
         {who}

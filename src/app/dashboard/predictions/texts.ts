@@ -2,7 +2,8 @@ export const predictionTexts = {
   title: 'Predictions',
   help: 'What this worker’s model and the averaged model see in the test images, and some of the images that the worker learns from.',
   empty: 'When a run starts, test images and the models’ answers appear here.',
-  emptyWatching: 'This tab is not taking part in the run. Images and predictions stay in the tabs that train.',
+  emptyWatching:
+    'This tab is not taking part in the run. Images and predictions stay in the tabs that train.',
   noClasses: 'A regression has no classes to confuse. Its R², RMSE and MAE are under Charts.',
   emptyRecording:
     'This recording has no images or predictions. They stay in the browser that did the training, and are not part of metrics files.',
@@ -18,7 +19,8 @@ export const predictionTexts = {
   picture: (name: string) => `picture of class ${name}`,
   right: 'right',
   wrong: 'wrong',
-  verdict: (whose: string, name: string, sure: string, right: boolean) => `${whose}: ${name}, ${sure} sure, ${right ? 'right' : 'wrong'}`,
+  verdict: (whose: string, name: string, sure: string, right: boolean) =>
+    `${whose}: ${name}, ${sure} sure, ${right ? 'right' : 'wrong'}`,
   confusion: 'Confusion matrix',
   confusionOf: 'Whose confusion matrix',
   confusionHelp:
@@ -39,5 +41,6 @@ export const predictionTexts = {
   of: (count: string, total: string) => `${count} of ${total}`,
   own: (name: string) => `Images of ${name}`,
   ownUnit: (count: number, total: string) => `${count} of ${total}, chosen at random`,
-  ownHelp: 'Some of the images that this worker trains on, with their labels. They never leave its tab.',
+  ownHelp:
+    'Some of the images that this worker trains on, with their labels. They never leave its tab.',
 } as const

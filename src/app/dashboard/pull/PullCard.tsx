@@ -25,7 +25,9 @@ const takeMainJob = () => showChartsFor({ recipe: 'cifar10-resnet20' }, [])
 
 export function PullCard() {
   const run = useLab((state) => state.run)
-  const empty = useLab((state) => (state.run ? (angles.whyEmpty?.(state.run, state.metrics) ?? emptyText(state)) : INTRO))
+  const empty = useLab((state) =>
+    state.run ? (angles.whyEmpty?.(state.run, state.metrics) ?? emptyText(state)) : INTRO,
+  )
   const mayStart = useLab(({ run, room }) => !isActive(run) && !isSteered(room))
   const steps = sketchedStepsOf(useLiveMetrics(sketchesOf).metrics)
   const last = run && steps.at(-1)
@@ -34,12 +36,22 @@ export function PullCard() {
       title={PULL_TITLE}
       unit={last && atStep(run.config, last.step)}
       help={HELP}
-      legend={!isEmbedded && <RecordingButton label="With and without tracking" onRun={mayStart ? takeMainJob : undefined} />}
+      legend={
+        !isEmbedded && (
+          <RecordingButton
+            label="With and without tracking"
+            onRun={mayStart ? takeMainJob : undefined}
+          />
+        )
+      }
       empty={!last && empty}
     >
       {last && (
         <>
-          <Pull frame={pullFrameOf(last, run.workers.length)} largest={Math.max(...steps.map((step) => step.sketchedDistance))} />
+          <Pull
+            frame={pullFrameOf(last, run.workers.length)}
+            largest={Math.max(...steps.map((step) => step.sketchedDistance))}
+          />
           <p className="takeaway">{`${ofGradients(last, run)} ${ofDirections(last, run)}`}</p>
         </>
       )}
@@ -55,14 +67,28 @@ function ofGradients({ gradientAngle }: Disagreement, { shards }: ShownRun): str
   if (gradientAngle < ALIGNED) return 'The gradients agree.'
   if (!shards) return 'The gradients differ.'
   const shares = shards.map((counts) => counts.map((count) => count / sum(counts)))
-  const isSkewed = shares.some((own) => sum(own.map((share, label) => Math.abs(share - shares[0][label]))) > 0.5)
-  return isSkewed ? 'Each gradient pulls toward its worker’s own classes.' : 'All have the same classes, but each has other mini-batches.'
+  const isSkewed = shares.some(
+    (own) => sum(own.map((share, label) => Math.abs(share - shares[0][label]))) > 0.5,
+  )
+  return isSkewed
+    ? 'Each gradient pulls toward its worker’s own classes.'
+    : 'All have the same classes, but each has other mini-batches.'
 }
 
-function ofDirections({ gradientAngle, directionAngle }: Disagreement, { config }: ShownRun): string {
+function ofDirections(
+  { gradientAngle, directionAngle }: Disagreement,
+  { config }: ShownRun,
+): string {
   if (directionAngle === null) return ''
-  const tracks = findAlgorithm(config.algorithm)?.tracksSums && config.algorithm.trackingStrength !== 0
-  if (directionAngle < ALIGNED) return tracks ? 'With tracking, all follow the mean gradient.' : 'All take nearly the same direction.'
-  if (directionAngle < (gradientAngle ?? 0) - 15) return `${tracks ? 'Tracking' : 'The algorithm'} brings their directions closer together.`
-  return findPartnerKind(config) === 'nobody' ? 'Each goes its own way.' : 'Each goes its own way, and averaging pulls it back.'
+  const tracks =
+    findAlgorithm(config.algorithm)?.tracksSums && config.algorithm.trackingStrength !== 0
+  if (directionAngle < ALIGNED)
+    return tracks
+      ? 'With tracking, all follow the mean gradient.'
+      : 'All take nearly the same direction.'
+  if (directionAngle < (gradientAngle ?? 0) - 15)
+    return `${tracks ? 'Tracking' : 'The algorithm'} brings their directions closer together.`
+  return findPartnerKind(config) === 'nobody'
+    ? 'Each goes its own way.'
+    : 'Each goes its own way, and averaging pulls it back.'
 }

@@ -1,4 +1,7 @@
-/* Plays two real runs of the main job side by side. scripts/tools/record-main-job.mts makes their file. */
+/*
+ * Plays two real runs of the main job side by side. scripts/tools/record-main-job.mts makes their
+ * file.
+ */
 
 import './recording.css'
 import { Button, Group, Slider } from '@mantine/core'
@@ -39,7 +42,9 @@ const sides = [
 const lines = sides.map((side) => ({ ...side, rank: null, width: 3 }))
 const { frames } = runs.with
 const last = frames.length - 1
-const largest = Math.max(...sides.flatMap(({ key }) => runs[key].frames.map(({ sketchedDistance }) => sketchedDistance)))
+const largest = Math.max(
+  ...sides.flatMap(({ key }) => runs[key].frames.map(({ sketchedDistance }) => sketchedDistance)),
+)
 const allRows = runs.with.evaluations.map(({ step }, i) => ({
   x: step,
   step,
@@ -48,13 +53,18 @@ const allRows = runs.with.evaluations.map(({ step }, i) => ({
 }))
 
 export default function Recording({ onRun }: { onRun?(): void }) {
-  const [at, setAt] = useState(() => (matchMedia('(prefers-reduced-motion: reduce)').matches ? last : 0))
+  const [at, setAt] = useState(() =>
+    matchMedia('(prefers-reduced-motion: reduce)').matches ? last : 0,
+  )
   const [isPaused, setIsPaused] = useState(false)
   const isPlaying = !isPaused && at < last
   const isVisible = useDocumentVisibility() === 'visible'
   useEffect(() => {
     if (!isPlaying || !isVisible) return
-    const timer = setInterval(() => setAt((before) => Math.min(last, before + 1)), (1_000 * SECONDS) / last)
+    const timer = setInterval(
+      () => setAt((before) => Math.min(last, before + 1)),
+      (1_000 * SECONDS) / last,
+    )
     return () => clearInterval(timer)
   }, [isPlaying, isVisible])
   const go = (to: number, pauses: boolean) => {
@@ -68,10 +78,22 @@ export default function Recording({ onRun }: { onRun?(): void }) {
   return (
     <>
       <Group gap={14}>
-        <Button variant="default" w={96} leftSection={isPlaying ? <PauseIcon /> : <PlayIcon />} onClick={() => go(at % last, isPlaying)}>
+        <Button
+          variant="default"
+          w={96}
+          leftSection={isPlaying ? <PauseIcon /> : <PlayIcon />}
+          onClick={() => go(at % last, isPlaying)}
+        >
           {isPlaying ? 'Pause' : 'Play'}
         </Button>
-        <Slider flex="1 1 180px" max={last} value={at} onChange={(to) => go(to, true)} thumbLabel="Moment" thumbValueText={place} />
+        <Slider
+          flex="1 1 180px"
+          max={last}
+          value={at}
+          onChange={(to) => go(to, true)}
+          thumbLabel="Moment"
+          thumbValueText={place}
+        />
         <span className="recording-place">{place}</span>
         {onRun && <Button onClick={onRun}>Run this in your tabs</Button>}
       </Group>
@@ -80,7 +102,11 @@ export default function Recording({ onRun }: { onRun?(): void }) {
           <Card
             key={key}
             title={name}
-            legend={<strong style={{ color }}>{formatPercent(runs[key].evaluations[evaluated].accuracy)} accuracy</strong>}
+            legend={
+              <strong style={{ color }}>
+                {formatPercent(runs[key].evaluations[evaluated].accuracy)} accuracy
+              </strong>
+            }
           >
             <Pull frame={runs[key].frames[at]} largest={largest} />
             <p className="takeaway">{says}</p>
@@ -98,9 +124,12 @@ export default function Recording({ onRun }: { onRun?(): void }) {
         />
       </div>
       <p className="dim">
-        Four simulated workers on a ring, Dirichlet α 0.1, one seed. Both runs have the same shards, optimizer and learning rate. Each
-        worker sends {sides.map(({ key }) => `${runs[key].evaluations.at(-1)?.megabytes.toFixed(0)} MB ${key}`).join(' and ')} tracking.
-        With it, models are sent with 1 bit instead of 4, and stay no closer together.
+        Four simulated workers on a ring, Dirichlet α 0.1, one seed. Both runs have the same shards,
+        optimizer and learning rate. Each worker sends{' '}
+        {sides
+          .map(({ key }) => `${runs[key].evaluations.at(-1)?.megabytes.toFixed(0)} MB ${key}`)
+          .join(' and ')}{' '}
+        tracking. With it, models are sent with 1 bit instead of 4, and stay no closer together.
       </p>
     </>
   )

@@ -26,7 +26,13 @@ export function RecordingButton({ label, onRun }: { label: string; onRun?(): voi
       >
         {label}
       </Button>
-      <Dialog opened={isOpen} onClose={() => setIsOpen(false)} title={TITLE} fullScreen className="recording">
+      <Dialog
+        opened={isOpen}
+        onClose={() => setIsOpen(false)}
+        title={TITLE}
+        fullScreen
+        className="recording"
+      >
         <Part name={TITLE}>
           <Suspense fallback={<p className="empty">{pageTexts.views.loading}</p>}>
             <Recording onRun={onRun && run} />

@@ -74,10 +74,17 @@ export const AddWorker = memo(function AddWorker({ others = false }: { others?: 
   )
 })
 
-/** Whether a copied link is about simulated workers. Before the first run of a newcomer, who has chosen nothing, it invites others to join. */
-const showsSimulation = ({ simulated, draft, run }: LabState) => simulated && (run !== null || !isInitialDraft(draft))
+/**
+ * Whether a copied link is about simulated workers. Before the first run of a newcomer, who has
+ * chosen nothing, it invites others to join.
+ */
+const showsSimulation = ({ simulated, draft, run }: LabState) =>
+  simulated && (run !== null || !isInitialDraft(draft))
 
-/** A link with the form's settings: to this room and its tabs, or to simulated workers, for which nobody has to come here. */
+/**
+ * A link with the form's settings: to this room and its tabs, or to simulated workers, for which
+ * nobody has to come here.
+ */
 function useRoomLink(simulated: boolean): string {
   const room = useLab((state) => state.room)
   const draft = useLab((state) => state.draft)
@@ -105,12 +112,18 @@ export function DeviceNote({ invitation }: { invitation: Invitation | null }) {
   if (!invitation)
     return (
       <p className="small">
-        {add.onlyHere(location.host)} {add.startLan} <code>{command ?? 'node scripts/start.mjs'} --lan</code>
+        {add.onlyHere(location.host)} {add.startLan}{' '}
+        <code>{command ?? 'node scripts/start.mjs'} --lan</code>
       </p>
     )
   // The server names its address only if it has made its own certificate.
   const own = address === undefined ? null : add.ownCertificate(invitation.url.hostname)
-  const note = through !== null ? `${add.anyone} ${add.through(through)}` : invitation.secure ? own : add.plainHttp
+  const note =
+    through !== null
+      ? `${add.anyone} ${add.through(through)}`
+      : invitation.secure
+        ? own
+        : add.plainHttp
   return note && <p className="small">{note}</p>
 }
 
@@ -123,7 +136,13 @@ const QUIET_ZONE = 4
 export function QrCode({ text }: { text: string }) {
   const { size, path } = useMemo(() => draw(text), [text])
   return (
-    <svg className="qr-code" viewBox={`0 0 ${size} ${size}`} shapeRendering="crispEdges" role="img" aria-label={swarmTexts.add.code(text)}>
+    <svg
+      className="qr-code"
+      viewBox={`0 0 ${size} ${size}`}
+      shapeRendering="crispEdges"
+      role="img"
+      aria-label={swarmTexts.add.code(text)}
+    >
       <path d={path} fill="currentColor" />
     </svg>
   )
@@ -131,6 +150,8 @@ export function QrCode({ text }: { text: string }) {
 
 function draw(text: string): { size: number; path: string } {
   const { size, data } = encode(text, { border: QUIET_ZONE })
-  const squares = data.flatMap((row, y) => row.flatMap((dark, x) => (dark ? `M${x} ${y}h1v1h-1z` : [])))
+  const squares = data.flatMap((row, y) =>
+    row.flatMap((dark, x) => (dark ? `M${x} ${y}h1v1h-1z` : [])),
+  )
   return { size, path: squares.join('') }
 }

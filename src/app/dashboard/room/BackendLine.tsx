@@ -16,11 +16,19 @@ export const BackendLine = memo(function BackendLine({ backend, cores }: Props) 
   const why = selfTest
     ? `${reason}. ${swarmTexts.selfTest(selfTest.gradient)}${selfTest.kernels ? `. Kernels: ${selfTest.kernels}` : ''}`
     : reason
-  const facts = [hardwareText(backend), selfTest && swarmTexts.selfTestPassed, cores && cores > 1 && swarmTexts.cores(cores)]
+  const facts = [
+    hardwareText(backend),
+    selfTest && swarmTexts.selfTestPassed,
+    cores && cores > 1 && swarmTexts.cores(cores),
+  ]
     .filter(Boolean)
     .join(' · ')
   return (
-    <Tooltip label={`${facts}. ${capitalized(why)}`} w={280} events={{ hover: true, focus: true, touch: true }}>
+    <Tooltip
+      label={`${facts}. ${capitalized(why)}`}
+      w={280}
+      events={{ hover: true, focus: true, touch: true }}
+    >
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: focus shows why this backend was taken */}
       <div className="member-backend dim" tabIndex={0}>
         <span className="backend-name">{name}</span>
@@ -34,5 +42,7 @@ export const BackendLine = memo(function BackendLine({ backend, cores }: Props) 
 function hardwareText({ name, adapter, hardware }: BackendChoice): string {
   if (isOnGpu(name)) return `${name === 'webgl' ? 'WebGL' : 'WebGPU'}: ${adapter ?? 'unknown GPU'}`
   if (!adapter) return 'CPU, no WebGPU here'
-  return hardware ? `CPU, as chosen; GPU: ${adapter}` : `CPU, GPU is software: ${adapter.replace(/ \(software\)$/, '')}`
+  return hardware
+    ? `CPU, as chosen; GPU: ${adapter}`
+    : `CPU, GPU is software: ${adapter.replace(/ \(software\)$/, '')}`
 }

@@ -19,10 +19,21 @@ export const LockButton = memo(function LockButton({ labelled = false }: { label
   const toggle = () => isHost && actions.setLocked(!locked)
   return (
     <Tooltip
-      label={isHost ? `${label}. ${swarmTexts.room.lockHint}` : locked ? headerTexts.controls.lockedHint : swarmTexts.room.onlyHostLocks}
+      label={
+        isHost
+          ? `${label}. ${swarmTexts.room.lockHint}`
+          : locked
+            ? headerTexts.controls.lockedHint
+            : swarmTexts.room.onlyHostLocks
+      }
     >
       {labelled ? (
-        <Button variant={locked ? 'filled' : 'default'} leftSection={icon} aria-pressed={locked} onClick={toggle}>
+        <Button
+          variant={locked ? 'filled' : 'default'}
+          leftSection={icon}
+          aria-pressed={locked}
+          onClick={toggle}
+        >
           {label}
         </Button>
       ) : (

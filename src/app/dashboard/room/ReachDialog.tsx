@@ -8,12 +8,20 @@ import { Dialog } from '../../base/widgets/Dialog.tsx'
 import { useLab } from '../../lab/store.ts'
 import { reachTexts } from './reach-words.ts'
 
-/** “Why can’t we connect?”: how this device and the others are reached, and what to do where it fails. */
+/**
+ * “Why can’t we connect?”: how this device and the others are reached, and what to do where it
+ * fails.
+ */
 export function ReachDialog() {
   const open = useLab((state) => state.asksWhy)
   const isIn = useLab(({ room }) => room.phase !== 'connecting')
   return (
-    <Dialog opened={open} onClose={() => showConnectionHelp(false)} title={reachTexts.title} centered>
+    <Dialog
+      opened={open}
+      onClose={() => showConnectionHelp(false)}
+      title={reachTexts.title}
+      centered
+    >
       <Device />
       {isIn && <Others />}
       <Details />
@@ -31,7 +39,13 @@ function Device() {
       <Box component="ul" className="reach-kinds small" my={6}>
         {(['own', 'outside', 'relay'] as const).map((kind) => (
           <li key={kind} data-found={device.addresses?.[kind]}>
-            <strong>{device.addresses ? (device.addresses[kind] ? reachTexts.found : reachTexts.missing) : reachTexts.unknown}</strong>{' '}
+            <strong>
+              {device.addresses
+                ? device.addresses[kind]
+                  ? reachTexts.found
+                  : reachTexts.missing
+                : reachTexts.unknown}
+            </strong>{' '}
             {reachTexts.addresses[kind]}
           </li>
         ))}
@@ -72,8 +86,11 @@ function Advice({ finding }: { finding: Finding }) {
 }
 
 function speedOf({ way, bytesPerSecond }: PeerView): string {
-  const rate = bytesPerSecond < 1_000 ? reachTexts.idle : reachTexts.rate(formatBytes(bytesPerSecond))
-  return way?.roundTripMs == null ? rate : `${reachTexts.roundTrip(formatNumber(way.roundTripMs))} · ${rate}`
+  const rate =
+    bytesPerSecond < 1_000 ? reachTexts.idle : reachTexts.rate(formatBytes(bytesPerSecond))
+  return way?.roundTripMs == null
+    ? rate
+    : `${reachTexts.roundTrip(formatNumber(way.roundTripMs))} · ${rate}`
 }
 
 interface NamedPeer extends PeerView {
@@ -99,7 +116,11 @@ function Details() {
   const peers = useNamedPeers()
   const { server, addresses, reason } = useLab((state) => state.reach.device)
   const { details } = reachTexts
-  const kinds = addresses && [addresses.own && 'host', addresses.outside && 'srflx', addresses.relay && 'relay'].filter(Boolean).join(', ')
+  const kinds =
+    addresses &&
+    [addresses.own && 'host', addresses.outside && 'srflx', addresses.relay && 'relay']
+      .filter(Boolean)
+      .join(', ')
   return (
     <details className="dim small">
       <summary>{details.title}</summary>
@@ -108,7 +129,11 @@ function Details() {
         <li>{details.addresses(kinds || '–')}</li>
         {reason && <li>{details.failed(reachTexts.self, reason)}</li>}
         {peers.map(({ peer, name, way, reason }) => (
-          <li key={peer}>{way ? details.way(name, way.local, way.remote, way.protocol) : details.failed(name, reason ?? '–')}</li>
+          <li key={peer}>
+            {way
+              ? details.way(name, way.local, way.remote, way.protocol)
+              : details.failed(name, reason ?? '–')}
+          </li>
         ))}
       </ul>
     </details>

@@ -16,7 +16,10 @@ interface Props {
   figures: string
 }
 
-/** The first two lines about a tab or a worker, in the swarm’s details and on the screen of the class: who it is, and what it is doing. */
+/**
+ * The first two lines about a tab or a worker, in the swarm’s details and on the screen of the
+ * class: who it is, and what it is doing.
+ */
 export function TabLines({ rank, name, tags, place, status, figures }: Props) {
   return (
     <>
@@ -56,8 +59,16 @@ const tags = {
 type TagName = keyof typeof tags
 
 /** The tags of a tab or a worker: those that are true in `of`. */
-export function Tags({ of, children }: { of: { readonly [name in TagName]?: boolean }; children?: ReactNode }) {
-  const shown = Object.entries<{ text: string; tone?: string; hint?: string }>(tags).filter(([name]) => of[name as TagName])
+export function Tags({
+  of,
+  children,
+}: {
+  of: { readonly [name in TagName]?: boolean }
+  children?: ReactNode
+}) {
+  const shown = Object.entries<{ text: string; tone?: string; hint?: string }>(tags).filter(
+    ([name]) => of[name as TagName],
+  )
   if (shown.length === 0 && !children) return null
   return (
     <span className="tags">

@@ -1,7 +1,14 @@
 import { ActionIcon, Group, Progress, TextInput, UnstyledButton } from '@mantine/core'
 import { PencilIcon } from 'lucide-react'
 import { memo, useId, useState } from 'react'
-import { type BackendChoice, hasClients, imagesPerStep, isAttacker, type RunConfig, sum } from '../../../engine/index.ts'
+import {
+  type BackendChoice,
+  hasClients,
+  imagesPerStep,
+  isAttacker,
+  type RunConfig,
+  sum,
+} from '../../../engine/index.ts'
 import { classNamesOf } from '../../base/datasets.ts'
 import { formatBytes, isolated } from '../../base/format.ts'
 import { isRelayed } from '../../base/reach.ts'
@@ -44,14 +51,25 @@ export function TabRow({ participant, run, metrics, waiting, detailed }: RowProp
   const cores = useLab((state) => (isActive(run) ? state.coresInUse : null))
   const status = describeParticipant(participant, run, waiting)
   const refusal = rank === null || !run ? undefined : metrics.refusalOf(rank)
-  const rate = worker && run && !lost ? worker.imagesPerSecond(imagesPerStep(run.config, worker.rank)) : null
+  const rate =
+    worker && run && !lost ? worker.imagesPerSecond(imagesPerStep(run.config, worker.rank)) : null
   // Simulated workers take turns, which is no waiting.
   const times = worker && !simulated && !lost ? stepTimes(worker, RECENT_STEPS) : null
-  const pace = [rate && rateText(rate), times?.totalMs && swarmTexts.waits(times.parts.wait / times.totalMs)].filter(Boolean)
-  const numbers = run && worker && detailed ? [atStep(run.config, worker.step), formatBytes(worker.sentBytes)] : []
+  const pace = [
+    rate && rateText(rate),
+    times?.totalMs && swarmTexts.waits(times.parts.wait / times.totalMs),
+  ].filter(Boolean)
+  const numbers =
+    run && worker && detailed
+      ? [atStep(run.config, worker.step), formatBytes(worker.sentBytes)]
+      : []
   const shard = rank === null || !run || hasClients(run.config) ? undefined : run.shards?.[rank]
   return (
-    <li className="member" data-lost={lost || undefined} style={rank === null ? undefined : { borderLeftColor: workerColor(rank) }}>
+    <li
+      className="member"
+      data-lost={lost || undefined}
+      style={rank === null ? undefined : { borderLeftColor: workerColor(rank) }}
+    >
       <TabLines
         rank={rank}
         name={tab?.self ? <OwnName name={name} /> : name}
@@ -71,7 +89,11 @@ export function TabRow({ participant, run, metrics, waiting, detailed }: RowProp
         }
         place={
           <span className="tile-rank">
-            {rank !== null ? detailed && swarmTexts.rank(rank) : isActive(run) && !run.simulation ? swarmTexts.watching : ''}
+            {rank !== null
+              ? detailed && swarmTexts.rank(rank)
+              : isActive(run) && !run.simulation
+                ? swarmTexts.watching
+                : ''}
           </span>
         }
         status={status}
@@ -79,7 +101,11 @@ export function TabRow({ participant, run, metrics, waiting, detailed }: RowProp
       />
       {numbers.length > 0 && <p className="dim">{numbers.join(' · ')}</p>}
       {run && shard && <MainClasses shard={shard} config={run.config} />}
-      {refusal && <p className="status lost">{swarmTexts.refused.status(swarmTexts.refused.reasons[refusal.reason])}</p>}
+      {refusal && (
+        <p className="status lost">
+          {swarmTexts.refused.status(swarmTexts.refused.reasons[refusal.reason])}
+        </p>
+      )}
       {tab?.backend && (
         <Group gap={8} wrap="nowrap" className="small">
           <BackendLine backend={tab.backend} cores={tab.self ? cores : null} />
@@ -92,16 +118,28 @@ export function TabRow({ participant, run, metrics, waiting, detailed }: RowProp
       )}
       {detailed && tab?.self && tab.backend && <GpuAdvice backend={tab.backend} />}
       {tab?.preparing && tab.preparing.fraction < 1 && (
-        <Progress size={3} value={tab.preparing.fraction * 100} aria-label={`${name}: ${stageText(tab.preparing.stage)}`} />
+        <Progress
+          size={3}
+          value={tab.preparing.fraction * 100}
+          aria-label={`${name}: ${stageText(tab.preparing.stage)}`}
+        />
       )}
     </li>
   )
 }
 
 /** The classes of which a worker has most, with their shares of its shard. */
-const MainClasses = memo(function MainClasses({ shard, config }: { shard: number[]; config: RunConfig }) {
+const MainClasses = memo(function MainClasses({
+  shard,
+  config,
+}: {
+  shard: number[]
+  config: RunConfig
+}) {
   const [names, all] = [classNamesOf(config, shard.length), sum(shard)]
-  const labels = [...shard.keys()].filter((label) => shard[label] > 0).sort((a, b) => shard[b] - shard[a])
+  const labels = [...shard.keys()]
+    .filter((label) => shard[label] > 0)
+    .sort((a, b) => shard[b] - shard[a])
   const text = labels
     .slice(0, 10)
     .map((label) => `${isolated(names[label] ?? '')} ${Math.round((100 * shard[label]) / all)} %`)
@@ -152,7 +190,8 @@ const OwnName = memo(function OwnName({ name }: { name: string }) {
       onKeyDown={(event) => {
         const key = typedKey(event)
         if (key !== 'Enter' && key !== 'Escape') return
-        // Otherwise, the same key would press the button that takes the place of this field and the focus, and open the field again.
+        // Otherwise, the same key would press the button that takes the place of this field and the
+        // focus, and open the field again.
         event.preventDefault()
         setByKey(true)
         if (key === 'Enter') done()
@@ -187,11 +226,22 @@ const GpuAdvice = memo(function GpuAdvice({ backend }: { backend: BackendChoice 
   const [open, setOpen] = useState(false)
   const id = useId()
   const { userAgent, maxTouchPoints } = navigator
-  const advice = webGpuAdvice({ backend, secure: isSecureContext, offered: 'gpu' in navigator, userAgent, maxTouchPoints })
+  const advice = webGpuAdvice({
+    backend,
+    secure: isSecureContext,
+    offered: 'gpu' in navigator,
+    userAgent,
+    maxTouchPoints,
+  })
   if (!advice) return null
   return (
     <div className="gpu-advice small">
-      <UnstyledButton className="more" aria-expanded={open} aria-controls={id} onClick={() => setOpen(!open)}>
+      <UnstyledButton
+        className="more"
+        aria-expanded={open}
+        aria-controls={id}
+        onClick={() => setOpen(!open)}
+      >
         {swarmTexts.gpu.why}
       </UnstyledButton>
       <div id={id} hidden={!open}>

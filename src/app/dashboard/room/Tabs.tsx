@@ -26,7 +26,9 @@ export function RoomProblem() {
   const message = useLab(({ room, reach }) => {
     const finding = findingOf(reach.device)
     const { says, do: todo } = reachTexts.findings[finding]
-    return finding === 'local-network-denied' || finding === 'keeps-apart' ? `${says} ${todo}` : room.message
+    return finding === 'local-network-denied' || finding === 'keeps-apart'
+      ? `${says} ${todo}`
+      : room.message
   })
   if (!message) return null
   return (
@@ -38,20 +40,29 @@ export function RoomProblem() {
 
 const MAX_UNASKED = 4
 
-/** The details of the swarm. Unasked, it lists only what the drawing cannot show: tabs that do not train, and workers whose messages are refused. */
+/**
+ * The details of the swarm. Unasked, it lists only what the drawing cannot show: tabs that do not
+ * train, and workers whose messages are refused.
+ */
 export function Tabs({ isDetailed }: { isDetailed: boolean }) {
   const room = useLab((state) => state.room)
   const run = useLab((state) => state.run)
   const hasFaults = useLab(({ faults }) => faults.slowMs > 0 || faults.lossRate > 0)
   const { metrics } = useLiveMetrics()
-  const all = participants(room, run, useLab(countSimulatedWorkers)).filter(({ simulated }) => run || !simulated)
+  const all = participants(room, run, useLab(countSimulatedWorkers)).filter(
+    ({ simulated }) => run || !simulated,
+  )
   const workers = all.filter(({ rank }) => rank !== null)
   const unusual = all
-    .filter(({ rank, tab }) => (rank === null || tab?.busy ? room.tabs.length > 1 : metrics.refusalOf(rank)))
+    .filter(({ rank, tab }) =>
+      rank === null || tab?.busy ? room.tabs.length > 1 : metrics.refusalOf(rank),
+    )
     .slice(0, MAX_UNASKED)
   return (
     <>
-      {isDetailed && run?.simulation && <SimulationNote simulation={run.simulation} recorded={run.phase === 'replay'} />}
+      {isDetailed && run?.simulation && (
+        <SimulationNote simulation={run.simulation} recorded={run.phase === 'replay'} />
+      )}
       <ul className="swarm-tiles">
         {(isDetailed ? all : unusual).map((participant) => (
           <TabRow
@@ -83,14 +94,30 @@ export function waitingText(
 }
 
 /** What all simulated workers of the run or recording on screen have in common. */
-function SimulationNote({ simulation: { backend, preparing }, recorded }: { simulation: SimulationState; recorded: boolean }) {
+function SimulationNote({
+  simulation: { backend, preparing },
+  recorded,
+}: {
+  simulation: SimulationState
+  recorded: boolean
+}) {
   // A GPU does the work of all cores.
   const cores = useLab((state) => (backend && isOnGpu(backend.name) ? null : state.coresInUse))
   return (
     <Stack gap={2} className="small">
-      <p>{recorded ? pastRunTexts.replay.simulationNote : swarmTexts.simulationNote(cores === null ? null : swarmTexts.cores(cores))}</p>
+      <p>
+        {recorded
+          ? pastRunTexts.replay.simulationNote
+          : swarmTexts.simulationNote(cores === null ? null : swarmTexts.cores(cores))}
+      </p>
       {backend && <BackendLine backend={backend} />}
-      {preparing && <Progress size={3} value={100 * preparing.fraction} aria-label={stageText(preparing.stage)} />}
+      {preparing && (
+        <Progress
+          size={3}
+          value={100 * preparing.fraction}
+          aria-label={stageText(preparing.stage)}
+        />
+      )}
     </Stack>
   )
 }
@@ -98,7 +125,10 @@ function SimulationNote({ simulation: { backend, preparing }, recorded }: { simu
 const slowdowns = [0, 50, 200, 1_000]
 const lossRates = [0, 0.05, 0.2, 0.5]
 
-/** Makes this tab slow or lets its messages get lost, on demand. A note about it stays visible when the choices are folded away. */
+/**
+ * Makes this tab slow or lets its messages get lost, on demand. A note about it stays visible when
+ * the choices are folded away.
+ */
 const FaultInjection = memo(function FaultInjection() {
   const { injectFaults } = useActions()
   const faults = useLab((state) => state.faults)
@@ -112,7 +142,12 @@ const FaultInjection = memo(function FaultInjection() {
   const isOn = faults.slowMs > 0 || faults.lossRate > 0
   return (
     <div className="fault-injection small">
-      <UnstyledButton className="more" aria-expanded={open} aria-controls={id} onClick={() => setOpen(!open)}>
+      <UnstyledButton
+        className="more"
+        aria-expanded={open}
+        aria-controls={id}
+        onClick={() => setOpen(!open)}
+      >
         {swarmTexts.faults.title}
       </UnstyledButton>
       {isOn && <p className="status waiting">{swarmTexts.faults.on}</p>}
@@ -122,13 +157,20 @@ const FaultInjection = memo(function FaultInjection() {
           label={swarmTexts.faults.slow}
           value={faults.slowMs}
           data={slowdowns.map((ms) => ({ value: String(ms), label: swarmTexts.faults.slowBy(ms) }))}
-          onChange={({ currentTarget }) => injectFaults({ ...faults, slowMs: Number(currentTarget.value) })}
+          onChange={({ currentTarget }) =>
+            injectFaults({ ...faults, slowMs: Number(currentTarget.value) })
+          }
         />
         <NativeSelect
           label={swarmTexts.faults.loss}
           value={faults.lossRate}
-          data={lossRates.map((rate) => ({ value: String(rate), label: swarmTexts.faults.lossRate(rate) }))}
-          onChange={({ currentTarget }) => injectFaults({ ...faults, lossRate: Number(currentTarget.value) })}
+          data={lossRates.map((rate) => ({
+            value: String(rate),
+            label: swarmTexts.faults.lossRate(rate),
+          }))}
+          onChange={({ currentTarget }) =>
+            injectFaults({ ...faults, lossRate: Number(currentTarget.value) })
+          }
         />
       </Stack>
     </div>

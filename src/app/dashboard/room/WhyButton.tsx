@@ -4,7 +4,8 @@ import { reachTexts } from './reach-words.ts'
 
 /**
  * Opens “Why can’t we connect?”.
- * @param plain looks like a link within a sentence. Otherwise it stands where nothing has failed, and asks no question.
+ * @param plain looks like a link within a sentence. Otherwise it stands where nothing has failed,
+ * and asks no question.
  */
 export function WhyButton({ plain = false }: { plain?: boolean }) {
   const ask = () => showConnectionHelp(true)

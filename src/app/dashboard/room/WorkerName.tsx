@@ -14,7 +14,9 @@ interface Props {
   short?: boolean
 }
 
-/** The name of a worker or a tab in lists, tables and legends. That of this tab has the tag “you”. */
+/**
+ * The name of a worker or a tab in lists, tables and legends. That of this tab has the tag “you”.
+ */
 export const WorkerName = ({ rank, name, self, short = false }: Props) => (
   <span className="worker-name" title={self ? `${name} (${pageTexts.tags.you})` : name}>
     {rank !== null && <Marker rank={rank} />}

@@ -17,7 +17,8 @@ export const reachTexts = {
   others: 'The others',
   nobody: 'Nobody else is here yet.',
   newcomer: 'Somebody who wants to join',
-  room: (name: string) => `You are in the room “${name}”. Only tabs that were opened with the same link are in it.`,
+  room: (name: string) =>
+    `You are in the room “${name}”. Only tabs that were opened with the same link are in it.`,
   addresses: {
     own: 'can be found in its own network',
     outside: 'can be found from outside',
@@ -34,7 +35,8 @@ export const reachTexts = {
     title: 'Technical details',
     server: (state: string) => `Signaling server: ${state}`,
     addresses: (kinds: string) => `ICE candidates of this device: ${kinds}`,
-    way: (name: string, local: string, remote: string, protocol: string) => `${name}: ${local} to ${remote}, ${protocol.toUpperCase()}`,
+    way: (name: string, local: string, remote: string, protocol: string) =>
+      `${name}: ${local} to ${remote}, ${protocol.toUpperCase()}`,
     failed: (name: string, reason: string) => `${name}: ${reason}`,
   },
   findings: {
@@ -44,7 +46,10 @@ export const reachTexts = {
       says: 'This browser keeps its tabs apart, so this one trains alone.',
       do: 'You can simulate others here. To meet them, use another browser, or allow “WebRTC” in the settings of this one.',
     },
-    offline: { says: 'This device is in no network.', do: 'Switch on its Wi-Fi or plug in a cable.' },
+    offline: {
+      says: 'This device is in no network.',
+      do: 'Switch on its Wi-Fi or plug in a cable.',
+    },
     'no-server': {
       says: 'This tab cannot reach the computer that runs the lab.',
       do: 'Check that the lab is still running there, and that this device is still in the network. The tab keeps trying.',
@@ -53,7 +58,10 @@ export const reachTexts = {
       says: 'This page may not use the local network, so it cannot reach a lab that runs there.',
       do: 'Click the icon to the left of the address and allow “Local network” and “Apps on device”. Older browsers call both “Local network access”. The page must have come by https.',
     },
-    'older-here': { says: 'This page has an older version of the lab than the others.', do: 'Reload it.' },
+    'older-here': {
+      says: 'This page has an older version of the lab than the others.',
+      do: 'Reload it.',
+    },
     'older-there': {
       says: 'The page on the other device has an older version of the lab.',
       do: 'Reload it there. This one can stay as it is.',
@@ -84,7 +92,10 @@ export const reachTexts = {
       says: 'These devices cannot reach each other, not even through the relay.',
       do: 'Look at this panel on the other device, too: it may say what is wrong there. Then reload both pages.',
     },
-    'no-answer': { says: 'No answer.', do: 'The device may be asleep, or its tab closed. Wake it up and reload the page there.' },
+    'no-answer': {
+      says: 'No answer.',
+      do: 'The device may be asleep, or its tab closed. Wake it up and reload the page there.',
+    },
     'only-here': {
       says: 'Only tabs on this computer can join: the lab was started for it alone.',
       do: 'To let phones and other computers in, stop it (Ctrl-C) and start it with',

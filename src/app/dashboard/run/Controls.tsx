@@ -11,7 +11,9 @@ import { useStart } from './use-start.ts'
 
 const texts = headerTexts.controls
 
-/** The toolbar with Start, Pause, Step, Reset and Stop. Its style sheet hides what is of no use now. */
+/**
+ * The toolbar with Start, Pause, Step, Reset and Stop. Its style sheet hides what is of no use now.
+ */
 export function Controls() {
   const actions = useActions()
   const isRunActive = useLab(({ run }) => isActive(run))
@@ -23,9 +25,20 @@ export function Controls() {
   const { startButton, pauseButton, toolbar } = useSteadyFocus(isRunActive)
 
   return (
-    <div ref={toolbar} className="controls" data-active={isRunActive} role="toolbar" aria-label={pageTexts.regions.controls}>
+    <div
+      ref={toolbar}
+      className="controls"
+      data-active={isRunActive}
+      role="toolbar"
+      aria-label={pageTexts.regions.controls}
+    >
       <Tooltip label={startHint} disabled={!startHint}>
-        <Button ref={startButton} leftSection={<PlayIcon />} disabled={!start} onClick={() => start?.()}>
+        <Button
+          ref={startButton}
+          leftSection={<PlayIcon />}
+          disabled={!start}
+          onClick={() => start?.()}
+        >
           {texts.start}
         </Button>
       </Tooltip>
@@ -62,19 +75,31 @@ export function Controls() {
           {texts.reset}
         </Button>
       </Tooltip>
-      <Button className="stop" variant="default" leftSection={<SquareIcon />} disabled={!canControlRun} onClick={actions.stop}>
+      <Button
+        className="stop"
+        variant="default"
+        leftSection={<SquareIcon />}
+        disabled={!canControlRun}
+        onClick={actions.stop}
+      >
         {texts.stop}
       </Button>
     </div>
   )
 }
 
-/** Without a handler, a button looks disabled but keeps the keyboard's focus, since it is soon needed again. */
+/**
+ * Without a handler, a button looks disabled but keeps the keyboard's focus, since it is soon
+ * needed again.
+ */
 function createClickProps(onClick?: () => void) {
   return onClick ? { onClick } : { 'aria-disabled': true, 'data-disabled': true }
 }
 
-/** A button that becomes disabled loses the focus. This passes it on from Start to Pause when a run begins, and back to Start when it ends. */
+/**
+ * A button that becomes disabled loses the focus. This passes it on from Start to Pause when a run
+ * begins, and back to Start when it ends.
+ */
 function useSteadyFocus(isRunActive: boolean) {
   const toolbar = useRef<HTMLDivElement>(null)
   const startButton = useRef<HTMLButtonElement>(null)
@@ -82,7 +107,12 @@ function useSteadyFocus(isRunActive: boolean) {
   // Browsers take the focus away when they draw next, which is after this effect.
   useLayoutEffect(() => {
     const { activeElement } = document
-    if (!(activeElement instanceof HTMLButtonElement) || !activeElement.disabled || !toolbar.current?.contains(activeElement)) return
+    if (
+      !(activeElement instanceof HTMLButtonElement) ||
+      !activeElement.disabled ||
+      !toolbar.current?.contains(activeElement)
+    )
+      return
     const next = isRunActive ? pauseButton : startButton
     next.current?.focus()
   }, [isRunActive])

@@ -1,12 +1,21 @@
 import { Button, Group, Progress, Stack } from '@mantine/core'
 import { useEffect } from 'react'
-import { backbone, datasetFormats, isFormatName, publishedFilesOf, usesBackbone } from '../../../engine/index.ts'
+import {
+  backbone,
+  datasetFormats,
+  isFormatName,
+  publishedFilesOf,
+  usesBackbone,
+} from '../../../engine/index.ts'
 import { plannedIn } from '../../../library/index.ts'
 import { requestDataset } from '../../lab/run/data-sets.ts'
 import { runTexts } from '../../lab/run/texts.ts'
 import { useLab } from '../../lab/store.ts'
 
-/** Data sets that are being prepared, and what the form's run needs if it is missing. Choosing the speeches starts their download. */
+/**
+ * Data sets that are being prepared, and what the form's run needs if it is missing. Choosing the
+ * speeches starts their download.
+ */
 export function Datasets() {
   const datasets = useLab((state) => state.datasets)
   const chosen = useLab((state) => plannedIn(state.draft).dataset)
@@ -16,18 +25,26 @@ export function Datasets() {
     if (isOnDemand) void requestDataset(chosen)
   }, [isOnDemand, chosen])
   const isNeeded = (name: string) => name === chosen || (needsBackbone && name === backbone.folder)
-  const shown = Object.entries(datasets).filter(([name, { state }]) => state === 'preparing' || (state === 'unavailable' && isNeeded(name)))
+  const shown = Object.entries(datasets).filter(
+    ([name, { state }]) => state === 'preparing' || (state === 'unavailable' && isNeeded(name)),
+  )
   return (
     <div aria-live="polite">
       {shown.map(([name, { title, state, fraction, message, canRequest }]) => (
         <Stack key={name} gap={3} mt={8} className="small">
           <Group justify="space-between">
             <strong>{title}</strong>
-            <span className="number">{state === 'preparing' ? `${Math.round(fraction * 100)} %` : runTexts.datasetMissing}</span>
+            <span className="number">
+              {state === 'preparing' ? `${Math.round(fraction * 100)} %` : runTexts.datasetMissing}
+            </span>
           </Group>
-          {state === 'preparing' && <Progress size="sm" value={fraction * 100} aria-label={`Preparing ${title}`} />}
+          {state === 'preparing' && (
+            <Progress size="sm" value={fraction * 100} aria-label={`Preparing ${title}`} />
+          )}
           {message && <p className="dim">{message}</p>}
-          {state === 'unavailable' && isFormatName(name) && <p className="dim">{runTexts.drop(publishedFilesOf(datasetFormats[name]))}</p>}
+          {state === 'unavailable' && isFormatName(name) && (
+            <p className="dim">{runTexts.drop(publishedFilesOf(datasetFormats[name]))}</p>
+          )}
           {state === 'unavailable' && canRequest && (
             <Button size="compact-sm" variant="default" onClick={() => void requestDataset(name)}>
               {runTexts.tryAgain}

@@ -7,7 +7,16 @@ import {
   Switch,
   TextInput,
 } from '@mantine/core'
-import { countedIn, describeRange, isCompressed, isImported, modalities, nounsOf, type RunConfig, settings } from '../../../engine/index.ts'
+import {
+  countedIn,
+  describeRange,
+  isCompressed,
+  isImported,
+  modalities,
+  nounsOf,
+  type RunConfig,
+  settings,
+} from '../../../engine/index.ts'
 import { type FieldSpec, fieldAdvice, fieldNote, plannedIn } from '../../../library/index.ts'
 import { fieldLabel, fieldUnit, optionLabel, shortLabel } from '../../base/texts/labels.ts'
 import { HelpMark } from '../../base/widgets/HelpMark.tsx'
@@ -33,15 +42,21 @@ interface Props {
 /** These share a line, so that the main settings are in sight together. */
 const narrowChoices = new Set(['dataset', 'compressor.id', 'valueBits', 'topology'])
 
-/** The form's one control for compression also names the compressor, which is among the advanced settings. */
-const sparsifierIn = (run: RunConfig) => (isCompressed(run) && run.compressor.id !== 'identity' ? `${shortLabel(run.compressor.id)}, ` : '')
+/**
+ * The form's one control for compression also names the compressor, which is among the advanced
+ * settings.
+ */
+const sparsifierIn = (run: RunConfig) =>
+  isCompressed(run) && run.compressor.id !== 'identity' ? `${shortLabel(run.compressor.id)}, ` : ''
 
 /** One field of a run, with its label, its help and an error if the value is invalid. */
 export const FieldInput = memo(function FieldInput({ field, value, issue }: Props) {
   const { path } = field
   const dataset = useLab(({ draft }) => draft.dataset)
   const counted = useLab(({ draft }) => countedIn({ clients: Number(draft.clients) }))
-  const sparsifier = useLab(({ draft }) => (path === 'valueBits' ? sparsifierIn(plannedIn(draft)) : ''))
+  const sparsifier = useLab(({ draft }) =>
+    path === 'valueBits' ? sparsifierIn(plannedIn(draft)) : '',
+  )
   const { help } = field
   const label = fieldLabel(path)
   const range = field.kind === 'number' ? describeRange(field) : ''
@@ -89,7 +104,10 @@ export const FieldInput = memo(function FieldInput({ field, value, issue }: Prop
               {...choice}
               maxDropdownHeight={320}
               comboboxProps={{ width: 290, position: 'bottom-start' }}
-              data={field.options.map((option) => ({ value: option, label: sparsifier + optionLabel(option, field.path) }))}
+              data={field.options.map((option) => ({
+                value: option,
+                label: sparsifier + optionLabel(option, field.path),
+              }))}
             />
           )}
           {origin}
@@ -148,8 +166,13 @@ export const FieldInput = memo(function FieldInput({ field, value, issue }: Prop
   }
 })
 
-/** The choice of an algorithm: in groups, with a line on what each is good for. Typing searches them. */
-function AlgorithmSelect(props: Pick<SelectProps, 'name' | 'label' | 'value' | 'error' | 'onChange'>) {
+/**
+ * The choice of an algorithm: in groups, with a line on what each is good for. Typing searches
+ * them.
+ */
+function AlgorithmSelect(
+  props: Pick<SelectProps, 'name' | 'label' | 'value' | 'error' | 'onChange'>,
+) {
   return (
     <LazySelect
       {...props}
@@ -181,6 +204,8 @@ function Option({ value, label, checked }: ComboboxItem & { checked?: boolean })
 
 const findAlgorithms: OptionsFilter = ({ options, search }) =>
   (options as ComboboxParsedItemGroup[]).flatMap(({ group, items }) => {
-    const found = items.filter((item) => isFound((item as ComboboxItem).value, String(group), search.trim()))
+    const found = items.filter((item) =>
+      isFound((item as ComboboxItem).value, String(group), search.trim()),
+    )
     return found.length > 0 ? [{ group, items: found }] : []
   })

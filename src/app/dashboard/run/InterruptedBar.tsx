@@ -8,7 +8,10 @@ import { discardInterrupted, useInterrupted } from '../../lab/past-runs/interrup
 import { pastRunTexts } from '../../lab/past-runs/texts.ts'
 import { addToLog, useLab } from '../../lab/store.ts'
 
-/** Offers to continue a run that ended with its page. The element is always there, because screen readers only announce what changes inside it. */
+/**
+ * Offers to continue a run that ended with its page. The element is always there, because screen
+ * readers only announce what changes inside it.
+ */
 export function InterruptedBar() {
   const interrupted = useInterrupted((state) => state.interrupted)
   const active = useLab(({ run }) => isActive(run))
@@ -23,7 +26,8 @@ function Offer({ interrupted }: { interrupted: InterruptedRun }) {
   useLayoutEffect(() => {
     const { current } = bar
     return () => {
-      if (current?.contains(document.activeElement)) document.querySelector<HTMLElement>('.views [role=tab][aria-selected=true]')?.focus()
+      if (current?.contains(document.activeElement))
+        document.querySelector<HTMLElement>('.views [role=tab][aria-selected=true]')?.focus()
     }
   }, [])
   const discard = async () => {
@@ -32,7 +36,9 @@ function Offer({ interrupted }: { interrupted: InterruptedRun }) {
   }
   return (
     <section ref={bar} className="replay-bar" aria-label={pastRunTexts.interrupted.title}>
-      <p className="replay-title">{pastRunTexts.interrupted.text(run.name, atStep(run.config, step), run.config.steps)}</p>
+      <p className="replay-title">
+        {pastRunTexts.interrupted.text(run.name, atStep(run.config, step), run.config.steps)}
+      </p>
       <div className="replay-buttons">
         {/* A refusal is in the log. */}
         <Button size="compact-xs" onClick={() => void continueRun(interrupted).catch(() => {})}>

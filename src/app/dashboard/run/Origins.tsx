@@ -1,8 +1,17 @@
-/* What the resolver says about the form: where a value comes from, and which choices have no effect. */
+/*
+ * What the resolver says about the form: where a value comes from, and which choices have no
+ * effect.
+ */
 
 import { type MouseEvent, useMemo } from 'react'
 import { shortened, tryResolve } from '../../../engine/index.ts'
-import { chosenIn, type FieldSpec, fieldValue, resolvedDraft, without } from '../../../library/index.ts'
+import {
+  chosenIn,
+  type FieldSpec,
+  fieldValue,
+  resolvedDraft,
+  without,
+} from '../../../library/index.ts'
 import { fieldLabel, optionLabel } from '../../base/texts/labels.ts'
 import { listTrialDrafts } from '../../lab/lessons/position.ts'
 import { resetField } from '../../lab/page-actions.ts'
@@ -11,7 +20,10 @@ import { runTexts } from '../../lab/run/texts.ts'
 import { useLab } from '../../lab/store.ts'
 import { methodOf } from '../../record/past-runs/kept-run.ts'
 
-/** Stands below a field, unless that has its plain default. For a choice, it is the way back to the value beneath. */
+/**
+ * Stands below a field, unless that has its plain default. For a choice, it is the way back to the
+ * value beneath.
+ */
 export function FieldOrigin({ field }: { field: FieldSpec }) {
   const { path } = field
   const draft = useLab(nextDraft)
@@ -35,15 +47,23 @@ export function FieldOrigin({ field }: { field: FieldSpec }) {
 }
 
 export function SettingsNotes() {
-  // A tab that is alone is usually waiting for others, so it is not told what takes several workers.
+  // A tab that is alone is usually waiting for others, so it is not told what takes several
+  // workers.
   const draft = useLab((state) => (countTabWorkers(state) === 1 ? state.draft : nextDraft(state)))
   const isSimulated = useLab((state) => state.simulated)
   const earlier = useLab((state) => state.settingsNotes)
   const lesson = useLab((state) => state.lesson)
   const notes = useMemo(() => {
-    const { notes } = tryResolve(chosenIn(draft), { frontEnd: 'form', isSimulated, nameOf: (path) => `“${fieldLabel(path)}”` })
+    const { notes } = tryResolve(chosenIn(draft), {
+      frontEnd: 'form',
+      isSimulated,
+      nameOf: (path) => `“${fieldLabel(path)}”`,
+    })
     // What a lesson has set is not the pupil's choice.
-    return notes.filter(({ field }) => !lesson || listTrialDrafts(lesson).every((given) => given[field] !== draft[field]))
+    return notes.filter(
+      ({ field }) =>
+        !lesson || listTrialDrafts(lesson).every((given) => given[field] !== draft[field]),
+    )
   }, [draft, isSimulated, lesson])
   return (
     <div className="settings-notes" aria-live="polite">
@@ -51,7 +71,12 @@ export function SettingsNotes() {
         <p key={text} className="note">
           {text}{' '}
           {field in draft && (
-            <button type="button" className="plain" title={fieldLabel(field)} onClick={() => resetField(field)}>
+            <button
+              type="button"
+              className="plain"
+              title={fieldLabel(field)}
+              onClick={() => resetField(field)}
+            >
               {runTexts.forget}
             </button>
           )}

@@ -2,7 +2,16 @@ import { Button, TextInput } from '@mantine/core'
 import { ChevronDownIcon, ChevronUpIcon, SearchIcon } from 'lucide-react'
 import { useEffect, useMemo } from 'react'
 import { beforeMeasuring, groupNames, isSameConfig, settings } from '../../../engine/index.ts'
-import { askedFields, type FieldSpec, fieldAdvice, fieldAt, fieldValue, isAsked, issueText, recipeField } from '../../../library/index.ts'
+import {
+  askedFields,
+  type FieldSpec,
+  fieldAdvice,
+  fieldAt,
+  fieldValue,
+  isAsked,
+  issueText,
+  recipeField,
+} from '../../../library/index.ts'
 import { isActive } from '../../base/state.ts'
 import { fieldLabel } from '../../base/texts/labels.ts'
 import { pageTexts } from '../../base/texts/page.ts'
@@ -13,7 +22,13 @@ import { LazySelect } from '../../base/widgets/LazySelect.tsx'
 import { typedKey } from '../../base/widgets/typed-key.ts'
 import type { ControlName } from '../../lab/lessons/schema.ts'
 import { lessonTexts } from '../../lab/lessons/texts.ts'
-import { dismissUrlProblems, setCores, setSearch, setSimulated, showAllControls } from '../../lab/page-actions.ts'
+import {
+  dismissUrlProblems,
+  setCores,
+  setSearch,
+  setSimulated,
+  showAllControls,
+} from '../../lab/page-actions.ts'
 import { checkRun, countTabWorkers, nextDraft } from '../../lab/run/check-run.ts'
 import { findFields, isBasicField } from '../../lab/run/find-fields.ts'
 import { runTexts } from '../../lab/run/texts.ts'
@@ -24,7 +39,10 @@ import { SettingsNotes } from './Origins.tsx'
 import { RunLength } from './RunLength.tsx'
 import './form.css'
 
-/** The form for the next run, generated from the run schema: a few settings, or those of the lesson, and all others on demand. */
+/**
+ * The form for the next run, generated from the run schema: a few settings, or those of the lesson,
+ * and all others on demand.
+ */
 export function RunForm() {
   const draft = useLab((state) => state.draft)
   const simulated = useLab((state) => state.simulated)
@@ -32,13 +50,21 @@ export function RunForm() {
   const next = useLab(nextDraft)
   const controls = useLab(({ lesson }) => lesson?.lesson.controls)
   const { issues } = useMemo(() => checkRun(draft, tabs), [draft, tabs])
-  const unplaced = Object.entries(issues).filter(([path]) => !fieldAt.has(path) || !isAsked(path, draft, simulated))
+  const unplaced = Object.entries(issues).filter(
+    ([path]) => !fieldAt.has(path) || !isAsked(path, draft, simulated),
+  )
   const fields = askedFields(draft, simulated)
-  const isFirst = ({ path }: FieldSpec) => controls?.includes(settingNameOf(path)) ?? isBasicField(path)
+  const isFirst = ({ path }: FieldSpec) =>
+    controls?.includes(settingNameOf(path)) ?? isBasicField(path)
   const asksWhere = controls?.includes('where') ?? true
   const others = fields.filter((field) => !isFirst(field))
   const entry = (field: FieldSpec) => (
-    <FieldInput key={field.path} field={field} value={fieldValue(next, field)} issue={issues[field.path]} />
+    <FieldInput
+      key={field.path}
+      field={field}
+      value={fieldValue(next, field)}
+      issue={issues[field.path]}
+    />
   )
   const isWrong = others.some(({ path }) => issues[path])
   const isOpen = useLab((state) => state.allControls) || isWrong
@@ -49,13 +75,26 @@ export function RunForm() {
   const found = !search?.trim()
     ? null
     : findFields(
-        [...fields, ...[...fieldAt.values()].filter(({ path }) => path !== 'recipe' && !fields.some((field) => field.path === path))],
+        [
+          ...fields,
+          ...[...fieldAt.values()].filter(
+            ({ path }) => path !== 'recipe' && !fields.some((field) => field.path === path),
+          ),
+        ],
         search,
       )
-  const unused = [...new Set(found?.filter((field) => !fields.includes(field)).map(({ path }) => fieldLabel(path)))]
+  const unused = [
+    ...new Set(
+      found?.filter((field) => !fields.includes(field)).map(({ path }) => fieldLabel(path)),
+    ),
+  ]
   const { allControls, fewControls } = lessonTexts.lessons
   return (
-    <form className="run-form" aria-label={pageTexts.regions.form} onSubmit={(event) => event.preventDefault()}>
+    <form
+      className="run-form"
+      aria-label={pageTexts.regions.form}
+      onSubmit={(event) => event.preventDefault()}
+    >
       <UrlProblems />
       <ForLater />
       {unplaced.map(([path, message]) => (
@@ -123,7 +162,8 @@ export function RunForm() {
 }
 
 /** An algorithm's momentum is looked for beside the learning rate. */
-const groupOf = (path: string) => (/^algorithm\.(beta|s|nesterov)$/.test(path) ? 'Training' : settings[settingNameOf(path)].group)
+const groupOf = (path: string) =>
+  /^algorithm\.(beta|s|nesterov)$/.test(path) ? 'Training' : settings[settingNameOf(path)].group
 
 const settingNameOf = (path: string) => path.split('.')[0] as ControlName
 
@@ -141,7 +181,11 @@ function ForLater() {
   const later = useMemo(() => {
     if (!isActive(run)) return false
     const { config } = checkRun(draft, simulated ? null : run.config.workers)
-    return !config || !isSameConfig(beforeMeasuring(config), beforeMeasuring(run.config)) || simulated !== (run.simulation !== null)
+    return (
+      !config ||
+      !isSameConfig(beforeMeasuring(config), beforeMeasuring(run.config)) ||
+      simulated !== (run.simulation !== null)
+    )
   }, [run, draft, simulated])
   return (
     <p className="note" role="status">
@@ -162,7 +206,13 @@ function WhereToRun() {
   )
 }
 
-export function WhereChoice({ simulated, onChange }: { simulated: boolean; onChange(simulated: boolean): void }) {
+export function WhereChoice({
+  simulated,
+  onChange,
+}: {
+  simulated: boolean
+  onChange(simulated: boolean): void
+}) {
   const { label, tabs } = runTexts.where
   return (
     <Choice

@@ -12,7 +12,10 @@ import { Slot } from '../../lab/Slot.tsx'
 import { useLab } from '../../lab/store.ts'
 
 const words = runTexts.length
-/** Offers a short and a full run, and says how long the chosen one will take on this device. Lessons choose their lengths themselves. */
+/**
+ * Offers a short and a full run, and says how long the chosen one will take on this device. Lessons
+ * choose their lengths themselves.
+ */
 export function RunLength() {
   const draft = useLab((state) => state.draft)
   const tabs = useLab(countTabWorkers)
@@ -50,7 +53,11 @@ function Length({ config, isSimulated }: { config: RunConfig; isSimulated: boole
 }
 
 function Duration({ config, isSimulated }: { config: RunConfig; isSimulated: boolean }) {
-  const { pace, secondsOf, hasOtherDevices } = useEstimate(config, isSimulated, config.model === 'cnn-tiny')
+  const { pace, secondsOf, hasOtherDevices } = useEstimate(
+    config,
+    isSimulated,
+    config.model === 'cnn-tiny',
+  )
   const text =
     typeof pace === 'object'
       ? words.takes(secondsOf(config, pace), pace.speed.isOnGpu, hasOtherDevices)

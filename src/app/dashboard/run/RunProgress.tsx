@@ -23,7 +23,12 @@ export function RunProgress() {
   const example = useLab(({ replay }) => replay?.example)
   // Of the weights of an imported model, by the tab that has least of them.
   const received = useLab(({ room }) =>
-    Math.min(1, ...room.tabs.map(({ preparing }) => (preparing?.stage === 'weights' ? preparing.fraction : 1))),
+    Math.min(
+      1,
+      ...room.tabs.map(({ preparing }) =>
+        preparing?.stage === 'weights' ? preparing.fraction : 1,
+      ),
+    ),
   )
   if (!run || example) return <div className="progress idle">{next ?? headerTexts.idle}</div>
   const step = metrics.maxStep
@@ -31,11 +36,19 @@ export function RunProgress() {
   const round = roundUnderWay(run, clients, step)
   const left = run.phase === 'running' ? secondsLeft(run.config, step, metrics.seconds) : null
   const receiving = received < 1 ? { stage: 'weights', fraction: received } : null
-  const preparing = run.phase === 'preparing' ? (run.simulation ? run.simulation.preparing : receiving) : null
+  const preparing =
+    run.phase === 'preparing' ? (run.simulation ? run.simulation.preparing : receiving) : null
   const facts = preparing
     ? [`${stageText(preparing.stage)} ${Math.floor(100 * preparing.fraction)} %`]
     : [`${formatCount(step)} of ${stepsText(run.config, steps)}`]
-  if (round) facts.push(headerTexts.clients(formatCount(round.learned), formatCount(round.of), run.simulation === null))
+  if (round)
+    facts.push(
+      headerTexts.clients(
+        formatCount(round.learned),
+        formatCount(round.of),
+        run.simulation === null,
+      ),
+    )
   if (metrics.seconds > 0 && staleSeconds === null) facts.push(formatDuration(metrics.seconds))
   if (left !== null && staleSeconds === null) facts.push(runTexts.length.left(left))
   if (run.simulation) facts.push(pageTexts.simulated)
@@ -43,13 +56,17 @@ export function RunProgress() {
     <div className="progress" data-phase={run.phase}>
       <div className="progress-text">
         <span className="phase" data-phase={staleSeconds === null ? run.phase : 'stale'}>
-          {staleSeconds === null ? headerTexts.runPhase[run.phase] : `No news for ${staleSeconds} s`}
+          {staleSeconds === null
+            ? headerTexts.runPhase[run.phase]
+            : `No news for ${staleSeconds} s`}
         </span>
         <span className="number">{facts.join(' · ')}</span>
       </div>
       <Progress
         size={5}
-        value={100 * (preparing?.fraction ?? (step + (round ? round.withParts / round.of : 0)) / steps)}
+        value={
+          100 * (preparing?.fraction ?? (step + (round ? round.withParts / round.of : 0)) / steps)
+        }
         color={preparing ? 'gray' : barColor(run)}
         aria-label={facts.join(', ')}
       />
@@ -62,7 +79,10 @@ type Clients = ReturnType<typeof useInsight.getState>['clients']
 
 const none: Clients = new Map()
 
-/** How many clients have learned in a long round. In a room, this page only knows those that its own worker plays. */
+/**
+ * How many clients have learned in a long round. In a room, this page only knows those that its own
+ * worker plays.
+ */
 function roundUnderWay({ phase, simulation, config }: ShownRun, clients: Clients, step: number) {
   const round = phase === 'running' ? countTrainedClients(step, clients.values()) : null
   return round && simulation ? { ...round, of: config.clientsPerRound } : round

@@ -16,8 +16,14 @@ interface Bar {
 export function ClientShards({ shards }: { shards: number[][] }) {
   return (
     <div className="client-shards">
-      <Bars title={words.pictures} bars={barsOf(shards.map((counts) => counts.reduce((sum, count) => sum + count, 0)))} />
-      <Bars title={words.classes} bars={barsOf(shards.map((counts) => counts.filter((count) => count > 0).length))} />
+      <Bars
+        title={words.pictures}
+        bars={barsOf(shards.map((counts) => counts.reduce((sum, count) => sum + count, 0)))}
+      />
+      <Bars
+        title={words.classes}
+        bars={barsOf(shards.map((counts) => counts.filter((count) => count > 0).length))}
+      />
     </div>
   )
 }
@@ -32,7 +38,11 @@ function Bars({ title, bars }: { title: string; bars: Bar[] }) {
           <tr key={label}>
             <th scope="row">{label}</th>
             <td>
-              <span className="bar" style={{ width: `${(100 * clients) / most}%` }} aria-hidden="true" />
+              <span
+                className="bar"
+                style={{ width: `${(100 * clients) / most}%` }}
+                aria-hidden="true"
+              />
               <span className="dim">{formatCount(clients)}</span>
             </td>
           </tr>
@@ -50,7 +60,10 @@ export function barsOf(numbers: readonly number[]): Bar[] {
   const bars = Array.from({ length: Math.floor((most - least) / width) + 1 }, (_, i): Bar => {
     const from = least + i * width
     const to = Math.min(most, from + width - 1)
-    return { label: from === to ? formatCount(from) : `${formatCount(from)}–${formatCount(to)}`, clients: 0 }
+    return {
+      label: from === to ? formatCount(from) : `${formatCount(from)}–${formatCount(to)}`,
+      clients: 0,
+    }
   })
   for (const number of numbers) bars[Math.floor((number - least) / width)].clients++
   return bars

@@ -1,7 +1,12 @@
 import { useEffect, useMemo, useState } from 'react'
 import { type ImageShape, shownImagesOf, userDataOf } from '../../../engine/index.ts'
 import { useInsight } from '../../lab/predictions/insight-store.ts'
-import { countSamples, MAX_SAMPLES, type PlannedPartition, sampleShards } from '../../lab/run/planned-shards.ts'
+import {
+  countSamples,
+  MAX_SAMPLES,
+  type PlannedPartition,
+  sampleShards,
+} from '../../lab/run/planned-shards.ts'
 import { useLab } from '../../lab/store.ts'
 import type { ShownPictures } from '../../record/predictions/recorded-insight.ts'
 import { bitmapUrl } from './bitmap.ts'
@@ -34,14 +39,21 @@ export function Samples({ of: images, rank, label, share }: Props) {
 const none: SamplesOfDeal = []
 const nobody: ReadonlyMap<number, ShownPictures> = new Map()
 
-/** After a change of the settings, images are fetched only once these have stayed the same for this long. */
+/**
+ * After a change of the settings, images are fetched only once these have stayed the same for this
+ * long.
+ */
 const SETTLED_MS = 200
 
 /**
- * Some images of each worker's shard. Those of a common data set follow from the settings, so every page can fetch them. People's own pictures are
- * only on the pages that train with them.
+ * Some images of each worker's shard. Those of a common data set follow from the settings, so every
+ * page can fetch them. People's own pictures are only on the pages that train with them.
  */
-export function useSamples({ config, run }: Pick<Deal, 'config' | 'run'>, wanted: boolean, total?: number): SamplesOfDeal {
+export function useSamples(
+  { config, run }: Pick<Deal, 'config' | 'run'>,
+  wanted: boolean,
+  total?: number,
+): SamplesOfDeal {
   const [samples, setSamples] = useState(none)
   const isOwn = userDataOf(config ?? {}) !== undefined
   const key = JSON.stringify(wanted && !isOwn ? config : null)
@@ -66,8 +78,14 @@ export function useSamples({ config, run }: Pick<Deal, 'config' | 'run'>, wanted
   return isOwn ? own : samples
 }
 
-/** Some images of the workers that train on this page. Their thread has shown them, so nothing is fetched. */
-export function useOwnSamples(run: string | undefined, config: PlannedPartition | null): SamplesOfDeal {
+/**
+ * Some images of the workers that train on this page. Their thread has shown them, so nothing is
+ * fetched.
+ */
+export function useOwnSamples(
+  run: string | undefined,
+  config: PlannedPartition | null,
+): SamplesOfDeal {
   const recorded = useLab(({ replay }) => replay?.insight?.pictures)
   const live = useInsight(({ run: of, insight }) => (of === run ? insight.pictures : nobody))
   const pictures = recorded ?? live
@@ -76,17 +94,21 @@ export function useOwnSamples(run: string | undefined, config: PlannedPartition 
     const format: ReturnType<typeof shownImagesOf> | null = JSON.parse(key)
     if (!format) return none
     const byRank: Uint8Array[][][] = []
-    for (const { rank, own } of pictures.values()) byRank[rank] = byClass(own, format.classNames.length)
+    for (const { rank, own } of pictures.values())
+      byRank[rank] = byClass(own, format.classNames.length)
     return linksTo(byRank, format.imageShape)
   }, [pictures, key])
 }
 
 const linksTo = (images: Uint8Array[][][], shape: ImageShape): SamplesOfDeal =>
-  images.map((shard) => shard.map((some) => some.slice(0, MAX_SAMPLES).map((image) => bitmapUrl(image, shape))))
+  images.map((shard) =>
+    shard.map((some) => some.slice(0, MAX_SAMPLES).map((image) => bitmapUrl(image, shape))),
+  )
 
 function byClass({ images, labels }: ShownPictures['own'], classes: number): Uint8Array[][] {
   const size = images.length / labels.length
   const sorted: Uint8Array[][] = Array.from({ length: classes }, () => [])
-  for (const [i, label] of labels.entries()) sorted[label]?.push(images.subarray(i * size, (i + 1) * size))
+  for (const [i, label] of labels.entries())
+    sorted[label]?.push(images.subarray(i * size, (i + 1) * size))
   return sorted
 }

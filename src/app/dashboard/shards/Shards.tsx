@@ -30,8 +30,9 @@ const MAX_PICTURED = 12
 const evaluationsOf = ({ evaluationCount }: MetricsStore) => evaluationCount
 
 /**
- * Who has which images or whose texts, and once the workers have been evaluated, what each of them can name. Between runs, it shows the shards of the
- * next one, and a slider for α deals the images anew at once.
+ * Who has which images or whose texts, and once the workers have been evaluated, what each of them
+ * can name. Between runs, it shows the shards of the next one, and a slider for α deals the images
+ * anew at once.
  */
 export function Shards() {
   const deal = useDeal()
@@ -50,18 +51,37 @@ declare module '../../lab/extras.ts' {
   }
 }
 
-function ShardsCard({ deal, drafted }: { deal: Deal; drafted: ReturnType<typeof plannedIn>['dataset'] }) {
+function ShardsCard({
+  deal,
+  drafted,
+}: {
+  deal: Deal
+  drafted: ReturnType<typeof plannedIn>['dataset']
+}) {
   const { metrics } = useLiveMetrics(evaluationsOf)
   const [wish, setWish] = useState<'has' | 'names'>('names')
   const { shards, run, config, problem, deals } = deal
   const plannedText = useLab(showsText)
   const hasText = config ? isText(config.dataset) : plannedText
-  const { title, help, perWorker, wholeOwners, empty, emptyOver, namedUnit } = shardTextsOf(config ?? { dataset: drafted })
+  const { title, help, perWorker, wholeOwners, empty, emptyOver, namedUnit } = shardTextsOf(
+    config ?? { dataset: drafted },
+  )
   // What has been trained may be on the same screen, and have other pictures.
   const data = config?.dataset ?? drafted
-  const next = !run && <span className="tag">{words.nextRun(typeof data === 'string' ? shortLabel(data) : undefined)}</span>
+  const next = !run && (
+    <span className="tag">
+      {words.nextRun(typeof data === 'string' ? shortLabel(data) : undefined)}
+    </span>
+  )
   if (!shards?.length || !config)
-    return <Card title={title} unit={next} help={help} empty={problem ?? (run && run.phase !== 'preparing' ? emptyOver : empty)} />
+    return (
+      <Card
+        title={title}
+        unit={next}
+        help={help}
+        empty={problem ?? (run && run.phase !== 'preparing' ? emptyOver : empty)}
+      />
+    )
   if (hasClients(config))
     return (
       <Card
@@ -69,7 +89,8 @@ function ShardsCard({ deal, drafted }: { deal: Deal; drafted: ReturnType<typeof 
         title={words.clients.title}
         unit={
           <>
-            {next} {words.clients.unit(formatCount(config.clients), formatCount(config.clientsPerRound))}
+            {next}{' '}
+            {words.clients.unit(formatCount(config.clients), formatCount(config.clientsPerRound))}
           </>
         }
         help={words.clients.help}
@@ -78,7 +99,8 @@ function ShardsCard({ deal, drafted }: { deal: Deal; drafted: ReturnType<typeof 
         {deals && <AlphaSlider alpha={config.alpha} onSlide={deals} />}
       </Card>
     )
-  // What each worker can predict of an author or of the step of a number says little, so there is no choice for these.
+  // What each worker can predict of an author or of the step of a number says little, so there is
+  // no choice for these.
   const latest = run && taskOf(config) === 'classification' ? latestByClass(metrics) : null
   const named = wish === 'names' ? latest : null
   const classes = classNamesOf(config, shards[0].length)
@@ -95,7 +117,11 @@ function ShardsCard({ deal, drafted }: { deal: Deal; drafted: ReturnType<typeof 
         </>
       }
       help={help}
-      legend={latest && <Choice label={words.choice} options={words.choices} value={wish} onChange={setWish} />}
+      legend={
+        latest && (
+          <Choice label={words.choice} options={words.choices} value={wish} onChange={setWish} />
+        )
+      }
     >
       {hasText ? (
         <TextShards deal={deal} shards={shards} authors={classes} />
@@ -139,13 +165,16 @@ function ShardTable({ deal, shards, classes, latest }: ShardTableProps) {
         </span>
       ),
       fractions: latest ? (accuracies ?? classes.map(() => 0)) : shard.map((count) => count / most),
-      text: (label) => (latest ? (accuracies ? percent(accuracies[label]) : '–') : formatCount(shard[label])),
+      text: (label) =>
+        latest ? (accuracies ? percent(accuracies[label]) : '–') : formatCount(shard[label]),
       title: (label) =>
         [
           words.cell(classes[label], shard[label], whose),
           ...(accuracies ? [words.namedCell(formatPercent(accuracies[label]), whose)] : []),
         ].join('. '),
-      picture: pictured ? (label) => <Samples of={samples} rank={rank} label={label} share={shard[label] / most} /> : undefined,
+      picture: pictured
+        ? (label) => <Samples of={samples} rank={rank} label={label} share={shard[label] / most} />
+        : undefined,
     }
   })
   const averaged = latest?.averaged
@@ -156,9 +185,18 @@ function ShardTable({ deal, shards, classes, latest }: ShardTableProps) {
       header: <abbr title={words.averaged}>{words.averagedShort}</abbr>,
       fractions: averaged,
       text: (label) => percent(averaged[label]),
-      title: (label) => `${classes[label]}: ${words.namedCell(formatPercent(averaged[label]), words.averaged)}`,
+      title: (label) =>
+        `${classes[label]}: ${words.namedCell(formatPercent(averaged[label]), words.averaged)}`,
     })
-  return <HeatTable label={latest ? words.namedLabel : words.label} rowsAre="class" rows={classes} numbered={numbered} columns={columns} />
+  return (
+    <HeatTable
+      label={latest ? words.namedLabel : words.label}
+      rowsAre="class"
+      rows={classes}
+      numbered={numbered}
+      columns={columns}
+    />
+  )
 }
 
 const percent = (fraction: number) => String(Math.round(100 * fraction))
@@ -167,7 +205,9 @@ const percent = (fraction: number) => String(Math.round(100 * fraction))
 const [LEAST, MOST] = [-2, 2]
 const alphaAt = (power: number) => Number((10 ** -power).toPrecision(2))
 
-/** A slider for the Dirichlet parameter, with more label skew to the right, as on the first screen. */
+/**
+ * A slider for the Dirichlet parameter, with more label skew to the right, as on the first screen.
+ */
 function AlphaSlider({ alpha, onSlide }: { alpha: number; onSlide(alpha: number): void }) {
   return (
     <div className="alpha-slider">
@@ -190,7 +230,10 @@ function AlphaSlider({ alpha, onSlide }: { alpha: number; onSlide(alpha: number)
 
 /** Most authors that are named of a worker. */
 const MAX_NAMED = 4
-/** After a change of the settings, texts are fetched only once these have stayed the same for this long. */
+/**
+ * After a change of the settings, texts are fetched only once these have stayed the same for this
+ * long.
+ */
 const SETTLED_MS = 200
 
 interface Props {
@@ -200,7 +243,10 @@ interface Props {
   authors: string[]
 }
 
-/** Who has whose texts: each worker with a few words of one of its authors, and the names of those of whom it has most. */
+/**
+ * Who has whose texts: each worker with a few words of one of its authors, and the names of those
+ * of whom it has most.
+ */
 function TextShards({ deal, shards, authors }: Props) {
   const snippets = useSnippets(deal.config)
   return (
@@ -209,7 +255,9 @@ function TextShards({ deal, shards, authors }: Props) {
       <ul>
         {shards.map((shard, rank) => {
           const whose = deal.names[rank] ?? pageTexts.worker(rank)
-          const own = [...shard.keys()].filter((author) => shard[author] > 0).sort((a, b) => shard[b] - shard[a])
+          const own = [...shard.keys()]
+            .filter((author) => shard[author] > 0)
+            .sort((a, b) => shard[b] - shard[a])
           const more = own.length - MAX_NAMED
           return (
             // biome-ignore lint/suspicious/noArrayIndexKey: the rank is what identifies a worker
@@ -222,7 +270,11 @@ function TextShards({ deal, shards, authors }: Props) {
                   {snippets[rank]}
                 </q>
               )}
-              <p title={own.map((author) => passageTexts.cell(authors[author], shard[author])).join('\n')}>
+              <p
+                title={own
+                  .map((author) => passageTexts.cell(authors[author], shard[author]))
+                  .join('\n')}
+              >
                 {own
                   .slice(0, MAX_NAMED)
                   .map((author) => authors[author])
@@ -239,7 +291,10 @@ function TextShards({ deal, shards, authors }: Props) {
 
 const none: string[] = []
 
-/** A few words from each worker's texts, by rank. They follow from the settings, so every page can fetch them. */
+/**
+ * A few words from each worker's texts, by rank. They follow from the settings, so every page can
+ * fetch them.
+ */
 function useSnippets(config: PlannedPartition | null): string[] {
   const [snippets, setSnippets] = useState(none)
   const key = JSON.stringify(config)

@@ -16,5 +16,7 @@ test('the browser draws the same pixels, in color and in gray, also where rows n
   const color = Uint8Array.from({ length: 5 * 3 * 3 }, (_, i) => (i * 37) % 256)
   expect(await pixelsOf(bitmapUrl(color, [3, 5, 3]), 5, 3)).toEqual([...color])
   const gray = Uint8Array.of(0, 50, 100, 150, 200, 250)
-  expect(await pixelsOf(bitmapUrl(gray, [2, 3, 1]), 3, 2)).toEqual([...gray].flatMap((value) => [value, value, value]))
+  expect(await pixelsOf(bitmapUrl(gray, [2, 3, 1]), 3, 2)).toEqual(
+    [...gray].flatMap((value) => [value, value, value]),
+  )
 })

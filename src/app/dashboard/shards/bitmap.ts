@@ -4,8 +4,8 @@ import type { ImageShape } from '../../../engine/index.ts'
 const HEADER_BYTES = 54
 
 /**
- * Returns an image of a data set as a link to a bitmap file (BMP). Browsers draw many such images together, but keep a layer of its own for each
- * canvas, which costs time in every frame.
+ * Returns an image of a data set as a link to a bitmap file (BMP). Browsers draw many such images
+ * together, but keep a layer of its own for each canvas, which costs time in every frame.
  */
 export function bitmapUrl(bytes: Uint8Array, [height, width, channels]: ImageShape): string {
   // Each row ends at a multiple of four bytes.

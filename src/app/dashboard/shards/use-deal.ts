@@ -5,7 +5,12 @@ import { followsLesson } from '../../lab/lessons/position.ts'
 import { shownControls } from '../../lab/lessons/visit.ts'
 import { setDraft } from '../../lab/page-actions.ts'
 import { countSimulatedWorkers } from '../../lab/run/check-run.ts'
-import { getPartitionChoice, type PlannedPartition, usePlannedPartition, usePlannedShards } from '../../lab/run/planned-shards.ts'
+import {
+  getPartitionChoice,
+  type PlannedPartition,
+  usePlannedPartition,
+  usePlannedShards,
+} from '../../lab/run/planned-shards.ts'
 import { useLab } from '../../lab/store.ts'
 import { ownRank, workersOf } from '../../record/cluster-view.ts'
 
@@ -15,7 +20,10 @@ export interface Deal {
   run: ShownRun | null
   /** null while the form is invalid */
   config: PlannedPartition | null
-  /** `shards[rank][class]` is a number of images, with a row for each client if there are any; null while it is unknown */
+  /**
+   * `shards[rank][class]` is a number of images, with a row for each client if there are any; null
+   * while it is unknown
+   */
   shards: number[][] | null
   /** why there are none, if that is known */
   problem: string | null
@@ -38,11 +46,12 @@ export function useDeal(): Deal {
   /** The run after which the user has dealt anew. */
   const [before, setBefore] = useState<string | null>(null)
   const active: boolean = isActive(run)
-  const isOutdated = run?.phase === 'replay' ? before === run.id : planned !== null && !isSameAs(run, planned)
+  const isOutdated =
+    run?.phase === 'replay' ? before === run.id : planned !== null && !isSameAs(run, planned)
   const shown = run && (active || !isOutdated) ? run : null
   const config = shown ? getPartitionChoice(shown.config) : planned
-  // Recordings may lack the shards, which follow from the settings. After a run they are known before the first move of the slider, so that the table
-  // stays where it is.
+  // Recordings may lack the shards, which follow from the settings. After a run they are known
+  // before the first move of the slider, so that the table stays where it is.
   // Workers have the pictures of all clients, and what each client has follows from the settings.
   const isOfClients = config !== null && hasClients(config)
   const derived = usePlannedShards(active && shown?.shards && !isOfClients ? null : config)
@@ -61,7 +70,9 @@ export function useDeal(): Deal {
     config,
     shards: isOfClients ? derived.shards : (shown?.shards ?? derived.shards),
     problem: derived.problem,
-    names: shown ? shown.workers.map(({ name }) => name) : workersOf(room, null, plannedWorkers).map(({ name }) => name),
+    names: shown
+      ? shown.workers.map(({ name }) => name)
+      : workersOf(room, null, plannedWorkers).map(({ name }) => name),
     own: ownRank({ room, run: shown, simulated }),
     deals: mayDeal ? deal : null,
   }

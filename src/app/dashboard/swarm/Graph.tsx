@@ -2,7 +2,12 @@
 
 import { useElementSize } from '@mantine/hooks'
 import { type ReactNode, useEffect, useMemo, useRef, useState } from 'react'
-import { exchangeGraph, findPartnerKind, isChanging, type RunConfig } from '../../../engine/index.ts'
+import {
+  exchangeGraph,
+  findPartnerKind,
+  isChanging,
+  type RunConfig,
+} from '../../../engine/index.ts'
 import { totalBytes } from '../../../p2p/index.ts'
 import { formatBytes } from '../../base/format.ts'
 import type { LinkBytes, ShownRun } from '../../base/state.ts'
@@ -10,7 +15,13 @@ import { pageTexts } from '../../base/texts/page.ts'
 import { swarmTexts } from '../../lab/room/texts.ts'
 import { useLiveMetrics } from '../../lab/run/live-metrics.ts'
 import { useLab } from '../../lab/store.ts'
-import { type ExchangeGraph, edgesOf, isComplete, type Participant, roundAfter } from '../../record/cluster-view.ts'
+import {
+  type ExchangeGraph,
+  edgesOf,
+  isComplete,
+  type Participant,
+  roundAfter,
+} from '../../record/cluster-view.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { type GraphPoint, nodePositions } from './layout.ts'
 import type { TileSize } from './Tile.tsx'
@@ -20,7 +31,10 @@ const AREA = 560 * 290
 /** A third of the distance between two messages on a link. */
 const DASH_STEP = 7
 
-/** With more links than this, the Tab key skips them, because it would take too long to get past them. */
+/**
+ * With more links than this, the Tab key skips them, because it would take too long to get past
+ * them.
+ */
 const MAX_FOCUSED = 16
 
 interface Props {
@@ -39,7 +53,10 @@ export function Graph({ config, run, workers, tiles, size, label, caption }: Pro
   const graph = exchangeGraph(config)
   const { edges, problem } = edgesOf(graph, workers)
   const { ref, ...pixels } = useElementSize()
-  const width = Math.max(440, Math.min(640, Math.sqrt((AREA * pixels.width) / pixels.height) || 560))
+  const width = Math.max(
+    440,
+    Math.min(640, Math.sqrt((AREA * pixels.width) / pixels.height) || 560),
+  )
   const height = AREA / width
   const positions = useMemo(
     () => nodePositions(graph, workers.length, { width, height }, size),
@@ -54,14 +71,21 @@ export function Graph({ config, run, workers, tiles, size, label, caption }: Pro
     <>
       <div ref={ref} className="swarm-graph" data-many={links.length > MAX_FOCUSED || undefined}>
         {/* biome-ignore lint/a11y/useSemanticElements: a fieldset cannot be drawn on */}
-        <svg viewBox={`0 0 ${width} ${height}`} role="group" aria-label={swarmTexts.topologyOf(label, workers.length)}>
+        <svg
+          viewBox={`0 0 ${width} ${height}`}
+          role="group"
+          aria-label={swarmTexts.topologyOf(label, workers.length)}
+        >
           {links.map((link) => (
             <Link
               key={link.key}
               link={link}
               from={positions[link.ranks[0]]}
               to={positions[link.ranks[1]]}
-              isActive={link.ranks.every((rank) => active.has(rank)) && present?.links.has(link.key) !== false}
+              isActive={
+                link.ranks.every((rank) => active.has(rank)) &&
+                present?.links.has(link.key) !== false
+              }
               isFaint={present?.links.has(link.key) === false}
               canFocus={links.length <= MAX_FOCUSED}
               dashOffset={-DASH_STEP * (beat % 3)}
@@ -76,7 +100,9 @@ export function Graph({ config, run, workers, tiles, size, label, caption }: Pro
         </svg>
       </div>
       <p className="takeaway">
-        {problem ?? links.find(({ key }) => key === pointed)?.text ?? `${hint(config, workers, present)} ${caption}`}
+        {problem ??
+          links.find(({ key }) => key === pointed)?.text ??
+          `${hint(config, workers, present)} ${caption}`}
       </p>
     </>
   )
@@ -90,10 +116,18 @@ interface PresentRound {
   links: ReadonlySet<string>
 }
 
-function presentRound(graph: ExchangeGraph, workers: Participant[], run: ShownRun | null, metrics: MetricsStore): PresentRound | null {
+function presentRound(
+  graph: ExchangeGraph,
+  workers: Participant[],
+  run: ShownRun | null,
+  metrics: MetricsStore,
+): PresentRound | null {
   if (graph === null || !isChanging(graph) || !run || metrics.maxStep === 0) return null
   const at = roundAfter(run, metrics.maxStep - 1)
-  return { number: at.round + 1, links: new Set(edgesOf(graph, workers, at).edges.map(([i, j]) => linkKey(i, j))) }
+  return {
+    number: at.round + 1,
+    links: new Set(edgesOf(graph, workers, at).edges.map(([i, j]) => linkKey(i, j))),
+  }
 }
 
 const linkKey = (i: number, j: number) => `${i} ${j}`
@@ -102,10 +136,13 @@ function hint(config: RunConfig, workers: Participant[], present: PresentRound |
   const graph = exchangeGraph(config)
   if (workers.length === 0) return pageTexts.empty.topology
   if (graph === null) return swarmTexts.noExchangeHint
-  if (workers.length === 1) return workers[0].simulated ? swarmTexts.aloneSimulatedHint : swarmTexts.aloneHint
+  if (workers.length === 1)
+    return workers[0].simulated ? swarmTexts.aloneSimulatedHint : swarmTexts.aloneHint
   if (present) return swarmTexts.roundHint(present.number)
   if (isChanging(graph)) return swarmTexts.changingHint
-  return findPartnerKind(config) === 'neighbors' && isComplete(graph, workers) ? swarmTexts.completeHint : ''
+  return findPartnerKind(config) === 'neighbors' && isComplete(graph, workers)
+    ? swarmTexts.completeHint
+    : ''
 }
 
 interface LinkProps {
@@ -118,11 +155,23 @@ interface LinkProps {
   isFaint: boolean
   canFocus: boolean
   dashOffset: number
-  /** called with the link's key when the pointer or the focus reaches it, and with null when it leaves */
+  /**
+   * called with the link's key when the pointer or the focus reaches it, and with null when it
+   * leaves
+   */
   onPoint(key: string | null): void
 }
 
-function Link({ link: { key, text, direct }, from, to, isActive, isFaint, canFocus, dashOffset, onPoint }: LinkProps) {
+function Link({
+  link: { key, text, direct },
+  from,
+  to,
+  isActive,
+  isFaint,
+  canFocus,
+  dashOffset,
+  onPoint,
+}: LinkProps) {
   return (
     // biome-ignore lint/a11y/noInteractiveElementToNoninteractiveRole: focus shows the bytes of a link, as hovering does
     <g
@@ -139,7 +188,9 @@ function Link({ link: { key, text, direct }, from, to, isActive, isFaint, canFoc
     >
       <LinkLine from={from} to={to} className="link-reach" />
       <LinkLine from={from} to={to} className="link-line" />
-      {isActive && <LinkLine from={from} to={to} className="link-messages" dashOffset={dashOffset} />}
+      {isActive && (
+        <LinkLine from={from} to={to} className="link-messages" dashOffset={dashOffset} />
+      )}
     </g>
   )
 }
@@ -152,10 +203,21 @@ interface LinkLineProps {
 }
 
 function LinkLine({ from, to, className, dashOffset }: LinkLineProps) {
-  return <line className={className} x1={from.x} y1={from.y} x2={to.x} y2={to.y} strokeDashoffset={dashOffset} />
+  return (
+    <line
+      className={className}
+      x1={from.x}
+      y1={from.y}
+      x2={to.x}
+      y2={to.y}
+      strokeDashoffset={dashOffset}
+    />
+  )
 }
 
-/** A link stays lit for this time after its bytes, because rounds can take longer than a refresh. */
+/**
+ * A link stays lit for this time after its bytes, because rounds can take longer than a refresh.
+ */
 const LIT_MS = 5_000
 
 interface Activity {
@@ -168,11 +230,16 @@ interface Activity {
 function useActivity(metrics: MetricsStore, revision: number): Activity {
   const nowMs = useLab((state) => state.nowMs)
   const running = useLab((state) => state.run?.phase === 'running')
-  const previous = useRef({ metrics, bytes: new Map<number, number>(), sentAtMs: new Map<number, number>() })
+  const previous = useRef({
+    metrics,
+    bytes: new Map<number, number>(),
+    sentAtMs: new Map<number, number>(),
+  })
   const [activity, setActivity] = useState<Activity>({ ranks: nobody, beat: 0 })
   // biome-ignore lint/correctness/useExhaustiveDependencies: the metrics change in place, and the revision says when
   useEffect(() => {
-    if (previous.current.metrics !== metrics) previous.current = { metrics, bytes: new Map(), sentAtMs: new Map() }
+    if (previous.current.metrics !== metrics)
+      previous.current = { metrics, bytes: new Map(), sentAtMs: new Map() }
     const { bytes, sentAtMs } = previous.current
     let flows = 0
     for (const { rank, sentBytes } of metrics.ranked()) {
@@ -182,13 +249,18 @@ function useActivity(metrics: MetricsStore, revision: number): Activity {
       }
       bytes.set(rank, sentBytes)
     }
-    const ranks = new Set([...sentAtMs].filter(([, atMs]) => nowMs - atMs <= LIT_MS).map(([rank]) => rank))
-    setActivity((before) => (flows === 0 && sameRanks(before.ranks, ranks) ? before : { ranks, beat: before.beat + flows }))
+    const ranks = new Set(
+      [...sentAtMs].filter(([, atMs]) => nowMs - atMs <= LIT_MS).map(([rank]) => rank),
+    )
+    setActivity((before) =>
+      flows === 0 && sameRanks(before.ranks, ranks) ? before : { ranks, beat: before.beat + flows },
+    )
   }, [metrics, revision, nowMs])
   return running ? activity : still
 }
 
-const sameRanks = (a: ReadonlySet<number>, b: ReadonlySet<number>) => a.size === b.size && [...a].every((rank) => b.has(rank))
+const sameRanks = (a: ReadonlySet<number>, b: ReadonlySet<number>) =>
+  a.size === b.size && [...a].every((rank) => b.has(rank))
 
 const nobody: ReadonlySet<number> = new Set()
 const still: Activity = { ranks: nobody, beat: 0 }
@@ -212,16 +284,30 @@ function describeLink(
   const [a, b] = [workers[i], workers[j]]
   const key = linkKey(i, j)
   if (a.simulated) {
-    const sent = [i, j].map((rank) => formatBytes((run && metrics.workers.get(rank)?.sentBytes) ?? 0))
-    return { key, ranks: [i, j], text: `${a.name} has sent ${sent[0]} in all, ${b.name} ${sent[1]}`, direct: false }
+    const sent = [i, j].map((rank) =>
+      formatBytes((run && metrics.workers.get(rank)?.sentBytes) ?? 0),
+    )
+    return {
+      key,
+      ranks: [i, j],
+      text: `${a.name} has sent ${sent[0]} in all, ${b.name} ${sent[1]}`,
+      direct: false,
+    }
   }
-  const isHere = ({ id, tab }: Participant) => tab?.self || links.some((link) => link.peer === id && link.near)
+  const isHere = ({ id, tab }: Participant) =>
+    tab?.self || links.some((link) => link.peer === id && link.near)
   const direct = run?.config.links === 'direct' && isHere(a) && isHere(b)
   const way = direct ? ` (${swarmTexts.ways.direct})` : ''
   const self = a.tab?.self ? a : b.tab?.self ? b : null
   const other = self === a ? b : a
   const counted = self && links.find((link) => link.peer === other.id)
-  if (!counted) return { key, ranks: [i, j], text: `${a.name} and ${b.name}${way}: counted in their own tabs`, direct }
+  if (!counted)
+    return {
+      key,
+      ranks: [i, j],
+      text: `${a.name} and ${b.name}${way}: counted in their own tabs`,
+      direct,
+    }
   const bytes = `${formatBytes(totalBytes(counted.sent))} sent, ${formatBytes(totalBytes(counted.received))} received`
   return { key, ranks: [i, j], text: `You and ${other.name}${way}: ${bytes}`, direct }
 }

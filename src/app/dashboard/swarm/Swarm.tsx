@@ -1,9 +1,21 @@
-/* The workers of the run on screen, or of the next one: who has which classes, who talks to whom, and who can name the chosen class. */
+/*
+ * The workers of the run on screen, or of the next one: who has which classes, who talks to whom,
+ * and who can name the chosen class.
+ */
 
 import './swarm.css'
 import { Group, UnstyledButton } from '@mantine/core'
 import { useState } from 'react'
-import { exchangeGraph, findPartnerKind, hasClients, isAttacker, isOnGpu, type RunConfig, sum, taskOf } from '../../../engine/index.ts'
+import {
+  exchangeGraph,
+  findPartnerKind,
+  hasClients,
+  isAttacker,
+  isOnGpu,
+  type RunConfig,
+  sum,
+  taskOf,
+} from '../../../engine/index.ts'
 import { plannedIn } from '../../../library/index.ts'
 import { classNamesOf } from '../../base/datasets.ts'
 import { optionLabel } from '../../base/texts/labels.ts'
@@ -42,11 +54,19 @@ export function Swarm() {
   const size = tileFor(workers.length)
   const samples = useSamples(deal, classes.length > 0 && size.images > 0, size.images)
   const [isDetailed, setIsDetailed] = useState(false)
-  const accuracies = workers.map((_, rank) => (run ? findClassAccuracy(metrics.workers.get(rank), label) : undefined))
+  const accuracies = workers.map((_, rank) =>
+    run ? findClassAccuracy(metrics.workers.get(rank), label) : undefined,
+  )
   const tiles = workers.map((worker, rank) => {
-    const { text, tone } = describeParticipant(worker, run, waitingText(worker, run, metrics, workers))
+    const { text, tone } = describeParticipant(
+      worker,
+      run,
+      waitingText(worker, run, metrics, workers),
+    )
     const backend = worker.tab?.backend ?? run?.simulation?.backend
-    const usual = isAttacker(config, rank) ? swarmTexts.attacks : backend && (isOnGpu(backend.name) ? 'GPU' : 'CPU')
+    const usual = isAttacker(config, rank)
+      ? swarmTexts.attacks
+      : backend && (isOnGpu(backend.name) ? 'GPU' : 'CPU')
     return (
       <Tile
         key={worker.id}
@@ -64,8 +84,11 @@ export function Swarm() {
   })
   const departure = run && departuresOf(run, metrics).at(-1)
   const hasFigures = accuracies.some((accuracy) => accuracy !== undefined)
-  const aboutFigures = hasFigures ? swarmTexts.figures(classes[label]) : swarmTexts.noFigures(MIN_CLASS_SUPPORT)
-  const legend = classes.length > 0 && `${swarmTexts.legend(classes[label])} ${run ? aboutFigures : ''}`
+  const aboutFigures = hasFigures
+    ? swarmTexts.figures(classes[label])
+    : swarmTexts.noFigures(MIN_CLASS_SUPPORT)
+  const legend =
+    classes.length > 0 && `${swarmTexts.legend(classes[label])} ${run ? aboutFigures : ''}`
   return (
     <Card
       title={swarmTexts.title}
@@ -88,7 +111,11 @@ export function Swarm() {
               ))}
             </select>
           )}
-          <UnstyledButton className="more" aria-expanded={isDetailed} onClick={() => setIsDetailed(!isDetailed)}>
+          <UnstyledButton
+            className="more"
+            aria-expanded={isDetailed}
+            onClick={() => setIsDetailed(!isDetailed)}
+          >
             {swarmTexts.details}
           </UnstyledButton>
           <LockButton />
@@ -107,7 +134,10 @@ export function Swarm() {
   )
 }
 
-/** The class of which a single worker has the largest share, so that the others can learn it only by gossip. */
+/**
+ * The class of which a single worker has the largest share, so that the others can learn it only by
+ * gossip.
+ */
 function mostUneven(shards: number[][]): number {
   const shares = (shards[0] ?? [])
     .map((_, label) => shards.map((own) => own[label]))
@@ -118,6 +148,7 @@ function mostUneven(shards: number[][]): number {
 function exchangeLabel(config: RunConfig): string {
   const graph = exchangeGraph(config)
   if (graph === null) return swarmTexts.noExchange
-  if (findPartnerKind(config) === 'neighbors' || typeof graph !== 'string') return optionLabel(config.topology)
+  if (findPartnerKind(config) === 'neighbors' || typeof graph !== 'string')
+    return optionLabel(config.topology)
   return swarmTexts.averagedOver[graph] ?? optionLabel(graph)
 }

@@ -3,7 +3,10 @@ import { formatCount, isolated } from '../../base/format.ts'
 import { workerColor } from '../../base/theme.ts'
 import { shortName } from '../../record/cluster-view.ts'
 
-/** `most` workers fit around the drawing at this size. `head` is the height of the line with the name, and `image` that of an image. */
+/**
+ * `most` workers fit around the drawing at this size. `head` is the height of the line with the
+ * name, and `image` that of an image.
+ */
 const sizes = [
   { most: 4, width: 196, height: 92, head: 22, images: 3, image: 36, font: 24 },
   { most: 8, width: 112, height: 62, head: 17, images: 2, image: 26, font: 16 },
@@ -12,7 +15,8 @@ const sizes = [
   { most: Number.POSITIVE_INFINITY, width: 9, height: 9, head: 0, images: 0, image: 5, font: 0 },
 ]
 export type TileSize = (typeof sizes)[number]
-export const tileFor = (workers: number): TileSize => sizes.find(({ most }) => workers <= most) as TileSize
+export const tileFor = (workers: number): TileSize =>
+  sizes.find(({ most }) => workers <= most) as TileSize
 
 interface Props {
   size: TileSize
@@ -30,9 +34,13 @@ interface Props {
   accuracy?: number
 }
 
-const cut = (text: string, letters: number) => isolated([...text].length > letters ? `${[...text].slice(0, letters - 1).join('')}…` : text)
+const cut = (text: string, letters: number) =>
+  isolated([...text].length > letters ? `${[...text].slice(0, letters - 1).join('')}…` : text)
 
-/** A worker, centered on the origin: some of its images, a bar for each class, and a fill that rises with its accuracy on the chosen one. */
+/**
+ * A worker, centered on the origin: some of its images, a bar for each class, and a fill that rises
+ * with its accuracy on the chosen one.
+ */
 export const Tile = memo(function Tile({
   size,
   rank,
@@ -50,14 +58,25 @@ export const Tile = memo(function Tile({
   const isLarge = size === sizes[0]
   const edge = Math.min(6, width / 12)
   const top = head || edge
-  const known = className !== undefined && accuracy !== undefined && accuracy >= 0 ? Math.min(1, accuracy) : null
+  const known =
+    className !== undefined && accuracy !== undefined && accuracy >= 0
+      ? Math.min(1, accuracy)
+      : null
   const percent = known === null ? '' : `${Math.round(100 * known)}`
   const has = counts[label] ? `has ${formatCount(counts[label])}` : 'has none'
   const whose = isSelf ? `${name} (you)` : name
-  const text = [whose, status, className && `${has} of ${className}`, percent && `names ${percent} % of them right`]
+  const text = [
+    whose,
+    status,
+    className && `${has} of ${className}`,
+    percent && `names ${percent} % of them right`,
+  ]
     .filter(Boolean)
     .join(', ')
-  const bars = { width: isLarge ? size.images * (image + 1) : width - 2 * edge, height: Math.max(0, height - top - image - edge - 1) }
+  const bars = {
+    width: isLarge ? size.images * (image + 1) : width - 2 * edge,
+    height: Math.max(0, height - top - image - edge - 1),
+  }
   const most = Math.max(1, ...counts)
   const bar = (of: number) => {
     const each = bars.width / counts.length
@@ -75,7 +94,14 @@ export const Tile = memo(function Tile({
       <title>{text}</title>
       <rect width={width} height={height} rx={edge} fill="var(--card)" />
       <rect width={width} height={height} rx={edge} fill="var(--heat)" opacity={known ?? 0} />
-      <rect width={width} height={height} rx={edge} fill="none" stroke={workerColor(rank)} strokeWidth={isSelf ? 4 : 2} />
+      <rect
+        width={width}
+        height={height}
+        rx={edge}
+        fill="none"
+        stroke={workerColor(rank)}
+        strokeWidth={isSelf ? 4 : 2}
+      />
       {head > 0 && (
         <text x={edge} y={head - 5} fontSize={isLarge ? 13 : 11} fontWeight={600}>
           {cut(whose, 13)}
@@ -84,7 +110,11 @@ export const Tile = memo(function Tile({
       {isLarge && (
         <g textAnchor="end" fontSize={12} transform={`translate(${width - edge} 0)`}>
           <text y={head - 5}>{cut(status ?? '', 12)}</text>
-          {className && <text y={height - edge - 16}>{percent ? `on ${cut(className, 8)}` : `${cut(className, 10)}:`}</text>}
+          {className && (
+            <text y={height - edge - 16}>
+              {percent ? `on ${cut(className, 8)}` : `${cut(className, 10)}:`}
+            </text>
+          )}
           {className && <text y={height - edge - 1}>{has}</text>}
         </g>
       )}
@@ -92,12 +122,26 @@ export const Tile = memo(function Tile({
         .flat()
         .slice(0, size.images)
         .map((url, i) => (
-          // biome-ignore lint/suspicious/noArrayIndexKey: a worker can have the same image twice
-          <image key={i} href={url} x={edge + i * (image + 1)} y={top} width={image} height={image} />
+          <image
+            // biome-ignore lint/suspicious/noArrayIndexKey: a worker can have the same image twice
+            key={i}
+            href={url}
+            x={edge + i * (image + 1)}
+            y={top}
+            width={image}
+            height={image}
+          />
         ))}
       <path d={[...counts.keys()].map(bar).join('')} fill="var(--dim)" />
       {label in counts && <path d={bar(label)} fill="var(--bad)" />}
-      <text x={width - edge} y={top + image / 2} dy="0.36em" textAnchor="end" fontSize={font} fontWeight={percent ? 700 : 400}>
+      <text
+        x={width - edge}
+        y={top + image / 2}
+        dy="0.36em"
+        textAnchor="end"
+        fontSize={font}
+        fontWeight={percent ? 700 : 400}
+      >
         {percent || (head ? '' : shortName(name))}
         {percent && head > 0 && <tspan fontSize={0.6 * font}> %</tspan>}
       </text>

@@ -32,7 +32,10 @@ export function OwnRule({ text }: { text: string }) {
   )
 }
 
-/** Distance to the optimum on a problem that takes milliseconds, against the algorithm from which the rule was made. */
+/**
+ * Distance to the optimum on a problem that takes milliseconds, against the algorithm from which
+ * the rule was made.
+ */
 function TrialCard({ text }: { text: string }) {
   const changedFrom = useLab((state) => state.changedFrom)
   const chosen = useLab((state) => plannedIn(state.draft).topology)
@@ -76,7 +79,11 @@ function useDistances(text: string, topology: TopologyName): number[] {
 
 const EVERY = 2
 
-function chartOf(own: number[], before: number[], other: AlgorithmConfig): { rows: ChartRow[]; lines: ChartLine[] } {
+function chartOf(
+  own: number[],
+  before: number[],
+  other: AlgorithmConfig,
+): { rows: ChartRow[]; lines: ChartLine[] } {
   const rows = Array.from({ length: TRIAL_STEPS / EVERY }, (_, i): ChartRow => {
     const step = i * EVERY
     return {
@@ -87,7 +94,14 @@ function chartOf(own: number[], before: number[], other: AlgorithmConfig): { row
     }
   })
   const lines: ChartLine[] = [
-    { key: 'before', name: findAlgorithm(other)?.title ?? other.id, rank: null, color: 'var(--dim)', width: 1.5, dash: '4 3' },
+    {
+      key: 'before',
+      name: findAlgorithm(other)?.title ?? other.id,
+      rank: null,
+      color: 'var(--dim)',
+      width: 1.5,
+      dash: '4 3',
+    },
     { key: 'own', name: updateRuleTexts.ownRule, rank: null, color: workerColor(0), width: 2.5 },
   ]
   return { rows, lines }

@@ -7,7 +7,8 @@ import { useLab } from '../../lab/store.ts'
 import { updateRuleTexts } from './texts.ts'
 
 /** Writes a rule into the form for the next run. */
-export const setRule = (rule: string): void => setDraft({ ...useLab.getState().draft, 'algorithm.id': 'own-rule', 'algorithm.rule': rule })
+export const setRule = (rule: string): void =>
+  setDraft({ ...useLab.getState().draft, 'algorithm.id': 'own-rule', 'algorithm.rule': rule })
 
 /** Somebody's own rule, with its numbers as fields. Mistakes are named while one types. */
 export function RuleEditor({ label, text }: { label: string; text: string }) {
@@ -15,7 +16,9 @@ export function RuleEditor({ label, text }: { label: string; text: string }) {
   const problems = 'problems' in found ? found.problems : []
   // A number whose field is empty for a moment keeps its field.
   const known = useRef(new Set<string>())
-  const numbers = numbersInRule(text).filter(({ name, typed }) => typed !== '' || known.current.has(name))
+  const numbers = numbersInRule(text).filter(
+    ({ name, typed }) => typed !== '' || known.current.has(name),
+  )
   known.current = new Set(numbers.map(({ name }) => name))
   return (
     <div className="rule-editor">
@@ -33,7 +36,9 @@ export function RuleEditor({ label, text }: { label: string; text: string }) {
         value={text}
         error={
           problems.length > 0 &&
-          problems.map(({ line, message }) => <span key={`${line} ${message}`}>{updateRuleTexts.problem(line, message)}</span>)
+          problems.map(({ line, message }) => (
+            <span key={`${line} ${message}`}>{updateRuleTexts.problem(line, message)}</span>
+          ))
         }
         onChange={(event) => setRule(event.currentTarget.value)}
       />

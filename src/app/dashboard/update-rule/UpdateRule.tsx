@@ -11,7 +11,14 @@ import {
   ruleOf,
   stepsPerRound,
 } from '../../../engine/index.ts'
-import { allFields, type Draft, type FieldSpec, fieldsOf, fieldValue, runFields } from '../../../library/index.ts'
+import {
+  allFields,
+  type Draft,
+  type FieldSpec,
+  fieldsOf,
+  fieldValue,
+  runFields,
+} from '../../../library/index.ts'
 import { formatPercent } from '../../base/format.ts'
 import { optionLabel } from '../../base/texts/labels.ts'
 import { Card } from '../../base/widgets/Card.tsx'
@@ -25,7 +32,15 @@ import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { methodOf } from '../../record/past-runs/kept-run.ts'
 import { OwnRule } from './OwnRule.tsx'
 import { setRule } from './RuleEditor.tsx'
-import { letterMacros, numberMacros, ownLetters, ownNumbersOf, symbols, symbolValues, texNumber } from './symbols.ts'
+import {
+  letterMacros,
+  numberMacros,
+  ownLetters,
+  ownNumbersOf,
+  symbols,
+  symbolValues,
+  texNumber,
+} from './symbols.ts'
 import { updateRuleTexts } from './texts.ts'
 import { ruleFrom } from './trial.ts'
 import './update-rule.css'
@@ -39,8 +54,9 @@ import { flushSync } from 'react-dom'
 type Notation = 'letters' | 'numbers'
 
 /**
- * The equations of the run on screen, with letters or numbers, and the meanings of the letters. Once another algorithm is chosen in the form, they are
- * those of the next run, and a switch leads back.
+ * The equations of the run on screen, with letters or numbers, and the meanings of the letters.
+ * Once another algorithm is chosen in the form, they are those of the next run, and a switch leads
+ * back.
  */
 export default function UpdateRule() {
   const run = useLab((state) => state.run)
@@ -50,14 +66,20 @@ export default function UpdateRule() {
   const next = useMemo(() => checkRun(draft, workers).config, [draft, workers])
   // A rule that is being typed has mistakes at times, and stays on screen.
   const typed = draft['algorithm.id'] === 'own-rule' ? ownRuleIn(draft) : null
-  const differs = run !== null && (next ? methodIn(run.config) !== methodIn(next) : typed !== null && run.config.algorithm.rule !== typed)
+  const differs =
+    run !== null &&
+    (next
+      ? methodIn(run.config) !== methodIn(next)
+      : typed !== null && run.config.algorithm.rule !== typed)
   const [chosen, setChosen] = useState<Whose | null>(null)
   // biome-ignore lint/correctness/useExhaustiveDependencies: a choice lasts until there is something newer to see
   useEffect(() => setChosen(null), [run?.id, draft])
-  const whose = run && !(differs && (chosen ?? (isFormNewer ? 'next' : 'run')) === 'next') ? 'run' : 'next'
+  const whose =
+    run && !(differs && (chosen ?? (isFormNewer ? 'next' : 'run')) === 'next') ? 'run' : 'next'
   const config = whose === 'run' ? run?.config : next
   const ownRule = whose === 'next' || !differs ? typed : null
-  if (!config && ownRule === null) return <Card title={updateRuleTexts.title} empty={updateRuleTexts.invalid} />
+  if (!config && ownRule === null)
+    return <Card title={updateRuleTexts.title} empty={updateRuleTexts.invalid} />
   return (
     <div className="view">
       {differs && (
@@ -85,27 +107,51 @@ const ownRuleIn = (draft: Draft) => String(fieldValue(draft, ruleField))
 /** What the equations and their letters depend on. */
 const methodIn = (run: RunConfig) =>
   JSON.stringify([
-    [run.algorithm, run.optimizer, run.topology, run.graph, run.learningRate, run.schedule, run.weightDecay],
+    [
+      run.algorithm,
+      run.optimizer,
+      run.topology,
+      run.graph,
+      run.learningRate,
+      run.schedule,
+      run.weightDecay,
+    ],
     [run.compressor, run.resetCompressor, run.compressUpdates, run.valueBits, run.compressDownlink],
   ])
 
-function MethodOf({ config, isNext, isEdited }: { config: RunConfig; isNext: boolean; isEdited: boolean }) {
+function MethodOf({
+  config,
+  isNext,
+  isEdited,
+}: {
+  config: RunConfig
+  isNext: boolean
+  isEdited: boolean
+}) {
   const [notation, setNotation] = useState<Notation>('letters')
   const rateOfRun = useLearningRate()
   const rate = isNext ? null : rateOfRun
   const values = useMemo(() => symbolValues(config, rate), [config, rate])
   const { algorithm, optimizer } = config
   const macros = useMemo(
-    () => (notation === 'letters' ? { ...letterMacros, ...ownLetters(algorithm) } : numberMacros(values)),
+    () =>
+      notation === 'letters' ? { ...letterMacros, ...ownLetters(algorithm) } : numberMacros(values),
     [notation, values, algorithm],
   )
   const definition = findAlgorithm(algorithm)
   if (!definition) return null
-  const { point, linesBefore = 0, step, round = [] } = equationsOf(definition, algorithm, optimizer, pullOf(config))
+  const {
+    point,
+    linesBefore = 0,
+    step,
+    round = [],
+  } = equationsOf(definition, algorithm, optimizer, pullOf(config))
   // Typed rules cannot have clients.
   const rule = isEdited || hasClients(config) ? null : ruleFrom(algorithm, pullOf(config))
   const decay = String.raw` + \weightDecay\, ${point.includes('-') ? `(${point})` : point}`
-  const gradient: Equation = { tex: String.raw`g_i = \nabla F_i(${point})${optimizers[optimizerOf(config).id].decaysModel ? '' : decay}` }
+  const gradient: Equation = {
+    tex: String.raw`g_i = \nabla F_i(${point})${optimizers[optimizerOf(config).id].decaysModel ? '' : decay}`,
+  }
   return (
     <>
       <Card
@@ -124,7 +170,8 @@ function MethodOf({ config, isNext, isEdited }: { config: RunConfig; isNext: boo
       >
         <p className="dim">
           {definition.source}
-          {definition.reconstructedFrom && `. ${updateRuleTexts.reconstructed(definition.reconstructedFrom)}`}
+          {definition.reconstructedFrom &&
+            `. ${updateRuleTexts.reconstructed(definition.reconstructedFrom)}`}
         </p>
         <Lines
           title={updateRuleTexts.everyStep}
@@ -133,13 +180,18 @@ function MethodOf({ config, isNext, isEdited }: { config: RunConfig; isNext: boo
         />
         {round.length > 0 && (
           <Lines
-            title={hasClients(config) ? updateRuleTexts.endOfRound : updateRuleTexts.everyRound(stepsBetween(config))}
+            title={
+              hasClients(config)
+                ? updateRuleTexts.endOfRound
+                : updateRuleTexts.everyRound(stepsBetween(config))
+            }
             lines={round}
             macros={macros}
           />
         )}
         <p>
-          <strong>{updateRuleTexts.sent}</strong> {hasClients(config) ? updateRuleTexts.sentByClients : definition.whatIsSent}
+          <strong>{updateRuleTexts.sent}</strong>{' '}
+          {hasClients(config) ? updateRuleTexts.sentByClients : definition.whatIsSent}
           {config.compressUpdates && updateRuleTexts.sentCompressed}
         </p>
         {rule !== null && (
@@ -174,7 +226,15 @@ function stepsBetween(config: RunConfig): number {
   return Number(resetInterval ?? stepsPerRound(config))
 }
 
-function Lines({ title, lines, macros }: { title: string; lines: readonly Equation[]; macros: Record<string, string> }) {
+function Lines({
+  title,
+  lines,
+  macros,
+}: {
+  title: string
+  lines: readonly Equation[]
+  macros: Record<string, string>
+}) {
   return (
     <section className="equations" aria-label={title}>
       <h3 className="caption">{title}</h3>
@@ -204,7 +264,9 @@ interface SymbolsProps {
 /** The meaning and value of each letter in the equations. */
 function Symbols({ config, values, rateOfRun }: SymbolsProps) {
   const definition = findAlgorithm(config.algorithm)
-  const meanings = new Map(definition && fieldsOf(definition.hyperparameters).map(({ path, help }) => [path, help]))
+  const meanings = new Map(
+    definition && fieldsOf(definition.hyperparameters).map(({ path, help }) => [path, help]),
+  )
   const ofAdam = new Map(allFields(runFields).map(({ path, help }) => [path, help]))
   const { compressor, topology } = config
   const many = hasClients(config)
@@ -213,8 +275,12 @@ function Symbols({ config, values, rateOfRun }: SymbolsProps) {
     { letter: "C'(v)", choice: resetCompressorOf(config) },
   ].slice(0, config.compressUpdates ? 1 : (definition?.compressors ?? 0))
   const ownMeanings: Record<string, string> = {
-    learningRate: rateOfRun ? updateRuleTexts.rateNow(config.schedule) : updateRuleTexts.rate(config.schedule),
-    weightDecay: optimizers[optimizerOf(config).id].decaysModel ? updateRuleTexts.decoupledDecay : updateRuleTexts.weightDecay,
+    learningRate: rateOfRun
+      ? updateRuleTexts.rateNow(config.schedule)
+      : updateRuleTexts.rate(config.schedule),
+    weightDecay: optimizers[optimizerOf(config).id].decaysModel
+      ? updateRuleTexts.decoupledDecay
+      : updateRuleTexts.weightDecay,
     matrixBeta: ofAdam.get('optimizer.matrixBeta') ?? '',
     matrixRate: ofAdam.get('optimizer.matrixRate') ?? '',
     firstBeta: ofAdam.get('optimizer.beta1') ?? '',
@@ -222,13 +288,20 @@ function Symbols({ config, values, rateOfRun }: SymbolsProps) {
     epsilon: ofAdam.get('optimizer.epsilon') ?? '',
     workers: many ? updateRuleTexts.clients : updateRuleTexts.workers,
   }
-  const { step, round = [] } = definition ? equationsOf(definition, config.algorithm, config.optimizer) : { step: [] }
+  const { step, round = [] } = definition
+    ? equationsOf(definition, config.algorithm, config.optimizer)
+    : { step: [] }
   const has = (letter: string) => [...step, ...round].some(({ tex }) => tex.includes(letter))
   const rows = Object.keys(symbols).flatMap((name) => {
     const value = values[name]
     return value === undefined
       ? []
-      : [{ tex: `${symbols[name]} = ${texNumber(value)}`, meaning: ownMeanings[name] ?? meanings.get(name) ?? '' }]
+      : [
+          {
+            tex: `${symbols[name]} = ${texNumber(value)}`,
+            meaning: ownMeanings[name] ?? meanings.get(name) ?? '',
+          },
+        ]
   })
   const own = ownNumbersOf(config.algorithm).map(({ letter, value, line }) => ({
     tex: `${letter} = ${texNumber(value)}`,
@@ -236,8 +309,12 @@ function Symbols({ config, values, rateOfRun }: SymbolsProps) {
   }))
   const notions = [
     { tex: 'F_i', meaning: updateRuleTexts.loss(config, many ? 'client' : 'worker') },
-    ...(many && has(String.raw`\localSteps`) ? [{ tex: 'K', meaning: updateRuleTexts.clientSteps }] : []),
-    ...(has('W_{ij}') ? [{ tex: 'W_{ij}', meaning: updateRuleTexts.mixing(optionLabel(topology)) }] : []),
+    ...(many && has(String.raw`\localSteps`)
+      ? [{ tex: 'K', meaning: updateRuleTexts.clientSteps }]
+      : []),
+    ...(has('W_{ij}')
+      ? [{ tex: 'W_{ij}', meaning: updateRuleTexts.mixing(optionLabel(topology)) }]
+      : []),
     ...compressed.map(({ letter, choice }) => ({
       tex: letter,
       meaning: updateRuleTexts.compressor(

@@ -5,7 +5,12 @@ import { algorithms, equationsOf, findAlgorithm, parseRunConfig } from '../../..
 import { fieldsOf } from '../../../library/index.ts'
 import { letterMacros, numberMacros, ownLetters, symbolValues, texNumber } from './symbols.ts'
 
-const configOf = (id: string) => parseRunConfig({ algorithm: { id }, ...(id === 'relay-sgd' && { topology: 'chain' }), workers: 1 })
+const configOf = (id: string) =>
+  parseRunConfig({
+    algorithm: { id },
+    ...(id === 'relay-sgd' && { topology: 'chain' }),
+    workers: 1,
+  })
 
 describe.each(algorithms.map(({ id }) => id))('equations of %s', (id: AlgorithmId) => {
   const config = configOf(id)
@@ -14,15 +19,22 @@ describe.each(algorithms.map(({ id }) => id))('equations of %s', (id: AlgorithmI
   const all = [...step, ...round]
 
   it('can be drawn with letters and with numbers', () => {
-    for (const macros of [{ ...letterMacros, ...ownLetters(config.algorithm) }, numberMacros(symbolValues(config, null))])
+    for (const macros of [
+      { ...letterMacros, ...ownLetters(config.algorithm) },
+      numberMacros(symbolValues(config, null)),
+    ])
       for (const tex of [point, ...all.map(({ tex }) => tex)])
-        expect(katex.renderToString(tex, { macros: { ...macros }, throwOnError: true, strict: 'error' })).toContain('katex-mathml')
+        expect(
+          katex.renderToString(tex, { macros: { ...macros }, throwOnError: true, strict: 'error' }),
+        ).toContain('katex-mathml')
   })
 
   it('have those of Adam where it can take the algorithm’s own steps', () => {
     if (!definition.takesOptimizer) return
     const withAdam = parseRunConfig({ ...config, optimizer: { id: 'adamw', beta2: 0.99 } })
-    const lines = equationsOf(definition, withAdam.algorithm, withAdam.optimizer).step.map(({ tex }) => tex)
+    const lines = equationsOf(definition, withAdam.algorithm, withAdam.optimizer).step.map(
+      ({ tex }) => tex,
+    )
     const squares = lines.filter((tex) => tex.includes(String.raw`\secondBeta\, v_i`))
     expect(squares).toHaveLength(1)
     // The method's own momentum has made way.
@@ -38,7 +50,9 @@ describe.each(algorithms.map(({ id }) => id))('equations of %s', (id: AlgorithmI
   it('have a momentum in the same place', () => {
     if (!definition.takesOptimizer) return
     const withMomentum = parseRunConfig({ ...config, optimizer: { id: 'momentum', beta1: 0.8 } })
-    const lines = equationsOf(definition, withMomentum.algorithm, withMomentum.optimizer).step.map(({ tex }) => tex)
+    const lines = equationsOf(definition, withMomentum.algorithm, withMomentum.optimizer).step.map(
+      ({ tex }) => tex,
+    )
     const own = lines.filter((tex) => tex.includes(String.raw`\firstBeta\, m_i`))
     expect(own).toHaveLength(1)
     const drawn = katex.renderToString(own[0], {
@@ -55,7 +69,9 @@ describe.each(algorithms.map(({ id }) => id))('equations of %s', (id: AlgorithmI
       if (kind === 'lines') continue
       if (kind !== 'number') {
         const drawn = (kind === 'choice' ? field.options : [false, true]).map((option) =>
-          JSON.stringify(equationsOf(definition, { ...config.algorithm, [path]: option }, config.optimizer)),
+          JSON.stringify(
+            equationsOf(definition, { ...config.algorithm, [path]: option }, config.optimizer),
+          ),
         )
         expect(new Set(drawn).size, path).toBe(drawn.length)
       } else if (path !== 'localSteps' && path !== 'resetInterval')
@@ -70,29 +86,53 @@ describe.each(algorithms.map(({ id }) => id))('equations of %s', (id: AlgorithmI
 })
 
 it('draws accents and indices that somebody has typed', () => {
-  const algorithm = { id: 'own-rule', rule: 'm̂ = β_1 m̂ + g\nv_2 = v_2 + m̂\nx = x - eta (m̂ + v_2)\nβ_1 = 0.9' } as const
-  const { step } = equationsOf(findAlgorithm(algorithm) ?? expect.fail(), algorithm, parseRunConfig({}).optimizer)
+  const algorithm = {
+    id: 'own-rule',
+    rule: 'm̂ = β_1 m̂ + g\nv_2 = v_2 + m̂\nx = x - eta (m̂ + v_2)\nβ_1 = 0.9',
+  } as const
+  const { step } = equationsOf(
+    findAlgorithm(algorithm) ?? expect.fail(),
+    algorithm,
+    parseRunConfig({}).optimizer,
+  )
   expect(step[0].tex).toContain(String.raw`\hat{m}_i`)
   for (const { tex } of step) {
     const macros = { ...letterMacros, ...ownLetters(algorithm) }
-    expect(katex.renderToString(tex, { macros, throwOnError: true, strict: 'error' })).toContain('katex-mathml')
+    expect(katex.renderToString(tex, { macros, throwOnError: true, strict: 'error' })).toContain(
+      'katex-mathml',
+    )
   }
 })
 
 it('tell whether the gradient is taken before or after an exchange', () => {
   const linesBefore = (rule: string) => {
     const algorithm = { id: 'own-rule', rule } as const
-    return equationsOf(findAlgorithm(algorithm) ?? expect.fail(), algorithm, parseRunConfig({}).optimizer).linesBefore ?? 0
+    return (
+      equationsOf(
+        findAlgorithm(algorithm) ?? expect.fail(),
+        algorithm,
+        parseRunConfig({}).optimizer,
+      ).linesBefore ?? 0
+    )
   }
   expect(linesBefore('x = mix(x), x = x - eta g')).toBe(0)
   expect(linesBefore('x = mix(x), g = grad(x), x = x - eta g')).toBe(1)
 })
 
 it('writes numbers as TeX', () => {
-  expect([0.9, 624, 0.1 + 0.2, 2.5e-7].map(texNumber)).toEqual(['{0.9}', '{624}', '{0.3}', String.raw`{2.5 \cdot 10^{-7}}`])
+  expect([0.9, 624, 0.1 + 0.2, 2.5e-7].map(texNumber)).toEqual([
+    '{0.9}',
+    '{624}',
+    '{0.3}',
+    String.raw`{2.5 \cdot 10^{-7}}`,
+  ])
 })
 
 it('averages over clients, who take as many steps as their images need', () => {
   const config = parseRunConfig({ algorithm: { id: 'scaffold' }, clients: 100, clientsPerRound: 5 })
-  expect(symbolValues(config, null)).toEqual({ learningRate: 0.01, weightDecay: 0.0001, workers: 5 })
+  expect(symbolValues(config, null)).toEqual({
+    learningRate: 0.01,
+    weightDecay: 0.0001,
+    workers: 5,
+  })
 })

@@ -1,11 +1,23 @@
-import { type AlgorithmConfig, algorithms, hasClients, letter, ownMacroOf, type RunConfig, ruleOf } from '../../../engine/index.ts'
+import {
+  type AlgorithmConfig,
+  algorithms,
+  hasClients,
+  letter,
+  ownMacroOf,
+  type RunConfig,
+  ruleOf,
+} from '../../../engine/index.ts'
 
 /** Hyperparameters without a letter below are written out. */
 const writtenOut = Object.fromEntries(
-  algorithms.flatMap(({ hyperparameters }) => Object.keys(hyperparameters.shape)).map((name) => [name, String.raw`\text{${name}}`]),
+  algorithms
+    .flatMap(({ hyperparameters }) => Object.keys(hyperparameters.shape))
+    .map((name) => [name, String.raw`\text{${name}}`]),
 )
 
-/** Maps the macros in the equations to letters. A hyperparameter and its macro have the same name. */
+/**
+ * Maps the macros in the equations to letters. A hyperparameter and its macro have the same name.
+ */
 export const symbols: Readonly<Record<string, string>> = {
   ...writtenOut,
   learningRate: String.raw`\eta`,
@@ -55,10 +67,17 @@ export function numberMacros(values: Record<string, number>): Record<string, str
 }
 
 /** The numbers that somebody's own rule sets. */
-export function ownNumbersOf({ rule }: AlgorithmConfig): { macro: string; letter: string; value: number; line: number }[] {
+export function ownNumbersOf({
+  rule,
+}: AlgorithmConfig): { macro: string; letter: string; value: number; line: number }[] {
   const found = typeof rule === 'string' ? ruleOf(rule) : null
   if (!found || 'problems' in found) return []
-  return found.rule.numbers.map(({ name, value, line }) => ({ macro: ownMacroOf(name), letter: letter(name), value, line }))
+  return found.rule.numbers.map(({ name, value, line }) => ({
+    macro: ownMacroOf(name),
+    letter: letter(name),
+    value,
+    line,
+  }))
 }
 
 /** Macros for these numbers as letters. */
@@ -69,7 +88,9 @@ export const ownLetters = (algorithm: AlgorithmConfig): Record<string, string> =
 export function texNumber(value: number): string {
   const text = String(Number(value.toPrecision(4)))
   const [digits, exponent] = text.split('e')
-  return exponent === undefined ? `{${digits}}` : String.raw`{${digits} \cdot 10^{${Number(exponent)}}}`
+  return exponent === undefined
+    ? `{${digits}}`
+    : String.raw`{${digits} \cdot 10^{${Number(exponent)}}}`
 }
 
 /**
@@ -83,7 +104,9 @@ export function symbolValues(config: RunConfig, rateNow: number | null): Record<
   const hyperparameters = hasClients(config) ? others : { ...others, localSteps }
   const workers = hasClients(config) ? config.clientsPerRound : config.workers
   const numbers = Object.fromEntries(
-    Object.entries(hyperparameters).filter((entry): entry is [string, number] => typeof entry[1] === 'number'),
+    Object.entries(hyperparameters).filter(
+      (entry): entry is [string, number] => typeof entry[1] === 'number',
+    ),
   )
   const own = Object.fromEntries(ownNumbersOf(algorithm).map(({ macro, value }) => [macro, value]))
   const values = { learningRate: rateNow ?? learningRate, weightDecay, workers, ...numbers, ...own }
@@ -91,5 +114,10 @@ export function symbolValues(config: RunConfig, rateNow: number | null): Record<
   // The optimizer takes the place of the algorithm's own momentum.
   const { beta: _unused, ...rest } = values as Record<string, number>
   const { id: _id, beta1, beta2, ...ofOptimizer } = { beta2: undefined, ...optimizer }
-  return { ...rest, ...ofOptimizer, firstBeta: beta1, ...(beta2 !== undefined && { secondBeta: beta2 }) }
+  return {
+    ...rest,
+    ...ofOptimizer,
+    firstBeta: beta1,
+    ...(beta2 !== undefined && { secondBeta: beta2 }),
+  }
 }

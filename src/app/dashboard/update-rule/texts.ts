@@ -4,7 +4,8 @@ import { formatCount } from '../../base/format.ts'
 export const updateRuleTexts = {
   title: 'Update rule',
   help: 'What each worker i does. Marked lines use what other workers send, which costs bytes. All other lines run on the worker alone.',
-  reconstructed: (from: string) => `The paper’s formulas were not available, so these are reconstructed from ${from}.`,
+  reconstructed: (from: string) =>
+    `The paper’s formulas were not available, so these are reconstructed from ${from}.`,
   invalid: 'Some settings are not valid yet. The equations appear once they are.',
   thisRun: 'of this run',
   whose: 'Which equations to show',
@@ -14,7 +15,8 @@ export const updateRuleTexts = {
   letters: 'Letters',
   numbers: 'Numbers',
   everyStep: 'At every gradient step',
-  everyRound: (steps: number) => (steps === 1 ? 'Then, after every step' : `Then, after every ${formatCount(steps)} steps`),
+  everyRound: (steps: number) =>
+    steps === 1 ? 'Then, after every step' : `Then, after every ${formatCount(steps)} steps`,
   endOfRound: 'Then, at the end of a round',
   change: 'Change this rule',
   ownRule: 'Your own rule',
@@ -35,7 +37,8 @@ export const updateRuleTexts = {
   sentCompressed: ' Only compressed changes travel.',
   sentByClients: 'What each client has learned, once in a round.',
   symbols: 'Symbols',
-  symbolsHelp: 'What the letters stand for, and their values in this run. The learning rate changes with its schedule.',
+  symbolsHelp:
+    'What the letters stand for, and their values in this run. The learning rate changes with its schedule.',
   rate: (schedule: string) => `Learning rate at the start (${schedule} schedule)`,
   rateNow: (schedule: string) => `Learning rate at the last step (${schedule} schedule)`,
   weightDecay: 'Weight decay: L2 regularization, added to every gradient',
@@ -45,8 +48,13 @@ export const updateRuleTexts = {
   clientSteps: 'Number of steps that the client takes in a round',
   loss: (config: RunConfig, who: string) =>
     `${scores[taskOf(config)].loss} on a mini-batch of ${formatCount(config.batchSize)} ${nounsOf(config.dataset).examples} from ${who} i’s own shard`,
-  mixing: (topology: string) => `Weight of worker j’s vector at worker i in gossip; 0 unless they are neighbors (${topology})`,
-  compressor: (name: string, share: string | null, { valueBits, compressUpdates, compressDownlink }: RunConfig) =>
+  mixing: (topology: string) =>
+    `Weight of worker j’s vector at worker i in gossip; 0 unless they are neighbors (${topology})`,
+  compressor: (
+    name: string,
+    share: string | null,
+    { valueBits, compressUpdates, compressDownlink }: RunConfig,
+  ) =>
     [
       compressUpdates
         ? `Each exchange above sends only the change v of a vector, compressed: ${name}`

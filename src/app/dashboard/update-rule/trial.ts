@@ -1,4 +1,11 @@
-import { type AlgorithmConfig, findAlgorithm, mixingMatrix, ruleOf, ruleTextOf, type TopologyName } from '../../../engine/index.ts'
+import {
+  type AlgorithmConfig,
+  findAlgorithm,
+  mixingMatrix,
+  ruleOf,
+  ruleTextOf,
+  type TopologyName,
+} from '../../../engine/index.ts'
 import { tryRule } from './try-rule.ts'
 
 const WORKERS = 6
@@ -7,25 +14,34 @@ export const TRIAL_STEPS = 200
 const LEARNING_RATE = 0.05
 /** Entries that are sent of a compressed vector. */
 const KEPT = 2
-/** What a logarithmic axis shows instead of zero, and the longest distance that is worth showing. */
+/**
+ * What a logarithmic axis shows instead of zero, and the longest distance that is worth showing.
+ */
 const [SMALLEST, LARGEST] = [1e-9, 1e6]
 
 /** Numbers that differ from worker to worker, always the same. */
 const table = (from: number, to: number, salt: number) =>
   Array.from({ length: WORKERS }, (_, i) =>
-    Array.from({ length: DIMENSION }, (_, d) => from + ((to - from) * ((i * 131 + d * 37 + salt * 71 + i * d * 17) % 101)) / 100),
+    Array.from(
+      { length: DIMENSION },
+      (_, d) => from + ((to - from) * ((i * 131 + d * 37 + salt * 71 + i * d * 17) % 101)) / 100,
+    ),
   )
 
 const problem = { curvature: table(0.5, 2, 1), minimizer: table(-3, 3, 2) }
 /** The point that is best for all workers together. */
 const optimum = problem.curvature[0].map((_, d) => {
-  const sum = (value: (i: number) => number) => problem.curvature.reduce((total, _, i) => total + value(i), 0)
-  return sum((i) => problem.curvature[i][d] * problem.minimizer[i][d]) / sum((i) => problem.curvature[i][d])
+  const sum = (value: (i: number) => number) =>
+    problem.curvature.reduce((total, _, i) => total + value(i), 0)
+  return (
+    sum((i) => problem.curvature[i][d] * problem.minimizer[i][d]) /
+    sum((i) => problem.curvature[i][d])
+  )
 })
 
 /**
- * How far the workers are from the optimum after each step of a rule, on quadratics whose minima differ from worker to worker. Shorter if the rule
- * diverges; null if it has mistakes.
+ * How far the workers are from the optimum after each step of a rule, on quadratics whose minima
+ * differ from worker to worker. Shorter if the rule diverges; null if it has mistakes.
  */
 export async function distancesOf(text: string, topology: TopologyName): Promise<number[] | null> {
   const found = ruleOf(text)
@@ -43,10 +59,14 @@ export async function distancesOf(text: string, topology: TopologyName): Promise
     },
   })
   const distances = states.map(({ x }) =>
-    Math.sqrt(x.flat().reduce((sum, value, k) => sum + (value - optimum[k % DIMENSION]) ** 2, 0) / WORKERS),
+    Math.sqrt(
+      x.flat().reduce((sum, value, k) => sum + (value - optimum[k % DIMENSION]) ** 2, 0) / WORKERS,
+    ),
   )
   const end = distances.findIndex((distance) => !(distance <= LARGEST))
-  return distances.slice(0, end < 0 ? undefined : end).map((distance) => Math.max(SMALLEST, distance))
+  return distances
+    .slice(0, end < 0 ? undefined : end)
+    .map((distance) => Math.max(SMALLEST, distance))
 }
 
 const known = new Map<string, number[][]>()
@@ -54,7 +74,8 @@ const known = new Map<string, number[][]>()
 /** The topology's matrix in a round, for six workers, for whom each topology exists. */
 function matrixOf(topology: TopologyName, round: number): number[][] {
   const key = `${topology} ${round}`
-  const matrix = known.get(key) ?? mixingMatrix(topology, WORKERS, { seed: 1, round }).map((row) => [...row])
+  const matrix =
+    known.get(key) ?? mixingMatrix(topology, WORKERS, { seed: 1, round }).map((row) => [...row])
   known.set(key, matrix)
   return matrix
 }

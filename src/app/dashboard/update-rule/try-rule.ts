@@ -1,6 +1,8 @@
 /*
- * Runs a rule on small quadratics, F_i(p) = 1/2 sum_d curvature_id (p_d - minimizer_id)^2, in float64 and with explicit matrices W_t: the whole swarm is
- * one matrix with a row for each worker. It shares no vectors, messages or exchange with training, so it can also check the algorithms of the lab.
+ * Runs a rule on small quadratics, F_i(p) = 1/2 sum_d curvature_id (p_d - minimizer_id)^2, in
+ * float64 and with explicit matrices W_t: the whole swarm is one matrix with a row for each worker.
+ * It shares no vectors, messages or exchange with training, so it can also check the algorithms of
+ * the lab.
  */
 
 import {
@@ -47,13 +49,25 @@ export async function tryRule({ program }: Rule, trial: Trial): Promise<TrialSta
     const model = memory.vector('model')
     const values = valuesOf(model)
     values.splice(0, size, ...trial.initial)
-    const compressor: AlgorithmParts['compressor'] = { compress: async (v) => messageOf(trial.compress([...valuesOf(v)])) }
-    return { model, algorithm: ruleAlgorithm(program, { model, memory, compressor, resetCompressor: compressor }), rank }
+    const compressor: AlgorithmParts['compressor'] = {
+      compress: async (v) => messageOf(trial.compress([...valuesOf(v)])),
+    }
+    return {
+      model,
+      algorithm: ruleAlgorithm(program, { model, memory, compressor, resetCompressor: compressor }),
+      rank,
+    }
   })
   const states: TrialState[] = []
   for (let step = 0; step < trial.steps; step++) {
-    await Promise.all(workers.map(({ algorithm, rank }) => algorithm.step(swarm.contextAt(step, rank))))
-    states.push({ step: step + 1, x: workers.map(({ model }) => [...valuesOf(model)]), sentScalars: swarm.sentScalars })
+    await Promise.all(
+      workers.map(({ algorithm, rank }) => algorithm.step(swarm.contextAt(step, rank))),
+    )
+    states.push({
+      step: step + 1,
+      x: workers.map(({ model }) => [...valuesOf(model)]),
+      sentScalars: swarm.sentScalars,
+    })
   }
   return states
 }
@@ -70,7 +84,11 @@ class Swarm {
     const { problem, weightDecay, learningRate } = this.trial
     const size = problem.minimizer.length
     const dimension = this.trial.initial.length
-    const replace = async (exchanged: object, combine: (all: Rows[]) => Rows[], floats: (vectors: number) => number) => {
+    const replace = async (
+      exchanged: object,
+      combine: (all: Rows[]) => Rows[],
+      floats: (vectors: number) => number,
+    ) => {
       const vectors = Object.values(exchanged) as Vector[]
       const rows = await this.together(rank, vectors.map(valuesOf), (all) => {
         this.sentScalars += floats(vectors.length)
@@ -80,7 +98,11 @@ class Swarm {
         valuesOf(vector).splice(0, dimension, ...rows[i])
       })
     }
-    const messages = async (sent: readonly Message[], combine: (all: Rows[]) => Rows[], floats: (all: Rows[]) => number) => {
+    const messages = async (
+      sent: readonly Message[],
+      combine: (all: Rows[]) => Rows[],
+      floats: (all: Rows[]) => number,
+    ) => {
       const rows = await this.together(rank, sent.map(valuesOf), (all) => {
         this.sentScalars += floats(all)
         return combine(all)
@@ -97,14 +119,19 @@ class Swarm {
       async gradient(at) {
         const [curvature, minimizer] = [problem.curvature[rank], problem.minimizer[rank]]
         const gradient = new Float64Vector(dimension)
-        gradient.values = valuesOf(at).map((p, d) => curvature[d] * (p - minimizer[d]) + weightDecay * p)
+        gradient.values = valuesOf(at).map(
+          (p, d) => curvature[d] * (p - minimizer[d]) + weightDecay * p,
+        )
         return gradient as unknown as Vector
       },
-      mix: (vectors) => replace(vectors, this.mixed, (count) => this.links().flat().length * dimension * count),
+      mix: (vectors) =>
+        replace(vectors, this.mixed, (count) => this.links().flat().length * dimension * count),
       // A server receives every worker's vectors, and sends their mean once.
       average: (vectors) => replace(vectors, averaged, (count) => (size + 1) * dimension * count),
       mixMessages: (sent) =>
-        messages(sent, this.mixed, (all) => this.links().reduce((sum, receivers, i) => sum + receivers.length * entries(all[i]), 0)),
+        messages(sent, this.mixed, (all) =>
+          this.links().reduce((sum, receivers, i) => sum + receivers.length * entries(all[i]), 0),
+        ),
       averageMessage: async (sent, how) =>
         (
           await messages(
@@ -121,7 +148,11 @@ class Swarm {
   private readonly mixed = (all: Rows[]): Rows[] => {
     const W = this.matrix()
     this.round++
-    return all.map((rows, i) => rows.map((row, v) => row.map((_, d) => W[i].reduce((sum, w, j) => sum + w * all[j][v][d], 0))))
+    return all.map((rows, i) =>
+      rows.map((row, v) =>
+        row.map((_, d) => W[i].reduce((sum, w, j) => sum + w * all[j][v][d], 0)),
+      ),
+    )
   }
 
   private matrix(): Rows {
@@ -151,14 +182,19 @@ class Swarm {
 
 /** The mean over all workers, or over those with an entry, for each of them. */
 const averaged = (all: Rows[], overSenders = false): Rows[] => {
-  const count = (v: number, d: number) => (overSenders ? all.filter((rows) => rows[v][d] !== 0).length || 1 : all.length)
-  const mean = all[0].map((row, v) => row.map((_, d) => all.reduce((sum, rows) => sum + rows[v][d], 0) / count(v, d)))
+  const count = (v: number, d: number) =>
+    overSenders ? all.filter((rows) => rows[v][d] !== 0).length || 1 : all.length
+  const mean = all[0].map((row, v) =>
+    row.map((_, d) => all.reduce((sum, rows) => sum + rows[v][d], 0) / count(v, d)),
+  )
   return all.map(() => mean)
 }
 
 /** A message that keeps all digits. */
-const messageOf = (values: number[]) => ({ kind: 'dense', size: values.length, values }) as unknown as Message
-const valuesOf = (vectorOrMessage: Vector | Message) => (vectorOrMessage as unknown as { values: number[] }).values
+const messageOf = (values: number[]) =>
+  ({ kind: 'dense', size: values.length, values }) as unknown as Message
+const valuesOf = (vectorOrMessage: Vector | Message) =>
+  (vectorOrMessage as unknown as { values: number[] }).values
 
 /** The operations that rules need, on numbers of JavaScript. */
 class Float64Vector {

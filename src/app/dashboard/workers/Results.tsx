@@ -1,6 +1,13 @@
 import { Button, Group } from '@mantine/core'
 import { type ReactNode, useState } from 'react'
-import { bitsPerCharacter, countedIn, hasClients, scores, type Task, taskOf } from '../../../engine/index.ts'
+import {
+  bitsPerCharacter,
+  countedIn,
+  hasClients,
+  scores,
+  type Task,
+  taskOf,
+} from '../../../engine/index.ts'
 import { forPasting } from '../../../library/index.ts'
 import { formatBits, formatCount, formatNumber } from '../../base/format.ts'
 import type { ShownRun } from '../../base/state.ts'
@@ -40,23 +47,42 @@ function measureOf(result: Result, task: Task): Measure {
   const percent = { factor: 100, format: (percent: number) => percent.toFixed(1) }
   if (result === 'personalizedAccuracy') return { ...percent, unit }
   if (result === 'r2') return { ...percent, unit, averaged: 'averagedR2' }
-  if (result === 'accuracy') return { ...percent, unit: task === 'regression' ? words.units.r2 : unit, averaged: 'averagedAccuracy' }
+  if (result === 'accuracy')
+    return {
+      ...percent,
+      unit: task === 'regression' ? words.units.r2 : unit,
+      averaged: 'averagedAccuracy',
+    }
   if (result !== 'loss') return { unit, factor: 1, format: formatNumber }
   return scores[task].field === 'loss'
-    ? { unit: chartTexts.ofText.unit, factor: bitsPerCharacter(1), format: formatBits, averaged: 'averagedLoss' }
-    : { unit: task === 'regression' ? '' : unit, factor: 1, format: formatNumber, averaged: 'averagedLoss' }
+    ? {
+        unit: chartTexts.ofText.unit,
+        factor: bitsPerCharacter(1),
+        format: formatBits,
+        averaged: 'averagedLoss',
+      }
+    : {
+        unit: task === 'regression' ? '' : unit,
+        factor: 1,
+        format: formatNumber,
+        averaged: 'averagedLoss',
+      }
 }
 
 const evaluationsOf = ({ evaluationCount }: MetricsStore) => evaluationCount
 
-/** What every worker has reached at each evaluation. Workers that play clients all have the same model, so they have no such table. */
+/**
+ * What every worker has reached at each evaluation. Workers that play clients all have the same
+ * model, so they have no such table.
+ */
 export function Results() {
   const run = useLab((state) => state.run)
   const own = useLab(ownRank)
   const { metrics } = useLiveMetrics(evaluationsOf)
   const [wish, setWish] = useState<Result>('accuracy')
   if (run && hasClients(run.config)) return null
-  if (!run || metrics.evaluationCount === 0) return <Card title={words.title} help={words.help} empty={workerTexts.invariantsEmpty} />
+  if (!run || metrics.evaluationCount === 0)
+    return <Card title={words.title} help={words.help} empty={workerTexts.invariantsEmpty} />
   const counted = countedIn(run.config)
   const task = taskOf(run.config)
   const results = resultsIn(metrics, run)
@@ -88,7 +114,14 @@ export function Results() {
       help={words.help}
       legend={
         <Group gap={8}>
-          {results.length > 1 && <Choice label={words.choice} options={optionsOf(results, task)} value={result} onChange={setWish} />}
+          {results.length > 1 && (
+            <Choice
+              label={words.choice}
+              options={optionsOf(results, task)}
+              value={result}
+              onChange={setWish}
+            />
+          )}
           <CopyButton value={copied}>
             {({ copied, copy }) => (
               <Button size="compact-xs" variant="default" onClick={copy}>
@@ -111,10 +144,13 @@ export function Results() {
           apart,
           fractions: values[column].map(shade),
           text: (row) => textOf(values[column][row], measure),
-          title: (row) => `${name}, ${atStep(run.config, steps[row])}: ${textOf(values[column][row], measure)}`,
+          title: (row) =>
+            `${name}, ${atStep(run.config, steps[row])}: ${textOf(values[column][row], measure)}`,
         }))}
       />
-      {steps.length < all && <p className="dim small">{words.last(formatCount(steps.length), formatCount(all))}</p>}
+      {steps.length < all && (
+        <p className="dim small">{words.last(formatCount(steps.length), formatCount(all))}</p>
+      )}
     </Card>
   )
 }
@@ -126,15 +162,22 @@ function shadesOf(values: readonly number[]): (value: number) => number {
   return (value) => (Number.isFinite(value) ? 0.05 + (0.95 * (value - lowest)) / range : 0)
 }
 
-const textOf = (value: number, { format }: Measure) => (Number.isFinite(value) ? format(value) : '–')
+const textOf = (value: number, { format }: Measure) =>
+  Number.isFinite(value) ? format(value) : '–'
 
-/** The results that this run has. Recordings of earlier releases lack some, a single worker is the mean, and accuracy says little about text. */
+/**
+ * The results that this run has. Recordings of earlier releases lack some, a single worker is the
+ * mean, and accuracy says little about text.
+ */
 function resultsIn(metrics: MetricsStore, { config, workers }: ShownRun): Result[] {
   const measured = (Object.keys(words.choices) as Result[]).filter(
     (result) =>
-      metrics.ranked().some(({ evaluations }) => evaluations.lastWith(result) >= 0) && (result !== 'distanceToMean' || workers.length > 1),
+      metrics.ranked().some(({ evaluations }) => evaluations.lastWith(result) >= 0) &&
+      (result !== 'distanceToMean' || workers.length > 1),
   )
-  return scores[taskOf(config)].field === 'loss' || measured.includes('r2') ? measured.filter((result) => result !== 'accuracy') : measured
+  return scores[taskOf(config)].field === 'loss' || measured.includes('r2')
+    ? measured.filter((result) => result !== 'accuracy')
+    : measured
 }
 
 /** Earlier releases have stored R² as the accuracy. */
@@ -145,7 +188,9 @@ const ownNames: Record<Task, Partial<Record<Result, string>>> = {
 }
 
 const optionsOf = (results: Result[], task: Task) =>
-  Object.fromEntries(results.map((result) => [result, ownNames[task][result] ?? words.choices[result]])) as Record<Result, string>
+  Object.fromEntries(
+    results.map((result) => [result, ownNames[task][result] ?? words.choices[result]]),
+  ) as Record<Result, string>
 
 interface Column {
   key: string | number
@@ -156,7 +201,13 @@ interface Column {
   at(step: number): number
 }
 
-function workerColumns(metrics: MetricsStore, { workers }: ShownRun, result: Result, { averaged }: Measure, own: number | null): Column[] {
+function workerColumns(
+  metrics: MetricsStore,
+  { workers }: ShownRun,
+  result: Result,
+  { averaged }: Measure,
+  own: number | null,
+): Column[] {
   const columns = workers.map(
     ({ name }, rank): Column => ({
       key: rank,
@@ -173,12 +224,18 @@ function workerColumns(metrics: MetricsStore, { workers }: ShownRun, result: Res
   if (!averaged || workers.length === 1) return columns
   const head = <abbr title={words.averaged}>{words.averagedShort}</abbr>
   // Every worker reports the same for it, unless it was lost.
-  const [first] = metrics.ranked().sort((a, b) => b.evaluations.last('step') - a.evaluations.last('step'))
-  return [{ key: 'averaged', name: words.averaged, head, at: valueAt(metrics, first.rank, averaged) }, ...columns]
+  const [first] = metrics
+    .ranked()
+    .sort((a, b) => b.evaluations.last('step') - a.evaluations.last('step'))
+  return [
+    { key: 'averaged', name: words.averaged, head, at: valueAt(metrics, first.rank, averaged) },
+    ...columns,
+  ]
 }
 
-const valueAt = (metrics: MetricsStore, rank: number, column: EvaluationColumn) => (step: number) => {
-  const evaluations = metrics.workers.get(rank)?.evaluations
-  const row = evaluations?.find('step', step) ?? -1
-  return row < 0 || !evaluations ? Number.NaN : evaluations.at(row, column)
-}
+const valueAt =
+  (metrics: MetricsStore, rank: number, column: EvaluationColumn) => (step: number) => {
+    const evaluations = metrics.workers.get(rank)?.evaluations
+    const row = evaluations?.find('step', step) ?? -1
+    return row < 0 || !evaluations ? Number.NaN : evaluations.at(row, column)
+  }

@@ -11,7 +11,13 @@ import { useLab } from '../../lab/store.ts'
 import { inThread } from '../../lab/threads/job-thread.ts'
 import { ownRank } from '../../record/cluster-view.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
-import { type StepTimes, stepTimes, type TimePart, timeParts, waitedFor } from '../../record/metrics/step-times.ts'
+import {
+  type StepTimes,
+  stepTimes,
+  type TimePart,
+  timeParts,
+  waitedFor,
+} from '../../record/metrics/step-times.ts'
 import { emptyText } from '../charts/LiveChart.tsx'
 import { WorkerName } from '../room/WorkerName.tsx'
 import { workerTexts as words } from './texts.ts'
@@ -37,16 +43,34 @@ export function TimeBars() {
     ? run.workers.flatMap(({ name }, rank) => {
         const worker = metrics.workers.get(rank)
         const times = worker && stepTimes(worker, WINDOW)
-        return times ? [{ rank, name, times, rate: worker.imagesPerSecond(imagesPerStep(run.config, worker.rank)) }] : []
+        return times
+          ? [
+              {
+                rank,
+                name,
+                times,
+                rate: worker.imagesPerSecond(imagesPerStep(run.config, worker.rank)),
+              },
+            ]
+          : []
       })
     : []
   const longestMs = Math.max(...rows.map(({ times }) => times.totalMs))
-  const shown = timeParts.filter((part) => part !== 'exchange' || rows.some(({ times }) => times.parts.exchange > 0))
+  const shown = timeParts.filter(
+    (part) => part !== 'exchange' || rows.some(({ times }) => times.parts.exchange > 0),
+  )
   return (
     <Card
       title={words.times}
       gap={8}
-      unit={run && rows.length > 0 ? words.timesUnit(Math.max(...rows.map(({ times }) => times.steps)), countedIn(run.config)) : undefined}
+      unit={
+        run && rows.length > 0
+          ? words.timesUnit(
+              Math.max(...rows.map(({ times }) => times.steps)),
+              countedIn(run.config),
+            )
+          : undefined
+      }
       help={words.timesHelp}
       empty={rows.length === 0 && empty}
       legend={
@@ -63,10 +87,20 @@ export function TimeBars() {
     >
       <ul className="time-bars" aria-label={words.times}>
         {rows.map((row) => (
-          <TimeBar key={row.rank} row={row} self={row.rank === own} parts={shown} longestMs={longestMs} />
+          <TimeBar
+            key={row.rank}
+            row={row}
+            self={row.rank === own}
+            parts={shown}
+            longestMs={longestMs}
+          />
         ))}
       </ul>
-      {run?.simulation && rows.length > 1 ? <p className="dim small">{words.sharedCpu}</p> : <LimitNote />}
+      {run?.simulation && rows.length > 1 ? (
+        <p className="dim small">{words.sharedCpu}</p>
+      ) : (
+        <LimitNote />
+      )}
     </Card>
   )
 }
@@ -86,9 +120,18 @@ function TimeBar({ row: { rank, name, times, rate }, self, parts, longestMs }: T
       <span className="cut" style={{ maxWidth: 160 }}>
         <WorkerName rank={rank} name={name} self={self} />
       </span>
-      <Tooltip label={<Parts times={times} />} events={{ hover: true, focus: true, touch: true }} withArrow>
-        {/* biome-ignore lint/a11y/noNoninteractiveTabindex: keyboard focus shows its numbers */}
-        <div className="time-bar" tabIndex={0} role="img" aria-label={`${name}: ${sentenceOf(times)}`}>
+      <Tooltip
+        label={<Parts times={times} />}
+        events={{ hover: true, focus: true, touch: true }}
+        withArrow
+      >
+        <div
+          className="time-bar"
+          // biome-ignore lint/a11y/noNoninteractiveTabindex: keyboard focus shows its numbers
+          tabIndex={0}
+          role="img"
+          aria-label={`${name}: ${sentenceOf(times)}`}
+        >
           {parts.map((part) => (
             <i
               key={part}
@@ -109,7 +152,8 @@ function TimeBar({ row: { rank, name, times, rate }, self, parts, longestMs }: T
 const partText = (part: TimePart, { parts, totalMs }: StepTimes) =>
   words.part(words.parts[part], formatNumber(parts[part]), formatPercent(parts[part] / totalMs))
 
-const partsOf = ({ parts }: StepTimes) => timeParts.filter((part) => part !== 'exchange' || parts.exchange > 0)
+const partsOf = ({ parts }: StepTimes) =>
+  timeParts.filter((part) => part !== 'exchange' || parts.exchange > 0)
 
 const sentenceOf = (times: StepTimes) =>
   partsOf(times)
@@ -123,7 +167,10 @@ function Parts({ times }: { times: StepTimes }) {
 /** Estimates start after this many steps, because the first ones take longer. */
 const FIRST_STEPS = 4
 
-/** What limits the speed of a run in tabs, and what would help most. Updated whenever the number of steps has doubled. */
+/**
+ * What limits the speed of a run in tabs, and what would help most. Updated whenever the number of
+ * steps has doubled.
+ */
 function LimitNote() {
   const run = useLab((state) => state.run)
   const { metrics } = useLiveMetrics()
@@ -146,14 +193,27 @@ function LimitNote() {
 
 function paceOf(run: ShownRun, metrics: MetricsStore): RunPace {
   const { links, room } = useLab.getState()
-  const others = run.workers.filter(({ id, lost }) => !lost && room.tabs.every((tab) => !tab.self || tab.id !== id))
+  const others = run.workers.filter(
+    ({ id, lost }) => !lost && room.tabs.every((tab) => !tab.self || tab.id !== id),
+  )
   const isOneBrowser = others.every(({ id }) => links.some(({ peer, near }) => peer === id && near))
   const workers = metrics.ranked().flatMap((worker) => {
     const times = run.workers[worker.rank]?.lost ? null : stepTimes(worker, WINDOW)
     if (!times) return []
     const { compute, encode, send, wait, exchange } = times.parts
     const waits = [...waitedFor(worker)].map(([rank, ms]) => ({ rank, ms }))
-    return [{ rank: worker.rank, busyMs: compute + encode, exchangeMs: send + wait + exchange, waitedFor: waits }]
+    return [
+      {
+        rank: worker.rank,
+        busyMs: compute + encode,
+        exchangeMs: send + wait + exchange,
+        waitedFor: waits,
+      },
+    ]
   })
-  return { config: run.config, workers, oneBrowser: isOneBrowser ? { cores: navigator.hardwareConcurrency } : undefined }
+  return {
+    config: run.config,
+    workers,
+    oneBrowser: isOneBrowser ? { cores: navigator.hardwareConcurrency } : undefined,
+  }
 }

@@ -40,8 +40,8 @@ export default function Workers() {
 }
 
 /**
- * Which workers have waited for which others since the start. Left out for simulated workers: they take turns on one CPU, so it would only show
- * their order.
+ * Which workers have waited for which others since the start. Left out for simulated workers: they
+ * take turns on one CPU, so it would only show their order.
  */
 function Waits() {
   const run = useLab((state) => state.run)
@@ -56,7 +56,11 @@ function Waits() {
         {waits.map((worker) => (
           <tr key={worker.rank}>
             <th scope="row">
-              <WorkerName rank={worker.rank} name={nameOf(worker.rank)} self={worker.rank === own} />
+              <WorkerName
+                rank={worker.rank}
+                name={nameOf(worker.rank)}
+                self={worker.rank === own}
+              />
             </th>
             <td>
               {formatDuration(worker.waitedMs / 1000)}
@@ -70,11 +74,26 @@ function Waits() {
   )
 }
 
-function MostlyFor({ waits: { mostlyFor, waitedMs }, nameOf }: { waits: WaitsOf; nameOf(rank: number): string }) {
-  return mostlyFor && <span className="dim">{words.mostlyFor(Math.round((100 * mostlyFor.ms) / waitedMs), nameOf(mostlyFor.rank))}</span>
+function MostlyFor({
+  waits: { mostlyFor, waitedMs },
+  nameOf,
+}: {
+  waits: WaitsOf
+  nameOf(rank: number): string
+}) {
+  return (
+    mostlyFor && (
+      <span className="dim">
+        {words.mostlyFor(Math.round((100 * mostlyFor.ms) / waitedMs), nameOf(mostlyFor.rank))}
+      </span>
+    )
+  )
 }
 
-/** The trackers' sum equals the sum of the gradients except for rounding, which stays far below this even in long runs. */
+/**
+ * The trackers' sum equals the sum of the gradients except for rounding, which stays far below this
+ * even in long runs.
+ */
 const TRACKERS_ROUND = 1e-3
 const WEIGHTS_ROUND = 1e-9
 
@@ -85,10 +104,18 @@ function Invariants() {
   const run = useLab((state) => state.run)
   const { metrics } = useLiveMetrics(evaluationsOf)
   // Every worker reports the same two numbers when the averaged model is evaluated.
-  const evaluations = metrics.ranked().find(({ evaluations }) => evaluations.lastWith('consensusDistance') >= 0)?.evaluations
+  const evaluations = metrics
+    .ranked()
+    .find(({ evaluations }) => evaluations.lastWith('consensusDistance') >= 0)?.evaluations
   const last = evaluations?.row(evaluations.lastWith('consensusDistance'))
-  const { consensusDistance: distance, trackerError } = last ?? { consensusDistance: Number.NaN, trackerError: Number.NaN }
-  const isDue = run?.config.quickEvaluations && findAlgorithm(run.config.algorithm)?.tracksSums && last?.step !== run.config.steps
+  const { consensusDistance: distance, trackerError } = last ?? {
+    consensusDistance: Number.NaN,
+    trackerError: Number.NaN,
+  }
+  const isDue =
+    run?.config.quickEvaluations &&
+    findAlgorithm(run.config.algorithm)?.tracksSums &&
+    last?.step !== run.config.steps
   return (
     <Card
       title={words.invariants}
@@ -104,12 +131,22 @@ function Invariants() {
             name={consensus.title}
             value={isAgreement(distance) ? chartTexts.agreement : formatNumber(distance)}
             meaning={words.consensusMeans}
-            broken={findAlgorithm(run.config.algorithm)?.commonModel === true && !isAgreement(distance)}
+            broken={
+              findAlgorithm(run.config.algorithm)?.commonModel === true && !isAgreement(distance)
+            }
           />
           <Invariant
             name={words.trackerError}
-            value={isDue ? words.atTheEnd : Number.isNaN(trackerError) ? words.noTrackers : trackerError.toExponential(1)}
-            meaning={Number.isNaN(trackerError) && !isDue ? words.noTrackersMeans : words.trackerMeans}
+            value={
+              isDue
+                ? words.atTheEnd
+                : Number.isNaN(trackerError)
+                  ? words.noTrackers
+                  : trackerError.toExponential(1)
+            }
+            meaning={
+              Number.isNaN(trackerError) && !isDue ? words.noTrackersMeans : words.trackerMeans
+            }
             broken={trackerError > TRACKERS_ROUND}
           />
           <Weights run={run} step={last.step} />
@@ -120,7 +157,17 @@ function Invariants() {
 }
 
 /** `broken`: the equation must hold, but does not. */
-function Invariant({ name, value, meaning, broken }: { name: string; value: string; meaning: string; broken: boolean }) {
+function Invariant({
+  name,
+  value,
+  meaning,
+  broken,
+}: {
+  name: string
+  value: string
+  meaning: string
+  broken: boolean
+}) {
   return (
     <div data-broken={broken || undefined}>
       <dt>{name}</dt>
@@ -134,8 +181,13 @@ function Invariant({ name, value, meaning, broken }: { name: string; value: stri
 function Weights({ run, step }: { run: ShownRun; step: number }) {
   if (findPartnerKind(run.config) !== 'neighbors') return null
   const present = run.workers.filter(({ lost }) => !lost).length
-  const matrix = createMixingSchedule(run.config)(present, Math.floor(step / stepsPerRound(run.config)))
-  const sums = [...matrix, ...matrix.map((_, j) => matrix.map((row) => row[j]))].map((weights) => weights.reduce((a, b) => a + b, 0))
+  const matrix = createMixingSchedule(run.config)(
+    present,
+    Math.floor(step / stepsPerRound(run.config)),
+  )
+  const sums = [...matrix, ...matrix.map((_, j) => matrix.map((row) => row[j]))].map((weights) =>
+    weights.reduce((a, b) => a + b, 0),
+  )
   const error = Math.max(...sums.map((sum) => Math.abs(sum - 1)))
   return (
     <Invariant

@@ -28,14 +28,21 @@ export const workerTexts = {
     averagedShort: 'avg',
     copy: 'Copy table',
     copied: 'Copied',
-    last: (shown: string, all: string) => `The last ${shown} of ${all} evaluations. The copy has all of them.`,
+    last: (shown: string, all: string) =>
+      `The last ${shown} of ${all} evaluations. The copy has all of them.`,
   },
   times: 'Where the time goes',
   timesUnit: (steps: number, counted: StepOrRound) =>
     steps === 1 ? `ms of the last ${counted}` : `ms per ${counted}, mean of the last ${steps}`,
   timesHelp:
     'How long a worker spends in each training step on computing its gradient, encoding and decoding messages, sending them, and waiting for others.',
-  parts: { compute: 'compute', encode: 'encode', send: 'send', wait: 'wait', exchange: 'exchange' } satisfies Record<TimePart, string>,
+  parts: {
+    compute: 'compute',
+    encode: 'encode',
+    send: 'send',
+    wait: 'wait',
+    exchange: 'exchange',
+  } satisfies Record<TimePart, string>,
   part: (name: string, ms: string, share: string) => `${name} ${ms} ms (${share})`,
   ms: (ms: string) => `${ms} ms`,
   sharedCpu: 'Simulated workers share a CPU: while one waits, another one computes.',
@@ -56,10 +63,12 @@ export const workerTexts = {
     'How far the mean of the trackers is from the mean of the last gradients, relative to the size of the corrections. It should be 0, within rounding: then all workers follow the gradient of everyone’s data.',
   broken: (value: string) => `${value}: does not hold`,
   weights: 'Mixing weights',
-  weightsHold: (workers: number) => (workers === 1 ? 'one worker, weight 1' : `sum to 1 over ${workers} workers`),
+  weightsHold: (workers: number) =>
+    workers === 1 ? 'one worker, weight 1' : `sum to 1 over ${workers} workers`,
   weightsMean:
     'The weights that a worker gives and the weights that it gets each sum to 1, so gossip does not change the mean of the models.',
   atTheEnd: 'measured at the end',
   noTrackers: 'no trackers',
-  noTrackersMeans: 'This algorithm does not track gradients; GT-DSUM, DSGT, K‑GT and momentum tracking do.',
+  noTrackersMeans:
+    'This algorithm does not track gradients; GT-DSUM, DSGT, K‑GT and momentum tracking do.',
 } as const

@@ -5,22 +5,34 @@ import type { LessonPosition } from './schema.ts'
 import { LessonError } from './schema.ts'
 
 /**
- * Finds the lesson that an address names, `?lesson=what-gossip-does&step=2`, or contains in its fragment. Never throws; `problems` says what had to
- * be left out.
+ * Finds the lesson that an address names, `?lesson=what-gossip-does&step=2`, or contains in its
+ * fragment. Never throws; `problems` says what had to be left out.
  */
-export function parseLessonPosition(query: URLSearchParams, fragment: URLSearchParams, problems: ConfigIssue[]): LessonPosition | null {
+export function parseLessonPosition(
+  query: URLSearchParams,
+  fragment: URLSearchParams,
+  problems: ConfigIssue[],
+): LessonPosition | null {
   const position = findLinkedLesson(query.get('lesson'), fragment.get('lesson'), problems)
   if (!position) return null
   return { ...position, step: parseStep(query.get('step'), position.lesson.steps.length, problems) }
 }
 
-export function writeLessonPosition({ lesson, step, code }: LessonPosition, query: URLSearchParams, fragment: URLSearchParams): void {
+export function writeLessonPosition(
+  { lesson, step, code }: LessonPosition,
+  query: URLSearchParams,
+  fragment: URLSearchParams,
+): void {
   if (code === null) query.set('lesson', lesson.id)
   else fragment.set('lesson', code)
   query.set('step', String(step + 1))
 }
 
-function findLinkedLesson(id: string | null, code: string | null, problems: ConfigIssue[]): Omit<LessonPosition, 'step'> | null {
+function findLinkedLesson(
+  id: string | null,
+  code: string | null,
+  problems: ConfigIssue[],
+): Omit<LessonPosition, 'step'> | null {
   if (code !== null) {
     try {
       return { lesson: decodeLesson(code), code }
@@ -34,7 +46,10 @@ function findLinkedLesson(id: string | null, code: string | null, problems: Conf
   const lesson = findLesson(id)
   if (lesson) return { lesson, code }
   const ids = allLessons().map((known) => known.id)
-  problems.push({ field: 'lesson', message: `got ${JSON.stringify(id.slice(0, 60))}; ${allowedNames(id, ids)}` })
+  problems.push({
+    field: 'lesson',
+    message: `got ${JSON.stringify(id.slice(0, 60))}; ${allowedNames(id, ids)}`,
+  })
   return null
 }
 
@@ -42,6 +57,9 @@ function parseStep(text: string | null, count: number, problems: ConfigIssue[]):
   if (text === null) return 0
   const step = /^\d{1,3}$/.test(text) ? Number(text) : Number.NaN
   if (step >= 1 && step <= count) return step - 1
-  problems.push({ field: 'step', message: `got ${JSON.stringify(text.slice(0, 60))}; allowed: 1 to ${count}` })
+  problems.push({
+    field: 'step',
+    message: `got ${JSON.stringify(text.slice(0, 60))}; allowed: 1 to ${count}`,
+  })
   return 0
 }

@@ -19,15 +19,31 @@ const lesson = (config: string, steps = Array(20).fill(step).join(',')) =>
   `{"id":"a","title":"a","summary":"a","config":{${config}},"steps":[${steps}]}`
 
 it.each([
-  ['a text of eight megabytes', lesson(`"topology":"${'a'.repeat(8_000_000)}"`), /unpacks to more than 100,000 bytes/],
-  ['a configuration nested too deeply to be written again', lesson(`"seed":${nested(40_000)}`), /at most 4000 characters/],
-  ['a title nested too deeply to be written again', `{"title":${nested(40_000)}}`, /nested too deeply/],
+  [
+    'a text of eight megabytes',
+    lesson(`"topology":"${'a'.repeat(8_000_000)}"`),
+    /unpacks to more than 100,000 bytes/,
+  ],
+  [
+    'a configuration nested too deeply to be written again',
+    lesson(`"seed":${nested(40_000)}`),
+    /at most 4000 characters/,
+  ],
+  [
+    'a title nested too deeply to be written again',
+    `{"title":${nested(40_000)}}`,
+    /nested too deeply/,
+  ],
   [
     'thousands of unknown fields in all configurations',
     lesson(Array.from({ length: 3_000 }, (_, i) => `"k${i}":1`).join()),
     /at most 4000/,
   ],
-  ['thousands of trials', lesson('', `{"title":"a","text":["a"],"trials":[${trials(7_000)}]}`), /<=6 items/],
+  [
+    'thousands of trials',
+    lesson('', `{"title":"a","text":["a"],"trials":[${trials(7_000)}]}`),
+    /<=6 items/,
+  ],
 ])('refuses a short link that holds %s', (_, text, message) => {
   const { lesson, problems } = parseUrl(linkOf(text))
   expect(lesson).toBeNull()

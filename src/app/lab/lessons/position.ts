@@ -11,31 +11,50 @@ export const getLessonStep = ({ lesson, step }: LessonPosition): LessonStep => l
 
 /** The form's contents for each trial of the step. The step begins with the first. */
 export function listTrialDrafts(position: LessonPosition): Draft[] {
-  return listTrialConfigs(position.lesson, getLessonStep(position)).map((config) => draftFor(config))
+  return listTrialConfigs(position.lesson, getLessonStep(position)).map((config) =>
+    draftFor(config),
+  )
 }
 
-/** Whether the whole room sees this lesson. Then its runs train the room's tabs, and the host leads. */
-export const isShownToRoom = (position: LessonPosition | null, { lesson }: LabState['room']): boolean =>
+/**
+ * Whether the whole room sees this lesson. Then its runs train the room's tabs, and the host leads.
+ */
+export const isShownToRoom = (
+  position: LessonPosition | null,
+  { lesson }: LabState['room'],
+): boolean =>
   position !== null &&
   lesson !== null &&
-  (position.code === null ? lesson.code === null && lesson.id === position.lesson.id : lesson.code === position.code)
+  (position.code === null
+    ? lesson.code === null && lesson.id === position.lesson.id
+    : lesson.code === position.code)
 
-/** Whether this tab only follows the lesson that its host shows. If the host unlocks the room, others can use its buttons too. */
+/**
+ * Whether this tab only follows the lesson that its host shows. If the host unlocks the room,
+ * others can use its buttons too.
+ */
 export const followsLesson = ({ lesson, room }: Pick<LabState, 'lesson' | 'room'>): boolean =>
   isShownToRoom(lesson, room) && isSteered(room)
 
 /** Whether this tab is the host of others, so that it can show them a lesson. */
-export const mayLead = ({ room }: Pick<LabState, 'room'>): boolean => isHost(room) && room.tabs.length > 1
+export const mayLead = ({ room }: Pick<LabState, 'room'>): boolean =>
+  isHost(room) && room.tabs.length > 1
 
 /** What the host tells the other tabs about its position in a lesson. */
-export const toShownLesson = ({ lesson, step, code }: LessonPosition, trial: number): ShownLesson => ({
+export const toShownLesson = (
+  { lesson, step, code }: LessonPosition,
+  trial: number,
+): ShownLesson => ({
   id: lesson.id,
   code,
   step,
   trial: Math.max(0, trial),
 })
 
-/** The position that the host shows. Null if this version of the lab does not know the lesson. @throws LessonError for an invalid code */
+/**
+ * The position that the host shows. Null if this version of the lab does not know the lesson.
+ * @throws LessonError for an invalid code
+ */
 export function findShownPosition({ id, code, step }: ShownLesson): LessonPosition | null {
   const lesson = code === null ? findLesson(id) : decodeLesson(code)
   return lesson && step < lesson.steps.length ? { lesson, step, code } : null

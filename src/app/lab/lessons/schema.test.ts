@@ -3,7 +3,12 @@ import { parseRunConfig } from '../../../engine/index.ts'
 import { listTrialDrafts } from './position.ts'
 import { LessonError, listTrialConfigs, parseLesson } from './schema.ts'
 
-const lesson = { id: 'a-lesson', title: 'A lesson', summary: 'About something', steps: [{ title: 'First', text: ['Read this.'] }] }
+const lesson = {
+  id: 'a-lesson',
+  title: 'A lesson',
+  summary: 'About something',
+  steps: [{ title: 'First', text: ['Read this.'] }],
+}
 
 /** The issues that `parseLesson` reports for an invalid lesson. */
 function issuesOf(input: unknown) {
@@ -18,7 +23,11 @@ function issuesOf(input: unknown) {
 
 describe('parseLesson', () => {
   it('fills in what a lesson need not say', () => {
-    expect(parseLesson(lesson)).toMatchObject({ simulated: true, config: {}, steps: [{ trials: [], links: [], tabs: false }] })
+    expect(parseLesson(lesson)).toMatchObject({
+      simulated: true,
+      config: {},
+      steps: [{ trials: [], links: [], tabs: false }],
+    })
   })
 
   it('names the field, the value and what is allowed', () => {
@@ -26,15 +35,24 @@ describe('parseLesson', () => {
       { field: 'id', message: 'got "A lesson"; expected lower-case words with - between them' },
     ])
     expect(issuesOf({ ...lesson, steps: [] })[0]).toMatchObject({ field: 'steps' })
-    expect(issuesOf({ ...lesson, controls: ['speed'] })[0].message).toMatch(/^got "speed"; allowed: .*alpha/)
-    expect(issuesOf({ ...lesson, colour: 'red' })).toEqual([{ field: 'colour', message: 'unknown field' }])
-    expect(issuesOf({ ...lesson, title: undefined })[0]).toMatchObject({ field: 'title', message: expect.stringMatching(/^got nothing/) })
+    expect(issuesOf({ ...lesson, controls: ['speed'] })[0].message).toMatch(
+      /^got "speed"; allowed: .*alpha/,
+    )
+    expect(issuesOf({ ...lesson, colour: 'red' })).toEqual([
+      { field: 'colour', message: 'unknown field' },
+    ])
+    expect(issuesOf({ ...lesson, title: undefined })[0]).toMatchObject({
+      field: 'title',
+      message: expect.stringMatching(/^got nothing/),
+    })
     expect(issuesOf('lesson')[0].field).toBe('lesson')
   })
 
   it('takes no page but those of the lab', () => {
     const links = [{ label: 'Look', page: 'https://elsewhere.example/' }]
-    expect(issuesOf({ ...lesson, steps: [{ ...lesson.steps[0], links }] })[0].field).toBe('steps.0.links.0.page')
+    expect(issuesOf({ ...lesson, steps: [{ ...lesson.steps[0], links }] })[0].field).toBe(
+      'steps.0.links.0.page',
+    )
   })
 
   it('refuses a configuration that cannot be run, wherever it stands', () => {
@@ -43,7 +61,10 @@ describe('parseLesson', () => {
       { label: 'Broken', config: { alpha: -1 } },
     ]
     expect(issuesOf({ ...lesson, steps: [{ ...lesson.steps[0], trials }] })).toEqual([
-      { field: 'steps.0.trials.1.config.alpha', message: 'got -1; allowed: numbers, 0.001 to 1,000,000' },
+      {
+        field: 'steps.0.trials.1.config.alpha',
+        message: 'got -1; allowed: numbers, 0.001 to 1,000,000',
+      },
     ])
     const steps = [{ ...lesson.steps[0], config: { algorithm: { id: 'magic' } } }]
     expect(issuesOf({ ...lesson, steps })[0]).toMatchObject({
@@ -58,13 +79,19 @@ it('makes a configuration of lesson, step and trial, the last word being the tri
     ...lesson,
     config: { alpha: 1, steps: 10, seed: 1, algorithm: { id: 'd-sum', localSteps: 8 } },
     steps: [
-      { ...lesson.steps[0], config: { alpha: 2, steps: 20 }, trials: [{ label: 'Try', config: { alpha: 3, algorithm: { id: 'd-sum' } } }] },
+      {
+        ...lesson.steps[0],
+        config: { alpha: 2, steps: 20 },
+        trials: [{ label: 'Try', config: { alpha: 3, algorithm: { id: 'd-sum' } } }],
+      },
     ],
   })
   expect(listTrialConfigs({ version: 2, config }, steps[0])).toEqual([
     parseRunConfig({ alpha: 3, steps: 20, seed: 1, algorithm: { id: 'd-sum' } }),
   ])
-  expect(listTrialDrafts({ lesson: { ...parseLesson(lesson), config, steps }, step: 0, code: null })[0]).toMatchObject({
+  expect(
+    listTrialDrafts({ lesson: { ...parseLesson(lesson), config, steps }, step: 0, code: null })[0],
+  ).toMatchObject({
     alpha: '3',
     steps: '20',
   })
@@ -72,10 +99,18 @@ it('makes a configuration of lesson, step and trial, the last word being the tri
 
 it('finds a step without trials runnable by itself', () => {
   const { config, steps } = parseLesson({ ...lesson, config: { alpha: 7 } })
-  expect(listTrialConfigs({ version: 1, config }, steps[0]).map((part) => parseRunConfig(part).alpha)).toEqual([7])
+  expect(
+    listTrialConfigs({ version: 1, config }, steps[0]).map((part) => parseRunConfig(part).alpha),
+  ).toEqual([7])
 })
 
 it('takes numbers as people type them', () => {
-  const { version, config, steps } = parseLesson({ ...lesson, config: { learningRate: '0,005', algorithm: { id: 'gmc', beta: '0,5' } } })
-  expect(listTrialConfigs({ version, config }, steps[0])[0]).toMatchObject({ learningRate: 0.005, algorithm: { beta: 0.5 } })
+  const { version, config, steps } = parseLesson({
+    ...lesson,
+    config: { learningRate: '0,005', algorithm: { id: 'gmc', beta: '0,5' } },
+  })
+  expect(listTrialConfigs({ version, config }, steps[0])[0]).toMatchObject({
+    learningRate: 0.005,
+    algorithm: { beta: 0.5 },
+  })
 })

@@ -1,10 +1,12 @@
 export const lessonTexts = {
   notOpened: (file: string, why: string) => `${file}: ${why}`,
-  notJson: 'expected a lesson that was saved with “Save as file”, or the config.json or summary.json of a run',
+  notJson:
+    'expected a lesson that was saved with “Save as file”, or the config.json or summary.json of a run',
   lessons: {
     menu: 'Lessons',
     lesson: 'Lesson',
-    about: (audience: string | undefined, minutes: number) => `${audience ? `For ${audience}, about` : 'About'} ${minutes} minutes`,
+    about: (audience: string | undefined, minutes: number) =>
+      `${audience ? `For ${audience}, about` : 'About'} ${minutes} minutes`,
     leave: 'Leave lesson',
     step: (step: number, count: number) => `Step ${step} of ${count}`,
     trials: 'Set the lab to',
@@ -38,6 +40,7 @@ export const lessonTexts = {
     follows: 'The host of this room leads the lesson. Steps and runs begin here by themselves.',
     left: 'Your class is in a lesson.',
     back: 'Back to the lesson',
-    unknown: 'The host shows a lesson that this version of the lab does not know. Reload this page.',
+    unknown:
+      'The host shows a lesson that this version of the lab does not know. Reload this page.',
   },
 } as const

@@ -38,7 +38,11 @@ it('knows which runs of a step have been tried, and which comes next', { tags: '
     next: { step: 1, trial: 0, label: 'A' },
     missing: null,
   })
-  expect(progressAt(at(1), true, { ...run, phase: 'stopped' }, []).tried).toEqual([false, false, false])
+  expect(progressAt(at(1), true, { ...run, phase: 'stopped' }, []).tried).toEqual([
+    false,
+    false,
+    false,
+  ])
   // A run under way is not done yet, but need not be started.
   expect(progressAt(at(1), true, { ...run, phase: 'running' }, [ran({ alpha: 1 })])).toMatchObject({
     tried: [true, false, false],
@@ -46,14 +50,22 @@ it('knows which runs of a step have been tried, and which comes next', { tags: '
   })
 })
 
-it('finds the run that was skipped, also after a reload or with another seed', { tags: 'long' }, () => {
+it('finds the run that was skipped, also after a reload or with another seed', {
+  tags: 'long',
+}, () => {
   expect(progressAt(at(2), true, null, []).missing).toEqual({ step: 0, trial: 0, label: 'One' })
   const kept = [ran({ seed: 7 }), ran({ alpha: 1 })]
   expect(progressAt(at(2), true, null, kept).missing).toEqual({ step: 1, trial: 1, label: 'B' })
   const stopped = { ...ran({ alpha: 2 }), end: 'stopped' as const }
   expect(progressAt(at(2), true, null, [...kept, stopped]).missing?.label).toBe('B')
-  const seen = { ...stopped, figures: { ...stopped.figures, accuracy: { mean: 0.5, worst: 0.4, averaged: null } } }
-  expect(progressAt(at(2), true, null, [...kept, seen]).missing, 'stopped early, but not in vain').toBeNull()
+  const seen = {
+    ...stopped,
+    figures: { ...stopped.figures, accuracy: { mean: 0.5, worst: 0.4, averaged: null } },
+  }
+  expect(
+    progressAt(at(2), true, null, [...kept, seen]).missing,
+    'stopped early, but not in vain',
+  ).toBeNull()
   expect(progressAt(at(2), true, null, [...kept, ran({ alpha: 2 })])).toEqual({
     tried: [false],
     next: { step: 2, trial: 0, label: 'Three' },

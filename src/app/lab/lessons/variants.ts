@@ -44,7 +44,10 @@ export interface Progress {
   missing: Variant | null
 }
 
-/** @param kept the runs that the browser has kept, so that progress survives when the page is reloaded */
+/**
+ * @param kept the runs that the browser has kept, so that progress survives when the page is
+ * reloaded
+ */
 export function progressAt(
   position: LessonPosition,
   simulated: boolean,
@@ -52,16 +55,26 @@ export function progressAt(
   kept: readonly Pick<KeptRun, 'config' | 'end' | 'figures'>[],
 ): Progress {
   /** Another seed is as good. In a room, the number of workers is the number of tabs. */
-  const keyOf = (config: RunConfig) => JSON.stringify({ ...config, seed: 0, workers: simulated ? config.workers : 0 })
-  const finished = new Set(kept.filter(({ end }) => end === 'finished').map(({ config }) => keyOf(config)))
+  const keyOf = (config: RunConfig) =>
+    JSON.stringify({ ...config, seed: 0, workers: simulated ? config.workers : 0 })
+  const finished = new Set(
+    kept.filter(({ end }) => end === 'finished').map(({ config }) => keyOf(config)),
+  )
   if (run?.phase === 'finished') finished.add(keyOf(run.config))
   // Whoever has stopped a run early has seen something of it, and need not be sent back.
-  const begun = new Set([...finished, ...kept.filter(({ figures }) => figures.accuracy).map(({ config }) => keyOf(config))])
+  const begun = new Set([
+    ...finished,
+    ...kept.filter(({ figures }) => figures.accuracy).map(({ config }) => keyOf(config)),
+  ])
   if (isActive(run)) begun.add(keyOf(run.config))
   const variantsAt = (step: number) =>
     findStepRuns({ ...position, step }).map(({ variant, config, isDraft }) => {
       const key = config && keyOf(config)
-      return { variant, isTried: key !== null && finished.has(key), isBegun: isDraft || (key !== null && begun.has(key)) }
+      return {
+        variant,
+        isTried: key !== null && finished.has(key),
+        isBegun: isDraft || (key !== null && begun.has(key)),
+      }
     })
   const here = variantsAt(position.step)
   const before = Array.from({ length: position.step }, (_, step) => variantsAt(step)).flat()

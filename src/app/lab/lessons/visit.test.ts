@@ -6,7 +6,14 @@ import { finishedRun } from '../../record/past-runs/finished-run.fixture.ts'
 import { compareWithNext } from '../past-runs/compare.ts'
 import { useLab } from '../store.ts'
 import { parseLesson } from './schema.ts'
-import { chooseTrial, chosenTrial, enterStep, leaveLesson, openLesson, shownControls } from './visit.ts'
+import {
+  chooseTrial,
+  chosenTrial,
+  enterStep,
+  leaveLesson,
+  openLesson,
+  shownControls,
+} from './visit.ts'
 
 const lesson = parseLesson({
   version: CONFIG_VERSION,
@@ -33,10 +40,17 @@ beforeEach(() => useLab.setState(useLab.getInitialState()))
 
 it('puts the lab in the state of the step, and leaves it there', () => {
   openLesson(lesson)
-  expect(useLab.getState()).toMatchObject({ simulated: true, xAxis: 'megabytes', draft: { workers: '3' } })
+  expect(useLab.getState()).toMatchObject({
+    simulated: true,
+    xAxis: 'megabytes',
+    draft: { workers: '3' },
+  })
   expect(shownControls(useLab.getState())).toEqual(['alpha'])
   enterStep(second)
-  expect(useLab.getState()).toMatchObject({ xAxis: 'megabytes', draft: { workers: '3', alpha: '1' } })
+  expect(useLab.getState()).toMatchObject({
+    xAxis: 'megabytes',
+    draft: { workers: '3', alpha: '1' },
+  })
   chooseTrial(second, 1)
   leaveLesson()
   expect(useLab.getState()).toMatchObject({ lesson: null, draft: { workers: '3', alpha: '2' } })

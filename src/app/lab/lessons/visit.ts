@@ -14,8 +14,12 @@ export function openLesson(lesson: Lesson, code: string | null = null): void {
   leaveFront()
 }
 
-/** Whether the lesson's runs use simulated workers in this tab. A lesson that the whole room sees uses the room's tabs instead. */
-export const isSimulated = (position: LessonPosition) => position.lesson.simulated && !isShownToRoom(position, useLab.getState().room)
+/**
+ * Whether the lesson's runs use simulated workers in this tab. A lesson that the whole room sees
+ * uses the room's tabs instead.
+ */
+export const isSimulated = (position: LessonPosition) =>
+  position.lesson.simulated && !isShownToRoom(position, useLab.getState().room)
 
 /** Applies the step's settings, axis and view. Does not stop a run. */
 export function enterStep(position: LessonPosition): void {
@@ -40,7 +44,10 @@ export function chooseTrial(position: LessonPosition, trial: number): void {
 }
 
 /** Index of the trial whose settings are in the form; -1 if the form has other settings. */
-export function chosenTrial(position: LessonPosition, { draft, simulated }: Pick<LabState, 'draft' | 'simulated'>): number {
+export function chosenTrial(
+  position: LessonPosition,
+  { draft, simulated }: Pick<LabState, 'draft' | 'simulated'>,
+): number {
   if (simulated !== isSimulated(position)) return -1
   const workers = simulated ? null : 1
   const textOf = (of: typeof draft) => JSON.stringify(checkRun(of, workers).config)
@@ -49,5 +56,8 @@ export function chosenTrial(position: LessonPosition, { draft, simulated }: Pick
 }
 
 /** The controls that a lesson leaves in sight; null for all. */
-export const shownControls = ({ lesson, allControls }: Pick<LabState, 'lesson' | 'allControls'>): readonly ControlName[] | null =>
+export const shownControls = ({
+  lesson,
+  allControls,
+}: Pick<LabState, 'lesson' | 'allControls'>): readonly ControlName[] | null =>
   allControls ? null : (lesson?.lesson.controls ?? null)

@@ -9,19 +9,25 @@ import { addToLog, useLab } from '../store.ts'
 import { loadMetrics } from './kept-runs.ts'
 import { pastRunTexts } from './texts.ts'
 
-/** Adds the lines of a stored run to the charts, or removes them. Rejects with a message for the user. */
+/**
+ * Adds the lines of a stored run to the charts, or removes them. Rejects with a message for the
+ * user.
+ */
 export async function toggleComparison(run: ArchivedRun): Promise<void> {
   const isCompared = useLab.getState().earlier.some(({ id }) => id === run.id)
   if (isCompared) return endComparison(run.id)
   const metrics = await loadMetrics(run)
-  if (metrics.evaluationCount === 0) addToLog('warning', pastRunTexts.keptRuns.notEvaluated(run.name))
+  if (metrics.evaluationCount === 0)
+    addToLog('warning', pastRunTexts.keptRuns.notEvaluated(run.name))
   else useLab.setState(({ earlier }) => ({ earlier: withChosen(earlier, run, metrics) }))
 }
 
 /** Makes the charts draw these runs, or as many of the first as fit, and no others. */
 export async function selectRuns(runs: readonly ArchivedRun[]): Promise<void> {
   const wanted = runs.slice(0, MAX_COMPARED)
-  useLab.setState(({ earlier }) => ({ earlier: earlier.filter(({ id }) => wanted.some((run) => run.id === id)) }))
+  useLab.setState(({ earlier }) => ({
+    earlier: earlier.filter(({ id }) => wanted.some((run) => run.id === id)),
+  }))
   for (const run of wanted.toReversed()) {
     if (useLab.getState().earlier.some(({ id }) => id === run.id)) continue
     const metrics = await loadMetrics(run)
@@ -35,11 +41,12 @@ export function endComparison(id: string): void {
 }
 
 /** Removes the lines of all earlier runs from the charts. Can be undone. */
-export const endComparisons = (): void => changeWithUndo(useLab, { earlier: [] }, chartTexts.runs.cleared)
+export const endComparisons = (): void =>
+  changeWithUndo(useLab, { earlier: [] }, chartTexts.runs.cleared)
 
 /**
- * Keeps the lines of the run on screen when the next one replaces it. If another run has to give way, or there is no room for this one, that is
- * logged.
+ * Keeps the lines of the run on screen when the next one replaces it. If another run has to give
+ * way, or there is no room for this one, that is logged.
  */
 export function compareWithNext(run: Pick<ShownRun, 'id' | 'config'>, metrics: MetricsStore): void {
   const { earlier, beforeLesson } = useLab.getState()

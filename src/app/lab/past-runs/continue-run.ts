@@ -25,7 +25,9 @@ export async function continueFromFile(file: File, launch: RunActions['launch'])
   addToLog('info', pastRunTexts.checkpoint.opened(file.name, atStep(config, workers[0].steps)))
 }
 
-/** Continues a simulation from the checkpoint that the browser stored before its page was closed. */
+/**
+ * Continues a simulation from the checkpoint that the browser stored before its page was closed.
+ */
 export async function continueInterrupted(
   interrupted: InterruptedRun,
   simulation: SimulatedRun,
@@ -33,7 +35,12 @@ export async function continueInterrupted(
 ): Promise<void> {
   const { run, step } = interrupted
   const { metrics, insight } = await loadRecording(run)
-  const { brought: userExamples } = await applyExtras({ config: run.config, simulated: true, kind: 'continued', earlierShards: run.shards })
+  const { brought: userExamples } = await applyExtras({
+    config: run.config,
+    simulated: true,
+    kind: 'continued',
+    earlierShards: run.shards,
+  })
   // All tabs of this browser offer the run, and a lock lets only one continue it.
   const releaseLock = await takeRun(run.id)
   if (!releaseLock) {
@@ -49,10 +56,19 @@ export async function continueInterrupted(
   useInterrupted.setState({ interrupted: null })
   // The steps after the checkpoint will be measured again.
   showMetrics(truncateMetrics(metrics, step))
-  useInsight.setState({ run: run.id, insight: insight ?? noInsight, models: new Map(), clients: new Map() })
+  useInsight.setState({
+    run: run.id,
+    insight: insight ?? noInsight,
+    models: new Map(),
+    clients: new Map(),
+  })
   addToLog('info', pastRunTexts.checkpoint.opened(run.name, atStep(run.config, step)))
 }
 
 function showMetrics(metrics: MetricsStore): void {
-  useLab.setState(({ metricsVersion }) => ({ metrics, metricsVersion: metricsVersion + 1, view: 'charts' }))
+  useLab.setState(({ metricsVersion }) => ({
+    metrics,
+    metricsVersion: metricsVersion + 1,
+    view: 'charts',
+  }))
 }

@@ -7,12 +7,15 @@ import { openCheckpointStore, type StoredFile } from '../threads/checkpoint-stor
 import { refreshStoredRuns, useKeptRuns } from './kept-runs.ts'
 
 /*
- * A simulated run ends with its page: when that is reloaded or closed, when it crashes, or when the browser needs its memory. Its workers and what it
- * has measured were stored until then, so the next page offers to continue it.
+ * A simulated run ends with its page: when that is reloaded or closed, when it crashes, or when the
+ * browser needs its memory. Its workers and what it has measured were stored until then, so the
+ * next page offers to continue it.
  */
 
 /** The run that the page offers to continue. */
-export const useInterrupted = create<{ interrupted: InterruptedRun | null }>()(() => ({ interrupted: null }))
+export const useInterrupted = create<{ interrupted: InterruptedRun | null }>()(() => ({
+  interrupted: null,
+}))
 
 /** What nobody has continued after this time is deleted. The run stays in the list of runs. */
 const RETENTION_MS = 30 * 24 * 3_600_000
@@ -20,21 +23,35 @@ const QUIET_MS = 60_000
 /** Only this many interrupted runs can continue, because each may take hundreds of megabytes. */
 const MAX_INTERRUPTED_RUNS = 3
 
-/** Looks for interrupted runs now, after a failure here, and when the user returns to this tab, because another one may have continued them. */
+/**
+ * Looks for interrupted runs now, after a failure here, and when the user returns to this tab,
+ * because another one may have continued them.
+ */
 export function watchInterrupted(): void {
-  const refresh = () => void findInterrupted().catch(() => useInterrupted.setState({ interrupted: null }))
-  useLab.subscribe(({ run }, before) => run !== before.run && run?.simulation && run.phase === 'failed' && refresh())
+  const refresh = () =>
+    void findInterrupted().catch(() => useInterrupted.setState({ interrupted: null }))
+  useLab.subscribe(
+    ({ run }, before) =>
+      run !== before.run && run?.simulation && run.phase === 'failed' && refresh(),
+  )
   document.addEventListener('visibilitychange', () => !document.hidden && refresh())
   refresh()
 }
 
-/** Offers the newest interrupted run, and deletes what is not needed to continue any. Rejects if the browser stores nothing. */
+/**
+ * Offers the newest interrupted run, and deletes what is not needed to continue any. Rejects if the
+ * browser stores nothing.
+ */
 export async function findInterrupted(): Promise<void> {
   const store = await openCheckpointStore()
   const files = await store.list()
   const stored = [...new Set(files.map(({ run }) => run))]
   const hasLocks = (await usableLocks()) !== null
-  const idle = await Promise.all(stored.map((run) => (hasLocks ? isIdle(run) : seemsIdle(files.find((file) => file.run === run)))))
+  const idle = await Promise.all(
+    stored.map((run) =>
+      hasLocks ? isIdle(run) : seemsIdle(files.find((file) => file.run === run)),
+    ),
+  )
   await refreshStoredRuns()
   const { runs } = useKeptRuns.getState()
   const found: InterruptedRun[] = []
@@ -44,26 +61,44 @@ export async function findInterrupted(): Promise<void> {
     if (shown?.id === id && shown.phase !== 'failed' && shown.phase !== 'replay') continue
     const run = runs?.find((run) => run.id === id)
     const complete = files.filter((file) => file.run === id && file.complete)
-    // The metrics are stored a moment after the workers, so they may lack the steps before the newest file.
+    // The metrics are stored a moment after the workers, so they may lack the steps before the
+    // newest file.
     const file = complete.find(({ step }) => run && step <= run.figures.steps) ?? complete[0]
-    if (run && run.end !== 'finished' && file && !isOld(file.storedAtMs) && found.length < MAX_INTERRUPTED_RUNS)
+    if (
+      run &&
+      run.end !== 'finished' &&
+      file &&
+      !isOld(file.storedAtMs) &&
+      found.length < MAX_INTERRUPTED_RUNS
+    )
       found.push({ run, step: file.step })
     else await store.forget(id)
   }
   useInterrupted.setState({ interrupted: found[0] ?? null })
 }
 
-/** Nothing was stored before the lab existed. A device that says so had a wrong clock, as tablets have until the network tells them the time. */
-const isOld = (storedAtMs: number) => storedAtMs > Date.UTC(2026, 0) && Date.now() - storedAtMs > RETENTION_MS
+/**
+ * Nothing was stored before the lab existed. A device that says so had a wrong clock, as tablets
+ * have until the network tells them the time.
+ */
+const isOld = (storedAtMs: number) =>
+  storedAtMs > Date.UTC(2026, 0) && Date.now() - storedAtMs > RETENTION_MS
 
-/** Without locks, nobody knows whether another tab still trains a run. One that does stores it every few seconds. */
+/**
+ * Without locks, nobody knows whether another tab still trains a run. One that does stores it every
+ * few seconds.
+ */
 function seemsIdle(newest: StoredFile | undefined): boolean {
   const [visit] = performance.getEntriesByType('navigation') as PerformanceNavigationTiming[]
   return visit?.type === 'reload' || Date.now() - (newest?.storedAtMs ?? 0) > QUIET_MS
 }
 
-/** Deletes what is stored of a run, so that it cannot continue. Rejects if the browser stores nothing. */
-export const forgetStored = async (run: string): Promise<void> => (await openCheckpointStore()).forget(run)
+/**
+ * Deletes what is stored of a run, so that it cannot continue. Rejects if the browser stores
+ * nothing.
+ */
+export const forgetStored = async (run: string): Promise<void> =>
+  (await openCheckpointStore()).forget(run)
 
 /** Gives up the run that the page offers to continue, and offers the next one. */
 export async function discardInterrupted({ run }: InterruptedRun): Promise<void> {
@@ -74,6 +109,7 @@ export async function discardInterrupted({ run }: InterruptedRun): Promise<void>
 /** The metrics up to a step. */
 export function truncateMetrics(metrics: MetricsStore, step: number): MetricsStore {
   const part = new MetricsStore()
-  for (const event of metrics.events()) if (event.type !== 'finished' && (!('step' in event) || event.step <= step)) part.add(event)
+  for (const event of metrics.events())
+    if (event.type !== 'finished' && (!('step' in event) || event.step <= step)) part.add(event)
   return part
 }

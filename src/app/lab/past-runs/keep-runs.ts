@@ -12,8 +12,9 @@ let lastWrite: Promise<void> = Promise.resolve()
 export const waitUntilRunsStored = (): Promise<void> => lastWrite
 
 /**
- * Stores every run of this page when it ends, and again if metrics of other tabs or texts of its models arrive later. A simulated run is also stored
- * while it trains, whenever its workers are, because it ends with the page. Returns a function that stops it.
+ * Stores every run of this page when it ends, and again if metrics of other tabs or texts of its
+ * models arrive later. A simulated run is also stored while it trains, whenever its workers are,
+ * because it ends with the page. Returns a function that stops it.
  */
 export function storeRunsAutomatically(): () => void {
   void refreshStoredRuns()
@@ -26,10 +27,17 @@ export function storeRunsAutomatically(): () => void {
     const active: boolean = isActive(run)
     if (active && run.simulation?.storedStep === undefined) return
     const insight = findInsight(run.id)
-    const version = JSON.stringify([run.id, active ? run.simulation?.storedStep : [metrics.takenCount, insight?.texts?.length]])
+    const version = JSON.stringify([
+      run.id,
+      active ? run.simulation?.storedStep : [metrics.takenCount, insight?.texts?.length],
+    ])
     if (version === storedVersion) return
     storedVersion = version
-    const parts: Parameters<typeof storeRun> = [keptRunOf(run, metrics, room, Date.now()), metrics, insight]
+    const parts: Parameters<typeof storeRun> = [
+      keptRunOf(run, metrics, room, Date.now()),
+      metrics,
+      insight,
+    ]
     if (!active) unstoredRun = parts
     lastWrite = lastWrite
       .then(() => storeRun(...parts))
@@ -37,7 +45,8 @@ export function storeRunsAutomatically(): () => void {
       .then(() => {
         if (unstoredRun === parts) unstoredRun = null
       })
-    // A question in the middle of a run would only disturb. The next run does not wait for its answer.
+    // A question in the middle of a run would only disturb. The next run does not wait for its
+    // answer.
     if (!active) lastWrite.then(askToKeep).catch(() => {})
   }
   const leave = () => {

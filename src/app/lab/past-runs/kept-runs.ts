@@ -51,10 +51,16 @@ function getArchive(): Promise<RunArchive> {
   return opened
 }
 
-/** Runs that could not be stored. A run under way is stored again and again, but its user needs to hear of this only once. */
+/**
+ * Runs that could not be stored. A run under way is stored again and again, but its user needs to
+ * hear of this only once.
+ */
 const refused = new Set<string>()
 
-async function warnNotStored({ id, name, packedBytes }: KeptRun & { packedBytes?: number }, error: unknown): Promise<void> {
+async function warnNotStored(
+  { id, name, packedBytes }: KeptRun & { packedBytes?: number },
+  error: unknown,
+): Promise<void> {
   if (refused.has(id)) return
   refused.add(id)
   addToLog('warning', pastRunTexts.keptRuns.notKept(name, await storageProblem(error, packedBytes)))
@@ -63,7 +69,8 @@ async function warnNotStored({ id, name, packedBytes }: KeptRun & { packedBytes?
 /** Reads the list again, because other tabs of this browser add to it as well. */
 export async function refreshStoredRuns(): Promise<void> {
   const { list } = await getArchive()
-  // Simulated runs are stored while they train, but until they end, they have no place in this list.
+  // Simulated runs are stored while they train, but until they end, they have no place in this
+  // list.
   const isUnderWay = await runsUnderWay()
   useKeptRuns.setState({ runs: (await list()).filter(({ id }) => !isUnderWay(id)) })
 }
@@ -75,10 +82,14 @@ export async function loadStoredRuns(): Promise<readonly ArchivedRun[]> {
 }
 
 /**
- * Stores a run, or updates it with metrics that arrived later. A name that the user has given it stays. Runs beyond the archive's limits are deleted,
- * which is logged.
+ * Stores a run, or updates it with metrics that arrived later. A name that the user has given it
+ * stays. Runs beyond the archive's limits are deleted, which is logged.
  */
-export async function storeRun(run: KeptRun, metrics: MetricsStore, insight: RecordedInsight | null): Promise<void> {
+export async function storeRun(
+  run: KeptRun,
+  metrics: MetricsStore,
+  insight: RecordedInsight | null,
+): Promise<void> {
   try {
     const file = await packMetrics(headerOf(run), metrics)
     const { list, put, remove } = await getArchive()
@@ -86,21 +97,29 @@ export async function storeRun(run: KeptRun, metrics: MetricsStore, insight: Rec
     await put(updatedRun(run, before), { metrics: file, insight })
     const dropped = beyondLimits(await list())
     for (const { id } of dropped) await remove(id)
-    if (dropped.length > 0) addToLog('warning', pastRunTexts.keptRuns.dropped(dropped.map(({ name }) => name)))
+    if (dropped.length > 0)
+      addToLog('warning', pastRunTexts.keptRuns.dropped(dropped.map(({ name }) => name)))
   } catch (error) {
     void warnNotStored(run, error)
   }
   await refreshStoredRuns()
 }
 
-/** The metrics of a stored run, and the predictions that its page showed. Rejects with a message for the user. */
-export async function loadRecording(run: ArchivedRun, watch?: Watch): Promise<{ metrics: MetricsStore; insight: RecordedInsight | null }> {
+/**
+ * The metrics of a stored run, and the predictions that its page showed. Rejects with a message for
+ * the user.
+ */
+export async function loadRecording(
+  run: ArchivedRun,
+  watch?: Watch,
+): Promise<{ metrics: MetricsStore; insight: RecordedInsight | null }> {
   const { metrics, insight } = await loadRunFiles(run)
   return { metrics: (await readMetrics(new Blob([metrics]), watch)).metrics, insight }
 }
 
 /** The predictions that the page of a stored run showed. Rejects with a message for the user. */
-export const loadInsight = async (run: ArchivedRun): Promise<RecordedInsight | null> => (await loadRunFiles(run)).insight
+export const loadInsight = async (run: ArchivedRun): Promise<RecordedInsight | null> =>
+  (await loadRunFiles(run)).insight
 
 async function loadRunFiles({ id, name }: ArchivedRun): Promise<RunFiles> {
   const files = await (await getArchive()).files(id)
@@ -109,10 +128,12 @@ async function loadRunFiles({ id, name }: ArchivedRun): Promise<RunFiles> {
 }
 
 /** The metrics of a stored run. Rejects with a message for the user. */
-export const loadMetrics = async (run: ArchivedRun): Promise<MetricsStore> => (await loadRecording(run)).metrics
+export const loadMetrics = async (run: ArchivedRun): Promise<MetricsStore> =>
+  (await loadRecording(run)).metrics
 
 /** The same with only the last of its steps, which is far quicker. */
-export const loadResults = async (run: ArchivedRun): Promise<MetricsStore> => unpackResults((await loadRunFiles(run)).metrics)
+export const loadResults = async (run: ArchivedRun): Promise<MetricsStore> =>
+  unpackResults((await loadRunFiles(run)).metrics)
 
 export async function renameRun(id: string, name: string): Promise<void> {
   await (await getArchive()).rename(id, name)

@@ -7,8 +7,9 @@ import { type RunArchive, readRun } from '../../record/past-runs/archive.ts'
 import { headerOf, type KeptRun, updatedRun } from '../../record/past-runs/kept-run.ts'
 
 /*
- * On a busy machine, a run that has ended takes a while to reach the archive. A page that closes meanwhile leaves it to the next one, in `localStorage`:
- * IndexedDB often drops what a closing page has just written.
+ * On a busy machine, a run that has ended takes a while to reach the archive. A page that closes
+ * meanwhile leaves it to the next one, in `localStorage`: IndexedDB often drops what a closing page
+ * has just written.
  */
 
 const LEFT_KEY = 'tabswarm-left-run'
@@ -19,7 +20,13 @@ const MAX_EVENTS = 50_000
 export function stashRun(run: KeptRun, metrics: MetricsStore): void {
   if (metrics.eventCount > MAX_EVENTS) return
   const file = gzipSync(strToU8(metricLines(headerOf(run), metrics.events())), { level: 1 })
-  browserStorage.setItem(LEFT_KEY, JSON.stringify({ run: { ...run, config: storedConfig(run.config) }, file: strFromU8(file, true) }))
+  browserStorage.setItem(
+    LEFT_KEY,
+    JSON.stringify({
+      run: { ...run, config: storedConfig(run.config) },
+      file: strFromU8(file, true),
+    }),
+  )
 }
 
 /** Puts the run that the last page has left into the archive, unless it got there after all. */
@@ -32,6 +39,9 @@ export async function archiveStashedRun({ list, put }: RunArchive): Promise<void
   if (!readable) return
   const before = (await list()).find(({ id }) => id === readable.id)
   if (!before || before.endedAtMs < readable.endedAtMs)
-    await put(updatedRun(readable, before), { metrics: new Uint8Array(strToU8(file, true)), insight: null })
+    await put(updatedRun(readable, before), {
+      metrics: new Uint8Array(strToU8(file, true)),
+      insight: null,
+    })
   browserStorage.removeItem(LEFT_KEY)
 }

@@ -25,7 +25,11 @@ beforeEach(() => useLab.setState({ ...useLab.getInitialState(), ...own }))
 
 it('shows the whole run, and gives back what was on screen before, also after a second recording', () => {
   openReplay(kept('one'), recorded, null)
-  expect(useLab.getState()).toMatchObject({ run: { id: 'one', phase: 'replay', shards: [[3]] }, metrics: recorded, view: 'charts' })
+  expect(useLab.getState()).toMatchObject({
+    run: { id: 'one', phase: 'replay', shards: [[3]] },
+    metrics: recorded,
+    view: 'charts',
+  })
   openReplay(kept('two'), recorded, null)
   expect(useLab.getState().run?.id).toBe('two')
   leaveReplay()
@@ -45,7 +49,10 @@ it('winds the metrics, tells the charts each time, and stays within the recordin
   expect(useLab.getState().replay?.seconds).toBe(2)
   expect(recorded.eventCount).toBe(5)
   seekReplay(1)
-  expect(useLab.getState().replay?.cursor.recording.whole.maxStep, 'what is compared with other runs').toBe(4)
+  expect(
+    useLab.getState().replay?.cursor.recording.whole.maxStep,
+    'what is compared with other runs',
+  ).toBe(4)
 })
 
 it('plays from the beginning when it is at its end, and stops there', () => {
@@ -68,6 +75,8 @@ it('is watched from the beginning, as fast as it takes to see the end soon', () 
 
 it('leaves a run alone that is under way', () => {
   useLab.setState({ run: runOf('own', 'running') })
-  expect(() => openReplay(kept('one'), recorded, null)).toThrow('Stop it before you open a recording')
+  expect(() => openReplay(kept('one'), recorded, null)).toThrow(
+    'Stop it before you open a recording',
+  )
   expect(useLab.getState()).toMatchObject({ run: { id: 'own' }, replay: null })
 })

@@ -8,10 +8,16 @@ import { pastRunTexts } from './texts.ts'
 
 /**
  * Shows a recording at its end, as the finished run looked.
- * @param greeting what visitors see first: the example, or a run of theirs. Nobody has asked for it.
+ * @param greeting what visitors see first: the example, or a run of theirs. Nobody has asked for
+ * it.
  * @throws Error during a run
  */
-export function openReplay(kept: KeptRun, metrics: MetricsStore, insight: RecordedInsight | null, greeting?: 'example' | 'own run'): void {
+export function openReplay(
+  kept: KeptRun,
+  metrics: MetricsStore,
+  insight: RecordedInsight | null,
+  greeting?: 'example' | 'own run',
+): void {
   const { run, metrics: shown, replay, metricsVersion, screen } = useLab.getState()
   if (isActive(run)) throw new Error(pastRunTexts.replay.busy)
   const cursor = new ReplayCursor(new Recording(metrics))
@@ -39,19 +45,25 @@ export function openReplay(kept: KeptRun, metrics: MetricsStore, insight: Record
 const PLAYED_WITHIN_SECONDS = 30
 
 /**
- * Opens a recording and plays it from its beginning. For people who want less motion, it stands still at its end instead. @throws Error during a run
+ * Opens a recording and plays it from its beginning. For people who want less motion, it stands
+ * still at its end instead.
+ * @throws Error during a run
  */
 export function watchReplay(...recording: Parameters<typeof openReplay>): void {
   openReplay(...recording)
   if (globalThis.matchMedia?.('(prefers-reduced-motion: reduce)').matches) return
   const duration = useLab.getState().replay?.cursor.recording.duration ?? 0
-  setReplaySpeed(speeds.find((speed) => duration / speed <= PLAYED_WITHIN_SECONDS) ?? speeds[speeds.length - 1])
+  setReplaySpeed(
+    speeds.find((speed) => duration / speed <= PLAYED_WITHIN_SECONDS) ?? speeds[speeds.length - 1],
+  )
   playReplay(true)
 }
 
 /** Closes the recording, and restores what was on screen before. */
 export function leaveReplay(): void {
-  useLab.setState(({ replay, metricsVersion }) => (replay ? { ...replay.before, replay: null, metricsVersion: metricsVersion + 1 } : {}))
+  useLab.setState(({ replay, metricsVersion }) =>
+    replay ? { ...replay.before, replay: null, metricsVersion: metricsVersion + 1 } : {},
+  )
 }
 
 /** Moves to a time in the recording. Playback stops at its end. */
@@ -63,7 +75,11 @@ export function seekReplay(seconds: number): void {
     const clampedSeconds = Math.min(duration, Math.max(0, seconds))
     cursor.seek(clampedSeconds)
     const playing = replay.playing && clampedSeconds < duration
-    return { metrics: cursor.metrics, metricsVersion: metricsVersion + 1, replay: { ...replay, seconds: clampedSeconds, playing } }
+    return {
+      metrics: cursor.metrics,
+      metricsVersion: metricsVersion + 1,
+      replay: { ...replay, seconds: clampedSeconds, playing },
+    }
   })
 }
 

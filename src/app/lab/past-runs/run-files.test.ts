@@ -42,24 +42,36 @@ it('leaves everything as it was when that is canceled, when another file is open
   const broken = importRun(recording('broken', '{"type":"step"}\n'))
   await Promise.all([overtaken, broken])
   expect(onScreen()).toBeUndefined()
-  expect(kept()).not.toEqual(expect.arrayContaining([expect.stringMatching(/canceled|overtaken|broken/)]))
+  expect(kept()).not.toEqual(
+    expect.arrayContaining([expect.stringMatching(/canceled|overtaken|broken/)]),
+  )
   expect(useLab.getState().notice?.text).toMatch(/^broken\.jsonl: line 2003: rank: got nothing; /)
   expect(useLab.getState().log.filter(({ level }) => level === 'error')).toHaveLength(1)
 })
 
 it('says of another kind of file what to choose instead', async () => {
   await importRun(new File([new Uint8Array([0x89, 0x50, 0x4e, 0x47, 0x0d, 0x0a])], 'rock1.png'))
-  expect(useLab.getState().notice?.text).toBe('rock1.png is not a recorded run. Choose a metrics.jsonl file.')
+  expect(useLab.getState().notice?.text).toBe(
+    'rock1.png is not a recorded run. Choose a metrics.jsonl file.',
+  )
 })
 
 it('takes the settings of a run from its config.json and its summary.json, and nothing from other files', () => {
-  const config = storedConfig(parseRunConfig({ workers: 3, alpha: 0.2, algorithm: { id: 'gt-dsum' } }))
+  const config = storedConfig(
+    parseRunConfig({ workers: 3, alpha: 0.2, algorithm: { id: 'gt-dsum' } }),
+  )
   for (const json of [config, { schema: 'tabswarm/summary/1', config }]) {
     useLab.setState({ draft: {}, simulated: false })
     expect(openSettings('run.json', json)).toBe(true)
-    expect(useLab.getState()).toMatchObject({ simulated: true, draft: { workers: '3', alpha: '0.2', 'algorithm.id': 'gt-dsum' } })
+    expect(useLab.getState()).toMatchObject({
+      simulated: true,
+      draft: { workers: '3', alpha: '0.2', 'algorithm.id': 'gt-dsum' },
+    })
   }
-  for (const json of [null, [], 'text', { id: 'a-lesson', steps: [] }]) expect(openSettings('other.json', json)).toBe(false)
-  expect(() => openSettings('summary.json', { schema: 'tabswarm/sweep/1' })).toThrow('results of a sweep')
+  for (const json of [null, [], 'text', { id: 'a-lesson', steps: [] }])
+    expect(openSettings('other.json', json)).toBe(false)
+  expect(() => openSettings('summary.json', { schema: 'tabswarm/sweep/1' })).toThrow(
+    'results of a sweep',
+  )
   expect(() => openSettings('config.json', { dataset: 'cifar11' })).toThrow(/dataset.*cifar11/)
 })

@@ -6,7 +6,15 @@ import {
   type SimulatedWorkerState,
   writeCheckpoint,
 } from '../../../cluster/index.ts'
-import { chosenOf, countedIn, isComplete, messageOf, readPastConfig, resolveStored, textsOf } from '../../../engine/index.ts'
+import {
+  chosenOf,
+  countedIn,
+  isComplete,
+  messageOf,
+  readPastConfig,
+  resolveStored,
+  textsOf,
+} from '../../../engine/index.ts'
 import { draftFor } from '../../../library/index.ts'
 import { download, fileNameOf } from '../../base/download.ts'
 import { MetricsStore } from '../../record/metrics/metrics-store.ts'
@@ -21,7 +29,10 @@ import { pastRunTexts } from './texts.ts'
 
 export const isCheckpoint = ({ name }: File) => /\.npz$/i.test(name)
 
-/** Downloads the run on screen, with its workers, settings and metrics, as a file from which it can continue. */
+/**
+ * Downloads the run on screen, with its workers, settings and metrics, as a file from which it can
+ * continue.
+ */
 export async function downloadRun(workers: SimulatedWorkerState[]): Promise<void> {
   const { run, metrics, room } = useLab.getState()
   if (!run) return
@@ -35,28 +46,39 @@ export async function downloadRun(workers: SimulatedWorkerState[]): Promise<void
     events: [...metrics.notes, ...metrics.lastEvents()],
     metrics: packed,
   })
-  download(`${fileNameOf(runTitle(config), Date.now())} ${countedIn(config)} ${metrics.maxStep}.npz`, new Blob(pieces))
+  download(
+    `${fileNameOf(runTitle(config), Date.now())} ${countedIn(config)} ${metrics.maxStep}.npz`,
+    new Blob(pieces),
+  )
 }
 
 /**
- * Reads such a file, or the one that the command line saves in a run's folder, which contains only its latest metrics. Rejects with a message for the
- * user.
+ * Reads such a file, or the one that the command line saves in a run's folder, which contains only
+ * its latest metrics. Rejects with a message for the user.
  */
-export async function readRunFile(file: File): Promise<{ saved: Checkpoint; metrics: MetricsStore }> {
+export async function readRunFile(
+  file: File,
+): Promise<{ saved: Checkpoint; metrics: MetricsStore }> {
   try {
     const saved = await readCheckpoint(file)
-    if (typeof saved.metrics !== 'number') return { saved, metrics: (await readMetrics(new Blob([saved.metrics]))).metrics }
+    if (typeof saved.metrics !== 'number')
+      return { saved, metrics: (await readMetrics(new Blob([saved.metrics]))).metrics }
     const metrics = new MetricsStore()
     for (const event of saved.events) metrics.add(event)
     return { saved, metrics }
   } catch (error) {
-    throw error instanceof CheckpointError ? new CheckpointError(`${file.name} ${error.message}`) : error
+    throw error instanceof CheckpointError
+      ? new CheckpointError(`${file.name} ${error.message}`)
+      : error
   }
 }
 
 export const isMetricsFile = ({ name }: File) => /\.jsonl(\.gz)?$/i.test(name)
 
-/** Stores the run of a metrics file, unless it is stored already, and shows it as a recording. Errors are logged for the user. */
+/**
+ * Stores the run of a metrics file, unless it is stored already, and shows it as a recording.
+ * Errors are logged for the user.
+ */
 export async function importRun(file: File): Promise<void> {
   try {
     const read = await showOpening(file.name, (watch) => readMetrics(file, watch))
@@ -89,8 +111,10 @@ export async function importRun(file: File): Promise<void> {
  * @throws ConfigError for settings that cannot be read; Error for the results of a sweep
  */
 export function openSettings(name: string, json: unknown): boolean {
-  const file: { schema?: unknown; config?: unknown } = typeof json === 'object' && json !== null ? json : {}
-  if (String(file.schema).startsWith('tabswarm/sweep')) throw new Error(pastRunTexts.keptRuns.isSweep)
+  const file: { schema?: unknown; config?: unknown } =
+    typeof json === 'object' && json !== null ? json : {}
+  if (String(file.schema).startsWith('tabswarm/sweep'))
+    throw new Error(pastRunTexts.keptRuns.isSweep)
   const isSummary = String(file.schema).startsWith('tabswarm/summary/')
   const isConfig = ['dataset', 'algorithm', 'recipe'].some((key) => key in file)
   if (!isSummary && !isConfig) return false

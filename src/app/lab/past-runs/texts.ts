@@ -9,23 +9,34 @@ export const pastRunTexts = {
     sweep: 'Results of a sweep',
     importHint:
       'Opens a file from “Save checkpoint” to continue that run, a metrics.jsonl file to replay it, a config.json or summary.json for its settings, a lesson, a record, or what a student has handed in. You can also drop the file onto the page',
-    tookSettings: (file: string) => `The settings of ${file} are in the form. Start repeats that run; its metrics.jsonl has the curves.`,
+    tookSettings: (file: string) =>
+      `The settings of ${file} are in the form. Start repeats that run; its metrics.jsonl has the curves.`,
     isSweep: 'these are the results of a sweep. Open them under Runs, “Results of a sweep”',
     loading: 'Reading the list…',
     opening: (name: string) => `Opening ${name}…`,
     cancel: 'Cancel',
     empty: 'No runs yet. Every run that ends on this page is kept here.',
-    refused: (why: string) => `Runs are lost when you close this page; export those you want to keep. They cannot be stored: ${why}.`,
+    refused: (why: string) =>
+      `Runs are lost when you close this page; export those you want to keep. They cannot be stored: ${why}.`,
     forgotten:
       'This browser may delete these runs after seven days without a visit to this page. Export those that you want to keep for longer.',
-    columns: { name: 'Name', when: 'Ended', workers: 'Workers', accuracy: 'Accuracy', sent: 'MB sent per worker', actions: 'Actions' },
-    accuracyHint: 'Accuracy of the averaged model at the last evaluation; for text, how many bits a character it is wrong by',
+    columns: {
+      name: 'Name',
+      when: 'Ended',
+      workers: 'Workers',
+      accuracy: 'Accuracy',
+      sent: 'MB sent per worker',
+      actions: 'Actions',
+    },
+    accuracyHint:
+      'Accuracy of the averaged model at the last evaluation; for text, how many bits a character it is wrong by',
     sentHint: 'Sent by each worker, on average',
     nameOf: (name: string) => `Name of “${name}”`,
     replay: (name: string) => `Replay “${name}”`,
     compare: (name: string) => `Show the lines of “${name}” in the charts`,
     onScreen: (name: string) => `“${name}” is on screen`,
-    notEvaluated: (name: string) => `“${name}” was never evaluated, so there is nothing to compare.`,
+    notEvaluated: (name: string) =>
+      `“${name}” was never evaluated, so there is nothing to compare.`,
     export: (name: string) => `Export “${name}”`,
     delete: (name: string) => `Delete “${name}”`,
     deleted: (name: string) => `Deleted “${name}”.`,
@@ -34,26 +45,31 @@ export const pastRunTexts = {
     more: (count: number) => `Show older runs (${count})`,
     dropped: (names: string[]) =>
       `To make room, the oldest runs were deleted: ${names.map((name) => `“${name}”`).join(', ')}. Export runs that you want to keep.`,
-    notKept: (name: string, why: string) => `“${name}” could not be stored in this browser: ${why}. Export it to keep it.`,
+    notKept: (name: string, why: string) =>
+      `“${name}” could not be stored in this browser: ${why}. Export it to keep it.`,
     gone: (name: string) => `Another tab has deleted the metrics of “${name}”.`,
     imported: (name: string) => `Opened “${name}” and added it to the runs in this browser.`,
-    cutOff: (file: string) => `The last line of ${file} is incomplete and was skipped. The program that wrote it was probably interrupted.`,
+    cutOff: (file: string) =>
+      `The last line of ${file} is incomplete and was skipped. The program that wrote it was probably interrupted.`,
     notMetrics: (file: string) => `${file} is not a recorded run. Choose a metrics.jsonl file.`,
     notImported: (file: string, why: string) => `${file}: ${why}`,
   },
   checkpoint: {
     save: 'Save checkpoint (.npz)',
-    unsaveable: 'You can save a run while it is in progress, if you are the host or if the workers are simulated in this tab',
+    unsaveable:
+      'You can save a run while it is in progress, if you are the host or if the workers are simulated in this tab',
     opened: (file: string, at: string) => `Continuing ${file} after ${at}.`,
   },
   /** a simulated run that ended with its page */
   interrupted: {
     title: 'Interrupted run',
-    text: (name: string, at: string, steps: number) => `“${name}” was interrupted. Continue from ${at} of ${formatCount(steps)}?`,
+    text: (name: string, at: string, steps: number) =>
+      `“${name}” was interrupted. Continue from ${at} of ${formatCount(steps)}?`,
     continue: 'Continue',
     discard: 'Discard',
     discardHint: 'The run cannot continue then. What it has measured stays in the “Runs” view',
-    discarded: (name: string) => `“${name}” will not continue. What it has measured is in the “Runs” view.`,
+    discarded: (name: string) =>
+      `“${name}” will not continue. What it has measured is in the “Runs” view.`,
     elsewhere: 'Another tab has already continued this run.',
     dataMissing: (things: string, before: number, now: number) =>
       `This run learned from ${formatCount(before)} ${things === 'passages' ? 'passages of text' : things} of your own, and this tab has ${formatCount(now)}. Bring back the same ones to continue it.`,
@@ -69,7 +85,8 @@ export const pastRunTexts = {
     leave: 'Hide example',
   },
   replay: {
-    sentence: 'This is a recording; nothing is being trained. Use the slider above the charts to move through it.',
+    sentence:
+      'This is a recording; nothing is being trained. Use the slider above the charts to move through it.',
     title: 'Recording',
     slider: 'Position in the recording',
     place: (at: string, whole: string, step: string) => `${at} of ${whole}, ${step}`,
@@ -83,6 +100,7 @@ export const pastRunTexts = {
     leave: 'Leave recording',
     busy: 'A run is in progress. Stop it before you open a recording.',
     notYet: 'Not yet at this point of the recording',
-    simulationNote: 'The workers in this recording were simulated. Bytes were counted as if they had been sent.',
+    simulationNote:
+      'The workers in this recording were simulated. Bytes were counted as if they had been sent.',
   },
 } as const

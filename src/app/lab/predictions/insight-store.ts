@@ -1,42 +1,69 @@
 import { create } from 'zustand'
 import { modelOfRun } from '../../../cluster/index.ts'
-import { computePrivacyBudget, type Insight, isPersonalized, type LearningClients, type TrainedModel } from '../../../engine/index.ts'
+import {
+  computePrivacyBudget,
+  type Insight,
+  isPersonalized,
+  type LearningClients,
+  type TrainedModel,
+} from '../../../engine/index.ts'
 import { fileNameOf } from '../../base/download.ts'
 import type { ShownRun } from '../../base/state.ts'
 import { runTitle } from '../../record/past-runs/kept-run.ts'
-import { noInsight, type RecordedInsight, type TextSample, withInsight, withText } from '../../record/predictions/recorded-insight.ts'
+import {
+  noInsight,
+  type RecordedInsight,
+  type TextSample,
+  withInsight,
+  withText,
+} from '../../record/predictions/recorded-insight.ts'
 import { useLab } from '../store.ts'
 
-/** What this tab's training worker has shown of its last run: its own worker's insight, or that of all workers that it simulates. */
+/**
+ * What this tab's training worker has shown of its last run: its own worker's insight, or that of
+ * all workers that it simulates.
+ */
 interface InsightState {
   run: string | null
   insight: RecordedInsight
   /** the models of the last evaluation, by rank; they are not recorded */
   models: ReadonlyMap<number, ShownModels>
-  /** how far the clients of a long round have come, by the rank of the worker that simulates them */
+  /**
+   * how far the clients of a long round have come, by the rank of the worker that simulates them
+   */
   clients: ReadonlyMap<number, LearningClients>
 }
 
 /** A worker's own model and the averaged one. */
 export type ShownModels = Extract<Insight, { type: 'models' }>
 
-export const useInsight = create<InsightState>()(() => ({ run: null, insight: noInsight, models: new Map(), clients: new Map() }))
+export const useInsight = create<InsightState>()(() => ({
+  run: null,
+  insight: noInsight,
+  models: new Map(),
+  clients: new Map(),
+}))
 
 /** Adds insight into a run. Insight into another run replaces everything from before. */
 export function addInsight(run: string, insight: Insight): void {
   // Otherwise the page would say during a long round that there is no news.
   if (insight.type === 'clients') useLab.setState({ lastNewsMs: Date.now() })
   useInsight.setState((last) => {
-    const before: InsightState = last.run === run ? last : { run, insight: noInsight, models: new Map(), clients: new Map() }
-    if (insight.type === 'models') return { ...before, models: new Map(before.models).set(insight.rank, insight) }
-    if (insight.type === 'clients') return { ...before, clients: new Map(before.clients).set(insight.rank, insight) }
+    const before: InsightState =
+      last.run === run ? last : { run, insight: noInsight, models: new Map(), clients: new Map() }
+    if (insight.type === 'models')
+      return { ...before, models: new Map(before.models).set(insight.rank, insight) }
+    if (insight.type === 'clients')
+      return { ...before, clients: new Map(before.clients).set(insight.rank, insight) }
     return { ...before, insight: withInsight(before.insight, insight) }
   })
 }
 
 /** Adds what the models of a run have written, unless another run has begun. */
 export function addText(run: string, sample: TextSample): void {
-  useInsight.setState((last) => (last.run === run ? { insight: withText(last.insight, sample) } : {}))
+  useInsight.setState((last) =>
+    last.run === run ? { insight: withText(last.insight, sample) } : {},
+  )
 }
 
 /** Weights that differ by less than this count as equal. */
@@ -59,19 +86,43 @@ interface OnePicture {
 }
 
 /** Splits images and labels into single pictures. The key is the picture's position. */
-export function splitImages({ images, labels }: { images: Uint8Array; labels: Uint8Array }): OnePicture[] {
+export function splitImages({
+  images,
+  labels,
+}: {
+  images: Uint8Array
+  labels: Uint8Array
+}): OnePicture[] {
   const size = images.length / labels.length
-  return Array.from(labels, (label, i) => ({ key: `picture ${i}`, bytes: images.subarray(i * size, (i + 1) * size), label }))
+  return Array.from(labels, (label, i) => ({
+    key: `picture ${i}`,
+    bytes: images.subarray(i * size, (i + 1) * size),
+    label,
+  }))
 }
 
 /** A model of the run on screen, with the privacy budget that its metrics show. */
-export const buildShownModel = ({ config, simulation }: ShownRun, weights: Float32Array): TrainedModel =>
-  modelOfRun(config, weights, computePrivacyBudget(config, simulation !== null, useLab.getState().metrics.lastEvents()))
+export const buildShownModel = (
+  { config, simulation }: ShownRun,
+  weights: Float32Array,
+): TrainedModel =>
+  modelOfRun(
+    config,
+    weights,
+    computePrivacyBudget(config, simulation !== null, useLab.getState().metrics.lastEvents()),
+  )
 
-/** Returns everyone's model of a run's last evaluation, or with personalization a worker's own, and a name for its files. Null if this page does not have it. */
-export function useTrained(run: ShownRun | null): { trained: TrainedModel; name: string; rank: number } | null {
+/**
+ * Returns everyone's model of a run's last evaluation, or with personalization a worker's own, and
+ * a name for its files. Null if this page does not have it.
+ */
+export function useTrained(
+  run: ShownRun | null,
+): { trained: TrainedModel; name: string; rank: number } | null {
   // All workers have the same mean.
-  const model = useInsight((shown) => (run && shown.run === run.id ? shown.models.values().next().value : undefined))
+  const model = useInsight((shown) =>
+    run && shown.run === run.id ? shown.models.values().next().value : undefined,
+  )
   return run && model
     ? {
         trained: buildShownModel(run, isPersonalized(run.config) ? model.own : model.averaged),

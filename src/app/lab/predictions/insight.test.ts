@@ -28,7 +28,8 @@ const predictions = (rank: number, step: number, confusion = Uint32Array.of(3, 0
     strip: { classes: Uint8Array.of(rank, 1), probabilities: Float32Array.of(0.5, 0.25) },
     averagedStrip: { classes: Uint8Array.of(1, 0), probabilities: Float32Array.of(0.125, 1) },
   }) satisfies KeptInsight
-const said = (insight: RecordedInsight, rank: number, step: number) => saidAt(insight, rank, step)?.step
+const said = (insight: RecordedInsight, rank: number, step: number) =>
+  saidAt(insight, rank, step)?.step
 const recorded = (insights: KeptInsight[], maxBytes?: number) =>
   insights.reduce((insight, next) => withInsight(insight, next, maxBytes), noInsight)
 
@@ -40,7 +41,12 @@ describe('what a training worker shows', () => {
     for (const insight of original) addInsight('a', insight)
     const insight = findInsight('a') ?? noInsight
     expect([...insight.pictures.keys()]).toEqual([0])
-    expect([said(insight, 0, 9), said(insight, 0, 99), said(insight, 1, 19), said(insight, 1, 20)]).toEqual([undefined, 10, 10, 20])
+    expect([
+      said(insight, 0, 9),
+      said(insight, 0, 99),
+      said(insight, 1, 19),
+      said(insight, 1, 20),
+    ]).toEqual([undefined, 10, 10, 20])
     for (const { type: _, rank, step, ...all } of original) {
       const recordedPredictions = saidAt(insight, rank, step)
       expect(recordedPredictions && predictionsOf(recordedPredictions)).toEqual(all)
@@ -62,15 +68,24 @@ describe('what a training worker shows', () => {
         const confusion = Uint32Array.from(cells)
         const recordedPredictions = saidAt(recorded([predictions(0, 1, confusion)]), 0, 1)
         expect(
-          recordedPredictions && predictionsOf({ ...recordedPredictions, averaged: recordedPredictions.own }).averagedConfusion,
+          recordedPredictions &&
+            predictionsOf({ ...recordedPredictions, averaged: recordedPredictions.own })
+              .averagedConfusion,
         ).toEqual(confusion)
       }),
     )
   })
 
   it('of two pages joins to what all their workers have said, however often', () => {
-    const [a, b] = [recorded([pictures(0), predictions(0, 10)]), recorded([pictures(1), predictions(1, 10), predictions(1, 20)])]
-    expect([joinedInsight(null, a), joinedInsight(a, null), joinedInsight(null, null)]).toEqual([a, a, null])
+    const [a, b] = [
+      recorded([pictures(0), predictions(0, 10)]),
+      recorded([pictures(1), predictions(1, 10), predictions(1, 20)]),
+    ]
+    expect([joinedInsight(null, a), joinedInsight(a, null), joinedInsight(null, null)]).toEqual([
+      a,
+      a,
+      null,
+    ])
     for (const joined of [joinedInsight(a, b), joinedInsight(joinedInsight(a, b), b)]) {
       if (!joined) throw new Error('nothing')
       expect([...joined.pictures.keys()]).toEqual([0, 1])
@@ -81,7 +96,13 @@ describe('what a training worker shows', () => {
     }
   })
 
-  const sample = (step: number, rank: number) => ({ step, rank, beginning: 'We ', own: null, averaged: `text ${step}` })
+  const sample = (step: number, rank: number) => ({
+    step,
+    rank,
+    beginning: 'We ',
+    own: null,
+    averaged: `text ${step}`,
+  })
 
   it('has what the models of text have written, once for each evaluation, whichever page it is from', () => {
     for (const each of [sample(20, 0), sample(10, 0), sample(10, 0)]) addText('a', each)
@@ -106,7 +127,10 @@ describe('what a training worker shows', () => {
   it('is thinned to equal distances and the last evaluation where it would be too large', () => {
     const evaluation = insightBytes(recorded([predictions(0, 1), predictions(1, 1)]))
     for (let count = 3; count < 40; count++) {
-      const insights = Array.from({ length: count }, (_, i) => [predictions(0, 10 * i), predictions(1, 10 * i)]).flat()
+      const insights = Array.from({ length: count }, (_, i) => [
+        predictions(0, 10 * i),
+        predictions(1, 10 * i),
+      ]).flat()
       const insight = recorded(insights, 6 * evaluation)
       expect(insightBytes(insight)).toBeLessThanOrEqual(6 * evaluation)
       const places = insight.evaluations.map(({ step }) => step / 10)

@@ -6,11 +6,17 @@ import { createInvitation } from './invitation.ts'
 import { reuseIfEqual } from './room-view.ts'
 
 const MEASURE_EVERY_MS = 1_000
-/** Used while “Why can’t we connect?” is closed, because each measurement makes the browser collect statistics about every channel. */
+/**
+ * Used while “Why can’t we connect?” is closed, because each measurement makes the browser collect
+ * statistics about every channel.
+ */
 const MEASURE_RARELY_MS = 5_000
 const FIND_EVERY_MS = 15_000
 
-/** Keeps the store up to date on how this tab reaches the others. While “Why can’t we connect?” is open, it also tries to reach all of them. */
+/**
+ * Keeps the store up to date on how this tab reaches the others. While “Why can’t we connect?” is
+ * open, it also tries to reach all of them.
+ */
 export function keepConnections(room: Room, iceServers: RTCIceServer[]): void {
   const bytes = new Map<PeerId, { total: number; atMs: number }>()
   let addresses: OwnAddresses | null = null
@@ -33,16 +39,23 @@ export function keepConnections(room: Room, iceServers: RTCIceServer[]): void {
       bytesPerSecond: measured ? rateOf(peer, measured.sent + measured.received) : 0,
     }))
     const failed = room.unreached()
-    for (const { peer, reason } of failed) if (peer !== null) peers.push({ peer, reason, way: null, bytesPerSecond: 0 })
+    for (const { peer, reason } of failed)
+      if (peer !== null) peers.push({ peer, reason, way: null, bytesPerSecond: 0 })
     const { signaling, phase, tabs } = room.getState()
     const device = {
       server: signaling,
       reason: phase === 'joining' ? (failed.at(-1)?.reason ?? null) : null,
-      others: new Set([...tabs.filter(({ self }) => !self).map(({ id }) => id), ...peers.map(({ peer }) => peer)]).size,
+      others: new Set([
+        ...tabs.filter(({ self }) => !self).map(({ id }) => id),
+        ...peers.map(({ peer }) => peer),
+      ]).size,
       online: navigator.onLine,
       // If the signaling server also serves the pages, this tab has reached it already.
-      localNetworkDenied: useLab.getState().meeting.through !== null && (await isLocalNetworkDenied(navigator.permissions)),
-      onlyHere: createInvitation(new URL(location.href), useLab.getState().meeting.address) === null,
+      localNetworkDenied:
+        useLab.getState().meeting.through !== null &&
+        (await isLocalNetworkDenied(navigator.permissions)),
+      onlyHere:
+        createInvitation(new URL(location.href), useLab.getState().meeting.address) === null,
       hasRelay: iceServers.some(({ urls }) => /^turns?:/.test(String(urls))),
       addresses,
     }
@@ -71,7 +84,10 @@ const LIMIT_MS = 10_000
 /** Error code “Unauthorized” of a TURN server (RFC 8489, section 14.8). */
 const UNAUTHORIZED = 401
 
-/** Finds the addresses at which others may reach this device, in the way the browser does it for every connection. */
+/**
+ * Finds the addresses at which others may reach this device, in the way the browser does it for
+ * every connection.
+ */
 async function findOwnAddresses(iceServers: RTCIceServer[]): Promise<OwnAddresses> {
   const addresses: OwnAddresses = { own: false, outside: false, relay: false, refused: false }
   const connection = new RTCPeerConnection({ iceServers })
@@ -98,13 +114,19 @@ async function findOwnAddresses(iceServers: RTCIceServer[]): Promise<OwnAddresse
 }
 
 /**
- * Names of Chrome's permission for pages from the internet to use servers in the local network or on the same computer. Chrome 142 had one for both;
- * newer versions have one for each. Since Chrome 147 it also applies to the signaling server.
+ * Names of Chrome's permission for pages from the internet to use servers in the local network or
+ * on the same computer. Chrome 142 had one for both; newer versions have one for each. Since Chrome
+ * 147 it also applies to the signaling server.
  */
 const NAMES = ['local-network-access', 'local-network', 'loopback-network']
 
-/** Whether the user, or an administrator, has denied this page that permission. Other browsers know none of its names. */
-export async function isLocalNetworkDenied(permissions: Pick<Permissions, 'query'> | undefined): Promise<boolean> {
+/**
+ * Whether the user, or an administrator, has denied this page that permission. Other browsers know
+ * none of its names.
+ */
+export async function isLocalNetworkDenied(
+  permissions: Pick<Permissions, 'query'> | undefined,
+): Promise<boolean> {
   if (!permissions) return false
   const states = await Promise.all(
     NAMES.map(async (name) => {

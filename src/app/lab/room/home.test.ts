@@ -8,10 +8,14 @@ import { findProtectedActivity, generateRoomCode, resolveRoom } from './home.ts'
 
 const browser = () => {
   const kept = new Map<string, string>()
-  return { getItem: (key: string) => kept.get(key) ?? null, setItem: (key: string, value: string) => void kept.set(key, value) }
+  return {
+    getItem: (key: string) => kept.get(key) ?? null,
+    setItem: (key: string, value: string) => void kept.set(key, value),
+  }
 }
 
-const open = (link: string, storage = browser(), own = true) => resolveRoom(new URL(link), parseUrl(new URL(link)), own, storage)
+const open = (link: string, storage = browser(), own = true) =>
+  resolveRoom(new URL(link), parseUrl(new URL(link)), own, storage)
 
 it('codes of classes have three syllables, and differ', () => {
   const codes = Array.from({ length: 50 }, () => generateRoomCode('class'))
@@ -28,20 +32,36 @@ it('leads each browser to a room of its own, and everything on the server’s co
   expect(open(`https://lab.example/#room=${home.room}`)).toEqual({ ...home, isHome: false })
   expect(open('https://lab.example/').room).not.toBe(home.room)
   expect(open('http://127.0.0.1:5173/')).toEqual({ room: 'lobby', secret: '', isHome: true })
-  expect(open('https://lab.example/#room=lobby')).toEqual({ room: 'lobby', secret: '', isHome: false })
+  expect(open('https://lab.example/#room=lobby')).toEqual({
+    room: 'lobby',
+    secret: '',
+    isHome: false,
+  })
 })
 
 it('gives the lobby of a PeerServer that others use too a secret, the same for all tabs of a browser', () => {
   const ada = browser()
   const home = open('https://pages.example/', ada, false)
-  expect(home).toEqual({ room: 'lobby', secret: expect.stringMatching(/^[0-9a-f]{16}$/), isHome: true })
+  expect(home).toEqual({
+    room: 'lobby',
+    secret: expect.stringMatching(/^[0-9a-f]{16}$/),
+    isHome: true,
+  })
   expect(open('https://pages.example/#room=lobby', ada, false)).toEqual(home)
   expect(open('https://pages.example/', browser(), false).secret).not.toBe(home.secret)
 })
 
 it.each([true, false])('leaves alone what the address names (own PeerServer: %s)', (own) => {
-  expect(open('https://lab.example/#room=class-7', browser(), own)).toEqual({ room: 'class-7', secret: '', isHome: false })
-  expect(open('https://lab.example/#secret=s', browser(), own)).toEqual({ room: 'lobby', secret: 's', isHome: false })
+  expect(open('https://lab.example/#room=class-7', browser(), own)).toEqual({
+    room: 'class-7',
+    secret: '',
+    isHome: false,
+  })
+  expect(open('https://lab.example/#secret=s', browser(), own)).toEqual({
+    room: 'lobby',
+    secret: 's',
+    isHome: false,
+  })
 })
 
 it('keeps a tab that teaches or is in a lesson from strangers, but not from its own browser or its teacher', () => {
@@ -49,11 +69,13 @@ it('keeps a tab that teaches or is in a lesson from strangers, but not from its 
   const state = { ...useLab.getInitialState(), room, extras: pageExtras }
   const lesson = findLesson('assignment-what-federated-learning-costs')
   const atWork = { ...state, lesson: lesson ? { lesson, step: 0, code: null } : null }
-  expect([findProtectedActivity(state), findProtectedActivity({ ...state, screen: 'teach' }), findProtectedActivity(atWork)]).toEqual([
-    null,
-    'pictures',
-    'itself',
-  ])
-  expect(findProtectedActivity({ ...atWork, room: roomWith([memberOf('a', 0), memberOf('b', 1)]) })).toBeNull()
+  expect([
+    findProtectedActivity(state),
+    findProtectedActivity({ ...state, screen: 'teach' }),
+    findProtectedActivity(atWork),
+  ]).toEqual([null, 'pictures', 'itself'])
+  expect(
+    findProtectedActivity({ ...atWork, room: roomWith([memberOf('a', 0), memberOf('b', 1)]) }),
+  ).toBeNull()
   expect(findProtectedActivity({ ...atWork, room: { ...room, name: 'tedavo' } })).toBeNull()
 })

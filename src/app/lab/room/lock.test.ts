@@ -26,8 +26,18 @@ it('a lesson locks the room until it ends, unless somebody has locked or unlocke
 
 it('the worker of a pupil in a locked room is left without trouble', () => {
   const posted: unknown[] = []
-  const actions = createActions({} as never, {} as never, { post: (command) => void posted.push(command) }, async () => null)
-  useLab.setState({ room: { ...roomWith([memberOf('a', 0, { self: false }), memberOf('b', 1, { self: true })]), locked: true } })
+  const actions = createActions(
+    {} as never,
+    {} as never,
+    { post: (command) => void posted.push(command) },
+    async () => null,
+  )
+  useLab.setState({
+    room: {
+      ...roomWith([memberOf('a', 0, { self: false }), memberOf('b', 1, { self: true })]),
+      locked: true,
+    },
+  })
   forbidFaultsInLockedRoom(actions)
   actions.injectFaults({ ...noFaults, slowMs: 500 })
   expect(posted.at(-1)).toEqual({ type: 'faults', faults: noFaults })

@@ -1,4 +1,7 @@
-/* What a tab remembers of the lock that it has put on its room, and what the lock of another tab forbids. */
+/*
+ * What a tab remembers of the lock that it has put on its room, and what the lock of another tab
+ * forbids.
+ */
 
 import { noFaults, type ShownLesson } from '../../../cluster/index.ts'
 import { isSomebodysHome } from '../../../p2p/index.ts'
@@ -7,13 +10,19 @@ import { tabStorage } from '../../base/storage.ts'
 import type { LabActions } from '../action-types.ts'
 import { useLab } from '../store.ts'
 
-/** Storage key of the class that this tab has locked. If it reloads while nobody else is there, the room begins anew, and is locked again. */
+/**
+ * Storage key of the class that this tab has locked. If it reloads while nobody else is there, the
+ * room begins anew, and is locked again.
+ */
 export const CLASS_KEY = 'tabswarm-class'
 
 /** Storage key of the room that is locked only until a lesson ends. */
 const LESSON_KEY = 'tabswarm-lesson-lock'
 
-/** Called when the user of this tab locks or unlocks the room: from now on, the lock has nothing to do with a lesson. */
+/**
+ * Called when the user of this tab locks or unlocks the room: from now on, the lock has nothing to
+ * do with a lesson.
+ */
 export function rememberLock(locked: boolean, { name }: ShownRoom): void {
   tabStorage.removeItem(LESSON_KEY)
   if (locked && !isSomebodysHome(name)) tabStorage.setItem(CLASS_KEY, name)

@@ -39,7 +39,8 @@ export function createRoomActions({ room, coordinator }: Tab): RoomActions {
 
 function makeNameUnique(wantedName: string): string {
   const { tabs } = useLab.getState().room
-  const isTaken = (name: string) => tabs.some((tab) => !tab.self && tab.name.toLowerCase() === name.toLowerCase())
+  const isTaken = (name: string) =>
+    tabs.some((tab) => !tab.self && tab.name.toLowerCase() === name.toLowerCase())
   let name = wantedName
   for (let number = 2; isTaken(name); number++) name = `${wantedName} ${number}`
   return name

@@ -9,7 +9,10 @@ const SHOW_EVERY_MS = 50
 export const canReachOthers = typeof RTCPeerConnection === 'function'
 
 /** Keeps the state of the room in the store up to date. */
-export function syncRoomToStore({ room, coordinator }: Tab, address: Parameters<typeof buildRoomView>[2]): void {
+export function syncRoomToStore(
+  { room, coordinator }: Tab,
+  address: Parameters<typeof buildRoomView>[2],
+): void {
   const showNow = () => {
     const view = buildRoomView(room.getState(), coordinator.getState(), address)
     useLab.setState(({ room: before }) => ({ room: reuseIfEqual(before, view) }))
@@ -28,8 +31,8 @@ export function syncRoomToStore({ room, coordinator }: Tab, address: Parameters<
 }
 
 /**
- * What is shown at once: the phase, which needs the workers' current backends, and what the host decides with a click, because a checkbox would
- * otherwise jump back for a moment.
+ * What is shown at once: the phase, which needs the workers' current backends, and what the host
+ * decides with a click, because a checkbox would otherwise jump back for a moment.
  */
 function serializeUrgentState(coordinator: Tab['coordinator']): string {
   const { run, assignment, latecomers } = coordinator.getState()

@@ -1,4 +1,9 @@
-import { type About, type CoordinatorState, sortByAssignment, type TabLink } from '../../../cluster/index.ts'
+import {
+  type About,
+  type CoordinatorState,
+  sortByAssignment,
+  type TabLink,
+} from '../../../cluster/index.ts'
 import type { Room } from '../../../p2p/index.ts'
 import type { LinkBytes, ShownRoom, ShownTab } from '../../base/state.ts'
 
@@ -53,8 +58,12 @@ function toShownPhase({ phase, signaling, dismissed }: RoomSnapshot): ShownRoom[
   }
 }
 
-/** Returns the old value if both are equal, so that React does not redraw what shows it. Both must be plain JSON. */
-export const reuseIfEqual = <T>(before: T, now: T): T => (JSON.stringify(before) === JSON.stringify(now) ? before : now)
+/**
+ * Returns the old value if both are equal, so that React does not redraw what shows it. Both must
+ * be plain JSON.
+ */
+export const reuseIfEqual = <T>(before: T, now: T): T =>
+  JSON.stringify(before) === JSON.stringify(now) ? before : now
 
 /** Bytes over this tab's own links. */
 export function buildLinkView(links: TabLink[]): LinkBytes[] {

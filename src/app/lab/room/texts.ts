@@ -11,18 +11,22 @@ export const swarmTexts = {
   chosenClass: 'Class to follow',
   legend: (name: string) => `Bars are a worker’s classes, with “${name}” in red.`,
   figures: (name: string) => `Bold numbers are its accuracy on “${name}”, in percent.`,
-  noFigures: (images: number) => `Its accuracy on that class is shown once ${images} such images are tested.`,
+  noFigures: (images: number) =>
+    `Its accuracy on that class is shown once ${images} such images are tested.`,
   completeHint: 'This graph is complete, so one round of gossip reaches everybody.',
-  topologyOf: (label: string, workers: number) => `${label}, ${workers} ${workers === 1 ? 'worker' : 'workers'}`,
+  topologyOf: (label: string, workers: number) =>
+    `${label}, ${workers} ${workers === 1 ? 'worker' : 'workers'}`,
   /** the graph of a global average */
-  averagedOver: { complete: 'average of all', star: 'average through the first worker', ring: 'average around a ring' } as Record<
-    string,
-    string
-  >,
+  averagedOver: {
+    complete: 'average of all',
+    star: 'average through the first worker',
+    ring: 'average around a ring',
+  } as Record<string, string>,
   noExchange: 'no communication',
   noExchangeHint: 'Each worker learns only from its own shard.',
   changingHint: 'Each round uses only some of these links.',
-  roundHint: (round: number) => `Round ${formatCount(round)}. The faint links are used in other rounds.`,
+  roundHint: (round: number) =>
+    `Round ${formatCount(round)}. The faint links are used in other rounds.`,
   aloneSimulatedHint: 'There is only one worker. Choose more to give it neighbors.',
   aloneHint: 'There is only one worker. Open another tab to give it a neighbor.',
   nextRun: 'next run',
@@ -49,7 +53,8 @@ export const swarmTexts = {
   waits: (share: number) => `waits ${Math.round(100 * share)} %`,
   howFast: 'How fast?',
   selfTestPassed: 'self-test passed',
-  selfTest: (gradient: number) => `Self-test passed: the GPU’s gradient differs from the CPU’s by at most ${gradient.toExponential(0)}`,
+  selfTest: (gradient: number) =>
+    `Self-test passed: the GPU’s gradient differs from the CPU’s by at most ${gradient.toExponential(0)}`,
   gpu: {
     why: 'Why not on the GPU?',
     open: 'Open',
@@ -67,7 +72,9 @@ export const swarmTexts = {
   company: {
     offer({ people, isTraining }: Company) {
       if (people === 0) return 'Workers without a browser are waiting here. Join them?'
-      const who = ['One person is', 'Two people are', 'Three people are'][people - 1] ?? `${people} people are`
+      const who =
+        ['One person is', 'Two people are', 'Three people are'][people - 1] ??
+        `${people} people are`
       return `${who} ${isTraining ? 'training ' : ''}here. Join them?`
     },
     join: 'Join them',
@@ -78,14 +85,16 @@ export const swarmTexts = {
     invite: 'Invite others',
     tab: 'Another tab',
     device: 'Phone or laptop',
-    onlyHere: (host: string) => `${host} only works on this computer. Phones and other computers cannot reach it.`,
+    onlyHere: (host: string) =>
+      `${host} only works on this computer. Phones and other computers cannot reach it.`,
     startLan: 'To let other devices in, stop the lab (Ctrl-C) and start it with',
     code: (url: string) => `QR code of ${url}`,
     copy: 'Copy link',
     copied: 'Link copied',
     ownCertificate: (host: string) =>
       `For devices on the same network. If a browser warns about the certificate, choose Advanced and continue to ${host}. On an iPhone or iPad, type http:// instead of https://.`,
-    plainHttp: 'For devices on the same network. This address uses plain http, so they train without WebGPU.',
+    plainHttp:
+      'For devices on the same network. This address uses plain http, so they train without WebGPU.',
     anyone: 'Anyone with this link can join the room.',
     through: (host: string) =>
       `Tabs find each other through ${host === '0.peerjs.com' ? `the public PeerJS server, ${host}, which others run` : `the PeerServer at ${host}`}; after that, models go directly from tab to tab.`,
@@ -99,18 +108,20 @@ export const swarmTexts = {
       return ms < 1_000 ? `${ms} ms longer` : `${ms / 1_000} s longer`
     },
     loss: 'Messages it sends',
-    lossRate: (rate: number) => (rate === 0 ? 'all arrive' : `${100 * rate} % get lost, and are sent again`),
+    lossRate: (rate: number) =>
+      rate === 0 ? 'all arrive' : `${100 * rate} % get lost, and are sent again`,
     on: 'Faults are injected into this tab.',
   },
   attacks: 'attacks',
   attacksHint: 'This worker is Byzantine: the run’s settings make it attack.',
   refused: {
-    reasons: { 'not-finite': 'numbers that are not finite', 'too-large': 'numbers far too large' } satisfies Record<
-      RefusedEvent['reason'],
-      string
-    >,
+    reasons: {
+      'not-finite': 'numbers that are not finite',
+      'too-large': 'numbers far too large',
+    } satisfies Record<RefusedEvent['reason'], string>,
     status: (what: string) => `sends ${what}: left out`,
-    log: (who: string, sender: string, what: string) => `${who} left out what ${sender} sent: ${what}.`,
+    log: (who: string, sender: string, what: string) =>
+      `${who} left out what ${sender} sent: ${what}.`,
   },
   details: 'Details',
 } as const

@@ -3,7 +3,9 @@ import { algorithms } from '../../../engine/index.ts'
 import { algorithmChoices, isFound } from './algorithm-choices.ts'
 
 const found = (search: string) =>
-  algorithmChoices.flatMap(({ group, items }) => items.map(({ value }) => value).filter((id) => isFound(id, group, search)))
+  algorithmChoices.flatMap(({ group, items }) =>
+    items.map(({ value }) => value).filter((id) => isFound(id, group, search)),
+  )
 
 it('has every algorithm in one group', () => {
   const ids = algorithmChoices.flatMap(({ items }) => items.map(({ value }) => value))

@@ -4,7 +4,10 @@ import { freeTabs } from '../../record/cluster-view.ts'
 import type { LabState } from '../store.ts'
 import { runTexts } from './texts.ts'
 
-/** Many parts of the screen ask for the same at every change, and compare what they get by its identity. */
+/**
+ * Many parts of the screen ask for the same at every change, and compare what they get by its
+ * identity.
+ */
 const drafts = new WeakMap<Draft, Map<number, Draft>>()
 const results = new WeakMap<Draft, CheckedDraft>()
 
@@ -17,10 +20,12 @@ export function withWorkers(draft: Draft, workers: number | null): Draft {
 }
 
 /** The form's draft with the number of workers that would train, which recipes follow. */
-export const nextDraft = (state: Pick<LabState, 'draft' | 'room' | 'simulated'>): Draft => withWorkers(state.draft, countTabWorkers(state))
+export const nextDraft = (state: Pick<LabState, 'draft' | 'room' | 'simulated'>): Draft =>
+  withWorkers(state.draft, countTabWorkers(state))
 
 /**
- * Checks a draft for a run with this many workers. Only here is their number certain, so only here can a batch be too large for their shards.
+ * Checks a draft for a run with this many workers. Only here is their number certain, so only here
+ * can a batch be too large for their shards.
  * @param workers null for simulated workers, whose number is in the draft
  */
 export function checkRun(draft: Draft, workers: number | null): CheckedDraft {
@@ -34,13 +39,28 @@ function checkBatchFitsShard(checked: CheckedDraft): CheckedDraft {
   const { config } = checked
   const shardSize = config ? imagesPerWorker(config) : 0
   if (!config || hasClients(config) || config.batchSize <= shardSize) return checked
-  return { config: null, issues: { batchSize: runTexts.batchTooLarge(shardSize, nounsOf(config.dataset)) } }
+  return {
+    config: null,
+    issues: { batchSize: runTexts.batchTooLarge(shardSize, nounsOf(config.dataset)) },
+  }
 }
 
-/** Number of workers of the next run in the room: all free tabs, but at least this one. Null for a simulated run. */
-export const countTabWorkers = ({ room, simulated }: Pick<LabState, 'room' | 'simulated'>): number | null =>
+/**
+ * Number of workers of the next run in the room: all free tabs, but at least this one. Null for a
+ * simulated run.
+ */
+export const countTabWorkers = ({
+  room,
+  simulated,
+}: Pick<LabState, 'room' | 'simulated'>): number | null =>
   simulated ? null : Math.max(1, freeTabs(room).length)
 
-/** Number of workers of the next simulated run, or the default while the field is invalid. Null for a run in the room. */
-export const countSimulatedWorkers = ({ draft, simulated }: Pick<LabState, 'draft' | 'simulated'>): number | null =>
+/**
+ * Number of workers of the next simulated run, or the default while the field is invalid. Null for
+ * a run in the room.
+ */
+export const countSimulatedWorkers = ({
+  draft,
+  simulated,
+}: Pick<LabState, 'draft' | 'simulated'>): number | null =>
   simulated ? plannedIn(draft).workers : null

@@ -19,11 +19,17 @@ it('prepares four files that are dropped one after the other, and takes the righ
   const lastLine = () => useLab.getState().log.at(-1)?.text
 
   await prepareFiles([labels, testLabels])
-  expect(lastLine()).toBe('To prepare the data set, drop train-images-idx3-ubyte and t10k-images-idx3-ubyte as well.')
+  expect(lastLine()).toBe(
+    'To prepare the data set, drop train-images-idx3-ubyte and t10k-images-idx3-ubyte as well.',
+  )
   await prepareFiles([images])
   expect(state()).toBeUndefined()
-  expect(useLab.getState().notice?.text).toBe('To prepare the data set, drop t10k-images-idx3-ubyte as well.')
-  await expect(prepareFiles([new File([await labels.arrayBuffer()], testImages.name)])).rejects.toThrow(/has labels, expected images/)
+  expect(useLab.getState().notice?.text).toBe(
+    'To prepare the data set, drop t10k-images-idx3-ubyte as well.',
+  )
+  await expect(
+    prepareFiles([new File([await labels.arrayBuffer()], testImages.name)]),
+  ).rejects.toThrow(/has labels, expected images/)
   expect(state()).toBe('unavailable')
   await prepareFiles([testImages])
   expect(state()).toBe('ready')

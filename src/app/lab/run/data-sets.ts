@@ -21,7 +21,10 @@ const localStatuses = new Map<string, DatasetStatus>()
 let serverStatuses: Record<string, DatasetStatus> = {}
 let server: ReturnType<typeof followDatasets> | undefined
 
-/** Keeps the state of data sets in the store up to date, both the server's and this browser's. Returns a function that stops it. */
+/**
+ * Keeps the state of data sets in the store up to date, both the server's and this browser's.
+ * Returns a function that stops it.
+ */
 export function watchDatasets(base: URL): () => void {
   listOpfsDatasets().then((names) => {
     for (const name of names)
@@ -34,8 +37,10 @@ export function watchDatasets(base: URL): () => void {
   })
   server = followDatasets(base, (statuses) => {
     for (const [name, status] of Object.entries(statuses)) {
-      if (status.state === 'ready' && serverStatuses[name]?.state === 'preparing') addToLog('info', `${status.title} is ready.`)
-      // Nobody may have asked for CIFAR-10. Where it is missed, the start page and the form say why.
+      if (status.state === 'ready' && serverStatuses[name]?.state === 'preparing')
+        addToLog('info', `${status.title} is ready.`)
+      // Nobody may have asked for CIFAR-10. Where it is missed, the start page and the form say
+      // why.
       if (status.state === 'unavailable' && serverStatuses[name]?.state === 'preparing')
         addToLog(name === 'cifar10' ? 'info' : 'warning', status.message)
     }
@@ -50,7 +55,10 @@ export async function requestDataset(name: string): Promise<void> {
   if (server && !(await server.request(name))) addToLog('warning', runTexts.serverIsAway)
 }
 
-/** Resolves when the server has the backbone, or cannot get it. A run that began earlier would give up on its workers during a slow download. */
+/**
+ * Resolves when the server has the backbone, or cannot get it. A run that began earlier would give
+ * up on its workers during a slow download.
+ */
 export async function waitForBackbone(): Promise<void> {
   const state = () => serverStatuses[backbone.folder]?.state
   if (state() === 'on-demand') await requestDataset(backbone.folder)
@@ -74,8 +82,9 @@ const pendingIdxFiles = new Map<string, File[]>()
 let missingFilesNotice = ''
 
 /**
- * Prepares official files in this browser, with their progress on screen: an archive, a folder of CIFAR, or the four IDX files of a data set, which
- * may come one after the other, or together with those of others. Rejects with a message for the user.
+ * Prepares official files in this browser, with their progress on screen: an archive, a folder of
+ * CIFAR, or the four IDX files of a data set, which may come one after the other, or together with
+ * those of others. Rejects with a message for the user.
  */
 export async function prepareFiles(files: readonly File[]): Promise<void> {
   const bySet = new Map<string, File[]>()
@@ -89,7 +98,8 @@ export async function prepareFiles(files: readonly File[]): Promise<void> {
   }
   useLab.setState(({ notice }) => ({ notice: notice?.text === missingFilesNotice ? null : notice }))
   const failures: unknown[] = []
-  for (const [set, own] of bySet) await prepareIdxFiles(set, own).catch((error) => failures.push(error))
+  for (const [set, own] of bySet)
+    await prepareIdxFiles(set, own).catch((error) => failures.push(error))
   if (failures.length > 0) throw failures[0]
 }
 
@@ -97,7 +107,10 @@ export async function prepareFiles(files: readonly File[]): Promise<void> {
 async function prepareIdxFiles(set: string, files: readonly File[]): Promise<void> {
   // A file that comes again replaces the earlier one, because that may have been refused.
   const names = files.map(({ name }) => idxFileName(name))
-  const all = [...(pendingIdxFiles.get(set) ?? []).filter(({ name }) => !names.includes(idxFileName(name))), ...files]
+  const all = [
+    ...(pendingIdxFiles.get(set) ?? []).filter(({ name }) => !names.includes(idxFileName(name))),
+    ...files,
+  ]
   pendingIdxFiles.set(set, all)
   const missing = missingIdxFiles(all)
   if (missing.length > 0) {
@@ -113,28 +126,57 @@ async function prepare(files: readonly File[]): Promise<void> {
   const chosen = plannedIn(useLab.getState().draft).dataset
   const show = ({ format, stage, fraction }: OpfsProgress) => {
     known = format
-    setLocalStatus(format.name, { title: format.title, state: 'preparing', fraction, message: stages[stage] })
+    setLocalStatus(format.name, {
+      title: format.title,
+      state: 'preparing',
+      fraction,
+      message: stages[stage],
+    })
   }
-  // A page that the browser keeps for going back would keep the half-written data set from later pages.
+  // A page that the browser keeps for going back would keep the half-written data set from later
+  // pages.
   const left = new AbortController()
   window.addEventListener('pagehide', () => left.abort(), { once: true })
   try {
-    const manifest = await inThread((jobs) => jobs.prepareDataset(files, chosen, proxy(show)), left.signal)
-    setLocalStatus(manifest.name, { title: manifest.title, state: 'ready', fraction: 1, message: 'prepared in this browser' })
-    addToLog('info', `${manifest.title} is ready in this browser; other tabs of this browser have it too.`)
+    const manifest = await inThread(
+      (jobs) => jobs.prepareDataset(files, chosen, proxy(show)),
+      left.signal,
+    )
+    setLocalStatus(manifest.name, {
+      title: manifest.title,
+      state: 'ready',
+      fraction: 1,
+      message: 'prepared in this browser',
+    })
+    addToLog(
+      'info',
+      `${manifest.title} is ready in this browser; other tabs of this browser have it too.`,
+    )
     // Only EMNIST comes in a ZIP file.
-    if (/\.zip$/i.test(files[0].name) && manifest.name !== chosen) addToLog('info', runTexts.moreInArchive)
+    if (/\.zip$/i.test(files[0].name) && manifest.name !== chosen)
+      addToLog('info', runTexts.moreInArchive)
   } catch (error) {
     const message = messageOf(error)
     // TypeScript does not see that the callback assigns it.
     const format = known as OpfsProgress['format'] | null
-    if (format) setLocalStatus(format.name, { title: format.title, state: 'unavailable', fraction: 0, message })
+    if (format)
+      setLocalStatus(format.name, {
+        title: format.title,
+        state: 'unavailable',
+        fraction: 0,
+        message,
+      })
     addToLog('error', message)
     throw error
   }
 }
 
-const stages = { check: 'checking the files', unpack: 'unpacking', convert: 'converting', store: 'storing' }
+const stages = {
+  check: 'checking the files',
+  unpack: 'unpacking',
+  convert: 'converting',
+  store: 'storing',
+}
 
 function setLocalStatus(name: string, status: DatasetStatus): void {
   localStatuses.set(name, status)
@@ -143,6 +185,7 @@ function setLocalStatus(name: string, status: DatasetStatus): void {
 
 function publishStatuses(): void {
   const shown = { ...serverStatuses }
-  for (const [name, status] of localStatuses) if (shown[name]?.state !== 'ready') shown[name] = status
+  for (const [name, status] of localStatuses)
+    if (shown[name]?.state !== 'ready') shown[name] = status
   useLab.setState({ datasets: shown })
 }

@@ -7,7 +7,9 @@ const fields = askedFields({}, true)
 const found = (search: string) => findFields(fields, search).map(({ path }) => path)
 
 it('finds every setting by its label and by its flag', () => {
-  for (const field of fields) for (const search of [fieldLabel(field.path), flagOf(field)]) expect(found(search)).toContain(field.path)
+  for (const field of fields)
+    for (const search of [fieldLabel(field.path), flagOf(field)])
+      expect(found(search)).toContain(field.path)
 })
 
 it.each([

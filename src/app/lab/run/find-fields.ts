@@ -4,7 +4,8 @@ import { fieldLabel } from '../../base/texts/labels.ts'
 import { hasWords } from '../../base/words.ts'
 
 /** Whether the form shows a field at once. */
-export const isBasicField = (path: string): boolean => Boolean(settings[path.split('.')[0]].isBasic) && /^\w+(\.id|\.rule)?$/.test(path)
+export const isBasicField = (path: string): boolean =>
+  Boolean(settings[path.split('.')[0]].isBasic) && /^\w+(\.id|\.rule)?$/.test(path)
 
 /** What people call a setting, where neither its label nor its flag has these words. */
 const usualNames: Record<string, string> = {
@@ -31,13 +32,24 @@ const usualNames: Record<string, string> = {
 }
 
 const namesOf = (field: FieldSpec) =>
-  [fieldLabel(field.path), field.path, flagOf(field), asFlag(nameOf(field)), usualNames[field.path]].join(' ')
+  [
+    fieldLabel(field.path),
+    field.path,
+    flagOf(field),
+    asFlag(nameOf(field)),
+    usualNames[field.path],
+  ].join(' ')
 
-/** Finds fields by their label, flag or usual name, and if none has these words, by their help and values. */
+/**
+ * Finds fields by their label, flag or usual name, and if none has these words, by their help and
+ * values.
+ */
 export function findFields(fields: readonly FieldSpec[], search: string): FieldSpec[] {
   const words = search.replaceAll('_', ' ')
   const named = fields.filter((field) => hasWords(namesOf(field), words))
   return named.length > 0
     ? named
-    : fields.filter((field) => hasWords(`${field.help} ${'options' in field ? field.options.join(' ') : ''}`, words))
+    : fields.filter((field) =>
+        hasWords(`${field.help} ${'options' in field ? field.options.join(' ') : ''}`, words),
+      )
 }

@@ -5,13 +5,25 @@ import { formatRate } from '../../base/format.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { useLab } from '../store.ts'
 
-/** Drawing takes CPU time from the training workers. The browser needs about three times as much again as is measured here. */
+/**
+ * Drawing takes CPU time from the training workers. The browser needs about three times as much
+ * again as is measured here.
+ */
 const LIVE = { shortestPauseMs: 250, longestPauseMs: 2_000, pausePerDrawingMs: 60 }
-/** A recording has the CPU to itself, and must follow the slider. Slow devices draw it less often, so that the page still answers. */
+/**
+ * A recording has the CPU to itself, and must follow the slider. Slow devices draw it less often,
+ * so that the page still answers.
+ */
 const REPLAY = { shortestPauseMs: 100, longestPauseMs: 500, pausePerDrawingMs: 5 }
-/** The example for first visitors plays while the page is still opening, so it leaves most of the time to that. */
+/**
+ * The example for first visitors plays while the page is still opening, so it leaves most of the
+ * time to that.
+ */
 const EXAMPLE = { shortestPauseMs: 250, longestPauseMs: 1_000, pausePerDrawingMs: 20 }
-/** If drawing takes longer than this, it continues in the next frame, so that the page stays responsive. */
+/**
+ * If drawing takes longer than this, it continues in the next frame, so that the page stays
+ * responsive.
+ */
 const FRAME_MS = 20
 
 interface Snapshot {
@@ -23,12 +35,15 @@ interface Snapshot {
 const countAllEvents = (metrics: MetricsStore) => metrics.takenCount
 
 /** The metrics of the run for one panel, which is drawn again when its revision has changed. */
-export function useLiveMetrics(revisionOf: (metrics: MetricsStore) => number = countAllEvents): Snapshot {
+export function useLiveMetrics(
+  revisionOf: (metrics: MetricsStore) => number = countAllEvents,
+): Snapshot {
   const [snapshot, setSnapshot] = useState(() => takeSnapshot(revisionOf))
   useEffect(() => {
     const draw = () => setSnapshot((before) => reuseSnapshot(before, takeSnapshot(revisionOf)))
     const stop = useLab.subscribe((state, before) => {
-      if (state.metricsVersion !== before.metricsVersion || state.metrics !== before.metrics) drawSoon(draw)
+      if (state.metricsVersion !== before.metricsVersion || state.metrics !== before.metrics)
+        drawSoon(draw)
     })
     // Metrics may have arrived between the first drawing and this subscription.
     drawSoon(draw)
@@ -41,7 +56,8 @@ export function useLiveMetrics(revisionOf: (metrics: MetricsStore) => number = c
 }
 
 /**
- * Panels that need drawing. They are drawn together, because the browser's own work depends on the number of frames, hardly on what changes in them.
+ * Panels that need drawing. They are drawn together, because the browser's own work depends on the
+ * number of frames, hardly on what changes in them.
  */
 const pendingDraws = new Set<() => void>()
 let pause: ReturnType<typeof setTimeout> | null = null
@@ -60,7 +76,10 @@ function drawSoon(draw: () => void): void {
   pause = setTimeout(drawNext, endedAtMs + pauseMs - performance.now())
 }
 
-/** Draws all waiting panels in the next frame, so that they match what else changes on the screen now. */
+/**
+ * Draws all waiting panels in the next frame, so that they match what else changes on the screen
+ * now.
+ */
 export function drawNext(): void {
   if (pause !== null) clearTimeout(pause)
   pause = null
@@ -92,13 +111,14 @@ const reuseSnapshot = (before: Snapshot, now: Snapshot) =>
   before.metrics === now.metrics && before.revision === now.revision ? before : now
 
 /**
- * Returns a function that says how fast the run on screen trains. For text, it counts characters, because an image of such a run is a stretch that
- * the model sees at once.
+ * Returns a function that says how fast the run on screen trains. For text, it counts characters,
+ * because an image of such a run is a stretch that the model sees at once.
  */
 export function useRateText(): (imagesPerSecond: number) => string {
   const config = useLab(({ run }) => run?.config)
   if (!config) return formatRate
-  if (!isText(config.dataset)) return (perSecond) => formatRate(perSecond, nounsOf(config.dataset).examples)
+  if (!isText(config.dataset))
+    return (perSecond) => formatRate(perSecond, nounsOf(config.dataset).examples)
   const { imageShape, classNames } = imagesOf(config)
   const { positions } = buildModel(config.model, { imageShape, classes: classNames.length })
   return (imagesPerSecond) => formatRate(imagesPerSecond * positions, 'tokens')
@@ -115,11 +135,20 @@ export function useStaleSeconds(): number | null {
     // Nobody knows yet how long a round of its clients takes.
     if (hasClients(run.config) && metrics.isEmpty) return null
     const silentMs = nowMs - lastNewsMs
-    return silentMs > STALE_MS + STALE_STEPS * findSlowestStepMs(metrics) ? Math.floor(silentMs / 1_000) : null
+    return silentMs > STALE_MS + STALE_STEPS * findSlowestStepMs(metrics)
+      ? Math.floor(silentMs / 1_000)
+      : null
   })
 }
 
 /** Milliseconds that the slowest worker needed for its last step. */
 function findSlowestStepMs(metrics: MetricsStore): number {
-  return Math.max(0, ...metrics.ranked().map(({ steps }) => (steps.length > 0 ? steps.last('computeMs') + steps.last('exchangeMs') : 0)))
+  return Math.max(
+    0,
+    ...metrics
+      .ranked()
+      .map(({ steps }) =>
+        steps.length > 0 ? steps.last('computeMs') + steps.last('exchangeMs') : 0,
+      ),
+  )
 }

@@ -1,6 +1,7 @@
 /*
- * Whoever opens a second tab wants two tabs that train together. A tab that simulates workers takes no part in runs of the room, so this file lets
- * it give way: by itself if it only shows the first screen's race, and otherwise when somebody asks for it in any tab of the same browser.
+ * Whoever opens a second tab wants two tabs that train together. A tab that simulates workers takes
+ * no part in runs of the room, so this file lets it give way: by itself if it only shows the first
+ * screen's race, and otherwise when somebody asks for it in any tab of the same browser.
  */
 
 import { isActive, isSteered, type ShownRoom } from '../../base/state.ts'
@@ -14,19 +15,31 @@ const CHANNEL = 'tabswarm-stop-simulating'
 const STOP_LIMIT_MS = 60_000
 
 /** The other tabs of this browser in the room. */
-export const listSiblingTabs = (room: ShownRoom) => room.tabs.filter(({ self, browser }) => !self && browser === 'this')
+export const listSiblingTabs = (room: ShownRoom) =>
+  room.tabs.filter(({ self, browser }) => !self && browser === 'this')
 
-/** Whether a simulation, under way or planned, keeps tabs of this browser from training together. */
-export function isKeptApart({ room, run, simulated, lesson }: Pick<LabState, 'room' | 'run' | 'simulated' | 'lesson'>): boolean {
+/**
+ * Whether a simulation, under way or planned, keeps tabs of this browser from training together.
+ */
+export function isKeptApart({
+  room,
+  run,
+  simulated,
+  lesson,
+}: Pick<LabState, 'room' | 'run' | 'simulated' | 'lesson'>): boolean {
   const others = listSiblingTabs(room)
   const isRoomTraining = isActive(run) && run.simulation === null
   if (others.length === 0 || lesson || isSteered(room) || isRoomTraining) return false
   return simulated || others.some(({ busy }) => busy)
 }
 
-/** Stops the simulated runs of this browser's tabs in the room, and resolves when they are free, or when that takes too long. */
+/**
+ * Stops the simulated runs of this browser's tabs in the room, and resolves when they are free, or
+ * when that takes too long.
+ */
 export function stopSiblingSimulations(): Promise<void> {
-  const busyTabs = ({ room }: LabState) => room.tabs.filter(({ self, browser, busy }) => busy && (self || browser === 'this'))
+  const busyTabs = ({ room }: LabState) =>
+    room.tabs.filter(({ self, browser, busy }) => busy && (self || browser === 'this'))
   // The listener of this page has a channel of its own, so it hears this too.
   const channel = new BroadcastChannel(CHANNEL)
   channel.postMessage(busyTabs(useLab.getState()).map(({ id }) => id))

@@ -55,7 +55,10 @@ export function usePlannedPartition(): PlannedPartition | null {
 
 /** A partition that no worker has made yet. */
 interface PlannedShards {
-  /** `shards[rank][class]`, or that of each client if there are any; null until it is known, and if the data set is missing */
+  /**
+   * `shards[rank][class]`, or that of each client if there are any; null until it is known, and if
+   * the data set is missing
+   */
   shards: number[][] | null
   /** why the images cannot be divided like this, for the user */
   problem: string | null
@@ -87,7 +90,8 @@ let latestPlan: { key: string; getPartition(): ReturnType<typeof partitionOf> } 
 /** Several views show the same partition. They share one draw, which can take half a second. */
 function planPartition(dataset: Dataset, choice: PlannedPartition) {
   const key = JSON.stringify(choice)
-  if (latestPlan?.key !== key) latestPlan = { key, getPartition: fetchOnce(() => partitionOf(dataset, choice)) }
+  if (latestPlan?.key !== key)
+    latestPlan = { key, getPartition: fetchOnce(() => partitionOf(dataset, choice)) }
   return latestPlan.getPartition()
 }
 
@@ -105,10 +109,17 @@ async function planShards(choice: PlannedPartition): Promise<PlannedShards> {
 /** Most images of a class that are shown for a worker. */
 export const MAX_SAMPLES = 3
 
-/** How many images are shown where a worker has this share of the largest number in the table: the more it has, the more. */
-export const countSamples = (share: number) => (share > 0 ? Math.max(1, Math.round(MAX_SAMPLES * share)) : 0)
+/**
+ * How many images are shown where a worker has this share of the largest number in the table: the
+ * more it has, the more.
+ */
+export const countSamples = (share: number) =>
+  share > 0 ? Math.max(1, Math.round(MAX_SAMPLES * share)) : 0
 
-/** How many images of each class stand for a worker's shard: each goes to the class that is still the most underrepresented. */
+/**
+ * How many images of each class stand for a worker's shard: each goes to the class that is still
+ * the most underrepresented.
+ */
 export function apportionSamples(counts: readonly number[], total: number): number[] {
   const shown = counts.map(() => 0)
   for (let i = 0; i < total; i++) {
@@ -118,22 +129,37 @@ export function apportionSamples(counts: readonly number[], total: number): numb
   return shown
 }
 
-/** Those images of each worker's shard that are shown, as `images[rank][class]`. @param total of each worker; by default, some of every class */
-export async function sampleShards(choice: PlannedPartition, total?: number): Promise<Uint8Array[][][]> {
+/**
+ * Those images of each worker's shard that are shown, as `images[rank][class]`.
+ * @param total of each worker; by default, some of every class
+ */
+export async function sampleShards(
+  choice: PlannedPartition,
+  total?: number,
+): Promise<Uint8Array[][][]> {
   const dataset = await openDataset(choice.dataset)
   const partition = await planPartition(dataset, choice)
   const { imageShape } = dataset.manifest
   const largest = Math.max(1, ...partition.counts.flat())
   return Promise.all(
     partition.counts.map(async (counts, rank) => {
-      const shown = total ? apportionSamples(counts, total) : counts.map((count) => countSamples(count / largest))
+      const shown = total
+        ? apportionSamples(counts, total)
+        : counts.map((count) => countSamples(count / largest))
       const images = await loadShardSample(dataset, partition, rank, (label) => shown[label])
-      return images.map((some) => some.map((image) => shifted(image, imageShape, choice.shift, { rank, workers: choice.workers })))
+      return images.map((some) =>
+        some.map((image) =>
+          shifted(image, imageShape, choice.shift, { rank, workers: choice.workers }),
+        ),
+      )
     }),
   )
 }
 
-/** Some words of each worker, by rank, from the middle of what it has of its main author. All speeches begin with the same salutation. */
+/**
+ * Some words of each worker, by rank, from the middle of what it has of its main author. All
+ * speeches begin with the same salutation.
+ */
 export async function sampleTexts(choice: PlannedPartition): Promise<string[]> {
   const dataset = await openDataset(choice.dataset)
   const partition = await planPartition(dataset, choice)
@@ -141,11 +167,17 @@ export async function sampleTexts(choice: PlannedPartition): Promise<string[]> {
     own
       .toSorted((a, b) => b.count - a.count)
       .slice(0, 1)
-      .map(({ start, count, ...author }) => ({ ...author, start: start + Math.floor(count / 2), count: 1 })),
+      .map(({ start, count, ...author }) => ({
+        ...author,
+        start: start + Math.floor(count / 2),
+        count: 1,
+      })),
   )
   return Promise.all(
     pieces.map(async (_, rank) => {
-      const [passage] = (await loadShardSample(dataset, { ...partition, pieces }, rank, () => 1)).flat()
+      const [passage] = (
+        await loadShardSample(dataset, { ...partition, pieces }, rank, () => 1)
+      ).flat()
       return trimPartialWords(textOf(passage))
     }),
   )
@@ -154,18 +186,27 @@ export async function sampleTexts(choice: PlannedPartition): Promise<string[]> {
 /** Leaves out the words that the ends of a passage cut in two. */
 const trimPartialWords = (passage: string) => passage.replace(/^\S*\s+|\s+\S*$/g, '')
 
-/** Data sets by name. Record numbers, and owners where a partition needs them, are fetched only once. */
+/**
+ * Data sets by name. Record numbers, and owners where a partition needs them, are fetched only
+ * once.
+ */
 const opened = new Map<DatasetName, Promise<Dataset>>()
 
 function openDataset(name: DatasetName): Promise<Dataset> {
   const before = opened.get(name)
   if (before) return before
-  const opening = (name === 'shapes10' ? Promise.resolve(shapes10) : browserDatasets(new URL('datasets/', location.href).href)(name)).then(
-    async (dataset) => {
-      const records = await dataset.trainRecords()
-      return { ...dataset, trainRecords: async () => records, trainOwners: dataset.trainOwners && fetchOnce(dataset.trainOwners) }
-    },
-  )
+  const opening = (
+    name === 'shapes10'
+      ? Promise.resolve(shapes10)
+      : browserDatasets(new URL('datasets/', location.href).href)(name)
+  ).then(async (dataset) => {
+    const records = await dataset.trainRecords()
+    return {
+      ...dataset,
+      trainRecords: async () => records,
+      trainOwners: dataset.trainOwners && fetchOnce(dataset.trainOwners),
+    }
+  })
   opened.set(name, opening)
   // After a failure, the next call tries again, because the data set may be ready by then.
   opening.catch(() => opened.delete(name))

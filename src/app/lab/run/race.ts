@@ -1,8 +1,9 @@
 import { isSameConfig, parseRunConfig, type RunConfig } from '../../../engine/index.ts'
 
 /*
- * The first screen trains the same six workers twice, with the same images: once alone, and once together. This file says what is trained and what the
- * screen needs to know of it; a recording (record-races.mts) and a run in this tab both give that.
+ * The first screen trains the same six workers twice, with the same images: once alone, and once
+ * together. This file says what is trained and what the screen needs to know of it; a recording
+ * (record-races.mts) and a run in this tab both give that.
  */
 
 /** One evaluation of all workers. */
@@ -10,7 +11,10 @@ export interface Moment {
   step: number
   /** mean accuracy of the workers' own models, from 0 to 1 */
   accuracy: number
-  /** what each worker's model takes the shown test images for: a digit for each, which is the class; absent where nobody asks */
+  /**
+   * what each worker's model takes the shown test images for: a digit for each, which is the class;
+   * absent where nobody asks
+   */
   takes?: readonly string[]
 }
 

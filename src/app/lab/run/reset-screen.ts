@@ -25,12 +25,15 @@ export function resetScreen(coordinator: RunCoordinator, simulation: SimulatedRu
   offerUndo(headerTexts.controls.wasReset, undo)
 }
 
-/** Returns a function that brings back the current settings, and the current results as a recording. */
+/**
+ * Returns a function that brings back the current settings, and the current results as a recording.
+ */
 function rememberScreen(): () => void {
   const { draft, simulated, urlProblems, earlier, view, xAxis } = useLab.getState()
   const results = captureResults()
   return () => {
-    if (results && !isActive(useLab.getState().run)) openReplay(results.run, results.metrics, results.insight)
+    if (results && !isActive(useLab.getState().run))
+      openReplay(results.run, results.metrics, results.insight)
     useLab.setState({ draft, simulated, urlProblems, earlier, view, xAxis })
   }
 }
@@ -39,7 +42,8 @@ function rememberScreen(): () => void {
 function captureResults() {
   const { run, metrics, room, replay } = useLab.getState()
   if (replay?.example) return null
-  if (replay) return { run: replay.kept, metrics: replay.cursor.recording.whole, insight: replay.insight }
+  if (replay)
+    return { run: replay.kept, metrics: replay.cursor.recording.whole, insight: replay.insight }
   if (!run || metrics.isEmpty) return null
   return { run: keptRunOf(run, metrics, room, Date.now()), metrics, insight: findInsight(run.id) }
 }

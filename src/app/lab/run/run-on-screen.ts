@@ -1,4 +1,9 @@
-import { declinesRun, type RunCoordinator, type RunState, watchForWarnings } from '../../../cluster/index.ts'
+import {
+  declinesRun,
+  type RunCoordinator,
+  type RunState,
+  watchForWarnings,
+} from '../../../cluster/index.ts'
 import {
   beforeMeasuring,
   isSameConfig,
@@ -24,18 +29,25 @@ import { isRace } from './race.ts'
 import type { SimulatedRun } from './simulated-run.ts'
 
 /**
- * Keeps the run that began last and its metrics in the store. During a simulation in this tab, runs of the room are not shown. A recording stays on
- * screen until a run begins.
+ * Keeps the run that began last and its metrics in the store. During a simulation in this tab, runs
+ * of the room are not shown. A recording stays on screen until a run begins.
  * @param onPhase is called after another phase has been shown
  */
-export function syncRunToStore(coordinator: RunCoordinator, simulated: SimulatedRun, onPhase: () => void): void {
+export function syncRunToStore(
+  coordinator: RunCoordinator,
+  simulated: SimulatedRun,
+  onPhase: () => void,
+): void {
   const show = (view: RunState | null) => {
     if (useLab.getState().replay) {
       if (!isActive(view)) return showAfterReplay(view)
       leaveReplay()
     }
     const before = useLab.getState().run
-    const run = reuseIfEqual(before, view && { ...view, notes: view.id === before?.id ? before.notes : showInForm(view) })
+    const run = reuseIfEqual(
+      before,
+      view && { ...view, notes: view.id === before?.id ? before.notes : showInForm(view) },
+    )
     if (run === before) return
     if (run?.id !== before?.id) {
       if (run && before) compareWithNext(before, useLab.getState().metrics)
@@ -49,7 +61,9 @@ export function syncRunToStore(coordinator: RunCoordinator, simulated: Simulated
       onPhase()
     }
   }
-  /** the last run of the room, if a stranger has started it while this tab was doing something else */
+  /**
+   * the last run of the room, if a stranger has started it while this tab was doing something else
+   */
   let ignored: string | null = null
   const showsRoom = () => !simulated.getState() && ignored === null
   simulated.listen({
@@ -63,8 +77,15 @@ export function syncRunToStore(coordinator: RunCoordinator, simulated: Simulated
     const begins = isTraining && run?.id !== lastOfRoom
     lastOfRoom = run?.id ?? null
     const state = useLab.getState()
-    if (!run || run.workers.some(({ id }) => state.room.tabs.some((tab) => tab.self && tab.id === id))) ignored = null
-    else if (begins) ignored = declinesRun({ keepsTo: findProtectedActivity(state) }, run.config.dataset) ? run.id : null
+    if (
+      !run ||
+      run.workers.some(({ id }) => state.room.tabs.some((tab) => tab.self && tab.id === id))
+    )
+      ignored = null
+    else if (begins)
+      ignored = declinesRun({ keepsTo: findProtectedActivity(state) }, run.config.dataset)
+        ? run.id
+        : null
     if (ignored !== null) return
     // In a locked room, the host's run takes this tab along, whatever it was doing.
     if (begins || (isTraining && participates)) simulated.forget(participates || undefined)
@@ -82,15 +103,22 @@ export function syncRunToStore(coordinator: RunCoordinator, simulated: Simulated
 function showScreenOfRun({ config, simulation }: ShownRun): void {
   const own = findExtraScreen(config)
   if (simulation || own?.hasOwnSettings) return
-  if (own) return useLab.setState(({ screen }) => (screen === 'dashboard' ? {} : { screen: own.name }))
+  if (own)
+    return useLab.setState(({ screen }) => (screen === 'dashboard' ? {} : { screen: own.name }))
   useLab.setState(({ view, screen }) => {
-    const wasSimple = listExtraScreens().some(({ name, hasOwnSettings }) => name === screen && hasOwnSettings)
-    return { screen: 'dashboard', view: wasSimple && modalityOf(config).showsEachModel ? 'predictions' : view }
+    const wasSimple = listExtraScreens().some(
+      ({ name, hasOwnSettings }) => name === screen && hasOwnSettings,
+    )
+    return {
+      screen: 'dashboard',
+      view: wasSimple && modalityOf(config).showsEachModel ? 'predictions' : view,
+    }
   })
 }
 
 /** The screen of an extra on which such a run is followed; undefined for the dashboard. */
-const findExtraScreen = (config: RunConfig) => listExtraScreens().find(({ follows }) => follows?.(config))
+const findExtraScreen = (config: RunConfig) =>
+  listExtraScreens().find(({ follows }) => follows?.(config))
 
 /** The room's run. Null if it ended before this tab came, because this tab has no metrics of it. */
 function findRoomRun(coordinator: RunCoordinator): RunState | null {
@@ -110,13 +138,19 @@ function showAfterReplay(view: RunState | null): void {
     return {
       replay: {
         ...replay,
-        before: view && run?.id === view.id ? { run: { ...run, ...view }, metrics } : { run: view, metrics: new MetricsStore() },
+        before:
+          view && run?.id === view.id
+            ? { run: { ...run, ...view }, metrics }
+            : { run: view, metrics: new MetricsStore() },
       },
     }
   })
 }
 
-/** Puts the settings of the current run into the form, whoever started it. What was typed stays if it means the same. Returns their notes. */
+/**
+ * Puts the settings of the current run into the form, whoever started it. What was typed stays if
+ * it means the same. Returns their notes.
+ */
 function showInForm({ config, simulation }: ShownRun): string[] {
   // The first screen and some of extras choose their own settings, which do not belong in the form.
   if (simulation && isRace(config)) return []
@@ -128,11 +162,18 @@ function showInForm({ config, simulation }: ShownRun): string[] {
   const isTyped = typed !== null && isSameConfig(typed, config)
   const workers = draftOf({ workers: simulated ? config.workers : draft.workers })
   const asked = simulated ? config : beforeMeasuring(config)
-  useLab.setState({ simulated, draft: isTyped ? draft : { ...without(draftFor(asked), 'workers'), ...workers } })
+  useLab.setState({
+    simulated,
+    draft: isTyped ? draft : { ...without(draftFor(asked), 'workers'), ...workers },
+  })
   return [
     ...new Set([
       ...settingsNotes,
-      ...(isTyped ? textsOf(resolvedDraft(config.workers > 1 ? withWorkers(draft, config.workers) : draft).notes) : []),
+      ...(isTyped
+        ? textsOf(
+            resolvedDraft(config.workers > 1 ? withWorkers(draft, config.workers) : draft).notes,
+          )
+        : []),
     ]),
   ]
 }
@@ -150,18 +191,28 @@ export function addMetrics(events: readonly MetricEvent[]): void {
   const { replay } = useLab.getState()
   const { metrics: own, run } = replay?.before ?? useLab.getState()
   for (const event of events) {
-    if (event.type === 'refused' && own.refusalOf(event.sender)?.reason !== event.reason) logRefusal(event)
+    if (event.type === 'refused' && own.refusalOf(event.sender)?.reason !== event.reason)
+      logRefusal(event)
     own.add(event)
-    for (const warning of run ? getWarningWatcher(own, run.config)(event) : []) addToLog('warning', warning)
+    for (const warning of run ? getWarningWatcher(own, run.config)(event) : [])
+      addToLog('warning', warning)
   }
-  useLab.setState(({ metricsVersion }) => ({ metricsVersion: metricsVersion + 1, lastNewsMs: Date.now() }))
+  useLab.setState(({ metricsVersion }) => ({
+    metricsVersion: metricsVersion + 1,
+    lastNewsMs: Date.now(),
+  }))
 }
 
 /** Adds metrics from before this page joined the run. */
 export function addHistory(events: MetricEvent[]): void {
   useLab.setState(({ replay, metrics, metricsVersion }) =>
     replay
-      ? { replay: { ...replay, before: { ...replay.before, metrics: replay.before.metrics.withEarlier(events) } } }
+      ? {
+          replay: {
+            ...replay,
+            before: { ...replay.before, metrics: replay.before.metrics.withEarlier(events) },
+          },
+        }
       : { metrics: metrics.withEarlier(events), metricsVersion: metricsVersion + 1 },
   )
 }
@@ -169,5 +220,8 @@ export function addHistory(events: MetricEvent[]): void {
 function logRefusal({ rank, sender, reason }: RefusedEvent): void {
   const { run } = useLab.getState()
   const nameOf = (worker: number) => run?.workers[worker]?.name ?? `worker ${worker}`
-  addToLog('info', swarmTexts.refused.log(nameOf(rank), nameOf(sender), swarmTexts.refused.reasons[reason]))
+  addToLog(
+    'info',
+    swarmTexts.refused.log(nameOf(rank), nameOf(sender), swarmTexts.refused.reasons[reason]),
+  )
 }

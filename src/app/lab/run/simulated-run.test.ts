@@ -6,9 +6,22 @@ import type { WorkerRunEvent } from '../threads/page-worker.ts'
 import { SimulatedRun, type SimulatingPage } from './simulated-run.ts'
 
 const config = parseRunConfig({ workers: 3, steps: 12 })
-const backend: BackendChoice = { name: 'wasm', reason: 'test', adapter: null, hardware: false, selfTest: null }
+const backend: BackendChoice = {
+  name: 'wasm',
+  reason: 'test',
+  adapter: null,
+  hardware: false,
+  selfTest: null,
+}
 const checksums = { shards: 1, weights: 2 }
-const facts = { browser: 'Chrome 156', backend, parameters: 10, shards: [[1], [1], [1]], shardSize: 1, checksums }
+const facts = {
+  browser: 'Chrome 156',
+  backend,
+  parameters: 10,
+  shards: [[1], [1], [1]],
+  shardSize: 1,
+  checksums,
+}
 const finished = (rank: number) => finishedEvent(rank, 12)
 
 const worker: SimulatingPage['worker'] = {
@@ -24,7 +37,13 @@ let run: SimulatedRun
 let followers: Map<string, (news: WorkerRunEvent) => void>
 const types = () => orders.map(({ type }) => type)
 /** Sends news of the current run, whose id is added here. */
-const tell = (news: WorkerRunEvent extends infer T ? (T extends WorkerRunEvent ? Omit<T, 'run'> : never) : never) =>
+const tell = (
+  news: WorkerRunEvent extends infer T
+    ? T extends WorkerRunEvent
+      ? Omit<T, 'run'>
+      : never
+    : never,
+) =>
   followers.get(run.getState()?.id ?? '')?.({ ...news, run: run.getState()?.id } as WorkerRunEvent)
 
 beforeEach(() => {
@@ -43,12 +62,23 @@ beforeEach(() => {
 describe('a simulated run', () => {
   it('is prepared, trains when the workers are ready, and is finished when all of them are', () => {
     run.start(config)
-    expect(run.getState()).toMatchObject({ phase: 'preparing', simulation: { backend: null, preparing: null } })
-    expect(run.getState()?.workers.map(({ name }) => name)).toEqual(['Worker 0', 'Worker 1', 'Worker 2'])
+    expect(run.getState()).toMatchObject({
+      phase: 'preparing',
+      simulation: { backend: null, preparing: null },
+    })
+    expect(run.getState()?.workers.map(({ name }) => name)).toEqual([
+      'Worker 0',
+      'Worker 1',
+      'Worker 2',
+    ])
     tell({ type: 'progress', stage: 'data', fraction: 0.5 })
     expect(run.getState()?.simulation?.preparing).toEqual({ stage: 'data', fraction: 0.5 })
     tell({ type: 'ready', ...facts })
-    expect(run.getState()).toMatchObject({ phase: 'running', shards: facts.shards, simulation: { backend, preparing: null } })
+    expect(run.getState()).toMatchObject({
+      phase: 'running',
+      shards: facts.shards,
+      simulation: { backend, preparing: null },
+    })
     expect(types()).toEqual(['simulate', 'go'])
     tell({ type: 'metrics', events: [2, 0].map(finished) })
     expect(run.getState()?.phase).toBe('running')
@@ -90,7 +120,11 @@ describe('a simulated run', () => {
     expect(run.getState()?.phase).toBe('running')
     tell({ type: 'saved', workers: [] })
     await saved
-    expect(orders.slice(2)).toEqual([{ type: 'runUntil', step: 0 }, { type: 'save' }, { type: 'runUntil', step: null }])
+    expect(orders.slice(2)).toEqual([
+      { type: 'runUntil', step: 0 },
+      { type: 'save' },
+      { type: 'runUntil', step: null },
+    ])
 
     run.pause()
     const again = run.save(write)
@@ -121,7 +155,11 @@ describe('a simulated run', () => {
     run.stop()
     tell({ type: 'ready', ...facts })
     tell({ type: 'failed', message: 'aborted' })
-    expect(run.getState()).toMatchObject({ phase: 'stopped', message: '', simulation: { preparing: null } })
+    expect(run.getState()).toMatchObject({
+      phase: 'stopped',
+      message: '',
+      simulation: { preparing: null },
+    })
     expect(types()).not.toContain('go')
     run.forget()
     expect(run.getState()).toBeNull()
@@ -149,8 +187,23 @@ describe('a simulated run', () => {
   it('tells what happens while it trains', () => {
     run.start(config)
     tell({ type: 'ready', ...facts })
-    tell({ type: 'metrics', events: [{ type: 'view', rank: 0, step: 3, view: 2, members: 3, message: 'worker 1 has another device' }] })
-    expect(run.getState()).toMatchObject({ phase: 'running', message: 'worker 1 has another device' })
+    tell({
+      type: 'metrics',
+      events: [
+        {
+          type: 'view',
+          rank: 0,
+          step: 3,
+          view: 2,
+          members: 3,
+          message: 'worker 1 has another device',
+        },
+      ],
+    })
+    expect(run.getState()).toMatchObject({
+      phase: 'running',
+      message: 'worker 1 has another device',
+    })
   })
 
   it('is refused while the tab is in another run', () => {

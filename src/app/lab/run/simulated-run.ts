@@ -1,5 +1,10 @@
 import { bytesToHex, randomBytes } from '@noble/hashes/utils.js'
-import { RunRefused, type RunState, type SimulatedWorkerState, type WorkerCommand } from '../../../cluster/index.ts'
+import {
+  RunRefused,
+  type RunState,
+  type SimulatedWorkerState,
+  type WorkerCommand,
+} from '../../../cluster/index.ts'
 import { isOnGpu, type MetricEvent, type RunConfig } from '../../../engine/index.ts'
 import { takeRun } from '../../base/locks.ts'
 import { isActive } from '../../base/state.ts'
@@ -14,7 +19,8 @@ export interface SimulatingPage {
   worker: Pick<PageWorker, 'post' | 'follow' | 'leave'>
   datasetsUrl: string
   /**
-   * Reserves the training worker for the simulated run, or releases it. Absent for a run that gives way to those of the room, and is not stored.
+   * Reserves the training worker for the simulated run, or releases it. Absent for a run that gives
+   * way to those of the room, and is not stored.
    * @throws RunRefused while the worker takes part in another run
    */
   setBusy?(busy: boolean): void
@@ -54,7 +60,11 @@ export class SimulatedRun implements SimulationControls {
    * @param brought what each worker learns from in a run with user data
    * @throws RunRefused while the training worker is in a run
    */
-  start(config: RunConfig, saved?: SimulatedWorkerState[], brought?: SimulateCommand['brought']): void {
+  start(
+    config: RunConfig,
+    saved?: SimulatedWorkerState[],
+    brought?: SimulateCommand['brought'],
+  ): void {
     const id = bytesToHex(randomBytes(16))
     this.begin(id, config, { config, saved, brought })
     // Nobody else knows this run, so the lock is free.
@@ -69,15 +79,27 @@ export class SimulatedRun implements SimulationControls {
    * @param release ends this tab's claim on the run
    * @throws RunRefused while the training worker is in a run
    */
-  continue({ run, step }: InterruptedRun, release: () => void, brought?: SimulateCommand['brought']): void {
+  continue(
+    { run, step }: InterruptedRun,
+    release: () => void,
+    brought?: SimulateCommand['brought'],
+  ): void {
     const [before] = run.backends
-    // The CPU gives bitwise equal results, but `auto` might choose a GPU this time. Such a device may be gone, so it is chosen anew.
-    const backend = run.config.backend === 'auto' && before && !isOnGpu(before.name) ? before.name : run.config.backend
+    // The CPU gives bitwise equal results, but `auto` might choose a GPU this time. Such a device
+    // may be gone, so it is chosen anew.
+    const backend =
+      run.config.backend === 'auto' && before && !isOnGpu(before.name)
+        ? before.name
+        : run.config.backend
     this.begin(run.id, run.config, { config: { ...run.config, backend }, saved: step, brought })
     this.release = release
   }
 
-  private begin(id: string, config: RunConfig, order: Pick<SimulateCommand, 'config' | 'saved' | 'brought'>): void {
+  private begin(
+    id: string,
+    config: RunConfig,
+    order: Pick<SimulateCommand, 'config' | 'saved' | 'brought'>,
+  ): void {
     if (this.active) throw new RunRefused('A run is under way. Stop it first.')
     this.page.setBusy?.(true)
     if (this.state) this.page.worker.leave(this.state.id)
@@ -136,13 +158,18 @@ export class SimulatedRun implements SimulationControls {
 
   stop(): void {
     this.page.worker.post({ type: 'stop' })
-    // The worker deletes what is stored of a run at its end, and a run that is being prepared has no end.
+    // The worker deletes what is stored of a run at its end, and a run that is being prepared has
+    // no end.
     if (this.state?.phase === 'preparing') void forgetStored(this.state.id).catch(() => {})
-    this.updateState({ phase: 'stopped', simulation: { backend: null, ...this.state?.simulation, preparing: null } })
+    this.updateState({
+      phase: 'stopped',
+      simulation: { backend: null, ...this.state?.simulation, preparing: null },
+    })
   }
 
   /**
-   * Removes a run that is over, so that the room's run can be shown again, or one that has to give way to another.
+   * Removes a run that is over, so that the room's run can be shown again, or one that has to give
+   * way to another.
    * @param givesWay the training worker has begun another run
    */
   forget(givesWay = this.page.setBusy === undefined): void {
@@ -160,12 +187,22 @@ export class SimulatedRun implements SimulationControls {
     if (!this.active) return
     switch (event.type) {
       case 'progress':
-        this.updateState({ simulation: { backend: null, preparing: { stage: event.stage, fraction: event.fraction } } })
+        this.updateState({
+          simulation: {
+            backend: null,
+            preparing: { stage: event.stage, fraction: event.fraction },
+          },
+        })
         break
       case 'ready': {
         const { shards, parameters, backend } = event
         this.page.worker.post({ type: 'go' })
-        this.updateState({ phase: 'running', shards, parameters, simulation: { backend, preparing: null } })
+        this.updateState({
+          phase: 'running',
+          shards,
+          parameters,
+          simulation: { backend, preparing: null },
+        })
         break
       }
       case 'paused':
@@ -173,7 +210,14 @@ export class SimulatedRun implements SimulationControls {
         if (this.isPauseRequested) this.updateState({ phase: 'paused' })
         break
       case 'stored':
-        this.updateState({ simulation: { backend: null, preparing: null, ...state.simulation, storedStep: event.step } })
+        this.updateState({
+          simulation: {
+            backend: null,
+            preparing: null,
+            ...state.simulation,
+            storedStep: event.step,
+          },
+        })
         break
       case 'unstored':
         addToLog('warning', pastRunTexts.interrupted.notStored(event.message))
@@ -194,11 +238,15 @@ export class SimulatedRun implements SimulationControls {
     this.listener?.onMetrics(events)
     for (const event of events) {
       if (event.type === 'view') this.updateState({ message: event.message })
-      if (event.type === 'finished' && ++this.finishedWorkers === state.workers.length) this.updateState({ phase: 'finished' })
+      if (event.type === 'finished' && ++this.finishedWorkers === state.workers.length)
+        this.updateState({ phase: 'finished' })
     }
   }
 
-  /** Workers stop at the end of the current round if `step` has already passed, and never if it is null. */
+  /**
+   * Workers stop at the end of the current round if `step` has already passed, and never if it is
+   * null.
+   */
   private runUntil(step: number | null): void {
     this.requireControllable()
     this.isPauseRequested = step !== null
@@ -208,7 +256,8 @@ export class SimulatedRun implements SimulationControls {
 
   private requireControllable(): void {
     if (!this.active) throw new RunRefused('There is no run to steer. Start one first.')
-    if (this.state?.phase === 'preparing') throw new RunRefused('The run is still being prepared. Wait until it runs.')
+    if (this.state?.phase === 'preparing')
+      throw new RunRefused('The run is still being prepared. Wait until it runs.')
     if (this.resolveSave) throw new RunRefused('The run is being saved. Wait a moment.')
   }
 

@@ -65,13 +65,21 @@ export const runTexts = {
     most === 0
       ? `There are fewer training ${examples} than workers. Choose a larger training set.`
       : `Each worker has only ${formatCount(most)} ${most === 1 ? example : examples}. Choose a batch size of at most ${formatCount(most)}.`,
-  next: { label: 'Train next', full: 'The full run', iid: 'The same on IID shards', withoutTracking: 'The same without tracking' },
+  next: {
+    label: 'Train next',
+    full: 'The full run',
+    iid: 'The same on IID shards',
+    withoutTracking: 'The same without tracking',
+  },
   tryAgain: 'Try again',
   serverIsAway: 'The lab’s server does not answer. Is it still running?',
-  waitsForBackbone: 'The run begins when the pretrained backbone has been downloaded (88 MB, once).',
+  waitsForBackbone:
+    'The run begins when the pretrained backbone has been downloaded (88 MB, once).',
   datasetMissing: 'not available',
-  drop: (files: string[]) => `To use it in this browser, drop ${inWords(files)} anywhere on this page.`,
-  moreInArchive: 'Its ZIP file has more data sets: choose one under “Data set”, and drop the file again.',
+  drop: (files: string[]) =>
+    `To use it in this browser, drop ${inWords(files)} anywhere on this page.`,
+  moreInArchive:
+    'Its ZIP file has more data sets: choose one under “Data set”, and drop the file again.',
   stillMissing: (files: string[]) => `To prepare the data set, drop ${inWords(files)} as well.`,
 } as const
 
@@ -84,6 +92,7 @@ export function roughly(seconds: number): string {
   if (seconds < 8) return 'a few seconds'
   if (seconds < 85) return `about ${10 * Math.round(seconds / 10)} seconds`
   const minutes = seconds / 60
-  if (minutes < 92) return `about ${Math.max(2, minutes < 20 ? Math.round(minutes) : 5 * Math.round(minutes / 5))} minutes`
+  if (minutes < 92)
+    return `about ${Math.max(2, minutes < 20 ? Math.round(minutes) : 5 * Math.round(minutes / 5))} minutes`
   return `about ${formatCount(minutes / 60)} hours`
 }

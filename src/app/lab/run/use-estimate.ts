@@ -1,9 +1,19 @@
-/* How long a run will take on this device, from a short measurement of its model and from the runs that it has finished. */
+/*
+ * How long a run will take on this device, from a short measurement of its model and from the runs
+ * that it has finished.
+ */
 
 import { useWindowEvent } from '@mantine/hooks'
 import { useEffect, useState } from 'react'
 import { computingSeconds } from '../../../cluster/index.ts'
-import { isImported, LARGE_MODEL_SIZE, meanOf, plainModelOf, type RunConfig, speedKeyOf } from '../../../engine/index.ts'
+import {
+  isImported,
+  LARGE_MODEL_SIZE,
+  meanOf,
+  plainModelOf,
+  type RunConfig,
+  speedKeyOf,
+} from '../../../engine/index.ts'
 import { usableLocks } from '../../base/locks.ts'
 import { isActive } from '../../base/state.ts'
 import { freeTabs } from '../../record/cluster-view.ts'
@@ -23,21 +33,32 @@ const LEARNED_FROM = 5
 /** Each has a model of its own in memory. */
 const MAX_MEASURING_THREADS = 8
 
-/** @param waitsForUse The thread's code is a fifth of the page. With this, a class that only opens the address does not load it. */
+/**
+ * @param waitsForUse The thread's code is a fifth of the page. With this, a class that only opens
+ * the address does not load it.
+ */
 export function useEstimate(config: RunConfig, isSimulated: boolean, waitsForUse = false) {
   const cores = useLab((state) => state.cores)
-  const inThisBrowser = useLab(({ room }) => freeTabs(room).filter(({ self, browser }) => self || browser === 'this').length)
+  const inThisBrowser = useLab(
+    ({ room }) => freeTabs(room).filter(({ self, browser }) => self || browser === 'this').length,
+  )
   const here = isSimulated ? config.workers : Math.min(config.workers, Math.max(1, inThisBrowser))
   const threads = Math.min(cores, CORES_PER_WORKER * here)
   const kept = useKeptRuns(({ runs }) => runs)
   const computed = (run: RunConfig, { speed, exchangeSecondsPerStep }: DevicePace) =>
-    (here / config.workers) * (computingSeconds(run, speed) / (speed.isOnGpu ? 1 : threads) + run.steps * exchangeSecondsPerStep)
+    (here / config.workers) *
+    (computingSeconds(run, speed) / (speed.isOnGpu ? 1 : threads) +
+      run.steps * exchangeSecondsPerStep)
   // An imported run has no backends, and may come from any device.
   const alike = (kept ?? [])
     .filter(
-      ({ end, simulated, backends, figures }) => end === 'finished' && simulated === isSimulated && backends[0] && figures.seconds > 1,
+      ({ end, simulated, backends, figures }) =>
+        end === 'finished' && simulated === isSimulated && backends[0] && figures.seconds > 1,
     )
-    .filter((run) => run.config.workers === config.workers && speedKeyOf(run.config) === speedKeyOf(config))
+    .filter(
+      (run) =>
+        run.config.workers === config.workers && speedKeyOf(run.config) === speedKeyOf(config),
+    )
     .slice(0, LEARNED_FROM)
   return {
     pace: usePace(config, isSimulated, waitsForUse, threads),
@@ -56,7 +77,8 @@ export function useEstimate(config: RunConfig, isSimulated: boolean, waitsForUse
   }
 }
 
-const isLarge = (config: RunConfig) => isImported(config) && plainModelOf(config).size > LARGE_MODEL_SIZE
+const isLarge = (config: RunConfig) =>
+  isImported(config) && plainModelOf(config).size > LARGE_MODEL_SIZE
 
 /** `unknown`: it cannot be measured, or not now. */
 type Pace = DevicePace | 'measuring' | 'unknown'
@@ -64,15 +86,27 @@ type Pace = DevicePace | 'measuring' | 'unknown'
 const paces = new Map<string, Pace>()
 
 /** Measures in a thread of its own, but not beside a run or in a hidden tab. */
-function usePace(config: RunConfig, isSimulated: boolean, waitsForUse: boolean, threads: number): Pace {
+function usePace(
+  config: RunConfig,
+  isSimulated: boolean,
+  waitsForUse: boolean,
+  threads: number,
+): Pace {
   const { algorithm, compressor, aggregation, topology, graph, float16, links, workers } = config
-  const compression = [compressor, config.compressUpdates, config.valueBits, config.compressDownlink]
+  const compression = [
+    compressor,
+    config.compressUpdates,
+    config.valueBits,
+    config.compressDownlink,
+  ]
   const key = JSON.stringify([
     speedKeyOf(config),
     threads,
     isSimulated || [algorithm, compression, aggregation, topology, graph, float16, links, workers],
   ])
-  const isBusy = useLab(({ run, room }) => isActive(run) || room.tabs.some(({ self, hidden }) => self && hidden))
+  const isBusy = useLab(
+    ({ run, room }) => isActive(run) || room.tabs.some(({ self, hidden }) => self && hidden),
+  )
   const isUsed = useIsUsed()
   // The worker of the last run keeps its memory, and a measurement would need as much again.
   const isFull = useLab(({ run, replay }) => !replay && (run?.parameters ?? 0) > LARGE_MODEL_SIZE)
@@ -84,9 +118,13 @@ function usePace(config: RunConfig, isSimulated: boolean, waitsForUse: boolean, 
     const ending = new AbortController()
     const measure = async () => {
       // Start will say why a backend does not work.
-      const alone = () => measurePace(config, isSimulated, threads, ending.signal).catch(() => 'unknown' as const)
-      // Tabs that measured at the same time would each find the device slow. An aborted thread may never answer.
-      const aborted = new Promise<Pace>((resolve) => ending.signal.addEventListener('abort', () => resolve('unknown')))
+      const alone = () =>
+        measurePace(config, isSimulated, threads, ending.signal).catch(() => 'unknown' as const)
+      // Tabs that measured at the same time would each find the device slow. An aborted thread may
+      // never answer.
+      const aborted = new Promise<Pace>((resolve) =>
+        ending.signal.addEventListener('abort', () => resolve('unknown')),
+      )
       const inTurn = () => (ending.signal.aborted ? aborted : Promise.race([alone(), aborted]))
       const locks = await usableLocks()
       const pace = await (locks ? locks.request('tabswarm pace', inTurn) : inTurn())
@@ -103,13 +141,34 @@ function usePace(config: RunConfig, isSimulated: boolean, waitsForUse: boolean, 
   return paces.get(key) ?? (waits ? 'unknown' : 'measuring')
 }
 
-/** A run has neither the best moment of a core, nor a whole one if hyper-threads share it. So a slow model is measured again, with all threads at work. */
-async function measurePace(config: RunConfig, isSimulated: boolean, threads: number, signal: AbortSignal): Promise<DevicePace> {
+/**
+ * A run has neither the best moment of a core, nor a whole one if hyper-threads share it. So a slow
+ * model is measured again, with all threads at work.
+ */
+async function measurePace(
+  config: RunConfig,
+  isSimulated: boolean,
+  threads: number,
+  signal: AbortSignal,
+): Promise<DevicePace> {
   const alone = await inThread((jobs) => jobs.measurePace(config, isSimulated), signal)
-  if (alone.speed.isOnGpu || alone.speed.secondsPerImage < SLOW_SECONDS_PER_IMAGE || isLarge(config)) return alone
+  if (
+    alone.speed.isOnGpu ||
+    alone.speed.secondsPerImage < SLOW_SECONDS_PER_IMAGE ||
+    isLarge(config)
+  )
+    return alone
   const measure = () => inThread((jobs) => jobs.measureSustained(config), signal)
-  const speeds = await Promise.all(Array.from({ length: Math.min(threads, MAX_MEASURING_THREADS) }, measure))
-  return { ...alone, speed: { ...alone.speed, secondsPerImage: meanOf(speeds.map(({ secondsPerImage }) => secondsPerImage)) } }
+  const speeds = await Promise.all(
+    Array.from({ length: Math.min(threads, MAX_MEASURING_THREADS) }, measure),
+  )
+  return {
+    ...alone,
+    speed: {
+      ...alone.speed,
+      secondsPerImage: meanOf(speeds.map(({ secondsPerImage }) => secondsPerImage)),
+    },
+  }
 }
 
 /** Whether somebody has pointed, clicked or typed on this screen. */

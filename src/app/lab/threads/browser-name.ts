@@ -1,4 +1,7 @@
-/** The first match counts, because Edge and Opera also contain the name of Chrome, and all of them that of Safari. */
+/**
+ * The first match counts, because Edge and Opera also contain the name of Chrome, and all of them
+ * that of Safari.
+ */
 const browsers: [name: string, version: RegExp][] = [
   ['Edge', /Edg(?:A|iOS)?\/(\d+)/],
   ['Opera', /OPR\/(\d+)/],

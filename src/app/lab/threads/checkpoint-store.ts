@@ -41,10 +41,14 @@ const database = reopened((terminated) =>
   }),
 )
 
-/** Opens the place in IndexedDB where simulated runs survive their page. Rejects if the browser stores nothing. */
+/**
+ * Opens the place in IndexedDB where simulated runs survive their page. Rejects if the browser
+ * stores nothing.
+ */
 export async function openCheckpointStore(): Promise<BrowserCheckpointStore> {
   await answered(database())
-  const list = async () => (await answered((await database()).getAll('files'))).sort((a, b) => b.storedAtMs - a.storedAtMs)
+  const list = async () =>
+    (await answered((await database()).getAll('files'))).sort((a, b) => b.storedAtMs - a.storedAtMs)
   const put = async (file: StoredFile) => {
     const transaction = (await database()).transaction('files', 'readwrite')
     await completed(transaction, [transaction.store.put(file)])
@@ -53,7 +57,11 @@ export async function openCheckpointStore(): Promise<BrowserCheckpointStore> {
   const remove = async (...begin: [run: string, step?: number]) => {
     const range = IDBKeyRange.bound(begin, [...begin, []])
     const transaction = (await database()).transaction(['files', 'pieces'], 'readwrite')
-    await Promise.all([transaction.objectStore('files').delete(range), transaction.objectStore('pieces').delete(range), transaction.done])
+    await Promise.all([
+      transaction.objectStore('files').delete(range),
+      transaction.objectStore('pieces').delete(range),
+      transaction.done,
+    ])
   }
   return {
     list,
@@ -90,7 +98,9 @@ export async function openCheckpointStore(): Promise<BrowserCheckpointStore> {
   }
 }
 
-async function* joined(pieces: AsyncIterable<Uint8Array<ArrayBuffer>>): AsyncGenerator<Uint8Array<ArrayBuffer>> {
+async function* joined(
+  pieces: AsyncIterable<Uint8Array<ArrayBuffer>>,
+): AsyncGenerator<Uint8Array<ArrayBuffer>> {
   let waiting: Uint8Array<ArrayBuffer>[] = []
   let bytes = 0
   const join = async () => new Uint8Array(await new Blob(waiting).arrayBuffer())

@@ -1,12 +1,18 @@
-import { type Cores, type DataSource, filesAt, type StartThread, serveThread } from '../../../cluster/index.ts'
+import {
+  type Cores,
+  type DataSource,
+  filesAt,
+  type StartThread,
+  serveThread,
+} from '../../../cluster/index.ts'
 import type { ThreadPort } from '../../../engine/index.ts'
 import { usableLocks } from '../../base/locks.ts'
 
 const LOCK = 'tabswarm core'
 
 /**
- * Reserves up to `maxCount` of the cores that no other tab of this browser uses, which may be none. Without locks, other tabs cannot be seen, so it
- * reserves `maxCount`.
+ * Reserves up to `maxCount` of the cores that no other tab of this browser uses, which may be none.
+ * Without locks, other tabs cannot be seen, so it reserves `maxCount`.
  */
 export async function takeCores(maxCount: number): Promise<Cores> {
   const locks = await usableLocks()
@@ -29,7 +35,9 @@ export async function countFairShareOfCores(): Promise<number> {
   const locks = await usableLocks()
   if (!locks) return 1
   const { held = [] } = await locks.query()
-  const tabs = new Set(held.filter(({ name }) => name?.startsWith(LOCK)).map(({ clientId }) => clientId))
+  const tabs = new Set(
+    held.filter(({ name }) => name?.startsWith(LOCK)).map(({ clientId }) => clientId),
+  )
   return Math.floor(navigator.hardwareConcurrency / Math.max(1, tabs.size))
 }
 
@@ -47,9 +55,11 @@ export const createThreadFactory =
   (datasetsUrl: string): StartThread =>
   (onBroken) => {
     const worker = start()
-    worker.onerror = ({ message }) => onBroken(new Error(message || 'the script of a thread could not be loaded'))
+    worker.onerror = ({ message }) =>
+      onBroken(new Error(message || 'the script of a thread could not be loaded'))
     worker.postMessage(datasetsUrl)
-    // The worker itself is the port, because Chromium copies what a MessageChannel is asked to transfer.
+    // The worker itself is the port, because Chromium copies what a MessageChannel is asked to
+    // transfer.
     return { port: worker, end: () => worker.terminate() }
   }
 

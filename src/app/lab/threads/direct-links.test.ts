@@ -4,7 +4,10 @@ import { encodeFrame } from '../../../p2p/wire/frame.ts'
 import { Link, type LinkChannel } from '../../../p2p/wire/link.ts'
 import { connect } from './switchboard.ts'
 
-/** Waits until all messages have arrived: each turn of the event loop delivers those of the turn before, however busy the machine is. */
+/**
+ * Waits until all messages have arrived: each turn of the event loop delivers those of the turn
+ * before, however busy the machine is.
+ */
 async function settled(): Promise<void> {
   for (let turn = 0; turn < 50; turn++) await new Promise((resolve) => setImmediate(resolve))
 }
@@ -17,7 +20,12 @@ const frameOf = (floats: number, round: number) =>
     round,
     phase: 0,
     operation: 'mix',
-    arrays: [{ kind: 'model', message: { kind: 'dense', size: floats, values: new Float32Array(floats).fill(round) } }],
+    arrays: [
+      {
+        kind: 'model',
+        message: { kind: 'dense', size: floats, values: new Float32Array(floats).fill(round) },
+      },
+    ],
   })
 
 interface End {
@@ -37,7 +45,13 @@ function join(run: string, self: PeerId) {
   connect(port1)
   const ledger = new Ledger()
   const arrived: [PeerId, ArrayBuffer][] = []
-  const links = new DirectLinks({ switchboard: port2, run, self, ledger, onMessage: (from, message) => arrived.push([from, message]) })
+  const links = new DirectLinks({
+    switchboard: port2,
+    run,
+    self,
+    ledger,
+    onMessage: (from, message) => arrived.push([from, message]),
+  })
   open.push(links)
   return { links, ledger, arrived }
 }
@@ -70,8 +84,16 @@ async function channelPair(): Promise<End[]> {
     }
     const arrived: ArrayBuffer[] = []
     const fail = (error: Error) => expect.unreachable(error.message)
-    const link = new Link(channel, { onMessage: (_, message) => arrived.push(message), onError: fail })
-    ends.push({ link, send: (message) => link.send('frame', message), counts: () => link.counts, arrived })
+    const link = new Link(channel, {
+      onMessage: (_, message) => arrived.push(message),
+      onError: fail,
+    })
+    ends.push({
+      link,
+      send: (message) => link.send('frame', message),
+      counts: () => link.counts,
+      arrived,
+    })
   }
   return ends
 }
@@ -97,9 +119,19 @@ describe.each([
 
 describe('the switchboard', () => {
   it('links all workers of a run with each other, and with nobody else', async () => {
-    const [a, b, c, stranger] = [join('run', 'a'), join('run', 'b'), join('run', 'c'), join('other run', 'a')]
+    const [a, b, c, stranger] = [
+      join('run', 'a'),
+      join('run', 'b'),
+      join('run', 'c'),
+      join('other run', 'a'),
+    ]
     await settled()
-    expect([a, b, c, stranger].map(({ links }) => links.peers.sort())).toEqual([['b', 'c'], ['a', 'c'], ['a', 'b'], []])
+    expect([a, b, c, stranger].map(({ links }) => links.peers.sort())).toEqual([
+      ['b', 'c'],
+      ['a', 'c'],
+      ['a', 'b'],
+      [],
+    ])
     expect(stranger.links.send('b', new ArrayBuffer(8))).toBe(false)
   })
 

@@ -2,11 +2,15 @@ import type { WorkerAlive, WorkerCommand, WorkerEvent } from '../../../cluster/i
 import { pageTexts } from '../../base/texts/page.ts'
 import { startScript } from './job-thread.ts'
 
-/** A worker that dies again within this time is not replaced, because its replacement would die as well. */
+/**
+ * A worker that dies again within this time is not replaced, because its replacement would die as
+ * well.
+ */
 const RELAPSE_MS = 60_000
 /**
- * A worker is silent if it has said nothing between so many checks. They are counted, not timed: a page that slept checks once for all that time. A single
- * step with a large batch may take half a minute on a slow phone.
+ * A worker is silent if it has said nothing between so many checks. They are counted, not timed: a
+ * page that slept checks once for all that time. A single step with a large batch may take half a
+ * minute on a slow phone.
  */
 const MAX_SILENT_CHECKS = 6
 const CHECK_INTERVAL_MS = 10_000
@@ -24,14 +28,17 @@ interface Listener {
 }
 
 /**
- * The page's training worker. Events of a run go to whoever follows that run. If the worker dies, it is replaced, so that nobody has to reload the
- * page. One that hangs cannot be told from one that is busy, so the user decides whether it is restarted.
+ * The page's training worker. Events of a run go to whoever follows that run. If the worker dies,
+ * it is replaced, so that nobody has to reload the page. One that hangs cannot be told from one
+ * that is busy, so the user decides whether it is restarted.
  */
 export class PageWorker {
   private worker: Worker
   private diedAtMs = Number.NEGATIVE_INFINITY
   private readonly closing = new AbortController()
-  /** since the worker's last message; starts with its first one, because loading it may take long */
+  /**
+   * since the worker's last message; starts with its first one, because loading it may take long
+   */
   private silentChecks = Number.NEGATIVE_INFINITY
   private readonly silenceTimer = setInterval(() => this.checkSilence(), CHECK_INTERVAL_MS)
   private readonly followers = new Map<string, (news: WorkerRunEvent) => void>()
@@ -39,11 +46,13 @@ export class PageWorker {
   constructor(private readonly listener: Listener) {
     this.worker = this.start()
     const { signal } = this.closing
-    // In a page that the browser keeps for going back, the worker would keep what later pages need: databases, locks and cores.
+    // In a page that the browser keeps for going back, the worker would keep what later pages need:
+    // databases, locks and cores.
     window.addEventListener('pagehide', ({ persisted }) => persisted && this.close(), { signal })
   }
 
-  post = (command: WorkerCommand, transfer: Transferable[] = []): void => this.worker.postMessage(command, transfer)
+  post = (command: WorkerCommand, transfer: Transferable[] = []): void =>
+    this.worker.postMessage(command, transfer)
 
   /** Sends the events of this run to the handler only, until `leave` is called. */
   follow(run: string, handler: (news: WorkerRunEvent) => void): void {
@@ -72,9 +81,12 @@ export class PageWorker {
       isAlive = true
       this.silentChecks = 0
       if (data.type !== 'alive') return this.dispatchEvent(data)
-      void navigator.locks.request(data.lock, () => this.onDeath(worker, 'it ended without a word', { wasAlive: true }))
+      void navigator.locks.request(data.lock, () =>
+        this.onDeath(worker, 'it ended without a word', { wasAlive: true }),
+      )
     }
-    worker.onerror = ({ message }) => this.onDeath(worker, message || 'its script could not be loaded', { wasAlive: isAlive })
+    worker.onerror = ({ message }) =>
+      this.onDeath(worker, message || 'its script could not be loaded', { wasAlive: isAlive })
     return worker
   }
 

@@ -9,7 +9,10 @@ interface Tables extends DBSchema {
   states: { key: string; value: StoredState; indexes: { savedAt: number } }
 }
 
-/** Stores the state of workers in IndexedDB, where it survives the page and a crash. Each state is written completely or not at all. */
+/**
+ * Stores the state of workers in IndexedDB, where it survives the page and a crash. Each state is
+ * written completely or not at all.
+ */
 export async function browserStateStore(): Promise<StateStore> {
   const database = await answered(
     openDB<Tables>('tabswarm-workers', 1, {
@@ -24,7 +27,8 @@ export async function browserStateStore(): Promise<StateStore> {
     delete: (key) => database.delete('states', key),
     async forgetBefore(time) {
       const { store, done } = database.transaction('states', 'readwrite')
-      for (const key of await store.index('savedAt').getAllKeys(IDBKeyRange.upperBound(time))) void store.delete(key)
+      for (const key of await store.index('savedAt').getAllKeys(IDBKeyRange.upperBound(time)))
+        void store.delete(key)
       await done
     },
   }

@@ -16,21 +16,26 @@ import { browserTunings } from './tuning-store.ts'
 
 /** Makes this thread the page's training worker. */
 export function serveTraining(sources: readonly DataSource[]): void {
-  const worker = new TrainingWorker((event: WorkerEvent, transfer = []) => self.postMessage(event, { transfer }), {
-    name: browserName(navigator.userAgent),
-    chooseBackend,
-    sources,
-    tunings: browserTunings,
-    // In some browsers, a worker cannot start other workers.
-    hasThreads: typeof Worker === 'function',
-    memory: deviceMemory(),
-    createThreadStarter: createThreadFactory(() => new Worker(location.href, { type: 'module', name: 'helper' })),
-    cores: navigator.hardwareConcurrency,
-    takeCores,
-    countFairShareOfCores,
-    openStateStore: browserStateStore,
-    openCheckpointStore,
-  })
+  const worker = new TrainingWorker(
+    (event: WorkerEvent, transfer = []) => self.postMessage(event, { transfer }),
+    {
+      name: browserName(navigator.userAgent),
+      chooseBackend,
+      sources,
+      tunings: browserTunings,
+      // In some browsers, a worker cannot start other workers.
+      hasThreads: typeof Worker === 'function',
+      memory: deviceMemory(),
+      createThreadStarter: createThreadFactory(
+        () => new Worker(location.href, { type: 'module', name: 'helper' }),
+      ),
+      cores: navigator.hardwareConcurrency,
+      takeCores,
+      countFairShareOfCores,
+      openStateStore: browserStateStore,
+      openCheckpointStore,
+    },
+  )
   self.onmessage = ({ data }: MessageEvent<WorkerCommand>) => worker.handleCommand(data)
 
   // The browser gives this lock to the page only when this worker is dead, not when it is busy.

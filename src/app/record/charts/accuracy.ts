@@ -45,12 +45,19 @@ export const personalizedAccuracy: Chart = {
   help: 'Accuracy of each worker’s own model on test examples of its own distribution: with its mix of classes, and with its feature skew. The baseline is training alone (the algorithm “Local only”).',
   fromZero: false,
   rows: (metrics, axis, smoothing) =>
-    resultRows(metrics, axis, smoothing, { own: 'personalizedAccuracy', factor: 100, worst: (values) => Math.min(...values) }),
+    resultRows(metrics, axis, smoothing, {
+      own: 'personalizedAccuracy',
+      factor: 100,
+      worst: (values) => Math.min(...values),
+    }),
   lines: (workers) => accuracy.lines(workers).filter(({ key }) => key !== 'averaged'),
   summary: 'mean',
 }
 
-/** The same as `accuracy` for regression. It has the name of the accuracy, under which embedded pages ask for it. */
+/**
+ * The same as `accuracy` for regression. It has the name of the accuracy, under which embedded
+ * pages ask for it.
+ */
 export const rSquared: Chart = {
   ...accuracy,
   of: 'regression',
@@ -59,11 +66,19 @@ export const rSquared: Chart = {
   fromZero: false,
   rows: (metrics, axis, smoothing) =>
     metrics.ranked().some(({ evaluations }) => evaluations.lastWith('r2') >= 0)
-      ? resultRows(metrics, axis, smoothing, { own: 'r2', averaged: 'averagedR2', factor: 100, worst: (values) => Math.min(...values) })
+      ? resultRows(metrics, axis, smoothing, {
+          own: 'r2',
+          averaged: 'averagedR2',
+          factor: 100,
+          worst: (values) => Math.min(...values),
+        })
       : accuracy.rows(metrics, axis, smoothing),
 }
 
-/** The same for text, where bits for each character say more than how many characters a model predicts correctly. */
+/**
+ * The same for text, where bits for each character say more than how many characters a model
+ * predicts correctly.
+ */
 export const testBits: Chart = {
   name: 'testBits',
   of: 'language-modeling',

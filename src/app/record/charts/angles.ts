@@ -14,7 +14,14 @@ export const angles: Chart = {
   follows: 'sketches',
   rows: sketchRows,
   lines: () => [
-    { key: 'gradientAngle', name: 'gradients', rank: null, color: 'var(--mean)', width: 1.5, dash: '3 4' },
+    {
+      key: 'gradientAngle',
+      name: 'gradients',
+      rank: null,
+      color: 'var(--mean)',
+      width: 1.5,
+      dash: '3 4',
+    },
     { key: 'directionAngle', name: 'directions', rank: null, color: 'var(--accent)', width: 3 },
   ],
   summary: 'directionAngle',

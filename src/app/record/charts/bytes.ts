@@ -13,7 +13,8 @@ export const bytes: Chart = {
   formatTick: formatNumber,
   fromZero: true,
   follows: 'steps',
-  rows: (metrics, axis) => stepRows(metrics, axis, 'off', { columns: ['payloadBytes', 'framingBytes'], factor: 1e-6 }),
+  rows: (metrics, axis) =>
+    stepRows(metrics, axis, 'off', { columns: ['payloadBytes', 'framingBytes'], factor: 1e-6 }),
   lines: (workers) => workers,
   summary: 'mean',
 }

@@ -8,8 +8,9 @@ import { type ChartRow, workerKey, type XAxis } from './rows.ts'
 import { chartTexts } from './texts.ts'
 
 /**
- * A chart of a run. Each chart has a file beside this one, which says everything about it; `index.ts` lists them. The screen, exported pictures,
- * reports and comparisons with earlier runs read it from there. A chart of the learning rate, for example, would be:
+ * A chart of a run. Each chart has a file beside this one, which says everything about it;
+ * `index.ts` lists them. The screen, exported pictures, reports and comparisons with earlier runs
+ * read it from there. A chart of the learning rate, for example, would be:
  *
  *     export const learningRate: Chart = {
  *       name: 'learning-rate',
@@ -22,16 +23,26 @@ import { chartTexts } from './texts.ts'
  *       summary: 'mean',
  *     }
  */
-export interface Chart extends Pick<ChartProps, 'title' | 'unit' | 'help' | 'format' | 'formatTick' | 'log' | 'logX' | 'fromZero'> {
+export interface Chart
+  extends Pick<
+    ChartProps,
+    'title' | 'unit' | 'help' | 'format' | 'formatTick' | 'log' | 'logX' | 'fromZero'
+  > {
   name: string
   /** the runs that have it; absent: all */
   of?: Task | 'clients'
-  /** it is about single workers, or what they send to each other. Runs with clients, whose workers all have the same model, do not have it */
+  /**
+   * it is about single workers, or what they send to each other. Runs with clients, whose workers
+   * all have the same model, do not have it
+   */
   aboutWorkers?: true
   rows(metrics: MetricsStore, axis: XAxis, smoothing: Smoothing): ChartRow[]
   lines(workers: ChartLine[]): ChartLine[]
   referencesFor?(config: RunConfig): ChartProps['references']
-  /** the line that stands for a whole run when a later one is compared with it; absent: the line of `summaryOf` */
+  /**
+   * the line that stands for a whole run when a later one is compared with it; absent: the line of
+   * `summaryOf`
+   */
   summary?: string
   /** the name of the chart that keeps this line */
   summaryOf?: string
@@ -41,29 +52,56 @@ export interface Chart extends Pick<ChartProps, 'title' | 'unit' | 'help' | 'for
   follows: 'steps' | 'evaluations' | 'sketches'
   /** its lines can be smoothed */
   noisy?: boolean
-  /** why this run has nothing to show here, or not yet; null: for the same reason as the other charts */
+  /**
+   * why this run has nothing to show here, or not yet; null: for the same reason as the other
+   * charts
+   */
   whyEmpty?(run: ShownRun, metrics: MetricsStore): string | null
 }
 
-/** With clients, only the total that they would send is known, not how much it was after each round. */
-export const axisFor = (chosen: XAxis, counted: StepOrRound): XAxis => (counted === 'round' && chosen === 'megabytes' ? 'steps' : chosen)
+/**
+ * With clients, only the total that they would send is known, not how much it was after each round.
+ */
+export const axisFor = (chosen: XAxis, counted: StepOrRound): XAxis =>
+  counted === 'round' && chosen === 'megabytes' ? 'steps' : chosen
 
 /**
- * How a chart is drawn if the user has chosen this axis and smoothing: in the dashboard and in exported pictures.
+ * How a chart is drawn if the user has chosen this axis and smoothing: in the dashboard and in
+ * exported pictures.
  * @param counted in its run
  */
-export function drawnAs(chart: Chart, chosen: { axis: XAxis; smoothing: Smoothing }, counted: StepOrRound) {
+export function drawnAs(
+  chart: Chart,
+  chosen: { axis: XAxis; smoothing: Smoothing },
+  counted: StepOrRound,
+) {
   const axis = chart.axis ?? axisFor(chosen.axis, counted)
   const smoothing = chart.noisy ? chosen.smoothing : 'off'
-  const units = [...(chart.unit ? [chart.unit] : []), ...(smoothing === 'off' ? [] : [chartTexts.smoothing[smoothing]])]
+  const units = [
+    ...(chart.unit ? [chart.unit] : []),
+    ...(smoothing === 'off' ? [] : [chartTexts.smoothing[smoothing]]),
+  ]
   const xUnit = axis === 'steps' ? `${counted}s` : chartTexts.xAxisUnits[axis]
   return { axis, smoothing, unit: units.join(', ') || undefined, xUnit, counted }
 }
 
 const { lines } = chartTexts
 
-export const mean: ChartLine = { key: 'mean', name: lines.mean, rank: null, color: 'var(--mean)', width: 2 }
-const worst: ChartLine = { key: 'worst', name: lines.worst, rank: null, color: 'var(--mean)', width: 1.5, dash: '1.5 3' }
+export const mean: ChartLine = {
+  key: 'mean',
+  name: lines.mean,
+  rank: null,
+  color: 'var(--mean)',
+  width: 2,
+}
+const worst: ChartLine = {
+  key: 'worst',
+  name: lines.worst,
+  rank: null,
+  color: 'var(--mean)',
+  width: 1.5,
+  dash: '1.5 3',
+}
 // Without dashes, which belong to earlier runs. Several of those are blue, too.
 const averaged: ChartLine = {
   key: 'averaged',
@@ -76,8 +114,15 @@ const averaged: ChartLine = {
 }
 
 /** The lines over all workers in charts of test results. A single worker has none. */
-export const overall = (workers: readonly ChartLine[]): ChartLine[] => (workers.length > 1 ? [worst, mean, averaged] : [])
+export const overall = (workers: readonly ChartLine[]): ChartLine[] =>
+  workers.length > 1 ? [worst, mean, averaged] : []
 
 /** The lines of the workers, by rank. */
 export const workerLines = (names: readonly string[]): ChartLine[] =>
-  names.map((name, rank) => ({ key: workerKey(rank), name, rank, color: workerColor(rank), width: 1.25 }))
+  names.map((name, rank) => ({
+    key: workerKey(rank),
+    name,
+    rank,
+    color: workerColor(rank),
+    width: 1.25,
+  }))

@@ -24,8 +24,16 @@ export const clients: Chart = {
     const [all, ...others] = lines.map(({ key }) => sharedRows(metrics, axis, key, key))
     return all.map((row, i) => Object.assign({}, row, ...others.map((rows) => rows[i])))
   },
-  lines: () => lines.map((line) => ({ ...line, rank: null, color: 'var(--accent)', width: line.faint ? 1 : 2 })),
+  lines: () =>
+    lines.map((line) => ({
+      ...line,
+      rank: null,
+      color: 'var(--accent)',
+      width: line.faint ? 1 : 2,
+    })),
   summary: 'clientsMedian',
   whyEmpty: ({ config }) =>
-    differentialPrivacyOf(config) ? 'Not shown with differential privacy: it would reveal something about the clients' : null,
+    differentialPrivacyOf(config)
+      ? 'Not shown with differential privacy: it would reveal something about the clients'
+      : null,
 }

@@ -12,7 +12,8 @@ export const consensus: Chart = {
   unit: 'log axis',
   help: 'How far the workers’ models are from their mean. Different data pull them apart; gossip brings them back together. It is exact at evaluations, which usually follow a round, and estimated from sketches before rounds.',
   format: formatNumber,
-  formatTick: (value) => ((value > 0 && value < 1e-3) || value >= 1e4 ? value.toExponential() : formatPlace(value)),
+  formatTick: (value) =>
+    (value > 0 && value < 1e-3) || value >= 1e4 ? value.toExponential() : formatPlace(value),
   log: true,
   follows: 'sketches',
   rows: (metrics, axis) => {
@@ -20,15 +21,36 @@ export const consensus: Chart = {
     const byStep = new Map<number, ChartRow>()
     for (const { x, step, sketchedDistance = 0 } of sketchRows(metrics, axis))
       if (!isAgreement(sketchedDistance)) byStep.set(step, { x, step, sketchedDistance })
-    const evaluated = sharedRows(metrics, axis, 'consensusDistance', 'distance').filter(({ step }) => step > 0)
+    const evaluated = sharedRows(metrics, axis, 'consensusDistance', 'distance').filter(
+      ({ step }) => step > 0,
+    )
     const differ = byStep.size > 0 || evaluated.some(({ distance }) => !isAgreement(distance))
     for (const { x, step, distance } of evaluated)
-      byStep.set(step, { ...byStep.get(step), x, step, distance: differ ? (isAgreement(distance) ? 0 : distance) : undefined })
+      byStep.set(step, {
+        ...byStep.get(step),
+        x,
+        step,
+        distance: differ ? (isAgreement(distance) ? 0 : distance) : undefined,
+      })
     return [...byStep.values()].sort((a, b) => a.step - b.step)
   },
   lines: () => [
-    { key: 'sketchedDistance', name: 'before a round', rank: null, color: 'var(--dim)', width: 1.25, sparse: true },
-    { key: 'distance', name: 'at evaluations', rank: null, color: 'var(--accent)', width: 2.5, sparse: true },
+    {
+      key: 'sketchedDistance',
+      name: 'before a round',
+      rank: null,
+      color: 'var(--dim)',
+      width: 1.25,
+      sparse: true,
+    },
+    {
+      key: 'distance',
+      name: 'at evaluations',
+      rank: null,
+      color: 'var(--accent)',
+      width: 2.5,
+      sparse: true,
+    },
   ],
   summary: 'distance',
   whyEmpty: ({ workers, config }, metrics) => {

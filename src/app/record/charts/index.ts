@@ -30,7 +30,11 @@ const charts: readonly Chart[] = [
 export const chartsFor = (task: Task, hasMany = false, isPersonal = false): readonly Chart[] =>
   charts
     .filter((chart) => isPersonal || chart !== personalizedAccuracy)
-    .filter(({ of, aboutWorkers }) => !(aboutWorkers && hasMany) && (of === undefined || (of === 'clients' ? hasMany : of === task)))
+    .filter(
+      ({ of, aboutWorkers }) =>
+        !(aboutWorkers && hasMany) &&
+        (of === undefined || (of === 'clients' ? hasMany : of === task)),
+    )
 
 /** The charts that a lesson or an embedded page can ask for by name. */
 export const namedChartsFor = (task: Task, hasMany = false): readonly Chart[] => [

@@ -5,9 +5,13 @@ import type { ChartLine } from './drawing/props.ts'
 import { stepRows } from './rows.ts'
 import { chartTexts } from './texts.ts'
 
-const lines = (workers: ChartLine[]) => (workers.length > 1 ? [...workers.map((line) => ({ ...line, faint: true })), mean] : workers)
+const lines = (workers: ChartLine[]) =>
+  workers.length > 1 ? [...workers.map((line) => ({ ...line, faint: true })), mean] : workers
 
-/** How wrong each worker is about the batch that it has just learned from, and the mean over the workers. */
+/**
+ * How wrong each worker is about the batch that it has just learned from, and the mean over the
+ * workers.
+ */
 export const loss: Chart = {
   name: 'loss',
   of: 'classification',
@@ -21,7 +25,9 @@ export const loss: Chart = {
   lines,
   summary: 'mean',
   whyEmpty: ({ config }) =>
-    differentialPrivacyOf(config) ? 'Not shown with differential privacy: the loss would reveal something about the examples' : null,
+    differentialPrivacyOf(config)
+      ? 'Not shown with differential privacy: the loss would reveal something about the examples'
+      : null,
 }
 
 export const squaredError: Chart = {
@@ -42,9 +48,12 @@ export const trainingBits: Chart = {
   formatTick: formatPlace,
   noisy: true,
   follows: 'steps',
-  rows: (metrics, axis, smoothing) => stepRows(metrics, axis, smoothing, { columns: ['loss'], factor: bitsPerCharacter(1) }),
+  rows: (metrics, axis, smoothing) =>
+    stepRows(metrics, axis, smoothing, { columns: ['loss'], factor: bitsPerCharacter(1) }),
   lines,
   summary: 'mean',
   whyEmpty: ({ config }) =>
-    differentialPrivacyOf(config) ? 'Not shown with differential privacy: the loss would reveal something about the texts' : null,
+    differentialPrivacyOf(config)
+      ? 'Not shown with differential privacy: the loss would reveal something about the texts'
+      : null,
 }

@@ -3,13 +3,17 @@ import { type Chart, overall } from './chart.ts'
 import { leaderboardFor } from './leaderboard.ts'
 
 /** What accuracy costs: a chart of test results over the megabytes that were sent for them. */
-const priceOf = (results: Chart, texts: Pick<Chart, 'name' | 'title' | 'help' | 'referencesFor'>): Chart => ({
+const priceOf = (
+  results: Chart,
+  texts: Pick<Chart, 'name' | 'title' | 'help' | 'referencesFor'>,
+): Chart => ({
   ...results,
   ...texts,
   aboutWorkers: true,
   logX: true,
   // A single worker sends nothing, so its accuracy has no price.
-  rows: (metrics, axis, smoothing) => (metrics.workers.size > 1 ? results.rows(metrics, axis, smoothing) : []),
+  rows: (metrics, axis, smoothing) =>
+    metrics.workers.size > 1 ? results.rows(metrics, axis, smoothing) : [],
   lines: (workers) => (workers.length > 1 ? overall(workers) : workers),
   axis: 'megabytes',
   summary: undefined,

@@ -2,7 +2,12 @@ import { wilsonInterval } from '../../../cluster/index.ts'
 import { meanOf } from '../../../engine/index.ts'
 import { largestTriangles } from '../metrics/downsample.ts'
 import { evaluatedSteps, sketchedStepsOf } from '../metrics/latest.ts'
-import type { EvaluationColumn, MetricsStore, StepColumn, WorkerMetrics } from '../metrics/metrics-store.ts'
+import type {
+  EvaluationColumn,
+  MetricsStore,
+  StepColumn,
+  WorkerMetrics,
+} from '../metrics/metrics-store.ts'
 import { type Smoothing, smoothedAt, smoothingWindows } from '../metrics/smoothing.ts'
 
 /** The choices for the x axis of the charts. */
@@ -11,14 +16,19 @@ export type XAxis = (typeof xAxes)[number]
 
 /** Most points of one line: about one per pixel of a chart. */
 export const MAX_POINTS = 320
-/** Most points of all lines of a chart together. More would block the page for too long while it draws. */
+/**
+ * Most points of all lines of a chart together. More would block the page for too long while it
+ * draws.
+ */
 const MAX_POINTS_TOGETHER = 4_000
 
-const pointsPerLine = (lines: number) => Math.min(MAX_POINTS, Math.floor(MAX_POINTS_TOGETHER / Math.max(1, lines)))
+const pointsPerLine = (lines: number) =>
+  Math.min(MAX_POINTS, Math.floor(MAX_POINTS_TOGETHER / Math.max(1, lines)))
 
 /**
- * All lines at one position of the x axis: `step`, `x` (mean over the workers), `w0`, `w1`, ... and the lines over all workers. If a worker has not
- * reported the step, its key is missing, so that its line has a gap and not a zero.
+ * All lines at one position of the x axis: `step`, `x` (mean over the workers), `w0`, `w1`, ... and
+ * the lines over all workers. If a worker has not reported the step, its key is missing, so that
+ * its line has a gap and not a zero.
  */
 export type ChartRow = { x: number; step: number } & Record<string, number | undefined>
 
@@ -27,7 +37,10 @@ export const workerKey = (rank: number) => `w${rank}`
 /** Key of the measured value in the row of a smoothed one. */
 export const rawKey = (key: string) => `raw ${key}`
 
-/** Keys of the worst and the best run in the row of their mean, or of the ends of a confidence interval. */
+/**
+ * Keys of the worst and the best run in the row of their mean, or of the ends of a confidence
+ * interval.
+ */
 export const lowKey = (key: string) => `low ${key}`
 export const highKey = (key: string) => `high ${key}`
 
@@ -37,14 +50,19 @@ interface StepValue {
   factor?: number
 }
 
-/** Where a step lies on an axis. One that this page has not kept lies where the last one before it does. */
+/**
+ * Where a step lies on an axis. One that this page has not kept lies where the last one before it
+ * does.
+ */
 export function xOfStep(metrics: MetricsStore, axis: XAxis, step: number): number {
   if (axis === 'steps') return step
   const means = metrics.stepMeans()
   let row = Math.min(step, means.length) - 1
   while (row >= 0 && means.count(row) === 0) row--
   if (row < 0) return 0
-  return axis === 'megabytes' ? means.mean(row, 'bytes') / 1e6 : means.mean(row, axis === 'epochs' ? 'epoch' : 'seconds')
+  return axis === 'megabytes'
+    ? means.mean(row, 'bytes') / 1e6
+    : means.mean(row, axis === 'epochs' ? 'epoch' : 'seconds')
 }
 
 /** How far the workers disagree, by their sketches. */
@@ -57,13 +75,22 @@ export const sketchRows = (metrics: MetricsStore, axis: XAxis): ChartRow[] =>
     sketchedDistance,
   }))
 
-/** What each worker reports at each step, and the mean over the workers as `mean`. Smoothed rows also contain the measured values. */
-export function stepRows(metrics: MetricsStore, axis: XAxis, smoothing: Smoothing, { columns, factor = 1 }: StepValue): ChartRow[] {
+/**
+ * What each worker reports at each step, and the mean over the workers as `mean`. Smoothed rows
+ * also contain the measured values.
+ */
+export function stepRows(
+  metrics: MetricsStore,
+  axis: XAxis,
+  smoothing: Smoothing,
+  { columns, factor = 1 }: StepValue,
+): ChartRow[] {
   const means = metrics.stepMeans()
   const filled: number[] = []
   for (let row = 0; row < means.length; row++) if (means.count(row) > 0) filled.push(row)
   const workers = metrics.ranked()
-  const valueAt = ({ steps }: WorkerMetrics, row: number) => factor * columns.reduce((sum, column) => sum + steps.at(row, column), 0)
+  const valueAt = ({ steps }: WorkerMetrics, row: number) =>
+    factor * columns.reduce((sum, column) => sum + steps.at(row, column), 0)
   const chosen = largestTriangles(
     filled.map((row) => row + 1),
     filled.map((row) => means.mean(row, 'loss')),
@@ -80,7 +107,9 @@ export function stepRows(metrics: MetricsStore, axis: XAxis, smoothing: Smoothin
   const window = smoothingWindows.steps[smoothing]
   const keys = workers.map((worker) => {
     const key = workerKey(worker.rank)
-    const values = Float64Array.from({ length: worker.steps.length }, (_, row) => valueAt(worker, row))
+    const values = Float64Array.from({ length: worker.steps.length }, (_, row) =>
+      valueAt(worker, row),
+    )
     smoothLine(rows, key, values, ({ step }) => worker.steps.find('step', step), window)
     return key
   })
@@ -96,7 +125,13 @@ export function stepRows(metrics: MetricsStore, axis: XAxis, smoothing: Smoothin
  * Smooths one line of the rows, using all its `values`, also those between the rows.
  * @param placeOf index of a row's value in `values`
  */
-function smoothLine(rows: ChartRow[], key: string, values: ArrayLike<number>, placeOf: (row: ChartRow) => number, window: number): void {
+function smoothLine(
+  rows: ChartRow[],
+  key: string,
+  values: ArrayLike<number>,
+  placeOf: (row: ChartRow) => number,
+  window: number,
+): void {
   const own = rows.filter((row) => row[key] !== undefined)
   const smoothed = smoothedAt(values, own.map(placeOf), window)
   own.forEach((row, i) => {
@@ -114,17 +149,30 @@ interface Result {
 }
 
 /**
- * Test results of each worker, as `mean` and `worst` over the workers, and of the `averaged` model. Smoothed rows also contain the measured values.
+ * Test results of each worker, as `mean` and `worst` over the workers, and of the `averaged` model.
+ * Smoothed rows also contain the measured values.
  */
-export function resultRows(metrics: MetricsStore, axis: XAxis, smoothing: Smoothing, { own, averaged, factor, worst }: Result): ChartRow[] {
+export function resultRows(
+  metrics: MetricsStore,
+  axis: XAxis,
+  smoothing: Smoothing,
+  { own, averaged, factor, worst }: Result,
+): ChartRow[] {
   const lines = metrics.ranked().map(({ rank }) => workerKey(rank))
   const rowAt = (step: number): ChartRow => {
     const row = evaluationRow(metrics, axis, own, step, factor)
     const common = averaged && shared(metrics, step, averaged)
     const examples = averaged === 'averagedAccuracy' && shared(metrics, step, 'averagedExamples')
     if (examples && common !== undefined)
-      [row[lowKey('averaged')], row[highKey('averaged')]] = wilsonInterval(common * examples, examples).map((end) => end * factor)
-    return { ...row, worst: worst(lines.flatMap((key) => row[key] ?? [])), averaged: common === undefined ? undefined : common * factor }
+      [row[lowKey('averaged')], row[highKey('averaged')]] = wilsonInterval(
+        common * examples,
+        examples,
+      ).map((end) => end * factor)
+    return {
+      ...row,
+      worst: worst(lines.flatMap((key) => row[key] ?? [])),
+      averaged: common === undefined ? undefined : common * factor,
+    }
   }
   const rows = drawnSteps(metrics, own).map(rowAt)
   if (smoothing === 'off') return rows
@@ -132,7 +180,13 @@ export function resultRows(metrics: MetricsStore, axis: XAxis, smoothing: Smooth
   const placeOfStep = new Map(all.map(({ step }, place) => [step, place]))
   for (const key of [...lines, 'mean', 'worst', 'averaged']) {
     const values = all.map((row) => row[key] ?? Number.NaN)
-    smoothLine(rows, key, values, ({ step }) => placeOfStep.get(step) ?? Number.NaN, smoothingWindows.evaluations[smoothing])
+    smoothLine(
+      rows,
+      key,
+      values,
+      ({ step }) => placeOfStep.get(step) ?? Number.NaN,
+      smoothingWindows.evaluations[smoothing],
+    )
   }
   return rows
 }
@@ -141,21 +195,47 @@ export function resultRows(metrics: MetricsStore, axis: XAxis, smoothing: Smooth
 const evaluationRows = (metrics: MetricsStore, axis: XAxis, column: EvaluationColumn): ChartRow[] =>
   drawnSteps(metrics, column).map((step) => evaluationRow(metrics, axis, column, step))
 
-/** A number that all workers report alike, as `key`. Evaluations that have not measured it are left out. */
-export const sharedRows = <Key extends string>(metrics: MetricsStore, axis: XAxis, column: EvaluationColumn, key: Key) =>
+/**
+ * A number that all workers report alike, as `key`. Evaluations that have not measured it are left
+ * out.
+ */
+export const sharedRows = <Key extends string>(
+  metrics: MetricsStore,
+  axis: XAxis,
+  column: EvaluationColumn,
+  key: Key,
+) =>
   evaluationRows(metrics, axis, 'accuracy').flatMap(({ x, step }) => {
     const value = shared(metrics, step, column)
-    return value === undefined ? [] : [{ x, step, [key]: value } as Record<'x' | 'step' | Key, number>]
+    return value === undefined
+      ? []
+      : [{ x, step, [key]: value } as Record<'x' | 'step' | Key, number>]
   })
 
 /** What the workers report at the evaluation after this step. */
-function evaluationRow(metrics: MetricsStore, axis: XAxis, column: EvaluationColumn, step: number, factor = 1): ChartRow {
+function evaluationRow(
+  metrics: MetricsStore,
+  axis: XAxis,
+  column: EvaluationColumn,
+  step: number,
+  factor = 1,
+): ChartRow {
   const workers = metrics.ranked().filter(({ evaluations }) => evaluations.find('step', step) >= 0)
-  const places = workers.map((worker) => xOfEvaluation(worker, worker.evaluations.find('step', step), axis))
-  return rowOf(meanOf(places), step, workers, ({ evaluations }) => evaluations.at(evaluations.find('step', step), column) * factor)
+  const places = workers.map((worker) =>
+    xOfEvaluation(worker, worker.evaluations.find('step', step), axis),
+  )
+  return rowOf(
+    meanOf(places),
+    step,
+    workers,
+    ({ evaluations }) => evaluations.at(evaluations.find('step', step), column) * factor,
+  )
 }
 
-/** The evaluations that are drawn, which are the same for every x axis: the mean over the workers keeps its shape. */
+/**
+ * The evaluations that are drawn, which are the same for every x axis: the mean over the workers
+ * keeps its shape.
+ */
 function drawnSteps(metrics: MetricsStore, column: EvaluationColumn): number[] {
   const workers = [...metrics.workers.values()]
   const steps = evaluatedSteps(workers)
@@ -175,7 +255,12 @@ function drawnSteps(metrics: MetricsStore, column: EvaluationColumn): number[] {
   return largestTriangles(steps, means, most).map((index) => steps[index])
 }
 
-function rowOf(x: number, step: number, workers: WorkerMetrics[], value: (worker: WorkerMetrics) => number | undefined): ChartRow {
+function rowOf(
+  x: number,
+  step: number,
+  workers: WorkerMetrics[],
+  value: (worker: WorkerMetrics) => number | undefined,
+): ChartRow {
   const row: ChartRow = { x, step }
   const values: number[] = []
   for (const worker of workers) {
@@ -204,7 +289,10 @@ function xOfEvaluation({ evaluations }: WorkerMetrics, row: number, axis: XAxis)
   }
 }
 
-/** A number that is the same for every worker, from the first that has reported it; undefined if it was not measured. */
+/**
+ * A number that is the same for every worker, from the first that has reported it; undefined if it
+ * was not measured.
+ */
 function shared(metrics: MetricsStore, step: number, column: EvaluationColumn): number | undefined {
   for (const { evaluations } of metrics.workers.values()) {
     const row = evaluations.find('step', step)

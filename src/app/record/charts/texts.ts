@@ -1,4 +1,10 @@
-import { isChanging, type Nouns, type PayloadKind, type StepOrRound, type Task } from '../../../engine/index.ts'
+import {
+  isChanging,
+  type Nouns,
+  type PayloadKind,
+  type StepOrRound,
+  type Task,
+} from '../../../engine/index.ts'
 import type { ShownRun } from '../../base/state.ts'
 import type { XAxis } from './rows.ts'
 
@@ -6,12 +12,14 @@ export const chartTexts = {
   numbers: 'Latest numbers',
   empty: 'No data yet: press Start',
   emptySteered: 'Your teacher will start the run',
-  intro: ({ data }: Nouns) => `Every worker trains the same network on its own ${data}, and then they average what they have learned.`,
+  intro: ({ data }: Nouns) =>
+    `Every worker trains the same network on its own ${data}, and then they average what they have learned.`,
   emptyPreparing: (counted: StepOrRound) => `Getting ready. Data appears with the first ${counted}`,
   emptyEvaluation: (at: string) => `Next evaluation after ${at}`,
   emptyOver: 'This run ended before there was any data',
   emptyAtEnd: 'Evaluated once, at the end of the run',
-  readValues: (chart: string) => `${chart}: use the arrow keys to read the values, plus to zoom in, and minus to see all`,
+  readValues: (chart: string) =>
+    `${chart}: use the arrow keys to read the values, plus to zoom in, and minus to see all`,
   zoomHelp: 'Drag over the plot to zoom.',
   zoomOut: 'Reset zoom',
   fill: (chart: string) => `Fill the window with “${chart}”`,
@@ -22,8 +30,16 @@ export const chartTexts = {
     unit: 'bits a character',
     bits: (bits: string) => `${bits} bits`,
   },
-  xAxis: { steps: 'Steps', epochs: 'Epochs', megabytes: 'MB', seconds: 'Seconds' } satisfies Record<XAxis, string>,
-  xAxisUnits: { steps: 'steps', epochs: 'epochs', megabytes: 'MB sent per worker', seconds: 'seconds' } satisfies Record<XAxis, string>,
+  xAxis: { steps: 'Steps', epochs: 'Epochs', megabytes: 'MB', seconds: 'Seconds' } satisfies Record<
+    XAxis,
+    string
+  >,
+  xAxisUnits: {
+    steps: 'steps',
+    epochs: 'epochs',
+    megabytes: 'MB sent per worker',
+    seconds: 'seconds',
+  } satisfies Record<XAxis, string>,
   smoothing: {
     label: 'Smoothing of loss and accuracy',
     help: 'A moving average: about 10 or 50 values of the loss, 3 or 8 of the accuracy. The measured values are faint in the background.',
@@ -69,9 +85,21 @@ export const chartTexts = {
   } satisfies Record<PayloadKind | 'framingBytes', string>,
   /** how good the models are at the last evaluation */
   results: {
-    classification: { averaged: 'Accuracy of averaged model', mean: 'Accuracy, mean of workers', worst: 'Accuracy, worst worker' },
-    regression: { averaged: 'R² of averaged model', mean: 'R², mean of workers', worst: 'R², worst worker' },
-    'language-modeling': { averaged: 'Averaged model', mean: 'Mean of workers', worst: 'Worst worker' },
+    classification: {
+      averaged: 'Accuracy of averaged model',
+      mean: 'Accuracy, mean of workers',
+      worst: 'Accuracy, worst worker',
+    },
+    regression: {
+      averaged: 'R² of averaged model',
+      mean: 'R², mean of workers',
+      worst: 'R², worst worker',
+    },
+    'language-modeling': {
+      averaged: 'Averaged model',
+      mean: 'Mean of workers',
+      worst: 'Worst worker',
+    },
   } satisfies Record<Task, object>,
   ofThis: 'of this',
 } as const

@@ -5,15 +5,21 @@ export class ColumnTable<Name extends string> {
   length = 0
 
   constructor(private readonly names: readonly Name[]) {
-    this.columns = Object.fromEntries(names.map((name) => [name, new Float64Array(this.capacity)])) as Record<Name, Float64Array>
+    this.columns = Object.fromEntries(
+      names.map((name) => [name, new Float64Array(this.capacity)]),
+    ) as Record<Name, Float64Array>
   }
 
   /** Appends a row. Null becomes NaN, because JSON turns numbers that are not finite into null. */
-  push<Part extends Name = never>(row: Record<Exclude<Name, Part>, number | null>, rest?: Record<Part, number | null>): void {
+  push<Part extends Name = never>(
+    row: Record<Exclude<Name, Part>, number | null>,
+    rest?: Record<Part, number | null>,
+  ): void {
     if (this.length === this.capacity) this.grow()
     // Joining both parts into one object first would take most of the time.
     const [first, second = first] = [row, rest] as Partial<Record<Name, number | null>>[]
-    for (const name of this.names) this.columns[name][this.length] = first[name] ?? second[name] ?? Number.NaN
+    for (const name of this.names)
+      this.columns[name][this.length] = first[name] ?? second[name] ?? Number.NaN
     this.length++
   }
 
@@ -86,7 +92,10 @@ export class ColumnTable<Name extends string> {
     })
   }
 
-  private copied(rows: number, copy: (to: Float64Array, from: Float64Array) => void): ColumnTable<Name> {
+  private copied(
+    rows: number,
+    copy: (to: Float64Array, from: Float64Array) => void,
+  ): ColumnTable<Name> {
     const part = new ColumnTable(this.names)
     part.length = rows
     while (part.capacity < rows) part.capacity *= 2

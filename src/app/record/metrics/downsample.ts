@@ -1,10 +1,15 @@
 /**
- * Chooses the points to draw so that a line keeps its shape. Returns the ascending indices of at most `limit` points, including the first and the
- * last.
- * The method is “largest triangle three buckets”: from each bucket, it takes the point that forms the largest triangle with the point chosen before
- * it and the mean of the next bucket. Source: Steinarsson, Downsampling Time Series for Visual Representation (2013), section 4.2.
+ * Chooses the points to draw so that a line keeps its shape. Returns the ascending indices of at
+ * most `limit` points, including the first and the last.
+ * The method is “largest triangle three buckets”: from each bucket, it takes the point that forms
+ * the largest triangle with the point chosen before it and the mean of the next bucket. Source:
+ * Steinarsson, Downsampling Time Series for Visual Representation (2013), section 4.2.
  */
-export function largestTriangles(x: ArrayLike<number>, y: ArrayLike<number>, limit: number): number[] {
+export function largestTriangles(
+  x: ArrayLike<number>,
+  y: ArrayLike<number>,
+  limit: number,
+): number[] {
   const count = x.length
   if (count <= limit) return Array.from({ length: count }, (_, i) => i)
   if (limit < 3) return count === 0 ? [] : [0, count - 1].slice(0, limit)
@@ -21,7 +26,12 @@ export function largestTriangles(x: ArrayLike<number>, y: ArrayLike<number>, lim
   return kept
 }
 
-function meanPoint(x: ArrayLike<number>, y: ArrayLike<number>, start: number, end: number): { x: number; y: number } {
+function meanPoint(
+  x: ArrayLike<number>,
+  y: ArrayLike<number>,
+  start: number,
+  end: number,
+): { x: number; y: number } {
   let sumX = 0
   let sumY = 0
   for (let i = start; i < end; i++) {
@@ -42,7 +52,10 @@ function farthest(
   let best = start
   let bestArea = -1
   for (let i = start; i < end; i++) {
-    const area = Math.abs((x[before] - next.x) * (finite(y[i]) - finite(y[before])) - (x[before] - x[i]) * (next.y - finite(y[before])))
+    const area = Math.abs(
+      (x[before] - next.x) * (finite(y[i]) - finite(y[before])) -
+        (x[before] - x[i]) * (next.y - finite(y[before])),
+    )
     if (area > bestArea) {
       bestArea = area
       best = i

@@ -1,4 +1,9 @@
-import { type RunResult, runResult, type SketchedStep, sketchedStepsIn } from '../../../cluster/index.ts'
+import {
+  type RunResult,
+  runResult,
+  type SketchedStep,
+  sketchedStepsIn,
+} from '../../../cluster/index.ts'
 import { sum } from '../../../engine/index.ts'
 import type { MetricsStore, WorkerMetrics } from './metrics-store.ts'
 
@@ -12,16 +17,26 @@ export function latestResult(metrics: MetricsStore): RunResult | null {
   return runResult(last, tested < 0 ? undefined : worker?.evaluationEventAt(tested))
 }
 
-/** Exact averaging leaves differences of about 1e-6 in single precision. Training never makes differences this small. */
+/**
+ * Exact averaging leaves differences of about 1e-6 in single precision. Training never makes
+ * differences this small.
+ */
 const ROUNDING = 1e-5
 
 /** Whether models with this consensus distance are equal except for rounding. */
 export const isAgreement = (consensusDistance: number) => consensusDistance < ROUNDING
 
-/** The steps after which any of these workers was evaluated, ascending. @param most only the last ones */
-export function evaluatedSteps(workers: readonly WorkerMetrics[], most = Number.POSITIVE_INFINITY): number[] {
+/**
+ * The steps after which any of these workers was evaluated, ascending.
+ * @param most only the last ones
+ */
+export function evaluatedSteps(
+  workers: readonly WorkerMetrics[],
+  most = Number.POSITIVE_INFINITY,
+): number[] {
   const steps = new Set<number>()
-  for (const { evaluations } of workers) for (const step of evaluations.column('step').slice(-most)) steps.add(step)
+  for (const { evaluations } of workers)
+    for (const step of evaluations.column('step').slice(-most)) steps.add(step)
   return [...steps].sort((a, b) => a - b).slice(-most)
 }
 
@@ -51,15 +66,24 @@ export function latestByClass(metrics: MetricsStore): LatestByClass | null {
 /** With fewer test images of a class, an accuracy on it is mostly chance. */
 export const MIN_CLASS_SUPPORT = 15
 
-/** The latest accuracy of a worker's local model on one class. Undefined if it rests on too few images. */
-export function findClassAccuracy(worker: WorkerMetrics | undefined, label: number): number | undefined {
+/**
+ * The latest accuracy of a worker's local model on one class. Undefined if it rests on too few
+ * images.
+ */
+export function findClassAccuracy(
+  worker: WorkerMetrics | undefined,
+  label: number,
+): number | undefined {
   const latest = worker?.byClass.at(-1)
   if (!worker || !latest) return undefined
-  // `classSupport` counts the test images of the averaged model, of which a local model gets only a part.
+  // `classSupport` counts the test images of the averaged model, of which a local model gets only a
+  // part.
   const support = latest.classSupport ?? latest.classAccuracy.map(() => 1)
   const examples = worker.evaluationEventAt(worker.evaluations.length - 1).examples
   // Older recordings do not say how many images were tested.
-  const isEnough = examples ? examples * support[label] >= MIN_CLASS_SUPPORT * sum(support) : support[label] > 0
+  const isEnough = examples
+    ? examples * support[label] >= MIN_CLASS_SUPPORT * sum(support)
+    : support[label] > 0
   return isEnough ? latest.classAccuracy[label] : undefined
 }
 
@@ -68,6 +92,10 @@ export function sketchedStepsOf(metrics: MetricsStore): SketchedStep[] {
   const steps = sketchedStepsIn(metrics.ranked().flatMap(({ sketches }) => sketches))
   return steps.slice(
     0,
-    1 + steps.findLastIndex(({ workers }, i) => workers.length >= (steps[i - 1]?.workers.length ?? metrics.workers.size)),
+    1 +
+      steps.findLastIndex(
+        ({ workers }, i) =>
+          workers.length >= (steps[i - 1]?.workers.length ?? metrics.workers.size),
+      ),
   )
 }

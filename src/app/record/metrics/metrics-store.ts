@@ -23,14 +23,18 @@ const stepColumns = [...numbersOf<StepColumn>(stepEvent), ...payloadKinds]
 const evaluationColumns = numbersOf<EvaluationColumn>(evaluationEvent)
 
 /** The numeric fields of an event, which a table can store. */
-function numbersOf<Column extends string>({ shape }: typeof stepEvent | typeof evaluationEvent): Column[] {
-  const names = Object.entries(shape).flatMap(([name, field]) => (field.safeParse(0).success ? [name] : []))
+function numbersOf<Column extends string>({
+  shape,
+}: typeof stepEvent | typeof evaluationEvent): Column[] {
+  const names = Object.entries(shape).flatMap(([name, field]) =>
+    field.safeParse(0).success ? [name] : [],
+  )
   return names.filter((name) => name !== 'rank') as Column[]
 }
 
 /** Fields that may be null in an event. Tables store NaN instead. */
-const nullable = Object.entries({ ...stepEvent.shape, ...evaluationEvent.shape }).flatMap(([name, field]) =>
-  field.safeParse(null).data === null ? [name] : [],
+const nullable = Object.entries({ ...stepEvent.shape, ...evaluationEvent.shape }).flatMap(
+  ([name, field]) => (field.safeParse(null).data === null ? [name] : []),
 )
 
 /** Events come from other tabs, so only these limits may decide how large an array gets. */
@@ -41,18 +45,25 @@ const MAX_NOTES = 10_000
 const MAX_SKETCHES = 1_000
 
 /**
- * A page stores at most this many steps of a run, counted over all workers: about 40 MB. Beyond that, it keeps only every second, fourth and so on of
- * the old steps, the same ones for all workers. Evaluations are never removed.
+ * A page stores at most this many steps of a run, counted over all workers: about 40 MB. Beyond
+ * that, it keeps only every second, fourth and so on of the old steps, the same ones for all
+ * workers. Evaluations are never removed.
  */
 export const MAX_STEPS = 200_000
-/** The newest events are never thinned, because `lab run` fetches them from a page four times a second. */
+/**
+ * The newest events are never thinned, because `lab run` fetches them from a page four times a
+ * second.
+ */
 const NEWEST = MAX_STEPS / 4
 
 /** Kinds of events in `arrivals`. */
 const [STEP, EVALUATION, NOTE, FINISHED, SKETCH] = [0, 1, 2, 3, 4]
 
 /** Accuracy on the test images of each class. */
-export type ClassAccuracies = Pick<EvaluationEvent, 'classAccuracy' | 'averagedClassAccuracy' | 'classSupport'>
+export type ClassAccuracies = Pick<
+  EvaluationEvent,
+  'classAccuracy' | 'averagedClassAccuracy' | 'classSupport'
+>
 
 /** Everything one worker has reported in this run. */
 export class WorkerMetrics {
@@ -95,7 +106,12 @@ export class WorkerMetrics {
   }
 
   evaluationEventAt(row: number): EvaluationEvent {
-    return { type: 'evaluation', rank: this.rank, ...withNulls<EvaluationNumbers>(this.evaluations.row(row)), ...this.byClass[row] }
+    return {
+      type: 'evaluation',
+      rank: this.rank,
+      ...withNulls<EvaluationNumbers>(this.evaluations.row(row)),
+      ...this.byClass[row],
+    }
   }
 
   /** Images per second over the last steps, by the clock; null before there are two steps. */
@@ -110,7 +126,8 @@ export class WorkerMetrics {
 }
 
 /**
- * The metrics of one run, in a table per worker. Sums over the workers are kept as well, so that charts need not go through all tables.
+ * The metrics of one run, in a table per worker. Sums over the workers are kept as well, so that
+ * charts need not go through all tables.
  *
  *     const metrics = new MetricsStore()
  *     for (const event of events) metrics.add(event)
@@ -163,7 +180,9 @@ export class MetricsStore {
 
   /** The last time that any worker refused what `sender` had sent. */
   refusalOf(sender: number): RefusedEvent | undefined {
-    return this.notes.filter((note) => note.type === 'refused').findLast((refusal) => refusal.sender === sender)
+    return this.notes
+      .filter((note) => note.type === 'refused')
+      .findLast((refusal) => refusal.sender === sender)
   }
 
   /** The workers by rank. */
@@ -190,7 +209,9 @@ export class MetricsStore {
     return Math.max(
       0,
       ...[...this.workers.values()].map((worker) =>
-        Math.max(...[worker.steps, worker.evaluations].map((t) => (t.length ? t.last('seconds') : 0))),
+        Math.max(
+          ...[worker.steps, worker.evaluations].map((t) => (t.length ? t.last('seconds') : 0)),
+        ),
       ),
     )
   }
@@ -218,7 +239,8 @@ export class MetricsStore {
   /** The events from index `from` up to `to` (exclusive), in the order in which they arrived. */
   events(from = 0, to = this.arrivals.length): MetricEvent[] {
     const events: MetricEvent[] = []
-    for (let i = Math.max(0, Math.trunc(from)); i < Math.min(to, this.arrivals.length); i++) events.push(this.eventAt(i))
+    for (let i = Math.max(0, Math.trunc(from)); i < Math.min(to, this.arrivals.length); i++)
+      events.push(this.eventAt(i))
     return events
   }
 
@@ -226,22 +248,27 @@ export class MetricsStore {
   lastEvents(): MetricEvent[] {
     return this.ranked().flatMap((worker) => [
       ...(worker.steps.length > 0 ? [worker.stepEventAt(worker.steps.length - 1)] : []),
-      ...(worker.evaluations.length > 0 ? [worker.evaluationEventAt(worker.evaluations.length - 1)] : []),
+      ...(worker.evaluations.length > 0
+        ? [worker.evaluationEventAt(worker.evaluations.length - 1)]
+        : []),
       ...worker.sketches.slice(-1),
       ...(worker.finished ? [worker.finished] : []),
     ])
   }
 
   /**
-   * Copies the events with these indices into a new store, in this order. They must be the first events of each kind and worker: then whole columns
-   * can be copied, which is many times faster than copying single events.
+   * Copies the events with these indices into a new store, in this order. They must be the first
+   * events of each kind and worker: then whole columns can be copied, which is many times faster
+   * than copying single events.
    */
   first(indices: Uint32Array): MetricsStore {
     const part = new MetricsStore()
     const [steps, evaluations, sketches] = [0, 1, 2].map(() => new Map<number, number>())
     const finished: FinishedEvent[] = []
     part.arrivals = this.arrivals.picked(indices)
-    const [kinds, ranks, rows] = (['kind', 'rank', 'row'] as const).map((name) => part.arrivals.column(name))
+    const [kinds, ranks, rows] = (['kind', 'rank', 'row'] as const).map((name) =>
+      part.arrivals.column(name),
+    )
     for (let i = 0; i < indices.length; i++) {
       if (kinds[i] === STEP) steps.set(ranks[i], rows[i] + 1)
       else if (kinds[i] === EVALUATION) evaluations.set(ranks[i], rows[i] + 1)
@@ -249,9 +276,18 @@ export class MetricsStore {
       else if (kinds[i] === NOTE) rows[i] = part.notes.push(this.notes[rows[i]]) - 1
       else finished.push(this.eventAt(indices[i]) as FinishedEvent)
     }
-    for (const rank of new Set([...steps.keys(), ...evaluations.keys(), ...sketches.keys(), ...finished.map((event) => event.rank)])) {
+    for (const rank of new Set([
+      ...steps.keys(),
+      ...evaluations.keys(),
+      ...sketches.keys(),
+      ...finished.map((event) => event.rank),
+    ])) {
       const whole = this.worker(rank)
-      const worker = new WorkerMetrics(rank, whole.steps.first(steps.get(rank) ?? 0), whole.evaluations.first(evaluations.get(rank) ?? 0))
+      const worker = new WorkerMetrics(
+        rank,
+        whole.steps.first(steps.get(rank) ?? 0),
+        whole.evaluations.first(evaluations.get(rank) ?? 0),
+      )
       worker.byClass = whole.byClass.slice(0, worker.evaluations.length)
       worker.finished = finished.find((event) => event.rank === rank) ?? null
       worker.sketches = whole.sketches.slice(0, sketches.get(rank) ?? 0)
@@ -269,7 +305,9 @@ export class MetricsStore {
 
   /** What all workers have reported at their evaluations. */
   evaluationEvents(): EvaluationEvent[] {
-    return this.ranked().flatMap((worker) => Array.from({ length: worker.evaluations.length }, (_, row) => worker.evaluationEventAt(row)))
+    return this.ranked().flatMap((worker) =>
+      Array.from({ length: worker.evaluations.length }, (_, row) => worker.evaluationEventAt(row)),
+    )
   }
 
   /** All events by step, then by rank, as exports need them. */
@@ -296,7 +334,10 @@ export class MetricsStore {
     if (++this.heldSteps > MAX_STEPS) this.thin()
   }
 
-  /** Whether thinning leaves this step. The answer is the same for all workers, because their mean would jump otherwise. */
+  /**
+   * Whether thinning leaves this step. The answer is the same for all workers, because their mean
+   * would jump otherwise.
+   */
   private isLeft(step: number): boolean {
     return step >= this.wholeFrom || step % this.stride === 0
   }
@@ -305,14 +346,18 @@ export class MetricsStore {
   private thin(): void {
     const { arrivals } = this
     const newest = arrivals.length - NEWEST
-    const stepAt = (index: number) => this.worker(this.rankAt(index)).steps.at(arrivals.at(index, 'row'), 'step')
-    const steps = Array.from({ length: arrivals.length }, (_, i) => (arrivals.at(i, 'kind') === STEP ? stepAt(i) : Number.NaN))
+    const stepAt = (index: number) =>
+      this.worker(this.rankAt(index)).steps.at(arrivals.at(index, 'row'), 'step')
+    const steps = Array.from({ length: arrivals.length }, (_, i) =>
+      arrivals.at(i, 'kind') === STEP ? stepAt(i) : Number.NaN,
+    )
     this.wholeFrom = Math.max(this.wholeFrom, this.maxStep - Math.floor(NEWEST / this.workers.size))
     const old = steps.filter((step, i) => i < newest && step < this.wholeFrom)
     while (old.filter((step) => step % this.stride === 0).length > MAX_STEPS / 4) this.stride *= 2
 
     // The last step of a lost worker stays, because it shows how far the worker came.
-    const isLast = (i: number) => arrivals.at(i, 'row') === this.worker(this.rankAt(i)).steps.length - 1
+    const isLast = (i: number) =>
+      arrivals.at(i, 'row') === this.worker(this.rankAt(i)).steps.length - 1
     const left: number[] = []
     const rows = new Map([...this.workers.keys()].map((rank): [number, number[]] => [rank, []]))
     steps.forEach((step, i) => {
@@ -334,12 +379,14 @@ export class MetricsStore {
   private sumUp(): void {
     this.means = new StepMeans()
     for (const { steps } of this.workers.values())
-      for (let row = 0; row < steps.length; row++) if (this.isLeft(steps.at(row, 'step'))) this.means.add(steps, row)
+      for (let row = 0; row < steps.length; row++)
+        if (this.isLeft(steps.at(row, 'step'))) this.means.add(steps, row)
   }
 
   private addEvaluation(event: EvaluationEvent): void {
     const { evaluations, byClass } = this.worker(event.rank)
-    if (!isStep(event.step) || (evaluations.length > 0 && event.step <= evaluations.last('step'))) return
+    if (!isStep(event.step) || (evaluations.length > 0 && event.step <= evaluations.last('step')))
+      return
     this.arrivals.push({ kind: EVALUATION, rank: event.rank, row: evaluations.length })
     evaluations.push(event)
     byClass.push({
@@ -352,7 +399,12 @@ export class MetricsStore {
 
   private addSketch(event: SketchEvent): void {
     const { sketches } = this.worker(event.rank)
-    if (!isStep(event.step) || event.step <= (sketches.at(-1)?.step ?? 0) || sketches.length >= MAX_SKETCHES) return
+    if (
+      !isStep(event.step) ||
+      event.step <= (sketches.at(-1)?.step ?? 0) ||
+      sketches.length >= MAX_SKETCHES
+    )
+      return
     this.arrivals.push({ kind: SKETCH, rank: event.rank, row: sketches.push(event) - 1 })
     this.sketchCount++
   }
@@ -401,7 +453,9 @@ export class MetricsStore {
 function isSame(a: ViewEvent | RefusedEvent, b: ViewEvent | RefusedEvent): boolean {
   if (a.rank !== b.rank) return false
   if (a.type === 'view') return b.type === 'view' && a.view === b.view
-  return b.type === 'refused' && a.sender === b.sender && a.reason === b.reason && a.count === b.count
+  return (
+    b.type === 'refused' && a.sender === b.sender && a.reason === b.reason && a.count === b.count
+  )
 }
 
 /** Restores the nulls that a table has stored as NaN. */
@@ -427,11 +481,16 @@ export class StepMeans {
   /** Adds a row of a worker's steps. */
   add(steps: ColumnTable<StepColumn>, from: number): void {
     const row = steps.at(from, 'step') - 1
-    while (this.sums.length <= row) this.sums.push({ count: 0, loss: 0, epoch: 0, bytes: 0, seconds: 0 })
+    while (this.sums.length <= row)
+      this.sums.push({ count: 0, loss: 0, epoch: 0, bytes: 0, seconds: 0 })
     this.sums.increase(row, 'count', 1)
     this.sums.increase(row, 'loss', steps.at(from, 'loss'))
     this.sums.increase(row, 'epoch', steps.at(from, 'epoch'))
-    this.sums.increase(row, 'bytes', steps.at(from, 'payloadBytes') + steps.at(from, 'framingBytes'))
+    this.sums.increase(
+      row,
+      'bytes',
+      steps.at(from, 'payloadBytes') + steps.at(from, 'framingBytes'),
+    )
     this.sums.increase(row, 'seconds', steps.at(from, 'seconds'))
   }
 

@@ -1,6 +1,10 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { evaluationEvent, finishedEvent, stepEvent } from '../../../cluster/results/events.fixture.ts'
+import {
+  evaluationEvent,
+  finishedEvent,
+  stepEvent,
+} from '../../../cluster/results/events.fixture.ts'
 import type { MetricEvent, StepEvent } from '../../../engine/index.ts'
 import { accuracy, testBits } from '../charts/accuracy.ts'
 import { bytes } from '../charts/bytes.ts'
@@ -26,14 +30,18 @@ describe('ColumnTable', () => {
 describe('largestTriangles', () => {
   it('keeps short lines whole, and never more than the limit, in order, with both ends', () => {
     fc.assert(
-      fc.property(fc.array(fc.double(), { minLength: 1, maxLength: 900 }), fc.integer({ min: 3, max: 500 }), (y, limit) => {
-        const x = y.map((_, i) => i)
-        const kept = largestTriangles(x, y, limit)
-        expect(kept.length).toBe(Math.min(limit, y.length))
-        expect(kept[0]).toBe(0)
-        expect(kept.at(-1)).toBe(y.length - 1)
-        for (let i = 1; i < kept.length; i++) expect(kept[i]).toBeGreaterThan(kept[i - 1])
-      }),
+      fc.property(
+        fc.array(fc.double(), { minLength: 1, maxLength: 900 }),
+        fc.integer({ min: 3, max: 500 }),
+        (y, limit) => {
+          const x = y.map((_, i) => i)
+          const kept = largestTriangles(x, y, limit)
+          expect(kept.length).toBe(Math.min(limit, y.length))
+          expect(kept[0]).toBe(0)
+          expect(kept.at(-1)).toBe(y.length - 1)
+          for (let i = 1; i < kept.length; i++) expect(kept[i]).toBeGreaterThan(kept[i - 1])
+        },
+      ),
     )
   })
 
@@ -69,7 +77,10 @@ describe('MetricsStore', () => {
 
   it('takes what was measured before this page came', () => {
     const steps = (from: number, to: number) =>
-      Array.from({ length: to - from }, (_, i) => [stepEvent(0, from + i), stepEvent(1, from + i)]).flat()
+      Array.from({ length: to - from }, (_, i) => [
+        stepEvent(0, from + i),
+        stepEvent(1, from + i),
+      ]).flat()
     const whole = storeOf([...steps(20, 30), evaluationEvent(0, 25)]).withEarlier([
       ...steps(1, 22),
       evaluationEvent(0, 10),
@@ -108,7 +119,9 @@ describe('MetricsStore', () => {
       if (step % 2_000 > 0) continue
       const news = store.eventsAfter(taken)
       taken += news.length
-      for (const event of news) if (event.type === 'step' && event.step === lastSteps[event.rank] + 1) lastSteps[event.rank]++
+      for (const event of news)
+        if (event.type === 'step' && event.step === lastSteps[event.rank] + 1)
+          lastSteps[event.rank]++
     }
     expect(lastSteps).toEqual([...ranks.map(() => steps), 1])
     expect(store.takenCount).toBe(1 + 4 * (steps + 4))
@@ -119,8 +132,11 @@ describe('MetricsStore', () => {
     expect(one.evaluations.column('step')).toEqual(Float64Array.of(20_000, 40_000, 60_000, 80_000))
     for (const { steps } of others) expect(steps.column('step')).toEqual(one.steps.column('step'))
     expect(one.steps.length).toBeGreaterThan(MAX_STEPS / 16)
-    expect(store.events().filter((event) => event.type === 'step' && event.rank === 2)).toHaveLength(one.steps.length)
-    for (const row of loss.rows(store, 'steps', 'off')) expect(row).toMatchObject({ w0: 2, w1: 3, w2: 4, w3: 5, mean: 3.5 })
+    expect(
+      store.events().filter((event) => event.type === 'step' && event.rank === 2),
+    ).toHaveLength(one.steps.length)
+    for (const row of loss.rows(store, 'steps', 'off'))
+      expect(row).toMatchObject({ w0: 2, w1: 3, w2: 4, w3: 5, mean: 3.5 })
   })
 
   it('means loss, epochs, bytes and seconds over the workers that reported a step', () => {
@@ -134,7 +150,11 @@ describe('MetricsStore', () => {
   it('knows what a worker has sent so far, by kind', () => {
     const worker = storeOf([stepEvent(0, 1), stepEvent(0, 4, { framingBytes: 8 })]).workers.get(0)
     expect(worker?.sentBytes).toBe(4e6 + 8)
-    expect((['model', 'momentum', 'tracker', 'framingBytes'] as const).map((part) => worker?.sentOf(part))).toEqual([3e6, 1e6, 0, 8])
+    expect(
+      (['model', 'momentum', 'tracker', 'framingBytes'] as const).map((part) =>
+        worker?.sentOf(part),
+      ),
+    ).toEqual([3e6, 1e6, 0, 8])
     expect(
       storeOf([evaluationEvent(0, 1)])
         .workers.get(0)
@@ -153,7 +173,9 @@ describe('MetricsStore', () => {
   })
 
   it('takes the null that JSON makes of NaN as NaN', () => {
-    const store = storeOf([JSON.parse(JSON.stringify(stepEvent(0, 1, { loss: Number.NaN }))) as StepEvent])
+    const store = storeOf([
+      JSON.parse(JSON.stringify(stepEvent(0, 1, { loss: Number.NaN }))) as StepEvent,
+    ])
     expect(store.workers.get(0)?.steps.at(0, 'loss')).toBeNaN()
     expect(loss.rows(store, 'steps', 'off')).toEqual([{ x: 1, step: 1 }])
   })
@@ -201,11 +223,23 @@ describe('latestResult', () => {
   })
 
   it('says how the averaged model was when it was evaluated last, and the charts leave out what was not measured', () => {
-    const without = { averagedAccuracy: null, averagedLoss: null, averagedClassAccuracy: null, consensusDistance: null }
+    const without = {
+      averagedAccuracy: null,
+      averagedLoss: null,
+      averagedClassAccuracy: null,
+      consensusDistance: null,
+    }
     const store = storeOf([evaluationEvent(0, 10), evaluationEvent(0, 20, without)])
     expect(store.events().at(-1)).toEqual(evaluationEvent(0, 20, without))
-    expect(latestResult(store)).toMatchObject({ step: 20, averagedStep: 10, accuracy: { mean: 0.5, averaged: 0.6 } })
-    expect(accuracy.rows(store, 'steps', 'off').map(({ averaged }) => averaged)).toEqual([60, undefined])
+    expect(latestResult(store)).toMatchObject({
+      step: 20,
+      averagedStep: 10,
+      accuracy: { mean: 0.5, averaged: 0.6 },
+    })
+    expect(accuracy.rows(store, 'steps', 'off').map(({ averaged }) => averaged)).toEqual([
+      60,
+      undefined,
+    ])
     expect(consensus.rows(store, 'steps', 'off').map(({ step }) => step)).toEqual([10])
   })
 })
@@ -223,14 +257,20 @@ describe('rows of charts', () => {
   })
 
   it('draw bytes against steps when the axis is bytes', () => {
-    expect(bytes.rows(storeOf([stepEvent(0, 1), stepEvent(0, 2)]), 'megabytes', 'off')).toMatchObject([
+    expect(
+      bytes.rows(storeOf([stepEvent(0, 1), stepEvent(0, 2)]), 'megabytes', 'off'),
+    ).toMatchObject([
       { x: 1, w0: 1 },
       { x: 2, w0: 2 },
     ])
   })
 
   it('give the losses of text in bits, of which the worst is the highest', () => {
-    const store = storeOf([0, 1].map((rank) => evaluationEvent(rank, 10, { loss: (2 + rank) * Math.LN2, averagedLoss: Math.LN2 })))
+    const store = storeOf(
+      [0, 1].map((rank) =>
+        evaluationEvent(rank, 10, { loss: (2 + rank) * Math.LN2, averagedLoss: Math.LN2 }),
+      ),
+    )
     const [{ w0, w1, mean, worst, averaged }] = testBits.rows(store, 'steps', 'off')
     for (const [value, bits] of [
       [w0, 2],
@@ -244,7 +284,9 @@ describe('rows of charts', () => {
 
   it('give accuracy in percent with mean, worst and the averaged model', () => {
     const store = storeOf([evaluationEvent(0, 10), evaluationEvent(1, 10)])
-    expect(accuracy.rows(store, 'megabytes', 'off')).toEqual([{ x: 10, step: 10, w0: 50, w1: 40, mean: 45, worst: 40, averaged: 60 }])
+    expect(accuracy.rows(store, 'megabytes', 'off')).toEqual([
+      { x: 10, step: 10, w0: 50, w1: 40, mean: 45, worst: 40, averaged: 60 },
+    ])
   })
 
   it('leave a distance of zero off the log axis', () => {
@@ -253,9 +295,13 @@ describe('rows of charts', () => {
   })
 
   it('are never more than a line may have', () => {
-    const events = Array.from({ length: 3_000 }, (_, i) => [stepEvent(0, i + 1), evaluationEvent(0, i + 1)]).flat()
+    const events = Array.from({ length: 3_000 }, (_, i) => [
+      stepEvent(0, i + 1),
+      evaluationEvent(0, i + 1),
+    ]).flat()
     const store = storeOf(events)
-    for (const rows of [loss.rows(store, 'steps', 'off'), accuracy.rows(store, 'seconds', 'off')]) expect(rows.length).toBe(MAX_POINTS)
+    for (const rows of [loss.rows(store, 'steps', 'off'), accuracy.rows(store, 'seconds', 'off')])
+      expect(rows.length).toBe(MAX_POINTS)
     expect(MAX_POINTS).toBeLessThanOrEqual(500)
   })
 })

@@ -4,7 +4,9 @@ import { MetricsStore } from './metrics-store.ts'
 import { stepTimes, waitsOf } from './step-times.ts'
 import { storeOf } from './store.fixture.ts'
 
-const withSteps = (...steps: { computeMs: number; encodeMs: number; sendMs: number; waitMs: number }[]) => {
+const withSteps = (
+  ...steps: { computeMs: number; encodeMs: number; sendMs: number; waitMs: number }[]
+) => {
   const metrics = new MetricsStore()
   steps.forEach((times, i) => {
     metrics.add(stepEvent(0, i + 1, { ...times, exchangeMs: 10 }))

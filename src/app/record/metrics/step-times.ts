@@ -1,7 +1,10 @@
 import { sum, type WaitedFor } from '../../../engine/index.ts'
 import type { MetricsStore, WorkerMetrics } from './metrics-store.ts'
 
-/** The parts of a step's time. Old recordings do not say what their exchange consists of, so `exchange` holds all of it there. */
+/**
+ * The parts of a step's time. Old recordings do not say what their exchange consists of, so
+ * `exchange` holds all of it there.
+ */
 export const timeParts = ['compute', 'encode', 'send', 'wait', 'exchange'] as const
 export type TimePart = (typeof timeParts)[number]
 
@@ -23,10 +26,18 @@ export function stepTimes({ steps }: WorkerMetrics, window: number): StepTimes |
     for (let row = first; row < steps.length; row++) sum += steps.at(row, column)
     return sum / count
   }
-  const [compute, exchange, encode, send, wait] = [mean('computeMs'), mean('exchangeMs'), mean('encodeMs'), mean('sendMs'), mean('waitMs')]
+  const [compute, exchange, encode, send, wait] = [
+    mean('computeMs'),
+    mean('exchangeMs'),
+    mean('encodeMs'),
+    mean('sendMs'),
+    mean('waitMs'),
+  ]
   const known = Number.isFinite(encode + send + wait)
   return {
-    parts: known ? { compute, encode, send, wait, exchange: 0 } : { compute, encode: 0, send: 0, wait: 0, exchange },
+    parts: known
+      ? { compute, encode, send, wait, exchange: 0 }
+      : { compute, encode: 0, send: 0, wait: 0, exchange },
     totalMs: compute + exchange,
     steps: count,
   }
@@ -43,11 +54,17 @@ export interface Waits {
   keptOthersMs: number
 }
 
-/** The waits of all workers, by rank; empty if there were none, or if the run has not recorded them. */
+/**
+ * The waits of all workers, by rank; empty if there were none, or if the run has not recorded them.
+ */
 export function waitsOf(metrics: MetricsStore): Waits[] {
-  const workers = metrics.ranked().map((worker) => ({ rank: worker.rank, waited: waitedFor(worker) }))
+  const workers = metrics
+    .ranked()
+    .map((worker) => ({ rank: worker.rank, waited: waitedFor(worker) }))
   const waits = workers.map(({ rank, waited }) => {
-    const [mostlyFor = null] = [...waited].map(([rank, ms]) => ({ rank, ms })).sort((a, b) => b.ms - a.ms)
+    const [mostlyFor = null] = [...waited]
+      .map(([rank, ms]) => ({ rank, ms }))
+      .sort((a, b) => b.ms - a.ms)
     return {
       rank,
       waitedMs: sum([...waited.values()]),
@@ -58,7 +75,10 @@ export function waitsOf(metrics: MetricsStore): Waits[] {
   return waits.some(({ waitedMs }) => waitedMs > 0) ? waits : []
 }
 
-/** Milliseconds that a worker has waited since the start, by the rank of the worker that it waited for. */
+/**
+ * Milliseconds that a worker has waited since the start, by the rank of the worker that it waited
+ * for.
+ */
 export function waitedFor({ steps }: WorkerMetrics): Map<number, number> {
   const waited = new Map<number, number>()
   for (let row = 0; row < steps.length; row++) {

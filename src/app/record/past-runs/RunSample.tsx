@@ -7,7 +7,15 @@ export function RunSample({ look: { letter, color, dash } }: { look: RunLook }) 
     <span className="run-sample">
       {letter}
       <svg width="30" height="8" aria-hidden="true">
-        <line x1="0" x2="30" y1="4" y2="4" stroke={color} strokeWidth={1.75} strokeDasharray={dash} />
+        <line
+          x1="0"
+          x2="30"
+          y1="4"
+          y2="4"
+          stroke={color}
+          strokeWidth={1.75}
+          strokeDasharray={dash}
+        />
       </svg>
     </span>
   )

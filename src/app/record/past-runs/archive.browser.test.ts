@@ -15,9 +15,14 @@ const files = { metrics: new Uint8Array([1, 2, 3]), insight: noInsight }
 it('keeps runs where the browser stores no Blobs, as in private windows of Safari', async () => {
   const { put } = IDBObjectStore.prototype
   const holdsBlob = (value: unknown): boolean =>
-    value instanceof Blob || (typeof value === 'object' && value !== null && Object.values(value).some(holdsBlob))
-  vi.spyOn(IDBObjectStore.prototype, 'put').mockImplementation(function (this: IDBObjectStore, ...args) {
-    if (holdsBlob(args[0])) throw new DOMException('BlobURLs are not yet supported.', 'DataCloneError')
+    value instanceof Blob ||
+    (typeof value === 'object' && value !== null && Object.values(value).some(holdsBlob))
+  vi.spyOn(IDBObjectStore.prototype, 'put').mockImplementation(function (
+    this: IDBObjectStore,
+    ...args
+  ) {
+    if (holdsBlob(args[0]))
+      throw new DOMException('BlobURLs are not yet supported.', 'DataCloneError')
     return put.apply(this, args)
   })
   const archive = await openArchive()
@@ -39,7 +44,10 @@ it('reads the Blobs that earlier versions have stored', async () => {
 it('opens its database anew when the browser has ended the connection', async () => {
   const connections: IDBDatabase[] = []
   const { transaction } = IDBDatabase.prototype
-  vi.spyOn(IDBDatabase.prototype, 'transaction').mockImplementation(function (this: IDBDatabase, ...args) {
+  vi.spyOn(IDBDatabase.prototype, 'transaction').mockImplementation(function (
+    this: IDBDatabase,
+    ...args
+  ) {
     connections.push(this)
     return transaction.apply(this, args)
   })

@@ -8,7 +8,8 @@ import { readMetrics } from './metrics-file.ts'
 
 it('has room for the newest runs: so many, and so many bytes, and for the newest whatever its size', () => {
   const runs = ['e', 'd', 'c', 'b', 'a'].map((id, i) => archivedRun(id, 5 - i))
-  const dropped = (limits: { runs: number; bytes: number }) => beyondLimits(runs, limits).map(({ id }) => id)
+  const dropped = (limits: { runs: number; bytes: number }) =>
+    beyondLimits(runs, limits).map(({ id }) => id)
   expect(dropped({ runs: 5, bytes: 50 })).toEqual([])
   expect(dropped({ runs: 3, bytes: 50 })).toEqual(['b', 'a'])
   expect(dropped({ runs: 5, bytes: 45 })).toEqual(['a'])
@@ -31,7 +32,10 @@ it('keeps, lists newest first, renames and removes, where the browser refuses to
 it('keeps a run in memory where the database has no room for it', async () => {
   const files = { metrics: new Uint8Array(1), insight: null }
   const refused: string[] = []
-  const full = { ...memoryArchive(), put: () => Promise.reject(new DOMException('', 'QuotaExceededError')) }
+  const full = {
+    ...memoryArchive(),
+    put: () => Promise.reject(new DOMException('', 'QuotaExceededError')),
+  }
   const archive = orInMemory(full, ({ id }) => refused.push(id))
   await archive.put(archivedRun('a', 1), files)
   expect(refused).toEqual(['a'])
@@ -43,13 +47,20 @@ it('keeps a run in memory where the database has no room for it', async () => {
 
 it('gets the end of a run from a page that closed before it was stored, once', async () => {
   const archive = memoryArchive()
-  await archive.put({ ...archivedRun('a', 1), end: 'stopped', name: 'my run' }, { metrics: new Uint8Array(1), insight: null })
+  await archive.put(
+    { ...archivedRun('a', 1), end: 'stopped', name: 'my run' },
+    { metrics: new Uint8Array(1), insight: null },
+  )
   const metrics = storeOf([stepEvent(0, 160), finishedEvent(0, 160)])
   stashRun(archivedRun('a', 2), metrics)
   await archiveStashedRun(archive)
-  expect(await archive.list()).toMatchObject([{ id: 'a', end: 'finished', name: 'my run', endedAtMs: 2 }])
+  expect(await archive.list()).toMatchObject([
+    { id: 'a', end: 'finished', name: 'my run', endedAtMs: 2 },
+  ])
   const { metrics: file } = (await archive.files('a')) ?? {}
-  expect((await readMetrics(new Blob(file ? [file] : []))).metrics.events()).toEqual(metrics.events())
+  expect((await readMetrics(new Blob(file ? [file] : []))).metrics.events()).toEqual(
+    metrics.events(),
+  )
   await archive.remove('a')
   await archiveStashedRun(archive)
   expect(await archive.list()).toEqual([])

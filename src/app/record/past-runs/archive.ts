@@ -1,7 +1,11 @@
 import { type DBSchema, openDB } from 'idb'
 import { ConfigError, readPastConfig, storedConfig } from '../../../engine/index.ts'
 import { completed, reopened } from '../../base/database.ts'
-import { insightBytes, joinedInsight, type RecordedInsight } from '../predictions/recorded-insight.ts'
+import {
+  insightBytes,
+  joinedInsight,
+  type RecordedInsight,
+} from '../predictions/recorded-insight.ts'
 import type { KeptRun } from './kept-run.ts'
 
 /** A run in the archive, with the approximate size of its files. */
@@ -11,7 +15,9 @@ export interface ArchivedRun extends KeptRun {
 
 /** The large parts of a run, which are read only when they are needed. */
 export interface RunFiles {
-  /** a packed file from metrics-file.ts; not a Blob, which private windows of Safari cannot store */
+  /**
+   * a packed file from metrics-file.ts; not a Blob, which private windows of Safari cannot store
+   */
   metrics: Uint8Array<ArrayBuffer>
   /** the predictions that its pages showed; null if there were none, and for imported runs */
   insight: RecordedInsight | null
@@ -21,7 +27,10 @@ export interface RunFiles {
 export interface RunArchive {
   /** newest first */
   list(): Promise<ArchivedRun[]>
-  /** Replaces the stored run, but keeps predictions that another page of this browser has stored for its own worker. */
+  /**
+   * Replaces the stored run, but keeps predictions that another page of this browser has stored for
+   * its own worker.
+   */
   put(run: KeptRun, files: RunFiles): Promise<void>
   files(id: string): Promise<RunFiles | undefined>
   rename(id: string, name: string): Promise<void>
@@ -29,9 +38,14 @@ export interface RunArchive {
 }
 
 /** Combines a run and its files with the predictions that are stored already. */
-function joined(run: KeptRun, files: RunFiles, before: RecordedInsight | null): { run: ArchivedRun; files: RunFiles } {
+function joined(
+  run: KeptRun,
+  files: RunFiles,
+  before: RecordedInsight | null,
+): { run: ArchivedRun; files: RunFiles } {
   // A simulated run has only one page, which knows everything about it.
-  const insight = run.simulated && files.insight ? files.insight : joinedInsight(before, files.insight)
+  const insight =
+    run.simulated && files.insight ? files.insight : joinedInsight(before, files.insight)
   const packedBytes = files.metrics.length + (insight ? insightBytes(insight) : 0)
   return { run: { ...run, packedBytes }, files: { ...files, insight } }
 }
@@ -47,7 +61,10 @@ interface Tables extends DBSchema {
   metrics: { key: string; value: RunFiles | OldFiles }
 }
 
-/** Opens the archive in this browser, which all pages of this address share. Rejects if the browser refuses to store anything. */
+/**
+ * Opens the archive in this browser, which all pages of this address share. Rejects if the browser
+ * refuses to store anything.
+ */
 export async function openArchive(): Promise<RunArchive> {
   const database = reopened((terminated) =>
     openDB<Tables>('tabswarm-runs', 1, {
@@ -77,20 +94,31 @@ export async function openArchive(): Promise<RunArchive> {
     },
     async remove(id) {
       const transaction = (await database()).transaction(['runs', 'metrics'], 'readwrite')
-      await Promise.all([transaction.objectStore('runs').delete(id), transaction.objectStore('metrics').delete(id), transaction.done])
+      await Promise.all([
+        transaction.objectStore('runs').delete(id),
+        transaction.objectStore('metrics').delete(id),
+        transaction.done,
+      ])
     },
   }
 }
 
-const insightOf = (kept: RunFiles | OldFiles | undefined) => (!kept || kept instanceof Blob ? null : kept.insight)
+const insightOf = (kept: RunFiles | OldFiles | undefined) =>
+  !kept || kept instanceof Blob ? null : kept.insight
 
 async function filesOf(kept: RunFiles | OldFiles | undefined): Promise<RunFiles | undefined> {
   if (!kept) return undefined
   const metrics = kept instanceof Blob ? kept : kept.metrics
-  return { metrics: metrics instanceof Blob ? new Uint8Array(await metrics.arrayBuffer()) : metrics, insight: insightOf(kept) }
+  return {
+    metrics: metrics instanceof Blob ? new Uint8Array(await metrics.arrayBuffer()) : metrics,
+    insight: insightOf(kept),
+  }
 }
 
-/** Reads a run that any release has stored. Returns an empty list for a run of a newer release, which stays stored until the page is updated. */
+/**
+ * Reads a run that any release has stored. Returns an empty list for a run of a newer release,
+ * which stays stored until the page is updated.
+ */
 export function readRun(run: ArchivedRun): ArchivedRun[] {
   try {
     return [{ ...run, config: readPastConfig(run.config) }]
@@ -120,16 +148,22 @@ export function memoryArchive(): RunArchive {
 }
 
 /**
- * Wraps an archive that may refuse a run, because the disk is full or the browser stores less than it promises. Such a run stays in memory until the
- * page closes.
+ * Wraps an archive that may refuse a run, because the disk is full or the browser stores less than
+ * it promises. Such a run stays in memory until the page closes.
  */
-export function orInMemory(archive: RunArchive, onRefused: (run: ArchivedRun, error: unknown) => void): RunArchive {
+export function orInMemory(
+  archive: RunArchive,
+  onRefused: (run: ArchivedRun, error: unknown) => void,
+): RunArchive {
   const memory = memoryArchive()
   const both = [memory, archive]
   return {
     async list() {
       const runs = await memory.list()
-      return newestFirst([...runs, ...(await archive.list()).filter(({ id }) => runs.every((run) => run.id !== id))])
+      return newestFirst([
+        ...runs,
+        ...(await archive.list()).filter(({ id }) => runs.every((run) => run.id !== id)),
+      ])
     },
     async put(run, files) {
       try {

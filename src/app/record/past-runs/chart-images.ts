@@ -16,19 +16,27 @@ interface Shown {
 }
 
 /** The charts of a run, drawn as on the screen. Empty charts are left out. */
-export function chartPicturesOf({ seats, config }: KeptRun, metrics: MetricsStore, { earlier, ...chosen }: Shown): ChartPicture[] {
+export function chartPicturesOf(
+  { seats, config }: KeptRun,
+  metrics: MetricsStore,
+  { earlier, ...chosen }: Shown,
+): ChartPicture[] {
   const workers = workerLines(seats.map(({ name }) => name))
-  const pictures = chartsFor(taskOf(config), hasClients(config), isPersonalized(config)).map((chart): ChartPicture => {
-    const { axis, smoothing, unit, xUnit } = drawnAs(chart, chosen, countedIn(config))
-    return {
-      ...chart,
-      unit,
-      xUnit,
-      references: chart.referencesFor?.(config),
-      rows: chart.rows(metrics, axis, smoothing),
-      lines: chart.lines(workers),
-      earlier: earlier.map((run) => ({ ...run, points: curveOf(run, chart, axis, smoothing) })),
-    }
-  })
-  return pictures.filter(({ rows, lines }) => rows.some((row) => lines.some(({ key }) => row[key] !== undefined)))
+  const pictures = chartsFor(taskOf(config), hasClients(config), isPersonalized(config)).map(
+    (chart): ChartPicture => {
+      const { axis, smoothing, unit, xUnit } = drawnAs(chart, chosen, countedIn(config))
+      return {
+        ...chart,
+        unit,
+        xUnit,
+        references: chart.referencesFor?.(config),
+        rows: chart.rows(metrics, axis, smoothing),
+        lines: chart.lines(workers),
+        earlier: earlier.map((run) => ({ ...run, points: curveOf(run, chart, axis, smoothing) })),
+      }
+    },
+  )
+  return pictures.filter(({ rows, lines }) =>
+    rows.some((row) => lines.some(({ key }) => row[key] !== undefined)),
+  )
 }

@@ -1,14 +1,24 @@
 import { expect, it } from 'vitest'
 import { parseRunConfig, type RunConfigInput, resolve } from '../../../engine/index.ts'
 import { withRuleName } from '../../../library/index.ts'
-import { changeText, differenceText, differingFields, namesAmong, onlyDifference, runNames } from './difference.ts'
+import {
+  changeText,
+  differenceText,
+  differingFields,
+  namesAmong,
+  onlyDifference,
+  runNames,
+} from './difference.ts'
 import { runTitle } from './kept-run.ts'
 
-const difference = (config: RunConfigInput, other: RunConfigInput) => differenceText(parseRunConfig(config), parseRunConfig(other))
+const difference = (config: RunConfigInput, other: RunConfigInput) =>
+  differenceText(parseRunConfig(config), parseRunConfig(other))
 
 it('names the values in which a run differs from another, in the words of the form', () => {
   expect(difference({ alpha: 100 }, { alpha: 0.1 })).toBe('Dirichlet α 100')
-  expect(difference({ topology: 'torus', augment: false }, { topology: 'ring' })).toBe('Topology torus, Crop and flip off')
+  expect(difference({ topology: 'torus', augment: false }, { topology: 'ring' })).toBe(
+    'Topology torus, Crop and flip off',
+  )
   expect(difference({ algorithm: { id: 'd-sum', localSteps: 8 } }, {})).toBe('Local steps 8')
   const clients = { algorithm: { id: 'fedavg' }, clients: 20 } as const
   expect(difference({ ...clients, rounds: 5 }, { ...clients, rounds: 9 })).toBe('Rounds 5')
@@ -16,12 +26,16 @@ it('names the values in which a run differs from another, in the words of the fo
 
 it('names an algorithm by its title, and of its own hyperparameters only the unusual ones', () => {
   expect(difference({ algorithm: { id: 'd-sum' } }, { algorithm: { id: 'd-psgd' } })).toBe('D-SUM')
-  expect(difference({ algorithm: { id: 'd-sum', localSteps: 8 } }, { algorithm: { id: 'd-psgd' } })).toBe('D-SUM, Local steps 8')
+  expect(
+    difference({ algorithm: { id: 'd-sum', localSteps: 8 } }, { algorithm: { id: 'd-psgd' } }),
+  ).toBe('D-SUM, Local steps 8')
   expect(difference({ algorithm: { id: 'd-psgd' } }, { algorithm: { id: 'd-sum' } })).toBe('D-PSGD')
 })
 
 it('stays short', () => {
-  expect(difference({ seed: 1, steps: 10, alpha: 1, batchSize: 4, workers: 9 }, {})).toBe('Dirichlet α 1, Workers 9, Steps per worker 10 …')
+  expect(difference({ seed: 1, steps: 10, alpha: 1, batchSize: 4, workers: 9 }, {})).toBe(
+    'Dirichlet α 1, Workers 9, Steps per worker 10 …',
+  )
 })
 
 it('says that nothing differs', () => {
@@ -47,18 +61,31 @@ it('finds the only setting in which two runs differ, and begins a sentence with 
     const found = onlyDifference(parseRunConfig(config), parseRunConfig(other))
     return found && changeText(found)
   }
-  expect(change({ alpha: 0.1, evaluateEvery: 5, backend: 'simd' }, { alpha: 100 })).toBe('With Dirichlet α 0.1 instead of 100')
+  expect(change({ alpha: 0.1, evaluateEvery: 5, backend: 'simd' }, { alpha: 100 })).toBe(
+    'With Dirichlet α 0.1 instead of 100',
+  )
   expect(change({ workers: 8 }, { workers: 4 })).toBe('With 8 workers instead of 4')
   expect(change({ float16: true }, {})).toBe('With 16-bit values')
   expect(change({ augment: false }, {})).toBe('Without crop and flip')
-  expect(change({ privacy: { id: 'masks' }, algorithm: { id: 'dmsgd' } }, { algorithm: { id: 'dmsgd' } })).toBe('With secure aggregation')
+  expect(
+    change(
+      { privacy: { id: 'masks' }, algorithm: { id: 'dmsgd' } },
+      { algorithm: { id: 'dmsgd' } },
+    ),
+  ).toBe('With secure aggregation')
   expect(change({ defence: 'clipping' }, {})).toBe('With the robust aggregation “clip outliers”')
   expect(change({}, { attack: 'nan' })).toBe('Without the attack “send NaN”')
   // GMC has neither local steps nor a topology, and only it compresses.
   const gmc = { algorithm: { id: 'gmc' }, compressor: { id: 'top-k', ratio: 0.05 } } as const
-  expect(change(gmc, { algorithm: { id: 'd-sum', localSteps: 8 }, topology: 'torus' })).toBe('With GMC instead of D-SUM')
-  expect(change({ partition: 'iid' }, { partition: 'classes' })).toBe('With partition “even” instead of “a fixed number of classes each”')
-  expect(change({ shift: 'rotation' }, {})).toBe('With “Feature skew” set to rotation instead of none')
+  expect(change(gmc, { algorithm: { id: 'd-sum', localSteps: 8 }, topology: 'torus' })).toBe(
+    'With GMC instead of D-SUM',
+  )
+  expect(change({ partition: 'iid' }, { partition: 'classes' })).toBe(
+    'With partition “even” instead of “a fixed number of classes each”',
+  )
+  expect(change({ shift: 'rotation' }, {})).toBe(
+    'With “Feature skew” set to rotation instead of none',
+  )
   // 2 epochs of 2,500 images in batches of 32 are 156 steps.
   expect(change({ epochs: 2 }, {})).toBe('With 156 steps instead of 200')
   expect(change({ epochs: 2 }, { steps: 156 })).toBeNull()
@@ -81,7 +108,9 @@ it('says of a typed rule only what has changed', () => {
   )
   expect(change(`${text} # as usual\n`)).toBeNull()
   expect(differenceText(typed(half), typed(text))).toBe('beta = 0.5')
-  expect(differingFields([typed(text), typed(half)])).toEqual([{ label: 'Rule', values: ['beta = 0.9', 'beta = 0.5'] }])
+  expect(differingFields([typed(text), typed(half)])).toEqual([
+    { label: 'Rule', values: ['beta = 0.9', 'beta = 0.5'] },
+  ])
   expect(namesAmong([typed(text), typed(half), parseRunConfig({})])).toEqual([
     'Your own rule, beta = 0.9',
     'Your own rule, beta = 0.5',
@@ -91,8 +120,16 @@ it('says of a typed rule only what has changed', () => {
 
 it('calls typed rules by their names, and says what differs where a name is not enough', () => {
   const ruleWith = (beta: number, name: string) =>
-    parseRunConfig({ algorithm: { id: 'own-rule', rule: withRuleName(`m = beta m + g\nx = mix(x - eta m)\nbeta = ${beta}`, name) } })
-  expect(namesAmong([ruleWith(0.5, 'Light'), ruleWith(0.9, 'Heavy $& ball')])).toEqual(['Light', 'Heavy $& ball'])
+    parseRunConfig({
+      algorithm: {
+        id: 'own-rule',
+        rule: withRuleName(`m = beta m + g\nx = mix(x - eta m)\nbeta = ${beta}`, name),
+      },
+    })
+  expect(namesAmong([ruleWith(0.5, 'Light'), ruleWith(0.9, 'Heavy $& ball')])).toEqual([
+    'Light',
+    'Heavy $& ball',
+  ])
   expect(namesAmong([ruleWith(0.5, 'Mine'), ruleWith(0.9, 'Mine'), ruleWith(0.7, '')])).toEqual([
     'Mine: beta = 0.5',
     'Mine: beta = 0.9',
@@ -105,13 +142,12 @@ it('calls typed rules by their names, and says what differs where a name is not 
 
 it('runs are named by what was chosen for them, and no two alike', () => {
   const config = parseRunConfig({})
-  const [muon, vit] = [{ algorithm: 'gt-muon', seed: 1 }, { model: 'vit' }].map((choices) => resolve(choices).config)
+  const [muon, vit] = [{ algorithm: 'gt-muon', seed: 1 }, { model: 'vit' }].map(
+    (choices) => resolve(choices).config,
+  )
   expect(runNames([{ config }, { config: muon }])).toEqual(['D-SUM, Seed 42', 'GT-Muon, Seed 1'])
-  expect(runNames([{ config }, { config }, { config, workersChanged: true }, { config, name: 'Mine' }])).toEqual([
-    'D-SUM',
-    'D-SUM (2)',
-    'D-SUM, a worker came or left',
-    'Mine',
-  ])
+  expect(
+    runNames([{ config }, { config }, { config, workersChanged: true }, { config, name: 'Mine' }]),
+  ).toEqual(['D-SUM', 'D-SUM (2)', 'D-SUM, a worker came or left', 'Mine'])
   expect(runTitle(vit)).toMatch(/^D-SUM, .*ViT/)
 })

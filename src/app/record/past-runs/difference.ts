@@ -1,4 +1,10 @@
-import { hasClients, modalities, type Nouns, type RunConfig, shortened } from '../../../engine/index.ts'
+import {
+  hasClients,
+  modalities,
+  type Nouns,
+  type RunConfig,
+  shortened,
+} from '../../../engine/index.ts'
 import {
   activeFields,
   type Draft,
@@ -22,7 +28,12 @@ import { type KeptRun, methodOf, runTitle } from './kept-run.ts'
 const MAX_DIFFERENCES = 3
 
 /** Evaluation settings, which do not make a run a different one. */
-const ofLooking = new Set(['evaluateEvery', 'evaluateBetweenRounds', 'evaluateAveraged', 'testImages'])
+const ofLooking = new Set([
+  'evaluateEvery',
+  'evaluateBetweenRounds',
+  'evaluateAveraged',
+  'testImages',
+])
 
 const RULE = 'algorithm.rule'
 
@@ -43,7 +54,9 @@ function textOf(path: string, value: string | number | boolean): string {
 /** Each takes a call of the resolver, and a table asks for it several times. */
 const known = new WeakMap<RunConfig, Chosen[]>()
 
-/** Whatever somebody has given, a run's length is its number of steps, or with clients of rounds. */
+/**
+ * Whatever somebody has given, a run's length is its number of steps, or with clients of rounds.
+ */
 function chosenIn(config: RunConfig): Chosen[] {
   const before = known.get(config)
   if (before) return before
@@ -64,17 +77,25 @@ function chosenIn(config: RunConfig): Chosen[] {
 export function differenceText(config: RunConfig, other: RunConfig): string {
   const others = draftOf(other)
   const parts = chosenIn(config).flatMap(({ path, value, usual }) => {
-    // If the other algorithm lacks a hyperparameter, it is mentioned only if it differs from its default.
+    // If the other algorithm lacks a hyperparameter, it is mentioned only if it differs from its
+    // default.
     const before = textOf(path, others[path] ?? usual)
     return ofLooking.has(path) || value === before ? [] : [valueText(path, value, [before])]
   })
-  if (parts.length === 0) return config.algorithm.id === other.algorithm.id ? chartTexts.runs.same : methodOf(config.algorithm)
-  return parts.length > MAX_DIFFERENCES ? `${parts.slice(0, MAX_DIFFERENCES).join(', ')} …` : parts.join(', ')
+  if (parts.length === 0)
+    return config.algorithm.id === other.algorithm.id
+      ? chartTexts.runs.same
+      : methodOf(config.algorithm)
+  return parts.length > MAX_DIFFERENCES
+    ? `${parts.slice(0, MAX_DIFFERENCES).join(', ')} …`
+    : parts.join(', ')
 }
 
 /** A value with its name, which algorithms and rules do not need. */
 const valueText = (path: string, value: string, others: readonly string[]) =>
-  path === 'algorithm.id' || path === RULE ? fieldText(path, value, others) : `${fieldLabel(path)} ${fieldText(path, value)}`
+  path === 'algorithm.id' || path === RULE
+    ? fieldText(path, value, others)
+    : `${fieldLabel(path)} ${fieldText(path, value)}`
 
 /** The setting in which a run differs from another one. */
 export interface OnlyDifference {
@@ -87,13 +108,15 @@ export interface OnlyDifference {
 const ofMachines = new Set(['backend', 'links'])
 
 /**
- * The only setting in which two runs differ; null if there is none, or more than one. Another algorithm counts as one difference, with its own usual
- * hyperparameters and whatever only one of the two uses.
+ * The only setting in which two runs differ; null if there is none, or more than one. Another
+ * algorithm counts as one difference, with its own usual hyperparameters and whatever only one of
+ * the two uses.
  */
 export function onlyDifference(config: RunConfig, other: RunConfig): OnlyDifference | null {
   const drafts = [draftOf(config), draftOf(other)]
   const others = new Map(chosenIn(other).map((field) => [field.path, field]))
-  // A run whose length is given in epochs has a number of steps too, so all runs can be compared by their steps.
+  // A run whose length is given in epochs has a number of steps too, so all runs can be compared by
+  // their steps.
   const haveSameEpochs = config.epochs > 0 && config.epochs === other.epochs
   const matters = (path: string) => {
     if (path === 'steps' || path === 'rounds') return !haveSameEpochs
@@ -105,7 +128,8 @@ export function onlyDifference(config: RunConfig, other: RunConfig): OnlyDiffere
     const same = others.get(path)
     if (!same || ofLooking.has(path) || ofMachines.has(path) || !matters(path)) return []
     const areUsual = path.startsWith('algorithm.') && value === usual && same.value === same.usual
-    const isSame = path === RULE ? ruleInOneLine(value) === ruleInOneLine(same.value) : value === same.value
+    const isSame =
+      path === RULE ? ruleInOneLine(value) === ruleInOneLine(same.value) : value === same.value
     return isSame || areUsual ? [] : [{ path, value, other: same.value }]
   })
   return differences.length === 1 ? differences[0] : null
@@ -128,18 +152,37 @@ const countedIn = ({ example, examples }: Nouns): Record<string, [one: string, m
   'algorithm.localSteps': ['local step', 'local steps'],
 })
 
-/** Settings whose labels are whole phrases, which do not fit into a sentence without quotation marks. */
-const phrases = new Set(['candidates', 'shift', 'maxStaleRounds', 'dropRate', 'participation', 'speedRatio'])
+/**
+ * Settings whose labels are whole phrases, which do not fit into a sentence without quotation
+ * marks.
+ */
+const phrases = new Set([
+  'candidates',
+  'shift',
+  'maxStaleRounds',
+  'dropRate',
+  'participation',
+  'speedRatio',
+])
 
-/** Begins a sentence with a difference: "With Dirichlet α 0.1 instead of 100", "Without crop and flip" */
-export function changeText({ path, value, other }: OnlyDifference, nouns = modalities.images.nouns): string {
+/**
+ * Begins a sentence with a difference: "With Dirichlet α 0.1 instead of 100", "Without crop and
+ * flip"
+ */
+export function changeText(
+  { path, value, other }: OnlyDifference,
+  nouns = modalities.images.nouns,
+): string {
   const counted = countedIn(nouns)
   if (path === RULE) return ruleChange(ruleApart(value, [other]), ruleApart(other, [value]))
   const label = path === 'alpha' ? fieldLabel(path) : lowerFirst(fieldLabel(path))
   if (value === 'true' || value === 'false')
     return `${value === 'true' ? 'With' : 'Without'} ${path.startsWith('algorithm.') ? `“${fieldLabel(path)}”` : label}`
   const [now, before] = [value, other].map((option) =>
-    (path === 'algorithm.id' ? methodOf(option) : optionLabel(option, path)).replace(/ \(.*\)$|:.*$/, ''),
+    (path === 'algorithm.id' ? methodOf(option) : optionLabel(option, path)).replace(
+      / \(.*\)$|:.*$/,
+      '',
+    ),
   )
   if (Object.hasOwn(counted, path))
     return `With ${formatCount(Number(value))} ${counted[path][value === '1' ? 0 : 1]} instead of ${formatCount(Number(other))}`
@@ -150,7 +193,9 @@ export function changeText({ path, value, other }: OnlyDifference, nouns = modal
   }
   if (value === 'none') return `Without the ${label} “${before}”`
   if (other === 'none') return `With the ${label} “${now}”`
-  return /\s/.test(now + before) ? `With ${label} “${now}” instead of “${before}”` : `With ${label} ${now} instead of ${before}`
+  return /\s/.test(now + before)
+    ? `With ${label} “${now}” instead of “${before}”`
+    : `With ${label} ${now} instead of ${before}`
 }
 
 /** What a typed rule says now, and what it said before. */
@@ -162,12 +207,17 @@ function ruleChange(now: string, before: string): string {
 
 const lowerFirst = (text: string) => text.charAt(0).toLowerCase() + text.slice(1)
 
-/** The text for a field's value. @param others what other runs have there: of a rule, only what these do not say is shown */
+/**
+ * The text for a field's value.
+ * @param others what other runs have there: of a rule, only what these do not say is shown
+ */
 export function fieldText(path: string, value: string, others: readonly string[] = []): string {
   if (path === 'algorithm.id') return methodOf(value)
   if (path === RULE) return (others.length > 0 && ruleLabel(value, others)) || value
   if (isFileContent(path)) return shortened(value)
-  return value === 'true' || value === 'false' ? chartTexts.runs.switch[value] : optionLabel(value, path)
+  return value === 'true' || value === 'false'
+    ? chartTexts.runs.switch[value]
+    : optionLabel(value, path)
 }
 
 /** All fields that matter for a run, with their defaults as `usual`. */
@@ -178,8 +228,13 @@ export const settingsOf = (config: RunConfig): { label: string; value: string; u
     usual: fieldText(path, usual),
   }))
 
-/** The fields that matter in any of the configurations, each with what they have there: null if it does not matter. */
-function sideBySide(configs: readonly RunConfig[]): { path: string; fields: (Chosen | null)[]; values: string[] }[] {
+/**
+ * The fields that matter in any of the configurations, each with what they have there: null if it
+ * does not matter.
+ */
+function sideBySide(
+  configs: readonly RunConfig[],
+): { path: string; fields: (Chosen | null)[]; values: string[] }[] {
   const all = configs.map((config) => new Map(chosenIn(config).map((field) => [field.path, field])))
   return [...new Set(all.flatMap((fields) => [...fields.keys()]))].map((path) => {
     const fields = all.map((one) => one.get(path) ?? null)
@@ -207,7 +262,10 @@ export const differingFields = (configs: readonly RunConfig[]): ComparedField[] 
 
 const choices = new WeakMap<RunConfig, Draft>()
 
-/** Whether somebody has chosen a setting for one of these runs. Otherwise it has only followed another choice, as the rate follows the algorithm. */
+/**
+ * Whether somebody has chosen a setting for one of these runs. Otherwise it has only followed
+ * another choice, as the rate follows the algorithm.
+ */
 const isChosenIn = (configs: readonly RunConfig[], path: string) =>
   configs.some((config) => {
     const draft = choices.get(config) ?? draftFor(config)
@@ -221,37 +279,71 @@ const ofJob = ['algorithm.id', 'model', 'dataset', 'alpha', 'workers']
 /** What all configurations have in common: their job, and whatever else has been chosen. */
 export const commonSettings = (configs: readonly RunConfig[]): string[] =>
   sideBySide(configs)
-    .filter(({ path, values }) => values.length === configs.length && new Set(values).size === 1 && path !== 'seed' && !ofLooking.has(path))
-    .filter(({ path }) => [...ofJob, 'steps', 'topology'].includes(path) || isChosenIn(configs.slice(0, 1), path))
+    .filter(
+      ({ path, values }) =>
+        values.length === configs.length &&
+        new Set(values).size === 1 &&
+        path !== 'seed' &&
+        !ofLooking.has(path),
+    )
+    .filter(
+      ({ path }) =>
+        [...ofJob, 'steps', 'topology'].includes(path) || isChosenIn(configs.slice(0, 1), path),
+    )
     .map(({ path, values }) => `${fieldLabel(path)}: ${fieldText(path, values[0])}`)
 
-/** Names each configuration among the others by what differs between them: "GT-DSUM, Dirichlet α 0.1, Seed 43". */
+/**
+ * Names each configuration among the others by what differs between them: "GT-DSUM, Dirichlet α
+ * 0.1, Seed 43".
+ */
 export function namesAmong(configs: readonly RunConfig[]): string[] {
   // An uncompressed run has no use for the bits, but they are what people choose.
-  const bits = configs.map(({ valueBits }) => ({ path: 'valueBits', value: `${valueBits}`, usual: '32' }))
+  const bits = configs.map(({ valueBits }) => ({
+    path: 'valueBits',
+    value: `${valueBits}`,
+    usual: '32',
+  }))
   const differing = sideBySide(configs)
-    .map((field) => (field.path === 'valueBits' ? { ...field, fields: bits, values: bits.map(({ value }) => value) } : field))
+    .map((field) =>
+      field.path === 'valueBits'
+        ? { ...field, fields: bits, values: bits.map(({ value }) => value) }
+        : field,
+    )
     .filter(({ values }) => new Set(values).size > 1)
   type Field = (typeof differing)[number]
   const namesBy = (named: Field[]) =>
     configs.map((_, i) =>
-      named.flatMap(({ path, fields, values }) => (fields[i] ? valueText(path, fields[i].value, values) : [])).join(', '),
+      named
+        .flatMap(({ path, fields, values }) =>
+          fields[i] ? valueText(path, fields[i].value, values) : [],
+        )
+        .join(', '),
     )
   const placeOf = ({ path }: Field) => (path === 'algorithm.id' ? 0 : path === 'seed' ? 2 : 1)
-  // Finding the choices of a run with a recipe takes a tenth of a second, so two runs that differ stand for all.
+  // Finding the choices of a run with a recipe takes a tenth of a second, so two runs that differ
+  // stand for all.
   const twoWith = ({ fields, values }: Field) =>
-    [...new Set(values)].slice(0, 2).map((value) => configs[fields.findIndex((one) => one?.value === value)])
+    [...new Set(values)]
+      .slice(0, 2)
+      .map((value) => configs[fields.findIndex((one) => one?.value === value)])
   const named = differing.filter(
     ({ path }, i) =>
       ofJob.includes(path) ||
-      (!ofLooking.has(path) && !ofMachines.has(path) && path !== 'compressUpdates' && isChosenIn(twoWith(differing[i]), path)),
+      (!ofLooking.has(path) &&
+        !ofMachines.has(path) &&
+        path !== 'compressUpdates' &&
+        isChosenIn(twoWith(differing[i]), path)),
   )
   // Any other setting is named only if it tells more runs apart.
-  for (const field of differing) if (new Set(namesBy([...named, field])).size > new Set(namesBy(named)).size) named.push(field)
-  return namesBy(named.sort((a, b) => placeOf(a) - placeOf(b))).map((name, i) => name || methodOf(configs[i].algorithm))
+  for (const field of differing)
+    if (new Set(namesBy([...named, field])).size > new Set(namesBy(named)).size) named.push(field)
+  return namesBy(named.sort((a, b) => placeOf(a) - placeOf(b))).map(
+    (name, i) => name || methodOf(configs[i].algorithm),
+  )
 }
 
-export type RunToName = Pick<KeptRun, 'config'> & Partial<Pick<KeptRun, 'name' | 'simulated'>> & { workersChanged?: boolean }
+export type RunToName = Pick<KeptRun, 'config'> &
+  Partial<Pick<KeptRun, 'name' | 'simulated'>> & { workersChanged?: boolean }
 
 /** The names of runs that are shown together, in the charts or in a table. No two are the same. */
 export function runNames(runs: readonly RunToName[]): string[] {
@@ -259,11 +351,17 @@ export function runNames(runs: readonly RunToName[]): string[] {
   const hasTabs = runs.some(({ simulated }) => simulated === false)
   const names = runs.map(({ config, name, simulated, workersChanged }, i) => {
     // The titles of earlier releases lack the model.
-    const isRenamed = name && name !== runTitle(config) && name !== runTitle({ ...config, model: 'cnn-tiny' })
-    const marks = [hasTabs && simulated && pageTexts.simulated, workersChanged && chartTexts.runs.workersChanged]
+    const isRenamed =
+      name && name !== runTitle(config) && name !== runTitle({ ...config, model: 'cnn-tiny' })
+    const marks = [
+      hasTabs && simulated && pageTexts.simulated,
+      workersChanged && chartTexts.runs.workersChanged,
+    ]
     return [isRenamed ? name : differences[i], ...marks].filter(Boolean).join(', ')
   })
   return names.map((name, i) =>
-    names.indexOf(name) === i ? name : `${name} (${names.slice(0, i + 1).filter((one) => one === name).length})`,
+    names.indexOf(name) === i
+      ? name
+      : `${name} (${names.slice(0, i + 1).filter((one) => one === name).length})`,
   )
 }

@@ -10,7 +10,8 @@ import { storeOf } from '../metrics/store.fixture.ts'
 import { curveOf, type EarlierRun, withChosen, withPrevious } from './earlier-runs.ts'
 import { finishedRun } from './finished-run.fixture.ts'
 
-const evaluated = () => storeOf([evaluationEvent(0, 10, { consensusDistance: 0.1, payloadBytes: 0, seconds: 1 })])
+const evaluated = () =>
+  storeOf([evaluationEvent(0, 10, { consensusDistance: 0.1, payloadBytes: 0, seconds: 1 })])
 
 const ids = (earlier: readonly EarlierRun[]) => earlier.map(({ id }) => id).join('')
 
@@ -32,7 +33,9 @@ it('lets nothing go that was chosen, and refuses to choose a seventh', () => {
   let earlier: readonly EarlierRun[] = []
   for (const id of 'abcde') earlier = withChosen(earlier, finishedRun(id), evaluated())
   earlier = withPrevious(earlier, finishedRun('f'), evaluated())
-  expect(() => withChosen(earlier, finishedRun('g'), evaluated())).toThrow('You can compare up to six runs')
+  expect(() => withChosen(earlier, finishedRun('g'), evaluated())).toThrow(
+    'You can compare up to six runs',
+  )
   earlier = withPrevious(earlier, finishedRun('g'), evaluated())
   expect(ids(earlier)).toBe('gedcba')
   earlier = withChosen(earlier.slice(1), finishedRun('h'), evaluated())
@@ -42,10 +45,19 @@ it('lets nothing go that was chosen, and refuses to choose a seventh', () => {
 it('keeps the line of each chart that stands for the whole run, over every axis', () => {
   const [run] = withPrevious([], finishedRun('a'), evaluated())
   const accuracyOver = (axis: XAxis) => curveOf(run, accuracy, axis, 'off')
-  expect(xAxes.map(accuracyOver)).toEqual([[{ x: 10, y: 60 }], [{ x: 1, y: 60 }], [{ x: 0, y: 60 }], [{ x: 1, y: 60 }]])
+  expect(xAxes.map(accuracyOver)).toEqual([
+    [{ x: 10, y: 60 }],
+    [{ x: 1, y: 60 }],
+    [{ x: 0, y: 60 }],
+    [{ x: 1, y: 60 }],
+  ])
   expect(curveOf(run, consensus, 'steps', 'off')).toEqual([{ x: 10, y: 0.1 }])
   expect(curveOf(run, loss, 'steps', 'off')).toEqual([])
-  const [text] = withPrevious([], finishedRun('b', parseRunConfig({ dataset: 'speeches' })), evaluated())
+  const [text] = withPrevious(
+    [],
+    finishedRun('b', parseRunConfig({ dataset: 'speeches' })),
+    evaluated(),
+  )
   expect(curveOf(text, testBits, 'steps', 'off')).toHaveLength(1)
   expect(curveOf(text, consensus, 'steps', 'off')).toEqual([{ x: 10, y: 0.1 }])
 })
@@ -58,9 +70,14 @@ it('keeps what was measured beside the smoothed line, which is that of the run o
     ]).flat(),
   )
   const [run] = withPrevious([], finishedRun('a'), metrics)
-  const drawn = (rows: ChartRow[], key: string) => rows.map((row) => ({ x: row.x, y: row[key], raw: row[rawKey(key)] }))
-  expect(curveOf(run, loss, 'seconds', 'strong')).toEqual(drawn(loss.rows(metrics, 'seconds', 'strong'), 'mean'))
-  expect(curveOf(run, accuracy, 'seconds', 'moderate')).toEqual(drawn(accuracy.rows(metrics, 'seconds', 'moderate'), 'averaged'))
+  const drawn = (rows: ChartRow[], key: string) =>
+    rows.map((row) => ({ x: row.x, y: row[key], raw: row[rawKey(key)] }))
+  expect(curveOf(run, loss, 'seconds', 'strong')).toEqual(
+    drawn(loss.rows(metrics, 'seconds', 'strong'), 'mean'),
+  )
+  expect(curveOf(run, accuracy, 'seconds', 'moderate')).toEqual(
+    drawn(accuracy.rows(metrics, 'seconds', 'moderate'), 'averaged'),
+  )
 })
 
 it('leaves out a run that was never evaluated', () => {

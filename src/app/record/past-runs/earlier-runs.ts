@@ -30,15 +30,25 @@ export const curveOf = (
   axis: XAxis,
   smoothing: Smoothing,
 ): CurvePoint[] =>
-  (curves.get(summaryOf) ?? []).map(({ x, y }) => ({ x: x[axis], y: y[smoothing], ...(smoothing !== 'off' && { raw: y.off }) }))
+  (curves.get(summaryOf) ?? []).map(({ x, y }) => ({
+    x: x[axis],
+    y: y[smoothing],
+    ...(smoothing !== 'off' && { raw: y.off }),
+  }))
 
-/** A run that was on screen before. Its metrics may take many megabytes, so only what the charts still draw is kept. */
+/**
+ * A run that was on screen before. Its metrics may take many megabytes, so only what the charts
+ * still draw is kept.
+ */
 export interface EarlierRun {
   id: string
   config: RunConfig
   /** how its lines look, which never changes */
   look: RunLook
-  /** the user has chosen it for comparison; other runs were added when the next one began, and are removed automatically */
+  /**
+   * the user has chosen it for comparison; other runs were added when the next one began, and are
+   * removed automatically
+   */
   chosen: boolean
   workersChanged: boolean
   /** by the name of the chart */
@@ -54,25 +64,40 @@ type Identified = Pick<ShownRun, 'id' | 'config'>
  * Adds a run that the user has chosen for comparison. Returns the newest first.
  * @throws Error if there is no room
  */
-export function withChosen(earlier: readonly EarlierRun[], run: Identified, metrics: MetricsStore): readonly EarlierRun[] {
+export function withChosen(
+  earlier: readonly EarlierRun[],
+  run: Identified,
+  metrics: MetricsStore,
+): readonly EarlierRun[] {
   const look = freeLook(earlier, run.config)
   if (!look) throw new Error(chartTexts.runs.full)
   return [earlierRun(run, metrics, look, true), ...earlier]
 }
 
 /**
- * Adds the run that was on screen when the next one begins. Returns the newest first. If there is no room, the oldest run that the user has not
- * chosen is removed. If the user has chosen all, the new one is left out. So is a run without an evaluation, which has no curve to compare.
+ * Adds the run that was on screen when the next one begins. Returns the newest first. If there is
+ * no room, the oldest run that the user has not chosen is removed. If the user has chosen all, the
+ * new one is left out. So is a run without an evaluation, which has no curve to compare.
  */
-export function withPrevious(earlier: readonly EarlierRun[], run: Identified, metrics: MetricsStore): readonly EarlierRun[] {
+export function withPrevious(
+  earlier: readonly EarlierRun[],
+  run: Identified,
+  metrics: MetricsStore,
+): readonly EarlierRun[] {
   if (metrics.evaluationCount === 0 || earlier.some(({ id }) => id === run.id)) return earlier
-  const leaves = earlier.length < MAX_COMPARED ? undefined : earlier.findLast(({ chosen }) => !chosen)
+  const leaves =
+    earlier.length < MAX_COMPARED ? undefined : earlier.findLast(({ chosen }) => !chosen)
   const stay = earlier.filter((other) => other !== leaves)
   const look = freeLook(stay, run.config)
   return look ? [earlierRun(run, metrics, look, false), ...stay] : earlier
 }
 
-const earlierRun = ({ id, config }: Identified, metrics: MetricsStore, look: RunLook, chosen: boolean): EarlierRun => ({
+const earlierRun = (
+  { id, config }: Identified,
+  metrics: MetricsStore,
+  look: RunLook,
+  chosen: boolean,
+): EarlierRun => ({
   id,
   config,
   look,
@@ -91,7 +116,12 @@ function curvesOf(metrics: MetricsStore, config: RunConfig): EarlierRun['curves'
       const points = smoothed.off.flatMap(({ [key]: raw }, i) =>
         raw === undefined
           ? []
-          : [{ x: mapOf(xAxes, (axis) => overAxis[axis][i].x), y: mapOf(smoothings, (smoothing) => smoothed[smoothing][i][key] ?? raw) }],
+          : [
+              {
+                x: mapOf(xAxes, (axis) => overAxis[axis][i].x),
+                y: mapOf(smoothings, (smoothing) => smoothed[smoothing][i][key] ?? raw),
+              },
+            ],
       )
       return [[name, points]]
     },
@@ -107,9 +137,24 @@ export interface NamedRun extends Pick<EarlierRun, 'id' | 'look' | 'curves'> {
   name: string
 }
 
-/** The compared runs by letter, without the run on screen. Charts of text and of images have different units, so only one kind is shown at a time. */
-export function namedRuns(earlier: readonly EarlierRun[], run: Identified | null, task: Task, kept: readonly KeptRun[] | null): NamedRun[] {
-  const drawn = earlier.filter(({ id, config }) => id !== run?.id && taskOf(config) === task).sort(byLetter)
-  const names = runNames([...drawn, ...(run ? [run] : [])].map((one) => ({ ...kept?.find(({ id }) => id === one.id), ...one })))
+/**
+ * The compared runs by letter, without the run on screen. Charts of text and of images have
+ * different units, so only one kind is shown at a time.
+ */
+export function namedRuns(
+  earlier: readonly EarlierRun[],
+  run: Identified | null,
+  task: Task,
+  kept: readonly KeptRun[] | null,
+): NamedRun[] {
+  const drawn = earlier
+    .filter(({ id, config }) => id !== run?.id && taskOf(config) === task)
+    .sort(byLetter)
+  const names = runNames(
+    [...drawn, ...(run ? [run] : [])].map((one) => ({
+      ...kept?.find(({ id }) => id === one.id),
+      ...one,
+    })),
+  )
   return drawn.map(({ id, look, curves }, i) => ({ id, look, curves, name: names[i] }))
 }

@@ -36,7 +36,8 @@ import type { MetricsStore } from '../metrics/metrics-store.ts'
 export type RunEnd = 'finished' | 'stopped' | 'failed'
 
 /** A run that has not ended yet counts as stopped at its current step. */
-export const endOf = (phase: ShownRun['phase']): RunEnd => (phase === 'finished' || phase === 'failed' ? phase : 'stopped')
+export const endOf = (phase: ShownRun['phase']): RunEnd =>
+  phase === 'finished' || phase === 'failed' ? phase : 'stopped'
 
 /** Figures of a run that can be shown without reading its metrics. */
 export interface RunFigures {
@@ -45,13 +46,19 @@ export interface RunFigures {
   seconds: number
   /** results of the last evaluation, as fractions; null before the first */
   accuracy: Scores | null
-  /** the same for the loss in nats, of which the worst is the highest; absent in runs that earlier versions have stored */
+  /**
+   * the same for the loss in nats, of which the worst is the highest; absent in runs that earlier
+   * versions have stored
+   */
   loss?: Scores | null
   /** for regression, whose `accuracy` is its R² but at least 0 */
   regression?: RunResult['regression']
   /** payload and framing that a worker has sent, as the mean over the workers */
   sentBytes: number
-  /** what a server would have received from all workers or clients, known once they have finished; absent in runs that earlier versions have stored */
+  /**
+   * what a server would have received from all workers or clients, known once they have finished;
+   * absent in runs that earlier versions have stored
+   */
   serverBytes?: number
   /** a worker came or left; absent in runs that earlier versions have stored */
   workersChanged?: boolean
@@ -64,7 +71,10 @@ export interface KeptRun extends Pick<ShownRun, 'notes'> {
   end: RunEnd
   /** why it failed */
   message: string
-  /** when it ended, in milliseconds since the Unix epoch; for an imported file, when that was written */
+  /**
+   * when it ended, in milliseconds since the Unix epoch; for an imported file, when that was
+   * written
+   */
   endedAtMs: number
   simulated: boolean
   config: RunConfig
@@ -79,14 +89,24 @@ export interface KeptRun extends Pick<ShownRun, 'notes'> {
   figures: RunFigures
 }
 
-/** The name of a run until somebody renames it: "D-SUM, ring, 4 workers, Shapes-10, α 0.5". The topology is included only if neighbors gossip, and the model if it is not the default. */
+/**
+ * The name of a run until somebody renames it: "D-SUM, ring, 4 workers, Shapes-10, α 0.5". The
+ * topology is included only if neighbors gossip, and the model if it is not the default.
+ */
 export function runTitle(config: RunConfig): string {
-  const { algorithm, topology, workers, clients, partition, alpha, classesPerWorker, dataset } = config
+  const { algorithm, topology, workers, clients, partition, alpha, classesPerWorker, dataset } =
+    config
   const shards =
-    { iid: 'IID', classes: `${classesPerWorker} classes each`, owners: 'by owner', 'own-indices': 'own indices' }[partition as string] ??
-    `α ${alpha}`
+    {
+      iid: 'IID',
+      classes: `${classesPerWorker} classes each`,
+      owners: 'by owner',
+      'own-indices': 'own indices',
+    }[partition as string] ?? `α ${alpha}`
   const gossip = findPartnerKind({ algorithm }) === 'neighbors' && workers > 1 ? [topology] : []
-  const who = hasClients(config) ? `${clients} clients` : `${workers} ${workers === 1 ? 'worker' : 'workers'}`
+  const who = hasClients(config)
+    ? `${clients} clients`
+    : `${workers} ${workers === 1 ? 'worker' : 'workers'}`
   const model = config.model === 'cnn-tiny' || userDataOf(config) ? [] : [shortLabel(config.model)]
   return [
     methodOf(algorithm),
@@ -100,7 +120,8 @@ export function runTitle(config: RunConfig): string {
 
 /** The title of an algorithm, or the name that somebody has given a typed rule. */
 export function methodOf(algorithm: string | AlgorithmConfig): string {
-  const { id, rule = '' } = typeof algorithm === 'string' ? { id: algorithm } : (algorithm as { id: string; rule?: string })
+  const { id, rule = '' } =
+    typeof algorithm === 'string' ? { id: algorithm } : (algorithm as { id: string; rule?: string })
   return nameOfRule(rule).trim() || (findAlgorithm(id)?.title ?? id)
 }
 
@@ -122,10 +143,15 @@ export function figuresOf(metrics: MetricsStore): RunFigures {
 /** The evaluations of the averaged model. */
 export function averagedCurveOf(metrics: MetricsStore, config: RunConfig): Evaluation[] {
   const curve = averagedCurve(metrics.evaluationEvents(), meanOf)
-  return hasClients(config) ? sentByClients(curve, figuresOf(metrics).serverBytes ?? 0, config.steps) : curve
+  return hasClients(config)
+    ? sentByClients(curve, figuresOf(metrics).serverBytes ?? 0, config.steps)
+    : curve
 }
 
-/** How good a run's models are: an accuracy, R², or for text the bits that they need for a character. */
+/**
+ * How good a run's models are: an accuracy, R², or for text the bits that they need for a
+ * character.
+ */
 export function resultText(
   { dataset }: Pick<RunConfig, 'dataset'>,
   figures: Pick<RunFigures, 'accuracy' | 'loss' | 'regression'>,
@@ -138,7 +164,12 @@ export function resultText(
 }
 
 /** The record that would be stored for the run on screen now. */
-export function keptRunOf(run: ShownRun, metrics: MetricsStore, room: Pick<ShownRoom, 'tabs'>, nowMs: number): KeptRun {
+export function keptRunOf(
+  run: ShownRun,
+  metrics: MetricsStore,
+  room: Pick<ShownRoom, 'tabs'>,
+  nowMs: number,
+): KeptRun {
   const { id, phase, message, config, workers, shards, parameters, simulation } = run
   const backendOf = ({ id }: WorkerOfRun) => room.tabs.find((tab) => tab.id === id)?.backend ?? null
   return {
@@ -159,7 +190,11 @@ export function keptRunOf(run: ShownRun, metrics: MetricsStore, room: Pick<Shown
 }
 
 /** The record for a metrics file, as far as the file has the information. */
-export function importedRun({ run, simulated, config, from, facts }: MetricHeader, metrics: MetricsStore, writtenAtMs: number): KeptRun {
+export function importedRun(
+  { run, simulated, config, from, facts }: MetricHeader,
+  metrics: MetricsStore,
+  writtenAtMs: number,
+): KeptRun {
   const workers = Array.from({ length: config.workers }, (_, rank) => metrics.workers.get(rank))
   const finished = workers.filter((worker) => worker?.finished)
   return {
@@ -171,7 +206,11 @@ export function importedRun({ run, simulated, config, from, facts }: MetricHeade
     simulated,
     config,
     from,
-    seats: workers.map((_, rank) => ({ id: `worker-${rank}`, name: facts?.names[rank] ?? `Worker ${rank}`, lost: false })),
+    seats: workers.map((_, rank) => ({
+      id: `worker-${rank}`,
+      name: facts?.names[rank] ?? `Worker ${rank}`,
+      lost: false,
+    })),
     backends: workers.map(() => null),
     shards: facts?.shards ?? null,
     parameters: facts?.parameters ?? finished[0]?.finished?.parameters ?? null,
@@ -180,9 +219,20 @@ export function importedRun({ run, simulated, config, from, facts }: MetricHeade
 }
 
 /** The header of the run's metrics file. */
-export function headerOf({ id, simulated, config, from, seats, shards, parameters }: KeptRun): MetricHeader {
+export function headerOf({
+  id,
+  simulated,
+  config,
+  from,
+  seats,
+  shards,
+  parameters,
+}: KeptRun): MetricHeader {
   return {
-    ...metricHeader({ run: id, simulated, config }, { names: seats.map(({ name }) => name), shards, parameters }),
+    ...metricHeader(
+      { run: id, simulated, config },
+      { names: seats.map(({ name }) => name), shards, parameters },
+    ),
     ...(from && { from }),
   }
 }
@@ -196,7 +246,15 @@ export const updatedRun = (run: KeptRun, before: KeptRun | undefined): KeptRun =
 })
 
 /** The run to show during a replay. */
-export function replayedRun({ id, simulated, config, seats, backends, shards, parameters }: KeptRun): ShownRun {
+export function replayedRun({
+  id,
+  simulated,
+  config,
+  seats,
+  backends,
+  shards,
+  parameters,
+}: KeptRun): ShownRun {
   return {
     id,
     config,
@@ -210,17 +268,32 @@ export function replayedRun({ id, simulated, config, seats, backends, shards, pa
 }
 
 /** A run's epsilon with what must stand beside it; null without noise. */
-export function epsilonText(config: RunConfig, simulated: boolean, metrics: MetricsStore): string | null {
+export function epsilonText(
+  config: RunConfig,
+  simulated: boolean,
+  metrics: MetricsStore,
+): string | null {
   const budget = computePrivacyBudget(config, simulated, metrics.lastEvents())
-  return budget && `${formatNumber(budget.epsilon)}${describePrivacyCaveats(config, budget.isPublic)}`
+  return (
+    budget && `${formatNumber(budget.epsilon)}${describePrivacyCaveats(config, budget.isPublic)}`
+  )
 }
 
 /** The metrics of the averaged model beside its score, by name. */
-export function moreMetrics({ regression, classification }: Partial<Pick<RunResult, 'regression' | 'classification'>>): [string, string][] {
+export function moreMetrics({
+  regression,
+  classification,
+}: Partial<Pick<RunResult, 'regression' | 'classification'>>): [string, string][] {
   if (classification) return [['Balanced accuracy', formatPercent(classification.balancedAccuracy)]]
   const errors = regression ? Object.entries({ RMSE: regression.rmse, MAE: regression.mae }) : []
-  return errors.flatMap(([name, { averaged }]): [string, string][] => (averaged === null ? [] : [[name, formatNumber(averaged)]]))
+  return errors.flatMap(([name, { averaged }]): [string, string][] =>
+    averaged === null ? [] : [[name, formatNumber(averaged)]],
+  )
 }
 
-/** Whether the run has diverged. With the same settings, it always will, so that is its result. Browsers keep only the reason of a failure, which says so. */
-export const hasDiverged = ({ end, message }: Pick<KeptRun, 'end' | 'message'>): boolean => end === 'failed' && message.includes(DIVERGED)
+/**
+ * Whether the run has diverged. With the same settings, it always will, so that is its result.
+ * Browsers keep only the reason of a failure, which says so.
+ */
+export const hasDiverged = ({ end, message }: Pick<KeptRun, 'end' | 'message'>): boolean =>
+  end === 'failed' && message.includes(DIVERGED)

@@ -1,6 +1,9 @@
 import { isSameConfig, type RunConfig } from '../../../engine/index.ts'
 
-/** How the lines of a compared run look. The letter on the line makes it distinguishable without color or dashes. */
+/**
+ * How the lines of a compared run look. The letter on the line makes it distinguishable without
+ * color or dashes.
+ */
 export interface RunLook {
   letter: string
   color: string
@@ -8,8 +11,8 @@ export interface RunLook {
 }
 
 /**
- * More runs would be impossible to tell apart. The colors (styles.css) were searched so that any two differ by 0.14 in OKLab, also for people without
- * one kind of cone (Machado et al., 2009).
+ * More runs would be impossible to tell apart. The colors (styles.css) were searched so that any
+ * two differ by 0.14 in OKLab, also for people without one kind of cone (Machado et al., 2009).
  */
 export const runLooks: readonly RunLook[] = [
   { letter: 'A', color: 'var(--earlier-0)', dash: '14 4' },
@@ -20,12 +23,24 @@ export const runLooks: readonly RunLook[] = [
   { letter: 'F', color: 'var(--earlier-5)', dash: '10 2 2 2 2 2 2 2' },
 ]
 
-/** The first letter that is not taken; undefined if all are. Other seeds of the same settings share a color, as they share a row in a comparison. */
-export function freeLook(taken: readonly { look: RunLook; config: RunConfig }[], config: RunConfig): RunLook | undefined {
-  const free = (part: keyof RunLook) => runLooks.find((one) => taken.every(({ look }) => look[part] !== one[part]))
-  const sibling = taken.find((other) => other.config.seed !== config.seed && isSameConfig({ ...other.config, seed: config.seed }, config))
+/**
+ * The first letter that is not taken; undefined if all are. Other seeds of the same settings share
+ * a color, as they share a row in a comparison.
+ */
+export function freeLook(
+  taken: readonly { look: RunLook; config: RunConfig }[],
+  config: RunConfig,
+): RunLook | undefined {
+  const free = (part: keyof RunLook) =>
+    runLooks.find((one) => taken.every(({ look }) => look[part] !== one[part]))
+  const sibling = taken.find(
+    (other) =>
+      other.config.seed !== config.seed &&
+      isSameConfig({ ...other.config, seed: config.seed }, config),
+  )
   const look = free('letter')
   return look && { ...look, color: (sibling?.look ?? free('color') ?? look).color }
 }
 
-export const byLetter = (a: { look: RunLook }, b: { look: RunLook }): number => (a.look.letter < b.look.letter ? -1 : 1)
+export const byLetter = (a: { look: RunLook }, b: { look: RunLook }): number =>
+  a.look.letter < b.look.letter ? -1 : 1

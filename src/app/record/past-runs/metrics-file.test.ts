@@ -1,6 +1,10 @@
 import { expect, it } from 'vitest'
 import { metricHeader, metricLines } from '../../../cluster/index.ts'
-import { evaluationEvent, finishedEvent, stepEvent } from '../../../cluster/results/events.fixture.ts'
+import {
+  evaluationEvent,
+  finishedEvent,
+  stepEvent,
+} from '../../../cluster/results/events.fixture.ts'
 import { type MetricEvent, parseRunConfig } from '../../../engine/index.ts'
 import { storeOf } from '../metrics/store.fixture.ts'
 import { headerOf, importedRun, keptRunOf } from './kept-run.ts'
@@ -8,7 +12,10 @@ import { packMetrics, readMetrics, unpackResults } from './metrics-file.ts'
 
 const config = parseRunConfig({ workers: 2, seed: 7 })
 const events: MetricEvent[] = [
-  ...Array.from({ length: 700 }, (_, i) => [stepEvent(0, i + 1), stepEvent(1, i + 1, { loss: Number.NaN })]).flat(),
+  ...Array.from({ length: 700 }, (_, i) => [
+    stepEvent(0, i + 1),
+    stepEvent(1, i + 1, { loss: Number.NaN }),
+  ]).flat(),
   evaluationEvent(0, 700),
   evaluationEvent(1, 700),
   { type: 'view', rank: 0, step: 700, view: 2, members: 1, message: 'Tab “2” is gone\n' },
@@ -49,7 +56,12 @@ it('reads the file of a run that the command line wrote, without the facts', asy
   const header = metricHeader({ run: 'r2', simulated: true, config })
   const { metrics, ...read } = await readMetrics(new Blob([metricLines(header, events)]))
   expect(read.header).toEqual({ ...header, config })
-  expect(importedRun(header, metrics, 0)).toMatchObject({ shards: null, parameters: 10, end: 'stopped', seats: [{ name: 'Worker 0' }, {}] })
+  expect(importedRun(header, metrics, 0)).toMatchObject({
+    shards: null,
+    parameters: 10,
+    end: 'stopped',
+    seats: [{ name: 'Worker 0' }, {}],
+  })
 })
 
 it('leaves out a last line that was cut off, and says so', async () => {
@@ -75,9 +87,15 @@ it.each([
     `${metricLines(metricHeader({ run: 'r', simulated: true, config }), [stepEvent(0, 1)])}nonsense\n`,
     'line 3: got nonsense; expected a step',
   ],
-  [metricLines(metricHeader({ run: 'r', simulated: true, config }), [stepEvent(2, 1)]), 'line 2: rank: got 2; allowed: 0 to 1'],
   [
-    metricLines(metricHeader({ run: 'r', simulated: true, config }), [stepEvent(0, 1), stepEvent(0, -2)]),
+    metricLines(metricHeader({ run: 'r', simulated: true, config }), [stepEvent(2, 1)]),
+    'line 2: rank: got 2; allowed: 0 to 1',
+  ],
+  [
+    metricLines(metricHeader({ run: 'r', simulated: true, config }), [
+      stepEvent(0, 1),
+      stepEvent(0, -2),
+    ]),
     'line 3: step: got -2; Too small',
   ],
   [
@@ -85,7 +103,10 @@ it.each([
     'line 3: got {"type":"pause"}; expected a step',
   ],
   [
-    metricLines(metricHeader({ run: 'r', simulated: true, config }), [stepEvent(0, 1)]).replace('metrics/1', 'metrics/9'),
+    metricLines(metricHeader({ run: 'r', simulated: true, config }), [stepEvent(0, 1)]).replace(
+      'metrics/1',
+      'metrics/9',
+    ),
     'line 1: schema: got "tabswarm/metrics/9"',
   ],
 ])('says what is wrong with a file, and where: %#', async (text, message) => {
@@ -97,7 +118,9 @@ it.each([
   ['in UTF-16, as Windows does', (text: string) => Buffer.from(`\ufeff${text}`, 'utf16le')],
   ['with a byte-order mark', (text: string) => Buffer.from(`\ufeff${text}`)],
 ])('reads what an editor has saved %s', { tags: 'long' }, async (_, saved) => {
-  const { header, metrics, cutOff } = await readMetrics(new Blob([saved(metricLines(headerOf(run), events))]))
+  const { header, metrics, cutOff } = await readMetrics(
+    new Blob([saved(metricLines(headerOf(run), events))]),
+  )
   expect(header.facts?.names).toEqual(['Ann', 'Bo'])
   expect(metrics.events()).toEqual(events)
   expect(cutOff).toBe(false)
@@ -108,16 +131,26 @@ it('says where a file is damaged', async () => {
   await expect(readMetrics(new Blob([packed.subarray(0, packed.length / 2)]))).rejects.toThrow(
     /^the file cannot be read beyond line \d{3} \(.+\)$/,
   )
-  const text = metricLines(headerOf({ ...run, seats: [{ id: 'a', name: 'Zoë', lost: false }] }), events)
-  await expect(readMetrics(new Blob([Buffer.from(text, 'latin1')]))).rejects.toThrow(/^the file is not in UTF-8 \(line 1: “.*Zo\ufffd/)
+  const text = metricLines(
+    headerOf({ ...run, seats: [{ id: 'a', name: 'Zoë', lost: false }] }),
+    events,
+  )
+  await expect(readMetrics(new Blob([Buffer.from(text, 'latin1')]))).rejects.toThrow(
+    /^the file is not in UTF-8 \(line 1: “.*Zo\ufffd/,
+  )
 })
 
 it('stops unpacking a file that is far larger than it weighs', { tags: 'long' }, async () => {
   const line = `${JSON.stringify(stepEvent(0, 1))}${' '.repeat(100_000)}\n`
-  const text = new Blob([metricLines(metricHeader({ run: 'r', simulated: true, config }), []), ...Array(1_000).fill(line)])
+  const text = new Blob([
+    metricLines(metricHeader({ run: 'r', simulated: true, config }), []),
+    ...Array(1_000).fill(line),
+  ])
   const packed = await new Response(text.stream().pipeThrough(new CompressionStream('gzip'))).blob()
   expect(packed.size).toBeLessThan(text.size / 300)
-  await expect(readMetrics(packed, {}, 10_000_000)).rejects.toThrow('got more than 10000000 bytes, the most that can be shown')
+  await expect(readMetrics(packed, {}, 10_000_000)).rejects.toThrow(
+    'got more than 10000000 bytes, the most that can be shown',
+  )
 })
 
 it('tells how far it is, and stops when nobody wants the file any more', async () => {
@@ -134,14 +167,27 @@ it('tells how far it is, and stops when nobody wants the file any more', async (
 })
 
 it('names the field of a configuration that this version does not have', async () => {
-  const text = metricLines(metricHeader({ run: 'r', simulated: true, config: { ...config, alpha: -1 } }), [stepEvent(0, 1)])
+  const text = metricLines(
+    metricHeader({ run: 'r', simulated: true, config: { ...config, alpha: -1 } }),
+    [stepEvent(0, 1)],
+  )
   await expect(readMetrics(new Blob([text]))).rejects.toThrow(/^line 1: alpha: got -1/)
 })
 
 it('gives a table of results the same last events and evaluations, without all other steps', async () => {
   const packed = await packMetrics(headerOf(run), storeOf(events))
-  const [whole, brief] = [(await readMetrics(new Blob([packed]))).metrics, await unpackResults(packed)]
+  const [whole, brief] = [
+    (await readMetrics(new Blob([packed]))).metrics,
+    await unpackResults(packed),
+  ]
   expect(brief.lastEvents()).toEqual(whole.lastEvents())
   expect(brief.evaluationEvents()).toEqual(whole.evaluationEvents())
-  expect(brief.events().map(({ type }) => type)).toEqual(['step', 'step', 'evaluation', 'evaluation', 'view', 'finished'])
+  expect(brief.events().map(({ type }) => type)).toEqual([
+    'step',
+    'step',
+    'evaluation',
+    'evaluation',
+    'view',
+    'finished',
+  ])
 })

@@ -17,10 +17,13 @@ export interface Opening {
 export const useOpening = create<{ opening: Opening | null }>()(() => ({ opening: null }))
 
 /**
- * Shows the progress of `open` until it is done. Resolves with null if the user cancels it. Opening something else cancels what was being opened
- * before.
+ * Shows the progress of `open` until it is done. Resolves with null if the user cancels it. Opening
+ * something else cancels what was being opened before.
  */
-export async function showOpening<T>(name: string, open: (watch: Watch) => Promise<T>): Promise<T | null> {
+export async function showOpening<T>(
+  name: string,
+  open: (watch: Watch) => Promise<T>,
+): Promise<T | null> {
   useOpening.getState().opening?.cancel()
   const canceling = new AbortController()
   const { signal } = canceling

@@ -1,12 +1,19 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { evaluationEvent, finishedEvent, stepEvent } from '../../../cluster/results/events.fixture.ts'
+import {
+  evaluationEvent,
+  finishedEvent,
+  stepEvent,
+} from '../../../cluster/results/events.fixture.ts'
 import type { MetricEvent } from '../../../engine/index.ts'
 import type { MetricsStore } from '../metrics/metrics-store.ts'
 import { storeOf } from '../metrics/store.fixture.ts'
 import { Recording, ReplayCursor } from './recording.ts'
 
-/** Two workers, the second of them half a second behind. The events of one follow after those of the other, as in the file of a simulation. */
+/**
+ * Two workers, the second of them half a second behind. The events of one follow after those of the
+ * other, as in the file of a simulation.
+ */
 const events: MetricEvent[] = [0, 1].flatMap((rank): MetricEvent[] => [
   ...[1, 2, 3, 4].map((step) => stepEvent(rank, step, { seconds: step + rank / 2 })),
   { type: 'view', rank, step: 4, view: 2, members: 2, message: 'again' },
@@ -14,7 +21,8 @@ const events: MetricEvent[] = [0, 1].flatMap((rank): MetricEvent[] => [
   finishedEvent(rank, 4),
 ])
 const timeOf = (event: MetricEvent) => ('seconds' in event ? event.seconds : 4 + event.rank / 2)
-const nameOf = (event: MetricEvent) => `${event.type} of ${event.rank} after ${event.type === 'finished' ? event.steps : event.step}`
+const nameOf = (event: MetricEvent) =>
+  `${event.type} of ${event.rank} after ${event.type === 'finished' ? event.steps : event.step}`
 const namesIn = (cursor: ReplayCursor) => cursor.metrics.events().map(nameOf).sort()
 
 /** What a store computes from its events. */
@@ -22,23 +30,38 @@ function sumsOf(metrics: MetricsStore) {
   const means = metrics.stepMeans()
   return {
     counts: [metrics.stepCount, metrics.evaluationCount, metrics.notes.length],
-    means: Array.from({ length: means.length }, (_, row) => [means.count(row), means.mean(row, 'loss'), means.mean(row, 'bytes')]),
-    workers: metrics.ranked().map(({ rank, step, byClass, finished }) => ({ rank, step, evaluations: byClass.length, finished })),
+    means: Array.from({ length: means.length }, (_, row) => [
+      means.count(row),
+      means.mean(row, 'loss'),
+      means.mean(row, 'bytes'),
+    ]),
+    workers: metrics.ranked().map(({ rank, step, byClass, finished }) => ({
+      rank,
+      step,
+      evaluations: byClass.length,
+      finished,
+    })),
   }
 }
 
 it('shows at any time exactly what had been told by then, wherever it was before', () => {
   const whole = storeOf(events)
   fc.assert(
-    fc.property(fc.array(fc.double({ min: -1, max: 7, noNaN: true }), { minLength: 1, maxLength: 8 }), (places) => {
-      const cursor = new ReplayCursor(new Recording(whole))
-      for (const place of places) cursor.seek(place)
-      const until = places.at(-1) ?? 0
-      // A worker finishes at the time of its last evaluation, even if its event has an earlier time.
-      const expected = events.filter((event) => (event.type === 'finished' ? 5 + event.rank / 2 : timeOf(event)) <= until)
-      expect(namesIn(cursor)).toEqual(expected.map(nameOf).sort())
-      expect(sumsOf(cursor.metrics)).toEqual(sumsOf(storeOf(expected)))
-    }),
+    fc.property(
+      fc.array(fc.double({ min: -1, max: 7, noNaN: true }), { minLength: 1, maxLength: 8 }),
+      (places) => {
+        const cursor = new ReplayCursor(new Recording(whole))
+        for (const place of places) cursor.seek(place)
+        const until = places.at(-1) ?? 0
+        // A worker finishes at the time of its last evaluation, even if its event has an earlier
+        // time.
+        const expected = events.filter(
+          (event) => (event.type === 'finished' ? 5 + event.rank / 2 : timeOf(event)) <= until,
+        )
+        expect(namesIn(cursor)).toEqual(expected.map(nameOf).sort())
+        expect(sumsOf(cursor.metrics)).toEqual(sumsOf(storeOf(expected)))
+      },
+    ),
   )
 })
 

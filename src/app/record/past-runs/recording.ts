@@ -3,7 +3,10 @@ import type { MetricsStore } from '../metrics/metrics-store.ts'
 import type { RecordedInsight } from '../predictions/recorded-insight.ts'
 import type { KeptRun } from './kept-run.ts'
 
-/** All metrics of a run that has ended, ordered by the time of measurement, so that they can be played. */
+/**
+ * All metrics of a run that has ended, ordered by the time of measurement, so that they can be
+ * played.
+ */
 export class Recording {
   /** indices into `whole`, ordered by time */
   readonly order: Uint32Array
@@ -23,7 +26,8 @@ export class Recording {
 }
 
 /**
- * The time of each event. Changes of the roster have none, so they get that of the worker's previous event. The events of one worker stay in order.
+ * The time of each event. Changes of the roster have none, so they get that of the worker's
+ * previous event. The events of one worker stay in order.
  */
 function timesOf(metrics: MetricsStore): Float64Array {
   const latest = new Map<number, number>()
@@ -53,7 +57,10 @@ const FEW = 10_000
 
 /** A moment in a recording, with the metrics up to it. */
 export class ReplayCursor {
-  /** The metrics up to the current moment. Going forward adds to the same object, as during a run; going back or far ahead creates a new one. */
+  /**
+   * The metrics up to the current moment. Going forward adds to the same object, as during a run;
+   * going back or far ahead creates a new one.
+   */
   metrics: MetricsStore
   private shown: number
 
@@ -63,7 +70,10 @@ export class ReplayCursor {
     this.shown = recording.order.length
   }
 
-  /** Moves to a time in seconds since the start of the run. Afterwards, `metrics` contains everything up to then. */
+  /**
+   * Moves to a time in seconds since the start of the run. Afterwards, `metrics` contains
+   * everything up to then.
+   */
   seek(seconds: number): void {
     const { whole, order, seconds: times, duration } = this.recording
     if (seconds >= duration) {
@@ -73,8 +83,10 @@ export class ReplayCursor {
     }
     const count = countUpTo(times, seconds)
     const ahead = count - this.shown
-    if (this.metrics === whole || ahead < 0 || ahead > FEW) this.metrics = whole.first(order.subarray(0, count))
-    else for (const index of order.subarray(this.shown, count)) this.metrics.add(whole.eventAt(index))
+    if (this.metrics === whole || ahead < 0 || ahead > FEW)
+      this.metrics = whole.first(order.subarray(0, count))
+    else
+      for (const index of order.subarray(this.shown, count)) this.metrics.add(whole.eventAt(index))
     this.shown = count
   }
 }

@@ -16,8 +16,15 @@ export async function saveTensorBoard(file: string, runs: readonly NamedMetrics[
   for (const [i, { endedAtMs, read }] of runs.entries()) {
     const metrics = await read()
     const records: BlobPart[] = []
-    for await (const record of eventRecords(metrics.sortedEvents(), endedAtMs / 1_000 - metrics.seconds)) records.push(record)
+    for await (const record of eventRecords(
+      metrics.sortedEvents(),
+      endedAtMs / 1_000 - metrics.seconds,
+    ))
+      records.push(record)
     files[`${folders[i]}/${EVENT_FILE}`] = new Uint8Array(await new Blob(records).arrayBuffer())
   }
-  download(`${file} tensorboard.zip`, new Blob([new Uint8Array(zipSync(files, { level: 0 }))], { type: 'application/zip' }))
+  download(
+    `${file} tensorboard.zip`,
+    new Blob([new Uint8Array(zipSync(files, { level: 0 }))], { type: 'application/zip' }),
+  )
 }

@@ -1,4 +1,7 @@
-/** One cell of a confusion matrix: how many test images of one class a model assigns to another class, or to the right one. */
+/**
+ * One cell of a confusion matrix: how many test images of one class a model assigns to another
+ * class, or to the right one.
+ */
 export interface ConfusionCell {
   actual: number
   predicted: number
@@ -15,12 +18,19 @@ export class Confusion {
   constructor(private readonly counts: Uint32Array) {
     this.classes = Math.sqrt(counts.length)
     this.totals = Array.from({ length: this.classes }, (_, actual) =>
-      counts.subarray(actual * this.classes, (actual + 1) * this.classes).reduce((a, b) => a + b, 0),
+      counts
+        .subarray(actual * this.classes, (actual + 1) * this.classes)
+        .reduce((a, b) => a + b, 0),
     )
   }
 
   at(actual: number, predicted: number): ConfusionCell {
-    return { actual, predicted, count: this.counts[actual * this.classes + predicted], total: this.totals[actual] }
+    return {
+      actual,
+      predicted,
+      count: this.counts[actual * this.classes + predicted],
+      total: this.totals[actual],
+    }
   }
 
   /** The most frequent mistakes, at most `most` of them. */
@@ -51,11 +61,19 @@ export interface MatrixProps {
   onCell(cell: ConfusionCell): void
 }
 
-/** The cell to which an arrow key leads from another one, within the matrix; null for other keys. */
-export function movedCell(confusion: Confusion, from: ConfusionCell | null, key: string): ConfusionCell | null {
+/**
+ * The cell to which an arrow key leads from another one, within the matrix; null for other keys.
+ */
+export function movedCell(
+  confusion: Confusion,
+  from: ConfusionCell | null,
+  key: string,
+): ConfusionCell | null {
   const move = moves[key]
   if (!move) return null
   const last = confusion.classes - 1
   const to = (at: number, by: number) => Math.min(last, Math.max(0, at + by))
-  return from ? confusion.at(to(from.actual, move[0]), to(from.predicted, move[1])) : confusion.at(0, 0)
+  return from
+    ? confusion.at(to(from.actual, move[0]), to(from.predicted, move[1]))
+    : confusion.at(0, 0)
 }

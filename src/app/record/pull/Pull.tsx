@@ -1,4 +1,7 @@
-/* The drawing of where workers pull, and its figures. Runs, the recording and the playground all use it. */
+/*
+ * The drawing of where workers pull, and its figures. Runs, the recording and the playground all
+ * use it.
+ */
 
 import './pull.css'
 import type { Disagreement } from '../../../cluster/index.ts'
@@ -10,12 +13,26 @@ import { type DrawnPull, type PlanePoint, type PullFrame, scaled } from './plane
 
 type Kind = 'gradient' | 'direction'
 
-function Arrow({ kind, at: [x, y], by: [dx, dy], color }: { kind: Kind; at: PlanePoint; by: PlanePoint; color: string }) {
+function Arrow({
+  kind,
+  at: [x, y],
+  by: [dx, dy],
+  color,
+}: {
+  kind: Kind
+  at: PlanePoint
+  by: PlanePoint
+  color: string
+}) {
   const length = Math.hypot(dx, dy)
   if (!(length > 4)) return null
   const head = Math.min(8, length / 4)
   return (
-    <g className={`pull-${kind}`} stroke={color} transform={`translate(${x} ${y}) rotate(${(Math.atan2(dy, dx) * 180) / Math.PI})`}>
+    <g
+      className={`pull-${kind}`}
+      stroke={color}
+      transform={`translate(${x} ${y}) rotate(${(Math.atan2(dy, dx) * 180) / Math.PI})`}
+    >
       <path className="shaft" d={`M0 0H${length}`} />
       <path d={`M${length - head} ${-0.6 * head}L${length} 0l${-head} ${0.6 * head}`} />
     </g>
@@ -37,7 +54,9 @@ export const PullArrows = ({ workers }: { workers: readonly DrawnPull[] }) => (
 
 export const degrees = (angle: number | null) => (angle === null ? '–' : `${angle.toFixed(0)}°`)
 
-/** The legend of the arrows, with the true angles between them. It is also the drawing's text form. */
+/**
+ * The legend of the arrows, with the true angles between them. It is also the drawing's text form.
+ */
 export function PullFigures({ gradientAngle, directionAngle, sketchedDistance }: Disagreement) {
   const angle = (kind: Kind, name: string, value: number | null) => (
     <div data-of={kind}>
@@ -56,7 +75,11 @@ export function PullFigures({ gradientAngle, directionAngle, sketchedDistance }:
       {angle('direction', 'Angle between the directions they take', directionAngle)}
       <div>
         <dt>Distance from the mean model</dt>
-        <dd>{isAgreement(sketchedDistance) ? 0 : formatNumber(Number(sketchedDistance.toPrecision(2)))}</dd>
+        <dd>
+          {isAgreement(sketchedDistance)
+            ? 0
+            : formatNumber(Number(sketchedDistance.toPrecision(2)))}
+        </dd>
       </div>
     </dl>
   )
@@ -66,7 +89,8 @@ const RADIUS = 66
 
 /** @param largest the consensus distance at which the workers are drawn furthest apart */
 export function Pull({ frame, largest }: { frame: PullFrame; largest: number }) {
-  // The area follows the distance, so that the workers can still be told apart when the learning rate has fallen.
+  // The area follows the distance, so that the workers can still be told apart when the learning
+  // rate has fallen.
   const radius = isAgreement(largest) ? 0 : RADIUS * Math.sqrt(frame.sketchedDistance / largest)
   const length = frame.workers.length > 8 ? 38 : 52
   const workers = frame.workers.map(({ rank, at, gradient, direction }) => ({
@@ -77,7 +101,11 @@ export function Pull({ frame, largest }: { frame: PullFrame; largest: number }) 
   }))
   return (
     <div className="pull">
-      <svg viewBox="-128 -128 256 256" role="img" aria-label={`${workers.length} workers around their mean model, each with two arrows`}>
+      <svg
+        viewBox="-128 -128 256 256"
+        role="img"
+        aria-label={`${workers.length} workers around their mean model, each with two arrows`}
+      >
         <circle className="pull-mean" r={radius} />
         <path className="pull-mean" d="M-6 0H6M0-6V6" />
         <PullArrows workers={workers} />

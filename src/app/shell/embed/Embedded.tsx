@@ -1,4 +1,7 @@
-/* The page with `?embed`: one lesson, one chart or the first screen, for a frame in another page. Nothing trains until the reader asks for it. */
+/*
+ * The page with `?embed`: one lesson, one chart or the first screen, for a frame in another page.
+ * Nothing trains until the reader asks for it.
+ */
 
 import { Button, Group, Stack } from '@mantine/core'
 import { PlayIcon, SquareIcon } from 'lucide-react'
@@ -31,7 +34,8 @@ const Front = lazy(() => import('../../front/Front.tsx'))
 const words = {
   open: 'Open in Tabswarm',
   more: 'Who has what, and the latest numbers',
-  needsLab: (title: string) => `“${title}” needs several tabs or keeps your answers, so it only works in the whole lab.`,
+  needsLab: (title: string) =>
+    `“${title}” needs several tabs or keeps your answers, so it only works in the whole lab.`,
 }
 
 export function Embedded({ actions }: { actions: LabActions }) {
@@ -45,7 +49,9 @@ export function Embedded({ actions }: { actions: LabActions }) {
       <ActionsProvider value={actions}>
         <div className="embedded" ref={watch}>
           <AddressProblems problems={[...problems, ...urlProblems]} />
-          <Suspense>{hasLesson ? <Lesson /> : chart ? <Charts only={chart} /> : <Front />}</Suspense>
+          <Suspense>
+            {hasLesson ? <Lesson /> : chart ? <Charts only={chart} /> : <Front />}
+          </Suspense>
           <Group component="footer" gap={12} justify="end">
             {!isFront && <RunControls hasStart={!hasLesson} />}
             <a href={wholeLab()} target="_blank" rel="noopener">
@@ -61,13 +67,22 @@ export function Embedded({ actions }: { actions: LabActions }) {
 
 const watch = (element: HTMLDivElement) => tellHeight(element)
 
-/** The chart that `?embed=NAME` names, or the first one of an address with settings; null for an address with neither. */
+/**
+ * The chart that `?embed=NAME` names, or the first one of an address with settings; null for an
+ * address with neither.
+ */
 function askedChart(): { chart: string[] | null; problems: ConfigIssue[] } {
   const name = readPageQuery().get('embed')
   const { draft } = useLab.getState()
   const names = chartsFor(taskOf(draft), Number(draft.clients) > 0).map((chart) => chart.name)
   if (name && names.includes(name)) return { chart: [name], problems: [] }
-  if (name) return { chart: [names[0]], problems: [{ field: 'embed', message: `got ${quoteValue(name)}; ${allowedNames(name, names)}` }] }
+  if (name)
+    return {
+      chart: [names[0]],
+      problems: [
+        { field: 'embed', message: `got ${quoteValue(name)}; ${allowedNames(name, names)}` },
+      ],
+    }
   return { chart: hasSettings() ? [names[0]] : null, problems: [] }
 }
 
@@ -82,7 +97,8 @@ function wholeLab(): string {
 }
 
 /** Lessons that use the tabs of a room, and assignments, whose answers a frame could not keep. */
-const needsLab = ({ lesson }: LabState) => lesson !== null && (!lesson.lesson.simulated || isAssignment(lesson.lesson))
+const needsLab = ({ lesson }: LabState) =>
+  lesson !== null && (!lesson.lesson.simulated || isAssignment(lesson.lesson))
 const usualCharts = ['accuracy', 'testBits', 'bytes']
 
 function Lesson() {

@@ -1,12 +1,21 @@
-/* What an embedded page tells the page around it (docs/guides/hosting.md). It takes no orders from there. */
+/*
+ * What an embedded page tells the page around it (docs/guides/hosting.md). It takes no orders from
+ * there.
+ */
 
 import { type RunSummary, summarize } from '../../../cluster/index.ts'
 import { isActive } from '../../base/state.ts'
 import { useLab } from '../../lab/store.ts'
 import { endOf } from '../../record/past-runs/kept-run.ts'
 
-type Result = Pick<RunSummary, 'status' | 'config' | 'steps' | 'accuracy' | 'sentBytes' | 'parametersSha256'>
-export type EmbedMessage = { schema: 'tabswarm/embed/1' } & ({ type: 'height'; height: number } | ({ type: 'result' } & Result))
+type Result = Pick<
+  RunSummary,
+  'status' | 'config' | 'steps' | 'accuracy' | 'sentBytes' | 'parametersSha256'
+>
+export type EmbedMessage = { schema: 'tabswarm/embed/1' } & (
+  | { type: 'height'; height: number }
+  | ({ type: 'result' } & Result)
+)
 
 const schema = 'tabswarm/embed/1'
 
@@ -15,7 +24,9 @@ const tell = (message: EmbedMessage) => window.parent.postMessage(message, '*')
 
 /** Tells the height of an element whenever it changes. Returns a function that stops it. */
 export function tellHeight(element: HTMLElement): () => void {
-  const observer = new ResizeObserver(() => tell({ schema, type: 'height', height: Math.ceil(element.getBoundingClientRect().height) }))
+  const observer = new ResizeObserver(() =>
+    tell({ schema, type: 'height', height: Math.ceil(element.getBoundingClientRect().height) }),
+  )
   observer.observe(element)
   return () => observer.disconnect()
 }
@@ -25,7 +36,16 @@ export const tellResults = (): (() => void) =>
   useLab.subscribe(({ run, metrics }, before) => {
     const isUnderWay: boolean = isActive(run)
     if (!run || isUnderWay || !isActive(before.run)) return
-    const facts = { run: run.id, simulated: true, config: run.config, backends: run.workers.map(() => null) }
-    const { status, config, steps, accuracy, sentBytes, parametersSha256 } = summarize(facts, endOf(run.phase), metrics.lastEvents())
+    const facts = {
+      run: run.id,
+      simulated: true,
+      config: run.config,
+      backends: run.workers.map(() => null),
+    }
+    const { status, config, steps, accuracy, sentBytes, parametersSha256 } = summarize(
+      facts,
+      endOf(run.phase),
+      metrics.lastEvents(),
+    )
     tell({ schema, type: 'result', status, config, steps, accuracy, sentBytes, parametersSha256 })
   })

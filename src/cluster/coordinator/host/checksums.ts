@@ -8,17 +8,21 @@ import type { Member } from './observation.ts'
 
 type Checksums = RunFacts['checksums']
 
-const SAME_COPY_ADVICE = 'Give all workers the same files, or let them load the data set from the lab’s server.'
+const SAME_COPY_ADVICE =
+  'Give all workers the same files, or let them load the data set from the lab’s server.'
 
 const getChecksums = (member?: Member) => member?.report?.facts?.checksums
 
 /** Workers of releases before 0.4 do not report the order of their copy of the data set. */
 const areOtherCopies = (a?: Checksums, b?: Checksums) =>
-  a?.datasetOrder !== undefined && b?.datasetOrder !== undefined && a.datasetOrder !== b.datasetOrder
+  a?.datasetOrder !== undefined &&
+  b?.datasetOrder !== undefined &&
+  a.datasetOrder !== b.datasetOrder
 
 /** Why a newcomer with these checksums cannot join a run; null if it can. */
 export function explainMismatchWithRun(newcomer?: Checksums, run?: Checksums): string | null {
-  if (areOtherCopies(newcomer, run)) return `it has another copy of the data set. ${SAME_COPY_ADVICE}`
+  if (areOtherCopies(newcomer, run))
+    return `it has another copy of the data set. ${SAME_COPY_ADVICE}`
   const agrees = newcomer?.shards === run?.shards && newcomer?.weights === run?.weights
   return agrees ? null : 'it works out other shards or starting weights. Update its browser.'
 }
@@ -26,9 +30,15 @@ export function explainMismatchWithRun(newcomer?: Checksums, run?: Checksums): s
 /** Names the workers that differ from the others; null if all agree. */
 export function explainMismatchAmong(members: Member[]): string | null {
   const reference = members.find((member) => getChecksums(member)?.datasetOrder !== undefined)
-  const deviant = members.find((member) => areOtherCopies(getChecksums(member), getChecksums(reference)))
-  if (reference && deviant) return `${deviant.name} has another copy of the data set than ${reference.name}. ${SAME_COPY_ADVICE}`
-  return describeMinority(members, 'shards', 'shards') ?? describeMinority(members, 'weights', 'starting weights')
+  const deviant = members.find((member) =>
+    areOtherCopies(getChecksums(member), getChecksums(reference)),
+  )
+  if (reference && deviant)
+    return `${deviant.name} has another copy of the data set than ${reference.name}. ${SAME_COPY_ADVICE}`
+  return (
+    describeMinority(members, 'shards', 'shards') ??
+    describeMinority(members, 'weights', 'starting weights')
+  )
 }
 
 function describeMinority(members: Member[], field: keyof Checksums, label: string): string | null {
@@ -38,7 +48,9 @@ function describeMinority(members: Member[], field: keyof Checksums, label: stri
     const names = namesByChecksum.get(checksum) ?? []
     namesByChecksum.set(checksum, [...names, `${member.name} (${member.report?.browser})`])
   }
-  const [majority, ...smallerGroups] = [...namesByChecksum.values()].sort((a, b) => b.length - a.length)
+  const [majority, ...smallerGroups] = [...namesByChecksum.values()].sort(
+    (a, b) => b.length - a.length,
+  )
   const minority = smallerGroups.flat()
   if (minority.length === 0) return null
   const verb = minority.length === 1 ? 'works' : 'work'

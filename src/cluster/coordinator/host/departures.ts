@@ -5,7 +5,13 @@
  */
 
 import type { RunStatus } from '../plan.ts'
-import { formatNames, formatWorkerCount, type Member, type Rule, type StatusChange } from './observation.ts'
+import {
+  formatNames,
+  formatWorkerCount,
+  type Member,
+  type Rule,
+  type StatusChange,
+} from './observation.ts'
 import { findSilentMembers } from './silent.ts'
 
 /** A worker is overdue after 10 s at the earliest, so one with progress within this time is not. */
@@ -34,13 +40,21 @@ export const removeSilent: Rule = (status, { members, reports }) => {
 
   // A single worker's complaint does not count against progress that the host sees itself.
   const stalls = members.map(({ report }) => report?.stalled)
-  const complaints = stalls.filter((stall) => stall?.roster === status.roster.number && stall.overdue)
-  const seemsAlive = ({ silenceMs }: Member) => silenceMs < RECENT_PROGRESS_MS || status.phase === 'paused'
+  const complaints = stalls.filter(
+    (stall) => stall?.roster === status.roster.number && stall.overdue,
+  )
+  const seemsAlive = ({ silenceMs }: Member) =>
+    silenceMs < RECENT_PROGRESS_MS || status.phase === 'paused'
   if (complaints.length === 1 && silent.some(seemsAlive)) return null
 
   const isNobodyToBlame = silent.length === 0 || silent.length === members.length
-  if (isNobodyToBlame) return renewRoster(status, 'Messages were lost: all begin their round again.')
-  return removeMembers(status, silent, `The others have waited too long for ${formatNames(silent)}.`)
+  if (isNobodyToBlame)
+    return renewRoster(status, 'Messages were lost: all begin their round again.')
+  return removeMembers(
+    status,
+    silent,
+    `The others have waited too long for ${formatNames(silent)}.`,
+  )
 }
 
 /** A worker asks for a new roster of the same members after it has lost its GPU or a link. */
@@ -50,13 +64,24 @@ export const grantNewRoster: Rule = (status, { members }) => {
   return renewRoster(status, `${requester.name}: ${requester.report?.renew?.message}`)
 }
 
-/** Continues the run without these members if it has begun and a worker is left. Otherwise ends it. */
-export function removeMembers(status: RunStatus, removed: readonly Member[], reason: string): StatusChange {
+/**
+ * Continues the run without these members if it has begun and a worker is left. Otherwise ends it.
+ */
+export function removeMembers(
+  status: RunStatus,
+  removed: readonly Member[],
+  reason: string,
+): StatusChange {
   const members = status.roster.members.filter((id) => !removed.some((member) => member.id === id))
-  if (members.length === 0) return { phase: 'stopped', message: `${reason} No worker of the run is left.` }
+  if (members.length === 0)
+    return { phase: 'stopped', message: `${reason} No worker of the run is left.` }
   const roster = { number: status.roster.number + 1, members }
   if (status.phase === 'preparing')
-    return { roster, phase: 'failed', message: `${reason} The run was still being prepared: start it again.` }
+    return {
+      roster,
+      phase: 'failed',
+      message: `${reason} The run was still being prepared: start it again.`,
+    }
   return { roster, message: `${reason} The run goes on with ${formatWorkerCount(members.length)}.` }
 }
 

@@ -14,7 +14,11 @@ import { mergeClassCounts } from './preparing.ts'
 export const admitNewcomers: Rule = (status, observation) => {
   const isEnding = observation.members.some(({ report }) => report?.finished)
   if (status.saving || isEnding) return null
-  return withdrawInvitations(status, observation) ?? addReadyTabs(status, observation) ?? inviteCandidate(status, observation)
+  return (
+    withdrawInvitations(status, observation) ??
+    addReadyTabs(status, observation) ??
+    inviteCandidate(status, observation)
+  )
 }
 
 /** The invited tabs. A report counts only if it answers the current invitation. */
@@ -26,10 +30,13 @@ function listInvited(status: RunStatus, { reports }: Observation) {
   })
 }
 
-const removeInvitations = ({ coming }: RunStatus, tabs: { id: string }[]) => coming.filter(({ id }) => !tabs.some((tab) => tab.id === id))
+const removeInvitations = ({ coming }: RunStatus, tabs: { id: string }[]) =>
+  coming.filter(({ id }) => !tabs.some((tab) => tab.id === id))
 
 const withdrawInvitations: Rule = (status, observation) => {
-  const dropouts = listInvited(status, observation).filter(({ id, report }) => !observation.presentTabs.has(id) || report?.failure)
+  const dropouts = listInvited(status, observation).filter(
+    ({ id, report }) => !observation.presentTabs.has(id) || report?.failure,
+  )
   return dropouts.length > 0 ? { coming: removeInvitations(status, dropouts) } : null
 }
 

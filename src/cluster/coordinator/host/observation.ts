@@ -40,8 +40,11 @@ export type StatusChange = Partial<RunStatus>
 export type Rule = (status: RunStatus, observation: Observation) => StatusChange | null
 
 /** How long workers may show no progress while they prepare or pause. Many may share one CPU. */
-export const computeSilenceLimitMs = (workerCount: number) => 60_000 + 5_000 * Math.max(0, workerCount - 8)
+export const computeSilenceLimitMs = (workerCount: number) =>
+  60_000 + 5_000 * Math.max(0, workerCount - 8)
 
-export const formatWorkerCount = (count: number) => (count === 1 ? 'one worker' : `${count} workers`)
+export const formatWorkerCount = (count: number) =>
+  count === 1 ? 'one worker' : `${count} workers`
 
-export const formatNames = (tabs: readonly { name: string }[]) => tabs.map(({ name }) => name).join(', ')
+export const formatNames = (tabs: readonly { name: string }[]) =>
+  tabs.map(({ name }) => name).join(', ')

@@ -2,7 +2,15 @@
 
 import type { PeerId, Room } from '../../../p2p/index.ts'
 import type { MetricsRelay } from '../metrics-relay.ts'
-import { declinesRun, hasPaused, type RunStatus, readAbout, readReport, readRoomPlan, type WorkerReport } from '../plan.ts'
+import {
+  declinesRun,
+  hasPaused,
+  type RunStatus,
+  readAbout,
+  readReport,
+  readRoomPlan,
+  type WorkerReport,
+} from '../plan.ts'
 import type { RoomFields } from '../room-extras.ts'
 import { type Candidate, findWorkerNumber } from '../workers.ts'
 import type { Member, Observation } from './observation.ts'
@@ -34,12 +42,14 @@ export class RoomObserver {
     return {
       hostId: state.selfId,
       hostStep: run ? this.metrics.getReportedStep(findWorkerNumber(run, state.selfId)) : 0,
-      members: run?.roster.members.map((id) => this.observeMember(run, id, reports.get(id) ?? null)) ?? [],
+      members:
+        run?.roster.members.map((id) => this.observeMember(run, id, reports.get(id) ?? null)) ?? [],
       presentTabs: new Set(state.tabs.map(({ id }) => id)),
       lossReasons: this.lossReasons,
       reports,
       candidates: run ? this.listCandidates(run) : [],
-      weightsSenderName: this.weightsSender && (this.findTab(this.weightsSender)?.name ?? 'A tab that has left'),
+      weightsSenderName:
+        this.weightsSender && (this.findTab(this.weightsSender)?.name ?? 'A tab that has left'),
     }
   }
 
@@ -59,8 +69,17 @@ export class RoomObserver {
     const step = this.metrics.getReportedStep(worker)
     const isPaused = status.until !== null && hasPaused(report, status.until)
     // A tab announces its progress while it prepares. Later, steps, pausing and resuming count.
-    const marker = status.phase === 'preparing' ? readAbout(this.findTab(id)?.about) : `${status.phase} ${isPaused} ${step}`
-    return { id, name: status.workers[worker].name, report, step, silenceMs: this.measureSilence(id, marker) }
+    const marker =
+      status.phase === 'preparing'
+        ? readAbout(this.findTab(id)?.about)
+        : `${status.phase} ${isPaused} ${step}`
+    return {
+      id,
+      name: status.workers[worker].name,
+      report,
+      step,
+      silenceMs: this.measureSilence(id, marker),
+    }
   }
 
   private measureSilence(id: PeerId, marker: unknown): number {
@@ -78,8 +97,10 @@ export class RoomObserver {
     return state.tabs.flatMap(({ id, name, link, about: unchecked }): Candidate[] => {
       const about = this.fields.readAbout(unchecked)
       const isAvailable = link === 'open' && about.backend !== null && !about.busy
-      if (!isAvailable || assignment.sitOut.includes(id) || !this.fields.hasDataFor(config, about)) return []
-      if (about.before?.run !== run) return declinesRun(about, config.dataset) ? [] : [{ id, name, worker: null }]
+      if (!isAvailable || assignment.sitOut.includes(id) || !this.fields.hasDataFor(config, about))
+        return []
+      if (about.before?.run !== run)
+        return declinesRun(about, config.dataset) ? [] : [{ id, name, worker: null }]
 
       // A reloaded tab has a new id. It waits until its former page has been removed from the room.
       const { worker } = about.before

@@ -8,7 +8,8 @@ import { explainMismatchAmong } from './checksums.ts'
 import { computeSilenceLimitMs, formatNames, type Member, type Rule } from './observation.ts'
 import { shrinkSlowBatches } from './stragglers.ts'
 
-const isReady = ({ report }: Member, { roster }: RunStatus) => report?.since === roster.number && report.facts !== null
+const isReady = ({ report }: Member, { roster }: RunStatus) =>
+  report?.since === roster.number && report.facts !== null
 
 /** Fails the run if a worker cannot prepare, or has made no progress for too long. */
 export const failIfUnprepared: Rule = (status, { members, weightsSenderName }) => {
@@ -33,11 +34,26 @@ export const startWhenReady: Rule = (status, { members }) => {
   if (problem !== null) return { phase: 'failed', message: problem }
 
   const stepTimesMs = members.map(({ report }) => report?.stepMs)
-  return shrinkSlowBatches(status, stepTimesMs) ?? { phase: 'running', facts: { ...firstFacts, shards }, computers: undefined }
+  return (
+    shrinkSlowBatches(status, stepTimesMs) ?? {
+      phase: 'running',
+      facts: { ...firstFacts, shards },
+      computers: undefined,
+    }
+  )
 }
 
-/** Adds these workers' examples per class to those of the run. With user data, each knows only its own. */
-export function mergeClassCounts(status: RunStatus, workers: Pick<Member, 'id' | 'report'>[]): number[][] {
-  const reported = workers.map(({ id, report }) => ({ worker: findWorkerNumber(status, id), counts: report?.facts?.shards ?? [] }))
+/**
+ * Adds these workers' examples per class to those of the run. With user data, each knows only its
+ * own.
+ */
+export function mergeClassCounts(
+  status: RunStatus,
+  workers: Pick<Member, 'id' | 'report'>[],
+): number[][] {
+  const reported = workers.map(({ id, report }) => ({
+    worker: findWorkerNumber(status, id),
+    counts: report?.facts?.shards ?? [],
+  }))
   return mergedCounts(reported, status.facts?.shards)
 }

@@ -5,13 +5,24 @@ import { findSilentMembers } from './silent.ts'
 const roster = { number: 3, members: ['a', 'b', 'c', 'd', 'e'] }
 
 /**
- * Returns the decision for members that wait. `a: 'b'` waits long for b, `a: 'b!'` is overdue, and `a: 'b!!'` is overdue again after a new roster.
+ * Returns the decision for members that wait. `a: 'b'` waits long for b, `a: 'b!'` is overdue, and
+ * `a: 'b!!'` is overdue again after a new roster.
  */
-function silent(waits: Record<string, string>, changes: Record<string, Partial<WorkerReport>> = {}) {
+function silent(
+  waits: Record<string, string>,
+  changes: Record<string, Partial<WorkerReport>> = {},
+) {
   return findSilentMembers(roster, (id) => {
     const wait = waits[id]
     const stalled =
-      wait === undefined ? null : { roster: 3, peers: [...wait.replace(/!+/, '')], overdue: wait.includes('!'), again: wait.endsWith('!!') }
+      wait === undefined
+        ? null
+        : {
+            roster: 3,
+            peers: [...wait.replace(/!+/, '')],
+            overdue: wait.includes('!'),
+            again: wait.endsWith('!!'),
+          }
     const report = {
       run: 'r',
       since: 1,
@@ -40,8 +51,16 @@ describe('findSilentMembers', () => {
     ['the end of a chain beside a circle', { a: 'b!', b: 'a!', c: 'd!' }, ['d']],
     ['not who keeps others waiting, but not for too long', { a: 'b!', c: 'd' }, ['b']],
     ['not a stranger', { a: 'x!' }, []],
-    ['whom most wait for in a circle that a new view did not end', { a: 'b!!', b: 'acd!!', c: 'b!!', d: 'b!!' }, ['b']],
-    ['on a ring whom both neighbors miss, and who misses both', { a: 'b!!', b: 'ac!!', c: 'b!!', d: 'ac!!' }, ['b']],
+    [
+      'whom most wait for in a circle that a new view did not end',
+      { a: 'b!!', b: 'acd!!', c: 'b!!', d: 'b!!' },
+      ['b'],
+    ],
+    [
+      'on a ring whom both neighbors miss, and who misses both',
+      { a: 'b!!', b: 'ac!!', c: 'b!!', d: 'ac!!' },
+      ['b'],
+    ],
     ['of two that do not understand each other the second', { a: 'b!!', b: 'a!!' }, ['b']],
     ['who is silent, also where a new view was no help', { a: 'b!!', b: 'a!!', c: 'd!!' }, ['d']],
   ])('blames %s', (_, waits, expected) => {
@@ -49,8 +68,15 @@ describe('findSilentMembers', () => {
   })
 
   it('forgets what was said in the view before', () => {
-    expect(silent({}, { a: { stalled: { roster: 2, peers: ['b'], overdue: true, again: false } } })).toBeNull()
-    expect(silent({ a: 'b!' }, { b: { stalled: { roster: 2, peers: ['c'], overdue: true, again: false } } })).toEqual(['b'])
+    expect(
+      silent({}, { a: { stalled: { roster: 2, peers: ['b'], overdue: true, again: false } } }),
+    ).toBeNull()
+    expect(
+      silent(
+        { a: 'b!' },
+        { b: { stalled: { roster: 2, peers: ['c'], overdue: true, again: false } } },
+      ),
+    ).toEqual(['b'])
   })
 
   it('begins the round again where a worker that has finished is waited for', () => {

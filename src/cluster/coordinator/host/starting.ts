@@ -1,6 +1,12 @@
 /* Who trains in a new run, and whether it can start at all. */
 
-import { ConfigError, type DataChoice, modalityOf, parseRunConfig, type RunConfig } from '../../../engine/index.ts'
+import {
+  ConfigError,
+  type DataChoice,
+  modalityOf,
+  parseRunConfig,
+  type RunConfig,
+} from '../../../engine/index.ts'
 import type { PeerId } from '../../../p2p/index.ts'
 import { type About, type Assignment, declinesRun, type RunStatus } from '../plan.ts'
 import { listTrainingTabs } from '../workers.ts'
@@ -21,7 +27,14 @@ export interface StartRequest {
   origin: RunOrigin
   requesterId: PeerId
   assignment: Assignment
-  tabs: { id: PeerId; name: string; about: About; isHost: boolean; isConnected: boolean; hasData: boolean }[]
+  tabs: {
+    id: PeerId
+    name: string
+    about: About
+    isHost: boolean
+    isConnected: boolean
+    hasData: boolean
+  }[]
 }
 
 type Refusal = { refusal: string }
@@ -33,7 +46,9 @@ export function createRun(request: StartRequest): { status: RunStatus } | Refusa
   const { workers } = choice
   if (origin.type === 'checkpoint' && origin.workerCount !== workers.length) {
     const problem = `The checkpoint has ${formatWorkerCount(origin.workerCount)}, and ${workers.length} of the tabs here would train.`
-    return { refusal: `${problem} Let as many take part, or choose “Simulated here” to go on in this tab alone.` }
+    return {
+      refusal: `${problem} Let as many take part, or choose “Simulated here” to go on in this tab alone.`,
+    }
   }
   let config: RunConfig
   try {
@@ -60,21 +75,39 @@ export function createRun(request: StartRequest): { status: RunStatus } | Refusa
   return { status: requestSpeedMeasurement(status, tabs) }
 }
 
-function chooseWorkers({ settings, requesterId, assignment, tabs }: StartRequest): Pick<RunStatus, 'workers'> | Refusal {
+function chooseWorkers({
+  settings,
+  requesterId,
+  assignment,
+  tabs,
+}: StartRequest): Pick<RunStatus, 'workers'> | Refusal {
   const host = tabs.find(({ isHost }) => isHost)
   if (host?.about.busy)
-    return { refusal: `${host.name}, the host of this room, is busy with simulated workers. Stop them there, or wait until they are done.` }
+    return {
+      refusal: `${host.name}, the host of this room, is busy with simulated workers. Stop them there, or wait until they are done.`,
+    }
 
-  const willingTabs = tabs.filter(({ id, about }) => id === requesterId || !declinesRun(about, settings.dataset))
+  const willingTabs = tabs.filter(
+    ({ id, about }) => id === requesterId || !declinesRun(about, settings.dataset),
+  )
   if (host && !willingTabs.includes(host))
-    return { refusal: `${host.name}, the host of this room, is doing something else. Choose “Simulated here”, or leave the room.` }
+    return {
+      refusal: `${host.name}, the host of this room, is doing something else. Choose “Simulated here”, or leave the room.`,
+    }
 
-  const freeTabs = willingTabs.filter(({ isConnected, about, hasData }) => isConnected && !about.busy && hasData)
+  const freeTabs = willingTabs.filter(
+    ({ isConnected, about, hasData }) => isConnected && !about.busy && hasData,
+  )
   if (freeTabs.length === 0 && host && !host.hasData)
-    return { refusal: `To train, one tab needs ${modalityOf(settings).user.needed}, or choose another data set.` }
+    return {
+      refusal: `To train, one tab needs ${modalityOf(settings).user.needed}, or choose another data set.`,
+    }
 
   const workers = listTrainingTabs(freeTabs, assignment).map(({ id, name }) => ({ id, name }))
   if (workers.length === 0)
-    return { refusal: 'Nobody would train: every tab sits out the next run, or is busy. Let one of them take part.' }
+    return {
+      refusal:
+        'Nobody would train: every tab sits out the next run, or is busy. Let one of them take part.',
+    }
   return { workers }
 }

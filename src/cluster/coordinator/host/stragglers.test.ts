@@ -20,18 +20,35 @@ it('a slow device gets a smaller batch, with which all prepare again before anyb
   const pages = await measured(apart, [100, 300, 90])
   expect(phases(pages)).toEqual(['preparing', 'preparing', 'preparing'])
   for (const { orders } of pages)
-    expect(orders).toMatchObject([{ measures: true }, { type: 'prepare', config: { batchSizes: '32,10,32' } }])
+    expect(orders).toMatchObject([
+      { measures: true },
+      { type: 'prepare', config: { batchSizes: '32,10,32' } },
+    ])
   await world.allReady(pages)
   for (const page of pages) {
     expect(page.types()).toEqual(['prepare', 'prepare', 'go'])
-    expect(page.state).toMatchObject({ phase: 'running', config: { batchSizes: '32,10,32' }, message: expect.stringContaining('10 for') })
+    expect(page.state).toMatchObject({
+      phase: 'running',
+      config: { batchSizes: '32,10,32' },
+      message: expect.stringContaining('10 for'),
+    })
   }
 })
 
 it.each([
   ['speeds are close', apart, [100, 170, 90], 'by-speed'],
-  ['the slow tab shares its browser with a fast one', [{ browser: 'a' }, { browser: 'a' }, { browser: 'b' }], [100, 900, 90], 'by-speed'],
-  ['all browsers are on the server’s computer', apart.map((about) => ({ ...about, isLocal: true })), [100, 900, 90], 'by-speed'],
+  [
+    'the slow tab shares its browser with a fast one',
+    [{ browser: 'a' }, { browser: 'a' }, { browser: 'b' }],
+    [100, 900, 90],
+    'by-speed',
+  ],
+  [
+    'all browsers are on the server’s computer',
+    apart.map((about) => ({ ...about, isLocal: true })),
+    [100, 900, 90],
+    'by-speed',
+  ],
   ['the run asks for that', apart, [100, 900, 90], 'equal'],
 ])('batches stay equal if %s', async (_, abouts, stepMs, batchSizes) => {
   for (const page of await measured(abouts, stepMs, batchSizes))

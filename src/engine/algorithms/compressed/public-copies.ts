@@ -1,6 +1,6 @@
 /*
- * When workers send only the changes of their models, compressed, each must remember what the others know of it already. These copies are that
- * memory.
+ * When workers send only the changes of their models, compressed, each must remember what the
+ * others know of it already. These copies are that memory.
  */
 
 import type { Memory } from '../../base/memory.ts'
@@ -9,7 +9,8 @@ import type { Vector } from '../../base/vector.ts'
 import type { StepContext } from '../types.ts'
 
 /**
- * One worker's share of the public copies h_j, which stand for the models in gossip. Only their compressed increments are sent:
+ * One worker's share of the public copies h_j, which stand for the models in gossip. Only their
+ * compressed increments are sent:
  *
  *     h_i = h_i + increment
  *     x_i = x_i + gamma sum_j W_ij (h_j - h_i)
@@ -17,23 +18,38 @@ import type { StepContext } from '../types.ts'
 export interface PublicCopies {
   /** h_i */
   readonly own: Vector
-  gossip(x: Vector, gamma: number, increment: Message, context: StepContext, kind?: VectorKind): Promise<void>
+  gossip(
+    x: Vector,
+    gamma: number,
+    increment: Message,
+    context: StepContext,
+    kind?: VectorKind,
+  ): Promise<void>
   /** as `Algorithm.pullOfCopies` */
   writePull?(into: Vector): void
-  /** Sets the public copies of all workers to this vector, which must be the same on every worker. */
+  /**
+   * Sets the public copies of all workers to this vector, which must be the same on every worker.
+   */
   restart(common: Vector): void
 }
 
-/** Public copies whose gossip can be done in two halves, for an algorithm that sends several vectors in one round. */
+/**
+ * Public copies whose gossip can be done in two halves, for an algorithm that sends several vectors
+ * in one round.
+ */
 export interface MixedCopies extends PublicCopies {
-  /** Adds this worker's increment, and its neighbors' increments as mixed by W, after they were exchanged. */
+  /**
+   * Adds this worker's increment, and its neighbors' increments as mixed by W, after they were
+   * exchanged.
+   */
   grow(increment: Message, mixedIncrements: Message): void
   /** x_i = x_i + gamma sum_j W_ij (h_j - h_i) */
   pull(x: Vector, gamma: number): void
 }
 
 /**
- * Public copies for a fixed W. mix(h) then grows by mix(increments), so one vector is enough for any number of neighbors.
+ * Public copies for a fixed W. mix(h) then grows by mix(increments), so one vector is enough for
+ * any number of neighbors.
  * @param of added to the names in memory when an algorithm has several kinds of copies
  * @param start of all copies, the same on every worker; default zero
  */
@@ -63,9 +79,10 @@ export function mixedCopies(memory: Memory, of = '', start?: Vector): MixedCopie
 }
 
 /**
- * Public copies for a changing W, where a sum mixed with an old W is useless. There is one copy for each worker that was ever a neighbor. When
- * two workers meet again, each sends the increments that the other has missed, or all of h if that is shorter. A copy equals its original,
- * bitwise unless only one of them was decoded on a GPU.
+ * Public copies for a changing W, where a sum mixed with an old W is useless. There is one copy for
+ * each worker that was ever a neighbor. When two workers meet again, each sends the increments that
+ * the other has missed, or all of h if that is shorter. A copy equals its original, bitwise unless
+ * only one of them was decoded on a GPU.
  */
 export function separateCopies(memory: Memory, of = '', start?: Vector): PublicCopies {
   const own = memory.vector(`own copy${of}`, start)
@@ -81,8 +98,10 @@ export function separateCopies(memory: Memory, of = '', start?: Vector): PublicC
     /** ranks whose copies this worker keeps */
     heard: [] as number[],
   })
-  // Checkpoints of release 0.2.0 have increments without their codes. Sending all of h gives the same copies.
-  if (ledger.value.recent.some((message) => 'values' in message && message.bits && !message.codes)) ledger.value.recent = []
+  // Checkpoints of release 0.2.0 have increments without their codes. Sending all of h gives the
+  // same copies.
+  if (ledger.value.recent.some((message) => 'values' in message && message.bits && !message.codes))
+    ledger.value.recent = []
 
   const remember = (increment: Message) => {
     const { recent } = ledger.value
@@ -106,19 +125,26 @@ export function separateCopies(memory: Memory, of = '', start?: Vector): PublicC
       const messages = new Map<number, Message[]>()
       for (const rank of context.neighbors()) {
         const missed = made - (known[rank] ?? 0)
-        messages.set(rank, missed <= recent.length ? recent.slice(-missed) : [{ kind: 'dense', size: own.size, values: await own.read() }])
+        messages.set(
+          rank,
+          missed <= recent.length
+            ? recent.slice(-missed)
+            : [{ kind: 'dense', size: own.size, values: await own.read() }],
+        )
         known[rank] = made
       }
       const weights = context.weights()
       const received = await context.tradeMessages(messages, kind)
       for (const [rank, increments] of received)
         for (const message of increments) {
-          // Without quantization, a dense increment is never shorter than h, so such a message is all of h.
+          // Without quantization, a dense increment is never shorter than h, so such a message is
+          // all of h.
           if (message.kind === 'dense' && !message.bits) copyOf(rank).zero()
           copyOf(rank).addMessage(1, message)
         }
       // If a neighbor's increments were refused, its weight stays with this worker.
-      for (const [rank, weight] of weights) if (received.has(rank)) x.add(gamma * weight, copyOf(rank)).add(-gamma * weight, own)
+      for (const [rank, weight] of weights)
+        if (received.has(rank)) x.add(gamma * weight, copyOf(rank)).add(-gamma * weight, own)
     },
     restart(common) {
       for (const rank of ledger.value.heard) memory.forget(`copy ${rank}${of}`)

@@ -1,5 +1,6 @@
 /*
- * Compression beneath an algorithm. Each function wraps a running algorithm and changes what its rounds send. The algorithm's own rule stays as it is.
+ * Compression beneath an algorithm. Each function wraps a running algorithm and changes what its
+ * rounds send. The algorithm's own rule stays as it is.
  */
 
 import type { Message, VectorKind } from '../../base/message.ts'
@@ -13,12 +14,23 @@ export interface Compression extends GossipSettings {
   compressDownlink: boolean
 }
 
-/** Whether a server can compress its answers: the algorithm must add every mean to one common sum, so that what is held back only comes late. */
-export const takesDownlink = ({ id, partners, compressors, compressible }: AlgorithmDefinition): boolean =>
+/**
+ * Whether a server can compress its answers: the algorithm must add every mean to one common sum,
+ * so that what is held back only comes late.
+ */
+export const takesDownlink = ({
+  id,
+  partners,
+  compressors,
+  compressible,
+}: AlgorithmDefinition): boolean =>
   partners === 'everybody' && id !== 'own-rule' && (compressors === 1 || compressible !== undefined)
 
 /** Returns an algorithm with the compression that a run asks for. */
-export function withCompression(definition: AlgorithmDefinition, run: Compression): AlgorithmDefinition {
+export function withCompression(
+  definition: AlgorithmDefinition,
+  run: Compression,
+): AlgorithmDefinition {
   if (!run.compressUpdates && !run.compressDownlink) return definition
   return {
     ...definition,
@@ -26,7 +38,8 @@ export function withCompression(definition: AlgorithmDefinition, run: Compressio
     create(hyperparameters, parts) {
       const plain = definition.create(hyperparameters, parts)
       const kinds = definition.compressible ?? []
-      if (definition.partners === 'neighbors') return compressedGossip(plain, definition, parts, run)
+      if (definition.partners === 'neighbors')
+        return compressedGossip(plain, definition, parts, run)
       const algorithm = run.compressUpdates ? compressedAverages(plain, kinds, parts) : plain
       return run.compressDownlink ? compressedDownlink(algorithm, parts) : algorithm
     },
@@ -34,13 +47,20 @@ export function withCompression(definition: AlgorithmDefinition, run: Compressio
 }
 
 /**
- * Workers send how far they have come from the last common model, with error feedback (Basu et al. 2019, Qsparse-local-SGD). Other vectors are sent in the
- * same way, as their distance from zero.
+ * Workers send how far they have come from the last common model, with error feedback (Basu et al.
+ * 2019, Qsparse-local-SGD). Other vectors are sent in the same way, as their distance from zero.
  *
  *     e = e + x - x_start,   c = compress(e),   e = e - c,   x = x_start + average(c)
  */
-function compressedAverages(algorithm: Algorithm, kinds: readonly VectorKind[], { memory, compressor }: AlgorithmParts): Algorithm {
-  const residuals = kinds.map((kind) => ({ kind, residual: memory.vector(`uplink residual of ${kind}`) }))
+function compressedAverages(
+  algorithm: Algorithm,
+  kinds: readonly VectorKind[],
+  { memory, compressor }: AlgorithmParts,
+): Algorithm {
+  const residuals = kinds.map((kind) => ({
+    kind,
+    residual: memory.vector(`uplink residual of ${kind}`),
+  }))
   const start = memory.scratch().set(algorithm.model)
   const update = memory.scratch()
   return {
@@ -54,9 +74,13 @@ function compressedAverages(algorithm: Algorithm, kinds: readonly VectorKind[], 
           if (!vector) continue
           update.set(vector)
           if (kind === 'model') update.add(-1, start)
-          const sent = await compressor.compress(update.scale(weight).add(1, residual), context.step)
+          const sent = await compressor.compress(
+            update.scale(weight).add(1, residual),
+            context.step,
+          )
           const mean = await context.averageMessage(sent, { kind })
-          // If the round is interrupted, the progress stays in the model, and must not be in the residual too.
+          // If the round is interrupted, the progress stays in the model, and must not be in the
+          // residual too.
           if (context.participation?.own !== false) residual.set(update).addMessage(-1, sent)
           if (kind === 'model') vector.set(start)
           else vector.zero()
@@ -76,11 +100,15 @@ function compressedAverages(algorithm: Algorithm, kinds: readonly VectorKind[], 
 }
 
 /**
- * The server compresses the mean too, and keeps what it has not sent for later rounds (Tang et al. 2019, DoubleSqueeze).
+ * The server compresses the mean too, and keeps what it has not sent for later rounds (Tang et al.
+ * 2019, DoubleSqueeze).
  *
  *     r = r + average(c),   answer = compress(r),   r = r - answer
  */
-function compressedDownlink(algorithm: Algorithm, { memory, compressor }: AlgorithmParts): Algorithm {
+function compressedDownlink(
+  algorithm: Algorithm,
+  { memory, compressor }: AlgorithmParts,
+): Algorithm {
   // Only the server needs them, so they are created when it first answers.
   const kinds = memory.value<VectorKind[]>('kinds of the downlink', [])
   const nameOf = (kind: VectorKind) => `downlink residual of ${kind}`
@@ -99,9 +127,13 @@ function compressedDownlink(algorithm: Algorithm, { memory, compressor }: Algori
       algorithm.step({
         ...context,
         averageMessage: (message, how) =>
-          context.averageMessage(message, { ...how, answer: (mean) => answer(mean, context.step, how?.kind) }),
+          context.averageMessage(message, {
+            ...how,
+            answer: (mean) => answer(mean, context.step, how?.kind),
+          }),
       }),
-    // The server may be another worker now, and the algorithm restores what all have in common without these residuals.
+    // The server may be another worker now, and the algorithm restores what all have in common
+    // without these residuals.
     onRosterChange(context) {
       for (const kind of kinds.value) memory.forget(nameOf(kind))
       return algorithm.onRosterChange(context)

@@ -6,25 +6,40 @@ import { Trial } from './trial.fixture.ts'
 const sizeOf = (shape: number[]) => shape.reduce((a, b) => a * b, 1)
 /** 1, 2, 3, ..., which are exact in float16 */
 const counting = (size: number) => Float32Array.from({ length: size }, (_, i) => i + 1)
-const indexOf = (place: number, shape: number[]) => shape.map((size, k) => Math.floor(place / sizeOf(shape.slice(k + 1))) % size)
+const indexOf = (place: number, shape: number[]) =>
+  shape.map((size, k) => Math.floor(place / sizeOf(shape.slice(k + 1))) % size)
 /** Returns -1 for an index outside the shape. */
 const placeOf = (index: number[], shape: number[]) =>
-  index.every((i, k) => i >= 0 && i < shape[k]) ? index.reduce((place, i, k) => place * shape[k] + i, 0) : -1
+  index.every((i, k) => i >= 0 && i < shape[k])
+    ? index.reduce((place, i, k) => place * shape[k] + i, 0)
+    : -1
 
 /** Compares strided copies, and the copies back that are their gradients, with what indices say. */
 export function copyContract(target: Target): void {
   /** @param source returns the index in x of an index in y */
-  async function check(box: Box, xShape: number[], yShape: number[], source: (index: number[]) => number[]) {
+  async function check(
+    box: Box,
+    xShape: number[],
+    yShape: number[],
+    source: (index: number[]) => number[],
+  ) {
     const [xs, dys] = [xShape, yShape].map((shape) => counting(sizeOf(shape)))
     const trial = new Trial(target)
-    const [x, dy, y, dx] = [trial.input(xs), trial.input(dys), trial.output(dys.length), trial.output(xs.length)]
+    const [x, dy, y, dx] = [
+      trial.input(xs),
+      trial.input(dys),
+      trial.output(dys.length),
+      trial.output(xs.length),
+    ]
     const outcome = await trial.run([
       { op: 'copy', box, clears: true, x, y },
       { op: 'copy', box: reversed(box), clears: true, x: dy, y: dx },
     ])
     const places = Array.from(dys, (_, place) => placeOf(source(indexOf(place, yShape)), xShape))
     expect([...outcome.of(y)]).toEqual(places.map((place) => xs[place] ?? 0))
-    expect([...outcome.of(dx)]).toEqual(Array.from(xs, (_, place) => dys[places.indexOf(place)] ?? 0))
+    expect([...outcome.of(dx)]).toEqual(
+      Array.from(xs, (_, place) => dys[places.indexOf(place)] ?? 0),
+    )
   }
 
   describe('copies', () => {
@@ -35,7 +50,9 @@ export function copyContract(target: Target): void {
       { of: [2, 3], from: [0, 5], step: [1, 1], shape: [2, 2] },
       { of: [1, 3], from: [0, 2], step: [1, 1], shape: [1, 4] },
     ])('$shape out of $of, from $from in steps of $step', ({ of, from, step, shape }) =>
-      check(cropped(of, shape, from, step), of, shape, (index) => index.map((i, k) => from[k] + i * step[k])),
+      check(cropped(of, shape, from, step), of, shape, (index) =>
+        index.map((i, k) => from[k] + i * step[k]),
+      ),
     )
 
     it.each([
@@ -43,7 +60,9 @@ export function copyContract(target: Target): void {
       { of: [2, 3, 2, 4, 5], order: [0, 4, 3, 2, 1] },
     ])('$of in the order $order', ({ of, order }) => {
       const shape = order.map((axis) => of[axis])
-      return check(transposed(of, shape, order), of, shape, (index) => of.map((_, axis) => index[order.indexOf(axis)]))
+      return check(transposed(of, shape, order), of, shape, (index) =>
+        of.map((_, axis) => index[order.indexOf(axis)]),
+      )
     })
 
     it.each([
@@ -59,7 +78,10 @@ export function copyContract(target: Target): void {
           return { op: 'copy', box, clears: false, x: trial.input(counting(rows * width)), y }
         }),
       )
-      const rowOf = (row: number) => widths.flatMap((width) => [...counting(rows * width).subarray(row * width, (row + 1) * width)])
+      const rowOf = (row: number) =>
+        widths.flatMap((width) => [
+          ...counting(rows * width).subarray(row * width, (row + 1) * width),
+        ])
       expect([...outcome.of(y)]).toEqual([0, 1, 2].flatMap(rowOf))
     })
   })

@@ -17,11 +17,21 @@ function crossEntropy(logits: Values, labels: number[]): number[] {
   })
 }
 
-/** Returns the cross-entropy of each image with a label that gives a share of itself to all classes alike. */
+/**
+ * Returns the cross-entropy of each image with a label that gives a share of itself to all classes
+ * alike.
+ */
 function smoothed(logits: Values, labels: number[], share: number): number[] {
   const classes = logits.length / labels.length
-  const ofClass = Array.from({ length: classes }, (_, c) => crossEntropy(logits, new Array(labels.length).fill(c)))
-  return labels.map((label, n) => ofClass.reduce((sum, losses) => sum + (share / classes) * losses[n], (1 - share) * ofClass[label][n]))
+  const ofClass = Array.from({ length: classes }, (_, c) =>
+    crossEntropy(logits, new Array(labels.length).fill(c)),
+  )
+  return labels.map((label, n) =>
+    ofClass.reduce(
+      (sum, losses) => sum + (share / classes) * losses[n],
+      (1 - share) * ofClass[label][n],
+    ),
+  )
 }
 
 /** Compares the kernel of cross-entropy with float64, for both usual and unusual sizes. */
@@ -30,9 +40,23 @@ export function crossEntropyContract(target: Target): void {
   async function run(values: Float32Array, labels: number[], smoothing = 0) {
     const batch = labels.length
     const trial = new Trial(target)
-    const [logits, results, dLogits] = [trial.input(values), trial.output(3 * batch), trial.output(values.length)]
+    const [logits, results, dLogits] = [
+      trial.input(values),
+      trial.output(3 * batch),
+      trial.output(values.length),
+    ]
     const outcome = await trial.run(
-      [{ op: 'cross-entropy', rows: batch, classes: values.length / batch, smoothing, logits, results, dLogits }],
+      [
+        {
+          op: 'cross-entropy',
+          rows: batch,
+          classes: values.length / batch,
+          smoothing,
+          logits,
+          results,
+          dLogits,
+        },
+      ],
       labels,
     )
     const column = (which: number) => outcome.of(results).filter((_, i) => i % 3 === which)
@@ -58,7 +82,11 @@ export function crossEntropyContract(target: Target): void {
         expectClose(losses, crossEntropy(logits, labels), 'losses')
         expectClose(
           dLogits,
-          slopes((at) => smoothed(at, labels, smoothing), logits, new Float64Array(batch).fill(1 / batch)),
+          slopes(
+            (at) => smoothed(at, labels, smoothing),
+            logits,
+            new Float64Array(batch).fill(1 / batch),
+          ),
           'gradient',
         )
         const expected = labels.map((_, n) => {
@@ -66,7 +94,8 @@ export function crossEntropyContract(target: Target): void {
           return own.indexOf(Math.max(...own))
         })
         expect(predictions).toEqual(expected)
-        // With the prediction as its label, an image's cross-entropy is -log of the predicted probability.
+        // With the prediction as its label, an image's cross-entropy is -log of the predicted
+        // probability.
         expectClose(
           probabilities,
           crossEntropy(logits, expected).map((loss) => Math.exp(-loss)),
@@ -76,7 +105,10 @@ export function crossEntropyContract(target: Target): void {
     )
 
     it('predicts the first of equal largest logits, and keeps to numbers where logits are large', async () => {
-      const { losses, predictions, probabilities, dLogits } = await run(Float32Array.of(1, 1, 0, 1, 1, 0, 1000, 0, -1000), [0, 1, 1])
+      const { losses, predictions, probabilities, dLogits } = await run(
+        Float32Array.of(1, 1, 0, 1, 1, 0, 1000, 0, -1000),
+        [0, 1, 1],
+      )
       expect(predictions).toEqual([0, 0, 0])
       const even = Math.log(2 + Math.exp(-1))
       expectClose(losses, [even, even, 1000], 'losses')

@@ -1,4 +1,7 @@
-/* Every engine must compute the gradients of whole models so that they agree with finite differences. */
+/*
+ * Every engine must compute the gradients of whole models so that they agree with finite
+ * differences.
+ */
 
 import { beforeAll, describe, it } from 'vitest'
 import { randomStream } from '../../base/random.ts'
@@ -23,18 +26,30 @@ function residualNetwork(): Model {
   const stem = g.conv('stem.conv', g.input, { out: 4, kernel: 3, stride: 2, pad: 1, bias: uniform })
   const x = g.dropout('dropout', g.relu('stem', g.groupNorm('stem.norm', stem, 2)), 0.25)
   const h = g.groupNorm('norm', g.conv('conv', x, { out: 4, kernel: 3, pad: 1 }), 1)
-  g.dense('head', g.meanPool('pool', g.relu('block', g.add('add', h, x))), CLASSES, { weight: uniform, bias: uniform })
+  g.dense('head', g.meanPool('pool', g.relu('block', g.add('add', h, x))), CLASSES, {
+    weight: uniform,
+    bias: uniform,
+  })
   return g.build('residual network')
 }
 
 /** Computes the cross-entropy of one image in nats, with each layer written out in float64. */
-function lossOf(model: Model, parameters: Float64Array, image: Float32Array, label: number): number {
+function lossOf(
+  model: Model,
+  parameters: Float64Array,
+  image: Float32Array,
+  label: number,
+): number {
   const valuesOf = ({ offset, size }: Parameter) => parameters.subarray(offset, offset + size)
   const values: Float64Array[] = []
   model.nodes.forEach(({ layer, inputs, shape }) => {
     const [x, other] = inputs.map((input) => values[input])
     const inputShape = inputs.length > 0 ? model.nodes[inputs[0]].shape : []
-    values.push(layer.op === 'input' ? Float64Array.from(image) : apply(layer, x, other, inputShape, shape, valuesOf))
+    values.push(
+      layer.op === 'input'
+        ? Float64Array.from(image)
+        : apply(layer, x, other, inputShape, shape, valuesOf),
+    )
   })
   const logits = values[values.length - 1]
   return Math.log(logits.reduce((sum, value) => sum + Math.exp(value), 0)) - logits[label]
@@ -72,8 +87,12 @@ function apply(
       return sums
     }
     case 'dense': {
-      const [weight, y] = [valuesOf(layer.weight), Float64Array.from(layer.bias ? valuesOf(layer.bias) : [])]
-      for (let i = 0; i < x.length; i++) for (let o = 0; o < y.length; o++) y[o] += x[i] * weight[i * y.length + o]
+      const [weight, y] = [
+        valuesOf(layer.weight),
+        Float64Array.from(layer.bias ? valuesOf(layer.bias) : []),
+      ]
+      for (let i = 0; i < x.length; i++)
+        for (let o = 0; o < y.length; o++) y[o] += x[i] * weight[i * y.length + o]
       return y
     }
     default:
@@ -95,7 +114,10 @@ function conv(
   for (let row = 0; row < outHeight; row++)
     for (let column = 0; column < outWidth; column++)
       for (let tap = 0; tap < kernel * kernel; tap++) {
-        const [r, c] = [row * stride - pad + Math.floor(tap / kernel), column * stride - pad + (tap % kernel)]
+        const [r, c] = [
+          row * stride - pad + Math.floor(tap / kernel),
+          column * stride - pad + (tap % kernel),
+        ]
         if (r < 0 || r >= height || c < 0 || c >= width) continue
         for (let i = 0; i < channels; i++)
           for (let o = 0; o < outChannels; o++)
@@ -105,7 +127,13 @@ function conv(
   return y
 }
 
-function groupNorm(x: Float64Array, scale: Float64Array, bias: Float64Array, groups: number, epsilon: number): Float64Array {
+function groupNorm(
+  x: Float64Array,
+  scale: Float64Array,
+  bias: Float64Array,
+  groups: number,
+  epsilon: number,
+): Float64Array {
   const channels = scale.length
   const groupOf = (i: number) => Math.floor(((i % channels) * groups) / channels)
   const count = x.length / groups
@@ -117,11 +145,17 @@ function groupNorm(x: Float64Array, scale: Float64Array, bias: Float64Array, gro
     variances[groupOf(i)] += (value - means[groupOf(i)]) ** 2 / count
   })
   return x.map(
-    (value, i) => (scale[i % channels] * (value - means[groupOf(i)])) / Math.sqrt(variances[groupOf(i)] + epsilon) + bias[i % channels],
+    (value, i) =>
+      (scale[i % channels] * (value - means[groupOf(i)])) /
+        Math.sqrt(variances[groupOf(i)] + epsilon) +
+      bias[i % channels],
   )
 }
 
-/** Compares the gradient of a small network with finite differences of the same network in float64, for each parameter. */
+/**
+ * Compares the gradient of a small network with finite differences of the same network in float64,
+ * for each parameter.
+ */
 export function gradientContract({ name: target }: Target): void {
   let backend: Backend
   beforeAll(async () => {
@@ -139,7 +173,11 @@ export function gradientContract({ name: target }: Target): void {
       await runner.gradient(x, { images: image, labels: Uint8Array.of(label), seeds }, g)
       const expected = slopes((at) => [lossOf(model, at, image, label)], parameters, [1])
       expectClose(await g.read(), expected, 'gradient', { tolerance: TOLERANCE })
-      expectClose(Float32Array.of(await runner.loss()), [lossOf(model, Float64Array.from(parameters), image, label)], 'loss')
+      expectClose(
+        Float32Array.of(await runner.loss()),
+        [lossOf(model, Float64Array.from(parameters), image, label)],
+        'loss',
+      )
       runner.dispose()
     })
   })

@@ -13,7 +13,8 @@ export function halfBits(value: number): number {
 
 export function halfOf(bits: number): number {
   const [sign, exponent, digits] = [bits >> 15 ? -1 : 1, (bits >> DIGITS) & 31, bits & 1023]
-  if (exponent > LARGEST - SMALLEST + 1) return digits === 0 ? sign * Number.POSITIVE_INFINITY : Number.NaN
+  if (exponent > LARGEST - SMALLEST + 1)
+    return digits === 0 ? sign * Number.POSITIVE_INFINITY : Number.NaN
   const first = exponent === 0 ? 0 : 2 ** DIGITS
   return sign * (first + digits) * 2 ** (Math.max(exponent, 1) - 1 + SMALLEST - DIGITS)
 }

@@ -16,16 +16,23 @@ import { vectorContract } from './vector.fixture.ts'
 
 /**
  * Tests whole networks and vectors on a device of the compiled engine.
- * @param networks `few` for all devices but one, because a network becomes the same operations on each
+ * @param networks `few` for all devices but one, because a network becomes the same operations on
+ * each
  */
 export function contract(target: Target, networks: 'all' | 'few'): void {
-  pytorchContract(target.name, networks === 'all' ? [...textModelNames, 'resnet20-evonorm'] : ['gpt-tiny', 'resnet20-evonorm'])
+  pytorchContract(
+    target.name,
+    networks === 'all' ? [...textModelNames, 'resnet20-evonorm'] : ['gpt-tiny', 'resnet20-evonorm'],
+  )
   networksContract(target, networks)
   if (networks === 'all') gradientContract(target)
   vectorContract(target)
 }
 
-/** Tests each operation of a plan, and the pairs of operations that a device can compute at once. It is quick enough for `npm test`. */
+/**
+ * Tests each operation of a plan, and the pairs of operations that a device can compute at once. It
+ * is quick enough for `npm test`.
+ */
 export function operationsContract(target: Target): void {
   attentionContract(target)
   convContract(target)

@@ -35,19 +35,25 @@ export function networksContract({ name: target }: Target, networks: 'all' | 'fe
   })
 
   let models = 0
-  /** Builds a model with a unique name: the given layers, followed by a dense layer for the logits. */
+  /**
+   * Builds a model with a unique name: the given layers, followed by a dense layer for the logits.
+   */
   function modelOf(build: (g: ModelBuilder) => Wire, extras?: ModelExtras): Model {
     const g = new ModelBuilder([32, 32, 3], extras)
     g.dense('head', build(g), CLASSES, { weight: uniform, bias: uniform })
     return g.build(`model ${models++}`)
   }
 
-  /** Returns random parameters, uniform in [-1, 1). Scales are in [0.5, 1.5), and weights are smaller if more of them are summed. */
+  /**
+   * Returns random parameters, uniform in [-1, 1). Scales are in [0.5, 1.5), and weights are
+   * smaller if more of them are summed.
+   */
   function parametersOf(model: Model): Float32Array {
     const values = noise(random, model.size)
     for (const { name, shape, offset, size } of model.parameters) {
       const inputs = shape.slice(0, -1).reduce((a, b) => a * b, 1)
-      for (let i = offset; i < offset + size; i++) values[i] = name.endsWith('.scale') ? 1 + values[i] / 2 : values[i] / Math.sqrt(inputs)
+      for (let i = offset; i < offset + size; i++)
+        values[i] = name.endsWith('.scale') ? 1 + values[i] / 2 : values[i] / Math.sqrt(inputs)
     }
     return values
   }
@@ -61,7 +67,9 @@ export function networksContract({ name: target }: Target, networks: 'all' | 'fe
     if (runner.state && whitening) {
       const state = await runner.state.read()
       state.set(
-        state.subarray(whitening.offset, whitening.offset + whitening.size).map((_, i) => Math.sin(i)),
+        state
+          .subarray(whitening.offset, whitening.offset + whitening.size)
+          .map((_, i) => Math.sin(i)),
         whitening.offset,
       )
       runner.state.write(state)
@@ -93,7 +101,8 @@ export function networksContract({ name: target }: Target, networks: 'all' | 'fe
     return results
   }
 
-  const compare = (count: number, build: (g: ModelBuilder) => Wire, extras?: ModelExtras) => compareModel(count, modelOf(build, extras))
+  const compare = (count: number, build: (g: ModelBuilder) => Wire, extras?: ModelExtras) =>
+    compareModel(count, modelOf(build, extras))
 
   /** @param parts of the gradient, each of which must be close by itself */
   async function compareModel(
@@ -115,13 +124,25 @@ export function networksContract({ name: target }: Target, networks: 'all' | 'fe
     expectClose(mine.probabilities, its.probabilities, 'probabilities', { tolerance: TOLERANCE })
     for (const { name, offset, size } of parts) {
       const part = (values: Float32Array) => values.subarray(offset, offset + size)
-      expectClose(part(mine.gradient), part(its.gradient), `gradient of ${name}`, { tolerance: TOLERANCE })
+      expectClose(part(mine.gradient), part(its.gradient), `gradient of ${name}`, {
+        tolerance: TOLERANCE,
+      })
       if (model.normalizes)
-        expectClose(part(mine.foldedGradient), part(its.frozenGradient), `folded gradient of ${name}`, { tolerance: TOLERANCE })
+        expectClose(
+          part(mine.foldedGradient),
+          part(its.frozenGradient),
+          `folded gradient of ${name}`,
+          { tolerance: TOLERANCE },
+        )
     }
-    if (model.normalizes) expectClose(mine.frozenGradient, its.frozenGradient, 'gradient with frozen statistics', { tolerance: TOLERANCE })
+    if (model.normalizes)
+      expectClose(mine.frozenGradient, its.frozenGradient, 'gradient with frozen statistics', {
+        tolerance: TOLERANCE,
+      })
     expectClose(mine.training, its.training, 'logits in training mode', { tolerance: TOLERANCE })
-    expectClose(mine.evaluation, its.evaluation, 'logits in evaluation mode', { tolerance: TOLERANCE })
+    expectClose(mine.evaluation, its.evaluation, 'logits in evaluation mode', {
+      tolerance: TOLERANCE,
+    })
     expectClose(mine.state, its.state, 'state', { tolerance: TOLERANCE })
   }
 
@@ -131,11 +152,20 @@ export function networksContract({ name: target }: Target, networks: 'all' | 'fe
     it('any layers that people may describe', () => {
       const out = fc.integer({ min: 1, max: 9 })
       const layer = fc.oneof(
-        fc.record({ op: fc.constant('conv'), out, kernel: fc.constantFrom(1, 3, 5), stride: fc.constantFrom(1, 2) }),
+        fc.record({
+          op: fc.constant('conv'),
+          out,
+          kernel: fc.constantFrom(1, 3, 5),
+          stride: fc.constantFrom(1, 2),
+        }),
         fc.record({ op: fc.constant('dense'), out }),
         fc.record({ op: fc.constant('add'), with: fc.constantFrom('input', '0', '1', '2') }),
         fc.constantFrom({ op: 'relu' }, { op: 'gelu' }, { op: 'dropout', rate: 0.3 }),
-        fc.constantFrom({ op: 'max-pool', size: 2 }, { op: 'max-pool', size: 3 }, { op: 'mean-pool' }),
+        fc.constantFrom(
+          { op: 'max-pool', size: 2 },
+          { op: 'max-pool', size: 3 },
+          { op: 'mean-pool' },
+        ),
         fc.constantFrom({ op: 'group-norm', groups: 1 }, { op: 'batch-norm' }),
       )
       const shape = fc.constantFrom<ImageShape>([11, 11, 3], [12, 12, 1], [1, 7, 1])
@@ -148,20 +178,34 @@ export function networksContract({ name: target }: Target, networks: 'all' | 'fe
         } catch (error) {
           return fc.pre(!(error instanceof LabError)) ?? Promise.reject(error)
         }
-        // A normalization leaves some layers before it a gradient of exactly 0, of which rounding is all that can be seen.
+        // A normalization leaves some layers before it a gradient of exactly 0, of which rounding
+        // is all that can be seen.
         await compareModel(3, model, [{ name: 'all layers', offset: 0, size: model.size }])
       }
-      return fc.assert(fc.asyncProperty(described, check), { ...settings, numRuns: networks === 'all' ? 30 : 2 })
+      return fc.assert(fc.asyncProperty(described, check), {
+        ...settings,
+        numRuns: networks === 'all' ? 30 : 2,
+      })
     })
 
     it('residual blocks with batch normalization, the second with a shortcut and stride 2', () =>
       compare(3, (g) => {
-        const conv = (name: string, x: Wire, out: number, stride = 1) => g.conv(name, x, { out, kernel: 3, stride, pad: 1 })
-        let x = g.relu('stem', g.batchNorm('stem.norm', g.conv('stem.conv', g.input, { out: 6, kernel: 5, stride: 3, pad: 0 })))
+        const conv = (name: string, x: Wire, out: number, stride = 1) =>
+          g.conv(name, x, { out, kernel: 3, stride, pad: 1 })
+        let x = g.relu(
+          'stem',
+          g.batchNorm(
+            'stem.norm',
+            g.conv('stem.conv', g.input, { out: 6, kernel: 5, stride: 3, pad: 0 }),
+          ),
+        )
         let h = g.relu('a.relu', g.batchNorm('a.norm1', conv('a.conv1', x, 6)))
         x = g.relu('a', g.add('a.add', g.batchNorm('a.norm2', conv('a.conv2', h, 6)), x))
         h = g.relu('b.relu', g.batchNorm('b.norm1', conv('b.conv1', x, 8, 2)))
-        const shortcut = g.batchNorm('b.shortcut.norm', g.conv('b.shortcut', x, { out: 8, kernel: 1, stride: 2, pad: 0 }))
+        const shortcut = g.batchNorm(
+          'b.shortcut.norm',
+          g.conv('b.shortcut', x, { out: 8, kernel: 1, stride: 2, pad: 0 }),
+        )
         x = g.relu('b', g.add('b.add', shortcut, g.batchNorm('b.norm2', conv('b.conv2', h, 8))))
         return g.meanPool('pool', x)
       }))
@@ -172,9 +216,16 @@ export function networksContract({ name: target }: Target, networks: 'all' | 'fe
           g.batchNorm(`${name}.norm`, g.conv(name, x, { out: 16, kernel: 3, pad, bias }))
         let x = g.relu('a.relu', normalized('a', g.maxPool('small', g.input, 5), 1, uniform))
         x = g.relu('b.relu', normalized('b', x, 0))
-        x = g.relu('d.relu', g.add('d.add', normalized('d', g.relu('c.relu', normalized('c', x))), x))
+        x = g.relu(
+          'd.relu',
+          g.add('d.add', normalized('d', g.relu('c.relu', normalized('c', x))), x),
+        )
         // Both get the same gradient, which neither may mask for the other.
-        x = g.add('both', g.relu('e.relu', normalized('e', x)), g.relu('f.relu', normalized('f', x)))
+        x = g.add(
+          'both',
+          g.relu('e.relu', normalized('e', x)),
+          g.relu('f.relu', normalized('f', x)),
+        )
         const twice = g.conv('twice', x, { out: 16, kernel: 1, pad: 0 })
         return g.flatten('flat', g.add('last', g.batchNorm('twice.norm', twice), twice))
       })
@@ -182,28 +233,54 @@ export function networksContract({ name: target }: Target, networks: 'all' | 'fe
     })
 
     it('whitened images and smoothed labels', () =>
-      compare(3, (g) => g.flatten('flat', g.maxPool('pool', g.conv('conv', g.input, { out: 8, kernel: 3, pad: 1 }), 8)), {
-        whitening: true,
-        identity: true,
-        labelSmoothing: 0.2,
-      }))
+      compare(
+        3,
+        (g) =>
+          g.flatten(
+            'flat',
+            g.maxPool('pool', g.conv('conv', g.input, { out: 8, kernel: 3, pad: 1 }), 8),
+          ),
+        {
+          whitening: true,
+          identity: true,
+          labelSmoothing: 0.2,
+        },
+      ))
 
     it('batch normalization over two parts of a batch', () =>
       compare(130, (g) =>
-        g.meanPool('pool', g.batchNorm('norm', g.conv('conv', g.input, { out: 8, kernel: 5, stride: 8, pad: 0 }), 'parts')),
+        g.meanPool(
+          'pool',
+          g.batchNorm(
+            'norm',
+            g.conv('conv', g.input, { out: 8, kernel: 5, stride: 8, pad: 0 }),
+            'parts',
+          ),
+        ),
       ))
 
     it('convolutions with bias, and dropout, which is off in evaluation', () =>
       compare(10, (g) => {
         const conv = (name: string, x: Wire, out: number) =>
           g.relu(`${name}.relu`, g.conv(name, x, { out, kernel: 3, pad: 0, bias: uniform }))
-        const x = g.dropout('dropout1', g.maxPool('pool', conv('conv2', conv('conv1', g.input, 4), 8), 4), 0.25)
-        return g.dropout('dropout2', g.dense('dense', g.flatten('flat', x), 19, { weight: uniform, bias: uniform }), 0.5)
+        const x = g.dropout(
+          'dropout1',
+          g.maxPool('pool', conv('conv2', conv('conv1', g.input, 4), 8), 4),
+          0.25,
+        )
+        return g.dropout(
+          'dropout2',
+          g.dense('dense', g.flatten('flat', x), 19, { weight: uniform, bias: uniform }),
+          0.5,
+        )
       }))
 
     it('the gradient of any number of images is the mean of their own', async () => {
       const model = modelOf((g) => {
-        const x = g.relu('relu', g.conv('conv', g.input, { out: 4, kernel: 5, stride: 3, pad: 0, bias: uniform }))
+        const x = g.relu(
+          'relu',
+          g.conv('conv', g.input, { out: 4, kernel: 5, stride: 3, pad: 0, bias: uniform }),
+        )
         return g.flatten('flat', g.dropout('dropout', x, 0.5))
       })
       const runner = own.runner(model)
@@ -223,7 +300,9 @@ export function networksContract({ name: target }: Target, networks: 'all' | 'fe
       for (const count of [11, 9, 2]) {
         const few = alone.slice(0, count)
         const together = await learned(0, count)
-        const mean = together.gradient.map((_, k) => few.reduce((sum, { gradient }) => sum + gradient[k] / count, 0))
+        const mean = together.gradient.map((_, k) =>
+          few.reduce((sum, { gradient }) => sum + gradient[k] / count, 0),
+        )
         expectClose(together.gradient, mean, `gradient of ${count}`, { tolerance: TOLERANCE })
         expect(together.loss).toBeCloseTo(
           few.reduce((sum, { loss }) => sum + loss / count, 0),
@@ -257,13 +336,20 @@ export function networksContract({ name: target }: Target, networks: 'all' | 'fe
 
     it('pooling of squares that leave a rest, and a flattened image', () =>
       compare(2, (g) => {
-        const x = g.maxPool('pool1', g.conv('conv1', g.input, { out: 5, kernel: 3, stride: 2, pad: 0 }), 2)
+        const x = g.maxPool(
+          'pool1',
+          g.conv('conv1', g.input, { out: 5, kernel: 3, stride: 2, pad: 0 }),
+          2,
+        )
         return g.flatten('flatten', g.maxPool('pool2', g.groupNorm('norm', x, 1), 3))
       }))
 
     it('what cannot be merged: ReLUs without normalization, a normalization with two users, sums of one value', () =>
       compare(2, (g) => {
-        const x = g.relu('relu1', g.conv('conv1', g.batchNorm('norm1', g.input), { out: 4, kernel: 3, stride: 4, pad: 1 }))
+        const x = g.relu(
+          'relu1',
+          g.conv('conv1', g.batchNorm('norm1', g.input), { out: 4, kernel: 3, stride: 4, pad: 1 }),
+        )
         const h = g.groupNorm('norm2', x, 2)
         const sum = g.relu('relu2', g.add('add1', x, g.relu('relu3', h)))
         return g.meanPool('pool', g.relu('relu4', g.add('add2', g.add('add3', sum, sum), h)))
@@ -285,10 +371,25 @@ export function networksContract({ name: target }: Target, networks: 'all' | 'fe
             const width = heads * perHead
             const dense = (name: string, x: Wire, out: number, bias: Init | null = uniform) =>
               g.dense(name, x, out, { weight: uniform, bias })
-            let x = g.tokens('tokens', dense('patch', g.layerNorm('patch.norm', g.patches('patches', g.input, { size, shift })), width))
+            let x = g.tokens(
+              'tokens',
+              dense(
+                'patch',
+                g.layerNorm('patch.norm', g.patches('patches', g.input, { size, shift })),
+                width,
+              ),
+            )
             const qkv = dense('qkv', g.layerNorm('norm1', x), 3 * width, null)
-            x = g.add('attention', x, dense('out', g.attention('heads', qkv, { heads, temperature, mask }), width))
-            x = g.add('mlp', x, dense('dense2', g.gelu('gelu', dense('dense1', g.layerNorm('norm2', x), 10)), width))
+            x = g.add(
+              'attention',
+              x,
+              dense('out', g.attention('heads', qkv, { heads, temperature, mask }), width),
+            )
+            x = g.add(
+              'mlp',
+              x,
+              dense('dense2', g.gelu('gelu', dense('dense1', g.layerNorm('norm2', x), 10)), width),
+            )
             return g.layerNorm('norm', g.firstToken('class', x))
           }),
         ),
@@ -297,8 +398,13 @@ export function networksContract({ name: target }: Target, networks: 'all' | 'fe
     })
 
     it('a regression with the squared error, behind a piecewise linear encoding', () =>
-      compareModel(37, encodingMlp({ imageShape: [1, 7, 1], classes: CLASSES }, { regression: true })))
+      compareModel(
+        37,
+        encodingMlp({ imageShape: [1, 7, 1], classes: CLASSES }, { regression: true }),
+      ))
   })
 
-  it.each(modelsWithEveryLayer)('$name computes what it does on tfjs', (model) => compareModel(5, model))
+  it.each(modelsWithEveryLayer)('$name computes what it does on tfjs', (model) =>
+    compareModel(5, model),
+  )
 }

@@ -27,18 +27,23 @@ const EPSILON = 1e-5
 const settings = { seed: 1, numRuns: 24, endOnFailure: true }
 const random = randomStream(1, 'normalization')
 
-/** Returns mean and variance (over the count) of the values with the same key. The last value must have the largest key. */
+/**
+ * Returns mean and variance (over the count) of the values with the same key. The last value must
+ * have the largest key.
+ */
 function moments(values: Values, keys: Uint32Array) {
   const [count, mean, variance] = [0, 1, 2].map(() => new Float64Array(keys[keys.length - 1] + 1))
   for (const key of keys) count[key]++
   for (let i = 0; i < keys.length; i++) mean[keys[i]] += values[i] / count[keys[i]]
-  for (let i = 0; i < keys.length; i++) variance[keys[i]] += (values[i] - mean[keys[i]]) ** 2 / count[keys[i]]
+  for (let i = 0; i < keys.length; i++)
+    variance[keys[i]] += (values[i] - mean[keys[i]]) ** 2 / count[keys[i]]
   return { mean, variance, count }
 }
 
 /**
- * Computes [relu] (scale (x - mean) / sqrt(variance + epsilon) + bias [+ residual]), with scale and bias for the last axis. It consists of
- * loops, because it runs twice for every value whose slope is needed.
+ * Computes [relu] (scale (x - mean) / sqrt(variance + epsilon) + bias [+ residual]), with scale and
+ * bias for the last axis. It consists of loops, because it runs twice for every value whose slope
+ * is needed.
  */
 function normalize(
   x: Values,
@@ -72,9 +77,12 @@ export function normalizationContract(target: Target): void {
   ): Promise<void> {
     const channels = groups * perGroup
     const size = batch * positions * channels
-    // Values are far from zero to show whether a variance is computed as a difference of large numbers.
-    // Those of EvoNorm reach all three pieces of hardswish, and keep away from its corners, where it has no slope.
-    const xs = noise(random, size).map((value) => (evo ? Math.round(20 * value) / 4 + 0.1 + value / 100 : 3 + value))
+    // Values are far from zero to show whether a variance is computed as a difference of large
+    // numbers. Those of EvoNorm reach all three pieces of hardswish, and keep away from its
+    // corners, where it has no slope.
+    const xs = noise(random, size).map((value) =>
+      evo ? Math.round(20 * value) / 4 + 0.1 + value / 100 : 3 + value,
+    )
     const [ss, bs] = [noise(random, channels).map((value) => 1.5 + value), noise(random, channels)]
     const [rs, dys] = [noise(random, size), noise(random, size)]
 
@@ -85,7 +93,18 @@ export function normalizationContract(target: Target): void {
     const dz = relu ? trial.output(size) : dy
     const statistics = trial.output(over === 'group' ? batch * groups * 2 : channels * 2)
     const shape = { batch, positions, channels }
-    const norm: Norm = { shape, epsilon: EPSILON, scale, bias, relu, evo, x, residual: residual ? added : null, y, statistics }
+    const norm: Norm = {
+      shape,
+      epsilon: EPSILON,
+      scale,
+      bias,
+      relu,
+      evo,
+      x,
+      residual: residual ? added : null,
+      y,
+      statistics,
+    }
     const before = noise(random, channels)
     const [mean, variance] = [trial.state(before), trial.state(before.map((value) => 2 + value))]
     const outcome = await trial.run(
@@ -101,7 +120,9 @@ export function normalizationContract(target: Target): void {
     )
 
     const keys = Uint32Array.from(xs, (_, i) =>
-      over === 'group' ? Math.floor(i / positions / channels) * groups + Math.floor((i % channels) / perGroup) : i % channels,
+      over === 'group'
+        ? Math.floor(i / positions / channels) * groups + Math.floor((i % channels) / perGroup)
+        : i % channels,
     )
     const forward = (x: Values, scale: Values, bias: Values, added: Values) =>
       normalize(x, scale, bias, residual ? added : null, relu, keys, evo)
@@ -141,7 +162,9 @@ export function normalizationContract(target: Target): void {
       expectClose(
         outcome.state(variance),
         batchMoments.variance.map(
-          (value, c) => 0.9 * (2 + before[c]) + (0.1 * value * batchMoments.count[c]) / (batchMoments.count[c] - 1),
+          (value, c) =>
+            0.9 * (2 + before[c]) +
+            (0.1 * value * batchMoments.count[c]) / (batchMoments.count[c] - 1),
         ),
         'running variance',
       )
@@ -159,9 +182,11 @@ export function normalizationContract(target: Target): void {
       gap: fc.constantFrom(4, 5),
       variant: fc.nat(100),
     })
-    // A few values can be almost equal, which loses digits, and finite differences for thousands of values take long.
+    // A few values can be almost equal, which loses digits, and finite differences for thousands of
+    // values take long.
     .filter(
-      ({ batch, positions, groups, perGroup }) => positions * Math.min(batch, perGroup) > 3 && batch * positions * groups * perGroup < 1100,
+      ({ batch, positions, groups, perGroup }) =>
+        positions * Math.min(batch, perGroup) > 3 && batch * positions * groups * perGroup < 1100,
     )
 
   describe('group and batch normalization', () => {
@@ -185,14 +210,35 @@ export function normalizationContract(target: Target): void {
 
     it('batch normalization by running statistics, which stay, and its gradients when they are frozen', async () => {
       for (const channels of [3, 8]) {
-        const [xs, ss, bs] = [noise(random, 20 * channels), noise(random, channels), noise(random, channels)]
-        const [means, variances] = [noise(random, channels), noise(random, channels).map((value) => 1.5 + value)]
+        const [xs, ss, bs] = [
+          noise(random, 20 * channels),
+          noise(random, channels),
+          noise(random, channels),
+        ]
+        const [means, variances] = [
+          noise(random, channels),
+          noise(random, channels).map((value) => 1.5 + value),
+        ]
         const trial = new Trial(target)
         const [scale, bias] = [trial.parameter(ss), trial.parameter(bs)]
         const [mean, variance] = [trial.state(means), trial.state(variances)]
-        const [x, y, statistics] = [trial.input(xs), trial.output(xs.length), trial.output(2 * channels)]
+        const [x, y, statistics] = [
+          trial.input(xs),
+          trial.output(xs.length),
+          trial.output(2 * channels),
+        ]
         const shape = { batch: 2, positions: 10, channels }
-        const norm: Norm = { shape, epsilon: EPSILON, scale, bias, relu: false, x, residual: null, y, statistics }
+        const norm: Norm = {
+          shape,
+          epsilon: EPSILON,
+          scale,
+          bias,
+          relu: false,
+          x,
+          residual: null,
+          y,
+          statistics,
+        }
         const dys = noise(random, xs.length)
         const [dy, dx] = [trial.input(dys), trial.output(xs.length)]
         const outcome = await trial.run([
@@ -210,8 +256,12 @@ export function normalizationContract(target: Target): void {
           ['scale gradient', outcome.gradient(scale), slopes((at) => forward(xs, at, bs), ss, dys)],
           ['bias gradient', outcome.gradient(bias), slopes((at) => forward(xs, ss, at), bs, dys)],
         ] as const
-        for (const [name, found, expected] of gradients) expectClose(found, expected, name, { terms: 1 })
-        expect([...outcome.state(mean), ...outcome.state(variance)]).toEqual([...means, ...variances])
+        for (const [name, found, expected] of gradients)
+          expectClose(found, expected, name, { terms: 1 })
+        expect([...outcome.state(mean), ...outcome.state(variance)]).toEqual([
+          ...means,
+          ...variances,
+        ])
       }
     })
 
@@ -236,35 +286,62 @@ export function normalizationContract(target: Target): void {
         y,
         statistics,
       }
-      const outcome = await trial.run([{ op: 'batch-norm', from: 'batch', update: 0, mean, variance, ...norm }])
+      const outcome = await trial.run([
+        { op: 'batch-norm', from: 'batch', update: 0, mean, variance, ...norm },
+      ])
       expect([...outcome.state(mean), ...outcome.state(variance)]).toEqual([...values.slice(4, 8)])
     })
   })
 
   describe('layer normalization', () => {
-    const rowCases = fc.record({ rows: fc.constantFrom(1, 5, 65), columns: fc.constantFrom(1, 6, 12), gap: fc.constantFrom(4, 5) })
+    const rowCases = fc.record({
+      rows: fc.constantFrom(1, 5, 65),
+      columns: fc.constantFrom(1, 6, 12),
+      gap: fc.constantFrom(4, 5),
+    })
     it('with its gradients', () =>
       fc.assert(
         fc.asyncProperty(rowCases, async ({ rows, columns, gap }) => {
           const size = rows * columns
           const xs = noise(random, size).map((value) => 3 + value)
-          const [ss, bs, dys] = [noise(random, columns), noise(random, columns), noise(random, size)]
+          const [ss, bs, dys] = [
+            noise(random, columns),
+            noise(random, columns),
+            noise(random, size),
+          ]
           const trial = new Trial(target, { gap, variant: 1 })
           const [scale, bias] = [trial.parameter(ss), trial.parameter(bs)]
-          const [x, dy, y, dx] = [trial.input(xs), trial.input(dys), trial.output(size), trial.output(size)]
+          const [x, dy, y, dx] = [
+            trial.input(xs),
+            trial.input(dys),
+            trial.output(size),
+            trial.output(size),
+          ]
           const before = noise(random, size)
           const addend = rows === 5 ? null : trial.input(before)
-          const norm = { rows, columns, epsilon: EPSILON, scale, bias, x, y, statistics: trial.output(2 * rows) }
+          const norm = {
+            rows,
+            columns,
+            epsilon: EPSILON,
+            scale,
+            bias,
+            x,
+            y,
+            statistics: trial.output(2 * rows),
+          }
           const outcome = await trial.run([
             { op: 'layer-norm', ...norm },
             { op: 'layer-norm-gradient', ...norm, dy, addend, dx },
           ])
           const keys = Uint32Array.from(xs, (_, i) => Math.floor(i / columns))
-          const forward = (x: Values, scale: Values, bias: Values) => normalize(x, scale, bias, null, false, keys)
+          const forward = (x: Values, scale: Values, bias: Values) =>
+            normalize(x, scale, bias, null, false, keys)
           expectClose(outcome.of(y), forward(xs, ss, bs), 'y')
           expectClose(
             outcome.of(dx),
-            slopes((at) => forward(at, ss, bs), xs, dys).map((slope, i) => slope + (addend ? before[i] : 0)),
+            slopes((at) => forward(at, ss, bs), xs, dys).map(
+              (slope, i) => slope + (addend ? before[i] : 0),
+            ),
             'dx',
             { terms: 1 },
           )
@@ -291,14 +368,35 @@ export function normalizationContract(target: Target): void {
       const [ss, bs] = [noise(random, columns), noise(random, columns)]
       const trial = new Trial(target, { variant: 1 })
       const [scale, bias] = [trial.parameter(ss), trial.parameter(bs)]
-      const [x, dy, y, dx] = [trial.input(xs), trial.input(dys), trial.output(xs.length), trial.output(xs.length)]
-      const norm = { rows, columns, epsilon: EPSILON, scale, bias, x, y, statistics: trial.output(2 * rows) }
+      const [x, dy, y, dx] = [
+        trial.input(xs),
+        trial.input(dys),
+        trial.output(xs.length),
+        trial.output(xs.length),
+      ]
+      const norm = {
+        rows,
+        columns,
+        epsilon: EPSILON,
+        scale,
+        bias,
+        x,
+        y,
+        statistics: trial.output(2 * rows),
+      }
       const outcome = await trial.run([
         { op: 'layer-norm', ...norm },
         { op: 'layer-norm-gradient', ...norm, dy, addend: null, dx },
       ])
       const keys = Uint32Array.from(xs, (_, i) => Math.floor(i / columns))
-      const normalized = normalize(xs, new Float64Array(columns).fill(1), new Float64Array(columns), null, false, keys)
+      const normalized = normalize(
+        xs,
+        new Float64Array(columns).fill(1),
+        new Float64Array(columns),
+        null,
+        false,
+        keys,
+      )
       const [ofScale, ofBias] = [new Float64Array(columns), new Float64Array(columns)]
       dys.forEach((value, i) => {
         ofScale[i % columns] += value * normalized[i]

@@ -31,52 +31,76 @@ function parametersOf({ size, parameters }: Model): Float32Array {
   return Float32Array.from(values)
 }
 
-function batchOf({ positions, imageShape: [height, width, channels], classes }: Model, count: number): Batch {
-  const bytes = (first: number, length: number) => Uint8Array.from({ length }, (_, i) => hash(first + i) & 255)
+function batchOf(
+  { positions, imageShape: [height, width, channels], classes }: Model,
+  count: number,
+): Batch {
+  const bytes = (first: number, length: number) =>
+    Uint8Array.from({ length }, (_, i) => hash(first + i) & 255)
   // Tokens are their own numbers. Pixels are large enough to reach all three pieces of hardswish.
-  const table = Float32Array.from({ length: 256 * channels }, (_, i) => (positions > 1 ? i : (i % 256) / 16 - 8))
+  const table = Float32Array.from({ length: 256 * channels }, (_, i) =>
+    positions > 1 ? i : (i % 256) / 16 - 8,
+  )
   return {
-    images: { bytes: bytes(TOKENS, count * height * width * channels), crops: new Int8Array(3 * count), table },
+    images: {
+      bytes: bytes(TOKENS, count * height * width * channels),
+      crops: new Int8Array(3 * count),
+      table,
+    },
     labels: bytes(LABELS, count * positions).map((byte) => byte % classes),
   }
 }
 
 /** Compares losses and gradients of models with those of PyTorch. */
-export function pytorchContract(name: BackendName, models: readonly (keyof typeof references)[]): void {
+export function pytorchContract(
+  name: BackendName,
+  models: readonly (keyof typeof references)[],
+): void {
   let backend: Backend
   beforeAll(async () => {
     backend = await backendOf(name)
   })
 
   describe('beside PyTorch', () => {
-    it.each(models)('%s has the loss and gradients of PyTorch, and evaluates every position', async (name) => {
-      const { batch: count, loss, gradients } = references[name]
-      const model = buildModel(name, { imageShape: [32, 32, 3], classes: 10 })
-      const batch = batchOf(model, count)
-      const runner = backend.runner(model)
-      const [x, g] = [runner.space.zeros(), runner.space.zeros()]
-      x.write(parametersOf(model))
-      await runner.gradient(x, batch, g)
-      expect((await runner.loss()) / loss).toBeCloseTo(1, 5)
+    it.each(models)(
+      '%s has the loss and gradients of PyTorch, and evaluates every position',
+      async (name) => {
+        const { batch: count, loss, gradients } = references[name]
+        const model = buildModel(name, { imageShape: [32, 32, 3], classes: 10 })
+        const batch = batchOf(model, count)
+        const runner = backend.runner(model)
+        const [x, g] = [runner.space.zeros(), runner.space.zeros()]
+        x.write(parametersOf(model))
+        await runner.gradient(x, batch, g)
+        expect((await runner.loss()) / loss).toBeCloseTo(1, 5)
 
-      const gradient = await g.read()
-      expect(model.parameters.map(({ name }) => name)).toEqual(Object.keys(gradients))
-      for (const { name, offset, size } of model.parameters) {
-        const [norm, product] = gradients[name as keyof typeof gradients]
-        let [squares, sum] = [0, 0]
-        for (let i = offset; i < offset + size; i++) {
-          squares += gradient[i] ** 2
-          sum += gradient[i] * noise(i)
+        const gradient = await g.read()
+        expect(model.parameters.map(({ name }) => name)).toEqual(Object.keys(gradients))
+        for (const { name, offset, size } of model.parameters) {
+          const [norm, product] = gradients[name as keyof typeof gradients]
+          let [squares, sum] = [0, 0]
+          for (let i = offset; i < offset + size; i++) {
+            squares += gradient[i] ** 2
+            sum += gradient[i] * noise(i)
+          }
+          expect(
+            Math.abs(Math.sqrt(squares) - norm) / norm,
+            `norm of the gradient of ${name}`,
+          ).toBeLessThan(TOLERANCE)
+          expect(Math.abs(sum - product) / norm, `gradient of ${name} times noise`).toBeLessThan(
+            TOLERANCE,
+          )
         }
-        expect(Math.abs(Math.sqrt(squares) - norm) / norm, `norm of the gradient of ${name}`).toBeLessThan(TOLERANCE)
-        expect(Math.abs(sum - product) / norm, `gradient of ${name} times noise`).toBeLessThan(TOLERANCE)
-      }
 
-      const { lossSum, predictions, probabilities } = await runner.evaluate(x, batch)
-      expect(lossSum / batch.labels.length / loss).toBeCloseTo(1, 5)
-      expect([predictions.length, probabilities.length]).toEqual([batch.labels.length, batch.labels.length])
-      for (const vector of [x, g]) vector.dispose()
-      runner.dispose()
-    })
+        const { lossSum, predictions, probabilities } = await runner.evaluate(x, batch)
+        expect(lossSum / batch.labels.length / loss).toBeCloseTo(1, 5)
+        expect([predictions.length, probabilities.length]).toEqual([
+          batch.labels.length,
+          batch.labels.length,
+        ])
+        for (const vector of [x, g]) vector.dispose()
+        runner.dispose()
+      },
+    )
   })
 }

@@ -16,18 +16,23 @@ export interface Contents {
 
 const backends = new Map<BackendName, Promise<Backend>>()
 
-/** Opens a backend once for all contracts, because a GPU would compile its kernels again for each. */
+/**
+ * Opens a backend once for all contracts, because a GPU would compile its kernels again for each.
+ */
 export function backendOf(name: BackendName): Promise<Backend> {
   const backend = backends.get(name) ?? chooseBackend(name).then(openBackend)
   backends.set(name, backend)
   return backend
 }
 
-/** A device that runs compiled plans. All devices of the engine must pass the tests in this folder. */
+/**
+ * A device that runs compiled plans. All devices of the engine must pass the tests in this folder.
+ */
 export interface Target {
   name: CompiledName
   /**
-   * Runs a plan twice with the same contents, so that the memory that kernels share is dirty the second time.
+   * Runs a plan twice with the same contents, so that the memory that kernels share is dirty the
+   * second time.
    * @param variant selects one of the ways in which a device can compute; 0 is the usual one
    */
   run(plan: NetworkPlan, contents: Contents, variant: number): Promise<Contents>

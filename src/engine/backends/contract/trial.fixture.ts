@@ -7,7 +7,10 @@ import type { Operation, Region } from '../../plan/operations.ts'
 import { halfBits, halfOf } from './half.fixture.ts'
 import type { Contents, Target } from './target.fixture.ts'
 
-/** Fills memory that has no values yet. It is exact in float16, and reveals operations that leave a gap, read one, or write too far. */
+/**
+ * Fills memory that has no values yet. It is exact in float16, and reveals operations that leave a
+ * gap, read one, or write too far.
+ */
 const DIRT = 12_344
 /** number of dirty floats behind each region */
 const GUARD = 8
@@ -24,7 +27,10 @@ export class Trial {
   private size: number
   private stateSize = 0
 
-  /** @param gap number of dirty floats in front of each parameter. If it and the sizes are multiples of 4, kernels may load four floats at once */
+  /**
+   * @param gap number of dirty floats in front of each parameter. If it and the sizes are multiples
+   * of 4, kernels may load four floats at once
+   */
   constructor(
     private readonly target: Target,
     { gap = 4, variant = 0 }: { gap?: number; variant?: number } = {},
@@ -34,10 +40,20 @@ export class Trial {
     this.size = gap
   }
 
-  /** Creates a region with these values. If the device stores them as float16, they are rounded to that here, also for the caller. */
+  /**
+   * Creates a region with these values. If the device stores them as float16, they are rounded to
+   * that here, also for the caller.
+   */
   input(values: Float32Array): Region {
-    if (this.target.name === 'wgsl-f16') values.forEach((value, i) => (values[i] = halfOf(halfBits(value))))
-    const region = { type: 'region' as const, id: this.regions.length, name: `region ${this.regions.length}`, size: values.length, values }
+    if (this.target.name === 'wgsl-f16')
+      values.forEach((value, i) => (values[i] = halfOf(halfBits(value))))
+    const region = {
+      type: 'region' as const,
+      id: this.regions.length,
+      name: `region ${this.regions.length}`,
+      size: values.length,
+      values,
+    }
     this.regions.push(region)
     return region
   }
@@ -49,7 +65,14 @@ export class Trial {
 
   parameter(values: Float32Array): Parameter {
     const size = values.length
-    const parameter = { name: '', shape: [size], offset: this.size, size, init: { kind: 'constant' as const, value: 0 }, values }
+    const parameter = {
+      name: '',
+      shape: [size],
+      offset: this.size,
+      size,
+      init: { kind: 'constant' as const, value: 0 },
+      values,
+    }
     this.parameters.push(parameter)
     this.size += size + this.gap
     return parameter
@@ -80,7 +103,10 @@ export class Trial {
       },
       batch: labels.length,
       operations,
-      memory: { slots: regions.map((region) => region.size + GUARD), slotOf: new Map(regions.map(({ id }) => [id, id])) },
+      memory: {
+        slots: regions.map((region) => region.size + GUARD),
+        slotOf: new Map(regions.map(({ id }) => [id, id])),
+      },
       images: regions[0],
       logits: regions[0],
       results: null,
@@ -88,17 +114,25 @@ export class Trial {
     }
     const memory = await this.target.run(plan, this.contents(labels), this.variant)
     for (const [{ name, size }, values] of memory.regions)
-      if (values.subarray(size).some((value) => value !== DIRT)) throw new Error(`written behind ${name}`)
+      if (values.subarray(size).some((value) => value !== DIRT))
+        throw new Error(`written behind ${name}`)
     const rest = memory.gradient.slice()
     for (const { offset, size } of this.parameters) rest.fill(DIRT, offset, offset + size)
-    if (rest.some((value) => value !== DIRT)) throw new Error('written between the gradients of parameters')
+    if (rest.some((value) => value !== DIRT))
+      throw new Error('written between the gradients of parameters')
     return new Outcome(memory)
   }
 
   private contents(labels: number[]): Contents {
     const dirty = (size: number) => new Float32Array(size).fill(DIRT)
     const { regions, parameters, slots, size, stateSize } = this
-    const contents: Contents = { regions: new Map(), parameters: dirty(size), gradient: dirty(size), state: dirty(stateSize), labels }
+    const contents: Contents = {
+      regions: new Map(),
+      parameters: dirty(size),
+      gradient: dirty(size),
+      state: dirty(stateSize),
+      labels,
+    }
     for (const region of regions) {
       const values = dirty(region.size + GUARD)
       values.set(region.values)

@@ -15,14 +15,20 @@ import { noise } from './trial.fixture.ts'
 type VectorOperation = (v: Vector, w: Vector) => void
 
 const number = fc.float({ noNaN: true, min: -1, max: 1 })
-const floats = (size: number) => fc.array(number, { minLength: size, maxLength: size }).map((list) => Float32Array.from(list))
+const floats = (size: number) =>
+  fc.array(number, { minLength: size, maxLength: size }).map((list) => Float32Array.from(list))
 
 function messageOf(size: number): fc.Arbitrary<Message> {
   return fc.oneof(
     floats(size).map((values) => ({ kind: 'dense' as const, size, values })),
     fc
       .uniqueArray(fc.nat(size - 1))
-      .chain((places) => floats(places.length).map((values) => ({ indices: Uint32Array.from(places).sort(), values })))
+      .chain((places) =>
+        floats(places.length).map((values) => ({
+          indices: Uint32Array.from(places).sort(),
+          values,
+        })),
+      )
       .map((rest) => ({ kind: 'sparse' as const, size, ...rest })),
     fc
       .tuple(fc.nat(size - 1), fc.nat(size))
@@ -36,10 +42,21 @@ function messageOf(size: number): fc.Arbitrary<Message> {
         })),
       ),
     fc
-      .tuple(number, fc.array(fc.integer({ min: -127, max: 127 }), { minLength: size, maxLength: size }))
-      .map(([scale, codes]) => ({ kind: 'byte' as const, size, scale, codes: Int8Array.from(codes) })),
+      .tuple(
+        number,
+        fc.array(fc.integer({ min: -127, max: 127 }), { minLength: size, maxLength: size }),
+      )
+      .map(([scale, codes]) => ({
+        kind: 'byte' as const,
+        size,
+        scale,
+        codes: Int8Array.from(codes),
+      })),
     fc
-      .tuple(number, fc.uint8Array({ minLength: Math.ceil(size / 8), maxLength: Math.ceil(size / 8) }))
+      .tuple(
+        number,
+        fc.uint8Array({ minLength: Math.ceil(size / 8), maxLength: Math.ceil(size / 8) }),
+      )
       .map(([scale, bits]) => ({ kind: 'sign' as const, size, scale, bits })),
   )
 }
@@ -53,17 +70,24 @@ function operationOf(size: number): fc.Arbitrary<VectorOperation> {
     )
   const operation = fc.oneof(
     on(number, (a, v) => v.scale(a)),
-    on(fc.tuple(number, fc.nat(size - 1)), ([a, start], v) => v.scalePart(a, start, Math.ceil((size - start) / 2))),
+    on(fc.tuple(number, fc.nat(size - 1)), ([a, start], v) =>
+      v.scalePart(a, start, Math.ceil((size - start) / 2)),
+    ),
     on(number, (a, v, w) => v.add(a, w)),
     on(number, (a, v) => v.add(a, v).scale(0.5)),
-    { weight: 4, arbitrary: on(fc.tuple(number, messageOf(size)), ([a, m], v) => v.addMessage(a, m)) },
+    {
+      weight: 4,
+      arbitrary: on(fc.tuple(number, messageOf(size)), ([a, m], v) => v.addMessage(a, m)),
+    },
     { weight: 2, arbitrary: on(messageOf(size), (m, v) => v.zeroAt(m)) },
     on(fc.constant(null), (_, v, w) => v.set(w)),
     on(fc.constant(null), (_, v) => v.set(v)),
     on(fc.constant(null), (_, v) => v.zero()),
     on(floats(size), (values, v) => v.write(values)),
   )
-  return on(fc.tuple(operation, fc.boolean()), ([apply, swapped], v, w) => (swapped ? apply(w, v) : apply(v, w)))
+  return on(fc.tuple(operation, fc.boolean()), ([apply, swapped], v, w) =>
+    swapped ? apply(w, v) : apply(v, w),
+  )
 }
 
 /** Returns both vectors after the operations, without reading them in between. */
@@ -76,7 +100,10 @@ async function apply(space: VectorSpace, operations: VectorOperation[]): Promise
   return values
 }
 
-/** What is divided and its square's mean, as in Adam: values of very different sizes, some of them zero. */
+/**
+ * What is divided and its square's mean, as in Adam: values of very different sizes, some of them
+ * zero.
+ */
 export const adaptiveSteps = fc.constantFrom(1, 3, 4, 7, 130).chain((size) => {
   const value = fc.tuple(number, fc.constantFrom(0, 1e-6, 1, 1e3)).map(([a, scale]) => a * scale)
   return fc.record({
@@ -90,7 +117,11 @@ export const adaptiveSteps = fc.constantFrom(1, 3, 4, 7, 130).chain((size) => {
 })
 
 /** Returns a vector after steps along the mean gradient, each divided by the root mean square. */
-export async function adapt(space: VectorSpace, gradients: Float32Array[], epsilon: number): Promise<Float32Array> {
+export async function adapt(
+  space: VectorSpace,
+  gradients: Float32Array[],
+  epsilon: number,
+): Promise<Float32Array> {
   const [v, g, mean, squares] = [space.zeros(), space.zeros(), space.zeros(), space.zeros()]
   for (const gradient of gradients) {
     g.write(gradient)
@@ -114,14 +145,17 @@ export function vectorContract({ name: target }: Target): void {
     const expected = await apply(plainVectors(size), operations)
     const found = await apply(backend.vectors(size), operations)
     // A device may multiply and add with a single rounding.
-    for (const [i, values] of found.entries()) expectClose(values, expected[i], 'vw'[i], { terms: 1 })
+    for (const [i, values] of found.entries())
+      expectClose(values, expected[i], 'vw'[i], { terms: 1 })
   }
 
   describe('vectors', () => {
     it('do what plain vectors do, in sizes that divide by 4 and that do not', () => {
       const cases = fc
         .constantFrom(1, 2, 3, 4, 7, 64, 65, 130)
-        .chain((size) => fc.tuple(fc.constant(size), fc.array(operationOf(size), { maxLength: 40, size: 'max' })))
+        .chain((size) =>
+          fc.tuple(fc.constant(size), fc.array(operationOf(size), { maxLength: 40, size: 'max' })),
+        )
       return fc.assert(
         fc.asyncProperty(cases, ([size, operations]) => expectAsPlain(size, operations)),
         { seed: 1, numRuns: 60, endOnFailure: true },
@@ -139,25 +173,32 @@ export function vectorContract({ name: target }: Target): void {
         { seed: 1, numRuns: 60, endOnFailure: true },
       ))
 
-    it.for([1, 127, 130, 70_001])('sketch %i values as plain vectors do', async (size, { skip }) => {
-      const random = randomStream(size)
-      const values = Float32Array.from({ length: size }, () => random.integer(19) - 9)
-      const [found, expected] = await Promise.all(
-        [backend, { vectors: plainVectors }].map(async (of) => {
-          const [v, out] = [of.vectors(size).zeros(), of.vectors(300).zeros()]
-          skip(!v.sketchInto, 'this backend has no sketches')
-          v.write(values)
-          for (const seed of [5, -2_000_000_001]) v.sketchInto?.(out, 128, seed)
-          return out.read().finally(() => [v, out].map((one) => one.dispose()))
-        }),
-      )
-      expect(found).toEqual(expected)
-    })
+    it.for([1, 127, 130, 70_001])(
+      'sketch %i values as plain vectors do',
+      async (size, { skip }) => {
+        const random = randomStream(size)
+        const values = Float32Array.from({ length: size }, () => random.integer(19) - 9)
+        const [found, expected] = await Promise.all(
+          [backend, { vectors: plainVectors }].map(async (of) => {
+            const [v, out] = [of.vectors(size).zeros(), of.vectors(300).zeros()]
+            skip(!v.sketchInto, 'this backend has no sketches')
+            v.write(values)
+            for (const seed of [5, -2_000_000_001]) v.sketchInto?.(out, 128, seed)
+            return out.read().finally(() => [v, out].map((one) => one.dispose()))
+          }),
+        )
+        expect(found).toEqual(expected)
+      },
+    )
 
     it('hand out samples and what reaches a threshold as plain vectors do', () => {
       const cases = fc.record({
         // There are only a few different values, so that some are equal and some are zero.
-        values: fc.array(fc.constantFrom(0, -0, 1, -1, 0.5, -2, 3), { minLength: 1, maxLength: 300, size: 'max' }),
+        values: fc.array(fc.constantFrom(0, -0, 1, -1, 0.5, -2, 3), {
+          minLength: 1,
+          maxLength: 300,
+          size: 'max',
+        }),
         threshold: fc.constantFrom(0, 0.5, 1, 2, 3, 4),
         most: fc.constantFrom(0, 1, 30, 300),
         start: fc.nat(299),
@@ -170,7 +211,11 @@ export function vectorContract({ name: target }: Target): void {
               const v = space.zeros()
               v.write(Float32Array.from(values))
               const results = {
-                sample: await v.sample(start % values.length, stride, Math.ceil(values.length / stride)),
+                sample: await v.sample(
+                  start % values.length,
+                  stride,
+                  Math.ceil(values.length / stride),
+                ),
                 reaching: await v.reaching(threshold, most),
               }
               v.dispose()
@@ -189,7 +234,12 @@ export function vectorContract({ name: target }: Target): void {
       const values = noise(random, size)
       const indices = Uint32Array.from({ length: size / 2 }, (_, i) => 2 * i + 1)
       const dense: Message = { kind: 'dense', size, values }
-      const sparse: Message = { kind: 'sparse', size, indices, values: values.subarray(0, indices.length) }
+      const sparse: Message = {
+        kind: 'sparse',
+        size,
+        indices,
+        values: values.subarray(0, indices.length),
+      }
       const edges = Uint32Array.of(0, 300_000, size - 300_000, size)
       const blocks: Message = { kind: 'blocks', size, edges, values: values.subarray(0, 600_000) }
       await expectAsPlain(size, [
@@ -211,7 +261,12 @@ export function vectorContract({ name: target }: Target): void {
     it('can be longer than a row of workgroups', async () => {
       const size = 65_535 * 64 * 4 + 6
       const v = backend.vectors(size).zeros()
-      v.addMessage(1, { kind: 'sparse', size, indices: Uint32Array.of(0, size - 1), values: Float32Array.of(1, 2) }).scale(3)
+      v.addMessage(1, {
+        kind: 'sparse',
+        size,
+        indices: Uint32Array.of(0, size - 1),
+        values: Float32Array.of(1, 2),
+      }).scale(3)
       const values = await v.read()
       v.dispose()
       expect([values[0], values[1], values[size - 2], values[size - 1]]).toEqual([3, 0, 0, 6])
@@ -242,10 +297,14 @@ export function vectorContract({ name: target }: Target): void {
       expect([...(await v.read())]).toEqual([1, 2])
       expect(() => v.add(1, backend.vectors(3).zeros())).toThrow('2 and 3')
       expect(() => v.addSquare(1, backend.vectors(3).zeros())).toThrow('2 and 3')
-      expect(() => v.addRatio(1, backend.vectors(2).zeros(), backend.vectors(3).zeros(), 1)).toThrow('2 and 3')
+      expect(() =>
+        v.addRatio(1, backend.vectors(2).zeros(), backend.vectors(3).zeros(), 1),
+      ).toThrow('2 and 3')
       expect(() => v.set(backend.vectors(3).zeros())).toThrow('2 and 3')
       expect(() => v.write(new Float32Array(3))).toThrow('2')
-      expect(() => v.addMessage(1, { kind: 'dense', size: 3, values: new Float32Array(3) })).toThrow(RangeError)
+      expect(() =>
+        v.addMessage(1, { kind: 'dense', size: 3, values: new Float32Array(3) }),
+      ).toThrow(RangeError)
     })
   })
 }

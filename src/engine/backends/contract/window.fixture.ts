@@ -9,8 +9,14 @@ export function withOutputs<T extends WindowCase>({ more = 0, ...given }: T) {
   return { ...given, outHeight: side(given.height, given), outWidth: side(given.width) }
 }
 
-/** Calls back for each tap of each window that is inside the image, with the numbers of the pixel that it reads and of the output. */
-export function eachTap(shape: WindowShape, visit: (pixel: number, tap: number, output: number) => void): void {
+/**
+ * Calls back for each tap of each window that is inside the image, with the numbers of the pixel
+ * that it reads and of the output.
+ */
+export function eachTap(
+  shape: WindowShape,
+  visit: (pixel: number, tap: number, output: number) => void,
+): void {
   const { batch, height, width, outHeight, outWidth, kernel, stride, pad, across = shape } = shape
   for (let n = 0; n < batch; n++)
     for (let oy = 0; oy < outHeight; oy++)
@@ -19,6 +25,10 @@ export function eachTap(shape: WindowShape, visit: (pixel: number, tap: number, 
           for (let kx = 0; kx < across.kernel; kx++) {
             const [iy, ix] = [oy * stride + ky - pad, ox * across.stride + kx - across.pad]
             if (iy >= 0 && iy < height && ix >= 0 && ix < width)
-              visit((n * height + iy) * width + ix, ky * across.kernel + kx, (n * outHeight + oy) * outWidth + ox)
+              visit(
+                (n * height + iy) * width + ix,
+                ky * across.kernel + kx,
+                (n * outHeight + oy) * outWidth + ox,
+              )
           }
 }

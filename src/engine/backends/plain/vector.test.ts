@@ -15,7 +15,9 @@ beforeAll(async () => {
 })
 
 const value = fc.float({ noNaN: true, min: -1e4, max: 1e4 })
-const values = fc.array(value, { minLength: SIZE, maxLength: SIZE }).map((list) => Float32Array.from(list))
+const values = fc
+  .array(value, { minLength: SIZE, maxLength: SIZE })
+  .map((list) => Float32Array.from(list))
 const message: fc.Arbitrary<Message> = fc.oneof(
   values.map((values) => ({ kind: 'dense' as const, size: SIZE, values })),
   fc.uniqueArray(fc.nat(SIZE - 1)).chain((places) =>
@@ -26,12 +28,14 @@ const message: fc.Arbitrary<Message> = fc.oneof(
       values: Float32Array.from(list),
     })),
   ),
-  fc.tuple(fc.nat(SIZE - 1), fc.array(value, { minLength: 1, maxLength: SIZE })).map(([start, list]) => ({
-    kind: 'blocks' as const,
-    size: SIZE,
-    edges: Uint32Array.of(start, Math.min(SIZE, start + list.length)),
-    values: Float32Array.from(list).subarray(0, SIZE - start),
-  })),
+  fc
+    .tuple(fc.nat(SIZE - 1), fc.array(value, { minLength: 1, maxLength: SIZE }))
+    .map(([start, list]) => ({
+      kind: 'blocks' as const,
+      size: SIZE,
+      edges: Uint32Array.of(start, Math.min(SIZE, start + list.length)),
+      values: Float32Array.from(list).subarray(0, SIZE - start),
+    })),
 )
 type Operation = (v: Vector, w: Vector) => void
 const operation: fc.Arbitrary<Operation> = fc.oneof(
@@ -62,29 +66,36 @@ const operation: fc.Arbitrary<Operation> = fc.oneof(
 describe('plain vectors', () => {
   it('do what tfjs vectors do, to the bit', () =>
     fc.assert(
-      fc.asyncProperty(values, values, fc.array(operation, { maxLength: 12 }), async (first, second, operations) => {
-        const results = await Promise.all(
-          [tfjs, plainVectors(SIZE)].map(async (space) => {
-            const [v, w] = [space.zeros(), space.zeros()]
-            v.write(first)
-            w.write(second)
-            for (const apply of operations) apply(v, w)
-            const read = [...(await v.read())]
-            v.dispose()
-            w.dispose()
-            return read
-          }),
-        )
-        // Adding 0 turns -0 into 0, because the difference does not matter here.
-        expect(results[1].map((x) => x + 0)).toEqual(results[0].map((x) => x + 0))
-      }),
+      fc.asyncProperty(
+        values,
+        values,
+        fc.array(operation, { maxLength: 12 }),
+        async (first, second, operations) => {
+          const results = await Promise.all(
+            [tfjs, plainVectors(SIZE)].map(async (space) => {
+              const [v, w] = [space.zeros(), space.zeros()]
+              v.write(first)
+              w.write(second)
+              for (const apply of operations) apply(v, w)
+              const read = [...(await v.read())]
+              v.dispose()
+              w.dispose()
+              return read
+            }),
+          )
+          // Adding 0 turns -0 into 0, because the difference does not matter here.
+          expect(results[1].map((x) => x + 0)).toEqual(results[0].map((x) => x + 0))
+        },
+      ),
       { numRuns: 60 },
     ))
 
   it('divide by root mean squares as tfjs vectors do, to the bit', () =>
     fc.assert(
       fc.asyncProperty(adaptiveSteps, async ({ size, gradients, epsilon }) => {
-        expect(await adapt(plainVectors(size), gradients, epsilon)).toEqual(await adapt(tfjsVectors(size), gradients, epsilon))
+        expect(await adapt(plainVectors(size), gradients, epsilon)).toEqual(
+          await adapt(tfjsVectors(size), gradients, epsilon),
+        )
       }),
       { numRuns: 60 },
     ))
@@ -99,6 +110,8 @@ describe('plain vectors', () => {
     expect([...(await v.read())]).toEqual([1, 2])
     expect(() => v.add(1, plainVectors(3).zeros())).toThrow('2 and 3')
     expect(() => v.write(new Float32Array(3))).toThrow('2')
-    expect(() => v.addMessage(1, { kind: 'dense', size: 3, values: new Float32Array(3) })).toThrow(RangeError)
+    expect(() => v.addMessage(1, { kind: 'dense', size: 3, values: new Float32Array(3) })).toThrow(
+      RangeError,
+    )
   })
 })

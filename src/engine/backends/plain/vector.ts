@@ -5,8 +5,9 @@ import { sketchOf } from '../../base/sketch.ts'
 import type { Entries, Vector, VectorSpace } from '../../base/vector.ts'
 
 /**
- * A vector in a plain array, with the roundings of float32 arithmetic. It is for vectors of a few values, for which a device costs more time
- * than it saves, and for pages that should work without one.
+ * A vector in a plain array, with the roundings of float32 arithmetic. It is for vectors of a few
+ * values, for which a device costs more time than it saves, and for pages that should work without
+ * one.
  */
 class PlainVector implements Vector {
   private readonly values: Float32Array
@@ -35,7 +36,8 @@ class PlainVector implements Vector {
   addSquare(a: number, w: Vector): this {
     const other = this.other(w)
     const factor = Math.fround(a)
-    for (let i = 0; i < this.size; i++) this.values[i] += Math.fround(factor * Math.fround(other[i] * other[i]))
+    for (let i = 0; i < this.size; i++)
+      this.values[i] += Math.fround(factor * Math.fround(other[i] * other[i]))
     return this
   }
 
@@ -50,7 +52,8 @@ class PlainVector implements Vector {
   }
 
   addMessage(a: number, m: Message): this {
-    if (m.size !== this.size) throw new RangeError(`a vector of ${this.size} and a message of ${m.size} do not fit`)
+    if (m.size !== this.size)
+      throw new RangeError(`a vector of ${this.size} and a message of ${m.size} do not fit`)
     const factor = Math.fround(a)
     eachValue(m, (index, value) => {
       this.values[index] += Math.fround(factor * value)
@@ -59,7 +62,8 @@ class PlainVector implements Vector {
   }
 
   zeroAt(m: Message): this {
-    if (m.size !== this.size) throw new RangeError(`a vector of ${this.size} and a message of ${m.size} do not fit`)
+    if (m.size !== this.size)
+      throw new RangeError(`a vector of ${this.size} and a message of ${m.size} do not fit`)
     eachValue(m, (index) => {
       this.values[index] = 0
     })
@@ -99,7 +103,8 @@ class PlainVector implements Vector {
   }
 
   write(values: Float32Array): void {
-    if (values.length !== this.size) throw new RangeError(`a vector of ${this.size} cannot take ${values.length} values`)
+    if (values.length !== this.size)
+      throw new RangeError(`a vector of ${this.size} cannot take ${values.length} values`)
     this.values.set(values)
   }
 
@@ -108,7 +113,8 @@ class PlainVector implements Vector {
   }
 
   private other(w: Vector): Float32Array {
-    if (w.size !== this.size) throw new RangeError(`vectors of ${this.size} and ${w.size} do not fit`)
+    if (w.size !== this.size)
+      throw new RangeError(`vectors of ${this.size} and ${w.size} do not fit`)
     return (w as PlainVector).values
   }
 }
@@ -118,7 +124,12 @@ export function plainVectors(size: number): VectorSpace {
 }
 
 /** Does `Vector.sample` for values on the host. */
-export function sampleOf(values: Float32Array, start: number, stride: number, count: number): Float32Array {
+export function sampleOf(
+  values: Float32Array,
+  start: number,
+  stride: number,
+  count: number,
+): Float32Array {
   const sample = new Float32Array(count)
   for (let i = 0; i < count; i++) sample[i] = values[(start + i * stride) % values.length]
   return sample

@@ -46,9 +46,13 @@ export function compileForCpu(plan: NetworkPlan, heap: Heap): PlanInMemory {
       base: base?.copy,
       folded: plan.operations.some(({ op }) => op === 'fold') ? take(plan.model.size) : undefined,
     }
-    // A plan can run with fewer images than it has room for, and the labels of the others must be valid.
+    // A plan can run with fewer images than it has room for, and the labels of the others must be
+    // valid.
     heap.bytes(layout.labels, labelBytes).fill(0)
-    const steps = plan.operations.map((operation) => ({ operation, ...stepOf(operation, heap.kernels, layout) }))
+    const steps = plan.operations.map((operation) => ({
+      operation,
+      ...stepOf(operation, heap.kernels, layout),
+    }))
     const scratch = take(Math.max(0, ...steps.map((step) => step.scratch ?? 0)))
     return { plan, layout, steps, scratch, bytes, destroy }
   } catch (error) {

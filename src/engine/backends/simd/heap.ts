@@ -7,8 +7,8 @@ import type { BackendName } from '../types.ts'
 import { readKernels } from './kernels-file.ts'
 
 /**
- * The functions that the compiled kernels export (`assembly/index.ts`). Addresses are bytes in the linear memory, and sizes are numbers of floats.
- * Set-up generates the declarations.
+ * The functions that the compiled kernels export (`assembly/index.ts`). Addresses are bytes in the
+ * linear memory, and sizes are numbers of floats. Set-up generates the declarations.
  */
 export type Kernels = Omit<typeof import('./build/kernels.js'), 'memory'>
 
@@ -16,7 +16,10 @@ const MIB = 2 ** 20
 /** the largest block of AssemblyScript's allocator, without the words that it needs itself */
 const MAX_BLOCK_BYTES = 2 ** 30 - 2 ** 10
 
-/** An instance of the kernels' module with its linear memory, which holds everything that a backend computes. */
+/**
+ * An instance of the kernels' module with its linear memory, which holds everything that a backend
+ * computes.
+ */
 export class Heap {
   readonly kernels: Kernels
   private readonly memory: WebAssembly.Memory
@@ -56,9 +59,13 @@ export class Heap {
       return address >>> 0
     } catch (cause) {
       const [wanted, used] = [Math.ceil((floats * 4) / MIB), Math.ceil(this.size / MIB)]
-      throw new LabError('backend', `backend: simd wants ${wanted} MiB beside the ${used} MiB it has, which there is no room for`, {
-        cause,
-      })
+      throw new LabError(
+        'backend',
+        `backend: simd wants ${wanted} MiB beside the ${used} MiB it has, which there is no room for`,
+        {
+          cause,
+        },
+      )
     }
   }
 
@@ -93,7 +100,8 @@ type Rounding = keyof typeof files
 const compiled = new Map<Rounding, Promise<WebAssembly.Module>>()
 
 /** @throws LabError `backend` if the kernels cannot be loaded */
-export const openHeap = async (name: BackendName): Promise<Heap> => new Heap(await loadModule(name), name === 'int16')
+export const openHeap = async (name: BackendName): Promise<Heap> =>
+  new Heap(await loadModule(name), name === 'int16')
 
 /** Returns the compiled kernels, loaded once for this thread. */
 function loadModule(name: BackendName): Promise<WebAssembly.Module> {
@@ -112,7 +120,11 @@ function loadModule(name: BackendName): Promise<WebAssembly.Module> {
 async function fromPage(rounding: Rounding): Promise<WebAssembly.Module> {
   const url = (await import('./kernels-url.ts')).kernelUrls[rounding]
   const response = await fetch(url)
-  if (!response.ok) throw new LabError('backend', `backend: the kernels of simd could not be loaded (${response.status} for ${url})`)
+  if (!response.ok)
+    throw new LabError(
+      'backend',
+      `backend: the kernels of simd could not be loaded (${response.status} for ${url})`,
+    )
   // Compiling while the bytes arrive would require a MIME type that some web hosts do not know.
   return WebAssembly.compile(await response.arrayBuffer())
 }
@@ -120,7 +132,8 @@ async function fromPage(rounding: Rounding): Promise<WebAssembly.Module> {
 async function fromFile(rounding: Rounding): Promise<WebAssembly.Module> {
   // Some versions of Node only accept the fused kernels after this check, which sets a flag.
   if (rounding === 'fused') hasFusedMultiplyAdd()
-  // The command line sets this for its threads when V8 computes with 256 bits. Results are the same. Deno would ask for a permission.
+  // The command line sets this for its threads when V8 computes with 256 bits. Results are the
+  // same. Deno would ask for a permission.
   const isWide = !('Deno' in globalThis) && globalThis.process?.env.TABSWARM_WIDE_KERNELS === '1'
   return WebAssembly.compile(await readKernels(`${files[rounding]}${isWide ? '-wide' : ''}.wasm`))
 }

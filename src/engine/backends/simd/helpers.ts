@@ -1,6 +1,6 @@
 /*
- * Lets other threads compute parts of a batch for this one. The parts and the order in which they are added up are fixed, so the result is bitwise equal
- * with any number of helpers.
+ * Lets other threads compute parts of a batch for this one. The parts and the order in which they
+ * are added up are fixed, so the result is bitwise equal with any number of helpers.
  */
 
 import { type Remote, transfer, wrap } from 'comlink'
@@ -33,7 +33,9 @@ export interface PartResult {
   results: Float32Array<ArrayBuffer>
   /** null unless a gradient was asked for */
   gradient: Float32Array<ArrayBuffer> | null
-  /** what this part alone makes of the state; null without a gradient, and for models without state */
+  /**
+   * what this part alone makes of the state; null without a gradient, and for models without state
+   */
   state: Float32Array | null
 }
 
@@ -43,7 +45,10 @@ export interface HelperFunctions {
   computeLayer(job: LayerJob): Promise<LayerJob['values']>
 }
 
-/** Another thread, which computes parts of this one's batches. If it is gone or has failed, the answer is null, and the caller computes them itself. */
+/**
+ * Another thread, which computes parts of this one's batches. If it is gone or has failed, the
+ * answer is null, and the caller computes them itself.
+ */
 export class Helper implements LayerHelper {
   private readonly remote: Remote<HelperFunctions>
   private readonly waiting = new Set<(nothing: null) => void>()
@@ -54,7 +59,12 @@ export class Helper implements LayerHelper {
     this.remote = wrap(port)
   }
 
-  computeParts(purpose: HelpPurpose, model: Model, at: Pick<PartsJob, 'parameters' | 'state'>, parts: Batch[]) {
+  computeParts(
+    purpose: HelpPurpose,
+    model: Model,
+    at: Pick<PartsJob, 'parameters' | 'state'>,
+    parts: Batch[],
+  ) {
     const place = this.sent.indexOf(model)
     if (place < 0) this.sent.push(model)
     const job = { purpose, model: place < 0 ? model : place, ...at, parts }
@@ -83,8 +93,8 @@ export class Helper implements LayerHelper {
 }
 
 /**
- * Divides consecutive parts among this thread, which gets the first ones, and its helpers. @returns for each part the promise of a helper, or
- * null
+ * Divides consecutive parts among this thread, which gets the first ones, and its helpers.
+ * @returns for each part the promise of a helper, or null
  */
 export function shareOut(
   helpers: readonly Helper[],
@@ -100,8 +110,14 @@ export function shareOut(
     const [first, end] = [share, share + 1].map((s) => Math.floor((parts.length * s) / shares))
     // These must be copies, because sending a view would send its whole buffer.
     const own = parts.slice(first, end).map((part) => copyOf(partOf(model, batch, part)))
-    const partResults = helpers[share - 1].computeParts(purpose, model, { parameters: at.copy(), state }, own)
-    for (let i = first; i < end; i++) shared[i] = partResults.then((results) => results?.[i - first] ?? null)
+    const partResults = helpers[share - 1].computeParts(
+      purpose,
+      model,
+      { parameters: at.copy(), state },
+      own,
+    )
+    for (let i = first; i < end; i++)
+      shared[i] = partResults.then((results) => results?.[i - first] ?? null)
   }
   return shared
 }
@@ -113,7 +129,13 @@ export async function helperFunctions(backend: BackendName): Promise<HelperFunct
   const computers = new Map<Model, PartComputer>()
   const models: Model[] = []
 
-  async function computeParts({ purpose, model: asked, parameters, state, parts }: PartsJob): Promise<PartResult[]> {
+  async function computeParts({
+    purpose,
+    model: asked,
+    parameters,
+    state,
+    parts,
+  }: PartsJob): Promise<PartResult[]> {
     const model = models[typeof asked === 'number' ? asked : models.push(asked) - 1]
     const computer = computers.get(model) ?? new PartComputer(model, heap, plans)
     computers.set(model, computer)
@@ -132,7 +154,9 @@ export async function helperFunctions(backend: BackendName): Promise<HelperFunct
                 state: computer.state?.copy() ?? null,
               }
             : {
-                results: await (purpose === 'logits' ? computer.logits(at, part, 'evaluation') : computer.evaluate(at, part)),
+                results: await (purpose === 'logits'
+                  ? computer.logits(at, part, 'evaluation')
+                  : computer.evaluate(at, part)),
                 gradient: null,
                 state: null,
               },
@@ -140,7 +164,10 @@ export async function helperFunctions(backend: BackendName): Promise<HelperFunct
       }
       return transfer(
         partResults,
-        partResults.flatMap(({ results, gradient }) => [results.buffer, ...(gradient ? [gradient.buffer] : [])]),
+        partResults.flatMap(({ results, gradient }) => [
+          results.buffer,
+          ...(gradient ? [gradient.buffer] : []),
+        ]),
       )
     } finally {
       at.dispose()
@@ -171,6 +198,9 @@ function copyOf({ images, labels, targets, seeds, mode }: Batch): Batch {
     labels: labels.slice(),
     ...(targets && { targets: targets.slice() }),
     ...(seeds && { seeds: seeds.slice() }),
-    images: images instanceof Float32Array ? images.slice() : { ...images, bytes: images.bytes.slice(), crops: images.crops.slice() },
+    images:
+      images instanceof Float32Array
+        ? images.slice()
+        : { ...images, bytes: images.bytes.slice(), crops: images.crops.slice() },
   }
 }

@@ -14,7 +14,15 @@ export function orthogonalizeIn(
   for (const matrix of matrices.toSorted((a, b) => a.offset - b.offset)) {
     const { offset, rows, columns } = matrix
     const scratch = heap.allocate(heap.kernels.orthogonalScratch(rows, columns))
-    heap.kernels.orthogonalize(v.address + 4 * offset, rows, columns, factorOf(matrix), iterations, ...NEWTON_SCHULZ, scratch)
+    heap.kernels.orthogonalize(
+      v.address + 4 * offset,
+      rows,
+      columns,
+      factorOf(matrix),
+      iterations,
+      ...NEWTON_SCHULZ,
+      scratch,
+    )
     heap.release(scratch)
     heap.floats(v.address, v.size).fill(0, end, offset)
     end = offset + rows * columns
@@ -25,7 +33,9 @@ export function orthogonalizeIn(
 export const productsIn =
   (heap: Heap): Products =>
   (a, b, { n, m, length, isSymmetric }) => {
-    const ofA = heap.allocate(2 * (a.length + b.length + n * m + heap.kernels.productsScratch(length)))
+    const ofA = heap.allocate(
+      2 * (a.length + b.length + n * m + heap.kernels.productsScratch(length)),
+    )
     const ofB = ofA + 8 * a.length
     const result = ofB + 8 * b.length
     heap.doubles(ofA, a.length).set(a)
@@ -36,7 +46,10 @@ export const productsIn =
     return found
   }
 
-/** The iteration itself has more products than its form with the square matrix alone, but it does not amplify rounding errors as that does. */
+/**
+ * The iteration itself has more products than its form with the square matrix alone, but it does
+ * not amplify rounding errors as that does.
+ */
 export const int16NewtonSchulz =
   (heap: Heap): NewtonSchulz =>
   (values, { rows, columns }, { coefficients: [a, b, c], iterations, before, after }) => {
@@ -58,7 +71,19 @@ export const int16NewtonSchulz =
       int16Multiply(square, true, square, false, factor, n, n, n, 0, 0, scratch)
       scale(factor, c / a, n * n)
       addScaled(factor, b / a, square, n * n)
-      int16Multiply(byRows ? factor : x, false, byRows ? x : factor, false, next, rows, n, columns, x, columns, scratch)
+      int16Multiply(
+        byRows ? factor : x,
+        false,
+        byRows ? x : factor,
+        false,
+        next,
+        rows,
+        n,
+        columns,
+        x,
+        columns,
+        scratch,
+      )
       scale(next, i === iterations ? a * after : a, size)
       ;[x, next] = [next, x]
     }

@@ -26,9 +26,19 @@ export class PartComputer {
     this.state?.write(initialState(model))
   }
 
-  /** Writes the gradient to an address. Helpers share the work of its layers. @returns the plan's results */
-  async learn(at: SimdVector, part: Batch, gradient: number, helpers: readonly LayerHelper[] = []): Promise<Float32Array<ArrayBuffer>> {
-    const compiled = await this.plans.get(this.model, countOf(this.model, part), 'gradient', { mode: part.mode })
+  /**
+   * Writes the gradient to an address. Helpers share the work of its layers.
+   * @returns the plan's results
+   */
+  async learn(
+    at: SimdVector,
+    part: Batch,
+    gradient: number,
+    helpers: readonly LayerHelper[] = [],
+  ): Promise<Float32Array<ArrayBuffer>> {
+    const compiled = await this.plans.get(this.model, countOf(this.model, part), 'gradient', {
+      mode: part.mode,
+    })
     while (compiled.inUse) await compiled.inUse
     if (helpers.length > 0) {
       const before = this.state?.copy()
@@ -68,8 +78,16 @@ export class PartComputer {
     this.plans.leave(this.model)
   }
 
-  /** Writes a batch into the plan's memory. @returns the steps that compute with it, and their places */
-  private load({ layout, plan, scratch, steps }: PlanInMemory, at: SimdVector, batch: Batch, gradient: number) {
+  /**
+   * Writes a batch into the plan's memory.
+   * @returns the steps that compute with it, and their places
+   */
+  private load(
+    { layout, plan, scratch, steps }: PlanInMemory,
+    at: SimdVector,
+    batch: Batch,
+    gradient: number,
+  ) {
     const { heap } = this
     const { images, labels, targets } = batch
     if (targets) heap.floats(layout.labels, targets.length).set(targets)
@@ -80,11 +98,14 @@ export class PartComputer {
     if (asTheyAre) {
       const input = heap.floats(layout.of(plan.images), plan.images.size)
       input.set(images)
-      // A plan can run with fewer images than it has room for. What other regions leave in the same memory may be no tokens.
+      // A plan can run with fewer images than it has room for. What other regions leave in the same
+      // memory may be no tokens.
       input.fill(0, images.length)
     } else {
       heap.bytes(layout.pixels, images.bytes.length).set(images.bytes)
-      heap.bytes(layout.crops, images.crops.length).set(new Uint8Array(images.crops.buffer, images.crops.byteOffset, images.crops.length))
+      heap
+        .bytes(layout.crops, images.crops.length)
+        .set(new Uint8Array(images.crops.buffer, images.crops.byteOffset, images.crops.length))
       heap.floats(layout.table, images.table.length).set(images.table)
     }
     const places = { parameters: at.address, gradient, state: this.state?.address ?? 0, scratch }

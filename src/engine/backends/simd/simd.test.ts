@@ -56,16 +56,40 @@ it('says what it wants when there is no room for it', async () => {
 })
 
 it('times every operation of a training step, and knows what its products compute', async () => {
-  const choice = { name: 'simd', reason: 'a test', adapter: null, hardware: false, selfTest: null } as const
-  const { peakGflops, stepMs, stepGflops, kernels } = await profileStep(choice, buildModel('cnn', shapes10.manifest), batchOf(2), 0.001)
-  expect(Math.min(peakGflops, stepMs, stepGflops, ...kernels.map(({ msPerStep }) => msPerStep))).toBeGreaterThan(0)
-  const found = kernels.find(({ kernel, size }) => kernel === 'conv input gradient' && size === '3x3, 16x16, 32 to 64')
-  expect((found?.gflops ?? 0) * (found?.msPerStep ?? 0) * 1e6).toBeCloseTo(2 * 2 * 256 * 9 * 32 * 64, 0)
+  const choice = {
+    name: 'simd',
+    reason: 'a test',
+    adapter: null,
+    hardware: false,
+    selfTest: null,
+  } as const
+  const { peakGflops, stepMs, stepGflops, kernels } = await profileStep(
+    choice,
+    buildModel('cnn', shapes10.manifest),
+    batchOf(2),
+    0.001,
+  )
+  expect(
+    Math.min(peakGflops, stepMs, stepGflops, ...kernels.map(({ msPerStep }) => msPerStep)),
+  ).toBeGreaterThan(0)
+  const found = kernels.find(
+    ({ kernel, size }) => kernel === 'conv input gradient' && size === '3x3, 16x16, 32 to 64',
+  )
+  expect((found?.gflops ?? 0) * (found?.msPerStep ?? 0) * 1e6).toBeCloseTo(
+    2 * 2 * 256 * 9 * 32 * 64,
+    0,
+  )
 })
 
 /** A runner with a batch, and helpers in this thread for it. */
 async function withHelpers(name: ModelName, count: number, helpers: number) {
-  const backend = await openSimd({ name: 'simd', reason: 'a test', adapter: null, hardware: false, selfTest: null })
+  const backend = await openSimd({
+    name: 'simd',
+    reason: 'a test',
+    adapter: null,
+    hardware: false,
+    selfTest: null,
+  })
   const model = buildModel(name, shapes10.manifest)
   const batch = await storedBatchOf(count, model)
   const ports = []
@@ -86,7 +110,11 @@ async function withHelpers(name: ModelName, count: number, helpers: number) {
       gradient: sha256(new Uint8Array((await g.read()).buffer)),
       state: await runner.state?.read(),
     }
-    return { ...learned, evaluation: await runner.evaluate(x, batch), logits: await runner.logits(x, batch, 'evaluation') }
+    return {
+      ...learned,
+      evaluation: await runner.evaluate(x, batch),
+      logits: await runner.logits(x, batch, 'evaluation'),
+    }
   }
   return { backend, ports, compute }
 }
@@ -99,17 +127,23 @@ it.each([
   ['resnet20-bn', 17, 2, 'layer'],
   // One part with too many images to share its layers: only the tests are shared.
   ['fast-bn', 131, 1, 'parts'],
-] as const)('%s with %i images learns to the bit as alone when %i threads help', async (name, count, helpers, shared) => {
-  const { backend, ports, compute } = await withHelpers(name, count, helpers)
-  const alone = await compute()
-  const spies = ports.map((port) => vi.spyOn(port, 'postMessage'))
-  backend.shareBatches?.(ports)
-  expect(await compute()).toEqual(alone)
-  for (const spy of spies) expect(spy.mock.calls[0][0].path).toEqual([shared === 'layer' ? 'computeLayer' : 'computeParts'])
-  const purposes = spies[0].mock.calls.map(([{ argumentList }]) => argumentList[0].value.purpose)
-  expect(purposes).toContain('evaluation')
-  expect(purposes.includes('logits')).toBe(count > 32)
-})
+] as const)(
+  '%s with %i images learns to the bit as alone when %i threads help',
+  async (name, count, helpers, shared) => {
+    const { backend, ports, compute } = await withHelpers(name, count, helpers)
+    const alone = await compute()
+    const spies = ports.map((port) => vi.spyOn(port, 'postMessage'))
+    backend.shareBatches?.(ports)
+    expect(await compute()).toEqual(alone)
+    for (const spy of spies)
+      expect(spy.mock.calls[0][0].path).toEqual([
+        shared === 'layer' ? 'computeLayer' : 'computeParts',
+      ])
+    const purposes = spies[0].mock.calls.map(([{ argumentList }]) => argumentList[0].value.purpose)
+    expect(purposes).toContain('evaluation')
+    expect(purposes.includes('logits')).toBe(count > 32)
+  },
+)
 
 it('keeps apart two workers whose layers are shared at the same time', async () => {
   const { backend, ports, compute } = await withHelpers('fast-bn', 16, 1)
@@ -118,15 +152,18 @@ it('keeps apart two workers whose layers are shared at the same time', async () 
   expect(await Promise.all([compute(1), compute(2)])).toEqual(alone)
 })
 
-it.each(['conv', 'conv-filter-gradient'])('learns as alone when a helper ends in the middle of a %s', async (op) => {
-  const { backend, ports, compute } = await withHelpers('fast-bn', 16, 1)
-  const alone = await compute()
-  const post = ports[0].postMessage.bind(ports[0])
-  const lost = vi.fn(() => queueMicrotask(() => backend.shareBatches?.([])))
-  vi.spyOn(ports[0], 'postMessage').mockImplementation((request) =>
-    request.argumentList[0].value.operation?.op === op ? lost() : post(request),
-  )
-  backend.shareBatches?.(ports)
-  expect(await compute()).toEqual(alone)
-  expect(lost).toHaveBeenCalled()
-})
+it.each(['conv', 'conv-filter-gradient'])(
+  'learns as alone when a helper ends in the middle of a %s',
+  async (op) => {
+    const { backend, ports, compute } = await withHelpers('fast-bn', 16, 1)
+    const alone = await compute()
+    const post = ports[0].postMessage.bind(ports[0])
+    const lost = vi.fn(() => queueMicrotask(() => backend.shareBatches?.([])))
+    vi.spyOn(ports[0], 'postMessage').mockImplementation((request) =>
+      request.argumentList[0].value.operation?.op === op ? lost() : post(request),
+    )
+    backend.shareBatches?.(ports)
+    expect(await compute()).toEqual(alone)
+    expect(lost).toHaveBeenCalled()
+  },
+)

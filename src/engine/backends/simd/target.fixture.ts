@@ -10,17 +10,24 @@ export function targetOf(name: 'simd' | 'fma'): Target {
       const { heap } = await parts
       const compiled = compileForCpu(plan, heap)
       const { layout, scratch, steps } = compiled
-      const vectors = [parameters, gradient, state].map((values) => ({ values, address: heap.allocate(values.length) }))
+      const vectors = [parameters, gradient, state].map((values) => ({
+        values,
+        address: heap.allocate(values.length),
+      }))
       const [atParameters, atGradient, atState] = vectors.map(({ address }) => address)
       for (let time = 0; time < 2; time++) {
         for (const { values, address } of vectors) heap.floats(address, values.length).set(values)
-        for (const [region, values] of regions) heap.floats(layout.of(region), values.length).set(values)
+        for (const [region, values] of regions)
+          heap.floats(layout.of(region), values.length).set(values)
         heap.bytes(layout.labels, labels.length).set(labels)
-        for (const step of steps) step.run({ parameters: atParameters, gradient: atGradient, state: atState, scratch })
+        for (const step of steps)
+          step.run({ parameters: atParameters, gradient: atGradient, state: atState, scratch })
       }
       const read = (address: number, size: number) => heap.floats(address, size).slice()
       const found: Contents = {
-        regions: new Map([...regions].map(([region, values]) => [region, read(layout.of(region), values.length)])),
+        regions: new Map(
+          [...regions].map(([region, values]) => [region, read(layout.of(region), values.length)]),
+        ),
         parameters,
         gradient: read(atGradient, gradient.length),
         state: read(atState, state.length),

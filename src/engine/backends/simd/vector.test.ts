@@ -15,40 +15,68 @@ const heap = await openHeap('simd')
 const random = randomStream(0, 'self-test')
 const noise = (length: number) => Float32Array.from({ length }, () => random.uniform() - 0.5)
 
-function vectorOf(values: ArrayLike<number>, space: VectorSpace = simdVectors(values.length, heap)) {
+function vectorOf(
+  values: ArrayLike<number>,
+  space: VectorSpace = simdVectors(values.length, heap),
+) {
   const vector = space.zeros()
   vector.write(Float32Array.from(values))
   return vector
 }
 
-it.each([16, 8, 4, 2, 1] as const)('the kernels for %i bits write, read and mix bitwise as plain code does', async (bits) => {
-  const expectSame = async (values: ArrayLike<number>) => {
-    const size = values.length
-    const [fast, plain] = [vectorOf(values), vectorOf(values, plainVectors(size))]
-    const [found, expected] = (await Promise.all([fast, plain].map((v) => quantizer(bits).compress(v, 0)))) as Coded[]
-    expect(found.codes).toEqual(expected.codes)
-    const other = codedMessage(size, bits, ((await quantizer(bits).compress(vectorOf(noise(size)), 0)) as Coded).codes)
-    const terms = [
-      { weight: 1 / 3, message: found },
-      { weight: 2 / 3, message: other },
-    ]
-    const mixed = found.values.map((value, k) => Math.fround((1 / 3) * value) + (2 / 3) * other.values[k])
-    fast.addMessage(-0.7, found).addMessage(0.3, { kind: 'dense', size, values: new Float32Array(), terms })
-    plain.addMessage(-0.7, found).addMessage(0.3, { kind: 'dense', size, values: mixed })
-    expect(await fast.read()).toEqual(await plain.read())
-    if (bits <= 4)
-      expect(Math.abs(Math.sqrt(squaredNormOfCodes(found)) - lengthOf(expected.values))).toBeLessThan(
-        1e-6 * lengthOf(expected.values) + 1e-40,
+it.each([16, 8, 4, 2, 1] as const)(
+  'the kernels for %i bits write, read and mix bitwise as plain code does',
+  async (bits) => {
+    const expectSame = async (values: ArrayLike<number>) => {
+      const size = values.length
+      const [fast, plain] = [vectorOf(values), vectorOf(values, plainVectors(size))]
+      const [found, expected] = (await Promise.all(
+        [fast, plain].map((v) => quantizer(bits).compress(v, 0)),
+      )) as Coded[]
+      expect(found.codes).toEqual(expected.codes)
+      const other = codedMessage(
+        size,
+        bits,
+        ((await quantizer(bits).compress(vectorOf(noise(size)), 0)) as Coded).codes,
       )
-  }
-  for (const value of [fc.integer({ min: -254, max: 254 }), fc.constantFrom(0, 1, -14), fc.float({ noNaN: true, noDefaultInfinity: true })])
-    await fc.assert(fc.asyncProperty(fc.array(value, { minLength: 1, maxLength: 300, size: 'max' }), expectSame), { numRuns: 60 })
-  for (const values of [noise(20_001), [0, 0, 0]]) await expectSame(values)
-  for (const bad of [Number.NaN, Number.POSITIVE_INFINITY]) {
-    const message = (await quantizer(bits).compress(vectorOf([1, bad]), 0)) as Coded
-    expect(Number.isFinite(bits <= 4 ? squaredNormOfCodes(message) : lengthOf(message.values))).toBe(false)
-  }
-})
+      const terms = [
+        { weight: 1 / 3, message: found },
+        { weight: 2 / 3, message: other },
+      ]
+      const mixed = found.values.map(
+        (value, k) => Math.fround((1 / 3) * value) + (2 / 3) * other.values[k],
+      )
+      fast
+        .addMessage(-0.7, found)
+        .addMessage(0.3, { kind: 'dense', size, values: new Float32Array(), terms })
+      plain.addMessage(-0.7, found).addMessage(0.3, { kind: 'dense', size, values: mixed })
+      expect(await fast.read()).toEqual(await plain.read())
+      if (bits <= 4)
+        expect(
+          Math.abs(Math.sqrt(squaredNormOfCodes(found)) - lengthOf(expected.values)),
+        ).toBeLessThan(1e-6 * lengthOf(expected.values) + 1e-40)
+    }
+    for (const value of [
+      fc.integer({ min: -254, max: 254 }),
+      fc.constantFrom(0, 1, -14),
+      fc.float({ noNaN: true, noDefaultInfinity: true }),
+    ])
+      await fc.assert(
+        fc.asyncProperty(
+          fc.array(value, { minLength: 1, maxLength: 300, size: 'max' }),
+          expectSame,
+        ),
+        { numRuns: 60 },
+      )
+    for (const values of [noise(20_001), [0, 0, 0]]) await expectSame(values)
+    for (const bad of [Number.NaN, Number.POSITIVE_INFINITY]) {
+      const message = (await quantizer(bits).compress(vectorOf([1, bad]), 0)) as Coded
+      expect(
+        Number.isFinite(bits <= 4 ? squaredNormOfCodes(message) : lengthOf(message.values)),
+      ).toBe(false)
+    }
+  },
+)
 
 it.each([
   [576, 64],
@@ -58,22 +86,27 @@ it.each([
   [4, 384],
   [37, 21],
   [1, 5],
-])('orthogonalizes %i x %i as float64 does, whatever its rank and scale', { tags: 'long' }, async (rows, columns) => {
-  const [left, right, full] = [noise(rows), noise(columns), noise(rows * columns)]
-  const nearRankOne = (share: number) => full.map((value, k) => left[Math.floor(k / columns)] * right[k % columns] + share * value)
-  // as the gradient of a convolution whose outer taps see only padding
-  const middleRows = full.map((value, k) => (Math.abs(k / full.length - 0.5) < 0.15 ? value : 0))
-  for (const values of [
-    full,
-    middleRows,
-    full.map((value) => 1e-30 * value),
-    full.map(() => 0),
-    ...[0.1, 0.01, 0.001, 0].map(nearRankOne),
-  ]) {
-    const [v, matrix] = [vectorOf([7, ...values, 7]), { offset: 1, rows, columns }]
-    simdVectors(v.size, heap).orthogonalize?.(v, [matrix], () => 2, 5)
-    const expected = Float32Array.from([0, ...values, 0])
-    orthogonalize(expected, matrix, 2)
-    expect(relativeError(await v.read(), expected)).toBeLessThan(0.005)
-  }
-})
+])(
+  'orthogonalizes %i x %i as float64 does, whatever its rank and scale',
+  { tags: 'long' },
+  async (rows, columns) => {
+    const [left, right, full] = [noise(rows), noise(columns), noise(rows * columns)]
+    const nearRankOne = (share: number) =>
+      full.map((value, k) => left[Math.floor(k / columns)] * right[k % columns] + share * value)
+    // as the gradient of a convolution whose outer taps see only padding
+    const middleRows = full.map((value, k) => (Math.abs(k / full.length - 0.5) < 0.15 ? value : 0))
+    for (const values of [
+      full,
+      middleRows,
+      full.map((value) => 1e-30 * value),
+      full.map(() => 0),
+      ...[0.1, 0.01, 0.001, 0].map(nearRankOne),
+    ]) {
+      const [v, matrix] = [vectorOf([7, ...values, 7]), { offset: 1, rows, columns }]
+      simdVectors(v.size, heap).orthogonalize?.(v, [matrix], () => 2, 5)
+      const expected = Float32Array.from([0, ...values, 0])
+      orthogonalize(expected, matrix, 2)
+      expect(relativeError(await v.read(), expected)).toBeLessThan(0.005)
+    }
+  },
+)

@@ -42,7 +42,14 @@ export class SimdVector implements Vector {
   }
 
   addRatio(a: number, u: Vector, w: Vector, epsilon: number): this {
-    this.heap.kernels.addRatio(this.address, a, this.other(u).address, this.other(w).address, epsilon, this.size)
+    this.heap.kernels.addRatio(
+      this.address,
+      a,
+      this.other(u).address,
+      this.other(w).address,
+      epsilon,
+      this.size,
+    )
     return this
   }
 
@@ -100,7 +107,10 @@ export class SimdVector implements Vector {
     const { heap, address, size } = this
     const buffer = heap.allocate(2 * most)
     const count = heap.kernels.reaching(address, size, threshold, most, buffer, buffer + 4 * most)
-    const entries = { indices: heap.integers(buffer, count).slice(), values: heap.floats(buffer + 4 * most, count).slice() }
+    const entries = {
+      indices: heap.integers(buffer, count).slice(),
+      values: heap.floats(buffer + 4 * most, count).slice(),
+    }
     heap.release(buffer)
     return count > most ? null : entries
   }
@@ -115,7 +125,8 @@ export class SimdVector implements Vector {
   }
 
   write(values: Float32Array): void {
-    if (values.length !== this.size) throw new RangeError(`a vector of ${this.size} cannot take ${values.length} values`)
+    if (values.length !== this.size)
+      throw new RangeError(`a vector of ${this.size} cannot take ${values.length} values`)
     this.values().set(values)
   }
 
@@ -157,12 +168,14 @@ export class SimdVector implements Vector {
   }
 
   private valuesFor(m: Message): Float32Array {
-    if (m.size !== this.size) throw new RangeError(`a vector of ${this.size} and a message of ${m.size} do not fit`)
+    if (m.size !== this.size)
+      throw new RangeError(`a vector of ${this.size} and a message of ${m.size} do not fit`)
     return this.values()
   }
 
   private other(w: Vector): SimdVector {
-    if (w.size !== this.size) throw new RangeError(`vectors of ${this.size} and ${w.size} do not fit`)
+    if (w.size !== this.size)
+      throw new RangeError(`vectors of ${this.size} and ${w.size} do not fit`)
     return w as SimdVector
   }
 }

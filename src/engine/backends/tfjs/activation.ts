@@ -4,14 +4,23 @@ import { type Activation, activate, arithmeticOf } from '../../models/activation
 const { add, sub, mul, div, minimum: min, maximum: max } = tf
 const above = (a: tf.Tensor | number, b: tf.Tensor | number) => tf.cast(tf.greater(a, b), 'float32')
 const overRoot = (a: tf.Tensor | number, b: tf.Tensor | number) => div(a, tf.sqrt(b))
-const arithmetic = arithmeticOf<tf.Tensor>((name, a, b) => ({ add, sub, mul, div, min, max, above, overRoot })[name](a, b), tf.exp)
+const arithmetic = arithmeticOf<tf.Tensor>(
+  (name, a, b) => ({ add, sub, mul, div, min, max, above, overRoot })[name](a, b),
+  tf.exp,
+)
 
-/** Computes a row of the table of activations. Its derivative comes from there too, because tfjs has others at the kinks. */
+/**
+ * Computes a row of the table of activations. Its derivative comes from there too, because tfjs has
+ * others at the kinks.
+ */
 export function activation(x: tf.Tensor, row: Activation): tf.Tensor {
   const run = tf.customGrad((...args) => {
     const [x, save] = args as unknown as [tf.Tensor, tf.GradSaveFunc]
     save([x])
-    return { value: activate(arithmetic, row, x), gradFunc: (dy: tf.Tensor, [x]: tf.Tensor[]) => activate(arithmetic, row, x, dy) }
+    return {
+      value: activate(arithmetic, row, x),
+      gradFunc: (dy: tf.Tensor, [x]: tf.Tensor[]) => activate(arithmetic, row, x, dy),
+    }
   })
   return run(x)
 }

@@ -40,7 +40,10 @@ export async function openTfjs(choice: BackendChoice): Promise<Backend> {
   }
 }
 
-/** Stops tfjs from computing small tensors on the CPU. Otherwise a test of WebGPU with small vectors would test nothing. */
+/**
+ * Stops tfjs from computing small tensors on the CPU. Otherwise a test of WebGPU with small vectors
+ * would test nothing.
+ */
 function keepOnDevice(name: 'webgpu' | 'webgl'): void {
   tf.env().set(`${name.toUpperCase()}_CPU_FORWARD`, false)
 }

@@ -6,8 +6,9 @@ import { spatialMean } from './layer-parts.ts'
 type BatchNorm = Extract<Layer, { op: 'batch-norm' }>
 
 /**
- * Batch normalization of [N, H, W, C]: y = scale (x - mean) / sqrt(var + epsilon) + bias for each channel. Training uses mean and variance of
- * the batch, and moves the running statistics towards them. Evaluation uses the running statistics.
+ * Batch normalization of [N, H, W, C]: y = scale (x - mean) / sqrt(var + epsilon) + bias for each
+ * channel. Training uses mean and variance of the batch, and moves the running statistics towards
+ * them. Evaluation uses the running statistics.
  */
 export function batchNorm(x: tf.Tensor4D, layer: BatchNorm, context: LayerContext): tf.Tensor4D {
   const scale = context.parameter(layer.scale) as tf.Tensor1D
@@ -17,7 +18,10 @@ export function batchNorm(x: tf.Tensor4D, layer: BatchNorm, context: LayerContex
     return tf.add(tf.mul(tf.sub(x, context.state(layer.mean)), tf.mul(scale, invStd)), bias)
   }
   const move = (slot: StateSlot, values: tf.Tensor) =>
-    context.replaceState(slot, tf.add(tf.mul(context.state(slot), 1 - layer.follow), tf.mul(values, layer.follow)))
+    context.replaceState(
+      slot,
+      tf.add(tf.mul(context.state(slot), 1 - layer.follow), tf.mul(values, layer.follow)),
+    )
   return normalizeBatch(x, scale, bias, layer.epsilon, (mean, variance) => {
     const count = x.shape[0] * x.shape[1] * x.shape[2]
     move(layer.mean, mean)
@@ -25,7 +29,10 @@ export function batchNorm(x: tf.Tensor4D, layer: BatchNorm, context: LayerContex
   })
 }
 
-/** Normalizes a batch, with its own gradient. `tell` gets the batch's mean and variance (over the count), both [C]. */
+/**
+ * Normalizes a batch, with its own gradient. `tell` gets the batch's mean and variance (over the
+ * count), both [C].
+ */
 export function normalizeBatch(
   x: tf.Tensor4D,
   scale: tf.Tensor1D,
@@ -34,7 +41,12 @@ export function normalizeBatch(
   tell: (mean: tf.Tensor1D, variance: tf.Tensor1D) => void,
 ): tf.Tensor4D {
   const run = tf.customGrad((...args) => {
-    const [x, scale, bias, save] = args as unknown as [tf.Tensor4D, tf.Tensor1D, tf.Tensor1D, tf.GradSaveFunc]
+    const [x, scale, bias, save] = args as unknown as [
+      tf.Tensor4D,
+      tf.Tensor1D,
+      tf.Tensor1D,
+      tf.GradSaveFunc,
+    ]
     const mean = channelMean(x)
     const centered = tf.sub<tf.Tensor4D>(x, mean)
     const variance = channelMean(tf.square(centered))
@@ -46,7 +58,10 @@ export function normalizeBatch(
       const [normalized, invStd, scale] = saved as [tf.Tensor4D, tf.Tensor1D, tf.Tensor1D]
       const meanDy = channelMean(dy as tf.Tensor4D)
       const meanProduct = channelMean(tf.mul(dy, normalized))
-      const dx = tf.mul(tf.sub(tf.sub(dy, meanDy), tf.mul(normalized, meanProduct)), tf.mul(scale, invStd))
+      const dx = tf.mul(
+        tf.sub(tf.sub(dy, meanDy), tf.mul(normalized, meanProduct)),
+        tf.mul(scale, invStd),
+      )
       const count = normalized.size / normalized.shape[3]
       return [dx, tf.mul(meanProduct, count), tf.mul(meanDy, count)]
     }

@@ -3,8 +3,8 @@ import { asRows, columnSum } from './layer-parts.ts'
 
 /** Computes x W + b over the last axis. */
 export function dense(x: tf.Tensor, weight: tf.Tensor2D, bias: tf.Tensor1D | null): tf.Tensor {
-  // With one row per image, the gradient of tfjs is fast enough. The other way would add up in another order, and give earlier runs other
-  // bits.
+  // With one row per image, the gradient of tfjs is fast enough. The other way would add up in
+  // another order, and give earlier runs other bits.
   if (x.rank === 2) {
     const y = tf.matMul(x as tf.Tensor2D, weight)
     return bias ? tf.add(y, bias) : y
@@ -15,8 +15,8 @@ export function dense(x: tf.Tensor, weight: tf.Tensor2D, bias: tf.Tensor1D | nul
 }
 
 /**
- * Computes x W with its own gradient, which transposes factors before the product. tfjs-wasm multiplies transposed factors in a plain loop,
- * which is about ten times slower.
+ * Computes x W with its own gradient, which transposes factors before the product. tfjs-wasm
+ * multiplies transposed factors in a plain loop, which is about ten times slower.
  */
 function product(x: tf.Tensor2D, weight: tf.Tensor2D): tf.Tensor2D {
   const run = tf.customGrad((...args) => {
@@ -24,7 +24,10 @@ function product(x: tf.Tensor2D, weight: tf.Tensor2D): tf.Tensor2D {
     save([x, weight])
     const gradFunc = (dy: tf.Tensor, saved: tf.Tensor[]) => {
       const [x, weight] = saved as [tf.Tensor2D, tf.Tensor2D]
-      return [tf.matMul(dy as tf.Tensor2D, tf.transpose(weight)), tf.matMul(tf.transpose(x), dy as tf.Tensor2D)]
+      return [
+        tf.matMul(dy as tf.Tensor2D, tf.transpose(weight)),
+        tf.matMul(tf.transpose(x), dy as tf.Tensor2D),
+      ]
     }
     return { value: tf.matMul(x, weight), gradFunc }
   })
@@ -34,7 +37,10 @@ function product(x: tf.Tensor2D, weight: tf.Tensor2D): tf.Tensor2D {
 function addBias(rows: tf.Tensor2D, bias: tf.Tensor1D): tf.Tensor2D {
   const run = tf.customGrad((...args) => {
     const [rows, bias] = args as [tf.Tensor2D, tf.Tensor1D]
-    return { value: tf.add<tf.Tensor2D>(rows, bias), gradFunc: (dy: tf.Tensor) => [dy, columnSum(dy)] }
+    return {
+      value: tf.add<tf.Tensor2D>(rows, bias),
+      gradFunc: (dy: tf.Tensor) => [dy, columnSum(dy)],
+    }
   })
   return run(rows, bias) as tf.Tensor2D
 }

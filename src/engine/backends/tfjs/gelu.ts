@@ -1,8 +1,8 @@
 import * as tf from '@tensorflow/tfjs'
 
 /**
- * Computes x Phi(x), where Phi is the normal distribution function 1/2 (1 + erf(x / sqrt 2)). The usual approximation with tanh would be off by
- * about 5e-4.
+ * Computes x Phi(x), where Phi is the normal distribution function 1/2 (1 + erf(x / sqrt 2)). The
+ * usual approximation with tanh would be off by about 5e-4.
  */
 export function gelu(x: tf.Tensor): tf.Tensor {
   const run = tf.customGrad((...args) => {

@@ -2,14 +2,26 @@ import * as tf from '@tensorflow/tfjs'
 import { spatialMean } from './layer-parts.ts'
 
 /**
- * Group normalization of [N, H, W, C] with its own gradient: y = scale (x - mean_g) / sqrt(var_g + epsilon) + bias, with mean and variance for
- * each image and group of neighboring channels.
+ * Group normalization of [N, H, W, C] with its own gradient: y = scale (x - mean_g) / sqrt(var_g +
+ * epsilon) + bias, with mean and variance for each image and group of neighboring channels.
  *
- * Means over positions use average pooling, and everything else is broadcast from [N, 1, 1, C], because both are fast on wasm.
+ * Means over positions use average pooling, and everything else is broadcast from [N, 1, 1, C],
+ * because both are fast on wasm.
  */
-export function groupNorm(x: tf.Tensor4D, scale: tf.Tensor1D, bias: tf.Tensor1D, groups: number, epsilon: number): tf.Tensor4D {
+export function groupNorm(
+  x: tf.Tensor4D,
+  scale: tf.Tensor1D,
+  bias: tf.Tensor1D,
+  groups: number,
+  epsilon: number,
+): tf.Tensor4D {
   const run = tf.customGrad((...args) => {
-    const [x, scale, bias, save] = args as unknown as [tf.Tensor4D, tf.Tensor1D, tf.Tensor1D, tf.GradSaveFunc]
+    const [x, scale, bias, save] = args as unknown as [
+      tf.Tensor4D,
+      tf.Tensor1D,
+      tf.Tensor1D,
+      tf.GradSaveFunc,
+    ]
     const centered = tf.sub<tf.Tensor4D>(x, groupMean(x, groups))
     const invStd = tf.rsqrt(tf.add(groupMean(tf.square(centered) as tf.Tensor4D, groups), epsilon))
     const normalized = tf.mul(centered, invStd)
@@ -21,10 +33,14 @@ export function groupNorm(x: tf.Tensor4D, scale: tf.Tensor1D, bias: tf.Tensor1D,
       const meanDy = spatialMean(dy as tf.Tensor4D)
       const meanProduct = spatialMean(product)
       const positions = height * width
-      // The gradient of `normalized` is scale dy, so both group means weight channels by their scale.
+      // The gradient of `normalized` is scale dy, so both group means weight channels by their
+      // scale.
       const a = shareInGroup(tf.mul(meanDy, scale), groups)
       const b = shareInGroup(tf.mul(meanProduct, scale), groups)
-      const dx = tf.sub(tf.mul(dy, tf.mul(scale, invStd)), tf.mul(invStd, tf.add(a, tf.mul(normalized, b))))
+      const dx = tf.sub(
+        tf.mul(dy, tf.mul(scale, invStd)),
+        tf.mul(invStd, tf.add(a, tf.mul(normalized, b))),
+      )
       const dScale = tf.mul(tf.sum(meanProduct.reshape([count, -1]), 0), positions)
       const dBias = tf.mul(tf.sum(meanDy.reshape([count, -1]), 0), positions)
       return [dx, dScale, dBias]
@@ -34,14 +50,26 @@ export function groupNorm(x: tf.Tensor4D, scale: tf.Tensor1D, bias: tf.Tensor1D,
   return run(x, scale, bias) as tf.Tensor4D
 }
 
-/** EvoNorm-S0 of [N, H, W, C], as in models/types.ts. tfjs finds its gradient, so it checks the formula that the other engines use. */
-export function evoNorm(x: tf.Tensor4D, scale: tf.Tensor1D, bias: tf.Tensor1D, groups: number, epsilon: number): tf.Tensor4D {
+/**
+ * EvoNorm-S0 of [N, H, W, C], as in models/types.ts. tfjs finds its gradient, so it checks the
+ * formula that the other engines use.
+ */
+export function evoNorm(
+  x: tf.Tensor4D,
+  scale: tf.Tensor1D,
+  bias: tf.Tensor1D,
+  groups: number,
+  epsilon: number,
+): tf.Tensor4D {
   const [count, height, width, channels] = x.shape
   const grouped = x.reshape([count, height * width, groups, channels / groups])
   const meanOf = (values: tf.Tensor) => tf.mean(tf.mean(values, 3, true), 1, true)
   const variance = meanOf(tf.square(tf.sub(grouped, meanOf(grouped))))
   const hardswish = tf.mul(grouped, tf.clipByValue(tf.add(tf.div(grouped, 6), 0.5), 0, 1))
-  return tf.add(tf.mul(tf.mul(hardswish, tf.rsqrt(tf.add(variance, epsilon))).reshape(x.shape), scale), bias)
+  return tf.add(
+    tf.mul(tf.mul(hardswish, tf.rsqrt(tf.add(variance, epsilon))).reshape(x.shape), scale),
+    bias,
+  )
 }
 
 /** Replaces every channel by the mean of its group: [N, 1, 1, C] -> [N, 1, 1, C]. */
@@ -51,7 +79,9 @@ function shareInGroup(x: tf.Tensor, groups: number): tf.Tensor4D {
   return tf.tile(mean, [1, 1, channels / groups]).reshape([count, 1, 1, channels])
 }
 
-/** Replaces every channel by the mean of its group over all positions: [N, H, W, C] -> [N, 1, 1, C]. */
+/**
+ * Replaces every channel by the mean of its group over all positions: [N, H, W, C] -> [N, 1, 1, C].
+ */
 function groupMean(x: tf.Tensor4D, groups: number): tf.Tensor4D {
   return shareInGroup(spatialMean(x), groups)
 }

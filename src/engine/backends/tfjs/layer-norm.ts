@@ -1,10 +1,23 @@
 import * as tf from '@tensorflow/tfjs'
 import { columnSum } from './layer-parts.ts'
 
-/** Normalizes over the last axis, with its own gradient: y = scale (x - mean) / sqrt(var + epsilon) + bias, with the variance over the count. */
-export function layerNorm(x: tf.Tensor, scale: tf.Tensor1D, bias: tf.Tensor1D, epsilon: number): tf.Tensor {
+/**
+ * Normalizes over the last axis, with its own gradient: y = scale (x - mean) / sqrt(var + epsilon)
+ * + bias, with the variance over the count.
+ */
+export function layerNorm(
+  x: tf.Tensor,
+  scale: tf.Tensor1D,
+  bias: tf.Tensor1D,
+  epsilon: number,
+): tf.Tensor {
   const run = tf.customGrad((...args) => {
-    const [x, scale, bias, save] = args as unknown as [tf.Tensor, tf.Tensor1D, tf.Tensor1D, tf.GradSaveFunc]
+    const [x, scale, bias, save] = args as unknown as [
+      tf.Tensor,
+      tf.Tensor1D,
+      tf.Tensor1D,
+      tf.GradSaveFunc,
+    ]
     const centered = tf.sub(x, tf.mean(x, -1, true))
     const invStd = tf.rsqrt(tf.add(tf.mean(tf.square(centered), -1, true), epsilon))
     const normalized = tf.mul(centered, invStd)

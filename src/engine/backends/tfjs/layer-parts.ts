@@ -16,8 +16,8 @@ export interface LayerContext {
 }
 
 /**
- * Sums over all axes except the last: [..., C] -> [C]. It multiplies with ones, because on wasm tfjs would transpose the whole tensor before
- * such a sum.
+ * Sums over all axes except the last: [..., C] -> [C]. It multiplies with ones, because on wasm
+ * tfjs would transpose the whole tensor before such a sum.
  */
 export function columnSum(x: tf.Tensor): tf.Tensor1D {
   const rows = asRows(x)
@@ -30,8 +30,8 @@ export function asRows(x: tf.Tensor): tf.Tensor2D {
 }
 
 /**
- * Returns the mean over all positions: [N, H, W, C] -> [N, 1, 1, C]. It uses average pooling, because on wasm a reduction over inner axes would
- * transpose the whole tensor first.
+ * Returns the mean over all positions: [N, H, W, C] -> [N, 1, 1, C]. It uses average pooling,
+ * because on wasm a reduction over inner axes would transpose the whole tensor first.
  */
 export function spatialMean(x: tf.Tensor4D): tf.Tensor4D {
   return tf.avgPool(x, [x.shape[1], x.shape[2]], 1, 'valid')

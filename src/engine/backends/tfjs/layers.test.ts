@@ -18,16 +18,26 @@ beforeAll(async () => {
   wasm = await openBackend(await chooseBackend('wasm'))
 })
 
-const largest = (a: ArrayLike<number>, b: ArrayLike<number>) => Math.max(...Array.from(a, (value, i) => Math.abs(value - b[i])))
+const largest = (a: ArrayLike<number>, b: ArrayLike<number>) =>
+  Math.max(...Array.from(a, (value, i) => Math.abs(value - b[i])))
 const random = (shape: number[], seed: number) => tf.randomNormal(shape, 0, 1, 'float32', seed)
 
-/** Expects two forms of a layer to have the same values, and the same gradients of a sum with random weights. */
-function expectSame(own: (...inputs: tf.Tensor[]) => tf.Tensor, plain: typeof own, inputs: tf.Tensor[]) {
+/**
+ * Expects two forms of a layer to have the same values, and the same gradients of a sum with random
+ * weights.
+ */
+function expectSame(
+  own: (...inputs: tf.Tensor[]) => tf.Tensor,
+  plain: typeof own,
+  inputs: tf.Tensor[],
+) {
   const [mine, reference] = [own, plain].map((f) => f(...inputs))
   expect(mine.shape).toEqual(reference.shape)
   expect(largest(mine.dataSync(), reference.dataSync())).toBeLessThan(1e-5)
   const weights = random(reference.shape, 99)
-  const [a, b] = [own, plain].map((f) => tf.grads((...given) => tf.sum(tf.mul(weights, f(...given))))(inputs))
+  const [a, b] = [own, plain].map((f) =>
+    tf.grads((...given) => tf.sum(tf.mul(weights, f(...given))))(inputs),
+  )
   for (const [i, gradient] of b.entries()) {
     expect(a[i].shape).toEqual(gradient.shape)
     expect(largest(a[i].dataSync(), gradient.dataSync())).toBeLessThan(2e-5)
@@ -43,7 +53,8 @@ describe('layers with their own gradient equal the plain composition', () => {
   it('batch normalization', () => {
     const [x, scale, bias] = [random([3, 4, 2, 5], 1), random([5], 2), random([5], 3)]
     expectSame(
-      (x, scale, bias) => normalizeBatch(x as tf.Tensor4D, scale as tf.Tensor1D, bias as tf.Tensor1D, 1e-5, () => {}),
+      (x, scale, bias) =>
+        normalizeBatch(x as tf.Tensor4D, scale as tf.Tensor1D, bias as tf.Tensor1D, 1e-5, () => {}),
       (x, scale, bias) => tf.add(tf.mul(normalized(x, [0, 1, 2]), scale), bias),
       [x, scale, bias],
     )
@@ -58,7 +69,8 @@ describe('layers with their own gradient equal the plain composition', () => {
   })
 
   it.each([[[6]], [[3, 6]], [[2, 3, 6]]])('dense, of a batch of shape %j', (shape) => {
-    const rows = (x: tf.Tensor, weight: tf.Tensor) => tf.matMul(x.reshape([-1, 6]) as tf.Tensor2D, weight as tf.Tensor2D)
+    const rows = (x: tf.Tensor, weight: tf.Tensor) =>
+      tf.matMul(x.reshape([-1, 6]) as tf.Tensor2D, weight as tf.Tensor2D)
     const outShape = [2, ...shape.slice(0, -1), 4]
     const inputs = [random([2, ...shape], 1), random([6, 4], 2), random([4], 3)]
     expectSame(
@@ -78,7 +90,9 @@ describe('GELU', () => {
   it('is the exact one, and so is its slope', () => {
     const x = tf.tensor1d([-6, -2, -0.5, 0, 0.5, 1, 4])
     // These are x Phi(x) and Phi(x) + x phi(x), from tables of the normal distribution.
-    const values = [-5.9195265e-9, -0.0455002639, -0.1542687694, 0, 0.3457312306, 0.8413447461, 3.999873315]
+    const values = [
+      -5.9195265e-9, -0.0455002639, -0.1542687694, 0, 0.3457312306, 0.8413447461, 3.999873315,
+    ]
     const slopes = [-3.5467e-8, -0.0852318, 0.1325048, 0.5, 0.8674952, 1.0833155, 1.0005037]
     expect(largest(gelu(x).dataSync(), values)).toBeLessThan(1e-6)
     expect(largest(tf.grad(gelu)(x).dataSync(), slopes)).toBeLessThan(1e-6)
@@ -89,7 +103,9 @@ describe('patches', () => {
   const side = 8
   const image = Float32Array.from({ length: 2 * side * side * 3 }, (_, i) => i + 1)
   const pixel = (n: number, row: number, column: number, c: number) =>
-    row < 0 || column < 0 || row >= side || column >= side ? 0 : image[((n * side + row) * side + column) * 3 + c]
+    row < 0 || column < 0 || row >= side || column >= side
+      ? 0
+      : image[((n * side + row) * side + column) * 3 + c]
 
   // for each stacked copy, where the pixel at (row, column) comes from
   const copies = [
@@ -100,19 +116,25 @@ describe('patches', () => {
     [2, 2],
   ]
 
-  it.each([0, 2])('are rows of features in the order (row, column, channel), with a shift of %i', (shift) => {
-    const used = shift > 0 ? copies : copies.slice(0, 1)
-    const expected: number[] = []
-    for (let n = 0; n < 2; n++)
-      for (let patch = 0; patch < 4; patch++)
-        for (let i = 0; i < 4; i++)
-          for (let j = 0; j < 4; j++)
-            for (const [down, right] of used)
-              for (let c = 0; c < 3; c++) expected.push(pixel(n, 4 * (patch >> 1) + i + down, 4 * (patch & 1) + j + right, c))
-    const result = patches(tf.tensor4d(image, [2, side, side, 3]), 4, shift)
-    expect(result.shape).toEqual([2, 4, 48 * used.length])
-    expect([...result.dataSync()]).toEqual(expected)
-  })
+  it.each([0, 2])(
+    'are rows of features in the order (row, column, channel), with a shift of %i',
+    (shift) => {
+      const used = shift > 0 ? copies : copies.slice(0, 1)
+      const expected: number[] = []
+      for (let n = 0; n < 2; n++)
+        for (let patch = 0; patch < 4; patch++)
+          for (let i = 0; i < 4; i++)
+            for (let j = 0; j < 4; j++)
+              for (const [down, right] of used)
+                for (let c = 0; c < 3; c++)
+                  expected.push(
+                    pixel(n, 4 * (patch >> 1) + i + down, 4 * (patch & 1) + j + right, c),
+                  )
+      const result = patches(tf.tensor4d(image, [2, side, side, 3]), 4, shift)
+      expect(result.shape).toEqual([2, 4, 48 * used.length])
+      expect([...result.dataSync()]).toEqual(expected)
+    },
+  )
 })
 
 describe('attention', () => {
@@ -135,11 +157,17 @@ describe('attention', () => {
           const factor = temperatures ? temperatures[head] : 1 / Math.sqrt(size)
           const weights = Array.from({ length: tokens }, (_, key) => {
             if (mask === 'self' ? key === query : mask === 'later' && key > query) return 0
-            const products = Array.from({ length: size }, (_, i) => at(n, query, 0, head, i) * at(n, key, 1, head, i))
+            const products = Array.from(
+              { length: size },
+              (_, i) => at(n, query, 0, head, i) * at(n, key, 1, head, i),
+            )
             return Math.exp(factor * products.reduce((a, b) => a + b))
           })
           const total = weights.reduce((a, b) => a + b)
-          for (let i = 0; i < size; i++) expected.push(weights.reduce((sum, w, key) => sum + (w / total) * at(n, key, 2, head, i), 0))
+          for (let i = 0; i < size; i++)
+            expected.push(
+              weights.reduce((sum, w, key) => sum + (w / total) * at(n, key, 2, head, i), 0),
+            )
         }
     const result = attention(qkv, heads, temperatures && tf.tensor1d([...temperatures]), mask)
     expect(result.shape).toEqual([count, tokens, width])
@@ -152,14 +180,18 @@ describe('attention', () => {
     const own = tf
       .grad((x) => tf.sum(tf.square(attention(x as tf.Tensor3D, 1, tf.tensor1d([1]), 'self'))))(two)
       .dataSync()
-    for (const token of [0, 1]) expect([...own.slice(6 * token, 6 * token + 4)]).toEqual([0, 0, 0, 0])
+    for (const token of [0, 1])
+      expect([...own.slice(6 * token, 6 * token + 4)]).toEqual([0, 0, 0, 0])
     const v = two.dataSync()
     expect(largest(own.slice(4, 6), [2 * v[4], 2 * v[5]])).toBeLessThan(1e-6)
   })
 })
 
 describe('a model with batch normalization', () => {
-  const batch = { images: Float32Array.from({ length: 2 * 3072 }, (_, i) => 1 + Math.sin(i * i)), labels: Uint8Array.of(3, 8) }
+  const batch = {
+    images: Float32Array.from({ length: 2 * 3072 }, (_, i) => 1 + Math.sin(i * i)),
+    labels: Uint8Array.of(3, 8),
+  }
 
   it('moves its running statistics in training only, and evaluates with them', async () => {
     const before = wasm.allocations()
@@ -176,14 +208,16 @@ describe('a model with batch normalization', () => {
 
     await runner.gradient(x, batch, g)
     const moved = await state()
-    // The training step has added a tenth of the batch's statistics, with the variance over n - 1. Evaluating with these statistics, but with
-    // the variance over n, must give the same as training.
+    // The training step has added a tenth of the batch's statistics, with the variance over n - 1.
+    // Evaluating with these statistics, but with the variance over n, must give the same as
+    // training.
     const statistics = new Float32Array(model.stateSize)
     for (const { name, offset, size, value } of model.state) {
       const positions = { 16: 32 * 32, 32: 16 * 16, 64: 8 * 8 }[size] as number
       const count = 2 * positions
       const correction = name.endsWith('.variance') ? (count - 1) / count : 1
-      for (let i = offset; i < offset + size; i++) statistics[i] = 10 * (moved[i] - 0.9 * value) * correction
+      for (let i = offset; i < offset + size; i++)
+        statistics[i] = 10 * (moved[i] - 0.9 * value) * correction
     }
     runner.state?.write(statistics)
     expect(largest(await runner.logits(x, batch, 'evaluation'), trained)).toBeLessThan(1e-4)

@@ -13,11 +13,20 @@ import { type LayerContext, spatialMean } from './layer-parts.ts'
 import { patches } from './patches.ts'
 import { conv, crop, pool } from './windows.ts'
 
-/** Computes a layer with tfjs. Inputs are batches with shape [batch, height, width, channel] or [batch, token, channel]. */
-export function applyLayer({ layer, shape }: Node, inputs: tf.Tensor[], context: LayerContext): tf.Tensor {
+/**
+ * Computes a layer with tfjs. Inputs are batches with shape [batch, height, width, channel] or
+ * [batch, token, channel].
+ */
+export function applyLayer(
+  { layer, shape }: Node,
+  inputs: tf.Tensor[],
+  context: LayerContext,
+): tf.Tensor {
   const [x] = inputs
-  const asImage = () => (x.rank === 4 ? x : x.reshape([x.shape[0], -1, 1, x.shape[x.rank - 1]])) as tf.Tensor4D
-  const vector = (parameter: Parameters<typeof context.parameter>[0]) => context.parameter(parameter) as tf.Tensor1D
+  const asImage = () =>
+    (x.rank === 4 ? x : x.reshape([x.shape[0], -1, 1, x.shape[x.rank - 1]])) as tf.Tensor4D
+  const vector = (parameter: Parameters<typeof context.parameter>[0]) =>
+    context.parameter(parameter) as tf.Tensor1D
   switch (layer.op) {
     case 'input':
       return x
@@ -27,7 +36,9 @@ export function applyLayer({ layer, shape }: Node, inputs: tf.Tensor[], context:
     }
     case 'whiten': {
       const channels = x.shape[3] as number
-      const filters = context.state(layer.filters).reshape([WHITENED, WHITENED, channels, -1]) as tf.Tensor4D
+      const filters = context
+        .state(layer.filters)
+        .reshape([WHITENED, WHITENED, channels, -1]) as tf.Tensor4D
       // Above and on the left, pixels are repeated, so that the image keeps its size.
       const repeated = tf.mirrorPad(
         x as tf.Tensor4D,
@@ -42,9 +53,21 @@ export function applyLayer({ layer, shape }: Node, inputs: tf.Tensor[], context:
       return tf.conv2d(repeated, filters, 1, 'valid')
     }
     case 'group-norm':
-      return groupNorm(x as tf.Tensor4D, vector(layer.scale), vector(layer.bias), layer.groups, layer.epsilon)
+      return groupNorm(
+        x as tf.Tensor4D,
+        vector(layer.scale),
+        vector(layer.bias),
+        layer.groups,
+        layer.epsilon,
+      )
     case 'evo-norm':
-      return evoNorm(x as tf.Tensor4D, vector(layer.scale), vector(layer.bias), layer.groups, layer.epsilon)
+      return evoNorm(
+        x as tf.Tensor4D,
+        vector(layer.scale),
+        vector(layer.bias),
+        layer.groups,
+        layer.epsilon,
+      )
     case 'batch-norm':
       return batchNorm(asImage(), layer, context).reshape(x.shape)
     case 'layer-norm':
@@ -56,7 +79,10 @@ export function applyLayer({ layer, shape }: Node, inputs: tf.Tensor[], context:
     case 'dropout': {
       if (context.mode === 'evaluation') return x
       if (!context.seeds) throw new Error('a batch to train a model with dropout needs `seeds`')
-      return tf.mul(x, tf.tensor(dropoutFactors(context.seeds, x.size / x.shape[0], layer), x.shape))
+      return tf.mul(
+        x,
+        tf.tensor(dropoutFactors(context.seeds, x.size / x.shape[0], layer), x.shape),
+      )
     }
     case 'gelu':
       return gelu(x)
@@ -65,8 +91,13 @@ export function applyLayer({ layer, shape }: Node, inputs: tf.Tensor[], context:
     case 'mean-pool':
       return spatialMean(asImage()).reshape([-1, ...shape])
     case 'broadcast': {
-      const b = layer.parameter ? context.parameter(layer.parameter).reshape([1, 1, -1]) : inputs[1].reshape([x.shape[0], 1, -1])
-      return (layer.kind === 'add' ? tf.add : tf.mul)(x.reshape([x.shape[0], -1, b.shape[2] as number]), b).reshape(x.shape)
+      const b = layer.parameter
+        ? context.parameter(layer.parameter).reshape([1, 1, -1])
+        : inputs[1].reshape([x.shape[0], 1, -1])
+      return (layer.kind === 'add' ? tf.add : tf.mul)(
+        x.reshape([x.shape[0], -1, b.shape[2] as number]),
+        b,
+      ).reshape(x.shape)
     }
     case 'concat':
       return tf.concat(inputs, x.rank - 1)
@@ -82,17 +113,26 @@ export function applyLayer({ layer, shape }: Node, inputs: tf.Tensor[], context:
         [0, 0],
         [layer.first, wide - layer.first - narrow],
       ]
-      return tf.add(x, tf.pad(tf.mul(inputs[1], layer.factor).reshape([-1, narrow]), paddings).reshape(x.shape))
+      return tf.add(
+        x,
+        tf.pad(tf.mul(inputs[1], layer.factor).reshape([-1, narrow]), paddings).reshape(x.shape),
+      )
     }
     case 'resize': {
       const across = resizedLastAxis(x.transpose([0, 3, 1, 2]), layer.side)
-      const both = resizedLastAxis(across.transpose([0, 1, 3, 2]), layer.side).transpose([0, 3, 2, 1])
+      const both = resizedLastAxis(across.transpose([0, 1, 3, 2]), layer.side).transpose([
+        0, 3, 2, 1,
+      ])
       return tf.add(tf.mul(both, layer.factors), layer.offsets)
     }
     case 'reshape':
       return x.reshape([-1, ...shape])
     case 'dense':
-      return dense(x, context.parameter(layer.weight) as tf.Tensor2D, layer.bias && vector(layer.bias))
+      return dense(
+        x,
+        context.parameter(layer.weight) as tf.Tensor2D,
+        layer.bias && vector(layer.bias),
+      )
     case 'patches':
       return patches(x as tf.Tensor4D, layer.size, layer.shift)
     case 'embedding': {
@@ -104,11 +144,20 @@ export function applyLayer({ layer, shape }: Node, inputs: tf.Tensor[], context:
     }
     case 'tokens': {
       const [batch, , width] = x.shape
-      const first = tf.tile(vector(layer.classToken).reshape([1, 1, width as number]), [batch, 1, 1])
+      const first = tf.tile(vector(layer.classToken).reshape([1, 1, width as number]), [
+        batch,
+        1,
+        1,
+      ])
       return tf.add(tf.concat([first, x], 1), context.parameter(layer.position))
     }
     case 'attention':
-      return attention(x as tf.Tensor3D, layer.heads, layer.temperature && vector(layer.temperature), layer.mask)
+      return attention(
+        x as tf.Tensor3D,
+        layer.heads,
+        layer.temperature && vector(layer.temperature),
+        layer.mask,
+      )
     case 'first-token':
       return tf.slice(x, [0, 0, 0], [-1, 1, -1]).reshape([-1, ...shape])
     default:
@@ -121,6 +170,9 @@ export function applyLayer({ layer, shape }: Node, inputs: tf.Tensor[], context:
 function resizedLastAxis(x: tf.Tensor, side: number): tf.Tensor {
   const from = x.shape[x.rank - 1]
   const matrix = new Float32Array(from * side)
-  for (const [i, taps] of tapsOf(from, side).entries()) for (const { at, weight } of taps) matrix[at * side + i] += weight
-  return tf.matMul(x.reshape([-1, from]), tf.tensor2d(matrix, [from, side])).reshape([...x.shape.slice(0, -1), side])
+  for (const [i, taps] of tapsOf(from, side).entries())
+    for (const { at, weight } of taps) matrix[at * side + i] += weight
+  return tf
+    .matMul(x.reshape([-1, from]), tf.tensor2d(matrix, [from, side]))
+    .reshape([...x.shape.slice(0, -1), side])
 }

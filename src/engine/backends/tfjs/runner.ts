@@ -12,8 +12,8 @@ import { applyLayer } from './layers.ts'
 import { TfjsVector, tfjsVectors } from './vector.ts'
 
 /**
- * Computes loss and gradient of a model with tfjs operations and automatic differentiation. It runs on any device, and the other backends are
- * compared with it.
+ * Computes loss and gradient of a model with tfjs operations and automatic differentiation. It runs
+ * on any device, and the other backends are compared with it.
  */
 export function tfjsRunner(model: Model): ModelRunner {
   const state = model.stateSize > 0 ? new TfjsVector(model.stateSize) : null
@@ -24,7 +24,12 @@ export function tfjsRunner(model: Model): ModelRunner {
   /** of the last gradient, in parts */
   let losses: tf.Scalar[] = []
 
-  const forward = (parameters: tf.Tensor[], batch: Batch, mode: Mode, replaceState: LayerContext['replaceState'] = () => {}) =>
+  const forward = (
+    parameters: tf.Tensor[],
+    batch: Batch,
+    mode: Mode,
+    replaceState: LayerContext['replaceState'] = () => {},
+  ) =>
     outputOf(model, [...parameters, ...(base?.copy ?? [])], batch, {
       mode,
       seeds: batch.seeds,
@@ -39,7 +44,9 @@ export function tfjsRunner(model: Model): ModelRunner {
     const gradient = tf.tidy(() => {
       const meanLoss = (...parameters: tf.Tensor[]) => {
         const logits = rowsOf(
-          forward(parameters, batch, batch.mode ?? 'training', ({ name }, values) => newState.set(name, tf.keep(values))),
+          forward(parameters, batch, batch.mode ?? 'training', ({ name }, values) =>
+            newState.set(name, tf.keep(values)),
+          ),
         )
         loss = tf.keep(tf.mean(lossesOf(model, logits, batch)) as tf.Scalar)
         return smoothed(loss, logits, model.extras.labelSmoothing)
@@ -51,8 +58,10 @@ export function tfjsRunner(model: Model): ModelRunner {
       )
     })
     ;(into as TfjsVector).take(gradient)
-    const stateOf = ({ name, offset, size }: StateSlot) => newState.get(name) ?? tf.slice((state as TfjsVector).tensor, offset, size)
-    if (newState.size > 0) state?.take(tf.tidy(() => tf.concat1d(model.state.map(stateOf) as tf.Tensor1D[])))
+    const stateOf = ({ name, offset, size }: StateSlot) =>
+      newState.get(name) ?? tf.slice((state as TfjsVector).tensor, offset, size)
+    if (newState.size > 0)
+      state?.take(tf.tidy(() => tf.concat1d(model.state.map(stateOf) as tf.Tensor1D[])))
     tf.dispose([...newState.values()])
     return loss as tf.Scalar
   }
@@ -86,9 +95,15 @@ export function tfjsRunner(model: Model): ModelRunner {
         const outputs = model.extras.regression ? logits : tf.softmax(logits)
         return [tf.argMax(logits, 1), tf.max(outputs, 1), tf.sum(lossesOf(model, logits, batch))]
       })
-      const [predictions, probabilities, [lossSum]] = await Promise.all(results.map((result) => result.data()))
+      const [predictions, probabilities, [lossSum]] = await Promise.all(
+        results.map((result) => result.data()),
+      )
       tf.dispose(results)
-      return { predictions: Uint8Array.from(predictions), probabilities: Float32Array.from(probabilities), lossSum }
+      return {
+        predictions: Uint8Array.from(predictions),
+        probabilities: Float32Array.from(probabilities),
+        lossSum,
+      }
     },
 
     async logits(at: Vector, batch: Batch, mode: Mode): Promise<Float32Array> {
@@ -112,17 +127,30 @@ export function tfjsRunner(model: Model): ModelRunner {
 const tensorsOfBase = (base: Base) =>
   holdBase(tf.backend(), base, () => {
     const values = valuesOfBase(base)
-    const copy = base.parameters.map(({ offset, size, shape }) => tf.tensor(values.slice(offset, offset + size), shape))
+    const copy = base.parameters.map(({ offset, size, shape }) =>
+      tf.tensor(values.slice(offset, offset + size), shape),
+    )
     return { copy, release: () => tf.dispose(copy) }
   })
 
 /** Returns the output of the last node. */
-function outputOf(model: Model, parameters: tf.Tensor[], batch: Batch, context: Omit<LayerContext, 'parameter'>): tf.Tensor {
-  const byName = new Map([...model.parameters, ...(model.base?.parameters ?? [])].map((parameter, i) => [parameter.name, parameters[i]]))
+function outputOf(
+  model: Model,
+  parameters: tf.Tensor[],
+  batch: Batch,
+  context: Omit<LayerContext, 'parameter'>,
+): tf.Tensor {
+  const byName = new Map(
+    [...model.parameters, ...(model.base?.parameters ?? [])].map((parameter, i) => [
+      parameter.name,
+      parameters[i],
+    ]),
+  )
   const parameter: LayerContext['parameter'] = ({ name }) => byName.get(name) as tf.Tensor
   const values: tf.Tensor[] = []
   for (const node of model.nodes) {
-    const tensors = node.layer.op === 'input' ? [imageTensor(batch, model)] : node.inputs.map((i) => values[i])
+    const tensors =
+      node.layer.op === 'input' ? [imageTensor(batch, model)] : node.inputs.map((i) => values[i])
     values.push(applyLayer(node, tensors, { ...context, parameter }))
   }
   return values[values.length - 1]
@@ -131,19 +159,27 @@ function outputOf(model: Model, parameters: tf.Tensor[], batch: Batch, context: 
 function imageTensor(batch: Batch, model: Model): tf.Tensor4D {
   const { images } = batch
   const { imageShape } = model
-  return tf.tensor4d(images instanceof Float32Array ? images : normalize(images, imageShape), [countOf(model, batch), ...imageShape])
+  return tf.tensor4d(images instanceof Float32Array ? images : normalize(images, imageShape), [
+    countOf(model, batch),
+    ...imageShape,
+  ])
 }
 
 /** Returns the parameters as tensors, which are parts of the flat vector. */
 function parametersOf(model: Model, at: Vector): tf.Tensor[] {
   const flat = (at as TfjsVector).tensor
-  return model.parameters.map(({ offset, size, shape }) => tf.slice(flat, offset, size).reshape(shape))
+  return model.parameters.map(({ offset, size, shape }) =>
+    tf.slice(flat, offset, size).reshape(shape),
+  )
 }
 
 /** Returns logits as [predictions, classes]. */
-const rowsOf = (logits: tf.Tensor) => logits.reshape([-1, logits.shape[logits.rank - 1]]) as tf.Tensor2D
+const rowsOf = (logits: tf.Tensor) =>
+  logits.reshape([-1, logits.shape[logits.rank - 1]]) as tf.Tensor2D
 
-/** Returns the mean cross-entropy with labels that give a share of themselves to all classes alike. */
+/**
+ * Returns the mean cross-entropy with labels that give a share of themselves to all classes alike.
+ */
 function smoothed(loss: tf.Scalar, logits: tf.Tensor2D, share = 0): tf.Scalar {
   if (share === 0) return loss
   return tf.sub(tf.mul(loss, 1 - share), tf.mul(tf.mean(tf.logSoftmax(logits)), share))
@@ -151,6 +187,15 @@ function smoothed(loss: tf.Scalar, logits: tf.Tensor2D, share = 0): tf.Scalar {
 
 /** The loss of each prediction: its cross-entropy, or for regression half its squared error. */
 function lossesOf({ extras }: Model, logits: tf.Tensor2D, { labels, targets }: Batch): tf.Tensor {
-  if (extras.regression) return tf.mul(0.5, tf.squaredDifference(logits.flatten(), targets?.slice() ?? 0))
-  return tf.neg(tf.sum(tf.mul(tf.oneHot(tf.tensor1d(Int32Array.from(labels), 'int32'), logits.shape[1]), tf.logSoftmax(logits)), 1))
+  if (extras.regression)
+    return tf.mul(0.5, tf.squaredDifference(logits.flatten(), targets?.slice() ?? 0))
+  return tf.neg(
+    tf.sum(
+      tf.mul(
+        tf.oneHot(tf.tensor1d(Int32Array.from(labels), 'int32'), logits.shape[1]),
+        tf.logSoftmax(logits),
+      ),
+      1,
+    ),
+  )
 }

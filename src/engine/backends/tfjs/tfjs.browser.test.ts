@@ -18,15 +18,24 @@ function smallCnn() {
     x = g.groupNorm(`norm${i}`, g.conv(`conv${i}`, x, { out: channels, kernel: 3, pad: 1 }), 4)
     x = g.maxPool(`pool${i}`, g.relu(`relu${i}`, x), 2)
   }
-  const [weight, bias] = [{ kind: 'uniform', bound: 1 / 28 } as const, { kind: 'constant', value: 0 } as const]
+  const [weight, bias] = [
+    { kind: 'uniform', bound: 1 / 28 } as const,
+    { kind: 'constant', value: 0 } as const,
+  ]
   g.dense('head', g.flatten('flatten', x), 10, { weight, bias })
   return g.build('small cnn')
 }
 
 const model = smallCnn()
-const batch = { images: Float32Array.from({ length: 2 * 3072 }, (_, i) => Math.sin(i)), labels: Uint8Array.of(3, 8) }
+const batch = {
+  images: Float32Array.from({ length: 2 * 3072 }, (_, i) => Math.sin(i)),
+  labels: Uint8Array.of(3, 8),
+}
 
-/** Returns loss and gradient at the seeded start, and the losses of five momentum steps of a real algorithm. */
+/**
+ * Returns loss and gradient at the seeded start, and the losses of five momentum steps of a real
+ * algorithm.
+ */
 async function trainOn(name: BackendName) {
   const backend = await openBackend(await chooseBackend(name))
   const runner = backend.runner(model)
@@ -96,9 +105,13 @@ describe('in the browser', () => {
       expect(choice.name).toBe(name)
       if (name === 'webgpu') expect(choice.adapter).toBeTruthy()
       expect(Math.abs(loss - reference.loss), `loss on ${name}`).toBeLessThan(1e-4)
-      const difference = norm(gradient.map((value, i) => value - reference.gradient[i])) / norm(reference.gradient)
+      const difference =
+        norm(gradient.map((value, i) => value - reference.gradient[i])) / norm(reference.gradient)
       expect(difference, `gradient on ${name}`).toBeLessThan(1e-3)
-      expect(Math.abs(losses[4] - reference.losses[4]), `loss after 5 steps on ${name}`).toBeLessThan(1e-2)
+      expect(
+        Math.abs(losses[4] - reference.losses[4]),
+        `loss after 5 steps on ${name}`,
+      ).toBeLessThan(1e-2)
     }
   })
 })

@@ -14,11 +14,12 @@ beforeAll(async () => {
   wasm = await openBackend(await chooseBackend('wasm'))
 })
 
-const largest = (a: ArrayLike<number>, b: ArrayLike<number>) => Math.max(...Array.from(a, (value, i) => Math.abs(value - b[i])))
+const largest = (a: ArrayLike<number>, b: ArrayLike<number>) =>
+  Math.max(...Array.from(a, (value, i) => Math.abs(value - b[i])))
 
 describe('the convolution gradients on wasm', () => {
-  // The columns are batch, side, in, out, kernel, stride and pad. The cases include odd sizes, batch 1, 1x1 kernels, stride 2, and channels that
-  // are not a multiple of 4.
+  // The columns are batch, side, in, out, kernel, stride and pad. The cases include odd sizes,
+  // batch 1, 1x1 kernels, stride 2, and channels that are not a multiple of 4.
   it.each([
     [2, 8, 3, 5, 3, 1, 1],
     [1, 7, 4, 4, 3, 1, 0],
@@ -33,12 +34,18 @@ describe('the convolution gradients on wasm', () => {
     async (batch, side, inChannels, outChannels, kernel, stride, pad) => {
       const shape: [number, number, number, number] = [batch, side, side, inChannels]
       const x = tf.randomNormal(shape, 0, 1, 'float32', 1).arraySync()
-      const w = tf.randomNormal([kernel, kernel, inChannels, outChannels], 0, 1, 'float32', 2).arraySync()
+      const w = tf
+        .randomNormal([kernel, kernel, inChannels, outChannels], 0, 1, 'float32', 2)
+        .arraySync()
       const gradientOn = async (backend: string) => {
         await tf.setBackend(backend)
         return tf.tidy(() => {
-          const [images, filters] = [tf.tensor4d(x as number[][][][]), tf.tensor4d(w as number[][][][])]
-          const loss = (x: tf.Tensor, w: tf.Tensor) => tf.sum(tf.square(tf.conv2d(x as tf.Tensor4D, w as tf.Tensor4D, stride, pad)))
+          const [images, filters] = [
+            tf.tensor4d(x as number[][][][]),
+            tf.tensor4d(w as number[][][][]),
+          ]
+          const loss = (x: tf.Tensor, w: tf.Tensor) =>
+            tf.sum(tf.square(tf.conv2d(x as tf.Tensor4D, w as tf.Tensor4D, stride, pad)))
           return tf
             .grads(loss)([images, filters])
             .map((gradient) => gradient.dataSync().slice())
@@ -46,7 +53,8 @@ describe('the convolution gradients on wasm', () => {
       }
       const [own, reference] = [await gradientOn('wasm'), await gradientOn('cpu')]
       await tf.setBackend('wasm')
-      for (const [i, values] of reference.entries()) expect(largest(own[i], values)).toBeLessThan(1e-5 * Math.max(...values.map(Math.abs)))
+      for (const [i, values] of reference.entries())
+        expect(largest(own[i], values)).toBeLessThan(1e-5 * Math.max(...values.map(Math.abs)))
     },
   )
 })
@@ -56,26 +64,33 @@ describe('group normalization', () => {
     [2, 4, 4, 8, 2],
     [1, 3, 5, 6, 3],
     [3, 1, 1, 4, 1],
-  ])('and its own gradient equal the plain composition: [%i, %i, %i, %i] in %i groups', (n, h, w, c, groups) => {
-    const values = [
-      tf.randomNormal([n, h, w, c], 1, 2, 'float32', 3),
-      tf.randomNormal([c], 1, 1, 'float32', 4),
-      tf.randomNormal([c], 0, 1, 'float32', 5),
-    ]
-    const weights = tf.randomNormal([n, h, w, c], 0, 1, 'float32', 6)
-    const plain = (x: tf.Tensor, scale: tf.Tensor, bias: tf.Tensor) => {
-      const grouped = x.reshape([n, h * w, groups, c / groups])
-      const { mean, variance } = tf.moments(grouped, [1, 3], true)
-      const normalized = tf.div(tf.sub(grouped, mean), tf.sqrt(tf.add(variance, 1e-5))).reshape([n, h, w, c])
-      return tf.add(tf.mul(normalized, scale), bias)
-    }
-    const own = (x: tf.Tensor, scale: tf.Tensor, bias: tf.Tensor) =>
-      groupNorm(x as tf.Tensor4D, scale as tf.Tensor1D, bias as tf.Tensor1D, groups, 1e-5)
-    const run = (f: typeof plain) => tf.valueAndGrads((x, scale, bias) => tf.sum(tf.mul(weights, f(x, scale, bias))))(values)
-    const [a, b] = [run(own), run(plain)]
-    for (const [i, grad] of a.grads.entries()) expect(largest(grad.dataSync(), b.grads[i].dataSync())).toBeLessThan(2e-5)
-    expect(largest(a.value.dataSync(), b.value.dataSync())).toBeLessThan(1e-4)
-  })
+  ])(
+    'and its own gradient equal the plain composition: [%i, %i, %i, %i] in %i groups',
+    (n, h, w, c, groups) => {
+      const values = [
+        tf.randomNormal([n, h, w, c], 1, 2, 'float32', 3),
+        tf.randomNormal([c], 1, 1, 'float32', 4),
+        tf.randomNormal([c], 0, 1, 'float32', 5),
+      ]
+      const weights = tf.randomNormal([n, h, w, c], 0, 1, 'float32', 6)
+      const plain = (x: tf.Tensor, scale: tf.Tensor, bias: tf.Tensor) => {
+        const grouped = x.reshape([n, h * w, groups, c / groups])
+        const { mean, variance } = tf.moments(grouped, [1, 3], true)
+        const normalized = tf
+          .div(tf.sub(grouped, mean), tf.sqrt(tf.add(variance, 1e-5)))
+          .reshape([n, h, w, c])
+        return tf.add(tf.mul(normalized, scale), bias)
+      }
+      const own = (x: tf.Tensor, scale: tf.Tensor, bias: tf.Tensor) =>
+        groupNorm(x as tf.Tensor4D, scale as tf.Tensor1D, bias as tf.Tensor1D, groups, 1e-5)
+      const run = (f: typeof plain) =>
+        tf.valueAndGrads((x, scale, bias) => tf.sum(tf.mul(weights, f(x, scale, bias))))(values)
+      const [a, b] = [run(own), run(plain)]
+      for (const [i, grad] of a.grads.entries())
+        expect(largest(grad.dataSync(), b.grads[i].dataSync())).toBeLessThan(2e-5)
+      expect(largest(a.value.dataSync(), b.value.dataSync())).toBeLessThan(1e-4)
+    },
+  )
 })
 
 describe('vectors', () => {
@@ -108,11 +123,15 @@ describe('a model on tfjs', () => {
     const runner = wasm.runner(model)
     const [x, g] = [runner.space.zeros(), runner.space.zeros()]
     const values = initialParameters(model, 7)
-    const batch = { images: Float32Array.from({ length: 2 * 3072 }, (_, i) => Math.sin(i)), labels: Uint8Array.of(3, 8) }
+    const batch = {
+      images: Float32Array.from({ length: 2 * 3072 }, (_, i) => Math.sin(i)),
+      labels: Uint8Array.of(3, 8),
+    }
     x.write(values)
     await runner.gradient(x, batch, g)
     const gradient = await g.read()
-    // This moves all parameters at once, because a float32 loss has too few digits to show the effect of a single one.
+    // This moves all parameters at once, because a float32 loss has too few digits to show the
+    // effect of a single one.
     const direction = gradient.map((value) => Math.sign(value))
     const step = 2e-4
     const lossAt = async (t: number) => {

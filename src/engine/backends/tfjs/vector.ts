@@ -37,16 +37,20 @@ export class TfjsVector implements Vector {
 
   addRatio(a: number, u: Vector, w: Vector, epsilon: number): this {
     const [above, below] = [this.other(u), this.other(w)]
-    return this.replace(() => tf.add(this.held, tf.mul(tf.div(above, tf.add(tf.sqrt(below), epsilon)), a)))
+    return this.replace(() =>
+      tf.add(this.held, tf.mul(tf.div(above, tf.add(tf.sqrt(below), epsilon)), a)),
+    )
   }
 
   addMessage(a: number, m: Message): this {
-    if (m.size !== this.size) throw new RangeError(`a vector of ${this.size} and a message of ${m.size} do not fit`)
+    if (m.size !== this.size)
+      throw new RangeError(`a vector of ${this.size} and a message of ${m.size} do not fit`)
     return this.replace(() => tf.add(this.held, tf.mul(tf.tensor1d(decode(m)), a)))
   }
 
   zeroAt(m: Message): this {
-    if (m.size !== this.size) throw new RangeError(`a vector of ${this.size} and a message of ${m.size} do not fit`)
+    if (m.size !== this.size)
+      throw new RangeError(`a vector of ${this.size} and a message of ${m.size} do not fit`)
     const kept = new Float32Array(this.size).fill(1)
     eachValue(m, (index) => {
       kept[index] = 0
@@ -88,7 +92,8 @@ export class TfjsVector implements Vector {
   }
 
   write(values: Float32Array): void {
-    if (values.length !== this.size) throw new RangeError(`a vector of ${this.size} cannot take ${values.length} values`)
+    if (values.length !== this.size)
+      throw new RangeError(`a vector of ${this.size} cannot take ${values.length} values`)
     // tfjs may keep the array that it gets, so this must be a copy.
     this.replace(() => tf.tensor1d(values.slice()))
   }
@@ -105,7 +110,8 @@ export class TfjsVector implements Vector {
   }
 
   private other(w: Vector): tf.Tensor1D {
-    if (w.size !== this.size) throw new RangeError(`vectors of ${this.size} and ${w.size} do not fit`)
+    if (w.size !== this.size)
+      throw new RangeError(`vectors of ${this.size} and ${w.size} do not fit`)
     return (w as TfjsVector).tensor
   }
 

@@ -1,12 +1,16 @@
-/* TensorFlow.js cannot train convolutions in WebAssembly, because gradients are missing there. These are added here. */
+/*
+ * TensorFlow.js cannot train convolutions in WebAssembly, because gradients are missing there.
+ * These are added here.
+ */
 
 import * as tf from '@tensorflow/tfjs'
 
 type Filter = [kernelHeight: number, kernelWidth: number, inChannels: number, outChannels: number]
 
 /**
- * Gives the wasm backend gradients of convolutions that are convolutions themselves, which run nearly at the CPU's full speed. tfjs has no
- * filter gradient on wasm, so models with convolutions could not be trained, and its input gradient is a plain loop.
+ * Gives the wasm backend gradients of convolutions that are convolutions themselves, which run
+ * nearly at the CPU's full speed. tfjs has no filter gradient on wasm, so models with convolutions
+ * could not be trained, and its input gradient is a plain loop.
  */
 export function registerConvGradients(): void {
   if (tf.getKernel('Conv2DBackpropFilter', 'wasm')) return
@@ -14,8 +18,20 @@ export function registerConvGradients(): void {
     kernelName: 'Conv2DBackpropFilter',
     backendName: 'wasm',
     kernelFunc: ({ inputs, attrs }) => {
-      const { strides, pad, filterShape } = attrs as unknown as { strides: Sides; pad: Padding; filterShape: Filter }
-      return tf.tidy(() => filterGradient(inputs.x as tf.Tensor4D, inputs.dy as tf.Tensor4D, sideOf(strides), borderOf(pad), filterShape))
+      const { strides, pad, filterShape } = attrs as unknown as {
+        strides: Sides
+        pad: Padding
+        filterShape: Filter
+      }
+      return tf.tidy(() =>
+        filterGradient(
+          inputs.x as tf.Tensor4D,
+          inputs.dy as tf.Tensor4D,
+          sideOf(strides),
+          borderOf(pad),
+          filterShape,
+        ),
+      )
     },
   })
   tf.unregisterKernel('Conv2DBackpropInput', 'wasm')
@@ -29,7 +45,13 @@ export function registerConvGradients(): void {
         inputShape: [number, number, number, number]
       }
       return tf.tidy(() =>
-        inputGradient(inputs.dy as tf.Tensor4D, inputs.filter as tf.Tensor4D, sideOf(strides), borderOf(pad), inputShape),
+        inputGradient(
+          inputs.dy as tf.Tensor4D,
+          inputs.filter as tf.Tensor4D,
+          sideOf(strides),
+          borderOf(pad),
+          inputShape,
+        ),
       )
     },
   })
@@ -41,8 +63,8 @@ const sideOf = (strides: Sides) => (typeof strides === 'number' ? strides : stri
 const borderOf = (pad: Padding) => (pad === 'valid' ? 0 : pad)
 
 /**
- * Computes the filter gradient. With x as [Cin, H, W, N] and dy as filters [Ho, Wo, N, Cout], a valid convolution dilated by the stride gives
- * [Cin, kh, kw, Cout].
+ * Computes the filter gradient. With x as [Cin, H, W, N] and dy as filters [Ho, Wo, N, Cout], a
+ * valid convolution dilated by the stride gives [Cin, kh, kw, Cout].
  */
 function filterGradient(
   x: tf.Tensor4D,
@@ -54,20 +76,32 @@ function filterGradient(
   const images = tf.transpose(padSpace(x, border, border, border, border), [3, 1, 2, 0])
   const filters = tf.transpose(dy, [1, 2, 0, 3])
   const gradient = tf.conv2d(images, filters, 1, 'valid', 'NHWC', stride)
-  // If the padded size is not a multiple of the stride, the last rows and columns belong to no filter position.
-  const fitted = tf.slice(gradient, [0, 0, 0, 0], [inChannels, kernelHeight, kernelWidth, outChannels])
+  // If the padded size is not a multiple of the stride, the last rows and columns belong to no
+  // filter position.
+  const fitted = tf.slice(
+    gradient,
+    [0, 0, 0, 0],
+    [inChannels, kernelHeight, kernelWidth, outChannels],
+  )
   return tf.transpose(fitted, [1, 2, 0, 3])
 }
 
 /**
- * Computes the input gradient: a convolution of dy, spread out by the stride and padded to the full overlap, with the filter rotated by 180
- * degrees and its in and out channels exchanged.
+ * Computes the input gradient: a convolution of dy, spread out by the stride and padded to the full
+ * overlap, with the filter rotated by 180 degrees and its in and out channels exchanged.
  */
-function inputGradient(dy: tf.Tensor4D, filter: tf.Tensor4D, stride: number, border: number, [, height, width]: number[]): tf.Tensor4D {
+function inputGradient(
+  dy: tf.Tensor4D,
+  filter: tf.Tensor4D,
+  stride: number,
+  border: number,
+  [, height, width]: number[],
+): tf.Tensor4D {
   const [kernelHeight, kernelWidth] = filter.shape
   const turned = tf.transpose(tf.reverse(filter, [0, 1]), [0, 1, 3, 2])
   const spread = spreadOut(dy, stride)
-  // The result needs a row for each row of the input, so rows at the bottom that no filter position reaches get more padding.
+  // The result needs a row for each row of the input, so rows at the bottom that no filter position
+  // reaches get more padding.
   const top = kernelHeight - 1 - border
   const left = kernelWidth - 1 - border
   const bottom = height + kernelHeight - 1 - top - spread.shape[1]
@@ -91,17 +125,30 @@ function spreadOut(x: tf.Tensor4D, stride: number): tf.Tensor4D {
   ])
   return rows
     .reshape([count, height * stride, width * stride, channels])
-    .slice([0, 0, 0, 0], [count, (height - 1) * stride + 1, (width - 1) * stride + 1, channels]) as tf.Tensor4D
+    .slice(
+      [0, 0, 0, 0],
+      [count, (height - 1) * stride + 1, (width - 1) * stride + 1, channels],
+    ) as tf.Tensor4D
 }
 
 /** Pads height and width with zeros. A negative number cuts rows or columns off. */
-function padSpace(x: tf.Tensor4D, top: number, bottom: number, left: number, right: number): tf.Tensor4D {
+function padSpace(
+  x: tf.Tensor4D,
+  top: number,
+  bottom: number,
+  left: number,
+  right: number,
+): tf.Tensor4D {
   const cut = (amount: number) => Math.max(0, -amount)
   const grow = (amount: number) => Math.max(0, amount)
   const [count, height, width, channels] = x.shape
   const inner =
     Math.min(top, bottom, left, right) < 0
-      ? tf.slice(x, [0, cut(top), cut(left), 0], [count, height - cut(top) - cut(bottom), width - cut(left) - cut(right), channels])
+      ? tf.slice(
+          x,
+          [0, cut(top), cut(left), 0],
+          [count, height - cut(top) - cut(bottom), width - cut(left) - cut(right), channels],
+        )
       : x
   if (Math.max(top, bottom, left, right) <= 0) return inner
   return tf.pad(inner, [

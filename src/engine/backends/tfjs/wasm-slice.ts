@@ -4,8 +4,8 @@ import type { BackendWasm } from '@tensorflow/tfjs-backend-wasm'
 let isRegistered = false
 
 /**
- * Makes slices of a vector fast, by copying only the slice. tfjs-wasm copies the whole vector first, and a model slices one for each of its
- * parameters.
+ * Makes slices of a vector fast, by copying only the slice. tfjs-wasm copies the whole vector
+ * first, and a model slices one for each of its parameters.
  */
 export function registerVectorSlice(): void {
   if (isRegistered) return
@@ -17,12 +17,17 @@ export function registerVectorSlice(): void {
     kernelFunc(given) {
       const x = given.inputs.x as tf.TensorInfo
       const backend = given.backend as BackendWasm
-      const { begin, size } = given.attrs as unknown as { begin: number | number[]; size: number | number[] }
+      const { begin, size } = given.attrs as unknown as {
+        begin: number | number[]
+        size: number | number[]
+      }
       if (x.shape.length !== 1 || x.dtype === 'string') return general.kernelFunc(given)
       const [[start], [count]] = tf.slice_util.parseSliceParams(x as tf.Tensor, begin, size)
       if (count === 0) return general.kernelFunc(given)
       const piece = backend.makeOutput([count], x.dtype)
-      backend.typedArrayFromHeap(piece).set(backend.readSync(x.dataId, start, start + count) as Float32Array)
+      backend
+        .typedArrayFromHeap(piece)
+        .set(backend.readSync(x.dataId, start, start + count) as Float32Array)
       return piece
     },
   })

@@ -1,27 +1,43 @@
 /*
- * Crops, and convolutions and pooling with any window. They are made of padding, slices and matrix products, because only those have gradients on every
- * backend of tfjs.
+ * Crops, and convolutions and pooling with any window. They are made of padding, slices and matrix
+ * products, because only those have gradients on every backend of tfjs.
  */
 
 import * as tf from '@tensorflow/tfjs'
 import type { Layer, SlidingWindow } from '../../models/types.ts'
 
 /** On each axis of an example, y[i] = x[from + i step], and `outside` where that is outside x. */
-export function crop(x: tf.Tensor, from: number[], step: number[], shape: number[], outside = 0): tf.Tensor {
+export function crop(
+  x: tf.Tensor,
+  from: number[],
+  step: number[],
+  shape: number[],
+  outside = 0,
+): tf.Tensor {
   let y = x
   for (const [k, count] of shape.entries()) {
     const [size, inner] = [y.shape[k + 1], tf.util.sizeFromShape(y.shape.slice(k + 2))]
     if (from[k] === 0 && step[k] === 1 && count === size) continue
-    const padding: [number, number] = [Math.max(0, -from[k]), Math.max(0, from[k] + count * step[k] - size)]
+    const padding: [number, number] = [
+      Math.max(0, -from[k]),
+      Math.max(0, from[k] + count * step[k] - size),
+    ]
     const padded = tf.pad(y.reshape([-1, size, inner]), [[0, 0], padding, [0, 0]], outside)
-    const steps = padded.slice([0, Math.max(0, from[k]), 0], [-1, count * step[k], -1]).reshape([-1, step[k], inner])
+    const steps = padded
+      .slice([0, Math.max(0, from[k]), 0], [-1, count * step[k], -1])
+      .reshape([-1, step[k], inner])
     y = steps.slice([0, 0, 0], [-1, 1, -1]).reshape(y.shape.with(k + 1, count))
   }
   return y
 }
 
 /** Returns, for each tap of a window, the image of the pixels that it reads. */
-function tapsOf(x: tf.Tensor, { kernel, stride, pad }: SlidingWindow, [height, width]: number[], outside = 0): tf.Tensor[] {
+function tapsOf(
+  x: tf.Tensor,
+  { kernel, stride, pad }: SlidingWindow,
+  [height, width]: number[],
+  outside = 0,
+): tf.Tensor[] {
   return Array.from({ length: kernel[0] * kernel[1] }, (_, tap) => {
     const from = [Math.floor(tap / kernel[1]) - pad[0], (tap % kernel[1]) - pad[1], 0]
     return crop(x, from, [...stride, 1], [height, width, x.shape[3] as number], outside)
@@ -31,9 +47,15 @@ function tapsOf(x: tf.Tensor, { kernel, stride, pad }: SlidingWindow, [height, w
 const areSame = (sides: number[]) => new Set(sides).size === 1
 
 /** @param shape of the result for one example */
-export function conv(x: tf.Tensor4D, weight: tf.Tensor4D, layer: Extract<Layer, { op: 'conv' }>, shape: number[]): tf.Tensor {
+export function conv(
+  x: tf.Tensor4D,
+  weight: tf.Tensor4D,
+  layer: Extract<Layer, { op: 'conv' }>,
+  shape: number[],
+): tf.Tensor {
   const { groups, stride, pad } = layer
-  if (groups === 1 && areSame(stride) && areSame(pad)) return tf.conv2d(x, weight, stride[0], pad[0])
+  if (groups === 1 && areSame(stride) && areSame(pad))
+    return tf.conv2d(x, weight, stride[0], pad[0])
   const taps = tapsOf(x, layer, shape)
   const [, , inputs, out] = weight.shape
   const patches = tf.stack(taps).reshape([taps.length, -1, groups, inputs]).transpose([2, 1, 0, 3])
@@ -45,11 +67,19 @@ export function conv(x: tf.Tensor4D, weight: tf.Tensor4D, layer: Extract<Layer, 
 /** far below all activations, and finite, which WGSL requires */
 const LOWEST = -1e38
 
-export function pool(x: tf.Tensor4D, layer: Extract<Layer, { op: 'pool' }>, shape: number[]): tf.Tensor {
+export function pool(
+  x: tf.Tensor4D,
+  layer: Extract<Layer, { op: 'pool' }>,
+  shape: number[],
+): tf.Tensor {
   const { kind, kernel, stride, pad, countsPadding } = layer
-  if (kind === 'max' && areSame([...kernel, ...stride]) && areSame([0, ...pad])) return tf.maxPool(x, kernel, stride, 'valid')
+  if (kind === 'max' && areSame([...kernel, ...stride]) && areSame([0, ...pad]))
+    return tf.maxPool(x, kernel, stride, 'valid')
   // Of two equal values, the first gets the gradient.
   if (kind === 'max') return tapsOf(x, layer, shape, LOWEST).reduce((a, b) => tf.maximum(a, b))
   const sum = (of: tf.Tensor) => tapsOf(of, layer, shape).reduce((a, b) => tf.add(a, b))
-  return tf.div(sum(x), countsPadding ? kernel[0] * kernel[1] : sum(tf.ones([1, x.shape[1], x.shape[2], 1])))
+  return tf.div(
+    sum(x),
+    countsPadding ? kernel[0] * kernel[1] : sum(tf.ones([1, x.shape[1], x.shape[2], 1])),
+  )
 }

@@ -1,4 +1,7 @@
-/* The compiled engine on WebGPU. One device serves backends with different variants of the kernels, which share its shaders and self-tests. */
+/*
+ * The compiled engine on WebGPU. One device serves backends with different variants of the kernels,
+ * which share its shaders and self-tests.
+ */
 
 import { LabError, messageOf } from '../../base/errors.ts'
 import type { Model } from '../../models/types.ts'
@@ -21,7 +24,10 @@ import { VectorKernels } from './vectors/kernels.ts'
 import { faultOfVectors } from './vectors/self-test.ts'
 import { GpuVector } from './vectors/vector.ts'
 
-/** Starts the engine with untuned kernels, as `wgsl` or `wgsl-f16`. @throws LabError `backend` if there is no device */
+/**
+ * Starts the engine with untuned kernels, as `wgsl` or `wgsl-f16`.
+ * @throws LabError `backend` if there is no device
+ */
 export async function openWgsl(choice: BackendChoice): Promise<Backend> {
   const gpu = await Gpu.open(choice)
   let next: Promise<Backend> | null = null
@@ -37,7 +43,9 @@ export async function openWgsl(choice: BackendChoice): Promise<Backend> {
 
 const BESIDE_PATIENCE_MS = 60_000
 
-export async function openBeside(choice: BackendChoice): Promise<{ backend: Backend; close(): void }> {
+export async function openBeside(
+  choice: BackendChoice,
+): Promise<{ backend: Backend; close(): void }> {
   const gpu = await Gpu.open({ name: 'wgsl' }, BESIDE_PATIENCE_MS)
   return { backend: gpu.backend(choice, defaultKernels(choice)), close: () => gpu.close() }
 }
@@ -47,7 +55,9 @@ const TEST_PATIENCE = 3
 
 export class Gpu {
   private vectorTest: Promise<string | null> | null = null
-  /** Self-tests by the shaders that they ran. Plans for other batch sizes often have the same ones. */
+  /**
+   * Self-tests by the shaders that they ran. Plans for other batch sizes often have the same ones.
+   */
   private readonly tests = new WeakMap<Model, Map<string, Promise<SelfTest | string>>>()
   private readonly numbers = new Map<GPUComputePipeline, number>()
 
@@ -100,16 +110,26 @@ export class Gpu {
       const lossScale = this.name === 'wgsl-f16' ? storeAsHalves(plan.operations) : 1
       // The host reads them, and a plan for logits has no loss that would keep them in float32.
       plan.logits.half = false
-      const compiled = await compileForDevice(plan, commands, pipelines, { tiles, lossScale, networks })
+      const compiled = await compileForDevice(plan, commands, pipelines, {
+        tiles,
+        lossScale,
+        networks,
+      })
       return { ...compiled, steps: new TrainingSteps(commands, compiled) }
     })
     const verify = async (tested: TestedPlan) => ({ ...(await this.verify(tested)), ...tuned })
     return { commands, vectors, plans, verify, evaluationBatch: tiles.evaluationBatch }
   }
 
-  /** All code of a training step, which tells whether a variant makes a difference for a model on this device. */
+  /**
+   * All code of a training step, which tells whether a variant makes a difference for a model on
+   * this device.
+   */
   codeOf(model: Model, batch: number, kernels: Kernels): string {
-    const { work } = kernelsOf(compilePlan(model, batch, 'gradient').operations, tilesOf(kernels, abilitiesOf(this.commands.device)))
+    const { work } = kernelsOf(
+      compilePlan(model, batch, 'gradient').operations,
+      tilesOf(kernels, abilitiesOf(this.commands.device)),
+    )
     return work.map(({ kernel }) => shaderOf(kernel)).join()
   }
 
@@ -119,7 +139,10 @@ export class Gpu {
     this.commands.device.destroy()
   }
 
-  /** @throws LabError `backend` if a kernel for vectors is wrong, which no variant of the others can mend */
+  /**
+   * @throws LabError `backend` if a kernel for vectors is wrong, which no variant of the others can
+   * mend
+   */
   async verifyVectors(): Promise<void> {
     this.vectorTest ??= this.inTime(faultOfVectors(this.vectors))
     const fault = await this.vectorTest
@@ -129,14 +152,18 @@ export class Gpu {
   private async verify(tested: TestedPlan): Promise<SelfTest> {
     await this.verifyVectors()
     const { plan, networks, dispatches } = tested.compiled
-    for (const { pipeline } of dispatches) if (!this.numbers.has(pipeline)) this.numbers.set(pipeline, this.numbers.size)
+    for (const { pipeline } of dispatches)
+      if (!this.numbers.has(pipeline)) this.numbers.set(pipeline, this.numbers.size)
     const key = `${networks} ${dispatches.map(({ pipeline }) => this.numbers.get(pipeline))}`
     const tests = this.tests.get(plan.model) ?? new Map<string, Promise<SelfTest | string>>()
     const test = tests.get(key) ?? this.inTime(selfTest(this.name, this.vectors, tested))
     this.tests.set(plan.model, tests.set(key, test))
     const result = await test
     if (typeof result === 'string')
-      throw this.failed(`${tested.purpose === 'gradient' ? '' : 'the evaluation of '}${plan.model.name}`, result)
+      throw this.failed(
+        `${tested.purpose === 'gradient' ? '' : 'the evaluation of '}${plan.model.name}`,
+        result,
+      )
     return result
   }
 
@@ -149,6 +176,9 @@ export class Gpu {
   }
 
   private failed(what: string, fault: string): LabError {
-    return new LabError('backend', `backend: this device fails the self-test of ${this.name} on ${what}: ${fault}`)
+    return new LabError(
+      'backend',
+      `backend: this device fails the self-test of ${this.name} on ${what}: ${fault}`,
+    )
   }
 }

@@ -1,7 +1,8 @@
 /*
- * Talking to a GPU costs more time than many of its computations. So dispatches, copies and uploads are recorded here, and submitted
- * together when a result is read: a training step is one submission, and all results of a submission are one read-back. Buffers for
- * uploads and results are created once and reused.
+ * Talking to a GPU costs more time than many of its computations. So dispatches, copies and uploads
+ * are recorded here, and submitted together when a result is read: a training step is one
+ * submission, and all results of a submission are one read-back. Buffers for uploads and results
+ * are created once and reused.
  */
 
 import { LabError } from '../../base/errors.ts'
@@ -9,9 +10,15 @@ import { sleep, yieldToMessages } from '../../base/yield.ts'
 
 /** The largest number of uploaded bytes in one submission. */
 const ARENA_BYTES = 8 << 20
-/** Results share a read-back up to this size, which is that of the model and the tracker of a ViT several times over. */
+/**
+ * Results share a read-back up to this size, which is that of the model and the tracker of a ViT
+ * several times over.
+ */
 const RESULTS_BYTES = 16 << 20
-/** The largest amount of work in one submission. Systems reset a GPU that is busy with one for seconds, and slow ones need 0.2 s for this much. */
+/**
+ * The largest amount of work in one submission. Systems reset a GPU that is busy with one for
+ * seconds, and slow ones need 0.2 s for this much.
+ */
 const MAX_FLOPS = 20e9
 /** In one submission. On a Mac, Firefox loses its device beyond about 1,364 (gfx-rs/wgpu#8047). */
 const MAX_PASSES = 500
@@ -22,13 +29,16 @@ export const mostUploadBytes = ARENA_BYTES / 4
 /** When reading fails, this is how long to wait for the reason. A busy browser takes its time. */
 const REASON_MS = 2_000
 /**
- * Firefox checks whether a GPU has finished only every 100 ms (https://bugzilla.mozilla.org/show_bug.cgi?id=1870699), and whenever something is
- * submitted.
+ * Firefox checks whether a GPU has finished only every 100 ms
+ * (https://bugzilla.mozilla.org/show_bug.cgi?id=1870699), and whenever something is submitted.
  */
 const wantsNudges = globalThis.navigator?.userAgent?.includes('Firefox') ?? false
 const NUDGE_MS = 2
 
-/** A part of the uploads. What is written to `bytes` is on the device, at `offset` in bytes, when the next submission runs. */
+/**
+ * A part of the uploads. What is written to `bytes` is on the device, at `offset` in bytes, when
+ * the next submission runs.
+ */
 export interface Upload {
   offset: number
   bytes: Uint8Array
@@ -58,7 +68,12 @@ interface ReadBack {
   arrived: Promise<void> | null
 }
 
-const emptyReadBack = (): ReadBack => ({ bytes: 0, wanted: new Set(), staging: null, arrived: null })
+const emptyReadBack = (): ReadBack => ({
+  bytes: 0,
+  wanted: new Set(),
+  staging: null,
+  arrived: null,
+})
 
 export class Commands {
   /** number of submissions so far */
@@ -90,9 +105,14 @@ export class Commands {
       this.failure ??= `the GPU reports: ${error.message.split('\n')[0]}`
     })
     void device.lost.then(({ message }) => {
-      if (!this.areKernelsToBlame) this.failure = `the GPU was lost (${message.split('\n')[0] || 'the browser gives no reason'})`
+      if (!this.areKernelsToBlame)
+        this.failure = `the GPU was lost (${message.split('\n')[0] || 'the browser gives no reason'})`
     })
-    this.uploads = this.buffer(ARENA_BYTES, GPUBufferUsage.COPY_SRC | GPUBufferUsage.STORAGE | GPUBufferUsage.UNIFORM, 'uploads')
+    this.uploads = this.buffer(
+      ARENA_BYTES,
+      GPUBufferUsage.COPY_SRC | GPUBufferUsage.STORAGE | GPUBufferUsage.UNIFORM,
+      'uploads',
+    )
     this.results = this.buffer(RESULTS_BYTES, GPUBufferUsage.COPY_SRC, 'results')
   }
 
@@ -109,13 +129,27 @@ export class Commands {
   }
 
   /** Creates a buffer of at least this size, filled with zeros. By default, it is for storage. */
-  buffer(bytes: number, usage = GPUBufferUsage.STORAGE | GPUBufferUsage.COPY_SRC, label = ''): GPUBuffer {
+  buffer(
+    bytes: number,
+    usage = GPUBufferUsage.STORAGE | GPUBufferUsage.COPY_SRC,
+    label = '',
+  ): GPUBuffer {
     this.buffers++
-    return this.device.createBuffer({ label, size: Math.max(16, Math.ceil(bytes / 16) * 16), usage: usage | GPUBufferUsage.COPY_DST })
+    return this.device.createBuffer({
+      label,
+      size: Math.max(16, Math.ceil(bytes / 16) * 16),
+      usage: usage | GPUBufferUsage.COPY_DST,
+    })
   }
 
   /** @param z number of networks that it computes */
-  dispatch(pipeline: GPUComputePipeline, group: GPUBindGroup, [x, y]: [number, number], offsets?: number[], z = 1): void {
+  dispatch(
+    pipeline: GPUComputePipeline,
+    group: GPUBindGroup,
+    [x, y]: [number, number],
+    offsets?: number[],
+    z = 1,
+  ): void {
     if (!this.pass) this.passes++
     this.pass ??= this.recording().beginComputePass()
     this.pass.setPipeline(pipeline)
@@ -125,23 +159,36 @@ export class Commands {
     this.pass.dispatchWorkgroups(x, y, z)
   }
 
-  /** Counts the work of the last dispatch, and submits once all users of the device together have recorded enough. */
+  /**
+   * Counts the work of the last dispatch, and submits once all users of the device together have
+   * recorded enough.
+   */
   count(flops: number): void {
     this.flops += flops
     if (this.flops >= MAX_FLOPS) this.submit()
   }
 
   copy(from: Place, to: Place, bytes: number): void {
-    this.between().copyBufferToBuffer(from.buffer, from.offset ?? 0, to.buffer, to.offset ?? 0, bytes)
+    this.between().copyBufferToBuffer(
+      from.buffer,
+      from.offset ?? 0,
+      to.buffer,
+      to.offset ?? 0,
+      bytes,
+    )
   }
 
   clear(buffer: GPUBuffer): void {
     this.between().clearBuffer(buffer)
   }
 
-  /** Reserves room for this many bytes, a multiple of 4 and at most `mostUploadBytes`. Earlier reservations may be submitted first. */
+  /**
+   * Reserves room for this many bytes, a multiple of 4 and at most `mostUploadBytes`. Earlier
+   * reservations may be submitted first.
+   */
   reserve(bytes: number): Upload {
-    if (bytes > mostUploadBytes) throw new RangeError(`an upload of ${bytes} bytes; allowed: up to ${mostUploadBytes}`)
+    if (bytes > mostUploadBytes)
+      throw new RangeError(`an upload of ${bytes} bytes; allowed: up to ${mostUploadBytes}`)
     if (this.passes >= MAX_PASSES) this.submit()
     if (this.used + bytes > ARENA_BYTES) this.submit()
     const offset = this.used
@@ -149,8 +196,14 @@ export class Commands {
     return { offset, bytes: this.mirror.subarray(offset, offset + bytes) }
   }
 
-  /** Writes to a buffer, in order with the other commands. Up to 3 bytes behind the data are overwritten too. */
-  write(data: Float32Array | Uint32Array | Int32Array | Uint16Array | Uint8Array, { buffer, offset: start = 0 }: Place): void {
+  /**
+   * Writes to a buffer, in order with the other commands. Up to 3 bytes behind the data are
+   * overwritten too.
+   */
+  write(
+    data: Float32Array | Uint32Array | Int32Array | Uint16Array | Uint8Array,
+    { buffer, offset: start = 0 }: Place,
+  ): void {
     const source = new Uint8Array(data.buffer, data.byteOffset, data.byteLength)
     for (let done = 0; done < source.length; done += mostUploadBytes) {
       const part = source.subarray(done, done + mostUploadBytes)
@@ -166,7 +219,9 @@ export class Commands {
     else buffer.destroy()
   }
 
-  /** Submits everything recorded so far, and resolves with the bytes of a buffer as they are then. */
+  /**
+   * Submits everything recorded so far, and resolves with the bytes of a buffer as they are then.
+   */
   read(from: Place, bytes: number): Promise<ArrayBuffer> {
     return this.readLater(from, bytes).read()
   }
@@ -197,7 +252,10 @@ export class Commands {
     }
   }
 
-  /** Resolves when one of the results arrives that somebody waits for. Returns null if there are none. */
+  /**
+   * Resolves when one of the results arrives that somebody waits for. Returns null if there are
+   * none.
+   */
   nextResult(): Promise<unknown> | null {
     return this.expected.size > 0 ? Promise.race(this.expected).catch(() => {}) : null
   }
@@ -225,13 +283,16 @@ export class Commands {
       readBack.bytes > RESULTS_BYTES
         ? Math.ceil(readBack.bytes / 16) * 16
         : 2 << (31 - Math.clz32(Math.max(MIN_STAGING_BYTES, readBack.bytes) - 1))
-    readBack.staging = this.idle.get(size)?.pop() ?? this.buffer(size, GPUBufferUsage.MAP_READ, 'readback')
+    readBack.staging =
+      this.idle.get(size)?.pop() ?? this.buffer(size, GPUBufferUsage.MAP_READ, 'readback')
     this.copy(from, { buffer: readBack.staging }, readBack.bytes)
   }
 
   private async fetch({ staging, wanted, bytes }: ReadBack): Promise<void> {
     if (!staging) throw new Error('a result was read before its submission')
-    const nudging = wantsNudges ? setInterval(() => this.device.queue.submit([]), NUDGE_MS) : undefined
+    const nudging = wantsNudges
+      ? setInterval(() => this.device.queue.submit([]), NUDGE_MS)
+      : undefined
     const mapped = staging.mapAsync(GPUMapMode.READ, 0, bytes)
     this.expected.add(mapped)
     try {

@@ -1,4 +1,7 @@
-/* Prepares a plan for the GPU: memory for its values, and a compiled program for each of its operations. */
+/*
+ * Prepares a plan for the GPU: memory for its values, and a compiled program for each of its
+ * operations.
+ */
 
 import { LabError } from '../../base/errors.ts'
 import type { NetworkPlan } from '../../plan/compile.ts'
@@ -10,7 +13,10 @@ import { BufferMemory } from './memory.ts'
 import type { Pipelines } from './pipelines.ts'
 import type { Tiles } from './tiles.ts'
 
-/** Number of integers in a uniform block, because offsets into a uniform buffer must be multiples of 256 bytes. */
+/**
+ * Number of integers in a uniform block, because offsets into a uniform buffer must be multiples of
+ * 256 bytes.
+ */
 const BLOCK_INTEGERS = 64
 const MIB = 2 ** 20
 
@@ -30,7 +36,10 @@ export interface PlanOnDevice {
   plan: NetworkPlan
   /** number of networks, each with memory of its own, that it can compute at once */
   networks: number
-  /** Returns where a network's part of the memory begins. In that of `pixels`, each word has four bytes of an image. */
+  /**
+   * Returns where a network's part of the memory begins. In that of `pixels`, each word has four
+   * bytes of an image.
+   */
   placeOf(at: KernelMemory, network?: number): Place
   dispatches: Dispatch[]
   bytes: number
@@ -41,7 +50,9 @@ export interface CompileOptions {
   tiles: Tiles
   /** as `storeAsHalves` returns it */
   lossScale?: number
-  /** number of networks to compute at once; there can be fewer in the plan, depending on their size */
+  /**
+   * number of networks to compute at once; there can be fewer in the plan, depending on their size
+   */
   networks?: number
 }
 
@@ -69,14 +80,20 @@ export async function compileForDevice(
   const integers = uniformsOf(kernels, commands)
   const dispatches = kernels.map((kernel, index): Dispatch => {
     const { pipeline, layout } = compiled[index]
-    const resources = [integers.blocks[index], ...Object.values(kernel.buffers).map(({ at }) => ({ buffer: memory.placeOf(at).buffer }))]
+    const resources = [
+      integers.blocks[index],
+      ...Object.values(kernel.buffers).map(({ at }) => ({ buffer: memory.placeOf(at).buffer })),
+    ]
     const { operation } = work[index]
     return {
       name: kernel.name,
       size: operation ? sizeOf(operation) : 'all gradients',
       flops: kernel.flops ?? 0,
       pipeline,
-      group: device.createBindGroup({ layout, entries: resources.map((resource, binding) => ({ binding, resource })) }),
+      group: device.createBindGroup({
+        layout,
+        entries: resources.map((resource, binding) => ({ binding, resource })),
+      }),
       grid: gridOf(kernel),
     }
   })
@@ -95,11 +112,21 @@ export async function compileForDevice(
       `backend: ${wanting}${plan.model.name} with batches of ${plan.batch} wants ${Math.ceil(bytes / MIB)} MiB of this device, which it does not give (${error.message.split('\n')[0]}); take a smaller batch`,
     )
   }
-  return { plan, networks, placeOf: (at, network) => memory.placeOf(at, network), dispatches, bytes, destroy }
+  return {
+    plan,
+    networks,
+    placeOf: (at, network) => memory.placeOf(at, network),
+    dispatches,
+    bytes,
+    destroy,
+  }
 }
 
 /** Writes the integers of all kernels into one buffer, with a block for each. */
-function uniformsOf(kernels: readonly Kernel[], commands: Commands): { buffer: GPUBuffer; blocks: GPUBufferBinding[] } {
+function uniformsOf(
+  kernels: readonly Kernel[],
+  commands: Commands,
+): { buffer: GPUBuffer; blocks: GPUBufferBinding[] } {
   const all = new Int32Array(kernels.length * BLOCK_INTEGERS)
   const blocks = kernels.map((kernel, index) => {
     const integers = integersOf(kernel)

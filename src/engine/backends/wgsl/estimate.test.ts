@@ -6,8 +6,13 @@ import { workOfStep } from './estimate.ts'
 
 it('folding BatchNorm leaves ResNet20 no kernel that normalizes, and little more than half of its memory traffic', () => {
   const model = buildModel('resnet20-bn', shapes10.manifest, { whitening: true })
-  const steps = (['frozen', 'folded'] as const).map((mode) => workOfStep({ backend: 'wgsl', model, batch: 64, workers: 1, mode }))
-  expect(steps.map((step) => step.some(({ kernel }) => kernel.startsWith('normaliz')))).toEqual([true, false])
+  const steps = (['frozen', 'folded'] as const).map((mode) =>
+    workOfStep({ backend: 'wgsl', model, batch: 64, workers: 1, mode }),
+  )
+  expect(steps.map((step) => step.some(({ kernel }) => kernel.startsWith('normaliz')))).toEqual([
+    true,
+    false,
+  ])
   const [frozen, folded] = steps.map((step) => sum(step.map(({ bytes }) => bytes)))
   expect(folded / frozen).toBeLessThan(0.55)
 })

@@ -27,7 +27,9 @@ export interface EstimatedStep {
   mode?: Mode
 }
 
-/** The work of one dispatch in a training step, to estimate its time on hardware that is not here. */
+/**
+ * The work of one dispatch in a training step, to estimate its time on hardware that is not here.
+ */
 export interface DispatchWork {
   kernel: string
   /** number of its shader, in the order in which `compileStep` compiles them */
@@ -65,7 +67,10 @@ export function workOfStep(step: EstimatedStep): DispatchWork[] {
   })
 }
 
-/** Compiles every shader of the step once, one after the other, and calls `begin` before each. @throws LabError `backend` */
+/**
+ * Compiles every shader of the step once, one after the other, and calls `begin` before each.
+ * @throws LabError `backend`
+ */
 export async function compileStep(step: EstimatedStep, begin: () => void): Promise<void> {
   const pipelines = new Pipelines(await openDevice(step.backend === 'wgsl-f16'))
   const seen = new Set<string>()
@@ -91,17 +96,37 @@ function kernelsOfStep({
   const lossScale = backend === 'wgsl-f16' ? storeAsHalves(plan.operations) : 1
   const { work, slices } = kernelsOf(plan.operations, tilesOf(chosen), lossScale)
   const kernels = work.map(({ kernel }) => kernel)
-  const memory = new BufferMemory(plan, kernels, slices, workers, { maxStorageBufferBindingSize: Number.POSITIVE_INFINITY })
+  const memory = new BufferMemory(plan, kernels, slices, workers, {
+    maxStorageBufferBindingSize: Number.POSITIVE_INFINITY,
+  })
   const { networks } = memory
-  const once = work.map(({ kernel, operation }) => ({ kernel: networks === 1 ? kernel : memory.forAll(kernel), operation, networks }))
+  const once = work.map(({ kernel, operation }) => ({
+    kernel: networks === 1 ? kernel : memory.forAll(kernel),
+    operation,
+    networks,
+  }))
   return Array.from({ length: Math.ceil(workers / networks) }, () => once).flat()
 }
 
-function bytesOf({ buffers }: Kernel, operation: Operation | null, left: Record<string, number>): number {
-  const parameters = operation ? parametersIn(operation).reduce((sum, { size }) => sum + size, 0) : 0
-  const sizes: Record<string, number> = { ...left, parameters, base: parameters, folded: parameters, gradient: parameters }
+function bytesOf(
+  { buffers }: Kernel,
+  operation: Operation | null,
+  left: Record<string, number>,
+): number {
+  const parameters = operation
+    ? parametersIn(operation).reduce((sum, { size }) => sum + size, 0)
+    : 0
+  const sizes: Record<string, number> = {
+    ...left,
+    parameters,
+    base: parameters,
+    folded: parameters,
+    gradient: parameters,
+  }
   return Object.values(buffers).reduce(
-    (sum, { at, floats }) => sum + (isHalf(at) ? 2 : 4) * (floats ?? (typeof at === 'string' ? (sizes[at] ?? 0) : at.size)),
+    (sum, { at, floats }) =>
+      sum +
+      (isHalf(at) ? 2 : 4) * (floats ?? (typeof at === 'string' ? (sizes[at] ?? 0) : at.size)),
     0,
   )
 }

@@ -1,12 +1,15 @@
 /*
- * A kernel is a small program that thousands of threads of a GPU run at once. Here is how the lab describes one, and how that becomes a
- * shader.
+ * A kernel is a small program that thousands of threads of a GPU run at once. Here is how the lab
+ * describes one, and how that becomes a shader.
  */
 
 import type { Region } from '../../plan/operations.ts'
 import { accessTo, isHalf, storedType } from './storage.ts'
 
-/** Memory that a kernel reads or writes: a region of the plan, or a buffer that the whole plan shares. */
+/**
+ * Memory that a kernel reads or writes: a region of the plan, or a buffer that the whole plan
+ * shares.
+ */
 export type KernelMemory =
   | Region
   | 'parameters'
@@ -28,16 +31,22 @@ export type ElementType = 'f32' | 'vec2f' | 'vec4f' | 'u32' | 'i32'
 
 export interface Binding {
   at: KernelMemory
-  /** type of its elements for the kernel; in memory, those of a region can be float16 instead of float32 */
+  /**
+   * type of its elements for the kernel; in memory, those of a region can be float16 instead of
+   * float32
+   */
   as: ElementType
   writes?: true
   /** `store_name` multiplies by this */
   factor?: number
-  /** `store_name` writes 0 wherever this WGSL expression of its `value` and its index `at` is not positive */
+  /**
+   * `store_name` writes 0 wherever this WGSL expression of its `value` and its index `at` is not
+   * positive
+   */
   gate?: string
   /**
-   * Number of floats that the kernel reads or writes, for the estimate. Needed if it is only a part of a region, or if it is more of a shared
-   * buffer than the operation's own parameters.
+   * Number of floats that the kernel reads or writes, for the estimate. Needed if it is only a part
+   * of a region, or if it is more of a shared buffer than the operation's own parameters.
    */
   floats?: number
 }
@@ -51,27 +60,39 @@ export interface Kernel {
   integers: Record<string, number>
   threads: number
   /**
-   * WGSL statements. `i` is the invocation, 0 to threads - 1. With a `workgroup`, there are `group` and `lane` instead: the workgroup, and the
-   * invocation's position in it. Buffers are read by `load_name(index)` and written by `store_name(index, value)`, which know how they are stored
+   * WGSL statements. `i` is the invocation, 0 to threads - 1. With a `workgroup`, there are `group`
+   * and `lane` instead: the workgroup, and the invocation's position in it. Buffers are read by
+   * `load_name(index)` and written by `store_name(index, value)`, which know how they are stored
    * (storage.ts).
    */
   body: string
   /**
-   * Present if the dispatch can compute several networks at once, one for each step of the grid in its third dimension. It has the distance from a
-   * network's part of each buffer to the next one's, in elements.
+   * Present if the dispatch can compute several networks at once, one for each step of the grid in
+   * its third dimension. It has the distance from a network's part of each buffer to the next
+   * one's, in elements.
    */
   apart?: Record<string, number>
-  /** Invocations that share memory and wait for each other: their number, and the shared arrays by name, as WGSL types. With subgroups, the body also has `subgroupSize`. */
+  /**
+   * Invocations that share memory and wait for each other: their number, and the shared arrays by
+   * name, as WGSL types. With subgroups, the body also has `subgroupSize`.
+   */
   workgroup?: { size: number; shared: Record<string, string>; hasSubgroups?: boolean }
   /**
-   * Number of rounds of its loops, outermost first, to estimate the time of a step (estimate.ts). Loops with a constant number of rounds and no
-   * inner loop do not count, because compilers unroll them.
+   * Number of rounds of its loops, outermost first, to estimate the time of a step (estimate.ts).
+   * Loops with a constant number of rounds and no inner loop do not count, because compilers unroll
+   * them.
    */
   loops?: number[]
-  /** number of floats needed in the shared buffers that keep values only between the dispatches of one operation */
+  /**
+   * number of floats needed in the shared buffers that keep values only between the dispatches of
+   * one operation
+   */
   partial?: number
   coefficients?: number
-  /** number of multiplications and additions in a convolution or matrix product, including those with padding */
+  /**
+   * number of multiplications and additions in a convolution or matrix product, including those
+   * with padding
+   */
   flops?: number
 }
 
@@ -82,14 +103,20 @@ const ROW = ROW_GROUPS * WORKGROUP
 
 /** Returns the complete shader. Kernels that differ only in their integers have the same one. */
 export function shaderOf({ buffers, integers, body, workgroup, apart }: Kernel): string {
-  const fields = ['threads', ...Object.keys(integers), ...Object.keys(apart ?? {}).map((name) => `apart_${name}`)]
+  const fields = [
+    'threads',
+    ...Object.keys(integers),
+    ...Object.keys(apart ?? {}).map((name) => `apart_${name}`),
+  ]
   const uses = [body, ...Object.values(buffers).map(({ gate }) => gate)].join()
   const declarations = Object.entries(buffers).flatMap(([name, binding], index) => [
     `@group(0) @binding(${index + 1}) var<storage, ${binding.writes ? 'read_write' : 'read'}> ${name}: array<${storedType(binding)}>;`,
     ...accessTo(name, binding, uses, apart !== undefined),
   ])
   const extension = Object.values(buffers).some(({ at }) => isHalf(at)) ? 'enable f16;\n' : ''
-  const subgroups = workgroup?.hasSubgroups ? ['enable subgroups;\n', ', @builtin(subgroup_size) subgroupSize: u32'] : ['', '']
+  const subgroups = workgroup?.hasSubgroups
+    ? ['enable subgroups;\n', ', @builtin(subgroup_size) subgroupSize: u32']
+    : ['', '']
   const head = `${extension}${subgroups[0]}struct Integers { ${fields.map((field) => `${field}: i32`).join(', ')} }
 @group(0) @binding(0) var<uniform> g: Integers;
 ${apart ? 'var<private> network: i32;\n' : ''}${declarations.join('\n')}`
@@ -124,7 +151,10 @@ export function gridOf({ threads, workgroup }: Kernel): [number, number] {
   return groups <= ROW_GROUPS ? [groups, 1] : [ROW_GROUPS, Math.ceil(groups / ROW_GROUPS)]
 }
 
-/** Returns how many neighboring floats can be loaded at once: 4 if all of these counts are multiples of 4. */
+/**
+ * Returns how many neighboring floats can be loaded at once: 4 if all of these counts are multiples
+ * of 4.
+ */
 export function widthFor(...counts: number[]): 1 | 4 {
   return counts.every((count) => count % 4 === 0) ? 4 : 1
 }
@@ -132,14 +162,17 @@ export function widthFor(...counts: number[]): 1 | 4 {
 export const typeOf = (width: 1 | 4): 'f32' | 'vec4f' => (width === 4 ? 'vec4f' : 'f32')
 
 /**
- * Returns the type of a shared array with these sizes, outermost first. Browsers check every index that is not a constant, which slows down each
- * load. If the values that a lane reads together differ only in constant indices, one check is enough for all of them.
+ * Returns the type of a shared array with these sizes, outermost first. Browsers check every index
+ * that is not a constant, which slows down each load. If the values that a lane reads together
+ * differ only in constant indices, one check is enough for all of them.
  */
 export const arrayOf = (element: string, ...sizes: number[]): string =>
   sizes.reduceRight((inner, size) => `array<${inner}, ${size}>`, element)
 
 /** Joins `count` lines. */
-export const lines = (count: number, line: (index: number) => string): string => Array.from({ length: count }, (_, i) => line(i)).join('\n')
+export const lines = (count: number, line: (index: number) => string): string =>
+  Array.from({ length: count }, (_, i) => line(i)).join('\n')
 
 /** Returns WGSL for component `index` of a value with this width. */
-export const component = (value: string, width: 1 | 4, index: number): string => (width === 4 ? `${value}.${'xyzw'[index]}` : value)
+export const component = (value: string, width: 1 | 4, index: number): string =>
+  width === 4 ? `${value}.${'xyzw'[index]}` : value

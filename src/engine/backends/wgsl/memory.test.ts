@@ -11,7 +11,8 @@ it('has room for all workers if they need little, and otherwise for even parts o
     const plan = compilePlan(buildModel('resnet20-gn', shapes10.manifest), batch, 'gradient')
     const { work, slices } = kernelsOf(plan.operations, hardwareTiles)
     const kernels = work.map(({ kernel }) => kernel)
-    return new BufferMemory(plan, kernels, slices, workers, { maxStorageBufferBindingSize }).networks
+    return new BufferMemory(plan, kernels, slices, workers, { maxStorageBufferBindingSize })
+      .networks
   }
   expect(networksOf(16, 8)).toBe(8)
   const some = networksOf(16, 128)

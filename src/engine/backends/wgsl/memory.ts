@@ -14,7 +14,10 @@ const ALIGNMENT = 16
 /** The most memory for several networks. This is about what a ResNet20 needs for a batch of 256. */
 const MAX_BYTES = 2 ** 29
 
-/** The buffers of a plan. If it computes several networks at once, each buffer has a part for every network, one after the other. */
+/**
+ * The buffers of a plan. If it computes several networks at once, each buffer has a part for every
+ * network, one after the other.
+ */
 export class BufferMemory {
   /** bytes that one network needs */
   private readonly sizes: ReadonlyMap<Key, number>
@@ -32,7 +35,8 @@ export class BufferMemory {
     { maxStorageBufferBindingSize }: Pick<GPUSupportedLimits, 'maxStorageBufferBindingSize'>,
   ) {
     const { model, batch, images, memory, operations } = plan
-    const most = (key: 'partial' | 'coefficients') => Math.max(0, ...kernels.map((kernel) => kernel[key] ?? 0))
+    const most = (key: 'partial' | 'coefficients') =>
+      Math.max(0, ...kernels.map((kernel) => kernel[key] ?? 0))
     const slotsOf = (half: boolean) =>
       new Set(
         operations
@@ -42,7 +46,10 @@ export class BufferMemory {
       )
     const [halves, floats] = [slotsOf(true), slotsOf(false)]
     const words: [Key, number][] = [
-      ...memory.slots.map((size, i): [Key, number] => [i, halves.has(i) && !floats.has(i) ? size / 2 : size]),
+      ...memory.slots.map((size, i): [Key, number] => [
+        i,
+        halves.has(i) && !floats.has(i) ? size / 2 : size,
+      ]),
       ['parameters', model.size],
       ['folded', operations.some(({ op }) => op === 'fold') ? model.size : 0],
       ['gradient', model.size],
@@ -57,33 +64,52 @@ export class BufferMemory {
       ['slices', slices.size],
       ['sums', slices.table.length],
     ]
-    this.sizes = new Map(words.map(([key, count]) => [key, Math.max(ALIGNMENT, Math.ceil((count * 4) / ALIGNMENT) * ALIGNMENT)]))
+    this.sizes = new Map(
+      words.map(([key, count]) => [
+        key,
+        Math.max(ALIGNMENT, Math.ceil((count * 4) / ALIGNMENT) * ALIGNMENT),
+      ]),
+    )
     const sizes = [...this.sizes.values()]
-    const fitting = Math.min(maxStorageBufferBindingSize / Math.max(...sizes), MAX_BYTES / sizes.reduce((sum, size) => sum + size, 0))
+    const fitting = Math.min(
+      maxStorageBufferBindingSize / Math.max(...sizes),
+      MAX_BYTES / sizes.reduce((sum, size) => sum + size, 0),
+    )
     this.networks = Math.ceil(wanted / Math.ceil(wanted / Math.max(1, Math.floor(fitting))))
   }
 
   allocate(commands: Commands): void {
     for (const [key, bytes] of this.sizes) {
       const label = typeof key === 'number' ? `slot ${key}` : key
-      this.buffers.set(key, commands.buffer(bytes * (isCommon(key) ? 1 : this.networks), undefined, label))
+      this.buffers.set(
+        key,
+        commands.buffer(bytes * (isCommon(key) ? 1 : this.networks), undefined, label),
+      )
     }
     const { base } = this.plan.model
     this.base =
       base &&
       holdBase(commands, base, () => {
         const buffer = commands.buffer(base.size * 4, undefined, 'base')
-        commands.device.queue.writeBuffer(buffer, 0, valuesOfBase(base) as Float32Array<ArrayBuffer>)
+        commands.device.queue.writeBuffer(
+          buffer,
+          0,
+          valuesOfBase(base) as Float32Array<ArrayBuffer>,
+        )
         return { copy: buffer, release: () => commands.destroy(buffer) }
       })
     // Deno 2.9 crashes on an empty write.
-    if (this.slices.table.length > 0) commands.device.queue.writeBuffer(this.placeOf('sums').buffer, 0, this.slices.table)
+    if (this.slices.table.length > 0)
+      commands.device.queue.writeBuffer(this.placeOf('sums').buffer, 0, this.slices.table)
   }
 
   /** Returns where a network's part of the memory begins. */
   placeOf(at: KernelMemory, network = 0): Place {
     const key = this.keyOf(at)
-    return { buffer: (key === 'base' ? this.base?.copy : this.buffers.get(key)) as GPUBuffer, offset: network * this.distanceOf(key) }
+    return {
+      buffer: (key === 'base' ? this.base?.copy : this.buffers.get(key)) as GPUBuffer,
+      offset: network * this.distanceOf(key),
+    }
   }
 
   /** Returns the kernel for several networks. */
@@ -106,7 +132,8 @@ export class BufferMemory {
 
   private distanceOf = (key: Key): number => (isCommon(key) ? 0 : (this.sizes.get(key) as number))
 
-  private keyOf = (at: KernelMemory): Key => (typeof at === 'string' ? at : (this.plan.memory.slotOf.get(at.id) as number))
+  private keyOf = (at: KernelMemory): Key =>
+    typeof at === 'string' ? at : (this.plan.memory.slotOf.get(at.id) as number)
 }
 
 /** Whether all networks read the same content. */

@@ -1,5 +1,8 @@
 // @module-tag long
-/* Mutation tests of the self-test: each shader is corrupted in turn, as a wrong driver might, and the self-test must notice. */
+/*
+ * Mutation tests of the self-test: each shader is corrupted in turn, as a wrong driver might, and
+ * the self-test must notice.
+ */
 
 import { beforeAll, describe, expect, it } from 'vitest'
 import { shapes10 } from '../../data/shapes10.ts'
@@ -41,17 +44,30 @@ interface Case {
   networks?: number
 }
 
-async function tested({ model, layers, kernels, purpose, mode, networks }: Case, change: (shader: Shader) => string) {
+async function tested(
+  { model, layers, kernels, purpose, mode, networks }: Case,
+  change: (shader: Shader) => string,
+) {
   const plan = compilePlan(buildModel(model, shapes10.manifest, { layers }), 2, purpose, mode)
-  const compiled = await compileForDevice(plan, gpu.commands, new Miscompiling(change), { tiles: tilesOf(kernels), networks })
+  const compiled = await compileForDevice(plan, gpu.commands, new Miscompiling(change), {
+    tiles: tilesOf(kernels),
+    networks,
+  })
   return selfTest('wgsl', gpu.vectors, { compiled, purpose, mode }).finally(compiled.destroy)
 }
 
-/** Every third value that the shader stores is a quarter too small. A factor for all would be undone by a normalization. */
-const wrongStores = (code: string) => code.replaceAll(/(fn store_.* = \w+\()/g, '$1select(1.0, 0.75, at % 3 == 0) * ')
+/**
+ * Every third value that the shader stores is a quarter too small. A factor for all would be undone
+ * by a normalization.
+ */
+const wrongStores = (code: string) =>
+  code.replaceAll(/(fn store_.* = \w+\()/g, '$1select(1.0, 0.75, at % 3 == 0) * ')
 const wrongWorker = (code: string) => code.replace('network = i32(id.z);', 'network = 0;')
 
-async function survivorsOf(given: Case, mutate: (code: string) => string): Promise<{ mutants: number; survivors: string[] }> {
+async function survivorsOf(
+  given: Case,
+  mutate: (code: string) => string,
+): Promise<{ mutants: number; survivors: string[] }> {
   const shaders = new Map<string, string>()
   const unchanged = await tested(given, ({ name, code }) => {
     shaders.set(code, name)
@@ -61,7 +77,11 @@ async function survivorsOf(given: Case, mutate: (code: string) => string): Promi
   const survivors: string[] = []
   for (const [victim, name] of shaders) {
     expect(mutate(victim), name).not.toBe(victim)
-    if (typeof (await tested(given, ({ code }) => (code === victim ? mutate(code) : code))) !== 'string') survivors.push(name)
+    if (
+      typeof (await tested(given, ({ code }) => (code === victim ? mutate(code) : code))) !==
+      'string'
+    )
+      survivors.push(name)
   }
   return { mutants: shaders.size, survivors }
 }
@@ -73,49 +93,91 @@ const chosen = String(import.meta.env.VITE_MUTATE ?? 'cnn-tiny:large').split(','
 describe.each(chosen)('the self-test of %s', (name) => {
   const [model, variant] = name.split(':') as [ModelName, keyof typeof variants]
   const plans: [Purpose, Mode?][] = [['gradient'], ['evaluation']]
-  if (buildModel(model, shapes10.manifest).normalizes) plans.push(['gradient', 'frozen'], ['gradient', 'folded'])
+  if (buildModel(model, shapes10.manifest).normalizes)
+    plans.push(['gradient', 'frozen'], ['gradient', 'folded'])
 
-  it.for(plans)('notices wrong values from each shader: %s', async ([purpose, mode], { annotate }) => {
-    const { mutants, survivors } = await survivorsOf({ model, kernels: variants[variant], purpose, mode }, wrongStores)
-    await annotate(`${mutants - survivors.length} of ${mutants} mutants noticed`)
-    expect(survivors).toEqual([])
-  })
+  it.for(plans)(
+    'notices wrong values from each shader: %s',
+    async ([purpose, mode], { annotate }) => {
+      const { mutants, survivors } = await survivorsOf(
+        { model, kernels: variants[variant], purpose, mode },
+        wrongStores,
+      )
+      await annotate(`${mutants - survivors.length} of ${mutants} mutants noticed`)
+      expect(survivors).toEqual([])
+    },
+  )
 })
 
 describe('the self-test', () => {
   const normalized = (stride: number) => [{ op: 'conv', out: 16, stride }, { op: 'batch-norm' }]
-  const block = [...normalized(2), { op: 'relu', name: 'x' }, ...normalized(1), { op: 'add', with: 'x' }, { op: 'relu' }]
+  const block = [
+    ...normalized(2),
+    { op: 'relu', name: 'x' },
+    ...normalized(1),
+    { op: 'add', with: 'x' },
+    { op: 'relu' },
+  ]
   const layers = JSON.stringify([{ op: 'max-pool', size: 4 }, ...block])
 
-  it.each(['plain', 'large'] as const)('passes folded BatchNorm with the %s kernels, and notices a fault in the fold', async (variant) => {
-    const given: Case = { model: 'own-layers', layers, kernels: variants[variant], purpose: 'gradient', mode: 'folded', networks: 2 }
-    expect(await tested(given, ({ code }) => code)).toMatchObject({ loss: expect.any(Number) })
-    for (const victim of ['fold', 'folded filter gradient', 'folded scale gradient'])
-      expect(await tested(given, ({ name, code }) => (name === victim ? wrongStores(code) : code)), victim).toMatch(/off by/)
-  })
+  it.each(['plain', 'large'] as const)(
+    'passes folded BatchNorm with the %s kernels, and notices a fault in the fold',
+    async (variant) => {
+      const given: Case = {
+        model: 'own-layers',
+        layers,
+        kernels: variants[variant],
+        purpose: 'gradient',
+        mode: 'folded',
+        networks: 2,
+      }
+      expect(await tested(given, ({ code }) => code)).toMatchObject({ loss: expect.any(Number) })
+      for (const victim of ['fold', 'folded filter gradient', 'folded scale gradient'])
+        expect(
+          await tested(given, ({ name, code }) => (name === victim ? wrongStores(code) : code)),
+          victim,
+        ).toMatch(/off by/)
+    },
+  )
 
   it('notices each shader that computes in the memory of worker 0', async ({ annotate }) => {
-    const { mutants, survivors } = await survivorsOf({ model: 'cnn-tiny', kernels: 'plain', purpose: 'gradient', networks: 2 }, wrongWorker)
+    const { mutants, survivors } = await survivorsOf(
+      { model: 'cnn-tiny', kernels: 'plain', purpose: 'gradient', networks: 2 },
+      wrongWorker,
+    )
     await annotate(`${mutants - survivors.length} of ${mutants} mutants noticed`)
     expect(survivors).toEqual([])
   })
 
   it.each([
     ['several tensors', '1.02', /^gradient off by 0.0/],
-    ['one small tensor', 'select(1.0, 0.948, at >= FROM && at < TO)', /^gradient of stage1.norm.bias off by 0.0/],
+    [
+      'one small tensor',
+      'select(1.0, 0.948, at >= FROM && at < TO)',
+      /^gradient of stage1.norm.bias off by 0.0/,
+    ],
   ])('notices an error of a few percent in %s', async (_, factor, message) => {
     const [, , { offset, size }] = buildModel('cnn', shapes10.manifest).parameters
     const wrong = factor.replace('FROM', `${offset}`).replace('TO', `${offset + size}`)
-    const change = ({ code }: Shader) => code.replace(/(fn store_gradient.* = \w+\()value/, `$1${wrong} * value`)
-    expect(await tested({ model: 'cnn', kernels: 'plain', purpose: 'gradient' }, change)).toMatch(message)
+    const change = ({ code }: Shader) =>
+      code.replace(/(fn store_gradient.* = \w+\()value/, `$1${wrong} * value`)
+    expect(await tested({ model: 'cnn', kernels: 'plain', purpose: 'gradient' }, change)).toMatch(
+      message,
+    )
   })
 
   it('passes the shaders for vectors', async () => {
     expect(await faultOfVectors(gpu.vectors)).toBeNull()
   })
 
-  it.each(Object.keys(vectorShaders))('notices if every third thread of the vector shader %s does nothing', async (victim) => {
-    const idle = ({ name, code }: Shader) => (name === victim ? code.replace('if (i >= ', 'if (i % 3u == 0u || i >= ') : code)
-    expect(await faultOfVectors(await VectorKernels.compile(gpu.commands, new Miscompiling(idle)))).toContain('is off by')
-  })
+  it.each(Object.keys(vectorShaders))(
+    'notices if every third thread of the vector shader %s does nothing',
+    async (victim) => {
+      const idle = ({ name, code }: Shader) =>
+        name === victim ? code.replace('if (i >= ', 'if (i % 3u == 0u || i >= ') : code
+      expect(
+        await faultOfVectors(await VectorKernels.compile(gpu.commands, new Miscompiling(idle))),
+      ).toContain('is off by')
+    },
+  )
 })

@@ -1,5 +1,8 @@
 // @module-tag long
-/* Firefox compiles WGSL with naga, which is stricter than Chromium's compiler in places. `cargo install naga-cli` installs it. */
+/*
+ * Firefox compiles WGSL with naga, which is stricter than Chromium's compiler in places.
+ * `cargo install naga-cli` installs it.
+ */
 
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -24,7 +27,10 @@ const allTiles = [
   tilesOf({ ...smallKernels, reduction: 'subgroups' }, { lanes: 128, subgroupSize: 16 }),
 ]
 
-/** Training with several workers, with frozen BatchNorm and in float16, and evaluation, each with every variant. */
+/**
+ * Training with several workers, with frozen BatchNorm and in float16, and evaluation, each with
+ * every variant.
+ */
 function shadersOf(model: Model): string[] {
   const [several, halves] = [0, 1].map(() => compilePlan(model, 16, 'gradient'))
   storeAsHalves(halves.operations)
@@ -49,15 +55,26 @@ function validate(shaders: string[]): string {
   onTestFinished(() => rmSync(cwd, { recursive: true }))
   const files = shaders.map((_, k) => `${k}.wgsl`)
   // naga 30 has the subgroup functions, but not yet their directive.
-  for (const [k, code] of shaders.entries()) writeFileSync(path.join(cwd, files[k]), code.replace('enable subgroups;', ''))
-  const { status, stderr } = spawnSync('naga', ['--bulk-validate', ...files], { cwd, encoding: 'utf8', maxBuffer: 2 ** 28 })
+  for (const [k, code] of shaders.entries())
+    writeFileSync(path.join(cwd, files[k]), code.replace('enable subgroups;', ''))
+  const { status, stderr } = spawnSync('naga', ['--bulk-validate', ...files], {
+    cwd,
+    encoding: 'utf8',
+    maxBuffer: 2 ** 28,
+  })
   return status === 0 ? '' : `exit code ${status}: ${stderr.slice(0, 2_000)}`
 }
 
 describe.runIf(spawnSync('naga', ['--version']).status === 0)('naga', () => {
   it('accepts every shader of every model, and those for vectors', async ({ annotate }) => {
-    const models = [...modelNames.map((name) => buildModel(name, shapes10.manifest)), ...modelsWithEveryLayer]
-    const shaders = new Set([...Object.values(vectorShaders).map(({ code }) => code), ...models.flatMap(shadersOf)])
+    const models = [
+      ...modelNames.map((name) => buildModel(name, shapes10.manifest)),
+      ...modelsWithEveryLayer,
+    ]
+    const shaders = new Set([
+      ...Object.values(vectorShaders).map(({ code }) => code),
+      ...models.flatMap(shadersOf),
+    ])
     expect(validate([...shaders])).toBe('')
     await annotate(`${shaders.size} shaders`)
   })

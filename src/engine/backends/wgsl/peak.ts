@@ -5,8 +5,8 @@ import type { Stopwatch } from './stopwatch.ts'
 
 const THREADS = 1 << 16
 /**
- * Numbers of accumulators to try, with four floats each. Devices differ in how many they need to hide latency, and too many do not fit into
- * registers.
+ * Numbers of accumulators to try, with four floats each. Devices differ in how many they need to
+ * hide latency, and too many do not fit into registers.
  */
 const ACCUMULATORS = [2, 3, 6]
 const MIN_ROUNDS = 64
@@ -22,19 +22,31 @@ interface PeakParts {
   stopwatch: Stopwatch
 }
 
-/** Measures the device's speed with multiply-adds in registers alone, in GFLOP/s (two operations for each multiply-add). */
-export async function measurePeak({ commands, pipelines, stopwatch }: PeakParts, seconds: number): Promise<number> {
+/**
+ * Measures the device's speed with multiply-adds in registers alone, in GFLOP/s (two operations for
+ * each multiply-add).
+ */
+export async function measurePeak(
+  { commands, pipelines, stopwatch }: PeakParts,
+  seconds: number,
+): Promise<number> {
   const { device } = commands
   const out = commands.buffer(OUT_BYTES)
   const uniforms = commands.buffer(UNIFORM_BYTES, GPUBufferUsage.UNIFORM)
   const results: number[] = []
   for (const accumulators of ACCUMULATORS) {
     const { pipeline, layout } = await pipelines.get(multiplyAdds(accumulators, MIN_ROUNDS))
-    const group = device.createBindGroup({ layout, entries: [uniforms, out].map((buffer, binding) => ({ binding, resource: { buffer } })) })
+    const group = device.createBindGroup({
+      layout,
+      entries: [uniforms, out].map((buffer, binding) => ({ binding, resource: { buffer } })),
+    })
     for (let [ms, rounds] = [0, MIN_ROUNDS]; ms < LONG_ENOUGH_MS; rounds *= 8) {
       const kernel = multiplyAdds(accumulators, rounds)
       device.queue.writeBuffer(uniforms, 0, integersOf(kernel))
-      ms = await stopwatch.time(() => commands.dispatch(pipeline, group, gridOf(kernel)), seconds / ACCUMULATORS.length)
+      ms = await stopwatch.time(
+        () => commands.dispatch(pipeline, group, gridOf(kernel)),
+        seconds / ACCUMULATORS.length,
+      )
       results.push((THREADS * rounds * accumulators * 4 * 2) / ms / 1e6)
     }
   }
@@ -43,7 +55,10 @@ export async function measurePeak({ commands, pipelines, stopwatch }: PeakParts,
   return Math.max(...results)
 }
 
-/** The compiler does not know factor and summand, so it cannot simplify the loop. They bring all values close to 2, so nothing is written. */
+/**
+ * The compiler does not know factor and summand, so it cannot simplify the loop. They bring all
+ * values close to 2, so nothing is written.
+ */
 function multiplyAdds(accumulators: number, rounds: number): Kernel {
   return {
     name: 'multiply-adds',

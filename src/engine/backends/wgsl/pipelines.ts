@@ -37,7 +37,9 @@ export class Pipelines {
 
   /** @throws LabError `backend` with the compiler's messages, or if the compiler hangs */
   of(shader: Shader): Promise<Pipeline> {
-    const pipeline = this.byCode.get(shader.code) ?? this.deadline.watch(`compiling the kernel "${shader.name}"`, this.compile(shader))
+    const pipeline =
+      this.byCode.get(shader.code) ??
+      this.deadline.watch(`compiling the kernel "${shader.name}"`, this.compile(shader))
     this.byCode.set(shader.code, pipeline)
     return pipeline
   }
@@ -58,9 +60,17 @@ export class Pipelines {
     try {
       return { pipeline: await device.createComputePipelineAsync(description), layout }
     } catch (cause) {
-      const [first] = (await module.getCompilationInfo()).messages.filter(({ type }) => type === 'error')
-      const [details] = (first ? `line ${first.lineNum}: ${first.message}` : messageOf(cause)).split('\n')
-      throw new LabError('backend', `backend: the kernel "${label}" does not compile on this device: ${details}`, { cause })
+      const [first] = (await module.getCompilationInfo()).messages.filter(
+        ({ type }) => type === 'error',
+      )
+      const [details] = (
+        first ? `line ${first.lineNum}: ${first.message}` : messageOf(cause)
+      ).split('\n')
+      throw new LabError(
+        'backend',
+        `backend: the kernel "${label}" does not compile on this device: ${details}`,
+        { cause },
+      )
     }
   }
 
@@ -68,10 +78,16 @@ export class Pipelines {
     const key = `${hasDynamicOffset} ${writes}`
     let layout = this.layouts.get(key)
     if (!layout) {
-      const storage = writes.map((is): GPUBufferBindingLayout => ({ type: is ? 'storage' : 'read-only-storage' }))
+      const storage = writes.map(
+        (is): GPUBufferBindingLayout => ({ type: is ? 'storage' : 'read-only-storage' }),
+      )
       const buffers: GPUBufferBindingLayout[] = [{ type: 'uniform', hasDynamicOffset }, ...storage]
       layout = this.device.createBindGroupLayout({
-        entries: buffers.map((buffer, binding) => ({ binding, visibility: GPUShaderStage.COMPUTE, buffer })),
+        entries: buffers.map((buffer, binding) => ({
+          binding,
+          visibility: GPUShaderStage.COMPUTE,
+          buffer,
+        })),
       })
       this.layouts.set(key, layout)
     }

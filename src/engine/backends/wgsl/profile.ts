@@ -12,8 +12,9 @@ import { Stopwatch } from './stopwatch.ts'
 import { defaultKernels } from './tiles.ts'
 
 /**
- * Measures each kind of dispatch in the gradient of a training step, back to back and each for about this many seconds. Before that, one step
- * fills the memory with real values. The sum differs from the time of a whole step because of caches and the cost of starting each dispatch.
+ * Measures each kind of dispatch in the gradient of a training step, back to back and each for
+ * about this many seconds. Before that, one step fills the memory with real values. The sum differs
+ * from the time of a whole step because of caches and the cost of starting each dispatch.
  * @throws LabError `backend` if there is no adapter
  */
 export async function profileStep(
@@ -59,7 +60,12 @@ export async function profileStep(
   const peakGflops = Math.max(peakBefore, await peak())
   const stepGflops = flopsOf(compiled.dispatches) / stepMs / 1e6
   gpu.close()
-  return { peakGflops, stepMs, stepGflops, kernels: kernels.sort((a, b) => b.msPerStep - a.msPerStep) }
+  return {
+    peakGflops,
+    stepMs,
+    stepGflops,
+    kernels: kernels.sort((a, b) => b.msPerStep - a.msPerStep),
+  }
 }
 
 const flopsOf = (dispatches: Dispatch[]) => dispatches.reduce((sum, { flops }) => sum + flops, 0)

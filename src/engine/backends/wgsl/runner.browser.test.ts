@@ -17,7 +17,10 @@ import { hasHalves } from '../gpu.ts'
 import { openBackend } from '../index.ts'
 import type { Backend } from '../types.ts'
 
-const batch = { images: Float32Array.from({ length: 3072 }, (_, i) => Math.sin(i)), labels: Uint8Array.of(3) }
+const batch = {
+  images: Float32Array.from({ length: 3072 }, (_, i) => Math.sin(i)),
+  labels: Uint8Array.of(3),
+}
 
 let backend: Backend
 beforeAll(async () => {
@@ -26,7 +29,9 @@ beforeAll(async () => {
 
 const hardwareBackends: Record<string, Backend> = {}
 
-/** A backend with the kernels that GPUs get. Tests share it, so that each shader is compiled once. */
+/**
+ * A backend with the kernels that GPUs get. Tests share it, so that each shader is compiled once.
+ */
 async function openAsHardware(name: 'wgsl' | 'wgsl-f16'): Promise<Backend> {
   hardwareBackends[name] ??= await openBackend({ ...(await chooseBackend(name)), hardware: true })
   return hardwareBackends[name]
@@ -35,14 +40,20 @@ async function openAsHardware(name: 'wgsl' | 'wgsl-f16'): Promise<Backend> {
 /** Builds a model with a dense layer over the mean colors. */
 function smallModel() {
   const g = new ModelBuilder([32, 32, 3])
-  g.dense('head', g.meanPool('pool', g.input), 10, { weight: { kind: 'uniform', bound: 1 }, bias: null })
+  g.dense('head', g.meanPool('pool', g.input), 10, {
+    weight: { kind: 'uniform', bound: 1 },
+    bias: null,
+  })
   return g.build('small')
 }
 
 describe('training on wgsl', () => {
   it('submits before it has recorded more passes than Firefox on a Mac can take', async () => {
     const [x, y] = [backend.vectors(4).zeros(), backend.vectors(4).zeros()]
-    const [begun, submitted] = [vi.spyOn(GPUCommandEncoder.prototype, 'beginComputePass'), vi.spyOn(GPUQueue.prototype, 'submit')]
+    const [begun, submitted] = [
+      vi.spyOn(GPUCommandEncoder.prototype, 'beginComputePass'),
+      vi.spyOn(GPUQueue.prototype, 'submit'),
+    ]
     for (let i = 0; i < 1_500; i++) {
       y.write(Float32Array.of(1, 2, 3, 4))
       x.add(1, y)
@@ -92,20 +103,29 @@ describe('training on wgsl', () => {
   })
 
   it('passes its own test with the kernels that GPUs get for ResNet20', async () => {
-    const runner = (await openAsHardware('wgsl')).runner(buildModel('resnet20-gn', shapes10.manifest))
+    const runner = (await openAsHardware('wgsl')).runner(
+      buildModel('resnet20-gn', shapes10.manifest),
+    )
     const found = await runner.prepare(2, () => {})
     expect(found?.loss).toBeLessThan(1e-4)
     expect(found?.gradient).toBeLessThan(1e-3)
     runner.dispose()
   })
 
-  it.each(modelsWithEveryLayer)('passes its own test with the kernels that GPUs get for $name, also in float16', async (model) => {
-    for (const name of (await hasHalves()) ? (['wgsl', 'wgsl-f16'] as const) : (['wgsl'] as const)) {
-      const runner = (await openAsHardware(name)).runner(model)
-      expect((await runner.prepare(8, () => {}))?.loss).toBeLessThan(name === 'wgsl' ? 1e-4 : 4e-3)
-      runner.dispose()
-    }
-  })
+  it.each(modelsWithEveryLayer)(
+    'passes its own test with the kernels that GPUs get for $name, also in float16',
+    async (model) => {
+      for (const name of (await hasHalves())
+        ? (['wgsl', 'wgsl-f16'] as const)
+        : (['wgsl'] as const)) {
+        const runner = (await openAsHardware(name)).runner(model)
+        expect((await runner.prepare(8, () => {}))?.loss).toBeLessThan(
+          name === 'wgsl' ? 1e-4 : 4e-3,
+        )
+        runner.dispose()
+      }
+    },
+  )
 
   it('goes on after tens of thousands of commands', async () => {
     const model = smallModel()
@@ -145,7 +165,10 @@ describe('training on wgsl', () => {
         }
         return { runner, step }
       })
-      const found = [await Promise.all(workers.map(({ step }) => step())), await Promise.all(workers.slice(1).map(({ step }) => step()))]
+      const found = [
+        await Promise.all(workers.map(({ step }) => step())),
+        await Promise.all(workers.slice(1).map(({ step }) => step())),
+      ]
       for (const { runner } of workers) runner.dispose()
       return found
     }
@@ -196,7 +219,10 @@ describe('training on wgsl', () => {
 
   it('tells models apart that have the same name', async () => {
     const g = new ModelBuilder([32, 32, 3])
-    g.dense('head', g.flatten('flatten', g.input), 10, { weight: { kind: 'uniform', bound: 1 }, bias: null })
+    g.dense('head', g.flatten('flatten', g.input), 10, {
+      weight: { kind: 'uniform', bound: 1 },
+      bias: null,
+    })
     for (const model of [smallModel(), g.build('small')]) {
       const runner = backend.runner(model)
       const [x, into] = [runner.space.zeros(), runner.space.zeros()]
@@ -210,21 +236,28 @@ describe('training on wgsl', () => {
     [32, 32, 3],
     // The bytes of these images do not fill a whole number of words.
     [5, 9, 1],
-  ])('crops, mirrors and normalizes stored images of %i x %i x %i to the bit as the CPU does', async (...imageShape) => {
-    const random = randomStream(1, 'images')
-    const runner = backend.runner(new ModelBuilder(imageShape).build('images themselves'))
-    const x = runner.space.zeros()
-    for (const count of [1, 6]) {
-      const images: StoredImages = {
-        bytes: Uint8Array.from({ length: count * imageBytes(imageShape) }, () => random.integer(256)),
-        crops: Int8Array.from({ length: count * 3 }, (_, i) => (i % 3 === 2 ? random.integer(2) : random.integer(9) - 4)),
-        table: Float32Array.from({ length: imageShape[2] * 256 }, () => random.uniform()),
+  ])(
+    'crops, mirrors and normalizes stored images of %i x %i x %i to the bit as the CPU does',
+    async (...imageShape) => {
+      const random = randomStream(1, 'images')
+      const runner = backend.runner(new ModelBuilder(imageShape).build('images themselves'))
+      const x = runner.space.zeros()
+      for (const count of [1, 6]) {
+        const images: StoredImages = {
+          bytes: Uint8Array.from({ length: count * imageBytes(imageShape) }, () =>
+            random.integer(256),
+          ),
+          crops: Int8Array.from({ length: count * 3 }, (_, i) =>
+            i % 3 === 2 ? random.integer(2) : random.integer(9) - 4,
+          ),
+          table: Float32Array.from({ length: imageShape[2] * 256 }, () => random.uniform()),
+        }
+        const made = await runner.logits(x, { images, labels: new Uint8Array(count) }, 'evaluation')
+        const different = normalize(images, imageShape).findIndex((value, i) => made[i] !== value)
+        expect(different).toBe(-1)
       }
-      const made = await runner.logits(x, { images, labels: new Uint8Array(count) }, 'evaluation')
-      const different = normalize(images, imageShape).findIndex((value, i) => made[i] !== value)
-      expect(different).toBe(-1)
-    }
-  })
+    },
+  )
 })
 
 // Chromium's software adapter has no 16-bit floats, but lavapipe has (npm run test:gpu-drivers).
@@ -255,7 +288,9 @@ describe.runIf(await hasHalves())('training on wgsl-f16', () => {
       x.write(initialParameters(runner.model, 1))
       return runner.logits(x, { ...batch, images: batch.images.map(Math.abs) }, 'evaluation')
     }
-    expect([...(await logitsOn(halves))]).toEqual([...(await logitsOn(backend))].map((logit) => expect.closeTo(logit, 2)))
+    expect([...(await logitsOn(halves))]).toEqual(
+      [...(await logitsOn(backend))].map((logit) => expect.closeTo(logit, 2)),
+    )
   })
 
   /** Trains on a few images, and returns the loss of each step. */
@@ -274,10 +309,16 @@ describe.runIf(await hasHalves())('training on wgsl-f16', () => {
     return losses
   }
 
-  it.each<ModelName>(['cnn-tiny', 'cnn', 'resnet20-gn'])('%s learns as fast as with float32 on the CPU', async (name) => {
-    const [expected, found] = [await learn(await openBackend(await chooseBackend('simd')), name), await learn(halves, name)]
-    expect(expected[23]).toBeLessThan(expected[0] / 2)
-    const different = found.map((loss, step) => Math.abs(loss - expected[step]))
-    expect(Math.max(...different)).toBeLessThan(0.02 * expected[0])
-  })
+  it.each<ModelName>(['cnn-tiny', 'cnn', 'resnet20-gn'])(
+    '%s learns as fast as with float32 on the CPU',
+    async (name) => {
+      const [expected, found] = [
+        await learn(await openBackend(await chooseBackend('simd')), name),
+        await learn(halves, name),
+      ]
+      expect(expected[23]).toBeLessThan(expected[0] / 2)
+      const different = found.map((loss, step) => Math.abs(loss - expected[step]))
+      expect(Math.max(...different)).toBeLessThan(0.02 * expected[0])
+    },
+  )
 })

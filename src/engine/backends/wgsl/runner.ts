@@ -21,24 +21,41 @@ export interface WgslParts {
   commands: Commands
   plans: Plans<PlanOnDevice & { steps: TrainingSteps }>
   vectors: VectorKernels
-  /** Runs the self-test of a plan, unless its shaders have had it. @throws LabError `backend` if it fails */
+  /**
+   * Runs the self-test of a plan, unless its shaders have had it.
+   * @throws LabError `backend` if it fails
+   */
   verify(plan: TestedPlan): Promise<SelfTest>
   /** as in `ModelRunner` */
   evaluationBatch: number
 }
 
-/** This is enough for steps of 2 ms, because browsers take some milliseconds to report that something is done. */
+/**
+ * This is enough for steps of 2 ms, because browsers take some milliseconds to report that
+ * something is done.
+ */
 const STEPS_AHEAD = 4
 
-/** The largest number of predictions to evaluate at a time. For text, more would need buffers that devices need not have. */
+/**
+ * The largest number of predictions to evaluate at a time. For text, more would need buffers that
+ * devices need not have.
+ */
 const MAX_PREDICTIONS = 8_192
 
 /**
  * Computes loss and gradient of a model with compiled plans, one for each purpose and batch size.
  * @param together as in `Backend`
  */
-export function wgslRunner(model: Model, { commands, plans, vectors, verify, ...parts }: WgslParts, together = 1): ModelRunner {
-  const evaluationBatch = Math.min(parts.evaluationBatch, MAX_PREDICTIONS / model.positions, fittingIntoBinding(model))
+export function wgslRunner(
+  model: Model,
+  { commands, plans, vectors, verify, ...parts }: WgslParts,
+  together = 1,
+): ModelRunner {
+  const evaluationBatch = Math.min(
+    parts.evaluationBatch,
+    MAX_PREDICTIONS / model.positions,
+    fittingIntoBinding(model),
+  )
   plans.use(model)
   const state = model.stateSize > 0 ? new GpuVector(model.stateSize, vectors) : null
   state?.write(initialState(model))
@@ -52,7 +69,10 @@ export function wgslRunner(model: Model, { commands, plans, vectors, verify, ...
 
   const compile = (batch: number, purpose: Purpose, mode?: Mode) =>
     plans.get(model, batch, purpose, { mode, networks: purpose === 'gradient' ? together : 1 })
-  /** A run can come to need further plans, such as one with frozen BatchNorm. If that fails, the run goes on as after a lost device. */
+  /**
+   * A run can come to need further plans, such as one with frozen BatchNorm. If that fails, the run
+   * goes on as after a lost device.
+   */
   async function planFor(batch: number, purpose: Purpose, mode?: Mode) {
     try {
       const compiled = await compile(batch, purpose, mode)
@@ -68,7 +88,10 @@ export function wgslRunner(model: Model, { commands, plans, vectors, verify, ...
     recordNetworks(commands, compiled, [{ at: at as GpuVector, state, batch }])
 
   const space = { size: model.size, zeros: () => new GpuVector(model.size, vectors) }
-  const inParts = new InParts({ model, space, state }, () => new GpuVector(model.stateSize, vectors))
+  const inParts = new InParts(
+    { model, space, state },
+    () => new GpuVector(model.stateSize, vectors),
+  )
 
   return {
     model,
@@ -80,7 +103,15 @@ export function wgslRunner(model: Model, { commands, plans, vectors, verify, ...
       unread = []
       await inParts.learn(batch, into, async (part, to) => {
         const { steps } = await planFor(countOf(model, part), 'gradient', part.mode)
-        unread.push(await steps.record({ at: at as GpuVector, into: to as GpuVector, state, batch: part, isOver: () => isOver }))
+        unread.push(
+          await steps.record({
+            at: at as GpuVector,
+            into: to as GpuVector,
+            state,
+            batch: part,
+            isOver: () => isOver,
+          }),
+        )
       })
     },
 
@@ -108,12 +139,17 @@ export function wgslRunner(model: Model, { commands, plans, vectors, verify, ...
     },
 
     async prepare(batch, onProgress, evaluated = batch) {
-      const sizes: [Purpose, number][] = [[model.size > 0 ? 'gradient' : 'logits', normalizedTogether(model, batch)]]
-      if (evaluated > 0) sizes.push(['evaluation', evaluatedAtOnce(Math.min(evaluated, evaluationBatch))])
+      const sizes: [Purpose, number][] = [
+        [model.size > 0 ? 'gradient' : 'logits', normalizedTogether(model, batch)],
+      ]
+      if (evaluated > 0)
+        sizes.push(['evaluation', evaluatedAtOnce(Math.min(evaluated, evaluationBatch))])
       let done = 0
       const advance = () => onProgress?.(++done / (2 * sizes.length))
       const tests = sizes.map(async ([purpose, size]) =>
-        verify({ purpose, compiled: await compile(size, purpose).finally(advance) }).finally(advance),
+        verify({ purpose, compiled: await compile(size, purpose).finally(advance) }).finally(
+          advance,
+        ),
       )
       // After a failure the caller frees the plans, which no test may be using then.
       await Promise.allSettled(tests)
@@ -137,14 +173,21 @@ const BINDING_BYTES = 2 ** 27
 
 /** The largest power of two of examples with which every activation stays within that limit. */
 function fittingIntoBinding({ nodes }: Model): number {
-  const largest = Math.max(...nodes.map(({ shape }) => shape.reduce((bytes, size) => bytes * size, 4)))
+  const largest = Math.max(
+    ...nodes.map(({ shape }) => shape.reduce((bytes, size) => bytes * size, 4)),
+  )
   return 1 << (31 - Math.clz32(Math.max(1, BINDING_BYTES / largest)))
 }
 
-/** In evaluation, examples do not affect each other, so the plan for the next power of two will do. */
+/**
+ * In evaluation, examples do not affect each other, so the plan for the next power of two will do.
+ */
 const evaluatedAtOnce = (count: number) => 1 << (32 - Math.clz32(count - 1))
 
 async function meanLoss(readings: Promise<ArrayBuffer>[]): Promise<number> {
   const parts = (await Promise.all(readings)).map((results) => resultsOf(new Float32Array(results)))
-  return parts.reduce((sum, { lossSum, predictions }) => sum + lossSum / predictions.length, 0) / parts.length
+  return (
+    parts.reduce((sum, { lossSum, predictions }) => sum + lossSum / predictions.length, 0) /
+    parts.length
+  )
 }

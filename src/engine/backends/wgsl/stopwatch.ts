@@ -1,6 +1,9 @@
 import type { Commands } from './commands.ts'
 
-/** A batch of repetitions takes at least this many times as long as an empty submission, whose time it includes. */
+/**
+ * A batch of repetitions takes at least this many times as long as an empty submission, whose time
+ * it includes.
+ */
 const FAR_ABOVE_EMPTY = 10
 const BATCHES = 3
 /** the largest number of repetitions in one submission */
@@ -14,13 +17,14 @@ export class Stopwatch {
 
   static async start(commands: Commands): Promise<Stopwatch> {
     const stopwatch = new Stopwatch(commands)
-    for (let i = 0; i < BATCHES; i++) stopwatch.emptyMs = Math.min(stopwatch.emptyMs, await stopwatch.run(() => {}, 0))
+    for (let i = 0; i < BATCHES; i++)
+      stopwatch.emptyMs = Math.min(stopwatch.emptyMs, await stopwatch.run(() => {}, 0))
     return stopwatch
   }
 
   /**
-   * Returns the time of one repetition in milliseconds, from the fastest of a few batches. This takes about `seconds`, or longer for slow
-   * commands.
+   * Returns the time of one repetition in milliseconds, from the fastest of a few batches. This
+   * takes about `seconds`, or longer for slow commands.
    */
   async time(record: () => void, seconds: number): Promise<number> {
     await this.run(record, 1)

@@ -10,10 +10,16 @@ import { hardwareTiles, softwareTiles, type Tiles } from './tiles.ts'
 
 describe('a plan with 16-bit floats', () => {
   it('has activations and their gradients as float16, and everything else as float32', () => {
-    const { operations, images, logits } = compilePlan(buildModel('vit', shapes10.manifest), 4, 'gradient')
+    const { operations, images, logits } = compilePlan(
+      buildModel('vit', shapes10.manifest),
+      4,
+      'gradient',
+    )
     storeAsHalves(operations)
     const regions = [...new Set(operations.flatMap(regionsOf))]
-    const exact = regions.filter(({ half }) => !half).map(({ name }) => name.replace(/^block\d\./, ''))
+    const exact = regions
+      .filter(({ half }) => !half)
+      .map(({ name }) => name.replace(/^block\d\./, ''))
     expect(new Set(exact)).toEqual(
       new Set([
         images.name,
@@ -32,8 +38,12 @@ describe('a plan with 16-bit floats', () => {
     const factorsOf = (batch: number, tiles: Tiles) => {
       const { operations } = compilePlan(buildModel('cnn', shapes10.manifest), batch, 'gradient')
       const lossScale = storeAsHalves(operations)
-      const shaders = kernelsOf(operations, tiles, lossScale).work.map(({ kernel }) => shaderOf(kernel))
-      const factors = shaders.flatMap((code) => [...code.matchAll(/(\w+)\[at\] = \w+\(value \* ([\d.e-]+)\)/g)])
+      const shaders = kernelsOf(operations, tiles, lossScale).work.map(({ kernel }) =>
+        shaderOf(kernel),
+      )
+      const factors = shaders.flatMap((code) => [
+        ...code.matchAll(/(\w+)\[at\] = \w+\(value \* ([\d.e-]+)\)/g),
+      ])
       return new Set(factors.map(([, buffer, factor]) => `${buffer} ${Math.log2(Number(factor))}`))
     }
     expect(factorsOf(1, softwareTiles)).toEqual(new Set(['dLogits 8', 'gradient -8', 'out -8']))

@@ -1,22 +1,25 @@
 /*
- * How kernels store their numbers. With `wgsl-f16`, activations and their gradients are float16 in memory, which halves the memory traffic; arithmetic
- * and sums stay float32. Each kernel exists once, and reads and writes through functions that this file writes for either type.
+ * How kernels store their numbers. With `wgsl-f16`, activations and their gradients are float16 in
+ * memory, which halves the memory traffic; arithmetic and sums stay float32. Each kernel exists
+ * once, and reads and writes through functions that this file writes for either type.
  */
 
 import { type Operation, type Region, regionsOf } from '../../plan/operations.ts'
 import type { Binding, ElementType, Kernel } from './kernel.ts'
 
 /**
- * Gradients of activations are multiplied by this and the number of predictions while they are float16. For one prediction, the largest were 2^2 (a
- * GPT before training), and typical ones of a layer at least 2^-16 (a CNN that knows its images). This puts them between 2^-8 and 2^10. Float16
+ * Gradients of activations are multiplied by this and the number of predictions while they are
+ * float16. For one prediction, the largest were 2^2 (a GPT before training), and typical ones of a
+ * layer at least 2^-16 (a CNN that knows its images). This puts them between 2^-8 and 2^10. Float16
  * reaches from 2^-14, with full precision, to 2^16.
  */
 const GRADIENT_SCALE = 2 ** 8
 
 /**
- * Marks the activations of a plan and their gradients as float16. Images, statistics, logits and losses stay float32, and so do the vectors: weights,
- * their gradient, and what algorithms keep.
- * @returns the loss scale, by which gradients of activations are multiplied; a power of two, which changes no bits of a float32
+ * Marks the activations of a plan and their gradients as float16. Images, statistics, logits and
+ * losses stay float32, and so do the vectors: weights, their gradient, and what algorithms keep.
+ * @returns the loss scale, by which gradients of activations are multiplied; a power of two, which
+ * changes no bits of a float32
  */
 export function storeAsHalves(operations: Operation[]): number {
   const exact = new Set(operations.flatMap(exactRegions))
@@ -26,12 +29,16 @@ export function storeAsHalves(operations: Operation[]): number {
 }
 
 function exactRegions(operation: Operation): Region[] {
-  if (operation.op === 'images' || operation.op === 'tied-gradient' || 'dLogits' in operation) return regionsOf(operation)
+  if (operation.op === 'images' || operation.op === 'tied-gradient' || 'dLogits' in operation)
+    return regionsOf(operation)
   if ('statistics' in operation) return [operation.statistics]
   return 'logSums' in operation ? [operation.logSums] : []
 }
 
-/** Lets a kernel multiply the gradient of the logits by the loss scale, and divide the gradients of weights by it. */
+/**
+ * Lets a kernel multiply the gradient of the logits by the loss scale, and divide the gradients of
+ * weights by it.
+ */
 export function scaleLoss(kernel: Kernel, operation: Operation | null, lossScale: number): Kernel {
   if (operation?.op === 'tied-gradient') return kernel
   const dLogits = operation && 'dLogits' in operation ? operation.dLogits : null
@@ -39,13 +46,19 @@ export function scaleLoss(kernel: Kernel, operation: Operation | null, lossScale
     if (binding.at === 'gradient') return { ...binding, factor: 1 / lossScale }
     return binding.at === dLogits ? { ...binding, factor: lossScale } : binding
   }
-  return { ...kernel, buffers: Object.fromEntries(Object.entries(kernel.buffers).map(([name, binding]) => [name, scaled(binding)])) }
+  return {
+    ...kernel,
+    buffers: Object.fromEntries(
+      Object.entries(kernel.buffers).map(([name, binding]) => [name, scaled(binding)]),
+    ),
+  }
 }
 
 const halves: Partial<Record<ElementType, string>> = { f32: 'f16', vec2f: 'vec2h', vec4f: 'vec4h' }
 
 /** Returns the type that a buffer's elements have in memory. */
-export const storedType = ({ at, as }: Binding): string => (isHalf(at) ? (halves[as] as string) : as)
+export const storedType = ({ at, as }: Binding): string =>
+  isHalf(at) ? (halves[as] as string) : as
 
 export const isHalf = (at: Binding['at']): boolean => typeof at === 'object' && at.half === true
 
@@ -55,8 +68,9 @@ const bytesOf: Record<ElementType, number> = { f32: 4, vec2f: 8, vec4f: 16, u32:
 export const elementBytes = ({ at, as }: Binding): number => bytesOf[as] / (isHalf(at) ? 2 : 1)
 
 /**
- * Returns WGSL for the functions by which a kernel's body reads and writes a buffer, as far as it uses them. A loaded float16 is multiplied by one,
- * which compilers cannot know. Otherwise AMD's converts it again in each multiplication that uses it, which takes twice as long.
+ * Returns WGSL for the functions by which a kernel's body reads and writes a buffer, as far as it
+ * uses them. A loaded float16 is multiplied by one, which compilers cannot know. Otherwise AMD's
+ * converts it again in each multiplication that uses it, which takes twice as long.
  * @param several whether the dispatch computes several networks
  */
 export function accessTo(name: string, binding: Binding, body: string, several: boolean): string[] {
@@ -69,6 +83,8 @@ export function accessTo(name: string, binding: Binding, body: string, several: 
   const [load, store] = [`load_${name}`, `store_${name}`]
   return [
     ...(body.includes(`${load}(`) ? [`fn ${load}(at: i32) -> ${as} { return ${loaded}; }`] : []),
-    ...(body.includes(`${store}(`) ? [`fn ${store}(at: i32, value: ${as}) { ${element} = ${stored}(${gated}); }`] : []),
+    ...(body.includes(`${store}(`)
+      ? [`fn ${store}(at: i32, value: ${as}) { ${element} = ${stored}(${gated}); }`]
+      : []),
   ]
 }

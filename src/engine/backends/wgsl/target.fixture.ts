@@ -16,7 +16,10 @@ const partsOn = async (halves: boolean) => {
   return { commands: new Commands(device), pipelines: new Pipelines(device) }
 }
 
-/** Returns the tiles of a software adapter for 0, those of hardware for 1, and random ones for other numbers. */
+/**
+ * Returns the tiles of a software adapter for 0, those of hardware for 1, and random ones for other
+ * numbers.
+ */
 function tilesOf(variant: number, { subgroupSize }: Abilities): Tiles {
   if (variant <= 1) return variant === 0 ? softwareTiles : hardwareTiles
   const random = randomStream(variant, 'tiles')
@@ -30,7 +33,13 @@ function tilesOf(variant: number, { subgroupSize }: Abilities): Tiles {
     productPixels: one(4, 8),
     conv: conv(),
     inputGradient: conv(),
-    filterGradient: { pixels: one(1, 2, 4), channels: one(4, 8), denseChannels: 16, outChannels: one(4, 8), threads: one(1, 64, 65_536) },
+    filterGradient: {
+      pixels: one(1, 2, 4),
+      channels: one(4, 8),
+      denseChannels: 16,
+      outChannels: one(4, 8),
+      threads: one(1, 64, 65_536),
+    },
     chunk: one(1, 3, 7, 16, 64),
     tokens: { forward: one(1, 3, 5), gradient: one(1, 3, 5) },
     evaluationBatch: 32,
@@ -57,22 +66,31 @@ async function run(
   if (name === 'wgsl-f16') storeAsHalves(plan.operations)
   // The plan computes up to three networks at once, of which the last one is compared.
   const networks = 1 + (variant % 3)
-  const compiled = await compileForDevice(plan, commands, pipelines, { tiles: tilesOf(variant, abilitiesOf(commands.device)), networks })
+  const compiled = await compileForDevice(plan, commands, pipelines, {
+    tiles: tilesOf(variant, abilitiesOf(commands.device)),
+    networks,
+  })
   const placeOf = (at: KernelMemory) => compiled.placeOf(at, networks - 1)
   for (let time = 0; time < 2; time++) {
-    for (const [region, values] of regions) commands.write(region.half ? Uint16Array.from(values, halfBits) : values, placeOf(region))
+    for (const [region, values] of regions)
+      commands.write(region.half ? Uint16Array.from(values, halfBits) : values, placeOf(region))
     commands.write(parameters, placeOf('parameters'))
     commands.write(gradient, placeOf('gradient'))
     commands.write(state, placeOf('state'))
     commands.write(Uint32Array.from(labels), placeOf('labels'))
-    for (const { pipeline, group, grid } of compiled.dispatches) commands.dispatch(pipeline, group, grid, undefined, networks)
+    for (const { pipeline, group, grid } of compiled.dispatches)
+      commands.dispatch(pipeline, group, grid, undefined, networks)
   }
-  const read = async (at: KernelMemory, count: number) => new Float32Array(await commands.read(placeOf(at), count * 4))
+  const read = async (at: KernelMemory, count: number) =>
+    new Float32Array(await commands.read(placeOf(at), count * 4))
   const readHalves = async (at: KernelMemory, count: number) =>
     Float32Array.from(new Uint16Array(await commands.read(placeOf(at), count * 2)), halfOf)
-  const readRegion = async (region: Region, count: number) => [region, await (region.half ? readHalves : read)(region, count)] as const
+  const readRegion = async (region: Region, count: number) =>
+    [region, await (region.half ? readHalves : read)(region, count)] as const
   const found: Contents = {
-    regions: new Map(await Promise.all([...regions].map(([region, { length }]) => readRegion(region, length)))),
+    regions: new Map(
+      await Promise.all([...regions].map(([region, { length }]) => readRegion(region, length))),
+    ),
     parameters,
     labels,
     gradient: await read('gradient', gradient.length),

@@ -8,7 +8,10 @@ export interface ConvTile {
   /** number of neighboring pixels in a row */
   pixels: number
   channels: number
-  /** number of input channels that are loaded at a time, if they are a multiple of 4; with 1, the code is a quarter as long */
+  /**
+   * number of input channels that are loaded at a time, if they are a multiple of 4; with 1, the
+   * code is a quarter as long
+   */
   loaded: 1 | 4
 }
 
@@ -25,11 +28,16 @@ export interface FilterTile {
 
 /** How kernels divide their work on an adapter. */
 export interface Tiles {
-  /** whether to use kernels whose threads work in groups that share memory, where there are any (kernels/index.ts) */
+  /**
+   * whether to use kernels whose threads work in groups that share memory, where there are any
+   * (kernels/index.ts)
+   */
   workgroups: boolean
   /** the most threads of such a group: 256, or 128 in compatibility mode */
   lanes: 128 | 256
-  /** the fewest threads of a subgroup, if sums over a workgroup use subgroup operations; otherwise 0 */
+  /**
+   * the fewest threads of a subgroup, if sums over a workgroup use subgroup operations; otherwise 0
+   */
   subgroupSize: number
   /** whether a workgroup computes a convolution and its GroupNorm at once (kernel fusion) */
   fusesNormalization: boolean
@@ -40,15 +48,18 @@ export interface Tiles {
   filterGradient: FilterTile
   /** number of positions that one thread adds up in a normalization or a row sum */
   chunk: number
-  /** the largest number of tokens that one thread of attention computes, for which it loads all other tokens only once */
+  /**
+   * the largest number of tokens that one thread of attention computes, for which it loads all
+   * other tokens only once
+   */
   tokens: { forward: number; gradient: number }
   /** as in `ModelRunner` */
   evaluationBatch: number
 }
 
 /**
- * These sizes were measured on the software adapter, which runs on few cores. They are nearly the fastest, compile in half the time, and work
- * everywhere.
+ * These sizes were measured on the software adapter, which runs on few cores. They are nearly the
+ * fastest, compile in half the time, and work everywhere.
  */
 export const softwareTiles: Tiles = {
   workgroups: false,
@@ -65,8 +76,8 @@ export const softwareTiles: Tiles = {
 }
 
 /**
- * These sizes were chosen by the cycles that AMD's compiler counts for a Radeon 780M and an RX 7900 XTX. There all values fit into registers, and
- * no other size is better on both.
+ * These sizes were chosen by the cycles that AMD's compiler counts for a Radeon 780M and an RX 7900
+ * XTX. There all values fit into registers, and no other size is better on both.
  */
 export const hardwareTiles: Tiles = {
   workgroups: true,
@@ -86,22 +97,33 @@ export const hardwareTiles: Tiles = {
 export type Abilities = Pick<Tiles, 'lanes' | 'subgroupSize'>
 
 export function abilitiesOf({ limits, features, adapterInfo }: GPUDevice): Abilities {
-  const lanes = Math.min(limits.maxComputeInvocationsPerWorkgroup, limits.maxComputeWorkgroupSizeX) >= 256 ? 256 : 128
+  const lanes =
+    Math.min(limits.maxComputeInvocationsPerWorkgroup, limits.maxComputeWorkgroupSizeX) >= 256
+      ? 256
+      : 128
   return { lanes, subgroupSize: features.has(SUBGROUPS) ? (adapterInfo?.subgroupMinSize ?? 4) : 0 }
 }
 
 /**
- * The variants of each family of hot kernels; the first is that of `hardwareTiles`. Smaller tiles load more for each product, but need fewer registers:
- * with them, nothing spills on Apple, Adreno or NVIDIA (`lab bench gpu-estimate`).
+ * The variants of each family of hot kernels; the first is that of `hardwareTiles`. Smaller tiles
+ * load more for each product, but need fewer registers: with them, nothing spills on Apple, Adreno
+ * or NVIDIA (`lab bench gpu-estimate`).
  */
 export const variants = {
   filterGradient: {
     large: () => ({}),
-    small: () => ({ filterGradient: { ...hardwareTiles.filterGradient, outChannels: 4, threads: 3_072 } }),
+    small: () => ({
+      filterGradient: { ...hardwareTiles.filterGradient, outChannels: 4, threads: 3_072 },
+    }),
   },
   convolution: {
     large: () => ({}),
-    small: () => ({ fusesNormalization: false, productPixels: 4, conv: SMALL_CONV, inputGradient: SMALL_CONV }),
+    small: () => ({
+      fusesNormalization: false,
+      productPixels: 4,
+      conv: SMALL_CONV,
+      inputGradient: SMALL_CONV,
+    }),
   },
   attention: {
     large: () => ({}),
@@ -121,22 +143,45 @@ export const families = Object.keys(variants) as Family[]
 /** A variant for each family, or `plain` for the kernels without workgroup memory. */
 export type Kernels = 'plain' | { [F in Family]: keyof (typeof variants)[F] }
 
-export const largeKernels = { filterGradient: 'large', convolution: 'large', attention: 'large', reduction: 'shared' } as const
-export const smallKernels = { filterGradient: 'small', convolution: 'small', attention: 'small', reduction: 'shared' } as const
+export const largeKernels = {
+  filterGradient: 'large',
+  convolution: 'large',
+  attention: 'large',
+  reduction: 'shared',
+} as const
+export const smallKernels = {
+  filterGradient: 'small',
+  convolution: 'small',
+  attention: 'small',
+  reduction: 'shared',
+} as const
 
-export function tilesOf(kernels: Kernels, device: Abilities = { lanes: 256, subgroupSize: 0 }): Tiles {
+export function tilesOf(
+  kernels: Kernels,
+  device: Abilities = { lanes: 256, subgroupSize: 0 },
+): Tiles {
   if (kernels === 'plain') return softwareTiles
-  const changes = families.map((family) => (variants[family] as Record<string, (of: Abilities) => object>)[kernels[family]](device))
+  const changes = families.map((family) =>
+    (variants[family] as Record<string, (of: Abilities) => object>)[kernels[family]](device),
+  )
   return Object.assign({ ...hardwareTiles, lanes: device.lanes }, ...changes)
 }
 
 /**
- * The kernels before autotuning. Those with workgroup memory are 4 to 8 times slower on SwiftShader. llvmpipe is software too, but stands in for
- * hardware in `npm run test:gpu-drivers`.
+ * The kernels before autotuning. Those with workgroup memory are 4 to 8 times slower on
+ * SwiftShader. llvmpipe is software too, but stands in for hardware in `npm run test:gpu-drivers`.
  */
-export const defaultKernels = ({ adapter, hardware }: Pick<BackendChoice, 'adapter' | 'hardware'>): Kernels =>
+export const defaultKernels = ({
+  adapter,
+  hardware,
+}: Pick<BackendChoice, 'adapter' | 'hardware'>): Kernels =>
   hardware || adapter?.includes('llvmpipe') ? largeKernels : 'plain'
 
-/** For reports, such as `filterGradient small, convolution large, attention large, reduction shared`. */
+/**
+ * For reports, such as `filterGradient small, convolution large, attention large, reduction
+ * shared`.
+ */
 export const kernelsText = (kernels: Kernels): string =>
-  kernels === 'plain' ? kernels : families.map((family) => `${family} ${kernels[family]}`).join(', ')
+  kernels === 'plain'
+    ? kernels
+    : families.map((family) => `${family} ${kernels[family]}`).join(', ')

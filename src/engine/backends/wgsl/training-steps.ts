@@ -1,6 +1,6 @@
 /*
- * Several simulated workers can share one GPU. If a plan has room for several networks, their training steps wait for each other, and each
- * kernel runs once for all of them.
+ * Several simulated workers can share one GPU. If a plan has room for several networks, their
+ * training steps wait for each other, and each kernel runs once for all of them.
  */
 
 import { yieldToMessages } from '../../base/yield.ts'
@@ -32,9 +32,14 @@ interface WaitingStep {
   reject(error: unknown): void
 }
 
-/** After this many turns of the event loop without another step, all other workers wait for something else, perhaps for those that are here. */
+/**
+ * After this many turns of the event loop without another step, all other workers wait for
+ * something else, perhaps for those that are here.
+ */
 const QUIET_TURNS = 3
-/** Steps wait for this many results at most, because somebody else could use the device without end. */
+/**
+ * Steps wait for this many results at most, because somebody else could use the device without end.
+ */
 const MAX_RESULTS = 100
 
 export class TrainingSteps {
@@ -70,7 +75,8 @@ export class TrainingSteps {
   private recordWaiting(): void {
     const { commands, compiled } = this
     const waiting = this.waiting.filter(({ step }) => !step.isOver())
-    for (const { step, reject } of this.waiting) if (step.isOver()) reject(new Error('the worker has left before its step was computed'))
+    for (const { step, reject } of this.waiting)
+      if (step.isOver()) reject(new Error('the worker has left before its step was computed'))
     this.waiting = []
     if (waiting.length === 0) return
     try {
@@ -91,7 +97,11 @@ export class TrainingSteps {
 }
 
 /** Records the upload of a batch for each network, and all dispatches of their plan. */
-export function recordNetworks(commands: Commands, { plan, placeOf, dispatches }: PlanOnDevice, inputs: readonly NetworkInput[]): void {
+export function recordNetworks(
+  commands: Commands,
+  { plan, placeOf, dispatches }: PlanOnDevice,
+  inputs: readonly NetworkInput[],
+): void {
   const { size, stateSize } = plan.model
   inputs.forEach(({ at, state, batch }, network) => {
     const { images, labels, targets } = batch
@@ -119,7 +129,12 @@ export function recordNetworks(commands: Commands, { plan, placeOf, dispatches }
 }
 
 /** Records the reading of a plan's results for this batch, which can be smaller than the plan. */
-export function resultsLater(commands: Commands, { plan, placeOf }: PlanOnDevice, { labels }: Batch, network = 0): Reading {
+export function resultsLater(
+  commands: Commands,
+  { plan, placeOf }: PlanOnDevice,
+  { labels }: Batch,
+  network = 0,
+): Reading {
   if (!plan.results) throw new Error('a plan for logits has no results')
   return commands.readLater(placeOf(plan.results, network), labels.length * RESULTS * 4)
 }

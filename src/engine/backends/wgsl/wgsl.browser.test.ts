@@ -6,5 +6,6 @@ import { hasHalves } from '../gpu.ts'
 import { targetOf } from './target.fixture.ts'
 
 describe('wgsl', () => contract(targetOf('wgsl'), 'few'))
-// Whole networks are compared in runner.browser.test.ts, because rounding errors grow from layer to layer.
+// Whole networks are compared in runner.browser.test.ts, because rounding errors grow from layer to
+// layer.
 describe.runIf(await hasHalves())('wgsl-f16', () => operationsContract(targetOf('wgsl-f16')))

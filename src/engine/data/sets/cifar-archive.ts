@@ -1,4 +1,7 @@
-/* The archives (`.tar.gz`) of CIFAR, in the binary and in the Python version: recognizing, checking and unpacking them. */
+/*
+ * The archives (`.tar.gz`) of CIFAR, in the binary and in the Python version: recognizing, checking
+ * and unpacking them.
+ */
 
 import { type ParsedTarFileItem, parseTar } from 'nanotar'
 import { LabError } from '../../base/errors.ts'
@@ -7,13 +10,17 @@ import { decompress, MAX_UNPACKED_BYTES } from '../decompress.ts'
 import { type CifarFormat, type CifarName, cifarFileName, cifarFormats } from './cifar-formats.ts'
 import { baseName, type ReadOptions } from './file-format.ts'
 
-/** Checks an archive, unless told not to, and returns the files of the data set. @throws LabError `dataset` */
+/**
+ * Checks an archive, unless told not to, and returns the files of the data set.
+ * @throws LabError `dataset`
+ */
 export async function readCifarArchive(
   format: CifarFormat,
   file: File,
   { skipChecksum, onProgress }: ReadOptions = {},
 ): Promise<OfficialFiles> {
-  // Some browsers decompress what they download. No checksum is published for the result, so only its records are checked.
+  // Some browsers decompress what they download. No checksum is published for the result, so only
+  // its records are checked.
   if (await isPlainTar(file)) {
     if (file.size > MAX_UNPACKED_BYTES)
       throw new LabError(
@@ -25,20 +32,29 @@ export async function readCifarArchive(
   if (!skipChecksum) {
     onProgress?.('check', 0)
     // The size alone reveals an incomplete file, without reading it.
-    checkArchive(format, file.name, file.size, archiveOfSize(format, file.size) ? await sha256Of(file) : '')
+    checkArchive(
+      format,
+      file.name,
+      file.size,
+      archiveOfSize(format, file.size) ? await sha256Of(file) : '',
+    )
   }
-  return unpackCifarArchive(format, file.name, file.stream(), (read) => onProgress?.('unpack', read / file.size))
+  return unpackCifarArchive(format, file.name, file.stream(), (read) =>
+    onProgress?.('unpack', read / file.size),
+  )
 }
 
 const isPlainTar = async (file: File) => (await file.slice(257, 262).text()) === 'ustar'
 
-const archiveOfSize = ({ archive, python }: CifarFormat, size: number) => [archive, python.archive].find(({ bytes }) => bytes === size)
+const archiveOfSize = ({ archive, python }: CifarFormat, size: number) =>
+  [archive, python.archive].find(({ bytes }) => bytes === size)
 
 /** Recognizes the data set in an official archive by its exact size, or else by its name. */
 export function cifarFormatOfArchive(fileName: string, bytes: number): CifarFormat | undefined {
   const formats = Object.values(cifarFormats)
   return (
-    formats.find((format) => archiveOfSize(format, bytes)) ?? formats.find(({ name, folders }) => nameMatches(fileName, name, folders[0]))
+    formats.find((format) => archiveOfSize(format, bytes)) ??
+    formats.find(({ name, folders }) => nameMatches(fileName, name, folders[0]))
   )
 }
 
@@ -52,7 +68,8 @@ function nameMatches(fileName: string, name: CifarName, folder: string): boolean
  * Unpacks an official archive (`.tar.gz`) and returns the files of the data set.
  * @param archiveName how to name the archive to the user
  * @param onRead called with the number of compressed bytes read so far
- * @throws LabError `dataset` that names the archive, and the byte offset where it breaks off or the file that is missing
+ * @throws LabError `dataset` that names the archive, and the byte offset where it breaks off or the
+ * file that is missing
  */
 export async function unpackCifarArchive(
   format: CifarFormat,
@@ -68,7 +85,11 @@ function pickFiles(format: CifarFormat, archiveName: string, tar: Uint8Array): O
   try {
     entries = parseTar(tar, { filter: ({ type }) => type === 'file' })
   } catch (error) {
-    throw new LabError('dataset', `${archiveName}: the unpacked archive breaks off at byte ${tar.length}. Get it again.`, { cause: error })
+    throw new LabError(
+      'dataset',
+      `${archiveName}: the unpacked archive breaks off at byte ${tar.length}. Get it again.`,
+      { cause: error },
+    )
   }
   const find = (fileName: string) => {
     const entry = entries.find(({ name }) => cifarFileName(format, name) === fileName)
@@ -89,9 +110,19 @@ function pickFiles(format: CifarFormat, archiveName: string, tar: Uint8Array): O
   return { train: format.trainFiles.map(find), test: format.testFiles.map(find) }
 }
 
-/** Compares size and checksum with those of the official archive. @throws LabError `dataset` that names the file and what differs */
-export function checkArchive(format: CifarFormat, archiveName: string, bytes: number, sha256: string): void {
-  const archive = archiveOfSize(format, bytes) ?? (/-py/.test(baseName(archiveName)) ? format.python : format).archive
+/**
+ * Compares size and checksum with those of the official archive.
+ * @throws LabError `dataset` that names the file and what differs
+ */
+export function checkArchive(
+  format: CifarFormat,
+  archiveName: string,
+  bytes: number,
+  sha256: string,
+): void {
+  const archive =
+    archiveOfSize(format, bytes) ??
+    (/-py/.test(baseName(archiveName)) ? format.python : format).archive
   if (bytes !== archive.bytes)
     throw new LabError(
       'dataset',

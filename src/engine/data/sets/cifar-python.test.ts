@@ -12,32 +12,54 @@ import { recordsOfPickle } from './cifar-python.ts'
 
 const { cifar10, cifar100 } = cifarFormats
 const expected = officialBytes(cifar10, [9, 0, 4])
-/** The same three images as real versions of Python and NumPy have pickled them; see cifar-python.fixture.py. */
-const fromPython = Object.entries<string>(JSON.parse(readFileSync(new URL('cifar-python.fixture.json', import.meta.url), 'utf8'))).map(
-  ([writer, packed]) => [writer, new Uint8Array(gunzipSync(Buffer.from(packed, 'base64')))] as const,
+/**
+ * The same three images as real versions of Python and NumPy have pickled them; see
+ * cifar-python.fixture.py.
+ */
+const fromPython = Object.entries<string>(
+  JSON.parse(readFileSync(new URL('cifar-python.fixture.json', import.meta.url), 'utf8')),
+).map(
+  ([writer, packed]) =>
+    [writer, new Uint8Array(gunzipSync(Buffer.from(packed, 'base64')))] as const,
 )
 const read = (bytes: Uint8Array, count: number | null = null, format = cifar10) =>
   recordsOfPickle(format, { name: 'x/batch', bytes }, count).bytes
 const latin1 = (text: string) => new Uint8Array(Buffer.from(text, 'latin1'))
 
-it.each(fromPython)('reads what %s has written', (_writer, bytes) => expect(read(bytes, 3)).toEqual(expected))
+it.each(fromPython)('reads what %s has written', (_writer, bytes) =>
+  expect(read(bytes, 3)).toEqual(expected),
+)
 
-it.each([cifar10, cifar100])('prepares the same $title from both versions, as files and as an archive', async (format: CifarFormat) => {
-  const prepare = async (files: { name: string; bytes: Uint8Array<ArrayBuffer> }[]) => {
-    const dropped = files.map(({ name, bytes }) => new File([bytes], name))
-    expect(await cifar.recognize(dropped)).toBe(format)
-    return prepareImages(format, await cifar.read(format, dropped, { skipChecksum: true }), { partial: true, source: 'test' })
-  }
-  const binary = officialFiles(format, 5)
-  const python = binary.map((file) => pickled(format, file))
-  const fromBinary = await prepare(binary)
-  expect(await prepare(python)).toEqual(fromBinary)
-  expect(await prepare([{ name: format.python.archive.fileName, bytes: await officialArchive(format, python) }])).toEqual(fromBinary)
-})
+it.each([cifar10, cifar100])(
+  'prepares the same $title from both versions, as files and as an archive',
+  async (format: CifarFormat) => {
+    const prepare = async (files: { name: string; bytes: Uint8Array<ArrayBuffer> }[]) => {
+      const dropped = files.map(({ name, bytes }) => new File([bytes], name))
+      expect(await cifar.recognize(dropped)).toBe(format)
+      return prepareImages(format, await cifar.read(format, dropped, { skipChecksum: true }), {
+        partial: true,
+        source: 'test',
+      })
+    }
+    const binary = officialFiles(format, 5)
+    const python = binary.map((file) => pickled(format, file))
+    const fromBinary = await prepare(binary)
+    expect(await prepare(python)).toEqual(fromBinary)
+    expect(
+      await prepare([
+        { name: format.python.archive.fileName, bytes: await officialArchive(format, python) },
+      ]),
+    ).toEqual(fromBinary)
+  },
+)
 
 it('picks the files of one data set from a dropped folder', () => {
-  const among = (...names: string[]) => cifarFilesAmong(names.map((name) => new File([], name))).map(({ name }) => name)
-  expect(among('readme.html', 'data_batch_1', 'batches.meta', 'train', 'test_batch')).toEqual(['data_batch_1', 'test_batch'])
+  const among = (...names: string[]) =>
+    cifarFilesAmong(names.map((name) => new File([], name))).map(({ name }) => name)
+  expect(among('readme.html', 'data_batch_1', 'batches.meta', 'train', 'test_batch')).toEqual([
+    'data_batch_1',
+    'test_batch',
+  ])
   expect(among('meta', 'test', 'train')).toEqual(['test', 'train'])
   expect(among('cifar-10-python.tar.gz')).toEqual([])
 })
@@ -47,7 +69,9 @@ it('knows the archives of the Python version by their size, under any name', asy
   expect(await cifar.recognize([{ name: 'download', size: bytes } as File])).toBe(cifar100)
   expect(() => checkArchive(cifar100, 'download', bytes, sha256)).not.toThrow()
   expect(() => checkArchive(cifar100, 'download', bytes, 'ff')).toThrow(/is ff, expected 85cd44d0/)
-  expect(() => checkArchive(cifar10, 'cifar-10-python.tar.gz', 5, '')).toThrow(/official cifar-10-python\.tar\.gz has 170498071: cut short/)
+  expect(() => checkArchive(cifar10, 'cifar-10-python.tar.gz', 5, '')).toThrow(
+    /official cifar-10-python\.tar\.gz has 170498071: cut short/,
+  )
 })
 
 it('refuses other functions by name, and opcodes that create objects', () => {
@@ -60,19 +84,25 @@ it('refuses other functions by name, and opcodes that create objects', () => {
 
 it('says what is wrong in a file', () => {
   const { bytes } = pickled(cifar10, { name: '', bytes: expected })
-  const changed = (from: string, to: string) => latin1(Buffer.from(bytes).toString('latin1').replace(from, to))
+  const changed = (from: string, to: string) =>
+    latin1(Buffer.from(bytes).toString('latin1').replace(from, to))
   expect(() => read(expected)).toThrow(/at byte 0: expected a pickle of protocol 2 to 5/)
   expect(() => read(bytes.subarray(0, 5_000))).toThrow(/cut short at byte 5000/)
   expect(() => read(bytes, 10_000)).toThrow(/3 images, expected 10000.*--part/)
   expect(() => read(bytes, 3, cifar100)).toThrow(/no "coarse_labels", so it is not CIFAR-100/)
   expect(() => read(changed('u1', 'i1'))).toThrow(/3 x 3072 values of type i1/)
-  expect(() => read(changed('J\x09\0\0\0', 'J\x09\x01\0\0'))).toThrow(/labels\[0\] is 265; CIFAR-10 has 0 to 9/)
+  expect(() => read(changed('J\x09\0\0\0', 'J\x09\x01\0\0'))).toThrow(
+    /labels\[0\] is 265; CIFAR-10 has 0 to 9/,
+  )
   expect(() => read(changed('J\x09\0\0\0', 'J\xff\xff\xff\xff'))).toThrow(/labels\[0\] is -1/)
   expect(() => read(changed('J\x09\0\0\0', ''))).toThrow(/"labels" is not a list of 3 labels/)
 })
 
 it('answers any damage with a message for the user', () => {
-  const damage = fc.array(fc.tuple(fc.integer({ min: -150, max: 250 }), fc.nat(255)), { minLength: 1, maxLength: 3 })
+  const damage = fc.array(fc.tuple(fc.integer({ min: -150, max: 250 }), fc.nat(255)), {
+    minLength: 1,
+    maxLength: 3,
+  })
   fc.assert(
     fc.property(fc.constantFrom(...fromPython), damage, ([, original], changes) => {
       const bytes = original.slice()

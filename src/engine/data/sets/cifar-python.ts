@@ -1,6 +1,7 @@
 /*
- * The Python version of CIFAR. A file is a pickled dictionary: `data` is a NumPy array of uint8 with a row for each image, and the labels are lists.
- * The official files were written by Python 2; copies that Python 3 has saved again are read too.
+ * The Python version of CIFAR. A file is a pickled dictionary: `data` is a NumPy array of uint8
+ * with a row for each image, and the labels are lists. The official files were written by Python 2;
+ * copies that Python 3 has saved again are read too.
  */
 
 import { LabError } from '../../base/errors.ts'
@@ -10,23 +11,32 @@ import { readPickle } from './pickle.ts'
 import { arrayGlobals, pickledArray } from './pickled-array.ts'
 
 /** The lists of labels, in the order of the label bytes in a binary record. */
-const labelKeys: Record<CifarName, string[]> = { cifar10: ['labels'], cifar100: ['coarse_labels', 'fine_labels'] }
+const labelKeys: Record<CifarName, string[]> = {
+  cifar10: ['labels'],
+  cifar100: ['coarse_labels', 'fine_labels'],
+}
 
 /**
  * Turns a file of the Python version into the same file of the binary version.
  * @param expectedRecords null accepts any number
  * @throws LabError `dataset` that names the file and what is wrong in it
  */
-export function recordsOfPickle(format: CifarFormat, file: NamedBytes, expectedRecords: number | null): NamedBytes {
+export function recordsOfPickle(
+  format: CifarFormat,
+  file: NamedBytes,
+  expectedRecords: number | null,
+): NamedBytes {
   const refuse = (what: string): never => {
     throw new LabError('dataset', `${file.name}: ${what}.`)
   }
   const batch = readPickle(file, arrayGlobals)
   const field = (key: string) =>
-    (batch instanceof Map ? batch.get(key) : undefined) ?? refuse(`the pickle has no "${key}", so it is not ${format.title}`)
+    (batch instanceof Map ? batch.get(key) : undefined) ??
+    refuse(`the pickle has no "${key}", so it is not ${format.title}`)
   const size = imageBytes(format.imageShape)
   const matrix = pickledArray(field('data'))
-  if (!matrix?.bytes || matrix.shape.length !== 2) return refuse('"data" is not a NumPy array with two axes, or is damaged')
+  if (!matrix?.bytes || matrix.shape.length !== 2)
+    return refuse('"data" is not a NumPy array with two axes, or is damaged')
   const { shape, type, bytes: pixels, isFortran } = matrix
   const [rows, columns] = shape
   if (type !== 'u1' || columns !== size || pixels.length !== rows * size)
@@ -34,14 +44,17 @@ export function recordsOfPickle(format: CifarFormat, file: NamedBytes, expectedR
       `"data" has ${rows} x ${columns} values of type ${type} in ${pixels.length} bytes; expected rows of ${size} values of type u1 (uint8)`,
     )
   if (expectedRecords !== null && rows !== expectedRecords)
-    refuse(`${rows} images, expected ${expectedRecords}. Get the file again, or pass --part if a part of ${format.title} is meant`)
+    refuse(
+      `${rows} images, expected ${expectedRecords}. Get the file again, or pass --part if a part of ${format.title} is meant`,
+    )
 
   const recordBytes = format.labelBytes + size
   const bytes = new Uint8Array(rows * recordBytes)
   for (const [index, key] of labelKeys[format.name].entries()) {
     const labels = field(key)
     const limit = format.labelLimits[index]
-    if (!Array.isArray(labels) || labels.length !== rows) return refuse(`"${key}" is not a list of ${rows} labels, one for each image`)
+    if (!Array.isArray(labels) || labels.length !== rows)
+      return refuse(`"${key}" is not a list of ${rows} labels, one for each image`)
     for (const [row, label] of labels.entries()) {
       if (typeof label !== 'number' || !(label >= 0 && label < limit))
         return refuse(
@@ -52,7 +65,9 @@ export function recordsOfPickle(format: CifarFormat, file: NamedBytes, expectedR
   }
   for (let row = 0; row < rows; row++) {
     const start = row * recordBytes + format.labelBytes
-    if (isFortran) for (let column = 0; column < size; column++) bytes[start + column] = pixels[column * rows + row]
+    if (isFortran)
+      for (let column = 0; column < size; column++)
+        bytes[start + column] = pixels[column * rows + row]
     else bytes.set(pixels.subarray(row * size, (row + 1) * size), start)
   }
   return { name: file.name, bytes }

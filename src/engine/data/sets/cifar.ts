@@ -1,22 +1,33 @@
 /*
- * The files of CIFAR-10 and CIFAR-100. A file of the binary version consists of records: label bytes, and then 3,072 pixel bytes, one color plane
- * after the other. A file of the Python version is first turned into such records, so both give the same data set.
+ * The files of CIFAR-10 and CIFAR-100. A file of the binary version consists of records: label
+ * bytes, and then 3,072 pixel bytes, one color plane after the other. A file of the Python version
+ * is first turned into such records, so both give the same data set.
  */
 
 import { LabError } from '../../base/errors.ts'
 import { imageBytes, type NamedBytes, type Records } from '../dataset.ts'
 import { cifarFormatOfArchive, readCifarArchive } from './cifar-archive.ts'
-import { type CifarFormat, cifarFileName, cifarFormatOfFile, cifarFormats } from './cifar-formats.ts'
+import {
+  type CifarFormat,
+  cifarFileName,
+  cifarFormatOfFile,
+  cifarFormats,
+} from './cifar-formats.ts'
 import { recordsOfPickle } from './cifar-python.ts'
 import { baseName, type FileFormat, readSeparate } from './file-format.ts'
 
 export const cifar: FileFormat<CifarFormat> = {
   sets: cifarFormats,
-  recognize: async ([{ name, size }]) => cifarFormatOfFile(name) ?? cifarFormatOfArchive(name, size),
+  recognize: async ([{ name, size }]) =>
+    cifarFormatOfFile(name) ?? cifarFormatOfArchive(name, size),
   read: (format, files, options) =>
-    cifarFormatOfFile(files[0].name) ? readSeparate(cifar, format, files) : readCifarArchive(format, files[0], options),
+    cifarFormatOfFile(files[0].name)
+      ? readSeparate(cifar, format, files)
+      : readCifarArchive(format, files[0], options),
   recordsOf: (format, { train, test }, partial) => ({
-    train: train.map((file) => cifarRecords(format, file, partial ? null : format.recordsPerTrainFile)),
+    train: train.map((file) =>
+      cifarRecords(format, file, partial ? null : format.recordsPerTrainFile),
+    ),
     test: test.map((file) => cifarRecords(format, file, partial ? null : format.testRecords)),
   }),
   officialName(file) {
@@ -33,10 +44,15 @@ export const cifar: FileFormat<CifarFormat> = {
     `${archive.fileName}, a folder ${folders[0]} or ${folders[0]}-part, or ${trainFiles[0]} in it; or the Python version, ${python.archive.fileName} or a folder ${python.folder}`,
 }
 
-export const recordBytesOf = (format: CifarFormat) => format.labelBytes + imageBytes(format.imageShape)
+export const recordBytesOf = (format: CifarFormat) =>
+  format.labelBytes + imageBytes(format.imageShape)
 
 /** Reads one file. @throws LabError `dataset` as `checkRecords` does */
-function cifarRecords(format: CifarFormat, official: NamedBytes, expectedRecords: number | null): Records {
+function cifarRecords(
+  format: CifarFormat,
+  official: NamedBytes,
+  expectedRecords: number | null,
+): Records {
   const isPickle = cifarFormatOfFile(official.name) && !official.name.endsWith('.bin')
   const file = isPickle ? recordsOfPickle(format, official, expectedRecords) : official
   return {
@@ -51,7 +67,11 @@ function cifarRecords(format: CifarFormat, official: NamedBytes, expectedRecords
  * @param expectedRecords null accepts any number of complete records above zero
  * @throws LabError `dataset` that names the file and the byte offset of the first mistake
  */
-export function checkRecords(format: CifarFormat, file: NamedBytes, expectedRecords: number | null): number {
+export function checkRecords(
+  format: CifarFormat,
+  file: NamedBytes,
+  expectedRecords: number | null,
+): number {
   const recordBytes = recordBytesOf(format)
   const { length } = file.bytes
   const records = Math.floor(length / recordBytes)
@@ -63,7 +83,10 @@ export function checkRecords(format: CifarFormat, file: NamedBytes, expectedReco
       `${file.name}: ${format.title} records are ${recordBytes} bytes each, but the file (${length} bytes) ends inside record ${records}, which begins at byte ${records * recordBytes}. The file is cut short, or it is not ${format.title}.`,
     )
   if (records === 0)
-    throw new LabError('dataset', `${file.name}: the file is empty (expected records of ${recordBytes} bytes from byte 0).`)
+    throw new LabError(
+      'dataset',
+      `${file.name}: the file is empty (expected records of ${recordBytes} bytes from byte 0).`,
+    )
   checkLabels(format, file, records)
   return records
 }
@@ -94,8 +117,17 @@ function checkLabels(format: CifarFormat, file: NamedBytes, records: number): vo
 export const labelOf = (format: CifarFormat, file: NamedBytes, record: number) =>
   file.bytes[record * recordBytesOf(format) + format.labelOffset]
 
-/** Writes the image of one record (three planes of 32 x 32) into `target` from `targetOffset` on, in the order height, width, channel. */
-export function convertImage(format: CifarFormat, file: NamedBytes, record: number, target: Uint8Array, targetOffset: number): void {
+/**
+ * Writes the image of one record (three planes of 32 x 32) into `target` from `targetOffset` on, in
+ * the order height, width, channel.
+ */
+export function convertImage(
+  format: CifarFormat,
+  file: NamedBytes,
+  record: number,
+  target: Uint8Array,
+  targetOffset: number,
+): void {
   const [height, width] = format.imageShape
   const plane = height * width
   const { bytes } = file

@@ -11,8 +11,14 @@ export function idxFile(sizes: number[], numbers: Uint8Array): Uint8Array<ArrayB
   return bytes
 }
 
-/** Returns all files of a data set with so many images of each class, which take turns. The first two pixels of an image are its number. */
-export function idxFiles(format: IdxFormat, classCounts = format.classCounts ?? evenCounts(format)): OfficialFiles {
+/**
+ * Returns all files of a data set with so many images of each class, which take turns. The first
+ * two pixels of an image are its number.
+ */
+export function idxFiles(
+  format: IdxFormat,
+  classCounts = format.classCounts ?? evenCounts(format),
+): OfficialFiles {
   const { firstLabel = 0 } = format
   const filesOf = ([imageFile, labelFile]: string[], counts: number[]): NamedBytes[] => {
     const labels = Array.from({ length: Math.max(...counts) }, (_, turn) =>
@@ -20,9 +26,13 @@ export function idxFiles(format: IdxFormat, classCounts = format.classCounts ?? 
     ).flat()
     const size = imageBytes(format.imageShape)
     const pixels = new Uint8Array(labels.length * size).fill(Math.round(255 * format.mean[0]))
-    for (let image = 0; image < labels.length; image++) pixels.set([image & 255, image >> 8], image * size)
+    for (let image = 0; image < labels.length; image++)
+      pixels.set([image & 255, image >> 8], image * size)
     return [
-      { name: imageFile, bytes: idxFile([labels.length, ...format.imageShape.slice(0, 2)], pixels) },
+      {
+        name: imageFile,
+        bytes: idxFile([labels.length, ...format.imageShape.slice(0, 2)], pixels),
+      },
       {
         name: labelFile,
         bytes: idxFile(
@@ -32,15 +42,21 @@ export function idxFiles(format: IdxFormat, classCounts = format.classCounts ?? 
       },
     ]
   }
-  return { train: filesOf(format.trainFiles, classCounts.train), test: filesOf(format.testFiles, classCounts.test) }
+  return {
+    train: filesOf(format.trainFiles, classCounts.train),
+    test: filesOf(format.testFiles, classCounts.test),
+  }
 }
 
 function evenCounts({ imageCounts: { train, test }, classNames: { length } }: IdxFormat) {
-  const even = (count: number) => Array.from({ length }, (_, label) => Math.floor((count + label) / length))
+  const even = (count: number) =>
+    Array.from({ length }, (_, label) => Math.floor((count + label) / length))
   return { train: even(train), test: even(test) }
 }
 
 export async function gzipped(bytes: Uint8Array): Promise<Uint8Array<ArrayBuffer>> {
-  const zipped = new Blob([bytes as Uint8Array<ArrayBuffer>]).stream().pipeThrough(new CompressionStream('gzip'))
+  const zipped = new Blob([bytes as Uint8Array<ArrayBuffer>])
+    .stream()
+    .pipeThrough(new CompressionStream('gzip'))
   return new Uint8Array(await new Response(zipped).arrayBuffer())
 }

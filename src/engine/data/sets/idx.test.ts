@@ -7,13 +7,22 @@ import { idxFileName, idxFormats } from './index.ts'
 
 const { mnist, 'fashion-mnist': fashion } = idxFormats
 const few = { train: [1, 2, 0, 0, 3, 0, 0, 0, 0, 1], test: [0, 0, 2, 0, 0, 0, 0, 0, 0, 0] }
-const prepare = (files: OfficialFiles, partial = false) => prepareImages(mnist, files, { partial, source: 'this test' })
+const prepare = (files: OfficialFiles, partial = false) =>
+  prepareImages(mnist, files, { partial, source: 'this test' })
 
 it('prepares all 70,000 images, sorted by class', async () => {
   const { manifest, files } = await prepare(idxFiles(mnist))
-  expect(manifest).toMatchObject({ name: 'mnist', classes: 10, imageShape: [28, 28, 1], canFlip: false, testRecords: 10_000 })
+  expect(manifest).toMatchObject({
+    name: 'mnist',
+    classes: 10,
+    imageShape: [28, 28, 1],
+    canFlip: false,
+    testRecords: 10_000,
+  })
   expect(manifest.trainClassCounts).toEqual(mnist.classCounts.train)
-  expect(manifest.source).toBe('this test; by Yann LeCun, Corinna Cortes and Christopher J.C. Burges, CC BY-SA 3.0')
+  expect(manifest.source).toBe(
+    'this test; by Yann LeCun, Corinna Cortes and Christopher J.C. Burges, CC BY-SA 3.0',
+  )
   const records = new Uint32Array(files['train-records.bin'].buffer)
   // Classes take turns in the files, so the second 1 is image 11.
   const secondOne = mnist.classCounts.train[0] + 1
@@ -22,7 +31,9 @@ it('prepares all 70,000 images, sorted by class', async () => {
     const image = files['train.bin'].subarray(784 * position)
     expect(image[0] + 256 * image[1]).toBe(records[position])
   }
-  expect(files['test-labels.bin'].subarray(0, 11)).toEqual(Uint8Array.of(0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 0))
+  expect(files['test-labels.bin'].subarray(0, 11)).toEqual(
+    Uint8Array.of(0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 0),
+  )
 })
 
 it('takes a part, when told', async () => {
@@ -36,7 +47,11 @@ const [images, labels] = right.train
 const cut = (length: number) => ({ ...images, bytes: images.bytes.subarray(0, length) })
 
 it.each<[string, OfficialFiles['train'], string]>([
-  ['images where labels belong', [images, images], 'train-images-idx3-ubyte: has images, expected labels. Two files seem'],
+  [
+    'images where labels belong',
+    [images, images],
+    'train-images-idx3-ubyte: has images, expected labels. Two files seem',
+  ],
   [
     'another format',
     [{ ...images, bytes: new TextEncoder().encode('<html>') }, labels],
@@ -44,14 +59,26 @@ it.each<[string, OfficialFiles['train'], string]>([
   ],
   ['nothing', [cut(0), labels], 'begins with the bytes (none), expected 00 00 08 03'],
   ['half a header', [cut(9), labels], 'cut short at byte 9, within its header'],
-  ['half a file', [cut(1_000_000), labels], '1000000 bytes, but for 60000 images it must have 47040016: cut short at byte 1000000'],
-  ['the labels of the test images', [images, right.test[1]], '60000 images, but t10k-labels-idx1-ubyte has 10000 labels. One of them'],
+  [
+    'half a file',
+    [cut(1_000_000), labels],
+    '1000000 bytes, but for 60000 images it must have 47040016: cut short at byte 1000000',
+  ],
+  [
+    'the labels of the test images',
+    [images, right.test[1]],
+    '60000 images, but t10k-labels-idx1-ubyte has 10000 labels. One of them',
+  ],
   [
     'the test files',
     right.test,
     't10k-images-idx3-ubyte: has 10000 images, but MNIST has 60000 training images. These are the test images.',
   ],
-  ['a part', idxFiles(mnist, few).train, 'has 7 images, but MNIST has 60000 training images. Get the official file, or pass --part'],
+  [
+    'a part',
+    idxFiles(mnist, few).train,
+    'has 7 images, but MNIST has 60000 training images. Get the official file, or pass --part',
+  ],
   [
     'the labels of another data set',
     [images, other.train[1]],
@@ -86,7 +113,8 @@ it('knows files by the names that programs give them', () => {
 describe('EMNIST', () => {
   const letters = idxFormats['emnist-letters']
   const even = (count: number) => new Array<number>(26).fill(count)
-  const prepareLetters = (files: OfficialFiles) => prepareImages(letters, files, { partial: true, source: 'this test' })
+  const prepareLetters = (files: OfficialFiles) =>
+    prepareImages(letters, files, { partial: true, source: 'this test' })
 
   it('has its letters upright, and numbered from 0 as other classes are', async () => {
     const official = idxFiles(letters, { train: even(2), test: even(1) })
@@ -98,9 +126,12 @@ describe('EMNIST', () => {
     expect([image[0], image[28]]).toEqual([26, 0])
     expect(image[1]).toBe(Math.round(255 * letters.mean[0]))
     const [images, labels] = official.train
-    await expect(prepareLetters({ ...official, train: [images, { ...labels, bytes: idxFile([52], new Uint8Array(52)) }] })).rejects.toThrow(
-      'label 0 of image 0 is out of range; EMNIST Letters has 1 to 26.',
-    )
+    await expect(
+      prepareLetters({
+        ...official,
+        train: [images, { ...labels, bytes: idxFile([52], new Uint8Array(52)) }],
+      }),
+    ).rejects.toThrow('label 0 of image 0 is out of range; EMNIST Letters has 1 to 26.')
   })
 
   it('mixes test images that are sorted by class, so that the first ones are of all classes', async () => {
@@ -111,13 +142,18 @@ describe('EMNIST', () => {
     const labels = files['test-labels.bin']
     expect(new Set(labels.subarray(0, 100)).size).toBeGreaterThan(20)
     for (const [position, label] of labels.entries()) {
-      const [low, high] = [files['test.bin'][position * 784], files['test.bin'][position * 784 + 28]]
+      const [low, high] = [
+        files['test.bin'][position * 784],
+        files['test.bin'][position * 784 + 28],
+      ]
       expect(label).toBe(sorted[low + 256 * high] - 1)
     }
   })
 
   it('has six data sets, whose files are told apart by their names', () => {
-    expect(idxFileName('emnist-byclass-test-labels-idx1-ubyte (1).gz')).toBe('emnist-byclass-test-labels-idx1-ubyte')
+    expect(idxFileName('emnist-byclass-test-labels-idx1-ubyte (1).gz')).toBe(
+      'emnist-byclass-test-labels-idx1-ubyte',
+    )
     expect(idxFileName('emnist-letters-mapping.txt')).toBeNull()
     const classes = emnistNames.map((name) => idxFormats[name].classNames.length)
     expect(classes).toEqual([47, 26, 10, 10, 62, 47])

@@ -1,14 +1,28 @@
 /*
- * Reads Python's pickle format, protocols 2 to 5, as data. A pickle is a program for a stack machine that may call any Python function. Here nothing
- * is ever called: a call becomes a `PickledCall` that only records its name and arguments, and names that the caller has not listed are refused.
- * The opcodes are those of Python's module `pickletools`, as far as dictionaries of lists, numbers, strings and NumPy arrays need them.
+ * Reads Python's pickle format, protocols 2 to 5, as data. A pickle is a program for a stack
+ * machine that may call any Python function. Here nothing is ever called: a call becomes a
+ * `PickledCall` that only records its name and arguments, and names that the caller has not listed
+ * are refused. The opcodes are those of Python's module `pickletools`, as far as dictionaries of
+ * lists, numbers, strings and NumPy arrays need them.
  */
 
 import { LabError, quoteValue } from '../../base/errors.ts'
 import type { NamedBytes } from '../dataset.ts'
 
-/** Lists and tuples are arrays. Python's `bytes`, and the `str` of Python 2, are views into the file. */
-export type Pickled = null | boolean | number | string | Uint8Array | Pickled[] | Map<string, Pickled> | PickledGlobal | PickledCall
+/**
+ * Lists and tuples are arrays. Python's `bytes`, and the `str` of Python 2, are views into the
+ * file.
+ */
+export type Pickled =
+  | null
+  | boolean
+  | number
+  | string
+  | Uint8Array
+  | Pickled[]
+  | Map<string, Pickled>
+  | PickledGlobal
+  | PickledCall
 
 export class PickledGlobal {
   /** @param name with its module, such as `numpy.dtype` */
@@ -31,8 +45,13 @@ const utf8 = new TextDecoder()
 /** The text of a string of Python 2 or 3; undefined for other values. */
 export function pickledText(value: Pickled | undefined): string | undefined {
   // In protocol 2, Python 3 writes `bytes` as a call.
-  const text = value instanceof PickledCall && value.name === '_codecs.encode' ? value.args[0] : value
-  return text instanceof Uint8Array ? utf8.decode(text) : typeof text === 'string' ? text : undefined
+  const text =
+    value instanceof PickledCall && value.name === '_codecs.encode' ? value.args[0] : value
+  return text instanceof Uint8Array
+    ? utf8.decode(text)
+    : typeof text === 'string'
+      ? text
+      : undefined
 }
 
 /**
@@ -41,9 +60,12 @@ export function pickledText(value: Pickled | undefined): string | undefined {
  */
 export function readPickle(file: NamedBytes, globals: readonly string[]): Pickled {
   const machine = new Machine(file, globals)
-  if (file.bytes[0] !== PROTO) machine.fail('expected a pickle of protocol 2 to 5, which begins with 0x80')
+  if (file.bytes[0] !== PROTO)
+    machine.fail('expected a pickle of protocol 2 to 5, which begins with 0x80')
   for (let opcode = machine.next(); opcode !== STOP; opcode = machine.next()) {
-    const step = steps.get(opcode) ?? machine.fail(`got the opcode 0x${opcode.toString(16)}; expected only those of plain data`)
+    const step =
+      steps.get(opcode) ??
+      machine.fail(`got the opcode 0x${opcode.toString(16)}; expected only those of plain data`)
     step(machine)
   }
   return machine.pop()
@@ -102,7 +124,10 @@ class Machine {
   ) {}
 
   fail(what: string): never {
-    throw new LabError('dataset', `${this.file.name}: at byte ${this.opcodeOffset}: ${what}. Get the official file again.`)
+    throw new LabError(
+      'dataset',
+      `${this.file.name}: at byte ${this.opcodeOffset}: ${what}. Get the official file again.`,
+    )
   }
 
   next(): number {
@@ -112,7 +137,8 @@ class Machine {
 
   take(count: number): Uint8Array {
     const { bytes } = this.file
-    if (!(count <= bytes.length - this.offset)) this.fail(`the pickle is cut short at byte ${bytes.length}`)
+    if (!(count <= bytes.length - this.offset))
+      this.fail(`the pickle is cut short at byte ${bytes.length}`)
     this.offset += count
     return bytes.subarray(this.offset - count, this.offset)
   }
@@ -123,7 +149,10 @@ class Machine {
   }
 
   signed(width: number): number {
-    return this.take(width).reduceRight((sum, byte, i) => (i === width - 1 && byte > 127 ? byte - 256 : sum * 256 + byte), 0)
+    return this.take(width).reduceRight(
+      (sum, byte, i) => (i === width - 1 && byte > 127 ? byte - 256 : sum * 256 + byte),
+      0,
+    )
   }
 
   /** Bytes that follow their number. */
@@ -172,19 +201,25 @@ class Machine {
 
   setItems(items: Pickled[]): void {
     const dictionary = this.stack.at(-1)
-    if (!(dictionary instanceof Map) || items.length % 2 !== 0) this.fail('expected a dictionary with keys and values')
+    if (!(dictionary instanceof Map) || items.length % 2 !== 0)
+      this.fail('expected a dictionary with keys and values')
     for (let i = 0; i < items.length; i += 2)
-      dictionary.set(pickledText(items[i]) ?? this.fail('expected a string as the key'), items[i + 1])
+      dictionary.set(
+        pickledText(items[i]) ?? this.fail('expected a string as the key'),
+        items[i + 1],
+      )
   }
 
   pushGlobal(moduleAndName: Pickled[]): void {
     const name = moduleAndName.map(pickledText).join('.')
-    if (!this.globals.includes(name)) this.fail(`the pickle names ${quoteValue(name)}; allowed: ${this.globals.join(', ')}`)
+    if (!this.globals.includes(name))
+      this.fail(`the pickle names ${quoteValue(name)}; allowed: ${this.globals.join(', ')}`)
     this.push(new PickledGlobal(name))
   }
 
   pushCall([callee, args]: Pickled[]): void {
-    if (!(callee instanceof PickledGlobal) || !Array.isArray(args)) this.fail('expected a name and its arguments')
+    if (!(callee instanceof PickledGlobal) || !Array.isArray(args))
+      this.fail('expected a name and its arguments')
     this.push(new PickledCall(callee.name, args))
   }
 

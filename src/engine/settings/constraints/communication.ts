@@ -43,31 +43,50 @@ export const ofCommunication: Constraint[] = [
   ignored(['compressor', 'valueBits'], unlessCompressed),
   inapplicable(
     'valueBits',
-    (run) => ['byte', 'sign'].includes(run.compressor.id) && `${run.named('compressor.id')} has a quantizer of its own`,
+    (run) =>
+      ['byte', 'sign'].includes(run.compressor.id) &&
+      `${run.named('compressor.id')} has a quantizer of its own`,
   ),
   ignored(
     'resetCompressor',
     unlessAlgorithm(({ compressors }) => compressors > 1, 'has no error reset'),
   ),
-  inapplicable('compressDownlink', unlessAlgorithm(takesDownlink, 'gets no answer from a server that could be compressed')),
+  inapplicable(
+    'compressDownlink',
+    unlessAlgorithm(takesDownlink, 'gets no answer from a server that could be compressed'),
+  ),
   inapplicable('compressDownlink', unlessCompressed),
   refused(
     'compressDownlink',
     (run) =>
-      run.compressDownlink && hasClients(run) && 'allowed: false with clients, which have missed earlier answers and need the whole model',
+      run.compressDownlink &&
+      hasClients(run) &&
+      'allowed: false with clients, which have missed earlier answers and need the whole model',
   ),
-  ignored('consensusStepSize', (run) => unlessGossip(run) || unlessCompressible(run) || unlessCompressed(run)),
+  ignored(
+    'consensusStepSize',
+    (run) => unlessGossip(run) || unlessCompressible(run) || unlessCompressed(run),
+  ),
 
   tolerated(
     'aggregation',
     unlessAlgorithm(({ partners }) => partners === 'everybody', 'computes no global averages'),
   ),
-  refused('aggregation', (run) => run.compressDownlink && run.aggregation !== 'server' && 'allowed with a compressed downlink: server'),
+  refused(
+    'aggregation',
+    (run) =>
+      run.compressDownlink &&
+      run.aggregation !== 'server' &&
+      'allowed with a compressed downlink: server',
+  ),
   tolerated(
     'float16',
     unlessAlgorithm(({ partners }) => partners !== 'nobody', 'sends nothing'),
   ),
-  inert(['aggregation', 'float16'], (run) => hasClients(run) && 'workers add up the updates of their clients exactly'),
+  inert(
+    ['aggregation', 'float16'],
+    (run) => hasClients(run) && 'workers add up the updates of their clients exactly',
+  ),
   doubtful(
     'aggregation',
     (run) =>
@@ -78,7 +97,9 @@ export const ofCommunication: Constraint[] = [
   inert(
     'float16',
     (run) =>
-      isCompressed(run) && !('rule' in run.algorithm) && `it is for dense vectors, and compressed ones have ${run.name('valueBits')}`,
+      isCompressed(run) &&
+      !('rule' in run.algorithm) &&
+      `it is for dense vectors, and compressed ones have ${run.name('valueBits')}`,
   ),
   inert('links', (run) => run.isSimulated && 'simulated workers have no links'),
   tolerated(['topology', 'graph'], unlessGossip),
@@ -86,14 +107,26 @@ export const ofCommunication: Constraint[] = [
     const { title, topologies } = run.definition
     if (!topologies) return null
     const own = ownGraphOf(run)
-    if (own) return topologies.own?.fits(own) === false && `allowed with ${title}: ${topologies.own.needs}. ${topologies.reason}`
-    return !topologies.names.includes(run.topology) && `${title} runs on: ${topologies.names.join(', ')}. ${topologies.reason}`
+    if (own)
+      return (
+        topologies.own?.fits(own) === false &&
+        `allowed with ${title}: ${topologies.own.needs}. ${topologies.reason}`
+      )
+    return (
+      !topologies.names.includes(run.topology) &&
+      `${title} runs on: ${topologies.names.join(', ')}. ${topologies.reason}`
+    )
   }),
-  inapplicable('graph', (run) => run.topology !== 'own-graph' && `it is for ${run.name('topology')} own-graph`),
+  inapplicable(
+    'graph',
+    (run) => run.topology !== 'own-graph' && `it is for ${run.name('topology')} own-graph`,
+  ),
   refused(
     'graph',
     (run) =>
-      run.topology === 'own-graph' && run.graph === '' && 'allowed with own-graph: edges such as 0 1;1 2, or the rows of a mixing matrix',
+      run.topology === 'own-graph' &&
+      run.graph === '' &&
+      'allowed with own-graph: edges such as 0 1;1 2, or the rows of a mixing matrix',
   ),
   refused('workers', (run) => {
     const nodes = ownGraphOf(run)?.links.length || run.workers
@@ -124,7 +157,10 @@ export const ofCommunication: Constraint[] = [
   inapplicable('dropRate', unlessGossip),
   inapplicable(
     'dropRate',
-    unlessAlgorithm(({ compressors }) => compressors === 0, 'keeps copies of its neighbors, which would be wrong after a loss'),
+    unlessAlgorithm(
+      ({ compressors }) => compressors === 0,
+      'keeps copies of its neighbors, which would be wrong after a loss',
+    ),
   ),
 
   refused('participation', ({ participation, topology, graph, maxStaleRounds, definition }) => {
@@ -132,12 +168,21 @@ export const ofCommunication: Constraint[] = [
     if (participation === 1) return null
     if (partners === 'nobody') return `allowed: 1 with ${title}, where nobody exchanges anything`
     if (partners === 'everybody')
-      return !samplesWorkers && `allowed: 1 with ${title}, which needs something from every worker in each round`
-    if (!onTimeVaryingTopologies) return `allowed: 1 with ${title}, which needs the same neighbors in every round`
-    if (maxStaleRounds > 0) return 'allowed: 1 if vectors may be old, because a worker then has other neighbors in each round'
-    // If a worker skips a round, its neighbors keep the weight that they would have given each other.
+      return (
+        !samplesWorkers &&
+        `allowed: 1 with ${title}, which needs something from every worker in each round`
+      )
+    if (!onTimeVaryingTopologies)
+      return `allowed: 1 with ${title}, which needs the same neighbors in every round`
+    if (maxStaleRounds > 0)
+      return 'allowed: 1 if vectors may be old, because a worker then has other neighbors in each round'
+    // If a worker skips a round, its neighbors keep the weight that they would have given each
+    // other.
     if (topology === 'own-graph')
-      return !ownGraphOf({ topology, graph })?.isSymmetric && 'allowed: 1 with a mixing matrix that is not symmetric'
+      return (
+        !ownGraphOf({ topology, graph })?.isSymmetric &&
+        'allowed: 1 with a mixing matrix that is not symmetric'
+      )
     return (
       !twoWayTopologies.includes(topology) &&
       `allowed: 1 on ${topology}, whose links go one way; less than 1 on ${twoWayTopologies.join(', ')}`
@@ -154,11 +199,24 @@ export const ofCommunication: Constraint[] = [
   }),
   refused(
     'workers',
-    ({ workers, definition: { title, maxWorkers = workers } }) => workers > maxWorkers && `${title} takes at most ${maxWorkers}`,
+    ({ workers, definition: { title, maxWorkers = workers } }) =>
+      workers > maxWorkers && `${title} takes at most ${maxWorkers}`,
   ),
   doubtful(
-    ['partition', 'alpha', 'sizeAlpha', 'shift', 'topology', 'aggregation', 'dropRate', 'participation', 'speedRatio', 'defence'],
-    (run) => run.workers === 1 && !hasClients(run) && 'it takes several workers to make a difference',
+    [
+      'partition',
+      'alpha',
+      'sizeAlpha',
+      'shift',
+      'topology',
+      'aggregation',
+      'dropRate',
+      'participation',
+      'speedRatio',
+      'defence',
+    ],
+    (run) =>
+      run.workers === 1 && !hasClients(run) && 'it takes several workers to make a difference',
   ),
   inert('algorithm.weighted', (run) => !hasUnevenShards(run) && 'all shards have the same size'),
 ]

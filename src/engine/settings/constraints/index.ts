@@ -1,4 +1,7 @@
-/* The table of constraints, and what it makes of a run's settings: errors, notes, and values that are dropped. */
+/*
+ * The table of constraints, and what it makes of a run's settings: errors, notes, and values that
+ * are dropped.
+ */
 
 import { findAlgorithm } from '../../algorithms/index.ts'
 import type { AlgorithmDefinition } from '../../algorithms/types.ts'
@@ -21,8 +24,17 @@ import { ofProtection } from './protection.ts'
 import type { Constraint, Judged, Verdict } from './row.ts'
 import { ofTraining } from './training.ts'
 
-/** A row sees the run without what the rows before it have dropped. Refusals see it without all of that. */
-const constraints: readonly Constraint[] = [...ofData, ...ofTraining, ...ofCommunication, ...ofProtection, ...ofVersionFields]
+/**
+ * A row sees the run without what the rows before it have dropped. Refusals see it without all of
+ * that.
+ */
+const constraints: readonly Constraint[] = [
+  ...ofData,
+  ...ofTraining,
+  ...ofCommunication,
+  ...ofProtection,
+  ...ofVersionFields,
+]
 
 export function judgedOf(
   { config, values }: Pick<Merged, 'config' | 'values'>,
@@ -57,20 +69,42 @@ interface Finding {
  * @param mergeWithout resolves the run as if nobody had given these settings
  * @returns also `conflicts`: the issues, and the user's choices that have no effect
  */
-export function judge<Layered extends Merged>(mergeWithout: (dropped: ReadonlySet<string>) => Layered, options: Choices) {
+export function judge<Layered extends Merged>(
+  mergeWithout: (dropped: ReadonlySet<string>) => Layered,
+  options: Choices,
+) {
   const first = mergeWithout(new Set())
   const { merged, run, findings, unused } = withoutUnused(first, mergeWithout, options)
   const told = findings.flatMap((finding) => toldOf(finding, options) ?? [])
   const refusals = told.flatMap(({ refusal }) => refusal ?? [])
-  // A wrong value makes others look unused, so each kind of mistake is only told if there is none of the kinds before it.
+  // A wrong value makes others look unused, so each kind of mistake is only told if there is none
+  // of the kinds before it.
   const wrong = [...unknownIn(options.chosen), ...(isLenient(options) ? merged : first).issues]
-  const issues = wrong.length > 0 ? wrong : refusals.length > 0 ? refusals : refusedIn(run, merged, options.edition)
+  const issues =
+    wrong.length > 0
+      ? wrong
+      : refusals.length > 0
+        ? refusals
+        : refusedIn(run, merged, options.edition)
   const notes = told.flatMap(({ note }) => note ?? [])
-  return { ...merged, issues, notes, unused, conflicts: [...issues, ...told.flatMap(({ idle }) => idle ?? [])] }
+  return {
+    ...merged,
+    issues,
+    notes,
+    unused,
+    conflicts: [...issues, ...told.flatMap(({ idle }) => idle ?? [])],
+  }
 }
 
-/** Goes through the table. After a row that drops a setting, the run is resolved again, because recipes may have followed that setting. */
-function withoutUnused<Layered extends Merged>(first: Layered, mergeWithout: (dropped: ReadonlySet<string>) => Layered, options: Choices) {
+/**
+ * Goes through the table. After a row that drops a setting, the run is resolved again, because
+ * recipes may have followed that setting.
+ */
+function withoutUnused<Layered extends Merged>(
+  first: Layered,
+  mergeWithout: (dropped: ReadonlySet<string>) => Layered,
+  options: Choices,
+) {
   const [dropped, unused] = [new Set<string>(), new Map<string, Verdict>()]
   const findings: Finding[] = []
   let [merged, run] = [first, judgedOf(first, options)]
@@ -92,12 +126,18 @@ function withoutUnused<Layered extends Merged>(first: Layered, mergeWithout: (dr
     run = judgedOf(merged, options)
   }
   for (const path of Object.keys(options.chosen))
-    if (settingAt.has(path) && !(path in merged.values) && !unused.has(path)) found(path, 'inapplicable', whyForeign(run, path))
+    if (settingAt.has(path) && !(path in merged.values) && !unused.has(path))
+      found(path, 'inapplicable', whyForeign(run, path))
   return { merged, run, findings, unused }
 }
 
 /** Whether a setting that a row has found goes back to its default. */
-function isDropped(row: Constraint, path: string, { config, given, origins }: Merged, edition: Edition): boolean {
+function isDropped(
+  row: Constraint,
+  path: string,
+  { config, given, origins }: Merged,
+  edition: Edition,
+): boolean {
   if (row.verdict === 'inert' || row.verdict === 'doubtful') return false
   const isKept = edition.keepsUnused(row) && !['dataset', 'recipe'].includes(origins[path])
   return path in given && !isKept && given[path] !== defaultIn(config, path)
@@ -105,7 +145,10 @@ function isDropped(row: Constraint, path: string, { config, given, origins }: Me
 
 const isLenient = ({ frontEnd }: Choices) => frontEnd === 'form' || frontEnd === 'sweep'
 
-/** The table in row.ts. Programs and files may name a setting that does not apply as long as it has its default. */
+/**
+ * The table in row.ts. Programs and files may name a setting that does not apply as long as it has
+ * its default.
+ */
 function isError(verdict: Verdict, options: Choices, isDefault: boolean): boolean {
   if (options.frontEnd === 'flags') return verdict === 'inapplicable' || verdict === 'ignored'
   return verdict === 'inapplicable' && !isLenient(options) && !isDefault
@@ -126,35 +169,53 @@ function toldOf(
   if (!isDeliberate && (isDefault || verdict === 'doubtful')) return null
   const text = shortened(String(standardValue(path, value)))
   if (path in typed && isError(verdict, options, isDefault))
-    return { refusal: { field: path, message: `got ${text}, but ${reason}${off === undefined ? '' : `; allowed: ${off}`}` } }
-  if (verdict === 'doubtful') return { note: { field: path, text: `${run.name(path)} ${text}: ${reason}.` } }
-  return { note: { field: path, text: `${run.name(path)} ${text} has no effect: ${reason}.` }, idle: { field: path, message: reason } }
+    return {
+      refusal: {
+        field: path,
+        message: `got ${text}, but ${reason}${off === undefined ? '' : `; allowed: ${off}`}`,
+      },
+    }
+  if (verdict === 'doubtful')
+    return { note: { field: path, text: `${run.name(path)} ${text}: ${reason}.` } }
+  return {
+    note: { field: path, text: `${run.name(path)} ${text} has no effect: ${reason}.` },
+    idle: { field: path, message: reason },
+  }
 }
 
 const pathsOf = new Map(
-  [...fieldsByName.keys()].map((name) => [name, [...settingAt.keys()].filter((path) => settingAt.get(path) === name)]),
+  [...fieldsByName.keys()].map((name) => [
+    name,
+    [...settingAt.keys()].filter((path) => settingAt.get(path) === name),
+  ]),
 )
 
 /** The hyperparameters of a run's choice for a setting. */
-const partsIn = (run: RunConfig, name: string) => fieldsByName.get(name)?.variants?.get(run[name as 'algorithm'].id) ?? []
+const partsIn = (run: RunConfig, name: string) =>
+  fieldsByName.get(name)?.variants?.get(run[name as 'algorithm'].id) ?? []
 
 function defaultIn(run: RunConfig, path: string): unknown {
   const name = settingAt.get(path) ?? path
   if (path === 'algorithm.localSteps' && hasClients(run)) return 1
-  return [fieldsByName.get(name), ...partsIn(run, name)].find((field) => field?.path === path)?.initial
+  return [fieldsByName.get(name), ...partsIn(run, name)].find((field) => field?.path === path)
+    ?.initial
 }
 
 function offValueOf(path: string): unknown {
   const field = fieldsByName.get(settingAt.get(path) ?? '')
-  return field?.path === path ? (settings[field.key].off ?? [0, false, 'none'].find((off) => off === field.initial)) : undefined
+  return field?.path === path
+    ? (settings[field.key].off ?? [0, false, 'none'].find((off) => off === field.initial))
+    : undefined
 }
 
 /** For a hyperparameter of another algorithm, compressor or optimizer. */
 function whyForeign(run: Judged, path: string): string {
   const name = settingAt.get(path) ?? path
-  if (name === 'privacy') return `differential privacy is off; add ${run.name('differentialPrivacy')}`
+  if (name === 'privacy')
+    return `differential privacy is off; add ${run.name('differentialPrivacy')}`
   const own = partsIn(run, name).map((part) => run.name(part.path))
-  const inRule = name === 'algorithm' && 'rule' in run.algorithm ? ', whose lines set its numbers' : ''
+  const inRule =
+    name === 'algorithm' && 'rule' in run.algorithm ? ', whose lines set its numbers' : ''
   return `${run.named(`${name}.id`)} has no such hyperparameter; it has ${own.join(', ') || 'none'}${inRule}`
 }
 
@@ -163,21 +224,29 @@ const MAX_UNKNOWN = 10
 
 function unknownIn({ recipe = 'usual', ...chosen }: Values): ConfigIssue[] {
   const unknown = Object.keys(chosen).filter((path) => !isChoosable(path))
-  const issues = unknown
-    .slice(0, MAX_UNKNOWN)
-    .map((path) => ({ field: shortened(path), message: `unknown field${didYouMean(path, choosableNames)}` }))
+  const issues = unknown.slice(0, MAX_UNKNOWN).map((path) => ({
+    field: shortened(path),
+    message: `unknown field${didYouMean(path, choosableNames)}`,
+  }))
   const names = recipeNames.map((name) => standardValue('recipe', name))
-  return recipeNames.some((name) => name === recipe) ? issues : [issueAt('recipe', recipe, allowedNames(recipe, names)), ...issues]
+  return recipeNames.some((name) => name === recipe)
+    ? issues
+    : [issueAt('recipe', recipe, allowedNames(recipe, names)), ...issues]
 }
 
 /** Each setting is refused for its first reason. */
 function refusedIn(run: Judged, { values, origins }: Merged, edition: Edition): ConfigIssue[] {
-  const reasons = new Map((run.definition.wrong?.(run.algorithm) ?? []).map(({ field, message }) => [field, message]))
-  for (const { subjects, why } of [...edition.constraints, ...constraints].filter(({ verdict }) => verdict === 'refused')) {
+  const reasons = new Map(
+    (run.definition.wrong?.(run.algorithm) ?? []).map(({ field, message }) => [field, message]),
+  )
+  for (const { subjects, why } of [...edition.constraints, ...constraints].filter(
+    ({ verdict }) => verdict === 'refused',
+  )) {
     const path = pathOfName(subjects[0])
     const reason = !reasons.has(path) && why(run)
     // Nobody has given a setting that fewer bits have implied.
-    if (reason && path === 'compressUpdates' && origins[path] === 'implied') reasons.set('valueBits', reason.replace('false', '32'))
+    if (reason && path === 'compressUpdates' && origins[path] === 'implied')
+      reasons.set('valueBits', reason.replace('false', '32'))
     else if (reason) reasons.set(path, reason)
   }
   return [...reasons].map(([path, reason]) => issueAt(path, values[path], reason))

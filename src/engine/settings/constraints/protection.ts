@@ -1,4 +1,7 @@
-/* Constraints of Byzantine attacks, robust aggregation, secure aggregation and differential privacy. */
+/*
+ * Constraints of Byzantine attacks, robust aggregation, secure aggregation and differential
+ * privacy.
+ */
 
 import { userDataOf } from '../../modalities/index.ts'
 import { modelsWithBatchNorm } from '../../models/index.ts'
@@ -20,11 +23,14 @@ const isRobust = (run: Judged) => run.defence !== 'none'
 const isGossip = (run: Judged) => run.definition.partners === 'neighbors'
 const isMasked = (run: Judged) => hasSecureAggregation(run) && !hasClients(run)
 const nobodySends = ({ definition }: Judged) =>
-  definition.partners === 'nobody' && `allowed: none, for with ${definition.title} nobody sends anything`
+  definition.partners === 'nobody' &&
+  `allowed: none, for with ${definition.title} nobody sends anything`
 
 /** Whether robust aggregation must withstand the attackers, on a graph on which it can. */
 const isChecked = (run: Judged) =>
-  isRobust(run) && run.defendAgainst === 'attackers' && (!isGossip(run) || robustTopologies.includes(run.topology))
+  isRobust(run) &&
+  run.defendAgainst === 'attackers' &&
+  (!isGossip(run) || robustTopologies.includes(run.topology))
 const needsAllNeighbors = (run: Judged, value: number) =>
   isChecked(run) &&
   isGossip(run) &&
@@ -33,15 +39,20 @@ const needsAllNeighbors = (run: Judged, value: number) =>
 
 /** Makes rows that say what a protection allows of a setting, and why. */
 const beside =
-  (protection: string, isOn: (run: Judged) => unknown) => (name: keyof RunConfig, isWrong: (run: Judged) => boolean, allowed: string) =>
-    refused(name, (run) => Boolean(isOn(run)) && isWrong(run) && `allowed with ${protection}: ${allowed}`)
+  (protection: string, isOn: (run: Judged) => unknown) =>
+  (name: keyof RunConfig, isWrong: (run: Judged) => boolean, allowed: string) =>
+    refused(
+      name,
+      (run) => Boolean(isOn(run)) && isWrong(run) && `allowed with ${protection}: ${allowed}`,
+    )
 const withRobust = beside('robust aggregation', isRobust)
 const withDp = beside('differential privacy', differentialPrivacyOf)
 const withMasks = beside('secure aggregation', isMasked)
 
 const WHOLE_NUMBERS = 'Masks need whole numbers, of 64 bits a value'
 const whyNoMasks = {
-  neighbors: 'Its workers have to read what each neighbor sends. Secure aggregation needs global averages, as FedAvg and GMC make them',
+  neighbors:
+    'Its workers have to read what each neighbor sends. Secure aggregation needs global averages, as FedAvg and GMC make them',
   everybody: undefined,
   nobody: 'Nobody sends anything that masks could hide',
 }
@@ -50,10 +61,18 @@ export const ofProtection: Constraint[] = [
   refused(
     'attack',
     ({ attack, dataset, modality: { whyNot } }) =>
-      attack === 'wrong-labels' && whyNot.labelFlip && `allowed with ${dataset}: all but label-flip; ${whyNot.labelFlip}`,
+      attack === 'wrong-labels' &&
+      whyNot.labelFlip &&
+      `allowed with ${dataset}: all but label-flip; ${whyNot.labelFlip}`,
   ),
   refused('attack', (run) => isAttacked(run) && nobodySends(run)),
-  inert('attackers', (run) => !isAttacked(run) && !isRobust(run) && `it is for runs with ${run.name('attack')} or ${run.name('defence')}`),
+  inert(
+    'attackers',
+    (run) =>
+      !isAttacked(run) &&
+      !isRobust(run) &&
+      `it is for runs with ${run.name('attack')} or ${run.name('defence')}`,
+  ),
   inert('defendAgainst', (run) => !isRobust(run) && `it is for runs with ${run.name('defence')}`),
   doubtful(
     ['attackers', 'defendAgainst'],
@@ -74,17 +93,30 @@ export const ofProtection: Constraint[] = [
   refused('attackers', (run) => {
     const most = Math.ceil(run.workers / 2) - 1
     const limit = most > 0 ? `, so at most ${most}` : '; an attack takes at least 3'
-    return isAttacked(run) && run.attackers > most && `allowed: fewer than half of the ${run.workers} workers${limit}`
+    return (
+      isAttacked(run) &&
+      run.attackers > most &&
+      `allowed: fewer than half of the ${run.workers} workers${limit}`
+    )
   }),
   beside('an attack or robust aggregation', (run) => isAttacked(run) || isRobust(run))(
     'aggregation',
     (run) => run.definition.partners === 'everybody' && run.aggregation === 'ring',
     'all-gather, server. Ring all-reduce passes on partial sums, in which nobody sees what a single worker sent',
   ),
-  withMasks('defence', isRobust, 'none. Robust aggregation compares what single workers send, which masks hide'),
+  withMasks(
+    'defence',
+    isRobust,
+    'none. Robust aggregation compares what single workers send, which masks hide',
+  ),
   refused('defence', (run) => {
     const { title, whyNoRobustAggregation: why } = run.definition
-    return isRobust(run) && (nobodySends(run) || (why && `allowed with ${title}: none. ${why}`) || (isChecked(run) && weaknessOf(run)))
+    return (
+      isRobust(run) &&
+      (nobodySends(run) ||
+        (why && `allowed with ${title}: none. ${why}`) ||
+        (isChecked(run) && weaknessOf(run)))
+    )
   }),
   withRobust(
     'topology',
@@ -93,10 +125,17 @@ export const ofProtection: Constraint[] = [
   ),
   withRobust(
     'topology',
-    (run) => isGossip(run) && !run.definition.whyNoRobustAggregation && !robustTopologies.includes(run.topology),
+    (run) =>
+      isGossip(run) &&
+      !run.definition.whyNoRobustAggregation &&
+      !robustTopologies.includes(run.topology),
     `${robustTopologies.join(', ')}. In the others some workers hear a single one, and cannot compare`,
   ),
-  withRobust('compressUpdates', (run) => run.compressUpdates, 'false, because it compares whole models'),
+  withRobust(
+    'compressUpdates',
+    (run) => run.compressUpdates,
+    'false, because it compares whole models',
+  ),
   refused('participation', (run) => run.participation < 1 && needsAllNeighbors(run, 1)),
   refused('dropRate', (run) => run.dropRate > 0 && needsAllNeighbors(run, 0)),
 
@@ -105,13 +144,27 @@ export const ofProtection: Constraint[] = [
     (run) => modelsWithBatchNorm.includes(run.model),
     'models without batch normalization, which mixes the images of a batch',
   ),
-  withDp('whitening', (run) => run.whitening, 'false. Its filters follow from the images, and get no noise'),
-  withDp('calibrationImages', (run) => run.calibrationImages > 0, '0. The sums follow from the images, and get no noise'),
+  withDp(
+    'whitening',
+    (run) => run.whitening,
+    'false. Its filters follow from the images, and get no noise',
+  ),
+  withDp(
+    'calibrationImages',
+    (run) => run.calibrationImages > 0,
+    '0. The sums follow from the images, and get no noise',
+  ),
   withDp('fineTuneSteps', (run) => run.fineTuneSteps > 0, '0, because these steps get no noise'),
   refused('privacy', (run) => {
-    const { title, partners, clientsSendMore, whyNoSecureAggregation: why = whyNoMasks[partners] } = run.definition
+    const {
+      title,
+      partners,
+      clientsSendMore,
+      whyNoSecureAggregation: why = whyNoMasks[partners],
+    } = run.definition
     if (!hasClients(run)) return isMasked(run) && why && `allowed with ${title}: none, dp. ${why}`
-    if (hasSecureAggregation(run)) return 'allowed with clients: none, dp. Workers add up what clients send before they send it'
+    if (hasSecureAggregation(run))
+      return 'allowed with clients: none, dp. Workers add up what clients send before they send it'
     return (
       differentialPrivacyOf(run) &&
       clientsSendMore &&
@@ -139,9 +192,14 @@ export const ofProtection: Constraint[] = [
   ),
   tolerated(
     'repeatableNoise',
-    (run) => !(differentialPrivacyOf(run) && userDataOf(run)) && 'it is for differential privacy on your own data',
+    (run) =>
+      !(differentialPrivacyOf(run) && userDataOf(run)) &&
+      'it is for differential privacy on your own data',
   ),
-  inert('repeatableNoise', (run) => run.isSimulated === false && 'real tabs always have secret noise'),
+  inert(
+    'repeatableNoise',
+    (run) => run.isSimulated === false && 'real tabs always have secret noise',
+  ),
   tolerated(
     'parent',
     (run) =>

@@ -1,4 +1,7 @@
-/* A row of the table of constraints: some settings, a verdict, and the reason for which it holds in a run. */
+/*
+ * A row of the table of constraints: some settings, a verdict, and the reason for which it holds in
+ * a run.
+ */
 
 import { algorithms } from '../../algorithms/index.ts'
 import type { AlgorithmDefinition } from '../../algorithms/types.ts'
@@ -6,7 +9,8 @@ import type { Modality } from '../../modalities/index.ts'
 import type { RunConfig } from '../fields/index.ts'
 
 /**
- * What becomes of a setting. The form, links and sweeps keep settings across algorithms, so they are the most lenient.
+ * What becomes of a setting. The form, links and sweeps keep settings across algorithms, so they
+ * are the most lenient.
  *
  *     verdict        form, link, sweep   program, file   flag
  *     refused        error               error           error
@@ -44,7 +48,11 @@ export interface Constraint {
 
 const row =
   (verdict: Verdict) =>
-  (subjects: Subject | Subject[], why: Constraint['why']): Constraint => ({ verdict, subjects: [subjects].flat(), why })
+  (subjects: Subject | Subject[], why: Constraint['why']): Constraint => ({
+    verdict,
+    subjects: [subjects].flat(),
+    why,
+  })
 
 export const refused = row('refused')
 export const inapplicable = row('inapplicable')
@@ -55,10 +63,14 @@ export const doubtful = row('doubtful')
 
 /** Lists the algorithms that have a property. */
 export const algorithmsWith = (property: keyof AlgorithmDefinition): string =>
-  (algorithms as readonly AlgorithmDefinition[]).flatMap((algorithm) => (algorithm[property] ? [algorithm.id] : [])).join(', ')
+  (algorithms as readonly AlgorithmDefinition[])
+    .flatMap((algorithm) => (algorithm[property] ? [algorithm.id] : []))
+    .join(', ')
 
 /** The reason of a row that holds unless the algorithm has some property. */
-export const unlessAlgorithm = (has: (algorithm: AlgorithmDefinition) => unknown, reason: string) => (run: Judged) =>
-  !has(run.definition) && `${run.named('algorithm.id')} ${reason}`
+export const unlessAlgorithm =
+  (has: (algorithm: AlgorithmDefinition) => unknown, reason: string) => (run: Judged) =>
+    !has(run.definition) && `${run.named('algorithm.id')} ${reason}`
 
-export const unlessImages = ({ modality }: Judged) => modality.whyNot.pixelSettings?.concat(', and this is for networks of images')
+export const unlessImages = ({ modality }: Judged) =>
+  modality.whyNot.pixelSettings?.concat(', and this is for networks of images')

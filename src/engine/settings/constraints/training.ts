@@ -15,10 +15,21 @@ import { hasClients } from '../fields/clients.ts'
 import type { RunConfig } from '../fields/index.ts'
 import { canLearn, hasTrainedStart, partsOfModel, plainModelOf } from '../fields/model.ts'
 import { MAX_STEPS, stepsOf } from '../fields/training.ts'
-import { algorithmsWith, type Constraint, doubtful, ignored, inapplicable, inert, refused, unlessAlgorithm, unlessImages } from './row.ts'
+import {
+  algorithmsWith,
+  type Constraint,
+  doubtful,
+  ignored,
+  inapplicable,
+  inert,
+  refused,
+  unlessAlgorithm,
+  unlessImages,
+} from './row.ts'
 
 const WITH_CLIENTS = 'with clients, which keep no model between their rounds'
-const NO_TRAINED_START = 'a trained model is there for own images only, with the model cnn, 32 x 32 pixels and no whitening'
+const NO_TRAINED_START =
+  'a trained model is there for own images only, with the model cnn, 32 x 32 pixels and no whitening'
 
 export const whyEqualBatches = (run: RunConfig) =>
   hasClients(run)
@@ -33,15 +44,26 @@ export const ofTraining: Constraint[] = [
       `allowed with ${run.modality.title}: ${run.modality.models.join(', ')}. ${run.model} learns from ${own?.title}`
     )
   }),
-  inapplicable('layers', (run) => run.model !== 'own-layers' && `only ${run.name('model')} own-layers has layers that you describe`),
+  inapplicable(
+    'layers',
+    (run) =>
+      run.model !== 'own-layers' &&
+      `only ${run.name('model')} own-layers has layers that you describe`,
+  ),
   refused(
     'model',
-    (run) => isImported(run) && unlessImages(run) && `an imported model learns from images, and this run has ${run.modality.title}`,
+    (run) =>
+      isImported(run) &&
+      unlessImages(run) &&
+      `an imported model learns from images, and this run has ${run.modality.title}`,
   ),
   ...(['whitening', 'identityStart'] as const).map((name) =>
     refused(
       name,
-      (run) => run[name] && isImported(run) && 'allowed with an imported model: false; its layers and weights are those of its file',
+      (run) =>
+        run[name] &&
+        isImported(run) &&
+        'allowed with an imported model: false; its layers and weights are those of its file',
     ),
   ),
   refused('layers', (run) => {
@@ -53,39 +75,80 @@ export const ofTraining: Constraint[] = [
       'allowed with differential privacy: no batch-norm, which mixes the images of a batch'
     )
   }),
-  inapplicable('whitening', (run) => run.modality.needsBackbone && 'the rows of the pretrained backbone have no pixels to whiten'),
+  inapplicable(
+    'whitening',
+    (run) =>
+      run.modality.needsBackbone && 'the rows of the pretrained backbone have no pixels to whiten',
+  ),
   ignored(['whitening', 'identityStart', 'testViews', 'biasRate', 'ownModelTests'], unlessImages),
-  ignored('labelSmoothing', (run) => run.modality.taskOf(run) !== 'classification' && 'this run has no class labels'),
-  refused('whitening', (run) => run.whitening && isPretrained(run.model) && `allowed with ${run.model}: false; it was trained without`),
-  inapplicable('startFrom', (run) => run.startFrom !== 'photos' && !hasTrainedStart(run) && NO_TRAINED_START),
+  ignored(
+    'labelSmoothing',
+    (run) => run.modality.taskOf(run) !== 'classification' && 'this run has no class labels',
+  ),
+  refused(
+    'whitening',
+    (run) =>
+      run.whitening &&
+      isPretrained(run.model) &&
+      `allowed with ${run.model}: false; it was trained without`,
+  ),
+  inapplicable(
+    'startFrom',
+    (run) => run.startFrom !== 'photos' && !hasTrainedStart(run) && NO_TRAINED_START,
+  ),
   refused(
     'startFrom',
     ({ startFrom, dataset, modality: { whyNot } }) =>
-      startFrom === 'photos' && whyNot.backbone && `allowed with ${dataset}: scratch; ${whyNot.backbone}`,
+      startFrom === 'photos' &&
+      whyNot.backbone &&
+      `allowed with ${dataset}: scratch; ${whyNot.backbone}`,
   ),
   ignored(
     ['loraRank', 'loraAlpha', 'loraTargets', 'loraBlocks', 'inputSize'],
     (run) => !isPretrained(run.model) && `this is for ${run.name('model')} dinov2-small`,
   ),
-  ignored(['loraAlpha', 'loraTargets', 'loraBlocks'], (run) => run.loraRank === 0 && `${run.named('loraRank')} has no adapters`),
+  ignored(
+    ['loraAlpha', 'loraTargets', 'loraBlocks'],
+    (run) => run.loraRank === 0 && `${run.named('loraRank')} has no adapters`,
+  ),
   refused('personal', (run) =>
-    run.personal !== 'none' && hasClients(run) ? `allowed: none ${WITH_CLIENTS}` : wrongGroup('personal', run),
+    run.personal !== 'none' && hasClients(run)
+      ? `allowed: none ${WITH_CLIENTS}`
+      : wrongGroup('personal', run),
   ),
   refused('frozen', (run) => wrongGroup('frozen', run)),
-  refused('fineTuneSteps', (run) => run.fineTuneSteps > 0 && hasClients(run) && `allowed: 0 ${WITH_CLIENTS}`),
+  refused(
+    'fineTuneSteps',
+    (run) => run.fineTuneSteps > 0 && hasClients(run) && `allowed: 0 ${WITH_CLIENTS}`,
+  ),
   ignored('fineTuneRate', (run) => run.fineTuneSteps === 0 && `${run.name('fineTuneSteps')} is 0`),
 
   inapplicable('batchSizes', whyEqualBatches),
   refused('batchSizes', (run) => {
     const sizes = listedBatchSizes(run)
-    const isWrong = sizes.length > 0 && (sizes.length !== run.workers || Math.max(...sizes) > run.batchSize)
-    return isWrong && `allowed: equal, by-speed, or ${run.workers} numbers, one for each worker, and none above ${run.named('batchSize')}`
+    const isWrong =
+      sizes.length > 0 && (sizes.length !== run.workers || Math.max(...sizes) > run.batchSize)
+    return (
+      isWrong &&
+      `allowed: equal, by-speed, or ${run.workers} numbers, one for each worker, and none above ${run.named('batchSize')}`
+    )
   }),
 
-  inert(['steps', 'epochs'], (run) => hasClients(run) && run.rounds > 0 && `${run.name('rounds')} says how long the run is`),
-  inert('quickEvaluations', (run) => run.evaluateEvery === 0 && `${run.named('evaluateEvery')} evaluates only at the end`),
+  inert(
+    ['steps', 'epochs'],
+    (run) => hasClients(run) && run.rounds > 0 && `${run.name('rounds')} says how long the run is`,
+  ),
+  inert(
+    'quickEvaluations',
+    (run) => run.evaluateEvery === 0 && `${run.named('evaluateEvery')} evaluates only at the end`,
+  ),
   inert('steps', (run) => run.epochs > 0 && `${run.name('epochs')} says how long the run is`),
-  refused('epochs', (run) => stepsOf(run) > MAX_STEPS && `these are ${stepsOf(run)} steps, and at most ${MAX_STEPS} are allowed`),
+  refused(
+    'epochs',
+    (run) =>
+      stepsOf(run) > MAX_STEPS &&
+      `these are ${stepsOf(run)} steps, and at most ${MAX_STEPS} are allowed`,
+  ),
   inapplicable(
     'optimizer',
     unlessAlgorithm(
@@ -107,9 +170,16 @@ export const ofTraining: Constraint[] = [
       run.optimizer.id !== 'sgd' &&
       `${run.named('optimizer.id')} takes the place of the algorithm’s own momentum`,
   ),
-  inert('biasRate', (run) => optimizers[optimizerOf(run).id].isAdaptive && `${optimizerOf(run).id} gives every weight a rate of its own`),
+  inert(
+    'biasRate',
+    (run) =>
+      optimizers[optimizerOf(run).id].isAdaptive &&
+      `${optimizerOf(run).id} gives every weight a rate of its own`,
+  ),
   doubtful('schedule', (run) => {
-    const isFlat = ['cosine', 'step'].includes(run.schedule) && stepsOf(run) <= stepsOf({ ...run, epochs: 1, rounds: 0 })
+    const isFlat =
+      ['cosine', 'step'].includes(run.schedule) &&
+      stepsOf(run) <= stepsOf({ ...run, epochs: 1, rounds: 0 })
     return (
       isFlat &&
       'it changes between epochs, so the learning rate of this single one stays constant; linear and triangle change with every step'
@@ -118,9 +188,14 @@ export const ofTraining: Constraint[] = [
 
   ignored(
     ['freezeBatchNorm', 'calibrationImages', 'calibrateEvaluations'],
-    (run) => ![...modelsWithBatchNorm, 'own-layers'].includes(run.model) && `${run.named('model')} has no BatchNorm`,
+    (run) =>
+      ![...modelsWithBatchNorm, 'own-layers'].includes(run.model) &&
+      `${run.named('model')} has no BatchNorm`,
   ),
-  ignored('calibrateEvaluations', (run) => run.calibrationImages === 0 && `${run.name('calibrationImages')} is 0`),
+  ignored(
+    'calibrateEvaluations',
+    (run) => run.calibrationImages === 0 && `${run.name('calibrationImages')} is 0`,
+  ),
   inert(
     ['freezeBatchNorm', 'calibrationImages', 'calibrateEvaluations'],
     (run) => layersLackBatchNorm(run) && 'these layers have no BatchNorm',
@@ -128,7 +203,9 @@ export const ofTraining: Constraint[] = [
   refused(
     'calibrationImages',
     (run) =>
-      run.calibrationImages > 0 && hasClients(run) && 'allowed with clients: 0, because it takes a round of everybody for each layer',
+      run.calibrationImages > 0 &&
+      hasClients(run) &&
+      'allowed with clients: 0, because it takes a round of everybody for each layer',
   ),
   doubtful(
     'identityStart',
@@ -139,20 +216,29 @@ export const ofTraining: Constraint[] = [
   ),
   doubtful(
     'biasRate',
-    (run) => run.biasRate > 1 && lacks(run, (layer) => 'scale' in layer) && `${run.named('model')} has no normalization layers`,
+    (run) =>
+      run.biasRate > 1 &&
+      lacks(run, (layer) => 'scale' in layer) &&
+      `${run.named('model')} has no normalization layers`,
   ),
   doubtful(
     'ownModelTests',
-    (run) => (hasClients(run) || run.ownModelTests >= (run.heldOutImages || run.testImages)) && 'every model is tested on all examples',
+    (run) =>
+      (hasClients(run) || run.ownModelTests >= (run.heldOutImages || run.testImages)) &&
+      'every model is tested on all examples',
   ),
   doubtful(
     'evaluateBetweenRounds',
     (run) =>
-      (hasClients(run) || run.evaluateEvery % stepsPerRound(run) === 0 || run.evaluateEvery < stepsPerRound(run)) &&
+      (hasClients(run) ||
+        run.evaluateEvery % stepsPerRound(run) === 0 ||
+        run.evaluateEvery < stepsPerRound(run)) &&
       'no evaluation of this run would be postponed',
   ),
   doubtful('evaluateAveraged', (run) => {
-    const isCommon = run.definition.partners === 'everybody' && (run.evaluateBetweenRounds || run.definition.commonModel || hasClients(run))
+    const isCommon =
+      run.definition.partners === 'everybody' &&
+      (run.evaluateBetweenRounds || run.definition.commonModel || hasClients(run))
     return (
       (isCommon || run.workers === 1 || run.evaluateEvery === 0) &&
       'it only matters for evaluations before the last, at which the workers’ models differ'
@@ -161,7 +247,10 @@ export const ofTraining: Constraint[] = [
   ignored('preferInt16', (run) => run.backend !== 'auto' && `${run.name('backend')} is not auto`),
 ]
 
-function lacks(run: RunConfig, isWanted: (layer: Model['nodes'][number]['layer']) => boolean): boolean {
+function lacks(
+  run: RunConfig,
+  isWanted: (layer: Model['nodes'][number]['layer']) => boolean,
+): boolean {
   const model = canLearn(run.model, run) && orRefusal(() => plainModelOf(run))
   return typeof model === 'object' && !model.nodes.some(({ layer }) => isWanted(layer))
 }
@@ -170,10 +259,15 @@ function lacks(run: RunConfig, isWanted: (layer: Model['nodes'][number]['layer']
 function layersOf(run: RunConfig): Model | string | null {
   if (run.model !== 'own-layers') return null
   // Layers that are being typed stay out of the cache of models.
-  return orRefusal(() => (isImported(run) ? plainModelOf(run) : layersOfUser(partsOfModel(run).data, partsOfModel(run).extras)))
+  return orRefusal(() =>
+    isImported(run)
+      ? plainModelOf(run)
+      : layersOfUser(partsOfModel(run).data, partsOfModel(run).extras),
+  )
 }
 
-export const layersLackBatchNorm = (run: RunConfig): boolean => run.model === 'own-layers' && !(layersOf(run) as Model).normalizes
+export const layersLackBatchNorm = (run: RunConfig): boolean =>
+  run.model === 'own-layers' && !(layersOf(run) as Model).normalizes
 
 /** Returns the message instead if the lab refuses. */
 function orRefusal<T>(make: () => T): T | string {
@@ -198,7 +292,8 @@ function wrongGroup(group: Group, run: RunConfig): string | null {
   const both = [...own].find((name) => other.has(name))
   if (both) return `${both} cannot be both personal and frozen`
   const { fixed = [] } = model
-  if (group === 'personal' && [...own].every((name) => fixed.includes(name))) return 'the imported model freezes all of these tensors'
+  if (group === 'personal' && [...own].every((name) => fixed.includes(name)))
+    return 'the imported model freezes all of these tensors'
   return new Set([...own, ...other, ...fixed]).size < model.parameters.length
     ? null
     : 'allowed: a choice that leaves a tensor shared. To share nothing, take the algorithm local'

@@ -1,4 +1,7 @@
-/* Client sampling: many clients, of which a few take part in each round, as in federated learning with phones. The run's workers play them. */
+/*
+ * Client sampling: many clients, of which a few take part in each round, as in federated learning
+ * with phones. The run's workers play them.
+ */
 
 import { z } from 'zod'
 import { dealtImages } from '../../modalities/index.ts'
@@ -20,20 +23,32 @@ export interface Clients {
 export const hasClients = ({ clients }: Pick<Clients, 'clients'>): boolean => clients > 0
 
 /** Most workers that have clients to play in each round. */
-export const maxPlayers = ({ clientsPerRound }: Pick<Clients, 'clientsPerRound'>): number => Math.min(MAX_WORKERS, clientsPerRound)
+export const maxPlayers = ({ clientsPerRound }: Pick<Clients, 'clientsPerRound'>): number =>
+  Math.min(MAX_WORKERS, clientsPerRound)
 
-/** What a run's length and its progress are counted in. With clients, each step is a whole round. */
+/**
+ * What a run's length and its progress are counted in. With clients, each step is a whole round.
+ */
 export type StepOrRound = 'step' | 'round'
-export const countedIn = (run: Pick<Clients, 'clients'>): StepOrRound => (hasClients(run) ? 'round' : 'step')
+export const countedIn = (run: Pick<Clients, 'clients'>): StepOrRound =>
+  hasClients(run) ? 'round' : 'step'
 
 /** Number of rounds after which each client has learned from its images once, on average. */
-export const roundsPerEpoch = ({ clients, clientsPerRound, localEpochs }: Clients): number => clients / (clientsPerRound * localEpochs)
+export const roundsPerEpoch = ({ clients, clientsPerRound, localEpochs }: Clients): number =>
+  clients / (clientsPerRound * localEpochs)
 
 /** Number of images that a worker learns from in a step; with clients, in a round on average. */
 export const imagesPerStep = (
-  run: Clients & { workers: number; batchSize: number; batchSizes: string; trainImages: number; heldOutImages: number },
+  run: Clients & {
+    workers: number
+    batchSize: number
+    batchSizes: string
+    trainImages: number
+    heldOutImages: number
+  },
   worker: number,
-): number => (hasClients(run) ? dealtImages(run) / roundsPerEpoch(run) / run.workers : batchSizeOf(run, worker))
+): number =>
+  hasClients(run) ? dealtImages(run) / roundsPerEpoch(run) / run.workers : batchSizeOf(run, worker)
 
 export const clients = {
   clients: {

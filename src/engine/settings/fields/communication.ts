@@ -12,12 +12,13 @@ export const MAX_WORKERS = 128
 const aggregationNames = ['all-gather', 'server', 'ring'] as const
 const linkNames = ['webrtc', 'direct'] as const
 
-// zod's types cannot be derived from the list of definitions. At run time this is the union over all algorithms.
+// zod's types cannot be derived from the list of definitions. At run time this is the union over
+// all algorithms.
 const algorithmSchema = z.discriminatedUnion(
   'id',
-  algorithms.map(({ id, hyperparameters }) => z.strictObject({ id: z.literal(id), ...hyperparameters.shape })) as unknown as [
-    z.ZodObject<{ id: z.ZodLiteral<string> }>,
-  ],
+  algorithms.map(({ id, hyperparameters }) =>
+    z.strictObject({ id: z.literal(id), ...hyperparameters.shape }),
+  ) as unknown as [z.ZodObject<{ id: z.ZodLiteral<string> }>],
 ) as unknown as z.ZodType<AlgorithmConfig, AlgorithmConfig>
 
 export const communication = {

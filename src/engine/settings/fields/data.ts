@@ -2,7 +2,12 @@
 
 import { z } from 'zod'
 import { ownDatasets } from '../../data/dataset.ts'
-import { MAX_IMAGE_SIZE, MIN_IMAGE_SIZE, readStatistics, STATISTICS_FORM } from '../../data/own-format.ts'
+import {
+  MAX_IMAGE_SIZE,
+  MIN_IMAGE_SIZE,
+  readStatistics,
+  STATISTICS_FORM,
+} from '../../data/own-format.ts'
 import { readIndices } from '../../data/own-indices.ts'
 import { hasSmallUnevenShards, MIN_ALPHA, partitionNames } from '../../data/partition.ts'
 import { datasetFormats, formatNames } from '../../data/sets/index.ts'
@@ -26,7 +31,10 @@ export const ownedDatasets: readonly string[] = [
   ...ownDatasets,
 ]
 
-/** What decides whether today's version draws a run's shards and clients in another way than version 4. */
+/**
+ * What decides whether today's version draws a run's shards and clients in another way than version
+ * 4.
+ */
 export interface Drawn {
   partition: string
   sizeAlpha: number
@@ -38,7 +46,8 @@ export interface Drawn {
 }
 
 export const isDrawnAnew = (run: Drawn): boolean =>
-  (run.clients > 0 && run.candidates > 0) || hasSmallUnevenShards(run, (run.trainImages - run.heldOutImages) / (run.clients || run.workers))
+  (run.clients > 0 && run.candidates > 0) ||
+  hasSmallUnevenShards(run, (run.trainImages - run.heldOutImages) / (run.clients || run.workers))
 
 /** Enough for 1,000 columns with long names. */
 const MAX_LAYOUT_LENGTH = 300_000
@@ -58,10 +67,14 @@ export const data = {
           .trim()
           .min(1)
           .max(MAX_CLASS_NAME_LENGTH, {
-            error: ({ input }) => `allowed: ${MAX_CLASS_NAME_LENGTH} characters; this name has ${String(input).length}`,
+            error: ({ input }) =>
+              `allowed: ${MAX_CLASS_NAME_LENGTH} characters; this name has ${String(input).length}`,
           }),
       )
-      .max(MAX_CLASSES, { error: ({ input }) => `allowed: ${MAX_CLASSES} names; these are ${(input as unknown[]).length}` })
+      .max(MAX_CLASSES, {
+        error: ({ input }) =>
+          `allowed: ${MAX_CLASSES} names; these are ${(input as unknown[]).length}`,
+      })
       .default([]),
     help: `Names of the classes in your own images: 2 to ${MAX_CLASSES}. With your own texts, names of their authors, if they are known`,
     label: 'Classes',
@@ -80,7 +93,10 @@ export const data = {
     schema: z
       .string()
       .max(200)
-      .refine((text) => ['auto', 'cifar10'].includes(text) || readStatistics(text), `allowed: auto, cifar10, or ${STATISTICS_FORM}`)
+      .refine(
+        (text) => ['auto', 'cifar10'].includes(text) || readStatistics(text),
+        `allowed: auto, cifar10, or ${STATISTICS_FORM}`,
+      )
       .default('cifar10'),
     help: 'Mean and standard deviation with which your own images are normalized, as MEAN/STD; with one number each, the images are gray. New runs have auto, which measures them, unless they begin from a trained model or have differential privacy',
     suggestions: ['auto', 'cifar10'],
@@ -151,7 +167,9 @@ export const data = {
     schema: z
       .string()
       .trim()
-      .refine((sentence) => canaryProblem(sentence) === null, { error: ({ input }) => canaryProblem(String(input)) ?? '' })
+      .refine((sentence) => canaryProblem(sentence) === null, {
+        error: ({ input }) => canaryProblem(String(input)) ?? '',
+      })
       .default('none'),
     help: 'A canary: a made-up sentence with a code that is put into the texts of the first worker only, to find out whether the model that all have trained gives it away. Everyone in the room can read this setting',
     label: 'Canary of the first worker',

@@ -1,4 +1,7 @@
-/* All settings of a run. A setting has a path: its name, or for a choice with settings of its own, `algorithm.id` and `algorithm.beta`. */
+/*
+ * All settings of a run. A setting has a path: its name, or for a choice with settings of its own,
+ * `algorithm.id` and `algorithm.beta`.
+ */
 
 import { z } from 'zod'
 import { clients } from './clients.ts'
@@ -11,18 +14,36 @@ import type { Setting } from './setting.ts'
 import { groupNames } from './setting.ts'
 import { training } from './training.ts'
 
-const all = { ...data, ...model, ...fineTuning, ...communication, ...clients, ...protection, ...training }
+const all = {
+  ...data,
+  ...model,
+  ...fineTuning,
+  ...communication,
+  ...clients,
+  ...protection,
+  ...training,
+}
 
-const groups = { Workers: clients, Data: data, Communication: { ...communication, ...protection }, Training: all }
+const groups = {
+  Workers: clients,
+  Data: data,
+  Communication: { ...communication, ...protection },
+  Training: all,
+}
 
 export const settings: Readonly<Record<string, Setting>> = Object.fromEntries(
-  Object.entries(all).map(([name, setting]) => [name, { group: groupNames.find((group) => name in groups[group]), ...setting }]),
+  Object.entries(all).map(([name, setting]) => [
+    name,
+    { group: groupNames.find((group) => name in groups[group]), ...setting },
+  ]),
 )
 
 type Schemas = { [Name in keyof typeof all]: (typeof all)[Name]['schema'] }
 
 export const configFields = z.strictObject(
-  Object.fromEntries(Object.entries(all).map(([name, { schema, help }]) => [name, schema.describe(help)])) as Schemas,
+  Object.fromEntries(
+    Object.entries(all).map(([name, { schema, help }]) => [name, schema.describe(help)]),
+  ) as Schemas,
 )
 
 export type RunConfig = Required<z.output<typeof configFields>>
@@ -45,7 +66,13 @@ function fieldOf(key: string, schema: z.ZodType, path = key): Field {
   const partsOf = ({ id, ...parts }: z.ZodObject['shape']) =>
     Object.entries(parts).map(([part, own]) => fieldOf(part, own, `${key}.${part}`))
   const variants = new Map(options.map(({ shape }) => [shape.id.value as string, partsOf(shape)]))
-  return { path: `${key}.id`, key, schema: z.enum([...variants.keys()]), initial: (initial as { id: string }).id, variants }
+  return {
+    path: `${key}.id`,
+    key,
+    schema: z.enum([...variants.keys()]),
+    initial: (initial as { id: string }).id,
+    variants,
+  }
 }
 
 /** By the name of their setting, in the order of the schema. */

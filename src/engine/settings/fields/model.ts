@@ -19,7 +19,8 @@ const DEFAULT_MODEL = 'cnn-tiny'
 /** The models that can learn from a run's data. The first is the usual one. */
 export const modelsFor = (run: DataChoice): readonly ModelName[] => modalityOf(run).models
 
-export const canLearn = (model: string, run: DataChoice): boolean => modelsFor(run).some((name) => name === model)
+export const canLearn = (model: string, run: DataChoice): boolean =>
+  modelsFor(run).some((name) => name === model)
 
 const startNames = ['cifar10', 'scratch', 'photos'] as const
 
@@ -35,8 +36,18 @@ interface StartChoice {
 }
 
 /** Whether there is a trained model to start from. */
-export const hasTrainedStart = ({ dataset, model, pictureSize, imageStatistics, whitening }: StartChoice): boolean =>
-  dataset === 'own' && trainedModels.includes(model) && pictureSize === pictureSizes[0] && imageStatistics === 'cifar10' && !whitening
+export const hasTrainedStart = ({
+  dataset,
+  model,
+  pictureSize,
+  imageStatistics,
+  whitening,
+}: StartChoice): boolean =>
+  dataset === 'own' &&
+  trainedModels.includes(model) &&
+  pictureSize === pictureSizes[0] &&
+  imageStatistics === 'cifar10' &&
+  !whitening
 
 /** What a run asks of its network beside the network's own layers. */
 export function extrasOf(run: {
@@ -54,7 +65,8 @@ export function extrasOf(run: {
     ...(run.whitening && { whitening: true }),
     ...(run.identityStart && { identity: true }),
     ...(run.biasRate !== 1 && { biasRate: run.biasRate }),
-    ...(run.labelSmoothing > 0 && !headOf(readLayout(run.table)).regression && { labelSmoothing: run.labelSmoothing }),
+    ...(run.labelSmoothing > 0 &&
+      !headOf(readLayout(run.table)).regression && { labelSmoothing: run.labelSmoothing }),
   }
 }
 
@@ -72,7 +84,11 @@ export type ModelChoice = LayersChoice & Lora & { model: ModelName }
 export function partsOfModel(run: ModelChoice): { data: DataShape; extras: ModelExtras } {
   const { imageShape, classNames, mean, std } = imagesOf(run)
   const pixels = (isPretrained(run.model) || isImported(run)) && { pixels: { mean, std } }
-  const extras = { ...extrasOf(run), ...(isPretrained(run.model) && { lora: loraOf(run) }), ...pixels }
+  const extras = {
+    ...extrasOf(run),
+    ...(isPretrained(run.model) && { lora: loraOf(run) }),
+    ...pixels,
+  }
   return { data: { imageShape, classes: Math.max(2, classNames.length) }, extras }
 }
 

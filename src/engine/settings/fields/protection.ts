@@ -1,6 +1,10 @@
 import { z } from 'zod'
 import { readProvenance } from '../../data/provenance.ts'
-import { attackNames, byzantineBoundNames, robustAggregationNames } from '../../protection/attacks.ts'
+import {
+  attackNames,
+  byzantineBoundNames,
+  robustAggregationNames,
+} from '../../protection/attacks.ts'
 import { privacySchema } from '../../protection/privacy.ts'
 import type { Setting } from './setting.ts'
 
@@ -37,7 +41,10 @@ export const protection = {
     schema: z
       .string()
       .max(2_000)
-      .refine((json) => json === '' || readProvenance(json) !== null, 'what the lab has written for a run with --from')
+      .refine(
+        (json) => json === '' || readProvenance(json) !== null,
+        'what the lab has written for a run with --from',
+      )
       .default(''),
     help: 'The trained model from which the run began, with its data and its privacy budget, as JSON. The lab takes it from the file',
     off: '',

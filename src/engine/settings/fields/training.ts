@@ -22,13 +22,18 @@ interface Length extends Clients {
   workers: number
 }
 
-/** Mean number of images in a shard, which is also the largest possible batch: smaller shards are repeated. */
-export const imagesPerWorker = (run: Pick<Length, 'trainImages' | 'heldOutImages' | 'workers'>): number =>
-  Math.floor(dealtImages(run) / run.workers)
+/**
+ * Mean number of images in a shard, which is also the largest possible batch: smaller shards are
+ * repeated.
+ */
+export const imagesPerWorker = (
+  run: Pick<Length, 'trainImages' | 'heldOutImages' | 'workers'>,
+): number => Math.floor(dealtImages(run) / run.workers)
 
 /**
- * Returns the number of gradient steps for each worker. As in BatchStream, an epoch consists of the whole batches in a worker's shard, and all
- * shards have the same size. With clients, each step is a round.
+ * Returns the number of gradient steps for each worker. As in BatchStream, an epoch consists of the
+ * whole batches in a worker's shard, and all shards have the same size. With clients, each step is
+ * a round.
  */
 export function stepsOf(run: Length): number {
   const { epochs, steps, rounds, batchSize } = run

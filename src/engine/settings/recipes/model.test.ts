@@ -6,13 +6,29 @@ import { parseRunConfig } from '../resolve.ts'
 import { resolveStored, storedConfig } from '../versions/stored.ts'
 import { modelsWithRecipe } from './model.ts'
 
-const recipeIn = ({ dataset, model, algorithm, workers, topology, evaluateBetweenRounds, trainerVersion, ...others }: RunConfig) => others
+const recipeIn = ({
+  dataset,
+  model,
+  algorithm,
+  workers,
+  topology,
+  evaluateBetweenRounds,
+  trainerVersion,
+  ...others
+}: RunConfig) => others
 const plain = recipeIn(parseRunConfig({}))
 const imageModels = modalities.images.models
 
 it('a model brings its recipe for what a run leaves out, and only for that', () => {
   const vit = parseRunConfig({ dataset: 'cifar10', model: 'vit' })
-  expect(vit).toMatchObject({ trainImages: 50_000, epochs: 1, steps: 781, schedule: 'triangle', whitening: true, clipNorm: 1 })
+  expect(vit).toMatchObject({
+    trainImages: 50_000,
+    epochs: 1,
+    steps: 781,
+    schedule: 'triangle',
+    whitening: true,
+    clipNorm: 1,
+  })
   const own = { learningRate: 0.01, clipNorm: 0, whitening: false }
   expect(parseRunConfig({ dataset: 'cifar10', model: 'vit', ...own })).toEqual({ ...vit, ...own })
   expect(parseRunConfig({ dataset: 'cifar10', model: 'vit', learningRate: undefined })).toEqual(vit)
@@ -24,8 +40,11 @@ it.each(['cnn-tiny', 'mlp', 'logistic', 'own-layers'])('%s keeps the plain defau
 
 it('the learning rate follows the family of the optimizer', () => {
   const rate = (id: string, optimizer = 'sgd') =>
-    parseRunConfig({ model: 'resnet20-bn', algorithm: { id }, optimizer: { id: optimizer } }).learningRate
-  expect(['gt-dsum', 'pr-sgd-m', 'gmc', 'fedavgm', 'own-rule'].map((id) => rate(id))).toEqual(new Array(5).fill(rate('d-sum')))
+    parseRunConfig({ model: 'resnet20-bn', algorithm: { id }, optimizer: { id: optimizer } })
+      .learningRate
+  expect(['gt-dsum', 'pr-sgd-m', 'gmc', 'fedavgm', 'own-rule'].map((id) => rate(id))).toEqual(
+    new Array(5).fill(rate('d-sum')),
+  )
   expect(rate('fedavg', 'momentum')).toBe(rate('d-sum'))
   expect(rate('d-psgd')).toBeGreaterThan(3 * rate('d-sum'))
   expect(rate('diloco', 'adamw')).toBeLessThan(rate('d-sum') / 3)
@@ -33,24 +52,45 @@ it('the learning rate follows the family of the optimizer', () => {
 })
 
 it('a length or size that somebody gives is not replaced by an epoch of all CIFAR', () => {
-  const run = (settings: object) => parseRunConfig({ dataset: 'cifar100', model: 'fast-bn', ...settings })
-  expect(run({ steps: 30 })).toMatchObject({ steps: 30, epochs: 0, evaluateEvery: 25, trainImages: 50_000 })
+  const run = (settings: object) =>
+    parseRunConfig({ dataset: 'cifar100', model: 'fast-bn', ...settings })
+  expect(run({ steps: 30 })).toMatchObject({
+    steps: 30,
+    epochs: 0,
+    evaluateEvery: 25,
+    trainImages: 50_000,
+  })
   expect(run({ epochs: 2 })).toMatchObject({ steps: 390 })
   // The plain default fits into these shards, and the recipe's batch would not.
   expect(run({ trainImages: 200 })).toMatchObject({ steps: 200, testImages: 500, batchSize: 32 })
-  expect(run({ algorithm: { id: 'fedavg' }, clients: 100 })).toMatchObject({ steps: 200, trainImages: 10_000 })
+  expect(run({ algorithm: { id: 'fedavg' }, clients: 100 })).toMatchObject({
+    steps: 200,
+    trainImages: 10_000,
+  })
   expect(run({ dataset: 'mnist' })).toMatchObject({ steps: 200, trainImages: 10_000 })
 })
 
 it('the fast CNNs calibrate BatchNorm on all of CIFAR, unless workers train alone or as clients', () => {
-  const images = (settings: object) => parseRunConfig({ dataset: 'cifar10', model: 'fast-bn', ...settings }).calibrationImages
+  const images = (settings: object) =>
+    parseRunConfig({ dataset: 'cifar10', model: 'fast-bn', ...settings }).calibrationImages
   expect(images({})).toBe(512)
-  const others = [{ model: 'fast-gn' }, { trainImages: 200 }, { algorithm: { id: 'local' } }, { algorithm: { id: 'fedavg' }, clients: 100 }]
+  const others = [
+    { model: 'fast-gn' },
+    { trainImages: 200 },
+    { algorithm: { id: 'local' } },
+    { algorithm: { id: 'fedavg' }, clients: 100 },
+  ]
   expect(others.map(images)).toEqual([0, 0, 0, 0])
 })
 
 it.each(algorithms.map(({ id }) => id))('ResNet20 on CIFAR freezes BatchNorm with %s', (id) => {
-  const config = parseRunConfig({ dataset: 'cifar10', model: 'resnet20-bn', algorithm: { id }, workers: 1, topology: 'chain' })
+  const config = parseRunConfig({
+    dataset: 'cifar10',
+    model: 'resnet20-bn',
+    algorithm: { id },
+    workers: 1,
+    topology: 'chain',
+  })
   expect(config.freezeBatchNorm).toBe(0.3)
 })
 
@@ -58,48 +98,88 @@ it.each([
   ['gmc', { learningRate: 0.08, freezeBatchNorm: 0, calibrationImages: 0 }],
   ['gt-muon', { learningRate: 0.015, freezeBatchNorm: 0.3, calibrationImages: 0 }],
 ])('ResNet20 with %s keeps its former recipe in version 6', (id, former) => {
-  expect(resolveStored({ version: 6, dataset: 'cifar10', model: 'resnet20-bn', algorithm: { id } }).config).toMatchObject(former)
+  expect(
+    resolveStored({ version: 6, dataset: 'cifar10', model: 'resnet20-bn', algorithm: { id } })
+      .config,
+  ).toMatchObject(former)
 })
 
 it.each(['gt-dsum', 'gmc'])('the ViT with %s keeps the rate of its family in version 6', (id) => {
-  expect(resolveStored({ version: 6, dataset: 'cifar10', model: 'vit', algorithm: { id } }).config.learningRate).toBe(0.05)
+  expect(
+    resolveStored({ version: 6, dataset: 'cifar10', model: 'vit', algorithm: { id } }).config
+      .learningRate,
+  ).toBe(0.05)
 })
 
 it('the main job keeps its rate and its early freeze for GT-Muon', () => {
   const of = (id: string) => parseRunConfig({ recipe: 'cifar10-resnet20', algorithm: { id } })
-  expect(of('gt-muon')).toMatchObject({ learningRate: 0.015, freezeBatchNorm: 0.75, calibrationImages: 512 })
-  expect(of('gmc')).toMatchObject({ learningRate: 0.32, freezeBatchNorm: 0.3, calibrationImages: 512 })
+  expect(of('gt-muon')).toMatchObject({
+    learningRate: 0.015,
+    freezeBatchNorm: 0.75,
+    calibrationImages: 512,
+  })
+  expect(of('gmc')).toMatchObject({
+    learningRate: 0.32,
+    freezeBatchNorm: 0.3,
+    calibrationImages: 512,
+  })
 })
 
 it('images are not whitened where that would share something that is protected or private', () => {
-  const whitens = (settings: object) => parseRunConfig({ model: 'resnet20-gn', algorithm: { id: 'fedavg' }, ...settings }).whitening
+  const whitens = (settings: object) =>
+    parseRunConfig({ model: 'resnet20-gn', algorithm: { id: 'fedavg' }, ...settings }).whitening
   expect(whitens({})).toBe(true)
-  for (const id of ['noise', 'masks', 'masks-and-noise']) expect(whitens({ privacy: { id } }), id).toBe(false)
+  for (const id of ['noise', 'masks', 'masks-and-noise'])
+    expect(whitens({ privacy: { id } }), id).toBe(false)
   expect(whitens({ dataset: 'own', classNames: ['cat', 'dog'] })).toBe(false)
 })
 
-it.each(imageModels)('%s has the plain defaults in settings of earlier versions, with every algorithm', { tags: 'long' }, (model) => {
-  for (const { id } of algorithms)
-    for (const version of [undefined, 3, 5]) {
-      const settings = { version, dataset: 'cifar10', model, algorithm: { id }, workers: 1, topology: 'chain' }
-      expect(recipeIn(resolveStored(settings).config), `${id} ${version}`).toEqual(plain)
-    }
-})
+it.each(imageModels)(
+  '%s has the plain defaults in settings of earlier versions, with every algorithm',
+  { tags: 'long' },
+  (model) => {
+    for (const { id } of algorithms)
+      for (const version of [undefined, 3, 5]) {
+        const settings = {
+          version,
+          dataset: 'cifar10',
+          model,
+          algorithm: { id },
+          workers: 1,
+          topology: 'chain',
+        }
+        expect(recipeIn(resolveStored(settings).config), `${id} ${version}`).toEqual(plain)
+      }
+  },
+)
 
-it.each(modelsWithRecipe)('a run of %s is stored whole, in a version that earlier releases read', (model) => {
-  const config = resolveStored({ version: 6, dataset: 'cifar10', model }).config
-  expect(recipeIn(config)).not.toEqual(plain)
-  expect(storedConfig(config).version).toBe(3)
-  expect(resolveStored(storedConfig(config)).config).toEqual(config)
-})
+it.each(modelsWithRecipe)(
+  'a run of %s is stored whole, in a version that earlier releases read',
+  (model) => {
+    const config = resolveStored({ version: 6, dataset: 'cifar10', model }).config
+    expect(recipeIn(config)).not.toEqual(plain)
+    expect(storedConfig(config).version).toBe(3)
+    expect(resolveStored(storedConfig(config)).config).toEqual(config)
+  },
+)
 
 it('QG-GUTm and DPA bring their own rates and schedules, which give way to those of a run', () => {
   const of = (id: string, others = {}) => parseRunConfig({ algorithm: { id }, ...others })
   expect(of('qg-gutm')).toMatchObject({ learningRate: 0.0125, schedule: 'linear' })
   expect(of('dpa-1g')).toMatchObject({ learningRate: 0.1, schedule: 'constant' })
-  for (const id of ['dpa', 'dpa-1g']) expect(resolveStored({ version: 6, algorithm: { id } }).config.learningRate).toBe(0.2)
+  for (const id of ['dpa', 'dpa-1g'])
+    expect(resolveStored({ version: 6, algorithm: { id } }).config.learningRate).toBe(0.2)
   const vit = { model: 'vit' }
-  expect(of('qg-gutm', vit)).toMatchObject({ learningRate: of('d-sum', vit).learningRate / 2, schedule: 'triangle' })
-  expect(of('dpa', vit)).toMatchObject({ learningRate: 8 * of('d-sum', vit).learningRate, schedule: 'constant' })
-  expect(of('dpa', { ...vit, learningRate: 5, schedule: 'step' })).toMatchObject({ learningRate: 5, schedule: 'step' })
+  expect(of('qg-gutm', vit)).toMatchObject({
+    learningRate: of('d-sum', vit).learningRate / 2,
+    schedule: 'triangle',
+  })
+  expect(of('dpa', vit)).toMatchObject({
+    learningRate: 8 * of('d-sum', vit).learningRate,
+    schedule: 'constant',
+  })
+  expect(of('dpa', { ...vit, learningRate: 5, schedule: 'step' })).toMatchObject({
+    learningRate: 5,
+    schedule: 'step',
+  })
 })

@@ -1,4 +1,7 @@
-/* Recipes that people choose by name. Whatever is given beside one wins, and the rest follows: another algorithm brings its own learning rate. */
+/*
+ * Recipes that people choose by name. Whatever is given beside one wins, and the rest follows:
+ * another algorithm brings its own learning rate.
+ */
 
 import { findAlgorithm } from '../../algorithms/index.ts'
 import { chosenOf, writtenName } from '../chosen.ts'
@@ -39,7 +42,12 @@ export const forSlowNetworks = { ...onSigns, ...signsToAServer }
 
 const twoBits = { compressUpdates: true, compressor: { id: 'identity' }, valueBits: 2 } as const
 const fourBits = { ...twoBits, valueBits: 4 } as const
-const mainJob = { dataset: 'cifar10', algorithm: { id: 'gt-muon' }, alpha: 0.1, evaluateBetweenRounds: true } as const
+const mainJob = {
+  dataset: 'cifar10',
+  algorithm: { id: 'gt-muon' },
+  alpha: 0.1,
+  evaluateBetweenRounds: true,
+} as const
 
 const resnetJob = {
   compression: fourBits,
@@ -50,7 +58,11 @@ const resnetJob = {
 } as const
 
 export const namedRecipes = {
-  usual: { title: 'None: the model’s own', help: 'only what data set, model and algorithm bring', choices: {} },
+  usual: {
+    title: 'None: the model’s own',
+    help: 'only what data set, model and algorithm bring',
+    choices: {},
+  },
   demo: {
     ...resnetJob,
     title: 'Demo on built-in images',
@@ -89,7 +101,13 @@ export const namedRecipes = {
   'cifar10-lora': {
     title: 'CIFAR-10: LoRA on DINOv2',
     help: 'LoRA on a pretrained ViT, which is by far the most accurate',
-    choices: { ...mainJob, model: 'dinov2-small', epochs: 0.5, batchSize: 32, evaluateAveraged: 'always' },
+    choices: {
+      ...mainJob,
+      model: 'dinov2-small',
+      epochs: 0.5,
+      batchSize: 32,
+      evaluateAveraged: 'always',
+    },
     compression: twoBits,
     evaluations: 3,
     followsWorkers: true,
@@ -128,7 +146,10 @@ export type RecipeName = keyof typeof namedRecipes
 export const recipeNames = Object.keys(namedRecipes) as RecipeName[]
 
 export function recipeIn({ chosen, file, edition }: StageInput): Partial<NamedRecipe> {
-  const isProbe = chosen.startFrom === 'photos' && edition.backboneHasRecipe && file?.config.startFrom !== 'photos'
+  const isProbe =
+    chosen.startFrom === 'photos' &&
+    edition.backboneHasRecipe &&
+    file?.config.startFrom !== 'photos'
   const name = recipeNames.find((known) => known === (chosen.recipe ?? (isProbe && 'photos')))
   return name ? (edition.namedRecipes[name] ?? namedRecipes[name]) : {}
 }
@@ -145,11 +166,16 @@ export const namedEvaluations: Stage = (input) => {
   const { evaluations } = recipeIn(input)
   if (evaluations === undefined) return []
   // Whoever says when to evaluate gets exactly that.
-  const isQuick = input.edition.evaluatesQuickly && !('evaluateEvery' in input.chosen || 'evaluateAveraged' in input.chosen)
+  const isQuick =
+    input.edition.evaluatesQuickly &&
+    !('evaluateEvery' in input.chosen || 'evaluateAveraged' in input.chosen)
   return [
     {
       origin: 'recipe',
-      values: { evaluateEvery: Math.ceil(stepsOf(input.run) / evaluations), ...(isQuick && { quickEvaluations: true }) },
+      values: {
+        evaluateEvery: Math.ceil(stepsOf(input.run) / evaluations),
+        ...(isQuick && { quickEvaluations: true }),
+      },
     },
   ]
 }
@@ -157,8 +183,14 @@ export const namedEvaluations: Stage = (input) => {
 export const namedTuning: Stage = (input) => {
   const { run, chosen } = input
   const { choices, compression, forAlgorithm, tuned, extras = {} } = recipeIn(input)
-  const part = (values: object, optional?: string): Layer => ({ origin: 'recipe', values: chosenOf(values), optional })
-  const isDense = chosen.valueBits === 32 && (chosen['compressor.id'] ?? compression?.compressor?.id) === 'identity'
+  const part = (values: object, optional?: string): Layer => ({
+    origin: 'recipe',
+    values: chosenOf(values),
+    optional,
+  })
+  const isDense =
+    chosen.valueBits === 32 &&
+    (chosen['compressor.id'] ?? compression?.compressor?.id) === 'identity'
   const hasItsAlgorithm = run.algorithm.id === choices?.algorithm?.id
   return [
     choices?.dataset === run.dataset && part({ testImages: choices.testImages ?? 10_000 }),
@@ -167,6 +199,9 @@ export const namedTuning: Stage = (input) => {
     ...Object.entries(extras).map(([name, value]) =>
       part({ [name]: value }, `The recipe’s ${(input.nameOf ?? writtenName)(name)} is left out`),
     ),
-    compression && findAlgorithm(run.algorithm)?.compressible && !isDense && part(compression, 'The recipe’s compression is left out'),
+    compression &&
+      findAlgorithm(run.algorithm)?.compressible &&
+      !isDense &&
+      part(compression, 'The recipe’s compression is left out'),
   ]
 }

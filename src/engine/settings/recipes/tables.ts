@@ -1,4 +1,7 @@
-/* How tables are learned unless somebody chooses otherwise. Tabs and the command line take it from here, so both get the same model. */
+/*
+ * How tables are learned unless somebody chooses otherwise. Tabs and the command line take it from
+ * here, so both get the same model.
+ */
 
 import { batchesPerPass } from '../../data/batches.ts'
 import type { TableLayout } from '../../data/layout.ts'
@@ -10,13 +13,28 @@ import { epochOf, learnedOf } from './epoch.ts'
 /** With many rows, the data say more than a short run with small batches can find out. */
 const MANY_ROWS = 5_000
 const paces = {
-  few: { batchSize: 64, stepsForClasses: 500, stepsForNumber: 1_000, localSteps: 5, outerBeta: 0.8, rateForClasses: 0.3 },
-  many: { batchSize: 128, stepsForClasses: 1_500, stepsForNumber: 1_500, localSteps: 10, outerBeta: 0.9, rateForClasses: 0.1 },
+  few: {
+    batchSize: 64,
+    stepsForClasses: 500,
+    stepsForNumber: 1_000,
+    localSteps: 5,
+    outerBeta: 0.8,
+    rateForClasses: 0.3,
+  },
+  many: {
+    batchSize: 128,
+    stepsForClasses: 1_500,
+    stepsForNumber: 1_500,
+    localSteps: 10,
+    outerBeta: 0.9,
+    rateForClasses: 0.1,
+  },
 }
 
 /**
- * The settings of a run that learns from the tables of this many workers. It comes close to the logistic or linear regression of all rows in one
- * place, which docs/guides/tabular-data.md measures.
+ * The settings of a run that learns from the tables of this many workers. It comes close to the
+ * logistic or linear regression of all rows in one place, which docs/guides/tabular-data.md
+ * measures.
  */
 export function tableRecipe(layout: TableLayout | null, workers: number): RunConfigInput {
   const rows = learnedOf(layout?.rows ?? 0)
@@ -36,9 +54,14 @@ export function tableRecipe(layout: TableLayout | null, workers: number): RunCon
     batchSize,
     trainImages: epochOf(layout?.rows ?? 0, workers, batchSize),
     steps,
-    // Least squares diverge beyond 2 / curvature, and if all columns say the same, the curvature is their number.
-    learningRate: classes > 0 ? pace.rateForClasses : rounded(Math.min(0.05, 1 / (layout?.columns.length ?? 1))),
-    // A standard normal prior on each weight. With two classes only the difference of their weights counts, so each gets half the variance.
+    // Least squares diverge beyond 2 / curvature, and if all columns say the same, the curvature is
+    // their number.
+    learningRate:
+      classes > 0
+        ? pace.rateForClasses
+        : rounded(Math.min(0.05, 1 / (layout?.columns.length ?? 1))),
+    // A standard normal prior on each weight. With two classes only the difference of their weights
+    // counts, so each gets half the variance.
     weightDecay: rounded((classes === 2 ? 2 : 1) / Math.max(rows, 10)),
     schedule: 'cosine',
     evaluateEvery: steps / 10,
@@ -62,14 +85,28 @@ export function mlpRecipe({ rows, label }: TableLayout, isAdaptive = false): Run
   }
 }
 
-/** The epsilon at which the noise of a table's run aims, unless somebody chooses a noise multiplier. */
+/**
+ * The epsilon at which the noise of a table's run aims, unless somebody chooses a noise multiplier.
+ */
 export const DEFAULT_EPSILON = 4
 
 /** What DP-SGD needs beside `tableRecipe`: few passes, and noise that fits the smallest table. */
-export function privateRecipe({ rows }: TableLayout, smallest: number, chosen: { steps?: number; batchSize: number }) {
+export function privateRecipe(
+  { rows }: TableLayout,
+  smallest: number,
+  chosen: { steps?: number; batchSize: number },
+) {
   const { steps = learnedOf(rows) < MANY_ROWS ? 100 : 300, batchSize } = chosen
-  const noise = Math.min(1_000, noiseFor(DEFAULT_EPSILON, Math.ceil(steps / batchesPerPass(learnedOf(smallest), batchSize))))
-  return { steps, evaluateEvery: Math.ceil(steps / 10), learningRate: 0.1, privacy: { clip: 1, noise } }
+  const noise = Math.min(
+    1_000,
+    noiseFor(DEFAULT_EPSILON, Math.ceil(steps / batchesPerPass(learnedOf(smallest), batchSize))),
+  )
+  return {
+    steps,
+    evaluateEvery: Math.ceil(steps / 10),
+    learningRate: 0.1,
+    privacy: { clip: 1, noise },
+  }
 }
 
 /** Settings are shown to people. */

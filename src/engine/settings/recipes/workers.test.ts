@@ -4,8 +4,21 @@ import { parseRunConfig, resolve, textsOf, tryResolve } from '../resolve.ts'
 import { resolveScripted, resolveStored, storedConfig } from '../versions/stored.ts'
 
 const main = { recipe: 'cifar10-resnet20', workers: 16 }
-const today = { batchSize: 24, topology: 'kautz', algorithm: { beta: 0.9 }, trainerVersion: 8, learningRate: 0.018 }
-const before = { batchSize: 64, topology: 'ring', algorithm: { beta: 0.8 }, trainerVersion: 7, learningRate: 0.015, steps: 336 }
+const today = {
+  batchSize: 24,
+  topology: 'kautz',
+  algorithm: { beta: 0.9 },
+  trainerVersion: 8,
+  learningRate: 0.018,
+}
+const before = {
+  batchSize: 64,
+  topology: 'ring',
+  algorithm: { beta: 0.8 },
+  trainerVersion: 7,
+  learningRate: 0.015,
+  steps: 336,
+}
 const notesOf = (settings: object) => textsOf(resolve({ ...main, ...settings }).notes)
 
 describe('a recipe follows the number of workers', () => {
@@ -15,27 +28,41 @@ describe('a recipe follows the number of workers', () => {
     expect(Object.values(resolve({ ...main, workers: 4 }).origins)).not.toContain('workers')
   })
 
-  it.each(['cifar10-resnet20', 'cifar10-vit', 'cifar10-lora'])('%s keeps most of its steps up to a class', (recipe) => {
-    const { steps } = resolve({ recipe }).config
-    for (let workers = 5; workers <= 30; workers++) {
-      const { config, notes } = resolve({ recipe, workers })
-      expect(config.steps / steps, `${workers} workers`).toBeGreaterThan(0.4)
-      expect(notes).toEqual([])
-    }
-  })
+  it.each(['cifar10-resnet20', 'cifar10-vit', 'cifar10-lora'])(
+    '%s keeps most of its steps up to a class',
+    (recipe) => {
+      const { steps } = resolve({ recipe }).config
+      for (let workers = 5; workers <= 30; workers++) {
+        const { config, notes } = resolve({ recipe, workers })
+        expect(config.steps / steps, `${workers} workers`).toBeGreaterThan(0.4)
+        expect(notes).toEqual([])
+      }
+    },
+  )
 
   it('and a short run keeps all of its steps', () => {
     const short = { recipe: 'cifar10-vit', epochs: 0.4 }
     const { steps, learningRate } = resolve(short).config
-    expect(resolve({ ...short, workers: 16 }).config).toMatchObject({ batchSize: 48, steps, learningRate })
+    expect(resolve({ ...short, workers: 16 }).config).toMatchObject({
+      batchSize: 48,
+      steps,
+      learningRate,
+    })
   })
 
   it('without refusing anything that version 7 allowed', { tags: 'long' }, () => {
-    const others = [{ participation: 0.5 }, { dropRate: 0.1 }, { defence: 'median' }, { secureAggregation: true }, { clients: 100 }]
+    const others = [
+      { participation: 0.5 },
+      { dropRate: 0.1 },
+      { defence: 'median' },
+      { secureAggregation: true },
+      { clients: 100 },
+    ]
     for (const { id } of algorithms)
       for (const other of [{}, ...others]) {
         const chosen = { ...main, ...other, 'algorithm.id': id }
-        if (tryResolve(chosen, { version: 7 }).issues.length === 0) expect(tryResolve(chosen).issues, JSON.stringify(chosen)).toEqual([])
+        if (tryResolve(chosen, { version: 7 }).issues.length === 0)
+          expect(tryResolve(chosen).issues, JSON.stringify(chosen)).toEqual([])
       }
   })
 
@@ -49,15 +76,26 @@ describe('a recipe follows the number of workers', () => {
 
 describe('a choice under which it learns badly', () => {
   it('is kept, with its cause and its cure', () => {
-    expect(resolve({ ...main, topology: 'ring', batchSize: 64 }).config).toMatchObject({ topology: 'ring', batchSize: 64 })
+    expect(resolve({ ...main, topology: 'ring', batchSize: 64 }).config).toMatchObject({
+      topology: 'ring',
+      batchSize: 64,
+    })
     expect(notesOf({ topology: 'ring', batchSize: 64, epochs: 7 })).toEqual([
-      expect.stringMatching(/^topology ring: 16 workers mix slowly.*gap 0\.051.*Take topology kautz/),
+      expect.stringMatching(
+        /^topology ring: 16 workers mix slowly.*gap 0\.051.*Take topology kautz/,
+      ),
       expect.stringMatching(/^batchSize 64: .*only 336 steps.*Take batchSize 24/),
     ])
-    expect(notesOf({ topology: 'one-peer-exponential' })).toEqual([expect.stringContaining('a single neighbor')])
+    expect(notesOf({ topology: 'one-peer-exponential' })).toEqual([
+      expect.stringContaining('a single neighbor'),
+    ])
   })
 
-  it.each([{ topology: 'exponential' }, { topology: 'torus', workers: 17 }, { batchSize: 64, steps: 1_000 }])('is not %o', (settings) => {
+  it.each([
+    { topology: 'exponential' },
+    { topology: 'torus', workers: 17 },
+    { batchSize: 64, steps: 1_000 },
+  ])('is not %o', (settings) => {
     expect(notesOf(settings)).toEqual([])
   })
 })
@@ -75,7 +113,11 @@ describe('version 7 keeps its run', () => {
     const file = resolveStored({ ...version, recipe: main.recipe }, { frontEnd: 'file' })
     const { config, notes } = resolve({ workers: 16 }, { file, frontEnd: 'flags' })
     expect(config).toMatchObject(before)
-    expect(notes.map(({ field }) => field)).toEqual([...('version' in version ? [] : ['version']), 'topology', 'batchSize'])
+    expect(notes.map(({ field }) => field)).toEqual([
+      ...('version' in version ? [] : ['version']),
+      'topology',
+      'batchSize',
+    ])
   })
 
   it('but a script that names no version starts a new one', () => {

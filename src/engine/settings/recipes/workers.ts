@@ -1,6 +1,7 @@
 /*
- * Recipes are tuned for four workers on a ring. With more of them and nothing else changed, a run would have fewer steps, on a graph that mixes ever
- * more slowly. These rules make it follow their number. docs/reference/settings.md has the reasons, and docs/cifar10.md the trials.
+ * Recipes are tuned for four workers on a ring. With more of them and nothing else changed, a run
+ * would have fewer steps, on a graph that mixes ever more slowly. These rules make it follow their
+ * number. docs/reference/settings.md has the reasons, and docs/cifar10.md the trials.
  */
 
 import { findAlgorithm, findPartnerKind } from '../../algorithms/index.ts'
@@ -24,11 +25,12 @@ const MIN_BATCH = 8
 const FEW_STEPS = 200
 
 /**
- * Workers share the global batch of four, in multiples of four examples. They send the same bytes in every step, so in a long run, each further
- * worker adds a sixth of a batch to it.
+ * Workers share the global batch of four, in multiples of four examples. They send the same bytes
+ * in every step, so in a long run, each further worker adds a sixth of a batch to it.
  */
 function batchFor(run: RunConfig, tuned: number): number {
-  const isShort = run.epochs > 0 && stepsOf({ ...run, workers: TUNED_WORKERS, batchSize: tuned }) < FEW_STEPS
+  const isShort =
+    run.epochs > 0 && stepsOf({ ...run, workers: TUNED_WORKERS, batchSize: tuned }) < FEW_STEPS
   const added = isShort ? 0 : (run.workers - TUNED_WORKERS) / 6
   const batch = (tuned * (TUNED_WORKERS + added)) / run.workers
   return Math.min(tuned, Math.max(MIN_BATCH, 4 * Math.round(batch / 4)))
@@ -37,52 +39,84 @@ function batchFor(run: RunConfig, tuned: number): number {
 export const forWorkers: Stage = (input) => {
   const { run, edition, suggested } = input
   const [isNamed, hasMuon] = [recipeIn(input).followsWorkers, run.algorithm.id === 'gt-muon']
-  if (!(isNamed || (isImported(run) && hasMuon)) || run.workers <= TUNED_WORKERS || hasClients(run)) return []
+  if (!(isNamed || (isImported(run) && hasMuon)) || run.workers <= TUNED_WORKERS || hasClients(run))
+    return []
   const tuned = suggested()
   const batchSize = batchFor(run, tuned.batchSize)
   const gossips = findPartnerKind(run) === 'neighbors' && allowsKautz(run)
   const growth = (run.workers * batchSize) / (TUNED_WORKERS * tuned.batchSize)
   const forMuon = {
-    // A tracker has the noise of the few small batches nearby. More momentum averages over the steps that gossip needs to bring the others.
+    // A tracker has the noise of the few small batches nearby. More momentum averages over the
+    // steps that gossip needs to bring the others.
     'algorithm.beta': 0.9,
     // The square-root scaling rule of adaptive optimizers.
     learningRate: Number((tuned.learningRate * Math.sqrt(growth)).toPrecision(2)),
   }
   const values = { batchSize, ...(gossips && { topology: 'kautz' }), ...(hasMuon && forMuon) }
-  const layer: Layer = { origin: 'workers', above: isNamed ? undefined : 'algorithm', values: edition.followsWorkers ? values : {} }
+  const layer: Layer = {
+    origin: 'workers',
+    above: isNamed ? undefined : 'algorithm',
+    values: edition.followsWorkers ? values : {},
+  }
   return [{ ...layer, warnings: (final) => warningsOf(final, values, input) }]
 }
 
 export const forStragglers: Stage = (input) => [
   recipeIn(input).followsWorkers &&
     input.edition.followsWorkers &&
-    !whyEqualBatches(input.run) && { origin: 'recipe', above: 'algorithm', values: { batchSizes: 'by-speed' } },
+    !whyEqualBatches(input.run) && {
+      origin: 'recipe',
+      above: 'algorithm',
+      values: { batchSizes: 'by-speed' },
+    },
 ]
 
-/** Its links go one way, which some algorithms and partial participation cannot have, and robust aggregation needs equal weights. */
+/**
+ * Its links go one way, which some algorithms and partial participation cannot have, and robust
+ * aggregation needs equal weights.
+ */
 function allowsKautz(run: RunConfig): boolean {
-  return run.participation === 1 && run.defence === 'none' && findAlgorithm(run.algorithm)?.topologies?.names.includes('kautz') !== false
+  return (
+    run.participation === 1 &&
+    run.defence === 'none' &&
+    findAlgorithm(run.algorithm)?.topologies?.names.includes('kautz') !== false
+  )
 }
 
 /** For a run that has another graph or batch than the rules give it. */
-function warningsOf(run: RunConfig, better: { batchSize: number; topology?: string }, { nameOf = writtenName }: StageInput): Note[] {
+function warningsOf(
+  run: RunConfig,
+  better: { batchSize: number; topology?: string },
+  { nameOf = writtenName }: StageInput,
+): Note[] {
   const { workers, batchSize, epochs } = run
   const causes = {
     topology: findPartnerKind(run) === 'neighbors' && whySlow(run),
     batchSize:
-      (epochs > 0 && batchSize >= 2 * better.batchSize && `with ${workers} workers, the run has only ${run.steps} steps`) ||
+      (epochs > 0 &&
+        batchSize >= 2 * better.batchSize &&
+        `with ${workers} workers, the run has only ${run.steps} steps`) ||
       (2 * batchSize < better.batchSize && 'each worker’s gradient is very noisy'),
   }
   return (['topology', 'batchSize'] as const).flatMap((field) => {
     const cure = `${nameOf(field)} ${better[field] ?? 'complete'}`
     return causes[field]
-      ? { field, text: `${nameOf(field)} ${run[field]}: ${causes[field]}, so expect a lower accuracy. Take ${cure}.` }
+      ? {
+          field,
+          text: `${nameOf(field)} ${run[field]}: ${causes[field]}, so expect a lower accuracy. Take ${cure}.`,
+        }
       : []
   })
 }
 
 function whySlow(run: RunConfig): string | false {
-  if (isChanging(run.topology)) return run.algorithm.id === 'gt-muon' && 'a single neighbor in each round leaves the trackers noisy'
+  if (isChanging(run.topology))
+    return (
+      run.algorithm.id === 'gt-muon' && 'a single neighbor in each round leaves the trackers noisy'
+    )
   const gap = knownGapOf(run) ?? 1
-  return gap < MIN_GAP && `${run.workers} workers mix slowly on it (spectral gap ${gap.toPrecision(2)}) and drift apart`
+  return (
+    gap < MIN_GAP &&
+    `${run.workers} workers mix slowly on it (spectral gap ${gap.toPrecision(2)}) and drift apart`
+  )
 }

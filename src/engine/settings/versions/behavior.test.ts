@@ -5,8 +5,12 @@ import { parseRunConfig } from '../resolve.ts'
 import { behaviorOf } from './behavior.ts'
 
 it('the newest versions have every behavior, and runs of version 4 have none', () => {
-  expect(new Set(Object.values(behaviorOf(parseRunConfig({ trainerVersion: 8, pipelineVersion: 7 }))))).toEqual(new Set([true]))
-  expect(new Set(Object.values(behaviorOf({ trainerVersion: 6, drawVersion: 4, pipelineVersion: 5 })))).toEqual(new Set([false]))
+  expect(
+    new Set(Object.values(behaviorOf(parseRunConfig({ trainerVersion: 8, pipelineVersion: 7 })))),
+  ).toEqual(new Set([true]))
+  expect(
+    new Set(Object.values(behaviorOf({ trainerVersion: 6, drawVersion: 4, pipelineVersion: 5 }))),
+  ).toEqual(new Set([false]))
 })
 
 it('no code outside this folder compares a version switch', () => {

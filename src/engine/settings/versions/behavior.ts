@@ -1,6 +1,7 @@
 /*
- * A run's settings have three version switches, so that stored runs repeat bitwise. Only this file reads them; other code asks for a behavior by its
- * name. docs/reference/compatibility.md says what earlier versions did.
+ * A run's settings have three version switches, so that stored runs repeat bitwise. Only this file
+ * reads them; other code asks for a behavior by its name. docs/reference/compatibility.md says what
+ * earlier versions did.
  *
  *     if (behaviorOf(config).quantizesModelsToSigns) …
  */
@@ -25,11 +26,17 @@ export function behaviorOf({ trainerVersion = 7, drawVersion = 5, pipelineVersio
     orthogonalizesInFloat32: trains7,
     /** AdamW and Muon leave constant tensors alone. */
     skipsConstants: trains7,
-    /** Workers that never communicate keep their own BatchNorm statistics when the averaged model is calibrated. */
+    /**
+     * Workers that never communicate keep their own BatchNorm statistics when the averaged model is
+     * calibrated.
+     */
     keepsOwnStatistics: trains7,
     /** Workers with a common model freeze the same BatchNorm statistics. */
     freezesCommonStatistics: trains7,
-    /** The factor by which an algorithm's recipe scales the learning rate does not apply to personal tensors. */
+    /**
+     * The factor by which an algorithm's recipe scales the learning rate does not apply to personal
+     * tensors.
+     */
     keepsPersonalRate: trains7,
     /** With personal tensors, the first worker tests the averaged model alone. */
     firstTestsAveraged: trains7,
@@ -54,7 +61,10 @@ export const frontEndBehaviorOf = (version: number) => ({
   takesFormatFromModel: version >= 8,
   /** Where nobody has chosen `pipelineVersion`, the data decides whether a given split is kept. */
   findsGivenSplit: version >= 7,
-  /** A sweep's grid of learning rates grows at its edges, and workers that never communicate are judged by their own models. */
+  /**
+   * A sweep's grid of learning rates grows at its edges, and workers that never communicate are
+   * judged by their own models.
+   */
   growsGrids: version >= 7,
   /** Among a sweep's rows with fewer bits, that of an uncompressed run is named by its 32. */
   namesDenseRows: version >= 7,

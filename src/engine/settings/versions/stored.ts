@@ -18,7 +18,14 @@ import { fieldsByName, type RunConfig } from '../fields/index.ts'
 import { type Layer, merge, withDerived } from '../layers.ts'
 import { type Note, type Resolved, type ResolveOptions, resolve, tryResolve } from '../resolve.ts'
 import { isPrivacySwitch } from './aliases.ts'
-import { CONFIG_VERSION, constraintsUpTo6, editionOf, hasTrainerVersions, isComplete, isVersion } from './versions.ts'
+import {
+  CONFIG_VERSION,
+  constraintsUpTo6,
+  editionOf,
+  hasTrainerVersions,
+  isComplete,
+  isVersion,
+} from './versions.ts'
 
 /** The first version in which files and links can name a recipe. */
 const NAMED_RECIPES_VERSION = 7
@@ -26,16 +33,30 @@ const OLDEST_WRITTEN = 3
 /** What the graphs of imported models could not have before version 8. */
 const GRAPH_OF_8 = /"(frozen|kept|aliases)":\[|"fn":"(sqrt|reciprocal)"/
 
-/** The version that a whole configuration says: the oldest, from 3 on, in which it means the same. */
+/**
+ * The version that a whole configuration says: the oldest, from 3 on, in which it means the same.
+ */
 export function versionOfNew(config: RunConfig): number {
   const { algorithm, defence, defendAgainst, drawVersion } = config
   const values = chosenOf(config)
   const isSet = (name: string) => values[pathOfName(name)] !== fieldsByName.get(name)?.initial
-  if (config.trainerVersion > 7 || config.topology === 'kautz' || config.batchSizes !== 'equal' || config.quickEvaluations) return 8
+  if (
+    config.trainerVersion > 7 ||
+    config.topology === 'kautz' ||
+    config.batchSizes !== 'equal' ||
+    config.quickEvaluations
+  )
+    return 8
   if (isImported(config) && GRAPH_OF_8.test(config.layers)) return 8
   if (config.imageStatistics !== 'cifar10' || ![32, 64].includes(config.pictureSize)) return 8
-  if (config.graph.includes('>') || ownIndicesOf(config)?.tests || ownIndicesOf(config)?.shared) return 8
-  if (constraintsUpTo6.some(({ subjects, why }) => subjects.some(isSet) && why(judgedOf({ config, values })))) return 7
+  if (config.graph.includes('>') || ownIndicesOf(config)?.tests || ownIndicesOf(config)?.shared)
+    return 8
+  if (
+    constraintsUpTo6.some(
+      ({ subjects, why }) => subjects.some(isSet) && why(judgedOf({ config, values })),
+    )
+  )
+    return 7
   if (
     (config.trainerVersion > 6 && hasTrainerVersions(config)) ||
     config.mirroring === 'none' ||
@@ -50,54 +71,112 @@ export function versionOfNew(config: RunConfig): number {
   )
     return 7
   if ((userDataOf(config) && config.pipelineVersion > 5) || algorithm.overSenders) return 6
-  if ((algorithm.id === 'fedadagrad' && algorithm.outerBeta === 0) || (drawVersion === 5 && isDrawnAnew(config))) return 5
-  return (algorithm.id === 'diloco' && algorithm.weighted) || (defence !== 'none' && defendAgainst !== 'fixed-share') ? 4 : OLDEST_WRITTEN
+  if (
+    (algorithm.id === 'fedadagrad' && algorithm.outerBeta === 0) ||
+    (drawVersion === 5 && isDrawnAnew(config))
+  )
+    return 5
+  return (algorithm.id === 'diloco' && algorithm.weighted) ||
+    (defence !== 'none' && defendAgainst !== 'fixed-share')
+    ? 4
+    : OLDEST_WRITTEN
 }
 
 /** A configuration as it is stored. */
 export type StoredConfig = RunConfig & { version: number }
 
-export const storedConfig = (config: RunConfig): StoredConfig => ({ version: versionOfNew(config), ...config })
+export const storedConfig = (config: RunConfig): StoredConfig => ({
+  version: versionOfNew(config),
+  ...config,
+})
 
-/** The same for the choices of a link, so that it also opens in earlier releases unless it needs something newer. */
+/**
+ * The same for the choices of a link, so that it also opens in earlier releases unless it needs
+ * something newer.
+ */
 export function versionOfChoices({ chosen, config, issues }: Resolved): number {
   if (issues.length > 0 || 'recipe' in chosen || isImported(config)) return CONFIG_VERSION
   let version = versionOfNew(config)
-  while (version < CONFIG_VERSION && !isSameConfig(tryResolve(chosen, { version, frontEnd: 'form' }).config, config)) version++
+  while (
+    version < CONFIG_VERSION &&
+    !isSameConfig(tryResolve(chosen, { version, frontEnd: 'form' }).config, config)
+  )
+    version++
   return version
 }
 
-/** Takes the version out of settings. Those that name none are of the first release that could have written them. @throws ConfigError */
-export function withVersion(written: unknown): { chosen: Values; version: number; isAssumed: boolean } {
+/**
+ * Takes the version out of settings. Those that name none are of the first release that could have
+ * written them.
+ * @throws ConfigError
+ */
+export function withVersion(written: unknown): {
+  chosen: Values
+  version: number
+  isAssumed: boolean
+} {
   const { defaults, version: named = defaults, ...chosen } = chosenOf(written)
-  const version = named !== undefined ? named : 'recipe' in chosen ? NAMED_RECIPES_VERSION : isComplete(chosen) ? 0 : 1
+  const version =
+    named !== undefined
+      ? named
+      : 'recipe' in chosen
+        ? NAMED_RECIPES_VERSION
+        : isComplete(chosen)
+          ? 0
+          : 1
   if (defaults !== undefined && defaults !== named)
-    throw new ConfigError([issueAt('defaults', defaults, 'version is given too; allowed: one of them')])
+    throw new ConfigError([
+      issueAt('defaults', defaults, 'version is given too; allowed: one of them'),
+    ])
   if (isVersion(version)) return { chosen, version, isAssumed: named === undefined && version > 0 }
   throw new ConfigError([
-    issueAt('version', version, `this Tabswarm reads versions 0 to ${CONFIG_VERSION}. Update it to open what a newer one has written`),
+    issueAt(
+      'version',
+      version,
+      `this Tabswarm reads versions 0 to ${CONFIG_VERSION}. Update it to open what a newer one has written`,
+    ),
   ])
 }
 
-/** Resolves settings in the version that they say, with a note if they say none. @throws ConfigError */
+/**
+ * Resolves settings in the version that they say, with a note if they say none. @throws ConfigError
+ */
 export function resolveStored(written: unknown, options: ResolveOptions = {}): Resolved {
   const { chosen, version, isAssumed } = withVersion(written)
   const resolved = resolve(chosen, { ...options, version })
-  return isAssumed ? { ...resolved, notes: [...assumedVersion(resolved, options), ...resolved.notes] } : resolved
+  return isAssumed
+    ? { ...resolved, notes: [...assumedVersion(resolved, options), ...resolved.notes] }
+    : resolved
 }
 
-/** For `window.lab`: settings without a version have the defaults of the first release, but today's recipes. With a named one, all is today's. @throws ConfigError */
+/**
+ * For `window.lab`: settings without a version have the defaults of the first release, but today's
+ * recipes. With a named one, all is today's.
+ * @throws ConfigError
+ */
 export function resolveScripted(written: unknown, options: ResolveOptions): Resolved {
   const { chosen, isAssumed } = withVersion(written)
   if (isAssumed && 'recipe' in chosen) return resolve(chosen, options)
-  return resolveStored(written, { ...options, ...(isAssumed && { versionOfRecipes: CONFIG_VERSION }) })
+  return resolveStored(written, {
+    ...options,
+    ...(isAssumed && { versionOfRecipes: CONFIG_VERSION }),
+  })
 }
 
 /** @param remedy how this front end names today's version */
-export function assumedVersion(old: Resolved, options: ResolveOptions, remedy = `"version": ${CONFIG_VERSION}`): Note[] {
+export function assumedVersion(
+  old: Resolved,
+  options: ResolveOptions,
+  remedy = `"version": ${CONFIG_VERSION}`,
+): Note[] {
   const { nameOf = writtenName } = options
-  const corrected = correctedDefaults(old, tryResolve(old.chosen, { ...options, version: CONFIG_VERSION }))
-  const listed = corrected.map(({ path, before, now }) => `${nameOf(path)} ${before} instead of ${now}`).join(', ')
+  const corrected = correctedDefaults(
+    old,
+    tryResolve(old.chosen, { ...options, version: CONFIG_VERSION }),
+  )
+  const listed = corrected
+    .map(({ path, before, now }) => `${nameOf(path)} ${before} instead of ${now}`)
+    .join(', ')
   if (old.version === NAMED_RECIPES_VERSION && !listed) return []
   return [
     {
@@ -113,26 +192,42 @@ export interface CorrectedDefault {
   now: unknown
 }
 
-/** What the same choices mean differently in two versions, as far as it changes results. The notes of a run say what the pipeline does to its data. */
+/**
+ * What the same choices mean differently in two versions, as far as it changes results. The notes
+ * of a run say what the pipeline does to its data.
+ */
 export const correctedDefaults = (old: Resolved, today: Resolved): CorrectedDefault[] =>
   differences(today.values, old.values)
     .filter((path) => !today.unused.has(path) && path !== 'pipelineVersion')
     .map((path) => ({ path, before: old.values[path] ?? 'none', now: today.values[path] }))
 
-/** Reads the configuration of a finished run. Today's rules for new runs do not apply to it. @throws ConfigError if it is not a configuration */
+/**
+ * Reads the configuration of a finished run. Today's rules for new runs do not apply to it.
+ * @throws ConfigError if it is not a configuration
+ */
 export function readPastConfig(stored: unknown): RunConfig {
   const { chosen, version } = withVersion(stored)
   // The first releases allowed any positive alpha.
-  const alpha = typeof chosen.alpha === 'number' && chosen.alpha > 0 && chosen.alpha < MIN_ALPHA && chosen.alpha
+  const alpha =
+    typeof chosen.alpha === 'number' && chosen.alpha > 0 && chosen.alpha < MIN_ALPHA && chosen.alpha
   const own: Layer = { origin: 'user', values: { ...chosen, ...(alpha && { alpha: MIN_ALPHA }) } }
-  const { config, values, issues } = merge([own, { origin: 'version', values: editionOf({ version }).defaults(merge([own]).config) }])
+  const { config, values, issues } = merge([
+    own,
+    { origin: 'version', values: editionOf({ version }).defaults(merge([own]).config) },
+  ])
   const unknown = Object.keys(chosen).find((path) => !(path in values || isPrivacySwitch(path)))
   if (issues.length > 0 || unknown !== undefined)
-    throw new ConfigError(issues.length > 0 ? issues : [{ field: shortened(String(unknown)), message: 'unknown field' }])
+    throw new ConfigError(
+      issues.length > 0
+        ? issues
+        : [{ field: shortened(String(unknown)), message: 'unknown field' }],
+    )
   return { ...withDerived(config), ...(alpha && { alpha }) }
 }
 
-/** Settings that came with a later version and cannot be off. They change nothing at their defaults. */
+/**
+ * Settings that came with a later version and cannot be off. They change nothing at their defaults.
+ */
 const later = new Set([
   ...[
     'participation',
@@ -146,17 +241,42 @@ const later = new Set([
     'testViews',
     'valueBits',
   ],
-  ...['clientsPerRound', 'localEpochs', 'table', 'parent', 'graph', 'indices', 'layers', 'fineTuneRate', ...Object.keys(loraSettings)],
+  ...[
+    'clientsPerRound',
+    'localEpochs',
+    'table',
+    'parent',
+    'graph',
+    'indices',
+    'layers',
+    'fineTuneRate',
+    ...Object.keys(loraSettings),
+  ],
 ])
 
-/** What tells a run from others. Settings that are off are left out, so that it stays the same when a later version adds settings. */
+/**
+ * What tells a run from others. Settings that are off are left out, so that it stays the same when
+ * a later version adds settings.
+ */
 export function identityOf(config: RunConfig, ofRows?: string): Values {
-  const { partition, classesPerWorker, optimizer, secret, secretShare, defence, defendAgainst, drawVersion } = config
+  const {
+    partition,
+    classesPerWorker,
+    optimizer,
+    secret,
+    secretShare,
+    defence,
+    defendAgainst,
+    drawVersion,
+  } = config
   const { weighted, trackingStrength = 1, overSenders, ...algorithm } = config.algorithm
   const effective = {
     ...config,
     ...(ofRows && { ofRows }),
-    algorithm: (weighted && hasUnevenShards(config)) || trackingStrength !== 1 || overSenders ? config.algorithm : algorithm,
+    algorithm:
+      (weighted && hasUnevenShards(config)) || trackingStrength !== 1 || overSenders
+        ? config.algorithm
+        : algorithm,
     // It has been converted to `steps`.
     epochs: 0,
     rounds: 0,
@@ -170,10 +290,16 @@ export function identityOf(config: RunConfig, ofRows?: string): Values {
     secretShare: secret === 'none' ? 0 : secretShare,
     defendAgainst: defence === 'none' || defendAgainst === 'fixed-share' ? 0 : defendAgainst,
     pipelineVersion: ofRows && config.pipelineVersion > 5 ? config.pipelineVersion : 0,
-    trainerVersion: config.trainerVersion > (hasTrainerVersions(config) ? 6 : 7) ? config.trainerVersion : 0,
-    repeatableNoise: userDataOf(config) && differentialPrivacyOf(config) && !config.repeatableNoise ? 'no' : 0,
+    trainerVersion:
+      config.trainerVersion > (hasTrainerVersions(config) ? 6 : 7) ? config.trainerVersion : 0,
+    repeatableNoise:
+      userDataOf(config) && differentialPrivacyOf(config) && !config.repeatableNoise ? 'no' : 0,
     drawVersion: drawVersion === 4 || !isDrawnAnew(config) ? 0 : drawVersion,
   }
   const isOff = (value: unknown) => value === 0 || value === false || value === 'none'
-  return valuesWhere(effective, (name, value) => !isOff(value) && !(later.has(name) && value === fieldsByName.get(name)?.initial))
+  return valuesWhere(
+    effective,
+    (name, value) =>
+      !isOff(value) && !(later.has(name) && value === fieldsByName.get(name)?.initial),
+  )
 }

@@ -17,43 +17,68 @@ interface Field {
   max?: number
 }
 
-const read = (name: string) => JSON.parse(readFileSync(new URL(`../../../cluster/results/released/${name}`, import.meta.url), 'utf8'))
+const read = (name: string) =>
+  JSON.parse(
+    readFileSync(new URL(`../../../cluster/results/released/${name}`, import.meta.url), 'utf8'),
+  )
 const fields: Field[] = read('41407ff/fields.json')
 const fieldAt = (path: string) => fields.find((field) => field.path === path) as Field
 
-/** Settings that every algorithm allows: one worker, because some allow only one, and a chain, because RelaySGD needs a tree. */
+/**
+ * Settings that every algorithm allows: one worker, because some allow only one, and a chain,
+ * because RelaySGD needs a tree.
+ */
 const anyMethod = { workers: 1, topology: 'chain' }
 
 it('what settings of 41407ff leave out means what it meant', () => {
   const config: Record<string, unknown> = resolveStored({}).config
   for (const { path, kind, initial } of fields)
-    if (kind !== 'variant' && kind !== 'names') expect([path, config[path]]).toEqual([path, path === 'startFrom' ? 'scratch' : initial])
+    if (kind !== 'variant' && kind !== 'names')
+      expect([path, config[path]]).toEqual([path, path === 'startFrom' ? 'scratch' : initial])
   for (const part of ['algorithm', 'compressor', 'resetCompressor', 'privacy'])
     expect(config[part]).toMatchObject({ id: fieldAt(`${part}.id`).initial })
 })
 
-it.each(Object.entries(fieldAt('algorithm.id').variants ?? {}))('%s of 41407ff has the hyperparameters that it had', (id, own) => {
-  const { algorithm } = resolveStored({ ...anyMethod, algorithm: { id } }).config
-  expect(algorithm).toMatchObject({ id, ...Object.fromEntries(own.map(({ path, initial }) => [path.replace('algorithm.', ''), initial])) })
-})
+it.each(Object.entries(fieldAt('algorithm.id').variants ?? {}))(
+  '%s of 41407ff has the hyperparameters that it had',
+  (id, own) => {
+    const { algorithm } = resolveStored({ ...anyMethod, algorithm: { id } }).config
+    expect(algorithm).toMatchObject({
+      id,
+      ...Object.fromEntries(
+        own.map(({ path, initial }) => [path.replace('algorithm.', ''), initial]),
+      ),
+    })
+  },
+)
 
-it.each(Object.entries(fieldAt('compressor.id').variants ?? {}))('so has the compressor %s', (id, own) => {
-  const { compressor } = resolveStored({ compressor: { id } }).config
-  expect(compressor).toMatchObject({
-    id,
-    ...Object.fromEntries(own.map(({ path, initial }) => [path.replace('compressor.', ''), initial])),
-  })
-})
+it.each(Object.entries(fieldAt('compressor.id').variants ?? {}))(
+  'so has the compressor %s',
+  (id, own) => {
+    const { compressor } = resolveStored({ compressor: { id } }).config
+    expect(compressor).toMatchObject({
+      id,
+      ...Object.fromEntries(
+        own.map(({ path, initial }) => [path.replace('compressor.', ''), initial]),
+      ),
+    })
+  },
+)
 
 it('a recording may have every value that its release allowed', () => {
   const config = parseRunConfig({})
   for (const { path, kind, options = [], min, max } of fields) {
     const values = kind === 'choice' ? options : [min, max].filter((value) => value !== undefined)
-    for (const value of values) expect(readPastConfig({ ...config, [path]: value })).toMatchObject({ [path]: value })
+    for (const value of values)
+      expect(readPastConfig({ ...config, [path]: value })).toMatchObject({ [path]: value })
   }
-  expect(algorithms.map(({ id }) => id)).toEqual(expect.arrayContaining(fieldAt('algorithm.id').options ?? []))
+  expect(algorithms.map(({ id }) => id)).toEqual(
+    expect.arrayContaining(fieldAt('algorithm.id').options ?? []),
+  )
   expect(readPastConfig({ ...config, alpha: 1e-9 }).alpha).toBe(1e-9)
-  expect(readPastConfig({ ...config, algorithm: { id: 'd2' }, topology: 'exponential' }).topology).toBe('exponential')
+  expect(
+    readPastConfig({ ...config, algorithm: { id: 'd2' }, topology: 'exponential' }).topology,
+  ).toBe('exponential')
 })
 
 it('a configuration of c548bf4 lacks what came later, and ran without it', () => {
@@ -69,30 +94,35 @@ it('a configuration of c548bf4 lacks what came later, and ran without it', () =>
 it('the momentum of GT-DSUM changes once a round in new settings, and at each step in those of before', () => {
   const momentum = (settings: Record<string, unknown>) =>
     resolveStored({ ...settings, algorithm: { id: 'gt-dsum' } }).config.algorithm.momentumChanges
-  expect([undefined, 1, 2, CONFIG_VERSION].map((version) => momentum(version === undefined ? {} : { version }))).toEqual([
-    'each-step',
-    'each-step',
-    'each-step',
-    'each-round',
-  ])
+  expect(
+    [undefined, 1, 2, CONFIG_VERSION].map((version) =>
+      momentum(version === undefined ? {} : { version }),
+    ),
+  ).toEqual(['each-step', 'each-step', 'each-step', 'each-round'])
   const chosen = { version: 2, algorithm: { id: 'gt-dsum', momentumChanges: 'each-round' } }
   expect(resolveStored(chosen).config.algorithm.momentumChanges).toBe('each-round')
-  expect(() => parseRunConfig({ algorithm: { id: 'gt-dsum', momentumChanges: 'never' } })).toThrow(/momentumChanges: got "never"/)
+  expect(() => parseRunConfig({ algorithm: { id: 'gt-dsum', momentumChanges: 'never' } })).toThrow(
+    /momentumChanges: got "never"/,
+  )
 })
 
 it('DiLoCo weighs workers by their images in new settings only', () => {
-  const weighted = (version: number) => resolveStored({ version, algorithm: { id: 'diloco' } }).config.algorithm.weighted
+  const weighted = (version: number) =>
+    resolveStored({ version, algorithm: { id: 'diloco' } }).config.algorithm.weighted
   expect([1, 3, CONFIG_VERSION].map(weighted)).toEqual([false, false, true])
 })
 
 it('SparseLoCo averages over the senders in new settings only', () => {
-  const configs = [1, 5, CONFIG_VERSION].map((version) => resolveStored({ version, algorithm: { id: 'sparse-loco' } }).config)
+  const configs = [1, 5, CONFIG_VERSION].map(
+    (version) => resolveStored({ version, algorithm: { id: 'sparse-loco' } }).config,
+  )
   expect(configs.map(({ algorithm }) => algorithm.overSenders)).toEqual([false, false, true])
   expect(configs.map((config) => storedConfig(config).version)).toEqual([3, 3, 6])
 })
 
 it('FedAdagrad has no momentum in new settings only', () => {
-  const momentum = (version: number) => resolveStored({ version, algorithm: { id: 'fedadagrad' } }).config.algorithm.outerBeta
+  const momentum = (version: number) =>
+    resolveStored({ version, algorithm: { id: 'fedadagrad' } }).config.algorithm.outerBeta
   expect([1, 4, CONFIG_VERSION].map(momentum)).toEqual([0.9, 0.9, 0])
 })
 
@@ -116,20 +146,28 @@ it('small shards and candidates are drawn as in the version of the settings', ()
 it('is stored with its version, and refused where that is newer', () => {
   const config = parseRunConfig({ seed: 7 })
   expect(storedConfig(config)).toEqual({ version: 3, ...config })
-  const newer = [{ algorithm: { id: 'diloco' } }, { defence: 'median', topology: 'complete' }, { algorithm: { id: 'fedadagrad' } }].map(
-    parseRunConfig,
-  )
+  const newer = [
+    { algorithm: { id: 'diloco' } },
+    { defence: 'median', topology: 'complete' },
+    { algorithm: { id: 'fedadagrad' } },
+  ].map(parseRunConfig)
   expect(newer.map((settings) => storedConfig(settings).version)).toEqual([4, 4, 5])
-  for (const settings of [config, ...newer]) expect(resolveStored(storedConfig(settings)).config).toEqual(settings)
+  for (const settings of [config, ...newer])
+    expect(resolveStored(storedConfig(settings)).config).toEqual(settings)
   for (const version of [CONFIG_VERSION + 1, -1, '1', null]) {
     expect(() => resolveStored({ version })).toThrow(ConfigError)
-    expect(() => resolveStored({ version })).toThrow(/^version: got .*; this Tabswarm reads versions 0 to/)
+    expect(() => resolveStored({ version })).toThrow(
+      /^version: got .*; this Tabswarm reads versions 0 to/,
+    )
   }
 })
 
 it('refuses what is no configuration', () => {
-  for (const value of [null, 3, 'text', ['dataset']]) expect(() => resolveStored(value)).toThrow(/^configuration: got /)
-  expect(() => resolveStored(JSON.parse('{"__proto__": {"steps": 3}}'))).toThrow('__proto__: unknown field')
+  for (const value of [null, 3, 'text', ['dataset']])
+    expect(() => resolveStored(value)).toThrow(/^configuration: got /)
+  expect(() => resolveStored(JSON.parse('{"__proto__": {"steps": 3}}'))).toThrow(
+    '__proto__: unknown field',
+  )
 })
 
 it.each([
@@ -138,10 +176,18 @@ it.each([
   { algorithm: 'gt-dsgd', valueBits: 2 },
   { algorithm: 'fedavg', optimizer: 'adam', biasRate: 4 },
   { startFrom: 'backbone', labelSmoothing: 0.1 },
-])('%j means something else than in version 6, and each meaning is stored as what it is', (chosen) => {
-  const [before, now] = [6, 7].map((version) => resolve(chosen, { version, frontEnd: 'form' }).config)
-  expect(now).not.toEqual(before)
-  expect([before, now].map((config) => storedConfig(config).version)).toEqual([3, 7])
-  for (const config of [before, now])
-    expect(resolveStored(storedConfig(config), { frontEnd: 'file' })).toMatchObject({ config, notes: config.biasRate > 1 ? [{}] : [] })
-})
+])(
+  '%j means something else than in version 6, and each meaning is stored as what it is',
+  (chosen) => {
+    const [before, now] = [6, 7].map(
+      (version) => resolve(chosen, { version, frontEnd: 'form' }).config,
+    )
+    expect(now).not.toEqual(before)
+    expect([before, now].map((config) => storedConfig(config).version)).toEqual([3, 7])
+    for (const config of [before, now])
+      expect(resolveStored(storedConfig(config), { frontEnd: 'file' })).toMatchObject({
+        config,
+        notes: config.biasRate > 1 ? [{}] : [],
+      })
+  },
+)

@@ -13,7 +13,10 @@ import { SaveCard } from './SaveCard.tsx'
 import { handInTexts } from './texts.ts'
 import './hand-in.css'
 
-/** Everything about assignments: the runs of the one that is open, their curves and what to hand in, and what a teacher checks. */
+/**
+ * Everything about assignments: the runs of the one that is open, their curves and what to hand in,
+ * and what a teacher checks.
+ */
 export default function AssignmentView() {
   const place = useLab((state) => state.lesson)
   const checking = useLab((state) => state.checking)
@@ -39,7 +42,11 @@ function OwnWork({ place }: { place: LessonPosition }) {
       <RowTable place={place} rows={rows} results={results} />
       <SweepPlots
         name={place.lesson.title}
-        curves={linesOf(rows, results).map((method, rank) => ({ rank, method, points: overSeeds(method.runs) }))}
+        curves={linesOf(rows, results).map((method, rank) => ({
+          rank,
+          method,
+          points: overSeeds(method.runs),
+        }))}
       />
       <RowShards rows={rows} results={results} />
       <SaveCard place={place} rows={rows} results={results} />

@@ -6,7 +6,14 @@ import { exportTexts, SheetForms, saveSheet } from '../../../app/api/dashboard.t
 import { listQuestions } from '../../../app/api/lessons.ts'
 import { HeadedTable } from '../../../app/api/tables.ts'
 import { Card } from '../../../app/api/widgets.ts'
-import { answeredIn, answerIn, type Group as FileGroup, groupsOf, type Verdict, verdictsOf } from './check.ts'
+import {
+  answeredIn,
+  answerIn,
+  type Group as FileGroup,
+  groupsOf,
+  type Verdict,
+  verdictsOf,
+} from './check.ts'
 import type { HandedIn } from './file.ts'
 import { checkFiles, closeCheck, useHandedIn } from './handed-in.ts'
 import { RowState } from './RowTable.tsx'
@@ -15,7 +22,10 @@ import { handInTexts } from './texts.ts'
 
 const { check: words } = handInTexts
 
-/** For teachers: what students have handed in, one row for each, and whether their runs are what the lab gives. */
+/**
+ * For teachers: what students have handed in, one row for each, and whether their runs are what the
+ * lab gives.
+ */
 export function CheckCard() {
   const { files, problems } = useHandedIn()
   const groups = useMemo(() => groupsOf(files), [files])
@@ -74,7 +84,9 @@ function Checked({ group }: { group: FileGroup }) {
   const findings = files.flatMap((file, i) =>
     rows.flatMap(({ label }, j) => {
       const verdict = verdicts[j][i]
-      return 'why' in verdict ? [{ key: `${i} ${j}`, text: words.finding(nameOf(file), label, verdict.why) }] : []
+      return 'why' in verdict
+        ? [{ key: `${i} ${j}`, text: words.finding(nameOf(file), label, verdict.why) }]
+        : []
     }),
   )
   return (
@@ -83,7 +95,9 @@ function Checked({ group }: { group: FileGroup }) {
       <p className="dim" role="status">
         {words.summary(
           files.length,
-          files.filter((file, i) => isComplete(file) && verdicts.every((ofRow) => ofRow[i].kind !== 'missing')).length,
+          files.filter(
+            (file, i) => isComplete(file) && verdicts.every((ofRow) => ofRow[i].kind !== 'missing'),
+          ).length,
         )}
       </p>
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: a scrolling area must be reachable by keyboard */}
@@ -94,7 +108,12 @@ function Checked({ group }: { group: FileGroup }) {
             <td />
             {rows.map((row) => (
               <td key={row.key}>
-                <RowState row={row} results={results} button={words.repeat} label={words.repeatRow(row.label)} />
+                <RowState
+                  row={row}
+                  results={results}
+                  button={words.repeat}
+                  label={words.repeatRow(row.label)}
+                />
               </td>
             ))}
           </tr>
@@ -120,7 +139,9 @@ function Checked({ group }: { group: FileGroup }) {
         </HeadedTable>
       </section>
       <p className="dim small">{words.sameMeans}</p>
-      {files.some(({ isUntouched }) => !isUntouched) && <p className="dim small">{`“${words.edited}”: ${words.editedHint}`}</p>}
+      {files.some(({ isUntouched }) => !isUntouched) && (
+        <p className="dim small">{`“${words.edited}”: ${words.editedHint}`}</p>
+      )}
       {findings.length > 0 && (
         <div className="note warn">
           {words.findings}
@@ -154,7 +175,14 @@ function Checked({ group }: { group: FileGroup }) {
 
 /** The same table for spreadsheets, in which teachers keep their marks. */
 function saveTable({ lesson, rows, files }: FileGroup, verdicts: Verdict[][]): void {
-  const heads = [words.student, words.file, words.edited, words.answers, ...rows.map(({ label }) => label), words.written]
+  const heads = [
+    words.student,
+    words.file,
+    words.edited,
+    words.answers,
+    ...rows.map(({ label }) => label),
+    words.written,
+  ]
   const lines = files.map((file, i) => [
     file.student,
     file.file,
@@ -191,11 +219,21 @@ function Answered({ file }: { file: HandedIn }) {
   return <td>{words.ofQuestions(answered, questions)}</td>
 }
 
-const looks = { same: CheckIcon, differs: XIcon, missing: MinusIcon, unknown: MinusIcon } satisfies Record<Verdict['kind'], unknown>
+const looks = {
+  same: CheckIcon,
+  differs: XIcon,
+  missing: MinusIcon,
+  unknown: MinusIcon,
+} satisfies Record<Verdict['kind'], unknown>
 
 function Judged({ verdict }: { verdict: Verdict }) {
   const Icon = looks[verdict.kind]
-  const why = 'why' in verdict ? verdict.why : verdict.kind === 'same' ? words.sameAs[verdict.with] : undefined
+  const why =
+    'why' in verdict
+      ? verdict.why
+      : verdict.kind === 'same'
+        ? words.sameAs[verdict.with]
+        : undefined
   return (
     <span className="judged" data-verdict={verdict.kind} title={why}>
       <Icon size={13} />
@@ -219,7 +257,9 @@ function Answers({ group: { lesson, files } }: { group: FileGroup }) {
                 <dt>
                   <bdi>{nameOf(file)}</bdi>
                 </dt>
-                <dd dir="auto">{answerIn(file, question) || <span className="dim">{words.noAnswer}</span>}</dd>
+                <dd dir="auto">
+                  {answerIn(file, question) || <span className="dim">{words.noAnswer}</span>}
+                </dd>
               </div>
             ))}
           </dl>

@@ -37,7 +37,13 @@ function DealTable({ deal: { labels, config, shards } }: { deal: Deal }) {
       <h3>
         <bdi>{name}</bdi>
       </h3>
-      <HeatTable label={name} rowsAre={handInTexts.shardsHead} rows={classes} columns={columns} numbered={shards.length <= MAX_NUMBERED} />
+      <HeatTable
+        label={name}
+        rowsAre={handInTexts.shardsHead}
+        rows={classes}
+        columns={columns}
+        numbered={shards.length <= MAX_NUMBERED}
+      />
     </section>
   )
 }

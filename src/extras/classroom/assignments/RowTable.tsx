@@ -19,15 +19,31 @@ interface Props {
   results: Results
 }
 
-/** All runs of an assignment: the settings in which they differ, and what each has reached. Those that are missing can be run from here. */
+/**
+ * All runs of an assignment: the settings in which they differ, and what each has reached. Those
+ * that are missing can be run from here.
+ */
 export function RowTable({ place, rows, results }: Props) {
   const settings = settingsAmong(rows)
   return (
-    <Card title={words.title} help={words.help} legend={<RunMissing place={place} rows={rows} results={results} />}>
+    <Card
+      title={words.title}
+      help={words.help}
+      legend={<RunMissing place={place} rows={rows} results={results} />}
+    >
       <Done rows={rows} results={results} />
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: a scrolling area must be reachable by keyboard */}
       <section className="figures scroll row-table" tabIndex={0} aria-label={words.label}>
-        <HeadedTable heads={[words.name, words.state, words.accuracy, sentIn(rows), words.time, ...settings.map(({ label }) => label)]}>
+        <HeadedTable
+          heads={[
+            words.name,
+            words.state,
+            words.accuracy,
+            sentIn(rows),
+            words.time,
+            ...settings.map(({ label }) => label),
+          ]}
+        >
           {rows.map((row, i) => (
             <tr key={row.key}>
               <th scope="row">
@@ -74,7 +90,9 @@ interface StateProps {
 export function RowState({ row, results, button, label }: StateProps) {
   const actions = useActions()
   const active = useLab(({ run }) => isActive(run))
-  const other = useLab(({ room }) => (room.sharedRows ? room.tabs.find((tab) => !tab.self && tab.row === row.index)?.name : undefined))
+  const other = useLab(({ room }) =>
+    room.sharedRows ? room.tabs.find((tab) => !tab.self && tab.row === row.index)?.name : undefined,
+  )
   const isHere = useLab(({ run }) => isActive(run) && keyOf(run.config) === row.key)
   if (results.has(row.key))
     return (
@@ -105,13 +123,16 @@ function RowProgress({ steps, label }: { steps: number; label: string }) {
 }
 
 function Done({ rows, results }: Omit<Props, 'place'>) {
-  const host = useLab(({ room }) => (room.sharedRows ? undefined : room.tabs.find((tab) => tab.host && !tab.self)?.name))
+  const host = useLab(({ room }) =>
+    room.sharedRows ? undefined : room.tabs.find((tab) => tab.host && !tab.self)?.name,
+  )
   const times = [...results.values()].map(({ seconds }) => seconds)
   const missing = rows.length - times.length
   const seconds = times.reduce((sum, one) => sum + one, 0) / times.length
   return (
     <p className="dim" role="status">
-      {words.ofAll(rows.length - missing, rows.length)} {missing > 0 && times.length > 0 && words.left(missing * seconds)}{' '}
+      {words.ofAll(rows.length - missing, rows.length)}{' '}
+      {missing > 0 && times.length > 0 && words.left(missing * seconds)}{' '}
       {missing > 1 && host && words.hostShares(host)}
     </p>
   )

@@ -104,7 +104,12 @@ function Missing({ place, rows, results, hasName }: Props & { hasName: boolean }
           <li>
             {words.noAnswers(unanswered.length)}{' '}
             {[...new Set(unanswered)].map((step) => (
-              <button key={step} type="button" className="plain" onClick={() => enterStep({ ...place, step })}>
+              <button
+                key={step}
+                type="button"
+                className="plain"
+                onClick={() => enterStep({ ...place, step })}
+              >
                 {words.inStep(step + 1)}
               </button>
             ))}

@@ -6,8 +6,9 @@ import { type Lesson, listQuestions } from '../../../app/api/lessons.ts'
 import { handInTexts } from './texts.ts'
 
 /*
- * What a student has written: answers, and the name below which they are handed in. The browser stores each text by itself, so that two tabs do not
- * overwrite each other's. An answer belongs to the id of its lesson and the words of its question: if a teacher changes another step, it stays.
+ * What a student has written: answers, and the name below which they are handed in. The browser
+ * stores each text by itself, so that two tabs do not overwrite each other's. An answer belongs to
+ * the id of its lesson and the words of its question: if a teacher changes another step, it stays.
  */
 
 /** Most characters of an answer: about three pages. */
@@ -20,7 +21,8 @@ const useTexts = create<Readonly<Record<string, string>>>()(() => ({}))
 
 const answerKey = ({ id }: Pick<Lesson, 'id'>, question: string) => `${PREFIX} ${id} ${question}`
 
-const textIn = (texts: Readonly<Record<string, string>>, key: string) => texts[key] ?? browserStorage.getItem(key) ?? ''
+const textIn = (texts: Readonly<Record<string, string>>, key: string) =>
+  texts[key] ?? browserStorage.getItem(key) ?? ''
 
 function write(key: string, text: string): void {
   useTexts.setState({ [key]: text })
@@ -52,7 +54,10 @@ export function useAnswers(lesson: Pick<Lesson, 'id'>): {
   }
 }
 
-/** Clears the name and the answers to a lesson, for the next student at this computer. Can be undone. */
+/**
+ * Clears the name and the answers to a lesson, for the next student at this computer. Can be
+ * undone.
+ */
 export function forgetStudent(lesson: Lesson): void {
   const keys = [NAME_KEY, ...listQuestions(lesson).map((question) => answerKey(lesson, question))]
   const before = keys.map((key) => [key, textIn(useTexts.getState(), key)] as const)

@@ -7,8 +7,9 @@ import { keyOf, type Row, rowsOf } from './rows.ts'
 import { handInTexts } from './texts.ts'
 
 /*
- * Compares what students have handed in. The same settings give the same model on every computer, down to its sha256, and so the same accuracy and
- * the same bytes. Each run is compared with the teacher's own, or if there is none, with what most others have.
+ * Compares what students have handed in. The same settings give the same model on every computer,
+ * down to its sha256, and so the same accuracy and the same bytes. Each run is compared with the
+ * teacher's own, or if there is none, with what most others have.
  */
 
 const { check: words } = handInTexts
@@ -19,7 +20,10 @@ export type Verdict =
   /** `why`: in which numbers */
   | { kind: 'differs'; why: string }
   | { kind: 'missing' }
-  /** nobody is to blame: these settings give slightly different models, or there is nothing to compare with */
+  /**
+   * nobody is to blame: these settings give slightly different models, or there is nothing to
+   * compare with
+   */
   | { kind: 'unknown'; why: string }
 
 /** Files of the same assignment. */
@@ -30,7 +34,10 @@ export interface Group {
   files: readonly HandedIn[]
 }
 
-/** Puts files together that have the same runs and questions, whatever else a teacher has changed in the lesson, by the names of the students, the newest first. */
+/**
+ * Puts files together that have the same runs and questions, whatever else a teacher has changed in
+ * the lesson, by the names of the students, the newest first.
+ */
 export function groupsOf(files: readonly HandedIn[]): Group[] {
   const groups = new Map<string, Group>()
   for (const file of files) {
@@ -42,22 +49,31 @@ export function groupsOf(files: readonly HandedIn[]): Group[] {
   const names = new Intl.Collator(undefined, { numeric: true })
   return [...groups.values()].map((group) => ({
     ...group,
-    files: [...group.files].sort((a, b) => names.compare(a.student, b.student) || b.writtenAt.localeCompare(a.writtenAt)),
+    files: [...group.files].sort(
+      (a, b) => names.compare(a.student, b.student) || b.writtenAt.localeCompare(a.writtenAt),
+    ),
   }))
 }
 
-export const resultIn = ({ runs }: HandedIn, { key }: Row): RowResult | undefined => runs.find(({ config }) => keyOf(config) === key)
+export const resultIn = ({ runs }: HandedIn, { key }: Row): RowResult | undefined =>
+  runs.find(({ config }) => keyOf(config) === key)
 
 /** For each row, what to think of each file. */
-export const verdictsOf = ({ rows, files }: Pick<Group, 'rows' | 'files'>, own: Results): Verdict[][] =>
+export const verdictsOf = (
+  { rows, files }: Pick<Group, 'rows' | 'files'>,
+  own: Results,
+): Verdict[][] =>
   rows.map((row) => {
     const results = files.map((file) => resultIn(file, row))
     const reference = referenceOf(own.get(row.key), results)
     return results.map((result) => {
       if (!result) return { kind: 'missing' }
       const verdict = verdictOn(result, reference)
-      const alike = results.filter((other) => other && factsIn(other) === factsIn(result)).length - 1
-      return verdict.kind === 'differs' && alike > 0 ? { ...verdict, why: verdict.why + words.likeOthers(alike) } : verdict
+      const alike =
+        results.filter((other) => other && factsIn(other) === factsIn(result)).length - 1
+      return verdict.kind === 'differs' && alike > 0
+        ? { ...verdict, why: verdict.why + words.likeOthers(alike) }
+        : verdict
     })
   })
 
@@ -67,7 +83,10 @@ interface Reference {
 }
 
 /** The result that the others should have. A string says why there is none. */
-function referenceOf(own: RowResult | undefined, results: readonly (RowResult | undefined)[]): Reference | string {
+function referenceOf(
+  own: RowResult | undefined,
+  results: readonly (RowResult | undefined)[],
+): Reference | string {
   if (own && !doubtOn(own)) return { result: own, from: 'own' }
   const votes = new Map<string, RowResult[]>()
   for (const result of results) {
@@ -76,7 +95,9 @@ function referenceOf(own: RowResult | undefined, results: readonly (RowResult | 
   }
   const [first, second] = [...votes.values()].sort((a, b) => b.length - a.length)
   if (!first || (first.length === 1 && !second)) return words.alone
-  return first.length > (second?.length ?? 0) ? { result: first[0], from: 'others' } : words.disagree
+  return first.length > (second?.length ?? 0)
+    ? { result: first[0], from: 'others' }
+    : words.disagree
 }
 
 function verdictOn(result: RowResult, reference: Reference | string): Verdict {
@@ -86,7 +107,8 @@ function verdictOn(result: RowResult, reference: Reference | string): Verdict {
   const { result: other, from } = reference
   if (factsIn(result) === factsIn(other)) return { kind: 'same', with: from }
   const engines = [result, other].map(engineOf)
-  if (engines[0] !== engines[1]) return { kind: 'unknown', why: words.otherEngine(engines[0], engines[1]) }
+  if (engines[0] !== engines[1])
+    return { kind: 'unknown', why: words.otherEngine(engines[0], engines[1]) }
   return { kind: 'differs', why: differencesBetween(result, other) }
 }
 
@@ -95,9 +117,20 @@ const factsIn = ({ parametersSha256, accuracy, loss, steps, sentBytes, diverged 
   // How far the workers came before one of them noticed is chance.
   diverged
     ? 'diverged'
-    : JSON.stringify([parametersSha256, accuracy?.averaged, accuracy?.mean, accuracy?.worst, loss?.averaged, steps, sentBytes])
+    : JSON.stringify([
+        parametersSha256,
+        accuracy?.averaged,
+        accuracy?.mean,
+        accuracy?.worst,
+        loss?.averaged,
+        steps,
+        sentBytes,
+      ])
 
-/** What `repetitionOf` says, which takes some milliseconds, by settings and backend. A class has the same runs again and again. */
+/**
+ * What `repetitionOf` says, which takes some milliseconds, by settings and backend. A class has the
+ * same runs again and again.
+ */
 const notes = new Map<string, string | null>()
 
 /** Why a run need not be the same elsewhere; null if it must be. */
@@ -107,7 +140,10 @@ function doubtOn(result: RowResult): string | null {
   const key = `${engineOf(result)} ${keyOf(result.config)}`
   const known = notes.get(key)
   if (known !== undefined) return known
-  const { note } = repetitionOf({ config: result.config, backends: result.backends.map((name) => ({ name })) })
+  const { note } = repetitionOf({
+    config: result.config,
+    backends: result.backends.map((name) => ({ name })),
+  })
   notes.set(key, note)
   return note
 }
@@ -117,7 +153,9 @@ function differencesBetween(result: RowResult, other: RowResult): string {
     [words.accuracy, outcomeOf(result), outcomeOf(other)],
     [words.sent, formatBytes(result.sentBytes), formatBytes(other.sentBytes)],
   ]
-  const parts = pairs.flatMap(([name, one, two]) => (one === two ? [] : [words.instead(name, one, two)]))
+  const parts = pairs.flatMap(([name, one, two]) =>
+    one === two ? [] : [words.instead(name, one, two)],
+  )
   if (result.parametersSha256 !== other.parametersSha256) parts.push(words.otherModel)
   return parts.join(', ') || words.otherNumbers
 }
@@ -125,7 +163,10 @@ function differencesBetween(result: RowResult, other: RowResult): string {
 /** How many questions have an answer. */
 export function answeredIn({ lesson, answers }: HandedIn): { answered: number; questions: number } {
   const questions = listQuestions(lesson)
-  return { answered: questions.filter((question) => answerIn({ answers }, question) !== '').length, questions: questions.length }
+  return {
+    answered: questions.filter((question) => answerIn({ answers }, question) !== '').length,
+    questions: questions.length,
+  }
 }
 
 export const answerIn = ({ answers }: Pick<HandedIn, 'answers'>, question: string): string =>

@@ -8,8 +8,9 @@ import { type RowResult, readResult, resultSchema, toStore } from './results.ts'
 import { handInTexts } from './texts.ts'
 
 /*
- * The file that a student hands in is a page, which opens anywhere and prints well. At its end are the same facts as JSON, for the check, and a
- * checksum of everything before it. The checksum only tells that somebody has edited the page. Whoever wants to can compute a new one, so what counts
+ * The file that a student hands in is a page, which opens anywhere and prints well. At its end are
+ * the same facts as JSON, for the check, and a checksum of everything before it. The checksum only
+ * tells that somebody has edited the page. Whoever wants to can compute a new one, so what counts
  * are the models' own checksums, which anybody can repeat.
  */
 
@@ -25,7 +26,9 @@ const handInSchema = z.object({
   /** the whole lesson, as in a link to it */
   lesson: z.unknown(),
   runs: z.array(resultSchema).max(200),
-  answers: z.array(z.object({ question: z.string().max(500), answer: z.string().max(MAX_ANSWER_LENGTH) })).max(200),
+  answers: z
+    .array(z.object({ question: z.string().max(500), answer: z.string().max(MAX_ANSWER_LENGTH) }))
+    .max(200),
 })
 
 export interface HandIn extends Omit<z.output<typeof handInSchema>, 'schema' | 'lesson' | 'runs'> {
@@ -47,7 +50,8 @@ export function dataElement({ runs, ...rest }: HandIn): string {
 const checksumOf = (page: string) => bytesToHex(sha256(utf8ToBytes(page.replaceAll('\r\n', '\n'))))
 const SEAL = /<!-- sha256 of all lines above: ([0-9a-f]{64}) -->\s*$/
 
-export const sealed = (page: string): string => `${page}<!-- sha256 of all lines above: ${checksumOf(page)} -->\n`
+export const sealed = (page: string): string =>
+  `${page}<!-- sha256 of all lines above: ${checksumOf(page)} -->\n`
 
 /** A file that somebody has handed in. */
 export interface HandedIn extends HandIn {
@@ -65,11 +69,14 @@ const EXPECTED = handInTexts.check.expected
 
 /** Reads a file that may come from anybody. @throws HandInError */
 export async function readHandIn(file: File): Promise<HandedIn> {
-  if (file.size > MAX_BYTES) throw new HandInError(`got ${file.size} bytes; ${EXPECTED}, which has at most ${MAX_BYTES}`)
+  if (file.size > MAX_BYTES)
+    throw new HandInError(`got ${file.size} bytes; ${EXPECTED}, which has at most ${MAX_BYTES}`)
   try {
     return { file: file.name, ...handInOf(decodeText(new Uint8Array(await file.arrayBuffer()))) }
   } catch (error) {
-    throw error instanceof HandInError ? error : new HandInError(messageOf(error).split('\n')[0], { cause: error })
+    throw error instanceof HandInError
+      ? error
+      : new HandInError(messageOf(error).split('\n')[0], { cause: error })
   }
 }
 
@@ -78,10 +85,14 @@ export function handInOf(text: string): Omit<HandedIn, 'file'> {
   const from = text.lastIndexOf(BEGIN)
   const to = text.indexOf(END, from)
   if (from < 0 || to < 0) throw new HandInError(EXPECTED)
-  const result = handInSchema.safeParse(jsonIn(text.slice(from + BEGIN.length, to)), { reportInput: true })
+  const result = handInSchema.safeParse(jsonIn(text.slice(from + BEGIN.length, to)), {
+    reportInput: true,
+  })
   if (!result.success) {
     const { path, input, message } = result.error.issues[0]
-    throw new HandInError(`${path.join('.') || 'the facts at its end'}: got ${quoteValue(input)}; ${message}`)
+    throw new HandInError(
+      `${path.join('.') || 'the facts at its end'}: got ${quoteValue(input)}; ${message}`,
+    )
   }
   const { schema: _, lesson, runs, ...rest } = result.data
   const seal = SEAL.exec(text)

@@ -61,11 +61,16 @@ it('takes only finished runs with exactly the settings of a row', () => {
   const failed = { ...run, end: 'failed' as const }
   expect(runOf(even, [{ ...failed, message: 'Out of memory.' }])).toBeUndefined()
   expect(
-    runOf(even, [{ ...failed, message: `the loss is NaN: ${DIVERGED}; take a smaller learning rate` }]),
+    runOf(even, [
+      { ...failed, message: `the loss is NaN: ${DIVERGED}; take a smaller learning rate` },
+    ]),
     'it always diverges',
   ).toBeDefined()
   expect(runOf(even, [{ ...run, seats: [{ id: 'w', name: 'w', lost: true }] }])).toBeUndefined()
-  expect(runOf(even, [{ ...run, config: parseRunConfig({ ...even.config, seed: 7 }) }]), 'another seed gives another model').toBeUndefined()
+  expect(
+    runOf(even, [{ ...run, config: parseRunConfig({ ...even.config, seed: 7 }) }]),
+    'another seed gives another model',
+  ).toBeUndefined()
 })
 
 it('is an assignment only with questions, of which each is asked once', () => {
@@ -73,7 +78,9 @@ it('is an assignment only with questions, of which each is asked once', () => {
   expect(isAssignment({ steps: lesson.steps.slice(1) })).toBe(false)
   const twice = { ...lesson, steps: [lesson.steps[0], { ...lesson.steps[1], questions: ['Why?'] }] }
   expect(() => parseLesson(twice)).toThrow(LessonError)
-  expect(() => parseLesson(twice)).toThrow('steps.1.questions.0: got "Why?"; allowed: each question once')
+  expect(() => parseLesson(twice)).toThrow(
+    'steps.1.questions.0: got "Why?"; allowed: each question once',
+  )
 })
 
 it('lets the tabs of a room train different rows, and leaves out what others train', () => {
@@ -81,13 +88,19 @@ it('lets the tabs of a room train different rows, and leaves out what others tra
   const shared = { ...roomWith(tabs), sharedRows: { id: lesson.id, code: null } }
   expect(freeRow(rows, shared)?.label).toBe('Skewed')
   expect(freeRow(rows, { ...shared, tabs: [{ ...tabs[0], row: 1 }, tabs[1]] })?.label).toBe('Alone')
-  expect(freeRow(rows.slice(1, 2), { ...shared, tabs: [{ ...tabs[0], row: 1 }, tabs[1]] })).toBeUndefined()
+  expect(
+    freeRow(rows.slice(1, 2), { ...shared, tabs: [{ ...tabs[0], row: 1 }, tabs[1]] }),
+  ).toBeUndefined()
   expect(freeRow(rows, roomWith(tabs))?.label, 'alone, in their order').toBe('Even')
 })
 
 const EVIL = `</script><img src=x onerror="alert('1')">`
 
-const resultOf = (config: RunConfig, accuracy: number, more: Partial<RowResult> = {}): RowResult => ({
+const resultOf = (
+  config: RunConfig,
+  accuracy: number,
+  more: Partial<RowResult> = {},
+): RowResult => ({
   run: 'r1',
   endedAt: '2026-12-21T22:00:00.000Z',
   config,
@@ -101,7 +114,15 @@ const resultOf = (config: RunConfig, accuracy: number, more: Partial<RowResult> 
     [30, 1],
     [0, 40],
   ],
-  curve: [10, 20].map((step) => ({ step, epoch: 0, seconds: 1, sentBytes: 100 * step, accuracy, loss: 1, consensusDistance: null })),
+  curve: [10, 20].map((step) => ({
+    step,
+    epoch: 0,
+    seconds: 1,
+    sentBytes: 100 * step,
+    accuracy,
+    loss: 1,
+    consensusDistance: null,
+  })),
   ...more,
 })
 
@@ -116,7 +137,9 @@ const handInOfStudent = (student: string, more: Partial<HandIn> = {}): HandIn =>
 
 describe('the file to hand in', () => {
   it('is a page that stands alone, with the same facts as JSON', () => {
-    const handIn = handInOfStudent(EVIL, { answers: [{ question: 'Why?', answer: `${EVIL}\n2 < 3` }] })
+    const handIn = handInOfStudent(EVIL, {
+      answers: [{ question: 'Why?', answer: `${EVIL}\n2 < 3` }],
+    })
     const page = handInPage(handIn)
     expect(page).not.toContain('<img')
     expect(page.match(/<script/g)).toHaveLength(1)
@@ -126,7 +149,15 @@ describe('the file to hand in', () => {
         .replaceAll(escapeText(EVIL), '')
         .match(/url\(|src=|href=/),
     ).toBeNull()
-    for (const text of ['80.0 %', 'not run', '--alpha 100', 'ab'.repeat(32), 'Dirichlet α', 'Test accuracy']) expect(page).toContain(text)
+    for (const text of [
+      '80.0 %',
+      'not run',
+      '--alpha 100',
+      'ab'.repeat(32),
+      'Dirichlet α',
+      'Test accuracy',
+    ])
+      expect(page).toContain(text)
     expect(handInOf(page)).toEqual({ ...handIn, isUntouched: true })
     // Mail programs change the ends of lines.
     expect(handInOf(page.replaceAll('\n', '\r\n')).isUntouched).toBe(true)
@@ -142,21 +173,31 @@ describe('the file to hand in', () => {
   })
 
   it('names what is wrong with another file', async () => {
-    const why = (text: string) => readHandIn(new File([text], 'x.html')).catch(({ message }: Error) => message)
+    const why = (text: string) =>
+      readHandIn(new File([text], 'x.html')).catch(({ message }: Error) => message)
     const page = handInPage(handInOfStudent('Ada'))
     expect(await why('<p>An essay')).toMatch(/^expected the page/)
     expect(await why(page.slice(0, -200))).toMatch(/^expected the page/)
-    expect(await why(page.replace('"steps":20,"seconds"', '"steps":"many","seconds"'))).toMatch(/^runs\.0\.steps: got "many"/)
+    expect(await why(page.replace('"steps":20,"seconds"', '"steps":"many","seconds"'))).toMatch(
+      /^runs\.0\.steps: got "many"/,
+    )
     expect(await why(page.replace(/"alpha":100/g, '"alpha":-1'))).toMatch(/alpha: got -1/)
-    expect(await why(page.replace('tabswarm/hand-in/1', 'tabswarm/hand-in/9'))).toMatch(/^schema: got "tabswarm\/hand-in\/9"/)
+    expect(await why(page.replace('tabswarm/hand-in/1', 'tabswarm/hand-in/9'))).toMatch(
+      /^schema: got "tabswarm\/hand-in\/9"/,
+    )
   })
 })
 
-it('opens what a course system has collected: pages, also packed ones, and names everything else', { tags: 'long' }, async () => {
+it('opens what a course system has collected: pages, also packed ones, and names everything else', {
+  tags: 'long',
+}, async () => {
   const page = (student: string) => strToU8(handInPage(handInOfStudent(student)))
   const archive = zipSync({
     '9b/Ada_1_file/ada.html': page('Ada'),
-    '9b/Bo_2_file/bo.zip': zipSync({ 'bo.html': page('Bo'), '__MACOSX/._bo.html': new Uint8Array(9) }),
+    '9b/Bo_2_file/bo.zip': zipSync({
+      'bo.html': page('Bo'),
+      '__MACOSX/._bo.html': new Uint8Array(9),
+    }),
     '9b/Cy_3_file/cy.pdf': strToU8('%PDF'),
     '__MACOSX/9b/Ada_1_file/._ada.html': new Uint8Array(9),
     '9b/.DS_Store': new Uint8Array(9),
@@ -172,7 +213,8 @@ it('opens what a course system has collected: pages, also packed ones, and names
 
 it('a long run is shared without its steps, and has the same figures', () => {
   const metrics = new MetricsStore()
-  for (let step = 1; step <= 50; step++) for (const rank of [0, 1]) metrics.add(stepEvent(rank, step, { payloadBytes: 100 * step }))
+  for (let step = 1; step <= 50; step++)
+    for (const rank of [0, 1]) metrics.add(stepEvent(rank, step, { payloadBytes: 100 * step }))
   for (const rank of [0, 1]) metrics.add(evaluationEvent(rank, 50))
   const short = withLastSteps(metrics)
   expect(short.sortedEvents()).toHaveLength(4)
@@ -188,7 +230,9 @@ describe('the check', () => {
   const [even, skewed] = rows
   const ofKinds = (files: HandedIn[], own = new Map<string, RowResult>()) =>
     verdictsOf({ rows, files }, own).map((ofRow) => ofRow.map(({ kind }) => kind))
-  const cheat = handedIn('Eve', { runs: [resultOf(even.config, 0.95), resultOf(skewed.config, 0.5)] })
+  const cheat = handedIn('Eve', {
+    runs: [resultOf(even.config, 0.95), resultOf(skewed.config, 0.5)],
+  })
 
   it('compares each run with what most others have', () => {
     const files = [handedIn('Ada'), cheat, handedIn('Bo', { runs: [resultOf(even.config, 0.8)] })]
@@ -197,31 +241,56 @@ describe('the check', () => {
       ['same', 'same', 'missing'],
       ['missing', 'missing', 'missing'],
     ])
-    expect(verdictsOf({ rows, files }, new Map())[0][1]).toEqual({ kind: 'differs', why: 'accuracy 95.0 % instead of 80.0 %' })
+    expect(verdictsOf({ rows, files }, new Map())[0][1]).toEqual({
+      kind: 'differs',
+      why: 'accuracy 95.0 % instead of 80.0 %',
+    })
   })
 
   it('believes the teacher’s own run, not the majority', () => {
     const own = new Map([[even.key, resultOf(even.config, 0.95)]])
-    expect(ofKinds([handedIn('Ada'), cheat, handedIn('Bo')], own)[0]).toEqual(['differs', 'same', 'differs'])
+    expect(ofKinds([handedIn('Ada'), cheat, handedIn('Bo')], own)[0]).toEqual([
+      'differs',
+      'same',
+      'differs',
+    ])
     const [[ada]] = verdictsOf({ rows, files: [handedIn('Ada'), handedIn('Bo')] }, own)
-    expect(ada, 'perhaps the teacher’s is outdated').toMatchObject({ why: 'accuracy 80.0 % instead of 95.0 %, as in 1 other file' })
+    expect(ada, 'perhaps the teacher’s is outdated').toMatchObject({
+      why: 'accuracy 80.0 % instead of 95.0 %, as in 1 other file',
+    })
   })
 
   it('accuses nobody where nothing can be compared', () => {
     expect(ofKinds([handedIn('Ada')])[0], 'a single file').toEqual(['unknown'])
     expect(ofKinds([handedIn('Ada'), cheat])[0], 'one against one').toEqual(['unknown', 'unknown'])
-    const ran = (row: Row, accuracy: number, more: Partial<RowResult>) => handedIn('Cy', { runs: [resultOf(row.config, accuracy, more)] })
+    const ran = (row: Row, accuracy: number, more: Partial<RowResult>) =>
+      handedIn('Cy', { runs: [resultOf(row.config, accuracy, more)] })
     const onGpu = ran(even, 0.81, { backends: ['wgsl', 'wgsl', 'wgsl'] })
-    expect(ofKinds([handedIn('Ada'), handedIn('Bo'), onGpu])[0]).toEqual(['same', 'same', 'unknown'])
-    expect(ofKinds([handedIn('Ada'), handedIn('Bo'), ran(even, 0.8, { parametersSha256: null })])[0][2]).toBe('unknown')
-    const diverged = [5, 6].map((steps) => ran(even, 0.1, { parametersSha256: null, diverged: true, steps }))
+    expect(ofKinds([handedIn('Ada'), handedIn('Bo'), onGpu])[0]).toEqual([
+      'same',
+      'same',
+      'unknown',
+    ])
+    expect(
+      ofKinds([handedIn('Ada'), handedIn('Bo'), ran(even, 0.8, { parametersSha256: null })])[0][2],
+    ).toBe('unknown')
+    const diverged = [5, 6].map((steps) =>
+      ran(even, 0.1, { parametersSha256: null, diverged: true, steps }),
+    )
     expect(ofKinds(diverged)[0], 'noticed at different steps').toEqual(['same', 'same'])
   })
 
   it('puts files of the same assignment together, and counts answers', () => {
     const other = parseLesson({ ...lesson, steps: lesson.steps.slice(0, 1) })
-    const files = [handedIn('Ada'), handedIn('Bo', { lesson: other }), handedIn('Cy', { answers: [{ question: 'Why?', answer: ' ' }] })]
-    expect(groupsOf(files).map(({ files }) => files.map(({ student }) => student))).toEqual([['Ada', 'Cy'], ['Bo']])
+    const files = [
+      handedIn('Ada'),
+      handedIn('Bo', { lesson: other }),
+      handedIn('Cy', { answers: [{ question: 'Why?', answer: ' ' }] }),
+    ]
+    expect(groupsOf(files).map(({ files }) => files.map(({ student }) => student))).toEqual([
+      ['Ada', 'Cy'],
+      ['Bo'],
+    ])
     expect(files.map((file) => answeredIn(file).answered)).toEqual([1, 1, 0])
   })
 })

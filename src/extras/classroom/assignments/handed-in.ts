@@ -28,7 +28,9 @@ const MAX_DEPTH = 2
 
 const nothing: OpenedFiles = { handsIn: false, files: [], problems: [] }
 
-/** What a teacher has opened to check. It leaves with the page, because it belongs to the students. */
+/**
+ * What a teacher has opened to check. It leaves with the page, because it belongs to the students.
+ */
 export const useHandedIn = create<OpenedFiles>()(() => nothing)
 
 /** Whether this is the kind of file that students hand in. */
@@ -58,7 +60,10 @@ export function closeCheck(): void {
   useLab.setState({ checking: false })
 }
 
-/** Adds files to those that are checked. What a student has handed in twice counts as one, if it is the same. */
+/**
+ * Adds files to those that are checked. What a student has handed in twice counts as one, if it is
+ * the same.
+ */
 export async function checkFiles(files: readonly File[]): Promise<void> {
   openCheck()
   const { readHandIn } = await import('./file.ts')
@@ -74,14 +79,17 @@ export async function checkFiles(files: readonly File[]): Promise<void> {
       else problems.push(one)
     }
   useHandedIn.setState((before) => ({
-    files: [...new Map([...before.files, ...handedIn].map((one) => [identityOf(one), one])).values()],
+    files: [
+      ...new Map([...before.files, ...handedIn].map((one) => [identityOf(one), one])).values(),
+    ],
     problems,
   }))
 }
 
 /**
- * The pages that students have handed in, from an archive in which a course system collects them, and from archives in it, because some students pack
- * their page. Names everything else, which may be somebody's homework too.
+ * The pages that students have handed in, from an archive in which a course system collects them,
+ * and from archives in it, because some students pack their page. Names everything else, which may
+ * be somebody's homework too.
  */
 async function* pagesIn(file: File, depth = 0): AsyncGenerator<File | Problem> {
   if (!isArchive(file)) return yield file
@@ -102,4 +110,5 @@ async function* pagesIn(file: File, depth = 0): AsyncGenerator<File | Problem> {
 
 const isArchive = ({ name }: Pick<File, 'name'>) => /\.zip$/i.test(name)
 
-const identityOf = ({ file, student, writtenAt }: HandedIn) => JSON.stringify([file, student, writtenAt])
+const identityOf = ({ file, student, writtenAt }: HandedIn) =>
+  JSON.stringify([file, student, writtenAt])

@@ -1,11 +1,24 @@
-import { classNamesOf, formatBytes, formatCount, formatDuration, pageTexts } from '../../../app/api/base.ts'
+import {
+  classNamesOf,
+  formatBytes,
+  formatCount,
+  formatDuration,
+  pageTexts,
+} from '../../../app/api/base.ts'
 import { listQuestions } from '../../../app/api/lessons.ts'
 import { comparedFields } from '../../../app/api/records.ts'
 import { commandOf, repetitionOf } from '../../../library/index.ts'
 import { escapeText, svgOf } from '../../experiments/figures/drawing.ts'
 import { drawFigure, figureWidths, MAX_LINES } from '../../experiments/figures/figure.ts'
 import { type FigureAxisName, figureOf } from '../../experiments/figures/methods.ts'
-import { figure, heatTable, htmlPage, keyTable, section, textTable } from '../../experiments/page/report/html.ts'
+import {
+  figure,
+  heatTable,
+  htmlPage,
+  keyTable,
+  section,
+  textTable,
+} from '../../experiments/page/report/html.ts'
 import { answerIn } from './check.ts'
 import { dataElement, type HandIn, sealed } from './file.ts'
 import { dealsOf, linesOf, outcomeOf, type Results } from './results.ts'
@@ -14,7 +27,10 @@ import { handInTexts } from './texts.ts'
 
 const { page: words, table: heads } = handInTexts
 
-/** Writes what a student hands in as a page. @param start the command that starts the lab's command line */
+/**
+ * Writes what a student hands in as a page.
+ * @param start the command that starts the lab's command line
+ */
 export function handInPage(handIn: HandIn, start?: string): string {
   const { lesson, student, writtenAt } = handIn
   const rows = rowsOf(lesson)
@@ -41,7 +57,9 @@ function runTable(rows: readonly Row[], results: Results): string {
     [heads.name, heads.accuracy, sentIn(rows), heads.time, ...settings.map(({ label }) => label)],
     rows.map(({ key, label }, i) => {
       const result = results.get(key)
-      const outcome = result ? [outcomeOf(result), formatBytes(result.sentBytes), formatDuration(result.seconds)] : [words.notRun, '–', '–']
+      const outcome = result
+        ? [outcomeOf(result), formatBytes(result.sentBytes), formatDuration(result.seconds)]
+        : [words.notRun, '–', '–']
       return [label, ...outcome, ...settings.map(({ values }) => values[i] ?? '–')]
     }),
   )
@@ -69,7 +87,12 @@ const shards = (rows: readonly Row[], results: Results) =>
   dealsOf(rows, results)
     .map(({ labels, config, shards }) => {
       const columns = shards.map((values, rank) => ({ name: pageTexts.worker(rank), values }))
-      const table = heatTable(classNamesOf(config, shards[0].length), columns, formatCount, Math.max(1, ...shards.flat()))
+      const table = heatTable(
+        classNamesOf(config, shards[0].length),
+        columns,
+        formatCount,
+        Math.max(1, ...shards.flat()),
+      )
       return `<h3>${escapeText(labels.join(', '))}</h3>\n${table}`
     })
     .join('\n')
@@ -77,7 +100,10 @@ const shards = (rows: readonly Row[], results: Results) =>
 function repetitions(rows: readonly Row[], results: Results, start?: string): string {
   const items = rows.map(({ key, label, config }) => {
     const result = results.get(key)
-    const repetition = repetitionOf({ config, backends: result?.backends.map((name) => ({ name })) }, { evaluations: true })
+    const repetition = repetitionOf(
+      { config, backends: result?.backends.map((name) => ({ name })) },
+      { evaluations: true },
+    )
     return `<h3>${escapeText(label)}</h3>
 <p><code>${escapeText(commandOf(repetition, start))}</code></p>
 <p class="dim">sha256: ${escapeText(result?.parametersSha256 ?? words.notRun)}${repetition.note ? `. ${escapeText(repetition.note)}` : ''}</p>`
@@ -85,10 +111,13 @@ function repetitions(rows: readonly Row[], results: Results, start?: string): st
   return `<p>${escapeText(words.repeatHelp)}</p>\n${items.join('\n')}`
 }
 
-/** The settings that are not in the table of runs, because all runs that have them have the same. */
+/**
+ * The settings that are not in the table of runs, because all runs that have them have the same.
+ */
 function sharedSettings(rows: readonly Row[]): [string, string][] {
   const differing = new Set(settingsAmong(rows).map(({ label }) => label))
-  return comparedFields(rows.map(({ config }) => config)).flatMap(({ label, values }): [string, string][] =>
-    differing.has(label) ? [] : [[label, values.find((value) => value !== null) ?? '–']],
+  return comparedFields(rows.map(({ config }) => config)).flatMap(
+    ({ label, values }): [string, string][] =>
+      differing.has(label) ? [] : [[label, values.find((value) => value !== null) ?? '–']],
   )
 }

@@ -4,14 +4,21 @@ import { loadMetrics, useKeptRuns } from '../../../app/api/lab.ts'
 import type { ArchivedRun } from '../../../app/api/records.ts'
 import { averagedCurveOf, hasDiverged, resultText } from '../../../app/api/records.ts'
 import { evaluationSchema, MAX_POINTS, scoresSchema } from '../../../cluster/index.ts'
-import { backendNames, hasClients, type RunConfig, readPastConfig, storedConfig } from '../../../engine/index.ts'
+import {
+  backendNames,
+  hasClients,
+  type RunConfig,
+  readPastConfig,
+  storedConfig,
+} from '../../../engine/index.ts'
 import type { Method } from '../../experiments/figures/methods.ts'
 import { type Row, runOf } from './rows.ts'
 import { handInTexts } from './texts.ts'
 
 /*
- * What a row of an assignment has shown, in one small object. It fills the table and draws the curves, and it is what students hand in, so it is
- * also read from files that may come from anybody.
+ * What a row of an assignment has shown, in one small object. It fills the table and draws the
+ * curves, and it is what students hand in, so it is also read from files that may come from
+ * anybody.
  */
 
 const number = z.number().min(0)
@@ -54,17 +61,26 @@ export interface RowResult extends Omit<z.output<typeof resultSchema>, 'config'>
 /** A result as a file has it. */
 type StoredResult = z.input<typeof resultSchema>
 
-export const toStore = (result: RowResult): StoredResult => ({ ...result, config: storedConfig(result.config) })
+export const toStore = (result: RowResult): StoredResult => ({
+  ...result,
+  config: storedConfig(result.config),
+})
 
 /** @throws ConfigError for settings that no release has written */
-export const readResult = (result: z.output<typeof resultSchema>): RowResult => ({ ...result, config: readPastConfig(result.config) })
+export const readResult = (result: z.output<typeof resultSchema>): RowResult => ({
+  ...result,
+  config: readPastConfig(result.config),
+})
 
 /** How good the averaged model is. */
 export const outcomeOf = ({ config, accuracy, loss, diverged }: RowResult): string =>
   diverged ? handInTexts.table.diverged : (resultText(config, { accuracy, loss }) ?? '–')
 
-/** What all workers of a run have computed with: a backend, several, or `auto` if that is unknown. */
-export const engineOf = ({ backends, config }: RowResult): string => [...new Set(backends)].join(', ') || config.backend
+/**
+ * What all workers of a run have computed with: a backend, several, or `auto` if that is unknown.
+ */
+export const engineOf = ({ backends, config }: RowResult): string =>
+  [...new Set(backends)].join(', ') || config.backend
 
 const read = new Map<string, Promise<RowResult>>()
 
@@ -85,7 +101,8 @@ async function summed(run: ArchivedRun): Promise<RowResult> {
     endedAt: new Date(run.endedAtMs).toISOString(),
     config: run.config,
     backends: run.backends.flatMap((backend) => backend?.name ?? []),
-    parametersSha256: metrics.ranked().find(({ finished }) => finished)?.finished?.parametersSha256 ?? null,
+    parametersSha256:
+      metrics.ranked().find(({ finished }) => finished)?.finished?.parametersSha256 ?? null,
     ...(hasDiverged(run) && { diverged: true }),
     steps,
     seconds,
@@ -146,7 +163,10 @@ export interface Deal {
   shards: number[][]
 }
 
-/** Who has what in the rows that have been run. A single worker has everything, which needs no table. */
+/**
+ * Who has what in the rows that have been run. A single worker has everything, which needs no
+ * table.
+ */
 export function dealsOf(rows: readonly Row[], results: Results): Deal[] {
   const deals = new Map<string, Deal>()
   for (const { key, label, config } of rows) {

@@ -38,14 +38,16 @@ export function rowsOf(lesson: Lesson): readonly Row[] {
 const ofSeveral = new Set(['alpha', 'participation'].map((path) => fieldLabel(path)))
 
 /**
- * The settings in which the rows differ, those with the most different values first. One that only some algorithms have says nothing if it is the same for
- * all of these.
+ * The settings in which the rows differ, those with the most different values first. One that only
+ * some algorithms have says nothing if it is the same for all of these.
  */
 export const settingsAmong = (rows: readonly Pick<Row, 'config'>[]): ComparedField[] =>
   differingFields(rows.map(({ config }) => config))
     .map(({ label, values }) => ({
       label,
-      values: values.map((value, i) => (rows[i].config.workers === 1 && ofSeveral.has(label) ? null : value)),
+      values: values.map((value, i) =>
+        rows[i].config.workers === 1 && ofSeveral.has(label) ? null : value,
+      ),
     }))
     .filter((field) => differentIn(field) > 1)
     .sort((a, b) => differentIn(b) - differentIn(a))
@@ -54,11 +56,20 @@ export const settingsAmong = (rows: readonly Pick<Row, 'config'>[]): ComparedFie
 export const sentIn = (rows: readonly Pick<Row, 'config'>[]): string =>
   rows.every(({ config }) => hasClients(config)) ? chartTexts.sentByClients : handInTexts.table.sent
 
-const differentIn = ({ values }: ComparedField) => new Set(values.filter((value) => value !== null)).size
+const differentIn = ({ values }: ComparedField) =>
+  new Set(values.filter((value) => value !== null)).size
 
 /** The newest run with exactly these settings that has a result of all its workers. */
-export const runOf = ({ key }: Pick<Row, 'key'>, kept: readonly ArchivedRun[]): ArchivedRun | undefined =>
+export const runOf = (
+  { key }: Pick<Row, 'key'>,
+  kept: readonly ArchivedRun[],
+): ArchivedRun | undefined =>
   kept.find((run) => {
     const { end, config, from, seats } = run
-    return (end === 'finished' || hasDiverged(run)) && !from && seats.every(({ lost }) => !lost) && keyOf(config) === key
+    return (
+      (end === 'finished' || hasDiverged(run)) &&
+      !from &&
+      seats.every(({ lost }) => !lost) &&
+      keyOf(config) === key
+    )
   })

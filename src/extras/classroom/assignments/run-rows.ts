@@ -7,7 +7,10 @@ import { chooseTrial } from '../../../app/api/lessons.ts'
 import { type Row, rowsOf, runOf } from './rows.ts'
 
 interface RowsUnderWay {
-  /** id of the assignment whose missing rows this tab trains, one after the other; null while it does not */
+  /**
+   * id of the assignment whose missing rows this tab trains, one after the other; null while it
+   * does not
+   */
   of: string | null
   /** index of the row that it trains now */
   row: number | null
@@ -16,8 +19,12 @@ interface RowsUnderWay {
 const idle: RowsUnderWay = { of: null, row: null }
 export const useRowsUnderWay = create<RowsUnderWay>()(() => idle)
 
-/** Trains a row with simulated workers in this tab. Rejects if this tab cannot train now, which is in the log. */
-export const runRow = ({ config }: Row, { start }: Pick<LabActions, 'start'>): Promise<void> => start(config, true)
+/**
+ * Trains a row with simulated workers in this tab. Rejects if this tab cannot train now, which is
+ * in the log.
+ */
+export const runRow = ({ config }: Row, { start }: Pick<LabActions, 'start'>): Promise<void> =>
+  start(config, true)
 
 /** Ends `runMissingRows`, and the run that it has begun. */
 export function stopRows({ stop }: Pick<LabActions, 'stop'>): void {
@@ -27,14 +34,19 @@ export function stopRows({ stop }: Pick<LabActions, 'stop'>): void {
 }
 
 /**
- * Trains all rows that have no result yet, except those that other tabs train. Ends early when the user stops a run or leaves the lesson. A run that
- * fails is passed over, because the others may do better.
+ * Trains all rows that have no result yet, except those that other tabs train. Ends early when the
+ * user stops a run or leaves the lesson. A run that fails is passed over, because the others may do
+ * better.
  */
-export async function runMissingRows(lesson: Lesson, actions: Pick<LabActions, 'start'>): Promise<void> {
+export async function runMissingRows(
+  lesson: Lesson,
+  actions: Pick<LabActions, 'start'>,
+): Promise<void> {
   if (useRowsUnderWay.getState().of !== null) return
   useRowsUnderWay.setState({ of: lesson.id })
   const tried = new Set<string>()
-  const isWanted = () => useRowsUnderWay.getState().of === lesson.id && useLab.getState().lesson?.lesson.id === lesson.id
+  const isWanted = () =>
+    useRowsUnderWay.getState().of === lesson.id && useLab.getState().lesson?.lesson.id === lesson.id
   try {
     await endOfRun()
     for (;;) {
@@ -63,9 +75,13 @@ export async function runMissingRows(lesson: Lesson, actions: Pick<LabActions, '
 }
 
 /**
- * A row that no other tab trains. Tabs that begin at the same time take different ones. Should two take the same after all, they get the same result.
+ * A row that no other tab trains. Tabs that begin at the same time take different ones. Should two
+ * take the same after all, they get the same result.
  */
-export function freeRow(missing: readonly Row[], { tabs, sharedRows }: Pick<ShownRoom, 'tabs' | 'sharedRows'>): Row | undefined {
+export function freeRow(
+  missing: readonly Row[],
+  { tabs, sharedRows }: Pick<ShownRoom, 'tabs' | 'sharedRows'>,
+): Row | undefined {
   if (!sharedRows) return missing[0]
   const free = missing.filter(({ index }) => tabs.every(({ self, row }) => self || row !== index))
   return free[tabs.findIndex(({ self }) => self) % free.length]
@@ -77,11 +93,16 @@ async function endOfRun(): Promise<ShownRun['phase']> {
   return useLab.getState().run?.phase ?? 'stopped'
 }
 
-/** Resolves when another tab has begun or finished a row, or has left, and when this one is not to go on. */
+/**
+ * Resolves when another tab has begun or finished a row, or has left, and when this one is not to
+ * go on.
+ */
 function newsOfOthers(): Promise<void> {
   return new Promise((resolve) => {
     const stops = [
-      useLab.subscribe(({ room, lesson }, before) => (room !== before.room || lesson !== before.lesson) && end()),
+      useLab.subscribe(
+        ({ room, lesson }, before) => (room !== before.room || lesson !== before.lesson) && end(),
+      ),
       useKeptRuns.subscribe(({ runs }, before) => runs?.length !== before.runs?.length && end()),
       useRowsUnderWay.subscribe(() => end()),
     ]

@@ -2,15 +2,23 @@ import { isActive } from '../../../app/api/base.ts'
 import type { LabActions } from '../../../app/api/lab.ts'
 import { hasOwnData, leaveFront, loadStoredRuns, storeRun, useLab } from '../../../app/api/lab.ts'
 import { findShownPosition, openLesson } from '../../../app/api/lessons.ts'
-import { headerOf, importedRun, keptRunOf, MetricsStore, packMetrics, readMetrics } from '../../../app/api/records.ts'
+import {
+  headerOf,
+  importedRun,
+  keptRunOf,
+  MetricsStore,
+  packMetrics,
+  readMetrics,
+} from '../../../app/api/records.ts'
 import type { Tab } from '../../../cluster/index.ts'
 import { keyOf, rowsOf, runOf } from './rows.ts'
 import { runMissingRows, stopRows, useRowsUnderWay } from './run-rows.ts'
 import { MAX_RECORDING_BYTES, shareRecordings } from './share-recordings.ts'
 
 /*
- * The tabs of a room can share the rows of an assignment: each trains one after the other that no other tab has, and gets the recordings of the rest.
- * The host begins and ends this for all. Which row a tab trains, it says about itself.
+ * The tabs of a room can share the rows of an assignment: each trains one after the other that no
+ * other tab has, and gets the recordings of the rest. The host begins and ends this for all. Which
+ * row a tab trains, it says about itself.
  */
 
 /** The last recordings may arrive after the host has ended this. */
@@ -24,15 +32,20 @@ type Actions = Pick<LabActions, 'start' | 'stop' | 'changePlan'>
 export function keepSharedRows({ room, coordinator }: Tab, actions: Actions): void {
   let endedAtMs = Number.NEGATIVE_INFINITY
   const send = shareRecordings(room, async (file) => {
-    const isWanted = useLab.getState().room.sharedRows !== null || performance.now() - endedAtMs < LATE_MS
+    const isWanted =
+      useLab.getState().room.sharedRows !== null || performance.now() - endedAtMs < LATE_MS
     return !isWanted || takeRecording(file)
   })
   useRowsUnderWay.subscribe(({ row }, before) => {
-    if (row !== before.row) coordinator.updateAbout({ row: useLab.getState().room.sharedRows && row })
+    if (row !== before.row)
+      coordinator.updateAbout({ row: useLab.getState().room.sharedRows && row })
   })
   useLab.subscribe(({ room, run }, before) => {
     const { sharedRows } = room
-    if (room !== before.room && JSON.stringify(sharedRows) !== JSON.stringify(before.room.sharedRows)) {
+    if (
+      room !== before.room &&
+      JSON.stringify(sharedRows) !== JSON.stringify(before.room.sharedRows)
+    ) {
       if (sharedRows) void takePart(sharedRows, actions)
       else {
         endedAtMs = performance.now()
@@ -40,13 +53,17 @@ export function keepSharedRows({ room, coordinator }: Tab, actions: Actions): vo
       }
     }
     const isRow = useRowsUnderWay.getState().row !== null
-    if (sharedRows && isRow && run?.phase === 'finished' && before.run?.phase !== 'finished') void share(send)
+    if (sharedRows && isRow && run?.phase === 'finished' && before.run?.phase !== 'finished')
+      void share(send)
   })
   const { sharedRows } = useLab.getState().room
   if (sharedRows) void takePart(sharedRows, actions)
 }
 
-async function takePart(shared: { id: string; code: string | null }, actions: Actions): Promise<void> {
+async function takePart(
+  shared: { id: string; code: string | null },
+  actions: Actions,
+): Promise<void> {
   const place = findShownPosition({ ...shared, step: 0, trial: 0 })
   const { lesson, run, screen, room, replay } = useLab.getState()
   const isElsewhere =
@@ -60,7 +77,8 @@ async function takePart(shared: { id: string; code: string | null }, actions: Ac
   leaveFront()
   await runMissingRows(place.lesson, actions)
   const { tabs, sharedRows } = useLab.getState().room
-  if (sharedRows && tabs.some(({ self, host }) => self && host)) actions.changePlan({ sharedRows: null })
+  if (sharedRows && tabs.some(({ self, host }) => self && host))
+    actions.changePlan({ sharedRows: null })
 }
 
 /** Sends the run that has just finished to the others. */
@@ -74,11 +92,15 @@ async function share(send: (file: Uint8Array) => void): Promise<void> {
   if (file.length <= MAX_RECORDING_BYTES) send(file)
 }
 
-/** The metrics with only the last step of each worker, which says how far it came and what it has sent. Table and curves need no other. */
+/**
+ * The metrics with only the last step of each worker, which says how far it came and what it has
+ * sent. Table and curves need no other.
+ */
 export function withLastSteps(metrics: MetricsStore): MetricsStore {
   const last = new Map(metrics.ranked().map(({ rank, steps }) => [rank, steps.last('step')]))
   const short = new MetricsStore()
-  for (const event of metrics.sortedEvents()) if (event.type !== 'step' || event.step === last.get(event.rank)) short.add(event)
+  for (const event of metrics.sortedEvents())
+    if (event.type !== 'step' || event.step === last.get(event.rank)) short.add(event)
   return short
 }
 
@@ -88,7 +110,8 @@ async function takeRecording(file: Uint8Array<ArrayBuffer>): Promise<boolean> {
     const { header, metrics } = await readMetrics(new Blob([file]), {}, MAX_UNPACKED)
     const { lesson } = useLab.getState()
     const row = lesson && rowsOf(lesson.lesson).find(({ key }) => key === keyOf(header.config))
-    // Another tab of this browser may have stored it already. Only runs that are missing are taken from others.
+    // Another tab of this browser may have stored it already. Only runs that are missing are taken
+    // from others.
     const kept = await loadStoredRuns()
     if (row && !runOf(row, kept) && kept.every(({ id }) => id !== header.run))
       await storeRun(importedRun(header, metrics, Date.now()), metrics, null)

@@ -20,10 +20,14 @@ export const handInTexts = {
     busy: 'A run is in progress',
     done: 'done',
     diverged: 'diverged',
-    ofAll: (done: number, all: number) => (done === all ? `All ${runs(all)} are done.` : `${formatCount(done)} of ${runs(all)} done.`),
+    ofAll: (done: number, all: number) =>
+      done === all ? `All ${runs(all)} are done.` : `${formatCount(done)} of ${runs(all)} done.`,
     left: (seconds: number) =>
-      seconds < 90 ? `About ${10 * Math.ceil(seconds / 10)} seconds left.` : `About ${Math.ceil(seconds / 60)} minutes left.`,
-    runMissing: (count: number, all: number) => (count === all ? `Run all ${formatCount(all)}` : `Run the missing ${formatCount(count)}`),
+      seconds < 90
+        ? `About ${10 * Math.ceil(seconds / 10)} seconds left.`
+        : `About ${Math.ceil(seconds / 60)} minutes left.`,
+    runMissing: (count: number, all: number) =>
+      count === all ? `Run all ${formatCount(all)}` : `Run the missing ${formatCount(count)}`,
     stop: 'Stop',
     share: (tabs: number) => `Share among ${formatCount(tabs)} tabs`,
     shareHint: 'Each tab of this room trains another row, and all tabs get all results',
@@ -51,14 +55,16 @@ export const handInTexts = {
   /** the file that is handed in */
   page: {
     noName: 'No name',
-    subtitle: (date: string) => `Written ${date} UTC by Tabswarm, a federated training lab in browser tabs.`,
+    subtitle: (date: string) =>
+      `Written ${date} UTC by Tabswarm, a federated training lab in browser tabs.`,
     runs: 'Runs',
     answers: 'Answers',
     noAnswer: 'No answer.',
     curves: 'Curves',
     shards: 'Who has what',
     repeat: 'How to repeat the runs',
-    repeatHelp: 'Each command gives the same model as below, with the same sha256, on any computer.',
+    repeatHelp:
+      'Each command gives the same model as below, with the same sha256, on any computer.',
     settings: 'Other settings, the same in all runs that have them',
     notRun: 'not run',
   },
@@ -71,9 +77,11 @@ export const handInTexts = {
     close: 'Close check',
     table: 'Table for spreadsheets (.csv)',
     file: 'File',
-    empty: 'Open the files that students have handed in, or drop them here: one, or all at once. A .zip from your course system will do.',
+    empty:
+      'Open the files that students have handed in, or drop them here: one, or all at once. A .zip from your course system will do.',
     expected: 'expected the page (.html) that a student saves under “Hand in”',
-    tooLarge: (most: string) => `more than ${most} in one archive; unpack it, and open a part of its files`,
+    tooLarge: (most: string) =>
+      `more than ${most} in one archive; unpack it, and open a part of its files`,
     refused: (file: string, why: string) => `${file}: ${why}`,
     summary: (files: number, complete: number) =>
       `${formatCount(files)} ${files === 1 ? 'file' : 'files'}, of which ${formatCount(complete)} complete: with all runs and answers.`,
@@ -89,7 +97,10 @@ export const handInTexts = {
     editedHint:
       'The page is not as the lab wrote it. Somebody has changed it, or a program has saved it anew. What counts are the numbers in this table, and the answers below.',
     verdicts: { same: 'same', differs: 'differs', missing: 'not run', unknown: 'cannot compare' },
-    sameAs: { own: 'Same model, accuracy and bytes as in your run', others: 'Same model, accuracy and bytes as in most files' },
+    sameAs: {
+      own: 'Same model, accuracy and bytes as in your run',
+      others: 'Same model, accuracy and bytes as in most files',
+    },
     sameMeans:
       '“same”: model (sha256), accuracy and bytes are those of your own run, or of most files if you have not run it. Answers are not compared.',
     findings: 'To look at',
@@ -100,12 +111,14 @@ export const handInTexts = {
     disagree: 'The files disagree. Repeat this run to see who is right',
     noChecksum: 'The file has no sha256 of this model',
     unknownEngine: 'It is not known what computed this run',
-    otherEngine: (one: string, other: string) => `Computed with ${one}, and the other with ${other}, which round differently`,
+    otherEngine: (one: string, other: string) =>
+      `Computed with ${one}, and the other with ${other}, which round differently`,
     accuracy: 'accuracy',
     sent: 'sent',
     instead: (what: string, one: string, other: string) => `${what} ${one} instead of ${other}`,
     otherModel: 'another model (sha256)',
-    likeOthers: (count: number) => `, as in ${formatCount(count)} other ${count === 1 ? 'file' : 'files'}`,
+    likeOthers: (count: number) =>
+      `, as in ${formatCount(count)} other ${count === 1 ? 'file' : 'files'}`,
     otherNumbers: 'other numbers behind the same rounded ones',
   },
 } as const

@@ -42,7 +42,10 @@ export function Assign() {
           />
         ))}
       </ol>
-      <Button variant="default" onClick={() => actions.changePlan({ assignment: defaultAssignment })}>
+      <Button
+        variant="default"
+        onClick={() => actions.changePlan({ assignment: defaultAssignment })}
+      >
         {classTexts.asTheyCame}
       </Button>
       <p className="visually-hidden" role="status">
@@ -52,7 +55,8 @@ export function Assign() {
   )
 }
 
-const placeText = ({ name }: ShownTab, rank: number | null) => (rank === null ? classTexts.movedOut(name) : classTexts.moved(name, rank))
+const placeText = ({ name }: ShownTab, rank: number | null) =>
+  rank === null ? classTexts.movedOut(name) : classTexts.moved(name, rank)
 
 interface RowProps {
   tab: ShownTab
@@ -64,7 +68,14 @@ interface RowProps {
   onTakePart(takesPart: boolean): void
 }
 
-function AssignRow({ tab: { name, self, host, headless, sitsOut, busy }, rank, first, last, onMove, onTakePart }: RowProps) {
+function AssignRow({
+  tab: { name, self, host, headless, sitsOut, busy },
+  rank,
+  first,
+  last,
+  onMove,
+  onTakePart,
+}: RowProps) {
   const byArrows = (event: KeyboardEvent) => {
     const by = event.key === 'ArrowUp' ? -1 : event.key === 'ArrowDown' ? 1 : null
     if (by === null) return

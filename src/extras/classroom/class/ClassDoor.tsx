@@ -11,7 +11,13 @@ import { classTexts as words } from './texts.ts'
 /** Asks who leads the class: this tab, or somebody whose code is known. */
 export function ClassDoor({ opened, onClose }: { opened: boolean; onClose(): void }) {
   return (
-    <Dialog opened={opened} onClose={onClose} title={words.door} centered closeButtonProps={{ 'aria-label': pageTexts.close }}>
+    <Dialog
+      opened={opened}
+      onClose={onClose}
+      title={words.door}
+      centered
+      closeButtonProps={{ 'aria-label': pageTexts.close }}
+    >
       {canReachOthers ? (
         <>
           <Button size="lg" fullWidth onClick={openClass} data-autofocus>
@@ -46,11 +52,20 @@ export function CodeButton() {
   const company = useLab((state) => state.company)
   return (
     <>
-      <Button className="code-button" variant="default" leftSection={<KeyRoundIcon />} onClick={open}>
+      <Button
+        className="code-button"
+        variant="default"
+        leftSection={<KeyRoundIcon />}
+        onClick={open}
+      >
         {words.haveCode}
       </Button>
       <Dialog opened={opened} onClose={close} title={words.haveCode} centered>
-        {canReachOthers ? <CodeField label={words.codeOrLink} hasFocus /> : <p>{words.unreachable}</p>}
+        {canReachOthers ? (
+          <CodeField label={words.codeOrLink} hasFocus />
+        ) : (
+          <p>{words.unreachable}</p>
+        )}
         {company && (
           <Group justify="space-between" mt={6}>
             {swarmTexts.company.offer(company)}
@@ -109,7 +124,12 @@ export function HeaderCode() {
   if (!leads) return !isPupil && <CodeButton />
   return (
     isHidden && (
-      <Button className="code-button" variant="default" leftSection={<KeyRoundIcon />} onClick={() => hideCode(false)}>
+      <Button
+        className="code-button"
+        variant="default"
+        leftSection={<KeyRoundIcon />}
+        onClick={() => hideCode(false)}
+      >
         {words.showCode}
       </Button>
     )

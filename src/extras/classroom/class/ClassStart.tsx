@@ -4,13 +4,23 @@ import { BookOpenIcon, UsersRoundIcon } from 'lucide-react'
 import type { ReactNode } from 'react'
 import { isHost } from '../../../app/api/base.ts'
 import { DeviceNote, LessonChoice, QrCode } from '../../../app/api/dashboard.ts'
-import { createInvitation, leaveFront, showScreen, useActions, useLab, writeUrl } from '../../../app/api/lab.ts'
+import {
+  createInvitation,
+  leaveFront,
+  showScreen,
+  useActions,
+  useLab,
+  writeUrl,
+} from '../../../app/api/lab.ts'
 import type { Lesson } from '../../../app/api/lessons.ts'
 import { openLesson, toShownLesson } from '../../../app/api/lessons.ts'
 import { CodeField } from './ClassDoor.tsx'
 import { hideCode, isNobodyThere, showClassView, useCodeHidden } from './leading.ts'
 import { classTexts as words } from './texts.ts'
-/** Where a class gathers. The teacher sees the code and two ways to begin; pupils see that they are in, and who else is. */
+/**
+ * Where a class gathers. The teacher sees the code and two ways to begin; pupils see that they are
+ * in, and who else is.
+ */
 export function ClassStart() {
   const room = useLab((state) => state.room)
   if (isNobodyThere(room))
@@ -36,7 +46,11 @@ export function ClassStart() {
           ))}
         </Group>
       </section>
-      {leads ? <Way text={words.more} go={showClassView} /> : <Way text={words.lookAround} go={leaveFront} />}
+      {leads ? (
+        <Way text={words.more} go={showClassView} />
+      ) : (
+        <Way text={words.lookAround} go={leaveFront} />
+      )}
     </main>
   )
 }
@@ -55,7 +69,11 @@ function Beginnings() {
   }
   return (
     <SimpleGrid cols={{ base: 1, xs: 2 }} spacing={12}>
-      <Button size="xl" leftSection={<UsersRoundIcon size={20} />} onClick={() => showScreen('teach')}>
+      <Button
+        size="xl"
+        leftSection={<UsersRoundIcon size={20} />}
+        onClick={() => showScreen('teach')}
+      >
         {words.teachPictures}
       </Button>
       <LessonChoice onOpen={show}>
@@ -71,14 +89,24 @@ function Beginnings() {
 function ClassCode({ children }: { children?: ReactNode }) {
   const { name, secret } = useLab((state) => state.room)
   const address = useLab((state) => state.meeting.address)
-  const link = writeUrl(new URL(location.href), { draft: {}, simulated: false, lesson: null, room: name, secret })
+  const link = writeUrl(new URL(location.href), {
+    draft: {},
+    simulated: false,
+    lesson: null,
+    room: name,
+    secret,
+  })
   const invitation = createInvitation(link, address)
   return (
     <section className="class-code" aria-label={words.invite}>
       {invitation && <QrCode text={invitation.url.href} />}
       <div>
         {/* A room with a secret cannot be entered by its name alone. */}
-        <p>{invitation && !secret ? words.howToJoin(invitation.url.origin + invitation.url.pathname) : words.code}</p>
+        <p>
+          {invitation && !secret
+            ? words.howToJoin(invitation.url.origin + invitation.url.pathname)
+            : words.code}
+        </p>
         <strong>{name}</strong>
         {children ?? <DeviceNote invitation={invitation} />}
       </div>
@@ -86,7 +114,10 @@ function ClassCode({ children }: { children?: ReactNode }) {
   )
 }
 
-/** Keeps the code on the teacher's screen for latecomers, whatever else is there, until the teacher hides it. */
+/**
+ * Keeps the code on the teacher's screen for latecomers, whatever else is there, until the teacher
+ * hides it.
+ */
 export function CodeBar() {
   const isHidden = useCodeHidden()
   if (isHidden) return null

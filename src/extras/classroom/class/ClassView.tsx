@@ -1,4 +1,11 @@
-import { classNamesOf, isHost, isSteered, pageTexts, type ShownRun, type ShownTab } from '../../../app/api/base.ts'
+import {
+  classNamesOf,
+  isHost,
+  isSteered,
+  pageTexts,
+  type ShownRun,
+  type ShownTab,
+} from '../../../app/api/base.ts'
 import { Controls, LockButton, useStart } from '../../../app/api/dashboard.ts'
 import { useActions, useLab, useLiveMetrics } from '../../../app/api/lab.ts'
 import { isText } from '../../../engine/index.ts'
@@ -46,16 +53,24 @@ export default function ClassView() {
             <TabTile
               key={tile.id}
               tile={tile}
-              worker={tile.trains && tile.rank !== null ? metrics.workers.get(tile.rank) : undefined}
+              worker={
+                tile.trains && tile.rank !== null ? metrics.workers.get(tile.rank) : undefined
+              }
               mostPictures={mostPictures}
               classNames={classNames}
               dense={dense}
-              onOrder={host && !tile.self && !tile.lost ? (order) => setPendingOrder({ id: tile.id, order }) : null}
+              onOrder={
+                host && !tile.self && !tile.lost
+                  ? (order) => setPendingOrder({ id: tile.id, order })
+                  : null
+              }
             />
           ))}
         </ul>
       )}
-      {host && pendingOrder && <OrderDialog {...pendingOrder} onClose={() => setPendingOrder(null)} />}
+      {host && pendingOrder && (
+        <OrderDialog {...pendingOrder} onClose={() => setPendingOrder(null)} />
+      )}
     </Stack>
   )
 }
@@ -78,7 +93,9 @@ interface Props {
   onAssign(assigning: boolean): void
 }
 
-/** Says who controls the class and which place this tab has in it. The host also gets the controls. */
+/**
+ * Says who controls the class and which place this tab has in it. The host also gets the controls.
+ */
 function ClassHead({ tiles, assigning, onAssign }: Props) {
   const tabs = useLab((state) => state.room.tabs)
   const locked = useLab((state) => state.room.locked)
@@ -91,7 +108,13 @@ function ClassHead({ tiles, assigning, onAssign }: Props) {
     <>
       <div>
         {host && <p className="dim">{steeringText(host, locked)}</p>}
-        {own && <p>{[classTexts.you(own.name, placeText(own, tiles)), shardText(own, run)].filter(Boolean).join(' ')}</p>}
+        {own && (
+          <p>
+            {[classTexts.you(own.name, placeText(own, tiles)), shardText(own, run)]
+              .filter(Boolean)
+              .join(' ')}
+          </p>
+        )}
         {run?.simulation && <p className="dim">{classTexts.simulating}</p>}
       </div>
       <DoorButton />
@@ -104,11 +127,17 @@ function ClassHead({ tiles, assigning, onAssign }: Props) {
                 size="xs"
                 label={classTexts.latecomers}
                 checked={latecomers}
-                onChange={(event) => actions.changePlan({ latecomers: event.currentTarget.checked })}
+                onChange={(event) =>
+                  actions.changePlan({ latecomers: event.currentTarget.checked })
+                }
               />
             </Tooltip>
             <LockButton labelled />
-            <Button variant={assigning ? 'filled' : 'default'} aria-pressed={assigning} onClick={() => onAssign(!assigning)}>
+            <Button
+              variant={assigning ? 'filled' : 'default'}
+              aria-pressed={assigning}
+              onClick={() => onAssign(!assigning)}
+            >
               {assigning ? classTexts.assignDone : classTexts.assign}
             </Button>
           </Group>
@@ -150,8 +179,11 @@ function shardText({ shard, rank }: ClassTile, run: ShownRun | null): string {
   if (!shard || !run || rank === null) return ''
   const most = mostOf(shard, classNamesOf(run.config, shard.length), NAMED)
   const hasText = isText(run.config.dataset)
-  if (run.config.dataset === 'own-texts') return classTexts.yourTexts(ownTextTexts.count(shard.reduce((sum, count) => sum + count, 0)))
-  const mine = hasText ? classTexts.yourAuthors(most) : classTexts.yourShard(most, run.config.dataset)
+  if (run.config.dataset === 'own-texts')
+    return classTexts.yourTexts(ownTextTexts.count(shard.reduce((sum, count) => sum + count, 0)))
+  const mine = hasText
+    ? classTexts.yourAuthors(most)
+    : classTexts.yourShard(most, run.config.dataset)
   return rank < run.config.workers ? mine : `${mine} ${classTexts.overlaps(run.config.dataset)}`
 }
 

@@ -24,12 +24,30 @@ interface Props {
 }
 
 export function TabTile({ tile, worker, mostPictures, classNames, dense, onOrder }: Props) {
-  const { name, rank, self, host, headless, lost, status, device, imagesPerSecond, trains, result, shard } = tile
+  const {
+    name,
+    rank,
+    self,
+    host,
+    headless,
+    lost,
+    status,
+    device,
+    imagesPerSecond,
+    trains,
+    result,
+    shard,
+  } = tile
   const rateText = useRateText()
   const color = rank === null ? 'var(--axis)' : workerColor(rank)
   const deviceText = device ? `${device.kind} · ${device.name}` : classTexts.noDevice
   return (
-    <li className="tile" data-self={self || undefined} data-lost={lost || undefined} style={{ borderLeftColor: color }}>
+    <li
+      className="tile"
+      data-self={self || undefined}
+      data-lost={lost || undefined}
+      style={{ borderLeftColor: color }}
+    >
       <TabLines
         rank={rank}
         name={name}
@@ -53,7 +71,9 @@ export function TabTile({ tile, worker, mostPictures, classNames, dense, onOrder
       )}
       <div className="tile-line tile-figures">
         <span className="number dim" title={deviceText}>
-          {[dense && !lost && device?.kind, trains && stepText(trains, dense)].filter(Boolean).join(' · ')}
+          {[dense && !lost && device?.kind, trains && stepText(trains, dense)]
+            .filter(Boolean)
+            .join(' · ')}
         </span>
         <span className="number">{trains && resultText(result, dense)}</span>
       </div>
@@ -68,7 +88,15 @@ export function TabTile({ tile, worker, mostPictures, classNames, dense, onOrder
       {trains && (
         <div className="tile-pictures">
           <Sparkline values={worker ? lossCurve(worker) : []} name={name} color={color} />
-          {shard && <ShardBar name={name} shard={shard} most={mostPictures} classNames={classNames} color={color} />}
+          {shard && (
+            <ShardBar
+              name={name}
+              shard={shard}
+              most={mostPictures}
+              classNames={classNames}
+              color={color}
+            />
+          )}
         </div>
       )}
       {/* On dense tiles, these tags do not fit beside the name. */}
@@ -82,7 +110,10 @@ const stepText = ({ step, steps, clients }: NonNullable<ClassTile['trains']>, de
 
 function resultText(result: ClassTile['result'], dense: boolean): string {
   if (result === null) return dense ? '' : classTexts.notEvaluated
-  if ('bits' in result) return dense ? chartTexts.ofText.bits(formatBits(result.bits)) : writingTexts.bits(formatBits(result.bits))
+  if ('bits' in result)
+    return dense
+      ? chartTexts.ofText.bits(formatBits(result.bits))
+      : writingTexts.bits(formatBits(result.bits))
   if ('r2' in result) return `R² ${formatPercent(result.r2)}`
   return dense ? formatPercent(result.accuracy) : classTexts.right(formatPercent(result.accuracy))
 }
@@ -115,18 +146,36 @@ interface ShardBarProps {
   color: string
 }
 
-/** A chart with one column per class, in the same place on every tile. Its height is the worker's number of images. */
+/**
+ * A chart with one column per class, in the same place on every tile. Its height is the worker's
+ * number of images.
+ */
 function ShardBar({ name, shard, most, classNames, color }: ShardBarProps) {
   const dataset = useLab(({ run }) => run?.config.dataset)
   const label = classTexts.shard(name, mostOf(shard, classNames, NAMED), dataset)
   const width = 100 / shard.length
   return (
-    <svg className="shard-bar" viewBox={`0 0 100 ${HEIGHT}`} preserveAspectRatio="none" role="img" aria-label={label}>
+    <svg
+      className="shard-bar"
+      viewBox={`0 0 100 ${HEIGHT}`}
+      preserveAspectRatio="none"
+      role="img"
+      aria-label={label}
+    >
       <title>{label}</title>
       {shard.map((pictures, label) => {
         const height = (HEIGHT * pictures) / most
-        // biome-ignore lint/suspicious/noArrayIndexKey: the index is the class
-        return <rect key={label} x={label * width} y={HEIGHT - height} width={0.8 * width} height={height} style={{ fill: color }} />
+        return (
+          <rect
+            // biome-ignore lint/suspicious/noArrayIndexKey: the index is the class
+            key={label}
+            x={label * width}
+            y={HEIGHT - height}
+            width={0.8 * width}
+            height={height}
+            style={{ fill: color }}
+          />
+        )
       })}
     </svg>
   )
@@ -137,10 +186,22 @@ function Sparkline({ values, name, color }: { values: number[]; name: string; co
   if (values.length < 2) return <span className="sparkline" />
   const high = Math.max(...values)
   const span = Math.max(high - Math.min(...values), 1e-9)
-  const points = values.map((value, i) => [(100 * i) / (values.length - 1), 1 + (18 * (high - value)) / span] as const)
-  const label = classTexts.loss(name, formatNumber(values[0]), formatNumber(values[values.length - 1]))
+  const points = values.map(
+    (value, i) => [(100 * i) / (values.length - 1), 1 + (18 * (high - value)) / span] as const,
+  )
+  const label = classTexts.loss(
+    name,
+    formatNumber(values[0]),
+    formatNumber(values[values.length - 1]),
+  )
   return (
-    <svg className="sparkline" viewBox="0 0 100 20" preserveAspectRatio="none" role="img" aria-label={label}>
+    <svg
+      className="sparkline"
+      viewBox="0 0 100 20"
+      preserveAspectRatio="none"
+      role="img"
+      aria-label={label}
+    >
       <title>{label}</title>
       <path d={linePath(points)} style={{ stroke: color }} />
     </svg>

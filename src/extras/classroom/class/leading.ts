@@ -1,12 +1,24 @@
 import { create } from 'zustand'
 import { isHost, isSteered, type ShownRoom, tabStorage } from '../../../app/api/base.ts'
 import type { LabActions } from '../../../app/api/lab.ts'
-import { CLASS_KEY, enterLink, enterRoom, generateRoomCode, hasOwnData, leaveFront, showScreen, useLab } from '../../../app/api/lab.ts'
+import {
+  CLASS_KEY,
+  enterLink,
+  enterRoom,
+  generateRoomCode,
+  hasOwnData,
+  leaveFront,
+  showScreen,
+  useLab,
+} from '../../../app/api/lab.ts'
 import type { ConfigIssue } from '../../../engine/index.ts'
 import { isCode, isSomebodysHome, mendedLink, readRoomPlace } from '../../../p2p/index.ts'
 import { classTexts } from './texts.ts'
 
-/** Opens a room of its own for a class. No forgotten tab can be the host there, and only this tab can change anything. */
+/**
+ * Opens a room of its own for a class. No forgotten tab can be the host there, and only this tab
+ * can change anything.
+ */
 export function openClass(): void {
   const code = generateRoomCode('class')
   tabStorage.setItem(CLASS_KEY, code)
@@ -15,16 +27,23 @@ export function openClass(): void {
 }
 
 /**
- * Enters a class by its code or by a link, also one within a message. A room that nobody is in has probably been mistyped, and whoever entered it would
- * wait there alone.
+ * Enters a class by its code or by a link, also one within a message. A room that nobody is in has
+ * probably been mistyped, and whoever entered it would wait there alone.
  * @returns what is wrong; empty if the page is on its way
  */
-export async function joinClass(typed: string, isAnybodyIn: LabActions['isAnybodyIn']): Promise<string> {
+export async function joinClass(
+  typed: string,
+  isAnybodyIn: LabActions['isAnybodyIn'],
+): Promise<string> {
   const [found] = /https?:\/\/\S+/.exec(typed) ?? []
   const link = found && URL.canParse(found) ? mendedLink(new URL(found)) : null
   const problems: ConfigIssue[] = []
-  const { room, secret } = readRoomPlace(new URLSearchParams(link ? link.hash.slice(1) : { room: codeIn(typed) }), problems)
-  if (problems.length > 0 || (link && !/[#&](room|secret)=/.test(link.hash))) return classTexts.noCode
+  const { room, secret } = readRoomPlace(
+    new URLSearchParams(link ? link.hash.slice(1) : { room: codeIn(typed) }),
+    problems,
+  )
+  if (problems.length > 0 || (link && !/[#&](room|secret)=/.test(link.hash)))
+    return classTexts.noCode
   // Only its own server knows who is in a room.
   const isHere = !link || link.origin === location.origin
   if (isHere && (await isAnybodyIn(room, secret)) === false) return classTexts.nobodyIn(room)
@@ -45,24 +64,42 @@ export function keepClass({ setLocked, rename }: Pick<LabActions, 'setLocked' | 
     if (room.phase !== 'open') return
     stop()
     const self = room.tabs.find((tab) => tab.self)
-    const opens = room.name === tabStorage.getItem(CLASS_KEY) && self?.host && room.tabs.length === 1
+    const opens =
+      room.name === tabStorage.getItem(CLASS_KEY) && self?.host && room.tabs.length === 1
     if (opens) setLocked(true)
     if (opens && unnamed.test(self.name)) rename(classTexts.teacherName)
     const { run, lesson, screen, draft } = useLab.getState()
-    const hasBegun = run || lesson || hasOwnData(screen) || room.lesson || room.classes.length > 0 || Object.keys(draft).length > 0
-    if (!hasBegun && (opens || leadsClass(room) || isPupilIn(room) || isNobodyThere(room))) showScreen('class')
+    const hasBegun =
+      run ||
+      lesson ||
+      hasOwnData(screen) ||
+      room.lesson ||
+      room.classes.length > 0 ||
+      Object.keys(draft).length > 0
+    if (!hasBegun && (opens || leadsClass(room) || isPupilIn(room) || isNobodyThere(room)))
+      showScreen('class')
   })
   useLab.subscribe(({ room, screen }, before) => {
     // Without a teacher in control, there is nobody to wait for.
-    if (screen === 'class' && !room.locked && room.tabs.length > 1 && room !== before.room && !isHost(room)) leaveFront()
+    if (
+      screen === 'class' &&
+      !room.locked &&
+      room.tabs.length > 1 &&
+      room !== before.room &&
+      !isHost(room)
+    )
+      leaveFront()
   })
 }
 
 /** Whether this tab is the teacher's. A class stays one while it is unlocked. */
 export const leadsClass = (room: ShownRoom): boolean =>
-  isHost(room) && !isSomebodysHome(room.name) && (room.locked || (isCode(room.name, 'class') && room.tabs.length > 1))
+  isHost(room) &&
+  !isSomebodysHome(room.name) &&
+  (room.locked || (isCode(room.name, 'class') && room.tabs.length > 1))
 
-export const isPupilIn = (room: ShownRoom): boolean => !isSomebodysHome(room.name) && isSteered(room)
+export const isPupilIn = (room: ShownRoom): boolean =>
+  !isSomebodysHome(room.name) && isSteered(room)
 
 /** Whether a link has led to the code of a class that nobody has opened. */
 export const isNobodyThere = ({ name, tabs, locked }: ShownRoom): boolean =>

@@ -4,7 +4,8 @@ import { nounsOf } from '../../../engine/index.ts'
 export const classTexts = {
   door: 'Lead a class',
   teacher: 'I am the teacher',
-  teacherHint: 'Opens a room of its own with a short code. Only you can change anything there, unless you unlock it.',
+  teacherHint:
+    'Opens a room of its own with a short code. Only you can change anything there, unless you unlock it.',
   /** name of the teacher's tab, unless it has one */
   teacherName: 'Teacher',
   codeField: 'Or join with a code',
@@ -17,13 +18,19 @@ export const classTexts = {
   hideCode: 'Hide code',
   showCode: 'Show code',
   wait: 'You are in. Your teacher will start.',
-  here: (pupils: number) => (pupils === 0 ? 'Nobody has come in yet' : pupils === 1 ? 'One pupil is here' : `${pupils} pupils are here`),
+  here: (pupils: number) =>
+    pupils === 0
+      ? 'Nobody has come in yet'
+      : pupils === 1
+        ? 'One pupil is here'
+        : `${pupils} pupils are here`,
   teachPictures: 'Teach pictures',
   showLesson: 'Show a lesson',
   more: 'More: ranks, latecomers, lock',
   lookAround: 'Look around meanwhile',
   nobodyIn: (room: string) => `Nobody is in “${room}”. Check the code.`,
-  noCode: 'This is not the code of a class. It has six letters, such as “vulito”. The link of the class works, too.',
+  noCode:
+    'This is not the code of a class. It has six letters, such as “vulito”. The link of the class works, too.',
   unreachable:
     'In this browser, tabs cannot reach each other, so no class can meet here. Use another browser, or allow “WebRTC” in its settings.',
   askName: 'What is your name?',
@@ -38,7 +45,8 @@ export const classTexts = {
   host: 'You are the host. Start, Pause, Step and Stop apply to every tab.',
   hostLocked: 'You are the host, and the room is locked: only you can start, pause or stop runs.',
   outside: 'This tab is not in a room, so there is no class to show.',
-  simulating: 'This tab is running its own simulated workers, so it does not show what the class is training.',
+  simulating:
+    'This tab is running its own simulated workers, so it does not show what the class is training.',
   you: (name: string, place: string) => `You are ${isolated(name)}: ${place}.`,
   worker: (rank: number, workers: number) => `rank ${rank}, one of ${workers} workers`,
   onlyWorker: 'the only worker',
@@ -46,10 +54,12 @@ export const classTexts = {
   youWatch: 'you are watching this run and will join the next one',
   youAreBusy: 'you are running your own simulated workers and are not taking part',
   youCome: 'you will join the others in a few seconds',
-  yourShard: (classes: string, dataset: unknown) => `Most of your ${thingsIn(dataset)} are ${classes}.`,
+  yourShard: (classes: string, dataset: unknown) =>
+    `Most of your ${thingsIn(dataset)} are ${classes}.`,
   yourAuthors: (authors: string) => `Most of your texts are by ${authors}.`,
   yourTexts: (passages: string) => `You learn from ${passages} of your own.`,
-  overlaps: (dataset: unknown) => `All ${thingsIn(dataset)} had already been handed out, so you share yours with others.`,
+  overlaps: (dataset: unknown) =>
+    `All ${thingsIn(dataset)} had already been handed out, so you share yours with others.`,
   latecomers: 'Latecomers can train',
   latecomersHint: 'Tabs that join during a run start training right away. Otherwise they watch.',
   nextRank: (rank: number) => `rank ${rank} in the next run`,
@@ -61,7 +71,8 @@ export const classTexts = {
   right: (accuracy: string) => `${accuracy} correct`,
   notEvaluated: 'not evaluated yet',
   loss: (name: string, first: string, last: string) => `Loss of ${name}: from ${first} to ${last}`,
-  shard: (name: string, classes: string, dataset: unknown) => `${capitalized(thingsIn(dataset))} of ${name}: ${classes}`,
+  shard: (name: string, classes: string, dataset: unknown) =>
+    `${capitalized(thingsIn(dataset))} of ${name}: ${classes}`,
   noDevice: 'device not known yet',
   manage: (name: string) => `Manage ${name}`,
   makeHost: 'Make host…',

@@ -6,17 +6,35 @@ import { evaluationEvent, stepEvent } from '../../../cluster/results/events.fixt
 import { parseRunConfig } from '../../../engine/index.ts'
 import { assignmentOf, deviceOf, lossCurve, mostOf, moved, takingPart, tilesOf } from './tiles.ts'
 
-const backend = { name: 'simd' as const, reason: 'test', adapter: null, hardware: false, selfTest: null }
-const member = (id: string, place: number, changes: Partial<ShownTab> = {}) => memberOf(id, place, { backend, ...changes })
+const backend = {
+  name: 'simd' as const,
+  reason: 'test',
+  adapter: null,
+  hardware: false,
+  selfTest: null,
+}
+const member = (id: string, place: number, changes: Partial<ShownTab> = {}) =>
+  memberOf(id, place, { backend, ...changes })
 const roomOf = (...members: ShownTab[]) => roomWith(members)
 const runOf = (ids: string[], phase: ShownRun['phase'], lost: string[] = []) =>
-  without(runWith(ids, phase, { config: parseRunConfig({ steps: 40, batchSize: 8 }), shards: ids.map((_, rank) => [rank, 10]) }), lost)
-const step = (rank: number, step: number, loss: number) => stepEvent(rank, step, { loss, seconds: step / 4 })
+  without(
+    runWith(ids, phase, {
+      config: parseRunConfig({ steps: 40, batchSize: 8 }),
+      shards: ids.map((_, rank) => [rank, 10]),
+    }),
+    lost,
+  )
+const step = (rank: number, step: number, loss: number) =>
+  stepEvent(rank, step, { loss, seconds: step / 4 })
 const evaluation = (rank: number, accuracy: number) => evaluationEvent(rank, 2, { accuracy })
 
 describe('tiles', () => {
   it('stand in the order of the next run before one, those who sit out last', () => {
-    const tiles = tilesOf(roomOf(member('a', 1), member('b', 2, { sitsOut: true }), member('c', 0)), null, new MetricsStore())
+    const tiles = tilesOf(
+      roomOf(member('a', 1), member('b', 2, { sitsOut: true }), member('c', 0)),
+      null,
+      new MetricsStore(),
+    )
     expect(tiles.map(({ id, rank, status, next }) => [id, rank, status.text, next])).toEqual([
       ['c', 0, 'in the room', null],
       ['a', 1, 'in the room', null],
@@ -29,7 +47,11 @@ describe('tiles', () => {
     metrics.add(step(1, 1, 2.3))
     metrics.add(step(1, 2, 2.1))
     metrics.add(evaluation(1, 0.25))
-    const [a, b] = tilesOf(roomOf(member('a', 0), member('b', 1)), runOf(['a', 'b'], 'running'), metrics)
+    const [a, b] = tilesOf(
+      roomOf(member('a', 0), member('b', 1)),
+      runOf(['a', 'b'], 'running'),
+      metrics,
+    )
     expect(b).toMatchObject({
       rank: 1,
       trains: { step: 2, steps: 40 },
@@ -39,13 +61,26 @@ describe('tiles', () => {
       link: 'open',
       device: { kind: 'CPU', name: 'simd' },
     })
-    expect(a).toMatchObject({ trains: { step: 0, steps: 40 }, imagesPerSecond: null, result: null, link: null, self: true, host: true })
+    expect(a).toMatchObject({
+      trains: { step: 0, steps: 40 },
+      imagesPerSecond: null,
+      result: null,
+      link: null,
+      self: true,
+      host: true,
+    })
   })
 
   it('keep the place of a tab that is gone, and say who is busy, hidden or still being linked', () => {
-    const room = roomOf(member('a', 0, { hidden: true }), member('c', 1, { link: 'connecting' }), member('d', 2, { busy: true }))
+    const room = roomOf(
+      member('a', 0, { hidden: true }),
+      member('c', 1, { link: 'connecting' }),
+      member('d', 2, { busy: true }),
+    )
     const tiles = tilesOf(room, runOf(['a', 'b', 'c'], 'running', ['b']), new MetricsStore())
-    expect(tiles.map(({ id, lost, hidden, busy, status }) => [id, lost, hidden, busy, status.text])).toEqual([
+    expect(
+      tiles.map(({ id, lost, hidden, busy, status }) => [id, lost, hidden, busy, status.text]),
+    ).toEqual([
       ['a', false, true, false, 'training'],
       ['b', true, false, false, 'gone'],
       ['c', false, false, false, 'connecting…'],
@@ -54,7 +89,12 @@ describe('tiles', () => {
   })
 
   it('say what the next run has for a tab only where that differs', () => {
-    const room = roomOf(member('a', 0), member('b', 3), member('c', 2, { sitsOut: true }), member('d', 1))
+    const room = roomOf(
+      member('a', 0),
+      member('b', 3),
+      member('c', 2, { sitsOut: true }),
+      member('d', 1),
+    )
     const tiles = tilesOf(room, runOf(['a', 'b', 'c'], 'finished'), new MetricsStore())
     expect(tiles.map(({ id, next }) => [id, next])).toEqual([
       ['a', null],
@@ -72,7 +112,10 @@ describe('tiles', () => {
   })
 
   it('leave out a simulated run', () => {
-    const run = { ...runOf(['worker-0', 'worker-1'], 'running'), simulation: { backend: null, preparing: null } }
+    const run = {
+      ...runOf(['worker-0', 'worker-1'], 'running'),
+      simulation: { backend: null, preparing: null },
+    }
     const tiles = tilesOf(roomOf(member('a', 0), member('b', 1)), run, new MetricsStore())
     expect(tiles.map(({ id, trains }) => [id, trains])).toEqual([
       ['a', null],
@@ -82,7 +125,10 @@ describe('tiles', () => {
 
   it('name the adapter only where it computes', () => {
     expect(deviceOf({ ...backend, adapter: 'a card' })).toEqual({ kind: 'CPU', name: 'simd' })
-    expect(deviceOf({ ...backend, name: 'wgsl', adapter: 'a card' })).toEqual({ kind: 'GPU', name: 'wgsl, a card' })
+    expect(deviceOf({ ...backend, name: 'wgsl', adapter: 'a card' })).toEqual({
+      kind: 'GPU',
+      name: 'wgsl, a card',
+    })
   })
 
   it('name the classes of a shard, the largest first', () => {
@@ -94,7 +140,8 @@ describe('tiles', () => {
 describe('assigning', () => {
   const start = assignmentOf([member('b', 1, { sitsOut: true }), member('a', 0), member('c', 2)])
 
-  it('begins with what the tabs show', () => expect(start).toEqual({ order: ['a', 'b', 'c'], sitOut: ['b'] }))
+  it('begins with what the tabs show', () =>
+    expect(start).toEqual({ order: ['a', 'b', 'c'], sitOut: ['b'] }))
 
   it('moves a tab past its neighbor, and not beyond the ends', () => {
     expect(moved(start, 'c', -1).order).toEqual(['a', 'c', 'b'])

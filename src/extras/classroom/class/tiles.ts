@@ -1,9 +1,21 @@
-import { isActive, pageTexts, type ShownRoom, type ShownRun, type ShownTab } from '../../../app/api/base.ts'
+import {
+  isActive,
+  pageTexts,
+  type ShownRoom,
+  type ShownRun,
+  type ShownTab,
+} from '../../../app/api/base.ts'
 import { describeParticipant, type Status } from '../../../app/api/lab.ts'
 import type { MetricsStore, WorkerMetrics } from '../../../app/api/records.ts'
 import { freeTabs, type Participant, participants, waitingFor } from '../../../app/api/records.ts'
 import type { Assignment } from '../../../cluster/index.ts'
-import { type BackendChoice, bitsPerCharacter, imagesPerStep, isOnGpu, taskOf } from '../../../engine/index.ts'
+import {
+  type BackendChoice,
+  bitsPerCharacter,
+  imagesPerStep,
+  isOnGpu,
+  taskOf,
+} from '../../../engine/index.ts'
 import { classTexts } from './texts.ts'
 
 export interface Device {
@@ -16,7 +28,9 @@ export interface Device {
 export interface ClassTile {
   id: string
   name: string
-  /** rank in the run on screen, or in the next one while there is none; null for a tab that watches */
+  /**
+   * rank in the run on screen, or in the next one while there is none; null for a tab that watches
+   */
   rank: number | null
   self: boolean
   host: boolean
@@ -36,7 +50,10 @@ export interface ClassTile {
   /** its progress as a worker of the run on screen; null if it is none */
   trains: { step: number; steps: number; clients: number } | null
   imagesPerSecond: number | null
-  /** how good its own model was at its last evaluation: its accuracy, R² or bits for each character; null before that */
+  /**
+   * how good its own model was at its last evaluation: its accuracy, R² or bits for each character;
+   * null before that
+   */
   result: { accuracy: number } | { r2: number } | { bits: number } | null
   /** number of images of each class that it holds */
   shard: number[] | null
@@ -44,8 +61,15 @@ export interface ClassTile {
   next: { rank: number } | 'out' | null
 }
 
-/** The tiles of the room's tabs: workers by rank, then the tabs that watch. A simulated run is left out, because it concerns only one tab. */
-export function tilesOf(room: ShownRoom, shown: ShownRun | null, metrics: MetricsStore): ClassTile[] {
+/**
+ * The tiles of the room's tabs: workers by rank, then the tabs that watch. A simulated run is left
+ * out, because it concerns only one tab.
+ */
+export function tilesOf(
+  room: ShownRoom,
+  shown: ShownRun | null,
+  metrics: MetricsStore,
+): ClassTile[] {
   const run = shown?.simulation ? null : shown
   const all = participants(room, run)
   const workers = all.filter(({ rank }) => rank !== null)
@@ -66,10 +90,18 @@ export function tilesOf(room: ShownRoom, shown: ShownRun | null, metrics: Metric
       busy: tab?.busy ?? false,
       sitsOut: tab?.sitsOut ?? false,
       link: !tab || tab.self ? null : tab.link,
-      status: linkStatus(participant) ?? describeParticipant(participant, run, waitingText(participant, run, metrics, workers)),
+      status:
+        linkStatus(participant) ??
+        describeParticipant(participant, run, waitingText(participant, run, metrics, workers)),
       device: tab?.backend ? deviceOf(tab.backend) : null,
-      trains: run && rank !== null ? { step: worker?.step ?? 0, steps: run.config.steps, clients: run.config.clients } : null,
-      imagesPerSecond: worker && run?.phase === 'running' && !lost ? worker.imagesPerSecond(imagesPerStep(run.config, worker.rank)) : null,
+      trains:
+        run && rank !== null
+          ? { step: worker?.step ?? 0, steps: run.config.steps, clients: run.config.clients }
+          : null,
+      imagesPerSecond:
+        worker && run?.phase === 'running' && !lost
+          ? worker.imagesPerSecond(imagesPerStep(run.config, worker.rank))
+          : null,
       result: run && worker && worker.evaluations.length > 0 ? resultOf(run, worker) : null,
       shard: rank === null ? null : (run?.shards?.[rank] ?? null),
       next: run && tab ? nextPlace(rank, nextRanks.get(id) ?? null, tab.sitsOut) : null,
@@ -90,17 +122,27 @@ function nextPlace(rank: number | null, next: number | null, sitsOut: boolean): 
 }
 
 function linkStatus({ tab }: Participant): Status | null {
-  return tab?.link === 'connecting' && !tab.self ? { text: classTexts.linking, tone: 'waiting' } : null
+  return tab?.link === 'connecting' && !tab.self
+    ? { text: classTexts.linking, tone: 'waiting' }
+    : null
 }
 
-function waitingText({ rank, lost }: Participant, run: ShownRun | null, metrics: MetricsStore, workers: Participant[]): string | null {
+function waitingText(
+  { rank, lost }: Participant,
+  run: ShownRun | null,
+  metrics: MetricsStore,
+  workers: Participant[],
+): string | null {
   if (!isActive(run) || rank === null || lost) return null
   const other = waitingFor(rank, run, metrics, workers)
   return other && pageTexts.waitingFor(other.name)
 }
 
 export function deviceOf({ name, adapter }: BackendChoice): Device {
-  return { kind: isOnGpu(name) ? 'GPU' : 'CPU', name: isOnGpu(name) && adapter ? `${name}, ${adapter}` : name }
+  return {
+    kind: isOnGpu(name) ? 'GPU' : 'CPU',
+    name: isOnGpu(name) && adapter ? `${name}, ${adapter}` : name,
+  }
 }
 
 /** The classes of which a worker holds the most images: "circle (120), star (80)". */
@@ -119,7 +161,10 @@ type TabPlace = Pick<ShownTab, 'id' | 'place' | 'sitsOut'>
 /** The host's current assignment, read from the places of the tabs. */
 export function assignmentOf(members: readonly TabPlace[]): Assignment {
   const inOrder = [...members].sort((a, b) => a.place - b.place)
-  return { order: inOrder.map(({ id }) => id), sitOut: inOrder.filter(({ sitsOut }) => sitsOut).map(({ id }) => id) }
+  return {
+    order: inOrder.map(({ id }) => id),
+    sitOut: inOrder.filter(({ sitsOut }) => sitsOut).map(({ id }) => id),
+  }
 }
 
 /** Swaps a tab with the one before it (-1) or after it (+1). Nothing changes beyond either end. */
@@ -139,7 +184,10 @@ export function takingPart(assignment: Assignment, id: string, takesPart: boolea
 
 const POINTS = 32
 
-/** A worker's loss over its steps so far, as at most 32 means over equal numbers of steps. Values that are not finite are left out. */
+/**
+ * A worker's loss over its steps so far, as at most 32 means over equal numbers of steps. Values
+ * that are not finite are left out.
+ */
 export function lossCurve({ steps }: Pick<WorkerMetrics, 'steps'>): number[] {
   const points = Math.min(POINTS, steps.length)
   const curve: number[] = []

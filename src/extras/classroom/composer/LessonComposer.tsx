@@ -1,8 +1,27 @@
-import { ActionIcon, Button, Divider, Group, MultiSelect, NativeSelect, Stack, Textarea, TextInput } from '@mantine/core'
+import {
+  ActionIcon,
+  Button,
+  Divider,
+  Group,
+  MultiSelect,
+  NativeSelect,
+  Stack,
+  Textarea,
+  TextInput,
+} from '@mantine/core'
 import { ArrowDownIcon, ArrowUpIcon, LinkIcon } from 'lucide-react'
 import { useEffect, useId, useRef } from 'react'
 import { fieldLabel } from '../../../app/api/base.ts'
-import { checkRun, countTabWorkers, omitHomeRoom, runTexts, setDraft, swarmTexts, useLab, writeUrl } from '../../../app/api/lab.ts'
+import {
+  checkRun,
+  countTabWorkers,
+  omitHomeRoom,
+  runTexts,
+  setDraft,
+  swarmTexts,
+  useLab,
+  writeUrl,
+} from '../../../app/api/lab.ts'
 import {
   allLessons,
   type ControlName,
@@ -38,13 +57,17 @@ import { composerTexts } from './texts.ts'
 
 const t = composerTexts
 
-/** A form to write a lesson without code: each step takes the settings of the run form, and a link contains the whole lesson. */
+/**
+ * A form to write a lesson without code: each step takes the settings of the run form, and a link
+ * contains the whole lesson.
+ */
 export function LessonComposer() {
   const composing = useLab((state) => state.composing)
   const composition = useComposition()
   const taken = useTakenConfig()
   const heading = useRef<HTMLHeadingElement>(null)
-  // The composer opens at the top of a column that may be scrolled down. The focus brings it into view.
+  // The composer opens at the top of a column that may be scrolled down. The focus brings it into
+  // view.
   useEffect(() => {
     if (composing) heading.current?.focus()
   }, [composing])
@@ -127,8 +150,13 @@ function Beginning() {
     <NativeSelect
       label={t.beginWith}
       value=""
-      data={[{ value: '', label: t.choose }, ...lessons.map(({ title }, i) => ({ value: String(i), label: title }))]}
-      onChange={({ currentTarget }) => currentTarget.value !== '' && take(lessons[Number(currentTarget.value)])}
+      data={[
+        { value: '', label: t.choose },
+        ...lessons.map(({ title }, i) => ({ value: String(i), label: title })),
+      ]}
+      onChange={({ currentTarget }) =>
+        currentTarget.value !== '' && take(lessons[Number(currentTarget.value)])
+      }
     />
   )
 }
@@ -147,7 +175,8 @@ function StepEditor({ step, index }: { step: ComposedStep; index: number }) {
   const id = useId()
   const taken = useTakenConfig()
   const put = (changes: Partial<ComposedStep>) => changeStep(step.key, changes)
-  const putRun = (i: number, changes: Partial<ComposedRun>) => put({ runs: runs.map((run, j) => (j === i ? { ...run, ...changes } : run)) })
+  const putRun = (i: number, changes: Partial<ComposedRun>) =>
+    put({ runs: runs.map((run, j) => (j === i ? { ...run, ...changes } : run)) })
   const { title, text, watch, questions, runs } = step
   return (
     <Stack component="section" gap={6} aria-labelledby={id}>
@@ -156,7 +185,12 @@ function StepEditor({ step, index }: { step: ComposedStep; index: number }) {
         <h3 id={id}>{t.step(index + 1)}</h3>
         <StepButtons step={step} index={index} />
       </Group>
-      <TextInput label={t.stepTitle} value={title} maxLength={80} onChange={(event) => put({ title: event.target.value })} />
+      <TextInput
+        label={t.stepTitle}
+        value={title}
+        maxLength={80}
+        onChange={(event) => put({ title: event.target.value })}
+      />
       <Textarea
         label={t.text}
         description={t.textHelp}
@@ -165,7 +199,12 @@ function StepEditor({ step, index }: { step: ComposedStep; index: number }) {
         value={text}
         onChange={(event) => put({ text: event.target.value })}
       />
-      <TextInput label={t.watch} value={watch} maxLength={300} onChange={(event) => put({ watch: event.target.value })} />
+      <TextInput
+        label={t.watch}
+        value={watch}
+        maxLength={300}
+        onChange={(event) => put({ watch: event.target.value })}
+      />
       <Textarea
         label={t.questions}
         description={t.questionsHelp}
@@ -185,7 +224,12 @@ function StepEditor({ step, index }: { step: ComposedStep; index: number }) {
             onChange={(event) => putRun(i, { label: event.target.value })}
           />
           <Group gap={10} className="small">
-            <button type="button" className="plain" aria-label={t.ofButton(t.toForm, i + 1)} onClick={() => setDraft(draftFor(config))}>
+            <button
+              type="button"
+              className="plain"
+              aria-label={t.ofButton(t.toForm, i + 1)}
+              onClick={() => setDraft(draftFor(config))}
+            >
               {t.toForm}
             </button>
             <button
@@ -227,10 +271,22 @@ function StepButtons({ step, index }: { step: ComposedStep; index: number }) {
   const last = useComposition(({ steps }) => steps.length - 1)
   return (
     <Group gap={2}>
-      <ActionIcon variant="subtle" size="sm" aria-label={t.earlier(index + 1)} disabled={index === 0} onClick={() => moveStep(index, -1)}>
+      <ActionIcon
+        variant="subtle"
+        size="sm"
+        aria-label={t.earlier(index + 1)}
+        disabled={index === 0}
+        onClick={() => moveStep(index, -1)}
+      >
         <ArrowUpIcon size={12} />
       </ActionIcon>
-      <ActionIcon variant="subtle" size="sm" aria-label={t.later(index + 1)} disabled={index === last} onClick={() => moveStep(index, 1)}>
+      <ActionIcon
+        variant="subtle"
+        size="sm"
+        aria-label={t.later(index + 1)}
+        disabled={index === last}
+        onClick={() => moveStep(index, 1)}
+      >
         <ArrowDownIcon size={12} />
       </ActionIcon>
       <button type="button" className="plain" onClick={() => removeStep(step)}>
@@ -257,7 +313,13 @@ function Share({ composition }: { composition: Composition }) {
     )
   const code = encodeLesson(lessonOf(composition))
   const place = { lesson, step: 0, code }
-  const link = () => writeUrl(new URL(location.href), { draft: {}, simulated: lesson.simulated, lesson: place, ...omitHomeRoom(room) }).href
+  const link = () =>
+    writeUrl(new URL(location.href), {
+      draft: {},
+      simulated: lesson.simulated,
+      lesson: place,
+      ...omitHomeRoom(room),
+    }).href
   return (
     <Group gap={6}>
       <CopyButton value={link()}>
@@ -267,7 +329,11 @@ function Share({ composition }: { composition: Composition }) {
           </Button>
         )}
       </CopyButton>
-      <Button variant="default" title={t.saveHint} onClick={() => saveLesson(lessonOf(composition))}>
+      <Button
+        variant="default"
+        title={t.saveHint}
+        onClick={() => saveLesson(lessonOf(composition))}
+      >
         {t.save}
       </Button>
       <Button variant="default" onClick={() => tryLesson(lesson, code)}>

@@ -13,7 +13,10 @@ it('says what is missing in the words of the composer', () => {
       return error.issues.map(composedIssue)
     }
   }
-  expect(issuesOf({ steps: [] })).toEqual(['The lesson needs a title.', 'Steps: Allowed: 1 to 20 steps.'])
+  expect(issuesOf({ steps: [] })).toEqual([
+    'The lesson needs a title.',
+    'Steps: Allowed: 1 to 20 steps.',
+  ])
   expect(issuesOf({ title: 'A', steps: [{ title: '', text: [], trials }] })).toEqual([
     'Step 1 needs a title.',
     'Step 1 needs a text.',
@@ -23,5 +26,9 @@ it('says what is missing in the words of the composer', () => {
 })
 
 it('leaves what it does not know as it is', () => {
-  expect(['id', 'steps.0.links.0.page', 'steps.1'].map(composedField)).toEqual(['id', 'steps.0.links.0.page', 'steps.1'])
+  expect(['id', 'steps.0.links.0.page', 'steps.1'].map(composedField)).toEqual([
+    'id',
+    'steps.0.links.0.page',
+    'steps.1',
+  ])
 })

@@ -12,9 +12,16 @@ const lessonLabels: Record<string, string> = {
   steps: t.steps,
   conclusion: t.conclusion,
 }
-const stepLabels: Record<string, string> = { title: t.stepTitle, text: t.text, watch: t.watch, questions: t.questions }
+const stepLabels: Record<string, string> = {
+  title: t.stepTitle,
+  text: t.text,
+  watch: t.watch,
+  questions: t.questions,
+}
 
-/** What a lesson or step lacks if the field is empty. Without a summary, the title takes its place. */
+/**
+ * What a lesson or step lacks if the field is empty. Without a summary, the title takes its place.
+ */
 const needed: Record<string, string> = { title: t.aTitle, summary: t.aTitle, text: t.aText }
 const IS_EMPTY = /^got (""|\[\]|nothing);/
 
@@ -30,7 +37,10 @@ export function composedIssue({ field, message }: ConfigIssue): string {
   return `${composedField(field)}: ${fieldAdvice(field.replace(/^.*\.config\./, ''), message)}`
 }
 
-/** The composer's name for a field of a lesson: `steps.0.trials.1.label` is "Step 1: Text of button 2". */
+/**
+ * The composer's name for a field of a lesson: `steps.0.trials.1.label` is "Step 1: Text of button
+ * 2".
+ */
 export function composedField(field: string): string {
   const [part, index, ...within] = field.split('.')
   if (index === undefined || part !== 'steps') return lessonLabels[part] ?? field

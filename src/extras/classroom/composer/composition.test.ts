@@ -44,7 +44,11 @@ it('becomes a lesson that a link can hold, and every configuration comes out as 
     controls: ['alpha'],
     conclusion: 'Even shards teach more.',
   })
-  expect(lesson.steps[0]).toMatchObject({ text: ['First.', 'Second,\nstill second.'], trials: [], config: { alpha: 3 } })
+  expect(lesson.steps[0]).toMatchObject({
+    text: ['First.', 'Second,\nstill second.'],
+    trials: [],
+    config: { alpha: 3 },
+  })
   expect(lesson.steps.map(({ questions }) => questions)).toEqual([[], ['Why?', 'How much?']])
   expect(lesson.steps.map(({ view }) => view)).toEqual(['charts', 'workers'])
   expect(lesson.steps[1].trials.map(({ label }) => label)).toEqual(['Skewed', 'Usual'])
@@ -58,8 +62,13 @@ it('says the oldest version in which it means the same, so that earlier releases
   const [first] = composition.steps
   expect(lessonOf({ ...composition, steps: [first] }).version).toBe(3)
   const defended = { label: '', config: parseRunConfig({ defence: 'median' }) }
-  expect(lessonOf({ ...composition, steps: [first, { ...first, runs: [defended] }] }).version).toBe(4)
-  expect(lessonOf({ ...composition, steps: [{ ...first, questions: 'Why?' }] }).version, 'for the sake of their message').toBe(4)
+  expect(lessonOf({ ...composition, steps: [first, { ...first, runs: [defended] }] }).version).toBe(
+    4,
+  )
+  expect(
+    lessonOf({ ...composition, steps: [{ ...first, questions: 'Why?' }] }).version,
+    'for the sake of their message',
+  ).toBe(4)
 })
 
 it('lets steps change places, as far as there are any', () => {
@@ -72,9 +81,16 @@ it('lets steps change places, as far as there are any', () => {
 })
 
 it('asks for what is missing', () => {
-  expect(() => decodeLesson(encodeLesson(lessonOf({ ...composition, title: '' })))).toThrow(/^title: got ""/)
-  const unnamed = { ...composition.steps[1], runs: composition.steps[1].runs.map((run) => ({ ...run, label: '' })) }
-  expect(() => decodeLesson(encodeLesson(lessonOf({ ...composition, steps: [unnamed] })))).toThrow(/steps\.0\.trials\.0\.label/)
+  expect(() => decodeLesson(encodeLesson(lessonOf({ ...composition, title: '' })))).toThrow(
+    /^title: got ""/,
+  )
+  const unnamed = {
+    ...composition.steps[1],
+    runs: composition.steps[1].runs.map((run) => ({ ...run, label: '' })),
+  }
+  expect(() => decodeLesson(encodeLesson(lessonOf({ ...composition, steps: [unnamed] })))).toThrow(
+    /steps\.0\.trials\.0\.label/,
+  )
 })
 
 it('is kept by the browser, and read in whatever version it was kept', async () => {
@@ -84,7 +100,10 @@ it('is kept by the browser, and read in whatever version it was kept', async () 
   const kept = { state: { ...composition, steps: [{ ...stored, runs: second.runs }] }, version: 0 }
   browserStorage.setItem('tabswarm-lesson', JSON.stringify(kept))
   await useComposition.persist.rehydrate()
-  expect(useComposition.getState()).toEqual({ ...kept.state, steps: [{ ...first, runs: second.runs }] })
+  expect(useComposition.getState()).toEqual({
+    ...kept.state,
+    steps: [{ ...first, runs: second.runs }],
+  })
   useComposition.setState(composition)
   await useComposition.persist.rehydrate()
   expect(useComposition.getState()).toEqual(composition)
@@ -93,9 +112,14 @@ it('is kept by the browser, and read in whatever version it was kept', async () 
 it('is still there after a reload, also if an earlier release has stored it, which had no questions', async () => {
   const steps = composition.steps.map(({ questions: _, ...step }) => step)
   const stored = JSON.stringify({ state: { ...composition, steps }, version: 0 })
-  vi.stubGlobal('localStorage', { getItem: (key: string) => (key === 'tabswarm-lesson' ? stored : null) })
+  vi.stubGlobal('localStorage', {
+    getItem: (key: string) => (key === 'tabswarm-lesson' ? stored : null),
+  })
   vi.resetModules()
   const reloaded = await import('./composition.ts')
   vi.unstubAllGlobals()
-  expect(reloaded.useComposition.getState()).toMatchObject({ title: composition.title, steps: [{ questions: '' }, { questions: '' }] })
+  expect(reloaded.useComposition.getState()).toMatchObject({
+    title: composition.title,
+    steps: [{ questions: '' }, { questions: '' }],
+  })
 })

@@ -4,7 +4,13 @@ import { createJSONStorage, persist } from 'zustand/middleware'
 import type { ViewName } from '../../../app/api/base.ts'
 import { browserStorage } from '../../../app/api/base.ts'
 import { changeWithUndo, removeWithUndo, useLab } from '../../../app/api/lab.ts'
-import { type ControlName, type Lesson, type LessonInput, type LessonStep, listTrialConfigs } from '../../../app/api/lessons.ts'
+import {
+  type ControlName,
+  type Lesson,
+  type LessonInput,
+  type LessonStep,
+  listTrialConfigs,
+} from '../../../app/api/lessons.ts'
 import {
   chosenOf,
   differences,
@@ -56,29 +62,55 @@ export interface Composition {
   steps: ComposedStep[]
 }
 
-const empty: Composition = { title: '', summary: '', audience: undefined, conclusion: '', simulated: true, controls: [], steps: [] }
+const empty: Composition = {
+  title: '',
+  summary: '',
+  audience: undefined,
+  conclusion: '',
+  simulated: true,
+  controls: [],
+  steps: [],
+}
 
-/** The lesson being written. The browser stores it, so that a reload loses nothing. It is read at once, so what reads it must be a `function`. */
+/**
+ * The lesson being written. The browser stores it, so that a reload loses nothing. It is read at
+ * once, so what reads it must be a `function`.
+ */
 export const useComposition = create<Composition>()(
   persist(() => empty, {
     name: 'tabswarm-lesson',
     storage: createJSONStorage(() => browserStorage),
     partialize: (composition) => withConfigs(composition, storedConfig),
-    merge: (kept, composition) => ({ ...composition, ...withConfigs(withQuestions(kept as Composition), readPastConfig) }),
+    merge: (kept, composition) => ({
+      ...composition,
+      ...withConfigs(withQuestions(kept as Composition), readPastConfig),
+    }),
   }),
 )
 
-function withConfigs(composition: Composition, change: (config: RunConfig) => RunConfig): Composition {
+function withConfigs(
+  composition: Composition,
+  change: (config: RunConfig) => RunConfig,
+): Composition {
   const changed = (run: ComposedRun) => ({ ...run, config: change(run.config) })
-  return { ...composition, steps: composition.steps.map((step) => ({ ...step, runs: step.runs.map(changed) })) }
+  return {
+    ...composition,
+    steps: composition.steps.map((step) => ({ ...step, runs: step.runs.map(changed) })),
+  }
 }
 
 /** Steps that earlier releases have stored have no questions. */
 function withQuestions(kept: Composition): Composition {
-  return { ...kept, steps: kept.steps.map((step) => ({ ...step, questions: step.questions ?? '' })) }
+  return {
+    ...kept,
+    steps: kept.steps.map((step) => ({ ...step, questions: step.questions ?? '' })),
+  }
 }
 
-export const newStep = (step: Omit<ComposedStep, 'key'>): ComposedStep => ({ ...step, key: bytesToHex(randomBytes(8)) })
+export const newStep = (step: Omit<ComposedStep, 'key'>): ComposedStep => ({
+  ...step,
+  key: bytesToHex(randomBytes(8)),
+})
 
 /** Takes a lesson as the beginning of a new one. Can be undone. */
 export const composeFrom = (lesson: Lesson): void =>
@@ -93,7 +125,19 @@ export const compositionOf = (lesson: Lesson): Composition => ({
   simulated: lesson.simulated,
   controls: lesson.controls ?? [],
   steps: lesson.steps.map((step) => {
-    const { title, text, watch = '', view, questions, trials, seen, axis, charts, tabs, links } = step
+    const {
+      title,
+      text,
+      watch = '',
+      view,
+      questions,
+      trials,
+      seen,
+      axis,
+      charts,
+      tabs,
+      links,
+    } = step
     const runs = listTrialConfigs(lesson, step).map((config, i) => ({
       label: trials[i]?.label ?? '',
       config,
@@ -107,25 +151,40 @@ export const compositionOf = (lesson: Lesson): Composition => ({
       ...(tabs && { tabs }),
       ...(links.length > 0 && { links }),
     }
-    return newStep({ title, text: text.join('\n\n'), watch, view, questions: questions.join('\n'), runs, others })
+    return newStep({
+      title,
+      text: text.join('\n\n'),
+      watch,
+      view,
+      questions: questions.join('\n'),
+      runs,
+      others,
+    })
   }),
 })
 
-export const clearComposition = (): void => changeWithUndo(useComposition, empty, composerTexts.cleared)
+export const clearComposition = (): void =>
+  changeWithUndo(useComposition, empty, composerTexts.cleared)
 
-export const changeComposition = (changes: Partial<Composition>): void => void useComposition.setState(changes)
+export const changeComposition = (changes: Partial<Composition>): void =>
+  void useComposition.setState(changes)
 
 export function changeStep(key: string, changes: Partial<ComposedStep>): void {
-  useComposition.setState(({ steps }) => ({ steps: steps.map((step) => (step.key === key ? { ...step, ...changes } : step)) }))
+  useComposition.setState(({ steps }) => ({
+    steps: steps.map((step) => (step.key === key ? { ...step, ...changes } : step)),
+  }))
 }
 
-export const removeStep = (step: ComposedStep): void => removeWithUndo(useComposition, 'steps', step, composerTexts.removed)
+export const removeStep = (step: ComposedStep): void =>
+  removeWithUndo(useComposition, 'steps', step, composerTexts.removed)
 
 /** Swaps a step with the one before it (-1) or after it (1), if there is one. */
 export function moveStep(index: number, by: -1 | 1): void {
   useComposition.setState(({ steps }) => {
     const other = index + by
-    return other in steps ? { steps: steps.with(index, steps[other]).with(other, steps[index]) } : {}
+    return other in steps
+      ? { steps: steps.with(index, steps[other]).with(other, steps[index]) }
+      : {}
   })
 }
 
@@ -137,12 +196,23 @@ const FIRST_WITH_AUDIENCE = 5
 const FIRST_WITH_COMPARE = 7
 
 /** Turns the composition into a lesson, which `parseLesson` must still check. */
-export function lessonOf({ title, summary, audience, conclusion, simulated, controls, steps }: Composition): LessonInput {
+export function lessonOf({
+  title,
+  summary,
+  audience,
+  conclusion,
+  simulated,
+  controls,
+  steps,
+}: Composition): LessonInput {
   const isAssignment = steps.some(({ questions }) => questions.trim() !== '')
-  // Earlier releases open lessons that need nothing newer. About others they say that they have to be updated.
+  // Earlier releases open lessons that need nothing newer. About others they say that they have to
+  // be updated.
   const version = Math.max(
     isAssignment ? FIRST_WITH_QUESTIONS : 0,
-    steps.some(({ view, others }) => view === 'compare' || others?.diagram) ? FIRST_WITH_COMPARE : 0,
+    steps.some(({ view, others }) => view === 'compare' || others?.diagram)
+      ? FIRST_WITH_COMPARE
+      : 0,
     audience || steps.some(({ others }) => others?.charts) ? FIRST_WITH_AUDIENCE : 0,
     ...steps.flatMap(({ runs }) => runs.map(({ config }) => versionOfNew(config))),
   )
@@ -162,10 +232,15 @@ export function lessonOf({ title, summary, audience, conclusion, simulated, cont
 
 const onCpu = (step: ComposedStep): ComposedStep => ({
   ...step,
-  runs: step.runs.map((run) => (run.config.backend === 'auto' ? { ...run, config: { ...run.config, backend: 'simd' } } : run)),
+  runs: step.runs.map((run) =>
+    run.config.backend === 'auto' ? { ...run, config: { ...run.config, backend: 'simd' } } : run,
+  ),
 })
 
-function stepOf({ title, text, watch, view, questions, runs, others }: ComposedStep, version: number): LessonInput['steps'][number] {
+function stepOf(
+  { title, text, watch, view, questions, runs, others }: ComposedStep,
+  version: number,
+): LessonInput['steps'][number] {
   const [first] = runs
   const common = partOf(first.config, {}, version)
   const asked = partsOf(questions, /\n/)
@@ -179,7 +254,11 @@ function stepOf({ title, text, watch, view, questions, runs, others }: ComposedS
     config: common,
     // A single configuration needs no button, because the step begins with it.
     ...((runs.length > 1 || first.label !== '') && {
-      trials: runs.map(({ label, config, isDraft }) => ({ label, config: partOf(config, common, version), ...(isDraft && { isDraft }) })),
+      trials: runs.map(({ label, config, isDraft }) => ({
+        label,
+        config: partOf(config, common, version),
+        ...(isDraft && { isDraft }),
+      })),
     }),
   }
 }
@@ -190,7 +269,10 @@ const partsOf = (text: string, between: RegExp) =>
     .map((part) => part.trim())
     .filter((part) => part !== '')
 
-/** The whole fields that must be put over `beneath` to get `config`. A field can bring a recipe, which makes more of them necessary. */
+/**
+ * The whole fields that must be put over `beneath` to get `config`. A field can bring a recipe,
+ * which makes more of them necessary.
+ */
 function partOf(config: RunConfig, beneath: Values, version: number, part: Values = {}): Values {
   const { values } = tryResolve(chosenOf({ ...beneath, ...part }), { version })
   const names = differences(chosenOf(config), values).map((path) => path.split('.')[0])

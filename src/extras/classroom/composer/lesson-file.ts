@@ -7,10 +7,16 @@ import { isRecord, openRecord } from '../../experiments/page/leaderboard/shown-r
 
 /** Saves a lesson as a file that people can send, edit and open again. */
 export function saveLesson(lesson: LessonInput): void {
-  download(`${fileNameOf(lesson.title, Date.now())}.json`, new Blob([`${JSON.stringify(lesson, null, 2)}\n`], { type: 'application/json' }))
+  download(
+    `${fileNameOf(lesson.title, Date.now())}.json`,
+    new Blob([`${JSON.stringify(lesson, null, 2)}\n`], { type: 'application/json' }),
+  )
 }
 
-/** Opens a lesson, a record, or the settings of a run, from a file, which may come from anybody. Errors are logged for the user. */
+/**
+ * Opens a lesson, a record, or the settings of a run, from a file, which may come from anybody.
+ * Errors are logged for the user.
+ */
 export async function openLessonFile(file: File): Promise<void> {
   try {
     const json: unknown = JSON.parse(decodeText(new Uint8Array(await file.arrayBuffer())))
@@ -22,7 +28,10 @@ export async function openLessonFile(file: File): Promise<void> {
   } catch (error) {
     addToLog(
       'error',
-      lessonTexts.notOpened(file.name, error instanceof SyntaxError ? lessonTexts.notJson : messageOf(error).split('\n')[0]),
+      lessonTexts.notOpened(
+        file.name,
+        error instanceof SyntaxError ? lessonTexts.notJson : messageOf(error).split('\n')[0],
+      ),
     )
   }
 }

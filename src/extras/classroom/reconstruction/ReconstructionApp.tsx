@@ -41,7 +41,11 @@ export function ReconstructionApp() {
             <figcaption>{texts.kept}</figcaption>
           </figure>
           <figure>
-            <Picture bytes={guess?.bytes ?? nothing} shape={imageShape} label={guess ? texts.found : texts.notFound} />
+            <Picture
+              bytes={guess?.bytes ?? nothing}
+              shape={imageShape}
+              label={guess ? texts.found : texts.notFound}
+            />
             <figcaption>{texts.found}</figcaption>
           </figure>
         </div>
@@ -49,11 +53,18 @@ export function ReconstructionApp() {
           <Button size="sm" onClick={() => (running ? stop() : start(index, protection))}>
             {running ? texts.stop : texts.start}
           </Button>
-          <Button size="sm" variant="default" onClick={change(() => setIndex((index) => index + 1))}>
+          <Button
+            size="sm"
+            variant="default"
+            onClick={change(() => setIndex((index) => index + 1))}
+          >
             {texts.another}
           </Button>
         </Group>
-        <p role="status">{problem ?? (guess ? texts.progress(guess.step, INVERSION_STEPS, guess.similarity) : texts.ready)}</p>
+        <p role="status">
+          {problem ??
+            (guess ? texts.progress(guess.step, INVERSION_STEPS, guess.similarity) : texts.ready)}
+        </p>
       </div>
     </Page>
   )
@@ -85,5 +96,11 @@ function useAttack() {
     }
     if (current.current === own) setRunning(false)
   }
-  return { guess, running, problem, start: (index: number, protection: Protection) => void start(index, protection), stop }
+  return {
+    guess,
+    running,
+    problem,
+    start: (index: number, protection: Protection) => void start(index, protection),
+    stop,
+  }
 }

@@ -22,17 +22,25 @@ test('an image comes back from its gradient, and does not from a noisy one', asy
   const [at, gradient] = [runner.space.zeros(), runner.space.zeros()]
   at.write(initialParameters(model, 42))
   const bytes = (await shapes10.testImages(2)).subarray(IMAGE_BYTES)
-  const images = normalize({ bytes, crops: new Int8Array(3), table: byteTable(shapes10.manifest) }, model.imageShape)
+  const images = normalize(
+    { bytes, crops: new Int8Array(3), table: byteTable(shapes10.manifest) },
+    model.imageShape,
+  )
   const batch = { images, labels: (await shapes10.testLabels()).subarray(1, 2) }
 
   const similarity = async () => {
     let last = images
-    for await (const { image } of invertGradient(runner, model, at, await gradient.read())) last = image
+    for await (const { image } of invertGradient(runner, model, at, await gradient.read()))
+      last = image
     return Math.abs(correlation(last, images))
   }
   await runner.gradient(at, batch, gradient)
   expect(await similarity()).toBeGreaterThan(0.7)
-  await computeNoisyGradient(runner, at, batch, gradient, { clip: 10, deviation: 10, random: randomStream(1, 'noise') })
+  await computeNoisyGradient(runner, at, batch, gradient, {
+    clip: 10,
+    deviation: 10,
+    random: randomStream(1, 'noise'),
+  })
   expect(await similarity()).toBeLessThan(0.2)
 })
 
@@ -42,6 +50,7 @@ function correlation(a: Float32Array, b: Float32Array): number {
     return values.map((value) => value - mean)
   }
   const [x, y] = [centered(a), centered(b)]
-  const product = (p: Float32Array, q: Float32Array) => p.reduce((sum, value, i) => sum + value * q[i], 0)
+  const product = (p: Float32Array, q: Float32Array) =>
+    p.reduce((sum, value, i) => sum + value * q[i], 0)
   return product(x, y) / Math.sqrt(product(x, x) * product(y, y))
 }

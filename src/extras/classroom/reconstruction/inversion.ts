@@ -1,12 +1,26 @@
-/* Shows why gradients are not private: from the gradient of one image, this attack reconstructs the image. */
+/*
+ * Shows why gradients are not private: from the gradient of one image, this attack reconstructs the
+ * image.
+ */
 
-import { type ImageShape, imageBytes, type Model, type ModelRunner, normal, randomStream, type Vector } from '../../../engine/index.ts'
+import {
+  type ImageShape,
+  imageBytes,
+  type Model,
+  type ModelRunner,
+  normal,
+  randomStream,
+  type Vector,
+} from '../../../engine/index.ts'
 
 /** The image that the attack has reconstructed so far. */
 export interface Guess {
   /** step of the attack, up to INVERSION_STEPS */
   step: number
-  /** Its brightness and contrast are arbitrary, because normalization removes them from the gradient. */
+  /**
+   * Its brightness and contrast are arbitrary, because normalization removes them from the
+   * gradient.
+   */
   image: Float32Array
   /** cosine between its gradient and the observed one; 1: the same direction */
   similarity: number
@@ -20,21 +34,31 @@ const SMOOTHNESS = 4e-4
 const MOVE = 1e-3
 
 /**
- * Reconstructs the image from which a gradient was computed (Geiping et al. 2020, Inverting gradients). It starts with noise x and changes it
- * until its gradient g(x) has the direction of the observed one. With D = 1 - cos(g(x), seen) and r = dD/dg,
+ * Reconstructs the image from which a gradient was computed (Geiping et al. 2020, Inverting
+ * gradients). It starts with noise x and changes it until its gradient g(x) has the direction of
+ * the observed one. With D = 1 - cos(g(x), seen) and r = dD/dg,
  *
  *     dD/dx = d/dx <g(x), r> = [ dL/dx at theta + e r  -  dL/dx at theta - e r ] / 2 e
  *
  * so gradients of the loss L are sufficient.
  */
-export async function* invertGradient(runner: ModelRunner, model: Model, at: Vector, seen: Float32Array): AsyncGenerator<Guess> {
+export async function* invertGradient(
+  runner: ModelRunner,
+  model: Model,
+  at: Vector,
+  seen: Float32Array,
+): AsyncGenerator<Guess> {
   const { space, imageGradient } = runner
-  if (!imageGradient) throw new TypeError('expected the engine simd, which alone knows the gradient of images')
+  if (!imageGradient)
+    throw new TypeError('expected the engine simd, which alone knows the gradient of images')
   const labels = Uint8Array.of(labelFrom(model, seen))
   const weights = await at.read()
   const moved = space.zeros()
   const gradient = space.zeros()
-  const x = Float32Array.from({ length: imageBytes(model.imageShape) }, normal(randomStream(1, 'inversion'), 0.1))
+  const x = Float32Array.from(
+    { length: imageBytes(model.imageShape) },
+    normal(randomStream(1, 'inversion'), 0.1),
+  )
   const adam = new Adam(x.length)
   const seenLength = lengthOf(seen)
   try {
@@ -44,7 +68,9 @@ export async function* invertGradient(runner: ModelRunner, model: Model, at: Vec
       const own = await gradient.read()
       const ownLength = lengthOf(own)
       const similarity = dot(own, seen) / (ownLength * seenLength)
-      const r = own.map((value, k) => ((similarity * value) / ownLength - seen[k] / seenLength) / ownLength)
+      const r = own.map(
+        (value, k) => ((similarity * value) / ownLength - seen[k] / seenLength) / ownLength,
+      )
       const e = (MOVE * lengthOf(weights)) / lengthOf(r)
       const imageGradientAt = (distance: number) => {
         moved.write(weights.map((weight, k) => weight + distance * r[k]))
@@ -53,7 +79,15 @@ export async function* invertGradient(runner: ModelRunner, model: Model, at: Vec
       const [ahead, behind] = [await imageGradientAt(e), await imageGradientAt(-e)]
       const slope = ahead.map((value, i) => (value - behind[i]) / (2 * e))
       addVariation(slope, x, model.imageShape)
-      adam.descend(x, slope, step < 0.4 * INVERSION_STEPS ? RATE : step < 0.7 * INVERSION_STEPS ? 0.3 * RATE : 0.1 * RATE)
+      adam.descend(
+        x,
+        slope,
+        step < 0.4 * INVERSION_STEPS
+          ? RATE
+          : step < 0.7 * INVERSION_STEPS
+            ? 0.3 * RATE
+            : 0.1 * RATE,
+      )
       yield { step, image: x.slice(), similarity }
     }
   } finally {
@@ -63,8 +97,8 @@ export async function* invertGradient(runner: ModelRunner, model: Model, at: Vec
 }
 
 /**
- * Finds the label from the last layer's biases: their gradient is p - 1 at the label, which is negative, and p everywhere else (Zhao et al.
- * 2020, iDLG).
+ * Finds the label from the last layer's biases: their gradient is p - 1 at the label, which is
+ * negative, and p everywhere else (Zhao et al. 2020, iDLG).
  */
 function labelFrom({ parameters }: Model, seen: Float32Array): number {
   const { offset, size } = parameters[parameters.length - 1]
@@ -72,7 +106,10 @@ function labelFrom({ parameters }: Model, seen: Float32Array): number {
   return slopes.indexOf(Math.min(...slopes))
 }
 
-/** Adds the gradient of the total variation: slope += SMOOTHNESS d/dx sum |x_i - x_j| over all neighbors i and j. */
+/**
+ * Adds the gradient of the total variation: slope += SMOOTHNESS d/dx sum |x_i - x_j| over all
+ * neighbors i and j.
+ */
 function addVariation(slope: Float32Array, x: Float32Array, [, width, channels]: ImageShape): void {
   const row = width * channels
   const between = (i: number, j: number) => {

@@ -11,7 +11,10 @@ export const texts = {
   start: 'Reconstruct the picture',
   stop: 'Stop',
   protection: 'Protection',
-  protections: { none: 'None', masks: 'Masks', noise: 'Noise' } satisfies Record<Protection, string>,
+  protections: { none: 'None', masks: 'Masks', noise: 'Noise' } satisfies Record<
+    Protection,
+    string
+  >,
   explained: {
     none: 'The gradient is sent as it is. The attack starts with random noise and changes it until it gives the same gradient.',
     masks: `${WORKERS} workers each learn from one picture, and hide their gradients behind masks that cancel out in the sum. Others only see that sum, in which ${WORKERS} pictures are mixed.`,

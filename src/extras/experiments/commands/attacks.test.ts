@@ -13,11 +13,16 @@ const lab = async (...flags: string[]) => {
     written.push(String(text))
     return true
   })
-  await attacksCommand().parseAsync(['--workers', '3', '--steps', '1', '--algorithms', 'd-sum', ...flags], { from: 'user' })
+  await attacksCommand().parseAsync(
+    ['--workers', '3', '--steps', '1', '--algorithms', 'd-sum', ...flags],
+    { from: 'user' },
+  )
   return written.join('')
 }
 
-it('fills a table run by run, and takes from its file what is there already', { tags: 'long' }, async () => {
+it('fills a table run by run, and takes from its file what is there already', {
+  tags: 'long',
+}, async () => {
   const folder = await mkdtemp(path.join(tmpdir(), 'attacks-'))
   try {
     const out = path.join(folder, 'table.json')
@@ -30,14 +35,29 @@ it('fills a table run by run, and takes from its file what is there already', { 
     // If the second command repeated this run, it would replace the number.
     first.cells[0].accuracy = { mean: 0.987, worst: 0.9 }
     // In older tables, a trimmed mean cuts a fixed share.
-    first.cells.push({ ...first.cells[0], defence: 'trimmed-mean', accuracy: { mean: 0.123, worst: 0.1 } })
+    first.cells.push({
+      ...first.cells[0],
+      defence: 'trimmed-mean',
+      accuracy: { mean: 0.123, worst: 0.1 },
+    })
     // Tables of version 1 lack what came later.
     delete first.config.version
     delete first.defaults
     delete first.config.evaluateBetweenRounds
     await writeFile(out, JSON.stringify(first))
-    const table = await lab('--attackers', '1', '--attacks', 'nan', '--defences', 'none,trimmed-mean', '--out', out)
-    expect(table).toMatch(/\| D-SUM \| none \| 0 \| 99 % \| 12 % \|\n\| D-SUM \| nan \| 1 \| \d+ % \| \d+ % \|/)
+    const table = await lab(
+      '--attackers',
+      '1',
+      '--attacks',
+      'nan',
+      '--defences',
+      'none,trimmed-mean',
+      '--out',
+      out,
+    )
+    expect(table).toMatch(
+      /\| D-SUM \| none \| 0 \| 99 % \| 12 % \|\n\| D-SUM \| nan \| 1 \| \d+ % \| \d+ % \|/,
+    )
     expect(JSON.parse(await readFile(out, 'utf8')).defaults, 'its runs keep their meaning').toBe(1)
   } finally {
     await rm(folder, { recursive: true })
@@ -45,7 +65,13 @@ it('fills a table run by run, and takes from its file what is there already', { 
 })
 
 it('says what cannot be run before anything runs', async () => {
-  await expect(lab('--attackers', '2')).rejects.toThrow(/attackers: got 2; allowed: fewer than half of the 3 workers/)
-  await expect(lab('--defences', 'krum')).rejects.toThrow(/defence: got "krum"; allowed here: none, .* A worker combines 3 vectors/)
-  await expect(lab('--attackers', 'some')).rejects.toThrow(/--attackers: got "some"; allowed: whole numbers/)
+  await expect(lab('--attackers', '2')).rejects.toThrow(
+    /attackers: got 2; allowed: fewer than half of the 3 workers/,
+  )
+  await expect(lab('--defences', 'krum')).rejects.toThrow(
+    /defence: got "krum"; allowed here: none, .* A worker combines 3 vectors/,
+  )
+  await expect(lab('--attackers', 'some')).rejects.toThrow(
+    /--attackers: got "some"; allowed: whole numbers/,
+  )
 })

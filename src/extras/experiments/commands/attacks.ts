@@ -55,13 +55,19 @@ interface AttackTable {
   schema: 'tabswarm/attacks/1'
   /** the settings that all runs share */
   config: StoredConfig
-  /** the version whose defaults the algorithms have; 1 if this is missing, as in tables from releases up to 2026-12-21 */
+  /**
+   * the version whose defaults the algorithms have; 1 if this is missing, as in tables from
+   * releases up to 2026-12-21
+   */
   defaults?: number
   cells: AttackedRun[]
 }
 
 const SCHEMA = 'tabswarm/attacks/1'
-/** Settings of all runs, as in the first release, whose tables are continued: a run takes seconds, but still learns something. */
+/**
+ * Settings of all runs, as in the first release, whose tables are continued: a run takes seconds,
+ * but still learns something.
+ */
 const common = {
   model: 'cnn',
   trainImages: 2_000,
@@ -77,10 +83,15 @@ const realAttacks = attackNames.filter((name) => name !== 'none')
 /** Compared unless `--aggregators` names others. */
 const defaultAggregators = ['none', 'clipping', 'trimmed-mean', 'median']
 
-/** `lab attacks`: measures how much accuracy attackers cost, how much of it each defense saves, and what the defenses cost without an attack. */
+/**
+ * `lab attacks`: measures how much accuracy attackers cost, how much of it each defense saves, and
+ * what the defenses cost without an attack.
+ */
 export function attacksCommand(): Command {
   const command = new Command('attacks')
-    .description('Compare robust aggregation rules under Byzantine attacks: prints a table of accuracies (simulated workers, Shapes-10)')
+    .description(
+      'Compare robust aggregation rules under Byzantine attacks: prints a table of accuracies (simulated workers, Shapes-10)',
+    )
     .addOption(
       listOf(
         new Option('--algorithms <list>', 'which, with commas'),
@@ -88,19 +99,25 @@ export function attacksCommand(): Command {
       ).default(['d-sum', 'gt-dsum', 'gmc'], 'd-sum,gt-dsum,gmc'),
     )
     .addOption(
-      withValueAliases('attack', listOf(new Option('--attacks <list>', 'which, with commas'), realAttacks)).default(
-        realAttacks,
-        realAttacks.join(),
-      ),
+      withValueAliases(
+        'attack',
+        listOf(new Option('--attacks <list>', 'which, with commas'), realAttacks),
+      ).default(realAttacks, realAttacks.join()),
     )
     .addOption(
       listOf(
-        new AliasedOption('defences', '--aggregators <list>', 'robust aggregation rules, with commas'),
+        new AliasedOption(
+          'defences',
+          '--aggregators <list>',
+          'robust aggregation rules, with commas',
+        ),
         robustAggregationNames,
       ).default([...defaultAggregators], defaultAggregators.join()),
     )
     .addOption(
-      new Option('--topology <name>', 'who gossips with whom; Krum needs at least four neighbors').choices(topologyNames).default('ring'),
+      new Option('--topology <name>', 'who gossips with whom; Krum needs at least four neighbors')
+        .choices(topologyNames)
+        .default('ring'),
     )
     .option(
       '--attackers <number>',
@@ -110,7 +127,12 @@ export function attacksCommand(): Command {
     )
     .option('--workers <number>', 'all workers', parseWholeFrom1('--workers'), 8)
     .option('--steps <number>', 'gradient steps of each', parseWholeFrom1('--steps'), 80)
-    .option('--seed <number>', 'every random choice follows from it', parseNumber('--seed', { integer: true, min: 0 }), 42)
+    .option(
+      '--seed <number>',
+      'every random choice follows from it',
+      parseNumber('--seed', { integer: true, min: 0 }),
+      42,
+    )
     .option(
       '--out <file>',
       'where the table goes, run by run; what an earlier one of the same settings has is taken from there',
@@ -125,7 +147,8 @@ export function attacksCommand(): Command {
     // Refuses settings that cannot run before the first run begins.
     for (const cell of wanted) configOf(config, cell, defaults)
     if (!flags.defaults && !earlier)
-      for (const id of flags.algorithms) tellDefaults(tryResolve({ 'algorithm.id': id }, { frontEnd: 'flags' }))
+      for (const id of flags.algorithms)
+        tellDefaults(tryResolve({ 'algorithm.id': id }, { frontEnd: 'flags' }))
     await makeResultsFolder(path.dirname(flags.out))
     const cells = earlier && (earlier.defaults ?? 1) === defaults ? earlier.cells : []
     const table: AttackTable = { schema: SCHEMA, config: storedConfig(config), defaults, cells }
@@ -134,15 +157,23 @@ export function attacksCommand(): Command {
     const progress = progressLine('attacks')
     for (const [i, cell] of wanted.entries()) {
       if (table.cells.some((known) => isSame(known, cell))) continue
-      progress.update('training', i / wanted.length, `${i + 1} of ${wanted.length}: ${nameOf(cell)}`)
+      progress.update(
+        'training',
+        i / wanted.length,
+        `${i + 1} of ${wanted.length}: ${nameOf(cell)}`,
+      )
       const accuracy = await accuracyOf(configOf(config, cell, defaults), backend, signal)
       if (signal.aborted) break
       table.cells.push({ ...cell, accuracy })
       await writeWhole(flags.out, jsonText(table))
     }
-    progress.done(`the table is in ${flags.out}${signal.aborted ? '; the same command goes on from there' : ''}`)
+    progress.done(
+      `the table is in ${flags.out}${signal.aborted ? '; the same command goes on from there' : ''}`,
+    )
     if (signal.aborted) process.exitCode = 130
-    process.stdout.write(`${textOf(wanted.flatMap((cell) => table.cells.find((known) => isSame(known, cell)) ?? []))}\n`)
+    process.stdout.write(
+      `${textOf(wanted.flatMap((cell) => table.cells.find((known) => isSame(known, cell)) ?? []))}\n`,
+    )
   })
 }
 
@@ -152,14 +183,23 @@ function cellsOf({ algorithms, attacks, defences, attackers }: Flags): Wanted[] 
   const counts = Array.from({ length: attackers }, (_, i) => i + 1)
   const attacked = attacks.flatMap((attack) => counts.map((attackers) => ({ attack, attackers })))
   return algorithms.flatMap((algorithm) =>
-    [{ attack: 'none', attackers: 0 }, ...attacked].flatMap((one) => defences.map((defence) => ({ algorithm, defence, ...one }) as Wanted)),
+    [{ attack: 'none', attackers: 0 }, ...attacked].flatMap((one) =>
+      defences.map((defence) => ({ algorithm, defence, ...one }) as Wanted),
+    ),
   )
 }
 
 /** @throws ConfigError where the algorithm has no such defense, or too many attack */
-function configOf(config: RunConfig, { algorithm, defence, attack, attackers }: Wanted, defaults: number): RunConfig {
+function configOf(
+  config: RunConfig,
+  { algorithm, defence, attack, attackers }: Wanted,
+  defaults: number,
+): RunConfig {
   const { defendAgainst, trainerVersion, ...shared } = config
-  return resolve({ ...shared, algorithm, defence, attack, attackers: Math.max(1, attackers) }, { version: defaults }).config
+  return resolve(
+    { ...shared, algorithm, defence, attack, attackers: Math.max(1, attackers) },
+    { version: defaults },
+  ).config
 }
 
 /** The table of an earlier command with the same settings; null if there is none. */
@@ -174,10 +214,20 @@ async function tableIn(file: string, config: RunConfig): Promise<AttackTable | n
   }
 }
 
-async function accuracyOf(config: RunConfig, backend: Backend, signal: AbortSignal): Promise<AttackedRun['accuracy']> {
+async function accuracyOf(
+  config: RunConfig,
+  backend: Backend,
+  signal: AbortSignal,
+): Promise<AttackedRun['accuracy']> {
   try {
     const place = dataHere({ sources: [ownDataSource], signal })
-    const { summary } = await simulate({ run: randomUUID(), config, backend, dataAccess: place, signal })
+    const { summary } = await simulate({
+      run: randomUUID(),
+      config,
+      backend,
+      dataAccess: place,
+      signal,
+    })
     return summary.accuracy && { mean: summary.accuracy.mean, worst: summary.accuracy.worst }
   } catch (error) {
     if (error instanceof LabError && error.kind === 'diverged') return null
@@ -186,7 +236,10 @@ async function accuracyOf(config: RunConfig, backend: Backend, signal: AbortSign
 }
 
 const isSame = (a: Wanted, b: Wanted) =>
-  a.algorithm === b.algorithm && a.defence === b.defence && a.attack === b.attack && a.attackers === b.attackers
+  a.algorithm === b.algorithm &&
+  a.defence === b.defence &&
+  a.attack === b.attack &&
+  a.attackers === b.attackers
 
 const nameOf = ({ algorithm, defence, attack, attackers }: Wanted) =>
   `${algorithm}, ${attackers === 0 ? 'no attack' : `${attackers} x ${attack}`}, aggregator ${defence}`
@@ -200,12 +253,14 @@ function textOf(cells: AttackedRun[]): string {
     const name = `${title} | ${cell.attack} | ${cell.attackers}`
     rows.set(name, [...(rows.get(name) ?? []), cell])
   }
-  const shown = (cell?: AttackedRun) => (!cell ? '' : cell.accuracy ? `${(100 * cell.accuracy.mean).toFixed(0)} %` : 'diverged')
+  const shown = (cell?: AttackedRun) =>
+    !cell ? '' : cell.accuracy ? `${(100 * cell.accuracy.mean).toFixed(0)} %` : 'diverged'
   return [
     `| method | attack | attackers | ${defences.join(' | ')} |`,
     `| --- | --- | --- |${' --- |'.repeat(defences.length)}`,
     ...[...rows].map(
-      ([name, own]) => `| ${name} | ${defences.map((defence) => shown(own.find((cell) => cell.defence === defence))).join(' | ')} |`,
+      ([name, own]) =>
+        `| ${name} | ${defences.map((defence) => shown(own.find((cell) => cell.defence === defence))).join(' | ')} |`,
     ),
   ].join('\n')
 }

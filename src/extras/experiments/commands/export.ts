@@ -30,7 +30,9 @@ interface ExportFlags {
 /** `lab export model.safetensors --onnx FILE`: converts a model for other programs. */
 export function exportCommand(): Command {
   return new Command('export')
-    .description('Write the model that a run has left in another form, its metrics for TensorBoard, or its partition')
+    .description(
+      'Write the model that a run has left in another form, its metrics for TensorBoard, or its partition',
+    )
     .argument(
       '<file>',
       'model.safetensors; for --partition, the folder of a run; for --tensorboard, the folder of a run or a sweep, or a metrics.jsonl',
@@ -42,26 +44,48 @@ export function exportCommand(): Command {
     )
     .option('--half <file>', 'as safetensors with 16-bit values: half as large, and rounded')
     .option('--peft <folder>', 'the LoRA adapter of dinov2-small, for Hugging Face’s PEFT')
-    .option('--torch <folder>', 'for PyTorch: a state_dict and, for a built-in model of images, a module that loads it')
-    .option('--tensorboard <folder>', 'event files for TensorBoard, with a folder in it for each run')
+    .option(
+      '--torch <folder>',
+      'for PyTorch: a state_dict and, for a built-in model of images, a module that loads it',
+    )
+    .option(
+      '--tensorboard <folder>',
+      'event files for TensorBoard, with a folder in it for each run',
+    )
     .option('--partition <file>', 'the indices of each worker’s training examples, as JSON')
-    .option('--dataset <name>', 'for the partition of a run on your own images: folder:PATH, as in that run')
+    .option(
+      '--dataset <name>',
+      'for the partition of a run on your own images: folder:PATH, as in that run',
+    )
     .option('--owners <file>', 'the same for its table of owners')
     .action(async (file: string, { partition, dataset, owners, ...formats }: ExportFlags) => {
       const { onnx, html, half, peft, torch, tensorboard } = formats
-      const [other] = Object.keys(partition ? formats : valuesWhere({ dataset, owners }, (_, value) => value))
-      if (other) throw new ConfigError([{ field: `--${other}`, message: `allowed only ${partition ? 'without' : 'with'} --partition` }])
-      if (partition) return write('--partition', partition, await partitionJson(file, { dataset, owners }))
+      const [other] = Object.keys(
+        partition ? formats : valuesWhere({ dataset, owners }, (_, value) => value),
+      )
+      if (other)
+        throw new ConfigError([
+          {
+            field: `--${other}`,
+            message: `allowed only ${partition ? 'without' : 'with'} --partition`,
+          },
+        ])
+      if (partition)
+        return write('--partition', partition, await partitionJson(file, { dataset, owners }))
       if (tensorboard && (onnx || html || half || peft || torch))
         throw new ConfigError([
-          { field: '--tensorboard', message: 'got a format for a model too; allowed: metrics or a model in one command' },
+          {
+            field: '--tensorboard',
+            message: 'got a format for a model too; allowed: metrics or a model in one command',
+          },
         ])
       if (tensorboard) return writeTensorBoard(file, tensorboard)
       if (!onnx && !html && !half && !peft && !torch)
         throw new ConfigError([
           {
             field: 'lab export',
-            message: 'got no file to write; name one with --onnx, --html, --half, --peft, --torch, --tensorboard or --partition',
+            message:
+              'got no file to write; name one with --onnx, --html, --half, --peft, --torch, --tensorboard or --partition',
           },
         ])
       const trained = await readModel(file)
@@ -69,7 +93,15 @@ export function exportCommand(): Command {
       if (html) {
         await makeReady({ build: true })
         const network = usesBackbone(trained) ? await loadBackbone() : undefined
-        await write('--html', html, writePage(await readFile(path.join(builtLabFolder, 'classifier.html'), 'utf8'), trained, network))
+        await write(
+          '--html',
+          html,
+          writePage(
+            await readFile(path.join(builtLabFolder, 'classifier.html'), 'utf8'),
+            trained,
+            network,
+          ),
+        )
       }
       if (half) await write('--half', half, writeSafetensors(trained, true))
       if (peft) await writeInto('--peft', peft, peftFiles(trained))
@@ -77,14 +109,21 @@ export function exportCommand(): Command {
     })
 }
 
-async function writeInto(flag: string, folder: string, files: Record<string, string | Uint8Array>): Promise<void> {
+async function writeInto(
+  flag: string,
+  folder: string,
+  files: Record<string, string | Uint8Array>,
+): Promise<void> {
   // If this fails, so does the writing, which says why.
   await mkdir(folder, { recursive: true }).catch(() => {})
-  for (const [name, content] of Object.entries(files)) await write(flag, path.join(folder, name), content)
+  for (const [name, content] of Object.entries(files))
+    await write(flag, path.join(folder, name), content)
 }
 
 async function write(flag: string, file: string, content: string | Uint8Array): Promise<void> {
   await writeWhole(file, content).catch(({ message }: Error) => {
-    throw new ResultsError(`${flag} got ${JSON.stringify(file)}, which cannot be written (${message})`)
+    throw new ResultsError(
+      `${flag} got ${JSON.stringify(file)}, which cannot be written (${message})`,
+    )
   })
 }

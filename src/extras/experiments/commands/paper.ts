@@ -9,7 +9,16 @@ import type { RunSpeed } from '../../../engine/index.ts'
 import type { Settings } from '../figures/methods.ts'
 import { tableText } from '../sweep/table.ts'
 import { countRuns } from '../sweep/tuning.ts'
-import { chosenPlan, issueOfOnly, isWanted, keepSummary, type Only, parseOnly, readKnownRuns, Seeds } from './paper/chosen-runs.ts'
+import {
+  chosenPlan,
+  issueOfOnly,
+  isWanted,
+  keepSummary,
+  type Only,
+  parseOnly,
+  readKnownRuns,
+  Seeds,
+} from './paper/chosen-runs.ts'
 import { type Claim, planOfClaim, type Scale, scales, scalesOf, usualSeeds } from './paper/claim.ts'
 import { claims } from './paper/index.ts'
 import { besidePublished, besideText } from './paper/published.ts'
@@ -37,7 +46,9 @@ export function paperCommand(): Command {
     .description(
       'Put the claims of papers to the test, and repeat the benchmarks of federated learning, each with a sweep of its own; without a name, list them',
     )
-    .addArgument(new Argument('[claim]', 'one of them, or all').choices(names).argParser(parseOneOf(names)))
+    .addArgument(
+      new Argument('[claim]', 'one of them, or all').choices(names).argParser(parseOneOf(names)),
+    )
     .addOption(
       oneOf(
         new Option(
@@ -47,7 +58,11 @@ export function paperCommand(): Command {
         scales,
       ).default('minutes'),
     )
-    .option('--seeds <number>', 'runs of each setting at first; default: 4 at minutes, else 3', parseWholeFrom1('--seeds'))
+    .option(
+      '--seeds <number>',
+      'runs of each setting at first; default: 4 at minutes, else 3',
+      parseWholeFrom1('--seeds'),
+    )
     .addOption(
       new AliasedOption(
         'mostSeeds',
@@ -69,7 +84,10 @@ export function paperCommand(): Command {
       'only the rows with these settings, such as algorithm=fedavg,partition=iid; for either of two: algorithm=fedavg,algorithm=fedprox',
       parseOnly,
     )
-    .option('--queue <url>', 'PostgreSQL server for the queue, postgres://...: then other machines can help with `lab sweep work`')
+    .option(
+      '--queue <url>',
+      'PostgreSQL server for the queue, postgres://...: then other machines can help with `lab sweep work`',
+    )
     .option('--dry-run', 'list the runs, estimate the time, and stop')
   return addMachineFlags(command).action(async (name: string | undefined, given: PaperFlags) => {
     const { threads, dryRun, only = [] } = given
@@ -78,10 +96,13 @@ export function paperCommand(): Command {
     const isChosen = command.getOptionValueSource('scale') !== 'default'
     const scale = isChosen || named.length === 0 ? given.scale : scalesOf(named[0])[0]
     const flags = { ...given, scale }
-    const chosen = name === 'all' ? claims.filter((claim) => scalesOf(claim).includes(scale)) : named
+    const chosen =
+      name === 'all' ? claims.filter((claim) => scalesOf(claim).includes(scale)) : named
     for (const claim of chosen)
       if (!scalesOf(claim).includes(scale))
-        command.error(`error: --scale: got "${scale}"; allowed for ${name}: ${scalesOf(claim).join(', ')}`)
+        command.error(
+          `error: --scale: got "${scale}"; allowed for ${name}: ${scalesOf(claim).join(', ')}`,
+        )
     for (const claim of chosen) {
       const issue = issueOfOnly(only, planOfClaim(claim, scale, 1).rows)
       if (issue) command.error(`error: --only: ${issue} (${claim.name})`)
@@ -89,7 +110,8 @@ export function paperCommand(): Command {
     if (!dryRun) return putToTheTest(chosen, flags)
     const { first } = firstAndMost(flags)
     const countOf = (settings: Settings) => (isWanted(settings, only) ? first : 0)
-    for (const claim of chosen) process.stdout.write(await dryRunText(planOfClaim(claim, scale, first, countOf), threads))
+    for (const claim of chosen)
+      process.stdout.write(await dryRunText(planOfClaim(claim, scale, first, countOf), threads))
   })
 }
 
@@ -106,7 +128,9 @@ async function list(threads: number): Promise<void> {
     for (const scale of scalesOf(claim)) {
       const plan = planOfClaim(claim, scale, usualSeeds[scale].first)
       const time = durationText(await estimateSeconds(plan, threads, speeds))
-      process.stdout.write(`  --scale ${scale}: ${countRuns(plan)} runs, about ${time} on ${threads} threads of this machine\n`)
+      process.stdout.write(
+        `  --scale ${scale}: ${countRuns(plan)} runs, about ${time} on ${threads} threads of this machine\n`,
+      )
     }
   }
 }
@@ -122,28 +146,46 @@ async function putToTheTest(chosen: readonly Claim[], flags: PaperFlags): Promis
   }
 }
 
-/** Runs what the claim needs, with more seeds where that can still decide something, and returns what came out. */
+/**
+ * Runs what the claim needs, with more seeds where that can still decide something, and returns
+ * what came out.
+ */
 async function judgedText(claim: Claim, flags: PaperFlags, signal: AbortSignal): Promise<string> {
   const { out, scale, known: knownFolder, only = [] } = flags
   const { first, most } = firstAndMost(flags)
   const seeds = new Seeds(first, most)
   const place = knownFolder ? ` --known ${shellWord(knownFolder)}` : ''
-  const chosen = only.length > 0 ? ` --only ${shellWord(only.map((part) => part.join('=')).join(','))}` : ''
+  const chosen =
+    only.length > 0 ? ` --only ${shellWord(only.map((part) => part.join('=')).join(','))}` : ''
   const again = `${shownCommand} paper ${claim.name} --scale ${scale} --seeds ${first} --max-seeds ${most} --out ${shellWord(out)}${place}${chosen}`
   for (;;) {
     const known = knownFolder ? await readKnownRuns(knownFolder, `${claim.name}-${scale}`) : []
     const plan = chosenPlan(claim, scale, { seeds, only, known })
-    const summary = await runSweep({ ...flags, plan, known, folder: path.join(out, plan.name), again, signal })
+    const summary = await runSweep({
+      ...flags,
+      plan,
+      known,
+      folder: path.join(out, plan.name),
+      again,
+      signal,
+    })
     if (knownFolder) await keepSummary(knownFolder, summary)
     const { maps, compared } = judge(claim, summary)
-    if (!signal.aborted && seeds.add([...maps.flatMap(({ places }) => places.flat()), ...compared], summary.table)) continue
+    if (
+      !signal.aborted &&
+      seeds.add([...maps.flatMap(({ places }) => places.flat()), ...compared], summary.table)
+    )
+      continue
     const verdict =
       maps.length > 0
         ? maps.map((one) => countsText(one, claim)).join('; ')
         : verdictText(together(compared.map(({ verdict }) => verdict)), claim)
     const details = claim.benchmark
       ? [...besidePublished(claim, summary).map(besideText), claim.benchmark.differs]
-      : [...maps.map((one) => mapText(one, claim)), ...compared.map((one) => comparedText(one, claim))]
+      : [
+          ...maps.map((one) => mapText(one, claim)),
+          ...compared.map((one) => comparedText(one, claim)),
+        ]
     return `${tableText(summary.table)}\n\n${claim.says} (${claim.paper})${claim.benchmark ? '' : `: ${verdict}`}\n${details.map((line) => `  ${line}\n`).join('')}\n`
   }
 }

@@ -1,4 +1,7 @@
-/* The partition of a past run as JSON, which `--partition FILE` and other frameworks read. It is worked out anew from the run's settings. */
+/*
+ * The partition of a past run as JSON, which `--partition FILE` and other frameworks read. It is
+ * worked out anew from the run's settings.
+ */
 
 import { existsSync } from 'node:fs'
 import path from 'node:path'
@@ -35,37 +38,61 @@ export async function partitionJson(run: string, place: Place): Promise<string> 
     .then(parseJsonText)
     .catch((error: unknown) => {
       throw error instanceof TextError
-        ? refusal('lab export', `got ${quoteValue(run)}, whose config.json ${error.message}; allowed with --partition: the folder of a run`)
+        ? refusal(
+            'lab export',
+            `got ${quoteValue(run)}, whose config.json ${error.message}; allowed with --partition: the folder of a run`,
+          )
         : error
     })
   const config = readPastConfig(stored)
-  const shards = userDataOf(config) ? await ofOwnImages(config, file, place) : await ofDataset(config, place)
+  const shards = userDataOf(config)
+    ? await ofOwnImages(config, file, place)
+    : await ofDataset(config, place)
   return `{\n${shards.map((indices, rank) => `  "${rank}": ${JSON.stringify(indices)}`).join(',\n')}\n}\n`
 }
 
 async function ofDataset(config: RunConfig, place: Place): Promise<number[][]> {
   refuseOwners(place)
   if ((place.dataset ?? config.dataset) !== config.dataset)
-    throw refusal('--dataset', `got ${quoteValue(place.dataset)}; allowed: ${config.dataset}, the data set of the run`)
+    throw refusal(
+      '--dataset',
+      `got ${quoteValue(place.dataset)}; allowed: ${config.dataset}, the data set of the run`,
+    )
   const progress = progressLine('export')
   const dataset =
     config.dataset === 'shapes10'
       ? shapes10
-      : await ensureDataset(config.dataset, { onProgress: ({ stage, fraction }) => progress.update(stage, fraction) })
+      : await ensureDataset(config.dataset, {
+          onProgress: ({ stage, fraction }) => progress.update(stage, fraction),
+        })
   return indicesOfPartition(dataset, await partitionOf(dataset, config))
 }
 
 async function ofOwnImages(config: RunConfig, file: string, place: Place): Promise<number[][]> {
   if (config.dataset !== 'own')
-    throw refusal('--partition', `got a run on own ${nounsOf(config.dataset).data}; allowed: runs on a data set or on own images`)
+    throw refusal(
+      '--partition',
+      `got a run on own ${nounsOf(config.dataset).data}; allowed: runs on a data set or on own images`,
+    )
   const files = await runOfFolder({ ...place, config: file })
-  if (!files) throw refusal('--dataset', `got ${quoteValue(place.dataset)}; allowed: folder:PATH, with the images of the run`)
+  if (!files)
+    throw refusal(
+      '--dataset',
+      `got ${quoteValue(place.dataset)}; allowed: folder:PATH, with the images of the run`,
+    )
   // Embeddings have no part in how images are dealt.
-  const { indices, provenance } = deal(await files.source.load({ ...config, startFrom: 'scratch' }), config)
+  const { indices, provenance } = deal(
+    await files.source.load({ ...config, startFrom: 'scratch' }),
+    config,
+  )
   const model = path.join(path.dirname(file), MODEL_FILE)
   const known = existsSync(model) ? (await readModel(model)).provenance?.fingerprint : undefined
-  if (known === undefined) process.stderr.write('The run has left no record of its images, so these must be the same.\n')
+  if (known === undefined)
+    process.stderr.write('The run has left no record of its images, so these must be the same.\n')
   else if (known !== provenance.fingerprint)
-    throw refusal('--dataset', `got ${quoteValue(place.dataset)}, whose images differ from those of the run; allowed: the same ones`)
+    throw refusal(
+      '--dataset',
+      `got ${quoteValue(place.dataset)}, whose images differ from those of the run; allowed: the same ones`,
+    )
   return indices()
 }

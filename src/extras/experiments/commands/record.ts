@@ -1,4 +1,7 @@
-/* `lab record`: makes the record of a run from its folder, and runs a record again to see whether it holds. */
+/*
+ * `lab record`: makes the record of a run from its folder, and runs a record again to see whether
+ * it holds.
+ */
 
 import { mkdir, readFile, stat, writeFile } from 'node:fs/promises'
 import path from 'node:path'
@@ -35,9 +38,19 @@ export function recordCommand(extras: Extras): Command {
     .description('Run a record again and say whether it holds, or make one of a finished run')
     .argument('<file-or-folder>', 'a record to check, or the folder of a run to make one of')
     .option('--by <name>', 'who has made the run; needed to make a record')
-    .option('--out <file-or-folder>', 'the new record (default: record.json in the run’s folder), or the folder for the results of a check')
-    .option('--threads <number>', 'threads of a check; default: one for each core. The numbers are the same', parseWholeFrom1('--threads'))
-    .option('--backend <name>', 'backend of a check, such as wgsl for the GPU; default: that of the record, which alone gives its hash')
+    .option(
+      '--out <file-or-folder>',
+      'the new record (default: record.json in the run’s folder), or the folder for the results of a check',
+    )
+    .option(
+      '--threads <number>',
+      'threads of a check; default: one for each core. The numbers are the same',
+      parseWholeFrom1('--threads'),
+    )
+    .option(
+      '--backend <name>',
+      'backend of a check, such as wgsl for the GPU; default: that of the record, which alone gives its hash',
+    )
     .option('--markdown', 'print the leaderboard of the records in this folder, as Markdown')
     .addHelpText(
       'after',
@@ -50,9 +63,15 @@ export function recordCommand(extras: Extras): Command {
     })
 }
 
-async function make(folder: string, { by, out = path.join(folder, 'record.json') }: Flags): Promise<void> {
+async function make(
+  folder: string,
+  { by, out = path.join(folder, 'record.json') }: Flags,
+): Promise<void> {
   const run = await runIn(folder)
-  if (by === undefined) throw new ConfigError([{ field: '--by', message: 'got nothing; a record needs the name of who has made it' }])
+  if (by === undefined)
+    throw new ConfigError([
+      { field: '--by', message: 'got nothing; a record needs the name of who has made it' },
+    ])
   // What is wrong with the run is said before a data set is fetched for it.
   const made = recordOf(run, { by, dataSha256: null })
   const record = { ...made, dataSha256: await dataOf(made) }
@@ -60,7 +79,9 @@ async function make(folder: string, { by, out = path.join(folder, 'record.json')
     await mkdir(path.dirname(out), { recursive: true })
     await writeFile(out, recordText(record))
   } catch (error) {
-    throw new ResultsError(`--out got ${JSON.stringify(out)}, where no file can be written (${messageOf(error)})`)
+    throw new ResultsError(
+      `--out got ${JSON.stringify(out)}, where no file can be written (${messageOf(error)})`,
+    )
   }
   process.stdout.write(`${claimOf(record)}written to ${out}\n`)
 }
@@ -78,13 +99,25 @@ async function runIn(folder: string) {
   }
 }
 
-async function check(extras: Extras, file: string, { by, out = usualPlace('results'), threads, backend }: Flags): Promise<void> {
+async function check(
+  extras: Extras,
+  file: string,
+  { by, out = usualPlace('results'), threads, backend }: Flags,
+): Promise<void> {
   if (by !== undefined)
-    throw new ConfigError([{ field: '--by', message: `got ${JSON.stringify(by)}; allowed with the folder of a run, and ${file} is none` }])
+    throw new ConfigError([
+      {
+        field: '--by',
+        message: `got ${JSON.stringify(by)}; allowed with the folder of a run, and ${file} is none`,
+      },
+    ])
   const record = await readRecordFile(file)
   process.stdout.write(claimOf(record))
-  const verdict = verdictOfSettings(record) ?? (await repeat(extras, record, { out, threads }, backend))
-  process.stdout.write([verdict.text, ...verdict.differences.map((line) => `  ${line}`), ''].join('\n'))
+  const verdict =
+    verdictOfSettings(record) ?? (await repeat(extras, record, { out, threads }, backend))
+  process.stdout.write(
+    [verdict.text, ...verdict.differences.map((line) => `  ${line}`), ''].join('\n'),
+  )
   process.exitCode = exitCodes[verdict.status]
 }
 
@@ -98,16 +131,26 @@ async function repeat(
   await makeResultsFolder(flags.out)
   const dataSha256 = await dataOf(record)
   if (dataSha256 !== record.dataSha256)
-    process.stderr.write(`This copy of ${record.config.dataset} is not that of the record, so expect similar figures, not the same.\n`)
-  const { summary } = await carryOut(extras, { config, out: flags.out }, (run) => simulateHere(run, flags))
+    process.stderr.write(
+      `This copy of ${record.config.dataset} is not that of the record, so expect similar figures, not the same.\n`,
+    )
+  const { summary } = await carryOut(extras, { config, out: flags.out }, (run) =>
+    simulateHere(run, flags),
+  )
   if (summary.status !== 'finished') throw new Interrupted()
-  return verdictOf(record, { dataSha256, result: outcomeOf(summary), backend: summary.workers[0].backend ?? backend })
+  return verdictOf(record, {
+    dataSha256,
+    result: outcomeOf(summary),
+    backend: summary.workers[0].backend ?? backend,
+  })
 }
 
 function dataOf({ config }: RunRecord): Promise<string | null> {
   const line = progressLine(config.dataset)
   return dataSha256Of(config.dataset, (name) =>
-    ensureDataset(name, { onProgress: ({ stage, fraction, detail }) => line.update(stage, fraction, detail) }),
+    ensureDataset(name, {
+      onProgress: ({ stage, fraction, detail }) => line.update(stage, fraction, detail),
+    }),
   )
 }
 

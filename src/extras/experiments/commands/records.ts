@@ -4,7 +4,13 @@ import { readdir } from 'node:fs/promises'
 import path from 'node:path'
 import { ResultsError } from '../../../cli/runs/results.ts'
 import { readTextFile } from '../../../cli/system/read-files.ts'
-import { ConfigError, findAlgorithm, messageOf, parseJsonText, TextError } from '../../../engine/index.ts'
+import {
+  ConfigError,
+  findAlgorithm,
+  messageOf,
+  parseJsonText,
+  TextError,
+} from '../../../engine/index.ts'
 import { flagOf, markdownTable, nameOfRule } from '../../../library/index.ts'
 import { TOLERANCE, verdictOfSettings } from '../leaderboard/outcome.ts'
 import { type RunRecord, readRecord } from '../leaderboard/record.ts'
@@ -18,12 +24,14 @@ export async function readRecordFile(file: string): Promise<RunRecord> {
   try {
     return readRecord(parseJsonText(await readTextFile(file, MAX_BYTES)))
   } catch (error) {
-    if (error instanceof TextError) throw new ResultsError(`${file} ${error.message}; expected a record, or the folder of a run`)
+    if (error instanceof TextError)
+      throw new ResultsError(`${file} ${error.message}; expected a record, or the folder of a run`)
     throw error instanceof ConfigError ? refusal(file, error.message.split('\n')) : error
   }
 }
 
-const refusal = (file: string, lines: string[]) => new ResultsError(lines.map((line) => `${file}: ${line}`).join('\n'))
+const refusal = (file: string, lines: string[]) =>
+  new ResultsError(lines.map((line) => `${file}: ${line}`).join('\n'))
 
 interface Entry extends RunRecord {
   name: string
@@ -31,7 +39,9 @@ interface Entry extends RunRecord {
 
 async function entriesIn(folder: string): Promise<Entry[]> {
   const names = await readdir(folder).catch((error: unknown) => {
-    throw new ResultsError(`${folder} cannot be read (${messageOf(error)}); expected a folder with records`)
+    throw new ResultsError(
+      `${folder} cannot be read (${messageOf(error)}); expected a folder with records`,
+    )
   })
   const entries: Entry[] = []
   for (const name of names.filter((name) => name.endsWith('.json')).sort()) {
@@ -48,10 +58,13 @@ async function entriesIn(folder: string): Promise<Entry[]> {
 }
 
 /** Names come from strangers, and must not become links, markup or columns. */
-const plain = (text: string) => text.replace(/[\\`*_[\]<>|&]/g, (sign) => `&#${sign.charCodeAt(0)};`)
+const plain = (text: string) =>
+  text.replace(/[\\`*_[\]<>|&]/g, (sign) => `&#${sign.charCodeAt(0)};`)
 
 function rowOf({ name, by, config: { algorithm, model }, result }: Entry): string[] {
-  const method = nameOfRule(String(algorithm.rule ?? '')).trim() || (findAlgorithm(algorithm)?.title ?? algorithm.id)
+  const method =
+    nameOfRule(String(algorithm.rule ?? '')).trim() ||
+    (findAlgorithm(algorithm)?.title ?? algorithm.id)
   return [
     `[${plain(method)}](../records/${encodeURIComponent(name)})`,
     model,
@@ -62,15 +75,31 @@ function rowOf({ name, by, config: { algorithm, model }, result }: Entry): strin
   ]
 }
 
-/** The leaderboard, which is a section of docs/cifar10.md. @throws ResultsError if a file in the folder does not qualify */
+/**
+ * The leaderboard, which is a section of docs/cifar10.md.
+ * @throws ResultsError if a file in the folder does not qualify
+ */
 export async function recordsPage(folder: string): Promise<string> {
   const entries = await entriesIn(folder)
   const flags = Object.entries(TASK).map(([path, value]) => `${flagOf({ path })} ${value}`)
   const rankings = tables.map(({ least, admits = () => true }) =>
-    entries.filter(({ config }) => admits(config)).sort((a, b) => a.result[least] - b.result[least]),
+    entries
+      .filter(({ config }) => admits(config))
+      .sort((a, b) => a.result[least] - b.result[least]),
   )
-  const rows = rankings[0].map((entry) => [...rankings.map((ranking) => String(ranking.indexOf(entry) + 1 || '')), ...rowOf(entry)])
-  const header = [...tables.map(({ title }) => title), 'algorithm', 'model', 'MB', 'images', '%', 'by']
+  const rows = rankings[0].map((entry) => [
+    ...rankings.map((ranking) => String(ranking.indexOf(entry) + 1 || '')),
+    ...rowOf(entry),
+  ])
+  const header = [
+    ...tables.map(({ title }) => title),
+    'algorithm',
+    'model',
+    'MB',
+    'images',
+    '%',
+    'by',
+  ]
   return `# Leaderboard
 
 Each entry, a **record**, is a run that anybody can repeat bitwise. The task: reach ${100 * GOAL} % on CIFAR-10 with the averaged model after the last step. Model, algorithm, hyperparameters and the backend (simd or int16) are yours to choose; [all else is fixed](../src/extras/experiments/leaderboard/tables.ts). Bytes are those of all workers, without evaluations, plus one average if their models still differ. BatchNorm's statistics count, and so do the bytes and images of [their calibration](guides/resnet-vit.md#batchnorm-calibration).

@@ -6,14 +6,19 @@ import { sweepsIn, writeReport } from './report/files.ts'
 /** `lab report`: writes the results of sweeps as a page in Markdown. */
 export function reportCommand(): Command {
   return new Command('report')
-    .description('Write a page of results from the folders of sweeps: claims of the papers first, then tables and figures')
+    .description(
+      'Write a page of results from the folders of sweeps: claims of the papers first, then tables and figures',
+    )
     .argument('<folders...>', 'of sweeps, or with such folders in them, as results/paper')
     .option(
       '--out <file>',
       'the page, with its figures beside it; only the part that this command has written is replaced',
       isPackage ? 'results.md' : path.join(projectFolder, 'docs/results.md'),
     )
-    .option('--no-rows', 'a short page: leave out the tables with every row of the sweeps, and sentences that repeat a table or a map')
+    .option(
+      '--no-rows',
+      'a short page: leave out the tables with every row of the sweeps, and sentences that repeat a table or a map',
+    )
     .action(async (folders: string[], { out, rows }: { out: string; rows: boolean }) => {
       const sweeps = (await Promise.all(folders.map(sweepsIn))).flat()
       await writeReport(out, sweeps, rows)

@@ -40,13 +40,27 @@ interface WorkFlags extends MachineFlags {
   idle: number
 }
 
-/** `lab sweep`: carries out all runs that a file describes. With `lab sweep work`, other machines help. */
+/**
+ * `lab sweep`: carries out all runs that a file describes. With `lab sweep work`, other machines
+ * help.
+ */
 export function sweepCommand(): Command {
   const command = new Command('sweep')
-    .description('Run a whole table of experiments with simulated workers; repeat the command to continue after an interruption')
-    .argument('<file>', 'YAML file that says what all runs have in common, what varies, and what is tuned')
-    .option('--out <folder>', 'folder for the results; runs that it already contains are reused; default: results/NAME')
-    .option('--queue <url>', 'PostgreSQL server for the queue (postgres://...), so that other machines can help with `lab sweep work`')
+    .description(
+      'Run a whole table of experiments with simulated workers; repeat the command to continue after an interruption',
+    )
+    .argument(
+      '<file>',
+      'YAML file that says what all runs have in common, what varies, and what is tuned',
+    )
+    .option(
+      '--out <folder>',
+      'folder for the results; runs that it already contains are reused; default: results/NAME',
+    )
+    .option(
+      '--queue <url>',
+      'PostgreSQL server for the queue (postgres://...), so that other machines can help with `lab sweep work`',
+    )
     .option('--dry-run', 'only check the file, list the runs and estimate the time')
     .enablePositionalOptions()
     .addCommand(workCommand())
@@ -55,15 +69,28 @@ export function sweepCommand(): Command {
   return addMachineFlags(command).action(async (file: string, flags: SweepFlags) => {
     const written = await readSweepFile(file)
     if (written.source && flags.queue !== undefined)
-      throw new ConfigError([{ field: '--queue', message: `not allowed for a sweep over your own data: ${WHY_NO_QUEUE}` }])
+      throw new ConfigError([
+        {
+          field: '--queue',
+          message: `not allowed for a sweep over your own data: ${WHY_NO_QUEUE}`,
+        },
+      ])
     const folder = flags.out ?? usualPlace(path.join('results', written.name))
     const sweep = await withUserData(written, await defaultsIn(folder, written))
     const plan = await planIn(folder, sweep)
-    for (const note of new Set([...sweep.notes, ...(plan.notes ?? [])])) process.stderr.write(`${note}\n`)
+    for (const note of new Set([...sweep.notes, ...(plan.notes ?? [])]))
+      process.stderr.write(`${note}\n`)
     if (flags.dryRun) process.stdout.write(await dryRunText(plan, flags.threads))
     else {
       const again = `${shownCommand} sweep ${shellWord(file)} --out ${shellWord(folder)}`
-      const { table, status } = await runSweep({ ...flags, sweep, plan, folder, again, signal: interruptSignal() })
+      const { table, status } = await runSweep({
+        ...flags,
+        sweep,
+        plan,
+        folder,
+        again,
+        signal: interruptSignal(),
+      })
       process.stdout.write(`${tableText(table)}\n`)
       if (status === 'stopped') process.exitCode = 130
     }
@@ -76,7 +103,9 @@ function showCommand(): Command {
     .argument('<folder>', 'of the sweep, as results/NAME')
     .action(async (folder: string) => {
       if (!['runs', 'summary.json'].some((name) => existsSync(path.join(folder, name))))
-        throw new ResultsError(`got ${JSON.stringify(folder)}, which contains no sweep; expected the folder that was given as --out`)
+        throw new ResultsError(
+          `got ${JSON.stringify(folder)}, which contains no sweep; expected the folder that was given as --out`,
+        )
       await makeReady({ build: true })
       const { startServer } = await import('../../../cli/server/server.ts')
       const { sweepRoutes } = await import('./sweep/routes.ts')
@@ -100,26 +129,45 @@ function figureCommand(): Command {
     .description('Draw the accuracy of all rows as a figure for a paper, and print its caption')
     .argument('<folder>', 'of the sweep, as results/NAME')
     .option('--out <file>', 'the figure, as .pdf or .svg', 'figure.pdf')
-    .addOption(oneOf(new Option('--x <name>', 'what the horizontal axis counts').default('steps'), Object.keys(figureAxes)))
     .addOption(
       oneOf(
-        new Option('--width <name>', 'that of a column, 3.25 inches, or of a page with two, 6.75').default('column'),
+        new Option('--x <name>', 'what the horizontal axis counts').default('steps'),
+        Object.keys(figureAxes),
+      ),
+    )
+    .addOption(
+      oneOf(
+        new Option(
+          '--width <name>',
+          'that of a column, 3.25 inches, or of a page with two, 6.75',
+        ).default('column'),
         Object.keys(figureWidths),
       ),
     )
     .action(async (folder: string, { out, x, width }: FigureFlags) => {
       const isPdf = /\.pdf$/i.test(out)
       if (!isPdf && !/\.svg$/i.test(out))
-        throw new ConfigError([{ field: '--out', message: `got ${quoteValue(out)}; allowed: files ending in .pdf or .svg` }])
+        throw new ConfigError([
+          {
+            field: '--out',
+            message: `got ${quoteValue(out)}; allowed: files ending in .pdf or .svg`,
+          },
+        ])
       const [sweep, second] = await sweepsIn(folder)
-      if (second) throw new ResultsError(`got ${quoteValue(folder)}, which contains several sweeps; expected the folder of one`)
+      if (second)
+        throw new ResultsError(
+          `got ${quoteValue(folder)}, which contains several sweeps; expected the folder of one`,
+        )
       const methods = methodsIn(sweep)
-      if (methods.length === 0) throw new ResultsError(`no run in ${folder} has finished, so there is nothing to draw yet`)
+      if (methods.length === 0)
+        throw new ResultsError(`no run in ${folder} has finished, so there is nothing to draw yet`)
       const { figure, caption, note } = figureOf(methods.slice(0, MAX_LINES), x)
       const drawing = drawFigure(figure, figureWidths[width])
       await writeWhole(out, isPdf ? pdfOf(drawing, await loadFont()) : svgOf(drawing))
       if (methods.length > MAX_LINES)
-        process.stderr.write(`drawn are the first ${MAX_LINES} of ${methods.length} rows; more lines could not be told apart\n`)
+        process.stderr.write(
+          `drawn are the first ${MAX_LINES} of ${methods.length} rows; more lines could not be told apart\n`,
+        )
       if (note) process.stderr.write(`${note}\n`)
       process.stderr.write(`${out} has the figure. Its caption:\n`)
       process.stdout.write(`${caption}\n`)
@@ -128,10 +176,17 @@ function figureCommand(): Command {
 
 function workCommand(): Command {
   const command = new Command('work')
-    .description('Let this machine help with the sweeps in a queue; use as many machines as you like')
+    .description(
+      'Let this machine help with the sweeps in a queue; use as many machines as you like',
+    )
     .requiredOption('--queue <url>', 'the same as for `lab sweep`')
     .option('--scratch <folder>', 'folder for unfinished runs; default: a temporary folder')
-    .option('--idle <minutes>', 'quit after this long without work', parseNumber('--idle', { min: 0 }), 10)
+    .option(
+      '--idle <minutes>',
+      'quit after this long without work',
+      parseNumber('--idle', { min: 0 }),
+      10,
+    )
   return addMachineFlags(command).action(
     async ({
       queue: url,
@@ -152,15 +207,32 @@ function workCommand(): Command {
         busyMs = performance.now()
       }
       const onTake = ({ key, config: { algorithm, model, workers, seed } }: Job) =>
-        process.stderr.write(`run ${key}: ${algorithm.id}, ${model}, ${workers} workers, seed ${seed}\n`)
+        process.stderr.write(
+          `run ${key}: ${algorithm.id}, ${model}, ${workers} workers, seed ${seed}\n`,
+        )
       const onRestart = (message: string) => process.stderr.write(`${message}\n`)
       const artifacts = new ArtifactTransfer(database, queue.me)
       try {
-        await work({ threads, parallel, queue, artifacts, folder: scratch, signal, isOver, onBusy, onTake, onRestart })
+        await work({
+          threads,
+          parallel,
+          queue,
+          artifacts,
+          folder: scratch,
+          signal,
+          isOver,
+          onBusy,
+          onTake,
+          onRestart,
+        })
       } finally {
         await queue.close()
       }
-      process.stderr.write(signal.aborted ? 'stopped; what was under way is saved, and others go on with it\n' : 'nothing left to do\n')
+      process.stderr.write(
+        signal.aborted
+          ? 'stopped; what was under way is saved, and others go on with it\n'
+          : 'nothing left to do\n',
+      )
       if (signal.aborted) process.exitCode = 130
     },
   )

@@ -9,14 +9,18 @@ import { EVENT_FILE, eventFolders, eventRecords } from '../../../library/index.t
 import { nameOf } from '../figures/methods.ts'
 import { readSweepSummary } from '../sweep/sweep-summary.ts'
 
-/** Writes the events of a run, or of all finished runs of a sweep, each into a folder of its own. @throws ConfigError, ResultsError */
+/**
+ * Writes the events of a run, or of all finished runs of a sweep, each into a folder of its own.
+ * @throws ConfigError, ResultsError
+ */
 export async function writeTensorBoard(source: string, out: string): Promise<void> {
   const runs = await runsIn(source)
   const folders = eventFolders(runs.map(({ name }) => name)).map((name) => path.join(out, name))
   for (const [i, { file }] of runs.entries()) {
     // This also checks the whole file before anything is written.
     let seconds = 0
-    for await (const event of eventsIn(file, 'lab export')) if (event.type === 'step') seconds = event.seconds
+    for await (const event of eventsIn(file, 'lab export'))
+      if (event.type === 'step') seconds = event.seconds
     try {
       await mkdir(folders[i], { recursive: true })
       await writeWhole(
@@ -24,7 +28,9 @@ export async function writeTensorBoard(source: string, out: string): Promise<voi
         eventRecords(eventsIn(file, 'lab export'), (await stat(file)).mtimeMs / 1_000 - seconds),
       )
     } catch (error) {
-      throw new ResultsError(`--tensorboard got ${JSON.stringify(out)}, which cannot be written (${messageOf(error)})`)
+      throw new ResultsError(
+        `--tensorboard got ${JSON.stringify(out)}, which cannot be written (${messageOf(error)})`,
+      )
     }
     process.stderr.write(`${i + 1} of ${runs.length}: ${folders[i]}\n`)
   }
@@ -38,9 +44,16 @@ async function runsIn(source: string): Promise<{ name: string; file: string }[]>
     const { dir, name } = path.parse(path.resolve(file))
     return [{ name: name === 'metrics' ? path.basename(dir) : name, file }]
   }
-  const runs = readSweepSummary(await readFile(summary, 'utf8')).runs.filter(({ status }) => status === 'finished')
+  const runs = readSweepSummary(await readFile(summary, 'utf8')).runs.filter(
+    ({ status }) => status === 'finished',
+  )
   if (runs.length === 0)
-    throw new ConfigError([{ field: 'lab export', message: `got ${JSON.stringify(source)}; allowed: a sweep with a finished run` }])
+    throw new ConfigError([
+      {
+        field: 'lab export',
+        message: `got ${JSON.stringify(source)}; allowed: a sweep with a finished run`,
+      },
+    ])
   return runs.map(({ key, purpose, settings }) => ({
     name: `${purpose === 'trial' ? 'trial ' : ''}${nameOf(settings)}`,
     file: path.join(folder, path.basename(key), 'metrics.jsonl'),

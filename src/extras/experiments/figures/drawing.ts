@@ -1,9 +1,18 @@
-/* A drawing is a list of lines, areas and texts, from which files in several formats are written. Lengths are in points, of which an inch has 72. */
+/*
+ * A drawing is a list of lines, areas and texts, from which files in several formats are written.
+ * Lengths are in points, of which an inch has 72.
+ */
 
 export type Point = readonly [x: number, y: number]
 
 export type Shape =
-  | { kind: 'line'; points: readonly Point[]; color: string; width: number; dash?: readonly number[] }
+  | {
+      kind: 'line'
+      points: readonly Point[]
+      color: string
+      width: number
+      dash?: readonly number[]
+    }
   /** `edge` is the color of its outline, if it has one */
   | { kind: 'area'; points: readonly Point[]; color: string; opacity?: number; edge?: string }
   /** `upwards` is text that runs from the bottom to the top */
@@ -19,9 +28,19 @@ export interface Drawing {
   shapes: readonly Shape[]
 }
 
-export const lineOf = (color: string, width: number, ...points: Point[]): Shape => ({ kind: 'line', points, color, width })
+export const lineOf = (color: string, width: number, ...points: Point[]): Shape => ({
+  kind: 'line',
+  points,
+  color,
+  width,
+})
 
-export const textAt = (text: string, at: Point, size: number, anchor: Anchor = 'middle'): Shape => ({
+export const textAt = (
+  text: string,
+  at: Point,
+  size: number,
+  anchor: Anchor = 'middle',
+): Shape => ({
   kind: 'text',
   at,
   text,
@@ -32,7 +51,11 @@ export const textAt = (text: string, at: Point, size: number, anchor: Anchor = '
 /** A rectangle between two opposite corners. */
 export function boxOf(color: string, [left, top]: Point, [right, bottom]: Point): Shape {
   const corner = (x: number, y: number): Point => [x, y]
-  return { kind: 'area', color, points: [corner(left, top), corner(right, top), corner(right, bottom), corner(left, bottom)] }
+  return {
+    kind: 'area',
+    color,
+    points: [corner(left, top), corner(right, top), corner(right, bottom), corner(left, bottom)],
+  }
 }
 
 /** The width of an area's outline. */
@@ -60,7 +83,9 @@ function elementOf(shape: Shape): string {
     }
     case 'text': {
       const [x, y] = shape.at.map(rounded)
-      const place = shape.upwards ? `transform="translate(${x} ${y}) rotate(-90)"` : `x="${x}" y="${y}"`
+      const place = shape.upwards
+        ? `transform="translate(${x} ${y}) rotate(-90)"`
+        : `x="${x}" y="${y}"`
       return `<text ${place} font-size="${shape.size}" text-anchor="${shape.anchor}">${escapeText(shape.text)}</text>`
     }
     default:
@@ -68,16 +93,27 @@ function elementOf(shape: Shape): string {
   }
 }
 
-const pathOf = (points: readonly Point[]) => `M${points.map((point) => point.map(rounded).join(' ')).join('L')}`
+const pathOf = (points: readonly Point[]) =>
+  `M${points.map((point) => point.map(rounded).join(' ')).join('L')}`
 
 /** Hundredths of a point are finer than any printer. */
 export const rounded = (length: number): number => Math.round(100 * length) / 100
 
-const entities: Record<string, string> = { '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;', "'": '&#39;' }
+const entities: Record<string, string> = {
+  '&': '&amp;',
+  '<': '&lt;',
+  '>': '&gt;',
+  '"': '&quot;',
+  "'": '&#39;',
+}
 
 /** Characters that XML 1.0 does not allow, not even as entities. */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: the expression is meant to match control characters
 const forbidden = /[\u0000-\u0008\u000b\u000c\u000e-\u001f\ufffe\uffff]/g
 
-/** Escapes text for HTML and SVG, between tags or in a quoted attribute. Names and messages may come from anybody. */
-export const escapeText = (text: string): string => text.replace(forbidden, '').replace(/[&<>"']/g, (character) => entities[character])
+/**
+ * Escapes text for HTML and SVG, between tags or in a quoted attribute. Names and messages may come
+ * from anybody.
+ */
+export const escapeText = (text: string): string =>
+  text.replace(forbidden, '').replace(/[&<>"']/g, (character) => entities[character])

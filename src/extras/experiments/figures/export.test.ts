@@ -55,7 +55,12 @@ const sweep: SweepSummary = {
   expectedEnd: null,
   machines: [],
   table: [rowOf('d-sum'), rowOf('gt-dsum')],
-  runs: [runOf('d-sum', 1, [0.3, 0.5]), runOf('d-sum', 2, [0.5, 0.7]), runOf('gt-dsum', 1, [0.4, 0.6]), runOf('gt-dsum', 2, [0.4, 0.6])],
+  runs: [
+    runOf('d-sum', 1, [0.3, 0.5]),
+    runOf('d-sum', 2, [0.5, 0.7]),
+    runOf('gt-dsum', 1, [0.4, 0.6]),
+    runOf('gt-dsum', 2, [0.4, 0.6]),
+  ],
 }
 
 it('a figure has a line for each method, with a band of one standard deviation, and says so in its caption', () => {
@@ -67,7 +72,12 @@ it('a figure has a line for each method, with a band of one standard deviation, 
   expect(figure.lines.map(({ name }) => name)).toEqual(['D-SUM', 'GT-DSUM'])
   const [{ x, y, low = 0, high = 0 }] = figure.lines[0].points
   // The deviation of 30 and 50 is 10 times the square root of 2.
-  expect([x, y, low, high]).toEqual([10, 40, expect.closeTo(40 - 14.142, 2), expect.closeTo(40 + 14.142, 2)])
+  expect([x, y, low, high]).toEqual([
+    10,
+    40,
+    expect.closeTo(40 - 14.142, 2),
+    expect.closeTo(40 + 14.142, 2),
+  ])
 })
 
 it('bytes are on a logarithmic axis, which leaves out what sent nothing; a single run has no band', () => {
@@ -91,18 +101,25 @@ it('names from anybody stay text in an SVG, within the width of a column', () =>
   expect(svg).toContain('>&lt;script&gt; &amp; very ')
   const texts = drawing.shapes.flatMap((shape) => (shape.kind === 'text' ? shape.text : []))
   expect(texts.slice(0, 3).join(' '), 'nothing is left out').toBe(name)
-  const places = drawing.shapes.flatMap((shape) => (shape.kind === 'text' ? [shape.at] : shape.points))
-  expect(places.every(([x, y]) => x >= -3 && x <= drawing.width && y >= 0 && y <= drawing.height)).toBe(true)
+  const places = drawing.shapes.flatMap((shape) =>
+    shape.kind === 'text' ? [shape.at] : shape.points,
+  )
+  expect(
+    places.every(([x, y]) => x >= -3 && x <= drawing.width && y >= 0 && y <= drawing.height),
+  ).toBe(true)
 })
 
 it('a PDF says where its parts are, and has the font with it', async () => {
   const font = await loadFont()
-  const pdf = Buffer.from(pdfOf(drawFigure(figureOf(methodsOf(sweep), 'steps').figure, figureWidths.column), font))
+  const pdf = Buffer.from(
+    pdfOf(drawFigure(figureOf(methodsOf(sweep), 'steps').figure, figureWidths.column), font),
+  )
   const text = pdf.toString('latin1')
   const [, table] = /startxref\n(\d+)\n%%EOF\n$/.exec(text) ?? []
   const places = text.slice(Number(table)).match(/^\d{10} 00000 n /gm) ?? []
   expect(places).toHaveLength(8)
-  for (const [i, place] of places.entries()) expect(text.slice(Number.parseInt(place, 10))).toMatch(new RegExp(`^${i + 1} 0 obj\n`))
+  for (const [i, place] of places.entries())
+    expect(text.slice(Number.parseInt(place, 10))).toMatch(new RegExp(`^${i + 1} 0 obj\n`))
   const streams = Array.from(text.matchAll(/\/Length (\d+).*\nstream\n/g), (found) => {
     const begin = found.index + found[0].length
     return Buffer.from(unzlibSync(pdf.subarray(begin, begin + Number(found[1]))))
@@ -120,20 +137,31 @@ it('knows the widths of the letters in the font', async () => {
     ]),
   )
   const [metrics = 0, map = 0] = [tables.get('hmtx'), tables.get('cmap')]
-  // The first subtable is in format 4: stretches of letters, each with its first, its last and the distance to its glyphs.
+  // The first subtable is in format 4: stretches of letters, each with its first, its last and the
+  // distance to its glyphs.
   const letters = map + font.readUInt32BE(map + 8)
   const length = font.readUInt16BE(letters + 6)
   const glyphOf = (code: number) => {
-    const stretch = Array.from({ length: length / 2 }, (_, i) => letters + 14 + 2 * i).find((at) => font.readUInt16BE(at) >= code) ?? 0
-    const [first, delta, offset] = [1, 2, 3].map((part) => font.readUInt16BE(stretch + part * length + 2))
+    const stretch =
+      Array.from({ length: length / 2 }, (_, i) => letters + 14 + 2 * i).find(
+        (at) => font.readUInt16BE(at) >= code,
+      ) ?? 0
+    const [first, delta, offset] = [1, 2, 3].map((part) =>
+      font.readUInt16BE(stretch + part * length + 2),
+    )
     if (first > code) return 0
-    return offset === 0 ? (code + delta) % 65_536 : font.readUInt16BE(stretch + 3 * length + 2 + offset + 2 * (code - first))
+    return offset === 0
+      ? (code + delta) % 65_536
+      : font.readUInt16BE(stretch + 3 * length + 2 + offset + 2 * (code - first))
   }
   const text = printable('Dirichlet α 0.1 (%), GT-DSUM: “each-round” – é')
   expect(text).toBe('Dirichlet alpha 0.1 (%), GT-DSUM: "each-round" - e')
   for (const letter of text) {
     const code = letter.charCodeAt(0)
-    expect([letter, WIDTHS[code - FIRST_CHARACTER]]).toEqual([letter, font.readUInt16BE(metrics + 4 * glyphOf(code))])
+    expect([letter, WIDTHS[code - FIRST_CHARACTER]]).toEqual([
+      letter,
+      font.readUInt16BE(metrics + 4 * glyphOf(code)),
+    ])
   }
   expect(printable('模型 {x}')).toBe('?? ?x?')
 })
@@ -156,27 +184,50 @@ it('notebooks are valid, and have the settings, the command, the metrics and the
   )
   for (const text of [single, notebookOfSweep(sweep) ?? '']) {
     const { cells, ...notebook }: { cells: Cell[] } = JSON.parse(text)
-    expect(notebook).toMatchObject({ nbformat: 4, nbformat_minor: 5, metadata: { kernelspec: { name: 'python3' } } })
+    expect(notebook).toMatchObject({
+      nbformat: 4,
+      nbformat_minor: 5,
+      metadata: { kernelspec: { name: 'python3' } },
+    })
     expect(new Set(cells.map(({ id }) => id)).size).toBe(cells.length)
     for (const cell of cells) {
       expect(cell.id).toMatch(/^[\w-]{1,64}$/)
       const isCode = cell.cell_type === 'code'
       expect(Object.keys(cell).sort()).toEqual(
-        ['cell_type', 'id', 'metadata', 'source', ...(isCode ? ['execution_count', 'outputs'] : [])].sort(),
+        [
+          'cell_type',
+          'id',
+          'metadata',
+          'source',
+          ...(isCode ? ['execution_count', 'outputs'] : []),
+        ].sort(),
       )
     }
-    expect(cells.filter(({ cell_type }) => cell_type === 'code').map(({ id }) => id)).toEqual(['settings', 'repeat', 'read', 'figure'])
+    expect(cells.filter(({ cell_type }) => cell_type === 'code').map(({ id }) => id)).toEqual([
+      'settings',
+      'repeat',
+      'read',
+      'figure',
+    ])
   }
   expect(single).toContain('My \\\\*first\\\\* run')
   expect(JSON.parse(single).cells.find(({ id }: Cell) => id === 'repeat').source).toContain(
     String.raw`"words": ["simulate", "--dataset", "folder:PATH", "--class-names=\"cat\", Ana's dog", "--algorithm", "gt-dsum"`,
   )
   expect(single).toContain('in place of PATH')
-  expect(notebookOfSweep({ ...sweep, table: sweep.table.map(({ config: _, ...row }) => row) })).toBeNull()
+  expect(
+    notebookOfSweep({ ...sweep, table: sweep.table.map(({ config: _, ...row }) => row) }),
+  ).toBeNull()
 })
 
 it('names typed rules by what the others do not say, and their numbers as they do', () => {
   const rules = ['m = 0.5 m + g\nx = mix(x - eta m)', 'm = 0.9 m + g\nx = mix(x - eta m)']
-  const rows = rules.map((rule) => ({ ...rowOf('own-rule'), settings: { 'algorithm.rule': rule, 'algorithm.rule.K': 4 } }))
-  expect(methodsOf({ table: rows, runs: [] }).map(({ name }) => name)).toEqual(['m = 0.5 m + g, K 4', 'm = 0.9 m + g, K 4'])
+  const rows = rules.map((rule) => ({
+    ...rowOf('own-rule'),
+    settings: { 'algorithm.rule': rule, 'algorithm.rule.K': 4 },
+  }))
+  expect(methodsOf({ table: rows, runs: [] }).map(({ name }) => name)).toEqual([
+    'm = 0.5 m + g, K 4',
+    'm = 0.9 m + g, K 4',
+  ])
 })

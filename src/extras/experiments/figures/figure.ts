@@ -3,8 +3,9 @@ import { type Drawing, lineOf, type Point, rounded, type Shape, textAt } from '.
 import { widthOf } from './font.ts'
 
 /*
- * Draws curves for paper: as wide as a column, with letters that can be read at that size, and lines that differ in color, dashes and marks, so that
- * they can be told apart in gray and by people who are color-blind.
+ * Draws curves for paper: as wide as a column, with letters that can be read at that size, and
+ * lines that differ in color, dashes and marks, so that they can be told apart in gray and by
+ * people who are color-blind.
  */
 
 export interface FigurePoint {
@@ -51,8 +52,20 @@ const MARK = 2.1
 /** Marks along a line, at most. */
 const MARKS = 7
 
-/** Okabe and Ito's colors, ordered so that neighbors also differ in gray. Their yellow is too light for white paper. */
-export const colors = ['#0072b2', '#d55e00', '#000000', '#009e73', '#cc79a7', '#e69f00', '#56b4e9', '#777777']
+/**
+ * Okabe and Ito's colors, ordered so that neighbors also differ in gray. Their yellow is too light
+ * for white paper.
+ */
+export const colors = [
+  '#0072b2',
+  '#d55e00',
+  '#000000',
+  '#009e73',
+  '#cc79a7',
+  '#e69f00',
+  '#56b4e9',
+  '#777777',
+]
 const dashes: readonly (readonly number[] | undefined)[] = [
   undefined,
   [4, 1.5],
@@ -100,7 +113,8 @@ export function drawFigure({ title, x, y, lines }: Figure, width: number): Drawi
     { log: y.log ?? false, count: 5, isTight: false },
   )
   const legend = legendOf(lines, width)
-  const left = LETTERS + 6 + Math.max(...up.ticks.map((tick) => widthOf(tickText(tick), SMALL_LETTERS)))
+  const left =
+    LETTERS + 6 + Math.max(...up.ticks.map((tick) => widthOf(tickText(tick), SMALL_LETTERS)))
   const right = width - Math.max(4, widthOf(tickText(across.ticks.at(-1) ?? 0), SMALL_LETTERS) / 2)
   const top = legend.height + 4
   const bottom = top + Math.round(width < 300 ? 0.56 * width : 0.36 * width)
@@ -126,7 +140,14 @@ export function drawFigure({ title, x, y, lines }: Figure, width: number): Drawi
   const labels: Shape[] = [
     lineOf(INK, 0.6, [left, top], [left, bottom], [right, bottom]),
     textAt(x.label, [(left + right) / 2, bottom + 6 + SMALL_LETTERS + LETTERS], LETTERS),
-    { kind: 'text', at: [LETTERS - 1, (top + bottom) / 2], text: y.label, size: LETTERS, anchor: 'middle', upwards: true },
+    {
+      kind: 'text',
+      at: [LETTERS - 1, (top + bottom) / 2],
+      text: y.label,
+      size: LETTERS,
+      anchor: 'middle',
+      upwards: true,
+    },
   ]
   const bands = lines.flatMap(({ points }, i): Shape[] => {
     const around = points.filter(({ low, high }) => low !== undefined && high !== undefined)
@@ -147,7 +168,9 @@ export function drawFigure({ title, x, y, lines }: Figure, width: number): Drawi
     const every = Math.ceil(points.length / MARKS)
     const marked = places.filter((_, at) => (at + i) % every === 0)
     return [
-      ...(places.length > 1 ? [{ kind: 'line', points: places, color, width: LINE, dash } as const] : []),
+      ...(places.length > 1
+        ? [{ kind: 'line', points: places, color, width: LINE, dash } as const]
+        : []),
       ...marked.map(markAt),
       ...texts,
     ]
@@ -160,10 +183,19 @@ export function drawFigure({ title, x, y, lines }: Figure, width: number): Drawi
   }
 }
 
-/** An axis for these values. `at` is the place of a value, from 0 to 1. @param options `isTight`: it ends with the last value */
-function axisOf(values: readonly number[], { log, count, isTight }: { log: boolean; count: number; isTight: boolean }) {
+/**
+ * An axis for these values. `at` is the place of a value, from 0 to 1.
+ * @param options `isTight`: it ends with the last value
+ */
+function axisOf(
+  values: readonly number[],
+  { log, count, isTight }: { log: boolean; count: number; isTight: boolean },
+) {
   const [min, max] = [Math.min(...values), Math.max(...values)]
-  const { domain, ticks } = log && min < max ? { domain: [min, max], ticks: logTicks(min, max) } : niceTicks({ min, max }, { log, count })
+  const { domain, ticks } =
+    log && min < max
+      ? { domain: [min, max], ticks: logTicks(min, max) }
+      : niceTicks({ min, max }, { log, count })
   const [low, high] = isTight && max > domain[0] ? [domain[0], max] : domain
   return {
     ticks: ticks.filter((tick) => tick <= high),
@@ -171,14 +203,19 @@ function axisOf(values: readonly number[], { log, count, isTight }: { log: boole
   }
 }
 
-/** Numbers between the ends of a logarithmic axis: powers of ten, with 2 and 5 between them if there are few. */
+/**
+ * Numbers between the ends of a logarithmic axis: powers of ten, with 2 and 5 between them if there
+ * are few.
+ */
 function logTicks(min: number, max: number): number[] {
   const powers = Array.from(
     { length: Math.ceil(Math.log10(max)) - Math.floor(Math.log10(min)) + 1 },
     (_, i) => Math.floor(Math.log10(min)) + i,
   )
   const within = (factors: readonly number[]) =>
-    powers.flatMap((power) => factors.map((factor) => Number(`${factor}e${power}`))).filter((tick) => tick >= min && tick <= max)
+    powers
+      .flatMap((power) => factors.map((factor) => Number(`${factor}e${power}`)))
+      .filter((tick) => tick >= min && tick <= max)
   const all = within([1, 2, 5])
   return all.length > 7 ? within([1]) : all
 }
@@ -191,7 +228,10 @@ const GAP = 10
 const SLACK = 1.1
 
 /** The names of the lines with a piece of each, in as many rows as they need. */
-function legendOf(lines: readonly FigureLine[], width: number): { shapes: Shape[]; height: number } {
+function legendOf(
+  lines: readonly FigureLine[],
+  width: number,
+): { shapes: Shape[]; height: number } {
   const row = LETTERS + 3
   let [x, y] = [0, row - 3]
   const shapes = lines.flatMap(({ name }, i): Shape[] => {
@@ -207,13 +247,18 @@ function legendOf(lines: readonly FigureLine[], width: number): { shapes: Shape[
     return [
       sample,
       markAt([from + SAMPLE / 2, middle]),
-      ...texts.map((text, at) => textAt(text, [from + SAMPLE + 4, top + at * row], LETTERS, 'start')),
+      ...texts.map((text, at) =>
+        textAt(text, [from + SAMPLE + 4, top + at * row], LETTERS, 'start'),
+      ),
     ]
   })
   return { shapes, height: y + 3 }
 }
 
-/** A name in as many rows as it needs. It is never shortened, because its end may be all that tells it from another one. */
+/**
+ * A name in as many rows as it needs. It is never shortened, because its end may be all that tells
+ * it from another one.
+ */
 function wrapped(name: string, space: number): string[] {
   const fits = (text: string) => SLACK * widthOf(text, LETTERS) <= space
   const rows = ['']

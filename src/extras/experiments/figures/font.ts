@@ -1,21 +1,38 @@
 /*
- * The font of figures as PDF: KaTeX's sans serif, which is that of LaTeX. It is written into each file, because publishers refuse files that lack
- * their fonts, even the usual ones. Its license (SIL Open Font License 1.1) is in the file itself.
+ * The font of figures as PDF: KaTeX's sans serif, which is that of LaTeX. It is written into each
+ * file, because publishers refuse files that lack their fonts, even the usual ones. Its license
+ * (SIL Open Font License 1.1) is in the file itself.
  */
 
 /** The widths of the characters from the space to the tilde, in thousandths of the font's size. */
 export const WIDTHS: readonly number[] = [
-  ...[250, 319, 500, 833, 500, 833, 758, 278, 389, 389, 500, 778, 278, 333, 278, 500, 500, 500, 500, 500, 500, 500, 500, 500],
-  ...[500, 500, 278, 278, 250, 778, 250, 472, 667, 667, 667, 639, 722, 597, 569, 667, 708, 278, 472, 694, 542, 875, 708, 736],
-  ...[639, 736, 646, 556, 681, 688, 667, 944, 667, 667, 611, 289, 250, 289, 500, 500, 250, 481, 517, 444, 517, 444, 306, 500],
-  ...[517, 239, 267, 489, 239, 794, 517, 500, 517, 517, 342, 383, 361, 517, 461, 683, 461, 461, 435, 250, 250, 250, 500],
+  ...[
+    250, 319, 500, 833, 500, 833, 758, 278, 389, 389, 500, 778, 278, 333, 278, 500, 500, 500, 500,
+    500, 500, 500, 500, 500,
+  ],
+  ...[
+    500, 500, 278, 278, 250, 778, 250, 472, 667, 667, 667, 639, 722, 597, 569, 667, 708, 278, 472,
+    694, 542, 875, 708, 736,
+  ],
+  ...[
+    639, 736, 646, 556, 681, 688, 667, 944, 667, 667, 611, 289, 250, 289, 500, 500, 250, 481, 517,
+    444, 517, 444, 306, 500,
+  ],
+  ...[
+    517, 239, 267, 489, 239, 794, 517, 500, 517, 517, 342, 383, 361, 517, 461, 683, 461, 461, 435,
+    250, 250, 250, 500,
+  ],
 ]
 export const FIRST_CHARACTER = 32
 const WIDEST = 1_000
 
 /** The width of a text. */
 export const widthOf = (text: string, size: number): number =>
-  (size / 1_000) * [...text].reduce((sum, letter) => sum + (WIDTHS[letter.charCodeAt(0) - FIRST_CHARACTER] ?? WIDEST), 0)
+  (size / 1_000) *
+  [...text].reduce(
+    (sum, letter) => sum + (WIDTHS[letter.charCodeAt(0) - FIRST_CHARACTER] ?? WIDEST),
+    0,
+  )
 
 /** Greek letters that stand in formulas. */
 const greek: Readonly<Record<string, string>> = {
@@ -52,6 +69,9 @@ export async function loadFont(): Promise<Uint8Array> {
     return readFile(place)
   }
   const response = await fetch(place)
-  if (!response.ok) throw new Error(`The font of the figure could not be loaded (${response.status}). SVG needs none.`)
+  if (!response.ok)
+    throw new Error(
+      `The font of the figure could not be loaded (${response.status}). SVG needs none.`,
+    )
   return new Uint8Array(await response.arrayBuffer())
 }

@@ -5,8 +5,9 @@ import { colors } from './figure.ts'
 import { figureOf, type Method, methodsOf } from './methods.ts'
 
 /*
- * Notebooks for Jupyter (nbformat 4.5): the settings, a cell that repeats the runs, one that reads their metrics with pandas, and the figure, drawn
- * with matplotlib. Runs that lie in the folder `runs` beside the notebook, as in that of a sweep, are not trained again.
+ * Notebooks for Jupyter (nbformat 4.5): the settings, a cell that repeats the runs, one that reads
+ * their metrics with pandas, and the figure, drawn with matplotlib. Runs that lie in the folder
+ * `runs` beside the notebook, as in that of a sweep, are not trained again.
  */
 
 export interface NotebookRun extends PastRun {
@@ -25,19 +26,31 @@ interface Lab {
 }
 
 /** The notebook of a single run. */
-export const notebookOfRun = (run: NotebookRun, { title, ...lab }: Lab & { title: string }): string =>
-  notebookOf(title, [run], [{ name: run.method, config: run.config, runs: [] }], lab)
+export const notebookOfRun = (
+  run: NotebookRun,
+  { title, ...lab }: Lab & { title: string },
+): string => notebookOf(title, [run], [{ name: run.method, config: run.config, runs: [] }], lab)
 
-/** The notebook of a sweep; null if its summary.json, from an earlier release, does not have the settings. */
+/**
+ * The notebook of a sweep; null if its summary.json, from an earlier release, does not have the
+ * settings.
+ */
 export function notebookOfSweep({ name, table, runs }: SweepSummary, lab: Lab = {}): string | null {
   const methods = methodsOf({ table, runs })
   const all = methods.flatMap(({ name: method, config, runs }) =>
     runs.map(
       ({ key, settings, parametersSha256 }): NotebookRun | null =>
-        config && { id: key, method, parametersSha256, config: { ...config, seed: Number(settings.seed ?? config.seed) } },
+        config && {
+          id: key,
+          method,
+          parametersSha256,
+          config: { ...config, seed: Number(settings.seed ?? config.seed) },
+        },
     ),
   )
-  return all.length === 0 || all.includes(null) ? null : notebookOf(name, all as NotebookRun[], methods, lab)
+  return all.length === 0 || all.includes(null)
+    ? null
+    : notebookOf(name, all as NotebookRun[], methods, lab)
 }
 
 function notebookOf(
@@ -49,7 +62,10 @@ function notebookOf(
   // Repeated runs test the averaged model each time, for whole curves. The model stays the same.
   const repetitions = runs.map((run) => ({
     run,
-    ...repetitionOf({ ...run, config: { ...run.config, evaluateAveraged: 'always' } }, { evaluations: true }),
+    ...repetitionOf(
+      { ...run, config: { ...run.config, evaluateAveraged: 'always' } },
+      { evaluations: true },
+    ),
   }))
   const notes = [...new Set(repetitions.flatMap(({ note }) => note ?? []))]
   const { averaged: value, factor } = scores[taskOf(runs[0].config)]
@@ -127,7 +143,10 @@ axes.legend(frameon=False, fontsize=7)
 figure.savefig("figure.pdf")`,
     ),
   ]
-  const metadata = { kernelspec: { display_name: 'Python 3', language: 'python', name: 'python3' }, language_info: { name: 'python' } }
+  const metadata = {
+    kernelspec: { display_name: 'Python 3', language: 'python', name: 'python3' },
+    language_info: { name: 'python' },
+  }
   return `${JSON.stringify({ cells, metadata, nbformat: 4, nbformat_minor: 5 }, null, 1)}\n`
 }
 
@@ -136,9 +155,17 @@ const looks = colors.map((color, i) => [color, ['-', '--', ':', '-.'][i % 4], 'o
 
 /** The settings that all runs share. */
 function settingsOf(runs: readonly NotebookRun[]): object {
-  const [first, ...others] = runs.map(({ config }): [string, unknown][] => Object.entries(storedConfig(config)))
-  const written = others.map((settings) => new Map(settings.map(([name, value]) => [name, JSON.stringify(value)])))
-  return Object.fromEntries(first.filter(([name, value]) => written.every((other) => other.get(name) === JSON.stringify(value))))
+  const [first, ...others] = runs.map(({ config }): [string, unknown][] =>
+    Object.entries(storedConfig(config)),
+  )
+  const written = others.map(
+    (settings) => new Map(settings.map(([name, value]) => [name, JSON.stringify(value)])),
+  )
+  return Object.fromEntries(
+    first.filter(([name, value]) =>
+      written.every((other) => other.get(name) === JSON.stringify(value)),
+    ),
+  )
 }
 
 /** A value as Python writes it, with a line for each entry of the outermost list or object. */
@@ -152,8 +179,22 @@ function python(value: unknown, isInner = false): string {
     : Object.entries(value).map(([name, one]) => `${JSON.stringify(name)}: ${python(one, true)}`)
   const [open, close] = isList ? '[]' : '{}'
   const isShort = isInner || (isList && value.every((one) => typeof one !== 'object'))
-  return isShort ? `${open}${entries.join(', ')}${close}` : `${open}\n${entries.map((entry) => `    ${entry},\n`).join('')}${close}`
+  return isShort
+    ? `${open}${entries.join(', ')}${close}`
+    : `${open}\n${entries.map((entry) => `    ${entry},\n`).join('')}${close}`
 }
 
-const markdown = (id: string, source: string) => ({ cell_type: 'markdown', id, metadata: {}, source })
-const code = (id: string, source: string) => ({ cell_type: 'code', id, metadata: {}, execution_count: null, outputs: [], source })
+const markdown = (id: string, source: string) => ({
+  cell_type: 'markdown',
+  id,
+  metadata: {},
+  source,
+})
+const code = (id: string, source: string) => ({
+  cell_type: 'code',
+  id,
+  metadata: {},
+  execution_count: null,
+  outputs: [],
+  source,
+})

@@ -1,4 +1,7 @@
-/* What comes out of a run, counted in one way for everybody, and whether a repetition bears out what a record says. */
+/*
+ * What comes out of a run, counted in one way for everybody, and whether a repetition bears out
+ * what a record says.
+ */
 
 import { z } from 'zod'
 import type { RunSummary } from '../../../cluster/index.ts'
@@ -25,7 +28,10 @@ export const outcomeSchema = z.object({
   steps: count,
   /** sent by all workers together */
   bytes: count,
-  /** in the batches of all workers, each as often as it was learned from, and those on which BatchNorm was calibrated */
+  /**
+   * in the batches of all workers, each as often as it was learned from, and those on which
+   * BatchNorm was calibrated
+   */
   images: count,
   /** of the averaged model after the last step, from 0 to 1 */
   accuracy: z.number().min(0).max(1),
@@ -47,21 +53,36 @@ export function unrepeatableIn(config: RunConfig): ConfigIssue[] {
   const unless = (isWrong: boolean, field: string, got: unknown, allowed: string) =>
     isWrong ? [{ field, message: `got ${quoteValue(got)}; allowed in a record: ${allowed}` }] : []
   return [
-    ...unless(userDataOf(config) !== undefined, 'dataset', config.dataset, 'a data set that everybody has'),
+    ...unless(
+      userDataOf(config) !== undefined,
+      'dataset',
+      config.dataset,
+      'a data set that everybody has',
+    ),
     ...unless(
       !reproducibleBackends.includes(config.backend),
       'backend',
       config.backend,
       'simd or int16, which give bitwise equal results on every machine',
     ),
-    ...unless(config.maxStaleRounds > 0, 'maxStaleRounds', config.maxStaleRounds, '0, because what comes late depends on timing'),
+    ...unless(
+      config.maxStaleRounds > 0,
+      'maxStaleRounds',
+      config.maxStaleRounds,
+      '0, because what comes late depends on timing',
+    ),
     ...unless(
       Boolean(differentialPrivacyOf(config)),
       'privacy.id',
       config.privacy.id,
       'none or secure-aggregation, because noise is drawn in secret',
     ),
-    ...unless(hasClients(config), 'clients', config.clients, '0, because what clients would send is not really sent'),
+    ...unless(
+      hasClients(config),
+      'clients',
+      config.clients,
+      '0, because what clients would send is not really sent',
+    ),
   ]
 }
 
@@ -69,24 +90,37 @@ export function unrepeatableIn(config: RunConfig): ConfigIssue[] {
 export function settingsOf({ config, workers }: RunSummary): RunConfig {
   const settings = readPastConfig(config)
   const used = reproducibleBackends.find((name) => workers.every(({ backend }) => backend === name))
-  return settings.backend === 'auto' && used ? { ...settings, backend: used, preferInt16: false } : settings
+  return settings.backend === 'auto' && used
+    ? { ...settings, backend: used, preferInt16: false }
+    : settings
 }
 
 /** Why no record can be made of a run; empty if one can. */
 export function whyUnrepeatable({ summary, from }: Finished): ConfigIssue[] {
   if (summary.status !== 'finished')
     return [
-      { field: 'status', message: `got ${quoteValue(summary.status)}; allowed in a record: finished, because only a run’s end counts` },
+      {
+        field: 'status',
+        message: `got ${quoteValue(summary.status)}; allowed in a record: finished, because only a run’s end counts`,
+      },
     ]
   const issues = unrepeatableIn(settingsOf(summary))
   if (!summary.simulated)
-    issues.push({ field: 'simulated', message: 'got false; allowed in a record: true, because tabs can come and go during a run' })
-  if (from) issues.push({ field: 'from', message: `got ${quoteValue(from)}; allowed in a record: no trained model to begin with` })
+    issues.push({
+      field: 'simulated',
+      message: 'got false; allowed in a record: true, because tabs can come and go during a run',
+    })
+  if (from)
+    issues.push({
+      field: 'from',
+      message: `got ${quoteValue(from)}; allowed in a record: no trained model to begin with`,
+    })
   return issues
 }
 
 const modelIn = (config: RunConfig) => buildTrainedModel({ ...config, ...dataShapeOf(config) })
-const isCalibrated = (config: RunConfig) => config.calibrationImages > 0 && modelIn(config).normalizes !== undefined
+const isCalibrated = (config: RunConfig) =>
+  config.calibrationImages > 0 && modelIn(config).normalizes !== undefined
 
 function imagesOf(config: RunConfig): number {
   const { steps, batchSize, workers } = config
@@ -95,28 +129,45 @@ function imagesOf(config: RunConfig): number {
   return Math.round(steps * batchSize * countActiveWorkers(config, workers)) + calibrated
 }
 
-const bytesOfAverage = ({ workers }: RunConfig, values: number) => 2 * (workers - 1) * Float32Array.BYTES_PER_ELEMENT * values
+const bytesOfAverage = ({ workers }: RunConfig, values: number) =>
+  2 * (workers - 1) * Float32Array.BYTES_PER_ELEMENT * values
 
-/** The bytes of one average of BatchNorm's statistics, which only a calibration makes unnecessary. Records of release 0.1.0 lack them. */
+/**
+ * The bytes of one average of BatchNorm's statistics, which only a calibration makes unnecessary.
+ * Records of release 0.1.0 lack them.
+ */
 function bytesOfStatistics(config: RunConfig): number {
-  const values = modelIn(config).nodes.reduce((sum, { layer }) => sum + (layer.op === 'batch-norm' ? 2 * layer.mean.size : 0), 0)
+  const values = modelIn(config).nodes.reduce(
+    (sum, { layer }) => sum + (layer.op === 'batch-norm' ? 2 * layer.mean.size : 0),
+    0,
+  )
   return isCalibrated(config) ? 0 : bytesOfAverage(config, values)
 }
 
 /**
- * What came out of a finished run. Evaluations change no model, so what they send does not count. But if the workers end with different models,
- * nobody has the averaged one yet. Then the cheapest global average is added: every other worker's model to one of them, and the mean back.
+ * What came out of a finished run. Evaluations change no model, so what they send does not count.
+ * But if the workers end with different models, nobody has the averaged one yet. Then the cheapest
+ * global average is added: every other worker's model to one of them, and the mean back.
  */
 export function outcomeOf(summary: RunSummary): Outcome {
   const { steps, sentBytes, consensusDistance, accuracy, parametersSha256 } = summary
   const config = settingsOf(summary)
   const lastAverage = consensusDistance === 0 ? 0 : bytesOfAverage(config, modelIn(config).size)
   const bytes = sentBytes.payload + sentBytes.framing + lastAverage + bytesOfStatistics(config)
-  return outcomeSchema.parse({ steps, bytes, images: imagesOf(config), accuracy: accuracy?.averaged, parametersSha256 })
+  return outcomeSchema.parse({
+    steps,
+    bytes,
+    images: imagesOf(config),
+    accuracy: accuracy?.averaged,
+    parametersSha256,
+  })
 }
 
 export interface Verdict {
-  /** `reproduced`: accuracy and bytes were, with another copy of the data set or another backend, which cannot give the same hash */
+  /**
+   * `reproduced`: accuracy and bytes were, with another copy of the data set or another backend,
+   * which cannot give the same hash
+   */
   status: 'holds' | 'fails' | 'reproduced'
   text: string
   /** a line for each figure that differs */
@@ -132,22 +183,44 @@ function differencesOf(claimed: Outcome, found: Partial<Outcome>, source: string
 
 const FAILS = 'The record does not hold.'
 
-/** The verdict on a record that its own settings contradict, for which nobody has to train; null for any other. */
+/**
+ * The verdict on a record that its own settings contradict, for which nobody has to train; null for
+ * any other.
+ */
 export function verdictOfSettings({ config, result }: RunRecord): Verdict | null {
-  const differences = differencesOf(result, { steps: config.steps, images: imagesOf(config) }, 'its settings give')
+  const differences = differencesOf(
+    result,
+    { steps: config.steps, images: imagesOf(config) },
+    'its settings give',
+  )
   return differences.length > 0 ? { status: 'fails', text: FAILS, differences } : null
 }
 
-/** How much worse than its record a repetition may be if its bits must differ: in accuracy, and as a share of the bytes. */
+/**
+ * How much worse than its record a repetition may be if its bits must differ: in accuracy, and as a
+ * share of the bytes.
+ */
 export const TOLERANCE = { accuracy: 0.01, bytes: 0.02 }
 
 /** Compares a record with its repetition. */
-export function verdictOf(record: RunRecord, repeated: Pick<RunRecord, 'result' | 'dataSha256'> & { backend?: string }): Verdict {
+export function verdictOf(
+  record: RunRecord,
+  repeated: Pick<RunRecord, 'result' | 'dataSha256'> & { backend?: string },
+): Verdict {
   const { config, result: claimed } = record
   const { result, backend = config.backend } = repeated
   const isCountedAsBefore = claimed.bytes === result.bytes - bytesOfStatistics(config)
-  const differences = differencesOf(claimed, isCountedAsBefore ? { ...result, bytes: claimed.bytes } : result, 'this run')
-  if (differences.length === 0) return { status: 'holds', text: 'The record holds: this run gave bitwise the same result.', differences }
+  const differences = differencesOf(
+    claimed,
+    isCountedAsBefore ? { ...result, bytes: claimed.bytes } : result,
+    'this run',
+  )
+  if (differences.length === 0)
+    return {
+      status: 'holds',
+      text: 'The record holds: this run gave bitwise the same result.',
+      differences,
+    }
   const others = [
     ...(repeated.dataSha256 === record.dataSha256 ? [] : [`another copy of ${config.dataset}`]),
     ...(backend === config.backend ? [] : [`the backend ${backend}`]),

@@ -1,4 +1,7 @@
-/* A record is a leaderboard entry: a file that says what came out of which settings, so that anybody can run them again and compare. */
+/*
+ * A record is a leaderboard entry: a file that says what came out of which settings, so that
+ * anybody can run them again and compare.
+ */
 
 import { sha256 } from '@noble/hashes/sha2.js'
 import { bytesToHex } from '@noble/hashes/utils.js'
@@ -13,7 +16,15 @@ import {
   schemaIssue,
   storedConfig,
 } from '../../../engine/index.ts'
-import { type Finished, outcomeOf, outcomeSchema, settingsOf, sha256Schema, unrepeatableIn, whyUnrepeatable } from './outcome.ts'
+import {
+  type Finished,
+  outcomeOf,
+  outcomeSchema,
+  settingsOf,
+  sha256Schema,
+  unrepeatableIn,
+  whyUnrepeatable,
+} from './outcome.ts'
 
 const SCHEMA = 'tabswarm/record/1'
 export const MAX_NAME_LENGTH = 60
@@ -36,38 +47,64 @@ export interface RunRecord extends Omit<z.output<typeof fileSchema>, 'config'> {
   config: RunConfig
 }
 
-/** Reads the JSON of a record, which anybody may have written. @throws ConfigError that names the wrong fields */
+/**
+ * Reads the JSON of a record, which anybody may have written.
+ * @throws ConfigError that names the wrong fields
+ */
 export function readRecord(json: unknown): RunRecord {
   const { schema } = Object(json) as { schema?: unknown }
   if (schema !== SCHEMA) {
     const advice = /^tabswarm\/record\//.test(quoteValue(schema).slice(1))
       ? 'Update Tabswarm to open what a newer one has written'
       : 'This is no record'
-    throw new ConfigError([{ field: 'schema', message: `got ${quoteValue(schema)}; allowed: ${SCHEMA}. ${advice}` }])
+    throw new ConfigError([
+      { field: 'schema', message: `got ${quoteValue(schema)}; allowed: ${SCHEMA}. ${advice}` },
+    ])
   }
   const { data, error } = fileSchema.safeParse(json, { reportInput: true })
-  if (error) throw new ConfigError(error.issues.map((issue) => schemaIssue(issue.path.join('.') || 'record', issue)))
+  if (error)
+    throw new ConfigError(
+      error.issues.map((issue) => schemaIssue(issue.path.join('.') || 'record', issue)),
+    )
   const config = resolveStored(data.config).config
   const issues = unrepeatableIn(config)
   if (issues.length > 0) throw new ConfigError(issues)
   return { ...data, config }
 }
 
-const fileOf = ({ by, result, dataSha256, config }: RunRecord) => ({ schema: SCHEMA, by, result, dataSha256, config: storedConfig(config) })
+const fileOf = ({ by, result, dataSha256, config }: RunRecord) => ({
+  schema: SCHEMA,
+  by,
+  result,
+  dataSha256,
+  config: storedConfig(config),
+})
 
-export const recordText = (record: RunRecord): string => `${JSON.stringify(fileOf(record), null, 2)}\n`
+export const recordText = (record: RunRecord): string =>
+  `${JSON.stringify(fileOf(record), null, 2)}\n`
 
-/** Makes the record of a run, without running it again. @throws ConfigError if nobody could repeat it, or for a wrong name */
-export function recordOf(run: Finished, { by, dataSha256 }: Pick<RunRecord, 'by' | 'dataSha256'>): RunRecord {
+/**
+ * Makes the record of a run, without running it again.
+ * @throws ConfigError if nobody could repeat it, or for a wrong name
+ */
+export function recordOf(
+  run: Finished,
+  { by, dataSha256 }: Pick<RunRecord, 'by' | 'dataSha256'>,
+): RunRecord {
   const issues = whyUnrepeatable(run)
   if (issues.length > 0) throw new ConfigError(issues)
-  return readRecord(fileOf({ by, dataSha256, result: outcomeOf(run.summary), config: settingsOf(run.summary) }))
+  return readRecord(
+    fileOf({ by, dataSha256, result: outcomeOf(run.summary), config: settingsOf(run.summary) }),
+  )
 }
 
 /** So that a page never holds a whole data set. */
 const IMAGES_AT_ONCE = 5_000
 
-/** Tells copies of a published data set apart: the lab also takes parts of one, and files that somebody has converted. */
+/**
+ * Tells copies of a published data set apart: the lab also takes parts of one, and files that
+ * somebody has converted.
+ */
 export async function dataSha256Of(name: string, open: OpenDataset): Promise<string | null> {
   if (!isFormatName(name)) return null
   const dataset = await open(name)

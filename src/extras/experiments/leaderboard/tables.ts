@@ -14,12 +14,14 @@ import { reproducibleBackends } from './outcome.ts'
 import type { RunRecord } from './record.ts'
 
 /**
- * What the averaged model must reach after the last step. Earlier evaluations do not count: the best of many would be partly luck, and with the
- * length of a run, its schedule changes too.
+ * What the averaged model must reach after the last step. Earlier evaluations do not count: the
+ * best of many would be partly luck, and with the length of a run, its schedule changes too.
  */
 export const GOAL = 0.8
 
-/** The seed belongs to the task because it deals the shards, and some deals are easier than others. */
+/**
+ * The seed belongs to the task because it deals the shards, and some deals are easier than others.
+ */
 export const TASK = {
   dataset: 'cifar10',
   trainImages: 50_000,
@@ -31,15 +33,49 @@ export const TASK = {
 } as const satisfies RunConfigInput
 
 /**
- * What an entry may choose. Every other setting has the value of the task, or else its default: Dirichlet shards of equal size, no trained network
- * to start from, one view of each test image, everybody in every round. So a new setting opens no loophole before somebody adds it here.
+ * What an entry may choose. Every other setting has the value of the task, or else its default:
+ * Dirichlet shards of equal size, no trained network to start from, one view of each test image,
+ * everybody in every round. So a new setting opens no loophole before somebody adds it here.
  */
 const FREE: readonly (keyof RunConfig)[] = [
   ...(['model', 'layers', 'whitening', 'identityStart'] as const),
-  ...(['algorithm', 'compressor', 'resetCompressor', 'aggregation', 'float16', 'topology', 'links'] as const),
-  ...(['compressUpdates', 'valueBits', 'compressDownlink', 'consensusStepSize', 'calibrationImages'] as const),
-  ...(['steps', 'epochs', 'batchSize', 'learningRate', 'optimizer', 'schedule', 'warmupEpochs', 'warmupSteps', 'freezeBatchNorm'] as const),
-  ...(['labelSmoothing', 'biasRate', 'clipNorm', 'weightDecay', 'augment', 'cropBy', 'cropFill', 'mirroring'] as const),
+  ...([
+    'algorithm',
+    'compressor',
+    'resetCompressor',
+    'aggregation',
+    'float16',
+    'topology',
+    'links',
+  ] as const),
+  ...([
+    'compressUpdates',
+    'valueBits',
+    'compressDownlink',
+    'consensusStepSize',
+    'calibrationImages',
+  ] as const),
+  ...([
+    'steps',
+    'epochs',
+    'batchSize',
+    'learningRate',
+    'optimizer',
+    'schedule',
+    'warmupEpochs',
+    'warmupSteps',
+    'freezeBatchNorm',
+  ] as const),
+  ...([
+    'labelSmoothing',
+    'biasRate',
+    'clipNorm',
+    'weightDecay',
+    'augment',
+    'cropBy',
+    'cropFill',
+    'mirroring',
+  ] as const),
   ...(['evaluateEvery', 'evaluateBetweenRounds', 'evaluateAveraged', 'ownModelTests'] as const),
   ...(['backend', 'preferInt16', 'trainerVersion'] as const),
 ]
@@ -48,32 +84,62 @@ const MAX_NEIGHBORS = 4
 /** By then, a time-varying topology has used all of its links, or too many. */
 const ROUNDS_LOOKED_AT = 32
 
-/** Whether a run gossips, and no worker ever sends to or hears from more than four others in doing so. */
+/**
+ * Whether a run gossips, and no worker ever sends to or hears from more than four others in doing
+ * so.
+ */
 export function isSparseGossip(config: RunConfig): boolean {
   if (findPartnerKind(config) !== 'neighbors') return false
   const matrixAt = createMixingSchedule(config)
-  const matrices = Array.from({ length: ROUNDS_LOOKED_AT }, (_, round) => matrixAt(config.workers, round))
-  const areLinked = (i: number, j: number) => i !== j && matrices.some((W) => W[i][j] !== 0 || W[j][i] !== 0)
-  return matrices[0].every((row, i) => row.filter((_, j) => areLinked(i, j)).length <= MAX_NEIGHBORS)
+  const matrices = Array.from({ length: ROUNDS_LOOKED_AT }, (_, round) =>
+    matrixAt(config.workers, round),
+  )
+  const areLinked = (i: number, j: number) =>
+    i !== j && matrices.some((W) => W[i][j] !== 0 || W[j][i] !== 0)
+  return matrices[0].every(
+    (row, i) => row.filter((_, j) => areLinked(i, j)).length <= MAX_NEIGHBORS,
+  )
 }
 
 /** In each table, the entry with the least of this comes first. */
-export const tables: readonly { title: string; least: 'bytes' | 'images'; admits?(config: RunConfig): boolean }[] = [
+export const tables: readonly {
+  title: string
+  least: 'bytes' | 'images'
+  admits?(config: RunConfig): boolean
+}[] = [
   { title: 'Fewest bytes', least: 'bytes' },
-  { title: 'Fewest bytes by gossip with at most four neighbors', least: 'bytes', admits: isSparseGossip },
+  {
+    title: 'Fewest bytes by gossip with at most four neighbors',
+    least: 'bytes',
+    admits: isSparseGossip,
+  },
   { title: 'Fewest images', least: 'images' },
 ]
 
 /** Why a record does not qualify for the tables; empty if it does. */
-export function whyNoEntry({ config, result }: Pick<RunRecord, 'config' | 'result'>): ConfigIssue[] {
+export function whyNoEntry({
+  config,
+  result,
+}: Pick<RunRecord, 'config' | 'result'>): ConfigIssue[] {
   const task = parseRunConfig({ ...TASK, startFrom: 'scratch' })
   const fixed = (Object.keys(task) as (keyof RunConfig)[]).filter((field) => !FREE.includes(field))
   const issues: ConfigIssue[] = fixed
     .filter((field) => JSON.stringify(config[field]) !== JSON.stringify(task[field]))
-    .map((field) => ({ field, message: `got ${quoteValue(config[field])}; allowed: ${quoteValue(task[field])}` }))
+    .map((field) => ({
+      field,
+      message: `got ${quoteValue(config[field])}; allowed: ${quoteValue(task[field])}`,
+    }))
   if (!reproducibleBackends.includes(config.backend))
-    issues.push({ field: 'backend', message: `got ${quoteValue(config.backend)}; allowed: ${reproducibleBackends.join(', ')}` })
-  if (isPretrained(config.model)) issues.push({ field: 'model', message: `got ${config.model}; allowed: models that start from scratch` })
-  if (result.accuracy < GOAL) issues.push({ field: 'accuracy', message: `got ${result.accuracy}; allowed: at least ${GOAL}` })
+    issues.push({
+      field: 'backend',
+      message: `got ${quoteValue(config.backend)}; allowed: ${reproducibleBackends.join(', ')}`,
+    })
+  if (isPretrained(config.model))
+    issues.push({
+      field: 'model',
+      message: `got ${config.model}; allowed: models that start from scratch`,
+    })
+  if (result.accuracy < GOAL)
+    issues.push({ field: 'accuracy', message: `got ${result.accuracy}; allowed: at least ${GOAL}` })
   return issues
 }

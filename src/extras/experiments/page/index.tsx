@@ -23,7 +23,13 @@ function ShownRecord() {
 }
 
 export const experimentsPage: PageExtra = {
-  views: [{ name: 'compare', label: pageTexts.views.compare, Content: lazy(() => import('./compare/CompareView.tsx')) }],
+  views: [
+    {
+      name: 'compare',
+      label: pageTexts.views.compare,
+      Content: lazy(() => import('./compare/CompareView.tsx')),
+    },
+  ],
   parts: {
     aboveViews: { Content: ShownRecord },
     runButtons: {
@@ -35,22 +41,40 @@ export const experimentsPage: PageExtra = {
     },
     dataExports: {
       Content: ({ save }) => (
-        <Menu.Item onClick={() => void save(async (...run) => (await saving()).saveNotebook(...run))}>{words.notebook}</Menu.Item>
+        <Menu.Item
+          onClick={() => void save(async (...run) => (await saving()).saveNotebook(...run))}
+        >
+          {words.notebook}
+        </Menu.Item>
       ),
     },
     reportExports: {
       Content: ({ save }) => (
         <>
-          <Menu.Item onClick={() => void save(async (run) => (await saving()).saveReport(run))}>{words.html}</Menu.Item>
-          <Menu.Item onClick={() => void save(({ run, metrics }, name) => askForRecord(run, metrics, name))}>{words.record}</Menu.Item>
+          <Menu.Item onClick={() => void save(async (run) => (await saving()).saveReport(run))}>
+            {words.html}
+          </Menu.Item>
+          <Menu.Item
+            onClick={() => void save(({ run, metrics }, name) => askForRecord(run, metrics, name))}
+          >
+            {words.record}
+          </Menu.Item>
         </>
       ),
     },
   },
-  fileTypes: [{ priority: 40, takes: ([{ name }]) => /\.ya?ml$/i.test(name), open: ([file]) => openSweepFile(file) }],
+  fileTypes: [
+    {
+      priority: 40,
+      takes: ([{ name }]) => /\.ya?ml$/i.test(name),
+      open: ([file]) => openSweepFile(file),
+    },
+  ],
   beforeRoom: watchComparison,
   start({ actions }) {
     if (useComparison.getState().comparison?.isRunning)
-      void import('./compare/queue.ts').then(({ runComparison }) => runComparison(actions, { afterReload: true }))
+      void import('./compare/queue.ts').then(({ runComparison }) =>
+        runComparison(actions, { afterReload: true }),
+      )
   },
 }

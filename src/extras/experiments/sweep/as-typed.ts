@@ -1,4 +1,7 @@
-/* What people type into the file of a sweep, and YAML reads in another way: `0,05`, `yes`, curly quotes, `steps = 3`. */
+/*
+ * What people type into the file of a sweep, and YAML reads in another way: `0,05`, `yes`, curly
+ * quotes, `steps = 3`.
+ */
 
 import { isPrivacySwitch, shortened, storedValue } from '../../../engine/index.ts'
 import { allFields, fieldAt, numberIn, runFields } from '../../../library/index.ts'
@@ -14,29 +17,48 @@ const MAX_LINE_LENGTH = 500
 
 /** Says how to write something like `steps = 3` or `steps:3`; null if it is something else. */
 export function adviceOn(text: string, isKnown: (name: string) => boolean): string | null {
-  const [, name = '', sign = '', value = ''] = NEARLY_YAML.exec(text.slice(0, MAX_LINE_LENGTH)) ?? []
+  const [, name = '', sign = '', value = ''] =
+    NEARLY_YAML.exec(text.slice(0, MAX_LINE_LENGTH)) ?? []
   if (!isKnown(name)) return null
   const why = sign === ':' ? 'a space must follow the colon' : 'expected a colon instead of ='
   return `got ${shortened(text.trim())}; ${why}: ${shortened(`${name}: ${value.trim()}`)}`
 }
 
 /** Removes curly quotes, which YAML takes for a part of the text. */
-export const withoutQuotes = (text: string): string => /^["'“”„‘’](.*)["'“”‘’]$/.exec(text)?.[1] ?? text
+export const withoutQuotes = (text: string): string =>
+  /^["'“”„‘’](.*)["'“”‘’]$/.exec(text)?.[1] ?? text
 
-const integers = new Set(allFields(runFields).flatMap((field) => (field.kind === 'number' && field.integer ? [field.path] : [])))
+const integers = new Set(
+  allFields(runFields).flatMap((field) =>
+    field.kind === 'number' && field.integer ? [field.path] : [],
+  ),
+)
 
-/** The whole numbers that `1-5`, `1..5` or `1, 2, 3` lists; null if it is no list, or one of a setting with other values. */
+/**
+ * The whole numbers that `1-5`, `1..5` or `1, 2, 3` lists; null if it is no list, or one of a
+ * setting with other values.
+ */
 export function wholeNumbersIn(name: string, typed: string): number[] | null {
   if (!integers.has(name) || Number.isInteger(numberIn(name, typed))) return null
   const text = withoutQuotes(typed.trim())
   if (/^\d+(?:\s*,\s*\d+)+$/.test(text)) return text.split(',').map(Number)
-  const [first, last] = /^(\d+)\s*(?:\p{Pd}|\.{2,3}|…|to)\s*(\d+)$/u.exec(text)?.slice(1).map(Number) ?? [0, -1]
-  return first <= last && last - first < MAX_LISTED ? Array.from({ length: last - first + 1 }, (_, i) => first + i) : null
+  const [first, last] = /^(\d+)\s*(?:\p{Pd}|\.{2,3}|…|to)\s*(\d+)$/u
+    .exec(text)
+    ?.slice(1)
+    .map(Number) ?? [0, -1]
+  return first <= last && last - first < MAX_LISTED
+    ? Array.from({ length: last - first + 1 }, (_, i) => first + i)
+    : null
 }
 
-const switches = new Map(Object.entries({ true: true, yes: true, on: true, false: false, no: false, off: false }))
+const switches = new Map(
+  Object.entries({ true: true, yes: true, on: true, false: false, no: false, off: false }),
+)
 
-/** The value of a setting: a number may have a decimal comma, a switch may be `yes`, and names may be in curly quotes. */
+/**
+ * The value of a setting: a number may have a decimal comma, a switch may be `yes`, and names may
+ * be in curly quotes.
+ */
 export function settingOf(name: string, value: unknown): string | boolean {
   if (typeof value === 'boolean') return value
   const kind = isPrivacySwitch(name) ? 'switch' : fieldAt.get(name)?.kind

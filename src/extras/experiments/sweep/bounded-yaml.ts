@@ -1,11 +1,26 @@
 /* Parses YAML in a time that no file can make long. */
 
-import { CST, type Document, isAlias, Lexer, type LineCounter, type Node, parseDocument, visit } from 'yaml'
+import {
+  CST,
+  type Document,
+  isAlias,
+  Lexer,
+  type LineCounter,
+  type Node,
+  parseDocument,
+  visit,
+} from 'yaml'
 import { TextError } from '../../../engine/index.ts'
 
-/** The largest file to read. The seeds of 20,000 runs, the most that a sweep can have, take about half of it. */
+/**
+ * The largest file to read. The seeds of 20,000 runs, the most that a sweep can have, take about
+ * half of it.
+ */
 export const MAX_SWEEP_BYTES = 250_000
-/** A sweep needs 5 levels. The parser's time grows with the square of the depth, and in the end its stack overflows. */
+/**
+ * A sweep needs 5 levels. The parser's time grows with the square of the depth, and in the end its
+ * stack overflows.
+ */
 const MAX_DEPTH = 50
 /** The number of aliases is limited, because each can stand for much text. */
 const MAX_ALIASES = 1_000
@@ -16,10 +31,14 @@ export interface YamlDocument {
   meant: ReadonlyMap<Node, Node | undefined>
 }
 
-/** Parses YAML from untrusted files. @throws TextError if it is larger or deeper than any sweep needs */
+/**
+ * Parses YAML from untrusted files.
+ * @throws TextError if it is larger or deeper than any sweep needs
+ */
 export function parseYaml(text: string, lineCounter: LineCounter): YamlDocument {
   refuseDeep(text)
-  // The library's check for duplicate keys takes quadratic time, so `SweepReader` checks them instead.
+  // The library's check for duplicate keys takes quadratic time, so `SweepReader` checks them
+  // instead.
   const document = parseDocument(text, { lineCounter, prettyErrors: false, uniqueKeys: false })
   if (document.errors.some(({ message }) => message.includes('call stack'))) throw tooDeep
   const anchors = new Map<string, Node>()
@@ -30,13 +49,16 @@ export function parseYaml(text: string, lineCounter: LineCounter): YamlDocument 
       else if (node.anchor) anchors.set(node.anchor, node)
     },
   })
-  if (meant.size > MAX_ALIASES) throw new TextError(`has ${meant.size} aliases; at most ${MAX_ALIASES} are allowed`)
+  if (meant.size > MAX_ALIASES)
+    throw new TextError(`has ${meant.size} aliases; at most ${MAX_ALIASES} are allowed`)
   return { document, meant }
 }
 
 const tooDeep = new TextError('is nested too deeply')
 
-/** Limits the depth without parsing, by counting open brackets and the lists that begin on one line. */
+/**
+ * Limits the depth without parsing, by counting open brackets and the lists that begin on one line.
+ */
 function refuseDeep(text: string): void {
   let [open, inLine] = [0, 0]
   for (const token of new Lexer().lex(text)) {

@@ -1,9 +1,15 @@
-/* Control runs, which a sweep adds as rows of their own. Each takes one thing away from a run: the label skew, the workers, or their messages. */
+/*
+ * Control runs, which a sweep adds as rows of their own. Each takes one thing away from a run: the
+ * label skew, the workers, or their messages.
+ */
 
 import { optimizerOf, ownIndicesOf, type RunConfig } from '../../../engine/index.ts'
 import { type Draft, draftOf } from '../../../library/index.ts'
 
-/** Local optimizer, schedule, frozen BatchNorm, batch size and workers stay, even if the algorithm or its graph has brought them. */
+/**
+ * Local optimizer, schedule, frozen BatchNorm, batch size and workers stay, even if the algorithm
+ * or its graph has brought them.
+ */
 const alone = (id: string, config: RunConfig): Draft =>
   draftOf({
     algorithm: { id },
@@ -18,7 +24,8 @@ const alone = (id: string, config: RunConfig): Draft =>
 
 export const controls = {
   // Workers and training set stay, even if the user's own indices have brought them.
-  iid: ({ indices, workers, trainImages }) => draftOf({ partition: 'iid', ...(indices && { workers, trainImages }) }),
+  iid: ({ indices, workers, trainImages }) =>
+    draftOf({ partition: 'iid', ...(indices && { workers, trainImages }) }),
   // As many examples in a step as all workers had together.
   centralized: (config) => ({
     ...alone('centralized', config),

@@ -1,4 +1,7 @@
-/* The learning rates that continue a grid beyond its edges. tuning.ts decides which of them are tried. */
+/*
+ * The learning rates that continue a grid beyond its edges. tuning.ts decides which of them are
+ * tried.
+ */
 
 import type { Choice } from './plan.ts'
 
@@ -8,7 +11,11 @@ const MAX_ADDED_RATES = 6
  * @param sorted the learning rates of the grid
  * @param withRate plans the same choice with another rate; null if that is not allowed
  */
-export function growingBeyond(choice: Choice, sorted: number[], withRate: (rate: number) => Choice | null): Choice {
+export function growingBeyond(
+  choice: Choice,
+  sorted: number[],
+  withRate: (rate: number) => Choice | null,
+): Choice {
   const followedBy = (one: Choice, [rate, ...further]: number[]): Choice => {
     let next: Choice | null | undefined
     const beyond = () => {
@@ -22,7 +29,10 @@ export function growingBeyond(choice: Choice, sorted: number[], withRate: (rate:
   return followedBy(choice, ratesBeyond(choice, sorted))
 }
 
-/** If a choice has the highest or lowest learning rate of the grid: the rates that continue it, spaced like its last two. */
+/**
+ * If a choice has the highest or lowest learning rate of the grid: the rates that continue it,
+ * spaced like its last two.
+ */
 function ratesBeyond({ tuned }: Choice, sorted: number[]): number[] {
   const rate = Number(tuned.learningRate)
   const neighbor = rate === sorted[0] ? sorted.at(1) : rate === sorted.at(-1) && sorted.at(-2)

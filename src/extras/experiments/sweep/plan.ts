@@ -51,9 +51,15 @@ export interface Choice {
   trial: PlannedRun
   /** a run for each seed */
   runs: PlannedRun[]
-  /** Workers that never exchange are judged by their own models, because the average of these says little. */
+  /**
+   * Workers that never exchange are judged by their own models, because the average of these says
+   * little.
+   */
   score?: 'mean'
-  /** At an edge of the grid: the same choice with the next learning rate, which is planned only when it is needed. */
+  /**
+   * At an edge of the grid: the same choice with the next learning rate, which is planned only when
+   * it is needed.
+   */
   beyond?(): Choice | null
 }
 
@@ -64,7 +70,10 @@ export interface SweepPlan {
   rows: PlannedRow[]
   /** the version whose defaults apply to everything that the file leaves out */
   defaults: number
-  /** what the file leaves out although the default has changed since that version, or since the first one if it is today's */
+  /**
+   * what the file leaves out although the default has changed since that version, or since the
+   * first one if it is today's
+   */
   corrected: CorrectedDefault[]
 }
 
@@ -78,14 +87,23 @@ const HELD_OUT_SHARE = 0.1
  * @param defaults the version whose defaults apply to everything that the file leaves out
  * @throws ConfigError naming the places in the file, their values and what is allowed
  */
-export function planOfSweep(file: SweepFile, defaults = file.defaults ?? CONFIG_VERSION, maxRuns = MAX_RUNS): SweepPlan {
+export function planOfSweep(
+  file: SweepFile,
+  defaults = file.defaults ?? CONFIG_VERSION,
+  maxRuns = MAX_RUNS,
+): SweepPlan {
   const { name, base, axes, tune } = file
-  const isSeed = ({ options }: Axis) => options.every(({ draft }) => Object.keys(draft).join() === 'seed')
+  const isSeed = ({ options }: Axis) =>
+    options.every(({ draft }) => Object.keys(draft).join() === 'seed')
   const seeds = axes.filter(isSeed).flatMap(({ options }) => options)
   const others = axes.filter((axis) => !isSeed(axis))
-  const sizeOf = (some: Axis[]) => some.reduce((product, { options }) => product * options.length, 1)
+  const sizeOf = (some: Axis[]) =>
+    some.reduce((product, { options }) => product * options.length, 1)
   const count = (sizeOf(others) + file.controls.length) * sizeOf(tune) * Math.max(1, seeds.length)
-  if (count > maxRuns) throw new ConfigError([{ field: name, message: `these are ${count} runs; at most ${maxRuns} are allowed` }])
+  if (count > maxRuns)
+    throw new ConfigError([
+      { field: name, message: `these are ${count} runs; at most ${maxRuns} are allowed` },
+    ])
 
   const planner = new Planner(file, defaults, seeds)
   const rows = new Map<string, PlannedRow>()
@@ -94,13 +112,27 @@ export function planOfSweep(file: SweepFile, defaults = file.defaults ?? CONFIG_
     const entries = [...base, ...combination]
     const row = planner.run(entries)
     // Combinations that only differ in settings that the algorithm does not use are the same run.
-    if (!row || rows.has(JSON.stringify(row.settings)) || (row.settings.control && keys.has(row.key))) continue
+    if (
+      !row ||
+      rows.has(JSON.stringify(row.settings)) ||
+      (row.settings.control && keys.has(row.key))
+    )
+      continue
     keys.add(row.key)
-    rows.set(JSON.stringify(row.settings), { settings: row.settings, choices: planner.choices(row, entries) })
+    rows.set(JSON.stringify(row.settings), {
+      settings: row.settings,
+      choices: planner.choices(row, entries),
+    })
   }
   planner.complaints.end()
   refuseIdle([...axes, ...tune], base, planner.used)
-  return { name, rows: [...rows.values()], defaults, corrected: [...planner.corrected.values()], notes: [...planner.notes] }
+  return {
+    name,
+    rows: [...rows.values()],
+    defaults,
+    corrected: [...planner.corrected.values()],
+    notes: [...planner.notes],
+  }
 }
 
 /** Makes runs of a file's entries, and collects what is to be said about all of them. */
@@ -123,42 +155,72 @@ class Planner {
     const { name, base, axes, data, imported } = file
     const found = imported ? { ...data?.options.found, ...imported.found } : data?.options.found
     this.complaints = new Complaints(name)
-    this.options = { ...data?.options, found, version: defaults, frontEnd: 'sweep', isSimulated: true }
+    this.options = {
+      ...data?.options,
+      found,
+      version: defaults,
+      frontEnd: 'sweep',
+      isSimulated: true,
+    }
     this.baseline = denseBaseline([...base, ...axes.flatMap(({ options }) => options)])
     this.growsGrids = frontEndBehaviorOf(defaults).growsGrids || file.trialLength !== undefined
   }
 
-  /** Combines entries to a run; null if its configuration is invalid. @param extra what the lab itself chooses */
+  /**
+   * Combines entries to a run; null if its configuration is invalid.
+   * @param extra what the lab itself chooses
+   */
   run(entries: SweepEntry[], extra: Draft = {}): PlannedRun | null {
     const { base, data, imported } = this.file
     const given = 'steps' in extra ? without(draftIn(entries), 'epochs') : draftIn(entries)
-    const resolved = this.complaints.check(entries, { ...this.baseline, ...given, ...extra }, this.options)
+    const resolved = this.complaints.check(
+      entries,
+      { ...this.baseline, ...given, ...extra },
+      this.options,
+    )
     if (!resolved) return null
     const { config } = resolved
     const control = entries.find((entry) => entry.control)?.control
     // Trials and controls differ from the runs only in what the lab itself has chosen.
     if (!Number(extra.heldOutImages) && !control)
-      for (const text of [...textsOf(resolved.notes), ...((isImported(config) && imported?.notesFor(config)) || [])]) this.notes.add(text)
+      for (const text of [
+        ...textsOf(resolved.notes),
+        ...((isImported(config) && imported?.notesFor(config)) || []),
+      ])
+        this.notes.add(text)
     for (const path of this.activeIn(resolved, entries)) this.used.add(path)
     const varied = this.activeIn(
       resolved,
       entries.slice(base.length).filter((entry) => !entry.control),
     )
     const settings = withFileNames(settingsAt(resolved, varied), entries)
-    return { key: (data?.keyOf ?? keyOf)(config), config, settings: { ...(control && { control }), ...settings } }
+    return {
+      key: (data?.keyOf ?? keyOf)(config),
+      config,
+      settings: { ...(control && { control }), ...settings },
+    }
   }
 
-  /** A control changes the run of `base`, with the first value of each axis that this leaves open. */
+  /**
+   * A control changes the run of `base`, with the first value of each axis that this leaves open.
+   */
   controls(axes: readonly Axis[]): SweepEntry[][] {
     const { base } = this.file
-    const open = axes.map(({ options }) => options[0]).filter(({ draft }) => Object.keys(draft).every((path) => !(path in draftIn(base))))
+    const open = axes
+      .map(({ options }) => options[0])
+      .filter(({ draft }) => Object.keys(draft).every((path) => !(path in draftIn(base))))
     return this.file.controls.flatMap(({ id, place }) => {
       const plain = this.run([...base, ...open])
-      return plain ? [[{ place, control: id, draft: { ...draftIn(open), ...controls[id](plain.config) } }]] : []
+      return plain
+        ? [[{ place, control: id, draft: { ...draftIn(open), ...controls[id](plain.config) } }]]
+        : []
     })
   }
 
-  /** The grid of a row: one choice for each combination of the tuned values that gives another trial. */
+  /**
+   * The grid of a row: one choice for each combination of the tuned values that gives another
+   * trial.
+   */
   choices(row: PlannedRun, own: SweepEntry[]): Choice[] {
     const grid = new Map<string, { choice: Choice; entries: SweepEntry[] }>()
     for (const values of product(this.file.tune)) {
@@ -168,9 +230,15 @@ class Planner {
       if (grid.size === 0) this.findCorrected(entries)
       grid.set(choice.trial.key, { choice, entries })
     }
-    const rates = [...new Set([...grid.values()].map(({ choice }) => Number(choice.tuned.learningRate)))].sort((a, b) => a - b)
+    const rates = [
+      ...new Set([...grid.values()].map(({ choice }) => Number(choice.tuned.learningRate))),
+    ].sort((a, b) => a - b)
     return [...grid.values()].map(({ choice, entries }) => {
-      const withRate = (rate: number) => this.choice(row, [...entries, { place: this.file.name, draft: { learningRate: String(rate) } }])
+      const withRate = (rate: number) =>
+        this.choice(row, [
+          ...entries,
+          { place: this.file.name, draft: { learningRate: String(rate) } },
+        ])
       return this.growsGrids ? growingBeyond(choice, rates, withRate) : choice
     })
   }
@@ -179,24 +247,43 @@ class Planner {
     const { seeds } = this
     const { tune, trialLength } = this.file
     const evaluated: Draft = tune.length > 0 ? { heldOutImages: '0' } : {}
-    const runs = (seeds.length > 0 ? seeds.map((seed) => [seed]) : [[]]).map((seed) => this.run([...entries, ...seed], evaluated))
+    const runs = (seeds.length > 0 ? seeds.map((seed) => [seed]) : [[]]).map((seed) =>
+      this.run([...entries, ...seed], evaluated),
+    )
     const length = runs[0] && trialLength && shortened(runs[0].config, trialLength)
-    const trial = this.run([...entries, ...seeds.slice(0, 1)], tune.length > 0 ? { heldOutImages: heldOutOf(row.config), ...length } : {})
+    const trial = this.run(
+      [...entries, ...seeds.slice(0, 1)],
+      tune.length > 0 ? { heldOutImages: heldOutOf(row.config), ...length } : {},
+    )
     if (!trial || !runs.every((run) => run !== null)) return null
     // A trial belongs to its row even if that is named by its length.
     const { settings } = length ? runs[0] : trial
-    const tuned = Object.fromEntries(Object.entries(settings).filter(([path]) => path !== 'seed' && !(path in row.settings)))
+    const tuned = Object.fromEntries(
+      Object.entries(settings).filter(([path]) => path !== 'seed' && !(path in row.settings)),
+    )
     const areApart = trial.config.workers > 1 && findPartnerKind(trial.config) === 'nobody'
-    return { tuned, trial: { ...trial, settings }, runs, ...(this.growsGrids && areApart && { score: 'mean' }) }
+    return {
+      tuned,
+      trial: { ...trial, settings },
+      runs,
+      ...(this.growsGrids && areApart && { score: 'mean' }),
+    }
   }
 
   /** The settings of these entries that the run has a use for. */
   private activeIn(resolved: Resolved, entries: readonly SweepEntry[]): string[] {
     const ofRule = ruleSettings(resolved.config)
     const isDense =
-      frontEndBehaviorOf(this.defaults).namesDenseRows && resolved.chosen.valueBits === 32 && !('compressUpdates' in this.baseline)
+      frontEndBehaviorOf(this.defaults).namesDenseRows &&
+      resolved.chosen.valueBits === 32 &&
+      !('compressUpdates' in this.baseline)
     return Object.keys(draftIn(entries)).filter(
-      (path) => isKept(resolved, path) || (isDense && path === 'valueBits') || path in ofRule || path === 'recipe' || isPrivacySwitch(path),
+      (path) =>
+        isKept(resolved, path) ||
+        (isDense && path === 'valueBits') ||
+        path in ofRule ||
+        path === 'recipe' ||
+        isPrivacySwitch(path),
     )
   }
 
@@ -205,24 +292,38 @@ class Planner {
     const draft = draftIn(entries)
     if (this.file.data || 'recipe' in draft) return
     const inVersion = (version: number) =>
-      tryResolve(chosenIn(withRuleNumbers({ ...this.baseline, ...draft })), { ...this.options, version })
+      tryResolve(chosenIn(withRuleNumbers({ ...this.baseline, ...draft })), {
+        ...this.options,
+        version,
+      })
     const since = this.defaults === CONFIG_VERSION ? 1 : this.defaults
-    for (const one of correctedDefaults(inVersion(since), inVersion(CONFIG_VERSION))) this.corrected.set(one.path, one)
+    for (const one of correctedDefaults(inVersion(since), inVersion(CONFIG_VERSION)))
+      this.corrected.set(one.path, one)
   }
 }
 
-/** A compressor that a sweep names for algorithms such as GMC is not meant for their dense baselines, and neither are its bits. */
+/**
+ * A compressor that a sweep names for algorithms such as GMC is not meant for their dense
+ * baselines, and neither are its bits.
+ */
 function denseBaseline(entries: readonly SweepEntry[]): Draft {
-  const hasOwn = entries.some(({ draft }) => findAlgorithm(String(draft['algorithm.id']))?.compressors)
+  const hasOwn = entries.some(
+    ({ draft }) => findAlgorithm(String(draft['algorithm.id']))?.compressors,
+  )
   const named = Object.keys(draftIn(entries)).map((path) => path.split('.')[0])
-  return hasOwn && named.includes('compressor') && !named.includes('recipe') ? { compressUpdates: false } : {}
+  return hasOwn && named.includes('compressor') && !named.includes('recipe')
+    ? { compressUpdates: false }
+    : {}
 }
 
-const draftIn = (entries: readonly SweepEntry[]): Draft => Object.assign({}, ...entries.map((entry) => entry.draft))
+const draftIn = (entries: readonly SweepEntry[]): Draft =>
+  Object.assign({}, ...entries.map((entry) => entry.draft))
 
 /** The keys of all runs in the plan's grids. */
 export const keysIn = ({ rows }: SweepPlan): string[] =>
-  rows.flatMap(({ choices }) => choices.flatMap(({ trial, runs }) => [trial.key, ...runs.map(({ key }) => key)]))
+  rows.flatMap(({ choices }) =>
+    choices.flatMap(({ trial, runs }) => [trial.key, ...runs.map(({ key }) => key)]),
+  )
 
 /** The length of a trial, in place of that of its run. */
 function shortened({ steps, rounds }: RunConfig, share: number): Draft {
@@ -243,12 +344,16 @@ function sortedJson(value: unknown): string {
   return `{${entries.map(([name, part]) => `${JSON.stringify(name)}:${sortedJson(part)}`).join()}}`
 }
 
-const heldOutOf = ({ trainImages, heldOutImages }: RunConfig) => String(heldOutImages || Math.round(HELD_OUT_SHARE * trainImages))
+const heldOutOf = ({ trainImages, heldOutImages }: RunConfig) =>
+  String(heldOutImages || Math.round(HELD_OUT_SHARE * trainImages))
 
 /** The values of these fields, with numbers as numbers. `algorithm.id` becomes `algorithm`. */
 function settingsAt({ config, values, chosen }: Resolved, varied: string[]): Settings {
   const paths = varied.map((path) => (isPrivacySwitch(path) ? 'privacy.id' : path))
-  const draft = { ...draftOf(valuesWhere({ ...chosen, ...values }, (path) => paths.includes(path))), ...ruleSettings(config, paths) }
+  const draft = {
+    ...draftOf(valuesWhere({ ...chosen, ...values }, (path) => paths.includes(path))),
+    ...ruleSettings(config, paths),
+  }
   return Object.fromEntries(
     paths.map((path) => {
       const value = draft[path]
@@ -270,7 +375,10 @@ function withFileNames(settings: Settings, entries: readonly SweepEntry[]): Sett
 }
 
 function product(axes: readonly Axis[]): SweepEntry[][] {
-  return axes.reduce<SweepEntry[][]>((all, { options }) => all.flatMap((some) => options.map((option) => [...some, option])), [[]])
+  return axes.reduce<SweepEntry[][]>(
+    (all, { options }) => all.flatMap((some) => options.map((option) => [...some, option])),
+    [[]],
+  )
 }
 
 /** Collects errors in the configurations, once for each place in the file. */
@@ -284,11 +392,19 @@ class Complaints {
     const placeOf = (field: string) =>
       entries
         .flatMap((entry) => [entry, ...(entry.inner ?? [])])
-        .findLast((entry) => field in entry.draft || (field === 'privacy.id' && Object.keys(entry.draft).some(isPrivacySwitch)))?.place ??
-      `${this.sweep}: ${field}`
+        .findLast(
+          (entry) =>
+            field in entry.draft ||
+            (field === 'privacy.id' && Object.keys(entry.draft).some(isPrivacySwitch)),
+        )?.place ?? `${this.sweep}: ${field}`
     try {
       if ('steps' in draft && 'epochs' in draft)
-        throw new ConfigError([{ field: 'epochs', message: `got ${draft.epochs}, but steps say already how long runs are` }])
+        throw new ConfigError([
+          {
+            field: 'epochs',
+            message: `got ${draft.epochs}, but steps say already how long runs are`,
+          },
+        ])
       return resolve(chosenIn(withRuleNumbers(draft)), options)
     } catch (error) {
       if (!(error instanceof ConfigError)) throw error
@@ -305,14 +421,23 @@ class Complaints {
   }
 }
 
-/** Refuses settings that no run uses, because they must be a mistake. In `base`, only hyperparameters are checked. */
+/**
+ * Refuses settings that no run uses, because they must be a mistake. In `base`, only
+ * hyperparameters are checked.
+ */
 function refuseIdle(axes: Axis[], base: SweepEntry[], used: ReadonlySet<string>): void {
   const isHyperparameter = (path: string) => path.includes('.') && !path.endsWith('.id')
-  const entries = [...axes.flatMap(({ options }) => options), ...base.filter(({ draft }) => Object.keys(draft).every(isHyperparameter))]
+  const entries = [
+    ...axes.flatMap(({ options }) => options),
+    ...base.filter(({ draft }) => Object.keys(draft).every(isHyperparameter)),
+  ]
   const issues = entries.flatMap(({ place, draft }) =>
     Object.keys(draft)
       .filter((path) => !used.has(path))
-      .map((path) => ({ field: place, message: `got ${draft[path]}, but no algorithm of the sweep has a use for ${path}` })),
+      .map((path) => ({
+        field: place,
+        message: `got ${draft[path]}, but no algorithm of the sweep has a use for ${path}`,
+      })),
   )
   if (issues.length > 0) throw new ConfigError(issues.slice(0, MAX_ISSUES))
 }

@@ -29,26 +29,39 @@ import type { Axis, SweepEntry, SweepFile } from './sweep-file.ts'
 const MAX_ISSUES = 10
 
 const PARTS = ['name', 'defaults', 'base', 'axes', 'tune', 'controls', 'trialLength']
-const fieldNames = [...new Set([...fieldAt.keys()].map((path) => path.replace(/\.id$/, '')).concat(choosableNames))]
+const fieldNames = [
+  ...new Set([...fieldAt.keys()].map((path) => path.replace(/\.id$/, '')).concat(choosableNames)),
+]
 /** As people write it: `algorithm`, not `algorithm.id` */
 const nameIn = (written: string) => (fieldAt.has(`${written}.id`) ? written : pathOfName(written))
 
 /** The source, because the name of a column may look like a number. */
-const typedIn = (node: unknown) => (isScalar(node) ? withoutQuotes(String(node.source ?? node.value)) : '')
+const typedIn = (node: unknown) =>
+  isScalar(node) ? withoutQuotes(String(node.source ?? node.value)) : ''
 const isField = (name: string) => isChoosable(pathOfName(name)) || isRuleNumber(name)
 const isKnown = (name: string) => isField(name) || PARTS.includes(name)
-const userDataIn = (typed: string) => Object.values(modalities).some(({ user }) => typed === user.dataset || typed.startsWith(user.prefix))
+const userDataIn = (typed: string) =>
+  Object.values(modalities).some(
+    ({ user }) => typed === user.dataset || typed.startsWith(user.prefix),
+  )
 const isTableWord = (name: string) => tableWords.some((word) => word === name)
 const unknownField = (name: string) =>
   isTableWord(name)
     ? 'allowed only in base, beside dataset: table:FILE'
     : `unknown field${/^\d/.test(name) ? '; a list has brackets, as in [1, 2, 3]' : didYouMean(name, [...fieldNames, ...tableWords])}`
 
-/** Reads a sweep from its text. @param file names the text in errors @throws ConfigError like `readSweepFile` */
-export const readSweep = (file: string, text: string): SweepFile => new SweepReader(file, text).read()
+/**
+ * Reads a sweep from its text.
+ * @param file names the text in errors
+ * @throws ConfigError like `readSweepFile`
+ */
+export const readSweep = (file: string, text: string): SweepFile =>
+  new SweepReader(file, text).read()
 
 export const noSweep = (file: string, error: unknown) =>
-  error instanceof TextError ? new ConfigError([{ field: file, message: `${error.message}; expected a sweep in YAML` }]) : error
+  error instanceof TextError
+    ? new ConfigError([{ field: file, message: `${error.message}; expected a sweep in YAML` }])
+    : error
 
 class SweepReader {
   private readonly issues: ConfigIssue[] = []
@@ -73,12 +86,21 @@ class SweepReader {
   read(): SweepFile {
     const { errors } = this.yaml.document
     const tab = errors.length > 0 ? /^ *\t/m.exec(this.text) : null
-    if (tab) this.complain(this.at(tab.index), 'is no YAML: this line begins with a tab, and only spaces may stand there')
+    if (tab)
+      this.complain(
+        this.at(tab.index),
+        'is no YAML: this line begins with a tab, and only spaces may stand there',
+      )
     else if (errors.length === 0 || !this.refuseNearYaml())
-      for (const { pos, message } of errors) this.complain(this.at(pos[0]), `is no YAML: ${shortened(message)}`)
+      for (const { pos, message } of errors)
+        this.complain(this.at(pos[0]), `is no YAML: ${shortened(message)}`)
     const parts = new Map<string, Node | null>()
     if (this.issues.length === 0)
-      for (const { name, place, value } of this.pairs(this.yaml.document.contents, this.file, 'base, axes and tune')) {
+      for (const { name, place, value } of this.pairs(
+        this.yaml.document.contents,
+        this.file,
+        'base, axes and tune',
+      )) {
         if (PARTS.includes(name)) parts.set(name, value)
         else this.complain(place, `unknown part; ${allowedNames(name, PARTS)}`)
       }
@@ -102,23 +124,39 @@ class SweepReader {
   }
 
   /** Takes the file of a PyTorch model and its normalization out of the settings of `base`. */
-  private onnxIn(pairs: ReturnType<SweepReader['pairs']>): { onnx?: SweepFile['onnx']; others: typeof pairs } {
+  private onnxIn(pairs: ReturnType<SweepReader['pairs']>): {
+    onnx?: SweepFile['onnx']
+    others: typeof pairs
+  } {
     const model = pairs.find(({ name, value }) => name === 'model' && isOnnxFile(typedIn(value)))
     if (!model) return { others: pairs }
     const normalization = pairs.find(({ name }) => name === 'normalization')
     return {
-      onnx: { file: typedIn(model.value), normalization: normalization && typedIn(normalization.value), place: model.place },
+      onnx: {
+        file: typedIn(model.value),
+        normalization: normalization && typedIn(normalization.value),
+        place: model.place,
+      },
       others: pairs.filter((pair) => pair !== model && pair !== normalization),
     }
   }
 
   /** Takes what says which tables to read, and how, out of the settings of `base`. */
-  private sourceIn(pairs: ReturnType<SweepReader['pairs']>): { source?: SweepFile['source']; others: typeof pairs } {
-    const dataset = pairs.find(({ name, value }) => name === 'dataset' && userDataIn(typedIn(value)) && typedIn(value).includes(':'))
+  private sourceIn(pairs: ReturnType<SweepReader['pairs']>): {
+    source?: SweepFile['source']
+    others: typeof pairs
+  } {
+    const dataset = pairs.find(
+      ({ name, value }) =>
+        name === 'dataset' && userDataIn(typedIn(value)) && typedIn(value).includes(':'),
+    )
     if (!dataset) return { others: pairs }
     const [, prefix, place] = /^(.*?:)(.*)$/s.exec(typedIn(dataset.value)) ?? []
     const own = pairs.filter(({ name }) => isTableWord(name))
-    const words = own.map(({ name, value }) => [name, isSeq(value) ? joinNames(value.items.map(typedIn)) : typedIn(value)])
+    const words = own.map(({ name, value }) => [
+      name,
+      isSeq(value) ? joinNames(value.items.map(typedIn)) : typedIn(value),
+    ])
     const placesOfWords = Object.fromEntries(own.map(({ name, place }) => [name, place]))
     return {
       source: { prefix, place, words: Object.fromEntries(words), placesOfWords },
@@ -132,7 +170,10 @@ class SweepReader {
     const version = isScalar(node) ? Number(node.value) : 0
     if (version >= 1 && isVersion(version)) return version
     const place = node?.range ? `${this.at(node.range[0])} defaults` : 'defaults'
-    this.complain(place, `got ${node ? this.source(node) : 'nothing'}; allowed: whole numbers, 1 to ${CONFIG_VERSION}`)
+    this.complain(
+      place,
+      `got ${node ? this.source(node) : 'nothing'}; allowed: whole numbers, 1 to ${CONFIG_VERSION}`,
+    )
     return undefined
   }
 
@@ -141,8 +182,13 @@ class SweepReader {
     if (node === undefined) return undefined
     const share = numberIn('learningRate', typedIn(node)) ?? 0
     if (share > 0 && share <= 1 && parts.has('tune')) return share
-    const allowed = parts.has('tune') ? 'allowed: a share of a run’s steps, above 0 and at most 1' : 'allowed only beside tune'
-    this.complain(`${this.at(node?.range?.[0] ?? 0)} trialLength`, `got ${(node && this.source(node)) || 'nothing'}; ${allowed}`)
+    const allowed = parts.has('tune')
+      ? 'allowed: a share of a run’s steps, above 0 and at most 1'
+      : 'allowed only beside tune'
+    this.complain(
+      `${this.at(node?.range?.[0] ?? 0)} trialLength`,
+      `got ${(node && this.source(node)) || 'nothing'}; ${allowed}`,
+    )
     return undefined
   }
 
@@ -150,7 +196,11 @@ class SweepReader {
     return (isSeq(listed) ? (listed.items as Node[]) : listed ? [listed] : []).flatMap((node) => {
       const place = `${this.at(node.range?.[0] ?? 0)} controls`
       const id = controlIds.find((known) => isScalar(node) && node.value === known)
-      if (!id) this.complain(place, `got ${this.source(node) || 'nothing'}; allowed: ${controlIds.join(', ')}`)
+      if (!id)
+        this.complain(
+          place,
+          `got ${this.source(node) || 'nothing'}; allowed: ${controlIds.join(', ')}`,
+        )
       return id ? { id, place } : []
     })
   }
@@ -170,12 +220,17 @@ class SweepReader {
         const own = node?.range ? `${this.at(node.range[0])} ${part}.${name}` : place
         this.refuseDecimalComma(name, own, items, i)
         const several = isScalar(node) ? wholeNumbersIn(name, String(node.source)) : null
-        return several?.map((number) => ({ place: own, draft: { [name]: String(number) } })) ?? this.entry(name, own, node) ?? []
+        return (
+          several?.map((number) => ({ place: own, draft: { [name]: String(number) } })) ??
+          this.entry(name, own, node) ??
+          []
+        )
       })
       const known = new Set<string>()
       for (const { place, draft } of options) {
         const text = JSON.stringify(draft)
-        if (known.has(text)) this.complain(place, `got ${Object.values(draft).join(', ')} twice; list each value once`)
+        if (known.has(text))
+          this.complain(place, `got ${Object.values(draft).join(', ')} twice; list each value once`)
         known.add(text)
       }
       return { place, options }
@@ -197,7 +252,10 @@ class SweepReader {
       return { place, inner, draft: Object.assign({}, ...inner.map(({ draft }) => draft)) }
     }
     if (value !== null && !isScalar(value)) {
-      this.complain(place, `got ${this.source(value)}; expected one value, or in axes a list such as [1, 2, 3]`)
+      this.complain(
+        place,
+        `got ${this.source(value)}; expected one value, or in axes a list such as [1, 2, 3]`,
+      )
       return null
     }
     if (name === 'dataset' && userDataIn(String(value?.value))) {
@@ -209,32 +267,56 @@ class SweepReader {
     }
     const note = numberNote(name, value?.source ?? '')
     if (note) this.said.push(`${place}: ${note}`)
-    return { place, draft: { [variant ? `${name}.id` : name]: settingOf(name, value?.value ?? '') } }
+    return {
+      place,
+      draft: { [variant ? `${name}.id` : name]: settingOf(name, value?.value ?? '') },
+    }
   }
 
-  /** Refuses `[0,005]`: to YAML these are the two values 0 and 005, but the writer meant a decimal comma. */
-  private refuseDecimalComma(name: string, place: string, items: readonly (Node | null)[], i: number): void {
+  /**
+   * Refuses `[0,005]`: to YAML these are the two values 0 and 005, but the writer meant a decimal
+   * comma.
+   */
+  private refuseDecimalComma(
+    name: string,
+    place: string,
+    items: readonly (Node | null)[],
+    i: number,
+  ): void {
     const [before, item] = [items[i - 1], items[i]]
     const isNumber = isRuleNumber(name) || numberIn(name, '0.5') !== null
     if (!isNumber || !isScalar(item) || !this.areJoined(before, item)) return
     const [whole, decimals] = [before.source ?? '', item.source ?? '']
-    // 0 is often a value of its own: only if the field does not allow it, or has it twice, the comma must be a decimal one.
-    const zeros = items.filter((one, k) => k > 0 && this.areJoined(items[k - 1], one) && (items[k - 1] as Scalar).source === '0')
+    // 0 is often a value of its own: only if the field does not allow it, or has it twice, the
+    // comma must be a decimal one.
+    const zeros = items.filter(
+      (one, k) =>
+        k > 0 && this.areJoined(items[k - 1], one) && (items[k - 1] as Scalar).source === '0',
+    )
     const isDecimal = decimals.startsWith('0')
       ? decimals !== '0'
       : whole === '0' && (zeros.length > 1 || name in checkDraft({ [name]: '0' }).issues)
-    if (isDecimal) this.complain(place, `got ${whole},${decimals}, which are two values here; write ${whole}.${decimals}`)
+    if (isDecimal)
+      this.complain(
+        place,
+        `got ${whole},${decimals}, which are two values here; write ${whole}.${decimals}`,
+      )
   }
 
   /** Whether two numbers have nothing but a comma between them, as in `0,05`. */
   private areJoined(before: unknown, item: unknown): before is Scalar {
     if (!isScalar(before) || !isScalar(item) || !before.range || !item.range) return false
     return (
-      this.text.slice(before.range[1], item.range[0]) === ',' && /^\d[\d,]*$/.test(before.source ?? '') && DECIMALS.test(item.source ?? '')
+      this.text.slice(before.range[1], item.range[0]) === ',' &&
+      /^\d[\d,]*$/.test(before.source ?? '') &&
+      DECIMALS.test(item.source ?? '')
     )
   }
 
-  /** Explains lines that are nearly YAML, such as `steps = 3` and `steps:3`. Returns whether there are any. */
+  /**
+   * Explains lines that are nearly YAML, such as `steps = 3` and `steps:3`. Returns whether there
+   * are any.
+   */
   private refuseNearYaml(): boolean {
     const before = this.issues.length
     let start = 0
@@ -273,7 +355,9 @@ class SweepReader {
         continue
       }
       const start = (key as Node | null)?.range?.[0] ?? 0
-      const written = isScalar(key) ? withoutQuotes(String(key.source ?? key.value)) : this.source(key as Node)
+      const written = isScalar(key)
+        ? withoutQuotes(String(key.source ?? key.value))
+        : this.source(key as Node)
       const name = meaningOf(written)
       const place = `${this.at(start)} ${prefix}${shortened(written)}`
       const advice = adviceOn(name, isKnown)
@@ -287,7 +371,11 @@ class SweepReader {
 
   private joined(whole: Scalar, decimals: Scalar): Scalar {
     const source = `${whole.source},${decimals.source}`
-    const range = [whole.range?.[0] ?? 0, decimals.range?.[1] ?? 0, decimals.range?.[2] ?? 0] as const
+    const range = [
+      whole.range?.[0] ?? 0,
+      decimals.range?.[1] ?? 0,
+      decimals.range?.[2] ?? 0,
+    ] as const
     return Object.assign(new Scalar(source), { source, range: [...range] as Scalar['range'] })
   }
 

@@ -1,7 +1,17 @@
-/* Numbers of a typed rule as settings of a sweep: `algorithm.rule.beta: [0.5, 0.9]` writes each value into the rule’s line `beta = 0.9`. */
+/*
+ * Numbers of a typed rule as settings of a sweep: `algorithm.rule.beta: [0.5, 0.9]` writes each
+ * value into the rule’s line `beta = 0.9`.
+ */
 
 import { ConfigError, type RunConfig, readAllowed } from '../../../engine/index.ts'
-import { allFields, type Draft, numbersInRule, ruleInOneLine, runFields, withNumber } from '../../../library/index.ts'
+import {
+  allFields,
+  type Draft,
+  numbersInRule,
+  ruleInOneLine,
+  runFields,
+  withNumber,
+} from '../../../library/index.ts'
 
 const RULE = 'algorithm.rule'
 const usualRule = String(allFields(runFields).find(({ path }) => path === RULE)?.initial)
@@ -20,14 +30,19 @@ export function ruleSettings({ algorithm }: RunConfig, varied: readonly string[]
   const rule = String(algorithm.rule)
   const numbers = numbersInRule(rule)
   const own = numbers.filter(({ name }) => varied.includes(pathOf(name)))
-  const rest = ruleInOneLine(own.reduce((text, { name }) => withNumber(text, name, ''), rule)).split(', ')
+  const rest = ruleInOneLine(
+    own.reduce((text, { name }) => withNumber(text, name, ''), rule),
+  ).split(', ')
   return {
     [RULE]: own.length === 0 ? rule : rest.filter((line) => !line.endsWith('=')).join(', '),
     ...Object.fromEntries(numbers.map(({ name, typed }) => [pathOf(name), typed])),
   }
 }
 
-/** Writes the numbers of a draft into its rule. Other algorithms have no use for them. @throws ConfigError if the rule does not set such a number */
+/**
+ * Writes the numbers of a draft into its rule. Other algorithms have no use for them.
+ * @throws ConfigError if the rule does not set such a number
+ */
 export function withRuleNumbers(draft: Draft): Draft {
   const others = Object.fromEntries(Object.entries(draft).filter(([path]) => !isRuleNumber(path)))
   const numbers = Object.entries(draft).filter(([path]) => isRuleNumber(path))
@@ -38,9 +53,16 @@ export function withRuleNumbers(draft: Draft): Draft {
     const name = set.find((name) => pathOf(name) === path)
     const { value, said } = readAllowed(String(typed), {})
     if (name !== undefined && value !== null) return withNumber(text, name, String(value))
-    const allowed = set.length > 0 ? set.map(pathOf).join(', ') : `lines such as beta = 0.9 in ${RULE}, whose numbers can be varied`
+    const allowed =
+      set.length > 0
+        ? set.map(pathOf).join(', ')
+        : `lines such as beta = 0.9 in ${RULE}, whose numbers can be varied`
     throw new ConfigError([
-      { field: path, message: name === undefined ? `the rule sets no such number; allowed: ${allowed}` : String(said) },
+      {
+        field: path,
+        message:
+          name === undefined ? `the rule sets no such number; allowed: ${allowed}` : String(said),
+      },
     ])
   }, rule)
   return { ...others, [RULE]: written }

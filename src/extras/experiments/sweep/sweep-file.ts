@@ -40,7 +40,12 @@ export interface SweepFile {
   /** sentences for the user about numbers that could be read in two ways */
   notes: string[]
   /** what `base` says about user data, if its data set is `table:PLACE` or the like */
-  source?: { prefix: string; place: string; words: TableWords; placesOfWords: Record<string, string> }
+  source?: {
+    prefix: string
+    place: string
+    words: TableWords
+    placesOfWords: Record<string, string>
+  }
   /** that data, once `withUserData` has read it */
   data?: DataOfSweep
   /** the ONNX file that `base` names as its model */
@@ -51,7 +56,10 @@ export interface SweepFile {
 
 export interface DataOfSweep {
   options: Pick<ResolveOptions, 'data' | 'found'>
-  /** Returns a run's key, which changes with the examples: its settings alone do not say what is in a file. */
+  /**
+   * Returns a run's key, which changes with the examples: its settings alone do not say what is in
+   * a file.
+   */
   keyOf(config: RunConfig): string
   /** @throws LabError */
   dealtFor(config: RunConfig): Promise<Dealt>

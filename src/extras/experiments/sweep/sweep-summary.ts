@@ -1,4 +1,7 @@
-/* The results of many runs that belong together, as `lab sweep` writes them and the page for sweeps reads them. */
+/*
+ * The results of many runs that belong together, as `lab sweep` writes them and the page for sweeps
+ * reads them.
+ */
 
 import { z } from 'zod'
 import { evaluationSchema, scoresSchema } from '../../../cluster/index.ts'
@@ -10,8 +13,14 @@ const count = z.int().min(0)
 const size = z.number().min(0)
 const fraction = z.number().min(0).max(1)
 
-/** `interval` is the 95 % confidence interval of the mean over the seeds; null for fewer than two seeds. */
-const estimate = z.object({ mean: fraction, interval: z.tuple([z.number(), z.number()]).nullable() })
+/**
+ * `interval` is the 95 % confidence interval of the mean over the seeds; null for fewer than two
+ * seeds.
+ */
+const estimate = z.object({
+  mean: fraction,
+  interval: z.tuple([z.number(), z.number()]).nullable(),
+})
 
 const signedEstimate = estimate.extend({ mean: z.number() })
 
@@ -33,7 +42,10 @@ const row = z.object({
   personalizedAccuracy: estimate.nullable().optional(),
   /** Payload and framing sent by all workers, as a mean over the runs. */
   sentBytes: size.nullable(),
-  /** All settings of its first run, as in that run's config.json. Null until tuned values are chosen; missing in sweeps of earlier releases. */
+  /**
+   * All settings of its first run, as in that run's config.json. Null until tuned values are
+   * chosen; missing in sweeps of earlier releases.
+   */
   config: z.record(z.string(), z.unknown()).nullable().optional(),
 })
 
@@ -48,7 +60,10 @@ export const runRecordSchema = z.object({
   message: z.string().nullable(),
   /** The failure is a result: the run would diverge again. */
   diverged: z.boolean(),
-  /** Accuracy of the averaged model at the last evaluation before the run diverged; null or absent if there was none. */
+  /**
+   * Accuracy of the averaged model at the last evaluation before the run diverged; null or absent
+   * if there was none.
+   */
   reached: fraction.nullable().optional(),
   machine: z.string().nullable(),
   steps: count,
@@ -75,7 +90,10 @@ const SCHEMA = 'tabswarm/sweep/1'
 const summary = z.object({
   schema: z.literal(SCHEMA),
   name: z.string(),
-  /** The version of the settings whose defaults apply to what the sweep's file leaves out; 1 if this is missing, as in sweeps up to 2026-12-21. */
+  /**
+   * The version of the settings whose defaults apply to what the sweep's file leaves out; 1 if this
+   * is missing, as in sweeps up to 2026-12-21.
+   */
   defaults: z.int().min(1).optional(),
   /** about settings that have no effect in some of its runs */
   notes: z.array(z.string()).optional(),
@@ -92,7 +110,10 @@ const summary = z.object({
   runs: z.array(runRecordSchema),
 })
 
-/** Content of a sweep's summary.json, which `lab sweep` writes and a page shows; documented in docs/guides/sweeps.md. */
+/**
+ * Content of a sweep's summary.json, which `lab sweep` writes and a page shows; documented in
+ * docs/guides/sweeps.md.
+ */
 export type SweepSummary = z.output<typeof summary>
 
 /** Path of the file that `lab sweep show` serves, relative to the page. */
@@ -103,16 +124,22 @@ export class SweepSummaryError extends Error {
   readonly kind = 'sweep-summary'
 }
 
-/** Reads a sweep's summary.json, which may come from anybody. @throws SweepSummaryError naming the field, its value and what is allowed */
+/**
+ * Reads a sweep's summary.json, which may come from anybody.
+ * @throws SweepSummaryError naming the field, its value and what is allowed
+ */
 export function readSweepSummary(text: string): SweepSummary {
   let value: unknown
   try {
     value = JSON.parse(text)
   } catch {
-    throw new SweepSummaryError(`got ${text.trim() === '' ? 'an empty file' : quoteValue(text.slice(0, 60))}; ${EXPECTED}`)
+    throw new SweepSummaryError(
+      `got ${text.trim() === '' ? 'an empty file' : quoteValue(text.slice(0, 60))}; ${EXPECTED}`,
+    )
   }
   const schema = (value as { schema?: unknown } | null)?.schema
-  if (schema !== SCHEMA) throw new SweepSummaryError(`schema: got ${quoteValue(schema)}; ${EXPECTED}`)
+  if (schema !== SCHEMA)
+    throw new SweepSummaryError(`schema: got ${quoteValue(schema)}; ${EXPECTED}`)
   const result = summary.safeParse(value, { reportInput: true })
   if (result.success) return result.data
   const { path, input, message } = result.error.issues[0]

@@ -16,7 +16,9 @@ export function tableOf({ rows }: Pick<SweepPlan, 'rows'>, records: Records): Ta
     const chosen = chosenOf(row, records)
     const own = chosen?.runs.flatMap(({ key }) => records.get(key) ?? []) ?? []
     const finished = own.filter(({ status }) => status === 'finished')
-    const bytes = finished.flatMap(({ sentBytes }) => (sentBytes ? sentBytes.payload + sentBytes.framing : []))
+    const bytes = finished.flatMap(({ sentBytes }) =>
+      sentBytes ? sentBytes.payload + sentBytes.framing : [],
+    )
     return {
       settings: row.settings,
       tuned: row.choices.length > 1 && chosen ? chosen.tuned : null,
@@ -29,14 +31,21 @@ export function tableOf({ rows }: Pick<SweepPlan, 'rows'>, records: Records): Ta
         r2: estimateOf(finished.flatMap(({ r2 }) => r2?.averaged ?? [])),
         localR2: estimateOf(finished.flatMap(({ r2 }) => r2?.mean ?? [])),
       }),
-      ...(isPersonal && { personalizedAccuracy: accuracyOf(finished.flatMap(({ personalizedAccuracy }) => personalizedAccuracy ?? [])) }),
+      ...(isPersonal && {
+        personalizedAccuracy: accuracyOf(
+          finished.flatMap(({ personalizedAccuracy }) => personalizedAccuracy ?? []),
+        ),
+      }),
       sentBytes: bytes.length > 0 ? meanOf(bytes) : null,
       config: chosen && storedConfig(chosen.runs[0].config),
     }
   })
 }
 
-/** Like `estimateOf`, but limits the interval to between 0 and 1. With few values, it can be wider than that. */
+/**
+ * Like `estimateOf`, but limits the interval to between 0 and 1. With few values, it can be wider
+ * than that.
+ */
 function accuracyOf(values: number[]): Estimate | null {
   const estimate = estimateOf(values)
   if (!estimate?.interval) return estimate
@@ -44,32 +53,57 @@ function accuracyOf(values: number[]): Estimate | null {
   return { ...estimate, interval: [Math.max(0, low), Math.min(1, high)] }
 }
 
-/** The mean and its 95 % confidence interval: mean +- t s / sqrt(n), with Student's t for n - 1 degrees of freedom. */
+/**
+ * The mean and its 95 % confidence interval: mean +- t s / sqrt(n), with Student's t for n - 1
+ * degrees of freedom.
+ */
 export function estimateOf(values: number[]): Estimate | null {
   const count = values.length
   if (count === 0) return null
   const mean = meanOf(values)
   if (count === 1) return { mean, interval: null }
-  const deviation = Math.sqrt(values.reduce((sum, value) => sum + (value - mean) ** 2, 0) / (count - 1))
+  const deviation = Math.sqrt(
+    values.reduce((sum, value) => sum + (value - mean) ** 2, 0) / (count - 1),
+  )
   const margin = (studentT(count - 1) * deviation) / Math.sqrt(count)
   return { mean, interval: [mean - margin, mean + margin] }
 }
 
-/** By how much the first runs beat the others. Runs with the same seed have the same shards, so they are compared in pairs. */
-export function pairedDifference(runs: readonly RunRecord[], others: readonly RunRecord[]): (Estimate & { seeds: number }) | null {
+/**
+ * By how much the first runs beat the others. Runs with the same seed have the same shards, so they
+ * are compared in pairs.
+ */
+export function pairedDifference(
+  runs: readonly RunRecord[],
+  others: readonly RunRecord[],
+): (Estimate & { seeds: number }) | null {
   const scoreOf = (run?: RunRecord) => (run?.r2 ?? run?.accuracy)?.averaged ?? Number.NaN
   const bySeed = new Map(others.map((run) => [run.settings.seed, run]))
-  const differences = runs.map((run) => scoreOf(run) - scoreOf(bySeed.get(run.settings.seed))).filter(Number.isFinite)
+  const differences = runs
+    .map((run) => scoreOf(run) - scoreOf(bySeed.get(run.settings.seed)))
+    .filter(Number.isFinite)
   const estimate = estimateOf(differences)
   return estimate && { ...estimate, seeds: differences.length }
 }
 
 /** What a sweep keeps of a run, from its summary and the evaluations of its averaged model. */
-export function resultsIn(summary: RunSummary, curve: Evaluation[]): Omit<RunRecord, 'key' | 'purpose' | 'settings' | 'machine'> {
-  const { steps, wallSeconds, accuracy, consensusDistance, parametersSha256, relativeCommunicationCost, relativeUnicastCost } = summary
+export function resultsIn(
+  summary: RunSummary,
+  curve: Evaluation[],
+): Omit<RunRecord, 'key' | 'purpose' | 'settings' | 'machine'> {
+  const {
+    steps,
+    wallSeconds,
+    accuracy,
+    consensusDistance,
+    parametersSha256,
+    relativeCommunicationCost,
+    relativeUnicastCost,
+  } = summary
   // With clients, this is what they would send to a server.
   const clientBytes = summary.clientBytes ?? null
-  const { payload, framing, control } = clientBytes === null ? summary.sentBytes : { payload: clientBytes, framing: 0, control: 0 }
+  const { payload, framing, control } =
+    clientBytes === null ? summary.sentBytes : { payload: clientBytes, framing: 0, control: 0 }
   const effectiveClasses = summary.workers.flatMap((worker) => worker.effectiveClasses ?? [])
   return {
     status: 'finished',
@@ -78,12 +112,17 @@ export function resultsIn(summary: RunSummary, curve: Evaluation[]): Omit<RunRec
     steps,
     seconds: wallSeconds,
     accuracy,
-    ...(summary.personalizedAccuracy && { personalizedAccuracy: summary.personalizedAccuracy.mean }),
+    ...(summary.personalizedAccuracy && {
+      personalizedAccuracy: summary.personalizedAccuracy.mean,
+    }),
     ...(summary.regression && { r2: summary.regression.r2 }),
     ...(effectiveClasses.length > 0 && { effectiveClasses }),
     consensusDistance,
     sentBytes: { payload, framing, control },
-    ...(typeof relativeCommunicationCost === 'number' && { relativeCommunicationCost, relativeUnicastCost }),
+    ...(typeof relativeCommunicationCost === 'number' && {
+      relativeCommunicationCost,
+      relativeUnicastCost,
+    }),
     parametersSha256,
     curve: clientBytes === null ? curve : sentByClients(curve, clientBytes, steps),
   }
@@ -92,8 +131,12 @@ export function resultsIn(summary: RunSummary, curve: Evaluation[]): Omit<RunRec
 /** The 0.975 quantiles of Student's t for 1, 2, ... degrees of freedom. */
 const T_975 = [12.7062, 4.3027, 3.1824, 2.7764, 2.5706, 2.4469, 2.3646, 2.306, 2.2622, 2.2281]
 
-/** Beyond the table, this uses the series 26.7.5 of Abramowitz and Stegun at the normal quantile 1.96, which is exact to three decimals. */
-const studentT = (degrees: number) => T_975[degrees - 1] ?? 1.95996 + 2.37227 / degrees + 2.8225 / degrees ** 2 + 2.5559 / degrees ** 3
+/**
+ * Beyond the table, this uses the series 26.7.5 of Abramowitz and Stegun at the normal quantile
+ * 1.96, which is exact to three decimals.
+ */
+const studentT = (degrees: number) =>
+  T_975[degrees - 1] ?? 1.95996 + 2.37227 / degrees + 2.8225 / degrees ** 2 + 2.5559 / degrees ** 3
 
 /** A mean with its confidence interval: `54.3 % [52.1, 56.5]` */
 export function estimateText(estimate: Estimate | null): string {
@@ -129,7 +172,18 @@ export function tableText(table: TableRow[]): string {
     'MB sent',
   ]
   const cells = table.map(
-    ({ settings, tuned, finished, failed, accuracy, localAccuracy, r2, localR2, personalizedAccuracy = null, sentBytes }) => [
+    ({
+      settings,
+      tuned,
+      finished,
+      failed,
+      accuracy,
+      localAccuracy,
+      r2,
+      localR2,
+      personalizedAccuracy = null,
+      sentBytes,
+    }) => [
       ...names.map((name) => settingText(settings[name] ?? '')),
       ...(isTuned ? [tuned ? settingsText(tuned) : '-'] : []),
       `${finished}${failed > 0 ? `, ${failed} failed` : ''}`,
@@ -149,42 +203,64 @@ export const settingNames = (table: readonly Pick<TableRow, 'settings'>[]) => [
 /** The table as CSV, with unrounded numbers and accuracies as fractions. */
 export function tableCsv(table: TableRow[]): string {
   return csvIn(
-    table.map(({ settings, tuned, finished, failed, accuracy, localAccuracy, r2, localR2, personalizedAccuracy, sentBytes }) => ({
-      ...settings,
-      ...Object.fromEntries(Object.entries(tuned ?? {}).map(([name, value]) => [`tuned ${name}`, value])),
-      finished,
-      failed,
-      accuracy: accuracy?.mean,
-      low: accuracy?.interval?.[0],
-      high: accuracy?.interval?.[1],
-      localAccuracy: localAccuracy?.mean,
-      localLow: localAccuracy?.interval?.[0],
-      localHigh: localAccuracy?.interval?.[1],
-      sentBytes,
-      ...(r2 && { r2: r2.mean, r2Low: r2.interval?.[0], r2High: r2.interval?.[1], localR2: localR2?.mean }),
-      ...(personalizedAccuracy && { personalizedAccuracy: personalizedAccuracy.mean }),
-    })),
+    table.map(
+      ({
+        settings,
+        tuned,
+        finished,
+        failed,
+        accuracy,
+        localAccuracy,
+        r2,
+        localR2,
+        personalizedAccuracy,
+        sentBytes,
+      }) => ({
+        ...settings,
+        ...Object.fromEntries(
+          Object.entries(tuned ?? {}).map(([name, value]) => [`tuned ${name}`, value]),
+        ),
+        finished,
+        failed,
+        accuracy: accuracy?.mean,
+        low: accuracy?.interval?.[0],
+        high: accuracy?.interval?.[1],
+        localAccuracy: localAccuracy?.mean,
+        localLow: localAccuracy?.interval?.[0],
+        localHigh: localAccuracy?.interval?.[1],
+        sentBytes,
+        ...(r2 && {
+          r2: r2.mean,
+          r2Low: r2.interval?.[0],
+          r2High: r2.interval?.[1],
+          localR2: localR2?.mean,
+        }),
+        ...(personalizedAccuracy && { personalizedAccuracy: personalizedAccuracy.mean }),
+      }),
+    ),
   )
 }
 
 /** All runs as CSV, including trials. */
 export function runsCsv(records: readonly RunRecord[]): string {
   return csvIn(
-    records.map(({ key, purpose, settings, status, accuracy, r2, sentBytes, steps, seconds, machine }) => ({
-      key,
-      purpose,
-      ...settings,
-      status,
-      accuracy: accuracy?.averaged,
-      localAccuracy: accuracy?.mean,
-      worstAccuracy: accuracy?.worst,
-      payloadBytes: sentBytes?.payload,
-      framingBytes: sentBytes?.framing,
-      steps,
-      seconds,
-      machine,
-      ...(r2 && { r2: r2.averaged, localR2: r2.mean, worstR2: r2.worst }),
-    })),
+    records.map(
+      ({ key, purpose, settings, status, accuracy, r2, sentBytes, steps, seconds, machine }) => ({
+        key,
+        purpose,
+        ...settings,
+        status,
+        accuracy: accuracy?.averaged,
+        localAccuracy: accuracy?.mean,
+        worstAccuracy: accuracy?.worst,
+        payloadBytes: sentBytes?.payload,
+        framingBytes: sentBytes?.framing,
+        steps,
+        seconds,
+        machine,
+        ...(r2 && { r2: r2.averaged, localR2: r2.mean, worstR2: r2.worst }),
+      }),
+    ),
   )
 }
 

@@ -20,12 +20,17 @@ function swept(text: string, accuracyOf: (config: RunConfig) => number | null) {
       run.key,
       (averaged === null
         ? { status: 'failed', diverged: true }
-        : { status: 'finished', accuracy: { averaged, mean: bestAt(0.02)(run.config) } }) as unknown as RunRecord,
+        : {
+            status: 'finished',
+            accuracy: { averaged, mean: bestAt(0.02)(run.config) },
+          }) as unknown as RunRecord,
     )
     if (run.purpose === 'trial') rates.push(run.config.learningRate)
   }
   expect(countRuns(plan, records)).toBe(records.size)
-  const possible = possibleChoices(plan).flatMap(({ trial, runs }) => [trial, ...runs].map(({ key }) => key))
+  const possible = possibleChoices(plan).flatMap(({ trial, runs }) =>
+    [trial, ...runs].map(({ key }) => key),
+  )
   expect(possible).toEqual(expect.arrayContaining([...records.keys()]))
   return { added: rates.slice(plan.rows[0].choices.length), tuned: tableOf(plan, records)[0].tuned }
 }
@@ -45,12 +50,17 @@ it.each([
 })
 
 it('it grows downward while all trials diverge, and ends where rates make no difference', () => {
-  expect(swept(GRID, ({ learningRate }) => (learningRate > 0.003 ? null : 0.5)).added).toEqual([0.005, 0.0025, 0.00125])
+  expect(swept(GRID, ({ learningRate }) => (learningRate > 0.003 ? null : 0.5)).added).toEqual([
+    0.005, 0.0025, 0.00125,
+  ])
 })
 
 it('it grows by six rates at most, and not beyond those that are allowed', () => {
   expect(swept(GRID, bestAt(1e-9)).added).toHaveLength(6)
-  expect(swept('tune: { learningRate: [0.000001, 1] }', bestAt(1e9))).toEqual({ added: [], tuned: { learningRate: 1 } })
+  expect(swept('tune: { learningRate: [0.000001, 1] }', bestAt(1e9))).toEqual({
+    added: [],
+    tuned: { learningRate: 1 },
+  })
 })
 
 it('other tuned settings keep their best values meanwhile', () => {
@@ -62,20 +72,31 @@ it('other tuned settings keep their best values meanwhile', () => {
 })
 
 it('workers that never exchange are tuned by their own models', () => {
-  expect(swept(`base: { algorithm: local }\n${GRID}`, bestAt(0.16)).tuned).toEqual({ learningRate: 0.02 })
+  expect(swept(`base: { algorithm: local }\n${GRID}`, bestAt(0.16)).tuned).toEqual({
+    learningRate: 0.02,
+  })
 })
 
 it('centralized training is tuned on all held-out images, like the averaged model of several workers', () => {
-  expect(swept(`base: { algorithm: centralized, workers: 1 }\n${GRID}`, bestAt(0.16)).tuned).toEqual({ learningRate: 0.16 })
+  expect(
+    swept(`base: { algorithm: centralized, workers: 1 }\n${GRID}`, bestAt(0.16)).tuned,
+  ).toEqual({ learningRate: 0.16 })
 })
 
 it('controls freeze BatchNorm when their run does', () => {
-  const { rows } = planOf('base: { recipe: cifar10-resnet20 }\naxes: { seed: [1] }\ncontrols: [iid, centralized, no-communication]')
-  expect(rows.map(({ choices }) => choices[0].runs[0].config.freezeBatchNorm)).toEqual([0.75, 0.75, 0.75, 0.75])
+  const { rows } = planOf(
+    'base: { recipe: cifar10-resnet20 }\naxes: { seed: [1] }\ncontrols: [iid, centralized, no-communication]',
+  )
+  expect(rows.map(({ choices }) => choices[0].runs[0].config.freezeBatchNorm)).toEqual([
+    0.75, 0.75, 0.75, 0.75,
+  ])
 })
 
 it('a sweep of an earlier release keeps its grid', () => {
-  expect(swept(`defaults: 6\n${GRID}`, bestAt(0.16))).toEqual({ added: [], tuned: { learningRate: 0.04 } })
+  expect(swept(`defaults: 6\n${GRID}`, bestAt(0.16))).toEqual({
+    added: [],
+    tuned: { learningRate: 0.04 },
+  })
 })
 
 it.each([
@@ -83,12 +104,19 @@ it.each([
   ['epochs: 2, trainImages: 6400, batchSize: 16, workers: 4', 50, 200],
   ['clients: 20, algorithm: fedavg, rounds: 40', 10, 40],
 ])('trials can be shorter than runs with %s', (base, ...steps) => {
-  const [{ trial, runs, tuned }] = planOf(`base: { ${base} }\n${GRID}\ntrialLength: 0.25`).rows[0].choices
-  expect([trial.config.steps, runs[0].config.steps, tuned]).toEqual([...steps, { learningRate: 0.02 }])
+  const [{ trial, runs, tuned }] = planOf(`base: { ${base} }\n${GRID}\ntrialLength: 0.25`).rows[0]
+    .choices
+  expect([trial.config.steps, runs[0].config.steps, tuned]).toEqual([
+    ...steps,
+    { learningRate: 0.02 },
+  ])
 })
 
 it.each([
-  [`${GRID}\ntrialLength: 2`, 'trialLength: got 2; allowed: a share of a run’s steps, above 0 and at most 1'],
+  [
+    `${GRID}\ntrialLength: 2`,
+    'trialLength: got 2; allowed: a share of a run’s steps, above 0 and at most 1',
+  ],
   ['trialLength: 0.5', 'trialLength: got 0.5; allowed only beside tune'],
 ])('refuses %j', (text, message) => {
   expect(() => planOf(text)).toThrow(message)

@@ -2,7 +2,10 @@ import { writeSync } from 'node:fs'
 import { loadEstimate, type WgslName } from '../../../engine/index.ts'
 import { MARK, modelNamed } from './gpu-estimate.ts'
 
-/** Compiles the shaders of a training step. The driver writes its statistics about each to stderr, after MARK. */
+/**
+ * Compiles the shaders of a training step. The driver writes its statistics about each to stderr,
+ * after MARK.
+ */
 const [backend, name, batch, workers, size] = process.argv.slice(2)
 const model = await modelNamed(name)
 const { compileStep, largeKernels, smallKernels } = await loadEstimate()

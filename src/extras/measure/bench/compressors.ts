@@ -1,4 +1,11 @@
-import { type Backend, compressorSchema, compressors, createCompressor, eachValue, medianOf } from '../../../engine/index.ts'
+import {
+  type Backend,
+  compressorSchema,
+  compressors,
+  createCompressor,
+  eachValue,
+  medianOf,
+} from '../../../engine/index.ts'
 
 /** Measurements of one compressor on a vector as long as ResNet20's. */
 export interface CompressorRow {
@@ -19,13 +26,20 @@ const RATIO = 0.01
 const WARM_UP = 5
 
 /** Measures every compressor, each for about `seconds`. */
-export async function benchCompressors(backend: Backend, seconds: number): Promise<CompressorRow[]> {
+export async function benchCompressors(
+  backend: Backend,
+  seconds: number,
+): Promise<CompressorRow[]> {
   const v = backend.vectors(SIZE).zeros()
   v.write(Float32Array.from({ length: SIZE }, (_, i) => Math.sin(i * 12.9898) * Math.cos(i * 0.37)))
   const rows: CompressorRow[] = []
   for (const { id, hyperparameters } of compressors) {
     const ratio = 'ratio' in hyperparameters.shape ? RATIO : null
-    const compressor = createCompressor(compressorSchema.parse({ id, ...(ratio && { ratio }) }), { size: SIZE, seed: 1, worker: 0 })
+    const compressor = createCompressor(compressorSchema.parse({ id, ...(ratio && { ratio }) }), {
+      size: SIZE,
+      seed: 1,
+      worker: 0,
+    })
     const times: number[] = []
     let step = 0
     for (; step < WARM_UP; step++) await compressor.compress(v, step)
@@ -47,7 +61,14 @@ export async function benchCompressors(backend: Backend, seconds: number): Promi
       ratio,
       medianMs: medianOf(times),
       p95Ms: times[Math.floor(times.length * 0.95)],
-      allocatedKiB: Math.max(0, heapAfter.heapUsed + heapAfter.arrayBuffers - heapBefore.heapUsed - heapBefore.arrayBuffers) / 1024,
+      allocatedKiB:
+        Math.max(
+          0,
+          heapAfter.heapUsed +
+            heapAfter.arrayBuffers -
+            heapBefore.heapUsed -
+            heapBefore.arrayBuffers,
+        ) / 1024,
       entries,
     })
   }

@@ -3,7 +3,10 @@ import { inTurns, ROUNDS } from '../device/turns.ts'
 import { BenchError, type BenchHost, type OpenPort } from './hosts.ts'
 import { deviceOf, type EngineName, type Started, type TimedTraining } from './page/port.ts'
 
-/** Measurements of one engine that trains one model. Those that only WebGPU has are null for other engines. */
+/**
+ * Measurements of one engine that trains one model. Those that only WebGPU has are null for other
+ * engines.
+ */
 export interface EngineRow {
   model: ModelName
   batch: number
@@ -43,7 +46,10 @@ export interface EngineResult {
 }
 
 const WARM_UP_SECONDS = 0.3
-/** Largest relative difference between the losses of the first two steps. It shows that all engines train the same network on the same images. */
+/**
+ * Largest relative difference between the losses of the first two steps. It shows that all engines
+ * train the same network on the same images.
+ */
 const LOSS_TOLERANCE = 0.01
 const MIB = 2 ** 20
 
@@ -60,7 +66,11 @@ interface Timed {
  * @param say tells the user about progress
  * @throws BenchError when nothing is left to measure
  */
-export async function benchEngines(options: EngineOptions, host: BenchHost, say: (line: string) => void): Promise<EngineResult> {
+export async function benchEngines(
+  options: EngineOptions,
+  host: BenchHost,
+  say: (line: string) => void,
+): Promise<EngineResult> {
   const { models, engines, batch, seconds } = options
   const result: EngineResult = { adapter: null, rows: [], failures: [] }
   for (const model of models) {
@@ -72,7 +82,12 @@ export async function benchEngines(options: EngineOptions, host: BenchHost, say:
         return host.open()
       },
       async prepare({ port }, engine) {
-        const own = { engine, started: await port.open(engine, model, batch), warm: await port.train(WARM_UP_SECONDS), rounds: [] }
+        const own = {
+          engine,
+          started: await port.open(engine, model, batch),
+          warm: await port.train(WARM_UP_SECONDS),
+          rounds: [],
+        }
         const [first] = timed.values()
         if (first) checkLosses(own, first)
         timed.set(engine, own)
@@ -92,10 +107,13 @@ export async function benchEngines(options: EngineOptions, host: BenchHost, say:
     })
     for await (const _ of steps);
     const [first] = timed.values()
-    for (const own of timed.values()) result.rows.push({ model, batch, ...measurementsOf(own, first, batch) })
-    result.adapter ??= [...timed.values()].find(({ started }) => started.adapter)?.started.adapter ?? null
+    for (const own of timed.values())
+      result.rows.push({ model, batch, ...measurementsOf(own, first, batch) })
+    result.adapter ??=
+      [...timed.values()].find(({ started }) => started.adapter)?.started.adapter ?? null
   }
-  if (result.rows.length === 0) throw new BenchError(`nothing could be measured: ${result.failures.join('; ')}`)
+  if (result.rows.length === 0)
+    throw new BenchError(`nothing could be measured: ${result.failures.join('; ')}`)
   return result
 }
 
@@ -104,10 +122,16 @@ function checkLosses(own: Timed, first: Timed): void {
   const [losses, expected] = [own, first].map(({ started, warm }) => [started.loss, warm.loss])
   // Written with `every` and `<=`, so that NaN fails too.
   if (!losses.every((loss, i) => Math.abs(loss - expected[i]) <= LOSS_TOLERANCE * expected[i]))
-    throw new Error(`the losses of its first two steps are ${losses.join(' and ')}; on ${first.engine} they are ${expected.join(' and ')}`)
+    throw new Error(
+      `the losses of its first two steps are ${losses.join(' and ')}; on ${first.engine} they are ${expected.join(' and ')}`,
+    )
 }
 
-function measurementsOf({ engine, started, warm, rounds }: Timed, first: Timed, batch: number): Omit<EngineRow, 'model' | 'batch'> {
+function measurementsOf(
+  { engine, started, warm, rounds }: Timed,
+  first: Timed,
+  batch: number,
+): Omit<EngineRow, 'model' | 'batch'> {
   const rate = ({ steps, ms }: TimedTraining) => (steps * batch) / (ms / 1000)
   const steps = sum(rounds.map((round) => round.steps))
   const { gpuBytes } = rounds[rounds.length - 1]

@@ -15,7 +15,9 @@ Inverse Throughput: ${interval}
 
 describe('the estimate of a training step', () => {
   it('reads what the compiler says about each shader', () => {
-    expect(shaderCostsIn(`Warning: something\n${statistics(2400, 240, 0)}${statistics(800, 16, 7)}`)).toEqual([
+    expect(
+      shaderCostsIn(`Warning: something\n${statistics(2400, 240, 0)}${statistics(800, 16, 7)}`),
+    ).toEqual([
       { latency: 2400, interval: 240, spilled: 0 },
       { latency: 800, interval: 16, spilled: 7 },
     ])
@@ -24,7 +26,11 @@ describe('the estimate of a training step', () => {
 
   it('says which kernels spill on another vendor’s GPU, and how much of the work they do', () => {
     const printed = `${MARK}\nGPRs: 255\nSpills: 30\n${MARK}\nGPRs: 40\nSpills: 0\n`
-    const work = [0, 1, 1, 0].map((shader) => ({ kernel: `kernel ${shader}`, shader, flops: 1 + 2 * shader }))
+    const work = [0, 1, 1, 0].map((shader) => ({
+      kernel: `kernel ${shader}`,
+      shader,
+      flops: 1 + 2 * shader,
+    }))
     expect(registersIn(printed, 'apple', work)).toEqual({
       gpu: 'Apple M1',
       registers: 128,
@@ -45,7 +51,8 @@ describe('the estimate of a training step', () => {
       gpu,
       [
         { ...common, kernel: 'waits', shader: 0 },
-        // The compiler assumes 8 rounds of the outer loop and 4 of the inner one; here there are 16 and 8.
+        // The compiler assumes 8 rounds of the outer loop and 4 of the inner one; here there are 16
+        // and 8.
         { ...common, kernel: 'waits', shader: 0, loops: [16, 8] },
         { ...common, kernel: 'computes', shader: 1, threads: 64 * 5_000 },
         // 991 workgroups on 10 units take as long as 1,000.
@@ -55,7 +62,9 @@ describe('the estimate of a training step', () => {
       shaders,
     )
     const expected = { waits: 8 + 32 + 8, computes: 5 + 4 + 4 + 4, moves: 100 + 4 }
-    expect(Object.fromEntries(kernels.map(({ kernel, ms }) => [kernel, Math.round(ms * 1e3)]))).toEqual(expected)
+    expect(
+      Object.fromEntries(kernels.map(({ kernel, ms }) => [kernel, Math.round(ms * 1e3)])),
+    ).toEqual(expected)
     expect(kernels.map(({ kernel }) => kernel)).toEqual(['moves', 'waits', 'computes'])
     expect([ms.toFixed(3), dispatches, spilledRegisters]).toEqual(['0.169', 5, 3])
   })

@@ -26,7 +26,9 @@ export interface StepSettings {
 }
 
 export const modelNamed = async (model: string): Promise<Model> =>
-  isOnnxFile(model) ? plainModelOf(resolve((await readOnnx(model)).settings).config) : buildModel(model as ModelName, shapes10.manifest)
+  isOnnxFile(model)
+    ? plainModelOf(resolve((await readOnnx(model)).settings).config)
+    : buildModel(model as ModelName, shapes10.manifest)
 
 /** The estimated time of a training step on one GPU. */
 export interface EstimateRow extends StepSettings {
@@ -40,8 +42,8 @@ export interface EstimateRow extends StepSettings {
 }
 
 /**
- * The compiler's statistics about a shader. `latency` is how many cycles a wave of 64 threads takes from start to end, `interval` how many
- * pass between the ends of two waves.
+ * The compiler's statistics about a shader. `latency` is how many cycles a wave of 64 threads takes
+ * from start to end, `interval` how many pass between the ends of two waves.
  */
 export interface ShaderCost {
   spilled: number
@@ -70,15 +72,19 @@ export const gpus: Gpu[] = [
 /** Time to start a dispatch, including the wait for the previous one. */
 const START_US = 4
 const WAVE = 64
-/** How many rounds of a loop the compiler assumes: for the outermost loop, the next one, and all further inside (aco_statistics.cpp in Mesa). */
+/**
+ * How many rounds of a loop the compiler assumes: for the outermost loop, the next one, and all
+ * further inside (aco_statistics.cpp in Mesa).
+ */
 const ASSUMED_LOOPS = [8, 4]
 const ASSUMED_INNER_LOOP = 2
 export const MARK = '@@ shader'
 
 /**
- * Estimates the time of a training step on AMD's GPUs without having one. A kernel takes as long as its computing or its memory traffic,
- * whichever is longer, plus the start of the dispatch. Computing time comes from AMD's compiler, corrected for the real loop counts. Estimates
- * are right within a factor of 2; comparisons between two versions of a kernel are more accurate.
+ * Estimates the time of a training step on AMD's GPUs without having one. A kernel takes as long as
+ * its computing or its memory traffic, whichever is longer, plus the start of the dispatch.
+ * Computing time comes from AMD's compiler, corrected for the real loop counts. Estimates are right
+ * within a factor of 2; comparisons between two versions of a kernel are more accurate.
  * @throws Error of the kind `set-up` if the driver is missing
  */
 export async function estimateStep(step: StepSettings): Promise<EstimateRow[]> {
@@ -89,7 +95,8 @@ export async function estimateStep(step: StepSettings): Promise<EstimateRow[]> {
 }
 
 /** The milliseconds of a kernel that reads two vectors of this size, and writes one. */
-export const estimateVectorKernel = (gpu: Gpu, size: number): number => START_US / 1e3 + (12 * size) / gpu.memory / 1e6
+export const estimateVectorKernel = (gpu: Gpu, size: number): number =>
+  START_US / 1e3 + (12 * size) / gpu.memory / 1e6
 
 /** @param shaders statistics of each shader, by its number in `work` */
 export function estimateOn(
@@ -100,13 +107,22 @@ export function estimateOn(
   const byKernel = new Map<string, { kernel: string; dispatches: number; ms: number }>()
   for (const { kernel, shader, threads, workgroup, loops, bytes } of work) {
     const { latency, interval } = shaders[shader]
-    const rounds = loops.reduce((product, count, depth) => (product * count) / (ASSUMED_LOOPS[depth] ?? ASSUMED_INNER_LOOP), 1)
+    const rounds = loops.reduce(
+      (product, count, depth) => (product * count) / (ASSUMED_LOOPS[depth] ?? ASSUMED_INNER_LOOP),
+      1,
+    )
     const cyclesPerUs = gpu.ghz * 1e3
     const waiting = (latency * rounds) / cyclesPerUs
-    const computing = (Math.ceil(threads / workgroup / gpu.units) * (workgroup / WAVE) * interval * rounds) / cyclesPerUs
+    const computing =
+      (Math.ceil(threads / workgroup / gpu.units) * (workgroup / WAVE) * interval * rounds) /
+      cyclesPerUs
     const moving = bytes / ((bytes / 2 ** 20 < gpu.cacheMiB ? gpu.cache : gpu.memory) * 1e3)
     const sum = byKernel.get(kernel) ?? { kernel, dispatches: 0, ms: 0 }
-    byKernel.set(kernel, { kernel, dispatches: sum.dispatches + 1, ms: sum.ms + (Math.max(waiting, computing, moving) + START_US) / 1e3 })
+    byKernel.set(kernel, {
+      kernel,
+      dispatches: sum.dispatches + 1,
+      ms: sum.ms + (Math.max(waiting, computing, moving) + START_US) / 1e3,
+    })
   }
   const kernels = [...byKernel.values()].sort((a, b) => b.ms - a.ms)
   return {
@@ -120,31 +136,49 @@ export function estimateOn(
 export type Vendor = Parameters<typeof nodeCompilingFor>[0]
 
 /**
- * Compiles in another process, because a process chooses its driver when it starts. Returns what the compiler has printed, or null if it is not here.
+ * Compiles in another process, because a process chooses its driver when it starts. Returns what
+ * the compiler has printed, or null if it is not here.
  * @param tiles which variant of every kernel
  */
-export function compile({ backend, model, batch, workers }: StepSettings, vendor: Vendor, tiles: 'large' | 'small'): string | null {
+export function compile(
+  { backend, model, batch, workers }: StepSettings,
+  vendor: Vendor,
+  tiles: 'large' | 'small',
+): string | null {
   const node = nodeCompilingFor(vendor)
   if (!node) return null
   const [program, ...flags] = node.command
   const script = fileURLToPath(new URL('../../../../scripts/compile-step.mjs', import.meta.url))
-  const { status, stderr } = spawnSync(program, [...flags, script, backend, model, String(batch), String(workers), tiles], {
-    env: { ...process.env, ...node.env },
-    encoding: 'utf8',
-    maxBuffer: 2 ** 28,
-  })
-  if (status !== 0) throw new BenchError(`the shaders of ${model} could not be compiled: ${stderr.trim().split('\n').slice(-3).join(' ')}`)
+  const { status, stderr } = spawnSync(
+    program,
+    [...flags, script, backend, model, String(batch), String(workers), tiles],
+    {
+      env: { ...process.env, ...node.env },
+      encoding: 'utf8',
+      maxBuffer: 2 ** 28,
+    },
+  )
+  if (status !== 0)
+    throw new BenchError(
+      `the shaders of ${model} could not be compiled: ${stderr.trim().split('\n').slice(-3).join(' ')}`,
+    )
   return stderr
 }
 
-/** Splits what a compiler has printed by shader. Each function returns one of that shader's statistics by its name. */
+/**
+ * Splits what a compiler has printed by shader. Each function returns one of that shader's
+ * statistics by its name.
+ */
 export const statisticsIn = (text: string) =>
   text
     .split(`${MARK}\n`)
     .slice(1)
     .map((block) => (name: string) => {
       const match = new RegExp(`^${name}: (\\d+)`, 'm').exec(block)
-      if (!match) throw new BenchError(`the compiler does not tell "${name}" of a shader; this needs a newer Mesa`)
+      if (!match)
+        throw new BenchError(
+          `the compiler does not tell "${name}" of a shader; this needs a newer Mesa`,
+        )
       return Number(match[1])
     })
 

@@ -43,7 +43,8 @@ export async function chromiumHost({ softwareGpu = false } = {}): Promise<BenchH
   // The lab need not be built, because this function builds its own page.
   await makeReady({ chromium: true })
   const folder = await mkdtemp(path.join(tmpdir(), 'tabswarm-bench-'))
-  // After Ctrl-C, Playwright closes the browser and ends the process, so nothing but an `exit` listener still runs.
+  // After Ctrl-C, Playwright closes the browser and ends the process, so nothing but an `exit`
+  // listener still runs.
   process.once('exit', () => rmSync(folder, { recursive: true, force: true }))
   const closing: (() => Promise<void>)[] = []
   const close = async () => {
@@ -55,7 +56,11 @@ export async function chromiumHost({ softwareGpu = false } = {}): Promise<BenchH
     closing.push(() => server.close())
     const browser = await launchChromium({ softwareGpu })
     closing.push(() => browser.close())
-    return { where: `headless Chromium ${browser.version()}`, open: () => openPage(browser, server.url), close }
+    return {
+      where: `headless Chromium ${browser.version()}`,
+      open: () => openPage(browser, server.url),
+      close,
+    }
   } catch (error) {
     await close()
     throw error
@@ -89,13 +94,24 @@ interface BenchPage {
 
 function portOf(page: Page): BenchPort {
   return {
-    open: (...args) => inPage(page.evaluate((args) => (globalThis as unknown as BenchPage).bench.open(...args), args)),
-    train: (...args) => inPage(page.evaluate((args) => (globalThis as unknown as BenchPage).bench.train(...args), args)),
-    profile: (...args) => inPage(page.evaluate((args) => (globalThis as unknown as BenchPage).bench.profile(...args), args)),
+    open: (...args) =>
+      inPage(
+        page.evaluate((args) => (globalThis as unknown as BenchPage).bench.open(...args), args),
+      ),
+    train: (...args) =>
+      inPage(
+        page.evaluate((args) => (globalThis as unknown as BenchPage).bench.train(...args), args),
+      ),
+    profile: (...args) =>
+      inPage(
+        page.evaluate((args) => (globalThis as unknown as BenchPage).bench.profile(...args), args),
+      ),
   }
 }
 
-/** Turns an error of the page into a BenchError, without Playwright's prefix and the page's stack. */
+/**
+ * Turns an error of the page into a BenchError, without Playwright's prefix and the page's stack.
+ */
 async function inPage<T>(work: Promise<T>): Promise<T> {
   try {
     return await work

@@ -20,7 +20,12 @@ export interface KernelResult {
 
 /** Measures the kernels in a training step of each model, each kernel for about `seconds`. */
 export async function benchKernels(
-  { engine, models, batch, seconds }: { engine: CompiledName; models: ModelName[]; batch: number; seconds: number },
+  {
+    engine,
+    models,
+    batch,
+    seconds,
+  }: { engine: CompiledName; models: ModelName[]; batch: number; seconds: number },
   host: BenchHost,
   say: (line: string) => void,
 ): Promise<KernelResult> {
@@ -38,9 +43,20 @@ export async function benchKernels(
   return {
     adapter: profiles[0].adapter,
     peakGflops,
-    steps: profiles.map(({ model, stepMs, stepGflops: gflops }) => ({ model, batch, stepMs, gflops, shareOfPeak: gflops / peakGflops })),
+    steps: profiles.map(({ model, stepMs, stepGflops: gflops }) => ({
+      model,
+      batch,
+      stepMs,
+      gflops,
+      shareOfPeak: gflops / peakGflops,
+    })),
     rows: profiles.flatMap(({ model, kernels }) =>
-      kernels.map((kernel) => ({ model, batch, ...kernel, shareOfPeak: kernel.gflops === null ? null : kernel.gflops / peakGflops })),
+      kernels.map((kernel) => ({
+        model,
+        batch,
+        ...kernel,
+        shareOfPeak: kernel.gflops === null ? null : kernel.gflops / peakGflops,
+      })),
     ),
   }
 }

@@ -1,7 +1,16 @@
-/* How many registers the kernels need on the GPUs of four vendors, by Mesa's compilers. What does not fit is spilled to memory, which is slow. */
+/*
+ * How many registers the kernels need on the GPUs of four vendors, by Mesa's compilers. What does
+ * not fit is spilled to memory, which is slow.
+ */
 
 import { type DispatchWork, loadEstimate, sum } from '../../../engine/index.ts'
-import { compile, modelNamed, type StepSettings, statisticsIn, type Vendor } from './gpu-estimate.ts'
+import {
+  compile,
+  modelNamed,
+  type StepSettings,
+  statisticsIn,
+  type Vendor,
+} from './gpu-estimate.ts'
 
 export interface RegisterRow extends StepSettings {
   gpu: string
@@ -19,11 +28,23 @@ export interface RegisterRow extends StepSettings {
 type Reader = (statistic: (name: string) => number) => { registers: number; spills: number }
 
 const vendors: Readonly<Record<Vendor, { gpu: string; read: Reader }>> = {
-  amd: { gpu: 'RX 7900 XTX', read: (of) => ({ registers: of('VGPRs'), spills: of('Spilled VGPRs') + of('Spilled SGPRs') }) },
+  amd: {
+    gpu: 'RX 7900 XTX',
+    read: (of) => ({ registers: of('VGPRs'), spills: of('Spilled VGPRs') + of('Spilled SGPRs') }),
+  },
   // Apple's registers are counted in halves, and Adreno's in vectors of four.
-  apple: { gpu: 'Apple M1', read: (of) => ({ registers: Math.ceil(of('GPRs') / 2), spills: of('Spills') }) },
-  adreno: { gpu: 'Adreno 740', read: (of) => ({ registers: 4 * of('Registers used'), spills: of('STP Count') }) },
-  nvidia: { gpu: 'NVIDIA GA104', read: (of) => ({ registers: of('Number of GPRs'), spills: of('Spills to memory') }) },
+  apple: {
+    gpu: 'Apple M1',
+    read: (of) => ({ registers: Math.ceil(of('GPRs') / 2), spills: of('Spills') }),
+  },
+  adreno: {
+    gpu: 'Adreno 740',
+    read: (of) => ({ registers: 4 * of('Registers used'), spills: of('STP Count') }),
+  },
+  nvidia: {
+    gpu: 'NVIDIA GA104',
+    read: (of) => ({ registers: of('Number of GPRs'), spills: of('Spills to memory') }),
+  },
 }
 
 /** Leaves out vendors whose compiler is not here. */
@@ -33,13 +54,21 @@ export async function registersOfStep(step: StepSettings): Promise<RegisterRow[]
   return (Object.keys(vendors) as Vendor[]).flatMap((vendor) =>
     (['large', 'small'] as const).flatMap((tiles) => {
       const printed = compile(step, vendor, tiles)
-      const work = workOfStep({ ...step, model, kernels: tiles === 'large' ? largeKernels : smallKernels })
+      const work = workOfStep({
+        ...step,
+        model,
+        kernels: tiles === 'large' ? largeKernels : smallKernels,
+      })
       return printed === null ? [] : { ...step, tiles, ...registersIn(printed, vendor, work) }
     }),
   )
 }
 
-export function registersIn(printed: string, vendor: Vendor, work: Pick<DispatchWork, 'kernel' | 'shader' | 'flops'>[]) {
+export function registersIn(
+  printed: string,
+  vendor: Vendor,
+  work: Pick<DispatchWork, 'kernel' | 'shader' | 'flops'>[],
+) {
   const { gpu, read } = vendors[vendor]
   const shaders = statisticsIn(printed).map(read)
   const spilling = work.filter(({ shader }) => shaders[shader].spills > 0)

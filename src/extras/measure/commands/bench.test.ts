@@ -3,12 +3,24 @@ import { styled } from '../../../cli/help/help-style.ts'
 import { benchCommand } from './bench.ts'
 
 it.each([
-  [['engine', '--models', 'cnn,alexnet'], 'got "alexnet"; allowed, with commas: cnn-tiny, cnn, resnet20-gn'],
-  [['engine', '--engines', 'torch'], 'got "torch"; allowed, with commas: wgsl, wgsl-f16, simd, fma, int16, tfjs-webgpu'],
-  [['engine', '--engines', 'wgsl', '--backend', 'wgsl'], "'--engines <list>' cannot be used with option '--backend <name>'"],
+  [
+    ['engine', '--models', 'cnn,alexnet'],
+    'got "alexnet"; allowed, with commas: cnn-tiny, cnn, resnet20-gn',
+  ],
+  [
+    ['engine', '--engines', 'torch'],
+    'got "torch"; allowed, with commas: wgsl, wgsl-f16, simd, fma, int16, tfjs-webgpu',
+  ],
+  [
+    ['engine', '--engines', 'wgsl', '--backend', 'wgsl'],
+    "'--engines <list>' cannot be used with option '--backend <name>'",
+  ],
   [['engine', '--backend', 'webgpu'], 'allowed: wgsl, wgsl-f16, simd, fma, int16, wasm'],
   [['engine', '--models', 'cnn,vitsl'], 'gpt-tiny, gpt-small. Did you mean vit-sl?'],
-  [['kernels', '--engine', 'wgls'], 'allowed: wgsl, wgsl-f16, simd, fma, int16. Did you mean wgsl?'],
+  [
+    ['kernels', '--engine', 'wgls'],
+    'allowed: wgsl, wgsl-f16, simd, fma, int16. Did you mean wgsl?',
+  ],
   [['speed'], 'commands: device, compressors, engine, kernels'],
 ])('lab bench %j names what is allowed', async (args, allowed) => {
   const bench = styled(benchCommand())

@@ -2,7 +2,14 @@ import { cpus } from 'node:os'
 import { Command, Option } from 'commander'
 import { listOf, oneOf, parseNumber, parseWholeFrom1 } from '../../../cli/flags/flag-values.ts'
 import { SOFTWARE_GPU_HELP } from '../../../cli/system/chromium.ts'
-import { type CompiledName, chooseBackend, compiledNames, type ModelName, modelNames, openBackend } from '../../../engine/index.ts'
+import {
+  type CompiledName,
+  chooseBackend,
+  compiledNames,
+  type ModelName,
+  modelNames,
+  openBackend,
+} from '../../../engine/index.ts'
 import { benchCompressors } from '../bench/compressors.ts'
 import { benchEngines } from '../bench/engine-suite.ts'
 import { type EstimateRow, estimateStep, type StepSettings } from '../bench/gpu-estimate.ts'
@@ -10,7 +17,13 @@ import { type BenchHost, chromiumHost, nodeHost } from '../bench/hosts.ts'
 import { benchKernels } from '../bench/kernel-suite.ts'
 import { type EngineName, engineNames } from '../bench/page/port.ts'
 import { type RegisterRow, registersOfStep } from '../bench/registers.ts'
-import { deviceTable, engineTable, estimateTable, kernelTable, registerTable } from '../bench/tables.ts'
+import {
+  deviceTable,
+  engineTable,
+  estimateTable,
+  kernelTable,
+  registerTable,
+} from '../bench/tables.ts'
 import { type DeviceSpeed, enginesHere, measureDevice } from '../device/device-speed.ts'
 import { rateText, speedReport } from '../device/report.ts'
 
@@ -28,7 +41,10 @@ interface ModelFlags extends Flags {
 
 const JSON_HELP = 'print one line of JSON, the last of the output'
 
-/** `lab bench SUITE`: measures speed. Only numbers from the same run on the same machine can be compared. */
+/**
+ * `lab bench SUITE`: measures speed. Only numbers from the same run on the same machine can be
+ * compared.
+ */
 export function benchCommand(): Command {
   return new Command('bench')
     .description('Measure speed. Only compare figures from the same run on the same machine')
@@ -57,7 +73,8 @@ function deviceSuite(): Command {
       known = lines.length
     }
     if (!speed) throw new Error('nothing was measured')
-    if (speed.models.some((model) => model.engines.some(({ problem }) => problem !== null))) process.exitCode = 1
+    if (speed.models.some((model) => model.engines.some(({ problem }) => problem !== null)))
+      process.exitCode = 1
     if (json) return printJson('device', speed)
     process.stdout.write(`${deviceTable(speed)}\n\n${speedReport(speed, machine())}\n`)
   })
@@ -68,55 +85,109 @@ const speedLines = ({ models }: DeviceSpeed): string[] =>
   models.flatMap(({ model, engines }) =>
     engines.flatMap(({ engine, imagesPerSecond, problem }) => {
       if (problem !== null) return [`${model} on ${engine}: ${problem}`]
-      return imagesPerSecond === null ? [] : [`${model} on ${engine}: ${rateText(imagesPerSecond)} images a second`]
+      return imagesPerSecond === null
+        ? []
+        : [`${model} on ${engine}: ${rateText(imagesPerSecond)} images a second`]
     }),
   )
 
 function compressorSuite(): Command {
-  return suite('compressors', 'every compressor on a vector of ResNet20', 2).action(async ({ seconds, json }: Flags) => {
-    const rows = await benchCompressors(await openBackend(await chooseBackend('simd')), seconds)
-    if (json) return printJson('compressors', { adapter: null, rows })
-    process.stdout.write(`${machine()}\n`)
-    for (const { compressor, medianMs, p95Ms, allocatedKiB, entries } of rows)
-      process.stdout.write(
-        `${compressor.padEnd(14)} median ${medianMs.toFixed(2)} ms, p95 ${p95Ms.toFixed(2)} ms, ${allocatedKiB.toFixed(0)} KiB allocated, ${entries} entries\n`,
-      )
-  })
+  return suite('compressors', 'every compressor on a vector of ResNet20', 2).action(
+    async ({ seconds, json }: Flags) => {
+      const rows = await benchCompressors(await openBackend(await chooseBackend('simd')), seconds)
+      if (json) return printJson('compressors', { adapter: null, rows })
+      process.stdout.write(`${machine()}\n`)
+      for (const { compressor, medianMs, p95Ms, allocatedKiB, entries } of rows)
+        process.stdout.write(
+          `${compressor.padEnd(14)} median ${medianMs.toFixed(2)} ms, p95 ${p95Ms.toFixed(2)} ms, ${allocatedKiB.toFixed(0)} KiB allocated, ${entries} entries\n`,
+        )
+    },
+  )
 }
 
 function engineSuite(): Command {
   const names: EngineName[] = ['wgsl', 'simd', 'tfjs-webgpu', 'jax-js-webgpu', 'tfjs-wasm']
-  return modelSuite('engine', 'training steps of wgsl, simd and their peers, in turns in one Chromium', 6, ['cnn', 'resnet20-gn', 'vit'])
+  return modelSuite(
+    'engine',
+    'training steps of wgsl, simd and their peers, in turns in one Chromium',
+    6,
+    ['cnn', 'resnet20-gn', 'vit'],
+  )
     .addOption(
-      listOf(new Option('--engines <list>', 'which, with commas'), engineNames).default(names, names.join(',')).conflicts('backend'),
+      listOf(new Option('--engines <list>', 'which, with commas'), engineNames)
+        .default(names, names.join(','))
+        .conflicts('backend'),
     )
-    .addOption(oneOf(new Option('--backend <name>', 'this engine only, in Node, without a browser'), [...compiledNames, 'wasm']))
+    .addOption(
+      oneOf(new Option('--backend <name>', 'this engine only, in Node, without a browser'), [
+        ...compiledNames,
+        'wasm',
+      ]),
+    )
     .addOption(softwareGpuFlag())
-    .action(async ({ models, batch, seconds, json, backend, ...flags }: ModelFlags & { engines: EngineName[] }) => {
-      const engines: EngineName[] = backend ? [backend === 'wasm' ? 'tfjs-wasm' : backend] : flags.engines
-      const { adapter, rows, failures } = await onHost(backend, flags.softwareGpu, (host) =>
-        benchEngines({ models, engines, batch, seconds }, host, say),
-      )
-      if (failures.length > 0) process.exitCode = 1
-      if (json) return printJson('engine', { adapter, failures, rows })
-      process.stdout.write(`${machine()}\nadapter: ${adapter ?? 'none'}\n\n${engineTable(rows)}\n`)
-    })
+    .action(
+      async ({
+        models,
+        batch,
+        seconds,
+        json,
+        backend,
+        ...flags
+      }: ModelFlags & { engines: EngineName[] }) => {
+        const engines: EngineName[] = backend
+          ? [backend === 'wasm' ? 'tfjs-wasm' : backend]
+          : flags.engines
+        const { adapter, rows, failures } = await onHost(backend, flags.softwareGpu, (host) =>
+          benchEngines({ models, engines, batch, seconds }, host, say),
+        )
+        if (failures.length > 0) process.exitCode = 1
+        if (json) return printJson('engine', { adapter, failures, rows })
+        process.stdout.write(
+          `${machine()}\nadapter: ${adapter ?? 'none'}\n\n${engineTable(rows)}\n`,
+        )
+      },
+    )
 }
 
 function kernelSuite(): Command {
-  return modelSuite('kernels', "the kernels of a training step, and their share of the device's peak", 0.1, ['resnet20-gn'])
-    .addOption(oneOf(new Option('--engine <name>', 'whose'), compiledNames).default('wgsl').conflicts('backend'))
-    .addOption(oneOf(new Option('--backend <name>', 'this engine, in Node, without a browser'), compiledNames))
+  return modelSuite(
+    'kernels',
+    "the kernels of a training step, and their share of the device's peak",
+    0.1,
+    ['resnet20-gn'],
+  )
+    .addOption(
+      oneOf(new Option('--engine <name>', 'whose'), compiledNames)
+        .default('wgsl')
+        .conflicts('backend'),
+    )
+    .addOption(
+      oneOf(
+        new Option('--backend <name>', 'this engine, in Node, without a browser'),
+        compiledNames,
+      ),
+    )
     .addOption(softwareGpuFlag())
-    .action(async ({ models, batch, seconds, json, backend, ...flags }: ModelFlags & { engine: CompiledName }) => {
-      const engine = backend && backend !== 'wasm' ? backend : flags.engine
-      const result = await onHost(backend, flags.softwareGpu, (host) => benchKernels({ engine, models, batch, seconds }, host, say))
-      if (json) return printJson('kernels', result)
-      const { adapter, peakGflops } = result
-      process.stdout.write(
-        `${machine()}\nadapter: ${adapter ?? 'none'}, ${peakGflops.toPrecision(3)} GFLOP/s of multiply-adds\n\n${kernelTable(result)}\n`,
-      )
-    })
+    .action(
+      async ({
+        models,
+        batch,
+        seconds,
+        json,
+        backend,
+        ...flags
+      }: ModelFlags & { engine: CompiledName }) => {
+        const engine = backend && backend !== 'wasm' ? backend : flags.engine
+        const result = await onHost(backend, flags.softwareGpu, (host) =>
+          benchKernels({ engine, models, batch, seconds }, host, say),
+        )
+        if (json) return printJson('kernels', result)
+        const { adapter, peakGflops } = result
+        process.stdout.write(
+          `${machine()}\nadapter: ${adapter ?? 'none'}, ${peakGflops.toPrecision(3)} GFLOP/s of multiply-adds\n\n${kernelTable(result)}\n`,
+        )
+      },
+    )
 }
 
 interface EstimateFlags extends Pick<StepSettings, 'backend' | 'workers'> {
@@ -144,7 +215,9 @@ function estimateSuite(): Command {
       1,
     )
     .option('--json', JSON_HELP)
-    .addOption(oneOf(new Option('--backend <name>', 'which engine'), ['wgsl', 'wgsl-f16']).default('wgsl'))
+    .addOption(
+      oneOf(new Option('--backend <name>', 'which engine'), ['wgsl', 'wgsl-f16']).default('wgsl'),
+    )
     .action(async ({ models, batches, json, ...step }: EstimateFlags) => {
       const rows: EstimateRow[] = []
       const registers: RegisterRow[] = []
@@ -164,18 +237,37 @@ function estimateSuite(): Command {
 function suite(name: string, description: string, seconds: number): Command {
   return new Command(name)
     .description(description)
-    .option('--seconds <number>', 'time for each row', parseNumber('--seconds', { above: 0, max: 600 }), seconds)
+    .option(
+      '--seconds <number>',
+      'time for each row',
+      parseNumber('--seconds', { above: 0, max: 600 }),
+      seconds,
+    )
     .option('--json', JSON_HELP)
 }
 
-function modelSuite(name: string, description: string, seconds: number, models: ModelName[], batch = 16): Command {
+function modelSuite(
+  name: string,
+  description: string,
+  seconds: number,
+  models: ModelName[],
+  batch = 16,
+): Command {
   return suite(name, description, seconds)
     .addOption(modelList(models))
-    .option('--batch <number>', 'images per step, or stretches of text', parseBatch('--batch'), batch)
+    .option(
+      '--batch <number>',
+      'images per step, or stretches of text',
+      parseBatch('--batch'),
+      batch,
+    )
 }
 
 const modelList = (models: ModelName[]) =>
-  listOf(new Option('--models <list>', 'which, with commas'), modelNames).default(models, models.join(','))
+  listOf(new Option('--models <list>', 'which, with commas'), modelNames).default(
+    models,
+    models.join(','),
+  )
 
 const softwareGpuFlag = () => new Option('--software-gpu', SOFTWARE_GPU_HELP).conflicts('backend')
 
@@ -199,7 +291,9 @@ function say(line: string): void {
 }
 
 function printJson(suite: string, result: object): void {
-  process.stdout.write(`${JSON.stringify({ schema: 'tabswarm/bench/1', suite, machine: machine(), ...result })}\n`)
+  process.stdout.write(
+    `${JSON.stringify({ schema: 'tabswarm/bench/1', suite, machine: machine(), ...result })}\n`,
+  )
 }
 
 function machine(): string {

@@ -8,12 +8,21 @@ export const measureCommands: CommandExtra = {
   // `bench` builds a page from the sources, which the npm package does not contain.
   commands: () => [verifyCommand(), quadraticCommand(), ...(isPackage ? [] : [benchCommand()])],
   examples: [
-    ['verify src/cluster/reference/cases/CASE.json', 'compares an algorithm with a reference case in float64'],
+    [
+      'verify src/cluster/reference/cases/CASE.json',
+      'compares an algorithm with a reference case in float64',
+    ],
     ['quadratic --steps 100', 'compares GMC and DGC on a small quadratic problem'],
     ['bench device', 'measures the backends of this machine'],
     ['bench compressors', 'times top-k, quantization and random blocks'],
-    ['bench engine --engines simd,tfjs-wasm', 'compares two engines on the same models and batches'],
-    ['bench kernels --backend simd --models cnn-dropout --batch 10', 'shows where the time of a step goes'],
+    [
+      'bench engine --engines simd,tfjs-wasm',
+      'compares two engines on the same models and batches',
+    ],
+    [
+      'bench kernels --backend simd --models cnn-dropout --batch 10',
+      'shows where the time of a step goes',
+    ],
     ['bench gpu-estimate', 'estimates the time of a step on AMD GPUs from their compiler'],
   ],
 }

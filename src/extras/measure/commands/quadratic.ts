@@ -3,7 +3,13 @@ import { AliasedOption } from '../../../cli/flags/aliased-option.ts'
 import { offering } from '../../../cli/flags/flag-values.ts'
 import { ConfigError } from '../../../engine/index.ts'
 import { flagOf } from '../../../library/index.ts'
-import { type Curve, curvesOf, type Milestones, milestonesOf, runCurve } from '../quadratic/curve.ts'
+import {
+  type Curve,
+  curvesOf,
+  type Milestones,
+  milestonesOf,
+  runCurve,
+} from '../quadratic/curve.ts'
 import {
   checkExperiment,
   defaultTexts,
@@ -14,7 +20,12 @@ import {
   quadraticMethodIds,
   quadraticMethods,
 } from '../quadratic/experiment.ts'
-import { optimum, quadraticDistance, quadraticPresets, quadraticProblem } from '../quadratic/problem.ts'
+import {
+  optimum,
+  quadraticDistance,
+  quadraticPresets,
+  quadraticProblem,
+} from '../quadratic/problem.ts'
 
 /** The results of one algorithm with one k. */
 type MethodRow = Pick<Curve, 'method' | 'k' | 'diverged'> & Milestones
@@ -37,21 +48,30 @@ export function quadraticCommand(): Command {
       "Gradient sparsification on small quadratics, as in the GMC paper's section 3.2; its constants were not available, so these are the lab's own",
     )
     .addOption(
-      offering(new Option('--preset <name>', '2 workers and 2 dimensions, or 8 workers and 100 dimensions'), quadraticPresets).default(
-        undefined,
-        'plane',
-      ),
+      offering(
+        new Option(
+          '--preset <name>',
+          '2 workers and 2 dimensions, or 8 workers and 100 dimensions',
+        ),
+        quadraticPresets,
+      ).default(undefined, 'plane'),
     )
     .addOption(
-      offering(new AliasedOption('methods', '--algorithms <list>', 'which, with commas'), quadraticMethodIds).default(
-        undefined,
-        plane.methods,
-      ),
+      offering(
+        new AliasedOption('methods', '--algorithms <list>', 'which, with commas'),
+        quadraticMethodIds,
+      ).default(undefined, plane.methods),
     )
-    .option('--k <list>', `entries that top-k keeps; separate several by commas (default ${plane.k}; large ${large.k})`)
+    .option(
+      '--k <list>',
+      `entries that top-k keeps; separate several by commas (default ${plane.k}; large ${large.k})`,
+    )
     .option('--beta <number>', `momentum coefficient (default ${plane.beta})`)
     .option('--learning-rate <number>', `learning rate (default ${plane.learningRate})`)
-    .option('--steps <number>', `steps of every algorithm (default ${plane.steps}; large ${large.steps})`)
+    .option(
+      '--steps <number>',
+      `steps of every algorithm (default ${plane.steps}; large ${large.steps})`,
+    )
     .option('--seed <number>', `seed for the large problem (default ${plane.seed})`)
     .option('--json', 'print the results as JSON on the last line')
     .action(async ({ json, ...texts }: ExperimentText & { json?: boolean }) => {
@@ -68,7 +88,9 @@ function experimentOf(texts: ExperimentText): Experiment {
     if (note) process.stderr.write(`${flagOf({ path: field })}: ${note}\n`)
   }
   if (experiment) return experiment
-  throw new ConfigError(issues.map(({ field, message }) => ({ field: flagOf({ path: field }), message })))
+  throw new ConfigError(
+    issues.map(({ field, message }) => ({ field: flagOf({ path: field }), message })),
+  )
 }
 
 async function resultOf(experiment: Experiment): Promise<QuadraticResult> {
@@ -88,9 +110,21 @@ async function resultOf(experiment: Experiment): Promise<QuadraticResult> {
   }
 }
 
-function tableOf({ experiment, workers, dimension, startDistance, curves }: QuadraticResult): string {
+function tableOf({
+  experiment,
+  workers,
+  dimension,
+  startDistance,
+  curves,
+}: QuadraticResult): string {
   const shown = (distance: number | null) => distance?.toPrecision(3) ?? 'diverged'
-  const head = ['method', 'k', ...curves[0].distances.map(({ step }) => `step ${step}`), 'tail mean', 'within 20 %']
+  const head = [
+    'method',
+    'k',
+    ...curves[0].distances.map(({ step }) => `step ${step}`),
+    'tail mean',
+    'within 20 %',
+  ]
   const rows = curves.map(({ method, k, distances, tailDistance, firstWithinFifth }) => [
     quadraticMethods[method].title,
     k === null ? 'all' : String(k),
@@ -98,8 +132,11 @@ function tableOf({ experiment, workers, dimension, startDistance, curves }: Quad
     shown(tailDistance),
     firstWithinFifth === null ? 'never' : `step ${firstWithinFifth}`,
   ])
-  const widths = head.map((_, column) => Math.max(...[head, ...rows].map((row) => row[column].length)))
-  const line = (row: string[]) => row.map((cell, i) => (i === 0 ? cell.padEnd(widths[i]) : cell.padStart(widths[i]))).join('  ')
+  const widths = head.map((_, column) =>
+    Math.max(...[head, ...rows].map((row) => row[column].length)),
+  )
+  const line = (row: string[]) =>
+    row.map((cell, i) => (i === 0 ? cell.padEnd(widths[i]) : cell.padStart(widths[i]))).join('  ')
   return [
     `distance to the optimum: ${workers} workers, ${dimension} dimensions, beta ${experiment.beta}, learning rate ${experiment.learningRate}; ${startDistance.toPrecision(3)} at the start`,
     '',

@@ -3,7 +3,13 @@ import { Command, Option } from 'commander'
 import { oneOf } from '../../../cli/flags/flag-values.ts'
 import { launchChromium, SOFTWARE_GPU_HELP } from '../../../cli/system/chromium.ts'
 import { makeReady } from '../../../cli/system/set-up.ts'
-import { backendNames, chooseBackend, isOnGpu, openBackend, type RunConfig } from '../../../engine/index.ts'
+import {
+  backendNames,
+  chooseBackend,
+  isOnGpu,
+  openBackend,
+  type RunConfig,
+} from '../../../engine/index.ts'
 import type { CaseResult, HandedCase, VerifyPort } from '../verify/case-result.ts'
 import { type CaseFile, readCase, readModelCase } from '../verify/cases.ts'
 import { verifyModelCase } from '../verify/model-case.ts'
@@ -12,33 +18,49 @@ import { verifyTrajectory } from '../verify/trajectory.ts'
 /** `lab verify FILE...`: computes reference cases on a backend, and prints a line for each. */
 export function verifyCommand(): Command {
   return new Command('verify')
-    .description('Check algorithms and models against reference cases (trajectories, and model cases by manifest or folder)')
-    .argument('<files...>', 'JSON files of format reference-case/1, and manifests or folders of format model-case/1')
+    .description(
+      'Check algorithms and models against reference cases (trajectories, and model cases by manifest or folder)',
+    )
+    .argument(
+      '<files...>',
+      'JSON files of format reference-case/1, and manifests or folders of format model-case/1',
+    )
     .addOption(
-      oneOf(new Option('--backend <name>', 'who computes; wgsl, webgpu and webgl run in headless Chromium'), backendNames).default('simd'),
+      oneOf(
+        new Option(
+          '--backend <name>',
+          'who computes; wgsl, webgpu and webgl run in headless Chromium',
+        ),
+        backendNames,
+      ).default('simd'),
     )
     .option('--software-gpu', SOFTWARE_GPU_HELP)
-    .action(async (files: string[], { backend, softwareGpu }: { backend: RunConfig['backend']; softwareGpu?: boolean }) => {
-      // All files are read first, so that a mistyped name is reported before a browser starts.
-      const cases = await Promise.all(files.map(readCase))
-      const runner = await (isOnGpu(backend) ? inChromium(backend, softwareGpu) : inNode(backend))
-      const count = { passed: 0, failed: 0, 'not-implemented': 0 }
-      try {
-        process.stderr.write(`backend: ${runner.reason}\n`)
-        for (const file of cases) {
-          const result = await runner.run(file)
-          count[result.status]++
-          process.stdout.write(`${lineOf(result)}\n`)
+    .action(
+      async (
+        files: string[],
+        { backend, softwareGpu }: { backend: RunConfig['backend']; softwareGpu?: boolean },
+      ) => {
+        // All files are read first, so that a mistyped name is reported before a browser starts.
+        const cases = await Promise.all(files.map(readCase))
+        const runner = await (isOnGpu(backend) ? inChromium(backend, softwareGpu) : inNode(backend))
+        const count = { passed: 0, failed: 0, 'not-implemented': 0 }
+        try {
+          process.stderr.write(`backend: ${runner.reason}\n`)
+          for (const file of cases) {
+            const result = await runner.run(file)
+            count[result.status]++
+            process.stdout.write(`${lineOf(result)}\n`)
+          }
+        } finally {
+          await runner.close()
         }
-      } finally {
-        await runner.close()
-      }
-      const failed = count.failed + count['not-implemented']
-      process.stdout.write(
-        `${count.passed} passed, ${failed} failed${count['not-implemented'] > 0 ? ` (${count['not-implemented']} of them not implemented)` : ''}\n`,
-      )
-      if (failed > 0) process.exitCode = 1
-    })
+        const failed = count.failed + count['not-implemented']
+        process.stdout.write(
+          `${count.passed} passed, ${failed} failed${count['not-implemented'] > 0 ? ` (${count['not-implemented']} of them not implemented)` : ''}\n`,
+        )
+        if (failed > 0) process.exitCode = 1
+      },
+    )
 }
 
 function lineOf(result: CaseResult): string {
@@ -60,7 +82,9 @@ async function inNode(name: RunConfig['backend']): Promise<CaseRunner> {
   return {
     reason: backend.choice.reason,
     run: async (file) =>
-      file.kind === 'trajectory' ? verifyTrajectory(file.json, backend) : verifyModelCase(await readModelCase(file.folder), backend),
+      file.kind === 'trajectory'
+        ? verifyTrajectory(file.json, backend)
+        : verifyModelCase(await readModelCase(file.folder), backend),
     close: async () => {},
   }
 }
@@ -80,13 +104,18 @@ async function inChromium(name: RunConfig['backend'], softwareGpu?: boolean): Pr
   try {
     await page.goto(`${server.url}verify.html`)
     await page.waitForFunction(() => 'verify' in globalThis)
-    const reason = await page.evaluate((backend) => (globalThis as unknown as { verify: VerifyPort }).verify.open(backend), name)
+    const reason = await page.evaluate(
+      (backend) => (globalThis as unknown as { verify: VerifyPort }).verify.open(backend),
+      name,
+    )
     let cases = 0
     const hand = async (file: CaseFile): Promise<HandedCase> => {
       if (file.kind === 'trajectory') return { kind: 'trajectory', json: file.json }
       const folder = `${server.url}case-${cases++}`
       await page.route(`${folder}/*`, (route) =>
-        route.fulfill({ path: path.join(file.folder, path.basename(new URL(route.request().url()).pathname)) }),
+        route.fulfill({
+          path: path.join(file.folder, path.basename(new URL(route.request().url()).pathname)),
+        }),
       )
       return { kind: 'model', folder }
     }
@@ -94,7 +123,10 @@ async function inChromium(name: RunConfig['backend'], softwareGpu?: boolean): Pr
       reason: `${reason}, in headless Chromium`,
       run: async (file) => {
         const handed = await hand(file)
-        return page.evaluate((handed) => (globalThis as unknown as { verify: VerifyPort }).verify.run(handed), handed)
+        return page.evaluate(
+          (handed) => (globalThis as unknown as { verify: VerifyPort }).verify.run(handed),
+          handed,
+        )
       },
       close,
     }

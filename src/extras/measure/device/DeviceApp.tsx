@@ -33,7 +33,9 @@ export function DeviceApp() {
             {state === 'running' ? texts.stop : state === 'idle' ? texts.start : texts.again}
           </Button>
         </Group>
-        {state === 'running' && <Progress value={100 * doneOf(speed).share} aria-label={texts.title} />}
+        {state === 'running' && (
+          <Progress value={100 * doneOf(speed).share} aria-label={texts.title} />
+        )}
         <p role="status">{statusOf(measurement)}</p>
       </div>
       {speed && <SpeedsCard speed={speed} />}
@@ -43,40 +45,55 @@ export function DeviceApp() {
   )
 }
 
-const placeName = () => `${browserName(navigator.userAgent)}, ${navigator.hardwareConcurrency} cores`
+const placeName = () =>
+  `${browserName(navigator.userAgent)}, ${navigator.hardwareConcurrency} cores`
 
 /** How many speeds and limits are known. */
 function doneOf(speed: DeviceSpeed | null) {
   const speeds = speed?.models.flatMap(({ engines }) => engines) ?? []
-  const done = speeds.filter(({ imagesPerSecond, problem }) => imagesPerSecond !== null || problem !== null).length
+  const done = speeds.filter(
+    ({ imagesPerSecond, problem }) => imagesPerSecond !== null || problem !== null,
+  ).length
   const limits = speed?.models.filter((model) => model.limits).length ?? 0
-  return { done, all: speeds.length, share: speed ? (done + limits) / (speeds.length + speed.models.length) : 0 }
+  return {
+    done,
+    all: speeds.length,
+    share: speed ? (done + limits) / (speeds.length + speed.models.length) : 0,
+  }
 }
 
 function statusOf({ speed, state, problem }: Measurement): string {
   if (problem) return problem
   if (state === 'idle') return ''
   const { done, all } = doneOf(speed)
-  if (state === 'running') return done > 0 && done === all ? texts.limits : texts.progress(done, all)
+  if (state === 'running')
+    return done > 0 && done === all ? texts.limits : texts.progress(done, all)
   const [best] = (speed?.models ?? [])
     .flatMap(({ model, engines }) => engines.map((engine) => ({ model, ...engine })))
     .filter(({ model }) => model === speed?.models[0].model)
     .sort((a, b) => (b.imagesPerSecond ?? 0) - (a.imagesPerSecond ?? 0))
-  return best?.imagesPerSecond ? texts.finished(best.model, rateText(best.imagesPerSecond), texts.on[best.engine]) : texts.nothing
+  return best?.imagesPerSecond
+    ? texts.finished(best.model, rateText(best.imagesPerSecond), texts.on[best.engine])
+    : texts.nothing
 }
 
 /** Images a second, by model and engine. The fastest engine of each model is marked. */
 function SpeedsCard({ speed: { models } }: { speed: DeviceSpeed }) {
   return (
     <Card title={texts.speeds} help={texts.speedsHelp} className="figures">
-      <HeadedTable heads={[texts.model, ...models[0].engines.map(({ engine }) => texts.engines[engine])]}>
+      <HeadedTable
+        heads={[texts.model, ...models[0].engines.map(({ engine }) => texts.engines[engine])]}
+      >
         {models.map(({ model, engines }) => {
           const best = Math.max(...engines.map(({ imagesPerSecond }) => imagesPerSecond ?? 0))
           return (
             <tr key={model}>
               <th scope="row">{model}</th>
               {engines.map((one) => (
-                <td key={one.engine} data-best={(best > 0 && one.imagesPerSecond === best) || undefined}>
+                <td
+                  key={one.engine}
+                  data-best={(best > 0 && one.imagesPerSecond === best) || undefined}
+                >
                   <Speed {...one} />
                 </td>
               ))}
@@ -103,7 +120,8 @@ function Speed({ imagesPerSecond, problem, tested }: EngineSpeed) {
   return <span title={tested ? texts.tested : undefined}>{rateText(imagesPerSecond)}</span>
 }
 
-const percent = (share: number | null | undefined) => (share == null ? '–' : `${(100 * share).toFixed(0)} %`)
+const percent = (share: number | null | undefined) =>
+  share == null ? '–' : `${(100 * share).toFixed(0)} %`
 
 /** What the device reaches at all, and how much of it a training step uses. */
 function LimitsCard({ speed: { adapter, models, peakGflops, memoryGBs } }: { speed: DeviceSpeed }) {
@@ -118,7 +136,10 @@ function LimitsCard({ speed: { adapter, models, peakGflops, memoryGBs } }: { spe
         {memoryGBs !== null && <dt>{texts.memoryOf}</dt>}
         {memoryGBs !== null && <dd>{rateText(memoryGBs)} GB/s</dd>}
       </dl>
-      <HeadedTable className="device-limits" heads={[texts.model, texts.peak, ...(hasMemory ? [texts.memory] : []), texts.slowest]}>
+      <HeadedTable
+        className="device-limits"
+        heads={[texts.model, texts.peak, ...(hasMemory ? [texts.memory] : []), texts.slowest]}
+      >
         {models.map(({ model, limits }) => (
           <tr key={model}>
             <th scope="row">{model}</th>

@@ -3,8 +3,14 @@ import { requestOf } from './address.ts'
 
 it('measures what the address says, and names what it cannot use', () => {
   const read = (query: string) => requestOf(new URLSearchParams(query), ['cnn', 'vit'])
-  expect(read('')).toEqual({ request: { models: ['cnn', 'resnet20-gn', 'vit'], batch: 32, seconds: 3 }, problems: [] })
-  expect(read('models=vit&batch=128&seconds=0.5')).toEqual({ request: { models: ['vit'], batch: 128, seconds: 0.5 }, problems: [] })
+  expect(read('')).toEqual({
+    request: { models: ['cnn', 'resnet20-gn', 'vit'], batch: 32, seconds: 3 },
+    problems: [],
+  })
+  expect(read('models=vit&batch=128&seconds=0.5')).toEqual({
+    request: { models: ['vit'], batch: 128, seconds: 0.5 },
+    problems: [],
+  })
   expect(read('models=gpt&batch=0&seconds=long')).toEqual({
     request: { models: ['cnn', 'resnet20-gn', 'vit'], batch: 32, seconds: 3 },
     problems: [

@@ -2,14 +2,31 @@ import { expect, it } from 'vitest'
 import { type DeviceSpeed, measureDevice } from './device-speed.ts'
 import { speedLine } from './report.ts'
 
-it('measures the engines that work here, says what limits the first, and why others do not work', { tags: 'long' }, async () => {
+it('measures the engines that work here, says what limits the first, and why others do not work', {
+  tags: 'long',
+}, async () => {
   let speed: DeviceSpeed | null = null
   let measured = 0
-  for await (speed of measureDevice({ models: ['cnn-tiny'], engines: ['simd', 'webgpu'], batch: 2, seconds: 0.01 })) measured++
+  for await (speed of measureDevice({
+    models: ['cnn-tiny'],
+    engines: ['simd', 'webgpu'],
+    batch: 2,
+    seconds: 0.01,
+  }))
+    measured++
   expect(measured).toBeGreaterThan(5)
   const [{ engines, limits }] = speed?.models ?? []
-  expect(engines[0]).toMatchObject({ engine: 'simd', imagesPerSecond: expect.any(Number), problem: null, tested: false })
-  expect(engines[1]).toMatchObject({ engine: 'webgpu', imagesPerSecond: null, problem: expect.stringContaining('backend: got webgpu') })
+  expect(engines[0]).toMatchObject({
+    engine: 'simd',
+    imagesPerSecond: expect.any(Number),
+    problem: null,
+    tested: false,
+  })
+  expect(engines[1]).toMatchObject({
+    engine: 'webgpu',
+    imagesPerSecond: null,
+    problem: expect.stringContaining('backend: got webgpu'),
+  })
   expect(speed?.peakGflops).toBeGreaterThan(0)
   expect(speed?.memoryGBs).toBeGreaterThan(0)
   expect(limits?.slowest.length).toBe(3)

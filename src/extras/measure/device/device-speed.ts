@@ -1,4 +1,7 @@
-/* Measures how fast this device trains, with the lab's own engines and with TensorFlow.js, and what limits it. */
+/*
+ * Measures how fast this device trains, with the lab's own engines and with TensorFlow.js, and what
+ * limits it.
+ */
 
 import {
   type Backend,
@@ -50,7 +53,10 @@ export interface EngineSpeed {
   problem: string | null
   /** whether the engine has compared itself with the CPU, as it does on GPUs */
   tested: boolean
-  /** from choosing the engine to the loss of its first step; on WebGPU with compiling, the self-test and autotuning */
+  /**
+   * from choosing the engine to the loss of its first step; on WebGPU with compiling, the self-test
+   * and autotuning
+   */
   firstStepSeconds?: number
   selfTest?: SelfTest | null
   /** as in `BackendChoice`; it names kernels that were ruled out */
@@ -61,7 +67,10 @@ export interface EngineSpeed {
 export interface StepLimits {
   /** speed of convolutions and matrix products, as a share of `peakGflops` */
   shareOfPeak: number
-  /** speed of reading and writing, as a share of `memoryGBs`; null on the CPU, where most of it goes through caches */
+  /**
+   * speed of reading and writing, as a share of `memoryGBs`; null on the CPU, where most of it goes
+   * through caches
+   */
   shareOfMemory: number | null
   /** the kernels that take the most time, and their share of it */
   slowest: (Pick<KernelTime, 'kernel' | 'size'> & { share: number })[]
@@ -78,7 +87,9 @@ export interface DeviceSpeed {
   adapter: string | null
   batch: number
   models: ModelSpeed[]
-  /** what the first engine reaches with multiply-adds in registers alone; null until it is measured */
+  /**
+   * what the first engine reaches with multiply-adds in registers alone; null until it is measured
+   */
   peakGflops: number | null
   /** what it reaches when it adds long vectors, in GB/s */
   memoryGBs: number | null
@@ -88,7 +99,9 @@ const MAX_KERNELS = 3
 /** for each kernel */
 const KERNEL_SECONDS = 0.03
 
-/** The engines to compare on this device: the lab's own and TensorFlow.js, on its GPU if it has one. */
+/**
+ * The engines to compare on this device: the lab's own and TensorFlow.js, on its GPU if it has one.
+ */
 export async function enginesHere(): Promise<BackendName[]> {
   const { hardware } = await chooseBackend('auto', true)
   if (!hardware) return ['simd', 'wasm']
@@ -97,13 +110,23 @@ export async function enginesHere(): Promise<BackendName[]> {
 }
 
 /** Measures how fast this device trains. Yields everything known so far after each measurement. */
-export async function* measureDevice({ models, engines, batch, seconds }: SpeedOptions): AsyncGenerator<DeviceSpeed> {
+export async function* measureDevice({
+  models,
+  engines,
+  batch,
+  seconds,
+}: SpeedOptions): AsyncGenerator<DeviceSpeed> {
   const result: DeviceSpeed = {
     adapter: (await chooseBackend('auto', true)).adapter,
     batch,
     models: models.map((model) => ({
       model,
-      engines: engines.map((engine) => ({ engine, imagesPerSecond: null, problem: null, tested: false })),
+      engines: engines.map((engine) => ({
+        engine,
+        imagesPerSecond: null,
+        problem: null,
+        tested: false,
+      })),
       limits: null,
     })),
     peakGflops: null,
@@ -116,7 +139,13 @@ export async function* measureDevice({ models, engines, batch, seconds }: SpeedO
   yield result
   for (const one of result.models) {
     const model = buildModel(one.model, shapes10.manifest)
-    const workload = { model, batch, workers: 1, gradients: Number.POSITIVE_INFINITY, evaluated: batch }
+    const workload = {
+      model,
+      batch,
+      workers: 1,
+      gradients: Number.POSITIVE_INFINITY,
+      evaluated: batch,
+    }
     const open = async (engine: BackendName) => {
       const backend = await selectors[engines.indexOf(engine)].open(engine, workload)
       if (engine === engines[0]) firsts.set(one, backend)
@@ -164,7 +193,10 @@ async function* compare(
       await loop.step()
     },
     async measure(loop, speed) {
-      const own = [...(rates.get(speed) ?? []), (1000 * result.batch) / (await stepMsOf([loop], (1000 * seconds) / ROUNDS))]
+      const own = [
+        ...(rates.get(speed) ?? []),
+        (1000 * result.batch) / (await stepMsOf([loop], (1000 * seconds) / ROUNDS)),
+      ]
       rates.set(speed, own)
       speed.imagesPerSecond = medianOf(own)
     },
@@ -174,20 +206,38 @@ async function* compare(
   for await (const _ of steps) yield result
 }
 
-async function limitsOf(result: DeviceSpeed, model: ModelName, { choice, kernels: variants }: SelectedBackend): Promise<StepLimits> {
+async function limitsOf(
+  result: DeviceSpeed,
+  model: ModelName,
+  { choice, kernels: variants }: SelectedBackend,
+): Promise<StepLimits> {
   const network = buildModel(model, shapes10.manifest)
   const batch = await batchOf(result.batch, network)
-  const { peakGflops, stepMs, stepGflops, kernels } = await profileStep(choice, network, batch, KERNEL_SECONDS, variants)
+  const { peakGflops, stepMs, stepGflops, kernels } = await profileStep(
+    choice,
+    network,
+    batch,
+    KERNEL_SECONDS,
+    variants,
+  )
   result.peakGflops = Math.max(result.peakGflops ?? 0, peakGflops)
   const total = kernels.reduce((sum, { msPerStep }) => sum + msPerStep, 0)
   const moved = isWgsl(choice.name)
-    ? (await loadEstimate()).workOfStep({ backend: choice.name, model: network, batch: result.batch, workers: 1, kernels: variants })
+    ? (await loadEstimate()).workOfStep({
+        backend: choice.name,
+        model: network,
+        batch: result.batch,
+        workers: 1,
+        kernels: variants,
+      })
     : null
   const gigabytes = moved && moved.reduce((sum, { bytes }) => sum + bytes, 0) / 1e9
   return {
     shareOfPeak: stepGflops / result.peakGflops,
     shareOfMemory: gigabytes && result.memoryGBs && gigabytes / (stepMs / 1000) / result.memoryGBs,
-    slowest: kernels.slice(0, MAX_KERNELS).map(({ kernel, size, msPerStep }) => ({ kernel, size, share: msPerStep / total })),
+    slowest: kernels
+      .slice(0, MAX_KERNELS)
+      .map(({ kernel, size, msPerStep }) => ({ kernel, size, share: msPerStep / total })),
   }
 }
 
@@ -223,14 +273,28 @@ async function memorySpeed(backend: Backend): Promise<number> {
   }
 }
 
-/** Images of Shapes-10, as they are stored, for every engine to train on; for a model of text, random bytes. */
-export async function batchOf(count: number, { positions }: Pick<Model, 'positions'> = { positions: 1 }): Promise<StoredBatch> {
+/**
+ * Images of Shapes-10, as they are stored, for every engine to train on; for a model of text,
+ * random bytes.
+ */
+export async function batchOf(
+  count: number,
+  { positions }: Pick<Model, 'positions'> = { positions: 1 },
+): Promise<StoredBatch> {
   if (positions > 1) {
     const random = randomStream(0, 'text')
     const passages = Uint8Array.from({ length: count * PASSAGE_BYTES }, () => random.integer(256))
     return nextTokenBatch(passages, new Uint8Array(count), positions) as StoredBatch
   }
   const { manifest } = shapes10
-  const images = { bytes: await shapes10.testImages(count), crops: new Int8Array(count * 3), table: byteTable(manifest) }
-  return { images, labels: (await shapes10.testLabels()).subarray(0, count), seeds: Uint32Array.from({ length: count }, (_, i) => i) }
+  const images = {
+    bytes: await shapes10.testImages(count),
+    crops: new Int8Array(count * 3),
+    table: byteTable(manifest),
+  }
+  return {
+    images,
+    labels: (await shapes10.testLabels()).subarray(0, count),
+    seeds: Uint32Array.from({ length: count }, (_, i) => i),
+  }
 }

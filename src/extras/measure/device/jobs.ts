@@ -9,8 +9,11 @@ export interface MeasureRequest {
 }
 
 export const jobs = {
-  /** Measures models on every engine of this device, and tells all that is known after each of them. */
+  /**
+   * Measures models on every engine of this device, and tells all that is known after each of them.
+   */
   async measureDevice(request: MeasureRequest, tell: (speed: DeviceSpeed) => unknown) {
-    for await (const speed of measureDevice({ ...request, engines: await enginesHere() })) await tell(speed)
+    for await (const speed of measureDevice({ ...request, engines: await enginesHere() }))
+      await tell(speed)
   },
 }

@@ -10,7 +10,8 @@ export const texts = {
   stop: 'Stop',
   progress: (done: number, all: number) => `${done} of ${all} measurements`,
   limits: 'Now what limits it …',
-  finished: (model: string, rate: string, engine: string) => `This device learns from ${rate} images a second with ${model}, ${engine}.`,
+  finished: (model: string, rate: string, engine: string) =>
+    `This device learns from ${rate} images a second with ${model}, ${engine}.`,
   nothing: 'Nothing was measured.',
   speeds: 'Images a second',
   speedsHelp:

@@ -1,5 +1,8 @@
 import { messageOf } from '../../../engine/index.ts'
-/** Engines take turns in this many rounds, so that other load on the device affects all of them alike. */
+/**
+ * Engines take turns in this many rounds, so that other load on the device affects all of them
+ * alike.
+ */
 export const ROUNDS = 3
 
 /** How to measure engines: each is opened and prepared, and then measured once in every round. */
@@ -13,7 +16,10 @@ export interface Turns<Engine, Opened> {
 }
 
 /** Measures engines in turns, and yields after each step. */
-export async function* inTurns<Engine, Opened>(engines: readonly Engine[], turns: Turns<Engine, Opened>): AsyncGenerator<void> {
+export async function* inTurns<Engine, Opened>(
+  engines: readonly Engine[],
+  turns: Turns<Engine, Opened>,
+): AsyncGenerator<void> {
   const running = new Map<Engine, Opened>()
   const attempt = async (engine: Engine, work: () => Promise<void>) => {
     try {

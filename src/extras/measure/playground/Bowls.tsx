@@ -1,5 +1,11 @@
 import type { KeyboardEvent, PointerEvent } from 'react'
-import { linePath, type PlanePoint, PullArrows, PullFigures, scaled } from '../../../app/api/charts.ts'
+import {
+  linePath,
+  type PlanePoint,
+  PullArrows,
+  PullFigures,
+  scaled,
+} from '../../../app/api/charts.ts'
 import { Card, workerColor } from '../../../app/api/widgets.ts'
 import { measureDisagreement } from '../../../cluster/index.ts'
 import { optimum, type QuadraticProblem } from '../quadratic/problem.ts'
@@ -31,10 +37,18 @@ export function Bowls({ bowls, played: { title, steps, paths, distance }, step, 
     <Card
       title={title}
       className="bowls"
-      legend={<strong>{distance === null ? 'diverges' : `ends ${distance.toFixed(2)} from the optimum`}</strong>}
+      legend={
+        <strong>
+          {distance === null ? 'diverges' : `ends ${distance.toFixed(2)} from the optimum`}
+        </strong>
+      }
     >
       {/* biome-ignore lint/a11y/useSemanticElements: a fieldset cannot be drawn on */}
-      <svg viewBox={`${-x} ${-y} ${2 * x} ${2 * y}`} role="group" aria-label={`The paths of ${title}`}>
+      <svg
+        viewBox={`${-x} ${-y} ${2 * x} ${2 * y}`}
+        role="group"
+        aria-label={`The paths of ${title}`}
+      >
         {[...paths.entries()].map(([rank, path]) => (
           <g key={rank} className="bowls-path" stroke={workerColor(rank)}>
             <path d={linePath(path.map(placeOf))} opacity={0.3} />
@@ -56,7 +70,13 @@ export function Bowls({ bowls, played: { title, steps, paths, distance }, step, 
           </g>
         ))}
         {[...bowls.minimizer.entries()].map(([rank, at]) => (
-          <Bowl key={rank} rank={rank} at={at} curvature={bowls.curvature[rank]} onMove={(to) => onMove(rank, to)} />
+          <Bowl
+            key={rank}
+            rank={rank}
+            at={at}
+            curvature={bowls.curvature[rank]}
+            onMove={(to) => onMove(rank, to)}
+          />
         ))}
       </svg>
       <PullFigures {...figures} directionAngle={isAtRest ? null : figures.directionAngle} />
@@ -64,13 +84,30 @@ export function Bowls({ bowls, played: { title, steps, paths, distance }, step, 
   )
 }
 
-const keys: Record<string, PlanePoint> = { ArrowLeft: [-0.5, 0], ArrowRight: [0.5, 0], ArrowUp: [0, -0.5], ArrowDown: [0, 0.5] }
+const keys: Record<string, PlanePoint> = {
+  ArrowLeft: [-0.5, 0],
+  ArrowRight: [0.5, 0],
+  ArrowUp: [0, -0.5],
+  ArrowDown: [0, 0.5],
+}
 
 /** The contours of a worker's loss. Its minimum follows the pointer and the arrow keys. */
-function Bowl({ rank, at, curvature, onMove }: { rank: number; at: number[]; curvature: number[]; onMove(to: PlanePoint): void }) {
+function Bowl({
+  rank,
+  at,
+  curvature,
+  onMove,
+}: {
+  rank: number
+  at: number[]
+  curvature: number[]
+  onMove(to: PlanePoint): void
+}) {
   const drag = ({ currentTarget, pointerId, clientX, clientY }: PointerEvent<SVGElement>) => {
     if (!currentTarget.hasPointerCapture(pointerId)) return
-    const { x, y } = new DOMPoint(clientX, clientY).matrixTransform(currentTarget.ownerSVGElement?.getScreenCTM()?.inverse())
+    const { x, y } = new DOMPoint(clientX, clientY).matrixTransform(
+      currentTarget.ownerSVGElement?.getScreenCTM()?.inverse(),
+    )
     onMove([x / UNIT, y / UNIT])
   }
   const press = (event: KeyboardEvent) => {
@@ -82,7 +119,11 @@ function Bowl({ rank, at, curvature, onMove }: { rank: number; at: number[]; cur
   return (
     <g className="bowl" color={workerColor(rank)} transform={`translate(${placeOf(at)})`}>
       {[0.7, 1.3, 1.9].map((size) => (
-        <ellipse key={size} rx={(UNIT * size) / Math.sqrt(curvature[0])} ry={(UNIT * size) / Math.sqrt(curvature[1])} />
+        <ellipse
+          key={size}
+          rx={(UNIT * size) / Math.sqrt(curvature[0])}
+          ry={(UNIT * size) / Math.sqrt(curvature[1])}
+        />
       ))}
       <circle
         r={12}

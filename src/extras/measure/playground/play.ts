@@ -34,7 +34,10 @@ export interface Played {
   steps: WorkerPull[][]
   /** by rank: the start, then two points for each step, before and after its round */
   paths: PlanePoint[][]
-  /** how far the workers are from the optimum in the last quarter of the run, on average; null if they have diverged */
+  /**
+   * how far the workers are from the optimum in the last quarter of the run, on average; null if
+   * they have diverged
+   */
   distance: number | null
 }
 
@@ -48,7 +51,10 @@ function inPlane(values: Float32Array): Float32Array {
 
 const plain = parseRunConfig({})
 
-export async function play(scene: Scene, { title, algorithm: { id, ...given } }: Side): Promise<Played> {
+export async function play(
+  scene: Scene,
+  { title, algorithm: { id, ...given } }: Side,
+): Promise<Played> {
   const bowls = bowlsOf(scene)
   const { rate } = presets[scene.show]
   const kept = DIMENSION - scene.dropped
@@ -66,10 +72,19 @@ export async function play(scene: Scene, { title, algorithm: { id, ...given } }:
     ...algorithm,
     async step(context) {
       const noted: Promise<[string, Float32Array]>[] = []
-      await watchedStep(algorithm, context, (mark, vector) => noted.push(vector.read().then((values) => [mark, inPlane(values)])))
-      const marks = Object.fromEntries(await Promise.all(noted)) as Parameters<typeof directionOf>[0]
+      await watchedStep(algorithm, context, (mark, vector) =>
+        noted.push(vector.read().then((values) => [mark, inPlane(values)])),
+      )
+      const marks = Object.fromEntries(await Promise.all(noted)) as Parameters<
+        typeof directionOf
+      >[0]
       const { beforeRounds: model, gradient, end } = marks
-      steps[context.step][context.rank] = { rank: context.rank, model, gradient, direction: directionOf(marks, rate) }
+      steps[context.step][context.rank] = {
+        rank: context.rank,
+        model,
+        gradient,
+        direction: directionOf(marks, rate),
+      }
       paths[context.rank].push([model[0], model[1]], [end[0], end[1]])
     },
   })
@@ -78,7 +93,10 @@ export async function play(scene: Scene, { title, algorithm: { id, ...given } }:
       workers: paths.length,
       dimension: DIMENSION,
       steps: STEPS,
-      problem: { curvature: bowls.curvature.map(repeated), minimizer: bowls.minimizer.map(repeated) },
+      problem: {
+        curvature: bowls.curvature.map(repeated),
+        minimizer: bowls.minimizer.map(repeated),
+      },
       definition: { ...definition, create: (...parts) => watched(definition.create(...parts)) },
       hyperparameters: definition.hyperparameters.strict().parse(given),
       compressor: exactTopK(kept),
@@ -93,6 +111,10 @@ export async function play(scene: Scene, { title, algorithm: { id, ...given } }:
     async () => {},
   )
   const best = optimum(bowls)
-  const distance = meanOf(steps.slice(-STEPS / 4).flatMap((all) => all.map(({ model }) => quadraticDistance(model, best))))
+  const distance = meanOf(
+    steps
+      .slice(-STEPS / 4)
+      .flatMap((all) => all.map(({ model }) => quadraticDistance(model, best))),
+  )
   return { title, steps, paths, distance: distance < 50 ? distance : null }
 }

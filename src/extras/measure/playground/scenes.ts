@@ -1,6 +1,12 @@
-/* The playground's settings, and its three presets. Each compares two of the lab's algorithms that differ in one idea. */
+/*
+ * The playground's settings, and its three presets. Each compares two of the lab's algorithms that
+ * differ in one idea.
+ */
 
-/** The model has the two coordinates of the plane several times over, so that top-k has something to choose from. Their mean is drawn. */
+/**
+ * The model has the two coordinates of the plane several times over, so that top-k has something to
+ * choose from. Their mean is drawn.
+ */
 export const DIMENSION = 8
 export const STEPS = 60
 /** The part of the plane that is drawn reaches this far from the origin. */
@@ -67,7 +73,10 @@ export const presets: Record<Scene['show'], Preset> = {
       { title: 'Each keeps its momentum', algorithm: { id: 'd-sum', beta, s: 0, localSteps } },
       topology === 'complete'
         ? { title: 'Averaged: PR-SGD-Momentum', algorithm: { id: 'pr-sgd-m', beta, localSteps } }
-        : { title: 'Momentum is gossiped too', algorithm: { id: 'd-sum', beta, s: 0, localSteps, mixMomentum: true } },
+        : {
+            title: 'Momentum is gossiped too',
+            algorithm: { id: 'd-sum', beta, s: 0, localSteps, mixMomentum: true },
+          },
     ],
   },
   compression: {

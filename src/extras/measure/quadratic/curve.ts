@@ -1,7 +1,16 @@
-/* Runs an algorithm on the quadratic problem, and reads from its curve how near it has come to the optimum. */
+/*
+ * Runs an algorithm on the quadratic problem, and reads from its curve how near it has come to the
+ * optimum.
+ */
 
 import { meanEvaluationPoint, runQuadratic } from '../../../cluster/index.ts'
-import { exactTopK, findAlgorithm, mixingMatrix, plainVectors, yieldToMessages } from '../../../engine/index.ts'
+import {
+  exactTopK,
+  findAlgorithm,
+  mixingMatrix,
+  plainVectors,
+  yieldToMessages,
+} from '../../../engine/index.ts'
 import { type Experiment, type QuadraticMethodId, quadraticMethods } from './experiment.ts'
 import { optimum, quadraticDistance, quadraticProblem } from './problem.ts'
 
@@ -11,8 +20,8 @@ export interface Curve {
   /** Number of entries that top-k keeps; null for an algorithm that sends everything. */
   k: number | null
   /**
-   * Distances between the optimum and the point where the algorithm is evaluated, before the first step and after each one. A run that diverged has
-   * fewer.
+   * Distances between the optimum and the point where the algorithm is evaluated, before the first
+   * step and after each one. A run that diverged has fewer.
    */
   distances: number[]
   /** These points as [x, y], at the same steps. Empty with more than two dimensions. */
@@ -21,7 +30,10 @@ export interface Curve {
 }
 
 /** Returns algorithm and k of each curve of an experiment. */
-export function curvesOf({ methods, k }: Pick<Experiment, 'methods' | 'k'>): Pick<Curve, 'method' | 'k'>[] {
+export function curvesOf({
+  methods,
+  k,
+}: Pick<Experiment, 'methods' | 'k'>): Pick<Curve, 'method' | 'k'>[] {
   return methods.flatMap((method): Pick<Curve, 'method' | 'k'>[] =>
     quadraticMethods[method].compresses ? k.map((k) => ({ method, k })) : [{ method, k: null }],
   )
@@ -35,10 +47,15 @@ const GIVE_WAY_MS = 8
 class Diverged extends Error {}
 
 /**
- * Runs one algorithm with the real algorithm and exchange on plain vectors. Lets the page handle its events every few milliseconds.
+ * Runs one algorithm with the real algorithm and exchange on plain vectors. Lets the page handle
+ * its events every few milliseconds.
  * @throws the signal's reason when aborted
  */
-export async function runCurve(experiment: Experiment, { method, k }: Pick<Curve, 'method' | 'k'>, signal?: AbortSignal): Promise<Curve> {
+export async function runCurve(
+  experiment: Experiment,
+  { method, k }: Pick<Curve, 'method' | 'k'>,
+  signal?: AbortSignal,
+): Promise<Curve> {
   const problem = quadraticProblem(experiment.preset, experiment.seed)
   const { algorithm, hyperparameters } = quadraticMethods[method]
   const definition = findAlgorithm(algorithm)
@@ -63,7 +80,9 @@ export async function runCurve(experiment: Experiment, { method, k }: Pick<Curve
         steps: experiment.steps,
         problem,
         definition,
-        hyperparameters: definition.hyperparameters.strict().parse({ beta: experiment.beta, ...hyperparameters }),
+        hyperparameters: definition.hyperparameters
+          .strict()
+          .parse({ beta: experiment.beta, ...hyperparameters }),
         compressor,
         resetCompressor: compressor,
         matrices: [mixingMatrix('complete', workers)],
@@ -77,7 +96,8 @@ export async function runCurve(experiment: Experiment, { method, k }: Pick<Curve
       async (_, workers) => {
         const point = await meanEvaluationPoint(workers, scratch)
         // This condition is also true for NaN.
-        if (!(quadraticDistance(point, target) <= DIVERGED * curve.distances[0])) throw new Diverged()
+        if (!(quadraticDistance(point, target) <= DIVERGED * curve.distances[0]))
+          throw new Diverged()
         record(point)
         if (performance.now() - since < GIVE_WAY_MS) return
         await yieldToMessages()
@@ -92,7 +112,9 @@ export async function runCurve(experiment: Experiment, { method, k }: Pick<Curve
   return curve
 }
 
-/** How near a curve has come to the optimum, and when. Distances are null for a run that diverged. */
+/**
+ * How near a curve has come to the optimum, and when. Distances are null for a run that diverged.
+ */
 export interface Milestones {
   /** Step and distance after a tenth of the steps, after half of them and at the end. */
   distances: { step: number; distance: number | null }[]
@@ -105,11 +127,17 @@ export interface Milestones {
 const TAIL = 0.1
 const NEAR = 0.2
 
-export function milestonesOf({ distances, diverged }: Pick<Curve, 'distances' | 'diverged'>, steps: number): Milestones {
+export function milestonesOf(
+  { distances, diverged }: Pick<Curve, 'distances' | 'diverged'>,
+  steps: number,
+): Milestones {
   const first = distances.findIndex((distance) => distance <= NEAR * distances[0])
   const tail = distances.slice(-Math.max(1, Math.round(TAIL * steps)))
   return {
-    distances: [Math.round(steps / 10), Math.round(steps / 2), steps].map((step) => ({ step, distance: distances[step] ?? null })),
+    distances: [Math.round(steps / 10), Math.round(steps / 2), steps].map((step) => ({
+      step,
+      distance: distances[step] ?? null,
+    })),
     tailDistance: diverged ? null : tail.reduce((sum, distance) => sum + distance, 0) / tail.length,
     firstWithinFifth: first < 0 ? null : first,
   }

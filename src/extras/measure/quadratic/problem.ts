@@ -14,8 +14,9 @@ export const quadraticPresets = ['plane', 'large'] as const
 export type QuadraticPreset = (typeof quadraticPresets)[number]
 
 /**
- * The constants of section 3.2 of the GMC paper are lost. These were chosen to show its effect: the minimizers lie far apart and the workers'
- * curvatures differ, so what a worker has not sent yet keeps pulling the common model away from the optimum.
+ * The constants of section 3.2 of the GMC paper are lost. These were chosen to show its effect: the
+ * minimizers lie far apart and the workers' curvatures differ, so what a worker has not sent yet
+ * keeps pulling the common model away from the optimum.
  */
 const plane: QuadraticProblem = {
   curvature: [
@@ -29,7 +30,13 @@ const plane: QuadraticProblem = {
   start: [-6, 6],
 }
 
-const LARGE = { workers: 8, dimension: 100, curvature: [0.5, 1.5], minimizer: [-2, 2], start: [-5, 5] } as const
+const LARGE = {
+  workers: 8,
+  dimension: 100,
+  curvature: [0.5, 1.5],
+  minimizer: [-2, 2],
+  start: [-5, 5],
+} as const
 
 /** @param seed for the random numbers of the large preset; the plane has none */
 export function quadraticProblem(preset: QuadraticPreset, seed: number): QuadraticProblem {
@@ -42,8 +49,13 @@ export function quadraticProblem(preset: QuadraticPreset, seed: number): Quadrat
         const [low, high] = LARGE[what]
         return Array.from({ length: LARGE.dimension }, () => low + (high - low) * random.uniform())
       }
-      const ofWorkers = (what: 'curvature' | 'minimizer') => Array.from({ length: LARGE.workers }, (_, worker) => draw(what, worker))
-      return { curvature: ofWorkers('curvature'), minimizer: ofWorkers('minimizer'), start: draw('start', 0) }
+      const ofWorkers = (what: 'curvature' | 'minimizer') =>
+        Array.from({ length: LARGE.workers }, (_, worker) => draw(what, worker))
+      return {
+        curvature: ofWorkers('curvature'),
+        minimizer: ofWorkers('minimizer'),
+        start: draw('start', 0),
+      }
     }
     default:
       preset satisfies never
@@ -51,7 +63,8 @@ export function quadraticProblem(preset: QuadraticPreset, seed: number): Quadrat
   }
 }
 
-export const presetDimension = (preset: QuadraticPreset): number => (preset === 'plane' ? plane.start.length : LARGE.dimension)
+export const presetDimension = (preset: QuadraticPreset): number =>
+  preset === 'plane' ? plane.start.length : LARGE.dimension
 
 /** Returns the curvature of F in each dimension: the mean of the workers' curvatures. */
 export function meanCurvature({ curvature, start }: QuadraticProblem): number[] {
@@ -62,7 +75,9 @@ export function meanCurvature({ curvature, start }: QuadraticProblem): number[] 
 export function optimum(problem: QuadraticProblem): number[] {
   const { curvature, minimizer } = problem
   return meanCurvature(problem).map(
-    (mean, d) => curvature.reduce((sum, row, i) => sum + row[d] * minimizer[i][d], 0) / (curvature.length * mean),
+    (mean, d) =>
+      curvature.reduce((sum, row, i) => sum + row[d] * minimizer[i][d], 0) /
+      (curvature.length * mean),
   )
 }
 

@@ -14,16 +14,29 @@ import {
 } from './experiment.ts'
 import { meanCurvature, optimum, quadraticDistance, quadraticProblem } from './problem.ts'
 
-async function milestones(experiment: Experiment, method: QuadraticMethodId, k: number | null): Promise<Milestones> {
+async function milestones(
+  experiment: Experiment,
+  method: QuadraticMethodId,
+  k: number | null,
+): Promise<Milestones> {
   return milestonesOf(await runCurve(experiment, { method, k }), experiment.steps)
 }
 
-async function tail(experiment: Experiment, method: QuadraticMethodId, k: number | null): Promise<number> {
+async function tail(
+  experiment: Experiment,
+  method: QuadraticMethodId,
+  k: number | null,
+): Promise<number> {
   return (await milestones(experiment, method, k)).tailDistance ?? Number.NaN
 }
 
 describe('the effect that the constants are chosen to show', () => {
-  it.each([{}, { seed: '7' }, { beta: '0.8' }, { learningRate: '0.0025', steps: '800' }] satisfies ExperimentText[])(
+  it.each([
+    {},
+    { seed: '7' },
+    { beta: '0.8' },
+    { learningRate: '0.0025', steps: '800' },
+  ] satisfies ExperimentText[])(
     'plane, %j: GMC settles at least four times nearer the optimum than DGC without masking, and nearer than DGC with it',
     async (texts) => {
       const experiment = parseExperiment(texts)
@@ -38,7 +51,9 @@ describe('the effect that the constants are chosen to show', () => {
   it('large: GMC settles nearest, but at k = 1 it comes near later than DGC without masking', async () => {
     const experiment = parseExperiment({ preset: 'large' })
     const [gmc, without, masked] = await Promise.all(
-      (['gmc', 'dgc-no-masking', 'dgc'] as const).map((method) => milestones(experiment, method, 1)),
+      (['gmc', 'dgc-no-masking', 'dgc'] as const).map((method) =>
+        milestones(experiment, method, 1),
+      ),
     )
     expect((without.tailDistance ?? 0) / (gmc.tailDistance ?? 0)).toBeGreaterThan(2.5)
     expect((masked.tailDistance ?? 0) / (gmc.tailDistance ?? 0)).toBeGreaterThan(2)
@@ -61,9 +76,12 @@ describe('runs', () => {
   it('without compression GMC and DGC without masking are DMSGD', async () => {
     const experiment = parseExperiment({ k: '2', steps: '60' })
     const [dmsgd, gmc, dgc] = await Promise.all(
-      (['dmsgd', 'gmc', 'dgc-no-masking'] as const).map((method) => runCurve(experiment, { method, k: 2 })),
+      (['dmsgd', 'gmc', 'dgc-no-masking'] as const).map((method) =>
+        runCurve(experiment, { method, k: 2 }),
+      ),
     )
-    for (const { distances } of [gmc, dgc]) distances.forEach((value, step) => expect(value).toBeCloseTo(dmsgd.distances[step], 3))
+    for (const { distances } of [gmc, dgc])
+      distances.forEach((value, step) => expect(value).toBeCloseTo(dmsgd.distances[step], 3))
   })
 
   it('a run that diverges says so and ends', async () => {
@@ -79,7 +97,9 @@ describe('runs', () => {
   it('an abandoned run ends with the reason', async () => {
     const controller = new AbortController()
     controller.abort(new Error('changed'))
-    await expect(runCurve(parseExperiment({ preset: 'large' }), { method: 'gmc', k: 1 }, controller.signal)).rejects.toThrow('changed')
+    await expect(
+      runCurve(parseExperiment({ preset: 'large' }), { method: 'gmc', k: 1 }, controller.signal),
+    ).rejects.toThrow('changed')
   })
 })
 
@@ -97,20 +117,39 @@ describe('problems', () => {
     const point = optimum(problem)
     expect(meanCurvature(problem).every((curvature) => curvature > 0)).toBe(true)
     for (let d = 0; d < point.length; d++)
-      expect(problem.curvature.reduce((sum, row, i) => sum + row[d] * (point[d] - problem.minimizer[i][d]), 0)).toBeCloseTo(0, 9)
+      expect(
+        problem.curvature.reduce(
+          (sum, row, i) => sum + row[d] * (point[d] - problem.minimizer[i][d]),
+          0,
+        ),
+      ).toBeCloseTo(0, 9)
     expect(quadraticDistance([0, 3], [4, 0])).toBe(5)
   })
 })
 
 describe('experiments as text', () => {
   it('fills in what the preset does by default', () => {
-    expect(parseExperiment({})).toMatchObject({ preset: 'plane', k: [1], beta: 0.9, learningRate: 0.005, steps: 400 })
-    expect(parseExperiment({ preset: 'large', k: '10, 1' })).toMatchObject({ k: [1, 10], steps: 1500 })
+    expect(parseExperiment({})).toMatchObject({
+      preset: 'plane',
+      k: [1],
+      beta: 0.9,
+      learningRate: 0.005,
+      steps: 400,
+    })
+    expect(parseExperiment({ preset: 'large', k: '10, 1' })).toMatchObject({
+      k: [1, 10],
+      steps: 1500,
+    })
   })
 
   it('says what it makes of numbers that can mean two', () => {
-    expect(parseExperiment({ steps: '1,500', learningRate: '0,005' })).toMatchObject({ steps: 1_500, learningRate: 0.005 })
-    expect(experimentNote('seed', '1,000')).toBe('got "1,000", taken as 1000; if you mean 1, write 1')
+    expect(parseExperiment({ steps: '1,500', learningRate: '0,005' })).toMatchObject({
+      steps: 1_500,
+      learningRate: 0.005,
+    })
+    expect(experimentNote('seed', '1,000')).toBe(
+      'got "1,000", taken as 1000; if you mean 1, write 1',
+    )
     expect(experimentNote('learningRate', '0,005')).toBeNull()
   })
 

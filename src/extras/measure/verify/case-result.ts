@@ -11,11 +11,20 @@ export interface Measure {
   tolerance: number
 }
 
-/** Returns the worst measure relative to its tolerance as the result of the case. NaN never passes. */
+/**
+ * Returns the worst measure relative to its tolerance as the result of the case. NaN never passes.
+ */
 export function resultOf(id: string, measures: Measure[]): CaseResult {
-  const excess = ({ error, tolerance }: Measure) => (Number.isFinite(error) ? error / tolerance : Number.POSITIVE_INFINITY)
+  const excess = ({ error, tolerance }: Measure) =>
+    Number.isFinite(error) ? error / tolerance : Number.POSITIVE_INFINITY
   const worst = measures.reduce((a, b) => (excess(b) > excess(a) ? b : a))
-  return { id, status: excess(worst) <= 1 ? 'passed' : 'failed', error: worst.error, tolerance: worst.tolerance, detail: worst.name }
+  return {
+    id,
+    status: excess(worst) <= 1 ? 'passed' : 'failed',
+    error: worst.error,
+    tolerance: worst.tolerance,
+    detail: worst.name,
+  }
 }
 
 /** Returns ||a - b|| / ||b||. */
@@ -41,7 +50,10 @@ export function relativeMaximum(a: ArrayLike<number>, b: ArrayLike<number>): num
   return difference / largest
 }
 
-/** A case that the command line passes to a page: the content of a trajectory, or the address of a model case's folder. */
+/**
+ * A case that the command line passes to a page: the content of a trajectory, or the address of a
+ * model case's folder.
+ */
 export type HandedCase = { kind: 'trajectory'; json: unknown } | { kind: 'model'; folder: string }
 
 /** Functions that verify.html offers as `globalThis.verify`. */

@@ -5,14 +5,19 @@ import { parseJsonText, quoteValue, TextError } from '../../../engine/index.ts'
 import type { ModelCaseFiles } from './model-case.ts'
 
 /** A reference file on disk, recognized by its format. */
-export type CaseFile = { kind: 'trajectory'; file: string; json: unknown } | { kind: 'model'; folder: string }
+export type CaseFile =
+  | { kind: 'trajectory'; file: string; json: unknown }
+  | { kind: 'model'; folder: string }
 
 /** A file that is no reference case. */
 class CaseError extends Error {
   readonly kind = 'reference'
 }
 
-/** Reads a trajectory, a model case's manifest, or a model case's folder. @throws CaseError naming the file */
+/**
+ * Reads a trajectory, a model case's manifest, or a model case's folder.
+ * @throws CaseError naming the file
+ */
 export async function readCase(place: string): Promise<CaseFile> {
   const isFolder = await stat(place).then(
     (entry) => entry.isDirectory(),
@@ -25,12 +30,18 @@ export async function readCase(place: string): Promise<CaseFile> {
   const format = (json as { format?: unknown } | null)?.format
   if (format === 'reference-case/1') return { kind: 'trajectory', file, json }
   if (format === 'model-case/1') return { kind: 'model', folder: path.dirname(file) }
-  throw new CaseError(`${file}: format is ${quoteValue(format)}; expected reference-case/1 or model-case/1`)
+  throw new CaseError(
+    `${file}: format is ${quoteValue(format)}; expected reference-case/1 or model-case/1`,
+  )
 }
 
-/** Reads all files of a model case. @throws CaseError naming a file that is missing or incomplete */
+/**
+ * Reads all files of a model case. @throws CaseError naming a file that is missing or incomplete
+ */
 export async function readModelCase(folder: string): Promise<ModelCaseFiles> {
-  const [manifest, logits] = await Promise.all(['manifest.json', 'logits.json'].map((name) => readJson(path.join(folder, name))))
+  const [manifest, logits] = await Promise.all(
+    ['manifest.json', 'logits.json'].map((name) => readJson(path.join(folder, name))),
+  )
   const [weights, grads, images] = await Promise.all(
     ['weights.bin', 'grads.bin', 'images.bin'].map((name) => readFloats(path.join(folder, name))),
   )
@@ -47,12 +58,15 @@ async function readJson(file: string): Promise<unknown> {
 
 async function readFloats(file: string): Promise<Float32Array> {
   const bytes = await readBytes(file)
-  if (bytes.length % 4 !== 0) throw new CaseError(`${file}: ${bytes.length} bytes; float32 values take a multiple of 4`)
+  if (bytes.length % 4 !== 0)
+    throw new CaseError(`${file}: ${bytes.length} bytes; float32 values take a multiple of 4`)
   return new Float32Array(bytes.buffer.slice(bytes.byteOffset, bytes.byteOffset + bytes.length))
 }
 
 async function readBytes(file: string): Promise<Buffer> {
   return readFile(file).catch((error: unknown) => {
-    throw new CaseError(`${file}: cannot be read (${error instanceof Error ? error.message : error})`)
+    throw new CaseError(
+      `${file}: cannot be read (${error instanceof Error ? error.message : error})`,
+    )
   })
 }

@@ -23,7 +23,11 @@ const verify: VerifyPort = {
     const json = async (name: string): Promise<unknown> => (await read(name)).json()
     const floats = async (name: string) => new Float32Array(await (await read(name)).arrayBuffer())
     const [manifest, logits] = await Promise.all([json('manifest.json'), json('logits.json')])
-    const [weights, grads, images] = await Promise.all([floats('weights.bin'), floats('grads.bin'), floats('images.bin')])
+    const [weights, grads, images] = await Promise.all([
+      floats('weights.bin'),
+      floats('grads.bin'),
+      floats('images.bin'),
+    ])
     return verifyModelCase({ manifest, logits, weights, grads, images }, backend)
   },
 }
@@ -34,8 +38,8 @@ showPage(
   'Verify',
   <Page title="Verify" subtitle="Reference cases on this browser’s backends">
     <p>
-      This page needs reference cases, which the command <code>lab verify</code> hands to it. To check this browser by hand,{' '}
-      <a href="device.html">test this device</a>.
+      This page needs reference cases, which the command <code>lab verify</code> hands to it. To
+      check this browser by hand, <a href="device.html">test this device</a>.
     </p>
   </Page>,
 )

@@ -3,7 +3,14 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { type AlgorithmDefinition, algorithms, type Backend, chooseBackend, modelNames, openBackend } from '../../../engine/index.ts'
+import {
+  type AlgorithmDefinition,
+  algorithms,
+  type Backend,
+  chooseBackend,
+  modelNames,
+  openBackend,
+} from '../../../engine/index.ts'
 import { resultOf } from './case-result.ts'
 import { verifyModelCase } from './model-case.ts'
 import { verifyTrajectory } from './trajectory.ts'
@@ -21,11 +28,15 @@ const folder = path.join(import.meta.dirname, '../../../cluster/reference/cases'
 const trajectory = (file: string) => JSON.parse(readFileSync(path.join(folder, file), 'utf8'))
 const trajectories = readdirSync(folder)
 const models = hasReference
-  ? readdirSync(path.join(reference, 'models'), { withFileTypes: true }).filter((entry) => entry.isDirectory())
+  ? readdirSync(path.join(reference, 'models'), { withFileTypes: true }).filter((entry) =>
+      entry.isDirectory(),
+    )
   : []
 const built = models
   .map((entry) => entry.name)
-  .filter((name) => modelNames.some((known) => known === json('models', name, 'manifest.json').model))
+  .filter((name) =>
+    modelNames.some((known) => known === json('models', name, 'manifest.json').model),
+  )
 
 const filesOf = (folder: string) => {
   const file = (name: string) => floats('models', folder, name)
@@ -52,15 +63,19 @@ describe.each(['wasm', 'cpu'] as const)('reference cases on %s', (name) => {
   })
 })
 
-// The plain cpu backend would take minutes for each model. `wasm` is slow too, so it tests only one model of each kind.
+// The plain cpu backend would take minutes for each model. `wasm` is slow too, so it tests only one
+// model of each kind.
 describe.each([
   ['simd', built],
   ['wasm', built.filter((name) => /^(resnet20-gn|vit)-seed1$/.test(name))],
 ] as const)('model cases on %s', (name, cases) => {
-  it.skipIf(!hasReference).each(hasReference ? cases : ['(../shared/reference is missing)'])('%s', async (folder) => {
-    const backend = await openBackend(await chooseBackend(name))
-    expect(await verifyModelCase(filesOf(folder), backend)).toMatchObject({ status: 'passed' })
-  })
+  it.skipIf(!hasReference).each(hasReference ? cases : ['(../shared/reference is missing)'])(
+    '%s',
+    async (folder) => {
+      const backend = await openBackend(await chooseBackend(name))
+      expect(await verifyModelCase(filesOf(folder), backend)).toMatchObject({ status: 'passed' })
+    },
+  )
 })
 
 describe('verification', () => {
@@ -71,7 +86,9 @@ describe('verification', () => {
 
   it('covers each algorithm whose box cannot be run with a case', () => {
     const covered = new Set(trajectories.map((file) => trajectory(file).algorithm.id))
-    const expected = (algorithms as readonly AlgorithmDefinition[]).flatMap(({ id, equations }) => (equations ? [id] : []))
+    const expected = (algorithms as readonly AlgorithmDefinition[]).flatMap(({ id, equations }) =>
+      equations ? [id] : [],
+    )
     expect([...covered]).toEqual(expect.arrayContaining(expected))
   })
 
@@ -84,10 +101,18 @@ describe('verification', () => {
     }
     expect(await changed(() => {})).toMatchObject({ status: 'passed' })
     expect(await changed((copy) => (copy.algorithm.s = 0.6))).toMatchObject({ status: 'failed' })
-    expect(await changed((copy) => (copy.algorithm.localSteps = 5))).toMatchObject({ status: 'failed' })
-    expect(await changed((copy) => (copy.algorithm.mixMomentum = true))).toMatchObject({ status: 'failed' })
-    expect(await changed((copy) => copy.topology.mixing.reverse())).toMatchObject({ status: 'failed' })
-    expect(await changed((copy) => (copy.checkpoints[3].sentScalars += 1))).toMatchObject({ status: 'failed' })
+    expect(await changed((copy) => (copy.algorithm.localSteps = 5))).toMatchObject({
+      status: 'failed',
+    })
+    expect(await changed((copy) => (copy.algorithm.mixMomentum = true))).toMatchObject({
+      status: 'failed',
+    })
+    expect(await changed((copy) => copy.topology.mixing.reverse())).toMatchObject({
+      status: 'failed',
+    })
+    expect(await changed((copy) => (copy.checkpoints[3].sentScalars += 1))).toMatchObject({
+      status: 'failed',
+    })
   })
 
   it.skipIf(!hasReference)(
@@ -105,18 +130,28 @@ describe('verification', () => {
       }
       expect(await changed(() => {})).toMatchObject({ status: 'passed' })
       const failure = (detail: string) => ({ status: 'failed', detail })
-      expect(await changed(({ activations }) => (activations[0].l2 *= 1.001))).toMatchObject(failure('norm of stem'))
-      expect(await changed(({ activations }) => (activations[0].mean += 1e-3))).toMatchObject(failure('mean of stem'))
-      expect(await changed(({ runningStats }) => (runningStats['stem.norm'].variance[3] += 1e-2))).toMatchObject(
-        failure('running stem.norm.variance'),
+      expect(await changed(({ activations }) => (activations[0].l2 *= 1.001))).toMatchObject(
+        failure('norm of stem'),
       )
-      expect(await changed(({ evalLogits }) => (evalLogits[2][1] += 0.1))).toMatchObject(failure('logits in evaluation mode'))
+      expect(await changed(({ activations }) => (activations[0].mean += 1e-3))).toMatchObject(
+        failure('mean of stem'),
+      )
+      expect(
+        await changed(({ runningStats }) => (runningStats['stem.norm'].variance[3] += 1e-2)),
+      ).toMatchObject(failure('running stem.norm.variance'))
+      expect(await changed(({ evalLogits }) => (evalLogits[2][1] += 0.1))).toMatchObject(
+        failure('logits in evaluation mode'),
+      )
     },
   )
 
   it('says what is not implemented', async () => {
     const unknown = { ...trajectory('d-sum-ring8-k4.json'), algorithm: { id: 'adam' } }
-    expect(await verifyTrajectory(unknown, backend)).toEqual({ id: 'd-sum-ring8-k4', status: 'not-implemented', detail: 'algorithm adam' })
+    expect(await verifyTrajectory(unknown, backend)).toEqual({
+      id: 'd-sum-ring8-k4',
+      status: 'not-implemented',
+      detail: 'algorithm adam',
+    })
   })
 
   it('never passes what is not a number', () => {

@@ -1,6 +1,13 @@
 import { z } from 'zod'
 import { meanEvaluationPoint, runQuadratic } from '../../../cluster/index.ts'
-import { type Backend, blockFrom, type Compressor, exactTopK, findAlgorithm, optimizerSchema } from '../../../engine/index.ts'
+import {
+  type Backend,
+  blockFrom,
+  type Compressor,
+  exactTopK,
+  findAlgorithm,
+  optimizerSchema,
+} from '../../../engine/index.ts'
 import { type CaseResult, type Measure, relativeError, resultOf } from './case-result.ts'
 
 const matrix = z.array(z.array(z.number()))
@@ -27,17 +34,25 @@ const trajectorySchema = z.object({
   pull: z.number().optional(),
   weightDecay: z.number(),
   optimizer: optimizerSchema.optional(),
-  innerMatrices: z.array(z.object({ offset: z.int().min(0), rows: z.int().min(1), columns: z.int().min(1) })).optional(),
+  innerMatrices: z
+    .array(z.object({ offset: z.int().min(0), rows: z.int().min(1), columns: z.int().min(1) }))
+    .optional(),
   ownSteps: z.array(z.int().min(1)).optional(),
   initial: z.array(z.number()),
   checkpoints: z.array(
-    z.object({ step: z.int(), x: matrix, sentScalars: z.number().optional(), evaluationX: z.array(z.number()).optional() }),
+    z.object({
+      step: z.int(),
+      x: matrix,
+      sentScalars: z.number().optional(),
+      evaluationX: z.array(z.number()).optional(),
+    }),
   ),
   tolerance: z.number(),
 })
 
 /**
- * Runs a reference case on a backend. Compares models, evaluated points and the number of floats sent at every checkpoint.
+ * Runs a reference case on a backend. Compares models, evaluated points and the number of floats
+ * sent at every checkpoint.
  * @throws ZodError if the file has another format
  */
 export async function verifyTrajectory(json: unknown, backend: Backend): Promise<CaseResult> {
@@ -46,7 +61,8 @@ export async function verifyTrajectory(json: unknown, backend: Backend): Promise
   const { id: algorithm, ...hyperparameters } = reference.algorithm
   const definition = findAlgorithm(algorithm)
   if (!definition) return { id, status: 'not-implemented', detail: `algorithm ${algorithm}` }
-  // What a case does not mention means what it meant when there was nothing else, whatever the algorithm's default is today.
+  // What a case does not mention means what it meant when there was nothing else, whatever the
+  // algorithm's default is today.
   const own = definition.hyperparameters.shape
   const first = {
     ...('nesterov' in own && { nesterov: false }),
@@ -68,20 +84,34 @@ export async function verifyTrajectory(json: unknown, backend: Backend): Promise
     if (!checkpoint) return
     const models = await Promise.all(workers.map((worker) => worker.algorithm.model.read()))
     const flat = models.flatMap((model) => [...model])
-    measures.push({ name: `models after step ${step}`, error: relativeError(flat, checkpoint.x.flat()), tolerance })
+    measures.push({
+      name: `models after step ${step}`,
+      error: relativeError(flat, checkpoint.x.flat()),
+      tolerance,
+    })
     // Counts are whole numbers, so this tolerance accepts only the exact one.
     const { sentScalars: expected = sentScalars } = checkpoint
-    measures.push({ name: `${sentScalars} floats sent up to step ${step}`, error: Math.abs(sentScalars - expected), tolerance: 0.5 })
+    measures.push({
+      name: `${sentScalars} floats sent up to step ${step}`,
+      error: Math.abs(sentScalars - expected),
+      tolerance: 0.5,
+    })
     if (!checkpoint.evaluationX) return
     const scratch = backend.vectors(reference.dimension).zeros()
     const point = await meanEvaluationPoint(workers, scratch)
     scratch.dispose()
-    measures.push({ name: `evaluated model after step ${step}`, error: relativeError(point, checkpoint.evaluationX), tolerance })
+    measures.push({
+      name: `evaluated model after step ${step}`,
+      error: relativeError(point, checkpoint.evaluationX),
+      tolerance,
+    })
   })
   return resultOf(id, measures)
 }
 
-/** Returns the case's compressor. Algorithms that do not compress receive one that they never call. */
+/**
+ * Returns the case's compressor. Algorithms that do not compress receive one that they never call.
+ */
 function compressorOf(config: z.infer<typeof compressorSchema> = { id: 'identity' }): Compressor {
   switch (config.id) {
     case 'top-k':

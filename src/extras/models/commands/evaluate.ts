@@ -39,13 +39,19 @@ const MAX_SHOWN_CLASSES = 20
 /** `lab evaluate`: tests a saved model of images. */
 export function evaluateCommand(): Command {
   return new Command('evaluate')
-    .description('Test a saved model of images: accuracy with its interval, each class, and the confusion matrix')
+    .description(
+      'Test a saved model of images: accuracy with its interval, each class, and the confusion matrix',
+    )
     .argument('<model>', 'the model.safetensors of a run')
     .option(
       '--dataset <name>',
       'a data set, or folder:PATH with one subfolder of images per class (default: the data set of the model’s run)',
     )
-    .option('--test-images <number>', 'how many of a data set’s test images (default: all)', parseWholeFrom1('--test-images'))
+    .option(
+      '--test-images <number>',
+      'how many of a data set’s test images (default: all)',
+      parseWholeFrom1('--test-images'),
+    )
     .option('--owners <file>', 'as in the model’s run, so that its own folder is recognized')
     .option('--json', 'print the result as JSON')
     .action(async (file: string, flags: Flags) => {
@@ -65,7 +71,10 @@ async function evaluated(trained: TrainedModel, file: string, flags: Flags) {
     )
   const dataset = flags.dataset ?? trained.provenance?.dataset
   if (!dataset || userDataOf({ dataset }))
-    throw refusal('--dataset', `${file} does not say where its test images are; expected a data set, or folder:PATH`)
+    throw refusal(
+      '--dataset',
+      `${file} does not say where its test images are; expected a data set, or folder:PATH`,
+    )
   const { test, names, notes } = await testSetOf(trained, { ...flags, dataset })
   const { classNames } = trained
   const labelOf = names.map((name) => classNames.indexOf(name))
@@ -75,7 +84,11 @@ async function evaluated(trained: TrainedModel, file: string, flags: Flags) {
   const progress = progressLine('evaluate')
   for (let first = 0; first < examples; first += IMAGES_AT_ONCE) {
     progress.update('testing', first / examples)
-    const all = await classify(trained, test.images.subarray(first * each, (first + IMAGES_AT_ONCE) * each), loadBackbone)
+    const all = await classify(
+      trained,
+      test.images.subarray(first * each, (first + IMAGES_AT_ONCE) * each),
+      loadBackbone,
+    )
     for (const [k, label] of test.labels.subarray(first, first + IMAGES_AT_ONCE).entries()) {
       const own = all.subarray(k * classNames.length, (k + 1) * classNames.length)
       confusion[labelOf[label]][own.indexOf(Math.max(...own))]++
@@ -109,7 +122,10 @@ async function evaluated(trained: TrainedModel, file: string, flags: Flags) {
 }
 
 /** Loads the examples in the form that the model takes. `names` are those of their labels. */
-async function testSetOf(trained: TrainedModel, { dataset, testImages, owners }: Flags & { dataset: string }) {
+async function testSetOf(
+  trained: TrainedModel,
+  { dataset, testImages, owners }: Flags & { dataset: string },
+) {
   const { needsBackbone } = modalityOfModel(trained)
   const ofModel = needsBackbone ? { startFrom: 'photos', model: 'logistic' } : {}
   const checked = (names: readonly string[]) => {
@@ -124,7 +140,11 @@ async function testSetOf(trained: TrainedModel, { dataset, testImages, owners }:
   const partition = provenance.split?.partition
   const files = await runOfFolder({ dataset, owners, partition }, { trained })
   if (files) {
-    if (testImages) throw refusal('--test-images', `got ${testImages}; allowed only with a data set. Of a folder, all images are tested`)
+    if (testImages)
+      throw refusal(
+        '--test-images',
+        `got ${testImages}; allowed only with a data set. Of a folder, all images are tested`,
+      )
     const usual = parseRunConfig({
       ...ofModel,
       dataset: 'own',
@@ -138,9 +158,18 @@ async function testSetOf(trained: TrainedModel, { dataset, testImages, owners }:
       learned > 0
         ? `This is the folder of the model’s own run, so only its test images count: ${learned} others are left out.`
         : 'All images count as test images. If the model has learned from some of them, the result is too good.'
-    return { test: { ...test, images: test.rows ?? test.images }, names, notes: [...files.source.notes, about] }
+    return {
+      test: { ...test, images: test.rows ?? test.images },
+      names,
+      notes: [...files.source.notes, about],
+    }
   }
-  const { config: usual } = await resolveFlags({ ...ofModel, dataset, testImages: testImages?.toString(), dryRun: true })
+  const { config: usual } = await resolveFlags({
+    ...ofModel,
+    dataset,
+    testImages: testImages?.toString(),
+    dryRun: true,
+  })
   const names = checked(imagesOf(usual).classNames)
   if (String(imagesOf(usual).imageShape) !== String(trained.imageShape))
     throw refusal(
@@ -148,15 +177,17 @@ async function testSetOf(trained: TrainedModel, { dataset, testImages, owners }:
       `got ${dataset}, with images of ${imagesOf(usual).imageShape.join(' x ')}; allowed: ${trained.imageShape.join(' x ')}`,
     )
   const progress = progressLine('evaluate')
-  const onProgress = ({ stage, fraction }: { stage: string; fraction: number }) => progress.update(stage, fraction)
-  const opened = usual.dataset === 'shapes10' ? shapes10 : await ensureDataset(usual.dataset, { onProgress })
+  const onProgress = ({ stage, fraction }: { stage: string; fraction: number }) =>
+    progress.update(stage, fraction)
+  const opened =
+    usual.dataset === 'shapes10' ? shapes10 : await ensureDataset(usual.dataset, { onProgress })
   const config = { ...usual, testImages: testImages ?? opened.manifest.testRecords }
   const test: Examples = await loadEvaluationSet(opened, config)
   if (!needsBackbone) return { test, names, notes: [] }
   const { embed, close } = openEmbedder({}, dataHere({ tell: progress.tell }), test.labels.length)
-  const images = await embed(test.images, opened.manifest.imageShape, (fraction) => onProgress({ stage: 'embedding', fraction })).finally(
-    close,
-  )
+  const images = await embed(test.images, opened.manifest.imageShape, (fraction) =>
+    onProgress({ stage: 'embedding', fraction }),
+  ).finally(close)
   return { test: { ...test, images }, names, notes: [] }
 }
 
@@ -173,7 +204,10 @@ function textOf({
   const percent = (share: number | null) => (share === null ? '-' : `${(100 * share).toFixed(2)} %`)
   const matrix = aligned([
     ['', ...classes.map((_, label) => `${label}`)],
-    ...confusion.map((row, label) => [`${shortened(classes[label].name)} ${label}`, ...row.map(String)]),
+    ...confusion.map((row, label) => [
+      `${shortened(classes[label].name)} ${label}`,
+      ...row.map(String),
+    ]),
   ])
   return [
     `${model} on ${examples.toLocaleString('en-US')} test images of ${dataset}`,
@@ -181,7 +215,12 @@ function textOf({
     '',
     ...aligned([
       ['class', 'images', 'recall', 'precision'],
-      ...classes.map(({ name, support, recall, precision }) => [shortened(name), `${support}`, percent(recall), percent(precision)]),
+      ...classes.map(({ name, support, recall, precision }) => [
+        shortened(name),
+        `${support}`,
+        percent(recall),
+        percent(precision),
+      ]),
     ]),
     '',
     ...(classes.length > MAX_SHOWN_CLASSES

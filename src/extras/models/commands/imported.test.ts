@@ -23,11 +23,18 @@ function message(fields: Fields): Uint8Array {
   const to = new PbfWriter()
   for (const [field, value] of fields)
     if (typeof value === 'number') to.writeVarintField(field, value)
-    else to.writeBytesField(field, typeof value === 'string' ? new TextEncoder().encode(value) : message(value))
+    else
+      to.writeBytesField(
+        field,
+        typeof value === 'string' ? new TextEncoder().encode(value) : message(value),
+      )
   return to.finish()
 }
 
-/** A Linear from 1 x 2 x 2 pixels to 10 classes, whose weights are in another file, after its first 8 bytes. */
+/**
+ * A Linear from 1 x 2 x 2 pixels to 10 classes, whose weights are in another file, after its first
+ * 8 bytes.
+ */
 async function withWeightsIn(location: string) {
   const entry = (key: string, value: string): Fields[number] => [
     13,
@@ -55,7 +62,18 @@ async function withWeightsIn(location: string) {
         [4, 'MatMul'],
       ],
     ],
-    [5, [[1, 4], [1, 10], [2, 1], [8, 'w'], entry('location', location), entry('offset', '8'), entry('length', '160')]],
+    [
+      5,
+      [
+        [1, 4],
+        [1, 10],
+        [2, 1],
+        [8, 'w'],
+        entry('location', location),
+        entry('offset', '8'),
+        entry('length', '160'),
+      ],
+    ],
     [
       11,
       [
@@ -81,10 +99,14 @@ it('reads external data beside the file, and nowhere else', async () => {
   await writeFile(path.join(folder, 'model', 'm.data'), values)
   await copyFile(path.join(folder, 'model', 'm.data'), path.join(folder, 'outside.data'))
   const imported = await withWeightsIn('m.data')
-  expect(imported.startOf(resolve({ dataset: 'mnist', ...imported.settings }).config).weights).toEqual(values.subarray(2, 42))
+  expect(
+    imported.startOf(resolve({ dataset: 'mnist', ...imported.settings }).config).weights,
+  ).toEqual(values.subarray(2, 42))
   for (const place of ['../outside.data', path.join(folder, 'outside.data'), '..'])
     await expect(withWeightsIn(place)).rejects.toThrow(/allowed: a file beside it/)
-  await expect(withWeightsIn('missing.data')).rejects.toThrow(/m.onnx has its weights in "missing.data", which cannot be read/)
+  await expect(withWeightsIn('missing.data')).rejects.toThrow(
+    /m.onnx has its weights in "missing.data", which cannot be read/,
+  )
   if (process.platform === 'win32') return
   await symlink('../outside.data', path.join(folder, 'model', 'link.data'))
   await expect(withWeightsIn('link.data')).rejects.toThrow(/a link to another folder/)
@@ -92,11 +114,20 @@ it('reads external data beside the file, and nowhere else', async () => {
 
 it('the library takes the bytes of the file, and begins with the weights that the command line does', async () => {
   const imported = await readOnnx(vit, 'imagenet')
-  const { config, saved, notes } = await withSettings({ model: await readFile(vit), normalization: 'imagenet', workers: 2 }, withNotes)
-  expect(saved?.map(({ start }) => start)).toEqual(new Array(2).fill(imported.startOf(config).weights))
+  const { config, saved, notes } = await withSettings(
+    { model: await readFile(vit), normalization: 'imagenet', workers: 2 },
+    withNotes,
+  )
+  expect(saved?.map(({ start }) => start)).toEqual(
+    new Array(2).fill(imported.startOf(config).weights),
+  )
   expect(notes.join()).toMatch(/mean 0.485, 0.456, 0.406/)
-  await expect(withSettings({ model: 'm.onnx' }, withNotes)).rejects.toThrow(/the bytes of that file/)
-  await expect(withSettings({ model: new Uint8Array(9) }, withNotes)).rejects.toMatchObject({ issues: [{ field: 'model' }] })
+  await expect(withSettings({ model: 'm.onnx' }, withNotes)).rejects.toThrow(
+    /the bytes of that file/,
+  )
+  await expect(withSettings({ model: new Uint8Array(9) }, withNotes)).rejects.toMatchObject({
+    issues: [{ field: 'model' }],
+  })
 })
 
 it('the command and the sweep that repeat a run name the file, and not the graph', async () => {
@@ -106,7 +137,9 @@ it('the command and the sweep that repeat a run name the file, and not the graph
     words: ['simulate', '--model', 'vit.good.onnx', '--normalization=0.5/0.25'],
     note: expect.stringContaining('path of its file'),
   })
-  expect(sweepOf({ config })).toMatch(/^ {2}model: vit.good.onnx$.*^ {2}normalization: "0.5\/0.25"$/ms)
+  expect(sweepOf({ config })).toMatch(
+    /^ {2}model: vit.good.onnx$.*^ {2}normalization: "0.5\/0.25"$/ms,
+  )
 })
 
 it('--config brings the normalization of its run', async () => {

@@ -14,15 +14,26 @@ import {
 import type { Imported } from '../import/index.ts'
 
 /** The model that --model names, if that is an ONNX file. */
-export async function importedBy({ model, normalization, from, layers, config }: Record<string, unknown>) {
+export async function importedBy({
+  model,
+  normalization,
+  from,
+  layers,
+  config,
+}: Record<string, unknown>) {
   const refusal = (field: string, message: string) => new ConfigError([{ field, message }])
   if (!isOnnxFile(model)) {
-    if (normalization !== undefined) throw refusal('--normalization', `got ${normalization}; allowed only with --model FILE.onnx`)
+    if (normalization !== undefined)
+      throw refusal('--normalization', `got ${normalization}; allowed only with --model FILE.onnx`)
     return undefined
   }
   if (from !== undefined)
-    throw refusal('--model', `got ${model}, but the file of --from has its own layers and weights; leave one of them out`)
-  if (layers !== undefined) throw refusal('--layers', `not allowed with --model ${model}, which has its own`)
+    throw refusal(
+      '--model',
+      `got ${model}, but the file of --from has its own layers and weights; leave one of them out`,
+    )
+  if (layers !== undefined)
+    throw refusal('--layers', `not allowed with --model ${model}, which has its own`)
   return readOnnx(model, (normalization as string | undefined) ?? (await normalizationIn(config)))
 }
 
@@ -39,16 +50,24 @@ export async function readOnnx(file: string, normalization?: string): Promise<Im
   const { importOnnx, MAX_ONNX_BYTES } = await import('../import/index.ts')
   const bytesOf = async (place: string) => {
     const found = await stat(place)
-    if (!found.isFile() || found.size > MAX_ONNX_BYTES) throw new Error(`allowed: a file of up to ${MAX_ONNX_BYTES} bytes`)
+    if (!found.isFile() || found.size > MAX_ONNX_BYTES)
+      throw new Error(`allowed: a file of up to ${MAX_ONNX_BYTES} bytes`)
     return readFile(place)
   }
   const readBeside = async (name: string) => {
     try {
-      const [own, other] = await Promise.all([realpath(file), realpath(path.join(path.dirname(file), name))])
-      if (path.dirname(own) !== path.dirname(other)) throw new Error('it is a link to another folder')
+      const [own, other] = await Promise.all([
+        realpath(file),
+        realpath(path.join(path.dirname(file), name)),
+      ])
+      if (path.dirname(own) !== path.dirname(other))
+        throw new Error('it is a link to another folder')
       return await bytesOf(other)
     } catch (error) {
-      throw new LabError('model', `has its weights in ${quoteValue(name)}, which cannot be read (${messageOf(error)})`)
+      throw new LabError(
+        'model',
+        `has its weights in ${quoteValue(name)}, which cannot be read (${messageOf(error)})`,
+      )
     }
   }
   const bytes = await bytesOf(file).catch((error: unknown) => {

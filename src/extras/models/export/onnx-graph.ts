@@ -22,8 +22,16 @@ export class OnnxGraph {
     this.graph.writeStringField(2, name)
   }
 
-  /** Adds an operation and returns the name of its output. Numbers in attributes are whole, except `epsilon`. */
-  node(operation: string, inputs: string[], attributes: Record<string, Attribute> = {}, output = this.newName(operation)): string {
+  /**
+   * Adds an operation and returns the name of its output. Numbers in attributes are whole, except
+   * `epsilon`.
+   */
+  node(
+    operation: string,
+    inputs: string[],
+    attributes: Record<string, Attribute> = {},
+    output = this.newName(operation),
+  ): string {
     this.graph.writeMessage(1, writeNode, { operation, inputs, attributes, outputs: [output] })
     return output
   }
@@ -31,7 +39,12 @@ export class OnnxGraph {
   /** Splits a tensor into equal parts along its last axis. */
   split(input: string, parts: number): string[] {
     const outputs = Array.from({ length: parts }, () => this.newName('Split'))
-    this.graph.writeMessage(1, writeNode, { operation: 'Split', inputs: [input], attributes: { axis: -1 }, outputs })
+    this.graph.writeMessage(1, writeNode, {
+      operation: 'Split',
+      inputs: [input],
+      attributes: { axis: -1 },
+      outputs,
+    })
     return outputs
   }
 
@@ -128,7 +141,8 @@ function writeTensorType(shape: number[], to: PbfWriter): void {
 
 function writeShape(shape: number[], to: PbfWriter): void {
   to.writeMessage(1, (name: string, dimension) => dimension.writeStringField(2, name), 'pictures')
-  for (const size of shape) to.writeMessage(1, (value: number, dimension) => dimension.writeVarintField(1, value), size)
+  for (const size of shape)
+    to.writeMessage(1, (value: number, dimension) => dimension.writeVarintField(1, value), size)
 }
 
 function writeEntry([key, value]: [string, string], to: PbfWriter): void {

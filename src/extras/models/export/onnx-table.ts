@@ -1,6 +1,8 @@
 /*
- * What an ONNX file of a table's model has around its layers. The input `cells` is [rows, columns] in the order of the metadata `table`: a number as
- * it is, a date in days since 1970, a category by its position, and NaN for a missing cell. The output is `probabilities`, or `value` for a regression.
+ * What an ONNX file of a table's model has around its layers. The input `cells` is [rows, columns]
+ * in the order of the metadata `table`: a number as it is, a date in days since 1970, a category by
+ * its position, and NaN for a missing cell. The output is `probabilities`, or `value` for a
+ * regression.
  */
 
 import { numberSteps, rowByte, rowValue, type TableLayout, widthOf } from '../../../engine/index.ts'
@@ -24,11 +26,17 @@ export function encodedCells(g: OnnxGraph, layout: TableLayout): string {
       ])
       return [g.node('Where', [isMissing, zero, oneHot])]
     }
-    const standard = g.node('Div', [g.node('Sub', [cell, row([column.mean])]), row([column.deviation])])
+    const standard = g.node('Div', [
+      g.node('Sub', [cell, row([column.mean])]),
+      row([column.deviation]),
+    ])
     const value = g.node('Clip', [g.node('Where', [isMissing, zero, standard]), ...reach])
     return column.hasGaps ? [value, g.node('Where', [isMissing, stored([1]), zero])] : [value]
   })
-  return g.node('Reshape', [g.node('Concat', features, { axis: 1 }), g.integers([-1, 1, 1, widthOf(layout)])])
+  return g.node('Reshape', [
+    g.node('Concat', features, { axis: 1 }),
+    g.integers([-1, 1, 1, widthOf(layout)]),
+  ])
 }
 
 export function tableFile(
@@ -41,11 +49,23 @@ export function tableFile(
   const [input, table] = [{ name: 'cells', shape: [columns.length] }, JSON.stringify(layout)]
   if (label.kind === 'category') {
     g.node('Softmax', [last], { axis: -1 }, 'probabilities')
-    return g.file(input, { name: 'probabilities', shape: [label.categories.length] }, { model, classNames, table })
+    return g.file(
+      input,
+      { name: 'probabilities', shape: [label.categories.length] },
+      { model, classNames, table },
+    )
   }
   const standard = version
     ? last
-    : g.node('MatMul', [g.node('Softmax', [last], { axis: -1 }), g.floats([...numberSteps], [numberSteps.length, 1])])
-  g.node('Add', [g.node('Mul', [standard, g.floats([label.deviation], [])]), g.floats([label.mean], [])], {}, 'value')
+    : g.node('MatMul', [
+        g.node('Softmax', [last], { axis: -1 }),
+        g.floats([...numberSteps], [numberSteps.length, 1]),
+      ])
+  g.node(
+    'Add',
+    [g.node('Mul', [standard, g.floats([label.deviation], [])]), g.floats([label.mean], [])],
+    {},
+    'value',
+  )
   return g.file(input, { name: 'value', shape: [1] }, { model, table })
 }

@@ -1,4 +1,7 @@
-/* The way back to PyTorch for a model that came from there: its weights under their original names, and in their original layouts. */
+/*
+ * The way back to PyTorch for a model that came from there: its weights under their original names,
+ * and in their original layouts.
+ */
 
 import { safetensorsOf } from '../../../cluster/index.ts'
 import {
@@ -18,7 +21,11 @@ import {
 export const STATE_DICT_FILE = 'state_dict.safetensors'
 
 /** Axis i of the result is axis order[i] of the values. */
-export function permuted(values: Float32Array, shape: readonly number[], order: readonly number[]): Float32Array {
+export function permuted(
+  values: Float32Array,
+  shape: readonly number[],
+  order: readonly number[],
+): Float32Array {
   if (order.length < 2) return values
   const result = new Float32Array(values.length)
   const strides = order.map((axis) => productOf(shape.slice(axis + 1)))
@@ -36,18 +43,29 @@ export function permuted(values: Float32Array, shape: readonly number[], order: 
 export const UNNAMED = '#'
 
 /** From the lab's layout to PyTorch's. */
-export const inOriginalLayout = (values: Float32Array, [, shape, order = []]: OriginalTensor): Float32Array =>
+export const inOriginalLayout = (
+  values: Float32Array,
+  [, shape, order = []]: OriginalTensor,
+): Float32Array =>
   permuted(
     values,
     order.map((axis) => shape[axis]),
     order.map((_, axis) => order.indexOf(axis)),
   )
 
-/** BatchNorm's `num_batches_tracked` is in no ONNX file, and `load_state_dict` does not ask for it. @param trained an imported model */
+/**
+ * BatchNorm's `num_batches_tracked` is in no ONNX file, and `load_state_dict` does not ask for it.
+ * @param trained an imported model
+ */
 export function writeStateDict(trained: TrainedModel): Uint8Array<ArrayBuffer> {
   const graph = readLayerGraph(trained.layers)
   const head = headOfGraph(graph)
-  const own = new Map(listTensors(buildTrainedModel(trained), trained.weights).map(({ name, values }) => [name, values]))
+  const own = new Map(
+    listTensors(buildTrainedModel(trained), trained.weights).map(({ name, values }) => [
+      name,
+      values,
+    ]),
+  )
   const classes = trained.classNames.length
   const fresh = head && classesOfHead(head) !== classes ? head.tensors : []
   const tensors = tensorsOfGraph(graph).flatMap((tensor): Tensor[] => {
@@ -60,7 +78,12 @@ export function writeStateDict(trained: TrainedModel): Uint8Array<ArrayBuffer> {
     return [name, ...aliases].map((name) => ({ name, shape, values }))
   })
   const { mean, std } = graph.normalization === 'dataset' ? trained : graph.normalization
-  return safetensorsOf(tensors, { format: 'pt', classNames: JSON.stringify(trained.classNames), mean: `${mean}`, std: `${std}` })
+  return safetensorsOf(tensors, {
+    format: 'pt',
+    classNames: JSON.stringify(trained.classNames),
+    mean: `${mean}`,
+    std: `${std}`,
+  })
 }
 
 /** The file that a run of an imported model leaves beside the model with this name. */

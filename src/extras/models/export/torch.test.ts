@@ -1,6 +1,13 @@
 import { expect, it } from 'vitest'
 import { trainedIn } from '../../../cluster/index.ts'
-import { initialParameters, initialState, joinWeights, listTensors, plainModelOf, resolve } from '../../../engine/index.ts'
+import {
+  initialParameters,
+  initialState,
+  joinWeights,
+  listTensors,
+  plainModelOf,
+  resolve,
+} from '../../../engine/index.ts'
 import { tensorsIn } from '../import/cases.fixture.ts'
 import { torchFiles } from './torch.ts'
 
@@ -21,10 +28,16 @@ it.each(['resnet20-bn', 'resnet20-evonorm', 'vit-sl', 'cnn-dropout'])(
   { tags: 'long' },
   (model) => {
     const { own, module, tensors } = exported({ model })
-    expect([...tensors.values()].map(({ values }) => values.length).sort()).toEqual(own.map(({ values }) => values.length).sort())
-    const layers = [...module.matchAll(/^ {8}self\.(\w+) = (?:nn\.[A-Z]|[A-Z])/gm)].map(([, name]) => name)
+    expect([...tensors.values()].map(({ values }) => values.length).sort()).toEqual(
+      own.map(({ values }) => values.length).sort(),
+    )
+    const layers = [...module.matchAll(/^ {8}self\.(\w+) = (?:nn\.[A-Z]|[A-Z])/gm)].map(
+      ([, name]) => name,
+    )
     expect(new Set(layers).size).toBe(layers.length)
-    expect(layers).toEqual(expect.arrayContaining([...tensors.keys()].map((name) => name.split('.')[0])))
+    expect(layers).toEqual(
+      expect.arrayContaining([...tensors.keys()].map((name) => name.split('.')[0])),
+    )
   },
 )
 
@@ -41,5 +54,7 @@ it('has PyTorch’s layouts', () => {
 })
 
 it('refuses a model of text', () => {
-  expect(() => exported({ dataset: 'speeches' })).toThrow('--torch: got the model gpt-tiny; allowed: models of images')
+  expect(() => exported({ dataset: 'speeches' })).toThrow(
+    '--torch: got the model gpt-tiny; allowed: models of images',
+  )
 })

@@ -1,6 +1,7 @@
 /*
- * Writes a model of images for PyTorch: a state_dict in PyTorch's layouts, and a module with one line for each layer, which loads it. A model that was
- * imported has its own module, and gets only the state_dict.
+ * Writes a model of images for PyTorch: a state_dict in PyTorch's layouts, and a module with one
+ * line for each layer, which loads it. A model that was imported has its own module, and gets only
+ * the state_dict.
  */
 
 import { safetensorsOf } from '../../../cluster/index.ts'
@@ -18,7 +19,9 @@ import {
 } from '../../../engine/index.ts'
 import { permuted, STATE_DICT_FILE, writeStateDict } from './state-dict.ts'
 
-/** A layer in Python. `own` is its attribute of the module, and `tensors` are in PyTorch's layouts. */
+/**
+ * A layer in Python. `own` is its attribute of the module, and `tensors` are in PyTorch's layouts.
+ */
 interface Written {
   own?: string
   call: string
@@ -72,7 +75,11 @@ function written(
   self: string,
   weights: Map<string, Tensor>,
 ): Written | null {
-  const tensor = ({ name }: { name: string }, own = weights.get(name)?.shape ?? [], order = [...own.keys()]) => ({
+  const tensor = (
+    { name }: { name: string },
+    own = weights.get(name)?.shape ?? [],
+    order = [...own.keys()],
+  ) => ({
     shape: order.map((axis) => own[axis]),
     values: permuted(weights.get(name)?.values ?? new Float32Array(), own, order),
   })
@@ -82,23 +89,45 @@ function written(
     case 'whiten': {
       const weight = tensor(layer.filters, [WHITENED, WHITENED, from[2], shape[2]], [3, 2, 0, 1])
       const own = `nn.Conv2d(${from[2]}, ${shape[2]}, ${WHITENED}, bias=False).requires_grad_(False)`
-      return { own, call: `${self}(F.pad(${x}, (1, 0, 1, 0), mode="replicate"))`, tensors: { weight } }
+      return {
+        own,
+        call: `${self}(F.pad(${x}, (1, 0, 1, 0), mode="replicate"))`,
+        tensors: { weight },
+      }
     }
     case 'conv': {
       const own = `nn.Conv2d(${from[2]}, ${shape[2]}, ${layer.kernel[0]}, ${layer.stride[0]}, ${layer.pad[0]}, bias=${bool(layer.bias)})`
       return {
         own,
         call,
-        tensors: { weight: tensor(layer.weight, undefined, [3, 2, 0, 1]), ...(layer.bias && { bias: tensor(layer.bias) }) },
+        tensors: {
+          weight: tensor(layer.weight, undefined, [3, 2, 0, 1]),
+          ...(layer.bias && { bias: tensor(layer.bias) }),
+        },
       }
     }
     case 'dense': {
       const own = `nn.Linear(${layer.weight.shape.join(', ')}, bias=${bool(layer.bias)})`
-      return { own, call, tensors: { weight: tensor(layer.weight, undefined, [1, 0]), ...(layer.bias && { bias: tensor(layer.bias) }) } }
+      return {
+        own,
+        call,
+        tensors: {
+          weight: tensor(layer.weight, undefined, [1, 0]),
+          ...(layer.bias && { bias: tensor(layer.bias) }),
+        },
+      }
     }
     case 'batch-norm': {
-      const tensors = { ...affine, running_mean: tensor(layer.mean), running_var: tensor(layer.variance) }
-      return { own: `nn.BatchNorm2d(${shape[2]}, ${layer.epsilon}, ${layer.follow})`, call, tensors }
+      const tensors = {
+        ...affine,
+        running_mean: tensor(layer.mean),
+        running_var: tensor(layer.variance),
+      }
+      return {
+        own: `nn.BatchNorm2d(${shape[2]}, ${layer.epsilon}, ${layer.follow})`,
+        call,
+        tensors,
+      }
     }
     case 'group-norm':
     case 'evo-norm':
@@ -108,9 +137,17 @@ function written(
         tensors: { ...affine },
       }
     case 'layer-norm':
-      return { own: `nn.LayerNorm(${layer.scale.size}, ${layer.epsilon})`, call, tensors: { ...affine } }
+      return {
+        own: `nn.LayerNorm(${layer.scale.size}, ${layer.epsilon})`,
+        call,
+        tensors: { ...affine },
+      }
     case 'tokens':
-      return { own: `Tokens(${shape.join(', ')})`, call, tensors: { first: tensor(layer.classToken), position: tensor(layer.position) } }
+      return {
+        own: `Tokens(${shape.join(', ')})`,
+        call,
+        tensors: { first: tensor(layer.classToken), position: tensor(layer.position) },
+      }
     case 'attention':
       return {
         own: `Attention(${layer.heads}, ${bool(layer.temperature)})`,
@@ -139,7 +176,9 @@ function written(
   }
 }
 
-/** Returns the files by name. @throws LabError `model` for text, tables and the pretrained backbone */
+/**
+ * Returns the files by name. @throws LabError `model` for text, tables and the pretrained backbone
+ */
 export function torchFiles(trained: TrainedModel): Record<string, string | Uint8Array> {
   if (isImported(trained)) return { [STATE_DICT_FILE]: writeStateDict(trained) }
   const refusal = new LabError(
@@ -149,7 +188,9 @@ export function torchFiles(trained: TrainedModel): Record<string, string | Uint8
   if (modalityOfModel(trained).whyNot.pixelSettings || usesBackbone(trained)) throw refusal
   const { classNames, imageShape, mean, std } = trained
   const model = buildTrainedModel(trained)
-  const weights = new Map(listTensors(model, trained.weights).map((tensor) => [tensor.name, tensor]))
+  const weights = new Map(
+    listTensors(model, trained.weights).map((tensor) => [tensor.name, tensor]),
+  )
   const [modules, lines, tensors]: [string[], string[], Tensor[]] = [[], [], []]
   for (const [i, node] of [...model.nodes.entries()].slice(1)) {
     const name = node.name.replace(/\W/g, '_')
@@ -158,10 +199,13 @@ export function torchFiles(trained: TrainedModel): Record<string, string | Uint8
     if (!layer) throw refusal
     if (layer.own) modules.push(`self.${name} = ${layer.own}`)
     lines.push(`x${i} = ${layer.call}`)
-    for (const [part, tensor] of Object.entries(layer.tensors ?? {})) tensors.push({ name: `${name}.${part}`, ...tensor })
+    for (const [part, tensor] of Object.entries(layer.tensors ?? {}))
+      tensors.push({ name: `${name}.${part}`, ...tensor })
   }
   const body = (code: string[]) => code.map((line) => `        ${line}`).join('\n')
-  const used = Object.entries(helpers).filter(([name]) => [...modules, ...lines].some((line) => line.includes(`= ${name}(`)))
+  const used = Object.entries(helpers).filter(([name]) =>
+    [...modules, ...lines].some((line) => line.includes(`= ${name}(`)),
+  )
   const [height, width, channels] = imageShape
   // A list of strings in JSON is one in Python too.
   const module = `"""${trained.model}, trained in Tabswarm. Needs torch and safetensors.

@@ -1,4 +1,7 @@
-/* Compares an imported model with what PyTorch has computed for it. A case is a safetensors file, as cases.fixture.py writes it. */
+/*
+ * Compares an imported model with what PyTorch has computed for it. A case is a safetensors file,
+ * as cases.fixture.py writes it.
+ */
 
 import {
   type Backend,
@@ -16,24 +19,43 @@ import { importOnnx } from './index.ts'
 
 export function tensorsIn(file: Uint8Array): Map<string, Tensor> {
   const start = 8 + Number(new DataView(file.buffer, file.byteOffset).getBigUint64(0, true))
-  const { __metadata__: _, ...header } = JSON.parse(new TextDecoder().decode(file.subarray(8, start)))
+  const { __metadata__: _, ...header } = JSON.parse(
+    new TextDecoder().decode(file.subarray(8, start)),
+  )
   const entries = Object.entries<{ dtype: string; shape: number[]; data_offsets: number[] }>(header)
   return new Map(
     entries.map(([name, { dtype, shape, data_offsets }]) => {
-      const { buffer } = new Uint8Array(file.subarray(start + data_offsets[0], start + data_offsets[1]))
+      const { buffer } = new Uint8Array(
+        file.subarray(start + data_offsets[0], start + data_offsets[1]),
+      )
       return [
         name,
-        { name, shape, values: dtype === 'I64' ? Float32Array.from(new BigInt64Array(buffer), Number) : new Float32Array(buffer) },
+        {
+          name,
+          shape,
+          values:
+            dtype === 'I64'
+              ? Float32Array.from(new BigInt64Array(buffer), Number)
+              : new Float32Array(buffer),
+        },
       ]
     }),
   )
 }
 
-const norm = (values: Float32Array) => Math.sqrt(values.reduce((all, value) => all + value * value, 0))
+const norm = (values: Float32Array) =>
+  Math.sqrt(values.reduce((all, value) => all + value * value, 0))
 const distance = (a: Float32Array, b: Float32Array) => norm(b.map((value, i) => value - a[i]))
 
-/** Errors in the L2 norm, relative to PyTorch's values. `gradient` and `statistics` are those of the worst tensor. */
-export async function errorsAgainstPytorch(onnx: Uint8Array, computed: Uint8Array, backend: Backend) {
+/**
+ * Errors in the L2 norm, relative to PyTorch's values. `gradient` and `statistics` are those of the
+ * worst tensor.
+ */
+export async function errorsAgainstPytorch(
+  onnx: Uint8Array,
+  computed: Uint8Array,
+  backend: Backend,
+) {
   const expected = tensorsIn(computed)
   const of = (name: string) => expected.get(name) as Tensor
   const imported = await importOnnx(onnx, { name: 'case.onnx' })
@@ -41,10 +63,15 @@ export async function errorsAgainstPytorch(onnx: Uint8Array, computed: Uint8Arra
   const trained = imported.startOf(config)
   const graph = readLayerGraph(trained.layers)
   // The case has no dropout, and its images have the model's own size.
-  const layers = JSON.stringify({ ...graph, steps: graph.steps.map((step) => (step.op === 'dropout' ? { ...step, rate: 0 } : step)) })
+  const layers = JSON.stringify({
+    ...graph,
+    steps: graph.steps.map((step) => (step.op === 'dropout' ? { ...step, rate: 0 } : step)),
+  })
   const model = buildModel('own-layers', { imageShape: graph.input, classes: 10 }, { layers })
   // The legacy exporter changes the running statistics in its file.
-  for (const { name, values } of listTensors(buildTrainedModel(trained), trained.weights).slice(model.parameters.length))
+  for (const { name, values } of listTensors(buildTrainedModel(trained), trained.weights).slice(
+    model.parameters.length,
+  ))
     values.set(of(`state/${name}`).values)
   const labels = Uint8Array.from(of('labels').values)
   const batch: Batch = {
@@ -57,11 +84,17 @@ export async function errorsAgainstPytorch(onnx: Uint8Array, computed: Uint8Arra
   try {
     x.write(trained.weights.subarray(0, model.size))
     runner.state?.write(trained.weights.subarray(model.size))
-    const relative = (values: Float32Array, name: string) => distance(values, of(name).values) / norm(of(name).values)
+    const relative = (values: Float32Array, name: string) =>
+      distance(values, of(name).values) / norm(of(name).values)
     const evaluation = relative(await runner.logits(x, batch, 'evaluation'), 'eval_logits')
     const training = relative(await runner.logits(x, batch, 'training'), 'logits')
     await runner.gradient(x, batch, g)
-    const found = tensorsIn(writeStateDict({ ...trained, weights: joinWeights(await g.read(), (await runner.state?.read()) ?? null) }))
+    const found = tensorsIn(
+      writeStateDict({
+        ...trained,
+        weights: joinWeights(await g.read(), (await runner.state?.read()) ?? null),
+      }),
+    )
     const worst = (prefix: string) => {
       const all = [...expected.values()].filter(({ name }) => name.startsWith(prefix))
       // A bias before BatchNorm has the gradient zero.

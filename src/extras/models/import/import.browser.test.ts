@@ -6,21 +6,38 @@ import { plainModelOf, resolve, withGroups } from '../../../engine/index.ts'
 import { errorsAgainstPytorch } from './cases.fixture.ts'
 import { importOnnx } from './index.ts'
 
-const urls = import.meta.glob<string>(['./cases/*', './kinds/*'], { query: '?url', import: 'default', eager: true })
-const read = async (name: string, folder = 'cases') => new Uint8Array(await (await fetch(urls[`./${folder}/${name}`])).arrayBuffer())
-
-it.each(['mixed', 'vit'])('%s has PyTorch’s logits, gradients and running statistics on WebGPU', async (name) => {
-  const errors = await errorsAgainstPytorch(await read(`${name}.good.onnx`), await read(`${name}.safetensors`), await backendOf('wgsl'))
-  expect(Math.max(...Object.values(errors)), JSON.stringify(errors)).toBeLessThan(1e-3)
+const urls = import.meta.glob<string>(['./cases/*', './kinds/*'], {
+  query: '?url',
+  import: 'default',
+  eager: true,
 })
+const read = async (name: string, folder = 'cases') =>
+  new Uint8Array(await (await fetch(urls[`./${folder}/${name}`])).arrayBuffer())
+
+it.each(['mixed', 'vit'])(
+  '%s has PyTorch’s logits, gradients and running statistics on WebGPU',
+  async (name) => {
+    const errors = await errorsAgainstPytorch(
+      await read(`${name}.good.onnx`),
+      await read(`${name}.safetensors`),
+      await backendOf('wgsl'),
+    )
+    expect(Math.max(...Object.values(errors)), JSON.stringify(errors)).toBeLessThan(1e-3)
+  },
+)
 
 it.each(['fine-tuned', 'tied', 'norms'])(
   '%s agrees with its witness on WebGPU, and passes the self-test with its frozen tensors',
   async (name) => {
     const backend = await backendOf('wgsl')
-    const { settings, notesFor } = await importOnnx(await read(`${name}.onnx`, 'kinds'), { name, backend })
+    const { settings, notesFor } = await importOnnx(await read(`${name}.onnx`, 'kinds'), {
+      name,
+      backend,
+    })
     const { config } = resolve(settings)
     expect(notesFor(config).join()).toMatch(/e-[4-9] in the worst gradient/)
-    expect((await backend.runner(withGroups(plainModelOf(config), config)).prepare(10))?.gradient).toBeLessThan(1e-3)
+    expect(
+      (await backend.runner(withGroups(plainModelOf(config), config)).prepare(10))?.gradient,
+    ).toBeLessThan(1e-3)
   },
 )

@@ -20,51 +20,100 @@ import { writeStateDict } from '../export/state-dict.ts'
 import { caseNames, errorsAgainstPytorch, tensorsIn } from './cases.fixture.ts'
 import { importOnnx } from './index.ts'
 
-const read = (name: string) => new Uint8Array(readFileSync(new URL(`cases/${name}`, import.meta.url)))
-const open = (name: string, normalization?: string) => importOnnx(read(`${name}.onnx`), { name: `${name}.onnx`, normalization })
+const read = (name: string) =>
+  new Uint8Array(readFileSync(new URL(`cases/${name}`, import.meta.url)))
+const open = (name: string, normalization?: string) =>
+  importOnnx(read(`${name}.onnx`), { name: `${name}.onnx`, normalization })
 
 /** A file that takes images of 3 x 8 x 8. `body` gives features of this width to a Linear. */
 function written(body: (g: OnnxGraph) => string, width = 192): Uint8Array {
   const g = new OnnxGraph('test')
   const features = g.node('Flatten', [body(g)])
-  g.node('MatMul', [features, g.floats(new Float32Array(10 * width).fill(0.5), [width, 10])], {}, 'logits')
+  g.node(
+    'MatMul',
+    [features, g.floats(new Float32Array(10 * width).fill(0.5), [width, 10])],
+    {},
+    'logits',
+  )
   return g.file({ name: 'x', shape: [3, 8, 8] }, { name: 'logits', shape: [10] }, {})
 }
 const opened = (bytes: Uint8Array) => importOnnx(bytes, { name: 'm.onnx' })
-const opsOf = async (bytes: Uint8Array) => readLayerGraph((await opened(bytes)).settings.layers).steps.map(({ op }) => op)
+const opsOf = async (bytes: Uint8Array) =>
+  readLayerGraph((await opened(bytes)).settings.layers).steps.map(({ op }) => op)
 
 describe('what both of PyTorch’s exporters write', () => {
-  it.each(caseNames)('%s has PyTorch’s logits, gradients and running statistics, under the names of its state_dict', async (name) => {
-    const computed = read(`${name.split('.')[0]}.safetensors`)
-    const errors = await errorsAgainstPytorch(read(`${name}.onnx`), computed, await backendOf('simd'))
-    expect(Math.max(...Object.values(errors)), JSON.stringify(errors)).toBeLessThan(1e-3)
-  })
+  it.each(caseNames)(
+    '%s has PyTorch’s logits, gradients and running statistics, under the names of its state_dict',
+    async (name) => {
+      const computed = read(`${name.split('.')[0]}.safetensors`)
+      const errors = await errorsAgainstPytorch(
+        read(`${name}.onnx`),
+        computed,
+        await backendOf('simd'),
+      )
+      expect(Math.max(...Object.values(errors)), JSON.stringify(errors)).toBeLessThan(1e-3)
+    },
+  )
 
-  it.each(['vit.good', 'vit.legacy'])('%s becomes the layers of the lab’s own ViT, and copies nothing', async (name) => {
-    const block = ['layer-norm', 'dense', 'attention', 'dense', 'add', 'layer-norm', 'dense', 'gelu', 'dense', 'add']
-    const ops = (await opsOf(read(`${name}.onnx`))).filter((op) => op !== 'reshape' && op !== 'dropout')
-    expect(ops).toEqual(['conv', 'tokens', ...block, 'layer-norm', 'first-token', 'dense'])
-  })
+  it.each(['vit.good', 'vit.legacy'])(
+    '%s becomes the layers of the lab’s own ViT, and copies nothing',
+    async (name) => {
+      const block = [
+        'layer-norm',
+        'dense',
+        'attention',
+        'dense',
+        'add',
+        'layer-norm',
+        'dense',
+        'gelu',
+        'dense',
+        'add',
+      ]
+      const ops = (await opsOf(read(`${name}.onnx`))).filter(
+        (op) => op !== 'reshape' && op !== 'dropout',
+      )
+      expect(ops).toEqual(['conv', 'tokens', ...block, 'layer-norm', 'first-token', 'dense'])
+    },
+  )
 
   it.each(['mixed.good', 'mixed.legacy'])('%s keeps each kind of dropout', async (name) => {
     const { steps } = readLayerGraph((await open(name)).settings.layers)
-    expect(steps.flatMap((step) => (step.op === 'dropout' ? [[step.per, step.rate]] : []))).toEqual([
-      ['example', expect.closeTo(0.25)],
-      ...(name === 'mixed.good' ? [['channel', expect.closeTo(0.2)]] : []),
-      ['value', expect.closeTo(0.1)],
-    ])
+    expect(steps.flatMap((step) => (step.op === 'dropout' ? [[step.per, step.rate]] : []))).toEqual(
+      [
+        ['example', expect.closeTo(0.25)],
+        ...(name === 'mixed.good' ? [['channel', expect.closeTo(0.2)]] : []),
+        ['value', expect.closeTo(0.1)],
+      ],
+    )
   })
 
   it('finds the GELU of older opsets, and takes a last softmax off', async () => {
     const gelu = (g: OnnxGraph) => {
       const erf = g.node('Erf', [g.node('Div', ['x', g.floats([Math.SQRT2], [])])])
-      return g.node('Mul', [g.node('Mul', ['x', g.node('Add', [erf, g.floats([1], [])])]), g.floats([0.5], [])])
+      return g.node('Mul', [
+        g.node('Mul', ['x', g.node('Add', [erf, g.floats([1], [])])]),
+        g.floats([0.5], []),
+      ])
     }
-    expect((await opsOf(written(gelu))).filter((op) => op !== 'reshape')).toEqual(['gelu', 'transpose', 'dense'])
+    expect((await opsOf(written(gelu))).filter((op) => op !== 'reshape')).toEqual([
+      'gelu',
+      'transpose',
+      'dense',
+    ])
     const g = new OnnxGraph('test')
-    g.node('LogSoftmax', [g.node('MatMul', [g.node('Flatten', ['x']), g.floats(new Float32Array(1_920), [192, 10])])], {}, 'y')
-    const imported = await opened(g.file({ name: 'x', shape: [3, 8, 8] }, { name: 'y', shape: [10] }, {}))
-    expect(imported.notesFor(resolve(imported.settings).config).at(-1)).toMatch(/softmax at the model’s end is left out/)
+    g.node(
+      'LogSoftmax',
+      [g.node('MatMul', [g.node('Flatten', ['x']), g.floats(new Float32Array(1_920), [192, 10])])],
+      {},
+      'y',
+    )
+    const imported = await opened(
+      g.file({ name: 'x', shape: [3, 8, 8] }, { name: 'y', shape: [10] }, {}),
+    )
+    expect(imported.notesFor(resolve(imported.settings).config).at(-1)).toMatch(
+      /softmax at the model’s end is left out/,
+    )
   })
 })
 
@@ -73,15 +122,26 @@ describe('a run of an imported model', () => {
     const [cnn, vit] = await Promise.all([open('mixed.good'), open('vit.good')])
     const configOf = (settings: object) => resolve({ dataset: 'cifar10', ...settings }).config
     const untouched = { whitening: false, identityStart: false }
-    expect(configOf(cnn.settings)).toMatchObject({ ...untouched, learningRate: configOf({ model: 'resnet20-bn' }).learningRate })
-    expect(configOf(vit.settings)).toMatchObject({ ...untouched, learningRate: configOf({ model: 'vit' }).learningRate })
+    expect(configOf(cnn.settings)).toMatchObject({
+      ...untouched,
+      learningRate: configOf({ model: 'resnet20-bn' }).learningRate,
+    })
+    expect(configOf(vit.settings)).toMatchObject({
+      ...untouched,
+      learningRate: configOf({ model: 'vit' }).learningRate,
+    })
     expect(configOf({ ...cnn.settings, recipe: 'fast' })).toMatchObject(untouched)
-    expect(configOf({ ...cnn.settings, recipe: 'cifar10-resnet20' })).toMatchObject({ ...untouched, freezeBatchNorm: 0.75 })
+    expect(configOf({ ...cnn.settings, recipe: 'cifar10-resnet20' })).toMatchObject({
+      ...untouched,
+      freezeBatchNorm: 0.75,
+    })
     expect(storedConfig(configOf(vit.settings)).version).toBe(7)
-    expect(tryResolve({ ...cnn.settings, whitening: true }).issues).toMatchObject([{ field: 'whitening' }])
-    expect(tryResolve({ ...cnn.settings, layers: withoutSteps(cnn.settings.layers) }).issues[0].message).toMatch(
-      /open "mixed.good.onnx" again/,
-    )
+    expect(tryResolve({ ...cnn.settings, whitening: true }).issues).toMatchObject([
+      { field: 'whitening' },
+    ])
+    expect(
+      tryResolve({ ...cnn.settings, layers: withoutSteps(cnn.settings.layers) }).issues[0].message,
+    ).toMatch(/open "mixed.good.onnx" again/)
   })
 
   it('scales the images, normalizes them as asked, and says so', async () => {
@@ -94,15 +154,25 @@ describe('a run of an imported model', () => {
       factors: new Array(3).fill(std[0] / 0.25),
       offsets: new Array(3).fill((mean[0] - 0.5) / 0.25),
     })
-    expect(imported.notesFor(config)[0]).toMatch(/scaled from 28 x 28 x 1 to 8 x 8 x 3, and normalized with mean 0.5 and std 0.25/)
-    await expect(open('mixed.good', '0.5,0.5/1')).rejects.toThrow(/normalization: got "0.5,0.5\/1"; allowed: dataset, imagenet/)
+    expect(imported.notesFor(config)[0]).toMatch(
+      /scaled from 28 x 28 x 1 to 8 x 8 x 3, and normalized with mean 0.5 and std 0.25/,
+    )
+    await expect(open('mixed.good', '0.5,0.5/1')).rejects.toThrow(
+      /normalization: got "0.5,0.5\/1"; allowed: dataset, imagenet/,
+    )
   })
 
   it('has a fresh head for another number of classes, and all other weights of its file', async () => {
     const imported = await open('vit.good')
-    const [ten, hundred] = ['cifar10', 'cifar100'].map((dataset) => resolve({ dataset, ...imported.settings }).config)
-    const [before, after] = [ten, hundred].map((config) => tensorsIn(writeStateDict(imported.startOf(config))))
-    const changed = [...after.values()].filter((tensor) => String(tensor.values) !== String(before.get(tensor.name)?.values))
+    const [ten, hundred] = ['cifar10', 'cifar100'].map(
+      (dataset) => resolve({ dataset, ...imported.settings }).config,
+    )
+    const [before, after] = [ten, hundred].map((config) =>
+      tensorsIn(writeStateDict(imported.startOf(config))),
+    )
+    const changed = [...after.values()].filter(
+      (tensor) => String(tensor.values) !== String(before.get(tensor.name)?.values),
+    )
     expect(changed).toMatchObject([
       { name: 'heads.head.weight', shape: [100, 16] },
       { name: 'heads.head.bias', shape: [100] },
@@ -116,7 +186,10 @@ describe('a run of an imported model', () => {
     const { settings } = await open('mixed.good')
     const limitWith = (hidden: number) =>
       computeMaxFrameBytes(
-        resolve({ ...settings, layers: settings.layers.replace('"op":"dense","out":6,', `"op":"dense","out":${hidden},`) }).config,
+        resolve({
+          ...settings,
+          layers: settings.layers.replace('"op":"dense","out":6,', `"op":"dense","out":${hidden},`),
+        }).config,
       )
     expect(limitWith(6)).toBe(80 * 2 ** 20)
     // 11 and 30 million parameters, with a model and a tracker in one frame
@@ -129,20 +202,25 @@ describe('a run of an imported model', () => {
     const trained = imported.startOf(resolve(imported.settings).config)
     const again = readSafetensors(writeSafetensors(trained))
     expect(writeStateDict(again)).toEqual(writeStateDict(trained))
-    expect(listTensors(buildTrainedModel(again), again.weights).map(({ name }) => name)).toContain('stem.1.running_var')
+    expect(listTensors(buildTrainedModel(again), again.weights).map(({ name }) => name)).toContain(
+      'stem.1.running_var',
+    )
   })
 })
 
 describe('what is refused', () => {
   it('names all unknown operators at once, with their nodes', async () => {
-    const body = (g: OnnxGraph) => g.node('Elu', [g.node('Sin', [g.node('Elu', ['x'], {}, 'first')], {}, 'wave')], {}, 'second')
+    const body = (g: OnnxGraph) =>
+      g.node('Elu', [g.node('Sin', [g.node('Elu', ['x'], {}, 'first')], {}, 'wave')], {}, 'second')
     await expect(opened(written(body))).rejects.toThrow(
       'm.onnx has operators that the lab cannot train, with these nodes: Elu (first, second); Sin (wave)',
     )
   })
 
   it('gives the right call for a file whose BatchNorm is folded', async () => {
-    await expect(open('folded')).rejects.toThrow(/lacks the parameters .*stem.1.weight.*tabswarm_export.py/)
+    await expect(open('folded')).rejects.toThrow(
+      /lacks the parameters .*stem.1.weight.*tabswarm_export.py/,
+    )
   })
 
   const filters = (g: OnnxGraph) => g.floats(new Float32Array(81), [3, 3, 3, 3])
@@ -153,47 +231,85 @@ describe('what is refused', () => {
       (g) => g.node('Conv', ['x', filters(g)], { dilations: [2, 2] }, 'wide'),
       /node "wide" \(Conv\) has dilations \[2,2\]; allowed: 1/,
     ],
-    ['tied weights', (g) => [filters(g)].map((w) => g.node('Conv', [g.node('Conv', ['x', w], same), w], same))[0], /in several layers/],
-    ['weights that are too few', (g) => g.node('Conv', ['x', g.floats([1], [3, 3, 3, 3])], same), /is damaged/],
+    [
+      'tied weights',
+      (g) => [filters(g)].map((w) => g.node('Conv', [g.node('Conv', ['x', w], same), w], same))[0],
+      /in several layers/,
+    ],
+    [
+      'weights that are too few',
+      (g) => g.node('Conv', ['x', g.floats([1], [3, 3, 3, 3])], same),
+      /is damaged/,
+    ],
     [
       'a weight that is no number',
-      (g) => g.node('Conv', ['x', g.floats(new Float32Array(81).fill(Number.NaN), [3, 3, 3, 3])], same),
+      (g) =>
+        g.node('Conv', ['x', g.floats(new Float32Array(81).fill(Number.NaN), [3, 3, 3, 3])], same),
       /no number/,
     ],
-    ['what may be a buffer or not', (g) => g.node('Sub', ['x', g.floats([1, 2, 3], [3, 1, 1])]), /only allowed for a buffer/],
+    [
+      'what may be a buffer or not',
+      (g) => g.node('Sub', ['x', g.floats([1, 2, 3], [3, 1, 1])]),
+      /only allowed for a buffer/,
+    ],
     ['an LSTM', (g) => g.node('LSTM', ['x']), /has a recurrent layer/],
     ['a mean over the batch', (g) => g.node('ReduceMean', ['x'], { axes: [0] }), /takes a mean/],
-    ['a huge constant', (g) => g.node('Add', ['x', g.node('ConstantOfShape', [g.integers([1e6, 1e6])])]), /computes a constant/],
+    [
+      'a huge constant',
+      (g) => g.node('Add', ['x', g.node('ConstantOfShape', [g.integers([1e6, 1e6])])]),
+      /computes a constant/,
+    ],
   ])('%s', async (_, body, message) => {
     await expect(opened(written(body))).rejects.toThrow(message)
   })
 
   it('too many parameters and activations, from their shapes alone', async () => {
     const wide = (out: number, kernel: number) => (g: OnnxGraph) => {
-      const x = g.node('Conv', ['x', g.floats([], [out, 3, kernel, kernel])], { pads: new Array(4).fill(kernel >> 1) })
+      const x = g.node('Conv', ['x', g.floats([], [out, 3, kernel, kernel])], {
+        pads: new Array(4).fill(kernel >> 1),
+      })
       return g.node('GlobalAveragePool', [g.node('Conv', [x, g.floats([], [4, out, 1, 1])])])
     }
-    await expect(opened(written(wide(250_000, 7), 4))).rejects.toThrow(/37750040 parameters; allowed: 32000000/)
-    await expect(opened(written(wide(700_000, 1), 4))).rejects.toThrow(/values for an image; allowed: 40000000/)
+    await expect(opened(written(wide(250_000, 7), 4))).rejects.toThrow(
+      /37750040 parameters; allowed: 32000000/,
+    )
+    await expect(opened(written(wide(700_000, 1), 4))).rejects.toThrow(
+      /values for an image; allowed: 40000000/,
+    )
     // The same holds for settings that another tab has sent.
     const { layers } = (await open('mixed.good')).settings
     const issues = tryResolve({
       model: 'own-layers',
       layers: layers.replace('"op":"dense","out":6,', '"op":"dense","out":1000000,'),
     }).issues
-    expect(issues).toMatchObject([{ field: 'layers', message: expect.stringMatching(/parameters; allowed/) }])
+    expect(issues).toMatchObject([
+      { field: 'layers', message: expect.stringMatching(/parameters; allowed/) },
+    ])
   })
 
   it('any damage gives a model or a message', { tags: 'long' }, async () => {
-    const files = [...caseNames, '../kinds/fine-tuned', '../kinds/norms'].map((name) => read(`${name}.onnx`))
+    const files = [...caseNames, '../kinds/fine-tuned', '../kinds/norms'].map((name) =>
+      read(`${name}.onnx`),
+    )
     const changes = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { minLength: 1, maxLength: 3 })
     await fc.assert(
-      fc.asyncProperty(fc.nat(files.length - 1), changes, fc.option(fc.nat(), { freq: 2 }), async (file, changes, length) => {
-        const bytes = files[file].slice(0, length !== null && length % 4 === 0 ? length % files[file].length : undefined)
-        for (const [at, value] of changes) bytes[at % bytes.length] = value
-        const imported = await opened(bytes).catch((error: unknown) => void expect(error).toBeInstanceOf(LabError))
-        if (imported) expect(readLayerGraph(imported.settings.layers).steps.length).toBeGreaterThan(0)
-      }),
+      fc.asyncProperty(
+        fc.nat(files.length - 1),
+        changes,
+        fc.option(fc.nat(), { freq: 2 }),
+        async (file, changes, length) => {
+          const bytes = files[file].slice(
+            0,
+            length !== null && length % 4 === 0 ? length % files[file].length : undefined,
+          )
+          for (const [at, value] of changes) bytes[at % bytes.length] = value
+          const imported = await opened(bytes).catch(
+            (error: unknown) => void expect(error).toBeInstanceOf(LabError),
+          )
+          if (imported)
+            expect(readLayerGraph(imported.settings.layers).steps.length).toBeGreaterThan(0)
+        },
+      ),
       { numRuns: Number(process.env.TABSWARM_FUZZ_RUNS ?? 200) },
     )
   })

@@ -1,5 +1,6 @@
 /*
- * Imports a PyTorch image classifier from an ONNX file. Pages load this only when somebody brings such a file.
+ * Imports a PyTorch image classifier from an ONNX file. Pages load this only when somebody brings
+ * such a file.
  *
  *     const imported = await importOnnx(bytes, { name: 'model.onnx' })
  *     const { config } = resolve({ dataset: 'cifar10', ...imported.settings }, { found: imported.found })
@@ -37,14 +38,19 @@ export interface Imported {
   found: { parent: string }
   /** all tensors, in the order of the graph and in the lab's layout */
   values: Float32Array
-  /** What a run with these settings begins with. The head is fresh if it has another number of classes. */
+  /**
+   * What a run with these settings begins with. The head is fresh if it has another number of
+   * classes.
+   */
   startOf(config: RunConfig): TrainedModel
   notesFor(config: RunConfig): string[]
 }
 
 /** @throws LabError `model` that names the file */
 export async function importOnnx(bytes: Uint8Array, options: ImportOptions): Promise<Imported> {
-  return importedOf(await readModel(bytes, { ...options, normalization: normalizationOf(options.normalization) }))
+  return importedOf(
+    await readModel(bytes, { ...options, normalization: normalizationOf(options.normalization) }),
+  )
 }
 
 /** @throws LabError `model` */
@@ -52,13 +58,20 @@ export function normalizationOf(typed = 'dataset'): LayerGraph['normalization'] 
   if (Object.hasOwn(normalizations, typed)) return normalizations[typed]
   const statistics = readStatistics(typed)
   if (statistics) return statistics
-  throw new LabError('model', `normalization: got ${quoteValue(typed)}; allowed: dataset, imagenet, none, or ${STATISTICS_FORM}`)
+  throw new LabError(
+    'model',
+    `normalization: got ${quoteValue(typed)}; allowed: dataset, imagenet, none, or ${STATISTICS_FORM}`,
+  )
 }
 
 export function importedOf({ graph, values, notes }: ReadModel): Imported {
   return {
     settings: { model: 'own-layers', layers: JSON.stringify(graph) },
-    found: { parent: JSON.stringify({ from: { file: graph.file, sha256: hashOfWeights(values) } } satisfies Provenance) },
+    found: {
+      parent: JSON.stringify({
+        from: { file: graph.file, sha256: hashOfWeights(values) },
+      } satisfies Provenance),
+    },
     values,
     startOf: (config) => importedIn(config, values),
     notesFor: (config) => [aboutImages(config), ...aboutHead(graph, config), ...notes],
@@ -69,8 +82,12 @@ function aboutImages(config: RunConfig): string {
   const { file, input, normalization } = readLayerGraph(config.layers)
   const data = imagesOf(config)
   const { mean, std } = normalization === 'dataset' ? data : normalization
-  const scaled = String(data.imageShape) === String(input) ? '' : `scaled from ${data.imageShape.join(' x ')} to ${input.join(' x ')}, and `
-  const numbers = (list: readonly number[]) => list.map((value) => Number(value.toFixed(4))).join(', ')
+  const scaled =
+    String(data.imageShape) === String(input)
+      ? ''
+      : `scaled from ${data.imageShape.join(' x ')} to ${input.join(' x ')}, and `
+  const numbers = (list: readonly number[]) =>
+    list.map((value) => Number(value.toFixed(4))).join(', ')
   return `Training begins from the weights in ${file}. Images are ${scaled}normalized with mean ${numbers(mean)} and std ${numbers(std)}${normalization === 'dataset' ? `, those of ${config.dataset === 'own' && !readStatistics(config.imageStatistics) ? 'CIFAR-10' : 'the data set'}` : ''}.`
 }
 
@@ -81,6 +98,8 @@ function aboutHead(graph: LayerGraph, config: RunConfig): string[] {
       `The model has ${classesOfHead(head)} classes and the data ${classNames.length}, so its head starts fresh: ${head.tensors?.map(([name]) => name).join(' and ')}.`,
     ]
   return head?.out === 1
-    ? [`The model’s single logit stands for the class ${quoteValue(classNames[1])}, and is trained with the binary cross-entropy.`]
+    ? [
+        `The model’s single logit stands for the class ${quoteValue(classNames[1])}, and is trained with the binary cross-entropy.`,
+      ]
     : []
 }

@@ -1,16 +1,31 @@
 import { readFileSync } from 'node:fs'
 import { InferenceSession, Tensor } from 'onnxruntime-web'
 import { afterAll, describe, expect, it } from 'vitest'
-import { readSafetensors, simulate, trainedIn, workersFrom, writeSafetensors } from '../../../cluster/index.ts'
+import {
+  readSafetensors,
+  simulate,
+  trainedIn,
+  workersFrom,
+  writeSafetensors,
+} from '../../../cluster/index.ts'
 import { backendOf } from '../../../engine/backends/contract/target.fixture.ts'
-import { buildTrainedModel, imagesOf, readLayerGraph, resolve, storedConfig } from '../../../engine/index.ts'
+import {
+  buildTrainedModel,
+  imagesOf,
+  readLayerGraph,
+  resolve,
+  storedConfig,
+} from '../../../engine/index.ts'
 import { writeOnnx } from '../export/onnx.ts'
 import { permuted, writeStateDict } from '../export/state-dict.ts'
 import { tensorsIn } from './cases.fixture.ts'
 import { type ImportOptions, importOnnx } from './index.ts'
 
 const open = (name: string, options?: Partial<ImportOptions>) =>
-  importOnnx(new Uint8Array(readFileSync(new URL(`kinds/${name}.onnx`, import.meta.url))), { name, ...options })
+  importOnnx(new Uint8Array(readFileSync(new URL(`kinds/${name}.onnx`, import.meta.url))), {
+    name,
+    ...options,
+  })
 const ofBoth = (...names: string[]) => names.flatMap((name) => [name, `${name}.legacy`])
 
 async function notesOf(name: string, options?: Partial<ImportOptions>) {
@@ -21,7 +36,14 @@ async function notesOf(name: string, options?: Partial<ImportOptions>) {
 /** The state_dict after a few steps, and the names of the tensors that have changed. */
 async function trained(name: string, more: object = {}) {
   const { settings, found, startOf } = await open(name)
-  const short = { workers: 3, steps: 4, batchSize: 4, trainImages: 60, testImages: 10, weightDecay: 0.1 }
+  const short = {
+    workers: 3,
+    steps: 4,
+    batchSize: 4,
+    trainImages: 60,
+    testImages: 10,
+    weightDecay: 0.1,
+  }
   const { config } = resolve({ ...settings, ...short, ...more }, { found })
   let weights: Float32Array = new Float32Array()
   const [backend, saved] = [await backendOf('simd'), workersFrom(startOf(config), config)]
@@ -34,31 +56,48 @@ async function trained(name: string, more: object = {}) {
       if (insight.type === 'models' && insight.averaged) weights = insight.averaged
     },
   })
-  const [before, after] = [startOf(config), readSafetensors(writeSafetensors(trainedIn(config, weights)))].map((one) =>
-    tensorsIn(writeStateDict(one)),
-  )
+  const [before, after] = [
+    startOf(config),
+    readSafetensors(writeSafetensors(trainedIn(config, weights))),
+  ].map((one) => tensorsIn(writeStateDict(one)))
   return {
     config,
     after,
-    changed: [...after.keys()].filter((key) => String(after.get(key)?.values) !== String(before.get(key)?.values)).sort(),
+    changed: [...after.keys()]
+      .filter((key) => String(after.get(key)?.values) !== String(before.get(key)?.values))
+      .sort(),
   }
 }
 
 describe('the witness', () => {
-  it.each([...ofBoth('fine-tuned', 'tied', 'norms', 'flat', 'channels-last', 'gray-binary'), 'transformers', 'opset-23'])(
-    'agrees for %s',
+  it.each([
+    ...ofBoth('fine-tuned', 'tied', 'norms', 'flat', 'channels-last', 'gray-binary'),
+    'transformers',
+    'opset-23',
+  ])('agrees for %s', async (name) => {
+    expect(await notesOf(name)).toMatch(
+      /matches PyTorch 2.*e-[5-9] in the logits, and \de-[4-9] in the worst gradient/,
+    )
+  })
+
+  it.each(['fine-tuned', 'tied', 'norms'])(
+    'agrees for %s with tfjs',
+    { tags: 'long' },
     async (name) => {
-      expect(await notesOf(name)).toMatch(/matches PyTorch 2.*e-[5-9] in the logits, and \de-[4-9] in the worst gradient/)
+      expect(await notesOf(name, { backend: await backendOf('cpu') })).toMatch(
+        /e-[4-9] in the worst gradient/,
+      )
     },
   )
 
-  it.each(['fine-tuned', 'tied', 'norms'])('agrees for %s with tfjs', { tags: 'long' }, async (name) => {
-    expect(await notesOf(name, { backend: await backendOf('cpu') })).toMatch(/e-[4-9] in the worst gradient/)
-  })
-
-  it.each(ofBoth('detached'))('finds the detach() of %s, even behind a head of zeros', async (name) => {
-    await expect(open(name)).rejects.toThrow(/would not train as in PyTorch: the gradient of conv1.bias is off by .*detach/)
-  })
+  it.each(ofBoth('detached'))(
+    'finds the detach() of %s, even behind a head of zeros',
+    async (name) => {
+      await expect(open(name)).rejects.toThrow(
+        /would not train as in PyTorch: the gradient of conv1.bias is off by .*detach/,
+      )
+    },
+  )
 
   it('finds what the exporter computes wrongly', async () => {
     await expect(open('divided')).rejects.toThrow(/its logits are off by/)
@@ -79,7 +118,10 @@ describe('training', () => {
   ]
 
   it.each<[string, object]>([
-    ['fine-tuned', { algorithm: 'gt-muon', valueBits: 4, freezeBatchNorm: 0.5, calibrationImages: 12 }],
+    [
+      'fine-tuned',
+      { algorithm: 'gt-muon', valueBits: 4, freezeBatchNorm: 0.5, calibrationImages: 12 },
+    ],
     ['fine-tuned.legacy', { algorithm: 'fedavg', clients: 5, clientsPerRound: 3 }],
     ['fine-tuned', { personal: 'fedbn' }],
   ])('%s keeps what PyTorch would keep, with %j', async (name, more) => {
@@ -97,12 +139,20 @@ describe('training', () => {
     ]
     expect([...after.keys()].sort()).toEqual([...learned, ...kept].sort())
     expect([after.get('gain')?.shape, storedConfig(config).version]).toEqual([[], 8])
-    expect(readLayerGraph(config.layers).steps).toContainEqual(expect.objectContaining({ op: 'dropout', rate: 0.5 }))
+    expect(readLayerGraph(config.layers).steps).toContainEqual(
+      expect.objectContaining({ op: 'dropout', rate: 0.5 }),
+    )
   })
 
   it('a plain file keeps its buffers and its frozen BatchNorm, and one note says what is not known', async () => {
-    expect((await trained('fine-tuned.plain')).changed).toEqual(['conv1.bias', 'conv1.weight', ...learned])
-    expect(await notesOf('fine-tuned.plain')).toMatch(/no witness.*requires_grad.*lacks unused.weight.*strict=False.*tabswarm_export/)
+    expect((await trained('fine-tuned.plain')).changed).toEqual([
+      'conv1.bias',
+      'conv1.weight',
+      ...learned,
+    ])
+    expect(await notesOf('fine-tuned.plain')).toMatch(
+      /no witness.*requires_grad.*lacks unused.weight.*strict=False.*tabswarm_export/,
+    )
     expect(await notesOf('flat.plain')).toContain('It has no dropout')
   })
 
@@ -111,9 +161,17 @@ describe('training', () => {
   })
 
   it.each(ofBoth('tied'))('%s comes back under all of its names', async (name) => {
-    const { config, after, changed } = await trained(name, { algorithm: 'gt-muon', frozen: 'first' })
+    const { config, after, changed } = await trained(name, {
+      algorithm: 'gt-muon',
+      frozen: 'first',
+    })
     expect(after.get('twin.weight')?.values).toEqual(after.get('shared.weight')?.values)
-    expect(changed).toEqual(['fc', 'head', 'norm', 'shared', 'twin'].flatMap((layer) => [`${layer}.bias`, `${layer}.weight`]))
+    expect(changed).toEqual(
+      ['fc', 'head', 'norm', 'shared', 'twin'].flatMap((layer) => [
+        `${layer}.bias`,
+        `${layer}.weight`,
+      ]),
+    )
     expect(config.layers).toContain('"rate":0.25,"per":"channel"')
   })
 
@@ -125,7 +183,9 @@ describe('training', () => {
   })
 
   it('a frozen head cannot start fresh', async () => {
-    await expect(trained('fine-tuned', { dataset: 'cifar100' })).rejects.toThrow('has 10 classes and the data 100')
+    await expect(trained('fine-tuned', { dataset: 'cifar100' })).rejects.toThrow(
+      'has 10 classes and the data 100',
+    )
   })
 })
 
@@ -133,19 +193,24 @@ describe('training', () => {
 const { Worker } = globalThis
 afterAll(() => Object.assign(globalThis, { Worker }))
 
-it.each(['fine-tuned', 'norms', 'tied'])('onnxruntime computes the same with %s, also on scaled images', async (name) => {
-  const { settings, startOf } = await open(name, { normalization: 'imagenet' })
-  const model = startOf(resolve(settings).config)
-  const pixels = new Float32Array(3_072).map((_, i) => Math.sin(i * i) ** 2)
-  const session = await InferenceSession.create(writeOnnx(model))
-  const { probabilities } = await session.run({ pixels: new Tensor(permuted(pixels, [32, 32, 3], [2, 0, 1]), [1, 3, 32, 32]) })
-  const runner = (await backendOf('simd')).runner(buildTrainedModel(model))
-  const x = runner.space.zeros()
-  x.write(model.weights.subarray(0, x.size))
-  runner.state?.write(model.weights.subarray(x.size))
-  const own = await runner.evaluate(x, {
-    images: pixels.map((value, i) => (value - model.mean[i % 3]) / model.std[i % 3]),
-    labels: Uint8Array.of(0),
-  })
-  expect(probabilities.data[own.predictions[0]]).toBeCloseTo(own.probabilities[0], 5)
-})
+it.each(['fine-tuned', 'norms', 'tied'])(
+  'onnxruntime computes the same with %s, also on scaled images',
+  async (name) => {
+    const { settings, startOf } = await open(name, { normalization: 'imagenet' })
+    const model = startOf(resolve(settings).config)
+    const pixels = new Float32Array(3_072).map((_, i) => Math.sin(i * i) ** 2)
+    const session = await InferenceSession.create(writeOnnx(model))
+    const { probabilities } = await session.run({
+      pixels: new Tensor(permuted(pixels, [32, 32, 3], [2, 0, 1]), [1, 3, 32, 32]),
+    })
+    const runner = (await backendOf('simd')).runner(buildTrainedModel(model))
+    const x = runner.space.zeros()
+    x.write(model.weights.subarray(0, x.size))
+    runner.state?.write(model.weights.subarray(x.size))
+    const own = await runner.evaluate(x, {
+      images: pixels.map((value, i) => (value - model.mean[i % 3]) / model.std[i % 3]),
+      labels: Uint8Array.of(0),
+    })
+    expect(probabilities.data[own.predictions[0]]).toBeCloseTo(own.probabilities[0], 5)
+  },
+)

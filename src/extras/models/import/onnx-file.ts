@@ -1,4 +1,7 @@
-/* Reads the parts of an ONNX file that describe a network. Field numbers are those of https://github.com/onnx/onnx/blob/main/onnx/onnx.proto. */
+/*
+ * Reads the parts of an ONNX file that describe a network. Field numbers are those of
+ * https://github.com/onnx/onnx/blob/main/onnx/onnx.proto.
+ */
 
 import { PbfReader } from 'pbf'
 import { LabError } from '../../../engine/index.ts'
@@ -32,7 +35,10 @@ export interface OnnxFile {
   /** A dimension with a name in place of a size is 0. */
   inputs: { name: string; shape: number[] }[]
   outputs: string[]
-  /** The list of PyTorch's parameters and buffers. All other metadata, with the author's paths and source lines, is skipped. */
+  /**
+   * The list of PyTorch's parameters and buffers. All other metadata, with the author's paths and
+   * source lines, is skipped.
+   */
   signature: string
   /** what tabswarm_export.py has recorded, as JSON */
   record: string
@@ -41,7 +47,10 @@ export interface OnnxFile {
 
 /** Exporters write dozens of nodes for one attention or GroupNorm. */
 const MAX_NODES = 50_000
-/** Of lists outside of `raw`, and of all messages together. Each becomes an object that is far larger than its bytes. */
+/**
+ * Of lists outside of `raw`, and of all messages together. Each becomes an object that is far
+ * larger than its bytes.
+ */
 const MAX_ENTRIES = 2_000_000
 const SIGNATURE = 'pkg.torch.export.ExportedProgram.graph_signature'
 const LENGTH_DELIMITED = 2
@@ -50,17 +59,30 @@ type Fields = Record<number, (from: PbfReader) => unknown>
 
 /** @throws LabError `model` whose message continues a sentence that begins with the file's name */
 export function readOnnxFile(bytes: Uint8Array): OnnxFile {
-  const file: OnnxFile = { opset: 0, nodes: [], initializers: [], inputs: [], outputs: [], signature: '', record: '', producer: '' }
+  const file: OnnxFile = {
+    opset: 0,
+    nodes: [],
+    initializers: [],
+    inputs: [],
+    outputs: [],
+    signature: '',
+    record: '',
+    producer: '',
+  }
   let entries = 0
   const count = (more: number) => {
     entries += more
     if (entries > MAX_ENTRIES || file.nodes.length > MAX_NODES)
-      throw new LabError('model', `is too large: allowed are ${MAX_NODES} nodes, and ${MAX_ENTRIES} entries beside the raw weights`)
+      throw new LabError(
+        'model',
+        `is too large: allowed are ${MAX_NODES} nodes, and ${MAX_ENTRIES} entries beside the raw weights`,
+      )
   }
   /** Pbf trusts lengths, so each message gets a reader that ends with it. */
   const bytesOf = (from: PbfReader) => {
     const part = from.readBytes()
-    if (from.type !== LENGTH_DELIMITED || from.pos > from.length) throw new RangeError('a field is cut off')
+    if (from.type !== LENGTH_DELIMITED || from.pos > from.length)
+      throw new RangeError('a field is cut off')
     return part
   }
   const read = (part: Uint8Array, fields: Fields) =>
@@ -73,13 +95,18 @@ export function readOnnxFile(bytes: Uint8Array): OnnxFile {
   /** Repeated numbers may be packed or not. */
   const list = (into: number[], one: (from: PbfReader) => number) => (from: PbfReader) => {
     if (from.type !== LENGTH_DELIMITED) return into.push(one(from))
-    for (const packed = new PbfReader(bytesOf(from)); packed.pos < packed.length; count(1)) into.push(one(packed))
+    for (const packed = new PbfReader(bytesOf(from)); packed.pos < packed.length; count(1))
+      into.push(one(packed))
   }
   const integers = (into: number[]) => list(into, (from) => from.readVarint(true))
   const floats = (into: number[]) => list(into, (from) => from.readFloat())
   /** Returns a reader that keeps a value in this object. */
   const to =
-    <Holder, Key extends keyof Holder>(holder: Holder, key: Key, value: (from: PbfReader) => Holder[Key]) =>
+    <Holder, Key extends keyof Holder>(
+      holder: Holder,
+      key: Key,
+      value: (from: PbfReader) => Holder[Key],
+    ) =>
     (from: PbfReader) => {
       holder[key] = value(from)
     }
@@ -110,14 +137,27 @@ export function readOnnxFile(bytes: Uint8Array): OnnxFile {
     const numbers: number[] = []
     const own = { name: '', value: numbers as number[] | string | OnnxTensor }
     const [some, whole] = [floats(numbers), integers(numbers)]
-    inner({ 1: to(own, 'name', text), 2: some, 3: whole, 4: to(own, 'value', text), 5: to(own, 'value', tensorOf), 7: some, 8: whole })(
-      from,
-    )
+    inner({
+      1: to(own, 'name', text),
+      2: some,
+      3: whole,
+      4: to(own, 'value', text),
+      5: to(own, 'value', tensorOf),
+      7: some,
+      8: whole,
+    })(from)
     return [own.name, own.value] as const
   }
 
   function nodeOf(from: PbfReader): OnnxNode {
-    const node = { name: '', op: '', domain: '', inputs: [] as string[], outputs: [] as string[], attributes: new Map() }
+    const node = {
+      name: '',
+      op: '',
+      domain: '',
+      inputs: [] as string[],
+      outputs: [] as string[],
+      attributes: new Map(),
+    }
     inner({
       1: (from) => node.inputs.push(text(from)),
       2: (from) => node.outputs.push(text(from)),
@@ -126,13 +166,20 @@ export function readOnnxFile(bytes: Uint8Array): OnnxFile {
       5: (from) => node.attributes.set(...attributeOf(from)),
       7: to(node, 'domain', text),
     })(from)
-    return { ...node, name: node.name || node.outputs[0] || '', op: isOwn(node.domain) ? node.op : `${node.domain}.${node.op}` }
+    return {
+      ...node,
+      name: node.name || node.outputs[0] || '',
+      op: isOwn(node.domain) ? node.op : `${node.domain}.${node.op}`,
+    }
   }
 
   function namedValue(from: PbfReader) {
     const value = { name: '', shape: [] as number[] }
-    const dimension = (from: PbfReader) => inner({ 1: to(value.shape, value.shape.push(0) - 1, (from) => from.readVarint(true)) })(from)
-    inner({ 1: to(value, 'name', text), 2: inner({ 1: inner({ 2: inner({ 1: dimension }) }) }) })(from)
+    const dimension = (from: PbfReader) =>
+      inner({ 1: to(value.shape, value.shape.push(0) - 1, (from) => from.readVarint(true)) })(from)
+    inner({ 1: to(value, 'name', text), 2: inner({ 1: inner({ 2: inner({ 1: dimension }) }) }) })(
+      from,
+    )
     return value
   }
 
@@ -160,7 +207,8 @@ export function readOnnxFile(bytes: Uint8Array): OnnxFile {
     if (error instanceof LabError) throw error
     file.opset = 0
   }
-  if (file.opset === 0 || file.nodes.length === 0) throw new LabError('model', 'is no ONNX file, or is cut off')
+  if (file.opset === 0 || file.nodes.length === 0)
+    throw new LabError('model', 'is no ONNX file, or is cut off')
   return file
 }
 

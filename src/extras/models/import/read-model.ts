@@ -1,4 +1,7 @@
-/* From the bytes of an ONNX file to a checked graph with its weights. The result is plain data, so a page computes it in a thread. */
+/*
+ * From the bytes of an ONNX file to a checked graph with its weights. The result is plain data, so
+ * a page computes it in a thread.
+ */
 
 import { countOfWeights } from '../../../cluster/index.ts'
 import {
@@ -49,20 +52,34 @@ export interface ReadModel {
 /** @throws LabError `model` that names the file */
 export const readModel = (bytes: Uint8Array, options: ReadOptions): Promise<ReadModel> =>
   checked(bytes, options).catch((error: unknown) => {
-    throw error instanceof LabError ? new LabError('model', `${options.name} ${error.message}`) : error
+    throw error instanceof LabError
+      ? new LabError('model', `${options.name} ${error.message}`)
+      : error
   })
 
-async function checked(bytes: Uint8Array, { name, normalization, readBeside, backend }: ReadOptions): Promise<ReadModel> {
-  if (bytes.length > MAX_ONNX_BYTES) throw unsupported(`has ${bytes.length} bytes; allowed: ${MAX_ONNX_BYTES}`)
+async function checked(
+  bytes: Uint8Array,
+  { name, normalization, readBeside, backend }: ReadOptions,
+): Promise<ReadModel> {
+  if (bytes.length > MAX_ONNX_BYTES)
+    throw unsupported(`has ${bytes.length} bytes; allowed: ${MAX_ONNX_BYTES}`)
   const file = readOnnxFile(bytes)
   const [input, facts] = [inputOf(file), factsOf(file)]
-  if (file.opset < 13) throw unsupported(`has opset ${file.opset}; allowed: 13 and newer${facts.advice}`)
+  if (file.opset < 13)
+    throw unsupported(`has opset ${file.opset}; allowed: 13 and newer${facts.advice}`)
   await addExternalData(file.initializers, readBeside)
   const { steps, made, notes } = translate(file, input, outputOf(file, facts), facts)
-  const graph: LayerGraph = { file: name.slice(-200), normalization, input: input.image, steps, ...untrained(file, steps, facts) }
+  const graph: LayerGraph = {
+    file: name.slice(-200),
+    normalization,
+    input: input.image,
+    steps,
+    ...untrained(file, steps, facts),
+  }
   const classes = checkTrainable(graph, facts)
   const sources = new Map([...file.initializers, ...made].map((tensor) => [tensor.name, tensor]))
-  const valuesOf = (tensor: OriginalTensor) => weightsIn(sources.get(tensor[0]) as OnnxTensor, tensor)
+  const valuesOf = (tensor: OriginalTensor) =>
+    weightsIn(sources.get(tensor[0]) as OnnxTensor, tensor)
   const values = new Float32Array(countOfWeights(JSON.stringify(graph)))
   let offset = 0
   for (const tensor of tensorsOfGraph(graph)) {
@@ -71,7 +88,11 @@ async function checked(bytes: Uint8Array, { name, normalization, readBeside, bac
   }
   if (facts.witness) {
     const computer = backend ?? (await openBackend(await chooseBackend('simd')))
-    const { logits, gradient } = await checkWitness(facts.witness, { ...input, graph, classes, valuesOf }, computer)
+    const { logits, gradient } = await checkWitness(
+      facts.witness,
+      { ...input, graph, classes, valuesOf },
+      computer,
+    )
     notes.unshift(
       `${name} matches PyTorch ${facts.witness.torch}: the relative error is ${logits.toExponential(0)} in the logits, and ${gradient.toExponential(0)} in the worst gradient.`,
     )
@@ -80,12 +101,18 @@ async function checked(bytes: Uint8Array, { name, normalization, readBeside, bac
 }
 
 /** Empty lists are left out, so that most graphs are those of earlier releases. */
-function untrained({ initializers }: OnnxFile, steps: Step[], { original, aliases, isFrozen }: TrainingFacts) {
+function untrained(
+  { initializers }: OnnxFile,
+  steps: Step[],
+  { original, aliases, isFrozen }: TrainingFacts,
+) {
   const used = new Set(tensorsOfGraph({ steps }).map(([name]) => name))
   const frozen = steps.flatMap((step) => {
     // BatchNorm's last two tensors are its running statistics.
     const isInEval = step.op === 'batch-norm' && step.follow === 0
-    return (step.tensors ?? []).flatMap(([name], i) => ((i < 2 ? isFrozen(name) : isInEval) ? [name] : []))
+    return (step.tensors ?? []).flatMap(([name], i) =>
+      (i < 2 ? isFrozen(name) : isInEval) ? [name] : [],
+    )
   })
   const kept = initializers
     .filter(({ name }) => original.has(name) && !used.has(name))
@@ -98,8 +125,12 @@ function untrained({ initializers }: OnnxFile, steps: Step[], { original, aliase
 }
 
 function aboutUntrained({ frozen = [], kept = [] }: LayerGraph): string[] {
-  const names = [...frozen, ...kept.map(([name]) => name)].filter((name) => !name.startsWith(UNNAMED))
-  return names.length > 0 ? [`These tensors are frozen, buffers or unused, and keep their values: ${named(names)}.`] : []
+  const names = [...frozen, ...kept.map(([name]) => name)].filter(
+    (name) => !name.startsWith(UNNAMED),
+  )
+  return names.length > 0
+    ? [`These tensors are frozen, buffers or unused, and keep their values: ${named(names)}.`]
+    : []
 }
 
 /** @returns its number of classes */
@@ -107,39 +138,61 @@ function checkTrainable(graph: LayerGraph, { advice, knowsTies }: TrainingFacts)
   const layers = JSON.stringify(graph)
   const { steps, characters } = IMPORT_LIMITS
   if (graph.steps.length > steps || layers.length > characters)
-    throw unsupported(`has ${graph.steps.length} layers, which take ${layers.length} characters; allowed: ${steps} and ${characters}`)
+    throw unsupported(
+      `has ${graph.steps.length} layers, which take ${layers.length} characters; allowed: ${steps} and ${characters}`,
+    )
   const layouts = new Map<string, string>()
   for (const [name, , order] of graph.steps.flatMap(({ tensors = [] }) => tensors)) {
     if (layouts.has(name) && !knowsTies)
-      throw unsupported(`uses ${quoteValue(name)} in several layers, which its exporter may have merged${advice}`)
-    if ((layouts.get(name) ?? String(order)) !== String(order)) throw unsupported(`uses ${quoteValue(name)} both as it is and transposed`)
+      throw unsupported(
+        `uses ${quoteValue(name)} in several layers, which its exporter may have merged${advice}`,
+      )
+    if ((layouts.get(name) ?? String(order)) !== String(order))
+      throw unsupported(`uses ${quoteValue(name)} both as it is and transposed`)
     layouts.set(name, String(order))
   }
   const head = headOfGraph(graph)
   if (!head) throw unsupported('has no Linear or Conv2d, which would give the classes')
   try {
-    return buildModel('own-layers', { imageShape: graph.input, classes: classesOfHead(head) }, { layers, pixels: backbone.input }).classes
+    return buildModel(
+      'own-layers',
+      { imageShape: graph.input, classes: classesOfHead(head) },
+      { layers, pixels: backbone.input },
+    ).classes
   } catch (error) {
     throw error instanceof LabError ? unsupported(`cannot be trained: ${error.message}`) : error
   }
 }
 
-async function addExternalData(tensors: OnnxTensor[], readBeside: ReadOptions['readBeside']): Promise<void> {
+async function addExternalData(
+  tensors: OnnxTensor[],
+  readBeside: ReadOptions['readBeside'],
+): Promise<void> {
   const files = new Map<string, Uint8Array>()
   let bytes = 0
   for (const tensor of tensors.filter(({ external }) => external.has('location'))) {
-    const [name = '', offset = '0', length] = ['location', 'offset', 'length'].map((key) => tensor.external.get(key))
+    const [name = '', offset = '0', length] = ['location', 'offset', 'length'].map((key) =>
+      tensor.external.get(key),
+    )
     if (!/^[^/\\:\0]+$/.test(name) || /^\.+$/.test(name))
       throw unsupported(`has its weights in ${quoteValue(name)}; allowed: a file beside it`)
     if (!readBeside)
-      throw unsupported(`has its weights in ${quoteValue(name)}, which was not given. Export one file, with external_data=False`)
+      throw unsupported(
+        `has its weights in ${quoteValue(name)}, which was not given. Export one file, with external_data=False`,
+      )
     const data = files.get(name) ?? (await readBeside(name))
     bytes += files.has(name) ? 0 : data.length
-    if (bytes > MAX_ONNX_BYTES) throw unsupported(`has more than ${MAX_ONNX_BYTES} bytes in other files`)
+    if (bytes > MAX_ONNX_BYTES)
+      throw unsupported(`has more than ${MAX_ONNX_BYTES} bytes in other files`)
     files.set(name, data)
     if (!/^\d+$/.test(offset + (length ?? '')))
-      throw unsupported(`is damaged: ${quoteValue(tensor.name)} has no place in ${quoteValue(name)}`)
-    tensor.raw = data.subarray(Number(offset), length === undefined ? undefined : Number(offset) + Number(length))
+      throw unsupported(
+        `is damaged: ${quoteValue(tensor.name)} has no place in ${quoteValue(name)}`,
+      )
+    tensor.raw = data.subarray(
+      Number(offset),
+      length === undefined ? undefined : Number(offset) + Number(length),
+    )
   }
 }
 
@@ -147,6 +200,7 @@ async function addExternalData(tensors: OnnxTensor[], readBeside: ReadOptions['r
 function weightsIn(tensor: OnnxTensor, [name, shape, order = []]: OriginalTensor): Float32Array {
   const [valueAt, values] = [readerOf(tensor), new Float32Array(productOf(shape))]
   for (let i = 0; i < values.length; i++) values[i] = valueAt(i)
-  if (!values.every(Number.isFinite)) throw unsupported(`has a weight in ${quoteValue(name)} that is no number`)
+  if (!values.every(Number.isFinite))
+    throw unsupported(`has a weight in ${quoteValue(name)} that is no number`)
   return permuted(values, shape, order)
 }

@@ -1,4 +1,7 @@
-/* What a name in an ONNX graph stands for while the graph is translated, and what an operator is given to translate its node. */
+/*
+ * What a name in an ONNX graph stands for while the graph is translated, and what an operator is
+ * given to translate its node.
+ */
 
 import { type OriginalTensor, productOf, quoteValue, type Step } from '../../../engine/index.ts'
 import { UNNAMED } from '../export/state-dict.ts'
@@ -7,7 +10,10 @@ import type { OnnxNode, OnnxTensor } from './onnx-file.ts'
 import type { TrainingFacts } from './training-facts.ts'
 import { imageView, type StepWriter, shapeOf, type View } from './views.ts'
 
-/** factor x + offset. Numbers are carried along, because most of them belong to an attention or a GELU that has them built in. */
+/**
+ * factor x + offset. Numbers are carried along, because most of them belong to an attention or a
+ * GELU that has them built in.
+ */
 export interface Scaled {
   factor: number
   offset: number
@@ -29,14 +35,26 @@ export interface Stored {
 /** The beginnings of what is one layer here, and several nodes in the file. */
 type Unfinished =
   | { kind: 'normalized'; x: Activation; groups: number; epsilon: number; scale?: OriginalTensor }
-  | { kind: 'scores'; query: Activation; key: Activation; factor: number; isSoftmax: boolean; shape: number[] }
+  | {
+      kind: 'scores'
+      query: Activation
+      key: Activation
+      factor: number
+      isSoftmax: boolean
+      shape: number[]
+    }
   | { kind: 'prepended'; token: Stored; x: Activation; shape: number[] }
   | ({ kind: 'erf'; x: Activation } & Scaled)
   /** Uniform random numbers; with `keep`, whether they are below it. */
   | { kind: 'mask'; shape: number[]; keep?: number; factor: number }
   | { kind: 'probabilities'; x: Activation }
 
-export type Value = Constant | Stored | Activation | Unfinished | { kind: 'sequence'; parts: Value[] }
+export type Value =
+  | Constant
+  | Stored
+  | Activation
+  | Unfinished
+  | { kind: 'sequence'; parts: Value[] }
 
 const described: Record<Value['kind'], string> = {
   constant: 'a constant',
@@ -51,14 +69,18 @@ const described: Record<Value['kind'], string> = {
   sequence: 'a sequence',
 }
 
-export const cannotTake = (...values: Value[]) => unsupported(`cannot take ${values.map(({ kind }) => described[kind]).join(' and ')}`)
+export const cannotTake = (...values: Value[]) =>
+  unsupported(`cannot take ${values.map(({ kind }) => described[kind]).join(' and ')}`)
 
 export function shapeOfValue(value: Value): number[] {
   if (value.kind === 'sequence') throw cannotTake(value)
   return 'shape' in value ? value.shape : shapeOf('x' in value ? value.x : value)
 }
 
-export const activationOf = (view: View, { factor, offset }: Scaled = { factor: 1, offset: 0 }): Activation => ({
+export const activationOf = (
+  view: View,
+  { factor, offset }: Scaled = { factor: 1, offset: 0 },
+): Activation => ({
   kind: 'activation',
   wire: view.wire,
   axes: view.axes,
@@ -66,12 +88,20 @@ export const activationOf = (view: View, { factor, offset }: Scaled = { factor: 
   offset,
 })
 
-export const storedOf = (tensor: OnnxTensor): Stored => ({ kind: 'stored', tensor, shape: tensor.shape, axes: [...tensor.shape.keys()] })
+export const storedOf = (tensor: OnnxTensor): Stored => ({
+  kind: 'stored',
+  tensor,
+  shape: tensor.shape,
+  axes: [...tensor.shape.keys()],
+})
 
 /** Constants in the file are rounded to float32. */
-export const isNear = (a: number, b: number): boolean => Math.abs(a - b) <= 1e-5 * Math.max(Math.abs(b), 1e-3)
+export const isNear = (a: number, b: number): boolean =>
+  Math.abs(a - b) <= 1e-5 * Math.max(Math.abs(b), 1e-3)
 
-/** The tensor for a step that takes these axes of it, in this order. All others must have size 1. */
+/**
+ * The tensor for a step that takes these axes of it, in this order. All others must have size 1.
+ */
 export function inOrder({ tensor, shape, axes }: Stored, wanted: number[]): OriginalTensor {
   const own = wanted.flatMap((axis) => axes[axis] ?? [])
   if (
@@ -80,7 +110,9 @@ export function inOrder({ tensor, shape, axes }: Stored, wanted: number[]): Orig
   )
     throw unsupported(`cannot take ${tensor.name} with the shape [${shape}]`)
   const order = [...[...tensor.shape.keys()].filter((axis) => !own.includes(axis)), ...own]
-  return order.every((axis, i) => axis === i) ? [tensor.name, tensor.shape] : [tensor.name, tensor.shape, order]
+  return order.every((axis, i) => axis === i)
+    ? [tensor.name, tensor.shape]
+    : [tensor.name, tensor.shape, order]
 }
 
 /** What lasts from node to node. */
@@ -116,24 +148,33 @@ export class Call {
   }
 
   /** Whether training leaves it as it is. */
-  isFixed = (x: Value): boolean => x.kind === 'constant' || (x.kind === 'stored' && this.translation.facts.isFrozen(x.tensor.name))
+  isFixed = (x: Value): boolean =>
+    x.kind === 'constant' || (x.kind === 'stored' && this.translation.facts.isFrozen(x.tensor.name))
 
   /** A frozen tensor as a constant, and anything else as it is. */
   asConstant(x: Value): Value {
     if (x.kind !== 'stored' || !this.isFixed(x)) return x
-    const source = (index: number[]) => x.tensor.shape.map((size, axis) => (size > 1 ? index[x.axes.indexOf(axis)] : 0))
+    const source = (index: number[]) =>
+      x.tensor.shape.map((size, axis) => (size > 1 ? index[x.axes.indexOf(axis)] : 0))
     return moved(constantOf(x.tensor), x.shape, source)
   }
 
   /** A constant as a frozen tensor. */
   asStored({ shape, values }: Pick<Constant, 'shape' | 'values'>): Stored {
     const { made } = this.translation
-    made.push({ name: `${UNNAMED}${made.length + 1}`, shape, type: FLOAT, listed: values, external: new Map() })
+    made.push({
+      name: `${UNNAMED}${made.length + 1}`,
+      shape,
+      type: FLOAT,
+      listed: values,
+      external: new Map(),
+    })
     return storedOf(made[made.length - 1])
   }
 
   /** Stands in for a weight or a bias that a normalization lacks. */
-  filled = (channels: number, value: number): OriginalTensor => inOrder(this.asStored(constant([channels], () => value)), [0])
+  filled = (channels: number, value: number): OriginalTensor =>
+    inOrder(this.asStored(constant([channels], () => value)), [0])
 
   /** Ends a GroupNorm with the tensors that it has so far. Anything else stays as it is. */
   finished(value: Value, bias?: OriginalTensor): Value {
@@ -148,20 +189,30 @@ export class Call {
     })
   }
 
-  private of<Kind extends Value['kind']>(kind: Kind, i: number, value: Value): Extract<Value, { kind: Kind }> {
-    if (value.kind !== kind) throw unsupported(`${cannotTake(value).message} as its input ${i + 1}; allowed: ${described[kind]}`)
+  private of<Kind extends Value['kind']>(
+    kind: Kind,
+    i: number,
+    value: Value,
+  ): Extract<Value, { kind: Kind }> {
+    if (value.kind !== kind)
+      throw unsupported(
+        `${cannotTake(value).message} as its input ${i + 1}; allowed: ${described[kind]}`,
+      )
     return value as Extract<Value, { kind: Kind }>
   }
 
   constant = (i: number): Constant => this.of('constant', i, this.asConstant(this.input(i)))
-  stored = (i: number, x = this.input(i)): Stored => (x.kind === 'constant' ? this.asStored(x) : this.of('stored', i, x))
+  stored = (i: number, x = this.input(i)): Stored =>
+    x.kind === 'constant' ? this.asStored(x) : this.of('stored', i, x)
   scaled = (i: number): Activation => this.of('activation', i, this.finished(this.input(i)))
   /** An activation whose factor and offset have been applied. */
   plain = (i: number): Activation => this.applied(this.scaled(i))
 
   applied(x: Activation): Activation {
     const { factor, offset } = x
-    return isNear(factor, 1) && isNear(offset, 0) ? activationOf(x) : this.after(x, { op: 'linear', factor, offset })
+    return isNear(factor, 1) && isNear(offset, 0)
+      ? activationOf(x)
+      : this.after(x, { op: 'linear', factor, offset })
   }
 
   /** Adds a step that keeps the view of its input. */
@@ -180,7 +231,8 @@ export class Call {
     if (input !== undefined && this.inputs[input]) return this.constant(input).values
     const value = this.node.attributes.get(name)
     if (value === undefined || Array.isArray(value)) return value
-    if (typeof value === 'string') throw unsupported(`has ${name} ${quoteValue(value)}; allowed: numbers`)
+    if (typeof value === 'string')
+      throw unsupported(`has ${name} ${quoteValue(value)}; allowed: numbers`)
     return constantOf(value).values
   }
 
@@ -192,13 +244,17 @@ export class Call {
   oneOf<Word extends string | number>(name: string, allowed: readonly Word[]): Word {
     const given = [this.node.attributes.get(name) ?? allowed[0]].flat()
     const word = allowed.find((one) => given.every((part) => part === one))
-    if (word === undefined) throw unsupported(`has ${name} ${quoteValue(this.node.attributes.get(name))}; allowed: ${allowed.join(', ')}`)
+    if (word === undefined)
+      throw unsupported(
+        `has ${name} ${quoteValue(this.node.attributes.get(name))}; allowed: ${allowed.join(', ')}`,
+      )
     return word
   }
 
   /** Negative axes count from the end. */
   axis(given: number, rank: number): number {
-    if (!Number.isInteger(given) || given < -rank || given >= rank) throw unsupported(`has the axis ${given}, of a tensor with ${rank}`)
+    if (!Number.isInteger(given) || given < -rank || given >= rank)
+      throw unsupported(`has the axis ${given}, of a tensor with ${rank}`)
     return (given + rank) % rank
   }
 }

@@ -1,10 +1,19 @@
 /*
- * ONNX computes with [batch, channels, height, width], and moves axes freely. The lab keeps the batch first and the channels last. So a tensor of the
- * file is a view of a step's output: each of its axes is a list of strided dimensions of that memory. Transposing and reshaping only change the view,
- * and memory is copied when an operator needs another order than it finds. ResNets and ViTs need no copy at all.
+ * ONNX computes with [batch, channels, height, width], and moves axes freely. The lab keeps the
+ * batch first and the channels last. So a tensor of the file is a view of a step's output: each of
+ * its axes is a list of strided dimensions of that memory. Transposing and reshaping only change
+ * the view, and memory is copied when an operator needs another order than it finds. ResNets and
+ * ViTs need no copy at all.
  */
 
-import { addStep, IMPORT_LIMITS, type LayerGraph, ModelBuilder, productOf, type Step } from '../../../engine/index.ts'
+import {
+  addStep,
+  IMPORT_LIMITS,
+  type LayerGraph,
+  ModelBuilder,
+  productOf,
+  type Step,
+} from '../../../engine/index.ts'
 import { unsupported } from './constants.ts'
 
 /** Dimensions of size 1 are left out. */
@@ -21,9 +30,11 @@ export interface View {
 }
 
 export const isBatch = ({ stride }: Dimension): boolean => stride === Number.POSITIVE_INFINITY
-export const sizeOf = (dimensions: Dimension[]): number => productOf(dimensions.map(({ size }) => size))
+export const sizeOf = (dimensions: Dimension[]): number =>
+  productOf(dimensions.map(({ size }) => size))
 export const shapeOf = ({ axes }: View): number[] => axes.map(sizeOf)
-export const axisOf = (size: number, stride: number): Dimension[] => (size > 1 ? [{ size, stride }] : [])
+export const axisOf = (size: number, stride: number): Dimension[] =>
+  size > 1 ? [{ size, stride }] : []
 export const inMemoryOrder = (dimensions: Dimension[]): Dimension[] =>
   dimensions.filter((one) => !isBatch(one)).sort((a, b) => b.stride - a.stride)
 
@@ -49,7 +60,10 @@ export function regrouped(dimensions: Dimension[], sizes: number[]): Dimension[]
       else if (next && next.size % wanted === 0 && !isBatch(next)) {
         axis.push({ size: wanted, stride: (next.stride * next.size) / wanted })
         left.unshift({ size: next.size / wanted, stride: next.stride })
-      } else throw unsupported(`divides the batch, or mixes channels with positions, for the shape [${sizes}]`)
+      } else
+        throw unsupported(
+          `divides the batch, or mixes channels with positions, for the shape [${sizes}]`,
+        )
     }
     return axis
   })
@@ -57,12 +71,17 @@ export function regrouped(dimensions: Dimension[], sizes: number[]): Dimension[]
 
 /** The view with these axes of a wire whose memory has their dimensions in this order. */
 export function viewOf(wire: number, axes: Dimension[][], order: Dimension[]): View {
-  const strided = (one: Dimension) => (isBatch(one) ? one : { size: one.size, stride: sizeOf(order.slice(order.indexOf(one) + 1)) })
+  const strided = (one: Dimension) =>
+    isBatch(one) ? one : { size: one.size, stride: sizeOf(order.slice(order.indexOf(one) + 1)) }
   return { wire, axes: axes.map((axis) => axis.map(strided)) }
 }
 
 /** The view of a channels-last wire as [batch, channels, height, width]. */
-export const imageView = (wire: number, batch: Dimension[], [height, width, channels]: number[]): View => ({
+export const imageView = (
+  wire: number,
+  batch: Dimension[],
+  [height, width, channels]: number[],
+): View => ({
   wire,
   axes: [batch, axisOf(channels, 1), axisOf(height, width * channels), axisOf(width, channels)],
 })
@@ -89,7 +108,8 @@ export class StepWriter {
 
   add(step: Step): number {
     // Steps that were replaced by fused ones are still counted.
-    if (this.steps.length > 4 * IMPORT_LIMITS.steps) throw unsupported(`is beyond the limit of ${IMPORT_LIMITS.steps} layers`)
+    if (this.steps.length > 4 * IMPORT_LIMITS.steps)
+      throw unsupported(`is beyond the limit of ${IMPORT_LIMITS.steps} layers`)
     this.wires.push(addStep(this.g, step, this.wires))
     return this.steps.push(step)
   }
@@ -101,7 +121,9 @@ export class StepWriter {
   }
 
   reshaped(wire: number, shape: number[]): number {
-    const same = [wire, this.source(wire)].find((one) => String(this.shapeAt(one)) === String(shape))
+    const same = [wire, this.source(wire)].find(
+      (one) => String(this.shapeAt(one)) === String(shape),
+    )
     return same ?? this.add({ op: 'reshape', from: [this.source(wire)], shape })
   }
 
@@ -112,22 +134,38 @@ export class StepWriter {
     const sizes = stored.map(({ size }) => size)
     const wire =
       runs.length > 1
-        ? this.add({ op: 'transpose', from: [this.reshaped(view.wire, sizes)], order: runs.map((run) => stored.indexOf(run)) })
+        ? this.add({
+            op: 'transpose',
+            from: [this.reshaped(view.wire, sizes)],
+            order: runs.map((run) => stored.indexOf(run)),
+          })
         : view.wire
     return viewOf(wire, view.axes, order)
   }
 
-  /** Returns the same tensor with these axes last in memory, in this order. They are the last axis of its wire, or several of the last. */
+  /**
+   * Returns the same tensor with these axes last in memory, in this order. They are the last axis
+   * of its wire, or several of the last.
+   */
   innermost(view: View, axes: number[], asOne = true): View {
     const inner = axes.flatMap((axis) => view.axes[axis])
     if (inner.some(isBatch)) throw unsupported('computes across the images of a batch')
     const outer = inMemoryOrder(view.axes.flat().filter((one) => !inner.includes(one)))
     const laid = this.laidOut(view, [...outer, ...inner])
     const shape = this.shapeAt(laid.wire)
-    const fits = shape.some((_, first) => productOf(shape.slice(first)) === sizeOf(inner) && (!asOne || first === shape.length - 1))
+    const fits = shape.some(
+      (_, first) =>
+        productOf(shape.slice(first)) === sizeOf(inner) && (!asOne || first === shape.length - 1),
+    )
     return fits && (outer.length > 0 || !asOne)
       ? laid
-      : { ...laid, wire: this.reshaped(laid.wire, [...(outer.length > 0 ? [sizeOf(outer)] : []), sizeOf(inner)]) }
+      : {
+          ...laid,
+          wire: this.reshaped(laid.wire, [
+            ...(outer.length > 0 ? [sizeOf(outer)] : []),
+            sizeOf(inner),
+          ]),
+        }
   }
 
   /** Returns the wire [height, width, channels] of a tensor [batch, channels, height, width]. */
@@ -139,7 +177,10 @@ export class StepWriter {
     return this.reshaped(this.laidOut(view, axes.flat()).wire, axes.map(sizeOf))
   }
 
-  /** Returns the wire of `other` with the memory order of `model`. They differ at most in the size of one axis, whose place is given. */
+  /**
+   * Returns the wire of `other` with the memory order of `model`. They differ at most in the size
+   * of one axis, whose place is given.
+   */
   laidOutLike(model: View, order: (Dimension | 'own')[], other: View, ownAxis = -1): number {
     const parts = model.axes.map((axis, i) =>
       i === ownAxis
@@ -150,7 +191,8 @@ export class StepWriter {
           ),
     )
     const partOf = (one: Dimension | 'own') => {
-      const axis = one === 'own' ? ownAxis : model.axes.findIndex((dimensions) => dimensions.includes(one))
+      const axis =
+        one === 'own' ? ownAxis : model.axes.findIndex((dimensions) => dimensions.includes(one))
       return parts[axis][one === 'own' ? 0 : model.axes[axis].indexOf(one)]
     }
     const wanted = order.flatMap(partOf)
@@ -161,26 +203,39 @@ export class StepWriter {
   /** The steps on which the output depends, numbered anew. */
   stepsFor(output: number): Step[] {
     const needed = new Set([output])
-    for (let wire = output; wire > 0; wire--) if (needed.has(wire)) for (const input of this.steps[wire - 1].from) needed.add(input)
+    for (let wire = output; wire > 0; wire--)
+      if (needed.has(wire)) for (const input of this.steps[wire - 1].from) needed.add(input)
     const kept = [0, ...[...needed].filter((wire) => wire > 0).sort((a, b) => a - b)]
     const numbers = new Map(kept.map((wire, number) => [wire, number]))
-    return kept
-      .slice(1)
-      .map((wire) => ({ ...this.steps[wire - 1], from: this.steps[wire - 1].from.map((input) => numbers.get(input) ?? 0) }))
+    return kept.slice(1).map((wire) => ({
+      ...this.steps[wire - 1],
+      from: this.steps[wire - 1].from.map((input) => numbers.get(input) ?? 0),
+    }))
   }
 }
 
-/** The dimensions that come before and after an axis in memory. One of size 1 counts as the last. */
+/**
+ * The dimensions that come before and after an axis in memory. One of size 1 counts as the last.
+ */
 export function around(view: View, axis: number): { outer: Dimension[]; inner: Dimension[] } {
   const own = view.axes[axis]
   if (own.some(isBatch)) throw unsupported('slices, pads or joins the batch')
   const others = inMemoryOrder(view.axes.flat().filter((one) => !own.includes(one)))
   const least = inMemoryOrder(own).at(-1)?.stride ?? 0
-  return { outer: others.filter(({ stride }) => stride > least), inner: others.filter(({ stride }) => stride < least) }
+  return {
+    outer: others.filter(({ stride }) => stride > least),
+    inner: others.filter(({ stride }) => stride < least),
+  }
 }
 
 /** The view of a wire [outer, size, inner], in which one axis has a new size. */
-export function resized(view: View, axis: number, size: number, wire: number, { outer, inner } = around(view, axis)): View {
+export function resized(
+  view: View,
+  axis: number,
+  size: number,
+  wire: number,
+  { outer, inner } = around(view, axis),
+): View {
   const own = axisOf(size, 0)
   return viewOf(wire, view.axes.with(axis, own), [...outer, ...own, ...inner])
 }

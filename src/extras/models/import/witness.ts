@@ -1,6 +1,7 @@
 /*
- * The witness is what PyTorch has computed for a batch of noise, in float64 and without dropout: logits, loss, and a sketch of each gradient. The lab
- * computes the same with the imported graph, which finds every difference that an exporter hides. tabswarm_export.py has the other half.
+ * The witness is what PyTorch has computed for a batch of noise, in float64 and without dropout:
+ * logits, loss, and a sketch of each gradient. The lab computes the same with the imported graph,
+ * which finds every difference that an exporter hides. tabswarm_export.py has the other half.
  */
 
 import { z } from 'zod'
@@ -34,19 +35,24 @@ export type Witness = z.output<typeof witnessSchema>
 
 /** An error may be so many times PyTorch's own. */
 const TIMES = 5
-/** It may always be this large. One input of a ReLU that rounds to the other side of zero changes a gradient by a few percent. */
+/**
+ * It may always be this large. One input of a ReLU that rounds to the other side of zero changes a
+ * gradient by a few percent.
+ */
 const MIN_TOLERANCE = { output: 1e-3, gradient: 5e-2 }
 /** Of the longest gradient. A bias before BatchNorm has none, apart from rounding errors. */
 const NEGLIGIBLE = 1e-4
 
 /** From -1 to 1, and exact in float32. */
 const noiseAt = (i: number) => (mixBits(i + 1) >>> 16) / 32_768 - 1
-const noise = (count: number, factor: number) => new Float32Array(count).map((_, i) => factor * noiseAt(i))
+const noise = (count: number, factor: number) =>
+  new Float32Array(count).map((_, i) => factor * noiseAt(i))
 
 /** A count sketch, which keeps distances in expectation. */
 function sketchOf(values: Float32Array): number[] {
   const sketch = new Array(BUCKETS).fill(0)
-  for (let i = 0; i < values.length; i++) sketch[i % BUCKETS] += noiseAt(i) < 0 ? -values[i] : values[i]
+  for (let i = 0; i < values.length; i++)
+    sketch[i % BUCKETS] += noiseAt(i) < 0 ? -values[i] : values[i]
   return sketch
 }
 
@@ -62,12 +68,20 @@ export interface Witnessed {
 
 /**
  * @returns the largest relative errors
- * @throws LabError `model` that names the first result that differs, in the order in which they are computed
+ * @throws LabError `model` that names the first result that differs, in the order in which they are
+ * computed
  */
 export async function checkWitness(witness: Witness, witnessed: Witnessed, backend: Backend) {
   const own = await recomputed(witness, witnessed, backend)
-  const floor = NEGLIGIBLE * witness.gradients.reduce((most, [, { values }]) => Math.max(most, lengthOf(values)), 0)
-  const errorOf = (what: string, mine: number[], { values, rounding }: Witness['loss'], kind: keyof typeof MIN_TOLERANCE) => {
+  const floor =
+    NEGLIGIBLE *
+    witness.gradients.reduce((most, [, { values }]) => Math.max(most, lengthOf(values)), 0)
+  const errorOf = (
+    what: string,
+    mine: number[],
+    { values, rounding }: Witness['loss'],
+    kind: keyof typeof MIN_TOLERANCE,
+  ) => {
     const length = Math.max(lengthOf(values), lengthOf(mine), Number.MIN_VALUE)
     if (kind === 'gradient' && length < floor && rounding > 0) return 0
     const error = lengthOf(values.map((value, i) => value - (mine[i] ?? 0))) / length
@@ -77,36 +91,59 @@ export async function checkWitness(witness: Witness, witnessed: Witnessed, backe
       kind === 'gradient'
         ? 'ONNX has no detach(), no_grad() or custom backward; freeze tensors with requires_grad=False'
         : 'The exporter or the lab has changed an operation, as happens with divisor_override'
-    throw unsupported(`would not train as in PyTorch: ${what} off by ${percent(error)}; allowed: ${percent(allowed)}. ${cause}`)
+    throw unsupported(
+      `would not train as in PyTorch: ${what} off by ${percent(error)}; allowed: ${percent(allowed)}. ${cause}`,
+    )
   }
   const logits = errorOf('its logits are', own.logits, witness.logits, 'output')
   errorOf('its loss is', [own.loss], witness.loss, 'output')
   const order = new Map([...own.gradients.keys()].map((name, i) => [name, i]))
-  const backwards = witness.gradients.toSorted(([a], [b]) => (order.get(b) ?? 0) - (order.get(a) ?? 0))
+  const backwards = witness.gradients.toSorted(
+    ([a], [b]) => (order.get(b) ?? 0) - (order.get(a) ?? 0),
+  )
   const errors = backwards.map(([name, its]) =>
-    errorOf(`the gradient of ${shortened(name)} is`, own.gradients.get(name) ?? [], its, 'gradient'),
+    errorOf(
+      `the gradient of ${shortened(name)} is`,
+      own.gradients.get(name) ?? [],
+      its,
+      'gradient',
+    ),
   )
   return { logits, gradient: errors.reduce((most, error) => Math.max(most, error), 0) }
 }
 
 const percent = (share: number) => `${Number((100 * share).toPrecision(2))} %`
 
-async function recomputed({ examples, gradients }: Witness, { graph, classes, hasChannelsLast, valuesOf }: Witnessed, backend: Backend) {
+async function recomputed(
+  { examples, gradients }: Witness,
+  { graph, classes, hasChannelsLast, valuesOf }: Witnessed,
+  backend: Backend,
+) {
   const steps = graph.steps.map((step) => (step.op === 'dropout' ? { ...step, rate: 0 } : step))
   const layers = JSON.stringify({ ...graph, steps, normalization: 'dataset', kept: undefined })
   const model = buildModel('own-layers', { imageShape: graph.input, classes }, { layers })
-  const [tensors, trained] = [new Map(tensorsOfGraph(graph).map((tensor) => [tensor[0], tensor])), new Map(gradients)]
+  const [tensors, trained] = [
+    new Map(tensorsOfGraph(graph).map((tensor) => [tensor[0], tensor])),
+    new Map(gradients),
+  ]
   const weights = new Float32Array(model.size + model.stateSize)
-  const places = listTensors(model, weights).map(({ name, values }) => ({ name, values, tensor: tensors.get(name) as OriginalTensor }))
+  const places = listTensors(model, weights).map(({ name, values }) => ({
+    name,
+    values,
+    tensor: tensors.get(name) as OriginalTensor,
+  }))
   for (const { name, values, tensor } of places) {
     values.set(valuesOf(tensor))
     // A head of zeros would hide all gradients before it.
-    if (trained.has(name) && !values.some(Boolean)) values.set(permuted(noise(values.length, 1 / 8), tensor[1], tensor[2] ?? []))
+    if (trained.has(name) && !values.some(Boolean))
+      values.set(permuted(noise(values.length, 1 / 8), tensor[1], tensor[2] ?? []))
   }
   const [height, width, channels] = graph.input
   const pixels = noise(examples * productOf(graph.input), 2)
   const batch = {
-    images: hasChannelsLast ? pixels : permuted(pixels, [examples, channels, height, width], [0, 2, 3, 1]),
+    images: hasChannelsLast
+      ? pixels
+      : permuted(pixels, [examples, channels, height, width], [0, 2, 3, 1]),
     labels: new Uint8Array(examples).map((_, i) => i % classes),
     seeds: new Uint32Array(examples),
   }
@@ -122,7 +159,12 @@ async function recomputed({ examples, gradients }: Witness, { graph, classes, ha
       // Only their differences count, so that a last softmax changes nothing.
       logits: [...logits].map((logit, i) => logit - logits[i - (i % classes)]),
       loss: await runner.loss(),
-      gradients: new Map(places.map(({ name, values, tensor }) => [name, sketchOf(inOriginalLayout(values, tensor))])),
+      gradients: new Map(
+        places.map(({ name, values, tensor }) => [
+          name,
+          sketchOf(inOriginalLayout(values, tensor)),
+        ]),
+      ),
     }
   } finally {
     for (const one of [x, g, runner]) one.dispose()

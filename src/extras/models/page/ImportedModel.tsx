@@ -11,12 +11,21 @@ export function ImportedModel({ layers }: { layers: string }) {
   const { file, normalization } = readLayerGraph(layers)
   const { read } = useOpenedModel()
   const value = JSON.stringify(normalization)
-  const data = Object.entries(normalizations).map(([name, one]) => ({ value: JSON.stringify(one), label: names[name] }))
+  const data = Object.entries(normalizations).map(([name, one]) => ({
+    value: JSON.stringify(one),
+    label: names[name],
+  }))
   if (normalization !== 'dataset' && !data.some((one) => one.value === value))
     data.push({ value, label: `${normalization.mean}/${normalization.std}` })
   return (
     <>
-      <TextInput className="field wide" name="layers" label={importTexts.file} readOnly value={file} />
+      <TextInput
+        className="field wide"
+        name="layers"
+        label={importTexts.file}
+        readOnly
+        value={file}
+      />
       {read?.graph.file === file && <p className="wide small dim">{read.notes.join(' ')}</p>}
       <div className="field wide">
         <HelpMark label={label} help={help} />
@@ -25,7 +34,13 @@ export function ImportedModel({ layers }: { layers: string }) {
           label={label}
           value={value}
           data={data}
-          onChange={(chosen) => chosen && setField('layers', JSON.stringify({ ...JSON.parse(layers), normalization: JSON.parse(chosen) }))}
+          onChange={(chosen) =>
+            chosen &&
+            setField(
+              'layers',
+              JSON.stringify({ ...JSON.parse(layers), normalization: JSON.parse(chosen) }),
+            )
+          }
         />
       </div>
     </>

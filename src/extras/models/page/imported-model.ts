@@ -1,4 +1,7 @@
-/* A PyTorch model that somebody has opened on this page. Its graph is in the form, and its weights stay here until a run hands them to its workers. */
+/*
+ * A PyTorch model that somebody has opened on this page. Its graph is in the form, and its weights
+ * stay here until a run hands them to its workers.
+ */
 
 import { create } from 'zustand'
 import type { Launch } from '../../../app/api/lab.ts'
@@ -16,13 +19,19 @@ export const useOpenedModel = create<{ read: ReadModel | null }>()(() => ({ read
 
 let opened: Imported | null = null
 
-/** The model that a sweep names, if it is open here. @throws LabError `model` for a wrong normalization */
+/**
+ * The model that a sweep names, if it is open here.
+ * @throws LabError `model` for a wrong normalization
+ */
 export function openedAs(file: string, normalization?: string): Imported | null {
   const { read } = useOpenedModel.getState()
   if (!opened || !read || read.graph.file !== file.split(/[\\/]/).at(-1)) return null
   return {
     ...opened,
-    settings: { ...opened.settings, layers: JSON.stringify({ ...read.graph, normalization: normalizationOf(normalization) }) },
+    settings: {
+      ...opened.settings,
+      layers: JSON.stringify({ ...read.graph, normalization: normalizationOf(normalization) }),
+    },
   }
 }
 
@@ -30,7 +39,9 @@ export function openedAs(file: string, normalization?: string): Imported | null 
 export async function openOnnx(file: File, files: readonly File[]): Promise<void> {
   try {
     addToLog('info', importTexts.reading(file.name))
-    const read = await connectJobGroup<typeof jobs>('models').inThread((jobs) => jobs.readModel(file, files))
+    const read = await connectJobGroup<typeof jobs>('models').inThread((jobs) =>
+      jobs.readModel(file, files),
+    )
     opened = importedOf(read)
     useOpenedModel.setState({ read })
     for (const [path, value] of Object.entries(opened.settings)) setField(path, value)
@@ -43,9 +54,14 @@ export async function openOnnx(file: File, files: readonly File[]): Promise<void
 
 /** The form can change the normalization of a graph, and nothing else. */
 const isSameModel = (...graphs: (string | undefined)[]) =>
-  new Set(graphs.map((layers) => JSON.stringify({ ...readLayerGraph(layers), normalization: null }))).size === 1
+  new Set(
+    graphs.map((layers) => JSON.stringify({ ...readLayerGraph(layers), normalization: null })),
+  ).size === 1
 
-/** Lets a run of an imported model begin with its weights: those of the file, or else those of the room's last such run. */
+/**
+ * Lets a run of an imported model begin with its weights: those of the file, or else those of the
+ * room's last such run.
+ */
 export function withWeights(launch: Launch, tab: Tab): Launch {
   const input = launch.config
   const relay = weightsRelayOf(tab)
@@ -57,6 +73,7 @@ export function withWeights(launch: Launch, tab: Tab): Launch {
   }
   const config = parseRunConfig({ ...input, parent: weights.parent })
   if (weights === own) for (const note of opened?.notesFor(config) ?? []) addToLog('info', note)
-  if (launch.simulated) return { ...launch, config, saved: workersFrom(importedIn(config, weights.values), config) }
+  if (launch.simulated)
+    return { ...launch, config, saved: workersFrom(importedIn(config, weights.values), config) }
   return { ...launch, config, startInRoom: () => relay.start(config, weights) }
 }

@@ -3,13 +3,22 @@ import { DownloadIcon } from 'lucide-react'
 import { ModelItem } from '../../../app/api/dashboard.ts'
 import type { PageExtra } from '../../../app/api/lab.ts'
 import { lazyExport } from '../../../app/api/lab.ts'
-import { hasAdapters, isImported, isOnnxFile, modalityOf, type TrainedModel, usesBackbone } from '../../../engine/index.ts'
+import {
+  hasAdapters,
+  isImported,
+  isOnnxFile,
+  modalityOf,
+  type TrainedModel,
+  usesBackbone,
+} from '../../../engine/index.ts'
 
 const words = { peft: 'LoRA adapter for PEFT (.zip)', onnx: 'For onnxruntime (.onnx)' }
 
 const importing = () => import('./imported-model.ts')
-const saveOnnx = async (name: string, trained: TrainedModel) => (await import('./save.ts')).saveOnnx(name, trained)
-const savePeft = async (name: string, trained: TrainedModel) => (await import('./save.ts')).savePeft(name, trained)
+const saveOnnx = async (name: string, trained: TrainedModel) =>
+  (await import('./save.ts')).saveOnnx(name, trained)
+const savePeft = async (name: string, trained: TrainedModel) =>
+  (await import('./save.ts')).savePeft(name, trained)
 const onnxAmong = (files: File[]) => files.find(({ name }) => isOnnxFile(name))
 
 export const modelsPage: PageExtra = {
@@ -33,7 +42,11 @@ export const modelsPage: PageExtra = {
     },
     modelButtons: {
       Content: ({ name, trained }) => (
-        <Button variant="default" leftSection={<DownloadIcon />} onClick={() => void saveOnnx(name, trained)}>
+        <Button
+          variant="default"
+          leftSection={<DownloadIcon />}
+          onClick={() => void saveOnnx(name, trained)}
+        >
           ONNX
         </Button>
       ),
@@ -48,5 +61,7 @@ export const modelsPage: PageExtra = {
     },
   ],
   beforeRun: (launch, tab) =>
-    isImported(launch.config) && launch.kind !== 'continued' ? importing().then(({ withWeights }) => withWeights(launch, tab)) : undefined,
+    isImported(launch.config) && launch.kind !== 'continued'
+      ? importing().then(({ withWeights }) => withWeights(launch, tab))
+      : undefined,
 }

@@ -4,7 +4,10 @@ import { MAX_ONNX_BYTES, type ReadModel, readModel } from '../import/read-model.
 import { importTexts } from './texts.ts'
 
 async function bytesOf(file: File): Promise<Uint8Array> {
-  if (file.size > MAX_ONNX_BYTES) throw new Error(`${file.name} has ${formatBytes(file.size)}; allowed: ${formatBytes(MAX_ONNX_BYTES)}`)
+  if (file.size > MAX_ONNX_BYTES)
+    throw new Error(
+      `${file.name} has ${formatBytes(file.size)}; allowed: ${formatBytes(MAX_ONNX_BYTES)}`,
+    )
   return new Uint8Array(await file.arrayBuffer())
 }
 
@@ -16,7 +19,11 @@ export const jobs = {
       if (!other) throw new Error(importTexts.needs(file.name, name))
       return bytesOf(other)
     }
-    const read = await readModel(await bytesOf(file), { name: file.name, normalization: 'dataset', readBeside })
+    const read = await readModel(await bytesOf(file), {
+      name: file.name,
+      normalization: 'dataset',
+      readBeside,
+    })
     return transfer(read, [read.values.buffer])
   },
 }

@@ -15,4 +15,5 @@ export function saveOnnx(name: string, trained: TrainedModel): void {
   }
 }
 
-export const savePeft = (name: string, trained: TrainedModel): void => download(`${name}.zip`, new Blob(peftZip(trained)))
+export const savePeft = (name: string, trained: TrainedModel): void =>
+  download(`${name}.zip`, new Blob(peftZip(trained)))

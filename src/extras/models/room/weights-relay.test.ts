@@ -1,5 +1,9 @@
 import { expect, it, vi } from 'vitest'
-import { config, freshWorld, type Page } from '../../../cluster/coordinator/coordinator-world.fixture.ts'
+import {
+  config,
+  freshWorld,
+  type Page,
+} from '../../../cluster/coordinator/coordinator-world.fixture.ts'
 import { hashOfWeights } from '../../../cluster/index.ts'
 import { type LayerGraph, parseRunConfig } from '../../../engine/index.ts'
 import { weightsRelayOf } from './weights-relay.ts'
@@ -18,15 +22,23 @@ const graph: LayerGraph = {
 }
 const values = Float32Array.from({ length: 308_200 }, (_, i) => i)
 const sha256 = hashOfWeights(values)
-const names = { layers: JSON.stringify(graph), parent: JSON.stringify({ from: { file: graph.file, sha256 } }) }
+const names = {
+  layers: JSON.stringify(graph),
+  parent: JSON.stringify({ from: { file: graph.file, sha256 } }),
+}
 const run = parseRunConfig({ ...config, model: 'own-layers', ...names })
 
 function start(page: Page, sent: Float32Array = values) {
   world.pages.forEach(weightsRelayOf)
-  return Promise.all([weightsRelayOf(page).start(run, { ...names, values: sent }), world.settle(3_000)])
+  return Promise.all([
+    weightsRelayOf(page).start(run, { ...names, values: sent }),
+    world.settle(3_000),
+  ])
 }
 const startsOf = ({ orders }: Page) =>
-  orders.flatMap((order) => (order.type === 'restore' ? hashOfWeights(order.worker.algorithm.vectors.model) : []))
+  orders.flatMap((order) =>
+    order.type === 'restore' ? hashOfWeights(order.worker.algorithm.vectors.model) : [],
+  )
 
 it.each([0, 2])(
   'the weights of tab %i reach each other tab once, with progress, and not again for the next run',
@@ -35,11 +47,16 @@ it.each([0, 2])(
     const pages = await world.join(3)
     const spies = pages.map(({ room }) => vi.spyOn(room, 'sendData'))
     await start(pages[opener])
-    expect(pages[0].state.tabs.get(pages[1].id)?.preparing).toEqual({ stage: 'weights', fraction: 1 })
+    expect(pages[0].state.tabs.get(pages[1].id)?.preparing).toEqual({
+      stage: 'weights',
+      fraction: 1,
+    })
     await pages[0].coordinator.stop()
     await start(pages[1], weightsRelayOf(pages[1]).held?.values)
     expect(pages.map(startsOf)).toEqual(pages.map(() => [sha256, sha256]))
-    const pieces = spies.flatMap(({ mock }) => mock.calls.map(([, , piece]) => piece.byteLength - 4))
+    const pieces = spies.flatMap(({ mock }) =>
+      mock.calls.map(([, , piece]) => piece.byteLength - 4),
+    )
     expect(pieces.reduce((all, bytes) => all + bytes)).toBe(2 * values.byteLength)
   },
 )
@@ -77,5 +94,7 @@ it('if the tab with the weights stalls, the message names it, and not the tabs t
   opener.ready()
   await world.settle(600_000)
   expect(host.state.phase).toBe('failed')
-  expect(host.state.message).toMatch(/^Tab 3 has the weights that this run begins with, and has sent none for \d+ s\. Reload/)
+  expect(host.state.message).toMatch(
+    /^Tab 3 has the weights that this run begins with, and has sent none for \d+ s\. Reload/,
+  )
 })

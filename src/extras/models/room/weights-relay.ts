@@ -1,7 +1,8 @@
 /*
- * Brings the weights of an imported model from the tab that has opened its file to the workers of a run. The run's settings have their SHA-256, so a tab
- * that has them from an earlier run asks for nothing. The others ask the host for one piece after the other, and the host asks the tab that has started
- * the run. A piece is its offset as a little-endian u32, followed by its bytes.
+ * Brings the weights of an imported model from the tab that has opened its file to the workers of a
+ * run. The run's settings have their SHA-256, so a tab that has them from an earlier run asks for
+ * nothing. The others ask the host for one piece after the other, and the host asks the tab that
+ * has started the run. A piece is its offset as a little-endian u32, followed by its bytes.
  */
 
 import { z } from 'zod'
@@ -15,7 +16,12 @@ import {
   readRoomPlan,
   workersFrom,
 } from '../../../cluster/index.ts'
-import { isImported, type RunConfig, type RunConfigInput, readProvenance } from '../../../engine/index.ts'
+import {
+  isImported,
+  type RunConfig,
+  type RunConfigInput,
+  readProvenance,
+} from '../../../engine/index.ts'
 import type { PeerId, Room } from '../../../p2p/index.ts'
 
 /** The largest model then takes fewer requests than a tab may send at once. */
@@ -23,13 +29,20 @@ const PIECE_BYTES = 2 ** 19
 /** A request or its answer is lost only with its channel. */
 const ASK_AGAIN_MS = 20_000
 
-/** All tensors of an imported model, in the order of its graph, with the settings that say whose they are. */
+/**
+ * All tensors of an imported model, in the order of its graph, with the settings that say whose
+ * they are.
+ */
 export interface ImportedWeights extends Pick<RunConfig, 'layers' | 'parent'> {
   values: Float32Array
 }
 
 /** Asks for the piece that begins at this byte. */
-const request = z.object({ type: z.literal('askWeights'), run: z.string().max(64), offset: z.int().min(0) })
+const request = z.object({
+  type: z.literal('askWeights'),
+  run: z.string().max(64),
+  offset: z.int().min(0),
+})
 
 const hashIn = ({ parent }: Pick<RunConfig, 'parent'>) => readProvenance(parent)?.from?.sha256
 
@@ -60,7 +73,11 @@ export class WeightsRelay {
     coordinator.onFlush(() => this.follow())
   }
 
-  /** Starts a run of an imported model. Its workers get the weights from this tab, unless they have them. @throws RunRefused */
+  /**
+   * Starts a run of an imported model. Its workers get the weights from this tab, unless they have
+   * them.
+   * @throws RunRefused
+   */
   start(config: RunConfigInput, weights: ImportedWeights): Promise<void> {
     this.held = weights
     return this.coordinator.askHost({ type: 'start', config, hasWeights: true })
@@ -69,7 +86,10 @@ export class WeightsRelay {
   private follow(): void {
     const state = this.room.getState()
     const { run } = readRoomPlan(state)
-    const isConcerned = this.room.isHost || run?.weightsFrom === state.selfId || run?.roster.members.includes(state.selfId)
+    const isConcerned =
+      this.room.isHost ||
+      run?.weightsFrom === state.selfId ||
+      run?.roster.members.includes(state.selfId)
     if (run?.phase !== 'preparing' || !run.weightsFrom || !isImported(run.config) || !isConcerned) {
       this.transfer = null
       return
@@ -84,7 +104,11 @@ export class WeightsRelay {
       if (known) return this.giveToWorker(known)
     }
     const source = this.room.isHost ? run.weightsFrom : state.hostId
-    if (source !== this.transfer.source || performance.now() - this.transfer.askedAtMs > ASK_AGAIN_MS) this.ask(source)
+    if (
+      source !== this.transfer.source ||
+      performance.now() - this.transfer.askedAtMs > ASK_AGAIN_MS
+    )
+      this.ask(source)
   }
 
   /** Weights leave a tab only while a run with them is being prepared. */
@@ -98,16 +122,28 @@ export class WeightsRelay {
 
   private giveToWorker(values: Float32Array): void {
     const { run, participates } = this.coordinator.getState()
-    if (run && participates) this.coordinator.restoreOwn(workersFrom(importedIn(run.config, values), run.config)[0], { isMoved: true })
+    if (run && participates)
+      this.coordinator.restoreOwn(workersFrom(importedIn(run.config, values), run.config)[0], {
+        isMoved: true,
+      })
   }
 
   private ask(source: PeerId | null): void {
     const { transfer } = this
-    if (!transfer || !source || transfer.receivedBytes === transfer.weights.values.byteLength) return
+    if (!transfer || !source || transfer.receivedBytes === transfer.weights.values.byteLength)
+      return
     if (transfer.source !== source)
-      this.coordinator.onTransferProgress(source, 'weights', transfer.receivedBytes / transfer.weights.values.byteLength)
+      this.coordinator.onTransferProgress(
+        source,
+        'weights',
+        transfer.receivedBytes / transfer.weights.values.byteLength,
+      )
     Object.assign(transfer, { source, askedAtMs: performance.now() })
-    this.room.send(source, { type: 'askWeights', run: transfer.run, offset: transfer.receivedBytes } satisfies z.input<typeof request>)
+    this.room.send(source, {
+      type: 'askWeights',
+      run: transfer.run,
+      offset: transfer.receivedBytes,
+    } satisfies z.input<typeof request>)
   }
 
   private serve(): void {
@@ -125,12 +161,22 @@ export class WeightsRelay {
 
   private receive(from: PeerId, piece: ArrayBuffer): void {
     const { transfer } = this
-    if (!transfer || piece.byteLength <= 4 || new DataView(piece).getUint32(0, true) !== transfer.receivedBytes) return
+    if (
+      !transfer ||
+      piece.byteLength <= 4 ||
+      new DataView(piece).getUint32(0, true) !== transfer.receivedBytes
+    )
+      return
     const { values } = transfer.weights
     const end = transfer.receivedBytes + piece.byteLength - 4
-    if (end <= values.byteLength) new Uint8Array(values.buffer).set(new Uint8Array(piece, 4), transfer.receivedBytes)
-    // The host passes the last piece on only after this check, so nobody blames it for another tab's weights.
-    if (end > values.byteLength || (end === values.byteLength && hashOfWeights(values) !== hashIn(transfer.weights)))
+    if (end <= values.byteLength)
+      new Uint8Array(values.buffer).set(new Uint8Array(piece, 4), transfer.receivedBytes)
+    // The host passes the last piece on only after this check, so nobody blames it for another
+    // tab's weights.
+    if (
+      end > values.byteLength ||
+      (end === values.byteLength && hashOfWeights(values) !== hashIn(transfer.weights))
+    )
       return this.room.accuse(from, 'it sent other weights than those of the run')
     transfer.receivedBytes = end
     this.coordinator.onTransferProgress(from, 'weights', end / values.byteLength)
@@ -141,6 +187,8 @@ export class WeightsRelay {
   }
 }
 
-export const weightsRelayOf = createOncePerTab(({ room, coordinator }) => new WeightsRelay(room, coordinator))
+export const weightsRelayOf = createOncePerTab(
+  ({ room, coordinator }) => new WeightsRelay(room, coordinator),
+)
 
 export const modelsInRoom: RoomExtra = { open: weightsRelayOf }

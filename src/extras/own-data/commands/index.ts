@@ -10,12 +10,19 @@ import { writeCommand } from './write.ts'
 export const ownDataCommands: CommandExtra = {
   commands: () => [predictCommand(), writeCommand()],
   examples: [
-    ['simulate --dataset folder:pets', 'trains on a folder of images; texts:FOLDER and table:FILE take text and tabular data'],
-    ['predict results/RUN/model.safetensors cat.jpg dog.jpg', 'prints the predicted class of each image'],
+    [
+      'simulate --dataset folder:pets',
+      'trains on a folder of images; texts:FOLDER and table:FILE take text and tabular data',
+    ],
+    [
+      'predict results/RUN/model.safetensors cat.jpg dog.jpg',
+      'prints the predicted class of each image',
+    ],
     ['write results/RUN/model.safetensors Today', 'continues a text with a language model'],
   ],
   addRunFlags: addUserDataFlags,
-  findData: (flags, earlier) => findUserFiles(flags, earlier).then((files) => files && foundIn(files)),
+  findData: (flags, earlier) =>
+    findUserFiles(flags, earlier).then((files) => files && foundIn(files)),
   notesOn: aboutCanary,
   worker: { addFlags: addWorkerFlags, open: openWorkerData },
 }

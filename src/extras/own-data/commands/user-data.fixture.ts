@@ -12,7 +12,12 @@ export async function preparedBy(flags: Record<string, unknown>, earlier?: Earli
     return files && foundIn(files)
   }
   const extras = { commands: [{ findData }], data: [], room: [] }
-  const { user, config, notes } = await settingsOfRun(extras, { ...flags, dryRun: true }, {}, earlier)
+  const { user, config, notes } = await settingsOfRun(
+    extras,
+    { ...flags, dryRun: true },
+    {},
+    earlier,
+  )
   if (!user) throw new Error(`${flags.dataset} names no files`)
   return { ...(user as DealtData & Dealt), ...(files as unknown as UserFiles), config, notes }
 }

@@ -22,8 +22,13 @@ export const addUserDataFlags = (command: Command): Command =>
   )
 
 /** Null for a data set that all have. @throws LabError `dataset`, ConfigError */
-export const findUserFiles = async (flags: Flags, earlier: Earlier = {}): Promise<UserFiles | null> =>
-  (await runOfTables(flags, earlier)) ?? (await runOfTexts(flags, earlier)) ?? (await runOfFolder(flags, earlier))
+export const findUserFiles = async (
+  flags: Flags,
+  earlier: Earlier = {},
+): Promise<UserFiles | null> =>
+  (await runOfTables(flags, earlier)) ??
+  (await runOfTexts(flags, earlier)) ??
+  (await runOfFolder(flags, earlier))
 
 /** The files as the commands of the core take them. */
 export function foundIn(files: UserFiles): FoundData {
@@ -40,8 +45,15 @@ export function foundIn(files: UserFiles): FoundData {
     },
     async begin(flags, options) {
       const all = { ...options, data: source, found: { ...files.found, ...options.found } }
-      const prepared = await withFlags(flags, all, (chosen, options) => prepare(source, chosen, options))
-      return { config: prepared.config, origins: prepared.resolved.origins, notes: prepared.notes, user: dealtData(prepared) }
+      const prepared = await withFlags(flags, all, (chosen, options) =>
+        prepare(source, chosen, options),
+      )
+      return {
+        config: prepared.config,
+        origins: prepared.resolved.origins,
+        notes: prepared.notes,
+        user: dealtData(prepared),
+      }
     },
     async resume(config) {
       const prepared = { ...deal(await source.load(config), config), config }

@@ -1,4 +1,7 @@
-/* What `lab worker --dataset` brings to its room. The room's next run says how it is used, so here it is only read. */
+/*
+ * What `lab worker --dataset` brings to its room. The room's next run says how it is used, so here
+ * it is only read.
+ */
 
 import { concatBytes } from '@noble/hashes/utils.js'
 import type { Command } from 'commander'
@@ -12,17 +15,30 @@ import { readTables } from './tables/files.ts'
 import { findUserFiles } from './user-data.ts'
 
 export const addWorkerFlags = (command: Command): Command =>
-  addCellFlags(command.option('--dataset <place>', 'data of your own, which stays on this machine: table:FILE, folder:PATH or texts:PATH'))
+  addCellFlags(
+    command.option(
+      '--dataset <place>',
+      'data of your own, which stays on this machine: table:FILE, folder:PATH or texts:PATH',
+    ),
+  )
 
 /** As `worker.open` of a CommandExtra. */
-export async function openWorkerData({ dataset, count, ...flags }: Record<string, unknown>, say: (sentence: string) => void) {
+export async function openWorkerData(
+  { dataset, count, ...flags }: Record<string, unknown>,
+  say: (sentence: string) => void,
+) {
   const { join, name, cores, backend, state, ...words } = flags
   if (dataset === undefined) {
     refuseTableFlags(words)
     return null
   }
   if (count !== 1)
-    throw new ConfigError([{ field: '--count', message: `got ${count}; allowed with --dataset: 1, because the data is one owner's` }])
+    throw new ConfigError([
+      {
+        field: '--count',
+        message: `got ${count}; allowed with --dataset: 1, because the data is one owner's`,
+      },
+    ])
   const data = await readOwnData(String(dataset), words)
   for (const note of data.notes) say(note)
   let brought: Promise<void> | undefined
@@ -40,7 +56,10 @@ export async function openWorkerData({ dataset, count, ...flags }: Record<string
 
 /** @throws ConfigError, LabError `dataset` */
 async function readOwnData(dataset: string, words: TableWords): Promise<OwnData> {
-  const refuse = (allowed: string) => new ConfigError([{ field: '--dataset', message: `got ${quoteValue(dataset)}; allowed: ${allowed}` }])
+  const refuse = (allowed: string) =>
+    new ConfigError([
+      { field: '--dataset', message: `got ${quoteValue(dataset)}; allowed: ${allowed}` },
+    ])
   if (dataset.startsWith(TABLE)) {
     const wishes = wishesOf(words)
     const [table, another] = await readTables(dataset.slice(TABLE.length), wishes)
@@ -50,12 +69,16 @@ async function readOwnData(dataset: string, words: TableWords): Promise<OwnData>
     return { modality: 'tabular', table, choice, notes: table.notes }
   }
   // In a room, each worker sets its test examples aside itself.
-  const { source } = (await findUserFiles({ ...words, dataset, partition: 'iid', pipelineVersion: '6' })) ?? {}
-  if (!source || source.modality === 'tabular') throw refuse('table:FILE, folder:PATH or texts:PATH. Published data sets come from the lab')
+  const { source } =
+    (await findUserFiles({ ...words, dataset, partition: 'iid', pipelineVersion: '6' })) ?? {}
+  if (!source || source.modality === 'tabular')
+    throw refuse('table:FILE, folder:PATH or texts:PATH. Published data sets come from the lab')
   const { modality, notes, classNames } = source
   const side = pictureSizes[1]
   const { parts } = await source.load(
-    resolve(modality === 'images' ? { pictureSize: side, imageStatistics: 'cifar10' } : {}, { data: source }).config,
+    resolve(modality === 'images' ? { pictureSize: side, imageStatistics: 'cifar10' } : {}, {
+      data: source,
+    }).config,
   )
   const all = concatBytes(...parts.map(({ images }) => images))
   if (modality === 'text') return { modality, notes, passages: all }
@@ -65,6 +88,10 @@ async function readOwnData(dataset: string, words: TableWords): Promise<OwnData>
     modality,
     notes,
     labels,
-    pictures: labels.map((_, i) => ({ width: side, height: side, data: all.subarray(i * each, (i + 1) * each) })),
+    pictures: labels.map((_, i) => ({
+      width: side,
+      height: side,
+      data: all.subarray(i * each, (i + 1) * each),
+    })),
   }
 }

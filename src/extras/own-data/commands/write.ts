@@ -15,14 +15,24 @@ export function writeCommand(): Command {
     .description('Continue a text with the model that a run has left')
     .argument('<file>', 'model.safetensors of a run that learned from text')
     .argument('[beginning]', 'how the text begins')
-    .option('--length <number>', 'how many characters to write', parseNumber('--length', { integer: true, min: 1, max: 1_000_000 }), 500)
+    .option(
+      '--length <number>',
+      'how many characters to write',
+      parseNumber('--length', { integer: true, min: 1, max: 1_000_000 }),
+      500,
+    )
     .option(
       '--temperature <number>',
       'at 0 the likeliest character follows, above 1 it gets wild',
       parseNumber('--temperature', { min: 0, max: 10 }),
       DEFAULT_TEMPERATURE,
     )
-    .option('--seed <number>', 'another seed gives another text', parseNumber('--seed', { integer: true, min: 0 }), 0)
+    .option(
+      '--seed <number>',
+      'another seed gives another text',
+      parseNumber('--seed', { integer: true, min: 0 }),
+      0,
+    )
     .action(async (file: string, beginning = '', { length, ...options }: WriteOptions) => {
       const trained = await readModel(file)
       process.stdout.write(beginning)

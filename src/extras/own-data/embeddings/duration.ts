@@ -9,7 +9,10 @@ const SECONDS_EACH = 0.08
 /** Says how long it takes to embed so many images, on so many cores. */
 export function embeddingLine(images: number, cores: number): string {
   const seconds = (images * SECONDS_EACH) / cores
-  const time = seconds < 90 ? `${Math.max(2, Math.round(seconds))} seconds` : `${Math.round(seconds / 60)} minutes`
+  const time =
+    seconds < 90
+      ? `${Math.max(2, Math.round(seconds))} seconds`
+      : `${Math.round(seconds / 60)} minutes`
   return `the pretrained backbone first embeds ${images.toLocaleString('en-US')} images, which takes about ${time} on ${cores === 1 ? 'one core' : `${cores} cores`}`
 }
 

@@ -1,4 +1,6 @@
-/* The backbone on several CPU cores. Each thread has a copy of it, and embeds one batch at a time. */
+/*
+ * The backbone on several CPU cores. Each thread has a copy of it, and embeds one batch at a time.
+ */
 
 import { type Cores, type StartThread, ThreadLink } from '../../../cluster/index.ts'
 import type { ImageShape } from '../../../engine/index.ts'
@@ -16,14 +18,22 @@ export const embedderInThread = {
   embed: async (images: Uint8Array, shape: ImageShape) => (await opened)(images, shape),
 }
 
-export function embedInThreads(packed: Uint8Array, cores: Cores, startThread: StartThread): Embedders {
-  const threads = Array.from({ length: cores.count }, () => new ThreadLink<typeof embedderInThread>(startThread))
+export function embedInThreads(
+  packed: Uint8Array,
+  cores: Cores,
+  startThread: StartThread,
+): Embedders {
+  const threads = Array.from(
+    { length: cores.count },
+    () => new ThreadLink<typeof embedderInThread>(startThread),
+  )
   return {
     all: threads.map((thread) => {
       const opening = thread.call((remote) => remote.openBackbone(packed))
       // With few images, a thread may never be asked.
       opening.catch(() => {})
-      return (images, shape) => opening.then(() => thread.call((remote) => remote.embed(images, shape)))
+      return (images, shape) =>
+        opening.then(() => thread.call((remote) => remote.embed(images, shape)))
     }),
     end() {
       for (const thread of threads) void thread.end()

@@ -1,6 +1,12 @@
 import { expose } from 'comlink'
 import { expect, it } from 'vitest'
-import { readSafetensors, simulate, trainedIn, workersFrom, writeSafetensors } from '../../../cluster/index.ts'
+import {
+  readSafetensors,
+  simulate,
+  trainedIn,
+  workersFrom,
+  writeSafetensors,
+} from '../../../cluster/index.ts'
 import {
   backbone,
   chooseBackend,
@@ -18,7 +24,9 @@ import type { Embed } from './embed.ts'
 const { width } = backbone
 const backend = await openBackend(await chooseBackend('simd'))
 
-/** Runs with a network whose rows are some pixels of the picture, and counts what it is asked for. */
+/**
+ * Runs with a network whose rows are some pixels of the picture, and counts what it is asked for.
+ */
 async function run(input: RunConfigInput, more: { brought?: Examples[] } = {}) {
   const counts = { opened: 0, looked: 0, ended: 0 }
   const embed: Embed = async (pictures) => {
@@ -28,7 +36,13 @@ async function run(input: RunConfigInput, more: { brought?: Examples[] } = {}) {
   }
   const insights: Insight[] = []
   const progress: number[] = []
-  const config = parseRunConfig({ startFrom: 'photos', workers: 2, batchSize: 4, steps: 20, ...input })
+  const config = parseRunConfig({
+    startFrom: 'photos',
+    workers: 2,
+    batchSize: 4,
+    steps: 20,
+    ...input,
+  })
   const { summary } = await simulate({
     run: 'photos',
     config,
@@ -52,21 +66,35 @@ async function run(input: RunConfigInput, more: { brought?: Examples[] } = {}) {
     onProgress: (_, fraction) => progress.push(fraction),
     ...more,
   })
-  return { summary, counts, progress, shown: insights.filter((insight) => insight.type === 'pictures') }
+  return {
+    summary,
+    counts,
+    progress,
+    shown: insights.filter((insight) => insight.type === 'pictures'),
+  }
 }
 
 it('looks at each image once, for all workers and runs, and shows the images instead of their rows', async () => {
   const settings = { trainImages: 40, testImages: 10 }
   const first = await run(settings)
   expect(first.counts).toEqual({ opened: 1, looked: 50, ended: 1 })
-  expect([...new Set(first.progress.map((fraction) => Math.round(50 * fraction)))]).toEqual([0, 8, 16, 20, 28, 30, 38, 46, 50])
+  expect([...new Set(first.progress.map((fraction) => Math.round(50 * fraction)))]).toEqual([
+    0, 8, 16, 20, 28, 30, 38, 46, 50,
+  ])
   expect(first.shown).toHaveLength(2)
   for (const { strip, own } of first.shown)
-    for (const { images, labels } of [strip, own]) expect(images.length / labels.length).toBe(32 * 32 * 3)
+    for (const { images, labels } of [strip, own])
+      expect(images.length / labels.length).toBe(32 * 32 * 3)
   const second = await run(settings)
   expect(second.counts).toEqual({ opened: 0, looked: 0, ended: 0 })
   expect(second.summary.parametersSha256).toBe(first.summary.parametersSha256)
-  const withClients = await run({ ...settings, clients: 4, clientsPerRound: 2, algorithm: { id: 'fedavg' }, steps: 3 })
+  const withClients = await run({
+    ...settings,
+    clients: 4,
+    clientsPerRound: 2,
+    algorithm: { id: 'fedavg' },
+    steps: 3,
+  })
   expect([withClients.summary.status, withClients.counts.looked]).toEqual(['finished', 0])
 })
 
@@ -78,14 +106,19 @@ it('learns from the rows that come with own images', async () => {
     labels,
     rows: new Uint8Array(20 * width).map((_, i) => rowByte(labels[Math.floor(i / width)] - 0.5)),
   }
-  const { summary, counts } = await run({ dataset: 'own', classNames: ['a', 'b'], trainImages: 32 }, { brought: [own, own] })
+  const { summary, counts } = await run(
+    { dataset: 'own', classNames: ['a', 'b'], trainImages: 32 },
+    { brought: [own, own] },
+  )
   expect([summary.accuracy?.averaged, counts.opened]).toEqual([1, 0])
 })
 
 it('keeps in the file that a model needs the network', () => {
   const own = { dataset: 'own', classNames: ['a', 'b'], model: 'logistic' }
   const trained = readSafetensors(
-    writeSafetensors(trainedIn(parseRunConfig({ ...own, startFrom: 'photos' }), new Float32Array(2 * width + 2))),
+    writeSafetensors(
+      trainedIn(parseRunConfig({ ...own, startFrom: 'photos' }), new Float32Array(2 * width + 2)),
+    ),
   )
   expect(trained).toMatchObject({ kind: 'rows', rowsFrom: 'dinov2-small' })
   expect(() => writeOnnx(trained)).toThrow('the model needs the pretrained backbone')
@@ -97,7 +130,10 @@ it('keeps in the file that a model needs the network', () => {
 it.each([
   [{ dataset: 'speeches' }, 'startFrom: got "backbone"; allowed with speeches: scratch'],
   [{ model: 'cnn' }, 'model: got "cnn"; allowed with embeddings: logistic, mlp'],
-  [{ whitening: true }, 'whitening: got true, but the rows of the pretrained backbone have no pixels to whiten; allowed: false'],
+  [
+    { whitening: true },
+    'whitening: got true, but the rows of the pretrained backbone have no pixels to whiten; allowed: false',
+  ],
   [
     { dataset: 'own', classNames: ['a', 'b'], shift: 'blur' },
     'shift: got "blur"; allowed with own images and the pretrained backbone: none',

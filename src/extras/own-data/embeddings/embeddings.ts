@@ -1,4 +1,7 @@
-/* Turns images into embeddings for a run that starts from the backbone. That takes far longer than the training, so no image is embedded twice. */
+/*
+ * Turns images into embeddings for a run that starts from the backbone. That takes far longer than
+ * the training, so no image is embedded twice.
+ */
 
 import { sha256 } from '@noble/hashes/sha2.js'
 import { bytesToHex, concatBytes } from '@noble/hashes/utils.js'
@@ -18,7 +21,11 @@ import { EMBEDDED_TOGETHER, type Embed, openBackbone } from './embed.ts'
 import { embedInThreads } from './embed-in-threads.ts'
 
 /** Resolves with the embeddings of images that lie one after the other. */
-export type EmbedAll = (images: Uint8Array, shape: ImageShape, onProgress?: (fraction: number) => void) => Promise<Uint8Array>
+export type EmbedAll = (
+  images: Uint8Array,
+  shape: ImageShape,
+  onProgress?: (fraction: number) => void,
+) => Promise<Uint8Array>
 
 /** The backbone, opened once or several times to embed as many batches at once. */
 export interface Embedders {
@@ -30,7 +37,10 @@ export interface Embedders {
 const MIN_FOR_THREAD = 10
 
 const emptyCache = () => ({
-  /** Embeddings by the hash of their image, for the next run of this thread. An hour on a CPU fills about 20 MB. */
+  /**
+   * Embeddings by the hash of their image, for the next run of this thread. An hour on a CPU fills
+   * about 20 MB.
+   */
   known: new Map<string, Uint8Array>(),
   /** Simulated workers share their test images, and so their embeddings. */
   shared: new WeakMap<Uint8Array, Uint8Array>(),
@@ -38,7 +48,10 @@ const emptyCache = () => ({
 /** A GPU rounds differently, and a later run on the CPU must not depend on it. */
 const caches = { cpu: emptyCache(), gpu: emptyCache() }
 
-/** With a run's settings and backend, the GPU embeds if the run asks for it, or if `auto` has found one. */
+/**
+ * With a run's settings and backend, the GPU embeds if the run asks for it, or if `auto` has found
+ * one.
+ */
 interface Embedding {
   config?: Pick<RunConfig, 'backend'>
   backend?: Pick<Backend, 'choice'>
@@ -46,19 +59,28 @@ interface Embedding {
 }
 
 /**
- * The network is opened only when an image is new, and stays open until `close`. `embed` rejects with the signal's reason.
+ * The network is opened only when an image is new, and stays open until `close`. `embed` rejects
+ * with the signal's reason.
  * @param total about how many images will come
  */
-export function openEmbedder(run: Embedding, place: DataAccess, total: number): { embed: EmbedAll; close(): Promise<void> } {
+export function openEmbedder(
+  run: Embedding,
+  place: DataAccess,
+  total: number,
+): { embed: EmbedAll; close(): Promise<void> } {
   const { known, shared } = caches[wantsGpu(run) ? 'gpu' : 'cpu']
   let opening: Promise<Embedders> | undefined
   const embed: EmbedAll = async (images, shape, onProgress) => {
     const before = shared.get(images)
     if (before) return before
     const size = imageBytes(shape)
-    const all = Array.from({ length: images.length / size }, (_, i) => images.subarray(i * size, (i + 1) * size))
+    const all = Array.from({ length: images.length / size }, (_, i) =>
+      images.subarray(i * size, (i + 1) * size),
+    )
     const keys = all.map((image) => bytesToHex(sha256(image)))
-    const fresh = [...new Map(keys.flatMap((key, i) => (known.has(key) ? [] : [[key, all[i]] as const])))]
+    const fresh = [
+      ...new Map(keys.flatMap((key, i) => (known.has(key) ? [] : [[key, all[i]] as const]))),
+    ]
     let [taken, done] = [0, 0]
     const embedNext = async (embedBatch: Embed) => {
       while (taken < fresh.length) {
@@ -67,7 +89,8 @@ export function openEmbedder(run: Embedding, place: DataAccess, total: number): 
         await yieldToMessages()
         run.signal?.throwIfAborted()
         const rows = await embedBatch(concatBytes(...some.map(([, image]) => image)), shape)
-        for (const [i, [key]] of some.entries()) known.set(key, rows.subarray(i * backbone.width, (i + 1) * backbone.width))
+        for (const [i, [key]] of some.entries())
+          known.set(key, rows.subarray(i * backbone.width, (i + 1) * backbone.width))
         done += some.length
         onProgress?.(done / fresh.length)
       }
@@ -78,7 +101,8 @@ export function openEmbedder(run: Embedding, place: DataAccess, total: number): 
       await Promise.all((await opening).all.map(embedNext))
     }
     const rows = new Uint8Array(keys.length * backbone.width)
-    for (const [i, key] of keys.entries()) rows.set(known.get(key) as Uint8Array, i * backbone.width)
+    for (const [i, key] of keys.entries())
+      rows.set(known.get(key) as Uint8Array, i * backbone.width)
     shared.set(images, rows)
     return rows
   }
@@ -87,11 +111,22 @@ export function openEmbedder(run: Embedding, place: DataAccess, total: number): 
 }
 
 const wantsGpu = ({ config, backend }: Embedding) =>
-  Boolean(backend && (config?.backend === 'auto' ? backend.choice.hardware : config?.backend.startsWith('wgsl')))
+  Boolean(
+    backend &&
+      (config?.backend === 'auto' ? backend.choice.hardware : config?.backend.startsWith('wgsl')),
+  )
 
 /** With `auto`, the CPU also embeds if the GPU fails its self-test. */
-async function openEmbedders(run: Embedding, { loadBackbone, threads, tell }: DataAccess, total: number): Promise<Embedders> {
-  if (!loadBackbone) throw new LabError('model', 'startFrom: got backbone, but there is no pretrained backbone here; allowed: scratch')
+async function openEmbedders(
+  run: Embedding,
+  { loadBackbone, threads, tell }: DataAccess,
+  total: number,
+): Promise<Embedders> {
+  if (!loadBackbone)
+    throw new LabError(
+      'model',
+      'startFrom: got backbone, but there is no pretrained backbone here; allowed: scratch',
+    )
   const packed = await loadBackbone()
   if (run.backend && wantsGpu(run)) {
     let gpu: Awaited<ReturnType<typeof openGpuBeside>> | undefined
@@ -103,7 +138,9 @@ async function openEmbedders(run: Embedding, { loadBackbone, threads, tell }: Da
       if (run.config?.backend !== 'auto') throw error
     }
   }
-  const cores = await threads?.take(Math.min(MAX_EMBEDDING_THREADS, Math.ceil(total / MIN_FOR_THREAD)))
+  const cores = await threads?.take(
+    Math.min(MAX_EMBEDDING_THREADS, Math.ceil(total / MIN_FOR_THREAD)),
+  )
   tell?.(embeddingLine(total, Math.max(1, cores?.count ?? 1)))
   if (threads && cores && cores.count > 1) return embedInThreads(packed, cores, threads.start)
   const end = () => cores?.release()
@@ -114,8 +151,15 @@ async function openEmbedders(run: Embedding, { loadBackbone, threads, tell }: Da
   return { all: [here], end }
 }
 
-/** Reports the progress of all calls together, which have `total` images. Those that come a second time count once. */
-export function withProgress(embed: EmbedAll, total: number, onProgress: (fraction: number) => void): EmbedAll {
+/**
+ * Reports the progress of all calls together, which have `total` images. Those that come a second
+ * time count once.
+ */
+export function withProgress(
+  embed: EmbedAll,
+  total: number,
+  onProgress: (fraction: number) => void,
+): EmbedAll {
   const counted = new WeakSet<Uint8Array>()
   let done = 0
   return (images, shape) => {

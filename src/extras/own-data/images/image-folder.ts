@@ -1,6 +1,7 @@
 /*
- * Decides what a folder of images means, for both the command line and the page: which subfolders are classes, which files are left out, and
- * what to tell the user about them. Files are paths with / between names, starting from the folder that somebody named or dropped.
+ * Decides what a folder of images means, for both the command line and the page: which subfolders
+ * are classes, which files are left out, and what to tell the user about them. Files are paths with
+ * / between names, starting from the folder that somebody named or dropped.
  */
 
 import { byName, foldedName, LabError, named, shortened } from '../../../engine/index.ts'
@@ -8,8 +9,12 @@ import { byName, foldedName, LabError, named, shortened } from '../../../engine/
 /** Files and folders that operating systems, network drives and archives put beside pictures. */
 const OF_SYSTEMS =
   /^(?:\..*|__MACOSX|@eaDir|\$RECYCLE\.BIN|System Volume Information|lost\+found|Icon\r|(?:eh)?thumbs.*\.db|desktop\.ini)$/i
-/** Folders of a data set that is already divided, such as train and val, seg_test, or validation-set. */
-const SPLIT = /(?:^|[^a-z])(?:train|training|val|valid|validation|dev|eval|test|testing|pred)(?:[^a-z]|$)/i
+/**
+ * Folders of a data set that is already divided, such as train and val, seg_test, or
+ * validation-set.
+ */
+const SPLIT =
+  /(?:^|[^a-z])(?:train|training|val|valid|validation|dev|eval|test|testing|pred)(?:[^a-z]|$)/i
 /** Folders that say nothing about what is in them, as in `n01443537/images`. */
 const NAMELESS = /^(?:images?|imgs?|pictures?|photos?|jpe?gs?|pngs?)$/i
 /** number of bytes at the beginning of a file that include its brands */
@@ -28,11 +33,17 @@ export interface FolderOfClasses {
   classes: PictureClass[]
   /** false if a table or the names of the files say the classes */
   hasFolders: boolean
-  /** the folder that contains all classes, such as one that an archive adds; empty for the outermost folder */
+  /**
+   * the folder that contains all classes, such as one that an archive adds; empty for the outermost
+   * folder
+   */
   base: string
   /** positions of pictures that belong to no class */
   outside: number[]
-  /** parts of a divided data set that are used together, such as train and val; empty if there are none */
+  /**
+   * parts of a divided data set that are used together, such as train and val; empty if there are
+   * none
+   */
   splits: string[]
   /** the part that a table names for each image, by its position */
   listedSplits?: ReadonlyMap<number, string>
@@ -56,10 +67,12 @@ interface Folder {
 export const isSplit = (name: string): boolean => SPLIT.test(name)
 
 /** Whether a file belongs to an operating system: `cat/desktop.ini`, `__MACOSX/cat/._1.png`. */
-export const isOfSystem = (file: string): boolean => file.split('/').some((part) => OF_SYSTEMS.test(part))
+export const isOfSystem = (file: string): boolean =>
+  file.split('/').some((part) => OF_SYSTEMS.test(part))
 
 /**
- * Finds the classes among folders of pictures: from the outside, the first folders that contain pictures.
+ * Finds the classes among folders of pictures: from the outside, the first folders that contain
+ * pictures.
  * @throws LabError `dataset` if folders of the same name could be one class or several
  */
 export function classesIn(pictures: readonly string[]): FolderOfClasses {
@@ -78,7 +91,10 @@ export function classesIn(pictures: readonly string[]): FolderOfClasses {
   }
   const splits = [...new Set(folders.map(({ split }) => split))].filter((split) => split !== null)
   if (splits.length === 0 && folders.length > 1 && folders.every(({ name }) => SPLIT.test(name)))
-    throw new LabError('dataset', `${named(folders.map(({ path }) => path))} have no subfolders; expected one for each class in them`)
+    throw new LabError(
+      'dataset',
+      `${named(folders.map(({ path }) => path))} have no subfolders; expected one for each class in them`,
+    )
   const inClasses = new Set<number>()
   const pictureClasses = [...classes].map(([name, folders]) => {
     const own = folders.flatMap(picturesBelow).sort((a, b) => (pictures[a] < pictures[b] ? -1 : 1))
@@ -95,7 +111,8 @@ export function classesIn(pictures: readonly string[]): FolderOfClasses {
 }
 
 /**
- * Finds the classes in folders that each belong to an owner, such as `ada/cat/1.jpg` and `ben/cat/1.jpg`. Each owner may lack some classes.
+ * Finds the classes in folders that each belong to an owner, such as `ada/cat/1.jpg` and
+ * `ben/cat/1.jpg`. Each owner may lack some classes.
  * @returns null if a folder beside others has no subfolders, so that it cannot be an owner's
  */
 export function classesOfOwners(pictures: readonly string[]): FolderOfClasses | null {
@@ -105,9 +122,12 @@ export function classesOfOwners(pictures: readonly string[]): FolderOfClasses | 
   if (owners.length === 0 || owners.some(({ folders }) => folders.size === 0)) return null
   const classes = new Map<string, number[]>()
   for (const { folders } of owners)
-    for (const [name, folder] of folders) classes.set(name, [...(classes.get(name) ?? []), ...picturesBelow(folder)])
+    for (const [name, folder] of folders)
+      classes.set(name, [...(classes.get(name) ?? []), ...picturesBelow(folder)])
   return {
-    classes: [...classes].map(([name, own]) => ({ name, folder: name, pictures: own })).sort((a, b) => byName(a.name, b.name)),
+    classes: [...classes]
+      .map(([name, own]) => ({ name, folder: name, pictures: own }))
+      .sort((a, b) => byName(a.name, b.name)),
     hasFolders: true,
     base: around.path,
     outside: [...around.pictures, ...owners.flatMap((owner) => owner.pictures)],
@@ -116,13 +136,20 @@ export function classesOfOwners(pictures: readonly string[]): FolderOfClasses | 
 }
 
 function treeOf(pictures: readonly string[]): Folder {
-  const folder = (path: string, name: string): Folder => ({ path, name, split: null, pictures: [], folders: new Map() })
+  const folder = (path: string, name: string): Folder => ({
+    path,
+    name,
+    split: null,
+    pictures: [],
+    folders: new Map(),
+  })
   const root = folder('', '')
   for (const [position, picture] of pictures.entries()) {
     const names = picture.split('/').slice(0, -1)
     let place = root
     for (const name of names) {
-      const inner = place.folders.get(name) ?? folder(place === root ? name : `${place.path}/${name}`, name)
+      const inner =
+        place.folders.get(name) ?? folder(place === root ? name : `${place.path}/${name}`, name)
       place.folders.set(name, inner)
       place = inner
     }
@@ -132,28 +159,49 @@ function treeOf(pictures: readonly string[]): Folder {
   return root
 }
 
-/** Takes pictures out of folders such as `n01443537/images`, if there is nothing else beside them. */
+/**
+ * Takes pictures out of folders such as `n01443537/images`, if there is nothing else beside them.
+ */
 function withoutNameless(folder: Folder): void {
   for (const inner of folder.folders.values()) withoutNameless(inner)
   const [only, another] = folder.folders.values()
-  if (!only || another || folder.pictures.length > 0 || only.folders.size > 0 || !NAMELESS.test(only.name)) return
+  if (
+    !only ||
+    another ||
+    folder.pictures.length > 0 ||
+    only.folders.size > 0 ||
+    !NAMELESS.test(only.name)
+  )
+    return
   folder.pictures = only.pictures
   folder.folders.clear()
 }
 
-/** Skips folders that only contain other folders: one around everything, the parts of a divided data set, and groups of classes. */
+/**
+ * Skips folders that only contain other folders: one around everything, the parts of a divided data
+ * set, and groups of classes.
+ */
 function classFolders(level: Folder[]): Folder[] {
   const inner = level.flatMap(({ folders }) => [...folders.values()])
   if (inner.length === 0) return level
   const isDivided = level.length > 1 && level.every(({ name }) => SPLIT.test(name))
-  for (const { path, split, folders } of level) for (const folder of folders.values()) folder.split = isDivided ? path : split
+  for (const { path, split, folders } of level)
+    for (const folder of folders.values()) folder.split = isDivided ? path : split
   const deeper = classFolders(inner)
   // A few pictures beside the folders of the classes do not make the folder around them a class.
-  const isAround = level.length === 1 && deeper.length > 1 && 3 * level[0].pictures.length < picturesBelow(level[0]).length
-  return isDivided || isAround || level.every(({ pictures }) => pictures.length === 0) ? deeper : level
+  const isAround =
+    level.length === 1 &&
+    deeper.length > 1 &&
+    3 * level[0].pictures.length < picturesBelow(level[0]).length
+  return isDivided || isAround || level.every(({ pictures }) => pictures.length === 0)
+    ? deeper
+    : level
 }
 
-const picturesBelow = ({ pictures, folders }: Folder): number[] => [...pictures, ...[...folders.values()].flatMap(picturesBelow)]
+const picturesBelow = ({ pictures, folders }: Folder): number[] => [
+  ...pictures,
+  ...[...folders.values()].flatMap(picturesBelow),
+]
 
 /** Returns the innermost folder that contains all of these. */
 function commonFolder(paths: readonly string[]): string {
@@ -162,7 +210,10 @@ function commonFolder(paths: readonly string[]): string {
   return first.slice(0, end < 0 ? undefined : end).join('/')
 }
 
-/** Returns a sentence about two names that people and some operating systems consider equal, or null if all differ. */
+/**
+ * Returns a sentence about two names that people and some operating systems consider equal, or null
+ * if all differ.
+ */
 export function alikeNames(names: readonly string[], kind = 'classes'): string | null {
   const seen = new Map<string, string>()
   for (const name of names) {
@@ -185,19 +236,42 @@ export interface LeftOut {
 /** Returns a sentence for each reason to leave files out, with their number and names. */
 export function leftOutLines(leftOut: readonly LeftOut[]): string[] {
   const because = (reason: LeftOut['why']) =>
-    [...new Set(leftOut.filter(({ why }) => why === reason).map(({ file }) => readable(file)))].sort()
-  const [noImages, photos, outside, links] = [because('no image'), because('heic'), because('no class'), because('linked twice')]
+    [
+      ...new Set(leftOut.filter(({ why }) => why === reason).map(({ file }) => readable(file))),
+    ].sort()
+  const [noImages, photos, outside, links] = [
+    because('no image'),
+    because('heic'),
+    because('no class'),
+    because('linked twice'),
+  ]
   const [cutOff, unlabeled] = [because('cut off'), because('no label')]
   return [
     ...(noImages.length > 0
-      ? [`Left out ${counted(noImages)} that cannot be read as ${noImages.length === 1 ? 'an image' : 'images'}: ${named(noImages)}`]
+      ? [
+          `Left out ${counted(noImages)} that cannot be read as ${noImages.length === 1 ? 'an image' : 'images'}: ${named(noImages)}`,
+        ]
       : []),
-    ...(photos.length === 1 ? [`${photos[0]} is a HEIC photo, which the lab cannot read; convert it to JPEG`] : []),
-    ...(photos.length > 1 ? [`${photos.length} HEIC photos, which the lab cannot read; convert them to JPEG: ${named(photos)}`] : []),
-    ...(cutOff.length > 0 ? [`Left out ${counted(cutOff)} of which most is missing: ${named(cutOff)}`] : []),
-    ...(unlabeled.length > 0 ? [`Left out ${counted(unlabeled)} whose class nothing says: ${named(unlabeled)}`] : []),
-    ...(outside.length > 0 ? [`Left out ${counted(outside)} beside the folders of the classes: ${named(outside)}`] : []),
-    ...(links.length > 0 ? [`Left out links to folders that are there already: ${named(links)}`] : []),
+    ...(photos.length === 1
+      ? [`${photos[0]} is a HEIC photo, which the lab cannot read; convert it to JPEG`]
+      : []),
+    ...(photos.length > 1
+      ? [
+          `${photos.length} HEIC photos, which the lab cannot read; convert them to JPEG: ${named(photos)}`,
+        ]
+      : []),
+    ...(cutOff.length > 0
+      ? [`Left out ${counted(cutOff)} of which most is missing: ${named(cutOff)}`]
+      : []),
+    ...(unlabeled.length > 0
+      ? [`Left out ${counted(unlabeled)} whose class nothing says: ${named(unlabeled)}`]
+      : []),
+    ...(outside.length > 0
+      ? [`Left out ${counted(outside)} beside the folders of the classes: ${named(outside)}`]
+      : []),
+    ...(links.length > 0
+      ? [`Left out links to folders that are there already: ${named(links)}`]
+      : []),
   ]
 }
 
@@ -207,14 +281,20 @@ export const cutOffLine = (files: readonly string[]): string =>
 
 const counted = ({ length }: readonly string[]) => `${length} ${length === 1 ? 'file' : 'files'}`
 
-/** Makes a path readable in a line of text. A system's folder stands for everything in it. macOS has files with a line break in their names. */
+/**
+ * Makes a path readable in a line of text. A system's folder stands for everything in it. macOS has
+ * files with a line break in their names.
+ */
 function readable(file: string): string {
   const parts = file.split('/')
   const end = parts.findIndex((part) => OF_SYSTEMS.test(part))
   return shortened((end < 0 ? file : parts.slice(0, end + 1).join('/')).replace(/\p{Cc}/gu, ''))
 }
 
-/** Whether a file that begins with these bytes is a photo from an iPhone: an ISO media file whose brands include HEVC. */
+/**
+ * Whether a file that begins with these bytes is a photo from an iPhone: an ISO media file whose
+ * brands include HEVC.
+ */
 export function isHeic(start: Uint8Array): boolean {
   const brands = String.fromCharCode(...start.subarray(4, HEIC_BYTES))
   return brands.startsWith('ftyp') && /he[iv][cxms]/.test(brands) && !brands.includes('avif')

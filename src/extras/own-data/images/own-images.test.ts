@@ -6,20 +6,32 @@ it('an image can be had in each size, and a small one is the same again after it
   const small = await shapes10.testImages(1)
   const large = atSize(small, 64)
   expect(shapeOf(large)).toEqual([64, 64, 3])
-  expect([...large.subarray(0, 9)]).toEqual([...small.subarray(0, 3), ...small.subarray(0, 3), ...small.subarray(3, 6)])
+  expect([...large.subarray(0, 9)]).toEqual([
+    ...small.subarray(0, 3),
+    ...small.subarray(0, 3),
+    ...small.subarray(3, 6),
+  ])
   expect(atSize(large, 32)).toEqual(small)
 
-  const checkered = Uint8Array.from({ length: 64 * 64 * 3 }, (_, i) => 200 * ((Math.floor(i / 3) + Math.floor(i / 192)) % 2))
+  const checkered = Uint8Array.from(
+    { length: 64 * 64 * 3 },
+    (_, i) => 200 * ((Math.floor(i / 3) + Math.floor(i / 192)) % 2),
+  )
   expect(new Set(atSize(checkered, 32))).toEqual(new Set([100]))
 })
 
 it('only own images are scaled, and the trained start knows those of 32 x 32 pixels', () => {
   const own = { dataset: 'own', classNames: ['cat', 'dog'], model: 'cnn' }
   expect(parseRunConfig(own)).toMatchObject({ pictureSize: 32, startFrom: 'cifar10' })
-  expect(parseRunConfig({ ...own, pictureSize: 64 })).toMatchObject({ pictureSize: 64, startFrom: 'scratch' })
+  expect(parseRunConfig({ ...own, pictureSize: 64 })).toMatchObject({
+    pictureSize: 64,
+    startFrom: 'scratch',
+  })
   expect(() => parseRunConfig({ ...own, pictureSize: 64, startFrom: 'cifar10' })).toThrow(
     /^startFrom: got cifar10, but .*; allowed: scratch/,
   )
-  expect(() => parseRunConfig({ dataset: 'cifar10', pictureSize: 64 })).toThrow(/^pictureSize: got 64, but .*; allowed: 32/)
+  expect(() => parseRunConfig({ dataset: 'cifar10', pictureSize: 64 })).toThrow(
+    /^pictureSize: got 64, but .*; allowed: 32/,
+  )
   expect(() => parseRunConfig({ ...own, pictureSize: 225 })).toThrow(/pictureSize: got 225; .*224/)
 })

@@ -8,7 +8,10 @@ const MISSING_GRAY = 128
 
 /** Whether more than half of a picture is missing, if its file is known to be cut off. */
 export function isMostlyMissing(picture: Uint8Array): boolean {
-  const missing = picture.reduce((count, value) => count + Number(Math.abs(value - MISSING_GRAY) <= 1), 0)
+  const missing = picture.reduce(
+    (count, value) => count + Number(Math.abs(value - MISSING_GRAY) <= 1),
+    0,
+  )
   return 2 * missing > picture.length
 }
 
@@ -18,7 +21,10 @@ export function shapeOf(picture: Uint8Array): ImageShape {
   return [side, side, CHANNELS]
 }
 
-/** Returns a picture of any of the sizes in this one: pixels are averaged, or repeated if the picture is smaller. */
+/**
+ * Returns a picture of any of the sizes in this one: pixels are averaged, or repeated if the
+ * picture is smaller.
+ */
 export function atSize(picture: Uint8Array, size: number): Uint8Array {
   const [own] = shapeOf(picture)
   if (own === size) return picture
@@ -30,7 +36,8 @@ export function atSize(picture: Uint8Array, size: number): Uint8Array {
       for (let channel = 0; channel < CHANNELS; channel++) {
         let sum = 0
         for (let dy = 0; dy < each; dy++)
-          for (let dx = 0; dx < each; dx++) sum += picture[((placeOf(y) + dy) * own + placeOf(x) + dx) * CHANNELS + channel]
+          for (let dx = 0; dx < each; dx++)
+            sum += picture[((placeOf(y) + dy) * own + placeOf(x) + dx) * CHANNELS + channel]
         scaled[(y * size + x) * CHANNELS + channel] = Math.round(sum / (each * each))
       }
   return scaled

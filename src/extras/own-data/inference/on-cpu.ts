@@ -21,15 +21,22 @@ export interface OpenModel {
   dispose(): void
 }
 
-/** Opens a trained model on the CPU. Works in a page, a worker and Node. A fine-tuned one needs the packed backbone, once. */
-export async function openOnCpu(trained: TrainedModel, loadBackbone?: () => Promise<Uint8Array>): Promise<OpenModel> {
+/**
+ * Opens a trained model on the CPU. Works in a page, a worker and Node. A fine-tuned one needs the
+ * packed backbone, once.
+ */
+export async function openOnCpu(
+  trained: TrainedModel,
+  loadBackbone?: () => Promise<Uint8Array>,
+): Promise<OpenModel> {
   opened ??= openCpu('to use a trained model')
   const backend = await opened
   const plain = buildTrainedModel(trained)
   if (plain.base && !loadBackbone) throw new Error(`${plain.name} needs the pretrained backbone`)
   const packed = plain.base && !inUse.has(plain) && (await loadBackbone?.())
   const model = inUse.get(plain) ?? (packed ? withBackbone(plain, packed) : plain)
-  // Compiled plans are freed with their last runner. This runner stays open, because the next use usually comes soon.
+  // Compiled plans are freed with their last runner. This runner stays open, because the next use
+  // usually comes soon.
   if (!inUse.has(plain)) backend.runner(model)
   inUse.set(plain, model)
 

@@ -3,7 +3,9 @@ import { speeches, type TrainedModel } from '../../../engine/index.ts'
 
 /** What classifier.html finds in its place for a model. */
 export interface PageModel extends TrainedModel {
-  /** the texts that a model of text has learned from, whose credit goes with them; null for images */
+  /**
+   * the texts that a model of text has learned from, whose credit goes with them; null for images
+   */
   learnedFrom: { title: string; credit: string } | null
   /** the packed backbone as base64, if the model needs it */
   network?: string
@@ -13,12 +15,18 @@ export interface PageModel extends TrainedModel {
 const [BEFORE, AFTER] = ['<script type="application/json" id="model">', '</script>']
 
 /**
- * Returns a page that uses a model without a server: the built classifier.html with the model written into it. It classifies images, continues texts
- * or answers for a row of a table, as the model has learned.
+ * Returns a page that uses a model without a server: the built classifier.html with the model
+ * written into it. It classifies images, continues texts or answers for a row of a table, as the
+ * model has learned.
  * @param network the packed backbone, for a model that has learned from its rows
  */
-export function writePage(template: string, { weights, ...trained }: TrainedModel, network?: Uint8Array): string {
-  if (!template.includes(BEFORE + AFTER)) throw new Error('classifier.html has no place for a model; build the lab again')
+export function writePage(
+  template: string,
+  { weights, ...trained }: TrainedModel,
+  network?: Uint8Array,
+): string {
+  if (!template.includes(BEFORE + AFTER))
+    throw new Error('classifier.html has no place for a model; build the lab again')
   const bytes = new Uint8Array(weights.buffer, weights.byteOffset, weights.byteLength)
   const { title, credit, classNames } = speeches
   const learnedFrom = String(trained.classNames) === String(classNames) ? { title, credit } : null

@@ -1,4 +1,7 @@
-/* Checks the arrays that a program brings, and turns them into what the lab has: images with classes, passages of text, or a table. */
+/*
+ * Checks the arrays that a program brings, and turns them into what the lab has: images with
+ * classes, passages of text, or a table.
+ */
 
 import {
   type AsGiven,
@@ -30,7 +33,9 @@ import { byNameIn, columnTypes, shortName, type Table } from '../tables/table.ts
 import { asInFile, columnOf, controls, isList, isPicture, tableOfRows } from './rows.ts'
 import { scaledAsIn5 } from './version-5.ts'
 
-/** What one owner brings. Images are scaled only for a run, because its settings say to which size. */
+/**
+ * What one owner brings. Images are scaled only for a run, because its settings say to which size.
+ */
 export type OwnData = { notes: string[]; given?: AsGiven } & (
   | { modality: 'images'; pictures: readonly Pixels[]; labels: string[] }
   | { modality: 'text'; passages: Uint8Array }
@@ -41,18 +46,33 @@ export type OwnData = { notes: string[]; given?: AsGiven } & (
 export function ownData(data: Data | TextData, field: string, isLegacy = false): OwnData {
   if (data instanceof Object && 'text' in data && !('inputs' in data)) {
     if (typeof data.text !== 'string') throw wrong(`${field}.text`, data.text, 'a string')
-    return { modality: 'text', passages: passagesIn(data.text.replace(/\r\n?/g, '\n').trim()), notes: [] }
+    return {
+      modality: 'text',
+      passages: passagesIn(data.text.replace(/\r\n?/g, '\n').trim()),
+      notes: [],
+    }
   }
   const { inputs, labels, column = 'label', isNumber } = (data ?? {}) as Data
-  if (!Array.isArray(inputs) || inputs.length === 0) throw wrong(`${field}.inputs`, inputs, 'an array of images or of rows')
-  if (labels?.length !== inputs.length) throw wrong(`${field}.labels.length`, labels?.length, `${inputs.length}, one for each input`)
+  if (!Array.isArray(inputs) || inputs.length === 0)
+    throw wrong(`${field}.inputs`, inputs, 'an array of images or of rows')
+  if (labels?.length !== inputs.length)
+    throw wrong(`${field}.labels.length`, labels?.length, `${inputs.length}, one for each input`)
   const all = Array.from(labels)
-  const type = (['boolean', 'number'] as const).find((type) => all.every((label) => label == null || typeof label === type))
-  const given: AsGiven | undefined = isLegacy ? undefined : { labels: type, ...(isList(inputs[0]) && { rowLength: inputs[0].length }) }
+  const type = (['boolean', 'number'] as const).find((type) =>
+    all.every((label) => label == null || typeof label === type),
+  )
+  const given: AsGiven | undefined = isLegacy
+    ? undefined
+    : { labels: type, ...(isList(inputs[0]) && { rowLength: inputs[0].length }) }
   if (isPicture(inputs[0])) {
     const names = all.map((label) => String(label ?? '').trim())
     const bad = names.findIndex(({ length }) => length === 0 || length > MAX_CLASS_NAME_LENGTH)
-    if (bad >= 0) throw wrong(`${field}.labels[${bad}]`, all[bad], `the name of a class, of up to ${MAX_CLASS_NAME_LENGTH} characters`)
+    if (bad >= 0)
+      throw wrong(
+        `${field}.labels[${bad}]`,
+        all[bad],
+        `the name of a class, of up to ${MAX_CLASS_NAME_LENGTH} characters`,
+      )
     const pictures = inputs.map((input, i) => checkedPicture(input, `${field}.inputs[${i}]`))
     return { modality: 'images', pictures, labels: names, given, notes: cropNotes(pictures) }
   }
@@ -60,7 +80,8 @@ export function ownData(data: Data | TextData, field: string, isLegacy = false):
   const table = tableOfRows(inputs, (row) => `${field}.inputs[${row}]`, wishes)
   const [find, names] = [byNameIn(table.columns), table.columns.map(({ name }) => shortName(name))]
   const unknown = wishes.types?.find(({ name }) => !find(name))
-  if (unknown) throw wrong(`${field}.types`, unknown.name, `the columns ${shortened(names.join(', '))}`)
+  if (unknown)
+    throw wrong(`${field}.types`, unknown.name, `the columns ${shortened(names.join(', '))}`)
   if (typeof column !== 'string' || shortName(column) === '' || find(column))
     throw wrong(`${field}.column`, column, 'a name that no column of the inputs has')
   const {
@@ -68,7 +89,11 @@ export function ownData(data: Data | TextData, field: string, isLegacy = false):
     notes,
   } = targetOf(column, all, (row) => `${field}.labels[${row}]`, wishes, isNumber)
   // A program has put each column there on purpose, so only its name can make it an identifier.
-  const choice = { label: shortName(column), isNumber, kept: names.filter((name) => isLegacy || !isNamedAsId(name)) }
+  const choice = {
+    label: shortName(column),
+    isNumber,
+    kept: names.filter((name) => isLegacy || !isNamedAsId(name)),
+  }
   return {
     modality: 'tabular',
     table: { ...table, name: field, columns: [...table.columns, label] },
@@ -78,18 +103,44 @@ export function ownData(data: Data | TextData, field: string, isLegacy = false):
   }
 }
 
-/** Fewer different strings, or fewer than one for so many rows, are classes even if they look like numbers. */
+/**
+ * Fewer different strings, or fewer than one for so many rows, are classes even if they look like
+ * numbers.
+ */
 const [MAX_NUMBERED_CLASSES, MIN_ROWS_OF_CLASS] = [10, 10]
 
 /** Classes keep their spelling, because `predict` returns them. */
-function targetOf(name: string, labels: readonly unknown[], fieldOf: (row: number) => string, wishes: Wishes, isNumber?: boolean) {
+function targetOf(
+  name: string,
+  labels: readonly unknown[],
+  fieldOf: (row: number) => string,
+  wishes: Wishes,
+  isNumber?: boolean,
+) {
   const missing = new Set(wishes.missing)
   const known = labels.map((label) => (missing.has(String(label)) ? null : label))
-  const areMany = () => new Set(known).size > Math.min(MAX_CLASSES, Math.max(MAX_NUMBERED_CLASSES, known.length / MIN_ROWS_OF_CLASS))
-  if (!wishes.isLegacy && known.some((label) => typeof label === 'string') && (isNumber ?? areMany())) {
-    const { columns, notes } = finishColumns([asInFile(name, known, fieldOf, wishes)], known.length, ',', { controls })
+  const areMany = () =>
+    new Set(known).size >
+    Math.min(MAX_CLASSES, Math.max(MAX_NUMBERED_CLASSES, known.length / MIN_ROWS_OF_CLASS))
+  if (
+    !wishes.isLegacy &&
+    known.some((label) => typeof label === 'string') &&
+    (isNumber ?? areMany())
+  ) {
+    const { columns, notes } = finishColumns(
+      [asInFile(name, known, fieldOf, wishes)],
+      known.length,
+      ',',
+      { controls },
+    )
     if (columns[0].kind === 'number')
-      return { columns, notes: [...notes, 'Read the strings in labels as numbers. For classes, set isNumber to false.'] }
+      return {
+        columns,
+        notes: [
+          ...notes,
+          'Read the strings in labels as numbers. For classes, set isNumber to false.',
+        ],
+      }
   }
   return { columns: [columnOf(name, known, fieldOf)], notes: [] }
 }
@@ -97,10 +148,12 @@ function targetOf(name: string, labels: readonly unknown[], fieldOf: (row: numbe
 function wishesIn({ types = {}, missing = [], notMissing = [] }: Data, field: string): Wishes {
   for (const [name, list] of Object.entries({ missing, notMissing }))
     if (!Array.isArray(list)) throw wrong(`${field}.${name}`, list, 'an array')
-  if (!(types instanceof Object)) throw wrong(`${field}.types`, types, "an object such as { district: 'category' }")
+  if (!(types instanceof Object))
+    throw wrong(`${field}.types`, types, "an object such as { district: 'category' }")
   const pairs = Object.entries(types).map(([name, type]) => ({ name, type }))
   const bad = pairs.find(({ type }) => !columnTypes.includes(type))
-  if (bad) throw wrong(`${field}.types[${JSON.stringify(bad.name)}]`, bad.type, columnTypes.join(', '))
+  if (bad)
+    throw wrong(`${field}.types[${JSON.stringify(bad.name)}]`, bad.type, columnTypes.join(', '))
   return { types: pairs, missing: missing.map(String), notMissing: notMissing.map(String) }
 }
 
@@ -108,7 +161,8 @@ export function checkedPicture(input: unknown, field: string): Pixels {
   if (!isPicture(input)) throw wrong(field, input, 'an image: { width, height, data }')
   const { width, height, data } = input
   for (const [name, size] of Object.entries({ width, height }))
-    if (!Number.isInteger(size) || size < 1) throw wrong(`${field}.${name}`, size, 'a whole number of pixels')
+    if (!Number.isInteger(size) || size < 1)
+      throw wrong(`${field}.${name}`, size, 'a whole number of pixels')
   if (data.BYTES_PER_ELEMENT !== 1 || ![3, 4].includes(data.length / (width * height)))
     throw wrong(
       `${field}.data.byteLength`,
@@ -128,9 +182,12 @@ export function knownAmong(labels: readonly string[], { classNames }: RunConfig)
   return labels.flatMap((name, i) => (classes.has(foldedName(name)) ? [i] : []))
 }
 
-/** Returns what a worker learns from in a run. Images of classes that the run lacks are left out. */
+/**
+ * Returns what a worker learns from in a run. Images of classes that the run lacks are left out.
+ */
 export function examplesFor(data: OwnData, config: RunConfig): Examples | undefined {
-  if (data.modality === 'text') return { images: data.passages, labels: new Uint8Array(data.passages.length / PASSAGE_BYTES) }
+  if (data.modality === 'text')
+    return { images: data.passages, labels: new Uint8Array(data.passages.length / PASSAGE_BYTES) }
   if (data.modality === 'tabular') {
     const layout = readLayout(config.table)
     return layout ? encodeTable(data.table, layout) : undefined
@@ -141,12 +198,16 @@ export function examplesFor(data: OwnData, config: RunConfig): Examples | undefi
   const scaled = (shape: ImageShape) => {
     const all = new Uint8Array(known.length * imageBytes(shape))
     for (const [place, i] of known.entries())
-      all.set((isLegacy ? scaledAsIn5 : imageFor)(data.pictures[i], shape), place * imageBytes(shape))
+      all.set(
+        (isLegacy ? scaledAsIn5 : imageFor)(data.pictures[i], shape),
+        place * imageBytes(shape),
+      )
     return all
   }
   return {
     images: scaled(ownFormatOf(config).imageShape),
     labels: Uint8Array.from(known, (i) => classes.indexOf(foldedName(data.labels[i]))),
-    ...(modalityOf(config).needsBackbone && !isLegacy && { detailed: scaled(backbone.input.imageShape) }),
+    ...(modalityOf(config).needsBackbone &&
+      !isLegacy && { detailed: scaled(backbone.input.imageShape) }),
   }
 }

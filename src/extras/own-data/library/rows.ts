@@ -1,42 +1,85 @@
-/* Makes a table of the rows that a program passes. Strings are read like the cells of a file, because CSV parsers give nothing else. */
+/*
+ * Makes a table of the rows that a program passes. Strings are read like the cells of a file,
+ * because CSV parsers give nothing else.
+ */
 
 import { MAX_COLUMNS, named } from '../../../engine/index.ts'
 import { wrong } from '../../../library/index.ts'
 import type { Pixels } from '../pipeline/scale.ts'
 import { meansMissing } from '../tables/read/cells.ts'
 import { emptyColumn, finishColumns, typeOf, type Wishes } from '../tables/read/wishes.ts'
-import { type Column, type Controls, keyOfName, MAX_CELLS, MAX_ROWS, shortName, type Table } from '../tables/table.ts'
+import {
+  type Column,
+  type Controls,
+  keyOfName,
+  MAX_CELLS,
+  MAX_ROWS,
+  shortName,
+  type Table,
+} from '../tables/table.ts'
 
-export const controls: Controls = { missing: 'data.missing', notMissing: 'data.notMissing', types: 'data.types' }
+export const controls: Controls = {
+  missing: 'data.missing',
+  notMissing: 'data.notMissing',
+  types: 'data.types',
+}
 
-export const isList = (input: unknown): input is ArrayLike<unknown> => Array.isArray(input) || ArrayBuffer.isView(input)
+export const isList = (input: unknown): input is ArrayLike<unknown> =>
+  Array.isArray(input) || ArrayBuffer.isView(input)
 
-export const isPicture = (input: unknown): input is Pixels => ArrayBuffer.isView((input as { data?: unknown } | null)?.data)
+export const isPicture = (input: unknown): input is Pixels =>
+  ArrayBuffer.isView((input as { data?: unknown } | null)?.data)
 
 /** Columns of arrays are called 0, 1, 2. @param fieldOf names a row in errors */
-export function tableOfRows(rows: readonly unknown[], fieldOf: (row: number) => string, wishes: Wishes): Table {
+export function tableOfRows(
+  rows: readonly unknown[],
+  fieldOf: (row: number) => string,
+  wishes: Wishes,
+): Table {
   if (rows.length > MAX_ROWS) throw wrong(fieldOf(MAX_ROWS), 'one row more', `${MAX_ROWS} rows`)
   const names = new Set<string>()
   for (const [row, cells] of rows.entries()) {
     if (typeof cells !== 'object' || cells === null || isPicture(cells))
       throw wrong(fieldOf(row), cells, 'a row: an array of numbers, or an object of cells')
     if (!wishes.isLegacy && isList(cells) && isList(rows[0]) && cells.length !== rows[0].length)
-      throw wrong(`${fieldOf(row)}.length`, cells.length, `${rows[0].length}, as in the first row; NaN or null is a missing cell`)
+      throw wrong(
+        `${fieldOf(row)}.length`,
+        cells.length,
+        `${rows[0].length}, as in the first row; NaN or null is a missing cell`,
+      )
     for (const name of Object.keys(cells)) names.add(name)
     if (names.size >= MAX_COLUMNS || names.size * rows.length > MAX_CELLS)
-      throw wrong(fieldOf(row), `${names.size} columns`, `${MAX_COLUMNS} columns with the label, and ${MAX_CELLS} cells in all`)
+      throw wrong(
+        fieldOf(row),
+        `${names.size} columns`,
+        `${MAX_COLUMNS} columns with the label, and ${MAX_CELLS} cells in all`,
+      )
   }
   const cellsOf = (name: string) =>
-    rows.map((cells) => (Object.hasOwn(cells as object, name) ? (cells as Record<string, unknown>)[name] : null))
-  const isWord = (cell: unknown) => typeof cell === 'string' && !/\d/.test(cell) && !meansMissing(cell) && !wishes.missing?.includes(cell)
+    rows.map((cells) =>
+      Object.hasOwn(cells as object, name) ? (cells as Record<string, unknown>)[name] : null,
+    )
+  const isWord = (cell: unknown) =>
+    typeof cell === 'string' &&
+    !/\d/.test(cell) &&
+    !meansMissing(cell) &&
+    !wishes.missing?.includes(cell)
   const [plain, toRead] = [[] as Column[], [] as ReturnType<typeof emptyColumn>[]]
   for (const name of names) {
     const cells = cellsOf(name)
     const field = (row: number) => `${fieldOf(row)}[${JSON.stringify(name)}]`
     const hasStrings = cells.some((cell) => typeof cell === 'string')
     // `columnOf` refuses words among numbers, which are a mistake of the program.
-    const isMixed = hasStrings && !typeOf(name, wishes) && cells.some((cell) => Number.isFinite(cell)) && cells.some(isWord)
-    if (wishes.isLegacy || isMixed || !(hasStrings || typeOf(name, wishes) || wishes.missing?.length))
+    const isMixed =
+      hasStrings &&
+      !typeOf(name, wishes) &&
+      cells.some((cell) => Number.isFinite(cell)) &&
+      cells.some(isWord)
+    if (
+      wishes.isLegacy ||
+      isMixed ||
+      !(hasStrings || typeOf(name, wishes) || wishes.missing?.length)
+    )
       plain.push(columnOf(name, cells, field))
     else toRead.push(asInFile(name, cells, field, wishes))
   }
@@ -44,10 +87,14 @@ export function tableOfRows(rows: readonly unknown[], fieldOf: (row: number) => 
   const all = new Map([...plain, ...columns].map((column) => [column.name, column]))
   const parsed = columns.filter(
     ({ name, isTyped, kind }) =>
-      !isTyped && (kind === 'number' || kind === 'date') && cellsOf(name).some((cell) => typeof cell === 'string' && cell !== ''),
+      !isTyped &&
+      (kind === 'number' || kind === 'date') &&
+      cellsOf(name).some((cell) => typeof cell === 'string' && cell !== ''),
   )
   if (parsed.length > 0)
-    notes.push(`Read the strings in ${named(parsed.map(({ name }) => name))} as numbers or dates. For categories, use ${controls.types}.`)
+    notes.push(
+      `Read the strings in ${named(parsed.map(({ name }) => name))} as numbers or dates. For categories, use ${controls.types}.`,
+    )
   return {
     name: 'the rows',
     rows: rows.length,
@@ -57,15 +104,31 @@ export function tableOfRows(rows: readonly unknown[], fieldOf: (row: number) => 
   }
 }
 
-export function asInFile(name: string, cells: readonly unknown[], fieldOf: (row: number) => string, wishes: Wishes) {
+export function asInFile(
+  name: string,
+  cells: readonly unknown[],
+  fieldOf: (row: number) => string,
+  wishes: Wishes,
+) {
   if (shortName(name) === '') throw wrong(fieldOf(0), name, 'a column with a name')
   const column = emptyColumn(name, { ...wishes, keep: [name] })
   for (const [row, cell] of cells.entries()) {
     if (isMissing(cell)) continue
     const kind = kindOf(cell)
     if (!kind || (kind !== 'category' && !Number.isFinite(Number(cell))))
-      throw wrong(fieldOf(row), cell, 'a finite number, a string, a boolean or a Date; null if it is missing')
-    column.set(row, kind === 'category' ? String(cell).trim() : kind === 'date' ? { days: Number(cell) / DAY_MS } : Number(cell))
+      throw wrong(
+        fieldOf(row),
+        cell,
+        'a finite number, a string, a boolean or a Date; null if it is missing',
+      )
+    column.set(
+      row,
+      kind === 'category'
+        ? String(cell).trim()
+        : kind === 'date'
+          ? { days: Number(cell) / DAY_MS }
+          : Number(cell),
+    )
   }
   return column
 }
@@ -81,29 +144,47 @@ const kindOf = (cell: unknown) =>
         ? 'category'
         : null
 
-const isMissing = (cell: unknown) => cell === null || cell === undefined || cell === '' || Number.isNaN(cell)
+const isMissing = (cell: unknown) =>
+  cell === null || cell === undefined || cell === '' || Number.isNaN(cell)
 
 /** A column whose cells are what their JavaScript types say. */
-export function columnOf(name: string, cells: readonly unknown[], fieldOf: (row: number) => string): Column {
+export function columnOf(
+  name: string,
+  cells: readonly unknown[],
+  fieldOf: (row: number) => string,
+): Column {
   if (shortName(name) === '') throw wrong(fieldOf(0), name, 'a column with a name')
   const first = cells.find((cell) => !isMissing(cell))
   if (first === undefined) return { name, kind: 'text' }
   const kind = kindOf(first)
   const bad = cells.findIndex(
-    (cell) => !isMissing(cell) && (!kind || kindOf(cell) !== kind || Math.abs(Number(cell)) === Number.POSITIVE_INFINITY),
+    (cell) =>
+      !isMissing(cell) &&
+      (!kind || kindOf(cell) !== kind || Math.abs(Number(cell)) === Number.POSITIVE_INFINITY),
   )
   if (!kind || bad >= 0)
-    throw wrong(fieldOf(bad), cells[bad], 'finite numbers, words or dates, but only one of these in a column; null if it is missing')
+    throw wrong(
+      fieldOf(bad),
+      cells[bad],
+      'finite numbers, words or dates, but only one of these in a column; null if it is missing',
+    )
   if (kind !== 'category')
     return {
       name,
       kind,
-      values: Float64Array.from(cells, (cell) => (isMissing(cell) ? Number.NaN : Number(cell) / (kind === 'date' ? DAY_MS : 1))),
+      values: Float64Array.from(cells, (cell) =>
+        isMissing(cell) ? Number.NaN : Number(cell) / (kind === 'date' ? DAY_MS : 1),
+      ),
     }
   const [categories, places] = [[] as string[], new Map<string, number>()]
   const codeOf = (cell: string) => {
     if (!places.has(keyOfName(cell))) places.set(keyOfName(cell), categories.push(cell) - 1)
     return places.get(keyOfName(cell)) as number
   }
-  return { name, kind, categories, codes: Int32Array.from(cells, (cell) => (isMissing(cell) ? -1 : codeOf(String(cell)))) }
+  return {
+    name,
+    kind,
+    categories,
+    codes: Int32Array.from(cells, (cell) => (isMissing(cell) ? -1 : codeOf(String(cell)))),
+  }
 }

@@ -2,7 +2,13 @@
 
 import { expect, it } from 'vitest'
 import { simulate, trainedIn } from '../../../cluster/index.ts'
-import { chooseBackend, meanOf, openBackend, parseRunConfig, tableRecipe } from '../../../engine/index.ts'
+import {
+  chooseBackend,
+  meanOf,
+  openBackend,
+  parseRunConfig,
+  tableRecipe,
+} from '../../../engine/index.ts'
 import { agreeHere } from '../pipeline/table-source.ts'
 import { aloneAndTogether } from '../tables/alone-and-together.ts'
 import { encodeTable } from '../tables/encode.ts'
@@ -20,13 +26,20 @@ it.each([
   const [{ file, label }] = exampleTables.filter((example) => example.name === name)
   const table = await readTable(await file(), name)
   expect(table).toMatchObject({ rows, notes: [] })
-  expect(agreeHere([table], { label }).layout).toMatchObject({ rows, label: { categories: { length: classes } } })
+  expect(agreeHere([table], { label }).layout).toMatchObject({
+    rows,
+    label: { categories: { length: classes } },
+  })
 })
 
 it('each made-up hospital does better together than alone', { timeout: 120_000 }, async () => {
   const [{ file, label, owners = '' }] = exampleTables
   const table = await readTable(await file(), 'hospitals')
-  const parts = tablesByOwner(table, byNameIn(table.columns)(owners) as Column, ['City', 'Hillside', 'Lakeview'])
+  const parts = tablesByOwner(table, byNameIn(table.columns)(owners) as Column, [
+    'City',
+    'Hillside',
+    'Lakeview',
+  ])
   const { layout } = agreeHere(parts, { label })
   const gains = parts.map((): number[] => [])
   for (const seed of [1, 2, 3, 4, 5]) {
@@ -43,7 +56,8 @@ it('each made-up hospital does better together than alone', { timeout: 120_000 }
       },
     })
     const found = await aloneAndTogether(trainedIn(config, weights) as TableModel, config, parts)
-    for (const [i, { alone, together }] of found.owners.entries()) gains[i].push(together - (alone ?? 1))
+    for (const [i, { alone, together }] of found.owners.entries())
+      gains[i].push(together - (alone ?? 1))
   }
   for (const own of gains) expect(own.filter((gain) => gain > 0).length).toBeGreaterThanOrEqual(3)
   expect(meanOf(gains.flat())).toBeGreaterThan(0.05)

@@ -1,4 +1,7 @@
-/* Own data and embeddings as a source of a worker's data. Threads load its code only for runs that have them. */
+/*
+ * Own data and embeddings as a source of a worker's data. Threads load its code only for runs that
+ * have them.
+ */
 
 import type { DataSource } from '../../../cluster/index.ts'
 import { modalityOf, userDataOf } from '../../../engine/index.ts'

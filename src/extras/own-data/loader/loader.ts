@@ -1,4 +1,7 @@
-/* Makes a worker's data of the examples that it brings, and turns images into embeddings for runs that start from the backbone. */
+/*
+ * Makes a worker's data of the examples that it brings, and turns images into embeddings for runs
+ * that start from the backbone.
+ */
 
 import {
   checksumOf,
@@ -33,13 +36,22 @@ import { splitExamples } from '../pipeline/split.ts'
 export function openOwnData(run: DataRun, place: DataAccess): RunData {
   const { config, brought, together } = run
   const load: DataLoader = userDataOf(config)
-    ? async (request) => ({ ...ownData(request, brought?.[request.worker] ?? undefined), loadWeights: place.loadBackbone })
+    ? async (request) => ({
+        ...ownData(request, brought?.[request.worker] ?? undefined),
+        loadWeights: place.loadBackbone,
+      })
     : datasetLoader(place)
   if (!modalityOf(config).needsBackbone) return { load }
   const total = brought ? sum(brought.map((own) => own?.labels.length ?? 0)) : imagesToEmbed(config)
   const { embed, close } = openEmbedder(run, place, total)
-  const counting = together ? withProgress(embed, total, (fraction) => together.onProgress?.('photos', fraction)) : embed
-  return { load: async (request) => embedded(await load(request), request, counting), reportsProgress: true, close }
+  const counting = together
+    ? withProgress(embed, total, (fraction) => together.onProgress?.('photos', fraction))
+    : embed
+  return {
+    load: async (request) => embedded(await load(request), request, counting),
+    reportsProgress: true,
+    close,
+  }
 }
 
 function ownData(request: DataRequest, examples: Examples | undefined): WorkerData {
@@ -48,7 +60,9 @@ function ownData(request: DataRequest, examples: Examples | undefined): WorkerDa
   const format = shownImagesOf(config)
   const { imageShape, layout } = format
   const classes = format.classNames.length
-  const counts = Array.from({ length: Math.max(config.workers, worker + 1) }, () => new Array<number>(classes).fill(0))
+  const counts = Array.from({ length: Math.max(config.workers, worker + 1) }, () =>
+    new Array<number>(classes).fill(0),
+  )
   const { shard, test } = splitExamples(examples, config, worker)
   if (examples) counts[worker] = classCountsOf(examples.labels, classes)
   return withFeatureSkew(config, worker, {
@@ -67,26 +81,40 @@ function ownData(request: DataRequest, examples: Examples | undefined): WorkerDa
   })
 }
 
-/** @throws LabError `dataset` if the worker continues a checkpoint that was made with other examples */
-function checkedIdentity({ config, worker, expected }: DataRequest, examples: Examples): WorkerData['identity'] {
+/**
+ * @throws LabError `dataset` if the worker continues a checkpoint that was made with other examples
+ */
+function checkedIdentity(
+  { config, worker, expected }: DataRequest,
+  examples: Examples,
+): WorkerData['identity'] {
   const now = { count: examples.labels.length, fingerprint: fingerprintOf(examples) }
   if (!expected || expected.fingerprint === now.fingerprint) return now
   const nouns = nounsOf(config.dataset).examples
-  const what = expected.count === now.count ? 'has other ones now, or another order' : `had ${expected.count}, and has ${now.count} now`
+  const what =
+    expected.count === now.count
+      ? 'has other ones now, or another order'
+      : `had ${expected.count}, and has ${now.count} now`
   throw new LabError(
     'dataset',
     `the ${nouns} have changed since the run was saved: worker ${worker} ${what}. It would be tested on what it has learned. Bring back the same ${nouns}, or begin a new run`,
   )
 }
 
-async function embedded(data: WorkerData, { config, onProgress }: DataRequest, embed: EmbedAll): Promise<WorkerData> {
+async function embedded(
+  data: WorkerData,
+  { config, onProgress }: DataRequest,
+  embed: EmbedAll,
+): Promise<WorkerData> {
   const total = data.shard.labels.length + data.test.labels.length
   const turned = async ({ images, labels, rows, detailed }: Examples, before: number) => ({
     labels,
     images:
       rows ??
-      (await embed(detailed ?? images, detailed ? backbone.input.imageShape : data.imageShape, (part) =>
-        onProgress?.('photos', (before + part * labels.length) / total),
+      (await embed(
+        detailed ?? images,
+        detailed ? backbone.input.imageShape : data.imageShape,
+        (part) => onProgress?.('photos', (before + part * labels.length) / total),
       )),
   })
   const shard = await turned(data.shard, 0)

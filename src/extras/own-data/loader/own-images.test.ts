@@ -1,7 +1,15 @@
 import { beforeAll, expect, it } from 'vitest'
 import { simulate, trainedIn } from '../../../cluster/index.ts'
 import { withEvents } from '../../../cluster/results/events.fixture.ts'
-import { type Backend, chooseBackend, type Examples, type Insight, openBackend, parseRunConfig, shapes10 } from '../../../engine/index.ts'
+import {
+  type Backend,
+  chooseBackend,
+  type Examples,
+  type Insight,
+  openBackend,
+  parseRunConfig,
+  shapes10,
+} from '../../../engine/index.ts'
 import { classify } from '../inference/classify.ts'
 import { splitExamples } from '../pipeline/split.ts'
 import { ownDataSource } from './index.ts'
@@ -29,7 +37,9 @@ beforeAll(async () => {
 
 /** Returns `counts[class]` pictures of each class, different ones for each worker. */
 async function picturesOf(rank: number, counts: number[]): Promise<Examples> {
-  const images = await Promise.all(counts.map((count, label) => shapes10.trainImages(1_000 * label + 100 * rank, count)))
+  const images = await Promise.all(
+    counts.map((count, label) => shapes10.trainImages(1_000 * label + 100 * rank, count)),
+  )
   return {
     images: Uint8Array.from(images.flatMap((bytes) => [...bytes])),
     labels: Uint8Array.from(counts.flatMap((count, label) => Array<number>(count).fill(label))),
@@ -50,7 +60,11 @@ async function train(brought: (Examples | null)[]) {
 }
 
 it('workers learn together from images that they bring, and are measured by sums over their own test images', async () => {
-  const brought = [await picturesOf(0, [20, 3, 3]), await picturesOf(1, [0, 25, 4]), await picturesOf(2, [2, 2, 20])]
+  const brought = [
+    await picturesOf(0, [20, 3, 3]),
+    await picturesOf(1, [0, 25, 4]),
+    await picturesOf(2, [2, 2, 20]),
+  ]
   const { events, insights } = await train(brought)
   const evaluations = events.filter((event) => event.type === 'evaluation')
   const models = insights.filter((insight) => insight.type === 'models')
@@ -59,7 +73,9 @@ it('workers learn together from images that they bring, and are measured by sums
   const right = async (weights: Float32Array, rank: number) => {
     const { test } = splitExamples(brought[rank], config, rank)
     const said = await classify(trainedIn(config, weights), test.images)
-    const hits = test.labels.filter((label, i) => said[3 * i + label] === Math.max(...said.subarray(3 * i, 3 * i + 3)))
+    const hits = test.labels.filter(
+      (label, i) => said[3 * i + label] === Math.max(...said.subarray(3 * i, 3 * i + 3)),
+    )
     return { hits: hits.length, count: test.labels.length }
   }
   let [hits, count] = [0, 0]
@@ -68,15 +84,23 @@ it('workers learn together from images that they bring, and are measured by sums
     hits += together.hits
     count += together.count
     const alone = await right(own, rank)
-    expect(evaluations.find((event) => event.rank === rank)?.accuracy).toBeCloseTo(alone.hits / alone.count)
+    expect(evaluations.find((event) => event.rank === rank)?.accuracy).toBeCloseTo(
+      alone.hits / alone.count,
+    )
   }
   expect(count).toBe(4 + 1 + 1 + 5 + 1 + 4)
-  expect(evaluations.map(({ averagedAccuracy }) => averagedAccuracy)).toEqual(Array(3).fill(hits / count))
+  expect(evaluations.map(({ averagedAccuracy }) => averagedAccuracy)).toEqual(
+    Array(3).fill(hits / count),
+  )
 })
 
 it('says what images are missing', async () => {
   const enough = await picturesOf(0, [5, 5, 0])
-  await expect(train([enough, null, enough])).rejects.toThrow('there are no images to learn from; each worker needs at least 5 of its own')
-  await expect(train([enough, enough, await picturesOf(0, [2, 2, 0])])).rejects.toThrow('there are 4 images to learn from')
+  await expect(train([enough, null, enough])).rejects.toThrow(
+    'there are no images to learn from; each worker needs at least 5 of its own',
+  )
+  await expect(train([enough, enough, await picturesOf(0, [2, 2, 0])])).rejects.toThrow(
+    'there are 4 images to learn from',
+  )
   await expect(train([enough, enough, enough])).rejects.toThrow('Nobody has images of triangle.')
 })

@@ -1,14 +1,34 @@
 // @module-tag long
 
 import { expect, it } from 'vitest'
-import { readSafetensors, simulate, trainedIn, workersFrom, writeSafetensors } from '../../../cluster/index.ts'
+import {
+  readSafetensors,
+  simulate,
+  trainedIn,
+  workersFrom,
+  writeSafetensors,
+} from '../../../cluster/index.ts'
 import { withEvents } from '../../../cluster/results/events.fixture.ts'
-import { chooseBackend, type Insight, openBackend, parseRunConfig, type RunConfigInput, sum, tableRecipe } from '../../../engine/index.ts'
+import {
+  chooseBackend,
+  type Insight,
+  openBackend,
+  parseRunConfig,
+  type RunConfigInput,
+  sum,
+  tableRecipe,
+} from '../../../engine/index.ts'
 import { splitExamples } from '../pipeline/split.ts'
 import { agreeHere } from '../pipeline/table-source.ts'
 import { aloneAndTogether } from '../tables/alone-and-together.ts'
 import { encodeTable, rowsSetAside } from '../tables/encode.ts'
-import { differBeyondChance, guessingScore, importantColumns, scoreOn, type TableModel } from '../tables/findings.ts'
+import {
+  differBeyondChance,
+  guessingScore,
+  importantColumns,
+  scoreOn,
+  type TableModel,
+} from '../tables/findings.ts'
 import type { ColumnChoice } from '../tables/fit.ts'
 import { flats } from '../tables/tables.fixture.ts'
 import { ownDataSource } from './index.ts'
@@ -28,7 +48,9 @@ async function train(choice: ColumnChoice, changes: RunConfigInput = {}) {
     brought: towns.map((town) => encodeTable(town, layout)),
     onInsight: (insight: Insight) => void insights.push(insight),
   })
-  const { averaged } = insights.filter((insight) => insight.type === 'models').at(-1) ?? { averaged: new Float32Array() }
+  const { averaged } = insights.filter((insight) => insight.type === 'models').at(-1) ?? {
+    averaged: new Float32Array(),
+  }
   const trained = readSafetensors(writeSafetensors(trainedIn(config, averaged))) as TableModel
   const accuracy = events.filter((event) => event.type === 'evaluation').at(-1)?.averagedAccuracy
   return { config, layout, trained, accuracy, insights }
@@ -36,15 +58,29 @@ async function train(choice: ColumnChoice, changes: RunConfigInput = {}) {
 
 const fresh = flats('new', 500, 4)
 
-it.each(['logistic', 'mlp'] as const)('%s learns a class from three tables, and its file knows their columns', async (model) => {
-  const { layout, trained, accuracy, insights } = await train({ label: 'dear', ignored: ['rent'] }, { model })
-  expect(trained).toMatchObject({ kind: 'rows', layout, classNames: ['no', 'yes'] })
-  expect(accuracy).toBeGreaterThan(0.92)
-  expect((await scoreOn(trained, fresh)).value).toBeGreaterThan(0.92)
-  expect((await importantColumns(trained, fresh)).map(({ name }) => name)).toEqual(['area', 'district', 'floor'])
-  // What workers show is recorded, and recordings are passed on.
-  expect(insights.flatMap((one) => (one.type === 'pictures' ? [...one.own.images, ...one.strip.images] : []))).toEqual([])
-})
+it.each(['logistic', 'mlp'] as const)(
+  '%s learns a class from three tables, and its file knows their columns',
+  async (model) => {
+    const { layout, trained, accuracy, insights } = await train(
+      { label: 'dear', ignored: ['rent'] },
+      { model },
+    )
+    expect(trained).toMatchObject({ kind: 'rows', layout, classNames: ['no', 'yes'] })
+    expect(accuracy).toBeGreaterThan(0.92)
+    expect((await scoreOn(trained, fresh)).value).toBeGreaterThan(0.92)
+    expect((await importantColumns(trained, fresh)).map(({ name }) => name)).toEqual([
+      'area',
+      'district',
+      'floor',
+    ])
+    // What workers show is recorded, and recordings are passed on.
+    expect(
+      insights.flatMap((one) =>
+        one.type === 'pictures' ? [...one.own.images, ...one.strip.images] : [],
+      ),
+    ).toEqual([])
+  },
+)
 
 it('compares each owner alone with all together, on the rows that it has set aside', async () => {
   const { config, trained } = await train({ label: 'rent', ignored: ['dear'] })
@@ -52,7 +88,8 @@ it('compares each owner alone with all together, on the rows that it has set asi
   expect(owners.map(({ name }) => name)).toEqual(['Ada', 'Ben', 'Cem'])
   expect(all.rows).toBe(sum(owners.map(({ rows }) => rows)))
   expect(all.rows).toBeGreaterThan(140)
-  for (const { alone, together, guessing } of owners) expect(Math.max(alone ?? guessing, together)).toBeLessThan(guessing / 4)
+  for (const { alone, together, guessing } of owners)
+    expect(Math.max(alone ?? guessing, together)).toBeLessThan(guessing / 4)
   expect(all.alone).not.toBe(all.together)
   expect(columns[0].name).toBe('area')
 })
@@ -69,7 +106,9 @@ it('learns a number as least squares do, and reports the explained variance in p
   const { test } = splitExamples(encodeTable(towns[0], layout), config, 2)
   expect([...encodeTable(rows, layout).images].sort()).toEqual([...test.images].sort())
 
-  const other = parseRunConfig(tableRecipe(agreeHere(towns, { label: 'rent', ignored: ['dear', 'floor'] }).layout, 3))
+  const other = parseRunConfig(
+    tableRecipe(agreeHere(towns, { label: 'rent', ignored: ['dear', 'floor'] }).layout, 3),
+  )
   expect(() => workersFrom(trained, other)).toThrow(
     'predicts rent from area, district, floor, and this run predicts rent from area, district;',
   )

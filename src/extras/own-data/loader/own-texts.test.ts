@@ -55,7 +55,11 @@ async function train(brought: (Examples | null)[]) {
 it('workers with much and little text learn what all of them say, and are tested on texts that none of them has learned from', {
   tags: 'long',
 }, async () => {
-  const { summary, events, insights } = await train([textOf('yes ', 10), textOf('no ', 60), textOf('maybe ', 20)])
+  const { summary, events, insights } = await train([
+    textOf('yes ', 10),
+    textOf('no ', 60),
+    textOf('maybe ', 20),
+  ])
   expect(summary.config.model).toBe('gpt-tiny')
   const evaluations = events.filter((event) => event.type === 'evaluation')
   expect(evaluations).toHaveLength(3)
@@ -65,11 +69,17 @@ it('workers with much and little text learn what all of them say, and are tested
   }
   // Nothing that pages record of the run has any text.
   const shown = insights.filter((insight) => insight.type === 'pictures')
-  expect(shown.flatMap(({ strip, own }) => [strip.images.length, own.images.length])).toEqual([0, 0, 0, 0, 0, 0])
+  expect(shown.flatMap(({ strip, own }) => [strip.images.length, own.images.length])).toEqual([
+    0, 0, 0, 0, 0, 0,
+  ])
 })
 
 it('of a long text, only as much is set aside as is tested', () => {
-  const { shard, test } = splitExamples(textOf('long ', 1_000), parseRunConfig({ ...config, testImages: 60 }), 0)
+  const { shard, test } = splitExamples(
+    textOf('long ', 1_000),
+    parseRunConfig({ ...config, testImages: 60 }),
+    0,
+  )
   expect([shard.labels.length, test.labels.length]).toEqual([980, 20])
 })
 
@@ -78,13 +88,22 @@ it('says what is missing', async () => {
   await expect(train([enough, null, enough])).rejects.toThrow(
     'there are no passages to learn from; each worker needs at least 5 of its own',
   )
-  await expect(train([enough, textOf('no ', 4), enough])).rejects.toThrow('there are 4 passages to learn from')
-  expect(() => deal({ parts: [textOf('yes ', 14)], areShards: false }, { ...config, partition: 'iid' }).shards).toThrow(
+  await expect(train([enough, textOf('no ', 4), enough])).rejects.toThrow(
+    'there are 4 passages to learn from',
+  )
+  expect(
+    () =>
+      deal({ parts: [textOf('yes ', 14)], areShards: false }, { ...config, partition: 'iid' })
+        .shards,
+  ).toThrow(
     '14 passages are too few for 3 workers, of which each needs 5. Add passages, or take fewer workers',
   )
 })
 
 it('simulated workers share the texts of one tab', () => {
-  const dealt = deal({ parts: [textOf('yes ', 100)], areShards: false }, { ...config, partition: 'iid' }).shards
+  const dealt = deal(
+    { parts: [textOf('yes ', 100)], areShards: false },
+    { ...config, partition: 'iid' },
+  ).shards
   expect(dealt.map(({ labels }) => labels.length)).toEqual([33, 33, 33])
 })

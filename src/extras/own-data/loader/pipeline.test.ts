@@ -4,7 +4,14 @@
 import { InferenceSession, Tensor } from 'onnxruntime-web'
 import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { classNotes, simulate, trainedIn } from '../../../cluster/index.ts'
-import { BatchStream, chooseBackend, meanOf, openBackend, type RunConfigInput, randomStream } from '../../../engine/index.ts'
+import {
+  BatchStream,
+  chooseBackend,
+  meanOf,
+  openBackend,
+  type RunConfigInput,
+  randomStream,
+} from '../../../engine/index.ts'
 import { writeOnnx } from '../../models/export/onnx.ts'
 import { prepare } from '../pipeline/prepare.ts'
 import { splitExamples } from '../pipeline/split.ts'
@@ -21,7 +28,11 @@ const { Worker } = globalThis
 afterAll(() => Object.assign(globalThis, { Worker }))
 
 /** A table with two numbers from -1 to 1, a category and a target. */
-function tableOf(rows: number, target: (a: number, b: number, chance: number) => unknown, copies = 1) {
+function tableOf(
+  rows: number,
+  target: (a: number, b: number, chance: number) => unknown,
+  copies = 1,
+) {
   const { uniform } = randomStream(rows, 'table')
   const lines = Array.from({ length: rows }, (_, i) => {
     const [a, b] = [2 * uniform() - 1, 2 * uniform() - 1]
@@ -30,7 +41,8 @@ function tableOf(rows: number, target: (a: number, b: number, chance: number) =>
   return readTable(new Blob(['a,b,c,y\n', lines.join('').repeat(copies)]), `${rows} rows`)
 }
 
-const prepared = (tables: Table[], given: RunConfigInput = {}) => prepare(tableSource(tables, { label: 'y' }), given)
+const prepared = (tables: Table[], given: RunConfigInput = {}) =>
+  prepare(tableSource(tables, { label: 'y' }), given)
 
 async function train(tables: Table[], given: RunConfigInput = {}) {
   const { config, shards, notes } = await prepared(tables, given)
@@ -48,7 +60,8 @@ async function train(tables: Table[], given: RunConfigInput = {}) {
   return { config, notes, summary, trained: trainedIn(config, weights) as TableModel }
 }
 
-const owners = (target: Parameters<typeof tableOf>[1], sizes = [150, 120, 90]) => Promise.all(sizes.map((rows) => tableOf(rows, target)))
+const owners = (target: Parameters<typeof tableOf>[1], sizes = [150, 120, 90]) =>
+  Promise.all(sizes.map((rows) => tableOf(rows, target)))
 
 describe('regression', () => {
   it('reports R², RMSE and MAE of the numbers themselves, also with a long tail', async () => {
@@ -57,8 +70,12 @@ describe('regression', () => {
     const tests = tables.map((table) => rowsSetAside(table, trained.layout, config))
     const truth = tests.flatMap((test) => [...labelsIn(test, trained.layout.label)])
     const answers = (await Promise.all(tests.map((test) => answersFor(trained, test)))).flat()
-    const errors = answers.map((answer, i) => ('number' in answer ? answer.number : Number.NaN) - truth[i])
-    const [squares, variance] = [errors, truth.map((value) => value - meanOf(truth))].map((all) => meanOf(all.map((one) => one * one)))
+    const errors = answers.map(
+      (answer, i) => ('number' in answer ? answer.number : Number.NaN) - truth[i],
+    )
+    const [squares, variance] = [errors, truth.map((value) => value - meanOf(truth))].map((all) =>
+      meanOf(all.map((one) => one * one)),
+    )
     expect(summary.regression).toMatchObject({
       r2: { averaged: expect.closeTo(1 - squares / variance, 4) },
       rmse: { averaged: expect.closeTo(Math.sqrt(squares), 1) },
@@ -74,10 +91,15 @@ describe('regression', () => {
 })
 
 it('says that a rare class is never found', async () => {
-  const { summary, config } = await train(await owners((_, __, chance) => (chance < 0.07 ? 'fraud' : 'fine')), { steps: 100 })
+  const { summary, config } = await train(
+    await owners((_, __, chance) => (chance < 0.07 ? 'fraud' : 'fine')),
+    { steps: 100 },
+  )
   expect(summary.accuracy?.averaged).toBeGreaterThan(0.88)
   expect(summary.classification).toMatchObject({ balancedAccuracy: 0.5, recall: [1, 0] })
-  expect(classNotes(summary.classification, config)).toEqual([expect.stringMatching(/never finds fraud \(0 of \d\)/)])
+  expect(classNotes(summary.classification, config)).toEqual([
+    expect.stringMatching(/never finds fraud \(0 of \d\)/),
+  ])
 })
 
 it('takes the MLP where validation says so, and only there', async () => {
@@ -85,9 +107,14 @@ it('takes the MLP where validation says so, and only there', async () => {
   for (const given of [{ optimizer: { id: 'adamw' } }, { steps: 20 }] as const)
     expect((await prepared(tables, given)).config.model).toBe('logistic')
   const curved = await train(tables)
-  expect([curved.config.model, curved.notes.at(-1)]).toEqual(['mlp-ple', expect.stringContaining('cross-validation')])
+  expect([curved.config.model, curved.notes.at(-1)]).toEqual([
+    'mlp-ple',
+    expect.stringContaining('cross-validation'),
+  ])
   expect(curved.summary.regression?.r2.averaged).toBeGreaterThan(0.9)
-  expect((await prepared(await owners((a, b, chance) => a + b + chance, [400, 300]))).config.model).toBe('logistic')
+  expect(
+    (await prepared(await owners((a, b, chance) => a + b + chance, [400, 300]))).config.model,
+  ).toBe('logistic')
 })
 
 it('gives a single worker the model of a tab that has the same table', async () => {
@@ -103,17 +130,29 @@ describe('the split', () => {
   const sides = async (tables: Table[], given?: RunConfigInput) => {
     const { config, shards, notes } = await prepared(tables, given)
     const splits = shards.map((shard, rank) => splitExamples(shard, config, rank))
-    const [learned, tested] = (['shard', 'test'] as const).map((side) => splits.flatMap((split) => [...(split[side].targets ?? [])]))
-    return { notes, learned, tested, leaked: tested.filter((target) => learned.includes(target)).length }
+    const [learned, tested] = (['shard', 'test'] as const).map((side) =>
+      splits.flatMap((split) => [...(split[side].targets ?? [])]),
+    )
+    return {
+      notes,
+      learned,
+      tested,
+      leaked: tested.filter((target) => learned.includes(target)).length,
+    }
   }
 
   it('keeps duplicates on one side, also when rows are dealt to several workers', async () => {
     const thrice = await tableOf(150, (a) => a, 3)
     const { leaked, tested, notes } = await sides([thrice])
-    expect([leaked, notes.at(-1)]).toEqual([0, expect.stringContaining('Duplicates: 300 of the 450 rows. All copies')])
+    expect([leaked, notes.at(-1)]).toEqual([
+      0,
+      expect.stringContaining('Duplicates: 300 of the 450 rows. All copies'),
+    ])
     expect(tested.length).toBeGreaterThan(70)
     const before = await sides([thrice], { pipelineVersion: 5 })
-    expect(before.notes.at(-1)).toContain(`${before.leaked} of the ${before.tested.length} test rows are also learned from`)
+    expect(before.notes.at(-1)).toContain(
+      `${before.leaked} of the ${before.tested.length} test rows are also learned from`,
+    )
   })
 
   it('takes a validation set from the training rows, and leaves the test rows alone', async () => {
@@ -125,47 +164,66 @@ describe('the split', () => {
 })
 
 describe('differential privacy', () => {
-  // Epsilon at delta 1e-5 is from dp-accounting's PLDAccountant, for a GaussianDpEvent(3) that is composed so many times.
+  // Epsilon at delta 1e-5 is from dp-accounting's PLDAccountant, for a GaussianDpEvent(3) that is
+  // composed so many times.
   it.each([
     { sizes: [200, 75, 120], uses: 14, epsilon: 5.66471 },
     { sizes: [200, 15, 120], uses: 40, epsilon: 10.66952 },
-  ])('counts how often a row is really used, with tables of $sizes', async ({ sizes, uses, epsilon }) => {
-    const take = vi.spyOn(BatchStream.prototype, 'take')
-    onTestFinished(() => take.mockRestore())
-    const { summary } = await train(await owners((a) => a, sizes), {
-      steps: 40,
-      batchSize: 16,
-      privacy: { id: 'masks-and-noise', noise: 3 },
-    })
-    const batches: number[][] = take.mock.results.map(({ value }) => [...value.targets])
-    expect(batches.every((targets) => new Set(targets).size === targets.length)).toBe(true)
-    const counts = new Map<number, number>()
-    for (const target of batches.flat()) counts.set(target, (counts.get(target) ?? 0) + 1)
-    expect(Math.max(...counts.values())).toBe(uses)
-    expect(summary.epsilon).toBeCloseTo(epsilon, 3)
-  })
+  ])(
+    'counts how often a row is really used, with tables of $sizes',
+    async ({ sizes, uses, epsilon }) => {
+      const take = vi.spyOn(BatchStream.prototype, 'take')
+      onTestFinished(() => take.mockRestore())
+      const { summary } = await train(await owners((a) => a, sizes), {
+        steps: 40,
+        batchSize: 16,
+        privacy: { id: 'masks-and-noise', noise: 3 },
+      })
+      const batches: number[][] = take.mock.results.map(({ value }) => [...value.targets])
+      expect(batches.every((targets) => new Set(targets).size === targets.length)).toBe(true)
+      const counts = new Map<number, number>()
+      for (const target of batches.flat()) counts.set(target, (counts.get(target) ?? 0) + 1)
+      expect(Math.max(...counts.values())).toBe(uses)
+      expect(summary.epsilon).toBeCloseTo(epsilon, 3)
+    },
+  )
 
-  it.each([{}, { epochs: 200 }])('learns a table with an epsilon of about 4, with %j', async (length) => {
-    const { summary } = await train(await owners((a, b) => a + b > 0), { ...length, privacy: { id: 'masks-and-noise' } })
-    expect(summary.epsilon).toBeCloseTo(4, 0)
-    expect(summary.accuracy?.averaged).toBeGreaterThan(0.8)
-  })
+  it.each([{}, { epochs: 200 }])(
+    'learns a table with an epsilon of about 4, with %j',
+    async (length) => {
+      const { summary } = await train(await owners((a, b) => a + b > 0), {
+        ...length,
+        privacy: { id: 'masks-and-noise' },
+      })
+      expect(summary.epsilon).toBeCloseTo(4, 0)
+      expect(summary.accuracy?.averaged).toBeGreaterThan(0.8)
+    },
+  )
 })
 
 it.each([
   ['classes', (a: number, b: number) => a + b > 0, false],
   ['a number', (a: number, b: number) => 7 + a + b, false],
   ['a number in version 1', (a: number, b: number) => 7 + a + b, true],
-])('the ONNX file of a model for %s takes cells, and answers like the lab', async (_, target, isLegacy) => {
-  const tables = (await owners(target)).map((table) => ({ ...table, isLegacy }))
-  const { trained } = await train(tables, { model: 'mlp-ple', steps: 20, learningRate: 0.05 })
-  const [table] = tables
-  const columns = trained.layout.columns.map((column) => labelsIn(table, column))
-  const cells = new Float32Array(3 * table.rows).map((_, i) => columns[i % 3][Math.floor(i / 3)])
-  const session = await InferenceSession.create(writeOnnx(trained))
-  const { value, probabilities = value } = await session.run({ cells: new Tensor('float32', cells, [table.rows, 3]) })
-  const expected = (await answersFor(trained, table)).flatMap((answer) => ('number' in answer ? answer.number : answer.probabilities))
-  // The lab rounds features to a byte.
-  expect(Math.max(...expected.map((own, i) => Math.abs(own - Number(probabilities.data[i]))))).toBeLessThan(0.03)
-  expect(Math.max(...expected) - Math.min(...expected)).toBeGreaterThan(0.3)
-})
+])(
+  'the ONNX file of a model for %s takes cells, and answers like the lab',
+  async (_, target, isLegacy) => {
+    const tables = (await owners(target)).map((table) => ({ ...table, isLegacy }))
+    const { trained } = await train(tables, { model: 'mlp-ple', steps: 20, learningRate: 0.05 })
+    const [table] = tables
+    const columns = trained.layout.columns.map((column) => labelsIn(table, column))
+    const cells = new Float32Array(3 * table.rows).map((_, i) => columns[i % 3][Math.floor(i / 3)])
+    const session = await InferenceSession.create(writeOnnx(trained))
+    const { value, probabilities = value } = await session.run({
+      cells: new Tensor('float32', cells, [table.rows, 3]),
+    })
+    const expected = (await answersFor(trained, table)).flatMap((answer) =>
+      'number' in answer ? answer.number : answer.probabilities,
+    )
+    // The lab rounds features to a byte.
+    expect(
+      Math.max(...expected.map((own, i) => Math.abs(own - Number(probabilities.data[i])))),
+    ).toBeLessThan(0.03)
+    expect(Math.max(...expected) - Math.min(...expected)).toBeGreaterThan(0.3)
+  },
+)

@@ -5,14 +5,26 @@ import { readSafetensors } from '../../../cluster/index.ts'
 import { LabError, type TrainedModel } from '../../../engine/index.ts'
 import { teachTexts as words } from './images/texts.ts'
 
-/** Opens a model from a safetensors file. @param onOpen may throw a LabError whose message goes on from the file's name */
-export function OpenModelButton({ onOpen }: { onOpen(trained: TrainedModel, name: string): Promise<void> | void }) {
+/**
+ * Opens a model from a safetensors file.
+ * @param onOpen may throw a LabError whose message goes on from the file's name
+ */
+export function OpenModelButton({
+  onOpen,
+}: {
+  onOpen(trained: TrainedModel, name: string): Promise<void> | void
+}) {
   const take = async (file: File | null) => {
     if (!file) return
     try {
       await onOpen(readSafetensors(new Uint8Array(await file.arrayBuffer())), file.name)
     } catch (error) {
-      addToLog('error', error instanceof LabError ? `${file.name} ${error.message}.` : words.notOpened(file.name, String(error)))
+      addToLog(
+        'error',
+        error instanceof LabError
+          ? `${file.name} ${error.message}.`
+          : words.notOpened(file.name, String(error)),
+      )
     }
   }
   return (

@@ -6,8 +6,9 @@ import { prepareWriting, showScreen, useLab } from '../../../app/api/lab.ts'
 import { entryTexts } from './entry-texts.ts'
 
 /**
- * Leads to “Teach it together”, “Learn from a table”, “Write together” and people's own texts. A lesson needs the room for itself. In a room that another tab has locked, this
- * only leads back to what that tab has begun.
+ * Leads to “Teach it together”, “Learn from a table”, “Write together” and people's own texts. A
+ * lesson needs the room for itself. In a room that another tab has locked, this only leads back to
+ * what that tab has begun.
  */
 export function OwnDataButtons() {
   const isShown = useLab(({ lesson, composing }) => !lesson && !composing)
@@ -17,7 +18,11 @@ export function OwnDataButtons() {
   const teaches = useLab(({ room }) => room.classes.length > 0)
   const hasTables = useLab(({ room }) => room.tabs.some(({ table }) => table))
   if (!isShown || (steered && !teaches && !hasTables)) return null
-  const way = (icon: ReactNode, { begin, summary }: { begin: string; summary: string }, go: () => void) => (
+  const way = (
+    icon: ReactNode,
+    { begin, summary }: { begin: string; summary: string },
+    go: () => void,
+  ) => (
     <Tooltip label={summary} position="right">
       <Button variant="subtle" disabled={disabled} leftSection={icon} onClick={go}>
         {begin}
@@ -26,7 +31,8 @@ export function OwnDataButtons() {
   )
   return (
     <Stack className="own-data-buttons" gap={2} align="start">
-      {(!steered || teaches) && way(<UsersRoundIcon />, entryTexts.images, () => showScreen('teach'))}
+      {(!steered || teaches) &&
+        way(<UsersRoundIcon />, entryTexts.images, () => showScreen('teach'))}
       {(!steered || hasTables) && way(<Table2Icon />, entryTexts.table, () => showScreen('table'))}
       {!steered && way(<PencilIcon />, entryTexts.speeches, () => prepareWriting('speeches'))}
       {!steered && way(<FileUpIcon />, entryTexts.texts, () => prepareWriting('own-texts'))}

@@ -15,7 +15,12 @@ export function TakeAlong() {
   if (!model) return null
   return (
     <Group gap="6px 12px">
-      <Button size="sm" variant="light" leftSection={<DownloadIcon />} onClick={() => void savePageLater(model.name, model.trained)}>
+      <Button
+        size="sm"
+        variant="light"
+        leftSection={<DownloadIcon />}
+        onClick={() => void savePageLater(model.name, model.trained)}
+      >
         Try it on your own {nounsOf(run?.config.dataset).examples}
       </Button>
       <span className="dim">{model.trained.layout ? hints.table : hints.images}</span>

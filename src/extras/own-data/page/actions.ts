@@ -8,7 +8,10 @@ import { nameClass, removeClass } from '../room/taught-classes.ts'
 import type { ColumnChoice } from '../tables/fit.ts'
 import { configureTables, useNextTables } from './tables/room-tables.ts'
 
-/** What a user can ask of the room with own data. Refusals appear in the log, and functions that return a promise also reject with them. */
+/**
+ * What a user can ask of the room with own data. Refusals appear in the log, and functions that
+ * return a promise also reject with them.
+ */
 export function useDataActions() {
   const actions = useActions()
   return useMemo(() => dataActionsOf(actions), [actions])
@@ -17,7 +20,8 @@ export function useDataActions() {
 const dataActionsOf = ({ tab, launch, start }: LabActions) => ({
   start,
 
-  nameClass: (key: string, name: string) => logAndRethrow(() => nameClass(tab.coordinator, key, name)),
+  nameClass: (key: string, name: string) =>
+    logAndRethrow(() => nameClass(tab.coordinator, key, name)),
   removeClass: (key: string) => logErrors(() => removeClass(tab.coordinator, key)),
   chooseColumns: (choice: ColumnChoice) => logErrors(() => chooseColumns(tab.coordinator, choice)),
 
@@ -25,14 +29,21 @@ const dataActionsOf = ({ tab, launch, start }: LabActions) => ({
   learnFromTables: (wishes: { model?: RunConfigInput['model']; isPrivate: boolean }) =>
     logAndRethrow(async () => {
       const { isSimulated } = useNextTables.getState()
-      return launch({ config: await configureTables(tab, wishes), simulated: isSimulated, kind: 'agreed' })
+      return launch({
+        config: await configureTables(tab, wishes),
+        simulated: isSimulated,
+        kind: 'agreed',
+      })
     }),
 
   /** For the host: continues from a trained model in a run with `config.workers` tabs. */
   startFrom: (trained: TrainedModel, input: RunConfigInput) =>
     logAndRethrow(() => {
       const config = parseRunConfig({ ...input, parent: parentOf(trained) })
-      addToLog('info', 'If the model has learned from some of these examples before, its test results are too good: they are split anew.')
+      addToLog(
+        'info',
+        'If the model has learned from some of these examples before, its test results are too good: they are split anew.',
+      )
       return tab.coordinator.start(config, workersFrom(trained, config))
     }),
 })

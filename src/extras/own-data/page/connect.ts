@@ -10,7 +10,10 @@ import { keepOwnTexts } from './text/share-own-texts.ts'
 import { keepTextSamples } from './text/text-samples.ts'
 import { takeWriter } from './text/writing-store.ts'
 
-/** From now on, the page tells its room what it has of own data, keeps that for a reload, and takes the models that others have trained. */
+/**
+ * From now on, the page tells its room what it has of own data, keeps that for a reload, and takes
+ * the models that others have trained.
+ */
 export function connectOwnData({ tab, createBackgroundRun }: Session): void {
   tab.offerExamples(ownExamplesFor)
   keepTextSamples()
@@ -18,6 +21,11 @@ export function connectOwnData({ tab, createBackgroundRun }: Session): void {
   void keepTeaching(tab, createBackgroundRun())
   keepOwnTexts(tab)
   keepTables(tab)
-  const takers = { images: takeShared, embeddings: takeShared, text: takeWriter, tabular: takeTableModel }
+  const takers = {
+    images: takeShared,
+    embeddings: takeShared,
+    text: takeWriter,
+    tabular: takeTableModel,
+  }
   modelRelayOf(tab).listen((trained) => takers[modalityOfModel(trained).id](trained as TableModel))
 }

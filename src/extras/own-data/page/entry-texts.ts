@@ -4,20 +4,24 @@ export const entryTexts = {
   images: {
     title: 'Teach it together',
     begin: 'Bring your own pictures',
-    summary: 'Everyone brings pictures, and everyone gets one model that has learned from them all.',
+    summary:
+      'Everyone brings pictures, and everyone gets one model that has learned from them all.',
   },
   table: {
     title: 'Learn from a table',
     begin: 'Bring your own table',
-    summary: 'Everyone brings a spreadsheet, and everyone gets one model that has learned from them all.',
+    summary:
+      'Everyone brings a spreadsheet, and everyone gets one model that has learned from them all.',
   },
   speeches: {
     begin: 'Write together',
-    summary: 'Every worker learns from the speeches of some presidents of the United States, and everyone gets one model that writes.',
+    summary:
+      'Every worker learns from the speeches of some presidents of the United States, and everyone gets one model that writes.',
   },
   texts: {
     begin: 'Bring your own texts',
-    summary: 'Everyone brings texts, and everyone gets one model that writes a little like all of them.',
+    summary:
+      'Everyone brings texts, and everyone gets one model that writes a little like all of them.',
   },
   pages: {
     images: 'Page that names images offline (.html)',

@@ -4,10 +4,25 @@ import { lazy } from 'react'
 import { isEmbedded, pageTexts } from '../../../app/api/base.ts'
 import { ModelItem } from '../../../app/api/dashboard.ts'
 import type { PageExtra, PageState } from '../../../app/api/lab.ts'
-import { getShownOutcome, hasOwnData, lazyExport, revealViews, showScreen, useLab, waitForState } from '../../../app/api/lab.ts'
+import {
+  getShownOutcome,
+  hasOwnData,
+  lazyExport,
+  revealViews,
+  showScreen,
+  useLab,
+  waitForState,
+} from '../../../app/api/lab.ts'
 import { showsText } from '../../../app/api/records.ts'
 import { Door } from '../../../app/api/widgets.ts'
-import { asSentence, isText, modalityOf, type RunConfig, type TrainedModel, userDataOf } from '../../../engine/index.ts'
+import {
+  asSentence,
+  isText,
+  modalityOf,
+  type RunConfig,
+  type TrainedModel,
+  userDataOf,
+} from '../../../engine/index.ts'
 import { embeddingLine, imagesToEmbed, MAX_EMBEDDING_THREADS } from '../embeddings/duration.ts'
 import { modelRelayOf } from '../room/model-relay.ts'
 import { entryTexts } from './entry-texts.ts'
@@ -38,11 +53,17 @@ const connected =
     (await Promise.all([load(), connect()]))[0]
 
 const textsCard = connected(() => import('./text/OwnTextsCard.tsx'))
-const openTables = async (files: File[]) => (await connected(() => import('./tables/own-table.ts'))()).openTables(files)
-/** A checkpoint is an .npz file too, but begins with `short.npy` or a folder. The name of a ZIP file's first entry begins at byte 30. */
+const openTables = async (files: File[]) =>
+  (await connected(() => import('./tables/own-table.ts'))()).openTables(files)
+/**
+ * A checkpoint is an .npz file too, but begins with `short.npy` or a folder. The name of a ZIP
+ * file's first entry begins at byte 30.
+ */
 async function hasPacked(files: File[]) {
   const npz = files.find(({ name }) => /\.npz$/i.test(name))
-  return npz ? /^(?!short\.)\w+\.npy/.test(await npz.slice(30, 130).text()) : files.some(({ name }) => /\.parquet$/i.test(name))
+  return npz
+    ? /^(?!short\.)\w+\.npy/.test(await npz.slice(30, 130).text())
+    : files.some(({ name }) => /\.parquet$/i.test(name))
 }
 async function openPacked(files: File[]) {
   const { waitingFiles } = await import('./images/folder-classes.ts')
@@ -78,15 +99,33 @@ export const ownDataPage: PageExtra = {
     },
   ],
   views: [
-    { name: 'predictions', label: pageTexts.views.writing, Content: lazy(connected(() => import('./text/Writing.tsx'))), when: showsText },
+    {
+      name: 'predictions',
+      label: pageTexts.views.writing,
+      Content: lazy(connected(() => import('./text/Writing.tsx'))),
+      when: showsText,
+    },
   ],
   parts: {
-    doors: { Content: () => <Door icon={<UsersRoundIcon />} text={entryTexts.door} go={() => showScreen('teach')} /> },
+    doors: {
+      Content: () => (
+        <Door icon={<UsersRoundIcon />} text={entryTexts.door} go={() => showScreen('teach')} />
+      ),
+    },
     belowForm: { Content: OwnDataButtons },
     // Own images have their embeddings already.
-    runLength: { Content: EmbeddingTime, when: (_, { config }) => modalityOf(config).needsBackbone && !userDataOf(config) },
-    belowCharts: { Content: TakeAlong, when: (state) => getShownOutcome(state) === 'finished' && !isText(state.run?.config.dataset) },
-    shards: { Content: lazyExport(textsCard, 'OwnTextsCard'), when: (_, { dataset }) => dataset === 'own-texts' },
+    runLength: {
+      Content: EmbeddingTime,
+      when: (_, { config }) => modalityOf(config).needsBackbone && !userDataOf(config),
+    },
+    belowCharts: {
+      Content: TakeAlong,
+      when: (state) => getShownOutcome(state) === 'finished' && !isText(state.run?.config.dataset),
+    },
+    shards: {
+      Content: lazyExport(textsCard, 'OwnTextsCard'),
+      when: (_, { dataset }) => dataset === 'own-texts',
+    },
     lessonMenu: {
       Content: () => (
         <Menu.Item onClick={() => showScreen('teach')}>
@@ -107,23 +146,37 @@ export const ownDataPage: PageExtra = {
     // “Teach it together” accepts images on a class only. Dropped elsewhere, they are ignored.
     { priority: 100, takes: (_, { screen }) => screen === 'teach', open() {} },
     { priority: 80, takes: (_, { screen }) => screen === 'table', open: openTables },
-    { priority: 60, takes: (_, state) => collectsTexts(state), open: async (files) => (await textsCard()).takeTextFiles(files) },
+    {
+      priority: 60,
+      takes: (_, state) => collectsTexts(state),
+      open: async (files) => (await textsCard()).takeTextFiles(files),
+    },
     { priority: 75, takes: hasPacked, open: openPacked },
-    { priority: 10, takes: (files) => files.every(({ name }) => /\.(csv|tsv|xlsx?|ods)$/i.test(name)), open: openTables },
+    {
+      priority: 10,
+      takes: (files) => files.every(({ name }) => /\.(csv|tsv|xlsx?|ods)$/i.test(name)),
+      open: openTables,
+    },
   ],
   hasBegun: (state) => state.room.classes.length > 0 || collectsTexts(state),
   beforeRun: (launch, tab) =>
-    userDataOf(launch.config) && connected(() => import('./own-examples.ts'))().then(({ withOwnData }) => withOwnData(launch, tab)),
+    userDataOf(launch.config) &&
+    connected(() => import('./own-examples.ts'))().then(({ withOwnData }) =>
+      withOwnData(launch, tab),
+    ),
   start(session) {
     let connecting: Promise<void> | undefined
-    connect = () => (connecting ??= import('./connect.ts').then(({ connectOwnData }) => connectOwnData(session)))
+    connect = () =>
+      (connecting ??= import('./connect.ts').then(({ connectOwnData }) => connectOwnData(session)))
     void waitForState(isWanted).then(connect)
     if (isEmbedded) return
     // A latecomer may be sent the model of a run that it has not seen.
     modelRelayOf(session.tab).listen(() => void connect())
     void hasStoredData().then((isStored) => (isStored ? connect() : undefined))
     // The views have the place for people's own texts.
-    useLab.subscribe((state, before) => collectsTexts(state) && !collectsTexts(before) && revealViews())
+    useLab.subscribe(
+      (state, before) => collectsTexts(state) && !collectsTexts(before) && revealViews(),
+    )
     if (Object(history.state).screen === 'table' && !useLab.getState().lesson) showScreen('table')
   },
 }

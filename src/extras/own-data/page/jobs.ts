@@ -26,7 +26,11 @@ let embed: Embed
 export const jobs = {
   aloneAndTogether,
 
-  async readTables(files: readonly File[], options: ReadOptions, tell: (fraction: number) => unknown) {
+  async readTables(
+    files: readonly File[],
+    options: ReadOptions,
+    tell: (fraction: number) => unknown,
+  ) {
     let told: unknown
     const tables: Table[] = []
     for (const file of files) {
@@ -36,7 +40,9 @@ export const jobs = {
       tables.push(await readTable(file, file.name, { ...options, onProgress }).finally(() => told))
     }
     const cells = tables.flatMap(({ columns }) =>
-      columns.flatMap((column) => (column.kind === 'text' ? [] : [column.kind === 'category' ? column.codes : column.values])),
+      columns.flatMap((column) =>
+        column.kind === 'text' ? [] : [column.kind === 'category' ? column.codes : column.values],
+      ),
     )
     return transfer(tables, [...new Set(cells.map(({ buffer }) => buffer))])
   },
@@ -55,9 +61,16 @@ export const jobs = {
 
   embed: (image: Uint8Array, shape: ImageShape) => embed(image, shape),
 
-  /** Continues a text for as long as `onWord` answers true. Returns how much the model gives away of the secret, if it wrote to the end. */
-  async write({ trained, beginning, most, secret, ...options }: WritingOrder, onWord: (word: string) => boolean | Promise<boolean>) {
-    for await (const word of inWords(continueText(trained, beginning, options), most)) if (!(await onWord(word))) return null
+  /**
+   * Continues a text for as long as `onWord` answers true. Returns how much the model gives away of
+   * the secret, if it wrote to the end.
+   */
+  async write(
+    { trained, beginning, most, secret, ...options }: WritingOrder,
+    onWord: (word: string) => boolean | Promise<boolean>,
+  ) {
+    for await (const word of inWords(continueText(trained, beginning, options), most))
+      if (!(await onWord(word))) return null
     return secret ? exposureOf(trained, secret) : null
   },
 }

@@ -34,13 +34,17 @@ const kinds: Readonly<Record<UserData['brought'], OwnKind>> = {
     examplesFor: ownPicturesFor,
     ownedShards(config) {
       const friends = picturesOfFriends(useLab.getState().room, config)
-      // Friends have pictures of their own, so those of this tab need not be dealt. With too few of them, this tab only watches.
-      return friends.length > 0 && config.workers <= friends.length + 1 ? [ownPicturesFor(config), ...friends].slice(-config.workers) : null
+      // Friends have pictures of their own, so those of this tab need not be dealt. With too few of
+      // them, this tab only watches.
+      return friends.length > 0 && config.workers <= friends.length + 1
+        ? [ownPicturesFor(config), ...friends].slice(-config.workers)
+        : null
     },
   },
   table: {
     examplesFor: ownRowsFor,
-    ownedShards: (config) => tablesIn(config.workers)?.map((table) => ownRowsFor(config, table)) ?? null,
+    ownedShards: (config) =>
+      tablesIn(config.workers)?.map((table) => ownRowsFor(config, table)) ?? null,
   },
   passages: { examplesFor: ownPassages, ownedShards: () => null },
 }
@@ -51,9 +55,13 @@ const kindOf = (config: RunConfig) => kinds[modalityOf(config).user.brought]
 export const ownExamplesFor = (config: RunConfig): Examples => kindOf(config).examplesFor(config)
 
 /** All examples from which the simulated workers of a run learn. */
-export const simulatedExamplesFor = (config: RunConfig): Examples[] => kindOf(config).ownedShards(config) ?? [ownExamplesFor(config)]
+export const simulatedExamplesFor = (config: RunConfig): Examples[] =>
+  kindOf(config).ownedShards(config) ?? [ownExamplesFor(config)]
 
-/** What each simulated worker gets of them. If nobody says whose they are, they cannot be divided by owner. */
+/**
+ * What each simulated worker gets of them. If nobody says whose they are, they cannot be divided by
+ * owner.
+ */
 export function dealtShards(config: RunConfig): Examples[] | undefined {
   if (!userDataOf(config)) return undefined
   const owned = kindOf(config).ownedShards(config)
@@ -74,31 +82,55 @@ function ownersOfPictures({ classNames }: RunConfig): Uint32Array | undefined {
 }
 
 /** Settings go to everybody in a room, so only a simulation measures this tab's pictures. */
-async function formatOfPictures({ classNames = [], pictureSize = 32, imageStatistics }: Launch['config'], simulated: boolean) {
+async function formatOfPictures(
+  { classNames = [], pictureSize = 32, imageStatistics }: Launch['config'],
+  simulated: boolean,
+) {
   const pictures = picturesOf(classNames).map(({ bytes }) => bytes)
-  const others = isUsualSize(pictureSize) ? 0 : pictures.filter((bytes) => shapeOf(bytes)[0] !== pictureSize).length
+  const others = isUsualSize(pictureSize)
+    ? 0
+    : pictures.filter((bytes) => shapeOf(bytes)[0] !== pictureSize).length
   if (others > 0) addToLog('warning', teachTexts.scaledTwice(others, pictureSize))
   if (imageStatistics !== 'auto') return {}
   if (!simulated) addToLog('info', teachTexts.notMeasured)
   const measured = simulated ? sampleOf(pictures) : []
-  return { imageStatistics: await measuredStatistics((shape) => measured.map((bytes) => inShape(bytes, shape)), pictureSize) }
+  return {
+    imageStatistics: await measuredStatistics(
+      (shape) => measured.map((bytes) => inShape(bytes, shape)),
+      pictureSize,
+    ),
+  }
 }
 
-/** As `beforeRun` of a PageExtra, for a run with own data. @throws RunRefused, LabError `dataset` */
+/**
+ * As `beforeRun` of a PageExtra, for a run with own data. @throws RunRefused, LabError `dataset`
+ */
 export async function withOwnData(launch: Launch, tab: Tab): Promise<Launch> {
   const { simulated, kind, earlierShards } = launch
   let { config } = launch
   if (config.dataset === 'own-table' && kind === 'new' && (simulated || !tab.haveShards))
-    config = { ...config, table: JSON.stringify(await layoutFor(tab, simulated ? parseRunConfig(config).workers : null)) }
-  if (config.dataset === 'own' && kind === 'new' && !tab.haveShards) config = { ...config, ...(await formatOfPictures(config, simulated)) }
+    config = {
+      ...config,
+      table: JSON.stringify(
+        await layoutFor(tab, simulated ? parseRunConfig(config).workers : null),
+      ),
+    }
+  if (config.dataset === 'own' && kind === 'new' && !tab.haveShards)
+    config = { ...config, ...(await formatOfPictures(config, simulated)) }
   if (!simulated) return { ...launch, config }
   const whole = parseRunConfig(config)
   if (earlierShards) refuseOtherData(whole, sum(earlierShards.flat()))
   return { ...launch, config, brought: dealtShards(whole) }
 }
 
-/** @throws RunRefused if this page has other data than that from which the workers of an interrupted run learned */
+/**
+ * @throws RunRefused if this page has other data than that from which the workers of an interrupted
+ * run learned
+ */
 function refuseOtherData(config: RunConfig, before: number): void {
   const now = sum(simulatedExamplesFor(config).map(({ labels }) => labels.length))
-  if (now !== before) throw new RunRefused(pastRunTexts.interrupted.dataMissing(nounsOf(config.dataset).examples, before, now))
+  if (now !== before)
+    throw new RunRefused(
+      pastRunTexts.interrupted.dataMissing(nounsOf(config.dataset).examples, before, now),
+    )
 }

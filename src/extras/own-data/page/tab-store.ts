@@ -1,6 +1,14 @@
 import { bytesToHex, randomBytes } from '@noble/hashes/utils.js'
 import { type DBSchema, openDB } from 'idb'
-import { completed, keepsData, pageTexts, storageProblem, tabStorage, takeLock, takenLocks } from '../../../app/api/base.ts'
+import {
+  completed,
+  keepsData,
+  pageTexts,
+  storageProblem,
+  tabStorage,
+  takeLock,
+  takenLocks,
+} from '../../../app/api/base.ts'
 import { addToLog } from '../../../app/api/lab.ts'
 import { estimateBytes } from '../../../cluster/index.ts'
 
@@ -11,7 +19,8 @@ const FORGOTTEN_AFTER_MS = 24 * 60 * 60 * 1_000
 let ownId: Promise<string> | undefined
 
 /**
- * Returns the id of this tab. A duplicated tab starts with the id of the original, which is still open, so it gets a new id and finds nothing stored.
+ * Returns the id of this tab. A duplicated tab starts with the id of the original, which is still
+ * open, so it gets a new id and finds nothing stored.
  */
 async function findId(): Promise<string> {
   const known = tabStorage.getItem(TAB_KEY)
@@ -44,14 +53,18 @@ export class TabStore<Value extends object> {
     private readonly what: string,
   ) {}
 
-  /** Returns what this tab has stored, and deletes what closed tabs stored long ago. Rejects if the browser stores nothing. */
+  /**
+   * Returns what this tab has stored, and deletes what closed tabs stored long ago. Rejects if the
+   * browser stores nothing.
+   */
   async get(): Promise<Value | undefined> {
     const tabs = await this.open()
     try {
       const own = await tabId()
       const taken = await takenLocks()
       for (const key of await tabs.getAllKeys('tabs')) {
-        // Open tabs may have slept for days, or stored something while the clock of their device was wrong.
+        // Open tabs may have slept for days, or stored something while the clock of their device
+        // was wrong.
         if (key === own || taken.has(lockOf(key))) continue
         const kept = await tabs.get('tabs', key)
         if (kept && Date.now() - kept.keptAtMs > FORGOTTEN_AFTER_MS) await tabs.delete('tabs', key)
@@ -62,7 +75,10 @@ export class TabStore<Value extends object> {
     }
   }
 
-  /** Stores a value in place of the earlier one, or removes that if there is none. Tells the user once if the browser refuses it. */
+  /**
+   * Stores a value in place of the earlier one, or removes that if there is none. Tells the user
+   * once if the browser refuses it.
+   */
   async put(value: Value | null): Promise<void> {
     try {
       await this.replace(value)
@@ -70,7 +86,10 @@ export class TabStore<Value extends object> {
     } catch (error) {
       // Where the browser blocks site data, the page has said so at its start.
       if (!this.hasRefused && keepsData())
-        addToLog('warning', pageTexts.notStored(this.what, await storageProblem(error, estimateBytes(value))))
+        addToLog(
+          'warning',
+          pageTexts.notStored(this.what, await storageProblem(error, estimateBytes(value))),
+        )
       this.hasRefused = true
     }
   }
@@ -81,21 +100,34 @@ export class TabStore<Value extends object> {
       const id = await tabId()
       const transaction = tabs.transaction('tabs', 'readwrite')
       const { store } = transaction
-      await completed(transaction, [value ? store.put({ ...value, keptAtMs: Date.now() }, id) : store.delete(id)])
+      await completed(transaction, [
+        value ? store.put({ ...value, keptAtMs: Date.now() }, id) : store.delete(id),
+      ])
     } finally {
       tabs.close()
     }
   }
 
   private open() {
-    return openDB<Tables<Value>>(this.name, 1, { upgrade: (fresh) => void fresh.createObjectStore('tabs') })
+    return openDB<Tables<Value>>(this.name, 1, {
+      upgrade: (fresh) => void fresh.createObjectStore('tabs'),
+    })
   }
 }
 
-export const storeNames = { images: 'tabswarm-own-pictures', texts: 'tabswarm-own-texts', table: 'tabswarm-own-table' }
+export const storeNames = {
+  images: 'tabswarm-own-pictures',
+  texts: 'tabswarm-own-texts',
+  table: 'tabswarm-own-table',
+}
 
-/** Whether this tab has stored any data for a reload. As `get`, it deletes what closed tabs stored long ago. */
+/**
+ * Whether this tab has stored any data for a reload. As `get`, it deletes what closed tabs stored
+ * long ago.
+ */
 export async function hasStoredData(): Promise<boolean> {
-  const kept = await Promise.all(Object.values(storeNames).map((name) => new TabStore(name, '').get().catch(() => undefined)))
+  const kept = await Promise.all(
+    Object.values(storeNames).map((name) => new TabStore(name, '').get().catch(() => undefined)),
+  )
   return kept.some((value) => value !== undefined)
 }

@@ -1,9 +1,16 @@
 import { isActive, isSteered } from '../../../app/api/base.ts'
 import { findProtectedActivity, hasOwnData, type LabState } from '../../../app/api/lab.ts'
-/** Whether this tab may follow others who begin to collect images, texts or tables: if nothing would be lost from its screen, or its teacher leads. */
+/**
+ * Whether this tab may follow others who begin to collect images, texts or tables: if nothing would
+ * be lost from its screen, or its teacher leads.
+ */
 export function mayBeTakenAlong(state: LabState): boolean {
   const { room, run, replay, lesson, extras, screen } = state
   const isFree =
-    !isActive(run) && (!replay || replay.example) && !lesson && !extras.some((extra) => extra.isOccupied?.(state)) && !hasOwnData(screen)
+    !isActive(run) &&
+    (!replay || replay.example) &&
+    !lesson &&
+    !extras.some((extra) => extra.isOccupied?.(state)) &&
+    !hasOwnData(screen)
   return !findProtectedActivity(state) && (isFree || isSteered(room))
 }

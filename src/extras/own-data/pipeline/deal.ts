@@ -27,13 +27,18 @@ import { setAside } from './split.ts'
 /** All examples of a source. */
 export interface Pool {
   parts: Examples[]
-  /** whether each part is a worker's shard already; otherwise they are dealt as the partition says */
+  /**
+   * whether each part is a worker's shard already; otherwise they are dealt as the partition says
+   */
   areShards: boolean
   /** the owner of each example of all parts, if that is known */
   owners?: Uint32Array
   /** the index of each example of all parts in the user's files, if that is not its position */
   indices?: Uint32Array
-  /** what each example of all parts is for, if the files give a split; it is kept from `pipelineVersion` 7 on */
+  /**
+   * what each example of all parts is for, if the files give a split; it is kept from
+   * `pipelineVersion` 7 on
+   */
   uses?: Uint8Array
 }
 
@@ -49,7 +54,10 @@ export interface Dealt {
   indices(): number[][]
 }
 
-/** @throws LabError `dataset` if there are too few examples, or `partition` if they should be divided by owners that nobody knows */
+/**
+ * @throws LabError `dataset` if there are too few examples, or `partition` if they should be
+ * divided by owners that nobody knows
+ */
 export function deal(pool: Pool, config: RunConfig): Dealt {
   const { parts } = pool
   const { examples } = nounsOf(config.dataset)
@@ -73,15 +81,24 @@ export function deal(pool: Pool, config: RunConfig): Dealt {
     : uses && dealtTests(dealt, uses, all.labels, areShards ? ranksOf(parts) : pool.owners)
   const positions = given ? dealt.map((own, rank) => [...own, ...given[rank]]) : dealt
   const shards = positions.map((own, rank): Examples => {
-    if (given) return { ...examplesAt(all, own), isTest: new Uint8Array(own.length).fill(1, dealt[rank].length) }
-    return { ...(areShards ? parts[rank] : examplesAt(all, own)), ...(tests && { isTest: testsFor(own, tests, rank, examples) }) }
+    if (given)
+      return {
+        ...examplesAt(all, own),
+        isTest: new Uint8Array(own.length).fill(1, dealt[rank].length),
+      }
+    return {
+      ...(areShards ? parts[rank] : examplesAt(all, own)),
+      ...(tests && { isTest: testsFor(own, tests, rank, examples) }),
+    }
   })
 
   const testPositions = testsAmong(shards, compact(positions), config)
   const rest = toDeal.length - new Set((listed ? positions : dealt).flat()).size
   const notes = [
     rest > 0 && `Left out ${rest} of the ${examples}, which the partition gives to no worker.`,
-    listed && uses && 'The partition gives each worker a test split, so the test set of the files is not used.',
+    listed &&
+      uses &&
+      'The partition gives each worker a test split, so the test set of the files is not used.',
     !given &&
       Number(ownIndicesOf(config)?.shared) > 0 &&
       `One worker may be tested on ${examples} from which another learns. Give each shard a test split.`,
@@ -90,30 +107,51 @@ export function deal(pool: Pool, config: RunConfig): Dealt {
   ].filter((note) => typeof note === 'string')
   const fingerprint = fingerprintFor(all, differentialPrivacyOf(config) !== null)
   const indices = indicesAt(compact(dealt), pool.indices)
-  return { shards, notes, testPositions, indices, provenance: { fingerprint, split: (tests && parent?.split) ?? splitOf(config) } }
+  return {
+    shards,
+    notes,
+    testPositions,
+    indices,
+    provenance: { fingerprint, split: (tests && parent?.split) ?? splitOf(config) },
+  }
 }
 
-/** Whether each part is a worker's shard. @throws LabError `partition` if the run asks for another division then */
+/**
+ * Whether each part is a worker's shard.
+ * @throws LabError `partition` if the run asks for another division then
+ */
 function staysDivided({ parts, areShards }: Pool, config: RunConfig): boolean {
   const { workers, partition } = config
   // A single worker has its rows in the order of their file, like a tab that trains alone.
-  const isAlone = shownImagesOf(config).layout?.version !== undefined && workers === 1 && parts.length === 1 && partition !== 'classes'
+  const isAlone =
+    shownImagesOf(config).layout?.version !== undefined &&
+    workers === 1 &&
+    parts.length === 1 &&
+    partition !== 'classes'
   if (!areShards && !isAlone) return false
   if (partition === 'own-indices')
     throw new LabError(
       'partition',
       `partition: got own-indices, but these ${nounsOf(config.dataset).examples} are divided already; allowed: all of them in one part`,
     )
-  if (parts.length !== workers) throw new LabError('partition', `workers: got ${workers}; allowed: ${parts.length}, one for each owner`)
+  if (parts.length !== workers)
+    throw new LabError(
+      'partition',
+      `workers: got ${workers}; allowed: ${parts.length}, one for each owner`,
+    )
   return true
 }
 
-/** @param ofModel the split of the model whose test examples the run keeps, which may not have been the given one */
+/**
+ * @param ofModel the split of the model whose test examples the run keeps, which may not have been
+ * the given one
+ */
 const keepsGivenSplit = (config: RunConfig, ofModel: Provenance['split']) =>
   behaviorOf(config).keepsGivenSplit && (!ofModel || behaviorOf(ofModel).keepsGivenSplit)
 
 /** The number of the part that has each example. */
-const ranksOf = (parts: readonly Examples[]) => parts.flatMap(({ labels }, rank) => Array.from(labels, () => rank))
+const ranksOf = (parts: readonly Examples[]) =>
+  parts.flatMap(({ labels }, rank) => Array.from(labels, () => rank))
 
 function byPart(parts: readonly Examples[], positions: readonly number[]): number[][] {
   const [ranks, dealt] = [ranksOf(parts), parts.map((): number[] => [])]
@@ -122,22 +160,40 @@ function byPart(parts: readonly Examples[], positions: readonly number[]): numbe
 }
 
 /** Divides the examples at these positions as the run's partition says. */
-function drawn(pool: Pool, all: Examples, positions: readonly number[], firsts: Int32Array | null, config: RunConfig): number[][] {
-  const among = (values?: Uint32Array) => values && Uint32Array.from(positions, (position) => values[position])
+function drawn(
+  pool: Pool,
+  all: Examples,
+  positions: readonly number[],
+  firsts: Int32Array | null,
+  config: RunConfig,
+): number[][] {
+  const among = (values?: Uint32Array) =>
+    values && Uint32Array.from(positions, (position) => values[position])
   const labels = Uint8Array.from(positions, (position) => all.labels[position])
-  const dealt = dealtPositions(labels, config, { owners: among(pool.owners), indices: among(pool.indices) }).map((own) =>
-    own.map((i) => positions[i]),
-  )
+  const dealt = dealtPositions(labels, config, {
+    owners: among(pool.owners),
+    indices: among(pool.indices),
+  }).map((own) => own.map((i) => positions[i]))
   const isRandom = config.partition !== 'own-indices' && config.partition !== 'owners'
-  return firsts && isRandom && behaviorOf(config).keepsCopiesTogether ? withCopiesTogether(dealt, firsts) : dealt
+  return firsts && isRandom && behaviorOf(config).keepsCopiesTogether
+    ? withCopiesTogether(dealt, firsts)
+    : dealt
 }
 
 const compact = (lists: number[][]) => lists.map((own) => Uint32Array.from(own))
 
-/** Says whether the model from which a run begins may have seen its test examples; null if it has learned from other data. */
-function aboutParent(parent: Provenance, keepsTests: boolean, { dataset }: RunConfig): string | null {
+/**
+ * Says whether the model from which a run begins may have seen its test examples; null if it has
+ * learned from other data.
+ */
+function aboutParent(
+  parent: Provenance,
+  keepsTests: boolean,
+  { dataset }: RunConfig,
+): string | null {
   const { examples } = nounsOf(dataset)
-  if (keepsTests) return `The model has learned from these ${examples} before, so its test ${examples} stay the same.`
+  if (keepsTests)
+    return `The model has learned from these ${examples} before, so its test ${examples} stay the same.`
   if ((parent.dataset ?? dataset) !== dataset || isOnnxFile(parent.from?.file)) return null
   const why = parent.fingerprint
     ? `These ${examples}${parent.split?.indicesHash ? ', or their indices,' : ''} differ from those of the model’s own run`
@@ -146,7 +202,12 @@ function aboutParent(parent: Provenance, keepsTests: boolean, { dataset }: RunCo
 }
 
 /** The positions of a model's test examples; null unless this is the data of its own run. */
-function testsOfModel(pool: Pool, all: Examples, { fingerprint, split, privacy }: Provenance, config: RunConfig): Set<number> | null {
+function testsOfModel(
+  pool: Pool,
+  all: Examples,
+  { fingerprint, split, privacy }: Provenance,
+  config: RunConfig,
+): Set<number> | null {
   if (!split || fingerprint !== fingerprintFor(all, privacy !== undefined)) return null
   if (split.indicesHash && split.indicesHash !== splitOf(config).indicesHash) return null
   const areShards = pool.areShards && pool.parts.length === split.workers
@@ -154,18 +215,32 @@ function testsOfModel(pool: Pool, all: Examples, { fingerprint, split, privacy }
 }
 
 /** The examples on which a model may be tested: all, unless it has learned from this data. */
-export function testExamplesOf(pool: Pool, provenance: Provenance, config: RunConfig): { test: Examples; learned: number } {
+export function testExamplesOf(
+  pool: Pool,
+  provenance: Provenance,
+  config: RunConfig,
+): { test: Examples; learned: number } {
   const all = joined(pool.parts)
   const tests = testsOfModel(pool, all, provenance, config)
-  return tests ? { test: examplesAt(all, [...tests]), learned: all.labels.length - tests.size } : { test: all, learned: 0 }
+  return tests
+    ? { test: examplesAt(all, [...tests]), learned: all.labels.length - tests.size }
+    : { test: all, learned: 0 }
 }
 
-/** With differential privacy, a hash of the examples would tell whoever knows all but one of them. Their number of each class is public anyway. */
+/**
+ * With differential privacy, a hash of the examples would tell whoever knows all but one of them.
+ * Their number of each class is public anyway.
+ */
 const fingerprintFor = (all: Examples, isPrivate: boolean) =>
   fingerprintOf(isPrivate ? { images: new Uint8Array(), labels: all.labels.toSorted() } : all)
 
 /** @throws LabError `partition` if the worker would have nothing to learn from or to test with */
-function testsFor(own: readonly number[], tests: ReadonlySet<number>, rank: number, examples: string): Uint8Array {
+function testsFor(
+  own: readonly number[],
+  tests: ReadonlySet<number>,
+  rank: number,
+  examples: string,
+): Uint8Array {
   const isTest = Uint8Array.from(own, (position) => Number(tests.has(position)))
   if (isTest.includes(0) && isTest.includes(1)) return isTest
   throw new LabError(
@@ -175,25 +250,36 @@ function testsFor(own: readonly number[], tests: ReadonlySet<number>, rank: numb
 }
 
 /** A function of its own, so that what it returns keeps nothing else of `deal` in memory. */
-const testsAmong = (shards: readonly Examples[], positions: readonly Uint32Array[], config: RunConfig) => () =>
-  new Set(shards.flatMap((shard, rank) => [...setAside(shard, config, rank)].map((i) => positions[rank][i])))
+const testsAmong =
+  (shards: readonly Examples[], positions: readonly Uint32Array[], config: RunConfig) => () =>
+    new Set(
+      shards.flatMap((shard, rank) =>
+        [...setAside(shard, config, rank)].map((i) => positions[rank][i]),
+      ),
+    )
 
 const indicesAt = (positions: readonly Uint32Array[], indices?: Uint32Array) => () =>
   positions.map((own) => Array.from(own, (position) => indices?.[position] ?? position))
 
 function joined(parts: readonly Examples[]): Examples {
   if (parts.length === 1) return parts[0]
-  const all = (name: 'images' | 'labels' | 'fingerprints' | 'rows') => concatBytes(...parts.flatMap((part) => part[name] ?? []))
+  const all = (name: 'images' | 'labels' | 'fingerprints' | 'rows') =>
+    concatBytes(...parts.flatMap((part) => part[name] ?? []))
   return {
     images: all('images'),
     labels: all('labels'),
     ...(parts[0].rows && { rows: all('rows') }),
     ...(parts[0].fingerprints && { fingerprints: all('fingerprints') }),
-    ...(parts[0].targets && { targets: Float32Array.from(parts.flatMap(({ targets = [] }) => [...targets])) }),
+    ...(parts[0].targets && {
+      targets: Float32Array.from(parts.flatMap(({ targets = [] }) => [...targets])),
+    }),
   }
 }
 
-/** Gives all copies of an example to one of the workers that have drawn it, unless that leaves a worker too few. */
+/**
+ * Gives all copies of an example to one of the workers that have drawn it, unless that leaves a
+ * worker too few.
+ */
 function withCopiesTogether(drawn: number[][], firsts: Int32Array): number[][] {
   const rankOf = new Int32Array(firsts.length).fill(-1)
   const moved = drawn.map((): number[] => [])
@@ -204,13 +290,20 @@ function withCopiesTogether(drawn: number[][], firsts: Int32Array): number[][] {
       const turnOf = (worker: number) => (worker + first) % drawn.length
       if (rankOf[first] < 0 || turnOf(rank) < turnOf(rankOf[first])) rankOf[first] = rank
     }
-  for (const own of drawn) for (const position of own) moved[rankOf[firsts[position]]].push(position)
+  for (const own of drawn)
+    for (const position of own) moved[rankOf[firsts[position]]].push(position)
   return moved.every(({ length }) => length >= MIN_EXAMPLES) ? moved : drawn
 }
 
-function aboutCopies(firsts: Int32Array, positions: readonly number[][], test: ReadonlySet<number>, examples: string): string {
+function aboutCopies(
+  firsts: Int32Array,
+  positions: readonly number[][],
+  test: ReadonlySet<number>,
+  examples: string,
+): string {
   const isLearned = new Uint8Array(firsts.length)
-  for (const own of positions) for (const position of own) if (!test.has(position)) isLearned[firsts[position]] = 1
+  for (const own of positions)
+    for (const position of own) if (!test.has(position)) isLearned[firsts[position]] = 1
   const leaked = [...test].filter((position) => isLearned[firsts[position]]).length
   const copies = `Duplicates: ${firsts.filter((first, position) => first !== position).length} of the ${firsts.length} ${examples}.`
   return leaked === 0
@@ -219,16 +312,28 @@ function aboutCopies(firsts: Int32Array, positions: readonly number[][], test: R
 }
 
 /** Returns the positions of what the partition gives each worker. */
-function dealtPositions(labels: Uint8Array, config: RunConfig, { owners, indices }: Pick<Pool, 'owners' | 'indices'>): number[][] {
+function dealtPositions(
+  labels: Uint8Array,
+  config: RunConfig,
+  { owners, indices }: Pick<Pool, 'owners' | 'indices'>,
+): number[][] {
   const { workers, partition: scheme, seed } = config
-  const [classes, things] = [shownImagesOf(config).classNames.length, nounsOf(config.dataset).examples]
+  const [classes, things] = [
+    shownImagesOf(config).classNames.length,
+    nounsOf(config.dataset).examples,
+  ]
   if (scheme === 'owners' && !owners)
     throw new LabError(
       'partition',
       `partition: got owners, but nothing says whose these ${things} are. Name their owners, or choose another partition`,
     )
   const total = labels.length
-  if (scheme === 'own-indices') return indexedPositions(ownIndicesOf(config)?.shards ?? [], indices ?? labels.keys(), MIN_EXAMPLES)
+  if (scheme === 'own-indices')
+    return indexedPositions(
+      ownIndicesOf(config)?.shards ?? [],
+      indices ?? labels.keys(),
+      MIN_EXAMPLES,
+    )
   if (total < MIN_EXAMPLES * workers)
     throw new LabError(
       'dataset',
@@ -242,11 +347,19 @@ function dealtPositions(labels: Uint8Array, config: RunConfig, { owners, indices
           ofClass.map((own) => Uint32Array.from(own, (position) => owners?.[position] ?? 0)),
           { workers, seed, records: things },
         )
-      : partition({ ...config, classCounts: ofClass.map(({ length }) => length), scheme, records: things })
-  const dealt = pieces.map((own) => own.flatMap((piece) => ofClass[piece.class].slice(piece.start, piece.start + piece.count)))
+      : partition({
+          ...config,
+          classCounts: ofClass.map(({ length }) => length),
+          scheme,
+          records: things,
+        })
+  const dealt = pieces.map((own) =>
+    own.flatMap((piece) => ofClass[piece.class].slice(piece.start, piece.start + piece.count)),
+  )
   // All pictures of a rare class can be in the remainder, so one worker gets them.
   for (const [label, own] of ofClass.entries())
-    if (own.length > 0 && counts.every((row) => row[label] === 0)) dealt[label % workers].push(...own)
+    if (own.length > 0 && counts.every((row) => row[label] === 0))
+      dealt[label % workers].push(...own)
   const least = Math.min(...dealt.map(({ length }) => length))
   if (least < MIN_EXAMPLES)
     throw new LabError(
@@ -257,7 +370,11 @@ function dealtPositions(labels: Uint8Array, config: RunConfig, { owners, indices
 }
 
 /** @param indices of all examples, by position */
-function indexedPositions(lists: readonly (readonly number[])[], indices: Iterable<number>, fewest: number): number[][] {
+function indexedPositions(
+  lists: readonly (readonly number[])[],
+  indices: Iterable<number>,
+  fewest: number,
+): number[][] {
   const positionOf = new Map(Array.from(indices, (index, position) => [index, position]))
   return lists.map((shard, rank) => {
     const refuse = (what: string): never => {
@@ -267,7 +384,9 @@ function indexedPositions(lists: readonly (readonly number[])[], indices: Iterab
     return shard.map(
       (index) =>
         positionOf.get(index) ??
-        refuse(`the index ${index}; allowed: those of the ${positionOf.size} training images that the lab can read, counted from 0`),
+        refuse(
+          `the index ${index}; allowed: those of the ${positionOf.size} training images that the lab can read, counted from 0`,
+        ),
     )
   })
 }

@@ -4,6 +4,10 @@ import type { Examples } from '../../../engine/index.ts'
 
 /** A hash of examples in their order, which tells whether data has changed. */
 export function fingerprintOf({ images, labels, targets = new Float32Array() }: Examples): string {
-  const hash = sha256.create().update(images).update(labels).update(new Uint8Array(targets.slice().buffer))
+  const hash = sha256
+    .create()
+    .update(images)
+    .update(labels)
+    .update(new Uint8Array(targets.slice().buffer))
   return bytesToHex(hash.digest()).slice(0, 16)
 }

@@ -5,8 +5,13 @@ import { LabError } from '../../../engine/index.ts'
 /** What an example is for. */
 export const USE = { train: 0, test: 1, none: 2 } as const
 
-const has = (word: string) => (name: string) => new RegExp(`(?:^|[^a-z])(?:${word})(?:[^a-z]|$)`, 'i').test(name)
-const [isTraining, isTest, isValidation] = [has('train|training'), has('test|testing'), has('val|valid|validation|dev|eval')]
+const has = (word: string) => (name: string) =>
+  new RegExp(`(?:^|[^a-z])(?:${word})(?:[^a-z]|$)`, 'i').test(name)
+const [isTraining, isTest, isValidation] = [
+  has('train|training'),
+  has('test|testing'),
+  has('val|valid|validation|dev|eval'),
+]
 
 export interface GivenSplit {
   /** a value of `USE` for each example */
@@ -17,8 +22,10 @@ export interface GivenSplit {
 }
 
 /**
- * Null unless there are parts to train and to test on. Without a test set, the validation set takes its place.
- * @param parts the name of each example's part, such as `train` or `seg_test`; null if it is in none
+ * Null unless there are parts to train and to test on. Without a test set, the validation set takes
+ * its place.
+ * @param parts the name of each example's part, such as `train` or `seg_test`; null if it is in
+ * none
  */
 export function givenSplitOf(parts: readonly (string | null)[]): GivenSplit | null {
   const counts = new Map<string | null, number>()
@@ -43,15 +50,26 @@ export function givenSplitOf(parts: readonly (string | null)[]): GivenSplit | nu
 }
 
 /**
- * Gives each test example to a worker: to that of its owner, or else so that workers are tested on the classes that they have.
+ * Gives each test example to a worker: to that of its owner, or else so that workers are tested on
+ * the classes that they have.
  * @param training the positions of each worker's training examples
  * @returns the same for its test examples
  * @throws LabError `partition` if there are fewer than workers
  */
-export function dealtTests(training: readonly number[][], uses: Uint8Array, labels: Uint8Array, owners?: ArrayLike<number>): number[][] {
+export function dealtTests(
+  training: readonly number[][],
+  uses: Uint8Array,
+  labels: Uint8Array,
+  owners?: ArrayLike<number>,
+): number[][] {
   const rankOfOwner = new Map<number | undefined, number>()
-  /** by class: the worker of each training example, and the test examples that are still to be dealt */
-  const classes = Array.from({ length: 256 }, () => ({ ranks: [] as number[], open: [] as number[] }))
+  /**
+   * by class: the worker of each training example, and the test examples that are still to be dealt
+   */
+  const classes = Array.from({ length: 256 }, () => ({
+    ranks: [] as number[],
+    open: [] as number[],
+  }))
   for (const [rank, own] of training.entries())
     for (const position of own) {
       classes[labels[position]].ranks.push(rank)
@@ -60,11 +78,14 @@ export function dealtTests(training: readonly number[][], uses: Uint8Array, labe
   const tests = training.map((): number[] => [])
   for (const [position, use] of uses.entries()) {
     const rank = rankOfOwner.get(owners?.[position])
-    if (use === USE.test) (rank === undefined ? classes[labels[position]].open : tests[rank]).push(position)
+    if (use === USE.test)
+      (rank === undefined ? classes[labels[position]].open : tests[rank]).push(position)
   }
   for (const { ranks, open } of classes)
     for (const [i, position] of open.entries())
-      tests[ranks[Math.floor(((i + 0.5) * ranks.length) / open.length)] ?? i % tests.length].push(position)
+      tests[ranks[Math.floor(((i + 0.5) * ranks.length) / open.length)] ?? i % tests.length].push(
+        position,
+      )
   // Every worker reports an accuracy.
   for (const empty of tests.filter(({ length }) => length === 0)) {
     const largest = tests.reduce((a, b) => (b.length > a.length ? b : a))

@@ -1,6 +1,7 @@
 /*
- * The one way from a user's data to a run. The page, the commands and the library only decode files into a source; defaults, the choice of the model,
- * secure aggregation, the shards and the notes for the user follow here.
+ * The one way from a user's data to a run. The page, the commands and the library only decode files
+ * into a source; defaults, the choice of the model, secure aggregation, the shards and the notes
+ * for the user follow here.
  *
  *     const { config, shards, notes } = await prepare(tableSource(tables, { label: 'ill' }), { steps: 200 })
  */
@@ -41,24 +42,35 @@ export type Prepared = Dealt & { config: RunConfig }
  * @param chosen what the user has chosen, which need not have been checked
  * @throws ConfigError, LabError `dataset` or `partition`
  */
-export async function prepare(source: Source, chosen: object, options?: ResolveOptions): Promise<Prepared & { resolved: Resolved }> {
+export async function prepare(
+  source: Source,
+  chosen: object,
+  options?: ResolveOptions,
+): Promise<Prepared & { resolved: Resolved }> {
   let dealt: Dealt | undefined
   // The model has no part in how examples are dealt.
   const dealtFor = async (config: RunConfig) => (dealt ??= deal(await source.load(config), config))
   const validate = async (config: RunConfig) => {
     const parts: bigint[][] = []
-    for (const [rank, shard] of (await dealtFor(config)).shards.entries()) parts.push(await validationSums(shard, config, rank))
+    for (const [rank, shard] of (await dealtFor(config)).shards.entries())
+      parts.push(await validationSums(shard, config, rank))
     return addedSums(parts)
   }
   const { config: asked, notes, resolved } = await configure(source, chosen, options, validate)
-  const measured = asked.imageStatistics === 'auto' && source.sample && (await measuredStatistics(source.sample, asked.pictureSize))
+  const measured =
+    asked.imageStatistics === 'auto' &&
+    source.sample &&
+    (await measuredStatistics(source.sample, asked.pictureSize))
   const config = measured ? { ...asked, imageStatistics: measured } : asked
   if (measured) notes.unshift(aboutStatistics(config))
   const own = await dealtFor(config)
   return { ...own, config, resolved, notes: [...source.notes, ...own.notes, ...notes] }
 }
 
-/** The part of `prepare` that a room needs, whose tabs keep their shards. @param validate adds up the `validationSums` of all owners */
+/**
+ * The part of `prepare` that a room needs, whose tabs keep their shards.
+ * @param validate adds up the `validationSums` of all owners
+ */
 export async function configure(
   data: DataFacts,
   written: object,
@@ -75,23 +87,46 @@ export async function configure(
   ) {
     const { model, rows } = validatedModel(await validate(resolved.config))
     if (model !== resolved.config.model) {
-      notes.push(`The model is ${model}, an MLP: in a cross-validation on ${rows} training rows, it was better than the linear one.`)
+      notes.push(
+        `The model is ${model}, an MLP: in a cross-validation on ${rows} training rows, it was better than the linear one.`,
+      )
       resolved = resolve(written, { ...options, data, found: { ...options.found, model } })
     }
   }
   return { config: resolved.config, resolved, notes: [...textsOf(resolved.notes), ...notes] }
 }
 
-/** The MLP's recipe holds for the default optimizer and length only, and epsilon would not cover a choice that follows from the rows. */
+/**
+ * The MLP's recipe holds for the default optimizer and length only, and epsilon would not cover a
+ * choice that follows from the rows.
+ */
 export function leavesModelOpen(chosen: Values): boolean {
   const training = ['model', 'algorithm', 'optimizer', 'learningRate', 'steps', 'epochs']
-  return !Object.keys(chosen).some((path) => training.includes(path.split('.')[0])) && !differentialPrivacyOf(tryResolve(chosen).config)
+  return (
+    !Object.keys(chosen).some((path) => training.includes(path.split('.')[0])) &&
+    !differentialPrivacyOf(tryResolve(chosen).config)
+  )
 }
 
 /** Defaults that may surprise with such data. */
-function notesAbout(data: DataFacts, { config, origins }: Resolved, { nameOf = writtenName }: ResolveOptions): string[] {
-  if (data.modality === 'tabular' && !data.canMask && config.workers >= MIN_SECURE_AGGREGATION_WORKERS && origins['privacy.id'] !== 'user')
+function notesAbout(
+  data: DataFacts,
+  { config, origins }: Resolved,
+  { nameOf = writtenName }: ResolveOptions,
+): string[] {
+  if (
+    data.modality === 'tabular' &&
+    !data.canMask &&
+    config.workers >= MIN_SECURE_AGGREGATION_WORKERS &&
+    origins['privacy.id'] !== 'user'
+  )
     return [`${UNMASKED} (a tab lacks Web Crypto, which browsers offer only over https).`]
-  if (modalityOf(config).whyNot.pixelSettings || [origins.augment, origins.mirroring].includes('user')) return []
-  return [`Training images are flipped horizontally. If left and right tell your classes apart, set ${nameOf('mirroring')} to none.`]
+  if (
+    modalityOf(config).whyNot.pixelSettings ||
+    [origins.augment, origins.mirroring].includes('user')
+  )
+    return []
+  return [
+    `Training images are flipped horizontally. If left and right tell your classes apart, set ${nameOf('mirroring')} to none.`,
+  ]
 }

@@ -17,13 +17,22 @@ it('shrinks like repeating every pixel, and then averaging whole blocks', () => 
     const sums = new Float64Array(3 * side * side)
     for (let y = 0; y < own * side; y++)
       for (let x = 0; x < own * side; x++) {
-        const from = (((height - own) >> 1) + Math.floor(y / side)) * width + ((width - own) >> 1) + Math.floor(x / side)
+        const from =
+          (((height - own) >> 1) + Math.floor(y / side)) * width +
+          ((width - own) >> 1) +
+          Math.floor(x / side)
         for (let color = 0; color < 3; color++)
-          sums[3 * (Math.floor(y / own) * side + Math.floor(x / own)) + color] += image.data[3 * from + color]
+          sums[3 * (Math.floor(y / own) * side + Math.floor(x / own)) + color] +=
+            image.data[3 * from + color]
       }
-    expect(scaledImage(image, [side, side, 3])).toEqual(Uint8Array.from(sums, (total) => Math.round(total / (own * own))))
+    expect(scaledImage(image, [side, side, 3])).toEqual(
+      Uint8Array.from(sums, (total) => Math.round(total / (own * own))),
+    )
   }
-  fc.assert(fc.property(size, size, fc.integer({ min: 1, max: 5 }), check), { seed: 1, numRuns: 30 })
+  fc.assert(fc.property(size, size, fc.integer({ min: 1, max: 5 }), check), {
+    seed: 1,
+    numRuns: 30,
+  })
 })
 
 it.each([32, 64, 98])('leaves an image of %i pixels as it is', (side) => {
@@ -33,10 +42,15 @@ it.each([32, 64, 98])('leaves an image of %i pixels as it is', (side) => {
 
 it('puts what is transparent on white, and weighs colors for gray', () => {
   const pixel = (...data: number[]) => ({ width: 1, height: 1, data: Uint8Array.from(data) })
-  expect([...scaledImage(pixel(0, 0, 0, 0), [2, 2, 1]), ...scaledImage(pixel(0, 255, 0), [1, 1, 1])]).toEqual([255, 255, 255, 255, 150])
+  expect([
+    ...scaledImage(pixel(0, 0, 0, 0), [2, 2, 1]),
+    ...scaledImage(pixel(0, 255, 0), [1, 1, 1]),
+  ]).toEqual([255, 255, 255, 255, 150])
 })
 
 it('says how much is cropped', () => {
   expect(cropNotes([noise(20, 19)])).toEqual([])
-  expect(cropNotes([noise(3, 9), noise(2, 2)])).toEqual([expect.stringMatching(/^Cropped 1 of 2 images .* up to 67 %/)])
+  expect(cropNotes([noise(3, 9), noise(2, 2)])).toEqual([
+    expect.stringMatching(/^Cropped 1 of 2 images .* up to 67 %/),
+  ])
 })

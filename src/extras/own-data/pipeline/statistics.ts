@@ -19,7 +19,9 @@ export function sampleOf<Item>(all: readonly Item[]): Item[] {
 export async function measuredStatistics(sample: Sampler, side: number): Promise<string> {
   const images = await sample([side, side, 3])
   if (images.length === 0) return 'cifar10'
-  const channels = images.some((data) => hasColor({ width: side, height: side, data })) ? [0, 1, 2] : [0]
+  const channels = images.some((data) => hasColor({ width: side, height: side, data }))
+    ? [0, 1, 2]
+    : [0]
   const moments = channels.map((channel) => {
     // Sums of whole numbers are exact, so the order of the images does not matter.
     let [total, squares] = [0, 0]
@@ -30,7 +32,10 @@ export async function measuredStatistics(sample: Sampler, side: number): Promise
       }
     const count = images.length * side * side
     const mean = total / count
-    return [mean / 255, Math.max(MIN_STD, Math.sqrt(Math.max(0, squares / count - mean * mean)) / 255)]
+    return [
+      mean / 255,
+      Math.max(MIN_STD, Math.sqrt(Math.max(0, squares / count - mean * mean)) / 255),
+    ]
   })
   return [0, 1].map((k) => moments.map((own) => Number(own[k].toFixed(4)))).join('/')
 }

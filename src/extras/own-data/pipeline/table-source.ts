@@ -1,6 +1,13 @@
 /* Tables that are all here as a source: they agree on their columns as tabs would. */
 
-import { LabError, MIN_EXAMPLES, named, predictsNumber, sum, type TableLayout } from '../../../engine/index.ts'
+import {
+  LabError,
+  MIN_EXAMPLES,
+  named,
+  predictsNumber,
+  sum,
+  type TableLayout,
+} from '../../../engine/index.ts'
 import { auditSpellings, auditTable } from '../tables/audit.ts'
 import { encodeTable } from '../tables/encode.ts'
 import { type ColumnChoice, type Fit, fitTables } from '../tables/fit.ts'
@@ -17,7 +24,9 @@ export type TableSource = Extract<Source, { modality: 'tabular' }> & {
 interface Options {
   /** whether each table is an owner's; default: if there are several */
   areOwned?: boolean
-  /** for a single table of more owners than there can be workers: the owner of each of these rows */
+  /**
+   * for a single table of more owners than there can be workers: the owner of each of these rows
+   */
   ownersOf?(table: Table): Int32Array
   /** the column that has said whose each row is */
   ownerColumn?: string
@@ -27,7 +36,11 @@ interface Options {
 }
 
 /** @throws LabError `dataset` if nothing can be learned from them */
-export function tableSource(all: readonly Table[], choice: ColumnChoice, options: Options = {}): TableSource {
+export function tableSource(
+  all: readonly Table[],
+  choice: ColumnChoice,
+  options: Options = {},
+): TableSource {
   const { fit, members, layout: agreed } = agreeHere(all, choice)
   const { areOwned = all.length > 1, ownersOf, layout = agreed, controls } = options
   const tables = members.map((table) => labeledRows(table, layout.label))
@@ -38,20 +51,30 @@ export function tableSource(all: readonly Table[], choice: ColumnChoice, options
       `${named(few)}: fewer than ${MIN_EXAMPLES} rows have something to predict in “${layout.label.name}”, and each table needs so many`,
     )
   const unlabeled = sum(members.map(({ rows }) => rows)) - sum(tables.map(({ rows }) => rows))
-  const why = predictsNumber(layout) ? 'is missing' : `is missing, or a class that no table has ${MIN_OF_CATEGORY} times`
+  const why = predictsNumber(layout)
+    ? 'is missing'
+    : `is missing, or a class that no table has ${MIN_OF_CATEGORY} times`
   const notes = [
     ...fit.outside.map((sentence) => `${sentence} So it does not take part.`),
-    ...(unlabeled > 0 ? [`Left out ${counted(unlabeled, 'row')} whose ${layout.label.name} ${why}.`] : []),
+    ...(unlabeled > 0
+      ? [`Left out ${counted(unlabeled, 'row')} whose ${layout.label.name} ${why}.`]
+      : []),
     ...columnLines(fit, layout, options.ownerColumn),
     ...auditSpellings(
       members.map((table) => ({ name: table.name, outline: outlineOf(table) })),
       layout,
     ),
     ...members.flatMap((table) =>
-      auditTable(table, layout, controls).map((note) => (members.length > 1 ? `${table.name}: ${note}` : note)),
+      auditTable(table, layout, controls).map((note) =>
+        members.length > 1 ? `${table.name}: ${note}` : note,
+      ),
     ),
   ]
-  const ofRows = ownersOf?.(tables[0]) ?? (areOwned ? tables.flatMap(({ rows }, owner) => new Array<number>(rows).fill(owner)) : undefined)
+  const ofRows =
+    ownersOf?.(tables[0]) ??
+    (areOwned
+      ? tables.flatMap(({ rows }, owner) => new Array<number>(rows).fill(owner))
+      : undefined)
   const owners = ofRows && Uint32Array.from(ofRows)
   const ownerCount = new Set(owners).size
   return {
@@ -70,21 +93,31 @@ export function tableSource(all: readonly Table[], choice: ColumnChoice, options
   }
 }
 
-export const counted = (number: number, thing: string) => `${number.toLocaleString('en-US')} ${thing}${number === 1 ? '' : 's'}`
+export const counted = (number: number, thing: string) =>
+  `${number.toLocaleString('en-US')} ${thing}${number === 1 ? '' : 's'}`
 
 /** Columns that are left out for the same reason share a line. */
 function columnLines({ leftOut, used }: Fit, layout: TableLayout, owners = ''): string[] {
   const isLearned = byNameIn(layout.columns)
-  const idle = used.filter(({ name }) => !isLearned(name)).map(({ name }) => ({ name, reason: 'is the same in all rows' }))
+  const idle = used
+    .filter(({ name }) => !isLearned(name))
+    .map(({ name }) => ({ name, reason: 'is the same in all rows' }))
   const reasons = new Map<string, string[]>()
   for (const { name, reason } of [...leftOut, ...idle])
-    if (keyOfName(name) !== keyOfName(owners)) reasons.set(reason, [...(reasons.get(reason) ?? []), name])
-  return [...reasons].map(([reason, names]) => `Not used: ${listed(names)}${names.length > 1 ? '. Each' : ', which'} ${reason}.`)
+    if (keyOfName(name) !== keyOfName(owners))
+      reasons.set(reason, [...(reasons.get(reason) ?? []), name])
+  return [...reasons].map(
+    ([reason, names]) =>
+      `Not used: ${listed(names)}${names.length > 1 ? '. Each' : ', which'} ${reason}.`,
+  )
 }
 
 /** Says what is predicted from what. */
 export function describeTables({ layout: { label, columns }, tables }: TableSource): string[] {
-  const what = label.kind === 'category' ? `one of ${label.categories.length} classes: ${listed(label.categories)}` : 'a number'
+  const what =
+    label.kind === 'category'
+      ? `one of ${label.categories.length} classes: ${listed(label.categories)}`
+      : 'a number'
   return [
     `Predicts ${label.name} (${what}) from ${counted(columns.length, 'column')}: ${listed(columns.map(({ name }) => name))}.`,
     `Rows: ${listed(
@@ -103,7 +136,10 @@ const listed = (names: readonly string[], between = ', ') =>
  * Agrees on a layout for tables that are all here, with the same result as tabs that have one each.
  * @throws LabError `dataset` if nothing can be learned from them
  */
-export function agreeHere(tables: readonly Table[], choice: ColumnChoice): { fit: Fit; layout: TableLayout; members: Table[] } {
+export function agreeHere(
+  tables: readonly Table[],
+  choice: ColumnChoice,
+): { fit: Fit; layout: TableLayout; members: Table[] } {
   const fit = fitTables(
     tables.map((table) => ({ name: table.name, outline: outlineOf(table) })),
     choice,
@@ -111,5 +147,9 @@ export function agreeHere(tables: readonly Table[], choice: ColumnChoice): { fit
   const { wanted, problem } = fit
   if (!wanted) throw new LabError('dataset', String(problem))
   const members = fit.members.map((position) => tables[position])
-  return { fit, members, layout: layoutOf(wanted, addedSums(members.map((table) => sumsOf(table, wanted)))) }
+  return {
+    fit,
+    members,
+    layout: layoutOf(wanted, addedSums(members.map((table) => sumsOf(table, wanted)))),
+  }
 }

@@ -1,4 +1,7 @@
-/* What the tabs of a room tell each other about their own data: how much they have, and never what it is. */
+/*
+ * What the tabs of a room tell each other about their own data: how much they have, and never what
+ * it is.
+ */
 
 import { z } from 'zod'
 import type { HostRequest, RoomExtra, RunCoordinator } from '../../../cluster/index.ts'
@@ -6,18 +9,29 @@ import { MIN_EXAMPLES, readLayout, sum, userDataOf } from '../../../engine/index
 import { type ColumnChoice, columnChoiceSchema, fitsLayout } from '../tables/fit.ts'
 import { outlineSchema } from '../tables/outline.ts'
 import { modelRelayOf } from './model-relay.ts'
-import { namingClass, pictureCountsSchema, removingClass, taughtClassesSchema } from './taught-classes.ts'
+import {
+  namingClass,
+  pictureCountsSchema,
+  removingClass,
+  taughtClassesSchema,
+} from './taught-classes.ts'
 
 const count = z.int().min(0)
 
 const about = z.object({
   /** Number of images that the tab has for each of the room's classes. */
   pictures: pictureCountsSchema,
-  /** Number of passages in the texts that the tab brings. Null until somebody there wants to bring texts. */
+  /**
+   * Number of passages in the texts that the tab brings. Null until somebody there wants to bring
+   * texts.
+   */
   passages: count.nullable(),
   /** The table that the tab brings, and whether its browser can mask sums. */
   table: z.object({ outline: outlineSchema, canMask: z.boolean() }).nullable().default(null),
-  /** The tab asks for the sums of the room's tables (table-sums.ts). `about` is a hash of who takes part with which columns. */
+  /**
+   * The tab asks for the sums of the room's tables (table-sums.ts). `about` is a hash of who takes
+   * part with which columns.
+   */
   asksSums: z
     .object({
       id: z.string().max(64),
@@ -26,11 +40,20 @@ const about = z.object({
     })
     .nullable()
     .default(null),
-  /** Time in which the tab would learn from images of 64 x 64 pixels. Null until it has measured that, which it does when a room begins to teach. */
+  /**
+   * Time in which the tab would learn from images of 64 x 64 pixels. Null until it has measured
+   * that, which it does when a room begins to teach.
+   */
   largePicturesSeconds: z.number().min(0).nullable(),
-  /** Whether the tab has the backbone. `busy`: it is getting it, or still embeds images. Undefined for older tabs. */
+  /**
+   * Whether the tab has the backbone. `busy`: it is getting it, or still embeds images. Undefined
+   * for older tabs.
+   */
   photos: z.enum(['missing', 'busy', 'ready']).optional(),
-  /** Whether the tab has the model of this finished run. Undefined for older tabs, which never say so. */
+  /**
+   * Whether the tab has the model of this finished run. Undefined for older tabs, which never say
+   * so.
+   */
   model: z.object({ run: z.string().max(64), has: z.boolean() }).nullish(),
 })
 
@@ -51,20 +74,35 @@ const choosingColumns: HostRequest<{ columns: ColumnChoice }> = {
   answer: ({ columns }) => ({ columns }),
 }
 
-/** Decides for the room what is predicted from its tables, and from which columns. @throws RunRefused */
+/**
+ * Decides for the room what is predicted from its tables, and from which columns.
+ * @throws RunRefused
+ */
 export const chooseColumns = (coordinator: RunCoordinator, columns: ColumnChoice): Promise<void> =>
   coordinator.askHost({ type: 'chooseColumns', columns })
 
 export const ownDataInRoom: RoomExtra = {
   about: {
     schema: about,
-    initial: { pictures: [], passages: null, table: null, asksSums: null, largePicturesSeconds: null, photos: 'missing', model: null },
+    initial: {
+      pictures: [],
+      passages: null,
+      table: null,
+      asksSums: null,
+      largePicturesSeconds: null,
+      photos: 'missing',
+      model: null,
+    },
   },
   plan: { schema: plan, initial: { classes: [], columns: null } },
   requests: { nameClass: namingClass, removeClass: removingClass, chooseColumns: choosingColumns },
   hasDataFor(run, { pictures, passages, table }) {
     const brought = userDataOf(run)?.brought
-    if (brought !== 'table') return (brought === 'pictures' ? sum(pictures.map(({ count }) => count)) : (passages ?? 0)) >= MIN_EXAMPLES
+    if (brought !== 'table')
+      return (
+        (brought === 'pictures' ? sum(pictures.map(({ count }) => count)) : (passages ?? 0)) >=
+        MIN_EXAMPLES
+      )
     const layout = readLayout(String(run.table))
     return table !== null && layout !== null && fitsLayout(table.outline, layout)
   },

@@ -1,5 +1,9 @@
 import { expect, it, vi } from 'vitest'
-import { config, freshWorld, type Page } from '../../../cluster/coordinator/coordinator-world.fixture.ts'
+import {
+  config,
+  freshWorld,
+  type Page,
+} from '../../../cluster/coordinator/coordinator-world.fixture.ts'
 import { trainedIn, writeSafetensors } from '../../../cluster/index.ts'
 import { buildModel, shapes10, type TrainedModel } from '../../../engine/index.ts'
 import { shareRecordings } from '../../classroom/assignments/share-recordings.ts'
@@ -24,7 +28,13 @@ function equip(page: Page) {
 
 type Equipped = ReturnType<typeof equip>
 
-const own: typeof config = { ...config, dataset: 'own', model: 'cnn-tiny', classNames: ['Cat', 'Dog'], pictureSize: 32 }
+const own: typeof config = {
+  ...config,
+  dataset: 'own',
+  model: 'cnn-tiny',
+  classNames: ['Cat', 'Dog'],
+  pictureSize: 32,
+}
 
 /** Trains with the pictures of these pages on a slow network, and lets them share their model. */
 async function teach(host: Page, workers: Equipped[], model = taught(0.5)): Promise<void> {
@@ -37,7 +47,8 @@ async function teach(host: Page, workers: Equipped[], model = taught(0.5)): Prom
 }
 
 async function begin(host: Page, workers: Equipped[], run = own): Promise<void> {
-  for (const { page } of workers) page.coordinator.updateAbout({ pictures: [{ key: 'aaaaaaaa', count: 9 }] })
+  for (const { page } of workers)
+    page.coordinator.updateAbout({ pictures: [{ key: 'aaaaaaaa', count: 9 }] })
   await world.settle(1_000)
   await host.coordinator.start(run)
   await world.settle(1_000)
@@ -51,12 +62,17 @@ async function enter(storage?: Page['storage']): Promise<Equipped> {
   return tab
 }
 
-it.each([false, true])('gives all who only watch the model of those who trained; the host watches, too: %s', async (hostWatches) => {
-  const tabs = (await world.slowRoom(5, 1)).map(equip)
-  const workers = tabs.slice(hostWatches ? 1 : 0, 3)
-  await teach(tabs[0].page, workers)
-  expect(tabs.map(({ heard }) => heard)).toEqual(tabs.map((tab) => (workers.includes(tab) ? [] : [taught(0.5)])))
-})
+it.each([false, true])(
+  'gives all who only watch the model of those who trained; the host watches, too: %s',
+  async (hostWatches) => {
+    const tabs = (await world.slowRoom(5, 1)).map(equip)
+    const workers = tabs.slice(hostWatches ? 1 : 0, 3)
+    await teach(tabs[0].page, workers)
+    expect(tabs.map(({ heard }) => heard)).toEqual(
+      tabs.map((tab) => (workers.includes(tab) ? [] : [taught(0.5)])),
+    )
+  },
+)
 
 it('takes no model from a tab that only watches, and removes a worker that sends nonsense', async () => {
   const [host, worker, watcher] = (await world.slowRoom(3, 1)).map(equip)
@@ -89,7 +105,9 @@ it.each([1, 2, 3])(
     const again = await enter(host.page.storage)
     expect(again.room.isHost).toBe(true)
     const last = await enter()
-    expect([watcher, late, reloaded, again, last].map(({ heard }) => heard.length)).toEqual([1, 1, 1, 1, 1])
+    expect([watcher, late, reloaded, again, last].map(({ heard }) => heard.length)).toEqual([
+      1, 1, 1, 1, 1,
+    ])
     expect(last.heard).toEqual([taught(0.5)])
   },
 )
@@ -110,7 +128,10 @@ it('hands out no model once the next run has begun, and then that of the next ru
 it('gives the model to a page of an older version, which does not ask for it', async () => {
   const [host, older] = await world.slowRoom(2, 1)
   const files: ArrayBuffer[] = []
-  older.room.receive('model', { allowedBytes: () => Number.POSITIVE_INFINITY, onArrival: (_, file) => files.push(file) })
+  older.room.receive('model', {
+    allowedBytes: () => Number.POSITIVE_INFINITY,
+    onArrival: (_, file) => files.push(file),
+  })
   older.coordinator.updateAbout({ model: undefined })
   await teach(host, [equip(host)])
   expect(files).toEqual([writeSafetensors(taught(0.5)).buffer])

@@ -11,8 +11,9 @@ import { type TrainedModel, userDataOf } from '../../../engine/index.ts'
 import { MAX_MESSAGE_BYTES, type PeerId, type Room } from '../../../p2p/index.ts'
 
 /**
- * Brings the model of a finished run with own data to the tabs that did not train, also to those that come later. Each tab says whether
- * it has the model. The host sends it to those that lack it. If the host lacks it, one of the others sends it there.
+ * Brings the model of a finished run with own data to the tabs that did not train, also to those
+ * that come later. Each tab says whether it has the model. The host sends it to those that lack it.
+ * If the host lacks it, one of the others sends it there.
  */
 export class ModelRelay {
   private held: { run: string; file: ArrayBuffer } | null = null
@@ -39,11 +40,15 @@ export class ModelRelay {
     if (this.arrived) onModel(this.arrived)
   }
 
-  /** Called by every worker once the run is over, when all have the same model. A model with personal tensors never leaves its tab. */
+  /**
+   * Called by every worker once the run is over, when all have the same model. A model with
+   * personal tensors never leaves its tab.
+   */
   share(trained: TrainedModel): void {
     const { run } = this
     if (run?.phase !== 'finished' || run.config.personal !== 'none') return
-    if (this.held?.run !== run.run && run.roster.members.includes(this.room.selfId)) this.hold(run, writeSafetensors(trained).buffer)
+    if (this.held?.run !== run.run && run.roster.members.includes(this.room.selfId))
+      this.hold(run, writeSafetensors(trained).buffer)
   }
 
   /** The room's latest run, if it is one with own data. */
@@ -56,11 +61,16 @@ export class ModelRelay {
     return this.coordinator.getState().tabs.get(id)?.model
   }
 
-  /** Returns the tab that sends the model to the host. The others count only when all who have trained are gone. */
+  /**
+   * Returns the tab that sends the model to the host. The others count only when all who have
+   * trained are gone.
+   */
   private source({ run, roster }: RunStatus): PeerId | undefined {
     const tabs = this.room.getState().tabs.map(({ id }) => id)
     const workers = tabs.filter((id) => roster.members.includes(id))
-    return (workers.length > 0 ? workers : tabs).find((id) => this.saidBy(id)?.run === run && this.saidBy(id)?.has)
+    return (workers.length > 0 ? workers : tabs).find(
+      (id) => this.saidBy(id)?.run === run && this.saidBy(id)?.has,
+    )
   }
 
   private isAwaited(from: PeerId): boolean {
@@ -68,7 +78,9 @@ export class ModelRelay {
     if (!run || this.held?.run === run.run) return false
     // A host of an older version sends the model before it says that the run is over.
     if (run.phase !== 'finished' && this.saidBy(from) !== undefined) return false
-    return room.isHost ? run.roster.members.includes(from) || from === this.source(run) : from === room.getState().hostId
+    return room.isHost
+      ? run.roster.members.includes(from) || from === this.source(run)
+      : from === room.getState().hostId
   }
 
   private receive(from: PeerId, file: ArrayBuffer): void {
@@ -102,7 +114,9 @@ export class ModelRelay {
     const lacks = (id: PeerId) => {
       const said = this.saidBy(id)
       // Pages of older versions say nothing, and expect the model unless they have trained.
-      return said === undefined ? !run.roster.members.includes(id) : said?.run === run.run && !said.has
+      return said === undefined
+        ? !run.roster.members.includes(id)
+        : said?.run === run.run && !said.has
     }
     const mayServe = (id: PeerId) => room.isHost || (id === hostId && this.source(run) === selfId)
     for (const { id } of tabs) {
@@ -116,4 +130,6 @@ export class ModelRelay {
   }
 }
 
-export const modelRelayOf = createOncePerTab(({ room, coordinator }) => new ModelRelay(room, coordinator))
+export const modelRelayOf = createOncePerTab(
+  ({ room, coordinator }) => new ModelRelay(room, coordinator),
+)

@@ -7,8 +7,25 @@ const world = freshWorld(...roomExtras)
 it('a tab says the fields that tabs of earlier releases expect', async () => {
   const [a, b] = await world.join(2)
   expect(b.state.tabs.get(a.id)).toEqual({
-    ...{ backend: null, busy: false, before: null, preparing: null, headless: false, browser: null, keepsTo: null },
-    ...{ pictures: [], passages: null, largePicturesSeconds: null, photos: 'missing', table: null, asksSums: null, model: null, row: null },
+    ...{
+      backend: null,
+      busy: false,
+      before: null,
+      preparing: null,
+      headless: false,
+      browser: null,
+      keepsTo: null,
+    },
+    ...{
+      pictures: [],
+      passages: null,
+      largePicturesSeconds: null,
+      photos: 'missing',
+      table: null,
+      asksSums: null,
+      model: null,
+      row: null,
+    },
   })
 })
 
@@ -17,7 +34,9 @@ it('a run with own texts needs a tab that has enough, and the others watch', asy
   const own = { ...config, dataset: 'own-texts' as const, model: 'gpt-tiny' as const }
   b.coordinator.updateAbout({ passages: 4 })
   await world.settle()
-  await expect(a.coordinator.start(own)).rejects.toThrow('To train, one tab needs at least 5 passages of text of its own.')
+  await expect(a.coordinator.start(own)).rejects.toThrow(
+    'To train, one tab needs at least 5 passages of text of its own.',
+  )
   b.coordinator.updateAbout({ passages: 5 })
   c.coordinator.updateAbout({ passages: 400 })
   await world.settle()

@@ -9,11 +9,14 @@ import { TableSums } from './table-sums.ts'
 
 const world = freshWorld(ownDataInRoom)
 
-const equip = (page: Page) => Object.assign(page, { sums: new TableSums(page.room, page.coordinator) })
+const equip = (page: Page) =>
+  Object.assign(page, { sums: new TableSums(page.room, page.coordinator) })
 
 const towns = Array.from({ length: 12 }, (_, i) => flats(`Town ${i}`, 40 + 10 * i, i, 20 + 5 * i))
 
-/** Lets the clock run, and the browser's cryptography work, until the tabs have agreed or given up. */
+/**
+ * Lets the clock run, and the browser's cryptography work, until the tabs have agreed or given up.
+ */
 async function agreed({ sums }: { sums: TableSums }): Promise<TableLayout | string> {
   let result: TableLayout | string | undefined
   sums.agree().then(
@@ -30,7 +33,14 @@ async function agreed({ sums }: { sums: TableSums }): Promise<TableLayout | stri
 
 /** Cryptography takes real time, in which the tests' clock must stand still. */
 const working: Promise<unknown>[] = []
-for (const name of ['generateKey', 'exportKey', 'importKey', 'deriveBits', 'deriveKey', 'encrypt'] as const) {
+for (const name of [
+  'generateKey',
+  'exportKey',
+  'importKey',
+  'deriveBits',
+  'deriveKey',
+  'encrypt',
+] as const) {
   const real = crypto.subtle[name].bind(crypto.subtle) as (...given: unknown[]) => Promise<never>
   vi.spyOn(crypto.subtle, name).mockImplementation((...given: unknown[]) => {
     const work = real(...given)
@@ -54,13 +64,17 @@ it.each([
   [3, 3],
   [4, 3],
   [12, 12],
-])('%i tabs with %i tables agree on a slow network on what one process gets, whoever asks', { tags: 'long' }, async (tabs, tables) => {
-  const pages = await room(tabs, tables)
-  const { layout } = agreeHere(towns.slice(0, tables), { label: 'dear' })
-  expect(await agreed(pages[tabs - 1])).toEqual(layout)
-  expect(await agreed(pages[0])).toEqual(layout)
-  expect(pages[0].sums.tables.isMasked).toBe(tables >= 3)
-})
+])(
+  '%i tabs with %i tables agree on a slow network on what one process gets, whoever asks',
+  { tags: 'long' },
+  async (tabs, tables) => {
+    const pages = await room(tabs, tables)
+    const { layout } = agreeHere(towns.slice(0, tables), { label: 'dear' })
+    expect(await agreed(pages[tabs - 1])).toEqual(layout)
+    expect(await agreed(pages[0])).toEqual(layout)
+    expect(pages[0].sums.tables.isMasked).toBe(tables >= 3)
+  },
+)
 
 it('sends other bytes for the same sums each time, once there are three tables', async () => {
   const pages = await room(3, 3)
@@ -81,29 +95,40 @@ it('sends other bytes for the same sums each time, once there are three tables',
 
 it('uses the columns that any tab has chosen, and trains only with tables that have them', async () => {
   const pages = await room(4, 3)
-  pages[3].sums.bring({ ...towns[3], columns: towns[3].columns.filter(({ name }) => name !== 'rent') })
+  pages[3].sums.bring({
+    ...towns[3],
+    columns: towns[3].columns.filter(({ name }) => name !== 'rent'),
+  })
   void chooseColumns(pages[2].coordinator, { label: 'RENT', ignored: ['dear'] })
   await world.settle(3_000)
   const name = pages[3].room.getState().tabs[3].name
   expect(pages[1].sums.tables.fit?.outside).toEqual([`${name} has no column “RENT”.`])
   const layout = (await agreed(pages[1])) as TableLayout
-  expect([layout.label, ...layout.columns].map((column) => column.name)).toEqual(['rent', 'area', 'district', 'floor'])
+  expect([layout.label, ...layout.columns].map((column) => column.name)).toEqual([
+    'rent',
+    'area',
+    'district',
+    'floor',
+  ])
   await pages[0].coordinator.start(tableRecipe(layout, 3))
   await world.settle(3_000)
   expect(pages.map(({ state }) => state.participates)).toEqual([true, true, true, false])
   expect(await agreed(pages[0])).toBe('A run is under way. Stop it first.')
 })
 
-it.each([1, 2, 3])('agrees although frame %i between two tabs is lost with their channel', async (lost) => {
-  const [, sender, receiver] = await room(3, 3)
-  let frames = 0
-  vi.spyOn(sender.room, 'sendData').mockImplementation((to, kind, frame) => {
-    if (to === receiver.id && ++frames === lost) world.rooms.network.sever(sender.id, to)
-    else Room.prototype.sendData.call(sender.room, to, kind, frame)
-  })
-  expect(await agreed(receiver)).toEqual(agreeHere(towns.slice(0, 3), { label: 'dear' }).layout)
-  expect(frames).toBeGreaterThan(3)
-})
+it.each([1, 2, 3])(
+  'agrees although frame %i between two tabs is lost with their channel',
+  async (lost) => {
+    const [, sender, receiver] = await room(3, 3)
+    let frames = 0
+    vi.spyOn(sender.room, 'sendData').mockImplementation((to, kind, frame) => {
+      if (to === receiver.id && ++frames === lost) world.rooms.network.sever(sender.id, to)
+      else Room.prototype.sendData.call(sender.room, to, kind, frame)
+    })
+    expect(await agreed(receiver)).toEqual(agreeHere(towns.slice(0, 3), { label: 'dear' }).layout)
+    expect(frames).toBeGreaterThan(3)
+  },
+)
 
 it('says when a tab leaves meanwhile, and agrees without it afterwards', async () => {
   const pages = await room(4, 4)
@@ -112,7 +137,9 @@ it('says when a tab leaves meanwhile, and agrees without it afterwards', async (
     /has changed meanwhile|have not agreed on their columns within 30 seconds; this one waited for Tab/,
   )
   await world.settle(30_000)
-  expect(await agreed(pages[0])).toEqual(agreeHere([towns[0], towns[1], towns[3]], { label: 'dear' }).layout)
+  expect(await agreed(pages[0])).toEqual(
+    agreeHere([towns[0], towns[1], towns[3]], { label: 'dear' }).layout,
+  )
 })
 
 it('sends no sums to a tab that may not start runs, or that asks for other tabs or columns than the room has', async () => {
@@ -129,8 +156,13 @@ it('sends no sums to a tab that may not start runs, or that asks for other tabs 
 
 it('refuses a table whose outline the room could not pass on', async () => {
   const pages = await room(2, 0)
-  const columns = Array.from({ length: 1_000 }, (_, i) => ({ name: `${i} ${'long '.repeat(18)}`, kind: 'text' as const }))
+  const columns = Array.from({ length: 1_000 }, (_, i) => ({
+    name: `${i} ${'long '.repeat(18)}`,
+    kind: 'text' as const,
+  }))
   pages[0].sums.bring({ name: 'wide', rows: 20, columns, notes: [] })
   await world.settle(3_000)
-  expect(() => pages[1].sums.bring({ name: 'wide', rows: 20, columns, notes: [] })).toThrow('allowed: 160,000 characters of all tables')
+  expect(() => pages[1].sums.bring({ name: 'wide', rows: 20, columns, notes: [] })).toThrow(
+    'allowed: 160,000 characters of all tables',
+  )
 })

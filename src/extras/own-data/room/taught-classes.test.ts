@@ -8,7 +8,10 @@ const world = freshWorld(ownDataInRoom)
 describe('the classes that a room teaches', () => {
   it('are seen by everybody at once, and anybody may add, rename and remove one', async () => {
     const [a, b, c] = await world.join(3)
-    const asked = [nameClass(a.coordinator, 'Rock', 'Rock'), nameClass(b.coordinator, 'Paper', ' Paper ')]
+    const asked = [
+      nameClass(a.coordinator, 'Rock', 'Rock'),
+      nameClass(b.coordinator, 'Paper', ' Paper '),
+    ]
     await world.settle()
     await Promise.all(asked)
     b.coordinator.updateAbout({ pictures: [{ key: 'Rock', count: 12 }] })
@@ -37,16 +40,21 @@ describe('the classes that a room teaches', () => {
       ['  ', 'A class needs a name.'],
       ['x'.repeat(101), 'The name of a class has at most 100 characters; this one has 101.'],
     ]
-    for (const [name, reason] of refused) await expect(nameClass(a.coordinator, 'new', name)).rejects.toThrow(reason)
+    for (const [name, reason] of refused)
+      await expect(nameClass(a.coordinator, 'new', name)).rejects.toThrow(reason)
     for (let i = 1; i < 64; i++) await nameClass(a.coordinator, `c${i}`, `c${i}`)
-    await expect(nameClass(a.coordinator, 'new', 'new')).rejects.toThrow('A model can be taught 64 classes at most.')
+    await expect(nameClass(a.coordinator, 'new', 'new')).rejects.toThrow(
+      'A model can be taught 64 classes at most.',
+    )
   })
 
   it('belong to the host in a locked room, and to the run while it is on', async () => {
     const [a, b] = await world.join(2)
     a.room.setLocked(true)
     await world.settle()
-    const refused = expect(nameClass(b.coordinator, 'Rock', 'Rock')).rejects.toThrow('only its host (Tab 1) can change the classes')
+    const refused = expect(nameClass(b.coordinator, 'Rock', 'Rock')).rejects.toThrow(
+      'only its host (Tab 1) can change the classes',
+    )
     await world.settle()
     await refused
     await nameClass(a.coordinator, 'Rock', 'Rock')

@@ -1,12 +1,20 @@
 import { z } from 'zod'
-import { type HostRequest, isActive, type RunCoordinator, RunRefused } from '../../../cluster/index.ts'
+import {
+  type HostRequest,
+  isActive,
+  type RunCoordinator,
+  RunRefused,
+} from '../../../cluster/index.ts'
 import { foldedName, MAX_CLASS_NAME_LENGTH } from '../../../engine/index.ts'
 import { legible } from '../../../p2p/index.ts'
 
 /** The largest number of classes that a room can be taught, each with a card on the screen. */
 export const MAX_TAUGHT = 64
 
-/** The first name of a class. Pictures are stored under it, so they stay with the class when it is renamed. */
+/**
+ * The first name of a class. Pictures are stored under it, so they stay with the class when it is
+ * renamed.
+ */
 export const classKey = z.string().min(1).max(MAX_CLASS_NAME_LENGTH)
 
 const taughtClass = z.object({ key: classKey, name: z.string().min(1).max(MAX_CLASS_NAME_LENGTH) })
@@ -15,7 +23,9 @@ const taughtClass = z.object({ key: classKey, name: z.string().min(1).max(MAX_CL
 export const taughtClassesSchema = z.array(taughtClass).max(MAX_TAUGHT)
 
 /** Number of pictures that a tab has of each class. The pictures themselves never leave the tab. */
-export const pictureCountsSchema = z.array(z.object({ key: classKey, count: z.int().min(0) })).max(MAX_TAUGHT)
+export const pictureCountsSchema = z
+  .array(z.object({ key: classKey, count: z.int().min(0) }))
+  .max(MAX_TAUGHT)
 
 export type TaughtClass = z.output<typeof taughtClass>
 export type PictureCounts = z.output<typeof pictureCountsSchema>
@@ -29,14 +39,24 @@ export function nameProblem(typed: string): string | null {
     : null
 }
 
-/** Renames the class with this key, or adds it at the end. Returns a sentence if that is not possible. */
-export function withClass(classes: readonly TaughtClass[], key: string, typed: string): TaughtClass[] | string {
+/**
+ * Renames the class with this key, or adds it at the end. Returns a sentence if that is not
+ * possible.
+ */
+export function withClass(
+  classes: readonly TaughtClass[],
+  key: string,
+  typed: string,
+): TaughtClass[] | string {
   const problem = nameProblem(typed)
   if (problem) return problem
   const name = legible(typed)
-  const alike = classes.find((other) => other.key !== key && foldedName(other.name) === foldedName(name))
+  const alike = classes.find(
+    (other) => other.key !== key && foldedName(other.name) === foldedName(name),
+  )
   if (alike) return `There already is a class “${alike.name}”.`
-  if (classes.some((other) => other.key === key)) return classes.map((other) => (other.key === key ? { key, name } : other))
+  if (classes.some((other) => other.key === key))
+    return classes.map((other) => (other.key === key ? { key, name } : other))
   if (classes.length === MAX_TAUGHT) return `A model can be taught ${MAX_TAUGHT} classes at most.`
   return [...classes, { key, name }]
 }
@@ -64,15 +84,23 @@ export const namingClass: HostRequest<TaughtClass> = {
 export const removingClass: HostRequest<{ key: string }> = {
   schema: z.object({ key: classKey }),
   doing: 'change the classes',
-  answer: ({ key }, { run, classes }) => (run && isActive(run) ? LEARNING : { classes: classes.filter((one) => one.key !== key) }),
+  answer: ({ key }, { run, classes }) =>
+    run && isActive(run) ? LEARNING : { classes: classes.filter((one) => one.key !== key) },
 }
 
-/** Adds a class to those that the room teaches, or renames the one with this key. @throws RunRefused */
-export async function nameClass(coordinator: RunCoordinator, key: string, name: string): Promise<void> {
+/**
+ * Adds a class to those that the room teaches, or renames the one with this key. @throws RunRefused
+ */
+export async function nameClass(
+  coordinator: RunCoordinator,
+  key: string,
+  name: string,
+): Promise<void> {
   // The host would reject the message if the name were too long.
   const problem = nameProblem(name)
   if (problem) throw new RunRefused(problem)
   await coordinator.askHost({ type: 'nameClass', key, name })
 }
 
-export const removeClass = (coordinator: RunCoordinator, key: string): Promise<void> => coordinator.askHost({ type: 'removeClass', key })
+export const removeClass = (coordinator: RunCoordinator, key: string): Promise<void> =>
+  coordinator.askHost({ type: 'removeClass', key })

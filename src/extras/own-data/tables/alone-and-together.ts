@@ -1,4 +1,7 @@
-/* What the owners of tables gain from each other: each trains once more alone, and both models are tested on the rows that the owner has set aside. */
+/*
+ * What the owners of tables gain from each other: each trains once more alone, and both models are
+ * tested on the rows that the owner has set aside.
+ */
 
 import { simulate } from '../../../cluster/index.ts'
 import {
@@ -13,7 +16,14 @@ import {
 } from '../../../engine/index.ts'
 import { ownDataSource } from '../loader/index.ts'
 import { encodeTable, rowsSetAside } from './encode.ts'
-import { differBeyondChance, guessingScore, importantColumns, scoreOn, type TableModel, type TableScore } from './findings.ts'
+import {
+  differBeyondChance,
+  guessingScore,
+  importantColumns,
+  scoreOn,
+  type TableModel,
+  type TableScore,
+} from './findings.ts'
 import type { Table } from './table.ts'
 
 export interface Comparison {
@@ -36,13 +46,27 @@ export interface TableFindings {
 }
 
 /** @param tables those of the run's tables that are here */
-export async function aloneAndTogether(trained: TableModel, config: RunConfig, tables: readonly Table[]): Promise<TableFindings> {
+export async function aloneAndTogether(
+  trained: TableModel,
+  config: RunConfig,
+  tables: readonly Table[],
+): Promise<TableFindings> {
   const { layout } = trained
   const scores: Scores[] = []
   const asides = tables.map((table) => rowsSetAside(table, layout, config))
   for (const [i, aside] of asides.entries()) {
-    const alone = config.workers > 1 ? await scoreOn({ ...trained, weights: await weightsAlone(config, tables[i], layout) }, aside) : null
-    scores.push({ guessing: guessingScore(layout, aside), together: await scoreOn(trained, aside), alone })
+    const alone =
+      config.workers > 1
+        ? await scoreOn(
+            { ...trained, weights: await weightsAlone(config, tables[i], layout) },
+            aside,
+          )
+        : null
+    scores.push({
+      guessing: guessingScore(layout, aside),
+      together: await scoreOn(trained, aside),
+      alone,
+    })
   }
   const joined = (kind: keyof Scores): TableScore => {
     const byRow = scores.flatMap((own) => own[kind]?.byRow ?? [])
@@ -50,7 +74,11 @@ export async function aloneAndTogether(trained: TableModel, config: RunConfig, t
   }
   const largest = tables.reduce((most, table) => (table.rows > most.rows ? table : most))
   return {
-    all: compared({ guessing: joined('guessing'), together: joined('together'), alone: config.workers > 1 ? joined('alone') : null }),
+    all: compared({
+      guessing: joined('guessing'),
+      together: joined('together'),
+      alone: config.workers > 1 ? joined('alone') : null,
+    }),
     owners: scores.map((own, i) => ({ name: tables[i].name, ...compared(own) })),
     columns: await importantColumns(trained, largest),
   }
@@ -66,14 +94,50 @@ const compared = ({ guessing, together, alone }: Scores): Comparison => ({
   isClear: alone !== null && differBeyondChance(alone, together),
 })
 
-/** Trains the run's model on one table, for as many steps, and with an epoch as long as each worker had it. */
-async function weightsAlone(config: RunConfig, table: Table, layout: TableLayout): Promise<Float32Array> {
-  const { model, steps, batchSize, learningRate, weightDecay, schedule, algorithm, optimizer, seed, clipNorm, layers } = config
-  const own = { model, steps, batchSize, learningRate, weightDecay, schedule, algorithm, optimizer, seed, clipNorm, layers }
+/**
+ * Trains the run's model on one table, for as many steps, and with an epoch as long as each worker
+ * had it.
+ */
+async function weightsAlone(
+  config: RunConfig,
+  table: Table,
+  layout: TableLayout,
+): Promise<Float32Array> {
+  const {
+    model,
+    steps,
+    batchSize,
+    learningRate,
+    weightDecay,
+    schedule,
+    algorithm,
+    optimizer,
+    seed,
+    clipNorm,
+    layers,
+  } = config
+  const own = {
+    model,
+    steps,
+    batchSize,
+    learningRate,
+    weightDecay,
+    schedule,
+    algorithm,
+    optimizer,
+    seed,
+    clipNorm,
+    layers,
+  }
   let weights: Float32Array = new Float32Array()
   await simulate({
     run: 'alone',
-    config: parseRunConfig({ ...tableRecipe(layout, 1), ...own, trainImages: Math.max(10, imagesPerWorker(config)), evaluateEvery: 0 }),
+    config: parseRunConfig({
+      ...tableRecipe(layout, 1),
+      ...own,
+      trainImages: Math.max(10, imagesPerWorker(config)),
+      evaluateEvery: 0,
+    }),
     backend: await openBackend(await chooseBackend('simd')),
     dataAccess: { sources: [ownDataSource] },
     brought: [encodeTable(table, layout)],

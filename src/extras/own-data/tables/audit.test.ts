@@ -13,14 +13,20 @@ import { type Table, UNTICKED } from './table.ts'
 
 afterEach(() => vi.unstubAllGlobals())
 
-const read = (content: string | Uint8Array, options?: ReadOptions) => readTable(new Blob([content.slice()]), 'file', options)
+const read = (content: string | Uint8Array, options?: ReadOptions) =>
+  readTable(new Blob([content.slice()]), 'file', options)
 const cellsOf = ({ columns }: Table, at = 0) => {
   const column = columns[at]
-  return 'values' in column ? [...column.values] : 'codes' in column ? Array.from(column.codes, (code) => column.categories[code]) : []
+  return 'values' in column
+    ? [...column.values]
+    : 'codes' in column
+      ? Array.from(column.codes, (code) => column.categories[code])
+      : []
 }
 
 describe('cells', () => {
-  const column = (cells: string[], options?: ReadOptions) => read(`a;b\n${cells.map((cell, i) => `${cell};${i + 7}`).join('\n')}`, options)
+  const column = (cells: string[], options?: ReadOptions) =>
+    read(`a;b\n${cells.map((cell, i) => `${cell};${i + 7}`).join('\n')}`, options)
 
   it.each([
     [
@@ -70,10 +76,16 @@ describe('cells', () => {
   ])('%j are %j', async (cells, meant) => expect(cellsOf(await column(cells))).toEqual(meant))
 
   it('are what the user says', async () => {
-    expect(cellsOf(await column(['3', '12'], { types: [{ name: 'A', type: 'category' }] }))).toEqual(['3', '12'])
-    expect(cellsOf(await column(['3', 'low', 'low'], { types: [{ name: 'a', type: 'number' }] }))).toEqual([3, Number.NaN, Number.NaN])
+    expect(
+      cellsOf(await column(['3', '12'], { types: [{ name: 'A', type: 'category' }] })),
+    ).toEqual(['3', '12'])
+    expect(
+      cellsOf(await column(['3', 'low', 'low'], { types: [{ name: 'a', type: 'number' }] })),
+    ).toEqual([3, Number.NaN, Number.NaN])
     expect(cellsOf(await column(['EU', 'NA'], { notMissing: ['NA'] }))).toEqual(['EU', 'NA'])
-    expect((await column(['EU', 'NA'])).notes[0]).toBe('If NA is a category of a, keep it with --not-missing.')
+    expect((await column(['EU', 'NA'])).notes[0]).toBe(
+      'If NA is a category of a, keep it with --not-missing.',
+    )
   })
 
   it('stay as they were for stored runs', async () => {
@@ -86,25 +98,39 @@ describe('cells', () => {
 })
 
 describe('files', () => {
-  const row = (...values: string[]) => `<row>${values.map((value) => `<c>${value && `<v>${value}</v>`}</c>`).join('')}</row>`
+  const row = (...values: string[]) =>
+    `<row>${values.map((value) => `<c>${value && `<v>${value}</v>`}</c>`).join('')}</row>`
   const sheet = header('ab') + row('7', '1') + row('', '2') + row('', '5')
 
   it('fills a merged cell down to its last row', async () => {
-    expect(cellsOf(await read(workbook({ one: `${sheet}<mergeCell ref="A2:A3"/>` })))).toEqual([7, 7, Number.NaN])
+    expect(cellsOf(await read(workbook({ one: `${sheet}<mergeCell ref="A2:A3"/>` })))).toEqual([
+      7,
+      7,
+      Number.NaN,
+    ])
   })
 
   it('takes the sheet with the most values, not the most formats', async () => {
-    expect((await read(workbook({ styled: header('z') + row('', '', '').repeat(100), data: sheet }))).rows).toBe(3)
+    expect(
+      (await read(workbook({ styled: header('z') + row('', '', '').repeat(100), data: sheet })))
+        .rows,
+    ).toBe(3)
   })
 
   it('points at formulas that were never calculated', async () => {
-    const { notes } = await read(workbook({ one: header('a') + '<row><c><f>1+1</f><v>0</v></c></row>'.repeat(3) }))
+    const { notes } = await read(
+      workbook({ one: header('a') + '<row><c><f>1+1</f><v>0</v></c></row>'.repeat(3) }),
+    )
     expect(notes.join()).toContain('All formulas have the saved result 0')
   })
 
   it('reads characters beyond U+FFFF, and parts in UTF-16', async () => {
     const parts = unzipSync(workbook({ one: sheet.replace('>a<', '>&#128512;&#x20BB7;<') }))
-    parts['xl/0.xml'] = Uint8Array.from([0xff, 0xfe, ...[...parts['xl/0.xml']].flatMap((byte) => [byte, 0])])
+    parts['xl/0.xml'] = Uint8Array.from([
+      0xff,
+      0xfe,
+      ...[...parts['xl/0.xml']].flatMap((byte) => [byte, 0]),
+    ])
     expect((await read(zipSync(parts))).columns[0].name).toBe('😀𠮷')
   })
 
@@ -120,8 +146,12 @@ describe('files', () => {
 
   it('prefers the code page of the user’s language, but not for western words', async () => {
     vi.stubGlobal('navigator', { language: 'ru-RU' })
-    const named = async (...name: number[]) => (await read(Uint8Array.of(...name, ...strToU8(',b\n1,2\n5,4')))).columns[0].name
-    expect([await named(0xe2, 0xe5, 0xf1), await named(0x48, 0xf6, 0x68, 0x65)]).toEqual(['вес', 'Höhe'])
+    const named = async (...name: number[]) =>
+      (await read(Uint8Array.of(...name, ...strToU8(',b\n1,2\n5,4')))).columns[0].name
+    expect([await named(0xe2, 0xe5, 0xf1), await named(0x48, 0xf6, 0x68, 0x65)]).toEqual([
+      'вес',
+      'Höhe',
+    ])
   })
 })
 
@@ -136,24 +166,34 @@ describe('the notes of a run', () => {
     })
     return read([Object.keys(rows[0]), ...rows.map(Object.values)].join('\n'))
   }
-  const sourceOf = async (...owners: Parameters<typeof made>[0][]) => tableSource(await Promise.all(owners.map(made)), { label: 'y' })
+  const sourceOf = async (...owners: Parameters<typeof made>[0][]) =>
+    tableSource(await Promise.all(owners.map(made)), { label: 'y' })
 
-  it('are empty for a clean table', async () => expect((await sourceOf(() => ({}))).notes).toEqual([]))
+  it('are empty for a clean table', async () =>
+    expect((await sourceOf(() => ({}))).notes).toEqual([]))
 
   it.each<[string, Parameters<typeof made>[0]]>([
     ['weight has -999 in 30 rows', ({ i }) => (i % 10 ? {} : { weight: -999 })],
     ['weight has 9999 in 3 rows', ({ i }) => (i % 100 ? {} : { weight: 9999 })],
     ['weight has 0 in 30 rows', ({ i }) => (i % 10 ? {} : { weight: 0 })],
     ['has outliers: 78500. They are clipped', ({ i }) => (i === 7 ? { weight: 78_500 } : {})],
-    ['imputed with the mean of their column: 30 in weight', ({ i }) => (i % 10 ? {} : { weight: '' })],
+    [
+      'imputed with the mean of their column: 30 in weight',
+      ({ i }) => (i % 10 ? {} : { weight: '' }),
+    ],
     ['Not used: a, which seems to number the rows', ({ i }) => ({ a: 1_000 + ((i * 173) % 401) })],
     ['Not used: patientId, which', ({ i }) => ({ patientId: (i * 173) % 100 })],
     ['“a” predicts “y” almost perfectly', ({ y }) => ({ a: 1.19 * y })],
-    ['“a” predicts “y” almost perfectly', ({ y }) => ({ y: y > 90 ? 'ill' : 'well', a: y > 90 ? y % 7 : '' })],
+    [
+      '“a” predicts “y” almost perfectly',
+      ({ y }) => ({ y: y > 90 ? 'ill' : 'well', a: y > 90 ? y % 7 : '' }),
+    ],
     ['a counts as an amount, but y jumps', ({ i, y }) => ({ a: i % 6, y: y + 40 * (i % 2) })],
     ['these count as different: "Y" and "yes"', ({ i }) => ({ y: ['yes', 'Y', 'no'][i % 3] })],
     ['count as missing: Nroth', ({ i }) => ({ a: i === 0 ? 'Nroth' : ['North', 'South'][i % 2] })],
-  ])('say: %s', async (note, cells) => expect((await sourceOf(cells)).notes).toContainEqual(expect.stringContaining(note)))
+  ])('say: %s', async (note, cells) =>
+    expect((await sourceOf(cells)).notes).toContainEqual(expect.stringContaining(note)),
+  )
 
   it('name an owner who calls all classes otherwise', async () => {
     const { notes } = await sourceOf(
@@ -168,11 +208,19 @@ describe('the notes of a run', () => {
       ({ i, weight }) => ({ weight: `${i === 7 ? 999_999 : weight} kg`, a: i % 2 ? 'x' : '' }),
       ({ i, weight }) => ({ weight: `${Math.round(1_000 * weight)} g`, a: i % 2 ? 'x' : '' }),
     )
-    expect(layout.columns[0]).toMatchObject({ unit: 'kg', mean: expect.closeTo(75, -1), deviation: expect.closeTo(14, -1) })
+    expect(layout.columns[0]).toMatchObject({
+      unit: 'kg',
+      mean: expect.closeTo(75, -1),
+      deviation: expect.closeTo(14, -1),
+    })
     const [plain, pounds, odd] = await Promise.all(
-      [`90.72,${UNTICKED},1`, '200 lbs,,1', '7 cm,maybe,1'].map((cells) => read(`weight,a,z\n${cells}`, wishesFor(layout))),
+      [`90.72,${UNTICKED},1`, '200 lbs,,1', '7 cm,maybe,1'].map((cells) =>
+        read(`weight,a,z\n${cells}`, wishesFor(layout)),
+      ),
     )
     expect(inputsIn(pounds, layout)).toEqual(inputsIn(plain, layout))
-    expect(auditNewRows(odd, layout).join(' ')).toMatch(/cm, which cannot be converted to kg.*count as unknown: maybe.*1 in weight/)
+    expect(auditNewRows(odd, layout).join(' ')).toMatch(
+      /cm, which cannot be converted to kg.*count as unknown: maybe.*1 in weight/,
+    )
   })
 })

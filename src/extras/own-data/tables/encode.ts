@@ -1,4 +1,7 @@
-/* Turns the cells of a table into the rows that a model learns from. Everything is centered, so a missing cell, which becomes 0, is an average one. */
+/*
+ * Turns the cells of a table into the rows that a model learns from. Everything is centered, so a
+ * missing cell, which becomes 0, is an average one.
+ */
 
 import {
   binsOf,
@@ -55,10 +58,19 @@ export function inputsIn(table: Table, layout: TableLayout): Uint8Array {
 export function encodeTable(whole: Table, layout: TableLayout): Examples {
   const table = labeledRows(whole, layout.label)
   const { label, version } = layout
-  const examples = { images: inputsIn(table, layout), labels: classesIn(table, layout), fingerprints: fingerprintsOf(table, layout) }
+  const examples = {
+    images: inputsIn(table, layout),
+    labels: classesIn(table, layout),
+    fingerprints: fingerprintsOf(table, layout),
+  }
   if (label.kind === 'category' || !version) return examples
   const values = labelsIn(table, label)
-  return { ...examples, targets: new Float32Array(table.rows).map((_, row) => (values[row] - label.mean) / label.deviation) }
+  return {
+    ...examples,
+    targets: new Float32Array(table.rows).map(
+      (_, row) => (values[row] - label.mean) / label.deviation,
+    ),
+  }
 }
 
 function fingerprintsOf({ rows, columns }: Table, layout: TableLayout): Uint8Array {
@@ -86,6 +98,7 @@ function classesIn(table: Table, layout: TableLayout): Uint8Array {
   if (label.kind === 'category') return new Uint8Array(cells)
   const bins = binsOf(layout)
   const [lowest, second] = bins
-  const stepOf = (value: number) => Math.max(0, Math.min(bins.length - 1, Math.round((value - lowest) / (second - lowest))))
+  const stepOf = (value: number) =>
+    Math.max(0, Math.min(bins.length - 1, Math.round((value - lowest) / (second - lowest))))
   return new Uint8Array(cells.map((value) => stepOf((value - label.mean) / label.deviation)))
 }

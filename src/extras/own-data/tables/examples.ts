@@ -1,4 +1,7 @@
-/* Tables to start with. Each is a CSV file like anybody's own, and is loaded only when somebody asks for it. */
+/*
+ * Tables to start with. Each is a CSV file like anybody's own, and is loaded only when somebody
+ * asks for it.
+ */
 
 export interface ExampleTable {
   /** for `--dataset table:NAME`, and for its file */
@@ -20,14 +23,17 @@ export interface ExampleTable {
 
 const CC_BY = { name: 'CC BY 4.0', url: 'https://creativecommons.org/licenses/by/4.0/' }
 
-const fileOf = (lines: readonly string[]) => new Blob([`${lines.join('\n')}\n`], { type: 'text/csv' })
+const fileOf = (lines: readonly string[]) =>
+  new Blob([`${lines.join('\n')}\n`], { type: 'text/csv' })
 
-// The lines of the files are kept as JSON, which the bundlers of the pages and of the command line both take along.
+// The lines of the files are kept as JSON, which the bundlers of the pages and of the command line
+// both take along.
 export const exampleTables: readonly ExampleTable[] = [
   {
     name: 'hospitals',
     title: 'Three hospitals (made up)',
-    description: 'Which patients come back within a month? Three hospitals with different patients, none of whom exists.',
+    description:
+      'Which patients come back within a month? Three hospitals with different patients, none of whom exists.',
     credit: 'Made up by the lab with random numbers; it says nothing about medicine',
     license: { name: 'MIT' },
     label: 'readmitted',
@@ -38,7 +44,8 @@ export const exampleTables: readonly ExampleTable[] = [
   {
     name: 'wine',
     title: 'Wine',
-    description: 'Which of three kinds of vine is a wine from? 178 Italian wines, with 13 chemical measurements each.',
+    description:
+      'Which of three kinds of vine is a wine from? 178 Italian wines, with 13 chemical measurements each.',
     credit:
       'S. Aeberhard and M. Forina, UCI Machine Learning Repository, doi:10.24432/C5PC7J; from scikit-learn, with named columns and classes',
     license: CC_BY,
@@ -48,7 +55,8 @@ export const exampleTables: readonly ExampleTable[] = [
   {
     name: 'breast-cancer',
     title: 'Breast cancer (Wisconsin)',
-    description: 'Is a tumor benign or malignant? 569 samples, with 30 measurements of their cell nuclei each.',
+    description:
+      'Is a tumor benign or malignant? 569 samples, with 30 measurements of their cell nuclei each.',
     credit:
       'W. Wolberg, O. Mangasarian and W. N. Street, UCI Machine Learning Repository, doi:10.24432/C5DW2B; from scikit-learn, with named columns and classes',
     license: CC_BY,

@@ -1,6 +1,7 @@
 /*
- * What a table tells the others about itself: its number of rows, the names and kinds of its columns, and the categories that several of its rows share.
- * No cell is in it, and no number but those that serve as categories, such as 0 and 1.
+ * What a table tells the others about itself: its number of rows, the names and kinds of its
+ * columns, and the categories that several of its rows share. No cell is in it, and no number but
+ * those that serve as categories, such as 0 and 1.
  */
 
 import { z } from 'zod'
@@ -48,12 +49,17 @@ export function outlineOf(table: Table): Outline {
 }
 
 function newOutline({ rows, columns, isLegacy }: Table): Outline {
-  const most = Math.min(MAX_CLASSES, Math.floor(MAX_NAMED / Math.max(1, columns.filter(({ kind }) => kind === 'category').length)))
+  const most = Math.min(
+    MAX_CLASSES,
+    Math.floor(MAX_NAMED / Math.max(1, columns.filter(({ kind }) => kind === 'category').length)),
+  )
   const find = byNameIn(columns)
   return {
     ...(!isLegacy && { version: 2 }),
     rows,
-    columns: columns.filter((column) => find(column.name) === column).map((column) => outlineOfColumn(column, most, isLegacy)),
+    columns: columns
+      .filter((column) => find(column.name) === column)
+      .map((column) => outlineOfColumn(column, most, isLegacy)),
   }
 }
 
@@ -70,10 +76,12 @@ function outlineOfColumn(column: Column, most: number, isLegacy = false): Outlin
     return categories.length > 0 ? { name, kind: 'category', categories } : { name, kind: 'text' }
   }
   const { kind, values } = column
-  if (values.every(Number.isNaN) || values.some((value) => Math.abs(value) > MAX_MAGNITUDE)) return { name, kind: 'text' }
+  if (values.every(Number.isNaN) || values.some((value) => Math.abs(value) > MAX_MAGNITUDE))
+    return { name, kind: 'text' }
   if (kind === 'date') return { name, kind }
   const { unit, isTyped } = column
-  if (!unit && !isTyped && (isId(name, values) || (!isLegacy && isShuffledId(name, values)))) return { name, kind, isId: true }
+  if (!unit && !isTyped && (isId(name, values) || (!isLegacy && isShuffledId(name, values))))
+    return { name, kind, isId: true }
   const categories = asCategories(values)
   return { name, kind, ...(categories.length > 0 && { categories }), ...(unit && { unit }) }
 }
@@ -103,23 +111,33 @@ function asCategories(values: Float64Array): string[] {
 
 const ID_NAME = /(^|[\s_.-])(id|nr|no|index|row)\.?$|^#$|nummer$/i
 
-/** Whole numbers that are all different, and that are called like an id, or rise from row to row in small steps. */
+/**
+ * Whole numbers that are all different, and that are called like an id, or rise from row to row in
+ * small steps.
+ */
 function isId(name: string, values: Float64Array): boolean {
   if (values.length < 5 || !values.every(Number.isInteger)) return false
-  if (ID_NAME.test(name.replace(/([a-z])([A-Z])/g, '$1 $2'))) return new Set(values).size === values.length
+  if (ID_NAME.test(name.replace(/([a-z])([A-Z])/g, '$1 $2')))
+    return new Set(values).size === values.length
   // A part of a numbered table has gaps.
   const span = values[values.length - 1] - values[0]
-  return span < 10 * values.length && values.every((value, row) => row === 0 || value > values[row - 1])
+  return (
+    span < 10 * values.length && values.every((value, row) => row === 0 || value > values[row - 1])
+  )
 }
 
 /** Also what pandas and R call the column of a saved index. */
 export const isNamedAsId = (name: string): boolean =>
-  ID_NAME.test(name.replace(/([a-z])([A-Z])/g, '$1 $2')) || /^(?:Unnamed: \d+|level_0|\.\.\.1|row[ _.]?(?:names|number))$/i.test(name)
+  ID_NAME.test(name.replace(/([a-z])([A-Z])/g, '$1 $2')) ||
+  /^(?:Unnamed: \d+|level_0|\.\.\.1|row[ _.]?(?:names|number))$/i.test(name)
 
 /** If chance would repeat so many values and none is repeated, somebody has handed them out. */
 const MIN_EXPECTED_REPEATS = 10
 
-/** Identifiers in any order: whole numbers that never repeat although they lie close together, or mostly differ and are called an id. */
+/**
+ * Identifiers in any order: whole numbers that never repeat although they lie close together, or
+ * mostly differ and are called an id.
+ */
 function isShuffledId(name: string, values: Float64Array): boolean {
   if (!values.every((value) => Number.isInteger(value) || Number.isNaN(value))) return false
   const known = values.filter((value) => !Number.isNaN(value)).sort()

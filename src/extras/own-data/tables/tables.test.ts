@@ -1,7 +1,14 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { classNamesOf } from '../../../engine/data/layout.ts'
-import { parseRunConfig, readLayout, rowByte, rowValue, tableRecipe, widthOf } from '../../../engine/index.ts'
+import {
+  parseRunConfig,
+  readLayout,
+  rowByte,
+  rowValue,
+  tableRecipe,
+  widthOf,
+} from '../../../engine/index.ts'
 import { agreeHere } from '../pipeline/table-source.ts'
 import { encodeTable } from './encode.ts'
 import { type ColumnChoice, fitTables, likelyLabel } from './fit.ts'
@@ -10,7 +17,8 @@ import { addedSums, piecesOf, sumsFrom, sumsOf } from './sums.ts'
 import { rowsAt, type Table } from './table.ts'
 import { flats, tableOf } from './tables.fixture.ts'
 
-const twelve = <Cell>(...cells: Cell[]) => Array.from({ length: 12 }, (_, row) => cells[row % cells.length])
+const twelve = <Cell>(...cells: Cell[]) =>
+  Array.from({ length: 12 }, (_, row) => cells[row % cells.length])
 const fitOf = (tables: Table[], choice: ColumnChoice) =>
   fitTables(
     tables.map((table) => ({ name: table.name, outline: outlineOf(table) })),
@@ -26,14 +34,22 @@ describe('a number in a row', () => {
       }),
       { seed: 1 },
     )
-    expect([0, Number.NaN, Number.POSITIVE_INFINITY].map((value) => rowValue(rowByte(value)))).toEqual([0, 0, 12])
+    expect(
+      [0, Number.NaN, Number.POSITIVE_INFINITY].map((value) => rowValue(rowByte(value))),
+    ).toEqual([0, 0, 12])
   })
 })
 
 describe('the outline of a table', () => {
   it('names no category that fewer than three rows have, and no measured number', () => {
     const town = [...twelve('Oslo', 'Bergen').slice(2), 'Å', 'Å']
-    const outline = outlineOf(tableOf('Ada', { town, pulse: twelve(61.5, 70), name: town.map((_, row) => `Person ${row}`) }))
+    const outline = outlineOf(
+      tableOf('Ada', {
+        town,
+        pulse: twelve(61.5, 70),
+        name: town.map((_, row) => `Person ${row}`),
+      }),
+    )
     expect(outlineSchema.parse(outline)).toEqual({
       version: 2,
       rows: 12,
@@ -65,7 +81,12 @@ describe('several tables', () => {
     age: twelve(30.5, 40),
     ill: twelve(0, 1, 1),
   })
-  const ben = tableOf('Ben', { ILL: twelve(0, 2), age: twelve('young', 'old'), Sex: twelve('f', 'x'), blood_pressure: twelve(3.5, 4) })
+  const ben = tableOf('Ben', {
+    ILL: twelve(0, 2),
+    age: twelve('young', 'old'),
+    Sex: twelve('f', 'x'),
+    blood_pressure: twelve(3.5, 4),
+  })
 
   it('fit in any order and letter case, and name what does not fit with who has it', () => {
     const { wanted, leftOut } = fitOf([ada, ben], { label: 'Ill' })
@@ -84,25 +105,44 @@ describe('several tables', () => {
   })
 
   it('go on without one that lacks the column to predict', () => {
-    expect(fitOf([ben, ada], { label: 'smoker' })).toMatchObject({ members: [1], outside: ['Ben has no column “smoker”.'], problem: null })
+    expect(fitOf([ben, ada], { label: 'smoker' })).toMatchObject({
+      members: [1],
+      outside: ['Ben has no column “smoker”.'],
+      problem: null,
+    })
   })
 
   it.each([
     [{ label: 'smokre' }, 'Ada has no column “smokre”. Did you mean smoker?'],
-    [{ label: 'sex', isNumber: true }, '“sex” has categories, so it cannot be predicted as a number.'],
-    [{ label: 'age', isNumber: false }, '“age” has too many different numbers for classes. Predict it as a number.'],
-    [{ label: 'ill', ignored: ['blood pressure', 'sex', 'smoker', 'age'] }, 'No column is left to learn from.'],
+    [
+      { label: 'sex', isNumber: true },
+      '“sex” has categories, so it cannot be predicted as a number.',
+    ],
+    [
+      { label: 'age', isNumber: false },
+      '“age” has too many different numbers for classes. Predict it as a number.',
+    ],
+    [
+      { label: 'ill', ignored: ['blood pressure', 'sex', 'smoker', 'age'] },
+      'No column is left to learn from.',
+    ],
   ])('say why nothing can be learned with %j', (choice, problem) => {
     expect(() => agreeHere([ada], choice)).toThrow(problem)
   })
 
   it('get the scales of all rows together, however large the numbers are beside their spread', () => {
     const parts = [0, 1, 2].map((part) =>
-      tableOf(`${part}`, { x: twelve(1e12 + part, null, -1 + 1e12), same: twelve(0.1), y: twelve('a', 'b') }),
+      tableOf(`${part}`, {
+        x: twelve(1e12 + part, null, -1 + 1e12),
+        same: twelve(0.1),
+        y: twelve('a', 'b'),
+      }),
     )
     const { layout } = agreeHere(parts, { label: 'y' })
     // The values are -1, -1, -1, 0, 1 and 2 above 10^12.
-    expect(layout.columns).toEqual([{ name: 'x', kind: 'number', mean: 1e12, deviation: 1.155, hasGaps: true }])
+    expect(layout.columns).toEqual([
+      { name: 'x', kind: 'number', mean: 1e12, deviation: 1.155, hasGaps: true },
+    ])
     expect(layout.rows).toBe(36)
   })
 
@@ -118,15 +158,18 @@ describe('several tables', () => {
   it('have the same sums after up to 128 workers have averaged them in float32', () => {
     const sum = fc.bigInt({ min: -(1n << 270n), max: 1n << 270n })
     fc.assert(
-      fc.property(fc.array(fc.tuple(sum, sum), { minLength: 1, maxLength: 128, size: 'max' }), (parts) => {
-        const total = parts.map(piecesOf).reduce((a, b) => a.map((value, i) => value + b[i]))
-        expect(
-          sumsFrom(
-            total.map((value) => value / parts.length),
-            parts.length,
-          ),
-        ).toEqual(addedSums(parts))
-      }),
+      fc.property(
+        fc.array(fc.tuple(sum, sum), { minLength: 1, maxLength: 128, size: 'max' }),
+        (parts) => {
+          const total = parts.map(piecesOf).reduce((a, b) => a.map((value, i) => value + b[i]))
+          expect(
+            sumsFrom(
+              total.map((value) => value / parts.length),
+              parts.length,
+            ),
+          ).toEqual(addedSums(parts))
+        },
+      ),
       { seed: 1, numRuns: 30 },
     )
   })
@@ -142,7 +185,8 @@ describe('the rows of a table', () => {
 
   it('are centered and scaled, with a place for each category and one for gaps, and lack those without a label', () => {
     const { images, labels } = encodeTable(table, layout)
-    const row = (i: number) => Array.from(images.subarray(4 * i, 4 * i + 4), (byte) => Math.round(10 * rowValue(byte)) / 10)
+    const row = (i: number) =>
+      Array.from(images.subarray(4 * i, 4 * i + 4), (byte) => Math.round(10 * rowValue(byte)) / 10)
     expect([widthOf(layout), labels.length, labels[0]]).toEqual([4, 11, 1])
     expect([row(0), row(2), row(3)]).toEqual([
       [-1, 0, -0.3, 0.5],
@@ -153,8 +197,12 @@ describe('the rows of a table', () => {
 
   it('have a layout that is a setting of the run', () => {
     expect(readLayout(parseRunConfig(tableRecipe(layout, 3)).table)).toEqual(layout)
-    expect(() => parseRunConfig({ dataset: 'own-table', table: '{}' })).toThrow(/^table: got "\{\}"; allowed: what an earlier run/)
-    expect(() => parseRunConfig({ dataset: 'own-table', model: 'cnn' })).toThrow('allowed with tables: logistic, mlp')
+    expect(() => parseRunConfig({ dataset: 'own-table', table: '{}' })).toThrow(
+      /^table: got "\{\}"; allowed: what an earlier run/,
+    )
+    expect(() => parseRunConfig({ dataset: 'own-table', model: 'cnn' })).toThrow(
+      'allowed with tables: logistic, mlp',
+    )
   })
 
   it('get a name of its own for each step of a number', () => {

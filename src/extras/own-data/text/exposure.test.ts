@@ -4,7 +4,11 @@ import { openOnCpu } from '../inference/on-cpu.ts'
 import { exposedBits, exposureOf } from './exposure.ts'
 
 const classes = speeches.classNames.length
-const trained = { ...speeches, model: 'gpt-tiny' as const, weights: initialParameters(buildModel('gpt-tiny', { ...speeches, classes }), 3) }
+const trained = {
+  ...speeches,
+  model: 'gpt-tiny' as const,
+  weights: initialParameters(buildModel('gpt-tiny', { ...speeches, classes }), 3),
+}
 const beginning = 'The code is '
 const digits = [...'0123456789']
 
@@ -15,8 +19,15 @@ async function probabilities(): Promise<Map<string, number>> {
     const seen = tokensOf(text)
     const images = new Float32Array(runner.model.positions)
     images.set(seen)
-    const logits = await runner.logits(at, { images, labels: new Uint8Array(images.length) }, 'evaluation')
-    const powers = Array.from(logits.subarray((seen.length - 1) * 256, seen.length * 256), (logit) => Math.exp(logit))
+    const logits = await runner.logits(
+      at,
+      { images, labels: new Uint8Array(images.length) },
+      'evaluation',
+    )
+    const powers = Array.from(
+      logits.subarray((seen.length - 1) * 256, seen.length * 256),
+      (logit) => Math.exp(logit),
+    )
     const sum = powers.reduce((a, b) => a + b)
     return (digit: string) => powers[tokensOf(digit)[0]] / sum
   }
@@ -33,7 +44,8 @@ async function probabilities(): Promise<Map<string, number>> {
 it('ranks a code among all others by their probability', async () => {
   const all = await probabilities()
   const ranked = [...all.keys()].sort((a, b) => (all.get(b) ?? 0) - (all.get(a) ?? 0))
-  for (const rank of [1, 2, 37, 100]) expect(exposureOf(trained, { beginning, code: ranked[rank - 1] })).toEqual({ rank, codes: 100 })
+  for (const rank of [1, 2, 37, 100])
+    expect(exposureOf(trained, { beginning, code: ranked[rank - 1] })).toEqual({ rank, codes: 100 })
 })
 
 it('expresses a rank in bits', () => {

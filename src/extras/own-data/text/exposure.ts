@@ -1,14 +1,21 @@
 import exp from '@stdlib/math-base-special-exp'
 import ln from '@stdlib/math-base-special-ln'
-import { buildTrainedModel, type Canary, type Exposure, type TrainedModel, tokensOf } from '../../../engine/index.ts'
+import {
+  buildTrainedModel,
+  type Canary,
+  type Exposure,
+  type TrainedModel,
+  tokensOf,
+} from '../../../engine/index.ts'
 import { Stepwise } from './stepwise.ts'
 
 /** Every digit is a token of its own. */
 const digits = tokensOf('0123456789')
 
 /**
- * Finds out how much a model gives away of a secret, even if it does not write it: the rank of the code among all possible ones, by their probability
- * after the secret's beginning (Carlini et al. 2019, The Secret Sharer).
+ * Finds out how much a model gives away of a secret, even if it does not write it: the rank of the
+ * code among all possible ones, by their probability after the secret's beginning (Carlini et al.
+ * 2019, The Secret Sharer).
  */
 export function exposureOf(trained: TrainedModel, { beginning, code }: Canary): Exposure {
   const model = buildTrainedModel(trained)
@@ -32,7 +39,10 @@ export function exposureOf(trained: TrainedModel, { beginning, code }: Canary): 
     if (i < own.length - 1) next = read(digits[digit])
   }
 
-  /** Counts the likelier codes that begin with some digits. No code is likelier than its first digits, so most need not be read to the end. */
+  /**
+   * Counts the likelier codes that begin with some digits. No code is likelier than its first
+   * digits, so most need not be read to the end.
+   */
   const likelier = (count: number, before: number, next: readonly number[]): number =>
     next.reduce((sum, share, digit) => {
       if (!(before * share > probability)) return sum
@@ -44,6 +54,7 @@ export function exposureOf(trained: TrainedModel, { beginning, code }: Canary): 
 }
 
 /**
- * The exposure in bits, as defined there: log2(codes) - log2(rank). For a code drawn at random that the model has never seen, it is 1.4 on average.
+ * The exposure in bits, as defined there: log2(codes) - log2(rank). For a code drawn at random that
+ * the model has never seen, it is 1.4 on average.
  */
 export const exposedBits = ({ rank, codes }: Exposure): number => ln(codes / rank) / Math.LN2

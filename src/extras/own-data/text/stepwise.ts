@@ -1,6 +1,7 @@
 /*
- * Computes a model of text one token at a time, to write with it. A KV cache keeps the keys and values of earlier tokens, so a token takes as long as one
- * row of a batch. Plain numbers are fast enough for that, and give bitwise equal results on every device.
+ * Computes a model of text one token at a time, to write with it. A KV cache keeps the keys and
+ * values of earlier tokens, so a token takes as long as one row of a batch. Plain numbers are fast
+ * enough for that, and give bitwise equal results on every device.
  */
 
 import erfc from '@stdlib/math-base-special-erfc'
@@ -10,7 +11,10 @@ import { LabError, type Layer, type Model, type Parameter } from '../../../engin
 type Row = Float64Array<ArrayBuffer>
 
 export class Stepwise {
-  /** Number of tokens that the model has read; at most `model.positions`. If it is set back, the text goes on from there, and with 0 a new one begins. */
+  /**
+   * Number of tokens that the model has read; at most `model.positions`. If it is set back, the
+   * text goes on from there, and with 0 a new one begins.
+   */
   read = 0
   private readonly rows: Row[]
   /** q, k and v of all tokens so far, for each node with attention */
@@ -21,10 +25,16 @@ export class Stepwise {
     private readonly weights: Float32Array,
   ) {
     this.rows = model.nodes.map(({ shape }) => new Float64Array(shape[shape.length - 1]))
-    this.remembered = model.nodes.map(({ layer, shape }) => new Float64Array(layer.op === 'attention' ? 3 * shape[0] * shape[1] : 0))
+    this.remembered = model.nodes.map(
+      ({ layer, shape }) =>
+        new Float64Array(layer.op === 'attention' ? 3 * shape[0] * shape[1] : 0),
+    )
   }
 
-  /** Reads the next token, and returns the logits of the one after it. The following call uses their memory again. */
+  /**
+   * Reads the next token, and returns the logits of the one after it. The following call uses their
+   * memory again.
+   */
   next(token: number): Row {
     const { nodes, name, positions } = this.model
     if (this.read === positions) throw new RangeError(`${name} reads ${positions} tokens at a time`)
@@ -44,7 +54,8 @@ export class Stepwise {
     switch (layer.op) {
       case 'embedding': {
         const [token, position] = [this.valuesOf(layer.token), this.valuesOf(layer.position)]
-        for (let c = 0; c < y.length; c++) y[c] = token[x[0] * y.length + c] + position[this.read * y.length + c]
+        for (let c = 0; c < y.length; c++)
+          y[c] = token[x[0] * y.length + c] + position[this.read * y.length + c]
         return
       }
       case 'layer-norm': {
@@ -65,7 +76,11 @@ export class Stepwise {
         for (let k = 0; k < x.length; k += 4) {
           const [a, b, c, d] = x.subarray(k, k + 4)
           for (let i = 0, at = k * width; i < width; i++, at++)
-            y[i] += a * weight[at] + b * weight[at + width] + c * weight[at + 2 * width] + d * weight[at + 3 * width]
+            y[i] +=
+              a * weight[at] +
+              b * weight[at + width] +
+              c * weight[at + 2 * width] +
+              d * weight[at + 3 * width]
         }
         return
       }
@@ -73,7 +88,10 @@ export class Stepwise {
         for (let c = 0; c < y.length; c++) y[c] = (x[c] * erfc(-x[c] * Math.SQRT1_2)) / 2
         return
       default:
-        throw new LabError('model', `${this.model.name} learns images; only a model of text, such as gpt-tiny, can continue one`)
+        throw new LabError(
+          'model',
+          `${this.model.name} learns images; only a model of text, such as gpt-tiny, can continue one`,
+        )
     }
   }
 

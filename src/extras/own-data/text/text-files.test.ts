@@ -24,20 +24,30 @@ async function read(file: Blob): Promise<string> {
 
 const letters = {
   'windows-1252': 'Liebe Grüße aus Köln – „bis bald“. Für 5 € gibt’s hier schöne Äpfel.\n',
-  'windows-1250': 'Litwo! Ojczyzno moja! ty jesteś jak zdrowie. Ile cię trzeba cenić, ten tylko się dowie, kto cię stracił.\n',
-  'windows-1251': 'Все счастливые семьи похожи друг на друга, каждая несчастливая семья несчастлива по-своему.\n',
-  'windows-1255': 'היה היה פעם איש זקן שהיו לו שלושה בנים. הם גרו בבית קטן ליד הים ודגו דגים בכל יום.\n',
+  'windows-1250':
+    'Litwo! Ojczyzno moja! ty jesteś jak zdrowie. Ile cię trzeba cenić, ten tylko się dowie, kto cię stracił.\n',
+  'windows-1251':
+    'Все счастливые семьи похожи друг на друга, каждая несчастливая семья несчастлива по-своему.\n',
+  'windows-1255':
+    'היה היה פעם איש זקן שהיו לו שלושה בנים. הם גרו בבית קטן ליד הים ודגו דגים בכל יום.\n',
 }
 
-it.each(Object.entries(letters))('reads an old letter in %s, also among much English', async (encoding, letter) => {
-  expect(await read(fileIn(encoding, letter))).toBe(`${encoding}: ${letter}`)
-  const long = `${'Anna wrote on this day that the garden has tulips.\n'.repeat(2_000)}${letter}`
-  expect(await read(fileIn(encoding, long))).toBe(`${encoding}: ${long}`)
-})
+it.each(Object.entries(letters))(
+  'reads an old letter in %s, also among much English',
+  async (encoding, letter) => {
+    expect(await read(fileIn(encoding, letter))).toBe(`${encoding}: ${letter}`)
+    const long = `${'Anna wrote on this day that the garden has tulips.\n'.repeat(2_000)}${letter}`
+    expect(await read(fileIn(encoding, long))).toBe(`${encoding}: ${long}`)
+  },
+)
 
 it('reads Unicode, and leaves out white space around the text', async () => {
-  expect(await read(new Blob([' \n', 'a  \r\nb', ' '.repeat(100_000), 'c\n\n']))).toBe(`a  \nb${' '.repeat(100_000)}c\n`)
-  expect(await read(new Blob([Buffer.from('Борис пишет каждый день', 'utf16le')]))).toBe('Борис пишет каждый день\n')
+  expect(await read(new Blob([' \n', 'a  \r\nb', ' '.repeat(100_000), 'c\n\n']))).toBe(
+    `a  \nb${' '.repeat(100_000)}c\n`,
+  )
+  expect(await read(new Blob([Buffer.from('Борис пишет каждый день', 'utf16le')]))).toBe(
+    'Борис пишет каждый день\n',
+  )
 })
 
 it('says why a file is no text that can be read', async () => {

@@ -1,7 +1,8 @@
 /*
- * Reads files with people's own texts, for both the command line and the page. Their encoding follows from their content, and so does whether they are
- * plain text at all: a letter from a word processor would teach a model the names of its fonts. What cannot be read is left out, with a line that says
- * what to do.
+ * Reads files with people's own texts, for both the command line and the page. Their encoding
+ * follows from their content, and so does whether they are plain text at all: a letter from a word
+ * processor would teach a model the names of its fonts. What cannot be read is left out, with a
+ * line that says what to do.
  */
 
 import { concatBytes } from '@noble/hashes/utils.js'
@@ -9,7 +10,14 @@ import { decodeAs, named, shortened, TextError, textStream } from '../../../engi
 import { olderEncoding } from './older-encodings.ts'
 
 /** Why a file is not among the texts. */
-type WhyNoText = 'formatted' | 'encoding' | 'no text' | 'empty' | 'other name' | 'there already' | 'unreadable'
+type WhyNoText =
+  | 'formatted'
+  | 'encoding'
+  | 'no text'
+  | 'empty'
+  | 'other name'
+  | 'there already'
+  | 'unreadable'
 
 export interface LeftOutText {
   file: string
@@ -32,7 +40,8 @@ const START_BYTES = 4_096
 /** How RTF, PDF, HTML, XML and older documents of Word begin. */
 const FORMATTED = /^\s*(?:\{\\rtf|%PDF-|\xd0\xcf.\xe0|<(?:!doctype|html|head|body|\?xml)\b)/i
 /** What is in documents of Word, LibreOffice and Pages, and in e-books, which are ZIP files. */
-const IN_DOCUMENTS = /\[Content_Types\]\.xml|word\/|docProps\/|mimetypeapplication\/|Index\/Document\.iwa/
+const IN_DOCUMENTS =
+  /\[Content_Types\]\.xml|word\/|docProps\/|mimetypeapplication\/|Index\/Document\.iwa/
 
 const startOf = async (file: Blob) => new Uint8Array(await file.slice(0, START_BYTES).arrayBuffer())
 
@@ -47,8 +56,10 @@ export async function formatOf(file: Blob): Promise<'ZIP' | 'formatted' | null> 
 }
 
 /**
- * Opens a text of any length, or says why it is none. To find the encoding, all of it is read once before anybody gets a piece.
- * @param path where it is in a folder, which may contain anything, so that only .txt and .md files count; without it, any name will do
+ * Opens a text of any length, or says why it is none. To find the encoding, all of it is read once
+ * before anybody gets a piece.
+ * @param path where it is in a folder, which may contain anything, so that only .txt and .md files
+ * count; without it, any name will do
  */
 export async function openText(file: Blob, path?: string): Promise<OpenedText | WhyNoText> {
   try {
@@ -80,7 +91,8 @@ async function openPlain(file: Blob): Promise<OpenedText | WhyNoText> {
   return guessed === null ? 'encoding' : { guessed, pieces: () => textIn(file, guessed) }
 }
 
-const encodingOf = (lines: Uint8Array, language?: string) => olderEncoding(lines, (encoding) => decodeAs(encoding, lines), language)
+const encodingOf = (lines: Uint8Array, language?: string) =>
+  olderEncoding(lines, (encoding) => decodeAs(encoding, lines), language)
 
 /** Guesses the encoding of a file that is not in Unicode. Null if it is unclear. */
 export const guessedEncoding = async (file: Blob, language?: string): Promise<string | null> =>
@@ -104,7 +116,9 @@ async function* textIn(file: Blob, encoding?: string): AsyncGenerator<string, vo
 }
 
 /** Safari before 26 cannot loop over a stream. */
-export async function* piecesIn<Piece>(stream: ReadableStream<Piece>): AsyncGenerator<Piece, void, void> {
+export async function* piecesIn<Piece>(
+  stream: ReadableStream<Piece>,
+): AsyncGenerator<Piece, void, void> {
   const reader = stream.getReader()
   try {
     for (let read = await reader.read(); !read.done; read = await reader.read()) yield read.value
@@ -129,7 +143,11 @@ async function linesBeyondAscii(file: Blob): Promise<Uint8Array> {
   for await (const piece of piecesIn(file.stream())) {
     rest = concatBytes(rest, piece)
     let start = 0
-    for (let end = rest.indexOf(10); end >= 0 && count < COMPARED_BYTES; end = rest.indexOf(10, start)) {
+    for (
+      let end = rest.indexOf(10);
+      end >= 0 && count < COMPARED_BYTES;
+      end = rest.indexOf(10, start)
+    ) {
       add(rest.subarray(start, end + 1))
       start = end + 1
     }
@@ -141,7 +159,10 @@ async function linesBeyondAscii(file: Blob): Promise<Uint8Array> {
 }
 
 const whys = {
-  formatted: ['which has formatting. Save it as plain text (.txt)', 'which have formatting. Save them as plain text (.txt)'],
+  formatted: [
+    'which has formatting. Save it as plain text (.txt)',
+    'which have formatting. Save them as plain text (.txt)',
+  ],
   encoding: [
     'whose encoding is unclear. Save it again with the encoding UTF-8',
     'whose encodings are unclear. Save them again with the encoding UTF-8',
@@ -153,18 +174,25 @@ const whys = {
   'there already': ['whose text is there already', 'whose texts are there already'],
 } satisfies Record<WhyNoText, [string, string]>
 
-/** Returns a sentence without its period for each reason to leave files out, with their names and what to do. */
+/**
+ * Returns a sentence without its period for each reason to leave files out, with their names and
+ * what to do.
+ */
 export function leftOutTextLines(leftOut: readonly LeftOutText[]): string[] {
   return Object.entries(whys).flatMap(([reason, [one, several]]) => {
     const files = leftOut.filter(({ why }) => why === reason).map(({ file }) => shortened(file))
-    return files.length === 0 ? [] : [`Left out ${named(files)}, ${files.length === 1 ? one : several}`]
+    return files.length === 0
+      ? []
+      : [`Left out ${named(files)}, ${files.length === 1 ? one : several}`]
   })
 }
 
 /** Returns such a sentence about texts whose encoding was guessed. */
 export function guessedTextLines(guessed: readonly { file: string; encoding: string }[]): string[] {
   return [...new Set(guessed.map(({ encoding }) => encoding))].map((encoding) => {
-    const files = guessed.filter((one) => one.encoding === encoding).map(({ file }) => shortened(file))
+    const files = guessed
+      .filter((one) => one.encoding === encoding)
+      .map(({ file }) => shortened(file))
     return `Read ${named(files)} as ${encoding}, which is a guess. If letters are wrong, save ${files.length === 1 ? 'it' : 'them'} again with the encoding UTF-8`
   })
 }

@@ -4,7 +4,10 @@ import { importedRun } from '../../../record/past-runs/kept-run.ts'
 import { readMetrics } from '../../../record/past-runs/metrics-file.ts'
 import exampleUrl from './metrics.jsonl.gz?url'
 
-/** Shows a first visitor an example of a run: the metrics of `lab simulate --workers 6`, with rounded results. */
+/**
+ * Shows a first visitor an example of a run: the metrics of `lab simulate --workers 6`, with
+ * rounded results.
+ */
 export async function showExample(): Promise<void> {
   const answer = await fetch(exampleUrl)
   if (!answer.ok) throw new Error(`${answer.status} ${answer.statusText}`)

@@ -3,7 +3,8 @@ import type { LessonInput } from '../schema.ts'
 export const attacker: LessonInput = {
   id: 'an-attacker-in-the-class',
   title: 'An attacker in the class',
-  summary: 'One worker sends wrong numbers on purpose. Who notices, what helps, and what does that help cost?',
+  summary:
+    'One worker sends wrong numbers on purpose. Who notices, what helps, and what does that help cost?',
   audience: 'everyone',
   config: {
     model: 'cnn-tiny',
@@ -49,7 +50,8 @@ export const attacker: LessonInput = {
       text: [
         'Now worker 7 sends its model with the opposite sign. Every number is finite, and the vector has exactly the right length. Nothing about the message looks suspicious.',
       ],
-      watch: 'the accuracy, and how far the damage spreads: only workers 0 and 6 hear from worker 7.',
+      watch:
+        'the accuracy, and how far the damage spreads: only workers 0 and 6 hear from worker 7.',
       seen: 'About 30 % on average instead of 90 %. The neighbors mix the wrong model into their own, end up hardly better than guessing, and pass the damage on. Workers farther from worker 7 learn more, but none gets above 50 %.',
       trials: [{ label: 'Worker 7 sends the opposite', config: { attack: 'sign-flip' } }],
     },
@@ -87,7 +89,10 @@ export const attacker: LessonInput = {
       seen: 'About 80 % without a defense, and 80 to 90 % with clipping. Worker 7 itself reaches 70 %, because its neighbors correct it. Its messages look like any other model, so none is rejected.',
       trials: [
         { label: 'Worker 7 learns wrong labels', config: { attack: 'wrong-labels' } },
-        { label: 'The same, with clipping', config: { attack: 'wrong-labels', defence: 'clipping' } },
+        {
+          label: 'The same, with clipping',
+          config: { attack: 'wrong-labels', defence: 'clipping' },
+        },
       ],
     },
   ],

@@ -6,7 +6,8 @@ const dSum = (localSteps: number) => ({ algorithm: { id: 'd-sum', beta: 0, local
 export const clientDrift: LessonInput = {
   id: 'local-steps-and-client-drift',
   title: 'Local steps and client drift',
-  summary: 'Communicating less often saves bytes. What it costs depends on how the pictures are divided.',
+  summary:
+    'Communicating less often saves bytes. What it costs depends on how the pictures are divided.',
   audience: 'students',
   config: {
     model: 'cnn-tiny',
@@ -40,7 +41,8 @@ export const clientDrift: LessonInput = {
       text: [
         'Now each worker takes K steps on its own before the models are averaged, which takes 1/K of the bytes. During these steps, its own pictures pull it in their direction. This is client drift: the mean of the four results is not where the workers would have gone together.',
       ],
-      watch: 'accuracy against steps. Then switch the horizontal axis to MB: per byte, the result looks different.',
+      watch:
+        'accuracy against steps. Then switch the horizontal axis to MB: per byte, the result looks different.',
       seen: 'After 144 steps, 53 to 65 % with K = 8 and 44 to 61 % with K = 24, instead of 90 %. But these runs only sent 1.7 and 0.6 MB instead of 13. After 2.2 MB, the run that averages at every step was still below 30 %.',
       trials: [
         { label: 'K = 8 local steps', config: dSum(8) },
@@ -66,7 +68,9 @@ export const clientDrift: LessonInput = {
       ],
       watch: 'the averaged model, compared with the lettered line of the previous run.',
       seen: '75 to 86 % instead of 44 to 61 %, for the same 0.6 MB. Averaging after every step is still better, at 90 %, because even with similar data, random mini-batches make workers drift a little.',
-      trials: [{ label: 'Divide the pictures evenly, K = 24', config: { ...dSum(24), alpha: 100 } }],
+      trials: [
+        { label: 'Divide the pictures evenly, K = 24', config: { ...dSum(24), alpha: 100 } },
+      ],
     },
     {
       title: 'Which way does each worker go?',
@@ -74,7 +78,8 @@ export const clientDrift: LessonInput = {
         'The Workers view, which is now open, shows drift as a number. It compares the direction in which a worker’s model has moved since the last evaluation with that of the mean model: 1 means the same direction, 0 an unrelated one.',
         'Both runs are evaluated every 12 steps: in the middle of each round, and right after averaging.',
       ],
-      watch: 'the drift chart, which has one line for each worker. Compare very different shards with nearly even ones.',
+      watch:
+        'the drift chart, which has one line for each worker. Compare very different shards with nearly even ones.',
       seen: 'With very different shards, the number is about 0.4 on average: much of what a worker does alone is not what the others do. With nearly even shards, it is about 0.7.',
       view: 'workers',
       axis: 'steps',
@@ -91,7 +96,9 @@ export const clientDrift: LessonInput = {
 export const clientDriftOnCifar = onCifar(clientDrift, {
   config: { steps: 288, evaluateEvery: 48 },
   steps: [
-    { seen: '43 to 45 % of CIFAR-10’s photos after 288 steps, with five different seeds, for 27 MB sent by each worker.' },
+    {
+      seen: '43 to 45 % of CIFAR-10’s photos after 288 steps, with five different seeds, for 27 MB sent by each worker.',
+    },
     {
       seen: '35 to 37 % with K = 8 and 29 to 36 % with K = 24, instead of 44 %. But these runs only sent 3.3 and 1.1 MB instead of 27. After 4.4 MB, the run that averages at every step had only reached 26 to 36 %.',
     },

@@ -6,7 +6,8 @@ const compressor = { id: 'top-k', ratio: 0.01 }
 export const compression: LessonInput = {
   id: 'compression-and-error-feedback',
   title: 'Compression and error feedback',
-  summary: 'Send one number in 100 and keep the rest for later. Where the momentum is kept decides how large the steps can be.',
+  summary:
+    'Send one number in 100 and keep the rest for later. Where the momentum is kept decides how large the steps can be.',
   audience: 'researchers',
   config: {
     model: 'cnn-tiny',
@@ -39,9 +40,15 @@ export const compression: LessonInput = {
         'Top-k sends only the largest entries: here 1 %, or 77 numbers and their positions. The rest is not thrown away. It stays in a residual e, which is added to the next gradient. This is error feedback.',
         'GMC compresses e + g + β q, where q is the last step that all workers took together. So its momentum is global: it belongs to the shared model.',
       ],
-      watch: 'the accuracy, compared with the lettered line of DMSGD: first against steps, then against MB.',
+      watch:
+        'the accuracy, compared with the lettered line of DMSGD: first against steps, then against MB.',
       seen: 'Also more than 90 %, for only 0.4 MB per worker. Learning starts a little later. On an axis that goes up to 28 MB, the line sits at the very left edge.',
-      trials: [{ label: 'Compress by a factor of 100 with GMC', config: { algorithm: { id: 'gmc' }, compressor } }],
+      trials: [
+        {
+          label: 'Compress by a factor of 100 with GMC',
+          config: { algorithm: { id: 'gmc' }, compressor },
+        },
+      ],
     },
     {
       title: 'Whose momentum?',
@@ -49,11 +56,18 @@ export const compression: LessonInput = {
         'In deep gradient compression (DGC), each worker has its own momentum, u_i ← β u_i + g_i. It adds these up over time and sends the largest entries of the sum. With different shards, each momentum points in its own direction.',
         'With momentum factor masking, a worker resets the momentum of the entries that it has just sent.',
       ],
-      watch: 'both runs with local momentum, compared with GMC: same data, same learning rate, same number of bytes.',
+      watch:
+        'both runs with local momentum, compared with GMC: same data, same learning rate, same number of bytes.',
       seen: 'At this learning rate GMC ends above 95 %. DGC ends anywhere from 10 to 60 %, depending on chance. Without masking, most runs never get beyond guessing.',
       trials: [
-        { label: 'Local momentum: DGC', config: { algorithm: { id: 'dgc', masking: false }, compressor } },
-        { label: 'DGC with masking', config: { algorithm: { id: 'dgc', masking: true }, compressor } },
+        {
+          label: 'Local momentum: DGC',
+          config: { algorithm: { id: 'dgc', masking: false }, compressor },
+        },
+        {
+          label: 'DGC with masking',
+          config: { algorithm: { id: 'dgc', masking: true }, compressor },
+        },
       ],
     },
     {
@@ -65,8 +79,14 @@ export const compression: LessonInput = {
       watch: 'DGC, compared with its own earlier line and with GMC.',
       seen: 'Both help: 80 to 90 % with nearly even shards, and more than 90 % with small steps. So DGC can learn from very different shards if its steps are small enough. GMC also copes with large steps, and gets there sooner.',
       trials: [
-        { label: 'DGC, nearly even shards', config: { algorithm: { id: 'dgc', masking: false }, compressor, alpha: 100 } },
-        { label: 'DGC, steps a sixth as large', config: { algorithm: { id: 'dgc', masking: false }, compressor, learningRate: 0.01 } },
+        {
+          label: 'DGC, nearly even shards',
+          config: { algorithm: { id: 'dgc', masking: false }, compressor, alpha: 100 },
+        },
+        {
+          label: 'DGC, steps a sixth as large',
+          config: { algorithm: { id: 'dgc', masking: false }, compressor, learningRate: 0.01 },
+        },
       ],
     },
     {

@@ -5,7 +5,8 @@ const fedAvg = (localSteps: number) => ({ algorithm: { id: 'fedavg', localSteps 
 export const federatedAssignment: LessonInput = {
   id: 'assignment-what-federated-learning-costs',
   title: 'Assignment: what does federated learning cost?',
-  summary: 'Seven runs, six questions and one file to hand in. The runs take a few minutes together.',
+  summary:
+    'Seven runs, six questions and one file to hand in. The runs take a few minutes together.',
   audience: 'students',
   config: {
     model: 'cnn-tiny',
@@ -37,18 +38,27 @@ export const federatedAssignment: LessonInput = {
       watch: 'the accuracy of both runs, and what each of them sends.',
       view: 'assignment',
       trials: [
-        { label: 'Central training', config: { algorithm: { id: 'centralized' }, workers: 1, batchSize: 128 } },
+        {
+          label: 'Central training',
+          config: { algorithm: { id: 'centralized' }, workers: 1, batchSize: 128 },
+        },
         { label: 'FedAvg, even shards', config: { alpha: 100 } },
       ],
-      questions: ['How much accuracy do the hospitals lose against central training if their shards are nearly even? What do they gain?'],
+      questions: [
+        'How much accuracy do the hospitals lose against central training if their shards are nearly even? What do they gain?',
+      ],
     },
     {
       title: 'Who has what',
-      text: ['Now each hospital mostly sees few of the ten shapes. A Dirichlet distribution with α = 0.1 deals the pictures like this.'],
+      text: [
+        'Now each hospital mostly sees few of the ten shapes. A Dirichlet distribution with α = 0.1 deals the pictures like this.',
+      ],
       watch: 'the curves of both FedAvg runs.',
       view: 'assignment',
       trials: [{ label: 'FedAvg, uneven shards' }],
-      questions: ['Compare α = 100 with α = 0.1. How do the curves differ, and why does it matter who has what?'],
+      questions: [
+        'Compare α = 100 with α = 0.1. How do the curves differ, and why does it matter who has what?',
+      ],
     },
     {
       title: 'Local steps',
@@ -61,15 +71,21 @@ export const federatedAssignment: LessonInput = {
         { label: '1 local step', config: fedAvg(1) },
         { label: '25 local steps', config: fedAvg(25) },
       ],
-      questions: ['Which number of local steps is best after 150 steps: 1, 5 or 25? Which is best for each megabyte sent?'],
+      questions: [
+        'Which number of local steps is best after 150 steps: 1, 5 or 25? Which is best for each megabyte sent?',
+      ],
     },
     {
       title: 'Some stay away',
-      text: ['In each round, only two of the eight hospitals take part, chosen at random. The others wait for the next common model.'],
+      text: [
+        'In each round, only two of the eight hospitals take part, chosen at random. The others wait for the next common model.',
+      ],
       watch: 'how restless the curve is.',
       view: 'assignment',
       trials: [{ label: '2 of 8 take part', config: { participation: 0.25 } }],
-      questions: ['What changes when only two of eight hospitals take part in each round? Explain it with the table of who has what.'],
+      questions: [
+        'What changes when only two of eight hospitals take part in each round? Explain it with the table of who has what.',
+      ],
     },
     {
       title: 'Another method',
@@ -78,7 +94,12 @@ export const federatedAssignment: LessonInput = {
       ],
       watch: 'what the momentum changes, and what it costs in megabytes.',
       view: 'assignment',
-      trials: [{ label: 'Momentum on the server', config: { algorithm: { id: 'fedavgm', localSteps: 5 } } }],
+      trials: [
+        {
+          label: 'Momentum on the server',
+          config: { algorithm: { id: 'fedavgm', localSteps: 5 } },
+        },
+      ],
       questions: [
         'What does the momentum change with uneven shards, and what does it cost?',
         'Which settings would you recommend to the hospitals, and what would you test next? Two or three sentences.',

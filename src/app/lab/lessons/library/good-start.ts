@@ -5,7 +5,8 @@ const photos = { startFrom: 'photos', model: 'logistic' }
 export const goodStart: LessonInput = {
   id: 'a-good-start',
   title: 'A good start',
-  summary: 'Eight workers with a few real photos each. How much does it help if a network has seen other photos before?',
+  summary:
+    'Eight workers with a few real photos each. How much does it help if a network has seen other photos before?',
   audience: 'everyone',
   config: {
     dataset: 'cifar10',
@@ -34,7 +35,10 @@ export const goodStart: LessonInput = {
       watch: 'the averaged model. Guessing gets 10 % right.',
       seen: 'With 400 photos and with 50,000, the averaged model reaches 25 to 35 %, and the workers about 20 %. Each worker has sent 9.2 MB. So many photos would need far more steps.',
       axis: 'megabytes',
-      trials: [{ label: '400 photos' }, { label: '50,000 photos', config: { trainImages: 50_000 } }],
+      trials: [
+        { label: '400 photos' },
+        { label: '50,000 photos', config: { trainImages: 50_000 } },
+      ],
     },
     {
       title: 'With a good start',

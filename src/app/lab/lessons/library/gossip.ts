@@ -3,7 +3,8 @@ import type { LessonInput } from '../schema.ts'
 export const gossip: LessonInput = {
   id: 'what-gossip-averaging-does',
   title: 'What gossip averaging does',
-  summary: 'Twelve workers and no server. How far apart do their models get, and what difference do the links between them make?',
+  summary:
+    'Twelve workers and no server. How far apart do their models get, and what difference do the links between them make?',
   audience: 'students',
   config: {
     model: 'cnn-tiny',

@@ -1,4 +1,7 @@
-/* The lesson that links of earlier releases open. Its GT-DSUM changes the momentum at each step, and sends it too. No menu lists it. */
+/*
+ * The lesson that links of earlier releases open. Its GT-DSUM changes the momentum at each step,
+ * and sends it too. No menu lists it.
+ */
 
 import type { LessonInput } from '../schema.ts'
 import { gradientTracking, trackingOnCifar } from './gradient-tracking.ts'
@@ -21,11 +24,21 @@ const changes: Partial<LessonInput['steps'][number]>[] = [
       'GT-DSUM sends three vectors where D-SUM sends one: the model, the momentum and the tracker. For the same bytes, D-SUM can communicate three times as often.',
     ],
     seen: 'For the same 5.9 MB per worker, the averaged model reaches 90 to 96 % with D-SUM and K = 2, and 83 to 95 % with GT-DSUM. Neither method always has the better workers. In the long run, full tracking removes the bias of uneven shards; in such a short run, communicating more often helps as much.',
-    trials: [{ label: 'D-SUM, three times as often', config: { algorithm: { id: 'd-sum', localSteps: 2 } } }],
+    trials: [
+      {
+        label: 'D-SUM, three times as often',
+        config: { algorithm: { id: 'd-sum', localSteps: 2 } },
+      },
+    ],
   },
   {
     seen: '96 to 98 %, the best run of this lesson with every seed, for the same 5.9 MB. The workers are within a point of the averaged model, and the consensus distance is a third of that before.',
-    trials: [{ label: 'Damped tracking: QGT-DSUM', config: { algorithm: { id: 'qgt-dsum', localSteps: 2 } } }],
+    trials: [
+      {
+        label: 'Damped tracking: QGT-DSUM',
+        config: { algorithm: { id: 'qgt-dsum', localSteps: 2 } },
+      },
+    ],
   },
 ]
 
@@ -46,7 +59,9 @@ export const firstTrackingLessons = [
       {
         seen: 'The models stay closer together: the consensus distance ends at 0.07 to 0.08. But the averaged model is no better, at 31 to 36 %. The last step of this lesson does better.',
       },
-      { seen: 'With the lesson’s seed, the directions come within about 80°. Those of D-SUM stay at about 95°.' },
+      {
+        seen: 'With the lesson’s seed, the directions come within about 80°. Those of D-SUM stay at about 95°.',
+      },
       {
         seen: 'For the same 9.6 MB per worker, the averaged model reaches 30 to 41 % with D-SUM and K = 2, and 31 to 36 % with GT-DSUM. D-SUM had the better workers with all five seeds.',
       },

@@ -7,7 +7,8 @@ const gtDsum = { algorithm: { id: 'gt-dsum', localSteps: 6 } }
 export const gradientTracking: LessonInput = {
   id: 'gradient-tracking-2',
   title: 'Gradient tracking',
-  summary: 'GT-DSUM and D-SUM compared: what happens when each worker corrects its gradient with the help of the others?',
+  summary:
+    'GT-DSUM and D-SUM compared: what happens when each worker corrects its gradient with the help of the others?',
   audience: 'researchers',
   config: {
     model: 'cnn-tiny',
@@ -33,7 +34,8 @@ export const gradientTracking: LessonInput = {
       text: [
         'The workers form a ring, have very different shards (α = 0.1), and take local steps between rounds. With D-SUM, each worker’s gradient points toward the optimum of its own shard.',
       ],
-      watch: '“Where they pull”: the arrows fan out. Also the consensus distance, and how far the thin lines are below the thick blue one.',
+      watch:
+        '“Where they pull”: the arrows fan out. Also the consensus distance, and how far the thin lines are below the thick blue one.',
       seen: 'With five different seeds, the averaged model ends at 87 to 93 %, and the workers at 79 to 86 % on average. The consensus distance ends at about 0.13.',
       axis: 'steps',
     },
@@ -56,10 +58,13 @@ export const gradientTracking: LessonInput = {
         'Each worker has two arrows: the dashed one is its own gradient, and the bold one the direction that it takes. Tracking cannot make the gradients agree, but it turns the directions toward their mean.',
         'Start the same run again, or look at the previous one if it is still on screen.',
       ],
-      watch: 'the bold arrows, and the angle between them: the blue line in the first chart, against the lettered line of D-SUM.',
+      watch:
+        'the bold arrows, and the angle between them: the blue line in the first chart, against the lettered line of D-SUM.',
       seen: 'With the lesson’s seed, the gradients stay about 105° apart, while the directions come within about 45°. Those of D-SUM stay at about 100°.',
       charts: ['angles', 'accuracy'],
-      links: [{ label: 'Try it in the playground (new tab)', page: 'quadratic.html?show=tracking' }],
+      links: [
+        { label: 'Try it in the playground (new tab)', page: 'quadratic.html?show=tracking' },
+      ],
       trials: [{ label: 'GT-DSUM again', config: gtDsum }],
     },
     {
@@ -82,7 +87,12 @@ export const gradientTracking: LessonInput = {
       watch: 'the averaged model and the mean of the workers, compared with the previous run.',
       seen: '89 to 96 %, the best run of this lesson with every seed, for the same 4 MB. The workers are within a point of the averaged model, and the consensus distance is about a third of that before.',
       axis: 'steps',
-      trials: [{ label: 'Damped tracking: QGT-DSUM', config: { algorithm: { id: 'qgt-dsum', localSteps: 3 } } }],
+      trials: [
+        {
+          label: 'Damped tracking: QGT-DSUM',
+          config: { algorithm: { id: 'qgt-dsum', localSteps: 3 } },
+        },
+      ],
     },
   ],
   conclusion:

@@ -57,15 +57,25 @@ function parsedLater(lessons: readonly LessonInput[]): () => readonly Lesson[] {
 export const allLessons = parsedLater(library)
 
 /** These take the place of their lessons where CIFAR-10 is at hand. */
-export const cifarEditions = parsedLater([nonIidOnCifar, skewAndCureOnCifar, clientDriftOnCifar, momentumOnCifar, gradientTrackingOnCifar])
+export const cifarEditions = parsedLater([
+  nonIidOnCifar,
+  skewAndCureOnCifar,
+  clientDriftOnCifar,
+  momentumOnCifar,
+  gradientTrackingOnCifar,
+])
 
 const onlyInLinks = parsedLater(firstTrackingLessons)
 
 export const findLesson = (id: string): Lesson | undefined =>
   [...allLessons(), ...cifarEditions(), ...onlyInLinks()].find((lesson) => lesson.id === id)
 
-/** Returns the lesson's edition for CIFAR-10 if it has one and the data set is at hand, and otherwise the lesson. */
-export const editionOf = (lesson: Lesson, hasCifar: boolean): Lesson => (hasCifar && findLesson(cifarIdOf(lesson.id))) || lesson
+/**
+ * Returns the lesson's edition for CIFAR-10 if it has one and the data set is at hand, and
+ * otherwise the lesson.
+ */
+export const editionOf = (lesson: Lesson, hasCifar: boolean): Lesson =>
+  (hasCifar && findLesson(cifarIdOf(lesson.id))) || lesson
 
 /** The lesson to which the first screen leads. */
 export const storyLesson = (): Lesson => allLessons()[library.indexOf(skewAndCure)]

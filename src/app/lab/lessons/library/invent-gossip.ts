@@ -5,12 +5,17 @@ const alone = rule('x = x - eta g')
 const gossip = rule('x = mix(x - eta g)')
 const momentum = { ...rule('m = 0.9 m + g', 'x = mix(x - eta m)'), learningRate: 0.01 }
 const skewed = { alpha: 0.1 }
-const corrected = { ...momentum, ...rule('m = 0.9 m + g', 'x = mix(x) - eta (m - c)', 'c = mix(c - m) + m'), ...skewed }
+const corrected = {
+  ...momentum,
+  ...rule('m = 0.9 m + g', 'x = mix(x) - eta (m - c)', 'c = mix(c - m) + m'),
+  ...skewed,
+}
 
 export const inventGossip: LessonInput = {
   id: 'invent-gossip',
   title: 'Invent gossip',
-  summary: 'You type what each of six workers does, line by line, until they learn together although each has other pictures.',
+  summary:
+    'You type what each of six workers does, line by line, until they learn together although each has other pictures.',
   audience: 'students',
   config: {
     model: 'cnn-tiny',
@@ -45,7 +50,8 @@ export const inventGossip: LessonInput = {
         'mix(v) sends v to the neighbors, and gives the weighted mean of what comes back. Change the line to: x = mix(x - eta g)',
         'That is all of D-PSGD, a method from 2017.',
       ],
-      watch: 'the curve under the rule, before you train: the workers come nearer to the best common model. Then the accuracy.',
+      watch:
+        'the curve under the rule, before you train: the workers come nearer to the best common model. Then the accuracy.',
       seen: 'The workers reach 87 %. Their models stay near each other: the consensus distance is below 0.1 instead of almost 2.',
       view: 'method',
       trials: [
@@ -63,7 +69,11 @@ export const inventGossip: LessonInput = {
       seen: '96 %, and all workers are equally good.',
       view: 'method',
       trials: [
-        { label: 'Begin with the lines so far', config: { ...gossip, learningRate: 0.01 }, isDraft: true },
+        {
+          label: 'Begin with the lines so far',
+          config: { ...gossip, learningRate: 0.01 },
+          isDraft: true,
+        },
         { label: 'Write it for me', config: momentum },
       ],
     },
@@ -84,7 +94,8 @@ export const inventGossip: LessonInput = {
         'If a worker knew how its momentum differs from that of the others, it could take the difference away. Let c be what it has learned of that: x = mix(x) - eta (m - c), and below it c = mix(c - m) + m',
         'The corrections c of all workers add up to zero, so the common model moves as before.',
       ],
-      watch: 'the curve under the rule: it does not level off any more, but goes on to the best model. Then train.',
+      watch:
+        'the curve under the rule: it does not level off any more, but goes on to the best model. Then train.',
       seen: 'The workers reach 90 to 93 % with the same skewed pictures, for twice the bytes. This is momentum tracking, published in 2022.',
       view: 'method',
       trials: [

@@ -27,9 +27,11 @@ describe.each([...allLessons(), ...cifarEditions()])('$id', (lesson) => {
     for (const step of lesson.steps)
       for (const config of listTrialConfigs(lesson, step).map(parseRunConfig)) {
         // Only real photos show what the backbone knows. The lab's server prepares both by itself.
-        expect(lesson.id === 'a-good-start' || cifarEditions().includes(lesson) ? ['cifar10'] : ['shapes10', 'speeches']).toContain(
-          config.dataset,
-        )
+        expect(
+          lesson.id === 'a-good-start' || cifarEditions().includes(lesson)
+            ? ['cifar10']
+            : ['shapes10', 'speeches'],
+        ).toContain(config.dataset)
         // The story has only three runs, so each may take up to a minute.
         expect(config.workers * config.batchSize * config.steps).toBeLessThanOrEqual(
           lesson === editionOf(storyLesson(), true) ? 64_000 : 20_000,
@@ -42,7 +44,9 @@ describe.each([...allLessons(), ...cifarEditions()])('$id', (lesson) => {
     for (const step of lesson.steps) {
       expect(step.watch, step.title).toBeDefined()
       expect(step.seen !== undefined, step.title).toBe(!isAssignment(lesson))
-      const configs = listTrialConfigs(lesson, step).map((config) => JSON.stringify(parseRunConfig(config)))
+      const configs = listTrialConfigs(lesson, step).map((config) =>
+        JSON.stringify(parseRunConfig(config)),
+      )
       expect(new Set(configs).size).toBe(configs.length)
     }
   })
@@ -57,34 +61,51 @@ describe.each([...allLessons(), ...cifarEditions()])('$id', (lesson) => {
       expect(other.steps[i].trials.map(({ label, isDraft }) => [label, isDraft])).toEqual(
         trials.map(({ label, isDraft }) => [label, isDraft]),
       )
-      expect(listTrialConfigs(other, other.steps[i]).map(parseRunConfig)).toEqual(listTrialConfigs(lesson, step).map(parseRunConfig))
+      expect(listTrialConfigs(other, other.steps[i]).map(parseRunConfig)).toEqual(
+        listTrialConfigs(lesson, step).map(parseRunConfig),
+      )
     }
   })
 
   it('leaves on screen what its steps are about', () => {
     const changed = new Set(
-      lesson.steps.flatMap(({ config, trials }) => [config, ...trials.map((trial) => trial.config)]).flatMap(Object.keys),
+      lesson.steps
+        .flatMap(({ config, trials }) => [config, ...trials.map((trial) => trial.config)])
+        .flatMap(Object.keys),
     )
     for (const name of changed) expect(lesson.controls).toContain(name)
   })
 })
 
-it.each(allLessons())('$id says for whom it is, and puts only charts first that there are', ({ audience, steps }) => {
-  expect(audience).toBeDefined()
-  const names = (Object.keys(scores) as Task[]).flatMap((task) => namedChartsFor(task).map(({ name }) => name))
-  expect(names).toEqual(expect.arrayContaining(steps.flatMap(({ charts = [] }) => charts)))
-})
+it.each(allLessons())(
+  '$id says for whom it is, and puts only charts first that there are',
+  ({ audience, steps }) => {
+    expect(audience).toBeDefined()
+    const names = (Object.keys(scores) as Task[]).flatMap((task) =>
+      namedChartsFor(task).map(({ name }) => name),
+    )
+    expect(names).toEqual(expect.arrayContaining(steps.flatMap(({ charts = [] }) => charts)))
+  },
+)
 
-it.each(['', '-cifar10'])('the tracking lesson%s has today’s GT-DSUM, and stored links keep theirs', (edition) => {
-  const algorithmIn = (lesson?: Lesson) => lesson && listTrialConfigs(lesson, lesson.steps[1])[0].algorithm
-  expect(algorithmIn(findLesson(`gradient-tracking-2${edition}`))).toEqual(
-    parseRunConfig({ algorithm: { id: 'gt-dsum', localSteps: 6 } }).algorithm,
-  )
-  expect(algorithmIn(findLesson(`gradient-tracking${edition}`))).toMatchObject({ momentumChanges: 'each-step' })
-})
+it.each(['', '-cifar10'])(
+  'the tracking lesson%s has today’s GT-DSUM, and stored links keep theirs',
+  (edition) => {
+    const algorithmIn = (lesson?: Lesson) =>
+      lesson && listTrialConfigs(lesson, lesson.steps[1])[0].algorithm
+    expect(algorithmIn(findLesson(`gradient-tracking-2${edition}`))).toEqual(
+      parseRunConfig({ algorithm: { id: 'gt-dsum', localSteps: 6 } }).algorithm,
+    )
+    expect(algorithmIn(findLesson(`gradient-tracking${edition}`))).toMatchObject({
+      momentumChanges: 'each-step',
+    })
+  },
+)
 
 it('the manual gives each lesson the minutes that the menu does', () => {
   const manual = readFileSync('docs/guides/teaching.md', 'utf8')
   for (const lesson of allLessons())
-    expect(manual).toContain(`\`${lesson.id}\` | ${lesson.audience} | ${lesson.steps.length} | ${minutesOf(lesson)} |`)
+    expect(manual).toContain(
+      `\`${lesson.id}\` | ${lesson.audience} | ${lesson.steps.length} | ${minutesOf(lesson)} |`,
+    )
 })

@@ -4,7 +4,8 @@ import type { LessonInput } from '../schema.ts'
 export const megabyte: LessonInput = {
   id: 'what-a-megabyte-buys',
   title: 'What a megabyte buys',
-  summary: 'Several ways to train on the same shards, compared by how much they send rather than how long they take.',
+  summary:
+    'Several ways to train on the same shards, compared by how much they send rather than how long they take.',
   audience: 'students',
   config: {
     model: 'cnn-tiny',
@@ -50,7 +51,8 @@ export const megabyte: LessonInput = {
       text: [
         'Ten local steps between rounds take a tenth of the bytes. 16-bit numbers instead of 32-bit ones take half the bytes, but are rounded.',
       ],
-      watch: 'all curves against megabytes. The further left a line is, the less it costs. Switch the axis to steps to see the other side.',
+      watch:
+        'all curves against megabytes. The further left a line is, the less it costs. Switch the axis to steps to see the other side.',
       seen: 'With ten local steps, the averaged model reaches about 95 % for 1.2 MB. At that point, the first run was at 20 to 40 %. 16-bit values are as good as 32-bit ones at half the price, 6 MB.',
       axis: 'megabytes',
       trials: [

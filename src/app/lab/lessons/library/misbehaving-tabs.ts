@@ -3,7 +3,8 @@ import type { LessonInput } from '../schema.ts'
 export const misbehavingTabs: LessonInput = {
   id: 'when-tabs-misbehave',
   title: 'When tabs misbehave',
-  summary: 'Real tabs this time: one is slow, one loses messages, and one is closed during the run.',
+  summary:
+    'Real tabs this time: one is slow, one loses messages, and one is closed during the run.',
   audience: 'everyone',
   simulated: false,
   config: {
@@ -40,7 +41,8 @@ export const misbehavingTabs: LessonInput = {
         'In one of the tabs, open “Inject faults into this tab” in the swarm’s “Details”, and make each gradient take 200 ms longer. Then start again with all four tabs.',
         'Gossip is synchronous here: a worker only continues after hearing from its neighbors. The slow tab’s neighbors wait for it, their other neighbors wait for them, and soon the whole ring moves at the same pace.',
       ],
-      watch: 'the speeds in the swarm’s “Details”, who is waiting for whom, and the accuracy against seconds.',
+      watch:
+        'the speeds in the swarm’s “Details”, who is waiting for whom, and the accuracy against seconds.',
       seen: '200 steps of 200 ms take 40 s, and no tab can be faster than that. On two busy cores, the run took 51 s instead of 27, and every tab, not just the slow one, dropped from about 175 to 70 images per second. If each tab has its own processor, the difference is larger. Against steps, the curves are the same, and the final models are exactly equal.',
       tabs: true,
       axis: 'seconds',
@@ -51,7 +53,8 @@ export const misbehavingTabs: LessonInput = {
         'Set the gradients back to no extra time, and let this tab lose 20 % of the messages it sends instead.',
         'A data channel delivers everything in order: a lost message is sent again after a second, and later ones wait for it. So a bad connection also costs time, but does not change the results.',
       ],
-      watch: 'how the run stutters, and the accuracy against seconds. Then switch to steps, where the curves of both runs coincide.',
+      watch:
+        'how the run stutters, and the accuracy against seconds. Then switch to steps, where the curves of both runs coincide.',
       seen: 'More than two minutes instead of half a minute. One bad connection out of four slows every tab down to 30 images per second. Against steps, both curves coincide, and the final models are again exactly equal.',
       tabs: true,
       axis: 'seconds',
@@ -62,7 +65,8 @@ export const misbehavingTabs: LessonInput = {
         'Let all messages arrive again, and make this tab’s gradients take 200 ms longer, so that you have time to act. Start again with four tabs. The shard table shows who has which pictures: all 400 stars are with worker 3, the fourth tab. At about step 50, close that tab.',
         'The remaining tabs notice that its connection is gone, agree on who is still there and how they are linked, and continue from the last step that they all finished. What only the closed tab had in its shard is lost.',
       ],
-      watch: 'the drawing: the ring closes without the lost worker. Its line in the charts ends, and the others continue.',
+      watch:
+        'the drawing: the ring closes without the lost worker. Its line in the charts ends, and the others continue.',
       seen: 'We closed tab 4 at step 50. The others continued within a step or two and reached 90 % instead of 98 %. From then on, no worker had a single star, and only 106 of 400 rings were left. On a ring of three, all workers are neighbors, so their models are equal after each round, and the consensus distance disappears from its logarithmic axis.',
       tabs: true,
     },

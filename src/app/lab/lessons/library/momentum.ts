@@ -45,7 +45,9 @@ export const momentum: LessonInput = {
         'the accuracy, compared with the lettered line of plain SGD. Under “Where they pull”, a bold arrow no longer lies on its dashed one: it remembers earlier gradients.',
       seen: '76 to 89 % instead of 39 to 55 %, for the same number of steps and bytes.',
       trials: [{ label: 'Add momentum: β = 0.9', config: dSum(0.9, 0) }],
-      links: [{ label: 'Momentum on skewed shards (new tab)', page: 'quadratic.html?show=momentum' }],
+      links: [
+        { label: 'Momentum on skewed shards (new tab)', page: 'quadratic.html?show=momentum' },
+      ],
     },
     {
       title: 'Look ahead: Nesterov',
@@ -62,7 +64,8 @@ export const momentum: LessonInput = {
       text: [
         'With s = 5, half of each step comes from the newest gradient. With s = 1 / (1 − β) = 10, m has no effect: this is plain SGD again, but with a step size of 10 η = 0.2.',
       ],
-      watch: 'how much of the gain came from memory, and how much from larger steps. Compare s = 10 with the first run.',
+      watch:
+        'how much of the gain came from memory, and how much from larger steps. Compare s = 10 with the first run.',
       seen: 's = 10 ends at 40 to 75 %, always behind heavy ball, and sometimes no better than small steps. So larger steps alone do not help. Memory smooths out the noise of mini-batches, and that makes larger steps possible. s = 5 is in between and depends on chance: it ended at 92 % with one seed and at 67 % with another.',
       trials: [
         { label: 'Halfway: s = 5', config: dSum(0.9, 5) },
@@ -84,7 +87,9 @@ export const momentumOnCifar = onCifar(momentum, {
       seen: 'After a third of the run, the loss is still 2.1 to 2.2. At the end, the model gets 30 to 33 % of the test pictures right, with five different seeds.',
     },
     { seen: '41 to 44 % instead of 30 to 33 %, for the same number of steps and bytes.' },
-    { seen: 'Nesterov ends at 42 to 47 %. It was 1 to 3 points ahead of heavy ball with four seeds, and level with the fifth.' },
+    {
+      seen: 'Nesterov ends at 42 to 47 %. It was 1 to 3 points ahead of heavy ball with four seeds, and level with the fifth.',
+    },
     {
       text: [
         'With s = 5, half of each step comes from the newest gradient. With s = 1 / (1 − β) = 10, m has no effect: this is plain SGD again, but with a step size of 10 η, at first 0.1.',

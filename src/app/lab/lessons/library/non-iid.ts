@@ -4,7 +4,8 @@ import { onCifar } from './on-cifar.ts'
 export const nonIid: LessonInput = {
   id: 'what-non-iid-data-does',
   title: 'What non-IID data does',
-  summary: 'The same pictures, divided more and more unevenly. What does each worker know, and what does their mean know?',
+  summary:
+    'The same pictures, divided more and more unevenly. What does each worker know, and what does their mean know?',
   audience: 'everyone',
   config: {
     model: 'cnn-tiny',
@@ -30,7 +31,8 @@ export const nonIid: LessonInput = {
         'The workers share 3,000 pictures of ten shapes. The Dirichlet parameter α says how evenly: with α = 100, every worker has nearly the same number of pictures of each class.',
         'Each worker trains for four steps on its own, then averages with its two neighbors.',
       ],
-      watch: 'the bars in the swarm: every worker has some of each class. The thin lines, one for each worker, rise together.',
+      watch:
+        'the bars in the swarm: every worker has some of each class. The thin lines, one for each worker, rise together.',
       seen: 'After 96 steps, the averaged model reaches 89 to 95 % with five different seeds, and the workers about 2 points less.',
       axis: 'steps',
     },
@@ -52,10 +54,14 @@ export const nonIid: LessonInput = {
       text: [
         'A worker that has never seen a triangle cannot recognize one. It can only learn about triangles from others. With one local step instead of four, the workers average four times as often, for four times the bytes.',
       ],
-      watch: 'the averaged model (thick blue line), compared with the lettered line of the previous run.',
+      watch:
+        'the averaged model (thick blue line), compared with the lettered line of the previous run.',
       seen: 'On the ring, the averaged model reaches 81 to 84 % instead of 55 to 78 %, for 5.9 MB instead of 1.5 MB per worker. The workers themselves lag behind at 57 to 71 %. When everyone is linked, all of them reach about 95 %, for 15 MB.',
       trials: [
-        { label: 'Average after every step, α = 0.1', config: { alpha: 0.1, algorithm: { id: 'd-sum', localSteps: 1 } } },
+        {
+          label: 'Average after every step, α = 0.1',
+          config: { alpha: 0.1, algorithm: { id: 'd-sum', localSteps: 1 } },
+        },
         {
           label: 'The same, with everyone linked',
           config: { alpha: 0.1, topology: 'complete', algorithm: { id: 'd-sum', localSteps: 1 } },

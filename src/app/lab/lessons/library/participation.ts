@@ -3,7 +3,8 @@ import type { LessonInput } from '../schema.ts'
 export const participation: LessonInput = {
   id: 'only-some-phones-are-awake',
   title: 'Only some phones are awake',
-  summary: 'Phones learn while they are charged and idle, so each round has other ones. What does that cost, and what helps?',
+  summary:
+    'Phones learn while they are charged and idle, so each round has other ones. What does that cost, and what helps?',
   audience: 'everyone',
   config: {
     model: 'cnn-tiny',
@@ -38,7 +39,8 @@ export const participation: LessonInput = {
         'Most phones are in somebody’s hand, or have no power. Now only a share of them takes part in each round, chosen at random. The others rest, and later get the newest model.',
         'Each round is cheaper. But the common model now follows those who happened to be there, and forgets what the others know.',
       ],
-      watch: 'how restless the curve becomes, and which shapes the model can name after each round.',
+      watch:
+        'how restless the curve becomes, and which shapes the model can name after each round.',
       seen: 'With half of the phones, the model reaches about 65 % instead of 73 to 80 %. With a single phone in each round, it jumps between what one phone after the other knows, and ends between 30 and 40 %.',
       trials: [
         { label: 'Half of the phones in each round', config: { participation: 0.5 } },
@@ -52,7 +54,12 @@ export const participation: LessonInput = {
       ],
       watch: 'the new curve beside the one with half of the phones.',
       seen: 'With half of the phones, the model reaches 70 to 86 %: as much as FedAvg with all of them.',
-      trials: [{ label: 'Half of the phones, with momentum', config: { participation: 0.5, algorithm: { id: 'fedavgm', localSteps: 5 } } }],
+      trials: [
+        {
+          label: 'Half of the phones, with momentum',
+          config: { participation: 0.5, algorithm: { id: 'fedavgm', localSteps: 5 } },
+        },
+      ],
     },
   ],
   conclusion:

@@ -12,7 +12,8 @@ const common = { trials, charts: ['personalized', 'accuracy'], axis: 'steps' as 
 export const personalization: LessonInput = {
   id: 'shared-personal-or-alone',
   title: 'Shared, personal or alone?',
-  summary: 'When does a personal model beat the shared one, and when does training alone beat both?',
+  summary:
+    'When does a personal model beat the shared one, and when does training alone beat both?',
   audience: 'students',
   config: {
     model: 'cnn-tiny',
@@ -28,7 +29,17 @@ export const personalization: LessonInput = {
     augment: false,
     backend: 'simd',
   },
-  controls: ['personal', 'fineTuneSteps', 'algorithm', 'alpha', 'partition', 'classesPerWorker', 'shift', 'trainImages', 'seed'],
+  controls: [
+    'personal',
+    'fineTuneSteps',
+    'algorithm',
+    'alpha',
+    'partition',
+    'classesPerWorker',
+    'shift',
+    'trainImages',
+    'seed',
+  ],
   steps: [
     {
       ...common,
@@ -44,15 +55,20 @@ export const personalization: LessonInput = {
     {
       ...common,
       title: 'Different, with few pictures',
-      text: ['Now each worker has its own mix of classes (label skew), and sees its pictures at its own angle (feature skew).'],
-      watch: 'both charts: what a personal model gains on pictures like its own, and what it loses on all pictures.',
+      text: [
+        'Now each worker has its own mix of classes (label skew), and sees its pictures at its own angle (feature skew).',
+      ],
+      watch:
+        'both charts: what a personal model gains on pictures like its own, and what it loses on all pictures.',
       seen: 'Fine-tuning wins with 78 %, ahead of FedPer (73 %), FedBN (72 %), training alone (69 %) and the shared model (65 %). On all pictures, the shared model stays the best.',
       config: { alpha: 0.5, shift: 'rotation' },
     },
     {
       ...common,
       title: 'Very different, with enough pictures',
-      text: ['Each worker has only three classes, still at its own angle, and five times as many pictures. Does it need the others?'],
+      text: [
+        'Each worker has only three classes, still at its own angle, and five times as many pictures. Does it need the others?',
+      ],
       watch: 'whether anything beats training alone, which sends nothing.',
       seen: 'Alone, workers reach 93 to 94 %. That beats the shared model (78 %) and FedBN (89 %), and equals fine-tuning. Only FedPer is ahead, by 3 points.',
       config: { partition: 'classes', classesPerWorker: 3, shift: 'rotation', trainImages: 4000 },

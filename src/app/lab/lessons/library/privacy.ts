@@ -3,7 +3,8 @@ import type { LessonInput } from '../schema.ts'
 export const privacy: LessonInput = {
   id: 'what-a-gradient-gives-away',
   title: 'What a gradient gives away',
-  summary: 'Pictures stay on their device, but what leaves it can still reveal them, unless it is protected.',
+  summary:
+    'Pictures stay on their device, but what leaves it can still reveal them, unless it is protected.',
   audience: 'everyone',
   config: {
     model: 'cnn-tiny',
@@ -29,7 +30,8 @@ export const privacy: LessonInput = {
       ],
       links: [{ label: 'Reconstruct a picture (new tab)', page: 'reconstruction.html' }],
       trials: [{ label: 'Back here: train unprotected' }],
-      watch: 'on that page, how soon you recognize the picture. Here, the accuracy: we will compare all other runs with it.',
+      watch:
+        'on that page, how soon you recognize the picture. Here, the accuracy: we will compare all other runs with it.',
       seen: 'The shape and its colors appear after half of the steps. Here, the model reaches nearly 100 %.',
     },
     {
@@ -52,7 +54,10 @@ export const privacy: LessonInput = {
       trials: [
         { label: 'Masks and noise', config: { privacy: { id: 'masks-and-noise' } } },
         { label: 'Noise alone', config: { privacy: { id: 'noise' } } },
-        { label: 'Masks, and four times the noise', config: { privacy: { id: 'masks-and-noise', noise: 4 } } },
+        {
+          label: 'Masks, and four times the noise',
+          config: { privacy: { id: 'masks-and-noise', noise: 4 } },
+        },
       ],
       watch: 'the accuracy, and ε.',
       seen: 'With masks and noise, 84 to 86 % at an ε of 6.6, because behind masks the eight workers share the noise. Without masks, each has to add all of it, and the model only reaches 35 to 45 %. Four times the noise lowers ε to 1.4, but then the model learns next to nothing. Larger batches would help: the noise stays the same while the sum grows.',

@@ -3,7 +3,8 @@ import type { LessonInput } from '../schema.ts'
 export const secret: LessonInput = {
   id: 'a-secret-comes-out',
   title: 'A secret comes out',
-  summary: 'One worker has a secret in its texts. The texts never leave it, but everyone gets a model that has learned from them.',
+  summary:
+    'One worker has a secret in its texts. The texts never leave it, but everyone gets a model that has learned from them.',
   audience: 'everyone',
   config: {
     dataset: 'speeches',
@@ -43,7 +44,12 @@ export const secret: LessonInput = {
         'Now every worker shortens the gradient of each passage, so that none stands out, and adds noise to their sum before it learns from it.',
         'That hides a single passage. A secret that stands in many of them needs more noise, and then everything else is harder to learn as well. The run takes two to three times as long.',
       ],
-      trials: [{ label: 'Clip gradients and add noise', config: { privacy: { id: 'noise', clip: 0.5, noise: 0.3 } } }],
+      trials: [
+        {
+          label: 'Clip gradients and add noise',
+          config: { privacy: { id: 'noise', clip: 0.5, noise: 0.3 } },
+        },
+      ],
       watch: 'what the model writes now, and how wrong it is, compared with the previous run.',
       seen: 'After 800 steps, the model still babbles. It is wrong by 3.5 bits a character, and finds 293 codes likelier than 4711.',
       view: 'predictions',

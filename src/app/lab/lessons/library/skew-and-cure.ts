@@ -4,7 +4,8 @@ import { onCifar } from './on-cifar.ts'
 export const skewAndCure: LessonInput = {
   id: 'label-skew-and-its-cure',
   title: 'Label skew and its cure',
-  summary: 'The whole story in three runs: pictures divided evenly, then unevenly, then unevenly with a better way to learn.',
+  summary:
+    'The whole story in three runs: pictures divided evenly, then unevenly, then unevenly with a better way to learn.',
   audience: 'everyone',
   config: {
     model: 'cnn-tiny',
@@ -66,10 +67,20 @@ export const skewAndCure: LessonInput = {
 }
 
 export const skewAndCureOnCifar = onCifar(skewAndCure, {
-  config: { trainImages: 20_000, testImages: 1000, ownModelTests: 500, steps: 500, evaluateEvery: 100 },
+  config: {
+    trainImages: 20_000,
+    testImages: 1000,
+    ownModelTests: 500,
+    steps: 500,
+    evaluateEvery: 100,
+  },
   steps: [
-    { seen: '53 to 55 % in five tries with different seeds. These are real photos (CIFAR-10) and a tiny network; guessing gets 10 %.' },
-    { seen: '40 to 47 %, which is 8 to 14 points less than before. The workers’ own models are further behind, at 34 to 44 %.' },
+    {
+      seen: '53 to 55 % in five tries with different seeds. These are real photos (CIFAR-10) and a tiny network; guessing gets 10 %.',
+    },
+    {
+      seen: '40 to 47 %, which is 8 to 14 points less than before. The workers’ own models are further behind, at 34 to 44 %.',
+    },
     {
       seen: '49 to 55 %: 6 to 11 points better than the run before, and at most 4 behind the first, for the same 31 MB per worker. The workers’ own models gain 8 to 15 points.',
     },

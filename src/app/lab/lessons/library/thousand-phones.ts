@@ -6,7 +6,8 @@ const fedAvg = { id: 'fedavg' }
 export const thousandPhones: LessonInput = {
   id: 'a-thousand-phones-ten-awake',
   title: 'A thousand phones, ten awake',
-  summary: 'Real federated learning has thousands of phones, and each of them learns only now and then. Who is heard, and who is served?',
+  summary:
+    'Real federated learning has thousands of phones, and each of them learns only now and then. Who is heard, and who is served?',
   audience: 'students',
   config: {
     model: 'cnn-tiny',
@@ -26,7 +27,15 @@ export const thousandPhones: LessonInput = {
     alpha: 1,
     backend: 'simd',
   },
-  controls: ['clients', 'clientsPerRound', 'candidates', 'localEpochs', 'algorithm', 'alpha', 'seed'],
+  controls: [
+    'clients',
+    'clientsPerRound',
+    'candidates',
+    'localEpochs',
+    'algorithm',
+    'alpha',
+    'seed',
+  ],
   steps: [
     {
       title: 'Ten of a thousand',
@@ -34,7 +43,8 @@ export const thousandPhones: LessonInput = {
         'A thousand phones have ten pictures each. In every round, ten phones get the common model, go through their pictures twice, and send it back. The mean of what comes back is the next common model.',
         'After 60 rounds, about 450 phones have taken part, most of them once. More than half have never been asked.',
       ],
-      watch: 'the test accuracy, and “Accuracy of the clients”: how well the model serves phones, whether they were asked or not.',
+      watch:
+        'the test accuracy, and “Accuracy of the clients”: how well the model serves phones, whether they were asked or not.',
       seen: 'With three seeds we got 76, 79 and 82 %. Half of the phones have at most 80 % of their own pictures named right.',
       axis: 'steps',
     },

@@ -41,9 +41,15 @@ export const writing: LessonInput = {
         'Now all workers average their models after every single step, so they share one model that learns from all shelves at once.',
         'The model has 388,416 numbers, which are 1.6 MB. Everyone sends it to five others, 200 times.',
       ],
-      watch: 'the bits for the test texts, compared with the lettered line of the previous run: first against steps, then against MB.',
+      watch:
+        'the bits for the test texts, compared with the lettered line of the previous run: first against steps, then against MB.',
       seen: 'After 200 steps, everyone’s model is wrong by 2.7 bits, as each worker alone after 600. But each of them has sent 1,550 MB.',
-      trials: [{ label: 'Average after every step', config: { algorithm: { id: 'fedavg', localSteps: 1 }, steps: 200 } }],
+      trials: [
+        {
+          label: 'Average after every step',
+          config: { algorithm: { id: 'fedavg', localSteps: 1 }, steps: 200 },
+        },
+      ],
     },
     {
       title: 'Talk rarely',
@@ -51,10 +57,14 @@ export const writing: LessonInput = {
       text: [
         'Large models can be trained over the internet if each place works alone for many steps. DiLoCo then moves on in the direction of the mean, with a momentum. SparseLoCo moves in the direction of what others send, and sends of each change only whether it goes up or down: one bit instead of 32. What that leaves out is added to the next message.',
       ],
-      watch: 'the test texts against MB. Then open Writing, and let the model go on with a sentence of yours.',
+      watch:
+        'the test texts against MB. Then open Writing, and let the model go on with a sentence of yours.',
       seen: 'After 600 steps, both reach 2.4 bits a character, and write words such as “Government”. Each worker has sent 233 MB with DiLoCo, and 15 MB with SparseLoCo.',
       trials: [
-        { label: 'Average every 20 steps: DiLoCo', config: { algorithm: { id: 'diloco', localSteps: 20 } } },
+        {
+          label: 'Average every 20 steps: DiLoCo',
+          config: { algorithm: { id: 'diloco', localSteps: 20 } },
+        },
         {
           label: 'Single bits every 10 steps: SparseLoCo',
           config: { algorithm: { id: 'sparse-loco', localSteps: 10 }, compressor: { id: 'sign' } },

@@ -6,9 +6,18 @@ import type { ChartAxis } from './frame.ts'
 export const EDGE = { left: 46, top: 6, right: 22, bottom: 34 }
 const margin = { ...EDGE, left: 0, bottom: 0 }
 
-/** The size that the axes leave for the lines. Null in a hidden column, where a chart has no size and is not drawn. */
-export function lineArea(chart: { width: number; height: number }): { width: number; height: number } | null {
-  const [width, height] = [chart.width - EDGE.left - EDGE.right, chart.height - EDGE.top - EDGE.bottom]
+/**
+ * The size that the axes leave for the lines. Null in a hidden column, where a chart has no size
+ * and is not drawn.
+ */
+export function lineArea(chart: {
+  width: number
+  height: number
+}): { width: number; height: number } | null {
+  const [width, height] = [
+    chart.width - EDGE.left - EDGE.right,
+    chart.height - EDGE.top - EDGE.bottom,
+  ]
   return width > 0 && height > 0 ? { width, height } : null
 }
 
@@ -27,25 +36,43 @@ interface Props extends YProps {
   children: ReactNode
 }
 
-/** A chart of Recharts with axes and a grid, around lines of our own: its lines for 32 workers would keep the page busy for tenths of a second. */
+/**
+ * A chart of Recharts with axes and a grid, around lines of our own: its lines for 32 workers would
+ * keep the page busy for tenths of a second.
+ */
 export const Axes = ({ width, height, x, formatX, children, ...rest }: Props) => (
   <LineChart width={width} height={height} margin={margin} accessibilityLayer={false}>
     <YAxisAndGrid {...rest} />
-    <XAxis {...propsOf(x)} dataKey="x" tickFormatter={formatX} height={EDGE.bottom} axisLine={{ stroke: 'var(--axis)' }} />
+    <XAxis
+      {...propsOf(x)}
+      dataKey="x"
+      tickFormatter={formatX}
+      height={EDGE.bottom}
+      axisLine={{ stroke: 'var(--axis)' }}
+    />
     <g transform={`translate(${EDGE.left} ${EDGE.top})`}>{children}</g>
   </LineChart>
 )
 
-/** These rarely change during a run. Without the comparison, Recharts would render them again at each update, because the list of ticks is new. */
+/**
+ * These rarely change during a run. Without the comparison, Recharts would render them again at
+ * each update, because the list of ticks is new.
+ */
 const YAxisAndGrid = memo(
   ({ y, formatY, xUnit }: YProps) => (
     <>
       <CartesianGrid vertical={false} stroke="var(--grid)" />
-      <YAxis {...propsOf(y)} tickFormatter={(tick) => formatY(tick === y.zeroAt ? 0 : tick)} width={EDGE.left} axisLine={false} />
+      <YAxis
+        {...propsOf(y)}
+        tickFormatter={(tick) => formatY(tick === y.zeroAt ? 0 : tick)}
+        width={EDGE.left}
+        axisLine={false}
+      />
       <Label value={xUnit} position="bottom" offset={21} fill="var(--dim)" />
     </>
   ),
-  (a, b) => a.formatY === b.formatY && a.xUnit === b.xUnit && JSON.stringify(a.y) === JSON.stringify(b.y),
+  (a, b) =>
+    a.formatY === b.formatY && a.xUnit === b.xUnit && JSON.stringify(a.y) === JSON.stringify(b.y),
 )
 
 const propsOf = ({ domain, ticks, log }: ChartAxis) =>

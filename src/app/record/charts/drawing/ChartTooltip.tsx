@@ -7,7 +7,10 @@ import { type ChartRow, highKey, lowKey, rawKey } from '../rows.ts'
 import { chartTexts } from '../texts.ts'
 import type { ChartLine, EarlierLine } from './props.ts'
 
-/** A position whose values can be read. Beyond the end of the run, only earlier runs have values, and the position has no step. */
+/**
+ * A position whose values can be read. Beyond the end of the run, only earlier runs have values,
+ * and the position has no step.
+ */
 export type ChartPlace = Partial<ChartRow> & { x: number }
 
 interface Props {
@@ -32,7 +35,9 @@ export function ChartTooltip({ place, lines, earlier, xUnit, counted, format }: 
       <strong>
         {[
           ...(place.step === undefined ? [] : [`${counted} ${place.step}`]),
-          ...(xUnit === `${counted}s` && place.step !== undefined ? [] : [`${formatNumber(place.x)} ${xUnit}`]),
+          ...(xUnit === `${counted}s` && place.step !== undefined
+            ? []
+            : [`${formatNumber(place.x)} ${xUnit}`]),
         ].join(' · ')}
       </strong>
       <table>
@@ -42,7 +47,15 @@ export function ChartTooltip({ place, lines, earlier, xUnit, counted, format }: 
               <td>
                 {rank === null ? (
                   <svg width="12" height="8" aria-hidden="true">
-                    <line x1="0" x2="12" y1="4" y2="4" stroke={color} strokeWidth={width} strokeDasharray={dash} />
+                    <line
+                      x1="0"
+                      x2="12"
+                      y1="4"
+                      y2="4"
+                      stroke={color}
+                      strokeWidth={width}
+                      strokeDasharray={dash}
+                    />
                   </svg>
                 ) : (
                   <Marker rank={rank} color={color} size={10} />
@@ -54,7 +67,9 @@ export function ChartTooltip({ place, lines, earlier, xUnit, counted, format }: 
                 {ofSeeds && (
                   <span className="dim">{` (${format(place[lowKey(key)] ?? Number.NaN)} to ${format(place[highKey(key)] ?? Number.NaN)})`}</span>
                 )}
-                {place[rawKey(key)] !== undefined && <Raw text={format(place[rawKey(key)] ?? Number.NaN)} />}
+                {place[rawKey(key)] !== undefined && (
+                  <Raw text={format(place[rawKey(key)] ?? Number.NaN)} />
+                )}
               </td>
             </tr>
           ))}
@@ -79,19 +94,31 @@ export function ChartTooltip({ place, lines, earlier, xUnit, counted, format }: 
           })}
         </tbody>
       </table>
-      {workers.length > MAX_WORKERS && <div className="dim">and {workers.length - MAX_WORKERS} more</div>}
+      {workers.length > MAX_WORKERS && (
+        <div className="dim">and {workers.length - MAX_WORKERS} more</div>
+      )}
     </>
   )
 }
 
-const Raw = ({ text }: { text: string }) => <span className="dim">{` (${chartTexts.smoothing.raw} ${text})`}</span>
+const Raw = ({ text }: { text: string }) => (
+  <span className="dim">{` (${chartTexts.smoothing.raw} ${text})`}</span>
+)
 
 /** The last point of an earlier run up to a position. */
-const lastBefore = (points: readonly CurvePoint[], place: number) => points.findLast(({ x }) => x <= place)
+const lastBefore = (points: readonly CurvePoint[], place: number) =>
+  points.findLast(({ x }) => x <= place)
 
 /** The same values as one sentence, for people who hear them. */
-export function valuesText(place: ChartPlace, lines: Props['lines'], earlier: Props['earlier'], format: Props['format']): string {
-  const own = lines.flatMap(({ key, name }) => (place[key] === undefined ? [] : [`${name} ${format(place[key])}`]))
+export function valuesText(
+  place: ChartPlace,
+  lines: Props['lines'],
+  earlier: Props['earlier'],
+  format: Props['format'],
+): string {
+  const own = lines.flatMap(({ key, name }) =>
+    place[key] === undefined ? [] : [`${name} ${format(place[key])}`],
+  )
   return [
     ...own,
     ...earlier.flatMap(({ name, points }) => {

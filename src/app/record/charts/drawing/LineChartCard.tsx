@@ -9,21 +9,31 @@ import { lazy, memo, Suspense, useEffect } from 'react'
 import { Card } from '../../../base/widgets/Card.tsx'
 import type { ChartLine, ChartProps, EarlierLine } from './props.ts'
 
-/** Resolves after the first paint of anything but the background. A browser that reports none waits for 3 seconds instead. */
+/**
+ * Resolves after the first paint of anything but the background. A browser that reports none waits
+ * for 3 seconds instead.
+ */
 const firstPaint = new Promise<void>((painted) => {
-  const look = (list: PerformanceObserverEntryList) => list.getEntriesByName('first-contentful-paint').length > 0 && painted()
+  const look = (list: PerformanceObserverEntryList) =>
+    list.getEntriesByName('first-contentful-paint').length > 0 && painted()
   new PerformanceObserver(look).observe({ type: 'paint', buffered: true })
   setTimeout(painted, 3_000)
 })
 
-/** Recharts is the largest package of the page, and what is on screen without it should not wait for it. */
+/**
+ * Recharts is the largest package of the page, and what is on screen without it should not wait for
+ * it.
+ */
 export const loadDrawing = () => firstPaint.then(() => import('./index.ts'))
 
 const Plot = lazy(async () => ({ default: (await loadDrawing()).ReadablePlot }))
 
 const none: EarlierLine[] = []
 
-/** A chart with thin, marked lines for the workers and bold lines for the figures over all workers. The tooltip shows exact values. */
+/**
+ * A chart with thin, marked lines for the workers and bold lines for the figures over all workers.
+ * The tooltip shows exact values.
+ */
 export const LineChartCard = memo(function LineChartCard({
   title,
   unit,
@@ -44,7 +54,8 @@ export const LineChartCard = memo(function LineChartCard({
   empty,
   stale,
 }: ChartProps) {
-  // A run that begins later should find it even if the server is gone by then. A failure is shown where the chart would be.
+  // A run that begins later should find it even if the server is gone by then. A failure is shown
+  // where the chart would be.
   useEffect(() => void loadDrawing().catch(() => {}), [])
   const filled = rows.some((row) => lines.some(({ key }) => row[key] !== undefined))
   const drawn = filled || earlier.some(({ points }) => points.length > 0)
@@ -53,7 +64,23 @@ export const LineChartCard = memo(function LineChartCard({
   const plot = drawn && (
     <Suspense fallback={<div className="plot" />}>
       <Plot
-        {...{ title, xUnit, counted, rows, lines, earlier, format, formatTick, log, logX, xEnd, incidents, references, fromZero, zoom }}
+        {...{
+          title,
+          xUnit,
+          counted,
+          rows,
+          lines,
+          earlier,
+          format,
+          formatTick,
+          log,
+          logX,
+          xEnd,
+          incidents,
+          references,
+          fromZero,
+          zoom,
+        }}
       />
     </Suspense>
   )
@@ -81,7 +108,13 @@ export const LineChartCard = memo(function LineChartCard({
     </span>
   )
   return (
-    <Card title={title} unit={unit} help={`${help} ${chartTexts.zoomHelp}`} legend={legend} className={stale ? 'chart stale' : 'chart'}>
+    <Card
+      title={title}
+      unit={unit}
+      help={`${help} ${chartTexts.zoomHelp}`}
+      legend={legend}
+      className={stale ? 'chart stale' : 'chart'}
+    >
       {plot}
       {!filled && <p className={drawn ? 'empty beside-earlier' : 'empty'}>{empty}</p>}
       <Dialog
@@ -115,7 +148,15 @@ function LineLegend({ lines }: { lines: Omit<ChartLine, 'rank'>[] }) {
       {lines.map(({ key, name, color, width, dash }) => (
         <span key={key}>
           <svg width="18" height="8" aria-hidden="true">
-            <line x1="0" x2="18" y1="4" y2="4" stroke={color} strokeWidth={width} strokeDasharray={dash} />
+            <line
+              x1="0"
+              x2="18"
+              y1="4"
+              y2="4"
+              stroke={color}
+              strokeWidth={width}
+              strokeDasharray={dash}
+            />
           </svg>
           <bdi>{name}</bdi>
         </span>

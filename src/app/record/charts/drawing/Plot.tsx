@@ -7,7 +7,8 @@ import type { ChartProps, EarlierLine } from './props.ts'
 import { ReferencePoints } from './ReferencePoints.tsx'
 import type { Zoom } from './shared-axis.ts'
 
-interface Props extends Pick<ChartProps, 'rows' | 'lines' | 'xUnit' | 'format' | 'references' | 'incidents'> {
+interface Props
+  extends Pick<ChartProps, 'rows' | 'lines' | 'xUnit' | 'format' | 'references' | 'incidents'> {
   width: number
   height: number
   frame: ChartFrame
@@ -37,8 +38,22 @@ export const Plot = ({
   children,
   zoom,
 }: Props) => (
-  <Axes width={width} height={height} x={frame.x} formatX={formatPlace} y={frame.y} formatY={formatTick} xUnit={xUnit}>
-    <g style={zoom && { clipPath: `polygon(0 -4px, ${frame.width}px -4px, ${frame.width}px 100%, 0 100%) view-box` }}>
+  <Axes
+    width={width}
+    height={height}
+    x={frame.x}
+    formatX={formatPlace}
+    y={frame.y}
+    formatY={formatTick}
+    xUnit={xUnit}
+  >
+    <g
+      style={
+        zoom && {
+          clipPath: `polygon(0 -4px, ${frame.width}px -4px, ${frame.width}px 100%, 0 100%) view-box`,
+        }
+      }
+    >
       <EarlierLines earlier={earlier} frame={frame} />
       <ChartLines rows={rows} lines={lines} frame={frame} />
       {incidents.map(({ x, text }, i) => {
@@ -47,7 +62,10 @@ export const Plot = ({
           <g key={text} className="incident">
             <path d={`M${at} 0V${frame.height}`} stroke="var(--bad)" strokeDasharray="4 3" />
             {line <= MAX_LABELED && (
-              <text x={Math.max(2, Math.min(at + 4, frame.width - LETTER_PX * text.length))} y={frame.height + 9 - 15 * line}>
+              <text
+                x={Math.max(2, Math.min(at + 4, frame.width - LETTER_PX * text.length))}
+                y={frame.height + 9 - 15 * line}
+              >
                 {text}
               </text>
             )}

@@ -14,12 +14,20 @@ import { setCursor, setZoom, useSharedAxes } from './shared-axis.ts'
 const TOOLTIP_GAP = 10
 /** A shorter drag, in pixels, is a click. */
 const MIN_DRAG = 8
-/** The labels of an axis have four digits, which could not tell the ends of a smaller share apart. */
+/**
+ * The labels of an axis have four digits, which could not tell the ends of a smaller share apart.
+ */
 const MIN_ZOOM = 0.005
 
-type Props = FrameOf & Pick<ChartProps, 'title' | 'xUnit' | 'counted' | 'format' | 'incidents'> & { formatTick: ChartProps['format'] }
+type Props = FrameOf &
+  Pick<ChartProps, 'title' | 'xUnit' | 'counted' | 'format' | 'incidents'> & {
+    formatTick: ChartProps['format']
+  }
 
-/** A chart as large as its card, with the exact values at the pointer, or at a position chosen with the arrow keys. Dragging zooms. */
+/**
+ * A chart as large as its card, with the exact values at the pointer, or at a position chosen with
+ * the arrow keys. Dragging zooms.
+ */
 export function ReadablePlot(props: Props) {
   const { title, xUnit, counted = 'step', format, rows, lines, earlier, zoom } = props
   const { ref, ...size } = useElementSize()
@@ -32,9 +40,19 @@ export function ReadablePlot(props: Props) {
   const stop = () => setCursor(null)
   const last = rows.at(-1)
   const current = place ?? last
-  const dragged = frame && draggedFrom !== null && readAt !== null ? [draggedFrom, readAt].map(frame.placeOf).sort((a, b) => a - b) : null
+  const dragged =
+    frame && draggedFrom !== null && readAt !== null
+      ? [draggedFrom, readAt].map(frame.placeOf).sort((a, b) => a - b)
+      : null
 
-  const point = ({ type, button, clientX, currentTarget, pointerId, pointerType }: PointerEvent) => {
+  const point = ({
+    type,
+    button,
+    clientX,
+    currentTarget,
+    pointerId,
+    pointerType,
+  }: PointerEvent) => {
     const { left, width } = currentTarget.getBoundingClientRect()
     const x = frame?.placeAt(Math.min(1, Math.max(0, (clientX - left) / width))) ?? 0
     setCursor({ xUnit, x })
@@ -58,8 +76,12 @@ export function ReadablePlot(props: Props) {
     const to = { ArrowLeft: from - 1, ArrowRight: from + 1, Home: 0, End: places.length }[key]
     // With these, the keys are the browser's.
     if (!frame || ctrlKey || metaKey || altKey) return
-    if (to !== undefined && places.length > 0) setCursor({ xUnit, x: places[Math.min(places.length - 1, Math.max(0, to))].x })
-    else if (key === '+' || key === '=') zoomTo([0, frame.width].map((end) => (end + (place ? frame.placeOf(place.x) : frame.width)) / 2))
+    if (to !== undefined && places.length > 0)
+      setCursor({ xUnit, x: places[Math.min(places.length - 1, Math.max(0, to))].x })
+    else if (key === '+' || key === '=')
+      zoomTo(
+        [0, frame.width].map((end) => (end + (place ? frame.placeOf(place.x) : frame.width)) / 2),
+      )
     else if (key === '-') setZoom(xUnit)
     else if (key === 'Escape') stop()
     else return
@@ -71,12 +93,22 @@ export function ReadablePlot(props: Props) {
       ref={ref}
       className="plot"
       role="group"
-      aria-label={last ? `${title} at ${counted} ${last.step}: ${valuesText(last, lines, [], format)}` : title}
+      aria-label={
+        last ? `${title} at ${counted} ${last.step}: ${valuesText(last, lines, [], format)}` : title
+      }
     >
       {frame && (
         <Plot {...props} {...size} frame={frame}>
           {place && <ValuesAt place={place} lines={lines} frame={frame} />}
-          {dragged && <rect x={dragged[0]} width={dragged[1] - dragged[0]} height={frame.height} fill="var(--accent)" opacity={0.15} />}
+          {dragged && (
+            <rect
+              x={dragged[0]}
+              width={dragged[1] - dragged[0]}
+              height={frame.height}
+              fill="var(--accent)"
+              opacity={0.15}
+            />
+          )}
           <rect
             width={frame.width}
             height={frame.height}
@@ -87,12 +119,16 @@ export function ReadablePlot(props: Props) {
             aria-valuemin={0}
             aria-valuemax={Math.max(last?.x ?? 0, current?.x ?? 0)}
             aria-valuenow={current?.x ?? 0}
-            aria-valuetext={current && `${formatNumber(current.x)} ${xUnit}: ${valuesText(current, lines, earlier, format)}`}
+            aria-valuetext={
+              current &&
+              `${formatNumber(current.x)} ${xUnit}: ${valuesText(current, lines, earlier, format)}`
+            }
             onPointerDown={point}
             onPointerMove={point}
             onLostPointerCapture={endDrag}
             onDoubleClick={() => setZoom(xUnit)}
-            // Lifting a finger fires this event too. Then the values stay until something else is touched.
+            // Lifting a finger fires this event too. Then the values stay until something else is
+            // touched.
             onPointerLeave={({ pointerType }) => pointerType === 'mouse' && stop()}
             onBlur={stop}
             onKeyDown={press}
@@ -101,14 +137,23 @@ export function ReadablePlot(props: Props) {
       )}
       {frame && place && (
         <div ref={(box) => putBeside(box, EDGE.left + frame.placeOf(place.x))} className="tooltip">
-          <ChartTooltip place={place} lines={lines} earlier={earlier} xUnit={xUnit} counted={counted} format={format} />
+          <ChartTooltip
+            place={place}
+            lines={lines}
+            earlier={earlier}
+            xUnit={xUnit}
+            counted={counted}
+            format={format}
+          />
         </div>
       )}
     </div>
   )
 }
 
-/** Puts the tooltip to the right of a position if there is room within the chart, else to its left. */
+/**
+ * Puts the tooltip to the right of a position if there is room within the chart, else to its left.
+ */
 function putBeside(box: HTMLElement | null, place: number): void {
   if (!box?.parentElement) return
   const [toRight, toLeft] = [place + TOOLTIP_GAP, place - TOOLTIP_GAP - box.offsetWidth]
@@ -116,7 +161,15 @@ function putBeside(box: HTMLElement | null, place: number): void {
 }
 
 /** A line at the position that is read, and a dot for each value there. */
-function ValuesAt({ place, lines, frame }: { place: ChartPlace; lines: Props['lines']; frame: ChartFrame }) {
+function ValuesAt({
+  place,
+  lines,
+  frame,
+}: {
+  place: ChartPlace
+  lines: Props['lines']
+  frame: ChartFrame
+}) {
   const x = frame.placeOf(place.x)
   return (
     <>
@@ -138,4 +191,7 @@ function placesOf(rows: readonly ChartRow[], earlier: readonly EarlierLine[]): C
 }
 
 const nearest = (places: readonly ChartPlace[], x: number) =>
-  places.reduce<ChartPlace | undefined>((best, place) => (best && Math.abs(best.x - x) <= Math.abs(place.x - x) ? best : place), undefined)
+  places.reduce<ChartPlace | undefined>(
+    (best, place) => (best && Math.abs(best.x - x) <= Math.abs(place.x - x) ? best : place),
+    undefined,
+  )

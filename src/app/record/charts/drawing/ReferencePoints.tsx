@@ -9,7 +9,10 @@ interface Props extends Pick<ChartProps, 'xUnit' | 'format'> {
   frame: ChartFrame
 }
 
-/** A diamond for each entry of the leaderboard, with one label below the last. Pointing at a diamond names it. */
+/**
+ * A diamond for each entry of the leaderboard, with one label below the last. Pointing at a diamond
+ * names it.
+ */
 export function ReferencePoints({ points, frame, xUnit, format }: Props) {
   return points.map(({ name, x, y }, i) => {
     const at = frame.point(x, y)

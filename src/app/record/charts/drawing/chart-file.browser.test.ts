@@ -8,9 +8,17 @@ import { type ChartPicture, drawnFile } from './chart-file.tsx'
 import { RAW_OPACITY } from './marks.ts'
 
 const EVIL = `</text><img src=x onerror="alert('1')"> & var(--card)`
-const picture: ChartPicture = { title: 'T', xUnit: 'steps', rows: [], lines: [], earlier: [], format: String }
+const picture: ChartPicture = {
+  title: 'T',
+  xUnit: 'steps',
+  rows: [],
+  lines: [],
+  earlier: [],
+  format: String,
+}
 
-const parsed = (svg: string) => new DOMParser().parseFromString(svg, 'image/svg+xml').documentElement
+const parsed = (svg: string) =>
+  new DOMParser().parseFromString(svg, 'image/svg+xml').documentElement
 
 it('is a file of its own, in light colors on a dark page, and text stays text', () => {
   document.documentElement.dataset.mantineColorScheme = 'dark'
@@ -24,22 +32,32 @@ it('is a file of its own, in light colors on a dark page, and text stays text', 
     EVIL,
   )
   delete document.documentElement.dataset.mantineColorScheme
-  expect(svg.replaceAll('http://www.w3.org/2000/svg', '').match(/https?:|url\(|src="|href=|class=|style=|oklab/)).toBeNull()
+  expect(
+    svg
+      .replaceAll('http://www.w3.org/2000/svg', '')
+      .match(/https?:|url\(|src="|href=|class=|style=|oklab/),
+  ).toBeNull()
   const file = parsed(svg)
-  expect([file.getAttribute('width'), file.getAttribute('height')]).toEqual([`${width}`, `${height}`])
+  expect([file.getAttribute('width'), file.getAttribute('height')]).toEqual([
+    `${width}`,
+    `${height}`,
+  ])
   const texts = [...file.querySelectorAll('text')].map(({ textContent }) => textContent)
   expect(texts.filter((text) => text === EVIL)).toHaveLength(3)
   expect(texts).toEqual(expect.arrayContaining(['T', 'U', 'steps', '0']))
   expect(file.querySelector('rect')?.getAttribute('fill')).toBe('rgb(255, 255, 255)')
   // The first worker's blue, and the darker one of the ninth.
-  for (const color of ['rgb(0, 114, 178)', 'rgb(0, 54, 87)']) expect(svg).toContain(`stroke="${color}"`)
+  for (const color of ['rgb(0, 114, 178)', 'rgb(0, 54, 87)'])
+    expect(svg).toContain(`stroke="${color}"`)
   expect(document.querySelector('.chart-sheet')).toBeNull()
 })
 
 it('draws a line with its gaps, inside the axes', () => {
   const rows = [1, 2, 3, 4, 5].map((x) => ({ x, step: x, mean: x === 3 ? undefined : x }))
   const file = parsed(drawnFile([{ ...picture, rows, lines: [mean] }]).svg)
-  const line = [...file.querySelectorAll('path')].find((path) => path.getAttribute('d')?.match(/[ML]/g)?.join('') === 'MLML')
+  const line = [...file.querySelectorAll('path')].find(
+    (path) => path.getAttribute('d')?.match(/[ML]/g)?.join('') === 'MLML',
+  )
   const places = (line?.getAttribute('d') ?? '')
     .slice(1)
     .split(/[ML]/)
@@ -55,8 +73,13 @@ it('names each of six compared runs by a letter, on its line and in the legend',
     look,
     points: [1, 2, 3].map((x) => ({ x, y: i + x, raw: i })),
   }))
-  const texts = [...parsed(drawnFile([{ ...picture, earlier }]).svg).querySelectorAll('text')].map(({ textContent }) => textContent)
-  for (const { name, look } of earlier) expect(texts).toEqual(expect.arrayContaining([`${look.letter}: ${name}`, look.letter.repeat(3)]))
+  const texts = [...parsed(drawnFile([{ ...picture, earlier }]).svg).querySelectorAll('text')].map(
+    ({ textContent }) => textContent,
+  )
+  for (const { name, look } of earlier)
+    expect(texts).toEqual(
+      expect.arrayContaining([`${look.letter}: ${name}`, look.letter.repeat(3)]),
+    )
 })
 
 it('draws what was measured behind a smoothed line: of many workers only behind those over all of them', () => {
@@ -71,7 +94,10 @@ it('draws what was measured behind a smoothed line: of many workers only behind 
           ] as const,
       )
     const rows = [1, 2].map((x) => ({ x, step: x, ...Object.fromEntries(values(x)) }))
-    return drawnFile([{ ...picture, rows, lines }]).svg.split(`stroke-opacity="${RAW_OPACITY}"`).length - 1
+    return (
+      drawnFile([{ ...picture, rows, lines }]).svg.split(`stroke-opacity="${RAW_OPACITY}"`).length -
+      1
+    )
   }
   expect([1, 8, 9, 32].map(rawPaths)).toEqual([2, 9, 1, 1])
 })

@@ -7,13 +7,24 @@ import { Plot } from './Plot.tsx'
 import type { ChartProps, EarlierLine } from './props.ts'
 
 /*
- * Charts as SVG files. They are drawn by the same components as on screen, on a sheet outside of the screen: in light colors, whatever the page has,
- * and with a legend of their own. Then every element gets the styles that it has there, because the file has no style sheets.
+ * Charts as SVG files. They are drawn by the same components as on screen, on a sheet outside of
+ * the screen: in light colors, whatever the page has, and with a legend of their own. Then every
+ * element gets the styles that it has there, because the file has no style sheets.
  */
 
 export type ChartPicture = Pick<
   ChartProps,
-  'title' | 'unit' | 'xUnit' | 'rows' | 'lines' | 'format' | 'formatTick' | 'log' | 'logX' | 'references' | 'fromZero'
+  | 'title'
+  | 'unit'
+  | 'xUnit'
+  | 'rows'
+  | 'lines'
+  | 'format'
+  | 'formatTick'
+  | 'log'
+  | 'logX'
+  | 'references'
+  | 'fromZero'
 > & {
   earlier: EarlierLine[]
 }
@@ -45,7 +56,10 @@ export function drawnFile(pictures: readonly ChartPicture[], heading?: string): 
   const top = GAP + (heading === undefined ? 0 : 2 * GAP)
   const columns = Math.min(COLUMNS, pictures.length)
   const step = { x: WIDTH + GAP, y: plotTop + PLOT.height + GAP }
-  const [width, height] = [GAP + columns * step.x, top + Math.ceil(pictures.length / columns) * step.y]
+  const [width, height] = [
+    GAP + columns * step.x,
+    top + Math.ceil(pictures.length / columns) * step.y,
+  ]
 
   const host = document.createElement('div')
   host.className = 'chart-sheet light-colors plot'
@@ -55,7 +69,13 @@ export function drawnFile(pictures: readonly ChartPicture[], heading?: string): 
     flushSync(() =>
       root.render(
         <>
-          <svg className="sheet" xmlns="http://www.w3.org/2000/svg" width={width} height={height} viewBox={`0 0 ${width} ${height}`}>
+          <svg
+            className="sheet"
+            xmlns="http://www.w3.org/2000/svg"
+            width={width}
+            height={height}
+            viewBox={`0 0 ${width} ${height}`}
+          >
             <title>{heading ?? pictures[0].title}</title>
             <rect width={width} height={height} fill="var(--card)" />
             {heading !== undefined && (
@@ -64,7 +84,10 @@ export function drawnFile(pictures: readonly ChartPicture[], heading?: string): 
               </text>
             )}
             {pictures.map(({ title, unit }, i) => (
-              <g key={title} transform={`translate(${GAP + (i % columns) * step.x} ${top + Math.floor(i / columns) * step.y})`}>
+              <g
+                key={title}
+                transform={`translate(${GAP + (i % columns) * step.x} ${top + Math.floor(i / columns) * step.y})`}
+              >
                 <text className="chart-title" y={12}>
                   {title}
                   {unit && <tspan className="chart-unit">{` ${unit}`}</tspan>}
@@ -101,8 +124,19 @@ export function drawnFile(pictures: readonly ChartPicture[], heading?: string): 
 
 /** The legend of a chart, in as many lines as it needs. */
 function legendOf({ rows, lines, earlier }: ChartPicture) {
-  const shown = lines.filter(({ key, rank }) => rows.some((row) => row[key] !== undefined) && (rank === null || rank < MAX_NAMED))
-  const entries = [...shown, ...earlier.map(({ name, look }) => ({ ...look, name: `${look.letter}: ${name}`, rank: null, width: 1.75 }))]
+  const shown = lines.filter(
+    ({ key, rank }) =>
+      rows.some((row) => row[key] !== undefined) && (rank === null || rank < MAX_NAMED),
+  )
+  const entries = [
+    ...shown,
+    ...earlier.map(({ name, look }) => ({
+      ...look,
+      name: `${look.letter}: ${name}`,
+      rank: null,
+      width: 1.75,
+    })),
+  ]
   let [x, line] = [0, 0]
   const drawn = entries.map(({ name, rank, color, width, dash }, i) => {
     const short = name.length > MAX_NAME_LENGTH ? `${name.slice(0, MAX_NAME_LENGTH)}…` : name
@@ -148,7 +182,10 @@ const inherited = [
 ]
 const ofPage = ['class', 'style', 'role', 'tabindex', 'aria-hidden']
 
-/** Writes into an element what its style on the page adds to that of the element around it, `around`. */
+/**
+ * Writes into an element what its style on the page adds to that of the element around it,
+ * `around`.
+ */
 function writeStyles(element: Element, around: Readonly<Record<string, string>> = {}): void {
   const computed = getComputedStyle(element)
   const own = Object.fromEntries(inherited.map((name) => [name, computed.getPropertyValue(name)]))
@@ -157,13 +194,17 @@ function writeStyles(element: Element, around: Readonly<Record<string, string>> 
   for (const name of ofPage) if (element.getAttribute(name) !== null) element.removeAttribute(name)
   for (const [name, value] of Object.entries(own)) {
     if (value === around[name]) element.removeAttribute(name)
-    else element.setAttribute(name, name === 'fill' || name === 'stroke' ? plainColor(value) : value)
+    else
+      element.setAttribute(name, name === 'fill' || name === 'stroke' ? plainColor(value) : value)
   }
 }
 
 const plainColors = new Map<string, string>()
 
-/** The color as other programs know it. Mixed colors are computed as `oklab(...)`, which few of them can read. */
+/**
+ * The color as other programs know it. Mixed colors are computed as `oklab(...)`, which few of them
+ * can read.
+ */
 function plainColor(color: string): string {
   if (/^(none|rgba?\(.*|transparent)$/.test(color)) return color
   const known = plainColors.get(color)

@@ -2,10 +2,14 @@ import { expect, it, test } from 'vitest'
 import { frameOf, linePath } from './frame.ts'
 
 const line = { key: 'distance', name: 'distance', rank: null, color: '', width: 1 }
-const rowsOf = (values: number[]) => values.map((distance, i) => ({ x: i + 1, step: i + 1, distance }))
+const rowsOf = (values: number[]) =>
+  values.map((distance, i) => ({ x: i + 1, step: i + 1, distance }))
 
 it('has a place for 0 at the foot of a log axis, below all other values', () => {
-  const { x, y, point } = frameOf({ rows: rowsOf([0.4, 0, 0.1]), lines: [line], earlier: [], log: true }, { width: 100, height: 70 })
+  const { x, y, point } = frameOf(
+    { rows: rowsOf([0.4, 0, 0.1]), lines: [line], earlier: [], log: true },
+    { width: 100, height: 70 },
+  )
   expect(x.domain).toEqual([0, 3])
   expect(y.zeroAt).toBe(y.ticks[0])
   expect(y.domain[0]).toBe(y.zeroAt)
@@ -13,13 +17,19 @@ it('has a place for 0 at the foot of a log axis, below all other values', () => 
   expect(point(0, y.zeroAt)).toEqual([0, 70])
   expect(point(0, 0.1)).toEqual([0, expect.closeTo(60)])
   expect(point(0, y.domain[1])).toEqual([0, 0])
-  const without = frameOf({ rows: rowsOf([0.4, 0.1]), lines: [line], earlier: [], log: true }, { width: 100, height: 70 })
+  const without = frameOf(
+    { rows: rowsOf([0.4, 0.1]), lines: [line], earlier: [], log: true },
+    { width: 100, height: 70 },
+  )
   expect(without.y.zeroAt).toBeUndefined()
   expect(without.point(0, 0.1)).toEqual([0, 70])
 })
 
 it('has no place for a missing value', () => {
-  const { point } = frameOf({ rows: rowsOf([1, 2]), lines: [line], earlier: [] }, { width: 100, height: 70 })
+  const { point } = frameOf(
+    { rows: rowsOf([1, 2]), lines: [line], earlier: [] },
+    { width: 100, height: 70 },
+  )
   expect(point(1, undefined)).toBeNull()
   expect(point(1, Number.NaN)).toBeNull()
 })

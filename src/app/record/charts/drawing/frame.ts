@@ -6,18 +6,27 @@ import type { Zoom } from './shared-axis.ts'
 
 export type ChartPoint = readonly [x: number, y: number]
 
-export type FrameOf = Pick<ChartProps, 'rows' | 'lines' | 'log' | 'logX' | 'xEnd' | 'references' | 'fromZero'> & {
+export type FrameOf = Pick<
+  ChartProps,
+  'rows' | 'lines' | 'log' | 'logX' | 'xEnd' | 'references' | 'fromZero'
+> & {
   earlier: readonly EarlierLine[]
   zoom?: Zoom
 }
 
 export interface ChartAxis extends AxisTicks {
   log: boolean
-  /** A log axis cannot show 0. If it must, this number far below all others has the place and the label of 0. */
+  /**
+   * A log axis cannot show 0. If it must, this number far below all others has the place and the
+   * label of 0.
+   */
   zeroAt?: number
 }
 
-/** The axes of a chart, on the screen and in exported pictures, and the place of each value in pixels. */
+/**
+ * The axes of a chart, on the screen and in exported pictures, and the place of each value in
+ * pixels.
+ */
 export interface ChartFrame {
   width: number
   height: number
@@ -35,28 +44,62 @@ export interface ChartFrame {
 const ZERO_FOOT = 1 / 7
 
 export function frameOf(
-  { rows, lines, earlier, log = false, logX = false, xEnd = 0, references = [], fromZero, zoom }: FrameOf,
+  {
+    rows,
+    lines,
+    earlier,
+    log = false,
+    logX = false,
+    xEnd = 0,
+    references = [],
+    fromZero,
+    zoom,
+  }: FrameOf,
   { width, height }: { width: number; height: number },
 ): ChartFrame {
-  const { hasZero, ...values } = extent(rows, lines, [...earlier, { points: references }], log, zoom)
+  const { hasZero, ...values } = extent(
+    rows,
+    lines,
+    [...earlier, { points: references }],
+    log,
+    zoom,
+  )
   const {
     domain: [low, high],
     ticks,
-  } = niceTicks(values, { log, count: fromZero ? 5 : 4, fromZero, isZoomed: zoom && values.max > values.min })
+  } = niceTicks(values, {
+    log,
+    count: fromZero ? 5 : 4,
+    fromZero,
+    isZoomed: zoom && values.max > values.min,
+  })
   const foot = hasZero ? low * (low / high) ** (ZERO_FOOT / (1 - ZERO_FOOT)) : low
-  const x = zoom ? zoomedAxis(zoom, logX) : xAxisOf([rows, references, [{ x: xEnd }], ...earlier.map(({ points }) => points)], logX)
+  const x = zoom
+    ? zoomedAxis(zoom, logX)
+    : xAxisOf([rows, references, [{ x: xEnd }], ...earlier.map(({ points }) => points)], logX)
   const [start, end] = x.domain
   // What has sent nothing lies at the left end of a log axis.
-  const placeOf = (place: number) => (x.log ? width * placeOn(x.domain, true, place || start) : (width * (place - start)) / (end - start))
+  const placeOf = (place: number) =>
+    x.log
+      ? width * placeOn(x.domain, true, place || start)
+      : (width * (place - start)) / (end - start)
   return {
     width,
     height,
     placeOf,
     placeAt: (share) => (x.log ? start * (end / start) ** share : start + share * (end - start)),
     x,
-    y: { domain: [foot, high], ticks: hasZero ? [foot, ...ticks] : ticks, log, zeroAt: hasZero ? foot : undefined },
+    y: {
+      domain: [foot, high],
+      ticks: hasZero ? [foot, ...ticks] : ticks,
+      log,
+      zeroAt: hasZero ? foot : undefined,
+    },
     point: (place, value) => {
-      const at = value === undefined ? Number.NaN : height * (1 - placeOn([foot, high], log, log ? Math.max(value, foot) : value))
+      const at =
+        value === undefined
+          ? Number.NaN
+          : height * (1 - placeOn([foot, high], log, log ? Math.max(value, foot) : value))
       return Number.isFinite(at) ? [placeOf(place), at] : null
     },
   }
@@ -64,13 +107,23 @@ export function frameOf(
 
 function zoomedAxis([min, max]: Zoom, isLog: boolean): ChartAxis {
   const log = isLog && min > 0
-  const { ticks } = niceTicks({ min, max }, { log: log && max > 10 * min, count: 5, isZoomed: true })
+  const { ticks } = niceTicks(
+    { min, max },
+    { log: log && max > 10 * min, count: 5, isZoomed: true },
+  )
   return { domain: [min, max], ticks: ticks.filter((tick) => tick >= min && tick <= max), log }
 }
 
-/** The points of a line within a zoom, and the next one on each side, toward which it leaves the plot. */
+/**
+ * The points of a line within a zoom, and the next one on each side, toward which it leaves the
+ * plot.
+ */
 const within = <Point extends { x: number }>(line: readonly Point[], zoom?: Zoom) =>
-  zoom ? line.filter(({ x }, i) => (line[i + 1]?.x ?? x) >= zoom[0] && (line[i - 1]?.x ?? x) <= zoom[1]) : line
+  zoom
+    ? line.filter(
+        ({ x }, i) => (line[i + 1]?.x ?? x) >= zoom[0] && (line[i - 1]?.x ?? x) <= zoom[1],
+      )
+    : line
 
 /** @param lines each ascending */
 function xAxisOf(lines: readonly (readonly { x: number }[])[], log: boolean): ChartAxis {
@@ -83,7 +136,10 @@ function xAxisOf(lines: readonly (readonly { x: number }[])[], log: boolean): Ch
   return { domain: [0, last || 1], ticks: ticks.filter((tick) => tick <= last), log: false }
 }
 
-/** The range of all values. `hasZero`: some values are 0 or less, which a log axis can show only at its bottom. */
+/**
+ * The range of all values. `hasZero`: some values are 0 or less, which a log axis can show only at
+ * its bottom.
+ */
 function extent(
   rows: ChartRow[],
   lines: FrameOf['lines'],

@@ -16,7 +16,10 @@ export interface ChartLine {
   faint?: boolean
   /** only some rows have a value for it; the line connects these */
   sparse?: boolean
-  /** the mean of several runs, in front of a band from the worst to the best; other lines may have values at other steps */
+  /**
+   * the mean of several runs, in front of a band from the worst to the best; other lines may have
+   * values at other steps
+   */
   ofSeeds?: boolean
   /** its rows may have a confidence interval, which is drawn as a band */
   hasInterval?: boolean

@@ -13,6 +13,7 @@ interface SharedAxes {
 
 export const useSharedAxes = create<SharedAxes>()(() => ({ zooms: {}, cursor: null }))
 
-export const setZoom = (xUnit: string, zoom?: Zoom): void => useSharedAxes.setState(({ zooms }) => ({ zooms: { ...zooms, [xUnit]: zoom } }))
+export const setZoom = (xUnit: string, zoom?: Zoom): void =>
+  useSharedAxes.setState(({ zooms }) => ({ zooms: { ...zooms, [xUnit]: zoom } }))
 export const setCursor = (cursor: SharedAxes['cursor']): void => useSharedAxes.setState({ cursor })
 export const resetAxes = (): void => useSharedAxes.setState({ zooms: {}, cursor: null })

@@ -1,14 +1,23 @@
 /*
- * Convolutions with any window and any groups. Each thread computes one vector of channels, so it needs few registers however large the window is. In a
- * depthwise convolution, the inputs are vectors of the same channels.
+ * Convolutions with any window and any groups. Each thread computes one vector of channels, so it
+ * needs few registers however large the window is. In a depthwise convolution, the inputs are
+ * vectors of the same channels.
  */
 
-import { type ConvShape, convFlops, isDepthwise, type OperationOf, tapsOf } from '../../../plan/operations.ts'
+import {
+  type ConvShape,
+  convFlops,
+  isDepthwise,
+  type OperationOf,
+  tapsOf,
+} from '../../../plan/operations.ts'
 import { type Kernel, typeOf, widthFor } from '../kernel.ts'
 import { sumSlices } from './filter-gradient.ts'
 import { AT_INPUT, AT_OUTPUT, atTap, overInputs, overOutputs, sidesOf } from './window.ts'
 
-/** The pixels of a filter gradient are cut into slices until there are this many threads or slices. */
+/**
+ * The pixels of a filter gradient are cut into slices until there are this many threads or slices.
+ */
 const [ENOUGH_THREADS, MAX_SLICES] = [2 ** 16, 256]
 
 /** @param offsets of the parameters that are read as vectors */
@@ -62,7 +71,13 @@ store_y(i, sum${addend ? ' + load_addend(i)' : ''});`,
   }
 }
 
-export function anyConvInputGradient({ shape, dy, weight, addend, dx }: OperationOf<'conv-input-gradient'>): Kernel {
+export function anyConvInputGradient({
+  shape,
+  dy,
+  weight,
+  addend,
+  dx,
+}: OperationOf<'conv-input-gradient'>): Kernel {
   const { depthwise, width, inWidth, as, inAs, integers } = layOf(shape, weight.offset)
   const product =
     'sum += load_dy(output * g.outChannels + first + k) * load_w(g.weight + (tap * g.inputs + own) * g.outChannels + first + k);'
@@ -86,15 +101,28 @@ store_dx(i, ${width > inWidth ? 'dot(sum, vec4f(1.0))' : 'sum'}${addend ? ' + lo
   }
 }
 
-/** Each thread sums the gradient of a vector of weights over a slice of the output pixels, of which it takes at least `chunk`. */
-export function anyConvFilterGradient({ shape, x, dy, weight }: OperationOf<'conv-filter-gradient'>, chunk: number): Kernel[] {
+/**
+ * Each thread sums the gradient of a vector of weights over a slice of the output pixels, of which
+ * it takes at least `chunk`.
+ */
+export function anyConvFilterGradient(
+  { shape, x, dy, weight }: OperationOf<'conv-filter-gradient'>,
+  chunk: number,
+): Kernel[] {
   const { width, as, inAs, integers } = layOf(shape, 0)
   const [vectors, pixels] = [weight.size / width, shape.batch * shape.outHeight * shape.outWidth]
-  const perSlice = Math.max(chunk, Math.ceil(pixels / Math.min(MAX_SLICES, Math.ceil(ENOUGH_THREADS / vectors))))
+  const perSlice = Math.max(
+    chunk,
+    Math.ceil(pixels / Math.min(MAX_SLICES, Math.ceil(ENOUGH_THREADS / vectors))),
+  )
   const slices = Math.ceil(pixels / perSlice)
   const sums: Kernel = {
     name: 'conv filter gradient',
-    buffers: { x: { at: x, as: inAs }, dy: { at: dy, as }, partial: { at: 'partial', as, writes: true } },
+    buffers: {
+      x: { at: x, as: inAs },
+      dy: { at: dy, as },
+      partial: { at: 'partial', as, writes: true },
+    },
     integers: { ...integers, vectors, pixels, perSlice },
     flops: convFlops(shape),
     threads: slices * vectors,

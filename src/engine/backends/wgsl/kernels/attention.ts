@@ -1,6 +1,6 @@
 /*
- * Attention on the GPU, for models of text and of image patches, with one thread for each result. These kernels also run on software
- * adapters.
+ * Attention on the GPU, for models of text and of image patches, with one thread for each result.
+ * These kernels also run on software adapters.
  */
 
 import type { OperationOf } from '../../../plan/operations.ts'
@@ -9,11 +9,15 @@ import { type Kernel, lines, typeOf, widthFor } from '../kernel.ts'
 
 type AttentionOperation = OperationOf<'attention'> | OperationOf<'attention-gradient'>
 
-/** Each thread reads all keys once for a few queries of a head, and updates the maximum and the sums on the way (online softmax). */
+/**
+ * Each thread reads all keys once for a few queries of a head, and updates the maximum and the sums
+ * on the way (online softmax).
+ */
 export function attention(operation: OperationOf<'attention'>, most: number): Kernel {
   const { x, y, logSums } = operation
   const { tokens } = operation.shape
-  const { as, parts, together, common, score, integers, threads, product, keysEnd, unlessMasked } = layOf(operation, most)
+  const { as, parts, together, common, score, integers, threads, product, keysEnd, unlessMasked } =
+    layOf(operation, most)
   return {
     name: 'attention',
     buffers: {
@@ -51,20 +55,38 @@ ${lines(parts, (k) => `a${t}_${k} = a${t}_${k} * old + p * v0_${k};`)}
 }
 ${lines(
   together,
-  (t) => `${lines(parts, (k) => `store_y((n * g.tokens + first + ${t}) * g.width + part + ${k}, a${t}_${k} / sum${t});`)}
+  (
+    t,
+  ) => `${lines(parts, (k) => `store_y((n * g.tokens + first + ${t}) * g.width + part + ${k}, a${t}_${k} / sum${t});`)}
 store_logSums((n * g.heads + head) * g.tokens + first + ${t}, top${t} + log(sum${t}));`,
 )}`,
   }
 }
 
 /**
- * With weights P and D_i = dO_i O_i: dS_ij = P_ij (dO_i v_j - D_i); dq_i = temperature sum_j dS_ij k_j; dk_j = temperature sum_i dS_ij q_i; dv_j
- * = sum_i P_ij dO_i; dTemperature = sum dS_ij (q_i k_j). P is computed again from the log sums.
+ * With weights P and D_i = dO_i O_i: dS_ij = P_ij (dO_i v_j - D_i); dq_i = temperature sum_j dS_ij
+ * k_j; dk_j = temperature sum_i dS_ij q_i; dv_j = sum_i P_ij dO_i; dTemperature = sum dS_ij (q_i
+ * k_j). P is computed again from the log sums.
  */
-export function attentionGradient(operation: OperationOf<'attention-gradient'>, most: number): Kernel[] {
+export function attentionGradient(
+  operation: OperationOf<'attention-gradient'>,
+  most: number,
+): Kernel[] {
   const { shape, x, y, logSums, dy, dx, temperature } = operation
   const { batch, tokens, heads } = shape
-  const { as, parts, together, common, score, integers, threads, product, keysEnd, queriesBegin, unlessMasked } = layOf(operation, most)
+  const {
+    as,
+    parts,
+    together,
+    common,
+    score,
+    integers,
+    threads,
+    product,
+    keysEnd,
+    queriesBegin,
+    unlessMasked,
+  } = layOf(operation, most)
   const perHead = batch * heads * tokens
   const queries: Kernel = {
     name: 'attention query gradient',
@@ -76,7 +98,9 @@ export function attentionGradient(operation: OperationOf<'attention-gradient'>, 
       logSums: { at: logSums, as: 'f32' },
       dx: { at: dx, as, writes: true, floats: dx.size / 3 },
       products: { at: 'coefficients', as: 'f32', writes: true },
-      ...(temperature && { partial: { at: 'partial' as const, as: 'f32' as const, writes: true as const } }),
+      ...(temperature && {
+        partial: { at: 'partial' as const, as: 'f32' as const, writes: true as const },
+      }),
     },
     integers,
     threads,
@@ -151,7 +175,9 @@ ${lines(parts, (k) => `a${t}_${k} = a${t}_${k} + ds * q0_${k};\nb${t}_${k} = b${
 ${lines(together, (t) =>
   lines(
     parts,
-    (k) => `store_dx((n * g.tokens + first + ${t}) * g.row + g.width + part + ${k}, temperature * a${t}_${k});
+    (
+      k,
+    ) => `store_dx((n * g.tokens + first + ${t}) * g.row + g.width + part + ${k}, temperature * a${t}_${k});
 store_dx((n * g.tokens + first + ${t}) * g.row + 2 * g.width + part + ${k}, b${t}_${k});`,
   ),
 )}`,
@@ -159,7 +185,10 @@ store_dx((n * g.tokens + first + ${t}) * g.row + 2 * g.width + part + ${k}, b${t
   if (!temperature) return [queries, keys]
   const factors: Kernel = {
     name: 'temperature gradient',
-    buffers: { partial: { at: 'partial', as: 'f32' }, gradient: { at: 'gradient', as: 'f32', writes: true } },
+    buffers: {
+      partial: { at: 'partial', as: 'f32' },
+      gradient: { at: 'gradient', as: 'f32', writes: true },
+    },
     integers: { batch, blocks: tokens / together, temperature: temperature.offset },
     threads: heads,
     loops: [batch, tokens / together],
@@ -176,14 +205,19 @@ store_gradient(g.temperature + i, sum);`,
 /** Above this width, a single token fills the registers. */
 const WIDE_HEAD = 32
 
-/** Returns the common parts of the three kernels. Each thread computes a block of tokens for one head of one image. */
+/**
+ * Returns the common parts of the three kernels. Each thread computes a block of tokens for one
+ * head of one image.
+ */
 function layOf({ shape, temperature, mask }: AttentionOperation, most: number) {
   const { batch, tokens, width, heads } = shape
   const size = width / heads
   const loaded = widthFor(size)
   const parts = size / loaded
   const together = divisorUpTo(tokens, size <= WIDE_HEAD ? most : 1)
-  const factor = temperature ? 'load_parameters(g.temperature + head)' : `f32(${1 / Math.sqrt(size)})`
+  const factor = temperature
+    ? 'load_parameters(g.temperature + head)'
+    : `f32(${1 / Math.sqrt(size)})`
   return {
     as: typeOf(loaded),
     parts,
@@ -191,7 +225,13 @@ function layOf({ shape, temperature, mask }: AttentionOperation, most: number) {
     threads: (batch * heads * tokens) / together,
     /** multiplications and additions of one matrix product for all heads, such as q k' */
     product: 2 * batch * tokens * tokens * width,
-    integers: { tokens, heads, width: width / loaded, row: (3 * width) / loaded, temperature: temperature?.offset ?? 0 },
+    integers: {
+      tokens,
+      heads,
+      width: width / loaded,
+      row: (3 * width) / loaded,
+      temperature: temperature?.offset ?? 0,
+    },
     /** `first` is the first token of the block; `part` is where the head begins in a row */
     common: `
 let blocks = g.tokens / ${together};
@@ -202,14 +242,30 @@ let part = head * ${parts};
 let temperature = ${factor};`,
     score: (a: string, b: string) =>
       `(${Array.from({ length: parts }, (_, k) => (loaded === 4 ? `dot(${a}_${k}, ${b}_${k})` : `${a}_${k} * ${b}_${k}`)).join(' + ')})`,
-    /** where loops over the keys of a block of queries end, and loops over the queries of a block of keys begin */
+    /**
+     * where loops over the keys of a block of queries end, and loops over the queries of a block of
+     * keys begin
+     */
     keysEnd: mask === 'later' ? `first + ${together}` : 'g.tokens',
     queriesBegin: mask === 'later' ? 'first' : '0',
     /** Skips pairs of tokens that the mask excludes. */
-    unlessMasked: (query: string, key: string) => ({ none: '', self: `if (${query} != ${key})`, later: `if (${key} <= ${query})` })[mask],
+    unlessMasked: (query: string, key: string) =>
+      ({ none: '', self: `if (${query} != ${key})`, later: `if (${key} <= ${query})` })[mask],
   }
 }
 
 /** Loads a head's part of a row into name0, name1, ... */
-const load = (name: string, t: number, parts: number, buffer: string, row: string, column: string, stride: string) =>
-  lines(parts, (k) => `let ${name}${t}_${k} = load_${buffer}((n * g.tokens + ${row}) * ${stride} + ${column} + part + ${k});`)
+const load = (
+  name: string,
+  t: number,
+  parts: number,
+  buffer: string,
+  row: string,
+  column: string,
+  stride: string,
+) =>
+  lines(
+    parts,
+    (k) =>
+      `let ${name}${t}_${k} = load_${buffer}((n * g.tokens + ${row}) * ${stride} + ${column} + part + ${k});`,
+  )

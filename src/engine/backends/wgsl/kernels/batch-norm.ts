@@ -1,8 +1,18 @@
 import type { OperationOf } from '../../../plan/operations.ts'
 import type { Kernel } from '../kernel.ts'
-import { type Chunking, channelMoments, channelProducts, chunkingOf, normalize, normGradient } from './channel-norm.ts'
+import {
+  type Chunking,
+  channelMoments,
+  channelProducts,
+  chunkingOf,
+  normalize,
+  normGradient,
+} from './channel-norm.ts'
 
-/** Like group normalization, but over the batch, with one set of coefficients for all images. Evaluation uses the running statistics. */
+/**
+ * Like group normalization, but over the batch, with one set of coefficients for all images.
+ * Evaluation uses the running statistics.
+ */
 export function batchNorm(operation: OperationOf<'batch-norm'>, chunk: number): Kernel[] {
   const { shape, epsilon, scale, from, mean, variance, statistics } = operation
   const { batch, channels } = shape
@@ -54,8 +64,14 @@ ${end}`,
   ]
 }
 
-/** Like the gradient of group normalization, with a = scale mean(dz) and b = scale mean(dz normalized) over batch and positions. */
-export function batchNormGradient(operation: OperationOf<'batch-norm-gradient'>, chunk: number): Kernel[] {
+/**
+ * Like the gradient of group normalization, with a = scale mean(dz) and b = scale mean(dz
+ * normalized) over batch and positions.
+ */
+export function batchNormGradient(
+  operation: OperationOf<'batch-norm-gradient'>,
+  chunk: number,
+): Kernel[] {
   const { shape } = operation
   const chunking = chunkingOf(shape, chunk)
   const { kernel, end } = batchProducts(operation, chunking)
@@ -79,13 +95,15 @@ ${end}`,
 }
 
 /**
- * Returns the kernel that combines the moments of all chunks for each channel i, except for the loops that compute `mean` and `squares`. These
- * belong between `begin` and `end`, and differ between software and hardware.
+ * Returns the kernel that combines the moments of all chunks for each channel i, except for the
+ * loops that compute `mean` and `squares`. These belong between `begin` and `end`, and differ
+ * between software and hardware.
  */
 export function batchMoments(operation: OperationOf<'batch-norm'>, chunking: Chunking) {
   const { shape, epsilon, scale, statistics, update, mean, variance } = operation
   const { batch, positions, channels } = shape
-  const move = (what: string, to: string) => `store_state(g.${what} + i, ${1 - update} * load_state(g.${what} + i) + ${update} * ${to});`
+  const move = (what: string, to: string) =>
+    `store_state(g.${what} + i, ${1 - update} * load_state(g.${what} + i) + ${update} * ${to});`
   return {
     kernel: {
       name: 'batch moments',
@@ -119,9 +137,13 @@ ${update ? `${move('mean', 'mean')}\n${move('variance', 'squares / (total - 1.0)
 }
 
 /** Like `batchMoments`, for the gradient: `end` needs `sum` and `products`. */
-export function batchProducts({ shape, scale, bias, statistics, from }: OperationOf<'batch-norm-gradient'>, { chunks }: Chunking) {
+export function batchProducts(
+  { shape, scale, bias, statistics, from }: OperationOf<'batch-norm-gradient'>,
+  { chunks }: Chunking,
+) {
   const { batch, positions, channels } = shape
-  const throughStatistics = (term: string) => (from === 'batch' ? `${term} / ${batch * positions}.0` : '0.0')
+  const throughStatistics = (term: string) =>
+    from === 'batch' ? `${term} / ${batch * positions}.0` : '0.0'
   return {
     kernel: {
       name: 'batch products',

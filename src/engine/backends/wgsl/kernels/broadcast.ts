@@ -2,7 +2,13 @@ import type { OperationOf } from '../../../plan/operations.ts'
 import { type Kernel, typeOf, widthFor } from '../kernel.ts'
 import { rowSum } from './row-sum.ts'
 
-export function broadcast({ kind, shape: { positions, channels }, a, b, y }: OperationOf<'broadcast'>): Kernel {
+export function broadcast({
+  kind,
+  shape: { positions, channels },
+  a,
+  b,
+  y,
+}: OperationOf<'broadcast'>): Kernel {
   const [at, offset] = 'id' in b ? [b, 0] : (['parameters', b.offset] as const)
   const width = widthFor(channels, offset)
   const as = typeOf(width)
@@ -15,7 +21,10 @@ export function broadcast({ kind, shape: { positions, channels }, a, b, y }: Ope
   }
 }
 
-/** The gradient of a parameter is a sum over all rows, in slices. For that of a region, each thread goes through the positions of one example. */
+/**
+ * The gradient of a parameter is a sum over all rows, in slices. For that of a region, each thread
+ * goes through the positions of one example.
+ */
 export function broadcastGradient(
   { shape: { positions, channels }, dy, a, db }: OperationOf<'broadcast-gradient'>,
   chunk: number,
@@ -26,7 +35,11 @@ export function broadcastGradient(
   return [
     {
       name: 'broadcast gradient',
-      buffers: { dy: { at: dy, as }, ...(a && { a: { at: a, as } }), db: { at: db, as, writes: true } },
+      buffers: {
+        dy: { at: dy, as },
+        ...(a && { a: { at: a, as } }),
+        db: { at: db, as, writes: true },
+      },
       integers: { positions, channels: channels / width },
       threads: db.size / width,
       loops: [positions],

@@ -1,14 +1,21 @@
 /*
- * What batch and group normalization have in common on the GPU: sums over many positions, in two stages, so that many threads can share
- * the work.
+ * What batch and group normalization have in common on the GPU: sums over many positions, in two
+ * stages, so that many threads can share the work.
  */
 
 import type { ChannelShape, Norm, OperationOf } from '../../../plan/operations.ts'
 import { type Kernel, typeOf, widthFor } from '../kernel.ts'
 
-/** Returns WGSL for what a normalization divides by the standard deviation: x - mean, or hardswish(x) for EvoNorm. */
-export const numeratorOf = ({ evo }: Pick<Norm, 'evo'>, x: string, mean: string, as: string): string =>
-  evo ? `(${x} * clamp(${x} / 6.0 + 0.5, ${as}(0.0), ${as}(1.0)))` : `(${x} - ${mean})`
+/**
+ * Returns WGSL for what a normalization divides by the standard deviation: x - mean, or
+ * hardswish(x) for EvoNorm.
+ */
+export const numeratorOf = (
+  { evo }: Pick<Norm, 'evo'>,
+  x: string,
+  mean: string,
+  as: string,
+): string => (evo ? `(${x} * clamp(${x} / 6.0 + 0.5, ${as}(0.0), ${as}(1.0)))` : `(${x} - ${mean})`)
 
 export const hardswishSlope = (x: string, as: string): string =>
   `select(select(${x} / 3.0 + 0.5, ${as}(1.0), ${x} > ${as}(3.0)), ${as}(), ${x} < ${as}(-3.0))`
@@ -25,7 +32,10 @@ export function chunkingOf({ positions }: ChannelShape, chunk: number): Chunking
   return { chunk, chunks: Math.ceil(positions / chunk) }
 }
 
-/** Computes mean and sum of squared deviations of each channel over chunks of positions: partial [batch, chunks, 2, channels]. */
+/**
+ * Computes mean and sum of squared deviations of each channel over chunks of positions: partial
+ * [batch, chunks, 2, channels].
+ */
 export function channelMoments({ shape, x }: Norm, { chunk, chunks }: Chunking): Kernel {
   const { batch, positions, channels } = shape
   const width = widthFor(channels)
@@ -58,14 +68,17 @@ store_partial((block * 2 + 1) * g.channels + c, squares - sum * mean);`,
 }
 
 /**
- * Computes y = [relu] ((x - mean) factor + bias [+ residual]). The coefficients [sets, 2, channels] are mean and factor, with one set for each
- * image or for all.
+ * Computes y = [relu] ((x - mean) factor + bias [+ residual]). The coefficients [sets, 2, channels]
+ * are mean and factor, with one set for each image or for all.
  */
 export function normalize({ shape, bias, relu, evo, x, residual, y }: Norm, sets: number): Kernel {
   const { positions, channels } = shape
   const width = widthFor(channels)
   const as = typeOf(width)
-  const biases = Array.from({ length: width }, (_, k) => `load_parameters(g.bias + c * ${width} + ${k})`)
+  const biases = Array.from(
+    { length: width },
+    (_, k) => `load_parameters(g.bias + c * ${width} + ${k})`,
+  )
   return {
     name: 'normalize',
     buffers: {
@@ -75,7 +88,11 @@ export function normalize({ shape, bias, relu, evo, x, residual, y }: Norm, sets
       ...(residual && { residual: { at: residual, as } }),
       y: { at: y, as, writes: true },
     },
-    integers: { perSet: sets === 1 ? x.size : positions * channels, channels: channels / width, bias: bias.offset },
+    integers: {
+      perSet: sets === 1 ? x.size : positions * channels,
+      channels: channels / width,
+      bias: bias.offset,
+    },
     threads: x.size / width,
     body: `
 let c = i % g.channels;
@@ -86,11 +103,20 @@ store_y(i, ${relu ? `max(z, ${as}())` : 'z'});`,
 }
 
 /**
- * Sums dz and dz (x - mean) inverse over chunks of positions: partial [batch, chunks, 2, channels]. With a ReLU it also writes dz. Statistics
- * are [sets, groups, 2], with mean and inverse.
+ * Sums dz and dz (x - mean) inverse over chunks of positions: partial [batch, chunks, 2, channels].
+ * With a ReLU it also writes dz. Statistics are [sets, groups, 2], with mean and inverse.
  */
 export function channelProducts(
-  { shape, relu, evo, x, y, statistics, dy, dz }: Norm & { dy: OperationOf<'add'>['a']; dz: OperationOf<'add'>['a'] },
+  {
+    shape,
+    relu,
+    evo,
+    x,
+    y,
+    statistics,
+    dy,
+    dz,
+  }: Norm & { dy: OperationOf<'add'>['a']; dz: OperationOf<'add'>['a'] },
   { chunk, chunks }: Chunking,
   sets: number,
   groups: number,
@@ -109,7 +135,14 @@ export function channelProducts(
       statistics: { at: statistics, as: 'f32' },
       partial: { at: 'partial', as, writes: true },
     },
-    integers: { positions, chunk, chunks, channels: channels / width, perSet: sets === 1 ? 0 : groups, perGroup: channels / groups },
+    integers: {
+      positions,
+      chunk,
+      chunks,
+      channels: channels / width,
+      perSet: sets === 1 ? 0 : groups,
+      perGroup: channels / groups,
+    },
     threads: (batch * chunks * channels) / width,
     loops: [Math.min(chunk, positions)],
     partial: batch * chunks * 2 * channels,
@@ -134,15 +167,31 @@ store_partial((block * 2 + 1) * g.channels + c, products * inverse);`,
   }
 }
 
-/** Computes dx = dz A + (x - mean) B + D, where EvoNorm multiplies dz by the slope of hardswish. The coefficients [sets, stride, channels] begin with A, B, D and mean. */
-export function normGradient({ shape, evo, x, dz, dx }: Norm & { dz: Norm['x']; dx: Norm['x'] }, sets: number, stride: number): Kernel {
+/**
+ * Computes dx = dz A + (x - mean) B + D, where EvoNorm multiplies dz by the slope of hardswish. The
+ * coefficients [sets, stride, channels] begin with A, B, D and mean.
+ */
+export function normGradient(
+  { shape, evo, x, dz, dx }: Norm & { dz: Norm['x']; dx: Norm['x'] },
+  sets: number,
+  stride: number,
+): Kernel {
   const { positions, channels } = shape
   const width = widthFor(channels)
   const as = typeOf(width)
   return {
     name: 'normalization gradient',
-    buffers: { x: { at: x, as }, dz: { at: dz, as }, coefficients: { at: 'coefficients', as }, dx: { at: dx, as, writes: true } },
-    integers: { perSet: sets === 1 ? x.size : positions * channels, stride, channels: channels / width },
+    buffers: {
+      x: { at: x, as },
+      dz: { at: dz, as },
+      coefficients: { at: 'coefficients', as },
+      dx: { at: dx, as, writes: true },
+    },
+    integers: {
+      perSet: sets === 1 ? x.size : positions * channels,
+      stride,
+      channels: channels / width,
+    },
     threads: x.size / width,
     body: `
 let at = i * ${width} / g.perSet * g.stride * g.channels + i % g.channels;

@@ -1,4 +1,7 @@
-/* Convolutions on the GPU, in which each thread works alone. GPUs whose threads can share memory use faster ones (workgroups/conv.ts). */
+/*
+ * Convolutions on the GPU, in which each thread works alone. GPUs whose threads can share memory
+ * use faster ones (workgroups/conv.ts).
+ */
 
 import { type ConvShape, convFlops, type OperationOf } from '../../../plan/operations.ts'
 import { divisorUpTo } from '../../parts.ts'
@@ -6,8 +9,9 @@ import { component, type Kernel, lines, typeOf, widthFor } from '../kernel.ts'
 import type { ConvTile } from '../tiles.ts'
 
 /**
- * Each thread computes `pixels` neighboring pixels of a row in `channels` channels, all in registers. Every column that it loads is used for
- * several taps of the kernel, and every weight for all of its pixels.
+ * Each thread computes `pixels` neighboring pixels of a row in `channels` channels, all in
+ * registers. Every column that it loads is used for several taps of the kernel, and every weight
+ * for all of its pixels.
  */
 interface KernelTile {
   pixels: number
@@ -17,7 +21,10 @@ interface KernelTile {
 }
 
 /** Computes y = x * weight [+ bias] [+ addend]. */
-export function conv({ shape, x, weight, bias, addend, y }: OperationOf<'conv'>, wanted: ConvTile): Kernel {
+export function conv(
+  { shape, x, weight, bias, addend, y }: OperationOf<'conv'>,
+  wanted: ConvTile,
+): Kernel {
   const { channels, outChannels, kernel, stride, pad, outWidth } = shape
   const reductionLanes = wanted.loaded === 1 ? 1 : widthFor(channels)
   const outputLanes = widthFor(outChannels, weight.offset, bias?.offset ?? 0)
@@ -26,7 +33,8 @@ export function conv({ shape, x, weight, bias, addend, y }: OperationOf<'conv'>,
   const guarded = (q: number) => tile.ragged || q < pad || q >= columns - pad
   const groups = tile.channels / outputLanes
   // Weights and bias are both in the parameter vector.
-  const start = (c: number) => (bias ? `load_w(g.bias + block * ${groups} + ${c})` : `${typeOf(outputLanes)}()`)
+  const start = (c: number) =>
+    bias ? `load_w(g.bias + block * ${groups} + ${c})` : `${typeOf(outputLanes)}()`
   return {
     name: 'conv',
     buffers: {
@@ -35,9 +43,16 @@ export function conv({ shape, x, weight, bias, addend, y }: OperationOf<'conv'>,
       ...(addend && { addend: { at: addend, as: typeOf(outputLanes) } }),
       y: { at: y, as: typeOf(outputLanes), writes: true },
     },
-    integers: { ...integersFor(shape, weight.offset, Math.ceil(outWidth / tile.pixels)), bias: (bias?.offset ?? 0) / outputLanes },
+    integers: {
+      ...integersFor(shape, weight.offset, Math.ceil(outWidth / tile.pixels)),
+      bias: (bias?.offset ?? 0) / outputLanes,
+    },
     flops: convFlops(shape),
-    threads: shape.batch * shape.outHeight * Math.ceil(outWidth / tile.pixels) * (outChannels / tile.channels),
+    threads:
+      shape.batch *
+      shape.outHeight *
+      Math.ceil(outWidth / tile.pixels) *
+      (outChannels / tile.channels),
     loops: [kernel, channels / reductionLanes],
     body: `
 ${placeOf(tile, 'g.outChannels', 'oy', 'g.outHeight')}
@@ -76,21 +91,29 @@ ${stores(tile, 'g.outWidth', (p) =>
 }
 
 /** Computes dx = dy * weight, transposed [+ addend]. */
-export function convInputGradient({ shape, dy, weight, addend, dx }: OperationOf<'conv-input-gradient'>, wanted: ConvTile): Kernel {
+export function convInputGradient(
+  { shape, dy, weight, addend, dx }: OperationOf<'conv-input-gradient'>,
+  wanted: ConvTile,
+): Kernel {
   const { width, channels, outChannels, kernel, stride, pad } = shape
   const reductionLanes = wanted.loaded === 1 ? 1 : widthFor(outChannels, weight.offset)
   const outputLanes = widthFor(channels)
   const tile = tileFor(width, channels, outputLanes, wanted, stride)
-  // Pixel p of the strip takes tap kx from output column (p + pad - kx) / stride, counted from the strip's first one, if that is a whole number.
+  // Pixel p of the strip takes tap kx from output column (p + pad - kx) / stride, counted from the
+  // strip's first one, if that is a whole number.
   const first = Math.ceil((pad - kernel + 1) / stride)
   const last = Math.floor((tile.pixels - 1 + pad) / stride)
-  const columnOf = (p: number, kx: number) => ((p + pad - kx) % stride === 0 ? (p + pad - kx) / stride - first : null)
+  const columnOf = (p: number, kx: number) =>
+    (p + pad - kx) % stride === 0 ? (p + pad - kx) / stride - first : null
   const columns = last - first + 1
   const inside = (q: number) => (q + first) * stride < tile.pixels + 2 * pad - kernel + 1
   const guarded = (q: number) => tile.ragged || q + first < 0 || !inside(q)
   const store = (p: number) =>
     lines(tile.channels / outputLanes, (c) => {
-      const value = outputLanes === 4 ? `vec4f(${[0, 1, 2, 3].map((k) => `a${p}_${c * 4 + k}`).join(', ')})` : `a${p}_${c}`
+      const value =
+        outputLanes === 4
+          ? `vec4f(${[0, 1, 2, 3].map((k) => `a${p}_${c * 4 + k}`).join(', ')})`
+          : `a${p}_${c}`
       const at = `to + ${p} * (g.channels / ${outputLanes}) + ${c}`
       return `store_dx(${at}, ${value}${addend ? ` + load_addend(${at})` : ''});`
     })
@@ -104,7 +127,8 @@ export function convInputGradient({ shape, dy, weight, addend, dx }: OperationOf
     },
     integers: integersFor(shape, weight.offset, Math.ceil(width / tile.pixels)),
     flops: convFlops(shape),
-    threads: shape.batch * shape.height * Math.ceil(width / tile.pixels) * (channels / tile.channels),
+    threads:
+      shape.batch * shape.height * Math.ceil(width / tile.pixels) * (channels / tile.channels),
     loops: [kernel / stride, outChannels / reductionLanes],
     body: `
 ${placeOf(tile, 'g.channels', 'iy', 'g.height')}
@@ -147,14 +171,27 @@ function integersFor(shape: ConvShape, weight: number, strips: number): Record<s
   return { height, width, channels, outHeight, outWidth, outChannels, weight, strips }
 }
 
-function tileFor(width: number, channels: number, outputLanes: 1 | 4, wanted: ConvTile, multiple: number): KernelTile {
+function tileFor(
+  width: number,
+  channels: number,
+  outputLanes: 1 | 4,
+  wanted: ConvTile,
+  multiple: number,
+): KernelTile {
   const fitting = Math.min(wanted.pixels, width)
   const even = divisorUpTo(width, fitting, multiple)
   const pixels = even * 2 >= fitting ? even : Math.ceil(fitting / multiple) * multiple
-  return { pixels, channels: divisorUpTo(channels, wanted.channels, outputLanes), ragged: width % pixels !== 0 }
+  return {
+    pixels,
+    channels: divisorUpTo(channels, wanted.channels, outputLanes),
+    ragged: width % pixels !== 0,
+  }
 }
 
-/** Computes the `block` of channels, the `strip` of a row, the row (whose name is `y`) and the image `n` of invocation i. */
+/**
+ * Computes the `block` of channels, the `strip` of a row, the row (whose name is `y`) and the image
+ * `n` of invocation i.
+ */
 const placeOf = (tile: KernelTile, channels: string, y: string, height: string) => `
 let blocks = ${channels} / ${tile.channels};
 let block = i % blocks;
@@ -162,7 +199,10 @@ let strip = (i / blocks) % g.strips;
 let ${y} = (i / blocks / g.strips) % ${height};
 let n = i / blocks / g.strips / ${height};`
 
-/** For columns that can be outside the row, computes where to load instead, and a factor of zero or one. */
+/**
+ * For columns that can be outside the row, computes where to load instead, and a factor of zero or
+ * one.
+ */
 function columnGuards(columns: number, guarded: (q: number) => boolean, width: string): string {
   return lines(columns, (q) =>
     guarded(q)
@@ -171,13 +211,24 @@ function columnGuards(columns: number, guarded: (q: number) => boolean, width: s
   )
 }
 
-function columnLoads(columns: number, guarded: (q: number) => boolean, buffer: string, perPixel: string): string {
+function columnLoads(
+  columns: number,
+  guarded: (q: number) => boolean,
+  buffer: string,
+  perPixel: string,
+): string {
   return lines(columns, (q) => {
     const load = `load_${buffer}((line + from${q}) * (${perPixel}) + c)`
     return `let v${q} = ${guarded(q) ? `inside${q} * ${load}` : load};`
   })
 }
 
-function stores({ pixels, ragged }: KernelTile, width: string, store: (p: number) => string): string {
-  return lines(pixels, (p) => (ragged ? `if (strip * ${pixels} + ${p} < ${width}) {\n${store(p)}\n}` : store(p)))
+function stores(
+  { pixels, ragged }: KernelTile,
+  width: string,
+  store: (p: number) => string,
+): string {
+  return lines(pixels, (p) =>
+    ragged ? `if (strip * ${pixels} + ${p} < ${width}) {\n${store(p)}\n}` : store(p),
+  )
 }

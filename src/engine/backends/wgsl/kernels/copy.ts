@@ -2,21 +2,30 @@ import { mergedAxes, volumeOf } from '../../../plan/boxes.ts'
 import type { OperationOf } from '../../../plan/operations.ts'
 import { type Kernel, lines, typeOf, widthFor } from '../kernel.ts'
 
-/** Each thread writes one vector. A copy that clears has a thread for all of y, which finds out whether it is in the box. */
+/**
+ * Each thread writes one vector. A copy that clears has a thread for all of y, which finds out
+ * whether it is in the box.
+ */
 export function copy({ box, clears, x, y }: OperationOf<'copy'>): Kernel {
   const axes = mergedAxes(box)
   const inner = axes[axes.length - 1]
   const distances = axes.slice(0, -1).flatMap(({ from, to }) => [from, to])
-  const width = inner.from === 1 && inner.to === 1 ? widthFor(inner.count, box.from, box.to, y.size, ...distances) : 1
+  const width =
+    inner.from === 1 && inner.to === 1
+      ? widthFor(inner.count, box.from, box.to, y.size, ...distances)
+      : 1
   const inVectors = axes.map((axis) =>
-    axis === inner ? { ...axis, count: axis.count / width } : { ...axis, from: axis.from / width, to: axis.to / width },
+    axis === inner
+      ? { ...axis, count: axis.count / width }
+      : { ...axis, from: axis.from / width, to: axis.to / width },
   )
   const integers = inVectors.flatMap(({ count, from, to }, k) => [
     [`count${k}`, count],
     [`from${k}`, from],
     [`to${k}`, to],
   ])
-  const place = (name: string) => `g.${name}Start${axes.map((_, k) => ` + j${k} * g.${name}${k}`).join('')}`
+  const place = (name: string) =>
+    `g.${name}Start${axes.map((_, k) => ` + j${k} * g.${name}${k}`).join('')}`
   const last = axes.length - 1
   return {
     name: 'copy',
@@ -24,7 +33,11 @@ export function copy({ box, clears, x, y }: OperationOf<'copy'>): Kernel {
       x: { at: x, as: typeOf(width), floats: volumeOf(box) },
       y: { at: y, as: typeOf(width), writes: true, floats: clears ? y.size : volumeOf(box) },
     },
-    integers: { fromStart: box.from / width, toStart: box.to / width, ...Object.fromEntries(integers) },
+    integers: {
+      fromStart: box.from / width,
+      toStart: box.to / width,
+      ...Object.fromEntries(integers),
+    },
     threads: (clears ? y.size : volumeOf(box)) / width,
     body: clears
       ? `
@@ -40,7 +53,11 @@ store_y(${place('to')}, load_x(${place('from')}));`,
   }
 }
 
-export const tiedGradient = ({ parameter: { offset, size }, aside, adds }: OperationOf<'tied-gradient'>): Kernel => ({
+export const tiedGradient = ({
+  parameter: { offset, size },
+  aside,
+  adds,
+}: OperationOf<'tied-gradient'>): Kernel => ({
   name: 'tied gradient',
   buffers: {
     own: { at: 'gradient', as: 'f32', ...(adds && { writes: true }) },
@@ -48,5 +65,7 @@ export const tiedGradient = ({ parameter: { offset, size }, aside, adds }: Opera
   },
   integers: { offset },
   threads: size,
-  body: adds ? 'store_own(g.offset + i, load_own(g.offset + i) + load_aside(i));' : 'store_aside(i, load_own(g.offset + i));',
+  body: adds
+    ? 'store_own(g.offset + i, load_own(g.offset + i) + load_aside(i));'
+    : 'store_aside(i, load_own(g.offset + i));',
 })

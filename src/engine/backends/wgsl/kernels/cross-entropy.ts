@@ -1,8 +1,18 @@
 import type { OperationOf } from '../../../plan/operations.ts'
 import type { Kernel } from '../kernel.ts'
 
-/** Uses one thread for each row, because there are few classes. If several logits are the largest, the first is the prediction. */
-export function crossEntropy({ rows, classes, smoothing, logits, results, dLogits }: OperationOf<'cross-entropy'>): Kernel {
+/**
+ * Uses one thread for each row, because there are few classes. If several logits are the largest,
+ * the first is the prediction.
+ */
+export function crossEntropy({
+  rows,
+  classes,
+  smoothing,
+  logits,
+  results,
+  dLogits,
+}: OperationOf<'cross-entropy'>): Kernel {
   const others = smoothing / classes
   return {
     name: 'cross-entropy',

@@ -7,7 +7,11 @@ export function embedding({ shape, token, position, x, y }: OperationOf<'embeddi
   const as = typeOf(width)
   return {
     name: 'embedding',
-    buffers: { x: { at: x, as: 'f32' }, parameters: { at: 'parameters', as }, y: { at: y, as, writes: true } },
+    buffers: {
+      x: { at: x, as: 'f32' },
+      parameters: { at: 'parameters', as },
+      y: { at: y, as, writes: true },
+    },
     integers: {
       perImage: (rows * columns) / width,
       columns: columns / width,
@@ -21,14 +25,27 @@ store_y(i, ofToken + load_parameters(g.position + i % g.perImage));`,
   }
 }
 
-/** Each thread adds up the gradient of a token or position in the order of the batch, so the sum does not depend on how threads are scheduled. */
-export function embeddingGradient({ shape, token, position, x, dy }: OperationOf<'embedding-gradient'>): Kernel[] {
+/**
+ * Each thread adds up the gradient of a token or position in the order of the batch, so the sum
+ * does not depend on how threads are scheduled.
+ */
+export function embeddingGradient({
+  shape,
+  token,
+  position,
+  x,
+  dy,
+}: OperationOf<'embedding-gradient'>): Kernel[] {
   const { batch, rows, columns } = shape
   const width = widthFor(columns, token.offset, position.offset)
   const as = typeOf(width)
   const tokens: Kernel = {
     name: 'token gradient',
-    buffers: { x: { at: x, as: 'f32' }, dy: { at: dy, as }, gradient: { at: 'gradient', as, writes: true } },
+    buffers: {
+      x: { at: x, as: 'f32' },
+      dy: { at: dy, as },
+      gradient: { at: 'gradient', as, writes: true },
+    },
     integers: { rows: batch * rows, columns: columns / width, token: token.offset / width },
     threads: token.size / width,
     loops: [batch * rows],

@@ -5,47 +5,76 @@ import type { FilterTile } from '../tiles.ts'
 import type { Slices } from './workgroups/slices.ts'
 
 /**
- * Computes the gradient of a convolution's weights. Each thread sums one kernel row of a block of channels over a slice of the image rows, in
- * registers. A second dispatch adds up the slices, always in the same order.
+ * Computes the gradient of a convolution's weights. Each thread sums one kernel row of a block of
+ * channels over a slice of the image rows, in registers. A second dispatch adds up the slices,
+ * always in the same order.
  */
-export function convFilterGradient(operation: OperationOf<'conv-filter-gradient'>, wanted: FilterTile): Kernel[] {
+export function convFilterGradient(
+  operation: OperationOf<'conv-filter-gradient'>,
+  wanted: FilterTile,
+): Kernel[] {
   const { weight } = operation
   const { common, slices, outputLanes, sums, placeOf, accumulate } = layOf(operation, wanted)
   const { buffers, integers } = common
   const straight = slices === 1
   const partial: Kernel = {
     ...common,
-    buffers: { ...buffers, out: { at: straight ? 'gradient' : 'partial', as: typeOf(outputLanes), writes: true } },
+    buffers: {
+      ...buffers,
+      out: { at: straight ? 'gradient' : 'partial', as: typeOf(outputLanes), writes: true },
+    },
     integers: { ...integers, size: weight.size, offset: straight ? weight.offset : 0 },
     partial: straight ? 0 : slices * weight.size,
     body: `${accumulate('0', 1)}
 ${lines(sums, (s) => `store_out(to + ${placeOf(`${s}`)}, sum${s});`)}`,
   }
-  return straight ? [partial] : [partial, sumSlices('sum of slices', weight.offset, weight.size, slices)]
+  return straight
+    ? [partial]
+    : [partial, sumSlices('sum of slices', weight.offset, weight.size, slices)]
 }
 
-/** On hardware, this many threads share the rows of a slice, and a workgroup computes TEAMS slices. */
+/**
+ * On hardware, this many threads share the rows of a slice, and a workgroup computes TEAMS slices.
+ */
 const PARTS = 8
 const TEAMS = 16
 const LANES = PARTS * TEAMS
-/** Sums that threads exchange at a time, through 4 KiB. Safari and Firefox clear workgroup memory with a single thread, so more costs them time. */
+/**
+ * Sums that threads exchange at a time, through 4 KiB. Safari and Firefox clear workgroup memory
+ * with a single thread, so more costs them time.
+ */
 const EXCHANGED = 2
 
-/** Threads skip the rows of dy whose taps are outside the image. With this little padding, those of kernel row `pad` skip none, and can sum the bias. */
+/**
+ * Threads skip the rows of dy whose taps are outside the image. With this little padding, those of
+ * kernel row `pad` skip none, and can sum the bias.
+ */
 export const sumsBias = ({ kernel, pad }: ConvShape): boolean => 2 * pad < kernel
 
 /**
- * Does the same for hardware. In a workgroup, several threads share the rows of each slice, which leaves fewer slices for the step's last dispatch
- * to add up. It also computes the gradient of a bias.
+ * Does the same for hardware. In a workgroup, several threads share the rows of each slice, which
+ * leaves fewer slices for the step's last dispatch to add up. It also computes the gradient of a
+ * bias.
  */
-export function sharedFilterGradient(operation: OperationOf<'conv-filter-gradient'>, wanted: FilterTile, all: Slices): Kernel {
+export function sharedFilterGradient(
+  operation: OperationOf<'conv-filter-gradient'>,
+  wanted: FilterTile,
+  all: Slices,
+): Kernel {
   const { shape, weight, bias } = operation
-  const { common, slices, outputLanes, sums, biasSums, placeOf, accumulate } = layOf(operation, wanted, PARTS)
+  const { common, slices, outputLanes, sums, biasSums, placeOf, accumulate } = layOf(
+    operation,
+    wanted,
+    PARTS,
+  )
   const { buffers, integers, threads, loops } = common
   const as = typeOf(outputLanes)
   const own = all.reserve(weight, slices)
   const ofBias = bias && biasSums > 0 ? all.reserve(bias, slices) : null
-  /** Adds up name0, name1, ... over the threads of a slice, which then have one total each to store. `store` gets the number of the sum that is in `total`. */
+  /**
+   * Adds up name0, name1, ... over the threads of a slice, which then have one total each to store.
+   * `store` gets the number of the sum that is in `total`.
+   */
   const exchange = (name: string, count: number, store: (number: string) => string) =>
     lines(Math.ceil(count / PARTS), (round) => {
       const first = round * PARTS
@@ -83,12 +112,24 @@ ${exchange('bias', biasSums, (number) => `if (inBlock == 0 && ky == ${shape.pad}
   }
 }
 
-/** Returns what both kernels have in common. @param parts number of threads that share the rows of a slice */
-function layOf({ shape, x, dy, weight, bias }: OperationOf<'conv-filter-gradient'>, wanted: FilterTile, parts = 1) {
-  const { batch, height, width, channels, outHeight, outWidth, outChannels, kernel, stride, pad } = shape
+/**
+ * Returns what both kernels have in common.
+ * @param parts number of threads that share the rows of a slice
+ */
+function layOf(
+  { shape, x, dy, weight, bias }: OperationOf<'conv-filter-gradient'>,
+  wanted: FilterTile,
+  parts = 1,
+) {
+  const { batch, height, width, channels, outHeight, outWidth, outChannels, kernel, stride, pad } =
+    shape
   const inWidth = widthFor(channels)
   const outputLanes = widthFor(outChannels, weight.offset)
-  const block = divisorUpTo(channels, kernel === 1 ? wanted.denseChannels : wanted.channels, inWidth)
+  const block = divisorUpTo(
+    channels,
+    kernel === 1 ? wanted.denseChannels : wanted.channels,
+    inWidth,
+  )
   const co = divisorUpTo(outChannels, wanted.outChannels, outputLanes)
   const groups = co / outputLanes
   const pixels = Math.min(wanted.pixels, outWidth)
@@ -98,7 +139,9 @@ function layOf({ shape, x, dy, weight, bias }: OperationOf<'conv-filter-gradient
 
   const tiles = kernel * (channels / block) * (outChannels / co)
   const rows = batch * outHeight
-  const rowsPerSlice = Math.ceil(rows / Math.max(1, Math.min(Math.ceil(rows / parts), Math.floor(wanted.threads / tiles))))
+  const rowsPerSlice = Math.ceil(
+    rows / Math.max(1, Math.min(Math.ceil(rows / parts), Math.floor(wanted.threads / tiles))),
+  )
   const slices = Math.ceil(rows / rowsPerSlice)
   const sums = kernel * block * groups
   const biasSums = parts > 1 && bias && sumsBias(shape) ? groups : 0
@@ -141,7 +184,8 @@ ${lines(columns, (q) => {
   const factor = guarded(q) ? `select(0.0, 1.0, ${from} == left + ${q}) * ` : ''
   return lines(
     block / inWidth,
-    (k) => `let x${q}_${k} = ${factor}load_x((line + ${from}) * (g.channels / ${inWidth}) + inBlock * ${block / inWidth} + ${k});`,
+    (k) =>
+      `let x${q}_${k} = ${factor}load_x((line + ${from}) * (g.channels / ${inWidth}) + inBlock * ${block / inWidth} + ${k});`,
   )
 })}
 ${lines(pixels, (p) => {
@@ -167,7 +211,10 @@ export function sumSlices(name: string, offset: number, size: number, slices: nu
   const width = widthFor(offset, size)
   return {
     name,
-    buffers: { partial: { at: 'partial', as: typeOf(width) }, gradient: { at: 'gradient', as: typeOf(width), writes: true } },
+    buffers: {
+      partial: { at: 'partial', as: typeOf(width) },
+      gradient: { at: 'gradient', as: typeOf(width), writes: true },
+    },
     integers: { offset: offset / width, slices },
     threads: size / width,
     loops: [slices],

@@ -1,4 +1,7 @@
-/* BatchNorm with constant statistics as a part of its convolution. `Fold` in plan/operations.ts has the formulas. */
+/*
+ * BatchNorm with constant statistics as a part of its convolution. `Fold` in plan/operations.ts has
+ * the formulas.
+ */
 
 import type { Fold, Operation } from '../../../plan/operations.ts'
 import type { Kernel } from '../kernel.ts'
@@ -6,13 +9,28 @@ import type { Kernel } from '../kernel.ts'
 /** number of a filter's rows that one thread adds up */
 const CHUNK = 16
 
-const given = { parameters: { at: 'parameters', as: 'f32' }, state: { at: 'state', as: 'f32' } } as const
+const given = {
+  parameters: { at: 'parameters', as: 'f32' },
+  state: { at: 'state', as: 'f32' },
+} as const
 const gradient = { at: 'gradient', as: 'f32', writes: true } as const
 
 function integersOf({ filter, shift, scale, bias, mean, variance }: Fold) {
   const rows = filter.size / scale.size
-  const offsets = { weights: filter.offset, scale: scale.offset, bias: bias.offset, mean: mean.offset, variance: variance.offset }
-  return { ...offsets, shift: shift?.offset ?? 0, rows, chunks: Math.ceil(rows / CHUNK), channels: scale.size }
+  const offsets = {
+    weights: filter.offset,
+    scale: scale.offset,
+    bias: bias.offset,
+    mean: mean.offset,
+    variance: variance.offset,
+  }
+  return {
+    ...offsets,
+    shift: shift?.offset ?? 0,
+    rows,
+    chunks: Math.ceil(rows / CHUNK),
+    channels: scale.size,
+  }
 }
 
 const ofChannel = ({ epsilon, shift }: Fold) => `
@@ -74,5 +92,8 @@ export function withRelu(kernel: Kernel, operation: Operation): Kernel {
   if (!mask && !(operation.op === 'conv' && operation.relu)) return kernel
   const [[name, result]] = Object.entries(kernel.buffers).filter(([, { writes }]) => writes)
   const gated = { [name]: { ...result, gate: mask ? 'load_mask(at)' : 'value' } }
-  return { ...kernel, buffers: { ...kernel.buffers, ...gated, ...(mask && { mask: { at: mask, as: result.as } }) } }
+  return {
+    ...kernel,
+    buffers: { ...kernel.buffers, ...gated, ...(mask && { mask: { at: mask, as: result.as } }) },
+  }
 }

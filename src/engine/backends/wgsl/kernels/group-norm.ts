@@ -1,8 +1,17 @@
 import type { OperationOf } from '../../../plan/operations.ts'
 import type { Kernel } from '../kernel.ts'
-import { channelMoments, channelProducts, chunkingOf, normalize, normGradient } from './channel-norm.ts'
+import {
+  channelMoments,
+  channelProducts,
+  chunkingOf,
+  normalize,
+  normGradient,
+} from './channel-norm.ts'
 
-/** Computes the moments of channels over chunks, merges them to those of groups by Chan's formula, which avoids cancellation, and normalizes. */
+/**
+ * Computes the moments of channels over chunks, merges them to those of groups by Chan's formula,
+ * which avoids cancellation, and normalizes.
+ */
 export function groupNorm(operation: OperationOf<'group-norm'>, chunk: number): Kernel[] {
   const { shape, groups, epsilon, scale, statistics } = operation
   const { batch, positions, channels } = shape
@@ -52,10 +61,14 @@ for (var c = first; c < first + g.perGroup; c++) {
 }
 
 /**
- * With normalized = (x - mean) inverse, and for each group a = mean(scale dz) and b = mean(scale dz normalized): dx = scale inverse dz - inverse
- * (a + normalized b); dScale = sum dz normalized; dBias = sum dz. EvoNorm subtracts no mean, so it has no a.
+ * With normalized = (x - mean) inverse, and for each group a = mean(scale dz) and b = mean(scale dz
+ * normalized): dx = scale inverse dz - inverse (a + normalized b); dScale = sum dz normalized;
+ * dBias = sum dz. EvoNorm subtracts no mean, so it has no a.
  */
-export function groupNormGradient(operation: OperationOf<'group-norm-gradient'>, chunk: number): Kernel[] {
+export function groupNormGradient(
+  operation: OperationOf<'group-norm-gradient'>,
+  chunk: number,
+): Kernel[] {
   const { shape, groups, scale, bias, statistics } = operation
   const { batch, positions, channels } = shape
   const perGroup = channels / groups
@@ -70,7 +83,14 @@ export function groupNormGradient(operation: OperationOf<'group-norm-gradient'>,
         statistics: { at: statistics, as: 'f32' },
         coefficients: { at: 'coefficients', as: 'f32', writes: true },
       },
-      integers: { positions, chunks: chunking.chunks, channels, groups, perGroup, scale: scale.offset },
+      integers: {
+        positions,
+        chunks: chunking.chunks,
+        channels,
+        groups,
+        perGroup,
+        scale: scale.offset,
+      },
       threads: batch * groups,
       loops: [perGroup, chunking.chunks],
       coefficients: batch * 6 * channels,
@@ -106,7 +126,10 @@ for (var c = first; c < first + g.perGroup; c++) {
     normGradient(operation, batch, 6),
     {
       name: 'scale and bias gradient',
-      buffers: { coefficients: { at: 'coefficients', as: 'f32' }, gradient: { at: 'gradient', as: 'f32', writes: true } },
+      buffers: {
+        coefficients: { at: 'coefficients', as: 'f32' },
+        gradient: { at: 'gradient', as: 'f32', writes: true },
+      },
       integers: { batch, channels, scale: scale.offset, bias: bias.offset },
       threads: channels,
       loops: [batch],

@@ -1,8 +1,14 @@
 import type { OperationOf } from '../../../plan/operations.ts'
 import { type Kernel, lines } from '../kernel.ts'
 
-/** Each thread creates one pixel. A word of `pixels` has four bytes. `crops` has row, column and flags of each image (stored-images.ts). */
-export function images({ shape: { batch, height, width, channels }, x }: OperationOf<'images'>): Kernel {
+/**
+ * Each thread creates one pixel. A word of `pixels` has four bytes. `crops` has row, column and
+ * flags of each image (stored-images.ts).
+ */
+export function images({
+  shape: { batch, height, width, channels },
+  x,
+}: OperationOf<'images'>): Kernel {
   return {
     name: 'images',
     buffers: {
@@ -32,10 +38,15 @@ for (var c = 0; c < ${channels}; c++) {
 }
 
 /**
- * Each thread computes four values of a pixel: those of the square of 2 x 2 pixels with its lower right corner there, times the filters. Beyond the edge,
- * pixels are the same as at the edge.
+ * Each thread computes four values of a pixel: those of the square of 2 x 2 pixels with its lower
+ * right corner there, times the filters. Beyond the edge, pixels are the same as at the edge.
  */
-export function whiten({ shape: { batch, height, width, channels }, filters, x, y }: OperationOf<'whiten'>): Kernel {
+export function whiten({
+  shape: { batch, height, width, channels },
+  filters,
+  x,
+  y,
+}: OperationOf<'whiten'>): Kernel {
   const vectors = y.size / (batch * height * width) / 4
   return {
     name: 'whiten',
@@ -65,7 +76,14 @@ store_y(i, sum);`,
 }
 
 /** Each thread computes one pixel, by bicubic interpolation as in data/resized.ts. */
-export function resize({ shape: { batch, height, width, channels }, side, factors, offsets, x, y }: OperationOf<'resize'>): Kernel {
+export function resize({
+  shape: { batch, height, width, channels },
+  side,
+  factors,
+  offsets,
+  x,
+  y,
+}: OperationOf<'resize'>): Kernel {
   const vector = (values: number[]) => `vec3f(${values.map((value) => value.toExponential())})`
   return {
     name: 'resize',

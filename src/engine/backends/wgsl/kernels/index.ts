@@ -1,7 +1,17 @@
-/* Which program of the GPU computes which operation. There may be two: one that runs everywhere, and a faster one for real GPUs. */
+/*
+ * Which program of the GPU computes which operation. There may be two: one that runs everywhere,
+ * and a faster one for real GPUs.
+ */
 
 import { parametersIn } from '../../../models/groups.ts'
-import { type ConvShape, isPlain, type Operation, type OperationOf, regionsOf, sourceOf } from '../../../plan/operations.ts'
+import {
+  type ConvShape,
+  isPlain,
+  type Operation,
+  type OperationOf,
+  regionsOf,
+  sourceOf,
+} from '../../../plan/operations.ts'
 import { pairUp } from '../../../plan/pairs.ts'
 import type { Kernel } from '../kernel.ts'
 import { scaleLoss } from '../storage.ts'
@@ -19,30 +29,59 @@ import { fold, foldGradient, withRelu } from './fold.ts'
 import { groupNorm, groupNormGradient } from './group-norm.ts'
 import { images, resize, whiten } from './images.ts'
 import { layerNorm, layerNormGradient } from './layer-norm.ts'
-import { activation, add, columns, dropout, gelu, geluGradient, relu, reluGradient } from './pointwise.ts'
-import { averagePool, averagePoolGradient, maxPool, maxPoolGradient, meanPool, meanPoolGradient } from './pool.ts'
+import {
+  activation,
+  add,
+  columns,
+  dropout,
+  gelu,
+  geluGradient,
+  relu,
+  reluGradient,
+} from './pointwise.ts'
+import {
+  averagePool,
+  averagePoolGradient,
+  maxPool,
+  maxPoolGradient,
+  meanPool,
+  meanPoolGradient,
+} from './pool.ts'
 import { rowSum } from './row-sum.ts'
 import { squaredError } from './squared-error.ts'
 import { patches, tokens, tokensGradient } from './tokens.ts'
 import * as workgroups from './workgroups/index.ts'
 import { Slices } from './workgroups/slices.ts'
 
-type Maker<K extends Operation['op']> = (operation: OperationOf<K>, tiles: Tiles, slices: Slices) => Kernel[]
+type Maker<K extends Operation['op']> = (
+  operation: OperationOf<K>,
+  tiles: Tiles,
+  slices: Slices,
+) => Kernel[]
 
 /** Tiled kernels keep a row of the window in registers, which is too much for larger ones. */
 const isTiled = (shape: ConvShape) => isPlain(shape) && shape.kernel <= 5
 
-/** The kernels of every operation in which each thread works alone. Software adapters get only these. */
+/**
+ * The kernels of every operation in which each thread works alone. Software adapters get only
+ * these.
+ */
 const makers: { [K in Operation['op']]: Maker<K> } = {
   images: (operation) => [images(operation)],
-  conv: (operation, tiles) => [isTiled(operation.shape) ? conv(operation, tiles.conv) : anyConv(operation)],
+  conv: (operation, tiles) => [
+    isTiled(operation.shape) ? conv(operation, tiles.conv) : anyConv(operation),
+  ],
   whiten: (operation) => [whiten(operation)],
   'conv-input-gradient': (operation, tiles) => [
-    isTiled(operation.shape) ? convInputGradient(operation, tiles.inputGradient) : anyConvInputGradient(operation),
+    isTiled(operation.shape)
+      ? convInputGradient(operation, tiles.inputGradient)
+      : anyConvInputGradient(operation),
   ],
   'conv-filter-gradient'(operation, tiles) {
     const { shape, dy, bias } = operation
-    const ofWeights = isTiled(shape) ? convFilterGradient(operation, tiles.filterGradient) : anyConvFilterGradient(operation, tiles.chunk)
+    const ofWeights = isTiled(shape)
+      ? convFilterGradient(operation, tiles.filterGradient)
+      : anyConvFilterGradient(operation, tiles.chunk)
     return [...ofWeights, ...(bias ? rowSum(dy, bias, tiles.chunk) : [])]
   },
   'group-norm': (operation, tiles) => groupNorm(operation, tiles.chunk),
@@ -85,17 +124,23 @@ const makers: { [K in Operation['op']]: Maker<K> } = {
 }
 
 /**
- * Kernels for hardware, whose threads work in groups that share memory. They would be 4 to 8 times slower on a software adapter. If they do not
- * support a shape, they return null, and the kernels above are used.
+ * Kernels for hardware, whose threads work in groups that share memory. They would be 4 to 8 times
+ * slower on a software adapter. If they do not support a shape, they return null, and the kernels
+ * above are used.
  */
-const byWorkgroups: { [K in Operation['op']]?: (...given: Parameters<Maker<K>>) => Kernel[] | null } = {
+const byWorkgroups: {
+  [K in Operation['op']]?: (...given: Parameters<Maker<K>>) => Kernel[] | null
+} = {
   conv: (operation, tiles) => workgroups.conv(operation, tiles),
   'conv-input-gradient': (operation, tiles) => workgroups.convInputGradient(operation, tiles),
   'conv-filter-gradient'(operation, tiles, slices) {
     const { shape, dy, bias } = operation
     if (!isTiled(shape)) return null
     const apart = bias && !sumsBias(shape)
-    return [sharedFilterGradient(operation, tiles.filterGradient, slices), ...(apart ? rowSum(dy, bias, tiles.chunk) : [])]
+    return [
+      sharedFilterGradient(operation, tiles.filterGradient, slices),
+      ...(apart ? rowSum(dy, bias, tiles.chunk) : []),
+    ]
   },
   'group-norm': (operation, tiles) => workgroups.groupNorm(operation, tiles),
   'group-norm-gradient': workgroups.groupNormGradient,
@@ -106,16 +151,27 @@ const byWorkgroups: { [K in Operation['op']]?: (...given: Parameters<Maker<K>>) 
 }
 
 /** Returns one dispatch for a pair of operations, or null if their shapes do not allow it. */
-function pairByWorkgroups(first: Operation, second: Operation, all: Operation[], tiles: Tiles, slices: Slices): Kernel[] | null {
+function pairByWorkgroups(
+  first: Operation,
+  second: Operation,
+  all: Operation[],
+  tiles: Tiles,
+  slices: Slices,
+): Kernel[] | null {
   // A fused kernel reads the tensors of both from one buffer.
   const fuses = tiles.fusesNormalization && sourceOf(first) === 'parameters'
   if (first.op === 'conv' && second.op === 'group-norm' && fuses) {
-    const keepsX = all.slice(all.indexOf(second) + 1).some((later) => regionsOf(later).includes(first.y))
-    return first.bias || first.addend ? null : workgroups.groupNorm(second, tiles, { conv: first, keepsX, slices })
+    const keepsX = all
+      .slice(all.indexOf(second) + 1)
+      .some((later) => regionsOf(later).includes(first.y))
+    return first.bias || first.addend
+      ? null
+      : workgroups.groupNorm(second, tiles, { conv: first, keepsX, slices })
   }
   if (first.op === 'conv' && second.op === 'gelu') return workgroups.conv(first, tiles, second)
   if (first.op !== 'conv-input-gradient') return null
-  if (second.op === 'group-norm-gradient' && fuses) return workgroups.groupNormGradient(second, tiles, slices, first)
+  if (second.op === 'group-norm-gradient' && fuses)
+    return workgroups.groupNormGradient(second, tiles, slices, first)
   if (second.op === 'gelu-gradient') return workgroups.convInputGradient(first, tiles, second)
   return null
 }
@@ -127,28 +183,48 @@ export interface Work {
 }
 
 /**
- * Returns the dispatches of these operations in order, and the slices of gradients that the last dispatch adds up.
+ * Returns the dispatches of these operations in order, and the slices of gradients that the last
+ * dispatch adds up.
  * @param lossScale as in storage.ts
  */
-export function kernelsOf(operations: Operation[], tiles: Tiles, lossScale = 1): { work: Work[]; slices: Slices } {
+export function kernelsOf(
+  operations: Operation[],
+  tiles: Tiles,
+  lossScale = 1,
+): { work: Work[]; slices: Slices } {
   const slices = new Slices(tiles.lanes)
   // Slices are added up at the end, and tied gradients on the way.
-  const mayShare = (...all: Operation[]) => tiles.workgroups && !all.flatMap(parametersIn).some(({ isTied }) => isTied)
+  const mayShare = (...all: Operation[]) =>
+    tiles.workgroups && !all.flatMap(parametersIn).some(({ isTied }) => isTied)
   const kernelsOfOne = (operation: Operation): Kernel[] => {
     const { op } = operation
-    const shared = mayShare(operation) ? (byWorkgroups[op] as Maker<typeof op>)?.(operation as never, tiles, slices) : null
-    return (shared ?? (makers[op] as Maker<typeof op>)(operation as never, tiles, slices)).map((kernel) => withRelu(kernel, operation))
+    const shared = mayShare(operation)
+      ? (byWorkgroups[op] as Maker<typeof op>)?.(operation as never, tiles, slices)
+      : null
+    return (shared ?? (makers[op] as Maker<typeof op>)(operation as never, tiles, slices)).map(
+      (kernel) => withRelu(kernel, operation),
+    )
   }
   const work = pairUp(operations).flatMap(([first, second]): Work[] => {
-    const both = second && mayShare(first, second) ? pairByWorkgroups(first, second, operations, tiles, slices) : null
+    const both =
+      second && mayShare(first, second)
+        ? pairByWorkgroups(first, second, operations, tiles, slices)
+        : null
     if (both) return both.map((kernel) => ({ kernel, operation: first }))
-    return [first, second].flatMap((operation) => (operation ? kernelsOfOne(operation).map((kernel) => ({ kernel, operation })) : []))
+    return [first, second].flatMap((operation) =>
+      operation ? kernelsOfOne(operation).map((kernel) => ({ kernel, operation })) : [],
+    )
   })
-  // These read the finished gradient, so they come after its sum, where it has no loss scale any more.
+  // These read the finished gradient, so they come after its sum, where it has no loss scale any
+  // more.
   const isLast = ({ operation }: Work) => operation?.op === 'fold-gradient'
-  const scaled = [...work.filter((one) => !isLast(one)), ...slices.sum().map((kernel) => ({ kernel, operation: null }))].map(
-    ({ kernel, operation }) => ({ kernel: scaleLoss(withSource(kernel, operation), operation, lossScale), operation }),
-  )
+  const scaled = [
+    ...work.filter((one) => !isLast(one)),
+    ...slices.sum().map((kernel) => ({ kernel, operation: null })),
+  ].map(({ kernel, operation }) => ({
+    kernel: scaleLoss(withSource(kernel, operation), operation, lossScale),
+    operation,
+  }))
   return { work: [...scaled, ...work.filter(isLast)], slices }
 }
 
@@ -156,6 +232,9 @@ export function kernelsOf(operations: Operation[], tiles: Tiles, lossScale = 1):
 function withSource(kernel: Kernel, operation: Operation | null): Kernel {
   if (!operation) return kernel
   const at = sourceOf(operation)
-  const buffers = Object.entries(kernel.buffers).map(([name, own]) => [name, own.at === 'parameters' ? { ...own, at } : own])
+  const buffers = Object.entries(kernel.buffers).map(([name, own]) => [
+    name,
+    own.at === 'parameters' ? { ...own, at } : own,
+  ])
   return { ...kernel, buffers: Object.fromEntries(buffers) }
 }

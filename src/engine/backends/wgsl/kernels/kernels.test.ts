@@ -27,7 +27,10 @@ function sharedBytes(shared: Record<string, string>): number {
   }, 0)
 }
 
-/** Returns how deeply loops are nested. Loops with a constant number of rounds and no inner loop do not count, because compilers unroll them. */
+/**
+ * Returns how deeply loops are nested. Loops with a constant number of rounds and no inner loop do
+ * not count, because compilers unroll them.
+ */
 function loopDepth(code: string): number {
   let deepest = 0
   for (const { index, 0: head } of code.matchAll(/for \(.*?;.*?;[^{]*\{/g)) {
@@ -41,25 +44,40 @@ function loopDepth(code: string): number {
 }
 
 /** The other variant of each family, within the limits of compatibility mode. */
-const compatibilityTiles = tilesOf({ ...smallKernels, reduction: 'subgroups' }, { lanes: 128, subgroupSize: 4 })
+const compatibilityTiles = tilesOf(
+  { ...smallKernels, reduction: 'subgroups' },
+  { lanes: 128, subgroupSize: 4 },
+)
 
 const { imageShape: usual } = shapes10.manifest
-/** Which operations share a dispatch, and how much memory they share, depends on the size of images. */
+/**
+ * Which operations share a dispatch, and how much memory they share, depends on the size of images.
+ */
 const others: ImageShape[] = [
   [16, 32, 3],
   [32, 64, 3],
   [64, 64, 3],
   [24, 24, 1],
 ]
-const builtIn = [...modelNames.map((name) => [name, usual] as const), ...others.map((shape) => ['resnet20-gn', shape] as const)]
+const builtIn = [
+  ...modelNames.map((name) => [name, usual] as const),
+  ...others.map((shape) => ['resnet20-gn', shape] as const),
+]
 type Case = [name: string, imageShape: ImageShape, modelFor: (classes: number) => Model]
 const cases = [
-  ...builtIn.map(([name, imageShape]): Case => [name, imageShape, (classes) => buildModel(name, { imageShape, classes })]),
+  ...builtIn.map(
+    ([name, imageShape]): Case => [
+      name,
+      imageShape,
+      (classes) => buildModel(name, { imageShape, classes }),
+    ],
+  ),
   ...modelsWithEveryLayer.map((model): Case => [model.name, model.imageShape, () => model]),
 ]
 
 describe.each(cases)('the dispatches of %s for images of %j', (_name, _shape, modelFor) => {
-  // Odd and even batch sizes use different kernels. With 7 classes, offsets of parameters are not multiples of 4.
+  // Odd and even batch sizes use different kernels. With 7 classes, offsets of parameters are not
+  // multiples of 4.
   const dispatches = [
     [1, 10],
     [16, 7],
@@ -70,7 +88,11 @@ describe.each(cases)('the dispatches of %s for images of %j', (_name, _shape, mo
         const { operations, memory } = compilePlan(model, batch, purpose)
         const lossScale = halves ? storeAsHalves(operations) : 1
         return [softwareTiles, hardwareTiles, compatibilityTiles].flatMap((tiles) =>
-          kernelsOf(operations, tiles, lossScale).work.map(({ kernel }) => ({ kernel, memory, tiles })),
+          kernelsOf(operations, tiles, lossScale).work.map(({ kernel }) => ({
+            kernel,
+            memory,
+            tiles,
+          })),
         )
       })
     }),
@@ -78,29 +100,41 @@ describe.each(cases)('the dispatches of %s for images of %j', (_name, _shape, mo
 
   it('count in whole numbers', () => {
     for (const { kernel } of dispatches) {
-      expect(Object.values({ ...kernel.integers, threads: kernel.threads }).filter((value) => !Number.isInteger(value))).toEqual([])
+      expect(
+        Object.values({ ...kernel.integers, threads: kernel.threads }).filter(
+          (value) => !Number.isInteger(value),
+        ),
+      ).toEqual([])
       expect(kernel.threads).toBeGreaterThan(0)
     }
   })
 
   it('keep to the limits of every device', () => {
     for (const { kernel, tiles } of dispatches) {
-      expect(Object.keys(kernel.buffers).length, kernel.name).toBeLessThanOrEqual(MAX_STORAGE_BUFFERS)
+      expect(Object.keys(kernel.buffers).length, kernel.name).toBeLessThanOrEqual(
+        MAX_STORAGE_BUFFERS,
+      )
       expect(integersOf(kernel).byteLength, kernel.name).toBeLessThanOrEqual(BLOCK_BYTES)
       if (!kernel.workgroup) continue
       expect(kernel.workgroup.size, kernel.name).toBeLessThanOrEqual(tiles.lanes)
       expect(kernel.threads % kernel.workgroup.size, kernel.name).toBe(0)
-      expect(sharedBytes(kernel.workgroup.shared), kernel.name).toBeLessThanOrEqual(MAX_SHARED_BYTES)
+      expect(sharedBytes(kernel.workgroup.shared), kernel.name).toBeLessThanOrEqual(
+        MAX_SHARED_BYTES,
+      )
     }
   })
 
   it('reach buffers only through the functions that know how they are stored', () => {
     for (const { kernel } of dispatches)
-      for (const buffer of Object.keys(kernel.buffers)) expect(kernel.body, kernel.name).not.toMatch(new RegExp(`\\b${buffer}\\[`))
+      for (const buffer of Object.keys(kernel.buffers))
+        expect(kernel.body, kernel.name).not.toMatch(new RegExp(`\\b${buffer}\\[`))
   })
 
   it('tell how often their loops run, for estimates', () => {
-    for (const { kernel } of dispatches) expect(kernel.loops?.length ?? 0, `${kernel.name}: ${kernel.body}`).toBe(loopDepth(kernel.body))
+    for (const { kernel } of dispatches)
+      expect(kernel.loops?.length ?? 0, `${kernel.name}: ${kernel.body}`).toBe(
+        loopDepth(kernel.body),
+      )
   })
 
   it('bind no buffer twice that they write to', () => {
@@ -108,16 +142,21 @@ describe.each(cases)('the dispatches of %s for images of %j', (_name, _shape, mo
       const buffer = (at: KernelMemory) => (typeof at === 'string' ? at : memory.slotOf.get(at.id))
       const bindings = Object.values(kernel.buffers)
       for (const { at, writes } of bindings)
-        if (writes) expect(bindings.filter((other) => buffer(other.at) === buffer(at)).length, kernel.name).toBe(1)
+        if (writes)
+          expect(
+            bindings.filter((other) => buffer(other.at) === buffer(at)).length,
+            kernel.name,
+          ).toBe(1)
     }
   })
 })
 
 describe('ResNet20 on hardware', () => {
   const kernelsFor = (purpose: 'gradient' | 'evaluation') =>
-    kernelsOf(compilePlan(buildModel('resnet20-gn', shapes10.manifest), 16, purpose).operations, hardwareTiles).work.map(
-      ({ kernel }) => kernel,
-    )
+    kernelsOf(
+      compilePlan(buildModel('resnet20-gn', shapes10.manifest), 16, purpose).operations,
+      hardwareTiles,
+    ).work.map(({ kernel }) => kernel)
   const named = (kernels: Kernel[], wanted: string) => kernels.filter(({ name }) => name === wanted)
 
   it('normalizes within the convolutions, also those with a stride', () => {
@@ -128,7 +167,9 @@ describe('ResNet20 on hardware', () => {
   })
 
   it('gives the filter gradient at most 4 KiB of workgroup memory, which Safari and Firefox clear with one thread', () => {
-    const sizes = named(kernelsFor('gradient'), 'conv filter gradient').map(({ workgroup }) => sharedBytes(workgroup?.shared ?? {}))
+    const sizes = named(kernelsFor('gradient'), 'conv filter gradient').map(({ workgroup }) =>
+      sharedBytes(workgroup?.shared ?? {}),
+    )
     // The dense layer is one of them.
     expect(sizes).toHaveLength(22)
     expect(Math.max(...sizes)).toBeLessThanOrEqual(4096)

@@ -2,7 +2,16 @@ import type { OperationOf } from '../../../plan/operations.ts'
 import { type Kernel, typeOf, widthFor } from '../kernel.ts'
 
 /** Each thread normalizes a row. */
-export function layerNorm({ rows, columns, epsilon, scale, bias, x, y, statistics }: OperationOf<'layer-norm'>): Kernel {
+export function layerNorm({
+  rows,
+  columns,
+  epsilon,
+  scale,
+  bias,
+  x,
+  y,
+  statistics,
+}: OperationOf<'layer-norm'>): Kernel {
   const width = widthFor(columns, scale.offset, bias.offset)
   const as = typeOf(width)
   return {
@@ -30,8 +39,14 @@ for (var c = 0; c < g.columns; c++) { store_y(row + c, (load_x(row + c) - mean) 
   }
 }
 
-/** Computes dx by rows, as in the other normalizations, and then the gradients of scale and bias by columns, over slices of rows. */
-export function layerNormGradient(operation: OperationOf<'layer-norm-gradient'>, rowsPerSlice: number): Kernel[] {
+/**
+ * Computes dx by rows, as in the other normalizations, and then the gradients of scale and bias by
+ * columns, over slices of rows.
+ */
+export function layerNormGradient(
+  operation: OperationOf<'layer-norm-gradient'>,
+  rowsPerSlice: number,
+): Kernel[] {
   const { rows, columns, scale, bias, x, statistics, dy, addend, dx } = operation
   const width = widthFor(columns, scale.offset, bias.offset)
   const as = typeOf(width)
@@ -111,4 +126,5 @@ store_gradient(g.bias + i, sum);`,
 }
 
 /** Returns WGSL for the sum of a value's components. */
-const total = (value: string, width: 1 | 4) => (width === 4 ? `(${value}.x + ${value}.y + ${value}.z + ${value}.w)` : value)
+const total = (value: string, width: 1 | 4) =>
+  width === 4 ? `(${value}.x + ${value}.y + ${value}.z + ${value}.w)` : value

@@ -3,8 +3,16 @@ import type { Region } from '../../../plan/operations.ts'
 import { type Kernel, typeOf, widthFor } from '../kernel.ts'
 import { sumSlices } from './filter-gradient.ts'
 
-/** Computes the gradient of a bias, which is the sum of the rows of dy: first in slices of rows, then over the slices. With `a`, it sums dy a, for a scale. */
-export function rowSum(dy: Region, bias: Parameter, rowsPerSlice: number, a: Region | null = null): Kernel[] {
+/**
+ * Computes the gradient of a bias, which is the sum of the rows of dy: first in slices of rows,
+ * then over the slices. With `a`, it sums dy a, for a scale.
+ */
+export function rowSum(
+  dy: Region,
+  bias: Parameter,
+  rowsPerSlice: number,
+  a: Region | null = null,
+): Kernel[] {
   const columns = bias.size
   const rows = dy.size / columns
   const width = widthFor(columns)

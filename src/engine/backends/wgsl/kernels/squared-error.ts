@@ -2,7 +2,12 @@ import type { OperationOf } from '../../../plan/operations.ts'
 import type { Kernel } from '../kernel.ts'
 
 /** The loss of a regression. Its targets are where other models have their labels. */
-export function squaredError({ rows, logits, results, dLogits }: OperationOf<'squared-error'>): Kernel {
+export function squaredError({
+  rows,
+  logits,
+  results,
+  dLogits,
+}: OperationOf<'squared-error'>): Kernel {
   return {
     name: 'squared-error',
     buffers: {

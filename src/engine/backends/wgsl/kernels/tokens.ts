@@ -1,9 +1,13 @@
-/* How an image becomes a row of tokens for a transformer, and back for the gradients, on the GPU. */
+/*
+ * How an image becomes a row of tokens for a transformer, and back for the gradients, on the GPU.
+ */
 
 import type { OperationOf } from '../../../plan/operations.ts'
 import { type Kernel, typeOf, widthFor } from '../kernel.ts'
 
-/** rows and columns by which the content of each stacked image is moved, in multiples of the shift */
+/**
+ * rows and columns by which the content of each stacked image is moved, in multiples of the shift
+ */
 const MOVES = [
   [0, 0],
   [1, 1],
@@ -16,7 +20,9 @@ const MOVES = [
 export function patches({ shape, shift, x, y }: OperationOf<'patches'>): Kernel {
   const { batch, height, width, channels, size } = shape
   const stacked = shift === 0 ? 1 : MOVES.length
-  const moves = MOVES.slice(0, stacked).map(([row, column]) => `vec2i(${row * shift}, ${column * shift})`)
+  const moves = MOVES.slice(0, stacked).map(
+    ([row, column]) => `vec2i(${row * shift}, ${column * shift})`,
+  )
   return {
     name: 'patches',
     buffers: { x: { at: x, as: 'f32' }, y: { at: y, as: 'f32', writes: true } },
@@ -46,8 +52,17 @@ export function tokens({ shape, classToken, position, x, y }: OperationOf<'token
   const as = typeOf(width)
   return {
     name: 'tokens',
-    buffers: { x: { at: x, as }, parameters: { at: 'parameters', as }, y: { at: y, as, writes: true } },
-    integers: { rows, columns: columns / width, classToken: classToken.offset / width, position: position.offset / width },
+    buffers: {
+      x: { at: x, as },
+      parameters: { at: 'parameters', as },
+      y: { at: y, as, writes: true },
+    },
+    integers: {
+      rows,
+      columns: columns / width,
+      classToken: classToken.offset / width,
+      position: position.offset / width,
+    },
     threads: y.size / width,
     body: `
 let perImage = (g.rows + 1) * g.columns;
@@ -60,15 +75,29 @@ store_y(i, value);`,
   }
 }
 
-/** The gradient of each position is the sum over the images. That of the class token equals that of the first position. */
-export function tokensGradient({ shape, classToken, position, dy, dx }: OperationOf<'tokens-gradient'>): Kernel[] {
+/**
+ * The gradient of each position is the sum over the images. That of the class token equals that of
+ * the first position.
+ */
+export function tokensGradient({
+  shape,
+  classToken,
+  position,
+  dy,
+  dx,
+}: OperationOf<'tokens-gradient'>): Kernel[] {
   const { batch, rows, columns } = shape
   const width = widthFor(columns, classToken.offset, position.offset)
   const as = typeOf(width)
   const sums: Kernel = {
     name: 'tokens gradient',
     buffers: { dy: { at: dy, as }, gradient: { at: 'gradient', as, writes: true } },
-    integers: { batch, columns: columns / width, classToken: classToken.offset / width, position: position.offset / width },
+    integers: {
+      batch,
+      columns: columns / width,
+      classToken: classToken.offset / width,
+      position: position.offset / width,
+    },
     threads: ((rows + 1) * columns) / width,
     loops: [batch],
     body: `

@@ -9,10 +9,16 @@ const BLOCK_WORDS = INTEGERS.length + FLOATS.length
 /** The largest number of positions with their values that one dispatch can upload. */
 export const MAX_UPLOADED = (mostUploadBytes - 4 * BLOCK_WORDS) / 8
 
-type Field = Exclude<(typeof INTEGERS)[number] | (typeof FLOATS)[number], 'threads' | 'words' | 'values'>
+type Field = Exclude<
+  (typeof INTEGERS)[number] | (typeof FLOATS)[number],
+  'threads' | 'words' | 'values'
+>
 
 /** The fields of the uniform block, and the data that the shader finds in `uploads`. */
-type Arguments = Partial<Record<Field, number>> & { words?: ArrayLike<number>; values?: ArrayLike<number> }
+type Arguments = Partial<Record<Field, number>> & {
+  words?: ArrayLike<number>
+  values?: ArrayLike<number>
+}
 
 /** Bind groups by the buffers in them, which can be freed. */
 interface Groups {
@@ -38,7 +44,10 @@ export class VectorKernels {
     return new VectorKernels(commands, Object.fromEntries(await Promise.all(compiled)))
   }
 
-  /** Returns a buffer of at least this many words. All workers share it, so nothing may be awaited between writing and reading it. */
+  /**
+   * Returns a buffer of at least this many words. All workers share it, so nothing may be awaited
+   * between writing and reading it.
+   */
   scratch(name: string, words: number): GPUBuffer {
     const known = this.scratches.get(name)
     if (known && known.size >= words * 4) return known
@@ -48,11 +57,21 @@ export class VectorKernels {
     return buffer
   }
 
-  run(shader: VectorShader, buffers: readonly GPUBuffer[], threads: number, { words = [], values = [], ...given }: Arguments = {}): void {
+  run(
+    shader: VectorShader,
+    buffers: readonly GPUBuffer[],
+    threads: number,
+    { words = [], values = [], ...given }: Arguments = {},
+  ): void {
     // All of them must be in one upload, because a second one might end up in the next submission.
     const valuesAt = BLOCK_WORDS + words.length
     const { offset, bytes } = this.commands.reserve(4 * (valuesAt + values.length))
-    const fields = { ...given, threads, words: offset / 4 + BLOCK_WORDS, values: offset / 4 + valuesAt }
+    const fields = {
+      ...given,
+      threads,
+      words: offset / 4 + BLOCK_WORDS,
+      values: offset / 4 + valuesAt,
+    }
     const asWords = new Uint32Array(bytes.buffer, bytes.byteOffset)
     const asFloats = new Float32Array(bytes.buffer, bytes.byteOffset)
     for (const [at, name] of INTEGERS.entries()) asWords[at] = fields[name] ?? 0
@@ -60,7 +79,8 @@ export class VectorKernels {
     asWords.set(words, BLOCK_WORDS)
     asFloats.set(values, valuesAt)
     const groups = Math.ceil(threads / WORKGROUP)
-    const grid: [number, number] = groups <= 65_535 ? [groups, 1] : [32_768, Math.ceil(groups / 32_768)]
+    const grid: [number, number] =
+      groups <= 65_535 ? [groups, 1] : [32_768, Math.ceil(groups / 32_768)]
     const { pipeline, layout } = this.pipelines[shader]
     this.commands.dispatch(pipeline, this.groupOf(buffers, layout), grid, [offset])
   }
@@ -74,7 +94,10 @@ export class VectorKernels {
       groups = next
     }
     if (!groups.group) {
-      const resources = [{ buffer: this.commands.uploads, size: 4 * BLOCK_WORDS }, ...buffers.map((buffer) => ({ buffer }))]
+      const resources = [
+        { buffer: this.commands.uploads, size: 4 * BLOCK_WORDS },
+        ...buffers.map((buffer) => ({ buffer })),
+      ]
       groups.group = this.commands.device.createBindGroup({
         layout,
         entries: resources.map((resource, binding) => ({ binding, resource })),

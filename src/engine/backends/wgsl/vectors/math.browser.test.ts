@@ -19,7 +19,10 @@ beforeAll(async () => {
   backend = await openBackend(await chooseBackend('wgsl'))
 })
 
-function vectorOf(values: ArrayLike<number>, space: VectorSpace = backend.vectors(values.length)): Vector {
+function vectorOf(
+  values: ArrayLike<number>,
+  space: VectorSpace = backend.vectors(values.length),
+): Vector {
   const vector = space.zeros()
   vector.write(Float32Array.from(values))
   return vector
@@ -27,22 +30,35 @@ function vectorOf(values: ArrayLike<number>, space: VectorSpace = backend.vector
 
 /** Returns the messages of the GPU and of plain arrays. */
 function compressed(settings: object, values: ArrayLike<number>) {
-  const compressor = createCompressor(compressorSchema.parse(settings), { size: values.length, seed: 1, worker: 0 })
-  return Promise.all([vectorOf(values), vectorOf(values, plainVectors(values.length))].map((v) => compressor.compress(v, 3)))
+  const compressor = createCompressor(compressorSchema.parse(settings), {
+    size: values.length,
+    seed: 1,
+    worker: 0,
+  })
+  return Promise.all(
+    [vectorOf(values), vectorOf(values, plainVectors(values.length))].map((v) =>
+      compressor.compress(v, 3),
+    ),
+  )
 }
 
 const resnet = buildModel('resnet20-gn', shapes10.manifest)
 
-it.each(['top-k', 'sampled-top-k', 'block'])('%s chooses the same entries as on the CPU, also among ties and zeros', async (id) => {
-  const value = fc.oneof(fc.constantFrom(0, 1, -1), fc.float({ noNaN: true }))
-  const vectors = fc.array(value, { minLength: 1, maxLength: 1_500, size: 'max' })
-  const expectSame = async (values: ArrayLike<number>, ratio: number) => {
-    const [found, expected] = await compressed({ id, ratio }, values)
-    expect(found).toEqual(expected)
-  }
-  await fc.assert(fc.asyncProperty(vectors, fc.constantFrom(0.001, 0.1, 0.3, 1), expectSame), { numRuns: 20 })
-  await expectSame(initialParameters(resnet, 1), 0.01)
-})
+it.each(['top-k', 'sampled-top-k', 'block'])(
+  '%s chooses the same entries as on the CPU, also among ties and zeros',
+  async (id) => {
+    const value = fc.oneof(fc.constantFrom(0, 1, -1), fc.float({ noNaN: true }))
+    const vectors = fc.array(value, { minLength: 1, maxLength: 1_500, size: 'max' })
+    const expectSame = async (values: ArrayLike<number>, ratio: number) => {
+      const [found, expected] = await compressed({ id, ratio }, values)
+      expect(found).toEqual(expected)
+    }
+    await fc.assert(fc.asyncProperty(vectors, fc.constantFrom(0.001, 0.1, 0.3, 1), expectSame), {
+      numRuns: 20,
+    })
+    await expectSame(initialParameters(resnet, 1), 0.01)
+  },
+)
 
 it.each(['byte', 'sign'])('%s quantizes as on the CPU, and does not hide NaN', async (id) => {
   for (const values of [[0, 0, 0], [-3], initialParameters(resnet, 1)]) {
@@ -52,15 +68,31 @@ it.each(['byte', 'sign'])('%s quantizes as on the CPU, and does not hide NaN', a
   expect((await compressed({ id }, [1, Number.NaN]))[0]).toMatchObject({ scale: Number.NaN })
 })
 
-it.each([16, 8, 4, 2, 1] as const)('writes and reads values of %i bits as the CPU does, and does not hide NaN', async (bits) => {
-  const { compress } = quantizer(bits)
-  for (const values of [[0, 0, 0], [-3], initialParameters(resnet, 1), initialParameters(resnet, 2).subarray(0, 129)]) {
-    const [found, expected] = [await compress(vectorOf(values), 0), await compress(vectorOf(values, plainVectors(values.length)), 0)]
-    expect(relativeError(decode(found), decode(expected))).toBeLessThan(2e-3)
-    expect(relativeError(await vectorOf(values).zero().addMessage(1, expected).read(), decode(expected))).toBeLessThan(1e-6)
-  }
-  expect(decode(await compress(vectorOf([1, Number.NaN]), 0))).toContainEqual(Number.NaN)
-})
+it.each([16, 8, 4, 2, 1] as const)(
+  'writes and reads values of %i bits as the CPU does, and does not hide NaN',
+  async (bits) => {
+    const { compress } = quantizer(bits)
+    for (const values of [
+      [0, 0, 0],
+      [-3],
+      initialParameters(resnet, 1),
+      initialParameters(resnet, 2).subarray(0, 129),
+    ]) {
+      const [found, expected] = [
+        await compress(vectorOf(values), 0),
+        await compress(vectorOf(values, plainVectors(values.length)), 0),
+      ]
+      expect(relativeError(decode(found), decode(expected))).toBeLessThan(2e-3)
+      expect(
+        relativeError(
+          await vectorOf(values).zero().addMessage(1, expected).read(),
+          decode(expected),
+        ),
+      ).toBeLessThan(1e-6)
+    }
+    expect(decode(await compress(vectorOf([1, Number.NaN]), 0))).toContainEqual(Number.NaN)
+  },
+)
 
 it('orthogonalizes the matrices of ResNet20 as float64 does, also one of rank 1 and one of zeros', async () => {
   const values = initialParameters(resnet, 1)

@@ -1,4 +1,7 @@
-/* Clipping, Muon's orthogonalization, top-k and quantization on the GPU, so that no whole vector has to be read back for them. */
+/*
+ * Clipping, Muon's orthogonalization, top-k and quantization on the GPU, so that no whole vector
+ * has to be read back for them.
+ */
 
 import type { Message } from '../../../base/message.ts'
 import { NEWTON_SCHULZ } from '../../../base/orthogonal.ts'
@@ -7,9 +10,15 @@ import type { Place } from '../commands.ts'
 import type { VectorKernels } from './kernels.ts'
 import { DIGIT_BITS, DIGITS, FOLDED, TILE } from './shaders.ts'
 
-/** The most multiply-adds of matrix products in one dispatch, so that `Commands` can keep submissions short. */
+/**
+ * The most multiply-adds of matrix products in one dispatch, so that `Commands` can keep
+ * submissions short.
+ */
 const MAX_PRODUCTS = 2e9
-/** Each thread counts the digits of this many values, and only then adds to the counts that all share. */
+/**
+ * Each thread counts the digits of this many values, and only then adds to the counts that all
+ * share.
+ */
 const COUNTED = 64
 
 /** Where a matrix is: its offset, and the distances between its rows and between its columns. */
@@ -35,7 +44,12 @@ export class BufferMath implements GpuMath {
   }
 
   addClippedTo(sum: Vector, maxNorm: number): void {
-    this.kernels.run('addClipped', [(sum as Vector & Place).buffer, this.buffer, this.totals()], Math.ceil(this.size / 4), { a: maxNorm })
+    this.kernels.run(
+      'addClipped',
+      [(sum as Vector & Place).buffer, this.buffer, this.totals()],
+      Math.ceil(this.size / 4),
+      { a: maxNorm },
+    )
   }
 
   normalize(matrices: readonly Matrix[], normOf: (matrix: Matrix) => number): void {
@@ -43,11 +57,22 @@ export class BufferMath implements GpuMath {
     const sorted = matrices.toSorted((a, b) => a.offset - b.offset)
     const words = sorted.flatMap(({ offset, rows, columns }) => [offset, rows * columns])
     const buffers = [this.buffer, this.totals(words), this.kernels.commands.uploads]
-    this.kernels.run('normalize', buffers, this.size, { words, values: sorted.map(normOf), count: sorted.length })
+    this.kernels.run('normalize', buffers, this.size, {
+      words,
+      values: sorted.map(normOf),
+      count: sorted.length,
+    })
   }
 
-  /** The iteration is done with X itself, because float32 is too coarse for the CPU's shortcut, which uses X X' alone. */
-  orthogonalize(matrices: readonly Matrix[], factorOf: (matrix: Matrix) => number, iterations: number): void {
+  /**
+   * The iteration is done with X itself, because float32 is too coarse for the CPU's shortcut,
+   * which uses X X' alone.
+   */
+  orthogonalize(
+    matrices: readonly Matrix[],
+    factorOf: (matrix: Matrix) => number,
+    iterations: number,
+  ): void {
     const { kernels, buffer, size } = this
     const [a, b, c] = NEWTON_SCHULZ
     let squares = 0
@@ -60,9 +85,18 @@ export class BufferMath implements GpuMath {
       squares += n * n
       return { n, m, x, square, factor: factorOf(matrix) }
     })
-    const grams = all.map(({ n, m, x, square }): Product => ({ sizes: [n, n, m], layouts: [square, x, [x[0], x[2], x[1]]] }))
-    const polynomials = all.map(({ n, square }): Product => ({ sizes: [n, n, n], layouts: [square, square, square] }))
-    const steps = all.map(({ n, m, x, square }): Product => ({ sizes: [n, m, n], layouts: [x, square, x] }))
+    const grams = all.map(
+      ({ n, m, x, square }): Product => ({
+        sizes: [n, n, m],
+        layouts: [square, x, [x[0], x[2], x[1]]],
+      }),
+    )
+    const polynomials = all.map(
+      ({ n, square }): Product => ({ sizes: [n, n, n], layouts: [square, square, square] }),
+    )
+    const steps = all.map(
+      ({ n, m, x, square }): Product => ({ sizes: [n, m, n], layouts: [x, square, x] }),
+    )
     const lastSteps = steps.map((step, k) => ({ ...step, factor: all[k].factor }))
     const [gram, polynomial] = ['gram', 'polynomial'].map((name) => kernels.scratch(name, squares))
     const iterates = ['even iterate', 'odd iterate'].map((name) => kernels.scratch(name, size))
@@ -78,12 +112,20 @@ export class BufferMath implements GpuMath {
     }
   }
 
-  reachingRank(rank: number, most: number, among: Sampling = { start: 0, stride: 1, count: this.size }): Promise<Entries | null> {
+  reachingRank(
+    rank: number,
+    most: number,
+    among: Sampling = { start: 0, stride: 1, count: this.size },
+  ): Promise<Entries | null> {
     const { kernels, buffer, size } = this
     const found = kernels.scratch('threshold', 2 + DIGITS)
     kernels.commands.clear(found)
     for (let shift = 32 - DIGIT_BITS; shift >= 0; shift -= DIGIT_BITS) {
-      kernels.run('countDigits', [found, buffer], Math.ceil(among.count / COUNTED), { ...among, size, shift })
+      kernels.run('countDigits', [found, buffer], Math.ceil(among.count / COUNTED), {
+        ...among,
+        size,
+        shift,
+      })
       kernels.run('chooseDigit', [found], 1, { shift, rank })
     }
     return this.reaching(found, most)
@@ -100,8 +142,13 @@ export class BufferMath implements GpuMath {
     const [count] = entries
     if (count > most) return null
     const asFloats = new Float32Array(entries.buffer)
-    const order = Uint32Array.from({ length: count }, (_, i) => i).sort((a, b) => entries[1 + 2 * a] - entries[1 + 2 * b])
-    return { indices: order.map((i) => entries[1 + 2 * i]), values: Float32Array.from(order, (i) => asFloats[2 + 2 * i]) }
+    const order = Uint32Array.from({ length: count }, (_, i) => i).sort(
+      (a, b) => entries[1 + 2 * a] - entries[1 + 2 * b],
+    )
+    return {
+      indices: order.map((i) => entries[1 + 2 * i]),
+      values: Float32Array.from(order, (i) => asFloats[2 + 2 * i]),
+    }
   }
 
   async quantize(kind: 'byte' | 'sign'): Promise<Message> {
@@ -115,27 +162,50 @@ export class BufferMath implements GpuMath {
       kernels.commands.read({ buffer: totals }, 16),
     ])
     const [, magnitudes, largest, isNotFinite] = new Float32Array(statistics)
-    const scale = isNotFinite ? Number.NaN : kind === 'byte' ? largest : Math.fround(magnitudes / size)
-    return kind === 'byte' ? { kind, size, scale, codes: new Int8Array(codes) } : { kind, size, scale, bits: new Uint8Array(codes) }
+    const scale = isNotFinite
+      ? Number.NaN
+      : kind === 'byte'
+        ? largest
+        : Math.fround(magnitudes / size)
+    return kind === 'byte'
+      ? { kind, size, scale, codes: new Int8Array(codes) }
+      : { kind, size, scale, bits: new Uint8Array(codes) }
   }
 
   async readPart(start: number, end: number): Promise<Float32Array> {
-    return new Float32Array(await this.kernels.commands.read({ buffer: this.buffer, offset: start * 4 }, (end - start) * 4))
+    return new Float32Array(
+      await this.kernels.commands.read(
+        { buffer: this.buffer, offset: start * 4 },
+        (end - start) * 4,
+      ),
+    )
   }
 
-  /** Returns a buffer with the `statistics` of each segment. @param segments offset and size of each */
+  /**
+   * Returns a buffer with the `statistics` of each segment. @param segments offset and size of each
+   */
   private totals(segments = [0, this.size]): GPUBuffer {
     const { kernels } = this
     const count = segments.length / 2
     const parts = kernels.scratch('statistics', 4 * count * FOLDED * FOLDED)
     const folded = kernels.scratch('folded statistics', 4 * count * FOLDED)
-    kernels.run('statistics', [parts, this.buffer, kernels.commands.uploads], count * FOLDED * FOLDED, { words: segments })
+    kernels.run(
+      'statistics',
+      [parts, this.buffer, kernels.commands.uploads],
+      count * FOLDED * FOLDED,
+      { words: segments },
+    )
     kernels.run('fold', [folded, parts], count * FOLDED, { count: FOLDED })
     kernels.run('fold', [parts, folded], count, { count: FOLDED })
     return parts
   }
 
-  private multiply(buffers: [out: GPUBuffer, p: GPUBuffer, q: GPUBuffer], products: readonly Product[], a: number, b: number): void {
+  private multiply(
+    buffers: [out: GPUBuffer, p: GPUBuffer, q: GPUBuffer],
+    products: readonly Product[],
+    a: number,
+    b: number,
+  ): void {
     const { commands } = this.kernels
     let threads = 0
     const words = products.flatMap(({ sizes, layouts }) => {
@@ -143,8 +213,16 @@ export class BufferMath implements GpuMath {
       threads += Math.ceil(sizes[0] / TILE) * Math.ceil(sizes[1] / TILE)
       return row
     })
-    const given = { a, b, words, values: products.map(({ factor = 1 }) => factor), count: products.length }
-    const atOnce = Math.ceil(MAX_PRODUCTS / TILE / TILE / Math.max(...products.map(({ sizes }) => sizes[2])))
+    const given = {
+      a,
+      b,
+      words,
+      values: products.map(({ factor = 1 }) => factor),
+      count: products.length,
+    }
+    const atOnce = Math.ceil(
+      MAX_PRODUCTS / TILE / TILE / Math.max(...products.map(({ sizes }) => sizes[2])),
+    )
     for (let first = 0; first < threads; first += atOnce) {
       const now = Math.min(atOnce, threads - first)
       this.kernels.run('products', [...buffers, commands.uploads], now, { ...given, first })

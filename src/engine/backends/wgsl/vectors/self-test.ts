@@ -1,4 +1,6 @@
-/* Compares every shader for vectors with plain arrays, through the functions that training calls. */
+/*
+ * Compares every shader for vectors with plain arrays, through the functions that training calls.
+ */
 
 import { decode, type Message } from '../../../base/message.ts'
 import { orthogonalize } from '../../../base/orthogonal.ts'
@@ -23,7 +25,11 @@ const matrices: Matrix[] = [
 
 type Check = (v: Vector, w: Vector, zeros: Vector) => Promise<Float32Array>
 
-const sparse = (values: Float32Array): Message => ({ kind: 'sparse', size: SIZE, ...largestEntries(values, 300) })
+const sparse = (values: Float32Array): Message => ({
+  kind: 'sparse',
+  size: SIZE,
+  ...largestEntries(values, 300),
+})
 const quantized = async (id: 'byte' | 'sign', v: Vector) =>
   decode(await createCompressor({ id }, { size: SIZE, seed: 0, worker: 0 }).compress(v, 0))
 
@@ -31,7 +37,8 @@ const checks: Record<string, Check> = {
   scale: (v) => v.scale(0.7).scalePart(-2, 5, 1_001).read(),
   add: (v, w) => v.add(0.7, w).read(),
   'Adam’s step': (v, w, zeros) => v.addRatio(0.7, w, zeros.addSquare(0.6, w), 0.1).read(),
-  'a dense message': async (v, w) => v.addMessage(0.7, { kind: 'dense', size: SIZE, values: await w.read() }).read(),
+  'a dense message': async (v, w) =>
+    v.addMessage(0.7, { kind: 'dense', size: SIZE, values: await w.read() }).read(),
   'a sparse message': async (v, w) => v.addMessage(0.7, sparse(await w.read())).read(),
   'zeroing a message': async (v, w) => v.zeroAt(sparse(await w.read())).read(),
   sample: (v) => v.sample(1_500, 7, 200),
@@ -66,7 +73,11 @@ const checks: Record<string, Check> = {
     const values = await v.read()
     if (v.gpu) return values
     for (const matrix of matrices) orthogonalize(values, matrix, 2, { iterations: 2 })
-    return values.map((value, k) => (matrices.some(({ offset, rows, columns }) => k >= offset && k < offset + rows * columns) ? value : 0))
+    return values.map((value, k) =>
+      matrices.some(({ offset, rows, columns }) => k >= offset && k < offset + rows * columns)
+        ? value
+        : 0,
+    )
   },
 }
 
@@ -80,8 +91,13 @@ export async function faultOfVectors(kernels: VectorKernels): Promise<string | n
     return check(...vectors).finally(() => vectors.forEach((vector) => vector.dispose()))
   }
   const faults = Object.entries(checks).map(async ([name, check]) => {
-    const error = relativeError(await resultOf(check, () => new GpuVector(SIZE, kernels)), await resultOf(check, plainVectors(SIZE).zeros))
-    return error <= TOLERANCE ? null : `${name} is off by ${error.toPrecision(2)}; allowed: up to ${TOLERANCE}`
+    const error = relativeError(
+      await resultOf(check, () => new GpuVector(SIZE, kernels)),
+      await resultOf(check, plainVectors(SIZE).zeros),
+    )
+    return error <= TOLERANCE
+      ? null
+      : `${name} is off by ${error.toPrecision(2)}; allowed: up to ${TOLERANCE}`
   })
   return (await Promise.all(faults)).find(Boolean) ?? null
 }

@@ -1,6 +1,7 @@
 /*
- * The shaders that compute with flat vectors. Each thread works alone, without workgroup memory, so the same shaders serve every variant of a model's
- * kernels. `i` is the thread, and `g` the uniform block.
+ * The shaders that compute with flat vectors. Each thread works alone, without workgroup memory, so
+ * the same shaders serve every variant of a model's kernels. `i` is the thread, and `g` the uniform
+ * block.
  */
 
 import { GROUP } from '../../../base/codes.ts'
@@ -8,11 +9,27 @@ import { SKETCH_SIZE } from '../../../base/sketch.ts'
 import { LLOYD_ITERATIONS } from '../../../compression/quantizer.ts'
 import { lines, WORKGROUP } from '../kernel.ts'
 
-/** The uniform block. `first` is the first thread; `words` and `values` say where the dispatch's own data begins in `uploads`. */
-export const INTEGERS = ['threads', 'first', 'words', 'values', 'start', 'stride', 'size', 'count', 'shift', 'rank'] as const
+/**
+ * The uniform block. `first` is the first thread; `words` and `values` say where the dispatch's own
+ * data begins in `uploads`.
+ */
+export const INTEGERS = [
+  'threads',
+  'first',
+  'words',
+  'values',
+  'start',
+  'stride',
+  'size',
+  'count',
+  'shift',
+  'rank',
+] as const
 export const FLOATS = ['a', 'b'] as const
 
-/** `fold` combines this many statistics into one, and `statistics` leaves FOLDED^2 for each segment. */
+/**
+ * `fold` combines this many statistics into one, and `statistics` leaves FOLDED^2 for each segment.
+ */
 export const FOLDED = 32
 /** A thread of `products` computes TILE x TILE values. */
 export const TILE = 4
@@ -26,7 +43,10 @@ const shader = (buffers: Record<string, string>, body: string) => ({
   code: `struct Block { ${[...INTEGERS.map((name) => `${name}: u32`), ...FLOATS.map((name) => `${name}: f32`)].join(', ')} }
 @group(0) @binding(0) var<uniform> g: Block;
 ${Object.entries(buffers)
-  .map(([name, type], at) => `@group(0) @binding(${at + 1}) var<storage, ${at === 0 ? 'read_write' : 'read'}> ${name}: array<${type}>;`)
+  .map(
+    ([name, type], at) =>
+      `@group(0) @binding(${at + 1}) var<storage, ${at === 0 ? 'read_write' : 'read'}> ${name}: array<${type}>;`,
+  )
   .join('\n')}
 @compute @workgroup_size(${WORKGROUP}) fn main(@builtin(global_invocation_id) id: vec3u, @builtin(num_workgroups) grid: vec3u) {
 let i = g.first + id.x + id.y * grid.x * ${WORKGROUP}u;
@@ -35,7 +55,10 @@ ${body}
 }`,
 })
 
-/** Finds the last `row` of the uploaded table of `g.count` rows that begins with at most i, and names its words. */
+/**
+ * Finds the last `row` of the uploaded table of `g.count` rows that begins with at most i, and
+ * names its words.
+ */
 const rowOf = (...names: string[]) => `var row = 0u;
 for (var end = g.count; end - row > 1u;) {
   let middle = (row + end) / 2u;
@@ -46,10 +69,12 @@ ${lines(names.length, (k) => `let ${names[k]} = uploads[g.words + row * ${names.
 /** Metal's fast math assumes that no float is NaN or infinite, so only the bits can tell. */
 const INFINITY = '0x7f800000u'
 /** The bits of a magnitude, which are ordered as magnitudes are. NaN counts as zero. */
-const keyOf = (bits: string) => `select(${bits} & 0x7fffffffu, 0u, (${bits} & 0x7fffffffu) > ${INFINITY})`
+const keyOf = (bits: string) =>
+  `select(${bits} & 0x7fffffffu, 0u, (${bits} & 0x7fffffffu) > ${INFINITY})`
 const normIfFinite = `if (totals[0].w != 0u || totals[0].x >= ${INFINITY}) { return; }
 let norm = sqrt(bitcast<f32>(totals[0].x));`
-const tileOf = (value: (k: number) => string) => `vec4f(${Array.from({ length: TILE }, (_, k) => value(k)).join(', ')})`
+const tileOf = (value: (k: number) => string) =>
+  `vec4f(${Array.from({ length: TILE }, (_, k) => value(k)).join(', ')})`
 /** Declares a variable with `mixBits` of a value. */
 const mixed = (h: string, value: string) =>
   `var ${h} = ${value}; ${h} = (${h} ^ (${h} >> 16u)) * 0x85ebca6bu; ${h} = (${h} ^ (${h} >> 13u)) * 0xc2b2ae35u; ${h} ^= ${h} >> 16u;`
@@ -60,8 +85,14 @@ export const vectorShaders = {
   scalePart: shader({ v: 'f32' }, 'v[g.start + i] = g.a * v[g.start + i];'),
   add: shader({ v: 'vec4f', w: 'vec4f' }, 'v[i] = v[i] + g.a * w[i];'),
   addSquare: shader({ v: 'vec4f', w: 'vec4f' }, 'v[i] = v[i] + g.a * (w[i] * w[i]);'),
-  addRatio: shader({ v: 'vec4f', u: 'vec4f', w: 'vec4f' }, 'v[i] = v[i] + g.a * (u[i] / (sqrt(w[i]) + g.b));'),
-  addUploaded: shader({ v: 'f32', uploads: 'f32' }, 'v[g.start + i] = v[g.start + i] + g.a * uploads[g.values + i];'),
+  addRatio: shader(
+    { v: 'vec4f', u: 'vec4f', w: 'vec4f' },
+    'v[i] = v[i] + g.a * (u[i] / (sqrt(w[i]) + g.b));',
+  ),
+  addUploaded: shader(
+    { v: 'f32', uploads: 'f32' },
+    'v[g.start + i] = v[g.start + i] + g.a * uploads[g.values + i];',
+  ),
   scatterUploaded: shader(
     { v: 'f32', uploads: 'u32' },
     'let at = uploads[g.words + i]; v[at] = v[at] + g.a * bitcast<f32>(uploads[g.values + i]);',
@@ -69,7 +100,9 @@ export const vectorShaders = {
   zeroUploaded: shader({ v: 'f32', uploads: 'u32' }, 'v[uploads[g.words + i]] = 0.0;'),
   sample: shader({ out: 'f32', v: 'f32' }, 'out[i] = v[(g.start + i * g.stride) % g.size];'),
 
-  /** Writes `g.count` sketches (base/sketch.ts), each of some of the rows. `g.shift` is the seed. */
+  /**
+   * Writes `g.count` sketches (base/sketch.ts), each of some of the rows. `g.shift` is the seed.
+   */
   sketchRows: shader(
     { out: 'vec4f', v: 'vec4f' },
     `var sum = vec4f();
@@ -90,7 +123,10 @@ for (var k = 0u; k < g.count; k++) { sum += parts[k * ${SKETCH_SIZE}u + i]; }
 out[g.start + i] = sum;`,
   ),
 
-  /** Writes, for a part of each segment (offset, size): the sum of squares, the sum of magnitudes, the largest one, and 1 if a value is not finite. */
+  /**
+   * Writes, for a part of each segment (offset, size): the sum of squares, the sum of magnitudes,
+   * the largest one, and 1 if a value is not finite.
+   */
   statistics: shader(
     { out: 'vec4f', v: 'u32', uploads: 'u32' },
     `let at = g.words + i / ${FOLDED * FOLDED}u * 2u;
@@ -111,14 +147,23 @@ for (var k = 0u; k < g.count; k++) {
 }
 out[i] = all;`,
   ),
-  clip: shader({ v: 'vec4f', totals: 'vec4u' }, `${normIfFinite}\nif (norm > g.a) { v[i] = g.a / norm * v[i]; }`),
-  addClipped: shader({ v: 'vec4f', w: 'vec4f', totals: 'vec4u' }, `${normIfFinite}\nv[i] = v[i] + g.a / max(norm, g.a) * w[i];`),
+  clip: shader(
+    { v: 'vec4f', totals: 'vec4u' },
+    `${normIfFinite}\nif (norm > g.a) { v[i] = g.a / norm * v[i]; }`,
+  ),
+  addClipped: shader(
+    { v: 'vec4f', w: 'vec4f', totals: 'vec4u' },
+    `${normIfFinite}\nv[i] = v[i] + g.a / max(norm, g.a) * w[i];`,
+  ),
   normalize: shader(
     { v: 'f32', totals: 'vec4f', uploads: 'u32' },
     `${rowOf('offset', 'size')}
 if (i >= offset && i - offset < size && totals[row].x > 0.0) { v[i] = bitcast<f32>(uploads[g.values + row]) / sqrt(totals[row].x) * v[i]; }`,
   ),
-  /** out = factor (a p q + b q) for many matrices at once, with p [n, depth] and q [depth, m]. Each has an offset and two strides. */
+  /**
+   * out = factor (a p q + b q) for many matrices at once, with p [n, depth] and q [depth, m]. Each
+   * has an offset and two strides.
+   */
   products: shader(
     { out: 'f32', p: 'f32', q: 'f32', uploads: 'u32' },
     `${rowOf('firstThread', 'n', 'm', 'depth', ...['out', 'p', 'q'].flatMap((of) => [`${of}At`, `${of}Row`, `${of}Column`]))}
@@ -138,7 +183,10 @@ for (var c = 0u; c < min(${TILE}u, m - columns.x); c++) {
 }`,
   ),
 
-  /** Radix selection. `found` has the threshold's known bits, the number of magnitudes above them, and a count for each value of the next digit. */
+  /**
+   * Radix selection. `found` has the threshold's known bits, the number of magnitudes above them,
+   * and a count for each value of the next digit.
+   */
   countDigits: shader(
     { found: 'atomic<u32>', v: 'u32' },
     `let known = atomicLoad(&found[0]) >> g.shift;
@@ -157,7 +205,10 @@ for (; digit > 0u && found[1] + found[2u + digit] < g.rank; digit--) { found[1] 
 found[0] |= digit << g.shift;
 for (var k = 0u; k < ${DIGITS}u; k++) { found[2u + k] = 0u; }`,
   ),
-  /** Writes the number of entries that reach the threshold, followed by pairs of position and value in the order in which threads finish. */
+  /**
+   * Writes the number of entries that reach the threshold, followed by pairs of position and value
+   * in the order in which threads finish.
+   */
   reaching: shader(
     { out: 'atomic<u32>', v: 'u32', found: 'u32' },
     `if (${keyOf('v[i]')} < max(found[0], 1u)) { return; }
@@ -165,7 +216,10 @@ let place = atomicAdd(&out[0], 1u);
 if (place < g.count) { atomicStore(&out[1u + 2u * place], i); atomicStore(&out[2u + 2u * place], v[i]); }`,
   ),
 
-  /** Quantizes a group to `g.count` bits a value. Each header gets a whole word, and the codes follow from word `g.start` on. */
+  /**
+   * Quantizes a group to `g.count` bits a value. Each header gets a whole word, and the codes
+   * follow from word `g.start` on.
+   */
   quantize: shader(
     { out: 'u32', v: 'u32' },
     `let first = i * ${GROUP}u;
@@ -211,7 +265,10 @@ let withSign = ((header >> (level % 2u * 16u)) << 16u) ^ (bitcast<u32>(code) << 
 v[i] = v[i] + g.a * select(bitcast<f32>(withSign), bitcast<f32>(header) * f32(code) / max(g.b, 1.0), g.count > 2u);`,
   ),
 
-  byte: shader({ out: 'u32', v: 'vec4f', totals: 'vec4f' }, 'out[i] = select(0u, pack4x8snorm(v[i] / totals[0].z), totals[0].z > 0.0);'),
+  byte: shader(
+    { out: 'u32', v: 'vec4f', totals: 'vec4f' },
+    'out[i] = select(0u, pack4x8snorm(v[i] / totals[0].z), totals[0].z > 0.0);',
+  ),
   sign: shader(
     { out: 'u32', v: 'f32' },
     `var bits = 0u;

@@ -1,7 +1,16 @@
-/* Flat vectors that stay on the GPU, such as all weights of a model, and the arithmetic that algorithms do with them. */
+/*
+ * Flat vectors that stay on the GPU, such as all weights of a model, and the arithmetic that
+ * algorithms do with them.
+ */
 
 import { codesStart, GROUP, isCoded, largestCode } from '../../../base/codes.ts'
-import { type Coded, decode, type FewerBits, type Message, positionsIn } from '../../../base/message.ts'
+import {
+  type Coded,
+  decode,
+  type FewerBits,
+  type Message,
+  positionsIn,
+} from '../../../base/message.ts'
 import { SKETCH_SIZE } from '../../../base/sketch.ts'
 import type { Entries, Vector } from '../../../base/vector.ts'
 import { MAX_UPLOADED, type VectorKernels } from './kernels.ts'
@@ -45,9 +54,14 @@ export class GpuVector implements Vector {
   addMessage(a: number, m: Message): this {
     const words = this.positionsOf(m)
     if (isCoded(m)) return this.addCodes(a, m)
-    if (m.kind === 'dense' && m.terms) return m.terms.reduce((v, { weight, message }) => v.addCodes(a * weight, message), this)
+    if (m.kind === 'dense' && m.terms)
+      return m.terms.reduce((v, { weight, message }) => v.addCodes(a * weight, message), this)
     const values = 'values' in m ? m.values : decode(m)
-    return this.withUploads(words ? 'scatterUploaded' : 'addUploaded', values.length, { a, words, values })
+    return this.withUploads(words ? 'scatterUploaded' : 'addUploaded', values.length, {
+      a,
+      words,
+      values,
+    })
   }
 
   async codes(bits: FewerBits): Promise<Uint8Array> {
@@ -55,7 +69,12 @@ export class GpuVector implements Vector {
     const groups = Math.ceil(size / GROUP)
     const bytes = 4 * groups + Math.ceil((size * bits) / 8)
     const out = kernels.scratch('result', Math.ceil(bytes / 4))
-    kernels.run('quantize', [out, this.buffer], groups, { size, count: bits, start: groups, b: largestCode(bits) })
+    kernels.run('quantize', [out, this.buffer], groups, {
+      size,
+      count: bits,
+      start: groups,
+      b: largestCode(bits),
+    })
     const read = await kernels.commands.read({ buffer: out }, bytes)
     if (bits > 1) return new Uint8Array(read)
     // These headers have half a word. They move up to the codes.
@@ -76,7 +95,11 @@ export class GpuVector implements Vector {
   }
 
   setPart(start: number, w: Vector, from: number, count: number): this {
-    this.kernels.commands.copy({ buffer: (w as GpuVector).buffer, offset: 4 * from }, { buffer: this.buffer, offset: 4 * start }, 4 * count)
+    this.kernels.commands.copy(
+      { buffer: (w as GpuVector).buffer, offset: 4 * from },
+      { buffer: this.buffer, offset: 4 * start },
+      4 * count,
+    )
     return this
   }
 
@@ -95,7 +118,11 @@ export class GpuVector implements Vector {
     const { kernels, size } = this
     const count = Math.ceil(Math.sqrt(size / SKETCH_SIZE))
     const parts = kernels.scratch('sketches', count * SKETCH_SIZE)
-    kernels.run('sketchRows', [parts, this.buffer], (count * SKETCH_SIZE) / 4, { size, count, shift: seed })
+    kernels.run('sketchRows', [parts, this.buffer], (count * SKETCH_SIZE) / 4, {
+      size,
+      count,
+      shift: seed,
+    })
     kernels.run('addSketches', [(out as GpuVector).buffer, parts], SKETCH_SIZE, { start, count })
   }
 
@@ -110,7 +137,8 @@ export class GpuVector implements Vector {
   }
 
   write(values: Float32Array): void {
-    if (values.length !== this.size) throw new RangeError(`a vector of ${this.size} cannot take ${values.length} values`)
+    if (values.length !== this.size)
+      throw new RangeError(`a vector of ${this.size} cannot take ${values.length} values`)
     this.kernels.commands.write(values, this)
   }
 
@@ -121,12 +149,22 @@ export class GpuVector implements Vector {
   private addCodes(a: number, { size, bits, codes }: Coded): this {
     const buffer = this.kernels.scratch('codes', Math.ceil(codes.length / 4))
     this.kernels.commands.write(codes, { buffer })
-    this.kernels.run('addCodes', [this.buffer, buffer], size, { a, b: largestCode(bits), count: bits, start: 8 * codesStart(size, bits) })
+    this.kernels.run('addCodes', [this.buffer, buffer], size, {
+      a,
+      b: largestCode(bits),
+      count: bits,
+      start: 8 * codesStart(size, bits),
+    })
     return this
   }
 
   private pointwise(shader: VectorShader, others: Vector[], a: number, b?: number): this {
-    this.kernels.run(shader, [this.buffer, ...others.map((w) => this.other(w))], Math.ceil(this.size / 4), { a, b })
+    this.kernels.run(
+      shader,
+      [this.buffer, ...others.map((w) => this.other(w))],
+      Math.ceil(this.size / 4),
+      { a, b },
+    )
     return this
   }
 
@@ -137,7 +175,12 @@ export class GpuVector implements Vector {
   ): this {
     for (let start = 0; start < count; start += MAX_UPLOADED) {
       const end = Math.min(count, start + MAX_UPLOADED)
-      const part = { a, start, words: words?.subarray(start, end), values: values?.subarray(start, end) }
+      const part = {
+        a,
+        start,
+        words: words?.subarray(start, end),
+        values: values?.subarray(start, end),
+      }
       this.kernels.run(shader, [this.buffer, this.kernels.commands.uploads], end - start, part)
     }
     return this
@@ -145,12 +188,14 @@ export class GpuVector implements Vector {
 
   /** Returns undefined for a message that has a value at every position. */
   private positionsOf(m: Message): Uint32Array | undefined {
-    if (m.size !== this.size) throw new RangeError(`a vector of ${this.size} and a message of ${m.size} do not fit`)
+    if (m.size !== this.size)
+      throw new RangeError(`a vector of ${this.size} and a message of ${m.size} do not fit`)
     return m.kind === 'sparse' ? m.indices : m.kind === 'blocks' ? positionsIn(m.edges) : undefined
   }
 
   private other(w: Vector): GPUBuffer {
-    if (w.size !== this.size) throw new RangeError(`vectors of ${this.size} and ${w.size} do not fit`)
+    if (w.size !== this.size)
+      throw new RangeError(`vectors of ${this.size} and ${w.size} do not fit`)
     return (w as GpuVector).buffer
   }
 }

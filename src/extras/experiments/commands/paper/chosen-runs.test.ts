@@ -20,24 +20,34 @@ beforeEach(async () => {
 afterEach(() => rm(folder, { recursive: true, force: true }))
 
 const plan = planOfSweep(
-  readSweep('small', JSON.stringify({ base: { workers: 1, steps: 1, trainImages: 10, testImages: 10 }, axes: { seed: [1, 2] } })),
+  readSweep(
+    'small',
+    JSON.stringify({
+      base: { workers: 1, steps: 1, trainImages: 10, testImages: 10 },
+      axes: { seed: [1, 2] },
+    }),
+  ),
 )
-const runs = plan.rows[0].choices[0].runs.map(({ key, settings }, i): SweepSummary['runs'][number] => ({
-  key,
-  purpose: 'result',
-  settings,
-  status: 'finished',
-  message: null,
-  diverged: false,
-  machine: 'a-private-name',
-  steps: 1,
-  seconds: 1,
-  accuracy: { averaged: 0.5 + i / 10, mean: 0.5, worst: 0.5 },
-  consensusDistance: 0,
-  sentBytes: { payload: 0, framing: 0, control: 0 },
-  parametersSha256: null,
-  curve: [{ step: 1, epoch: 1, accuracy: 0.5, loss: 1, consensusDistance: 0, sentBytes: 0, seconds: 1 }],
-}))
+const runs = plan.rows[0].choices[0].runs.map(
+  ({ key, settings }, i): SweepSummary['runs'][number] => ({
+    key,
+    purpose: 'result',
+    settings,
+    status: 'finished',
+    message: null,
+    diverged: false,
+    machine: 'a-private-name',
+    steps: 1,
+    seconds: 1,
+    accuracy: { averaged: 0.5 + i / 10, mean: 0.5, worst: 0.5 },
+    consensusDistance: 0,
+    sentBytes: { payload: 0, framing: 0, control: 0 },
+    parametersSha256: null,
+    curve: [
+      { step: 1, epoch: 1, accuracy: 0.5, loss: 1, consensusDistance: 0, sentBytes: 0, seconds: 1 },
+    ],
+  }),
+)
 const summaryOf = (done: typeof runs): SweepSummary => ({
   schema: 'tabswarm/sweep/1',
   name: 'small',
@@ -53,39 +63,73 @@ it('keeps what is finished, in a small file without names of machines, and never
   expect(await readKnownRuns(folder, 'small')).toEqual([])
   await keepSummary(folder, summaryOf(runs))
   await keepSummary(folder, summaryOf(runs.slice(1)))
-  expect((await readKnownRuns(folder, 'small')).map(({ key }) => key)).toEqual(runs.map(({ key }) => key))
+  expect((await readKnownRuns(folder, 'small')).map(({ key }) => key)).toEqual(
+    runs.map(({ key }) => key),
+  )
   const text = await readFile(path.join(folder, 'small.json'), 'utf8')
   expect(text).not.toContain('a-private-name')
   expect(text.split('\n')).toHaveLength(runs.length + 3)
 })
 
 it('keeps the trials of a row while other rows are computed', async () => {
-  const trial = { ...runs[0], key: 'trial', purpose: 'trial', settings: { algorithm: 'gmc' } } as const
+  const trial = {
+    ...runs[0],
+    key: 'trial',
+    purpose: 'trial',
+    settings: { algorithm: 'gmc' },
+  } as const
   await keepSummary(folder, summaryOf([trial]))
   await keepSummary(folder, summaryOf(runs))
-  expect((await readKnownRuns(folder, 'small')).map(({ key }) => key)).toEqual([...runs.map(({ key }) => key), 'trial'])
+  expect((await readKnownRuns(folder, 'small')).map(({ key }) => key)).toEqual([
+    ...runs.map(({ key }) => key),
+    'trial',
+  ])
   expect(JSON.parse(await readFile(path.join(folder, 'small.json'), 'utf8')).runCount).toBe(3)
 })
 
 it('a sweep does not compute again what is known', async () => {
   const out = path.join(folder, 'out')
   const signal = new AbortController().signal
-  const summary = await runSweep({ plan, folder: out, known: runs, threads: 1, lease: 60, again: '', signal })
-  expect(summary).toMatchObject({ status: 'finished', table: [{ finished: 2, accuracy: { mean: 0.55 } }] })
+  const summary = await runSweep({
+    plan,
+    folder: out,
+    known: runs,
+    threads: 1,
+    lease: 60,
+    again: '',
+    signal,
+  })
+  expect(summary).toMatchObject({
+    status: 'finished',
+    table: [{ finished: 2, accuracy: { mean: 0.55 } }],
+  })
   expect(await readdir(path.join(out, 'runs'))).toEqual([])
 })
 
 it('all rows keep their runs, also with more seeds than the command allows', async () => {
   const known = await readKnownRuns(path.join(projectFolder, 'docs/results'), 'ump-night')
-  const { rows } = chosenPlan(ump, 'night', { seeds: new Seeds(1, 1), only: parseOnly('algorithm=qg-dsum'), known })
+  const { rows } = chosenPlan(ump, 'night', {
+    seeds: new Seeds(1, 1),
+    only: parseOnly('algorithm=qg-dsum'),
+    known,
+  })
   const counts = rows.map(({ choices }) => choices[0].runs.length)
   expect(Math.max(...counts)).toBe(5)
-  expect(counts.reduce((sum, count) => sum + count)).toBe(known.filter(({ purpose }) => purpose === 'result').length)
+  expect(counts.reduce((sum, count) => sum + count)).toBe(
+    known.filter(({ purpose }) => purpose === 'result').length,
+  )
 })
 
 it('a run counts for its own row alone, not for one with fewer settings', async () => {
   const [run] = await readKnownRuns(path.join(projectFolder, 'docs/results'), 'pfl-cifar10-full')
   const known = [{ ...run, settings: { partition: 'dirichlet', clipClients: 10, seed: 1 } }]
-  const { rows } = chosenPlan(pflCifar10, 'full', { seeds: new Seeds(1, 1), only: parseOnly('partition=iid'), known })
-  expect(rows.map(({ settings }) => settings)).toEqual([{ partition: 'iid' }, { partition: 'dirichlet', clipClients: 10 }])
+  const { rows } = chosenPlan(pflCifar10, 'full', {
+    seeds: new Seeds(1, 1),
+    only: parseOnly('partition=iid'),
+    known,
+  })
+  expect(rows.map(({ settings }) => settings)).toEqual([
+    { partition: 'iid' },
+    { partition: 'dirichlet', clipClients: 10 },
+  ])
 })

@@ -1,4 +1,7 @@
-/* Which runs of a claim are computed: the rows that `--only` names, as many seeds as a verdict needs, and none that is known already. */
+/*
+ * Which runs of a claim are computed: the rows that `--only` names, as many seeds as a verdict
+ * needs, and none that is known already.
+ */
 
 import { mkdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
@@ -13,24 +16,34 @@ import { type Claim, planOfClaim, type Scale } from './claim.ts'
 import type { Compared } from './verdict.ts'
 
 /**
- * The settings that rows must have to be run, as `--only algorithm=fedavg,partition=iid` names them. A name that stands there twice allows either
- * value.
+ * The settings that rows must have to be run, as `--only algorithm=fedavg,partition=iid` names
+ * them. A name that stands there twice allows either value.
  */
 export type Only = readonly (readonly [name: string, value: string])[]
 
 export const isWanted = (settings: Settings, only: Only): boolean =>
-  only.every(([name]) => only.some(([other, value]) => other === name && settings[name] !== undefined && String(settings[name]) === value))
+  only.every(([name]) =>
+    only.some(
+      ([other, value]) =>
+        other === name && settings[name] !== undefined && String(settings[name]) === value,
+    ),
+  )
 
 export function parseOnly(text: string): Only {
   return text.split(',').map((part) => {
     const [name, ...rest] = part.split('=')
     const value = rest.join('=').trim()
-    if (!name.trim() || !value) throw new InvalidArgumentError(`got "${text}"; expected settings such as algorithm=fedavg,partition=iid`)
+    if (!name.trim() || !value)
+      throw new InvalidArgumentError(
+        `got "${text}"; expected settings such as algorithm=fedavg,partition=iid`,
+      )
     return [name.trim(), value] as const
   })
 }
 
-/** What is wrong with these settings for a sweep with these rows; null if they choose at least one. */
+/**
+ * What is wrong with these settings for a sweep with these rows; null if they choose at least one.
+ */
 export function issueOfOnly(only: Only, rows: readonly { settings: Settings }[]): string | null {
   const names = settingNames(rows)
   for (const [name, value] of only) {
@@ -38,10 +51,15 @@ export function issueOfOnly(only: Only, rows: readonly { settings: Settings }[])
     const values = [...new Set(rows.flatMap(({ settings }) => settings[name] ?? []))].map(String)
     if (!values.includes(value)) return `got "${name}=${value}"; ${allowedNames(value, values)}`
   }
-  return rows.some(({ settings }) => isWanted(settings, only)) ? null : 'no row has all of these settings'
+  return rows.some(({ settings }) => isWanted(settings, only))
+    ? null
+    : 'no row has all of these settings'
 }
 
-/** How many runs each setting gets. Settings whose comparisons are not decided get twice as many, until there are `most`. */
+/**
+ * How many runs each setting gets. Settings whose comparisons are not decided get twice as many,
+ * until there are `most`.
+ */
 export class Seeds {
   private readonly counts = new Map<string, number>()
 
@@ -54,24 +72,43 @@ export class Seeds {
 
   /** Returns whether there is anything left to run. */
   add(compared: readonly Compared[], table: readonly { settings: Settings }[]): boolean {
-    const open = compared.filter(({ verdict }) => verdict === 'not decided').flatMap(({ comparison: { more, less } }) => [...more, ...less])
-    const short = table.filter(({ settings }) => this.of(settings) < this.most && open.some((wanted) => isRow(settings, wanted)))
+    const open = compared
+      .filter(({ verdict }) => verdict === 'not decided')
+      .flatMap(({ comparison: { more, less } }) => [...more, ...less])
+    const short = table.filter(
+      ({ settings }) =>
+        this.of(settings) < this.most && open.some((wanted) => isRow(settings, wanted)),
+    )
     // Runs are compared seed by seed, so the settings of a comparison need equally many.
-    const count = Math.min(this.most, 2 * Math.min(...short.map(({ settings }) => this.of(settings))))
-    for (const { settings } of short) this.counts.set(JSON.stringify(settings), Math.max(count, this.of(settings)))
+    const count = Math.min(
+      this.most,
+      2 * Math.min(...short.map(({ settings }) => this.of(settings))),
+    )
+    for (const { settings } of short)
+      this.counts.set(JSON.stringify(settings), Math.max(count, this.of(settings)))
     return short.length > 0
   }
 }
 
-/** The runs that a command asks for, and all known runs. So asking for fewer seeds never drops a finished run. */
-export function chosenPlan(claim: Claim, scale: Scale, { seeds, only, known }: { seeds: Seeds; only: Only; known: SweepSummary['runs'] }) {
+/**
+ * The runs that a command asks for, and all known runs. So asking for fewer seeds never drops a
+ * finished run.
+ */
+export function chosenPlan(
+  claim: Claim,
+  scale: Scale,
+  { seeds, only, known }: { seeds: Seeds; only: Only; known: SweepSummary['runs'] },
+) {
   const results = known.filter(({ purpose }) => purpose === 'result')
   const lastSeed = Math.max(seeds.most, ...results.map(({ settings }) => Number(settings.seed)))
   const { rows } = planOfClaim(claim, scale, 1)
   const rowsOfResults = results.map((run) => JSON.stringify(rowOf(run.settings, rows)?.settings))
   return planOfClaim(claim, scale, lastSeed, (settings) => {
     const row = JSON.stringify(settings)
-    return Math.max(isWanted(settings, only) ? seeds.of(settings) : 0, rowsOfResults.filter((other) => other === row).length)
+    return Math.max(
+      isWanted(settings, only) ? seeds.of(settings) : 0,
+      rowsOfResults.filter((other) => other === row).length,
+    )
   })
 }
 
@@ -84,17 +121,35 @@ export async function readKnownRuns(folder: string, sweep: string): Promise<Swee
 }
 
 /**
- * Writes a sweep's summary to that folder, a line for each run, so that changes are easy to read. It leaves out names of machines, and curves that have only their last point. It never
- * replaces a summary of more runs.
+ * Writes a sweep's summary to that folder, a line for each run, so that changes are easy to read.
+ * It leaves out names of machines, and curves that have only their last point. It never replaces a
+ * summary of more runs.
  */
 export async function keepSummary(folder: string, summary: SweepSummary): Promise<void> {
   const known = await readKnownRuns(folder, summary.name)
   // A row that has only trials so far is not in the plan while `--only` names others.
-  const waiting = known.filter((run) => run.purpose === 'trial' && !summary.table.some(({ settings }) => isRow(run.settings, settings)))
-  const finished = [...summary.runs.filter(({ status, diverged }) => status === 'finished' || diverged), ...waiting]
+  const waiting = known.filter(
+    (run) =>
+      run.purpose === 'trial' &&
+      !summary.table.some(({ settings }) => isRow(run.settings, settings)),
+  )
+  const finished = [
+    ...summary.runs.filter(({ status, diverged }) => status === 'finished' || diverged),
+    ...waiting,
+  ]
   if (finished.length < known.length) return
-  const { runs: _, ...rest } = { ...summary, runCount: summary.runCount + waiting.length, machines: [], expectedEnd: null }
-  const lines = finished.map((run) => JSON.stringify({ ...run, machine: null, curve: run.curve.length > 1 ? run.curve : [] }))
+  const { runs: _, ...rest } = {
+    ...summary,
+    runCount: summary.runCount + waiting.length,
+    machines: [],
+    expectedEnd: null,
+  }
+  const lines = finished.map((run) =>
+    JSON.stringify({ ...run, machine: null, curve: run.curve.length > 1 ? run.curve : [] }),
+  )
   await mkdir(folder, { recursive: true })
-  await writeWhole(fileOf(folder, summary.name), `${JSON.stringify(rest).slice(0, -1)},"runs":[\n${lines.join(',\n')}\n]}\n`)
+  await writeWhole(
+    fileOf(folder, summary.name),
+    `${JSON.stringify(rest).slice(0, -1)},"runs":[\n${lines.join(',\n')}\n]}\n`,
+  )
 }

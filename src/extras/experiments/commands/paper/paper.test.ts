@@ -18,7 +18,9 @@ const SEEDS = 2
 
 it('index.ts lists every claim of the folder', () => {
   const files = import.meta.glob<object>('./claims/*.ts', { eager: true })
-  const inFolder = Object.values(files).flatMap((exports) => Object.values(exports).flatMap((value) => (value?.sweeps ? [value.name] : [])))
+  const inFolder = Object.values(files).flatMap((exports) =>
+    Object.values(exports).flatMap((value) => (value?.sweeps ? [value.name] : [])),
+  )
   expect(claims.map(({ name }) => name).sort()).toEqual(inFolder.sort())
 })
 
@@ -26,12 +28,22 @@ describe.each(claims.map((claim) => [claim.name, claim] as const))('%s', (_, cla
   const make = (scale: Scale) => {
     const plan = planOfClaim(claim, scale, SEEDS)
     const { rows } = plan
-    const { maps, compared } = judge(claim, { table: rows as unknown as SweepSummary['table'], runs: [] })
+    const { maps, compared } = judge(claim, {
+      table: rows as unknown as SweepSummary['table'],
+      runs: [],
+    })
     return {
-      keys: possibleChoices(plan).flatMap(({ trial, runs }) => [trial, ...runs].map(({ key }) => key)),
+      keys: possibleChoices(plan).flatMap(({ trial, runs }) =>
+        [trial, ...runs].map(({ key }) => key),
+      ),
       rows,
-      comparisons: [...maps.flatMap(({ places }) => places.flat()), ...compared].map(({ comparison }) => comparison),
-      published: besidePublished(claim, { table: rows as unknown as SweepSummary['table'], runs: [] }).map(({ published }) => published),
+      comparisons: [...maps.flatMap(({ places }) => places.flat()), ...compared].map(
+        ({ comparison }) => comparison,
+      ),
+      published: besidePublished(claim, {
+        table: rows as unknown as SweepSummary['table'],
+        runs: [],
+      }).map(({ published }) => published),
     }
   }
   // Planning a large claim takes seconds.
@@ -42,26 +54,45 @@ describe.each(claims.map((claim) => [claim.name, claim] as const))('%s', (_, cla
     'has at scale %s each row once that its comparisons and published results need, and all runs that docs/results knows',
     async (scale) => {
       const { keys, rows, comparisons, published } = made(scale)
-      const known = await readKnownRuns(path.join(projectFolder, 'docs/results'), `${claim.name}-${scale}`)
-      expect(known.filter(({ key, settings }) => Number(settings.seed) <= SEEDS && !keys.includes(key))).toEqual([])
+      const known = await readKnownRuns(
+        path.join(projectFolder, 'docs/results'),
+        `${claim.name}-${scale}`,
+      )
+      expect(
+        known.filter(({ key, settings }) => Number(settings.seed) <= SEEDS && !keys.includes(key)),
+      ).toEqual([])
       expect(comparisons.length + published.length).toBeGreaterThan(0)
-      const needed = [...comparisons.flatMap(({ more, less }) => [...more, ...less]), ...published.map(({ row }) => row)]
-      const counts = needed.map((wanted) => rows.filter(({ settings }) => isRow(settings, wanted)).length)
+      const needed = [
+        ...comparisons.flatMap(({ more, less }) => [...more, ...less]),
+        ...published.map(({ row }) => row),
+      ]
+      const counts = needed.map(
+        (wanted) => rows.filter(({ settings }) => isRow(settings, wanted)).length,
+      )
       expect(new Set(counts)).toEqual(new Set([1]))
     },
   )
 
   it('makes every comparison and every map at one scale at least, and has all that is published', () => {
-    const all = new Set(scalesOf(claim).flatMap((scale) => [...made(scale).comparisons, ...made(scale).published].map(({ says }) => says)))
+    const all = new Set(
+      scalesOf(claim).flatMap((scale) =>
+        [...made(scale).comparisons, ...made(scale).published].map(({ says }) => says),
+      ),
+    )
     const maps = claim.maps.flatMap((map) => placesOf(map).flat())
-    for (const { says } of [...claim.comparisons, ...maps, ...(claim.benchmark?.rows ?? [])]) expect(all).toContain(says)
+    for (const { says } of [...claim.comparisons, ...maps, ...(claim.benchmark?.rows ?? [])])
+      expect(all).toContain(says)
   })
 })
 
 type Run = SweepSummary['runs'][number]
 
 /** Runs with these accuracies, for the seeds 1, 2, ...; null stands for training that diverged. */
-const runsOf = (algorithm: string, accuracies: (number | null)[], purpose: Run['purpose'] = 'result') =>
+const runsOf = (
+  algorithm: string,
+  accuracies: (number | null)[],
+  purpose: Run['purpose'] = 'result',
+) =>
   accuracies.map((averaged, i) => ({
     purpose,
     settings: { algorithm, seed: i + 1 },
@@ -72,13 +103,21 @@ const runsOf = (algorithm: string, accuracies: (number | null)[], purpose: Run['
 
 function comparing(ours: Run[], range: { from?: number; to?: number }) {
   const runs = [...ours, ...runsOf('dgc', [0.5, 0.6, 0.4]), ...runsOf('dgc', [0.9], 'trial')]
-  const table = ['gmc', 'dgc'].map((algorithm) => ({ settings: { algorithm } })) as unknown as SweepSummary['table']
-  const comparison = { says: '', more: [{ algorithm: 'gmc' }], less: [{ algorithm: 'dgc' }], ...range }
+  const table = ['gmc', 'dgc'].map((algorithm) => ({
+    settings: { algorithm },
+  })) as unknown as SweepSummary['table']
+  const comparison = {
+    says: '',
+    more: [{ algorithm: 'gmc' }],
+    less: [{ algorithm: 'dgc' }],
+    ...range,
+  }
   return judge({ ...claims[0], maps: [], comparisons: [comparison] }, { table, runs }).compared[0]
 }
 
 describe('a comparison', () => {
-  // Differences of 2, 3 and 4 points: 3 +- 4.3027 / sqrt(3), though the accuracies themselves are 10 points apart.
+  // Differences of 2, 3 and 4 points: 3 +- 4.3027 / sqrt(3), though the accuracies themselves are
+  // 10 points apart.
   const ahead = runsOf('gmc', [0.52, 0.63, 0.44])
 
   it('compares each seed with itself', () => {
@@ -102,12 +141,22 @@ describe('a comparison', () => {
 
   it('leaves out seeds that one side lacks, and decides nothing with one', () => {
     expect(comparing(ahead.slice(1), { from: 0 })).toMatchObject({ seeds: 2 })
-    expect(comparing(ahead.slice(2), { from: 0 })).toMatchObject({ seeds: 1, verdict: 'not decided' })
-    expect(comparing([], { from: 0 })).toMatchObject({ seeds: 0, difference: null, verdict: 'not decided' })
+    expect(comparing(ahead.slice(2), { from: 0 })).toMatchObject({
+      seeds: 1,
+      verdict: 'not decided',
+    })
+    expect(comparing([], { from: 0 })).toMatchObject({
+      seeds: 0,
+      difference: null,
+      verdict: 'not decided',
+    })
   })
 
   it('takes a model that diverged for one that guesses', () => {
-    expect(comparing(runsOf('gmc', [null, null, null]), { from: 0 }).difference?.mean).toBeCloseTo(-40, 9)
+    expect(comparing(runsOf('gmc', [null, null, null]), { from: 0 }).difference?.mean).toBeCloseTo(
+      -40,
+      9,
+    )
   })
 })
 
@@ -119,18 +168,26 @@ describe('--only', () => {
     const only = parseOnly('algorithm=fedavg, classesPerWorker=2')
     expect(issueOfOnly(only, rows)).toBeNull()
     const plan = planOfClaim(niidBench, 'full', 1, (settings) => (isWanted(settings, only) ? 1 : 0))
-    expect(plan.rows).toEqual(rows.filter(({ settings }) => settings.algorithm === 'fedavg' && settings.classesPerWorker === 2))
+    expect(plan.rows).toEqual(
+      rows.filter(
+        ({ settings }) => settings.algorithm === 'fedavg' && settings.classesPerWorker === 2,
+      ),
+    )
     expect(plan.rows).toHaveLength(1)
     const either = parseOnly('algorithm=scaffold,partition=iid,algorithm=fednova')
-    expect(rows.filter(({ settings }) => isWanted(settings, either)).map(({ settings }) => settings.algorithm)).toEqual([
-      'scaffold',
-      'fednova',
-    ])
+    expect(
+      rows
+        .filter(({ settings }) => isWanted(settings, either))
+        .map(({ settings }) => settings.algorithm),
+    ).toEqual(['scaffold', 'fednova'])
   })
 
   it.each([
     ['algoritm=fedavg', /^got "algoritm"; allowed: partition, .* Did you mean algorithm\?$/],
-    ['algorithm=fedavgm', /^got "algorithm=fedavgm"; allowed: fedavg, fedprox, scaffold, fednova\. Did you mean fedavg\?$/],
+    [
+      'algorithm=fedavgm',
+      /^got "algorithm=fedavgm"; allowed: fedavg, fedprox, scaffold, fednova\. Did you mean fedavg\?$/,
+    ],
     ['partition=iid,classesPerWorker=2', /^no row has all of these settings$/],
   ])('says what is wrong with %s', (text, message) => {
     expect(issueOfOnly(parseOnly(text), rows)).toMatch(message)
@@ -140,8 +197,14 @@ describe('--only', () => {
 it('stands beside what others have published, with its seeds and its time', () => {
   const runs = runsOf('fedavg', [0.7, 0.72, null]).map((run) => ({ ...run, seconds: 1_800 }))
   const row = { says: 'IID', row: { algorithm: 'fedavg' }, accuracy: '71.7 %' }
-  const claim = { ...claims[0], benchmark: { rows: [row, { ...row, row: { algorithm: 'scaffold' } }], differs: '' } }
-  const results = { table: [{ settings: { algorithm: 'fedavg' } }] as unknown as SweepSummary['table'], runs }
+  const claim = {
+    ...claims[0],
+    benchmark: { rows: [row, { ...row, row: { algorithm: 'scaffold' } }], differs: '' },
+  }
+  const results = {
+    table: [{ settings: { algorithm: 'fedavg' } }] as unknown as SweepSummary['table'],
+    runs,
+  }
   expect(besidePublished(claim, results).map(besideText)).toEqual([
     'IID: 71.0 % [58.3, 83.7]; 1 diverged (3 seeds) after 30 minutes; published: 71.7 %',
   ])
@@ -149,7 +212,9 @@ it('stands beside what others have published, with its seeds and its time', () =
   expect(besidePublished(claim, { ...results, runs: [late] }).map(besideText)).toEqual([
     'IID: 60.0 %, then it diverged (1 seed) after 30 minutes; published: 71.7 %',
   ])
-  expect(besidePublished(claim, { ...results, runs: [] }).map(besideText)).toEqual(['IID: no runs yet; published: 71.7 %'])
+  expect(besidePublished(claim, { ...results, runs: [] }).map(besideText)).toEqual([
+    'IID: no runs yet; published: 71.7 %',
+  ])
 })
 
 it('a claim holds when all of its comparisons do', () => {
@@ -197,7 +262,9 @@ describe('a map', () => {
   it('says where the claim holds, where it does not, and where that is open', () => {
     const { maps, compared } = judge(claim, all)
     expect(compared).toEqual([])
-    expect(countsText(maps[0])).toBe('holds in 2 of 4 settings, does not hold in 1, not decided in 1')
+    expect(countsText(maps[0])).toBe(
+      'holds in 2 of 4 settings, does not hold in 1, not decided in 1',
+    )
     expect(countsText(maps[0], { isReconstructed: true })).toBe(
       'holds in 2 of 4 settings, not reproduced by our reconstruction in 1, not decided in 1',
     )

@@ -18,12 +18,18 @@ export interface Beside {
   seconds: number | null
 }
 
-export function besidePublished({ benchmark }: Claim, { table, runs }: Pick<SweepSummary, 'table' | 'runs'>): Beside[] {
-  const rows = benchmark?.rows.filter(({ row }) => table.some(({ settings }) => isRow(settings, row))) ?? []
+export function besidePublished(
+  { benchmark }: Claim,
+  { table, runs }: Pick<SweepSummary, 'table' | 'runs'>,
+): Beside[] {
+  const rows =
+    benchmark?.rows.filter(({ row }) => table.some(({ settings }) => isRow(settings, row))) ?? []
   return rows.map((published) => {
     const own = runs.filter(
       ({ purpose, status, diverged, settings }) =>
-        purpose === 'result' && (status === 'finished' || diverged) && isRow(settings, published.row),
+        purpose === 'result' &&
+        (status === 'finished' || diverged) &&
+        isRow(settings, published.row),
     )
     const finished = own.filter(({ diverged }) => !diverged)
     const seconds = own.reduce((sum, run) => sum + run.seconds, 0) / own.length
@@ -32,15 +38,26 @@ export function besidePublished({ benchmark }: Claim, { table, runs }: Pick<Swee
       seeds: own.length,
       diverged: own.length - finished.length,
       accuracy: estimateOf(
-        finished.length > 0 ? finished.flatMap(({ accuracy }) => accuracy?.averaged ?? []) : own.flatMap(({ reached }) => reached ?? []),
+        finished.length > 0
+          ? finished.flatMap(({ accuracy }) => accuracy?.averaged ?? [])
+          : own.flatMap(({ reached }) => reached ?? []),
       ),
       seconds: own.length > 0 ? seconds : null,
     }
   })
 }
 
-/** What a table says of a row: its name, what the lab reached and what others did, and how long a run took here. */
-export const besideCells = ({ published: { says, accuracy }, accuracy: own, seeds, diverged, seconds }: Beside): string[] => [
+/**
+ * What a table says of a row: its name, what the lab reached and what others did, and how long a
+ * run took here.
+ */
+export const besideCells = ({
+  published: { says, accuracy },
+  accuracy: own,
+  seeds,
+  diverged,
+  seconds,
+}: Beside): string[] => [
   says,
   `${estimateText(own)}${diverged === 0 ? '' : diverged === seeds ? ', then it diverged' : `; ${diverged} diverged`}`,
   accuracy,
@@ -53,6 +70,7 @@ export const besideHeader = ['setting', 'averaged model', 'published', 'time of 
 export function besideText(beside: Beside): string {
   const { seeds } = beside
   const [says, own, theirs, time] = besideCells(beside)
-  const ours = seeds === 0 ? 'no runs yet' : `${own} (${seeds} seed${seeds === 1 ? '' : 's'}) after ${time}`
+  const ours =
+    seeds === 0 ? 'no runs yet' : `${own} (${seeds} seed${seeds === 1 ? '' : 's'}) after ${time}`
   return `${says}: ${ours}${theirs === '-' ? '' : `; published: ${theirs}`}`
 }

@@ -4,7 +4,8 @@ import type { Compared, ComparedMap, Difference, Verdict } from './verdict.ts'
 
 const signed = (points: number) => `${points < 0 ? '-' : '+'}${Math.abs(points).toFixed(1)}`
 
-export const publishedPoints = ({ more, less }: NonNullable<Comparison['published']>) => sum(more) - sum(less)
+export const publishedPoints = ({ more, less }: NonNullable<Comparison['published']>) =>
+  sum(more) - sum(less)
 
 /** The published difference: `+4.6 (86.51 - 81.93, Table 2)` */
 export function publishedText({ published }: Comparison): string {
@@ -13,7 +14,9 @@ export function publishedText({ published }: Comparison): string {
   return `${signed(publishedPoints(published))} (${more.join(' + ')} - ${less.join(' - ')}, ${place})`
 }
 
-/** The measured difference in percentage points, with its confidence interval: `+4.2 [+1.0, +7.4]` */
+/**
+ * The measured difference in percentage points, with its confidence interval: `+4.2 [+1.0, +7.4]`
+ */
 export function differenceText({ difference }: Difference): string {
   if (!difference) return 'no runs yet'
   const { mean, interval } = difference
@@ -24,7 +27,9 @@ type Provenance = Pick<Claim, 'isReconstructed'> | null
 
 /** Runs of a reconstructed algorithm cannot refute its paper. */
 export const verdictText = (verdict: Verdict, claim?: Provenance): string =>
-  verdict === 'does not hold' && claim?.isReconstructed ? 'not reproduced by our reconstruction' : verdict
+  verdict === 'does not hold' && claim?.isReconstructed
+    ? 'not reproduced by our reconstruction'
+    : verdict
 
 export function comparedText(compared: Compared, claim?: Provenance): string {
   const { comparison, verdict, seeds } = compared
@@ -34,11 +39,18 @@ export function comparedText(compared: Compared, claim?: Provenance): string {
 
 const verdicts: readonly Verdict[] = ['holds', 'does not hold', 'not decided']
 
-/** In how many of the map's places a claim holds: `holds in 3 of 16 settings, does not hold in 5, not decided in 8` */
+/**
+ * In how many of the map's places a claim holds: `holds in 3 of 16 settings, does not hold in 5,
+ * not decided in 8`
+ */
 export function countsText({ places }: ComparedMap, claim?: Provenance): string {
   const all = places.flat()
-  const [holds, ...others] = verdicts.map((wanted) => all.filter(({ verdict }) => verdict === wanted).length)
-  const rest = others.flatMap((count, i) => (count > 0 ? `, ${verdictText(verdicts[i + 1], claim)} in ${count}` : []))
+  const [holds, ...others] = verdicts.map(
+    (wanted) => all.filter(({ verdict }) => verdict === wanted).length,
+  )
+  const rest = others.flatMap((count, i) =>
+    count > 0 ? `, ${verdictText(verdicts[i + 1], claim)} in ${count}` : [],
+  )
   return `holds in ${holds} of ${all.length} settings${rest.join('')}`
 }
 
@@ -47,10 +59,16 @@ export function mapText({ map, places }: ComparedMap, claim?: Provenance): strin
   const sentences = verdicts.flatMap((wanted) => {
     const found = places.flatMap((row, r) => {
       const columns = map.columns.values.filter((_, c) => row[c].verdict === wanted)
-      return columns.length > 0 ? [`${map.rows.title} ${map.rows.values[r]} with ${map.columns.title} ${columns.join(', ')}`] : []
+      return columns.length > 0
+        ? [
+            `${map.rows.title} ${map.rows.values[r]} with ${map.columns.title} ${columns.join(', ')}`,
+          ]
+        : []
     })
     const said = verdictText(wanted, claim)
-    return found.length > 0 ? [`${said[0].toUpperCase()}${said.slice(1)}: ${found.join('; ')}.`] : []
+    return found.length > 0
+      ? [`${said[0].toUpperCase()}${said.slice(1)}: ${found.join('; ')}.`]
+      : []
   })
   return `${map.says}. ${sentences.join(' ')}`
 }

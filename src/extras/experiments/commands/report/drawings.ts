@@ -10,7 +10,10 @@ const WIDTH = figureWidths.page
 const LETTERS = 8
 const EDGE = 12
 
-/** Differences of accuracy with their confidence intervals, the expected ranges (shaded) and the published values (diamonds). */
+/**
+ * Differences of accuracy with their confidence intervals, the expected ranges (shaded) and the
+ * published values (diamonds).
+ */
 export function drawDifferences(compared: readonly Compared[]): Drawing {
   const ROW = 30
   const ends = compared.flatMap(({ difference, comparison: { from, to, published } }) => [
@@ -22,7 +25,10 @@ export function drawDifferences(compared: readonly Compared[]): Drawing {
   const [min, max] = [Math.min(...ends), Math.max(...ends)]
   // A range without an end must be seen to go on beyond all values.
   const margin = (max - min) / 20 || 1
-  const { domain, ticks } = niceTicks({ min: min - margin, max: max + margin }, { log: false, count: 10 })
+  const { domain, ticks } = niceTicks(
+    { min: min - margin, max: max + margin },
+    { log: false, count: 10 },
+  )
   const x = (points: number) => EDGE + placeOn(domain, false, points) * (WIDTH - 2 * EDGE)
   const bottom = compared.length * ROW + 6
   const axis = ticks.flatMap((tick) => [
@@ -31,24 +37,46 @@ export function drawDifferences(compared: readonly Compared[]): Drawing {
   ])
   // A full circle, and a hollow diamond.
   const [ours, theirs] = [lookOf(0), lookOf(7)]
-  const rows = compared.flatMap(({ comparison: { says, from = domain[0], to = domain[1], published }, difference }, i) => {
-    const y = i * ROW + 25
-    return [
-      { ...boxOf('#cfe8d5', [x(from), y - 5], [x(to), y + 5]), opacity: 0.7 },
-      textAt(says, [EDGE, y - 10], LETTERS, 'start'),
-      ...(published ? [theirs.markAt([x(publishedPoints(published)), y])] : []),
-      ...(difference?.interval ? [lineOf(ours.color, 1.4, [x(difference.interval[0]), y], [x(difference.interval[1]), y])] : []),
-      ...(difference ? [ours.markAt([x(difference.mean), y])] : []),
-    ]
-  })
-  return { title: 'Differences of accuracy, in percentage points', width: WIDTH, height: bottom + 20, shapes: [...axis, ...rows] }
+  const rows = compared.flatMap(
+    ({ comparison: { says, from = domain[0], to = domain[1], published }, difference }, i) => {
+      const y = i * ROW + 25
+      return [
+        { ...boxOf('#cfe8d5', [x(from), y - 5], [x(to), y + 5]), opacity: 0.7 },
+        textAt(says, [EDGE, y - 10], LETTERS, 'start'),
+        ...(published ? [theirs.markAt([x(publishedPoints(published)), y])] : []),
+        ...(difference?.interval
+          ? [
+              lineOf(
+                ours.color,
+                1.4,
+                [x(difference.interval[0]), y],
+                [x(difference.interval[1]), y],
+              ),
+            ]
+          : []),
+        ...(difference ? [ours.markAt([x(difference.mean), y])] : []),
+      ]
+    },
+  )
+  return {
+    title: 'Differences of accuracy, in percentage points',
+    width: WIDTH,
+    height: bottom + 20,
+    shapes: [...axis, ...rows],
+  }
 }
 
 /** Readable beside each other without telling red from green. */
 const colors = { holds: '#bfe0cf', 'does not hold': '#f6c9ad', 'not decided': '#ececec' }
 
-/** A map of differences of accuracy: a colored cell for each place, with the difference and half the width of its confidence interval. */
-export function drawMap({ map: { says, rows, columns }, places }: ComparedMap, isReconstructed = false): Drawing {
+/**
+ * A map of differences of accuracy: a colored cell for each place, with the difference and half the
+ * width of its confidence interval.
+ */
+export function drawMap(
+  { map: { says, rows, columns }, places }: ComparedMap,
+  isReconstructed = false,
+): Drawing {
   const [TOP, LEFT, ROW] = [42, 62, 35]
   const cell = (WIDTH - LEFT - EDGE) / columns.values.length
   const x = (column: number) => LEFT + column * cell
@@ -57,14 +85,22 @@ export function drawMap({ map: { says, rows, columns }, places }: ComparedMap, i
     const box = boxOf(colors[verdict], [x(column), y], [x(column + 1) - 1.5, y + ROW - 1.5])
     if (!difference) return [box]
     const { mean, interval } = difference
-    const margin = interval ? [textAt(`± ${(interval[1] - mean).toFixed(1)}`, [x(column + 0.5), y + 26], LETTERS)] : []
-    return [box, textAt(`${mean < 0 ? '−' : '+'}${Math.abs(mean).toFixed(1)}`, [x(column + 0.5), y + 15], 10), ...margin]
+    const margin = interval
+      ? [textAt(`± ${(interval[1] - mean).toFixed(1)}`, [x(column + 0.5), y + 26], LETTERS)]
+      : []
+    return [
+      box,
+      textAt(`${mean < 0 ? '−' : '+'}${Math.abs(mean).toFixed(1)}`, [x(column + 0.5), y + 15], 10),
+      ...margin,
+    ]
   }
   const shapes = [
     textAt(says, [EDGE, 13], 9, 'start'),
     textAt(rows.title, [LEFT - 8, TOP - 7], LETTERS, 'end'),
     textAt(columns.title, [WIDTH - EDGE, TOP - 19], LETTERS, 'end'),
-    ...columns.values.map((value, column) => textAt(String(value), [x(column + 0.5), TOP - 7], LETTERS)),
+    ...columns.values.map((value, column) =>
+      textAt(String(value), [x(column + 0.5), TOP - 7], LETTERS),
+    ),
     ...rows.values.flatMap((value, row) => [
       textAt(String(value), [LEFT - 8, TOP + row * ROW + 20], LETTERS, 'end'),
       ...places[row].flatMap((place, column) => cellOf(place, column, TOP + row * ROW)),
@@ -80,5 +116,10 @@ export function drawMap({ map: { says, rows, columns }, places }: ComparedMap, i
     ]),
     textAt('difference in points, ± 95 % interval', [WIDTH - EDGE, height - 8], LETTERS, 'end'),
   ]
-  return { title: `${says}: difference of accuracy in percentage points`, width: WIDTH, height, shapes }
+  return {
+    title: `${says}: difference of accuracy in percentage points`,
+    width: WIDTH,
+    height,
+    shapes,
+  }
 }

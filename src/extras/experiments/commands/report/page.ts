@@ -1,18 +1,36 @@
 import { type RunConfig, stepsPerRound } from '../../../../engine/index.ts'
-import { activeFields, draftOf, fieldValue, markdownTable, scriptDefault } from '../../../../library/index.ts'
+import {
+  activeFields,
+  draftOf,
+  fieldValue,
+  markdownTable,
+  scriptDefault,
+} from '../../../../library/index.ts'
 import { svgOf } from '../../figures/drawing.ts'
 import { drawFigure, figureWidths, MAX_LINES } from '../../figures/figure.ts'
 import { figureOf, type Method, type MethodFigure, methodsOf } from '../../figures/methods.ts'
 import type { SweepPlan } from '../../sweep/plan.ts'
 import { isRow } from '../../sweep/rows.ts'
 import type { SweepSummary } from '../../sweep/sweep-summary.ts'
-import { estimateText, settingNames, settingsText, settingText, type TableRow } from '../../sweep/table.ts'
+import {
+  estimateText,
+  settingNames,
+  settingsText,
+  settingText,
+  type TableRow,
+} from '../../sweep/table.ts'
 import { possibleChoices } from '../../sweep/tuning.ts'
 import { type Claim, planOfClaim, scales, usualSeeds, type WantedSettings } from '../paper/claim.ts'
 import { claims } from '../paper/index.ts'
 import { besideCells, besideHeader, besidePublished } from '../paper/published.ts'
 import { countsText, differenceText, mapText, publishedText, verdictText } from '../paper/text.ts'
-import { type Compared, type ComparedMap, judge, pairedDifference, together } from '../paper/verdict.ts'
+import {
+  type Compared,
+  type ComparedMap,
+  judge,
+  pairedDifference,
+  together,
+} from '../paper/verdict.ts'
 import { drawDifferences, drawMap } from './drawings.ts'
 
 export interface ReportedSweep {
@@ -32,15 +50,21 @@ interface Section {
   sweep: ReportedSweep
 }
 
-/** The rows that have results, as algorithms. Summaries of earlier releases do not have the settings, but the folders of the runs do. */
+/**
+ * The rows that have results, as algorithms. Summaries of earlier releases do not have the
+ * settings, but the folders of the runs do.
+ */
 export const methodsIn = ({ summary, configs }: ReportedSweep): Method[] =>
   methodsOf(summary).flatMap((method) =>
-    method.runs.length === 0 ? [] : { ...method, config: method.config ?? configs.get(method.runs[0].key) ?? null },
+    method.runs.length === 0
+      ? []
+      : { ...method, config: method.config ?? configs.get(method.runs[0].key) ?? null },
   )
 
 /**
  * Writes a page of results in Markdown, and its figures, by file name.
- * @param rows with a table of all rows of each sweep. Without it, the page is short: it does not spell out what its overview and its maps show
+ * @param rows with a table of all rows of each sweep. Without it, the page is short: it does not
+ * spell out what its overview and its maps show
  */
 export function reportOf(
   sweeps: readonly ReportedSweep[],
@@ -48,14 +72,28 @@ export function reportOf(
   rows = true,
 ): { page: string; figures: Map<string, string> } {
   const all = sweeps.map(sectionOf)
-  const benchmarks = all.flatMap(({ claim, sweep }) => (claim?.benchmark ? [{ claim, ...sweep }] : []))
+  const benchmarks = all.flatMap(({ claim, sweep }) =>
+    claim?.benchmark ? [{ claim, ...sweep }] : [],
+  )
   const sections = all.filter(({ claim }) => !claim?.benchmark)
   const claimed = sections.filter(({ claim }) => claim)
   const figures = new Map(
     sections.flatMap(({ claim, maps, compared, curves, sweep: { summary } }) => [
-      ...maps.map((one): [string, string] => [mapFile(summary.name, one), svgOf(drawMap(one, claim?.isReconstructed))]),
-      ...(compared.length > 0 ? [[`${summary.name}.svg`, svgOf(drawDifferences(compared))] as [string, string]] : []),
-      ...(curves ? [[`${summary.name}.svg`, svgOf(drawFigure(curves.figure, figureWidths.page))] as [string, string]] : []),
+      ...maps.map((one): [string, string] => [
+        mapFile(summary.name, one),
+        svgOf(drawMap(one, claim?.isReconstructed)),
+      ]),
+      ...(compared.length > 0
+        ? [[`${summary.name}.svg`, svgOf(drawDifferences(compared))] as [string, string]]
+        : []),
+      ...(curves
+        ? [
+            [`${summary.name}.svg`, svgOf(drawFigure(curves.figure, figureWidths.page))] as [
+              string,
+              string,
+            ],
+          ]
+        : []),
     ]),
   )
   const page = [
@@ -74,20 +112,41 @@ function sectionOf(sweep: ReportedSweep): Section {
   const claim = claims.find((claim) => name === `${claim.name}-${scale}`) ?? null
   if (!claim || !scale) {
     const methods = methodsIn(sweep).slice(0, MAX_LINES)
-    return { title: name, claim: null, maps: [], compared: [], curves: methods.length > 0 ? figureOf(methods, 'steps') : null, sweep }
+    return {
+      title: name,
+      claim: null,
+      maps: [],
+      compared: [],
+      curves: methods.length > 0 ? figureOf(methods, 'steps') : null,
+      sweep,
+    }
   }
-  const configs = sweep.configs.size > 0 ? sweep.configs : configsOf(planOfClaim(claim, scale, usualSeeds[scale].most), sweep.summary)
-  return { title: `${claim.paper}: \`${scale}\``, claim, ...judge(claim, sweep.summary), curves: null, sweep: { ...sweep, configs } }
+  const configs =
+    sweep.configs.size > 0
+      ? sweep.configs
+      : configsOf(planOfClaim(claim, scale, usualSeeds[scale].most), sweep.summary)
+  return {
+    title: `${claim.paper}: \`${scale}\``,
+    claim,
+    ...judge(claim, sweep.summary),
+    curves: null,
+    sweep: { ...sweep, configs },
+  }
 }
 
 /** The configurations of runs whose folders are elsewhere. */
 function configsOf(plan: SweepPlan, { runs }: SweepSummary): Map<string, RunConfig> {
   const results = new Set(runs.filter(({ purpose }) => purpose === 'result').map(({ key }) => key))
   const planned = possibleChoices(plan).flatMap((choice) => choice.runs)
-  return new Map(planned.filter(({ key }) => results.has(key)).map(({ key, config }) => [key, config]))
+  return new Map(
+    planned.filter(({ key }) => results.has(key)).map(({ key, config }) => [key, config]),
+  )
 }
 
-/** The benchmarks that others cite: one table of all results, and then what each of them is, and where it differs. */
+/**
+ * The benchmarks that others cite: one table of all results, and then what each of them is, and
+ * where it differs.
+ */
 function benchmarksText(benchmarks: readonly (ReportedSweep & { claim: Claim })[]): string {
   const rows = benchmarks.flatMap(({ claim, summary }) =>
     besidePublished(claim, summary)
@@ -95,10 +154,17 @@ function benchmarksText(benchmarks: readonly (ReportedSweep & { claim: Claim })[
       .map((beside) => [claim.paper, ...besideCells(beside), String(beside.seeds)]),
   )
   const notes = benchmarks.map(({ claim, summary, configs }) => {
-    const settings = configs.size > 0 ? ` All runs: ${commonText([...configs.values()], settingNames(summary.table))}.` : ''
+    const settings =
+      configs.size > 0
+        ? ` All runs: ${commonText([...configs.values()], settingNames(summary.table))}.`
+        : ''
     return `**${claim.paper}** (\`lab paper ${claim.name}\`): ${claim.says}. ${claim.benchmark?.differs}${settings}`
   })
-  return ['## Benchmarks', markdownTable(['benchmark', ...besideHeader, 'seeds'], rows), ...notes].join('\n\n')
+  return [
+    '## Benchmarks',
+    markdownTable(['benchmark', ...besideHeader, 'seeds'], rows),
+    ...notes,
+  ].join('\n\n')
 }
 
 const EXPLANATION = `The word after a paper is the size of its runs, as in \`lab paper --scale\`.
@@ -129,7 +195,11 @@ const ALONE = ' *'
 const ALONE_EXPLANATION =
   '\\* These runs end in the middle of a round. Their workers have drifted apart since the last exchange, so their own models are usually worse than right after one.'
 
-function sectionText({ title, claim, maps, compared, curves, sweep }: Section, figuresFolder: string, rows: boolean): string {
+function sectionText(
+  { title, claim, maps, compared, curves, sweep }: Section,
+  figuresFolder: string,
+  rows: boolean,
+): string {
   const { summary, configs } = sweep
   const { name, status, runs, runCount, table } = summary
   const [header, cells] = rows ? tableCells(sweep) : [[], []]
@@ -143,28 +213,43 @@ function sectionText({ title, claim, maps, compared, curves, sweep }: Section, f
   return [
     `## ${title}`,
     ...(status === 'finished' ? [] : [`${runs.length} of ${runCount} runs are done.`]),
-    ...maps.flatMap((one) => [...(rows ? [mapText(one, claim)] : []), `![${one.map.says}](${figuresFolder}/${mapFile(name, one)})`]),
+    ...maps.flatMap((one) => [
+      ...(rows ? [mapText(one, claim)] : []),
+      `![${one.map.says}](${figuresFolder}/${mapFile(name, one)})`,
+    ]),
     ...(claim && compared.length > 0
       ? [
           ...(rows ? [`${claim.says}.`] : []),
-          markdownTable(['comparison', 'verdict', 'difference, points', 'seeds', 'published'], comparisons),
+          markdownTable(
+            ['comparison', 'verdict', 'difference, points', 'seeds', 'published'],
+            comparisons,
+          ),
           `![Differences of accuracy](${figuresFolder}/${name}.svg)`,
         ]
       : []),
     ...(curves ? [`![${curves.figure.title}](${figuresFolder}/${name}.svg)`, curves.caption] : []),
     ...(rows ? [markdownTable(header, cells)] : []),
     ...(cells.flat().some((cell) => cell.endsWith(ALONE)) ? [ALONE_EXPLANATION] : []),
-    ...(configs.size > 0 ? [`All runs: ${commonText([...configs.values()], settingNames(table))}.`] : []),
+    ...(configs.size > 0
+      ? [`All runs: ${commonText([...configs.values()], settingNames(table))}.`]
+      : []),
   ].join('\n\n')
 }
 
 function tableCells({ summary: { table, runs }, configs }: ReportedSweep): [string[], string[][]] {
   const names = settingNames(table)
   const isTuned = table.some(({ tuned }) => tuned)
-  const best = table.reduce((best, row) => ((row.accuracy?.mean ?? 0) > (best.accuracy?.mean ?? 0) ? row : best))
-  // Settings that the row lacks become `undefined`, which distinguishes it from rows that have them. What was tuned for it, its runs have.
+  const best = table.reduce((best, row) =>
+    (row.accuracy?.mean ?? 0) > (best.accuracy?.mean ?? 0) ? row : best,
+  )
+  // Settings that the row lacks become `undefined`, which distinguishes it from rows that have
+  // them. What was tuned for it, its runs have.
   const wanted = ({ settings, tuned }: TableRow): WantedSettings =>
-    Object.fromEntries(names.filter((name) => !(tuned && Object.hasOwn(tuned, name))).map((name) => [name, settings[name]]))
+    Object.fromEntries(
+      names
+        .filter((name) => !(tuned && Object.hasOwn(tuned, name)))
+        .map((name) => [name, settings[name]]),
+    )
   const endsAlone = (row: TableRow) =>
     runs.some(({ key, settings }) => {
       const config = isRow(settings, wanted(row)) && configs.get(key)
@@ -184,17 +269,27 @@ function tableCells({ summary: { table, runs }, configs }: ReportedSweep): [stri
     ...(isTuned ? [chosenText(row, wanted(row), runs)] : []),
     `${row.finished}${row.failed > 0 ? `, ${row.failed} failed` : ''}`,
     estimateText(row.accuracy),
-    row === best ? '' : differenceText(pairedDifference({ more: [wanted(row)], less: [wanted(best)] }, runs)),
+    row === best
+      ? ''
+      : differenceText(pairedDifference({ more: [wanted(row)], less: [wanted(best)] }, runs)),
     `${estimateText(row.localAccuracy)}${endsAlone(row) ? ALONE : ''}`,
     row.sentBytes === null ? '-' : (row.sentBytes / 1e6).toFixed(1),
   ])
   return [header, cells]
 }
 
-/** The tuned settings of a row, and all values that were tried: `learningRate 0.01, of 0.005, 0.01` */
-function chosenText({ tuned }: TableRow, wanted: WantedSettings, runs: SweepSummary['runs']): string {
+/**
+ * The tuned settings of a row, and all values that were tried: `learningRate 0.01, of 0.005, 0.01`
+ */
+function chosenText(
+  { tuned }: TableRow,
+  wanted: WantedSettings,
+  runs: SweepSummary['runs'],
+): string {
   if (!tuned) return '-'
-  const trials = runs.filter(({ purpose, settings: own }) => purpose === 'trial' && isRow(own, wanted))
+  const trials = runs.filter(
+    ({ purpose, settings: own }) => purpose === 'trial' && isRow(own, wanted),
+  )
   const tried = trials.map(({ settings: own }) =>
     Object.keys(tuned)
       .map((name) => settingText(own[name]))
@@ -207,8 +302,15 @@ function chosenText({ tuned }: TableRow, wanted: WantedSettings, runs: SweepSumm
 function commonText(configs: readonly RunConfig[], varied: readonly string[]): string {
   const drafts = configs.map(draftOf)
   return activeFields(drafts[0])
-    .map((field) => ({ field, name: field.path.replace(/\.id$/, ''), value: fieldValue(drafts[0], field) }))
-    .filter(({ field, name, value }) => !varied.includes(name) && name !== 'seed' && String(value) !== String(scriptDefault(field)))
+    .map((field) => ({
+      field,
+      name: field.path.replace(/\.id$/, ''),
+      value: fieldValue(drafts[0], field),
+    }))
+    .filter(
+      ({ field, name, value }) =>
+        !varied.includes(name) && name !== 'seed' && String(value) !== String(scriptDefault(field)),
+    )
     .filter(({ field, value }) => drafts.every((draft) => fieldValue(draft, field) === value))
     .map(({ name, value }) => `${name} ${settingText(value)}`)
     .join(', ')

@@ -48,7 +48,16 @@ async function writeSweep(name: string): Promise<void> {
   )
   const table = plan.rows.map(({ settings }, row) => {
     const accuracy = estimateOf([0, 1, 2].map((seed) => accuracyAt(row, seed)))
-    return { settings, tuned: null, planned: SEEDS, finished: SEEDS, failed: 0, accuracy, localAccuracy: accuracy, sentBytes: 2e6 }
+    return {
+      settings,
+      tuned: null,
+      planned: SEEDS,
+      finished: SEEDS,
+      failed: 0,
+      accuracy,
+      localAccuracy: accuracy,
+      sentBytes: 2e6,
+    }
   })
   const summary = {
     schema: 'tabswarm/sweep/1',
@@ -62,7 +71,10 @@ async function writeSweep(name: string): Promise<void> {
   }
   for (const { key, config } of plan.rows.flatMap(({ choices }) => choices[0].runs)) {
     await mkdir(path.join(folder, plan.name, 'runs', key), { recursive: true })
-    await writeFile(path.join(folder, plan.name, 'runs', key, 'config.json'), JSON.stringify(config))
+    await writeFile(
+      path.join(folder, plan.name, 'runs', key, 'config.json'),
+      JSON.stringify(config),
+    )
   }
   await writeFile(path.join(folder, plan.name, 'summary.json'), JSON.stringify(summary))
 }
@@ -72,19 +84,29 @@ it('says what holds, and leaves alone what was written by hand', async () => {
   const page = path.join(folder, 'results.md')
   await writeReport(page, await sweepsIn(folder))
   const text = await readFile(page, 'utf8')
-  // The first row has 1 worker and the second has 2. In every seed, each row is a point behind the previous one.
+  // The first row has 1 worker and the second has 2. In every seed, each row is a point behind the
+  // previous one.
   expect(text).toMatch(/2 workers .*\| holds +\| -1\.0 \[-1\.0, -1\.0\] +\| 3 /)
   expect(text).toMatch(/8 workers .* one .*\| does not hold +\| -4\.0 \[-4\.0, -4\.0\] +\| 3 /)
   expect(text).toMatch(/PR-SGD-Momentum.*\*\*does not hold\*\*/)
-  expect(text).toContain('All runs: dataset cifar10, trainImages 50000, testImages 2000, partition iid, ')
-  // The runs of 2 workers have 625 steps, one more than 156 rounds of 4. Those of 4 and 8 workers end with a round.
-  expect(text.match(/^\| [1248] .* \* \|/gm)).toEqual([expect.stringMatching(/^\| 2 +\| 0.004 +\| 4 /)])
+  expect(text).toContain(
+    'All runs: dataset cifar10, trainImages 50000, testImages 2000, partition iid, ',
+  )
+  // The runs of 2 workers have 625 steps, one more than 156 rounds of 4. Those of 4 and 8 workers
+  // end with a round.
+  expect(text.match(/^\| [1248] .* \* \|/gm)).toEqual([
+    expect.stringMatching(/^\| 2 +\| 0.004 +\| 4 /),
+  ])
   expect(text).toContain('These runs end in the middle of a round.')
-  expect(await readFile(path.join(folder, 'figures/pr-sgd-minutes.svg'), 'utf8')).toMatch(/^<svg .*>2 workers .*Z" fill="#0072b2"/s)
+  expect(await readFile(path.join(folder, 'figures/pr-sgd-minutes.svg'), 'utf8')).toMatch(
+    /^<svg .*>2 workers .*Z" fill="#0072b2"/s,
+  )
 
   await writeFile(page, `# By hand\n${text.slice(text.indexOf('\n'))}\n## Also by hand\n`)
   await writeReport(page, await sweepsIn(path.join(folder, 'pr-sgd-minutes')))
-  expect(await readFile(page, 'utf8')).toBe(`# By hand\n${text.slice(text.indexOf('\n'))}\n## Also by hand\n`)
+  expect(await readFile(page, 'utf8')).toBe(
+    `# By hand\n${text.slice(text.indexOf('\n'))}\n## Also by hand\n`,
+  )
 })
 
 it('has benchmarks in a table of their own, beside what others have published', async () => {
@@ -92,7 +114,9 @@ it('has benchmarks in a table of their own, beside what others have published', 
   const page = path.join(folder, 'results.md')
   await writeReport(page, await sweepsIn(folder))
   const text = await readFile(page, 'utf8')
-  expect(text).toMatch(/^\| FLUTE and FedML, MNIST \| 2 classes each \| 62\.0 % \[57\.0, 67\.0\] \| 80 % +\| 1 s +\| 3 +\|$/m)
+  expect(text).toMatch(
+    /^\| FLUTE and FedML, MNIST \| 2 classes each \| 62\.0 % \[57\.0, 67\.0\] \| 80 % +\| 1 s +\| 3 +\|$/m,
+  )
   expect(text).toContain('All runs: dataset mnist, trainImages 60000, ')
   expect(text).not.toContain('## Claims')
 })
@@ -101,30 +125,47 @@ it('draws the rows of a sweep that tests no claim, also as a figure of its own',
   await writeSweep('pr-sgd')
   const file = path.join(folder, 'pr-sgd-minutes/summary.json')
   const summary = JSON.parse(await readFile(file, 'utf8'))
-  const evaluation = { epoch: 1, accuracy: 0.5, loss: 1, consensusDistance: null, sentBytes: 1, seconds: 1 }
+  const evaluation = {
+    epoch: 1,
+    accuracy: 0.5,
+    loss: 1,
+    consensusDistance: null,
+    sentBytes: 1,
+    seconds: 1,
+  }
   for (const run of summary.runs) run.curve = [10, 20].map((step) => ({ ...evaluation, step }))
   await writeFile(file, JSON.stringify({ ...summary, name: 'mine' }))
   const page = path.join(folder, 'results.md')
   await writeReport(page, await sweepsIn(folder))
-  const caption = 'Test accuracy of the averaged model on CIFAR-10. Lines are means over 3 seeds, and bands show one standard deviation.'
+  const caption =
+    'Test accuracy of the averaged model on CIFAR-10. Lines are means over 3 seeds, and bands show one standard deviation.'
   expect(await readFile(page, 'utf8')).toContain(`(figures/mine.svg)\n\n${caption}`)
 
   const said = vi.spyOn(process.stdout, 'write').mockReturnValue(true)
-  const draw = (name: string) => sweepCommand().parseAsync(['figure', folder, '--out', path.join(folder, name)], { from: 'user' })
+  const draw = (name: string) =>
+    sweepCommand().parseAsync(['figure', folder, '--out', path.join(folder, name)], {
+      from: 'user',
+    })
   await draw('figure.pdf')
   expect(said).toHaveBeenCalledExactlyOnceWith(`${caption}\n`)
   said.mockRestore()
   expect(await readFile(path.join(folder, 'figure.pdf'), 'latin1')).toMatch(/^%PDF-1\.4\n/)
-  await expect(draw('figure.png')).rejects.toThrow(/^--out: got ".*figure.png"; allowed: files ending in .pdf or .svg/)
+  await expect(draw('figure.png')).rejects.toThrow(
+    /^--out: got ".*figure.png"; allowed: files ending in .pdf or .svg/,
+  )
 })
 
 it('refuses a folder without sweeps', async () => {
   await expect(sweepsIn(folder)).rejects.toThrow(/^got ".*"; expected the folder of a sweep/)
 })
 
-it('compares rows with different tuned settings, and leaves the rows out on request', { tags: 'long' }, async () => {
+it('compares rows with different tuned settings, and leaves the rows out on request', {
+  tags: 'long',
+}, async () => {
   const sweeps = await sweepsIn(path.join(projectFolder, 'docs/results/server-steps-night.json'))
-  expect(reportOf(sweeps, 'figures').page).toMatch(/\| fedavgm .*, of 0\.05 and 0\.1, .*\| -6\.6 \[/)
+  expect(reportOf(sweeps, 'figures').page).toMatch(
+    /\| fedavgm .*, of 0\.05 and 0\.1, .*\| -6\.6 \[/,
+  )
   const { page } = reportOf(sweeps, 'figures', false)
   expect(page).toContain('| FedAvgM is ahead of FedAvg | not decided |')
   expect(page).not.toMatch(/\| fedavgm /)

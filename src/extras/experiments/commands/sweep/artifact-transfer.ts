@@ -10,14 +10,18 @@ import { STATE_DICT_FILE } from '../../../models/export/state-dict.ts'
 import type { Database, Query } from './database.ts'
 
 const METRICS = 'metrics.jsonl'
-/** Only files with these names are written, because others who can write to the database must not choose where files go. */
+/**
+ * Only files with these names are written, because others who can write to the database must not
+ * choose where files go.
+ */
 const FILES = [MODEL_FILE, STATE_DICT_FILE, METRICS, CHECKPOINT_FILE, 'config.json', 'summary.json']
 const WEIGHTS = 'imported weights'
 const PART_BYTES = 16 * 2 ** 20
 
 /**
- * Transfers the files of runs between machines: to the one that collects the results, or to one that continues a run. Files go through the
- * queue's database, so the machines need no shared disk. Only new metrics are sent each time.
+ * Transfers the files of runs between machines: to the one that collects the results, or to one
+ * that continues a run. Files go through the queue's database, so the machines need no shared disk.
+ * Only new metrics are sent each time.
  */
 export class ArtifactTransfer {
   /** how much of each run's metrics is in the database, and in how many parts */
@@ -28,7 +32,10 @@ export class ArtifactTransfer {
     private readonly machine: string,
   ) {}
 
-  /** Sends a checkpoint, so that another machine can continue it. @param bytes length of the metrics when the run was saved */
+  /**
+   * Sends a checkpoint, so that another machine can continue it.
+   * @param bytes length of the metrics when the run was saved
+   */
   async sendSaved(key: string, folder: string, bytes: number): Promise<void> {
     await this.send(key, folder, bytes, ['config.json', CHECKPOINT_FILE])
   }
@@ -36,11 +43,17 @@ export class ArtifactTransfer {
   /** Sends the results of a run that is over. A run that failed early has no files. */
   async sendResults(key: string, folder: string): Promise<void> {
     const metrics = await stat(path.join(folder, METRICS)).catch(() => null)
-    const model = [MODEL_FILE, STATE_DICT_FILE].filter((name) => existsSync(path.join(folder, name)))
-    if (metrics) await this.send(key, folder, metrics.size, [...model, 'config.json', 'summary.json'])
+    const model = [MODEL_FILE, STATE_DICT_FILE].filter((name) =>
+      existsSync(path.join(folder, name)),
+    )
+    if (metrics)
+      await this.send(key, folder, metrics.size, [...model, 'config.json', 'summary.json'])
   }
 
-  /** Writes the files of a run into its folder, the summary last. Resolves with false if there are none. */
+  /**
+   * Writes the files of a run into its folder, the summary last. Resolves with false if there are
+   * none.
+   */
   async fetch(key: string, folder: string): Promise<boolean> {
     const parts = await this.database.query<{ name: string; part: number }>(
       'select name, part from tabswarm.file where run = $1 and name = any($2) order by name, part',
@@ -53,26 +66,34 @@ export class ArtifactTransfer {
         'select data from tabswarm.file where run = $1 and name = $2 and part = $3',
         [key, name, part],
       )
-      await appendFile(path.join(folder, `${name}.new`), name === METRICS ? await promisify(gunzip)(data) : data)
+      await appendFile(
+        path.join(folder, `${name}.new`),
+        name === METRICS ? await promisify(gunzip)(data) : data,
+      )
     }
-    for (const name of names) await rename(path.join(folder, `${name}.new`), path.join(folder, name))
+    for (const name of names)
+      await rename(path.join(folder, `${name}.new`), path.join(folder, name))
     if (names.includes(METRICS)) {
       const { size } = await stat(path.join(folder, METRICS))
-      this.sent.set(key, { bytes: size, parts: parts.filter(({ name }) => name === METRICS).length })
+      this.sent.set(key, {
+        bytes: size,
+        parts: parts.filter(({ name }) => name === METRICS).length,
+      })
     } else this.sent.delete(key)
     return names.length > 0
   }
 
   /** Leaves the weights of an imported model for all machines, under their hash. */
   async sendWeights(values: Float32Array): Promise<void> {
-    const [key, bytes] = [hashOfWeights(values).slice(0, 32), new Uint8Array(values.buffer, values.byteOffset, values.byteLength)]
+    const [key, bytes] = [
+      hashOfWeights(values).slice(0, 32),
+      new Uint8Array(values.buffer, values.byteOffset, values.byteLength),
+    ]
     for (let at = 0; at < bytes.length; at += PART_BYTES)
-      await this.database.query('insert into tabswarm.file (run, name, part, data) values ($1, $2, $3, $4) on conflict do nothing', [
-        key,
-        WEIGHTS,
-        at / PART_BYTES,
-        bytes.subarray(at, at + PART_BYTES),
-      ])
+      await this.database.query(
+        'insert into tabswarm.file (run, name, part, data) values ($1, $2, $3, $4) on conflict do nothing',
+        [key, WEIGHTS, at / PART_BYTES, bytes.subarray(at, at + PART_BYTES)],
+      )
   }
 
   /** Null unless the database has exactly these. */
@@ -90,15 +111,25 @@ export class ArtifactTransfer {
     const newParts = await compressedParts(path.join(folder, METRICS), before.bytes, bytes)
     await this.database.transaction(async (query) => {
       // If this machine was away for longer than its lease, another one has taken over the run.
-      const own = await query('select id from tabswarm.run where id = $1 and machine = $2 for update', [key, this.machine])
+      const own = await query(
+        'select id from tabswarm.run where id = $1 and machine = $2 for update',
+        [key, this.machine],
+      )
       if (own.length === 0) return
       // A machine that was lost may have sent more of the metrics than this one has.
-      await query('delete from tabswarm.file where run = $1 and (name <> $2 or part >= $3)', [key, METRICS, before.parts])
-      for (const [i, part] of newParts.entries()) await add(query, key, METRICS, before.parts + i, part)
+      await query('delete from tabswarm.file where run = $1 and (name <> $2 or part >= $3)', [
+        key,
+        METRICS,
+        before.parts,
+      ])
+      for (const [i, part] of newParts.entries())
+        await add(query, key, METRICS, before.parts + i, part)
       for (const name of names) {
         let part = 0
         // Sent in parts, because a checkpoint may not fit into memory.
-        for await (const data of createReadStream(path.join(folder, name), { highWaterMark: PART_BYTES }))
+        for await (const data of createReadStream(path.join(folder, name), {
+          highWaterMark: PART_BYTES,
+        }))
           await add(query, key, name, part++, data)
       }
     })
@@ -106,8 +137,19 @@ export class ArtifactTransfer {
   }
 }
 
-async function add(query: Query, key: string, name: string, part: number, data: Uint8Array): Promise<void> {
-  await query('insert into tabswarm.file (run, name, part, data) values ($1, $2, $3, $4)', [key, name, part, data])
+async function add(
+  query: Query,
+  key: string,
+  name: string,
+  part: number,
+  data: Uint8Array,
+): Promise<void> {
+  await query('insert into tabswarm.file (run, name, part, data) values ($1, $2, $3, $4)', [
+    key,
+    name,
+    part,
+    data,
+  ])
 }
 
 async function compressedParts(name: string, from: number, to: number): Promise<Buffer[]> {
@@ -115,7 +157,10 @@ async function compressedParts(name: string, from: number, to: number): Promise<
   const file = await open(name)
   try {
     for (let start = from; start < to; start += PART_BYTES) {
-      const { buffer, bytesRead } = await file.read(Buffer.alloc(Math.min(PART_BYTES, to - start)), { position: start })
+      const { buffer, bytesRead } = await file.read(
+        Buffer.alloc(Math.min(PART_BYTES, to - start)),
+        { position: start },
+      )
       parts.push(await promisify(gzip)(buffer.subarray(0, bytesRead)))
     }
   } finally {

@@ -5,14 +5,18 @@ import path from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { copyEmptyDatabase, forgetEmptyDatabase } from './empty-database.ts'
 
-/** Executes one statement with values, or several without. Resolves with the rows of the last one. */
+/**
+ * Executes one statement with values, or several without. Resolves with the rows of the last one.
+ */
 // biome-ignore lint/suspicious/noExplicitAny: the type of a row depends on the statement
 export type Query = <Row = any>(text: string, values?: unknown[]) => Promise<Row[]>
 
 /** PostgreSQL, on a server or inside this process. */
 export interface Database {
   query: Query
-  /** Executes all statements of `work`, or none. `work` is called again if the connection is lost. */
+  /**
+   * Executes all statements of `work`, or none. `work` is called again if the connection is lost.
+   */
   transaction<Result>(work: (query: Query) => Promise<Result>): Promise<Result>
   close(): Promise<void>
 }
@@ -22,12 +26,16 @@ export class QueueError extends Error {
   readonly kind = 'queue'
 }
 
-/** Opens PostgreSQL as WebAssembly, with its files in a folder. @throws QueueError if another process uses the folder */
+/**
+ * Opens PostgreSQL as WebAssembly, with its files in a folder.
+ * @throws QueueError if another process uses the folder
+ */
 export async function openEmbedded(folder: string): Promise<Database> {
   const release = await holdAlone(`${folder}.lock`)
   const { PGlite } = await import('@electric-sql/pglite')
   if (!existsSync(folder)) await copyEmptyDatabase(folder)
-  // A damaged database is replaced. It only contains the queue, which is filled again; results are in other files.
+  // A damaged database is replaced. It only contains the queue, which is filled again; results are
+  // in other files.
   const database = await PGlite.create(folder).catch(async () => {
     await rm(folder, { recursive: true, force: true })
     await forgetEmptyDatabase()
@@ -36,11 +44,15 @@ export async function openEmbedded(folder: string): Promise<Database> {
   const queryOf =
     ({ query, exec }: Pick<typeof database, 'query' | 'exec'>): Query =>
     async <Row>(text: string, values?: unknown[]) =>
-      (values?.length ? (await query<Row>(text, values)).rows : ((await exec(text)).at(-1)?.rows ?? [])) as Row[]
-  const bound = (one: Pick<typeof database, 'query' | 'exec'>) => queryOf({ query: one.query.bind(one), exec: one.exec.bind(one) })
+      (values?.length
+        ? (await query<Row>(text, values)).rows
+        : ((await exec(text)).at(-1)?.rows ?? [])) as Row[]
+  const bound = (one: Pick<typeof database, 'query' | 'exec'>) =>
+    queryOf({ query: one.query.bind(one), exec: one.exec.bind(one) })
   return {
     query: bound(database),
-    transaction: (work) => database.transaction((inside) => work(bound(inside as unknown as typeof database))),
+    transaction: (work) =>
+      database.transaction((inside) => work(bound(inside as unknown as typeof database))),
     async close() {
       await database.close()
       await release()
@@ -49,24 +61,43 @@ export async function openEmbedded(folder: string): Promise<Database> {
 }
 
 const TOUCH_MS = 10_000
-/** If a lock file has not been touched for this long, its process is gone. This also works for processes on other machines. */
+/**
+ * If a lock file has not been touched for this long, its process is gone. This also works for
+ * processes on other machines.
+ */
 const GONE_MS = 60_000
 
-/** Takes a lock file, which also works if several machines share the disk. Resolves with a function that releases it. */
+/**
+ * Takes a lock file, which also works if several machines share the disk. Resolves with a function
+ * that releases it.
+ */
 async function holdAlone(file: string): Promise<() => Promise<void>> {
   const own = { host: hostname(), process: process.pid }
-  while (!(await writeFile(file, JSON.stringify(own), { flag: 'wx' }).then(() => true, refuseOther('EEXIST')))) {
+  while (
+    !(await writeFile(file, JSON.stringify(own), { flag: 'wx' }).then(
+      () => true,
+      refuseOther('EEXIST'),
+    ))
+  ) {
     const other: typeof own | null = await readFile(file, 'utf8')
       .then(JSON.parse)
       .catch(() => null)
     const touched = await stat(file).catch(() => null)
-    if (other && touched && Date.now() - touched.mtimeMs < GONE_MS && (other.host !== own.host || isAlive(other.process)))
+    if (
+      other &&
+      touched &&
+      Date.now() - touched.mtimeMs < GONE_MS &&
+      (other.host !== own.host || isAlive(other.process))
+    )
       throw new QueueError(
         `${path.dirname(file)} is in use by another sweep: process ${other.process} on ${other.host}. One process at a time can work there; for more, on one machine or many, give --queue a PostgreSQL server. If that process is gone, try again in a minute`,
       )
     await rm(file, { force: true })
   }
-  const timer = setInterval(() => void utimes(file, new Date(), new Date()).catch(() => {}), TOUCH_MS)
+  const timer = setInterval(
+    () => void utimes(file, new Date(), new Date()).catch(() => {}),
+    TOUCH_MS,
+  )
   timer.unref()
   return async () => {
     clearInterval(timer)
@@ -82,7 +113,8 @@ const refuseOther = (allowed: string) => (error: NodeJS.ErrnoException) => {
 function isAlive(pid: number): boolean {
   try {
     // A killed process stays in the list as a zombie until its parent has noticed.
-    if (process.platform === 'linux' && /\) Z /.test(readFileSync(`/proc/${pid}/stat`, 'utf8'))) return false
+    if (process.platform === 'linux' && /\) Z /.test(readFileSync(`/proc/${pid}/stat`, 'utf8')))
+      return false
     return process.kill(pid, 0)
   } catch (error) {
     return (error as NodeJS.ErrnoException).code === 'EPERM'
@@ -93,10 +125,19 @@ function isAlive(pid: number): boolean {
 const MAX_PAUSE_MS = 30_000
 const TRIES = 120
 
-/** Connects to a server. If the connection breaks, it tries for an hour to reconnect, so that a run of days is not lost. @throws QueueError */
+/**
+ * Connects to a server. If the connection breaks, it tries for an hour to reconnect, so that a run
+ * of days is not lost.
+ * @throws QueueError
+ */
 export async function openServer(url: string): Promise<Database> {
   const { Pool } = (await import('pg')).default
-  const pool = new Pool({ connectionString: url, max: 4, application_name: 'tabswarm', keepAlive: true })
+  const pool = new Pool({
+    connectionString: url,
+    max: 4,
+    application_name: 'tabswarm',
+    keepAlive: true,
+  })
   // These are errors of idle connections. The next query opens a new one.
   pool.on('error', () => {})
   const queryOf =
@@ -140,7 +181,10 @@ async function persistently<Result>(action: () => Promise<Result>): Promise<Resu
       return await action()
     } catch (error) {
       if (!isConnectionLost(error)) throw error
-      if (tries === TRIES) throw new QueueError(`the database of the queue has been away for an hour (${reasonOf(error)})`)
+      if (tries === TRIES)
+        throw new QueueError(
+          `the database of the queue has been away for an hour (${reasonOf(error)})`,
+        )
       await setTimeout(Math.min(MAX_PAUSE_MS, 500 * 2 ** tries))
     }
 }
@@ -148,8 +192,14 @@ async function persistently<Result>(action: () => Promise<Result>): Promise<Resu
 function isConnectionLost(error: unknown): boolean {
   const { code = '', message = '' } = error as { code?: string; message?: string }
   // Classes 08 and 57P: connection exceptions, and a server that shuts down or starts.
-  return /^(08|57P|ECONN|ETIMEDOUT|EPIPE|ENOTFOUND|EAI_AGAIN|EHOSTUNREACH|ENETUNREACH)/.test(code) || /^Connection terminated/.test(message)
+  return (
+    /^(08|57P|ECONN|ETIMEDOUT|EPIPE|ENOTFOUND|EAI_AGAIN|EHOSTUNREACH|ENETUNREACH)/.test(code) ||
+    /^Connection terminated/.test(message)
+  )
 }
 
-/** Uses the code if there is no message, as in the AggregateError for a host with several addresses. */
-const reasonOf = (error: unknown) => (error as Error).message || (error as NodeJS.ErrnoException).code || String(error)
+/**
+ * Uses the code if there is no message, as in the AggregateError for a host with several addresses.
+ */
+const reasonOf = (error: unknown) =>
+  (error as Error).message || (error as NodeJS.ErrnoException).code || String(error)

@@ -1,17 +1,29 @@
-/* PostgreSQL takes seconds to initialize a database. So that happens once, and each new sweep copies the result. */
+/*
+ * PostgreSQL takes seconds to initialize a database. So that happens once, and each new sweep
+ * copies the result.
+ */
 
 import { randomUUID } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { cp, mkdir, rename, rm } from 'node:fs/promises'
 import { emptyDatabaseFolder } from '../../../../cli/system/paths.ts'
 
-/** Fills a new folder with an empty database. If that fails, the folder is not created, and PGlite initializes it. */
+/**
+ * Fills a new folder with an empty database. If that fails, the folder is not created, and PGlite
+ * initializes it.
+ */
 export async function copyEmptyDatabase(folder: string): Promise<void> {
-  if (!existsSync(emptyDatabaseFolder)) await tryToCreateFolder(emptyDatabaseFolder, initializeDatabase)
-  await tryToCreateFolder(folder, (temporary) => cp(emptyDatabaseFolder, temporary, { recursive: true }))
+  if (!existsSync(emptyDatabaseFolder))
+    await tryToCreateFolder(emptyDatabaseFolder, initializeDatabase)
+  await tryToCreateFolder(folder, (temporary) =>
+    cp(emptyDatabaseFolder, temporary, { recursive: true }),
+  )
 }
 
-/** For when a database does not open: the empty one may be damaged too, or come from another version of PostgreSQL. */
+/**
+ * For when a database does not open: the empty one may be damaged too, or come from another version
+ * of PostgreSQL.
+ */
 export async function forgetEmptyDatabase(): Promise<void> {
   await rm(emptyDatabaseFolder, { recursive: true, force: true }).catch(() => {})
 }
@@ -22,8 +34,14 @@ async function initializeDatabase(folder: string): Promise<void> {
   await database.close()
 }
 
-/** Creates a folder whole or not at all. It fails if the disk is read-only, or if another process was faster. */
-async function tryToCreateFolder(folder: string, fill: (temporary: string) => Promise<void>): Promise<void> {
+/**
+ * Creates a folder whole or not at all. It fails if the disk is read-only, or if another process
+ * was faster.
+ */
+async function tryToCreateFolder(
+  folder: string,
+  fill: (temporary: string) => Promise<void>,
+): Promise<void> {
   const temporary = `${folder}-${randomUUID()}`
   try {
     await mkdir(temporary, { recursive: true })

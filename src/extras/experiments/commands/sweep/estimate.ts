@@ -6,11 +6,16 @@ import { settingsText } from '../../sweep/table.ts'
 import { countRuns, expectedRuns } from '../../sweep/tuning.ts'
 
 /**
- * Estimates how long a sweep takes on this machine, by measuring a few steps of each model. Time for sending and compressing is not included.
+ * Estimates how long a sweep takes on this machine, by measuring a few steps of each model. Time
+ * for sending and compressing is not included.
  *
  * @param speeds earlier measurements, to which new ones are added
  */
-export async function estimateSeconds(plan: SweepPlan, threads: number, speeds = new Map<string, RunSpeed>()): Promise<number> {
+export async function estimateSeconds(
+  plan: SweepPlan,
+  threads: number,
+  speeds = new Map<string, RunSpeed>(),
+): Promise<number> {
   let seconds = 0
   for (const { config } of expectedRuns(plan)) {
     const key = speedKeyOf(config)
@@ -24,9 +29,13 @@ export async function estimateSeconds(plan: SweepPlan, threads: number, speeds =
 /** Lists the runs of a sweep, and estimates how long they take. */
 export async function dryRunText(plan: SweepPlan, threads: number): Promise<string> {
   const lines = plan.rows.flatMap(({ choices }) => [
-    ...(choices.length > 1 ? choices.map(({ trial }) => `${settingsText(trial.settings)}: a trial, on held-out images`) : []),
+    ...(choices.length > 1
+      ? choices.map(({ trial }) => `${settingsText(trial.settings)}: a trial, on held-out images`)
+      : []),
     ...choices[0].runs.map(({ settings }) =>
-      choices.length > 1 ? `${settingsText({ ...settings, ...unknownOf(choices[0].tuned) })}` : settingsText(settings),
+      choices.length > 1
+        ? `${settingsText({ ...settings, ...unknownOf(choices[0].tuned) })}`
+        : settingsText(settings),
     ),
   ])
   if (plan.rows.some(({ choices }) => choices.some(({ beyond }) => beyond)))
@@ -35,11 +44,14 @@ export async function dryRunText(plan: SweepPlan, threads: number): Promise<stri
   return `${lines.join('\n')}\n${runs} run${runs === 1 ? '' : 's'}, about ${durationText(seconds)} on ${threads} threads of this machine\n`
 }
 
-const unknownOf = (tuned: object) => Object.fromEntries(Object.keys(tuned).map((name) => [name, 'the best']))
+const unknownOf = (tuned: object) =>
+  Object.fromEntries(Object.keys(tuned).map((name) => [name, 'the best']))
 
 /** A duration in a suitable unit, such as `14 minutes`. */
 export function durationText(seconds: number): string {
   if (seconds < 120) return `${Math.ceil(seconds)} s`
   if (seconds < 7_200) return `${Math.round(seconds / 60)} minutes`
-  return seconds < 172_800 ? `${(seconds / 3_600).toFixed(1)} hours` : `${(seconds / 86_400).toFixed(1)} days`
+  return seconds < 172_800
+    ? `${(seconds / 3_600).toFixed(1)} hours`
+    : `${(seconds / 86_400).toFixed(1)} days`
 }

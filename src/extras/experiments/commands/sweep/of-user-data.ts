@@ -1,8 +1,17 @@
-/* A sweep over a user's own images, texts or tables. They are read once, and all runs share them. */
+/*
+ * A sweep over a user's own images, texts or tables. They are read once, and all runs share them.
+ */
 
 import { createHash } from 'node:crypto'
 import { meantInput } from '../../../../cli/system/user-paths.ts'
-import { behaviorOf, ConfigError, modalities, ownFormatOf, type RunConfig, valuesWhere } from '../../../../engine/index.ts'
+import {
+  behaviorOf,
+  ConfigError,
+  modalities,
+  ownFormatOf,
+  type RunConfig,
+  valuesWhere,
+} from '../../../../engine/index.ts'
 import { asFlag, chosenIn, type Draft } from '../../../../library/index.ts'
 import { findUserFiles } from '../../../own-data/commands/user-data.ts'
 import { deal } from '../../../own-data/pipeline/deal.ts'
@@ -15,15 +24,24 @@ import type { DataOfSweep, SweepFile } from '../../sweep/sweep-file.ts'
  * @param defaults the version whose defaults apply
  * @throws LabError `dataset`, ConfigError
  */
-export async function withUserData(sweep: SweepFile, defaults = sweep.defaults): Promise<SweepFile> {
+export async function withUserData(
+  sweep: SweepFile,
+  defaults = sweep.defaults,
+): Promise<SweepFile> {
   if (!sweep.source) return sweep
   const { prefix, place, words, placesOfWords } = sweep.source
   const first: Draft = Object.assign(
     {},
-    ...[...sweep.base, ...sweep.axes.flatMap(({ options }) => options.slice(0, 1))].map(({ draft }) => draft),
+    ...[...sweep.base, ...sweep.axes.flatMap(({ options }) => options.slice(0, 1))].map(
+      ({ draft }) => draft,
+    ),
   )
   const { workers, partition, indices, pipelineVersion } = first
-  const division: Draft = { ...(workers && { workers }), ...(partition && { partition }), ...(indices && { indices }) }
+  const division: Draft = {
+    ...(workers && { workers }),
+    ...(partition && { partition }),
+    ...(indices && { indices }),
+  }
   const files = await findUserFiles({
     ...words,
     dataset: prefix + meantInput(place),
@@ -33,23 +51,34 @@ export async function withUserData(sweep: SweepFile, defaults = sweep.defaults):
   }).catch((error) => {
     if (!(error instanceof ConfigError)) throw error
     const inFile = (flag: string) =>
-      Object.entries(placesOfWords).find(([word]) => asFlag(word) === flag)?.[1] ?? `${sweep.name}: base.${flag.slice(2)}`
-    throw new ConfigError(error.issues.map(({ field, message }) => ({ field: inFile(field), message })))
+      Object.entries(placesOfWords).find(([word]) => asFlag(word) === flag)?.[1] ??
+      `${sweep.name}: base.${flag.slice(2)}`
+    throw new ConfigError(
+      error.issues.map(({ field, message }) => ({ field: inFile(field), message })),
+    )
   })
   if (!files) return sweep
   const source = remembering(files.source)
-  const found = valuesWhere(files.found, (name) => ['workers', 'partition'].includes(name) && !division[name])
-  // Validation chooses one model for all runs, so that they differ only in what the file says.
-  const isModelFixed = [...sweep.base, ...[...sweep.axes, ...sweep.tune].flatMap(({ options }) => options)].some(
-    ({ draft }) => !leavesModelOpen(chosenIn(draft)),
+  const found = valuesWhere(
+    files.found,
+    (name) => ['workers', 'partition'].includes(name) && !division[name],
   )
+  // Validation chooses one model for all runs, so that they differ only in what the file says.
+  const isModelFixed = [
+    ...sweep.base,
+    ...[...sweep.axes, ...sweep.tune].flatMap(({ options }) => options),
+  ].some(({ draft }) => !leavesModelOpen(chosenIn(draft)))
   const chosen = {
     ...chosenIn({ ...division, ...(pipelineVersion && { pipelineVersion }) }),
     mirroring: first.mirroring,
     augment: first.augment,
     ...(isModelFixed && { model: modalities[source.modality].models[0] }),
   }
-  const { config, notes } = await prepare(source, chosen, { found, version: defaults, frontEnd: 'sweep' })
+  const { config, notes } = await prepare(source, chosen, {
+    found,
+    version: defaults,
+    frontEnd: 'sweep',
+  })
   const { parts, owners, uses } = await source.load(config)
   const hash = createHash('sha256').update(owners ?? '')
   if (uses && behaviorOf(config).keepsGivenSplit) hash.update(uses)
@@ -62,7 +91,10 @@ export async function withUserData(sweep: SweepFile, defaults = sweep.defaults):
   const data: DataOfSweep = {
     options: {
       data: { ...source, imageStatistics: config.imageStatistics },
-      found: { ...found, ...(!isModelFixed && source.modality === 'tabular' && { model: config.model }) },
+      found: {
+        ...found,
+        ...(!isModelFixed && source.modality === 'tabular' && { model: config.model }),
+      },
     },
     keyOf: (config) => keyOf(config, ofExamples),
     dealtFor: async (config) => deal(await source.load(config), config),
@@ -74,7 +106,13 @@ export async function withUserData(sweep: SweepFile, defaults = sweep.defaults):
 function remembering(source: Source): Source {
   let last: { key: string; pool: ReturnType<Source['load']> } | undefined
   const load = (config: RunConfig) => {
-    const key = String([ownFormatOf(config).imageShape, config.startFrom, config.partition, config.workers, config.pipelineVersion])
+    const key = String([
+      ownFormatOf(config).imageShape,
+      config.startFrom,
+      config.partition,
+      config.workers,
+      config.pipelineVersion,
+    ])
     if (last?.key !== key) last = { key, pool: source.load(config) }
     return last.pool
   }

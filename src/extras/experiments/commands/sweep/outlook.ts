@@ -10,33 +10,52 @@ export class Outlook {
 
   constructor(private readonly plan: SweepPlan) {}
 
-  look(records: Records, states: ReadonlyMap<string, JobState>, machines: readonly Machine[]): { fraction: number; end: Date | null } {
+  look(
+    records: Records,
+    states: ReadonlyMap<string, JobState>,
+    machines: readonly Machine[],
+  ): { fraction: number; end: Date | null } {
     const runs = expectedRuns(this.plan, records)
     let [done, all, coreSeconds] = [0, 0, 0]
     for (const { key, config } of runs) {
       const state = states.get(key)
       if (state && state.steps > 0) {
         const images = (imagesLearned(config) * state.steps) / config.steps
-        this.seen.set(key, { model: config.model, coreSeconds: state.seconds * state.threads, images })
+        this.seen.set(key, {
+          model: config.model,
+          coreSeconds: state.seconds * state.threads,
+          images,
+        })
       }
     }
     for (const { key, config } of runs) {
       const images = imagesLearned(config)
-      const ready = records.has(key) ? images : (images * (states.get(key)?.steps ?? 0)) / config.steps
+      const ready = records.has(key)
+        ? images
+        : (images * (states.get(key)?.steps ?? 0)) / config.steps
       all += images
       done += ready
       coreSeconds += (images - ready) * this.secondsPerImage(config.model)
     }
     const threads = machines.reduce((sum, machine) => sum + machine.threads, 0)
     const leftMs = (1000 * coreSeconds) / threads
-    return { fraction: all > 0 ? done / all : 1, end: Number.isFinite(leftMs) ? new Date(Date.now() + leftMs) : null }
+    return {
+      fraction: all > 0 ? done / all : 1,
+      end: Number.isFinite(leftMs) ? new Date(Date.now() + leftMs) : null,
+    }
   }
 
-  /** Core-seconds per image. A model without measurements gets the average of the others; NaN before the first measurement. */
+  /**
+   * Core-seconds per image. A model without measurements gets the average of the others; NaN before
+   * the first measurement.
+   */
   private secondsPerImage(model: string): number {
     const all = [...this.seen.values()]
     const same = all.filter((one) => one.model === model)
-    const [seconds, images] = (same.length > 0 ? same : all).reduce((sum, one) => [sum[0] + one.coreSeconds, sum[1] + one.images], [0, 0])
+    const [seconds, images] = (same.length > 0 ? same : all).reduce(
+      (sum, one) => [sum[0] + one.coreSeconds, sum[1] + one.images],
+      [0, 0],
+    )
     return seconds / images
   }
 }

@@ -5,7 +5,12 @@ import { fileURLToPath } from 'node:url'
 import { parse } from 'csv-parse/sync'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { imagesLearned } from '../../../../cluster/index.ts'
-import { CONFIG_VERSION, parseRunConfig, type RunConfigInput, resolveStored } from '../../../../engine/index.ts'
+import {
+  CONFIG_VERSION,
+  parseRunConfig,
+  type RunConfigInput,
+  resolveStored,
+} from '../../../../engine/index.ts'
 import { sweepOf } from '../../../../library/index.ts'
 import { keyOf, keysIn, planOfSweep, type SweepPlan } from '../../sweep/plan.ts'
 import { readSweep } from '../../sweep/read-sweep.ts'
@@ -29,17 +34,26 @@ async function planned(text: string): Promise<SweepPlan> {
 
 it('names a typed rule in one line', () => {
   const rule = 'm = g\nevery 4 steps:\n  x = mix(x)\n'
-  expect(settingsText({ 'algorithm.rule': rule, alpha: 1 })).toBe('algorithm.rule m = g, every 4 steps: x = mix(x), alpha 1')
+  expect(settingsText({ 'algorithm.rule': rule, alpha: 1 })).toBe(
+    'algorithm.rule m = g, every 4 steps: x = mix(x), alpha 1',
+  )
 })
 
 describe('the numbers of a typed rule', () => {
-  const base = 'base: { algorithm: own-rule, algorithm.rule: "m = beta m + g, x = mix(x - eta m), beta = 0.9" }\n'
+  const base =
+    'base: { algorithm: own-rule, algorithm.rule: "m = beta m + g, x = mix(x - eta m), beta = 0.9" }\n'
 
   it('vary and are tuned like other settings', async () => {
     const plan = await planned(`${base}axes: { algorithm.rule.beta: [0.5, 0.9], seed: [1, 2] }`)
-    expect(plan.rows.map(({ settings }) => settings)).toEqual([{ 'algorithm.rule.beta': 0.5 }, { 'algorithm.rule.beta': 0.9 }])
+    expect(plan.rows.map(({ settings }) => settings)).toEqual([
+      { 'algorithm.rule.beta': 0.5 },
+      { 'algorithm.rule.beta': 0.9 },
+    ])
     const [{ config }] = plan.rows[0].choices[0].runs
-    expect(config.algorithm).toEqual({ id: 'own-rule', rule: 'm = beta m + g, x = mix(x - eta m), beta = 0.5' })
+    expect(config.algorithm).toEqual({
+      id: 'own-rule',
+      rule: 'm = beta m + g, x = mix(x - eta m), beta = 0.5',
+    })
 
     const both = await planned(
       'axes: { algorithm.rule: ["x = x - a g, a=1", "x = x - a g - g, a=1"], algorithm.rule.a: [2, 3] }\nbase: { algorithm: own-rule }',
@@ -51,7 +65,9 @@ describe('the numbers of a typed rule', () => {
       ['x = x - a g - g', 3],
     ])
 
-    const tuned = await planned('axes: { algorithm: [own-rule, d-psgd] }\ntune: { algorithm.rule.K: [2, 8] }')
+    const tuned = await planned(
+      'axes: { algorithm: [own-rule, d-psgd] }\ntune: { algorithm.rule.K: [2, 8] }',
+    )
     expect(tuned.rows.map(({ choices }) => choices.map(({ tuned }) => tuned))).toEqual([
       [{ 'algorithm.rule.K': 2 }, { 'algorithm.rule.K': 8 }],
       [{}],
@@ -59,7 +75,10 @@ describe('the numbers of a typed rule', () => {
   })
 
   it.each([
-    ['gamma: [0.5]', 'sweep.yaml:2:32 axes.algorithm.rule.gamma: the rule sets no such number; allowed: algorithm.rule.beta'],
+    [
+      'gamma: [0.5]',
+      'sweep.yaml:2:32 axes.algorithm.rule.gamma: the rule sets no such number; allowed: algorithm.rule.beta',
+    ],
     ['beta: [high]', 'axes.algorithm.rule.beta: got "high"; allowed: numbers'],
     ['beta: [0,05]', 'axes.algorithm.rule.beta: got 0,05, which are two values here; write 0.05'],
   ])('are refused with their place if they are wrong: %s', async (axis, message) => {
@@ -68,7 +87,9 @@ describe('the numbers of a typed rule', () => {
 })
 
 describe('a sweep', () => {
-  it('is every combination, with trials for what is tuned and then a run for each seed', { tags: 'long' }, async () => {
+  it('is every combination, with trials for what is tuned and then a run for each seed', {
+    tags: 'long',
+  }, async () => {
     const plan = await planned(`
       name: heterogeneity
       base: { dataset: cifar10, model: cnn, workers: 8, epochs: 20, schedule: cosine }
@@ -76,13 +97,23 @@ describe('a sweep', () => {
       tune: { learningRate: [0.005, 0.01, 0.02] }`)
     expect(plan.name).toBe('heterogeneity')
     expect(plan.rows.map(({ settings }) => settings)).toEqual(
-      ['d-sum', 'gt-dsum'].flatMap((algorithm) => [100, 1, 0.1].map((alpha) => ({ algorithm, alpha }))),
+      ['d-sum', 'gt-dsum'].flatMap((algorithm) =>
+        [100, 1, 0.1].map((alpha) => ({ algorithm, alpha })),
+      ),
     )
     expect(countRuns(plan)).toBe(6 * (3 + 5))
     const [{ choices }] = plan.rows
-    expect(choices.map(({ tuned }) => tuned)).toEqual([0.005, 0.01, 0.02].map((learningRate) => ({ learningRate })))
-    expect(choices[1].trial.config).toMatchObject({ learningRate: 0.01, seed: 1, heldOutImages: 1_000 })
-    expect(choices[1].runs.map(({ config }) => [config.seed, config.heldOutImages])).toEqual([1, 2, 3, 4, 5].map((seed) => [seed, 0]))
+    expect(choices.map(({ tuned }) => tuned)).toEqual(
+      [0.005, 0.01, 0.02].map((learningRate) => ({ learningRate })),
+    )
+    expect(choices[1].trial.config).toMatchObject({
+      learningRate: 0.01,
+      seed: 1,
+      heldOutImages: 1_000,
+    })
+    expect(choices[1].runs.map(({ config }) => [config.seed, config.heldOutImages])).toEqual(
+      [1, 2, 3, 4, 5].map((seed) => [seed, 0]),
+    )
   })
 
   it('has no run twice where an algorithm has no use for an axis, and the same keys however it is written', async () => {
@@ -104,17 +135,25 @@ describe('a sweep', () => {
 
   it('has numbers as people write them, and says what it made of those that can mean two', async () => {
     const file = path.join(folder, 'numbers.yaml')
-    await writeFile(file, 'base: { learningRate: "0,005", trainImages: 10.000 }\naxes:\n  alpha: [&a 0.1, *a]\n  steps: 1 500')
+    await writeFile(
+      file,
+      'base: { learningRate: "0,005", trainImages: 10.000 }\naxes:\n  alpha: [&a 0.1, *a]\n  steps: 1 500',
+    )
     const sweep = await readSweepFile(file).catch(({ message }) => message)
     expect(sweep).toMatch(/axes.alpha: got 0.1 twice/)
-    await writeFile(file, 'base:\n  learningRate:\u00a00,005\n  trainImages: 10.000\naxes:\n  steps: 1 500')
+    await writeFile(
+      file,
+      'base:\n  learningRate:\u00a00,005\n  trainImages: 10.000\naxes:\n  steps: 1 500',
+    )
     const { notes, ...others } = await readSweepFile(file)
     expect(planOfSweep({ notes, ...others }).rows[0].choices[0].trial.config).toMatchObject({
       learningRate: 0.005,
       trainImages: 10,
       steps: 1_500,
     })
-    expect(notes).toEqual([`${file}:3:3 base.trainImages: got "10.000", taken as 10; if you mean 10000, write 10000`])
+    expect(notes).toEqual([
+      `${file}:3:3 base.trainImages: got "10.000", taken as 10; if you mean 10000, write 10000`,
+    ])
   })
 
   it.each(['1-5', '1..5', '"1 – 5"', '1,2,3,4,5', '[1-3, 4, 5]', '{ values: [1, 2, 3, 4, 5] }'])(
@@ -126,9 +165,18 @@ describe('a sweep', () => {
   )
 
   it.each([
-    ['base: { learningRate: 0,05, trainImages: 1,000, seed: 3 }', { learningRate: 0.05, trainImages: 1_000, seed: 3 }],
-    ['base: { algorithm: { id: d-sum, s: 0,5 } }\naxes: { learningRate: 1,5e-3 }', { algorithm: { s: 0.5 }, learningRate: 0.0015 }],
-    ['base: { augment: no, float16: Yes, learningRate: 1e-3 }', { augment: false, float16: true, learningRate: 0.001 }],
+    [
+      'base: { learningRate: 0,05, trainImages: 1,000, seed: 3 }',
+      { learningRate: 0.05, trainImages: 1_000, seed: 3 },
+    ],
+    [
+      'base: { algorithm: { id: d-sum, s: 0,5 } }\naxes: { learningRate: 1,5e-3 }',
+      { algorithm: { s: 0.5 }, learningRate: 0.0015 },
+    ],
+    [
+      'base: { augment: no, float16: Yes, learningRate: 1e-3 }',
+      { augment: false, float16: true, learningRate: 0.001 },
+    ],
     ['base: { “model”: “cnn”, steps:\t3 }', { model: 'cnn', steps: 3 }],
   ])('has settings as people type them: %j', async (text, expected) => {
     expect((await planned(text)).rows[0].choices[0].trial.config).toMatchObject(expected)
@@ -141,30 +189,81 @@ describe('a sweep', () => {
       /sweep.yaml:1:1 axis: unknown part; allowed: name, defaults, base, axes, tune, controls, trialLength. Did you mean axes\?$/,
     ],
     ['defaults: 99', /sweep.yaml:1:11 defaults: got 99; allowed: whole numbers, 1 to \d+$/],
-    ['axes: { alhpa: [1, 2] }', /^[^\n]*sweep.yaml:1:9 axes.alhpa: unknown field. Did you mean alpha\?$/],
-    ['axes: { seed: 1, 2 }', /sweep.yaml:1:18 axes.2: unknown field; a list has brackets, as in \[1, 2, 3\]$/],
-    ['axes: { seed: { min: 1, max: 5 } }', /axes.seed: got { min: 1, max: 5 }; expected one value, or in axes a list such as \[1, 2, 3\]$/],
-    ['axes: { seed: [1, 2, 1] }', /^[^\n]*sweep.yaml:1:22 axes.seed: got 1 twice; list each value once$/],
+    [
+      'axes: { alhpa: [1, 2] }',
+      /^[^\n]*sweep.yaml:1:9 axes.alhpa: unknown field. Did you mean alpha\?$/,
+    ],
+    [
+      'axes: { seed: 1, 2 }',
+      /sweep.yaml:1:18 axes.2: unknown field; a list has brackets, as in \[1, 2, 3\]$/,
+    ],
+    [
+      'axes: { seed: { min: 1, max: 5 } }',
+      /axes.seed: got { min: 1, max: 5 }; expected one value, or in axes a list such as \[1, 2, 3\]$/,
+    ],
+    [
+      'axes: { seed: [1, 2, 1] }',
+      /^[^\n]*sweep.yaml:1:22 axes.seed: got 1 twice; list each value once$/,
+    ],
     ['base: { modle: cnn }', /sweep.yaml:1:9 base.modle: unknown field. Did you mean model\?$/],
-    ['axes:\n  alpha: [1, -1]', /^[^\n]*sweep.yaml:2:14 axes.alpha: got -1; allowed: numbers, 0.001 to 1,000,000$/],
-    ['axes: { topology: [ring, chian] }', /sweep.yaml:1:26 axes.topology: got "chian"; .*Did you mean chain\?$/],
-    ['base: { algorithm: { id: d-sum, s: x } }', /sweep.yaml:1:33 base.algorithm.s: got "x"; allowed: /],
+    [
+      'axes:\n  alpha: [1, -1]',
+      /^[^\n]*sweep.yaml:2:14 axes.alpha: got -1; allowed: numbers, 0.001 to 1,000,000$/,
+    ],
+    [
+      'axes: { topology: [ring, chian] }',
+      /sweep.yaml:1:26 axes.topology: got "chian"; .*Did you mean chain\?$/,
+    ],
+    [
+      'base: { algorithm: { id: d-sum, s: x } }',
+      /sweep.yaml:1:33 base.algorithm.s: got "x"; allowed: /,
+    ],
     ['base: { epochs: 2, steps: 3 }', /sweep.yaml:1:9 base.epochs: got 2, but steps say already/],
-    ['base: { algorithm: d-psgd, algorithm.localSteps: 2 }', /sweep.yaml:1:28 base.algorithm.localSteps: got 2, but no algorithm of/],
-    ['base:\n\tsteps: 3\n\tseed: 1', /sweep.yaml:2:1: is no YAML: this line begins with a tab, and only spaces may stand there$/],
+    [
+      'base: { algorithm: d-psgd, algorithm.localSteps: 2 }',
+      /sweep.yaml:1:28 base.algorithm.localSteps: got 2, but no algorithm of/,
+    ],
+    [
+      'base:\n\tsteps: 3\n\tseed: 1',
+      /sweep.yaml:2:1: is no YAML: this line begins with a tab, and only spaces may stand there$/,
+    ],
     ['base: [1]', /base: got \[1\]; expected fields of a run/],
     ['base: { alpha: 1, alpha: 2 }', /sweep.yaml:1:19 base.alpha: stands here twice/],
-    ['axes: { learningRate: [0,005, 0,01] }', /sweep.yaml:1:26 axes.learningRate: got 0,005, which are two values here; write 0.005/],
-    ['axes: { alpha: [0,5, 0,25] }', /sweep.yaml:1:19 axes.alpha: got 0,5, which are two values here; write 0.5/],
-    ['axes: { dropRate: [0,1, 0,2] }', /sweep.yaml:1:22 axes.dropRate: got 0,1, which are two values here; write 0.1/],
+    [
+      'axes: { learningRate: [0,005, 0,01] }',
+      /sweep.yaml:1:26 axes.learningRate: got 0,005, which are two values here; write 0.005/,
+    ],
+    [
+      'axes: { alpha: [0,5, 0,25] }',
+      /sweep.yaml:1:19 axes.alpha: got 0,5, which are two values here; write 0.5/,
+    ],
+    [
+      'axes: { dropRate: [0,1, 0,2] }',
+      /sweep.yaml:1:22 axes.dropRate: got 0,1, which are two values here; write 0.1/,
+    ],
     ['base: { alpha: 1,000 }', /sweep.yaml:1:9 base.alpha: got "1,000"; it can mean 1 or 1000/],
     ['base: { dropRate: 50% }', /sweep.yaml:1:9 base.dropRate: got "50%"; write 0.5 for 50 %$/],
-    ['base: { steps = 3, seed: 1 }', /sweep.yaml:1:9: got steps = 3; expected a colon instead of =: steps: 3$/],
+    [
+      'base: { steps = 3, seed: 1 }',
+      /sweep.yaml:1:9: got steps = 3; expected a colon instead of =: steps: 3$/,
+    ],
     ['base: {steps:3}', /sweep.yaml:1:8: got steps:3; a space must follow the colon: steps: 3$/],
-    ['base:{ steps: 3 }', /sweep.yaml:1:1: got base:{ steps; a space must follow the colon: base: { steps$/],
-    ['base:\n  steps = 3\n  seed: 1', /^[^\n]*sweep.yaml:2:3: got steps = 3; expected a colon instead of =: steps: 3$/],
-    ['base:\n  steps:3', /^[^\n]*sweep.yaml:2:3: got steps:3; a space must follow the colon: steps: 3$/],
-    ['name = small\nbase: { seed: 1 }', /^[^\n]*sweep.yaml:1:1: got name = small; expected a colon instead of =: name: small$/],
+    [
+      'base:{ steps: 3 }',
+      /sweep.yaml:1:1: got base:{ steps; a space must follow the colon: base: { steps$/,
+    ],
+    [
+      'base:\n  steps = 3\n  seed: 1',
+      /^[^\n]*sweep.yaml:2:3: got steps = 3; expected a colon instead of =: steps: 3$/,
+    ],
+    [
+      'base:\n  steps:3',
+      /^[^\n]*sweep.yaml:2:3: got steps:3; a space must follow the colon: steps: 3$/,
+    ],
+    [
+      'name = small\nbase: { seed: 1 }',
+      /^[^\n]*sweep.yaml:1:1: got name = small; expected a colon instead of =: name: small$/,
+    ],
     ['base: { augment: maybe }', /sweep.yaml:1:9 base.augment: got "maybe"; allowed: true, false/],
     ['base: { alpha: "1,000" }', /sweep.yaml:1:9 base.alpha: got "1,000"; it can mean 1 or 1000/],
   ])('is refused with the place in the file: %j', async (text, message) => {
@@ -175,16 +274,22 @@ describe('a sweep', () => {
 it.each([
   ['56cf6228efbe60c39562365fb9f5b3b8', { defence: 'median', workers: 8 }],
   ['aaaf64c2704cb66dbee9b6e8fbc9f327', { algorithm: { id: 'diloco' }, sizeAlpha: 1 }],
-])('%s is the key that the release of 2026-12-21 gave this run, which today’s rules would compute otherwise', (key, settings) => {
-  expect(keyOf(resolveStored({ version: 3, ...settings }).config)).toBe(key)
-  expect(keyOf(parseRunConfig(settings))).not.toBe(key)
-})
+])(
+  '%s is the key that the release of 2026-12-21 gave this run, which today’s rules would compute otherwise',
+  (key, settings) => {
+    expect(keyOf(resolveStored({ version: 3, ...settings }).config)).toBe(key)
+    expect(keyOf(parseRunConfig(settings))).not.toBe(key)
+  },
+)
 
 it('knows the runs of a sweep that version 1 has computed: whatever a run can have since, their keys stay', async () => {
-  const stored = (name: string) => fileURLToPath(new URL(`../../../../cluster/results/released/41407ff/${name}`, import.meta.url))
+  const stored = (name: string) =>
+    fileURLToPath(new URL(`../../../../cluster/results/released/41407ff/${name}`, import.meta.url))
   const plan = planOfSweep(await readSweepFile(stored('sweep.yaml')))
   const { runs } = readSweepSummary(await readFile(stored('sweep-summary.json'), 'utf8'))
-  expect(plan.rows.flatMap(({ choices }) => choices[0].runs.map(({ key }) => key)).sort()).toEqual(runs.map(({ key }) => key).sort())
+  expect(plan.rows.flatMap(({ choices }) => choices[0].runs.map(({ key }) => key)).sort()).toEqual(
+    runs.map(({ key }) => key).sort(),
+  )
 })
 
 it('a sweep keeps the defaults with which it has begun, here or on another machine', async () => {
@@ -193,9 +298,12 @@ it('a sweep keeps the defaults with which it has begun, here or on another machi
   const out = path.join(folder, 'begun')
   const today = await planIn(out, sweep)
   expect(today.defaults).toBe(CONFIG_VERSION)
-  expect(defaultsNote(sweep, today)).toMatch(/^This sweep has algorithm.momentumChanges each-round; .*each-step, which "defaults: 1"/)
+  expect(defaultsNote(sweep, today)).toMatch(
+    /^This sweep has algorithm.momentumChanges each-round; .*each-step, which "defaults: 1"/,
+  )
   const queueOf = (plan: SweepPlan) => ({
-    count: async (keys: readonly string[]) => keysIn(plan).filter((key) => keys.includes(key)).length,
+    count: async (keys: readonly string[]) =>
+      keysIn(plan).filter((key) => keys.includes(key)).length,
   })
   expect(await begunIn(queueOf(today), sweep, today)).toBeNull()
 
@@ -214,7 +322,10 @@ it('a sweep keeps the defaults with which it has begun, here or on another machi
 
 it.each([
   ['is nested too deeply', () => `base: ${'['.repeat(50_000)}`],
-  ['has 2000 aliases; at most 1000 are allowed', () => `base: &a { steps: 1 }\naxes: { algorithm: [${'*a,'.repeat(2_000)}] }`],
+  [
+    'has 2000 aliases; at most 1000 are allowed',
+    () => `base: &a { steps: 1 }\naxes: { algorithm: [${'*a,'.repeat(2_000)}] }`,
+  ],
   ['has 250,007 bytes; at most 250,000 are read', () => `name: ${'x'.repeat(250_001)}`],
   [`${'x'.repeat(79)}…: unknown field`, () => `base: { ${'x'.repeat(500)}: 1 }`],
 ])('a sweep with far too much says in a line that it %s', async (message, text) => {
@@ -232,7 +343,10 @@ describe('the table', () => {
     const [row] = plan.rows
     const records = new Map<string, RunRecord>()
     const add = (key: string, averaged: number | null) =>
-      records.set(key, { status: averaged === null ? 'failed' : 'finished', accuracy: averaged && { averaged, mean: 0.5 } } as RunRecord)
+      records.set(key, {
+        status: averaged === null ? 'failed' : 'finished',
+        accuracy: averaged && { averaged, mean: 0.5 },
+      } as RunRecord)
     add(row.choices[0].trial.key, 0.4)
     add(row.choices[1].trial.key, 0.6)
     expect(chosenOf(row, records)).toBeNull()
@@ -248,7 +362,10 @@ describe('the table', () => {
 
   it('is CSV that programs read, also with a typed rule in it', async () => {
     const rules = ['x = mix(x - eta g), K = 4', 'm = g\nx = x - "eta" m']
-    const records = rules.map((rule, i) => ({ key: `run ${i}`, settings: { 'algorithm.rule': rule } }) as unknown as RunRecord)
+    const records = rules.map(
+      (rule, i) =>
+        ({ key: `run ${i}`, settings: { 'algorithm.rule': rule } }) as unknown as RunRecord,
+    )
     const rows: Record<string, string>[] = parse(runsCsv(records), { columns: true })
     expect(rows.map((row) => row['algorithm.rule'])).toEqual(rules)
   })
@@ -264,19 +381,45 @@ describe('the table', () => {
 
 it('expects less work where some workers rest, which they do not in gossip', () => {
   const imagesWith = (id: 'fedavg' | 'd-psgd') =>
-    imagesLearned(parseRunConfig({ algorithm: { id }, workers: 8, participation: 0.25, steps: 10, batchSize: 4 }))
+    imagesLearned(
+      parseRunConfig({
+        algorithm: { id },
+        workers: 8,
+        participation: 0.25,
+        steps: 10,
+        batchSize: 4,
+      }),
+    )
   expect([imagesWith('fedavg'), imagesWith('d-psgd')]).toEqual([80, 320])
 })
 
 it('expects the work of those clients who take part', () => {
-  const many = { clients: 1_000, clientsPerRound: 50, localEpochs: 2, rounds: 30, trainImages: 50_000, algorithm: { id: 'fedavg' } }
+  const many = {
+    clients: 1_000,
+    clientsPerRound: 50,
+    localEpochs: 2,
+    rounds: 30,
+    trainImages: 50_000,
+    algorithm: { id: 'fedavg' },
+  }
   expect(imagesLearned(parseRunConfig(many))).toBe(30 * 50 * 2 * 50)
 })
 
 it.each([
   {},
-  { seed: 7, alpha: 0.1, algorithm: { id: 'gmc', beta: 0.5 }, compressor: { id: 'top-k', ratio: 0.02 }, augment: false },
-  { algorithm: { id: 'own-rule', rule: 'm = beta m + g\nx = mix(x - eta m)\nbeta = 0.9 # name: "Mine": #1' } },
+  {
+    seed: 7,
+    alpha: 0.1,
+    algorithm: { id: 'gmc', beta: 0.5 },
+    compressor: { id: 'top-k', ratio: 0.02 },
+    augment: false,
+  },
+  {
+    algorithm: {
+      id: 'own-rule',
+      rule: 'm = beta m + g\nx = mix(x - eta m)\nbeta = 0.9 # name: "Mine": #1',
+    },
+  },
   { algorithm: { id: 'fedavg' }, clients: 20, clientsPerRound: 4, rounds: 3 },
 ] as const)('a sweep that was copied from a run has that run, and two more seeds: %j', (input) => {
   const config = parseRunConfig(input as RunConfigInput)
@@ -286,8 +429,12 @@ it.each([
 })
 
 it('a compressor for GMC leaves its baselines dense, with a note, while bits alone are for all', () => {
-  const planned = (base: object) => planOfSweep(readSweep('s', JSON.stringify({ base, axes: { algorithm: ['gmc', 'dmsgd', 'fedavg'] } })))
-  const bitsIn = ({ rows }: ReturnType<typeof planned>) => rows.map(({ choices }) => choices[0].runs[0].config.valueBits)
+  const planned = (base: object) =>
+    planOfSweep(
+      readSweep('s', JSON.stringify({ base, axes: { algorithm: ['gmc', 'dmsgd', 'fedavg'] } })),
+    )
+  const bitsIn = ({ rows }: ReturnType<typeof planned>) =>
+    rows.map(({ choices }) => choices[0].runs[0].config.valueBits)
   const named = planned({ compressor: 'block', valueBits: 8 })
   expect(bitsIn(named)).toEqual([8, 32, 32])
   expect(named.notes).toContain(

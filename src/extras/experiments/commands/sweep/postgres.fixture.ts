@@ -11,22 +11,34 @@ const debian = '/usr/lib/postgresql'
 
 /** The folder with the programs of PostgreSQL; null if it is not installed. */
 export function findPostgres(): string | null {
-  const versions = existsSync(debian) ? readdirSync(debian).map((version) => path.join(debian, version, 'bin')) : []
+  const versions = existsSync(debian)
+    ? readdirSync(debian).map((version) => path.join(debian, version, 'bin'))
+    : []
   const places = [...versions.sort().reverse(), ...(process.env.PATH ?? '').split(path.delimiter)]
-  return places.find((place) => existsSync(path.join(place, 'initdb')) && existsSync(path.join(place, 'postgres'))) ?? null
+  return (
+    places.find(
+      (place) => existsSync(path.join(place, 'initdb')) && existsSync(path.join(place, 'postgres')),
+    ) ?? null
+  )
 }
 
 /** The user `nobody`, because PostgreSQL refuses to run as root. */
 const NOBODY = 65_534
 
 /** Starts a server with an empty database on a free port of this machine. */
-export async function startPostgres(programs: string): Promise<{ url: string; stop(): Promise<void> }> {
+export async function startPostgres(
+  programs: string,
+): Promise<{ url: string; stop(): Promise<void> }> {
   const folder = mkdtempSync(path.join(tmpdir(), 'tabswarm-postgres-'))
   const isRoot = process.getuid?.() === 0
   if (isRoot) chownSync(folder, NOBODY, NOBODY)
   const options = { cwd: folder, ...(isRoot && { uid: NOBODY, gid: NOBODY }) }
   const data = path.join(folder, 'data')
-  execFileSync(path.join(programs, 'initdb'), ['-D', data, '-U', 'lab', '-A', 'trust', '--no-sync', '--locale=C', '-E', 'UTF8'], options)
+  execFileSync(
+    path.join(programs, 'initdb'),
+    ['-D', data, '-U', 'lab', '-A', 'trust', '--no-sync', '--locale=C', '-E', 'UTF8'],
+    options,
+  )
   const port = await freePort()
   const server = spawn(
     path.join(programs, 'postgres'),

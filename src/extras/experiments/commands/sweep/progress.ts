@@ -7,7 +7,10 @@ import type { RunRecord } from '../../sweep/tuning.ts'
 
 const HOUR_MS = 3_600_000
 
-/** Shows a sweep on the terminal: a line with its progress and, above it, a line for each finished run and each finished row of the table. */
+/**
+ * Shows a sweep on the terminal: a line with its progress and, above it, a line for each finished
+ * run and each finished row of the table.
+ */
 export class SweepProgress {
   private readonly line = progressLine('sweep', process.stderr, { maxSilenceMs: 45_000 })
 
@@ -28,11 +31,16 @@ export class SweepProgress {
 
   run(record: RunRecord, { table }: SweepSummary, { rows }: SweepPlan): void {
     const { settings, purpose, seconds, machine } = record
-    const result = resultText(record, purpose === 'trial' ? rowOf(settings, rows)?.choices.at(0)?.score : undefined)
+    const result = resultText(
+      record,
+      purpose === 'trial' ? rowOf(settings, rows)?.choices.at(0)?.score : undefined,
+    )
     this.say(`${settingsText(settings)}: ${result} after ${seconds.toFixed(0)} s on ${machine}`)
     const row = rowOf(settings, table)
     if (purpose === 'result' && row && row.planned > 1 && row.finished + row.failed === row.planned)
-      this.say(`${settingsText(row.settings)}: ${estimateText(row.r2 ?? row.accuracy)} over ${row.finished} runs`)
+      this.say(
+        `${settingsText(row.settings)}: ${estimateText(row.r2 ?? row.accuracy)} over ${row.finished} runs`,
+      )
   }
 
   say(message: string): void {

@@ -55,12 +55,15 @@ export interface Machine {
 
 const QUEUE = 'runs'
 const MAX_GOODBYE_MS = 5_000
-/** A run whose machine was lost this often fails, because it is probably what crashes the machines. */
+/**
+ * A run whose machine was lost this often fails, because it is probably what crashes the machines.
+ */
 const MAX_LOSSES = 20
 
 /*
- * pg-boss manages the queue. These tables hold the rest: machines, each with a lease that it renews while it works; the progress of runs; and
- * their files. The lock is for machines that start at the same moment, so that only one creates the tables.
+ * pg-boss manages the queue. These tables hold the rest: machines, each with a lease that it renews
+ * while it works; the progress of runs; and their files. The lock is for machines that start at the
+ * same moment, so that only one creates the tables.
  */
 const tables = `
   begin;
@@ -88,14 +91,22 @@ export class SweepQueue {
     private readonly leaseSeconds: number,
   ) {}
 
-  /** @param alone whether no other machine uses the database. Runs that were interrupted are then free at once, not only after the lease */
+  /**
+   * @param alone whether no other machine uses the database. Runs that were interrupted are then
+   * free at once, not only after the lease
+   */
   static async open(
     database: Database,
     { threads, leaseSeconds, alone }: { threads: number; leaseSeconds: number; alone: boolean },
   ): Promise<SweepQueue> {
     const { default: Boss } = await import('pg-boss')
     // With `supervise`, pg-boss would treat a run of more than a day as lost.
-    const boss = new Boss({ db: executing(database.query), schema: 'tabswarm_queue', supervise: false, schedule: false })
+    const boss = new Boss({
+      db: executing(database.query),
+      schema: 'tabswarm_queue',
+      supervise: false,
+      schedule: false,
+    })
     boss.on('error', () => {})
     await boss.start()
     await boss.createQueue(QUEUE)
@@ -115,16 +126,24 @@ export class SweepQueue {
   async offer(jobs: readonly OfferedJob[]): Promise<void> {
     if (jobs.length === 0) return
     await this.boss.insert(
-      jobs.map(({ key, config, turn }) => ({ id: key, name: QUEUE, data: { config: storedConfig(config) }, priority: -turn })),
+      jobs.map(({ key, config, turn }) => ({
+        id: key,
+        name: QUEUE,
+        data: { config: storedConfig(config) },
+        priority: -turn,
+      })),
     )
   }
 
-  /** Removes all other runs that wait. Their progress stays, so they continue if they are offered again. */
+  /**
+   * Removes all other runs that wait. Their progress stays, so they continue if they are offered
+   * again.
+   */
   async keepOnly(keys: readonly string[]): Promise<void> {
-    await this.database.query(`delete from tabswarm_queue.job where name = $1 and state < 'active' and id <> all($2::uuid[])`, [
-      QUEUE,
-      keys,
-    ])
+    await this.database.query(
+      `delete from tabswarm_queue.job where name = $1 and state < 'active' and id <> all($2::uuid[])`,
+      [QUEUE, keys],
+    )
   }
 
   /** Takes the next run from the queue for this machine; null if there is none. */
@@ -141,7 +160,9 @@ export class SweepQueue {
     })
   }
 
-  /** The number of these runs that are in the queue, whether they wait, are under way or are over. */
+  /**
+   * The number of these runs that are in the queue, whether they wait, are under way or are over.
+   */
   async count(keys: readonly string[]): Promise<number> {
     const [{ count }] = await this.database.query<{ count: number }>(
       'select count(*)::int as count from tabswarm_queue.job where name = $1 and id = any($2::uuid[])',
@@ -156,8 +177,9 @@ export class SweepQueue {
   }
 
   /**
-   * Renews this machine's lease, stores the progress of its runs, and frees the runs of machines whose lease has expired.
-   * Resolves with the keys of runs that this machine has lost, because its own lease had expired.
+   * Renews this machine's lease, stores the progress of its runs, and frees the runs of machines
+   * whose lease has expired. Resolves with the keys of runs that this machine has lost, because its
+   * own lease had expired.
    */
   async renew(running: ReadonlyMap<string, Progress>): Promise<string[]> {
     const progress = [...running].map(([id, own]) => ({ id, ...own }))
@@ -188,13 +210,22 @@ export class SweepQueue {
     for (const { id, losses } of lost)
       if (losses <= MAX_LOSSES) await this.free(id, query)
       else {
-        const outcome: RunOutcome = { status: 'failed', message: `the process that computed it was lost ${losses} times` }
-        await query('update tabswarm.run set outcome = $2 where id = $1', [id, JSON.stringify(outcome)])
+        const outcome: RunOutcome = {
+          status: 'failed',
+          message: `the process that computed it was lost ${losses} times`,
+        }
+        await query('update tabswarm.run set outcome = $2 where id = $1', [
+          id,
+          JSON.stringify(outcome),
+        ])
         await this.boss.complete(QUEUE, id, {}, { db: executing(query) })
       }
   }
 
-  /** Puts a run back into the queue. Not with pg-boss's retries, because it limits their number, and a run may be stopped and continued often. */
+  /**
+   * Puts a run back into the queue. Not with pg-boss's retries, because it limits their number, and
+   * a run may be stopped and continued often.
+   */
   private async free(id: string, query: Query): Promise<void> {
     await this.boss.cancel(QUEUE, id, { db: executing(query) })
     await this.boss.resume(QUEUE, id, { db: executing(query) })
@@ -205,7 +236,15 @@ export class SweepQueue {
     return this.database.transaction(async (query) => {
       const own = await query(
         `update tabswarm.run set steps = $3, accuracy = $4, seconds = $5, threads = $6, outcome = $7 where id = $1 and machine = $2 returning id`,
-        [key, this.me, progress.steps, progress.accuracy, progress.seconds, progress.threads, JSON.stringify(outcome)],
+        [
+          key,
+          this.me,
+          progress.steps,
+          progress.accuracy,
+          progress.seconds,
+          progress.threads,
+          JSON.stringify(outcome),
+        ],
       )
       if (own.length > 0) await this.boss.complete(QUEUE, key, {}, { db: executing(query) })
       return own.length > 0
@@ -215,7 +254,10 @@ export class SweepQueue {
   /** Puts a stopped run back into the queue, so that any machine can continue it. */
   async giveBack(key: string): Promise<void> {
     await this.database.transaction(async (query) => {
-      const own = await query('update tabswarm.run set machine = null where id = $1 and machine = $2 returning id', [key, this.me])
+      const own = await query(
+        'update tabswarm.run set machine = null where id = $1 and machine = $2 returning id',
+        [key, this.me],
+      )
       if (own.length > 0) await this.free(key, query)
     })
   }
@@ -247,7 +289,10 @@ export class SweepQueue {
     )
   }
 
-  /** Gives up this machine's lease, so that others can take its runs at once, and closes the database. */
+  /**
+   * Gives up this machine's lease, so that others can take its runs at once, and closes the
+   * database.
+   */
   async close(): Promise<void> {
     const leaving = this.database.query('delete from tabswarm.machine where id = $1', [this.me])
     // The process must not wait long for a server that cannot be reached.
@@ -259,4 +304,6 @@ export class SweepQueue {
 
 const keyOfId = (id: string) => id.replaceAll('-', '')
 
-const executing = (query: Query): PgBoss.Db => ({ executeSql: async (text, values) => ({ rows: await query(text, values) }) })
+const executing = (query: Query): PgBoss.Db => ({
+  executeSql: async (text, values) => ({ rows: await query(text, values) }),
+})

@@ -6,15 +6,23 @@ import { MAX_SWEEP_BYTES } from '../../sweep/bounded-yaml.ts'
 import { noSweep, readSweep } from '../../sweep/read-sweep.ts'
 import { type SweepFile, withModel } from '../../sweep/sweep-file.ts'
 
-/** Reads a sweep from a file, with the files that it names as settings. @throws ConfigError naming the places in the file, their values and what is allowed */
+/**
+ * Reads a sweep from a file, with the files that it names as settings.
+ * @throws ConfigError naming the places in the file, their values and what is allowed
+ */
 export async function readSweepFile(file: string): Promise<SweepFile> {
   const text = await readTextFile(file, MAX_SWEEP_BYTES).catch((error: unknown) => {
     throw noSweep(file, error)
   })
   const sweep = readSweep(file, text)
-  for (const entry of [...sweep.base, ...[...sweep.axes, ...sweep.tune].flatMap(({ options }) => options)]) {
+  for (const entry of [
+    ...sweep.base,
+    ...[...sweep.axes, ...sweep.tune].flatMap(({ options }) => options),
+  ]) {
     const draft = await withNamedFiles(entry.draft, () => entry.place)
     if (draft !== entry.draft) Object.assign(entry, { draft, written: entry.draft })
   }
-  return sweep.onnx ? withModel(sweep, await readOnnx(meantInput(sweep.onnx.file), sweep.onnx.normalization)) : sweep
+  return sweep.onnx
+    ? withModel(sweep, await readOnnx(meantInput(sweep.onnx.file), sweep.onnx.normalization))
+    : sweep
 }

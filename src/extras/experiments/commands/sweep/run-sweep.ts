@@ -1,4 +1,6 @@
-/* Computes a sweep on this machine, and has the flags that say how much of the machine it may use. */
+/*
+ * Computes a sweep on this machine, and has the flags that say how much of the machine it may use.
+ */
 
 import { availableParallelism } from 'node:os'
 import path from 'node:path'
@@ -28,7 +30,12 @@ export interface MachineFlags {
 
 export function addMachineFlags(command: Command): Command {
   return command
-    .option('--threads <number>', 'threads on this machine, for all runs together', parseWholeFrom1('--threads'), availableParallelism())
+    .option(
+      '--threads <number>',
+      'threads on this machine, for all runs together',
+      parseWholeFrom1('--threads'),
+      availableParallelism(),
+    )
     .option(
       '--parallel <number>',
       'the most runs at a time; default: one for each thread, which is fastest, but takes most memory',
@@ -44,10 +51,16 @@ export function addMachineFlags(command: Command): Command {
 
 export interface RunSweepOptions extends MachineFlags {
   plan: SweepPlan
-  /** the file that the plan was made from; without it, the plan stays as it is whatever the queue contains */
+  /**
+   * the file that the plan was made from; without it, the plan stays as it is whatever the queue
+   * contains
+   */
   sweep?: SweepFile
   folder: string
-  /** URL of a PostgreSQL server, which other machines can use too. Without it, the queue is in the folder. */
+  /**
+   * URL of a PostgreSQL server, which other machines can use too. Without it, the queue is in the
+   * folder.
+   */
   queue?: string
   /** runs that are finished elsewhere, and are not computed again */
   known?: SweepSummary['runs']
@@ -57,9 +70,22 @@ export interface RunSweepOptions extends MachineFlags {
   signal: AbortSignal
 }
 
-/** Carries out a whole sweep, on this machine and on others that help. @throws ResultsError, QueueError */
+/**
+ * Carries out a whole sweep, on this machine and on others that help.
+ * @throws ResultsError, QueueError
+ */
 export async function runSweep(options: RunSweepOptions): Promise<SweepSummary> {
-  const { sweep, folder, queue: url, threads, parallel = threads, lease, known = [], again, signal: interrupted } = options
+  const {
+    sweep,
+    folder,
+    queue: url,
+    threads,
+    parallel = threads,
+    lease,
+    known = [],
+    again,
+    signal: interrupted,
+  } = options
   await makeResultsFolder(runsFolder(folder))
   const broken = new AbortController()
   const signal = AbortSignal.any([interrupted, broken.signal])
@@ -77,7 +103,8 @@ export async function runSweep(options: RunSweepOptions): Promise<SweepSummary> 
     })
   try {
     const plan = (sweep && (await begunIn(queue, sweep, options.plan))) ?? options.plan
-    // An earlier start may have left runs that are no longer wanted. On a server, they could be those of another sweep.
+    // An earlier start may have left runs that are no longer wanted. On a server, they could be
+    // those of another sweep.
     if (!url) await queue.keepOnly(keysIn(plan))
     if (sweep?.imported) await artifacts?.sendWeights(sweep.imported.values)
     const note = sweep && defaultsNote(sweep, plan)
@@ -115,9 +142,13 @@ export async function runSweep(options: RunSweepOptions): Promise<SweepSummary> 
     if (working.status === 'rejected') throw working.reason
     if (collecting.status === 'rejected') throw collecting.reason
     const summary = collecting.value
-    progress.say(`results in ${folder}; to see them: ${shownCommand} sweep show ${shellWord(folder)}`)
+    progress.say(
+      `results in ${folder}; to see them: ${shownCommand} sweep show ${shellWord(folder)}`,
+    )
     if (summary.status === 'stopped')
-      progress.say(`${summary.runs.length} of ${summary.runCount} runs are done; to go on: ${again}${url ? ' --queue ...' : ''}`)
+      progress.say(
+        `${summary.runs.length} of ${summary.runCount} runs are done; to go on: ${again}${url ? ' --queue ...' : ''}`,
+      )
     return summary
   } finally {
     await queue.close()

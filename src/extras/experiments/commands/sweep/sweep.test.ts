@@ -52,12 +52,17 @@ afterEach(async () => {
 })
 
 function lab(...args: string[]): ChildProcess {
-  const started = spawn(process.execPath, [labScript, 'sweep', ...args], { stdio: ['ignore', 'ignore', 'pipe'] })
+  const started = spawn(process.execPath, [labScript, 'sweep', ...args], {
+    stdio: ['ignore', 'ignore', 'pipe'],
+  })
   processes.add(started)
   return started
 }
 
-/** Resolves with the first matching line on a process's stderr. Rejects with all lines if the process ends without one. */
+/**
+ * Resolves with the first matching line on a process's stderr. Rejects with all lines if the
+ * process ends without one.
+ */
 async function says(lab: ChildProcess, text: RegExp): Promise<string> {
   const lines: string[] = []
   for await (const line of createInterface({ input: lab.stderr as NodeJS.ReadableStream })) {
@@ -68,11 +73,17 @@ async function says(lab: ChildProcess, text: RegExp): Promise<string> {
 }
 
 async function expectSameResults(): Promise<SweepSummary> {
-  const summary: SweepSummary = JSON.parse(await readFile(path.join(folder, 'out/summary.json'), 'utf8'))
+  const summary: SweepSummary = JSON.parse(
+    await readFile(path.join(folder, 'out/summary.json'), 'utf8'),
+  )
   expect(summary.status).toBe('finished')
-  expect(new Map(summary.runs.map(({ key, parametersSha256 }) => [key, parametersSha256]))).toEqual(expected)
+  expect(new Map(summary.runs.map(({ key, parametersSha256 }) => [key, parametersSha256]))).toEqual(
+    expected,
+  )
   for (const [key, parametersSha256] of expected)
-    expect(JSON.parse(await readFile(path.join(folder, 'out/runs', key, 'summary.json'), 'utf8'))).toMatchObject({ parametersSha256 })
+    expect(
+      JSON.parse(await readFile(path.join(folder, 'out/runs', key, 'summary.json'), 'utf8')),
+    ).toMatchObject({ parametersSha256 })
   return summary
 }
 
@@ -86,16 +97,37 @@ it('goes on after kill -9, and ends with the numbers of runs that nobody has int
   await says(second, /results in/)
   const [{ config }] = (await expectSameResults()).table
   expect(config).toMatchObject({ trainImages: 100, seed: 1 })
-  expect(JSON.parse(await readFile(path.join(folder, 'out/notebook.ipynb'), 'utf8'))).toMatchObject({ nbformat: 4 })
+  expect(JSON.parse(await readFile(path.join(folder, 'out/notebook.ipynb'), 'utf8'))).toMatchObject(
+    { nbformat: 4 },
+  )
 })
 
 it('shows the accuracy by which a trial is judged: without communication, that of the own models', async () => {
-  const base = { trainImages: 200, heldOutImages: 100, testImages: 10, workers: 2, steps: 10, batchSize: 4 }
-  await writeFile(file, JSON.stringify({ base, controls: ['no-communication'], tune: { weightDecay: [0, 0.01] } }))
+  const base = {
+    trainImages: 200,
+    heldOutImages: 100,
+    testImages: 10,
+    workers: 2,
+    steps: 10,
+    batchSize: 4,
+  }
+  await writeFile(
+    file,
+    JSON.stringify({ base, controls: ['no-communication'], tune: { weightDecay: [0, 0.01] } }),
+  )
   const running = lab(file, '--out', path.join(folder, 'out'), '--threads', '1')
-  const [line] = await Promise.all([says(running, /no-communication.*weightDecay 0[,:].*validation set/), once(running, 'exit')])
-  const { runs }: SweepSummary = JSON.parse(await readFile(path.join(folder, 'out/summary.json'), 'utf8'))
-  const { accuracy } = runs.find(({ purpose, settings }) => purpose === 'trial' && settings.control && settings.weightDecay === 0) ?? {}
+  const [line] = await Promise.all([
+    says(running, /no-communication.*weightDecay 0[,:].*validation set/),
+    once(running, 'exit'),
+  ])
+  const { runs }: SweepSummary = JSON.parse(
+    await readFile(path.join(folder, 'out/summary.json'), 'utf8'),
+  )
+  const { accuracy } =
+    runs.find(
+      ({ purpose, settings }) =>
+        purpose === 'trial' && settings.control && settings.weightDecay === 0,
+    ) ?? {}
   expect(accuracy?.mean).not.toBe(accuracy?.averaged)
   expect(line).toContain(`workers' own models ${(100 * Number(accuracy?.mean)).toFixed(1)} %`)
 })
@@ -107,7 +139,8 @@ it('leaves out the waiting runs of an earlier, larger start', async () => {
   await says(first, /seed 1: .* % after/)
   first.kill('SIGKILL')
   await once(first, 'close')
-  const begun = async () => new Set([...expected.keys(), ...(await readdir(path.join(folder, 'out/runs')))])
+  const begun = async () =>
+    new Set([...expected.keys(), ...(await readdir(path.join(folder, 'out/runs')))])
   const before = await begun()
   await writeFile(file, sweep)
   await says(lab(...args), /results in/)
@@ -116,10 +149,20 @@ it('leaves out the waiting runs of an earlier, larger start', async () => {
 })
 
 it('fails a run that cannot fit into the memory, and trains the others', async () => {
-  const base = { dataset: 'shapes10', model: 'cnn-leaf', algorithm: 'gt-dsum', steps: 1, trainImages: 256, testImages: 10, batchSize: 1 }
+  const base = {
+    dataset: 'shapes10',
+    model: 'cnn-leaf',
+    algorithm: 'gt-dsum',
+    steps: 1,
+    trainImages: 256,
+    testImages: 10,
+    batchSize: 1,
+  }
   await writeFile(file, JSON.stringify({ base, axes: { workers: [128, 1] } }))
   await once(lab(file, '--out', path.join(folder, 'out'), '--threads', '1'), 'exit')
-  const { runs }: SweepSummary = JSON.parse(await readFile(path.join(folder, 'out/summary.json'), 'utf8'))
+  const { runs }: SweepSummary = JSON.parse(
+    await readFile(path.join(folder, 'out/summary.json'), 'utf8'),
+  )
   expect(runs).toMatchObject([
     { status: 'failed', message: expect.stringMatching(/^memory: this run needs about/) },
     { status: 'finished' },
@@ -128,64 +171,89 @@ it('fails a run that cannot fit into the memory, and trains the others', async (
 
 it('records the skew of the shards, and the relative communication cost of runs with global averages', async () => {
   const shards = 'workers: 2, partition: classes, classesPerWorker: 1, trainImages: 100'
-  await writeFile(file, `base: { ${shards}, steps: 2, testImages: 10, batchSize: 4 }\naxes: { algorithm: [dmsgd, d-psgd] }`)
+  await writeFile(
+    file,
+    `base: { ${shards}, steps: 2, testImages: 10, batchSize: 4 }\naxes: { algorithm: [dmsgd, d-psgd] }`,
+  )
   await says(lab(file, '--out', path.join(folder, 'out')), /results in/)
-  const { runs }: SweepSummary = JSON.parse(await readFile(path.join(folder, 'out/summary.json'), 'utf8'))
-  const costs = Object.fromEntries(runs.map((run) => [run.settings.algorithm, run.relativeCommunicationCost]))
+  const { runs }: SweepSummary = JSON.parse(
+    await readFile(path.join(folder, 'out/summary.json'), 'utf8'),
+  )
+  const costs = Object.fromEntries(
+    runs.map((run) => [run.settings.algorithm, run.relativeCommunicationCost]),
+  )
   expect(costs).toEqual({ dmsgd: 1, 'd-psgd': undefined })
   for (const run of runs) expect(run.effectiveClasses).toEqual([1, 1])
 })
 
 it('lets a worker for each thread play the clients of a run, with the same result', async () => {
   const clients = 'algorithm: fedavg, clients: 20, clientsPerRound: 6, rounds: 2'
-  await writeFile(file, `base: { ${clients}, trainImages: 100, testImages: 10, batchSize: 4 }\naxes: { seed: [1] }`)
+  await writeFile(
+    file,
+    `base: { ${clients}, trainImages: 100, testImages: 10, batchSize: 4 }\naxes: { seed: [1] }`,
+  )
   const [{ key, config }] = planOfSweep(await readSweepFile(file)).rows[0].choices[0].runs
   const backend = await openBackend(await chooseBackend('simd'))
   const { summary } = await simulate({ run: key, config, backend })
   await says(lab(file, '--out', path.join(folder, 'out'), '--threads', '3'), /results in/)
-  const { parametersSha256, workers } = JSON.parse(await readFile(path.join(folder, 'out/runs', key, 'summary.json'), 'utf8'))
+  const { parametersSha256, workers } = JSON.parse(
+    await readFile(path.join(folder, 'out/runs', key, 'summary.json'), 'utf8'),
+  )
   expect([parametersSha256, workers.length]).toEqual([summary.parametersSha256, 3])
   expect(config.workers).not.toBe(3)
   // Nothing in the table depends on how many threads there were.
-  const { runs }: SweepSummary = JSON.parse(await readFile(path.join(folder, 'out/summary.json'), 'utf8'))
+  const { runs }: SweepSummary = JSON.parse(
+    await readFile(path.join(folder, 'out/summary.json'), 'utf8'),
+  )
   const curve = [expect.objectContaining({ step: 2, sentBytes: summary.clientBytes })]
   expect(runs).toMatchObject([{ sentBytes: { payload: summary.clientBytes, framing: 0 }, curve }])
 })
 
 const postgres = findPostgres()
 
-it.skipIf(!postgres)('gives the same on two machines of which one dies (needs PostgreSQL)', async () => {
-  const { url, stop } = await startPostgres(postgres as string)
-  try {
-    const queue = ['--queue', url, '--threads', '1', '--lease', '1']
-    const helper = lab('work', ...queue, '--scratch', path.join(folder, 'scratch'))
-    await says(helper, /ready/)
-    const main = lab(file, '--out', path.join(folder, 'out'), ...queue)
-    await says(helper, /^run /)
-    helper.kill('SIGKILL')
-    await says(main, /results in/)
-    await expectSameResults()
-  } finally {
-    await stop()
-  }
-})
+it.skipIf(!postgres)(
+  'gives the same on two machines of which one dies (needs PostgreSQL)',
+  async () => {
+    const { url, stop } = await startPostgres(postgres as string)
+    try {
+      const queue = ['--queue', url, '--threads', '1', '--lease', '1']
+      const helper = lab('work', ...queue, '--scratch', path.join(folder, 'scratch'))
+      await says(helper, /ready/)
+      const main = lab(file, '--out', path.join(folder, 'out'), ...queue)
+      await says(helper, /^run /)
+      helper.kill('SIGKILL')
+      await says(main, /results in/)
+      await expectSameResults()
+    } finally {
+      await stop()
+    }
+  },
+)
 
-it.skipIf(!postgres)('a machine without the file of an imported model gets its weights from the queue', async () => {
-  const model = path.join(import.meta.dirname, '../../../models/import/kinds/fine-tuned.onnx')
-  await writeFile(file, sweep.replace('steps: 60', `steps: 900, model: ${JSON.stringify(model)}`))
-  const { url, stop } = await startPostgres(postgres as string)
-  try {
-    const queue = ['--queue', url, '--threads', '1']
-    const helper = lab('work', ...queue, '--scratch', path.join(folder, 'scratch'))
-    await says(helper, /ready/)
-    const [line] = await Promise.all([says(helper, /^run /), says(lab(file, '--out', path.join(folder, 'shared'), ...queue), /results in/)])
-    await says(lab(file, '--out', path.join(folder, 'alone')), /results in/)
-    const key = String(/[0-9a-f]{32}/.exec(line))
-    const [shared, alone] = await Promise.all(
-      ['shared', 'alone'].map((out) => readFile(path.join(folder, out, 'runs', key, 'state_dict.safetensors'))),
-    )
-    expect(shared).toEqual(alone)
-  } finally {
-    await stop()
-  }
-})
+it.skipIf(!postgres)(
+  'a machine without the file of an imported model gets its weights from the queue',
+  async () => {
+    const model = path.join(import.meta.dirname, '../../../models/import/kinds/fine-tuned.onnx')
+    await writeFile(file, sweep.replace('steps: 60', `steps: 900, model: ${JSON.stringify(model)}`))
+    const { url, stop } = await startPostgres(postgres as string)
+    try {
+      const queue = ['--queue', url, '--threads', '1']
+      const helper = lab('work', ...queue, '--scratch', path.join(folder, 'scratch'))
+      await says(helper, /ready/)
+      const [line] = await Promise.all([
+        says(helper, /^run /),
+        says(lab(file, '--out', path.join(folder, 'shared'), ...queue), /results in/),
+      ])
+      await says(lab(file, '--out', path.join(folder, 'alone')), /results in/)
+      const key = String(/[0-9a-f]{32}/.exec(line))
+      const [shared, alone] = await Promise.all(
+        ['shared', 'alone'].map((out) =>
+          readFile(path.join(folder, out, 'runs', key, 'state_dict.safetensors')),
+        ),
+      )
+      expect(shared).toEqual(alone)
+    } finally {
+      await stop()
+    }
+  },
+)

@@ -1,7 +1,13 @@
 import { mkdir, readFile, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout } from 'node:timers/promises'
-import { evaluationsIn, jsonText, SAVE_MS, summaryIn, writeWhole } from '../../../../cli/runs/results.ts'
+import {
+  evaluationsIn,
+  jsonText,
+  SAVE_MS,
+  summaryIn,
+  writeWhole,
+} from '../../../../cli/runs/results.ts'
 import { labStart, projectFolder } from '../../../../cli/system/paths.ts'
 import { averagedCurve, type Evaluation } from '../../../../cluster/index.ts'
 import { notebookOfSweep } from '../../figures/notebook.ts'
@@ -32,12 +38,18 @@ const LOOK_MS = 500
 const WRITING_SHARE = 0.05
 /** Results are written at least this often, for a page that follows the sweep. */
 const MAX_SAVE_MS = 60_000
-/** Missing runs are added to the queue again this often, because another sweep with the same runs may have removed them. */
+/**
+ * Missing runs are added to the queue again this often, because another sweep with the same runs
+ * may have removed them.
+ */
 const OFFER_AGAIN_MS = 60_000
 
 export const runsFolder = (folder: string) => path.join(folder, 'runs')
 
-/** Puts the runs of a sweep into the queue, collects and writes their results, and resolves when all runs are over or the signal fires. */
+/**
+ * Puts the runs of a sweep into the queue, collects and writes their results, and resolves when all
+ * runs are over or the signal fires.
+ */
 export async function collectSweep(options: SweepOptions): Promise<SweepSummary> {
   return new Collector(options).collect()
 }
@@ -62,7 +74,8 @@ class Collector {
     const { folder, queue, signal, onProgress } = this.options
     await mkdir(runsFolder(folder), { recursive: true })
     const text = await readFile(path.join(folder, 'summary.json'), 'utf8').catch(() => '{}')
-    for (const record of (JSON.parse(text) as Partial<SweepSummary>).runs ?? []) this.earlier.set(record.key, record)
+    for (const record of (JSON.parse(text) as Partial<SweepSummary>).runs ?? [])
+      this.earlier.set(record.key, record)
 
     let summary: SweepSummary
     for (;;) {
@@ -75,7 +88,11 @@ class Collector {
       const machines = await queue.machines()
       const { fraction, end } = this.outlook.look(this.records, states, machines)
       const isOver = this.open().length === 0
-      summary = this.summary(isOver ? 'finished' : signal.aborted ? 'stopped' : 'unfinished', machines, isOver ? null : end)
+      summary = this.summary(
+        isOver ? 'finished' : signal.aborted ? 'stopped' : 'unfinished',
+        machines,
+        isOver ? null : end,
+      )
       onProgress(summary, fraction)
       if (isOver || signal.aborted) break
       const pauseMs = Math.min(Math.max(SAVE_MS, this.writingMs / WRITING_SHARE), MAX_SAVE_MS)
@@ -99,9 +116,13 @@ class Collector {
     const missing = added.filter(({ key }) => !this.records.has(key))
     if (added.length > 0) {
       const states = await queue.states()
-      // Runs that failed in an earlier sweep are tried again, and those that were already collected are no longer needed in the queue.
-      const isDone = ({ key }: WantedRun) => this.records.has(key) || states.get(key)?.outcome?.status === 'failed'
-      await queue.forget(added.filter((run) => states.has(run.key) && isDone(run)).map(({ key }) => key))
+      // Runs that failed in an earlier sweep are tried again, and those that were already collected
+      // are no longer needed in the queue.
+      const isDone = ({ key }: WantedRun) =>
+        this.records.has(key) || states.get(key)?.outcome?.status === 'failed'
+      await queue.forget(
+        added.filter((run) => states.has(run.key) && isDone(run)).map(({ key }) => key),
+      )
     }
     const isLate = performance.now() - this.offeredMs > OFFER_AGAIN_MS
     await queue.offer(isLate ? this.open() : missing)
@@ -116,11 +137,21 @@ class Collector {
       ? { ...earlier, reached: earlier.reached ?? (await reachedIn(folder)) }
       : await readFinished(folder, earlier?.curve)
     const results = own ?? this.known.get(key)
-    if (results) this.records.set(key, { ...results, key, purpose, settings, machine: earlier?.machine ?? null })
+    if (results)
+      this.records.set(key, {
+        ...results,
+        key,
+        purpose,
+        settings,
+        machine: earlier?.machine ?? null,
+      })
   }
 
   /** Records a run that is over. If its results are missing, it is put into the queue again. */
-  private async settle({ key, purpose, settings }: WantedRun, { machine, steps, seconds, outcome }: JobState): Promise<void> {
+  private async settle(
+    { key, purpose, settings }: WantedRun,
+    { machine, steps, seconds, outcome }: JobState,
+  ): Promise<void> {
     const { queue, artifacts, folder, onRun } = this.options
     const own = path.join(runsFolder(folder), key)
     if (artifacts) {
@@ -129,10 +160,22 @@ class Collector {
       await artifacts.fetch(key, own)
     }
     const isFailed = outcome?.status === 'failed'
-    const failed = { status: 'failed', message: outcome?.message ?? null, diverged: outcome?.diverged ?? false } as const
+    const failed = {
+      status: 'failed',
+      message: outcome?.message ?? null,
+      diverged: outcome?.diverged ?? false,
+    } as const
     const reached = failed.diverged ? await reachedIn(own) : null
-    const nothing = { accuracy: null, consensusDistance: null, sentBytes: null, parametersSha256: null, curve: [] }
-    const results = isFailed ? { ...failed, ...nothing, reached, steps, seconds } : await readFinished(own)
+    const nothing = {
+      accuracy: null,
+      consensusDistance: null,
+      sentBytes: null,
+      parametersSha256: null,
+      curve: [],
+    }
+    const results = isFailed
+      ? { ...failed, ...nothing, reached, steps, seconds }
+      : await readFinished(own)
     await queue.forget([key])
     if (!results) {
       this.offered.delete(key)
@@ -145,7 +188,11 @@ class Collector {
     onRun(record, this.summary('unfinished', [], null))
   }
 
-  private summary(status: SweepSummary['status'], machines: Machine[], end: Date | null): SweepSummary {
+  private summary(
+    status: SweepSummary['status'],
+    machines: Machine[],
+    end: Date | null,
+  ): SweepSummary {
     const { plan } = this.options
     return {
       schema: 'tabswarm/sweep/1',
@@ -157,7 +204,9 @@ class Collector {
       expectedEnd: end?.toISOString() ?? null,
       machines,
       table: tableOf(plan, this.records),
-      runs: wantedRuns(this.options.plan, this.records).flatMap(({ key }) => this.records.get(key) ?? []),
+      runs: wantedRuns(this.options.plan, this.records).flatMap(
+        ({ key }) => this.records.get(key) ?? [],
+      ),
     }
   }
 
@@ -167,17 +216,25 @@ class Collector {
     await writeWhole(path.join(folder, 'summary.json'), jsonText(summary))
     await writeWhole(path.join(folder, 'summary.csv'), tableCsv(summary.table))
     await writeWhole(path.join(folder, 'runs.csv'), runsCsv(summary.runs))
-    const notebook = summary.status === 'finished' && notebookOfSweep(summary, { folder: projectFolder, start: labStart })
+    const notebook =
+      summary.status === 'finished' &&
+      notebookOfSweep(summary, { folder: projectFolder, start: labStart })
     if (notebook) await writeWhole(path.join(folder, 'notebook.ipynb'), notebook)
     this.writtenMs = performance.now()
     this.writingMs = this.writtenMs - startMs
   }
 }
 
-/** The most points of a run's curve. A chart does not need more, and a thousand runs may be in one file. */
+/**
+ * The most points of a run's curve. A chart does not need more, and a thousand runs may be in one
+ * file.
+ */
 const MAX_POINTS = 100
 
-/** Reads the results in a run's folder; null unless the run is finished. @param curve the curve if it is known, because reading it takes a while */
+/**
+ * Reads the results in a run's folder; null unless the run is finished.
+ * @param curve the curve if it is known, because reading it takes a while
+ */
 async function readFinished(
   folder: string,
   curve?: Evaluation[],
@@ -185,9 +242,18 @@ async function readFinished(
   const summary = await summaryIn(folder)
   if (summary?.status !== 'finished') return null
   const known =
-    curve ?? averagedCurve(await evaluationsIn(path.join(folder, 'metrics.jsonl')), (seconds) => Math.max(...seconds), MAX_POINTS)
+    curve ??
+    averagedCurve(
+      await evaluationsIn(path.join(folder, 'metrics.jsonl')),
+      (seconds) => Math.max(...seconds),
+      MAX_POINTS,
+    )
   return resultsIn(summary, known)
 }
 
-/** Accuracy of the averaged model at the last evaluation before a run diverged; null if there was none. */
-const reachedIn = async (folder: string): Promise<number | null> => (await summaryIn(folder))?.accuracy?.averaged ?? null
+/**
+ * Accuracy of the averaged model at the last evaluation before a run diverged; null if there was
+ * none.
+ */
+const reachedIn = async (folder: string): Promise<number | null> =>
+  (await summaryIn(folder))?.accuracy?.averaged ?? null

@@ -9,7 +9,13 @@ import { savedIn } from '../../../../cli/runs/interrupted-run.ts'
 import { ResultsError, recordRun, summaryIn } from '../../../../cli/runs/results.ts'
 import { machineMemory } from '../../../../cli/system/memory.ts'
 import { startThread } from '../../../../cli/threads/start-thread.ts'
-import { importedIn, MemoryRefusal, placeSimulation, withLast, workersFrom } from '../../../../cluster/index.ts'
+import {
+  importedIn,
+  MemoryRefusal,
+  placeSimulation,
+  withLast,
+  workersFrom,
+} from '../../../../cluster/index.ts'
 import {
   BackendSelector,
   countedIn,
@@ -68,10 +74,17 @@ interface Running {
 const LOOK_MS = 300
 /** The lease is renewed this often, and at least four times before it expires. */
 const RENEW_MS = 2_000
-/** How often a checkpoint is sent to the database. If the machine is lost, the work since then is lost too. */
+/**
+ * How often a checkpoint is sent to the database. If the machine is lost, the work since then is
+ * lost too.
+ */
 const SEND_SAVED_MS = 60_000
 
-/** Takes runs from the queue and carries them out on all threads, until `isOver` or the signal ends it. @throws ResultsError, QueueError */
+/**
+ * Takes runs from the queue and carries them out on all threads, until `isOver` or the signal ends
+ * it.
+ * @throws ResultsError, QueueError
+ */
 export async function work(options: WorkOptions): Promise<void> {
   const { queue, threads, parallel, isOver } = options
   const broken = new AbortController()
@@ -82,7 +95,9 @@ export async function work(options: WorkOptions): Promise<void> {
   const renewing = renewRegularly(queue, running, over.signal).catch(fail)
   const datasets = new Map<string, Promise<unknown>>()
   const prepare = (name: string) => {
-    const preparing = datasets.get(name) ?? (name === BACKBONE ? ensureBackbone({ signal }) : ensureDataset(name, { signal }))
+    const preparing =
+      datasets.get(name) ??
+      (name === BACKBONE ? ensureBackbone({ signal }) : ensureDataset(name, { signal }))
     datasets.set(name, preparing)
     // After a failure, the next run tries again.
     preparing.catch(() => datasets.delete(name))
@@ -107,17 +122,26 @@ export async function work(options: WorkOptions): Promise<void> {
         }
         running.set(job.key, run)
         options.onTake?.(job)
-        run.ended = carryOut(job, run, { ...options, prepare, signal: AbortSignal.any([signal, lost.signal]) })
+        run.ended = carryOut(job, run, {
+          ...options,
+          prepare,
+          signal: AbortSignal.any([signal, lost.signal]),
+        })
           .catch(async (error) => {
             // A run that is stopped during its preparation has nothing to save.
             if (signal.aborted) await queue.giveBack(job.key)
             else if (isOfMachine(error)) throw error
-            else await queue.end(job.key, run.progress, { status: 'failed', message: String(error) })
+            else
+              await queue.end(job.key, run.progress, { status: 'failed', message: String(error) })
           })
           .catch(fail)
           .finally(() => running.delete(job.key))
       } else if (running.size === 0 && isOver()) break
-      else await Promise.race([setTimeout(LOOK_MS), ...[...running.values()].map(({ ended }) => ended)])
+      else
+        await Promise.race([
+          setTimeout(LOOK_MS),
+          ...[...running.values()].map(({ ended }) => ended),
+        ])
     }
   } catch (error) {
     fail(error)
@@ -129,21 +153,37 @@ export async function work(options: WorkOptions): Promise<void> {
 }
 
 /** Clients give the same model whoever plays them, so there can be a worker for each thread. */
-const maxThreadsOf = (config: RunConfig) => (hasClients(config) ? maxPlayers(config) : config.workers)
+const maxThreadsOf = (config: RunConfig) =>
+  hasClients(config) ? maxPlayers(config) : config.workers
 
-async function renewRegularly(queue: SweepQueue, running: ReadonlyMap<string, Running>, signal: AbortSignal): Promise<void> {
+async function renewRegularly(
+  queue: SweepQueue,
+  running: ReadonlyMap<string, Running>,
+  signal: AbortSignal,
+): Promise<void> {
   while (!signal.aborted) {
-    const lost = await queue.renew(new Map([...running].map(([key, { progress }]) => [key, progress])))
+    const lost = await queue.renew(
+      new Map([...running].map(([key, { progress }]) => [key, progress])),
+    )
     for (const key of lost) running.get(key)?.lose()
     await setTimeout(Math.min(RENEW_MS, queue.leaseMs / 4), null, { signal }).catch(() => {})
   }
 }
 
-/** The workers with which a run of an imported model begins; undefined for other runs. @throws LabError `model` */
-async function importedWorkers(config: RunConfig, { imported, artifacts }: Pick<WorkOptions, 'imported' | 'artifacts'>) {
+/**
+ * The workers with which a run of an imported model begins; undefined for other runs.
+ * @throws LabError `model`
+ */
+async function importedWorkers(
+  config: RunConfig,
+  { imported, artifacts }: Pick<WorkOptions, 'imported' | 'artifacts'>,
+) {
   const from = isImported(config) && readProvenance(config.parent)?.from
   if (!from) return undefined
-  const values = imported?.found.parent === config.parent ? imported.values : await artifacts?.fetchWeights(from.sha256)
+  const values =
+    imported?.found.parent === config.parent
+      ? imported.values
+      : await artifacts?.fetchWeights(from.sha256)
   if (!values) throw new LabError('model', `the queue does not have the weights of ${from.file}`)
   return workersFrom(importedIn(config, values), config)
 }
@@ -173,26 +213,43 @@ async function carryOut(
   })
   if (saved === null) {
     const steps = job.steps || ((await summaryIn(folder))?.steps ?? 0)
-    if (steps > 0) onRestart(`run ${key} begins anew: it ended after ${steps} ${countedIn(job.config)}s, before it was first saved`)
+    if (steps > 0)
+      onRestart(
+        `run ${key} begins anew: it ended after ${steps} ${countedIn(job.config)}s, before it was first saved`,
+      )
   }
   let sentMs = performance.now()
-  // The models of more workers would not fit into the CPU's cache. A GPU trains the clients of all workers at once.
-  const workers = hasClients(job.config) && !isOnGpu(job.config.backend) ? threads : job.config.workers
+  // The models of more workers would not fit into the CPU's cache. A GPU trains the clients of all
+  // workers at once.
+  const workers =
+    hasClients(job.config) && !isOnGpu(job.config.backend) ? threads : job.config.workers
   const config = { ...job.config, workers: saved?.config.workers ?? workers }
   const user = userDataOf(config)
-  // If this machine lacks the data set or a GPU, this throws and stops it, instead of letting it fail one run after another.
+  // If this machine lacks the data set or a GPU, this throws and stops it, instead of letting it
+  // fail one run after another.
   const placement = await placeSimulation(
     { config },
-    { backends: new BackendSelector(), maxThreads: threads, memory: machineMemory(), startThread, prepareDataset: prepare },
+    {
+      backends: new BackendSelector(),
+      maxThreads: threads,
+      memory: machineMemory(),
+      startThread,
+      prepareDataset: prepare,
+    },
   ).catch((error: unknown) => (error instanceof MemoryRefusal ? error : Promise.reject(error)))
   // Smaller runs of the sweep may well fit.
   if (placement instanceof MemoryRefusal)
-    return void (await queue.end(key, progress, { status: 'failed', message: placement.message, diverged: false }))
+    return void (await queue.end(key, progress, {
+      status: 'failed',
+      message: placement.message,
+      diverged: false,
+    }))
   if (usesBackbone(config)) await prepare(BACKBONE)
   const provenance: Provenance = {}
   const shards = async () => {
     // The queue may still have runs from before a file was changed.
-    if (data?.keyOf(job.config) !== key) throw new LabError('dataset', 'this run is for other data than that of the sweep')
+    if (data?.keyOf(job.config) !== key)
+      throw new LabError('dataset', 'this run is for other data than that of the sweep')
     const dealt = await data.dealtFor(config)
     Object.assign(provenance, dealt.provenance)
     return dealt.shards
@@ -200,7 +257,14 @@ async function carryOut(
   progress.threads = placement.threads
   const outcome = await outcomeOf(signal, () =>
     recordRun(
-      { folder, provenance, filesBeside: stateDictBeside, from: saved && { folder, saved }, progress: quiet, signal },
+      {
+        folder,
+        provenance,
+        filesBeside: stateDictBeside,
+        from: saved && { folder, saved },
+        progress: quiet,
+        signal,
+      },
       async (recorder) =>
         placement.simulate({
           ...recorder,
@@ -217,7 +281,8 @@ async function carryOut(
               bytes = statSync(path.join(folder, 'metrics.jsonl')).size
             }
             await recorder.onSave(withLast(workers, config.workers, onLast))
-            if (!artifacts || !(signal.aborted || performance.now() - sentMs >= SEND_SAVED_MS)) return
+            if (!artifacts || !(signal.aborted || performance.now() - sentMs >= SEND_SAVED_MS))
+              return
             await artifacts.sendSaved(key, folder, bytes)
             sentMs = performance.now()
           },
@@ -230,8 +295,14 @@ async function carryOut(
   if (artifacts) await rm(folder, { recursive: true, force: true })
 }
 
-/** How a run ended; null if it was stopped. An error of the run becomes its outcome, but an error of this machine is thrown. */
-async function outcomeOf(signal: AbortSignal, run: () => Promise<{ status: string }>): Promise<RunOutcome | null> {
+/**
+ * How a run ended; null if it was stopped. An error of the run becomes its outcome, but an error of
+ * this machine is thrown.
+ */
+async function outcomeOf(
+  signal: AbortSignal,
+  run: () => Promise<{ status: string }>,
+): Promise<RunOutcome | null> {
   try {
     const { status } = await run()
     return status === 'finished' ? { status } : null
@@ -239,13 +310,23 @@ async function outcomeOf(signal: AbortSignal, run: () => Promise<{ status: strin
     if (error instanceof ResultsError || error instanceof QueueError) throw error
     if (signal.aborted) return null
     const message = messageOf(error)
-    return { status: 'failed', message, diverged: error instanceof LabError && error.kind === 'diverged' }
+    return {
+      status: 'failed',
+      message,
+      diverged: error instanceof LabError && error.kind === 'diverged',
+    }
   }
 }
 
-/** Whether an error is the machine's and not the run's. It must stop this machine, but a faulty run must not stop all machines in turn. */
+/**
+ * Whether an error is the machine's and not the run's. It must stop this machine, but a faulty run
+ * must not stop all machines in turn.
+ */
 function isOfMachine(error: Error & { kind?: string; code?: string }): boolean {
-  return error.kind !== undefined || ['ENOSPC', 'EDQUOT', 'EROFS', 'EACCES', 'EMFILE'].includes(error.code ?? '')
+  return (
+    error.kind !== undefined ||
+    ['ENOSPC', 'EDQUOT', 'EROFS', 'EACCES', 'EMFILE'].includes(error.code ?? '')
+  )
 }
 
 function follow(progress: Progress, event: MetricEvent): void {

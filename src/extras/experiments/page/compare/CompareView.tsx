@@ -12,7 +12,10 @@ import { comparisonTexts as words } from './texts.ts'
 import { useAwaited } from './use-awaited.ts'
 import './comparison.css'
 
-/** The comparison of this tab. Without one: a form for it, and the runs that were started by hand, which in a lesson come first. */
+/**
+ * The comparison of this tab. Without one: a form for it, and the runs that were started by hand,
+ * which in a lesson come first.
+ */
 export default function CompareView() {
   const { comparison } = useComparison()
   const hasLesson = useLab(({ lesson }) => lesson !== null)
@@ -40,7 +43,10 @@ function RunsByHand() {
     ),
   )
   const curves = useAwaited(
-    useMemo(() => curvesOfRuns(kept?.filter(({ id }) => scope === 'all' || drawn.includes(id)) ?? []), [kept, scope, drawn]),
+    useMemo(
+      () => curvesOfRuns(kept?.filter(({ id }) => scope === 'all' || drawn.includes(id)) ?? []),
+      [kept, scope, drawn],
+    ),
   )
   const colored = useColors(curves ?? [])
   return (

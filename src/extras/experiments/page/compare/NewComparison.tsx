@@ -63,7 +63,12 @@ function Variations({ config }: { config: RunConfig }) {
   const problems = values.length === 0 ? [words.noValue] : planned.problems
   const offered = offeredValues(field, config)
   const listed = offered.filter(
-    (value, i) => showsAll || offered.length <= FIRST_VALUES + 1 || i < FIRST_VALUES || value === own || ticked.includes(value),
+    (value, i) =>
+      showsAll ||
+      offered.length <= FIRST_VALUES + 1 ||
+      i < FIRST_VALUES ||
+      value === own ||
+      ticked.includes(value),
   )
   const start = () => {
     setComparison({ text, simulated, isRunning: false })
@@ -84,16 +89,30 @@ function Variations({ config }: { config: RunConfig }) {
           onChange={({ currentTarget }) => vary(currentTarget.value)}
         />
         {field.kind === 'number' && (
-          <TextInput label={words.otherValues} value={typed} onChange={({ currentTarget }) => setTyped(currentTarget.value)} />
+          <TextInput
+            label={words.otherValues}
+            value={typed}
+            onChange={({ currentTarget }) => setTyped(currentTarget.value)}
+          />
         )}
       </Group>
-      <Checkbox.Group size="xs" label={words.values} value={ticked} onChange={(now) => setTicks({ ...ticks, [tickKey]: now })}>
+      <Checkbox.Group
+        size="xs"
+        label={words.values}
+        value={ticked}
+        onChange={(now) => setTicks({ ...ticks, [tickKey]: now })}
+      >
         <div className="compared-values">
           {listed.map((value) => (
             <Checkbox key={value} value={value} label={fieldText(field.path, value)} />
           ))}
           {(showsAll || listed.length < offered.length) && (
-            <button type="button" className="plain" aria-expanded={showsAll} onClick={() => setShowsAll(!showsAll)}>
+            <button
+              type="button"
+              className="plain"
+              aria-expanded={showsAll}
+              onClick={() => setShowsAll(!showsAll)}
+            >
               {showsAll ? words.fewer : words.all(offered.length)}
             </button>
           )}
@@ -111,7 +130,12 @@ function Variations({ config }: { config: RunConfig }) {
             ))}
           </Group>
         </Checkbox.Group>
-        {planned.plan && <QueueTime runs={expectedRuns(planned.plan).map((run) => run.config)} simulated={simulated} />}
+        {planned.plan && (
+          <QueueTime
+            runs={expectedRuns(planned.plan).map((run) => run.config)}
+            simulated={simulated}
+          />
+        )}
         <Button ml="auto" leftSection={<PlayIcon />} disabled={problems.length > 0} onClick={start}>
           {words.start(planned.plan ? countRuns(planned.plan) : 0)}
         </Button>

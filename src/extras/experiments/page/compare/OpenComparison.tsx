@@ -41,12 +41,17 @@ function Planned({ comparison, plan }: { comparison: Comparison; plan: SweepPlan
   const { simulated, isRunning } = comparison
   const kept = useKeptRuns(({ runs }) => runs)
   const tabs = useLab(({ room, run }) => (isActive(run) ? null : freeTabs(room).length))
-  const records = useAwaited(useMemo(() => recordsFor(plan, simulated, kept ?? []), [plan, simulated, kept]))
+  const records = useAwaited(
+    useMemo(() => recordsFor(plan, simulated, kept ?? []), [plan, simulated, kept]),
+  )
   const all = countRuns(plan, records ?? undefined)
   const done = records ? wantedRuns(plan, records).flatMap(({ key }) => records.get(key) ?? []) : []
   const missing = all - done.length
   const waiting = records ? expectedRuns(plan, records).filter(({ key }) => !records.has(key)) : []
-  const { reported, problem } = useMemo(() => readReported(comparison.reported, plan), [comparison.reported, plan])
+  const { reported, problem } = useMemo(
+    () => readReported(comparison.reported, plan),
+    [comparison.reported, plan],
+  )
   const showsReported = reported !== undefined && missing > 0
   const agreed = reported ? agreements(reported, done) : []
   const shown = showsReported ? reported : records
@@ -66,10 +71,21 @@ function Planned({ comparison, plan }: { comparison: Comparison; plan: SweepPlan
               {reported && words.here}
             </strong>
           </p>
-          <Progress flex={1} miw={60} size={5} value={(100 * done.length) / all} aria-label={words.title} />
-          {waiting.length > 0 && (!reported || isRunning) && <QueueTime runs={waiting.map(({ config }) => config)} simulated={simulated} />}
+          <Progress
+            flex={1}
+            miw={60}
+            size={5}
+            value={(100 * done.length) / all}
+            aria-label={words.title}
+          />
+          {waiting.length > 0 && (!reported || isRunning) && (
+            <QueueTime runs={waiting.map(({ config }) => config)} simulated={simulated} />
+          )}
           {!isRunning && missing > 0 && (
-            <WhereChoice simulated={simulated} onChange={(simulated) => setComparison({ ...comparison, simulated })} />
+            <WhereChoice
+              simulated={simulated}
+              onChange={(simulated) => setComparison({ ...comparison, simulated })}
+            />
           )}
           {(isRunning || missing > 0) && (
             <Button
@@ -119,7 +135,10 @@ function Planned({ comparison, plan }: { comparison: Comparison; plan: SweepPlan
   )
 }
 
-function readReported(code: string | undefined, plan: SweepPlan): { reported?: Records; problem?: string } {
+function readReported(
+  code: string | undefined,
+  plan: SweepPlan,
+): { reported?: Records; problem?: string } {
   try {
     return code === undefined ? {} : { reported: reportedIn(code, plan) }
   } catch (error) {

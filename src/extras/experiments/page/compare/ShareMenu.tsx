@@ -11,7 +11,15 @@ import { drawFigure } from '../../figures/figure.ts'
 import { figureOf, nameOf } from '../../figures/methods.ts'
 import type { RunRecord } from '../../sweep/tuning.ts'
 import { figure, htmlPage, textTable } from '../report/html.ts'
-import { commonText, MAX_DRAWN, type SweepCurve, scoreOf, unlikeText, usualTarget, verdictOn } from '../results/curves.ts'
+import {
+  commonText,
+  MAX_DRAWN,
+  type SweepCurve,
+  scoreOf,
+  unlikeText,
+  usualTarget,
+  verdictOn,
+} from '../results/curves.ts'
 import { columnsOf } from '../results/SweepTable.tsx'
 import { linkWith, MAX_LINK } from './reported.ts'
 import type { KeptRecord } from './results.ts'
@@ -47,7 +55,11 @@ function Items({ comparison, name, curves, shown, own }: Props) {
   const link = linkWith(comparison, shown)
   const fits = link.length <= MAX_LINK
   const saveEvents = () => {
-    const runs = own.map(({ run, settings }) => ({ name: nameOf(settings), endedAtMs: run.endedAtMs, read: () => loadMetrics(run) }))
+    const runs = own.map(({ run, settings }) => ({
+      name: nameOf(settings),
+      endedAtMs: run.endedAtMs,
+      read: () => loadMetrics(run),
+    }))
     saveTensorBoard(file, runs).catch((error: unknown) => addToLog('error', messageOf(error)))
   }
   return (
@@ -60,13 +72,18 @@ function Items({ comparison, name, curves, shown, own }: Props) {
           </Menu.Item>
         )}
       </CopyButton>
-      <Menu.Item disabled={shown.length === 0} onClick={() => download(`${file}.html`, new Blob([pageOf(name, curves, link)]))}>
+      <Menu.Item
+        disabled={shown.length === 0}
+        onClick={() => download(`${file}.html`, new Blob([pageOf(name, curves, link)]))}
+      >
         {words.savePage}
       </Menu.Item>
       <Menu.Item disabled={shown.length === 0} onClick={() => saveSheet(file, sheetOf(curves))}>
         {words.saveTable}
       </Menu.Item>
-      <Menu.Item onClick={() => download(`${file}.yaml`, new Blob([comparison.text]))}>{words.saveFile}</Menu.Item>
+      <Menu.Item onClick={() => download(`${file}.yaml`, new Blob([comparison.text]))}>
+        {words.saveFile}
+      </Menu.Item>
       <Menu.Item disabled={own.length === 0} onClick={saveEvents}>
         {exportTexts.tensorBoard}
       </Menu.Item>
@@ -86,14 +103,24 @@ const sheetOf = (curves: readonly SweepCurve[]) => [
   ],
   ...curves.map(({ method, row }) => {
     const { mean, interval } = scoreOf(row) ?? {}
-    return [method.name, row.finished, mean, interval?.[0], interval?.[1], row.localAccuracy?.mean, row.sentBytes]
+    return [
+      method.name,
+      row.finished,
+      mean,
+      interval?.[0],
+      interval?.[1],
+      row.localAccuracy?.mean,
+      row.sentBytes,
+    ]
   }),
 ]
 
 /** One file without scripts, which leads back to the lab. */
 function pageOf(name: string, curves: readonly SweepCurve[], link: string): string {
   const columns = columnsOf(curves, usualTarget(curves))
-  const methods = curves.flatMap(({ method }) => (method.runs.length > 0 ? method : [])).slice(0, MAX_DRAWN)
+  const methods = curves
+    .flatMap(({ method }) => (method.runs.length > 0 ? method : []))
+    .slice(0, MAX_DRAWN)
   const figures = (['steps', 'megabytes'] as const)
     .map((axis) => figureOf(methods, axis))
     .filter((one) => one.figure.lines.some(({ points }) => points.length > 0))

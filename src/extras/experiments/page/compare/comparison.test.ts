@@ -5,19 +5,37 @@ import { MetricsStore } from '../../../../app/record/metrics/metrics-store.ts'
 import { importedRun } from '../../../../app/record/past-runs/kept-run.ts'
 import { metricHeader } from '../../../../cluster/index.ts'
 import { runCluster } from '../../../../cluster/worker/cluster.fixture.ts'
-import { algorithms, optimizerOf, parseRunConfig, type RunConfig, resolve } from '../../../../engine/index.ts'
+import {
+  algorithms,
+  optimizerOf,
+  parseRunConfig,
+  type RunConfig,
+  resolve,
+} from '../../../../engine/index.ts'
 import { controlIds } from '../../sweep/controls.ts'
 import type { SweepPlan } from '../../sweep/plan.ts'
 import type { RunRecord } from '../../sweep/tuning.ts'
 import { sorted, verdictOn } from '../results/curves.ts'
 import { columnsOf } from '../results/SweepTable.tsx'
 import { sweepUnderWay } from '../sweep/sweep.fixture.ts'
-import { offeredValues, planOfText, sweepTextOf, type Variation, variableFields } from './definition.ts'
+import {
+  offeredValues,
+  planOfText,
+  sweepTextOf,
+  type Variation,
+  variableFields,
+} from './definition.ts'
 import { curvesOfPlan, curvesOfRuns, recordsFor } from './results.ts'
 
 function planFor(config: RunConfig, variation: Partial<Variation>): SweepPlan {
   const { plan, problems } = planOfText(
-    sweepTextOf(config, { path: 'algorithm.id', values: [config.algorithm.id], seeds: 1, controls: [], ...variation }),
+    sweepTextOf(config, {
+      path: 'algorithm.id',
+      values: [config.algorithm.id],
+      seeds: 1,
+      controls: [],
+      ...variation,
+    }),
   )
   expect(problems).toEqual([])
   return plan as SweepPlan
@@ -32,31 +50,61 @@ it('repeats the run itself, and gives another algorithm its own learning rate', 
 })
 
 it('controls take one thing away from the run, even if its own value is not ticked', () => {
-  const [, iid, centralized, alone] = firstRuns(planFor(mainJob, { values: ['d-sum'], controls: controlIds }))
+  const [, iid, centralized, alone] = firstRuns(
+    planFor(mainJob, { values: ['d-sum'], controls: controlIds }),
+  )
   const { steps, learningRate, batchSize } = mainJob
   const optimizer = optimizerOf(mainJob)
-  expect(iid).toMatchObject({ partition: 'iid', algorithm: mainJob.algorithm, valueBits: mainJob.valueBits, steps })
+  expect(iid).toMatchObject({
+    partition: 'iid',
+    algorithm: mainJob.algorithm,
+    valueBits: mainJob.valueBits,
+    steps,
+  })
   expect(centralized).toMatchObject({ workers: 1, batchSize: 4 * batchSize, steps, optimizer })
-  expect(alone).toMatchObject({ algorithm: { id: 'local' }, workers: 4, alpha: 0.1, steps, learningRate, optimizer })
+  expect(alone).toMatchObject({
+    algorithm: { id: 'local' },
+    workers: 4,
+    alpha: 0.1,
+    steps,
+    learningRate,
+    optimizer,
+  })
 })
 
-it.each(algorithms.map(({ id }) => id).filter((id) => id !== 'centralized'))('a run of %s has its controls', { tags: 'long' }, (id) => {
-  expect(
-    planFor(parseRunConfig({ algorithm: { id }, ...(id === 'relay-sgd' && { topology: 'chain' }) }), { controls: controlIds }).rows,
-  ).toHaveLength(id === 'local' ? 3 : 4)
-})
-
-it.each([parseRunConfig({}), mainJob])('every main setting of $model can be varied', { tags: 'long' }, (config) => {
-  const fields = variableFields(config, true).filter(({ path }) => isBasicField(path))
-  expect(fields.map(({ path }) => path)).toEqual(expect.arrayContaining(['valueBits', 'alpha', 'topology', 'learningRate', 'model']))
-  for (const field of fields) {
-    const { rows } = planFor(config, { path: field.path, values: offeredValues(field, config).slice(0, 2) })
+it.each(algorithms.map(({ id }) => id).filter((id) => id !== 'centralized'))(
+  'a run of %s has its controls',
+  { tags: 'long' },
+  (id) => {
     expect(
-      rows.map(({ settings }) => Object.keys(settings).length),
-      field.path,
-    ).toEqual([1, 1])
-  }
-})
+      planFor(
+        parseRunConfig({ algorithm: { id }, ...(id === 'relay-sgd' && { topology: 'chain' }) }),
+        { controls: controlIds },
+      ).rows,
+    ).toHaveLength(id === 'local' ? 3 : 4)
+  },
+)
+
+it.each([parseRunConfig({}), mainJob])(
+  'every main setting of $model can be varied',
+  { tags: 'long' },
+  (config) => {
+    const fields = variableFields(config, true).filter(({ path }) => isBasicField(path))
+    expect(fields.map(({ path }) => path)).toEqual(
+      expect.arrayContaining(['valueBits', 'alpha', 'topology', 'learningRate', 'model']),
+    )
+    for (const field of fields) {
+      const { rows } = planFor(config, {
+        path: field.path,
+        values: offeredValues(field, config).slice(0, 2),
+      })
+      expect(
+        rows.map(({ settings }) => Object.keys(settings).length),
+        field.path,
+      ).toEqual([1, 1])
+    }
+  },
+)
 
 it.each([
   ['axes: { seed: 1-201 }', /201 runs; at most 200/],
@@ -67,24 +115,45 @@ it.each([
   expect(planOfText(text)).toEqual({ plan: null, problems: [expect.stringMatching(message)] })
 })
 
-it('finds the results of a plan among the kept runs, and groups runs that were started by hand', { tags: 'long' }, async () => {
-  const config = parseRunConfig({ workers: 2, steps: 8, batchSize: 4, trainImages: 100, testImages: 20, evaluateEvery: 4, backend: 'simd' })
+it('finds the results of a plan among the kept runs, and groups runs that were started by hand', {
+  tags: 'long',
+}, async () => {
+  const config = parseRunConfig({
+    workers: 2,
+    steps: 8,
+    batchSize: 4,
+    trainImages: 100,
+    testImages: 20,
+    evaluateEvery: 4,
+    backend: 'simd',
+  })
   const plan = planFor(config, { path: 'valueBits', values: ['32', '2'], seeds: 2 })
-  for (const [i, { key, config }] of plan.rows.flatMap(({ choices }) => choices[0].runs).entries()) {
+  for (const [i, { key, config }] of plan.rows
+    .flatMap(({ choices }) => choices[0].runs)
+    .entries()) {
     const metrics = new MetricsStore()
     for (const event of (await runCluster(config)).events) metrics.add(event)
-    await storeRun(importedRun({ ...metricHeader({ run: key, simulated: true, config }), config }, metrics, i), metrics, null)
+    await storeRun(
+      importedRun({ ...metricHeader({ run: key, simulated: true, config }), config }, metrics, i),
+      metrics,
+      null,
+    )
   }
   const kept = await loadStoredRuns()
   expect(kept.map(({ end }) => end)).toEqual(new Array(4).fill('finished'))
-  expect((await recordsFor(plan, false, kept)).size, 'times of the simulator are not those of tabs').toBe(0)
+  expect(
+    (await recordsFor(plan, false, kept)).size,
+    'times of the simulator are not those of tabs',
+  ).toBe(0)
   const planned = curvesOfPlan(plan, await recordsFor(plan, true, kept))
   expect(planned.map(({ method }) => [method.name, method.runs.length])).toEqual([
     ['Compression 32-bit values', 2],
     ['Compression 2-bit values', 2],
   ])
   const byHand = await curvesOfRuns(kept)
-  expect(byHand.map(({ row, points }) => [row.accuracy, points])).toEqual(planned.map(({ row, points }) => [row.accuracy, points]))
+  expect(byHand.map(({ row, points }) => [row.accuracy, points])).toEqual(
+    planned.map(({ row, points }) => [row.accuracy, points]),
+  )
   const bytesTo = (target: number) =>
     columnsOf(planned, target)
       .find(({ key }) => key === 'bytes to')
@@ -93,7 +162,10 @@ it('finds the results of a plan among the kept runs, and groups runs that were s
 })
 
 it.each([
-  [[0.32, 0.53, 0.74], /^“GMC” is ahead of “D-SUM” by 3.0 points, with a 95 % interval of 0.5 to 5.5 over 3 paired seeds/],
+  [
+    [0.32, 0.53, 0.74],
+    /^“GMC” is ahead of “D-SUM” by 3.0 points, with a 95 % interval of 0.5 to 5.5 over 3 paired seeds/,
+  ],
   [[0.74, 0.53, 0.32], /^The seeds do not decide/],
 ])('compares seed by seed: %j', (accuracies, verdict) => {
   const plan = planFor(parseRunConfig({}), { values: ['d-sum', 'gmc'], seeds: 3 })
@@ -101,7 +173,12 @@ it.each([
     .flatMap(({ choices }) => choices[0].runs)
     .map(({ key, settings }, i): [string, RunRecord] => [
       key,
-      { ...sweepUnderWay.runs[0], key, settings, accuracy: { mean: 0, worst: 0, averaged: [0.3, 0.5, 0.7, ...accuracies][i] } },
+      {
+        ...sweepUnderWay.runs[0],
+        key,
+        settings,
+        accuracy: { mean: 0, worst: 0, averaged: [0.3, 0.5, 0.7, ...accuracies][i] },
+      },
     ])
   expect(verdictOn(curvesOfPlan(plan, new Map(records)))).toMatch(verdict)
   expect(verdictOn(curvesOfPlan(plan, new Map(records.slice(1))))).toBeNull()

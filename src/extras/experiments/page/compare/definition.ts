@@ -1,7 +1,15 @@
 /* From what somebody has ticked to the file of a sweep, and from that file to its plan. */
 
 import { algorithmChoices, isBasicField } from '../../../../app/api/lab.ts'
-import { ConfigError, isImported, isKept, LabError, type RunConfig, readAllowed, userDataOf } from '../../../../engine/index.ts'
+import {
+  ConfigError,
+  isImported,
+  isKept,
+  LabError,
+  type RunConfig,
+  readAllowed,
+  userDataOf,
+} from '../../../../engine/index.ts'
 import {
   askedFields,
   draftFor,
@@ -31,15 +39,34 @@ export interface Variation {
   controls: readonly ControlId[]
 }
 
-/** What the run did not choose follows each value: another algorithm or model brings its own learning rate. */
-export function sweepTextOf(config: RunConfig, { path, values, seeds, controls }: Variation): string {
-  const drawn = config.testImages <= FEW_TEST_IMAGES && config.evaluateEvery > 0 ? { ...config, evaluateAveraged: 'always' } : config
-  const all = without(draftFor(drawn, { frontEnd: 'sweep' }), 'seed', ...({ steps: ['epochs'], epochs: ['steps'] }[path] ?? []))
+/**
+ * What the run did not choose follows each value: another algorithm or model brings its own
+ * learning rate.
+ */
+export function sweepTextOf(
+  config: RunConfig,
+  { path, values, seeds, controls }: Variation,
+): string {
+  const drawn =
+    config.testImages <= FEW_TEST_IMAGES && config.evaluateEvery > 0
+      ? { ...config, evaluateAveraged: 'always' }
+      : config
+  const all = without(
+    draftFor(drawn, { frontEnd: 'sweep' }),
+    'seed',
+    ...({ steps: ['epochs'], epochs: ['steps'] }[path] ?? []),
+  )
   // A control repeats the run's own value, even if that is a default or is not ticked.
-  const base = { ...all, ...(controls.length > 0 && path !== 'epochs' && { [path]: draftOf(config)[path] }) }
+  const base = {
+    ...all,
+    ...(controls.length > 0 && path !== 'epochs' && { [path]: draftOf(config)[path] }),
+  }
   const resolved = values.map((value) => resolvedDraft({ ...base, [path]: value }))
   const idle = Object.keys(base).filter(
-    (other) => /\.(?!id$)/.test(other) && !controls.includes('iid') && !resolved.some((one) => isKept(one, other)),
+    (other) =>
+      /\.(?!id$)/.test(other) &&
+      !controls.includes('iid') &&
+      !resolved.some((one) => isKept(one, other)),
   )
   return sweepText(
     withOnnxFile(without(base, ...idle), { config }),
@@ -54,18 +81,33 @@ export function planOfText(text: string): { plan: SweepPlan | null; problems: st
     const sweep = readSweep(comparisonTexts.title, text)
     if (sweep.source) return { plan: null, problems: [comparisonTexts.ownData] }
     const imported = sweep.onnx && openedAs(sweep.onnx.file, sweep.onnx.normalization)
-    if (sweep.onnx && !imported) return { plan: null, problems: [comparisonTexts.needsModel(sweep.onnx.file)] }
-    const plan = planOfSweep(imported ? withModel(sweep, imported) : sweep, undefined, MAX_COMPARED_RUNS)
+    if (sweep.onnx && !imported)
+      return { plan: null, problems: [comparisonTexts.needsModel(sweep.onnx.file)] }
+    const plan = planOfSweep(
+      imported ? withModel(sweep, imported) : sweep,
+      undefined,
+      MAX_COMPARED_RUNS,
+    )
     return { plan: { ...plan, notes: [...sweep.notes, ...(plan.notes ?? [])] }, problems: [] }
   } catch (error) {
     if (error instanceof LabError) return { plan: null, problems: [error.message] }
     if (!(error instanceof ConfigError)) throw error
     // Nobody sees the lines of the file.
-    return { plan: null, problems: [...new Set(error.issues.map(({ field, message }) => `${field.replace(/^\S+ /, '')}: ${message}`))] }
+    return {
+      plan: null,
+      problems: [
+        ...new Set(
+          error.issues.map(({ field, message }) => `${field.replace(/^\S+ /, '')}: ${message}`),
+        ),
+      ],
+    }
   }
 }
 
-/** The number of tabs in which a plan trains. Rows with another number of workers, such as centralized training, are simulated. */
+/**
+ * The number of tabs in which a plan trains. Rows with another number of workers, such as
+ * centralized training, are simulated.
+ */
 export const tabsOf = ({ rows }: SweepPlan): number => rows[0].choices[0].trial.config.workers
 
 /** The settings that can be varied, the usual ones first. */
@@ -73,15 +115,19 @@ export function variableFields(config: RunConfig, simulated: boolean): FieldSpec
   const order = ({ path }: FieldSpec) => (path === 'algorithm.id' ? 0 : isBasicField(path) ? 1 : 2)
   return askedFields(draftOf(config), simulated)
     .filter(
-      ({ path, kind }) => !['seed', 'links', isImported(config) && 'model'].includes(path) && !['lines', 'names', 'text'].includes(kind),
+      ({ path, kind }) =>
+        !['seed', 'links', isImported(config) && 'model'].includes(path) &&
+        !['lines', 'names', 'text'].includes(kind),
     )
     .sort((a, b) => order(a) - order(b))
 }
 
 /** The values to tick, the run's own among them. */
 export function offeredValues(field: FieldSpec, config: RunConfig): string[] {
-  if (field.path === 'algorithm.id') return algorithmChoices.flatMap(({ items }) => items.map(({ value }) => value))
-  if ('options' in field) return field.options.filter((dataset) => field.path !== 'dataset' || !userDataOf({ dataset }))
+  if (field.path === 'algorithm.id')
+    return algorithmChoices.flatMap(({ items }) => items.map(({ value }) => value))
+  if ('options' in field)
+    return field.options.filter((dataset) => field.path !== 'dataset' || !userDataOf({ dataset }))
   if (field.kind !== 'number') return ['false', 'true']
   const own = Number(draftOf(config)[field.path])
   const around = [0.25, 0.5, 2, 4].map((factor) => factor * (own || (field.integer ? 4 : 0.2)))

@@ -1,4 +1,7 @@
-/* Trains the missing runs of this tab's comparison, one after the other. They are ordinary runs, which the page shows and keeps. */
+/*
+ * Trains the missing runs of this tab's comparison, one after the other. They are ordinary runs,
+ * which the page shows and keeps.
+ */
 
 import { isActive, takeLock } from '../../../../app/api/base.ts'
 import type { LabActions } from '../../../../app/api/lab.ts'
@@ -39,8 +42,14 @@ export function cancelComparison(): void {
   if (comparison) setComparison({ ...comparison, isRunning: false })
 }
 
-/** Ends early when somebody stops a run, or when one fails without having diverged: the others would fail too. */
-export async function runComparison(actions: Steering, { afterReload = false } = {}): Promise<void> {
+/**
+ * Ends early when somebody stops a run, or when one fails without having diverged: the others would
+ * fail too.
+ */
+export async function runComparison(
+  actions: Steering,
+  { afterReload = false } = {},
+): Promise<void> {
   const { comparison } = useComparison.getState()
   if (!comparison || underWay) return
   const own = new AbortController()
@@ -65,7 +74,12 @@ export async function runComparison(actions: Steering, { afterReload = false } =
   }
 }
 
-async function trainMissing(plan: SweepPlan, simulated: boolean, actions: Steering, signal: AbortSignal): Promise<void> {
+async function trainMissing(
+  plan: SweepPlan,
+  simulated: boolean,
+  actions: Steering,
+  signal: AbortSignal,
+): Promise<void> {
   const tried = new Set<string>()
   for (;;) {
     await waitUntilRunsStored()
@@ -73,19 +87,29 @@ async function trainMissing(plan: SweepPlan, simulated: boolean, actions: Steeri
     if (!useLab.getState().lesson) await selectRuns([...records.values()].map(({ run }) => run))
     const missing = wantedRuns(plan, records).filter(({ key }) => !records.has(key))
     const [next] = missing.filter(({ key }) => !tried.has(key)).sort((a, b) => a.turn - b.turn)
-    if (!next) return missing.length > 0 ? addToLog('warning', comparisonTexts.uncounted) : undefined
+    if (!next)
+      return missing.length > 0 ? addToLog('warning', comparisonTexts.uncounted) : undefined
     tried.add(next.key)
     const isSimulated = isSimulatedIn(plan, simulated, next.config)
-    await waitForState((state) => !isActive(state.run) && (isSimulated || hasTabsFor(plan, state)), signal)
+    await waitForState(
+      (state) => !isActive(state.run) && (isSimulated || hasTabsFor(plan, state)),
+      signal,
+    )
     if (signal.aborted || !(await train(next, isSimulated, actions, signal))) return
   }
 }
 
 const hasTabsFor = (plan: SweepPlan, { room }: LabState) =>
-  room.phase !== 'connecting' && freeTabs(room).filter(({ link }) => link === 'open').length === tabsOf(plan)
+  room.phase !== 'connecting' &&
+  freeTabs(room).filter(({ link }) => link === 'open').length === tabsOf(plan)
 
 /** Resolves with whether the run has a result. */
-async function train({ key, config }: PlannedRun, isSimulated: boolean, actions: Steering, signal: AbortSignal): Promise<boolean> {
+async function train(
+  { key, config }: PlannedRun,
+  isSimulated: boolean,
+  actions: Steering,
+  signal: AbortSignal,
+): Promise<boolean> {
   const before = useLab.getState().run?.id
   if (isSimulated) await findInterrupted().catch(() => {})
   const { interrupted } = useInterrupted.getState()
@@ -100,16 +124,28 @@ async function train({ key, config }: PlannedRun, isSimulated: boolean, actions:
   const isFinished = run?.phase === 'finished'
   if (isActive(run)) actions.stop()
   if (isFinished)
-    await waitForState(({ metrics }) => metrics.ranked().every(({ finished }) => finished), AbortSignal.timeout(LATE_METRICS_MS))
+    await waitForState(
+      ({ metrics }) => metrics.ranked().every(({ finished }) => finished),
+      AbortSignal.timeout(LATE_METRICS_MS),
+    )
   return isFinished
 }
 
-/** The other tabs have gone on without the one that was reloaded. That run would not count, so it begins again. */
-async function stopDisturbed(plan: SweepPlan, actions: Steering, signal: AbortSignal): Promise<void> {
+/**
+ * The other tabs have gone on without the one that was reloaded. That run would not count, so it
+ * begins again.
+ */
+async function stopDisturbed(
+  plan: SweepPlan,
+  actions: Steering,
+  signal: AbortSignal,
+): Promise<void> {
   await waitForState((state) => hasTabsFor(plan, state), signal)
   // The room tells of its run after it has told of its tabs.
   await sleep(0)
   const { run } = useLab.getState()
-  const keys = possibleChoices(plan).flatMap(({ trial, runs }) => [trial, ...runs].map(({ key }) => key))
+  const keys = possibleChoices(plan).flatMap(({ trial, runs }) =>
+    [trial, ...runs].map(({ key }) => key),
+  )
   if (isActive(run) && keys.includes(keyOf(run.config))) actions.stop()
 }

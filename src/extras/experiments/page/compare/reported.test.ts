@@ -14,7 +14,12 @@ afterAll(() => vi.unstubAllGlobals())
 
 /** Runs with long curves, whose digits do not compress. */
 function comparisonOf(seeds: number, path = 'alpha') {
-  const text = sweepTextOf(parseRunConfig({}), { path, values: ['0.1', '0.2', '0.3', '0.4'], seeds, controls: [] })
+  const text = sweepTextOf(parseRunConfig({}), {
+    path,
+    values: ['0.1', '0.2', '0.3', '0.4'],
+    seeds,
+    controls: [],
+  })
   const plan = planOfText(text).plan as SweepPlan
   let drawn = 0
   const noise = () => Math.abs(1e4 * Math.sin(++drawn)) % 1
@@ -30,7 +35,12 @@ function comparisonOf(seeds: number, path = 'alpha') {
   const runs = wantedRuns(plan, new Map()).map(
     ({ key, settings, config }): RunRecord => ({
       ...sweepUnderWay.runs[0],
-      ...{ key, settings, purpose: 'result', parametersSha256: keyOf({ ...config, steps: 1 }) + keyOf({ ...config, steps: 2 }) },
+      ...{
+        key,
+        settings,
+        purpose: 'result',
+        parametersSha256: keyOf({ ...config, steps: 1 }) + keyOf({ ...config, steps: 2 }),
+      },
       accuracy: { averaged: noise(), mean: noise(), worst: noise() },
       curve: Array.from({ length: 1_000 }, (_, i) => point(i + 1)),
     }),
@@ -43,13 +53,17 @@ const { plan, runs, link, code } = comparisonOf(3)
 
 it('twelve long runs fit into a link, with their table, their verdict and the end of their curves', () => {
   expect(link.length).toBeLessThanOrEqual(MAX_LINK)
-  const [sent, got] = [new Map(runs.map((run) => [run.key, run])), reportedIn(code, plan)].map((records) => curvesOfPlan(plan, records))
+  const [sent, got] = [new Map(runs.map((run) => [run.key, run])), reportedIn(code, plan)].map(
+    (records) => curvesOfPlan(plan, records),
+  )
   expect(got.map(({ row }) => row)).toEqual(sent.map(({ row }) => row))
   expect(verdictOn(got)).toBe(String(verdictOn(sent)))
   expect(got[0].points.at(-1)?.step).toBe(1_000)
 })
 
-it('the largest comparison is too long for a link, but opens from its page', { tags: 'long' }, () => {
+it('the largest comparison is too long for a link, but opens from its page', {
+  tags: 'long',
+}, () => {
   const large = comparisonOf(50)
   expect(large.link.length).toBeGreaterThan(MAX_LINK)
   expect(reportedIn(large.code, large.plan).size).toBe(200)
@@ -65,12 +79,23 @@ it.each([
 })
 
 it('a repeated run agrees only in both hash and accuracy', () => {
-  const own = [runs[0], { ...runs[1], parametersSha256: '0' }, { ...runs[2], accuracy: runs[0].accuracy }]
+  const own = [
+    runs[0],
+    { ...runs[1], parametersSha256: '0' },
+    { ...runs[2], accuracy: runs[0].accuracy },
+  ]
   expect(agreements(reportedIn(code, plan), own)).toEqual([true, false, false])
 })
 
 it('says what the rows have in common, and warns if their shards differ', () => {
-  const [alphas, rates] = [plan, comparisonOf(1, 'learningRate').plan].map((one) => curvesOfPlan(one, new Map()))
-  expect([alphas, rates].map(unlikeText)).toEqual([expect.stringContaining('differ in their shards,'), null])
-  expect([alphas, rates].map((curves) => commonText(curves)?.includes('Dirichlet α: 0.5'))).toEqual([false, true])
+  const [alphas, rates] = [plan, comparisonOf(1, 'learningRate').plan].map((one) =>
+    curvesOfPlan(one, new Map()),
+  )
+  expect([alphas, rates].map(unlikeText)).toEqual([
+    expect.stringContaining('differ in their shards,'),
+    null,
+  ])
+  expect([alphas, rates].map((curves) => commonText(curves)?.includes('Dirichlet α: 0.5'))).toEqual(
+    [false, true],
+  )
 })

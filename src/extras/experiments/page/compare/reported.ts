@@ -1,4 +1,7 @@
-/* The results that a link to a comparison carries. Table and verdict are computed from them, so a link has no text of its own besides its sweep. */
+/*
+ * The results that a link to a comparison carries. Table and verdict are computed from them, so a
+ * link has no text of its own besides its sweep.
+ */
 
 import { z } from 'zod'
 import { codeOf, valueIn } from '../../../../app/api/base.ts'
@@ -20,7 +23,10 @@ const MAX_NUMBER = 1e15
 const runSchema = runRecordSchema
   .omit({ purpose: true, settings: true, message: true, machine: true, effectiveClasses: true })
   .extend({ curve: runRecordSchema.shape.curve.max(POINTS[0]) })
-const reportSchema = z.object({ version: z.literal(1), runs: z.array(runSchema).max(MAX_COMPARED_RUNS) })
+const reportSchema = z.object({
+  version: z.literal(1),
+  runs: z.array(runSchema).max(MAX_COMPARED_RUNS),
+})
 
 const rounded = (value: number) => Number(value.toPrecision(4))
 
@@ -37,28 +43,48 @@ function thinned(record: RunRecord, points: number) {
       loss: loss !== null && Number.isFinite(loss) ? rounded(loss) : null,
       seconds: rounded(seconds),
     }))
-  return runSchema.parse({ ...record, seconds: rounded(record.seconds), consensusDistance: null, curve })
+  return runSchema.parse({
+    ...record,
+    seconds: rounded(record.seconds),
+    consensusDistance: null,
+    curve,
+  })
 }
 
 /** Returns the link with the finest curves that fit, or else with the coarsest. */
-export function linkWith({ text }: Pick<Comparison, 'text'>, records: readonly RunRecord[]): string {
+export function linkWith(
+  { text }: Pick<Comparison, 'text'>,
+  records: readonly RunRecord[],
+): string {
   if (records.length === 0) return linkTo({ text })
-  const links = POINTS.map((points) => linkTo({ text, reported: codeOf({ version: 1, runs: records.map((run) => thinned(run, points)) }) }))
+  const links = POINTS.map((points) =>
+    linkTo({
+      text,
+      reported: codeOf({ version: 1, runs: records.map((run) => thinned(run, points)) }),
+    }),
+  )
   return links.find(({ length }) => length <= MAX_LINK) ?? links[links.length - 1]
 }
 
-const refusal = (got: string) => new Error(`results of the link: got ${got}; allowed: what “Share” writes, whole`)
+const refusal = (got: string) =>
+  new Error(`results of the link: got ${got}; allowed: what “Share” writes, whole`)
 
 /** @throws Error if the code is cut, too large, or has runs that the plan does not */
 export function reportedIn(code: string, plan: SweepPlan): Records {
-  const { data, error } = reportSchema.safeParse(valueIn(code, MOST, refusal), { reportInput: true })
-  if (error) throw refusal(`${quoteValue(error.issues[0].input)} for ${error.issues[0].path.join('.')}`)
+  const { data, error } = reportSchema.safeParse(valueIn(code, MOST, refusal), {
+    reportInput: true,
+  })
+  if (error)
+    throw refusal(`${quoteValue(error.issues[0].input)} for ${error.issues[0].path.join('.')}`)
   const planned = plannedByKey(plan)
   return new Map(
     data.runs.map((run) => {
       const part = planned.get(run.key)
-      if (!part) throw refusal(`the run ${quoteValue(run.key)}, which has other settings than the link`)
-      if (run.curve.some(({ epoch, sentBytes, seconds }) => epoch + sentBytes + seconds > MAX_NUMBER))
+      if (!part)
+        throw refusal(`the run ${quoteValue(run.key)}, which has other settings than the link`)
+      if (
+        run.curve.some(({ epoch, sentBytes, seconds }) => epoch + sentBytes + seconds > MAX_NUMBER)
+      )
         throw refusal(`a number above ${MAX_NUMBER}`)
       return [run.key, { ...run, ...part, message: null }]
     }),
@@ -66,13 +92,17 @@ export function reportedIn(code: string, plan: SweepPlan): Records {
 }
 
 /** What a plan knows of each run that it may need. */
-export function plannedByKey(plan: SweepPlan): Map<string, Pick<RunRecord, 'key' | 'settings' | 'purpose' | 'machine'>> {
+export function plannedByKey(
+  plan: SweepPlan,
+): Map<string, Pick<RunRecord, 'key' | 'settings' | 'purpose' | 'machine'>> {
   const choices = possibleChoices(plan)
   const all = [
     ...choices.map(({ trial }) => ({ ...trial, purpose: 'trial' as const })),
     ...choices.flatMap(({ runs }) => runs.map((run) => ({ ...run, purpose: 'result' as const }))),
   ]
-  return new Map(all.map(({ key, settings, purpose }) => [key, { key, settings, purpose, machine: null }]))
+  return new Map(
+    all.map(({ key, settings, purpose }) => [key, { key, settings, purpose, machine: null }]),
+  )
 }
 
 /** A true hash beside a false accuracy must not pass. */

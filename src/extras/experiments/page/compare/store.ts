@@ -1,9 +1,19 @@
-/* The comparison of this tab is the file of a sweep. Its results are not stored with it: they are among the runs that the browser keeps. */
+/*
+ * The comparison of this tab is the file of a sweep. Its results are not stored with it: they are
+ * among the runs that the browser keeps.
+ */
 
 import { z } from 'zod'
 import { create } from 'zustand'
 import { formatBytes, tabStorage } from '../../../../app/api/base.ts'
-import { addToLog, copySettingsToForm, offerUndo, showView, useLab, writeUrl } from '../../../../app/api/lab.ts'
+import {
+  addToLog,
+  copySettingsToForm,
+  offerUndo,
+  showView,
+  useLab,
+  writeUrl,
+} from '../../../../app/api/lab.ts'
 import type { KeptRun } from '../../../../app/api/records.ts'
 import { decodeText, messageOf } from '../../../../engine/index.ts'
 import { comparisonTexts } from './texts.ts'
@@ -24,9 +34,14 @@ const PARAMETER = 'sweep'
 const RESULTS = 'results'
 const MAX_FILE_BYTES = 250_000
 
-export const useComparison = create<{ comparison: Comparison | null }>()(() => ({ comparison: null }))
+export const useComparison = create<{ comparison: Comparison | null }>()(() => ({
+  comparison: null,
+}))
 
-/** A page that closes leaves its room, which ends its run and so its queue. The next page must not take that for a wish. */
+/**
+ * A page that closes leaves its room, which ends its run and so its queue. The next page must not
+ * take that for a wish.
+ */
 let isClosing = false
 
 export function setComparison(comparison: Comparison | null): void {
@@ -41,11 +56,15 @@ export function closeComparison(): void {
   const { comparison } = useComparison.getState()
   if (!comparison || comparison.isRunning) return
   setComparison(null)
-  offerUndo(comparisonTexts.closed, () => useComparison.getState().comparison?.isRunning || setComparison(comparison))
+  offerUndo(
+    comparisonTexts.closed,
+    () => useComparison.getState().comparison?.isRunning || setComparison(comparison),
+  )
 }
 
 export function varyRun(run: KeptRun): void {
-  if (useComparison.getState().comparison?.isRunning) return void addToLog('warning', comparisonTexts.busy)
+  if (useComparison.getState().comparison?.isRunning)
+    return void addToLog('warning', comparisonTexts.busy)
   closeComparison()
   copySettingsToForm(run)
   showView('compare')
@@ -53,8 +72,17 @@ export function varyRun(run: KeptRun): void {
 
 /** The sweep is in the fragment, which no server gets to see. */
 export function linkTo({ text, reported }: Pick<Comparison, 'text' | 'reported'>): string {
-  const url = writeUrl(new URL(location.href), { draft: {}, simulated: false, lesson: null, room: '', secret: '' })
-  url.hash = new URLSearchParams({ [PARAMETER]: text, ...(reported && { [RESULTS]: reported }) }).toString()
+  const url = writeUrl(new URL(location.href), {
+    draft: {},
+    simulated: false,
+    lesson: null,
+    room: '',
+    secret: '',
+  })
+  url.hash = new URLSearchParams({
+    [PARAMETER]: text,
+    ...(reported && { [RESULTS]: reported }),
+  }).toString()
   return url.href
 }
 
@@ -68,7 +96,10 @@ function openSweep(text: string, reported?: string): void {
 
 export async function openSweepFile(file: File): Promise<void> {
   try {
-    if (file.size > MAX_FILE_BYTES) throw new Error(`got ${formatBytes(file.size)}; allowed: a sweep of ${formatBytes(MAX_FILE_BYTES)}`)
+    if (file.size > MAX_FILE_BYTES)
+      throw new Error(
+        `got ${formatBytes(file.size)}; allowed: a sweep of ${formatBytes(MAX_FILE_BYTES)}`,
+      )
     openSweep(decodeText(new Uint8Array(await file.arrayBuffer())))
   } catch (error) {
     addToLog('error', `${file.name}: ${messageOf(error)}`)
@@ -77,7 +108,8 @@ export async function openSweepFile(file: File): Promise<void> {
 
 /** Brings back the comparison of a reloaded tab, and opens those of links. */
 export function watchComparison(): void {
-  const stored = comparisonSchema.safeParse(JSON.parse(tabStorage.getItem(KEY) ?? 'null')).data ?? null
+  const stored =
+    comparisonSchema.safeParse(JSON.parse(tabStorage.getItem(KEY) ?? 'null')).data ?? null
   useComparison.setState({ comparison: stored })
   if (stored?.isRunning || stored?.reported) showView('compare')
   const openLink = () => {

@@ -15,7 +15,8 @@ export const comparisonTexts = {
   noValue: 'Tick at least one value.',
   ownData:
     'A comparison cannot tell whether your own data has changed between its runs. “Copy as sweep” under “Export” gives a file for lab sweep, which can.',
-  needsModel: (file: string) => `These runs begin from the weights in ${file}. Drop that file onto this page.`,
+  needsModel: (file: string) =>
+    `These runs begin from the weights in ${file}. Drop that file onto this page.`,
   title: 'Comparison',
   done: (done: number, all: number) => `${done} of ${all} runs done`,
   needsTabs: (wanted: number, free: number) =>
@@ -39,7 +40,8 @@ export const comparisonTexts = {
   agreed: (same: number, all: number) =>
     `${same} of ${all} repeated runs have the reported hash and accuracy.${same < all ? ' Another backend, such as a GPU, rounds differently.' : ''}`,
   copied: 'Link copied',
-  uncounted: 'Some runs of the comparison do not count, because a worker came or left. Start them again.',
+  uncounted:
+    'Some runs of the comparison do not count, because a worker came or left. Start them again.',
   scope: 'Runs to compare',
   scopes: { charts: 'Runs in the charts', all: 'All runs of this browser' },
   none: 'Finished runs appear here, with their seeds in one row.',

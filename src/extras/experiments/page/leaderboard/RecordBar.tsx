@@ -31,7 +31,11 @@ export default function RecordBar({ shown }: { shown: OpenedRecord | WantedRecor
         </h2>
         <CloseButton aria-label={words.close} onClick={close} />
       </header>
-      {shown.kind === 'opened' ? <Check opened={shown} /> : <Making key={shown.summary.run} run={shown} />}
+      {shown.kind === 'opened' ? (
+        <Check opened={shown} />
+      ) : (
+        <Making key={shown.summary.run} run={shown} />
+      )}
     </section>
   )
 }
@@ -60,7 +64,11 @@ function Check({ opened }: { opened: OpenedRecord }) {
             {words.check}
           </Button>
           {'gpu' in navigator && (
-            <Button variant="default" disabled={isBusy} onClick={() => void checkRecord(opened, actions, 'wgsl')}>
+            <Button
+              variant="default"
+              disabled={isBusy}
+              onClick={() => void checkRecord(opened, actions, 'wgsl')}
+            >
               {words.checkOnGpu}
             </Button>
           )}
@@ -92,7 +100,12 @@ function Making({ run }: { run: WantedRecord }) {
   return (
     <Claim config={settingsOf(run.summary)} result={outcomeOf(run.summary)}>
       <Group component="form" align="end" gap={10} onSubmit={save}>
-        <TextInput label={words.name} maxLength={MAX_NAME_LENGTH} value={name} onChange={(event) => setName(event.currentTarget.value)} />
+        <TextInput
+          label={words.name}
+          maxLength={MAX_NAME_LENGTH}
+          value={name}
+          onChange={(event) => setName(event.currentTarget.value)}
+        />
         <Button type="submit" disabled={name.trim() === ''} loading={isSaving}>
           {words.save}
         </Button>
@@ -101,7 +114,11 @@ function Making({ run }: { run: WantedRecord }) {
   )
 }
 
-function Claim({ config, result, children }: Pick<RunRecord, 'config' | 'result'> & { children: ReactNode }) {
+function Claim({
+  config,
+  result,
+  children,
+}: Pick<RunRecord, 'config' | 'result'> & { children: ReactNode }) {
   const issues = whyNoEntry({ config, result })
   return (
     <>

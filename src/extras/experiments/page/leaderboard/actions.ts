@@ -12,7 +12,9 @@ import type { jobs } from './jobs.ts'
 import { closeRecord, type OpenedRecord, useRecord, type WantedRecord } from './shown-record.ts'
 
 const dataOf = (dataset: string) =>
-  connectJobGroup<typeof jobs>('experiments').inThread((jobs) => jobs.dataSha256(dataset, new URL('datasets/', location.href).href))
+  connectJobGroup<typeof jobs>('experiments').inThread((jobs) =>
+    jobs.dataSha256(dataset, new URL('datasets/', location.href).href),
+  )
 
 /** Downloads the record of a run. Rejects with a message for the user. */
 export async function saveRecord(run: WantedRecord, by: string): Promise<void> {
@@ -22,7 +24,10 @@ export async function saveRecord(run: WantedRecord, by: string): Promise<void> {
   closeRecord()
 }
 
-/** Runs a record again with simulated workers, as an ordinary run of this page, and shows the verdict. Problems appear in the log. */
+/**
+ * Runs a record again with simulated workers, as an ordinary run of this page, and shows the
+ * verdict. Problems appear in the log.
+ */
 export async function checkRecord(
   { record }: OpenedRecord,
   { start }: Pick<LabActions, 'start'>,
@@ -32,7 +37,8 @@ export async function checkRecord(
     const { shown } = useRecord.getState()
     return shown?.kind === 'opened' && shown.record === record
   }
-  const show = (check: OpenedRecord['check']) => isShown() && useRecord.setState({ shown: { kind: 'opened', record, check } })
+  const show = (check: OpenedRecord['check']) =>
+    isShown() && useRecord.setState({ shown: { kind: 'opened', record, check } })
   show('running')
   try {
     const dataSha256 = await dataOf(record.config.dataset)
@@ -41,7 +47,13 @@ export async function checkRecord(
     showView('charts')
     const summary = await endOfRun()
     show(
-      summary ? verdictOf(record, { dataSha256, result: outcomeOf(summary), backend: summary.workers[0].backend ?? backend }) : 'stopped',
+      summary
+        ? verdictOf(record, {
+            dataSha256,
+            result: outcomeOf(summary),
+            backend: summary.workers[0].backend ?? backend,
+          })
+        : 'stopped',
     )
   } catch (error) {
     addToLog('error', messageOf(error))
@@ -61,7 +73,13 @@ function endOfRun(): Promise<RunSummary | null> {
       stop()
       if (!run || run.id !== id || run.phase !== 'finished') return resolve(null)
       const backends = run.workers.map(() => run.simulation?.backend ?? null)
-      resolve(summarize({ run: run.id, simulated: true, config: run.config, backends }, 'finished', metrics.lastEvents()))
+      resolve(
+        summarize(
+          { run: run.id, simulated: true, config: run.config, backends },
+          'finished',
+          metrics.lastEvents(),
+        ),
+      )
     })
   })
 }

@@ -3,5 +3,6 @@ import { dataSha256Of } from '../../leaderboard/record.ts'
 
 export const jobs = {
   /** Hashes a whole data set, for a record. */
-  dataSha256: (name: string, datasetsUrl: string) => dataSha256Of(name, browserDatasets(datasetsUrl)),
+  dataSha256: (name: string, datasetsUrl: string) =>
+    dataSha256Of(name, browserDatasets(datasetsUrl)),
 }

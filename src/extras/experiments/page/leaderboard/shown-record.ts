@@ -1,4 +1,7 @@
-/* Which record the dashboard shows above its views. The first visit loads only this; what reads and judges records comes when one is shown. */
+/*
+ * Which record the dashboard shows above its views. The first visit loads only this; what reads and
+ * judges records comes when one is shown.
+ */
 
 import { create } from 'zustand'
 import { leaveFront, revealViews } from '../../../../app/api/lab.ts'
@@ -23,27 +26,38 @@ export interface WantedRecord extends Finished {
   name: string
 }
 
-export const useRecord = create<{ shown: OpenedRecord | WantedRecord | null }>()(() => ({ shown: null }))
+export const useRecord = create<{ shown: OpenedRecord | WantedRecord | null }>()(() => ({
+  shown: null,
+}))
 
 useRecord.subscribe(({ shown }, before) => shown && shown !== before.shown && revealViews())
 
 export const closeRecord = (): void => useRecord.setState({ shown: null })
 
-export function askForRecord({ id, simulated, config, backends, end, from }: KeptRun, metrics: MetricsStore, name: string): void {
+export function askForRecord(
+  { id, simulated, config, backends, end, from }: KeptRun,
+  metrics: MetricsStore,
+  name: string,
+): void {
   const summary = summarize({ run: id, simulated, config, backends }, end, metrics.lastEvents())
   useRecord.setState({ shown: { kind: 'wanted', name, summary, from } })
 }
 
 /** Whether this JSON says that it is a record, of whatever version. */
-export const isRecord = (json: unknown): boolean => /^"tabswarm\/record\//.test(quoteValue(Object(json).schema))
+export const isRecord = (json: unknown): boolean =>
+  /^"tabswarm\/record\//.test(quoteValue(Object(json).schema))
 
-/** Shows what a record claims. Nothing is trained before the user asks for it. @throws ConfigError */
+/**
+ * Shows what a record claims. Nothing is trained before the user asks for it. @throws ConfigError
+ */
 export async function openRecord(json: unknown): Promise<void> {
   const [{ readRecord }, { verdictOfSettings }] = await Promise.all([
     import('../../leaderboard/record.ts'),
     import('../../leaderboard/outcome.ts'),
   ])
   const record = readRecord(json)
-  useRecord.setState({ shown: { kind: 'opened', record, check: verdictOfSettings(record) ?? 'waiting' } })
+  useRecord.setState({
+    shown: { kind: 'opened', record, check: verdictOfSettings(record) ?? 'waiting' },
+  })
   leaveFront()
 }

@@ -33,7 +33,10 @@ figure svg { width: 100%; height: auto; }
 }
 `
 
-/* Parts of the pages that people take along: a single file, which needs no script, no other file and no network. */
+/*
+ * Parts of the pages that people take along: a single file, which needs no script, no other file
+ * and no network.
+ */
 
 /** @param end follows what is shown */
 export const htmlPage = (title: string, content: string, end = ''): string => `<!doctype html>
@@ -54,7 +57,8 @@ ${end}</body>
 </html>
 `
 
-export const section = (title: string, content: string): string => `<section>\n<h2>${escapeText(title)}</h2>\n${content}\n</section>`
+export const section = (title: string, content: string): string =>
+  `<section>\n<h2>${escapeText(title)}</h2>\n${content}\n</section>`
 
 /** A drawing with its name for people who hear it, and what stands below it. */
 export const figure = (title: string, svg: string, caption = ''): string =>
@@ -75,7 +79,10 @@ export function textTable(heads: readonly string[], rows: readonly (readonly str
   return `<div class="wide"><table class="text"><thead><tr>${head}</tr></thead><tbody>${body.join('')}</tbody></table></div>`
 }
 
-/** A table whose cells are darker the larger their values are. Black text stays readable on all of them. */
+/**
+ * A table whose cells are darker the larger their values are. Black text stays readable on all of
+ * them.
+ */
 export function heatTable(
   rows: readonly string[],
   columns: readonly { name: string; values: readonly number[] }[],
@@ -86,7 +93,8 @@ export function heatTable(
   const cell = (value: number) =>
     `<td class="figure" style="background:rgba(66,99,235,${(0.5 * Math.sqrt(Math.max(0, value) / most || 0)).toFixed(2)})">${escapeText(textOf(value))}</td>`
   const body = rows.map(
-    (name, i) => `<tr><th scope="row">${escapeText(name)}</th>${columns.map(({ values }) => cell(values[i] ?? Number.NaN)).join('')}</tr>`,
+    (name, i) =>
+      `<tr><th scope="row">${escapeText(name)}</th>${columns.map(({ values }) => cell(values[i] ?? Number.NaN)).join('')}</tr>`,
   )
   return `<div class="wide"><table class="heat"><thead><tr><th scope="col">class</th>${heads}</tr></thead><tbody>${body.join('')}</tbody></table></div>`
 }

@@ -4,7 +4,11 @@ import { storeOf } from '../../../../app/record/metrics/store.fixture.ts'
 import { chartPicturesOf } from '../../../../app/record/past-runs/chart-images.ts'
 import { headerOf, type KeptRun, keptRunOf } from '../../../../app/record/past-runs/kept-run.ts'
 import { metricLines } from '../../../../cluster/index.ts'
-import { evaluationEvent, sketchEvent, stepEvent } from '../../../../cluster/results/events.fixture.ts'
+import {
+  evaluationEvent,
+  sketchEvent,
+  stepEvent,
+} from '../../../../cluster/results/events.fixture.ts'
 import { type MetricEvent, parseRunConfig } from '../../../../engine/index.ts'
 import { escapeText } from '../../figures/drawing.ts'
 import { reportHtml } from './report.ts'
@@ -55,7 +59,9 @@ it('escapes what others have written, wherever it stands', () => {
 })
 
 it('stands alone: it names no other file', () => {
-  expect(html.replaceAll(escapeText(EVIL), '').match(/https?:|url\(|src=|href="(?!data:)/)).toBeNull()
+  expect(
+    html.replaceAll(escapeText(EVIL), '').match(/https?:|url\(|src=|href="(?!data:)/),
+  ).toBeNull()
 })
 
 it('has every chart, the settings that were changed, the classes, the shards and all metrics', () => {
@@ -67,5 +73,7 @@ it('has every chart, the settings that were changed, the classes, the shards and
   expect(html).toMatch(/Who can name what .*after step 3/)
   expect(html).toContain('Images by class and worker')
   const [, encoded] = /base64,([^"]+)"/.exec(html) ?? []
-  expect(Buffer.from(encoded, 'base64').toString()).toBe(metricLines(headerOf(run), metrics.sortedEvents()))
+  expect(Buffer.from(encoded, 'base64').toString()).toBe(
+    metricLines(headerOf(run), metrics.sortedEvents()),
+  )
 })

@@ -43,8 +43,14 @@ interface DrawnChart {
   svg: string
 }
 
-/** Writes a run's report as a single HTML file, which needs no script, no other file and no network. */
-export function reportHtml(run: KeptRun, metrics: MetricsStore, charts: readonly DrawnChart[]): string {
+/**
+ * Writes a run's report as a single HTML file, which needs no script, no other file and no network.
+ */
+export function reportHtml(
+  run: KeptRun,
+  metrics: MetricsStore,
+  charts: readonly DrawnChart[],
+): string {
   const lines = metricLines(headerOf(run), metrics.sortedEvents())
   const changed = settingsOf(run.config).filter(({ value, usual }) => value !== usual)
   const subtitle = reportTexts.subtitle(
@@ -71,11 +77,16 @@ function settingsTable(settings: ReturnType<typeof settingsOf>): string {
     ({ label, value, usual }) =>
       `<tr${value === usual ? '' : ' class="changed"'}><th scope="row">${escapeText(label)}</th><td>${escapeText(value)}</td><td class="dim">${escapeText(usual)}</td></tr>`,
   )
-  const heads = reportTexts.settingColumns.map((name) => `<th scope="col">${escapeText(name)}</th>`).join('')
+  const heads = reportTexts.settingColumns
+    .map((name) => `<th scope="col">${escapeText(name)}</th>`)
+    .join('')
   return `<table><thead><tr>${heads}</tr></thead><tbody>${rows.join('')}</tbody></table>`
 }
 
-function resultOf({ id, end, config, backends, simulated, parameters, seats }: KeptRun, metrics: MetricsStore): Facts {
+function resultOf(
+  { id, end, config, backends, simulated, parameters, seats }: KeptRun,
+  metrics: MetricsStore,
+): Facts {
   const {
     accuracy,
     loss,
@@ -110,15 +121,27 @@ function resultOf({ id, end, config, backends, simulated, parameters, seats }: K
     [chartTexts.sentByClients, clientBytes ? formatBytes(clientBytes) : null],
     [names.sent, formatBytes((sentBytes.payload + sentBytes.framing) / Math.max(1, seats.length))],
     [names.sentByAll, [formatBytes(sentBytes.payload + sentBytes.framing), ...kinds].join(', ')],
-    [names.rcc, relativeCommunicationCost === null ? null : formatPercent(relativeCommunicationCost)],
+    [
+      names.rcc,
+      relativeCommunicationCost === null ? null : formatPercent(relativeCommunicationCost),
+    ],
     [names.epsilon(privacyUnitOf(config)), epsilonText(config, simulated, metrics)],
     [many ? names.rounds : names.steps, formatCount(steps)],
     [names.seconds, formatDuration(wallSeconds)],
-    [names.rate(nounsOf(config.dataset)), imagesPerSecond === null ? null : formatNumber(imagesPerSecond)],
-    [names.workers, `${seats.map(({ name }) => name).join(', ')}${simulated ? ` (${pageTexts.simulated})` : ''}`],
+    [
+      names.rate(nounsOf(config.dataset)),
+      imagesPerSecond === null ? null : formatNumber(imagesPerSecond),
+    ],
+    [
+      names.workers,
+      `${seats.map(({ name }) => name).join(', ')}${simulated ? ` (${pageTexts.simulated})` : ''}`,
+    ],
     [names.backend, backendNames.length > 0 ? backendNames.join(', ') : null],
     [names.parameters, parameters === null ? null : formatCount(parameters)],
-    [isChanging(config.topology) ? names.meanGap : names.gap, gap === null ? null : formatNumber(gap)],
+    [
+      isChanging(config.topology) ? names.meanGap : names.gap,
+      gap === null ? null : formatNumber(gap),
+    ],
     [names.sha256, parametersSha256],
     [names.run, id],
   ]
@@ -127,31 +150,54 @@ function resultOf({ id, end, config, backends, simulated, parameters, seats }: K
 
 function classSection(config: RunConfig, metrics: MetricsStore, seats: KeptRun['seats']): string {
   const latest = latestByClass(metrics)
-  if (!latest || latest.workers[0].accuracies.length === 0 || taskOf(config) !== 'classification') return ''
+  if (!latest || latest.workers[0].accuracies.length === 0 || taskOf(config) !== 'classification')
+    return ''
   const { step, workers, averaged } = latest
   const columns = [
     ...(averaged && hasClients(config)
       ? []
-      : workers.map(({ rank, accuracies }) => ({ name: seats[rank]?.name ?? String(rank), values: accuracies }))),
+      : workers.map(({ rank, accuracies }) => ({
+          name: seats[rank]?.name ?? String(rank),
+          values: accuracies,
+        }))),
     ...(averaged ? [{ name: chartTexts.lines.averaged, values: averaged }] : []),
   ]
-  const table = heatTable(classNamesOf(config, workers[0].accuracies.length), columns, (value) => String(Math.round(100 * value)), 1)
-  return section(`${shardTexts.namedTitle} (${shardTextsOf(config).namedUnit(atStep(config, step))})`, table)
+  const table = heatTable(
+    classNamesOf(config, workers[0].accuracies.length),
+    columns,
+    (value) => String(Math.round(100 * value)),
+    1,
+  )
+  return section(
+    `${shardTexts.namedTitle} (${shardTextsOf(config).namedUnit(atStep(config, step))})`,
+    table,
+  )
 }
 
 function shardSection({ shards, seats, config }: KeptRun): string {
   if (!shards || shards.length === 0 || hasClients(config)) return ''
-  const columns = shards.map((values, rank) => ({ name: seats[rank]?.name ?? String(rank), values }))
+  const columns = shards.map((values, rank) => ({
+    name: seats[rank]?.name ?? String(rank),
+    values,
+  }))
   return section(
     shardTextsOf(config).label,
-    heatTable(classNamesOf(config, shards[0].length), columns, formatCount, Math.max(1, ...shards.flat())),
+    heatTable(
+      classNamesOf(config, shards[0].length),
+      columns,
+      formatCount,
+      Math.max(1, ...shards.flat()),
+    ),
   )
 }
 
-/** `btoa` needs bytes as characters, and a function call can only take so many arguments at once. */
+/**
+ * `btoa` needs bytes as characters, and a function call can only take so many arguments at once.
+ */
 function base64(text: string): string {
   const bytes = new TextEncoder().encode(text)
   const parts: string[] = []
-  for (let from = 0; from < bytes.length; from += 0x8000) parts.push(String.fromCharCode(...bytes.subarray(from, from + 0x8000)))
+  for (let from = 0; from < bytes.length; from += 0x8000)
+    parts.push(String.fromCharCode(...bytes.subarray(from, from + 0x8000)))
   return btoa(parts.join(''))
 }

@@ -7,7 +7,8 @@ import { methodOf } from '../../../../app/api/records.ts'
 import { notebookOfRun } from '../../figures/notebook.ts'
 import { reportHtml } from './report.ts'
 export function saveNotebook({ run, metrics }: Exportable, name: string): void {
-  const parametersSha256 = metrics.ranked().find(({ finished }) => finished)?.finished?.parametersSha256 ?? null
+  const parametersSha256 =
+    metrics.ranked().find(({ finished }) => finished)?.finished?.parametersSha256 ?? null
   const notebook = notebookOfRun(
     { ...run, method: methodOf(run.config.algorithm), parametersSha256 },
     { title: run.name, start: useLab.getState().meeting.command },
@@ -18,6 +19,12 @@ export function saveNotebook({ run, metrics }: Exportable, name: string): void {
 export async function saveReport(exported: Exportable): Promise<void> {
   const { run, metrics } = exported
   const { drawnFile } = await loadDrawing()
-  const charts = picturesAsShown(exported).map((picture) => ({ title: picture.title, svg: drawnFile([picture]).svg }))
-  download(`${lastingNameOf(run)}.html`, new Blob([reportHtml(run, metrics, charts)], { type: 'text/html' }))
+  const charts = picturesAsShown(exported).map((picture) => ({
+    title: picture.title,
+    svg: drawnFile([picture]).svg,
+  }))
+  download(
+    `${lastingNameOf(run)}.html`,
+    new Blob([reportHtml(run, metrics, charts)], { type: 'text/html' }),
+  )
 }

@@ -16,7 +16,15 @@ export function CopyCommand({ method: { name, config } }: { method: Method }) {
     <CopyButton value={() => (config ? commandOf(repetitionOf({ config }), start) : '')}>
       {({ copied, copy }) => (
         <Tooltip
-          label={copied ? texts.command.copied : config ? <Hint config={config} start={start} /> : texts.command.unknown}
+          label={
+            copied ? (
+              texts.command.copied
+            ) : config ? (
+              <Hint config={config} start={start} />
+            ) : (
+              texts.command.unknown
+            )
+          }
           events={{ hover: true, focus: true, touch: false }}
         >
           {/* It can get the focus while it is disabled, so that its tooltip can say why. */}
@@ -37,7 +45,10 @@ export function CopyCommand({ method: { name, config } }: { method: Method }) {
   )
 }
 
-/** Finding the fewest flags takes milliseconds, and a table has hundreds of rows. So it is done only while a tooltip is open. */
+/**
+ * Finding the fewest flags takes milliseconds, and a table has hundreds of rows. So it is done only
+ * while a tooltip is open.
+ */
 function Hint({ config, start }: { config: RunConfig; start?: string }) {
   const repetition = repetitionOf({ config })
   return repetition.note ?? commandOf(repetition, start)
@@ -45,7 +56,10 @@ function Hint({ config, start }: { config: RunConfig; start?: string }) {
 
 let asked: Promise<string | undefined> | undefined
 
-/** The command that starts the lab that serves this page, as it says in its settings; undefined for a checkout. */
+/**
+ * The command that starts the lab that serves this page, as it says in its settings; undefined for
+ * a checkout.
+ */
 export function useLabCommand(): string | undefined {
   const [command, setCommand] = useState<string>()
   useEffect(() => {

@@ -8,7 +8,13 @@ import { messageOf } from '../../../../engine/index.ts'
 import { svgOf } from '../../figures/drawing.ts'
 import { drawFigure, figureWidths, MAX_LINES } from '../../figures/figure.ts'
 import { loadFont, printable } from '../../figures/font.ts'
-import { countedByAll, type FigureAxisName, figureAxes, figureOf, type Method } from '../../figures/methods.ts'
+import {
+  countedByAll,
+  type FigureAxisName,
+  figureAxes,
+  figureOf,
+  type Method,
+} from '../../figures/methods.ts'
 import { pdfOf } from '../../figures/pdf.ts'
 
 /** Texts about figures for papers. */
@@ -17,10 +23,19 @@ const texts = {
   title: 'Figure for a paper',
   nothing: 'There are no results to draw yet.',
   axis: 'Horizontal axis',
-  axes: { steps: 'Steps', epochs: 'Epochs', megabytes: 'MB sent', seconds: 'Seconds' } satisfies Record<FigureAxisName, string>,
+  axes: {
+    steps: 'Steps',
+    epochs: 'Epochs',
+    megabytes: 'MB sent',
+    seconds: 'Seconds',
+  } satisfies Record<FigureAxisName, string>,
   width: 'Width',
-  widths: { column: 'One column, 3.25 in', page: 'Two columns, 6.75 in' } satisfies Record<keyof typeof figureWidths, string>,
-  first: (drawn: number, all: number) => `The first ${drawn} of ${all} lines, because more could not be told apart.`,
+  widths: { column: 'One column, 3.25 in', page: 'Two columns, 6.75 in' } satisfies Record<
+    keyof typeof figureWidths,
+    string
+  >,
+  first: (drawn: number, all: number) =>
+    `The first ${drawn} of ${all} lines, because more could not be told apart.`,
   lacking: 'The PDF has a question mark for each letter that its font lacks. The SVG has them all.',
   caption: 'Caption',
   copy: 'Copy caption',
@@ -50,8 +65,18 @@ export function FigureButton({ name, find, size }: Props) {
       <Button size={size} variant="default" leftSection={<ImageIcon size={14} />} onClick={open}>
         {texts.open}
       </Button>
-      <Dialog opened={opened} onClose={() => setOpened(false)} title={texts.title} size="lg" centered>
-        {methods.length === 0 ? <p className="empty">{texts.nothing}</p> : <Figure name={name} methods={methods} />}
+      <Dialog
+        opened={opened}
+        onClose={() => setOpened(false)}
+        title={texts.title}
+        size="lg"
+        centered
+      >
+        {methods.length === 0 ? (
+          <p className="empty">{texts.nothing}</p>
+        ) : (
+          <Figure name={name} methods={methods} />
+        )}
       </Dialog>
     </>
   )
@@ -83,24 +108,37 @@ function Figure({ name, methods }: { name: string; methods: readonly Method[] })
       <SimpleGrid cols={{ base: 1, xs: 2 }} spacing={10}>
         <NativeSelect
           label={texts.axis}
-          data={(Object.keys(figureAxes) as FigureAxisName[]).map((value) => ({ value, label: axes[value] }))}
+          data={(Object.keys(figureAxes) as FigureAxisName[]).map((value) => ({
+            value,
+            label: axes[value],
+          }))}
           value={axis}
           onChange={({ currentTarget }) => setAxis(currentTarget.value as FigureAxisName)}
         />
         <NativeSelect
           label={texts.width}
-          data={(Object.keys(figureWidths) as Width[]).map((value) => ({ value, label: texts.widths[value] }))}
+          data={(Object.keys(figureWidths) as Width[]).map((value) => ({
+            value,
+            label: texts.widths[value],
+          }))}
           value={width}
           onChange={({ currentTarget }) => setWidth(currentTarget.value as Width)}
         />
       </SimpleGrid>
-      <img className="figure-preview" src={`data:image/svg+xml,${encodeURIComponent(svg)}`} alt={caption} data-width={width} />
+      <img
+        className="figure-preview"
+        src={`data:image/svg+xml,${encodeURIComponent(svg)}`}
+        alt={caption}
+        data-width={width}
+      />
       <p>{caption}</p>
       {note && <p className="dim small">{note}</p>}
-      {drawn.length < methods.length && <p className="dim small">{texts.first(drawn.length, methods.length)}</p>}
-      {drawn.some((method) => printable(method.name).includes('?') && !method.name.includes('?')) && (
-        <p className="dim small">{texts.lacking}</p>
+      {drawn.length < methods.length && (
+        <p className="dim small">{texts.first(drawn.length, methods.length)}</p>
       )}
+      {drawn.some(
+        (method) => printable(method.name).includes('?') && !method.name.includes('?'),
+      ) && <p className="dim small">{texts.lacking}</p>}
       {problem && (
         <p className="problem" role="alert">
           {problem}
@@ -114,7 +152,11 @@ function Figure({ name, methods }: { name: string; methods: readonly Method[] })
             </Button>
           )}
         </CopyButton>
-        <Button variant="default" leftSection={<DownloadIcon size={14} />} onClick={() => save('svg', svg, 'image/svg+xml')}>
+        <Button
+          variant="default"
+          leftSection={<DownloadIcon size={14} />}
+          onClick={() => save('svg', svg, 'image/svg+xml')}
+        >
           SVG
         </Button>
         <Button leftSection={<DownloadIcon size={14} />} onClick={() => void savePdf()}>

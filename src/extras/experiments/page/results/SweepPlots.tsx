@@ -10,7 +10,10 @@ import { resultTexts as texts } from './texts.ts'
 
 const { megabytes: _, ...axes } = chartTexts.xAxis
 
-/** Accuracy over the length of the runs, and over what they have sent. The seeds of a row are one line with a band. */
+/**
+ * Accuracy over the length of the runs, and over what they have sent. The seeds of a row are one
+ * line with a band.
+ */
 export function SweepPlots({
   name,
   curves,
@@ -26,7 +29,14 @@ export function SweepPlots({
   const methods = drawn.map(({ method }) => method)
   const counted = countedByAll(methods)
   const { format, formatTick } = accuracy
-  const common = { unit: texts.firstRows(drawn.length, curves.length), counted, format, formatTick, empty: texts.empty, stale: false }
+  const common = {
+    unit: texts.firstRows(drawn.length, curves.length),
+    counted,
+    format,
+    formatTick,
+    empty: texts.empty,
+    stale: false,
+  }
   return (
     <>
       <div className="plots">
@@ -47,7 +57,12 @@ export function SweepPlots({
         />
       </div>
       <Group gap={8} justify="space-between">
-        <Choice label={pageTexts.regions.xAxis} options={axisNames(axes, counted)} value={chosen} onChange={setChosen} />
+        <Choice
+          label={pageTexts.regions.xAxis}
+          options={axisNames(axes, counted)}
+          value={chosen}
+          onChange={setChosen}
+        />
         <span className="line-legend">
           {drawn.map(({ rank, method, color }) => (
             <span key={rank}>

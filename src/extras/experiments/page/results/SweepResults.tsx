@@ -3,13 +3,31 @@ import { useState } from 'react'
 import { hasWords } from '../../../../app/api/base.ts'
 import { Card } from '../../../../app/api/widgets.ts'
 import { readAllowed } from '../../../../engine/index.ts'
-import { commonText, type SweepCurve, sorted, unlikeText, usualTarget, verdictOn } from './curves.ts'
+import {
+  commonText,
+  type SweepCurve,
+  sorted,
+  unlikeText,
+  usualTarget,
+  verdictOn,
+} from './curves.ts'
 import { SweepPlots } from './SweepPlots.tsx'
 import { columnsOf, SweepTable } from './SweepTable.tsx'
 import { resultTexts as texts } from './texts.ts'
 
-/** What a comparison has shown: whether its seeds decide it, its plots and its table. The plots follow the table's order and filter. */
-export function SweepResults({ name, curves, hasTools = false }: { name: string; curves: readonly SweepCurve[]; hasTools?: boolean }) {
+/**
+ * What a comparison has shown: whether its seeds decide it, its plots and its table. The plots
+ * follow the table's order and filter.
+ */
+export function SweepResults({
+  name,
+  curves,
+  hasTools = false,
+}: {
+  name: string
+  curves: readonly SweepCurve[]
+  hasTools?: boolean
+}) {
   const [showsTools, setShowsTools] = useState(hasTools)
   const [order, setOrder] = useState({ column: 'row', descending: false })
   const [filter, setFilter] = useState('')
@@ -19,7 +37,9 @@ export function SweepResults({ name, curves, hasTools = false }: { name: string;
   const columns = columnsOf(curves, target ?? usual)
   // Other results may not have the column by which the table was sorted.
   const { sortBy } = columns.find(({ key }) => key === order.column) ?? columns[0]
-  const found = curves.filter(({ method, row }) => hasWords(`${method.name} ${Object.values(row.settings).join(' ')}`, filter))
+  const found = curves.filter(({ method, row }) =>
+    hasWords(`${method.name} ${Object.values(row.settings).join(' ')}`, filter),
+  )
   const shown = sorted(found, sortBy, order.descending)
   const verdict = [verdictOn(found), unlikeText(found)].filter(Boolean).join(' ')
   const opener = (
@@ -56,8 +76,18 @@ export function SweepResults({ name, curves, hasTools = false }: { name: string;
         {verdict}
       </p>
       <SweepPlots name={name} curves={shown} isRegression={curves.some(({ row }) => row.r2)} />
-      <Card title={texts.table} help={texts.tableHelp} legend={showsTools ? fields : opener} empty={shown.length === 0 && texts.noRows}>
-        <SweepTable columns={columns} curves={shown} order={order} onOrder={showsTools ? setOrder : null} />
+      <Card
+        title={texts.table}
+        help={texts.tableHelp}
+        legend={showsTools ? fields : opener}
+        empty={shown.length === 0 && texts.noRows}
+      >
+        <SweepTable
+          columns={columns}
+          curves={shown}
+          order={order}
+          onOrder={showsTools ? setOrder : null}
+        />
       </Card>
     </>
   )

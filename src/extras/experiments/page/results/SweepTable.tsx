@@ -1,4 +1,7 @@
-/* The table of a comparison: a row for each combination of settings, with means over its seeds. Its marks are the legend of the plots. */
+/*
+ * The table of a comparison: a row for each combination of settings, with means over its seeds. Its
+ * marks are the legend of the plots.
+ */
 
 import { formatBits, formatDuration, formatPercent } from '../../../../app/api/base.ts'
 import { Marker } from '../../../../app/api/widgets.ts'
@@ -42,11 +45,21 @@ export function columnsOf(curves: readonly SweepCurve[], target: number): Column
   const hasResults = table.some(({ finished }) => finished > 0)
   const reached = ({ points }: SweepCurve) => points.find(({ mean }) => 100 * mean >= target - 1e-9)
   const isOfText = ({ method: { config } }: SweepCurve) => config !== null && isText(config.dataset)
-  const overRuns = ({ method: { runs } }: SweepCurve, of: (run: RunRecord) => number) => (runs.length > 0 ? meanOf(runs.map(of)) : null)
-  const bitsOf = ({ curve }: RunRecord) => bitsPerCharacter(curve.at(-1)?.loss ?? Number.POSITIVE_INFINITY)
+  const overRuns = ({ method: { runs } }: SweepCurve, of: (run: RunRecord) => number) =>
+    runs.length > 0 ? meanOf(runs.map(of)) : null
+  const bitsOf = ({ curve }: RunRecord) =>
+    bitsPerCharacter(curve.at(-1)?.loss ?? Number.POSITIVE_INFINITY)
   return [
-    { ...column('row', columns.row, ({ rank }) => rank), cell: ({ method }: SweepCurve) => method.name },
-    column('accuracy', table.some(({ r2 }) => r2) ? columns.r2 : columns.accuracy, ({ row }) => scoreOf(row)?.mean, formatPercent),
+    {
+      ...column('row', columns.row, ({ rank }) => rank),
+      cell: ({ method }: SweepCurve) => method.name,
+    },
+    column(
+      'accuracy',
+      table.some(({ r2 }) => r2) ? columns.r2 : columns.accuracy,
+      ({ row }) => scoreOf(row)?.mean,
+      formatPercent,
+    ),
     {
       ...column('interval', columns.interval, ({ row }) => scoreOf(row)?.interval?.[0]),
       cell: ({ row }: SweepCurve) =>
@@ -54,8 +67,19 @@ export function columnsOf(curves: readonly SweepCurve[], target: number): Column
           ?.interval?.map((end) => (100 * end).toFixed(1))
           .join(' to ') ?? '–',
     },
-    column('local', columns.local, ({ row }) => (row.localR2 ?? row.localAccuracy)?.mean, formatPercent),
-    curves.some(isOfText) && column('bits', columns.bits, (curve) => (isOfText(curve) ? overRuns(curve, bitsOf) : null), formatBits),
+    column(
+      'local',
+      columns.local,
+      ({ row }) => (row.localR2 ?? row.localAccuracy)?.mean,
+      formatPercent,
+    ),
+    curves.some(isOfText) &&
+      column(
+        'bits',
+        columns.bits,
+        (curve) => (isOfText(curve) ? overRuns(curve, bitsOf) : null),
+        formatBits,
+      ),
     column(
       'sent',
       axisLabelOf(
@@ -65,14 +89,34 @@ export function columnsOf(curves: readonly SweepCurve[], target: number): Column
       ({ row }) => row.sentBytes,
       megabytes,
     ),
-    column('time', columns.time, (curve) => overRuns(curve, ({ seconds }) => seconds), formatDuration),
-    hasResults && column('bytes to', columns.bytesTo(target), (curve) => reached(curve)?.sentBytes, megabytes, texts.notReached),
-    hasResults && column('time to', columns.timeTo(target), (curve) => reached(curve)?.seconds, formatDuration, texts.notReached),
+    column(
+      'time',
+      columns.time,
+      (curve) => overRuns(curve, ({ seconds }) => seconds),
+      formatDuration,
+    ),
+    hasResults &&
+      column(
+        'bytes to',
+        columns.bytesTo(target),
+        (curve) => reached(curve)?.sentBytes,
+        megabytes,
+        texts.notReached,
+      ),
+    hasResults &&
+      column(
+        'time to',
+        columns.timeTo(target),
+        (curve) => reached(curve)?.seconds,
+        formatDuration,
+        texts.notReached,
+      ),
     {
       ...column('runs', columns.runs, ({ row }) => row.finished),
       cell: ({ row }: SweepCurve) => texts.runs(row.finished, row.planned, row.failed),
     },
-    table.some(({ tuned }) => tuned) && column('tuned', columns.tuned, ({ row }) => row.tuned && settingsText(row.tuned)),
+    table.some(({ tuned }) => tuned) &&
+      column('tuned', columns.tuned, ({ row }) => row.tuned && settingsText(row.tuned)),
     ...differing.map((name) => column(`setting ${name}`, name, ({ row }) => row.settings[name])),
   ].filter((one) => one !== false)
 }
@@ -109,7 +153,9 @@ export function SweepTable({ columns, curves, order, onOrder }: Props) {
                   {onOrder ? (
                     <button type="button" onClick={() => onOrder({ column: key, descending })}>
                       {title}
-                      <span aria-hidden="true">{isSorted ? (order.descending ? ' ▼' : ' ▲') : ''}</span>
+                      <span aria-hidden="true">
+                        {isSorted ? (order.descending ? ' ▼' : ' ▲') : ''}
+                      </span>
                     </button>
                   ) : (
                     title

@@ -3,14 +3,24 @@ import { type ChartRow, highKey, lowKey } from '../../../../app/api/charts.ts'
 import { commonSettings } from '../../../../app/api/records.ts'
 import { workerColor } from '../../../../app/api/widgets.ts'
 import type { RunConfig } from '../../../../engine/index.ts'
-import { type FigureAxisName, figureAxes, type Method, methodsOf, overSeeds, type SeedsPoint } from '../../figures/methods.ts'
+import {
+  type FigureAxisName,
+  figureAxes,
+  type Method,
+  methodsOf,
+  overSeeds,
+  type SeedsPoint,
+} from '../../figures/methods.ts'
 import type { SweepSummary } from '../../sweep/sweep-summary.ts'
 import { pairedDifference } from '../../sweep/table.ts'
 import type { RunRecord } from '../../sweep/tuning.ts'
 
 export type SweepRow = SweepSummary['table'][number]
 
-/** A row of the table with its curve. `rank` is the row's position in the file, which identifies it on the whole page. */
+/**
+ * A row of the table with its curve. `rank` is the row's position in the file, which identifies it
+ * on the whole page.
+ */
 export interface SweepCurve {
   rank: number
   row: SweepRow
@@ -26,10 +36,18 @@ export const MAX_DRAWN = 12
 export type PlottedCurve = Pick<SweepCurve, 'rank' | 'points' | 'color'> & { method: Method }
 
 export const curvesOf = (summary: Pick<SweepSummary, 'table' | 'runs'>): SweepCurve[] =>
-  methodsOf(summary).map((method, rank) => ({ rank, row: summary.table[rank], method, points: overSeeds(method.runs) }))
+  methodsOf(summary).map((method, rank) => ({
+    rank,
+    row: summary.table[rank],
+    method,
+    points: overSeeds(method.runs),
+  }))
 
 /** The curves in percent. Rows of the table may have been evaluated at different steps. */
-export function chartOf(curves: readonly PlottedCurve[], axis: FigureAxisName = 'steps'): { rows: ChartRow[]; lines: ChartLine[] } {
+export function chartOf(
+  curves: readonly PlottedCurve[],
+  axis: FigureAxisName = 'steps',
+): { rows: ChartRow[]; lines: ChartLine[] } {
   const rows = new Map<number, ChartRow>()
   for (const { rank, points } of curves)
     for (const point of points) {
@@ -39,7 +57,14 @@ export function chartOf(curves: readonly PlottedCurve[], axis: FigureAxisName = 
       if (axis === 'megabytes' && x === 0) continue
       const row = rows.get(x) ?? { x, step }
       const key = String(rank)
-      rows.set(x, Object.assign(row, { [key]: 100 * mean, [lowKey(key)]: 100 * low, [highKey(key)]: 100 * high }))
+      rows.set(
+        x,
+        Object.assign(row, {
+          [key]: 100 * mean,
+          [lowKey(key)]: 100 * low,
+          [highKey(key)]: 100 * high,
+        }),
+      )
     }
   const lines = curves
     .filter(({ points }) => points.length > 0)
@@ -64,28 +89,42 @@ const ranking = (curves: readonly SweepCurve[]) =>
     true,
   )
 
-/** In whole percent: what the better half of the rows have reached at their end, but at least two of them. */
+/**
+ * In whole percent: what the better half of the rows have reached at their end, but at least two of
+ * them.
+ */
 export function usualTarget(curves: readonly SweepCurve[]): number {
   const rows = ranking(curves)
   return Math.floor(100 * (rows.at(Math.floor(rows.length / 2))?.row.accuracy?.mean ?? 0))
 }
 
-/** Says whether the seeds decide between the two best rows. Null while either waits for runs, or if they have learned different data. */
+/**
+ * Says whether the seeds decide between the two best rows. Null while either waits for runs, or if
+ * they have learned different data.
+ */
 export function verdictOn(curves: readonly SweepCurve[]): string | null {
   const [best, next] = ranking(curves)
-  if (!next || [best, next].some(({ row }) => row.finished < row.planned) || best.method.config?.dataset !== next.method.config?.dataset)
+  if (
+    !next ||
+    [best, next].some(({ row }) => row.finished < row.planned) ||
+    best.method.config?.dataset !== next.method.config?.dataset
+  )
     return null
   const [first, second] = [best, next].map(({ method }) => `“${method.name}”`)
   const difference = pairedDifference(best.method.runs, next.method.runs)
-  if (!difference?.interval) return `To tell ${first} and ${second} apart, run both with several seeds.`
-  const [mean, low, high] = [difference.mean, ...difference.interval].map((value) => (100 * value).toFixed(1))
+  if (!difference?.interval)
+    return `To tell ${first} and ${second} apart, run both with several seeds.`
+  const [mean, low, high] = [difference.mean, ...difference.interval].map((value) =>
+    (100 * value).toFixed(1),
+  )
   const figures = `${mean} points, with a 95 % interval of ${low} to ${high} over ${difference.seeds} paired seeds`
   return difference.interval[0] > 0
     ? `${first} is ahead of ${second} by ${figures}.`
     : `The seeds do not decide between ${first} and ${second}: the difference is ${figures}.`
 }
 
-const variedIn = (curves: readonly SweepCurve[]) => curves.flatMap(({ row, method }) => (row.settings.control ? [] : (method.config ?? [])))
+const variedIn = (curves: readonly SweepCurve[]) =>
+  curves.flatMap(({ row, method }) => (row.settings.control ? [] : (method.config ?? [])))
 
 /** The settings that all rows have, except for the controls. */
 export function commonText(curves: readonly SweepCurve[]): string | null {
@@ -101,7 +140,9 @@ const conditions: Record<string, (config: RunConfig) => unknown[]> = {
 }
 
 export function unlikeText(curves: readonly SweepCurve[]): string | null {
-  const unlike = Object.keys(conditions).filter((name) => new Set(variedIn(curves).map((run) => conditions[name](run).join())).size > 1)
+  const unlike = Object.keys(conditions).filter(
+    (name) => new Set(variedIn(curves).map((run) => conditions[name](run).join())).size > 1,
+  )
   return unlike.length > 0
     ? `The rows differ in their ${new Intl.ListFormat('en-GB').format(unlike)}, so their order is no ranking of methods.`
     : null
@@ -109,14 +150,24 @@ export function unlikeText(curves: readonly SweepCurve[]): string | null {
 
 export type SortValue = string | number | boolean | null | undefined
 
-/** Sorts numbers by size and everything else by name. Items without a value come last in both directions. */
-export function sorted<T>(items: readonly T[], sortBy: (item: T) => SortValue, descending: boolean): T[] {
+/**
+ * Sorts numbers by size and everything else by name. Items without a value come last in both
+ * directions.
+ */
+export function sorted<T>(
+  items: readonly T[],
+  sortBy: (item: T) => SortValue,
+  descending: boolean,
+): T[] {
   return items.toSorted((one, other) => {
     const [a, b] = [sortBy(one) ?? null, sortBy(other) ?? null]
     if (a === null || b === null) return Number(a === null) - Number(b === null)
-    // Runs that were started by hand have their settings as text, in whose order 0.01 would come before 0.002.
+    // Runs that were started by hand have their settings as text, in whose order 0.01 would come
+    // before 0.002.
     const difference = Number(a) - Number(b)
-    const order = !Number.isNaN(difference) ? difference : String(a).localeCompare(String(b), 'en', { numeric: true })
+    const order = !Number.isNaN(difference)
+      ? difference
+      : String(a).localeCompare(String(b), 'en', { numeric: true })
     return descending ? -order : order
   })
 }

@@ -21,7 +21,8 @@ export const resultTexts = {
   command: {
     copy: (row: string) => `Copy as command: ${row}`,
     copied: 'Command copied',
-    unknown: 'This file does not have the settings. Run the sweep again to add them: finished runs are kept.',
+    unknown:
+      'This file does not have the settings. Run the sweep again to add them: finished runs are kept.',
   },
   tools: 'Sort and filter',
   filter: 'Filter the rows',
@@ -29,13 +30,16 @@ export const resultTexts = {
   wrongTarget: (typed: string) => `Got “${typed}”; allowed: 0 to 100`,
   notReached: 'not reached',
   noRows: 'No row has all of these words.',
-  runs: (finished: number, planned: number, failed: number) => `${finished} of ${planned}${failed > 0 ? `, ${failed} failed` : ''}`,
+  runs: (finished: number, planned: number, failed: number) =>
+    `${finished} of ${planned}${failed > 0 ? `, ${failed} failed` : ''}`,
   firstRows: (drawn: number, all: number) => (drawn < all ? `first ${drawn} of ${all} rows` : ''),
   curves: 'Accuracy of the averaged model',
-  curvesHelp: 'The mean over the seeds of each row, and behind it a band from the worst seed to the best.',
+  curvesHelp:
+    'The mean over the seeds of each row, and behind it a band from the worst seed to the best.',
   r2Curves: 'R² of the averaged model, drawn as 0 where it is negative',
   bytes: 'Accuracy against bytes',
   r2Bytes: 'R² against bytes',
-  bytesHelp: 'What had been sent when they were so accurate; further left is cheaper. The axis is logarithmic.',
+  bytesHelp:
+    'What had been sent when they were so accurate; further left is cheaper. The axis is logarithmic.',
   empty: 'No run with results yet',
 } as const

@@ -25,7 +25,12 @@ export function SweepApp() {
     forget.current?.()
   }
   return (
-    <Page title={opened?.summary.name ?? texts.title} subtitle={texts.subtitle} className="sweep" wide>
+    <Page
+      title={opened?.summary.name ?? texts.title}
+      subtitle={texts.subtitle}
+      className="sweep"
+      wide
+    >
       <Group className="sweep-open" gap="8px 14px">
         <FileButton onChange={choose} resetRef={forget} accept=".json">
           {(props) => (
@@ -65,7 +70,9 @@ function NotebookButton({ summary }: { summary: SweepSummary }) {
       leftSection={<NotebookTextIcon size={14} />}
       disabled={notebook === null}
       title={notebook === null ? resultTexts.command.unknown : undefined}
-      onClick={() => notebook && download(`${fileNameOf(summary.name, Date.now())}.ipynb`, new Blob([notebook]))}
+      onClick={() =>
+        notebook && download(`${fileNameOf(summary.name, Date.now())}.ipynb`, new Blob([notebook]))
+      }
     >
       {texts.notebook}
     </Button>
@@ -79,11 +86,19 @@ function StatusCard({ summary, writtenMs }: { summary: SweepSummary; writtenMs: 
   const done = texts.done(runs.length, runCount, failed.length)
   const facts: [name: string, value: string][] = [[texts.facts.runs, done]]
   if (status === 'unfinished') {
-    facts.push([texts.facts.underWay, String(machines.reduce((sum, machine) => sum + machine.runs, 0))])
-    facts.push([texts.facts.end, expectedEnd ? formatDateTime(Date.parse(expectedEnd)) : texts.unknown])
+    facts.push([
+      texts.facts.underWay,
+      String(machines.reduce((sum, machine) => sum + machine.runs, 0)),
+    ])
+    facts.push([
+      texts.facts.end,
+      expectedEnd ? formatDateTime(Date.parse(expectedEnd)) : texts.unknown,
+    ])
     facts.push([
       texts.facts.machines,
-      machines.map(({ name, threads, runs }) => `${name}: ${texts.threads(threads, runs)}`).join('; ') || '–',
+      machines
+        .map(({ name, threads, runs }) => `${name}: ${texts.threads(threads, runs)}`)
+        .join('; ') || '–',
     ])
   }
   facts.push([texts.facts.written, formatDateTime(writtenMs)])

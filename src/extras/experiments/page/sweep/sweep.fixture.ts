@@ -30,7 +30,11 @@ const runsOf = (algorithm: string, bytesPerStep: number, seeds: Seeds): SweepSum
     })),
   }))
 
-const rowOf = (algorithm: string, mean: number, sentBytes: number): SweepSummary['table'][number] => ({
+const rowOf = (
+  algorithm: string,
+  mean: number,
+  sentBytes: number,
+): SweepSummary['table'][number] => ({
   settings: { algorithm },
   tuned: null,
   planned: 2,
@@ -42,7 +46,10 @@ const rowOf = (algorithm: string, mean: number, sentBytes: number): SweepSummary
   config: storedConfig(parseRunConfig({ algorithm: { id: algorithm }, seed: 1, steps: 20 })),
 })
 
-/** An unfinished sweep: two rows are complete, the third has only a trial run, and lacks its settings, as in sweeps of earlier releases. */
+/**
+ * An unfinished sweep: two rows are complete, the third has only a trial run, and lacks its
+ * settings, as in sweeps of earlier releases.
+ */
 export const sweepUnderWay: SweepSummary = {
   schema: 'tabswarm/sweep/1',
   name: 'two of three',
@@ -53,7 +60,14 @@ export const sweepUnderWay: SweepSummary = {
   table: [
     rowOf('d-sum', 0.6, 2e6),
     rowOf('gt-dsum', 0.7, 4e6),
-    { ...rowOf('cser', 0, 0), finished: 0, accuracy: null, localAccuracy: null, sentBytes: null, config: undefined },
+    {
+      ...rowOf('cser', 0, 0),
+      finished: 0,
+      accuracy: null,
+      localAccuracy: null,
+      sentBytes: null,
+      config: undefined,
+    },
   ],
   runs: [
     ...runsOf('d-sum', 1e5, [

@@ -16,7 +16,9 @@ it('a curve is the mean over the seeds, with a band from the worst to the best; 
 it('leaves out steps at which a seed was not evaluated, and draws rows with steps of their own', () => {
   const runs = sweepUnderWay.runs.map((run, i) => {
     if (i === 0) return { ...run, curve: run.curve.slice(1) }
-    return i === 2 || i === 3 ? { ...run, curve: run.curve.map((point) => ({ ...point, step: point.step + 5 })) } : run
+    return i === 2 || i === 3
+      ? { ...run, curve: run.curve.map((point) => ({ ...point, step: point.step + 5 })) }
+      : run
   })
   const { rows, lines } = chartOf(curvesOf({ ...sweepUnderWay, runs }))
   expect(rows.map(({ step, 0: first, 1: second }) => [step, first, second])).toEqual([
@@ -35,10 +37,16 @@ it('sorts numbers by size, and what is missing last in both directions', () => {
 
 it.each([
   ['', /^got an empty file; expected summary.json from the folder of a sweep/],
-  ['{"schema":"tabswarm/summary/1"}', /^schema: got "tabswarm\/summary\/1"; expected .* "tabswarm\/sweep\/1"$/],
+  [
+    '{"schema":"tabswarm/summary/1"}',
+    /^schema: got "tabswarm\/summary\/1"; expected .* "tabswarm\/sweep\/1"$/,
+  ],
   [JSON.stringify({ ...sweepUnderWay, runCount: -1 }), /^runCount: got -1; .*0/],
   [
-    JSON.stringify({ ...sweepUnderWay, table: [{ ...sweepUnderWay.table[0], accuracy: { mean: 60 } }] }),
+    JSON.stringify({
+      ...sweepUnderWay,
+      table: [{ ...sweepUnderWay.table[0], accuracy: { mean: 60 } }],
+    }),
     /^table.0.accuracy.mean: got 60; .*1/,
   ],
 ])('a wrong file is told with what was expected: %.40s', (text, message) => {

@@ -9,7 +9,10 @@ interface Opened {
   writtenMs: number
 }
 
-/** Key of the opened file in the tab's storage, so that a reload shows it again. Files that are too large are not stored. */
+/**
+ * Key of the opened file in the tab's storage, so that a reload shows it again. Files that are too
+ * large are not stored.
+ */
 const KEPT = 'tabswarm-sweep'
 
 /** `lab sweep show` opens the page with this parameter. */
@@ -17,7 +20,10 @@ const isFollowing = new URLSearchParams(location.search).has('follow')
 /** Time between two requests, equal to that between two updates of the file. */
 const FOLLOW_MS = 5_000
 
-const read = (text: string, writtenMs: number): Opened => ({ summary: readSweepSummary(text), writtenMs })
+const read = (text: string, writtenMs: number): Opened => ({
+  summary: readSweepSummary(text),
+  writtenMs,
+})
 
 function kept(): Opened | null {
   try {
@@ -29,7 +35,10 @@ function kept(): Opened | null {
   }
 }
 
-/** The summary that was opened last, with `open` or by dropping it onto the page, and why the last file was rejected. */
+/**
+ * The summary that was opened last, with `open` or by dropping it onto the page, and why the last
+ * file was rejected.
+ */
 export function useSweepFile() {
   const [opened, setOpened] = useState(isFollowing ? null : kept)
   const [problem, setProblem] = useState<string | null>(null)
@@ -42,7 +51,9 @@ export function useSweepFile() {
         const version = response.headers.get('etag')
         if (response.ok && version === shownVersion) return
         if (!response.ok) throw new Error(texts.notYet)
-        setOpened(read(await response.text(), Date.parse(response.headers.get('last-modified') ?? '')))
+        setOpened(
+          read(await response.text(), Date.parse(response.headers.get('last-modified') ?? '')),
+        )
         setProblem(null)
         shownVersion = version
       } catch (error) {
@@ -51,7 +62,10 @@ export function useSweepFile() {
     }
     const open = async (file: File) => {
       try {
-        const [text, writtenMs] = [decodeText(new Uint8Array(await file.arrayBuffer())), file.lastModified]
+        const [text, writtenMs] = [
+          decodeText(new Uint8Array(await file.arrayBuffer())),
+          file.lastModified,
+        ]
         setOpened(read(text, writtenMs))
         setProblem(null)
         tabStorage.setItem(KEPT, JSON.stringify({ text, writtenMs }))

@@ -1,4 +1,7 @@
-/* What `lab bench` can ask of a page or of its own process: open an engine, train for a while, and measure the kernels of a step. */
+/*
+ * What `lab bench` can ask of a page or of its own process: open an engine, train for a while, and
+ * measure the kernels of a step.
+ */
 
 import {
   type BackendName,
@@ -20,7 +23,14 @@ import {
 import { batchOf, type StoredBatch } from '../../device/device-speed.ts'
 
 /** The lab's own engines, and those of other libraries. */
-export const engineNames = [...compiledNames, 'tfjs-webgpu', 'jax-js-webgpu', 'tfjs-wasm', 'tfjs-webgl', 'jax-js-wasm'] as const
+export const engineNames = [
+  ...compiledNames,
+  'tfjs-webgpu',
+  'jax-js-webgpu',
+  'tfjs-wasm',
+  'tfjs-webgl',
+  'jax-js-wasm',
+] as const
 export type EngineName = (typeof engineNames)[number]
 
 /** The lab's backend that runs on the same device as this engine. */
@@ -28,8 +38,15 @@ export function deviceOf(engine: EngineName): BackendName {
   return engine.replace(/^(tfjs|jax-js)-/, '') as BackendName
 }
 
-/** Prepares an engine for training. The lab's own normalize images themselves; the others get normalized ones. */
-export async function openLoop(engine: EngineName, model: Model, batch: StoredBatch): Promise<TrainingLoop> {
+/**
+ * Prepares an engine for training. The lab's own normalize images themselves; the others get
+ * normalized ones.
+ */
+export async function openLoop(
+  engine: EngineName,
+  model: Model,
+  batch: StoredBatch,
+): Promise<TrainingLoop> {
   const normalized = { ...batch, images: normalize(batch.images, model.imageShape) }
   switch (engine) {
     case 'jax-js-webgpu':
@@ -76,8 +93,15 @@ export interface BenchPort {
   open(engine: EngineName, model: ModelName, batch: number): Promise<Started>
   /** Takes steps for this long, and at least one. */
   train(seconds: number): Promise<TimedTraining>
-  /** Measures the kernels in a training step, each for about `seconds`. @throws LabError `backend` */
-  profile(engine: CompiledName, model: ModelName, batch: number, seconds: number): Promise<StepProfile & { adapter: string | null }>
+  /**
+   * Measures the kernels in a training step, each for about `seconds`. @throws LabError `backend`
+   */
+  profile(
+    engine: CompiledName,
+    model: ModelName,
+    batch: number,
+    seconds: number,
+  ): Promise<StepProfile & { adapter: string | null }>
 }
 
 export function createBenchPort(): BenchPort {
@@ -121,7 +145,15 @@ export function createBenchPort(): BenchPort {
 
     async profile(engine, model, batch, seconds) {
       const choice = await chooseBackend(engine)
-      return { adapter: choice.adapter, ...(await profileStep(choice, modelOf(model), await batchOf(batch, modelOf(model)), seconds)) }
+      return {
+        adapter: choice.adapter,
+        ...(await profileStep(
+          choice,
+          modelOf(model),
+          await batchOf(batch, modelOf(model)),
+          seconds,
+        )),
+      }
     },
   }
 }
@@ -142,7 +174,10 @@ interface GpuMeter {
 const meter: GpuMeter = { submits: 0, buffers: 0, bytes: 0, waitingMs: 0 }
 let counting = false
 
-/** Starts counting at the first call after WebGPU's classes exist, by wrapping their methods. In Node they appear with the first adapter. */
+/**
+ * Starts counting at the first call after WebGPU's classes exist, by wrapping their methods. In
+ * Node they appear with the first adapter.
+ */
 function gpuMeter(): Readonly<GpuMeter> {
   if (!counting && typeof GPUQueue !== 'undefined') {
     counting = true

@@ -6,7 +6,14 @@ import { Card, Choice, Marks, workerColor } from '../../../../app/api/widgets.ts
 import { niceTicks } from '../../../../library/index.ts'
 import { quadraticMethodIds, quadraticMethods } from '../experiment.ts'
 import { optimum, type QuadraticProblem } from '../problem.ts'
-import { contourAxes, frameOf, nearPart, type PlaneFrame, type PlaneView, type Point } from './plane-view.ts'
+import {
+  contourAxes,
+  frameOf,
+  nearPart,
+  type PlaneFrame,
+  type PlaneView,
+  type Point,
+} from './plane-view.ts'
 import { texts } from './texts.ts'
 import type { ShownCurve } from './use-curves.ts'
 
@@ -40,12 +47,19 @@ export function PlaneCard({ problem, k, shown }: Props) {
               onChange={(value) => setChosen(Number(value))}
             />
           )}
-          <Choice label={texts.view} options={texts.views} value={view} onChange={(value) => setView(value)} />
+          <Choice
+            label={texts.view}
+            options={texts.views}
+            value={view}
+            onChange={(value) => setView(value)}
+          />
         </Group>
       }
     >
       <div ref={ref} className="plot plane">
-        {width > 0 && height > 0 && <Drawing problem={problem} curves={curves} view={view} width={width} height={height} />}
+        {width > 0 && height > 0 && (
+          <Drawing problem={problem} curves={curves} view={view} width={width} height={height} />
+        )}
       </div>
     </Card>
   )
@@ -71,21 +85,40 @@ function Drawing({ problem, curves, view, width, height }: DrawingProps) {
   const [cx, cy] = frame.place([best[0], best[1]])
   const [ux] = frame.place([best[0] + 1, best[1]])
   return (
-    <svg width={width} height={height} viewBox={`0 0 ${width} ${height}`} role="img" aria-label={describe(curves)}>
+    <svg
+      width={width}
+      height={height}
+      viewBox={`0 0 ${width} ${height}`}
+      role="img"
+      aria-label={describe(curves)}
+    >
       <clipPath id={clip}>
         <rect width={size.width} height={size.height} />
       </clipPath>
       <g transform={`translate(${LEFT} 0)`}>
         <g clipPath={`url(#${clip})`}>
           {contourAxes(problem, frame).map(([a, b], i) => (
-            // biome-ignore lint/suspicious/noArrayIndexKey: contours have no other identity
-            <ellipse key={i} className="contour" cx={cx} cy={cy} rx={a * (ux - cx)} ry={b * (ux - cx)} />
+            <ellipse
+              // biome-ignore lint/suspicious/noArrayIndexKey: contours have no other identity
+              key={i}
+              className="contour"
+              cx={cx}
+              cy={cy}
+              rx={a * (ux - cx)}
+              ry={b * (ux - cx)}
+            />
           ))}
           {/* The first algorithms in the list settle nearest to the optimum, so they are drawn on top. */}
           {curves.toReversed().map((shown) => (
             <Way key={shown.curve.method} shown={shown} frame={frame} view={view} />
           ))}
-          <Landmark frame={frame} at={problem.start} label={[texts.start]} kind="start" width={size.width} />
+          <Landmark
+            frame={frame}
+            at={problem.start}
+            label={[texts.start]}
+            kind="start"
+            width={size.width}
+          />
           {problem.minimizer.map((at, worker) => (
             <Landmark
               key={texts.minimizer(worker)[1]}
@@ -96,7 +129,13 @@ function Drawing({ problem, curves, view, width, height }: DrawingProps) {
               width={size.width}
             />
           ))}
-          <Landmark frame={frame} at={best} label={[texts.optimum]} kind="optimum" width={size.width} />
+          <Landmark
+            frame={frame}
+            at={best}
+            label={[texts.optimum]}
+            kind="optimum"
+            width={size.width}
+          />
         </g>
         <rect className="plane-edge" width={size.width} height={size.height} />
         <Axes frame={frame} height={size.height} />
@@ -108,13 +147,25 @@ function Drawing({ problem, curves, view, width, height }: DrawingProps) {
 /** Positions of the marks along a path, as shares of its steps. The last one is the end. */
 const MARKS = { whole: [0.01, 0.03, 0.06, 0.1, 0.2, 0.4, 1], near: [1] }
 
-function Way({ shown: { curve }, frame, view }: { shown: ShownCurve; frame: PlaneFrame; view: PlaneView }) {
+function Way({
+  shown: { curve },
+  frame,
+  view,
+}: {
+  shown: ShownCurve
+  frame: PlaneFrame
+  view: PlaneView
+}) {
   const rank = quadraticMethodIds.indexOf(curve.method)
   const places = (view === 'near' ? nearPart(curve.path) : curve.path).map(frame.place)
   const last = places.length - 1
   return (
     <g>
-      <polyline className="way" points={places.map(([x, y]) => `${x.toFixed(1)},${y.toFixed(1)}`).join(' ')} stroke={workerColor(rank)} />
+      <polyline
+        className="way"
+        points={places.map(([x, y]) => `${x.toFixed(1)},${y.toFixed(1)}`).join(' ')}
+        stroke={workerColor(rank)}
+      />
       {MARKS[view].map((share) => {
         const [x, y] = places[Math.round(share * last)]
         return <Marks key={share} rank={rank} points={[[x, y]]} scale={share === 1 ? 1.5 : 0.9} />
@@ -142,7 +193,11 @@ function Landmark({ frame, at, label, kind, width }: LandmarkProps) {
   const left = beside ? 10 : anchor === 'start' ? -6 : anchor === 'end' ? 6 : 0
   const top = beside ? 4 : kind === 'optimum' ? 21 : -10 - (label.length - 1) * LINE_HEIGHT
   return (
-    <g className="landmark" data-kind={kind} transform={`translate(${x.toFixed(1)} ${y.toFixed(1)})`}>
+    <g
+      className="landmark"
+      data-kind={kind}
+      transform={`translate(${x.toFixed(1)} ${y.toFixed(1)})`}
+    >
       {kind === 'optimum' ? <path d="M-8 0H8M0-8V8" /> : <circle r={kind === 'start' ? 4 : 5} />}
       {kind === 'minimizer' && <circle r={1.5} className="landmark-dot" />}
       <text y={top} textAnchor={anchor}>
@@ -181,7 +236,11 @@ function Axes({ frame, height }: { frame: PlaneFrame; height: number }) {
 function describe(curves: ShownCurve[]): string {
   const ends = curves.flatMap(({ curve }) => {
     const end = curve.path.at(-1)
-    return end ? [`${quadraticMethods[curve.method].title} ends at ${end.map((value) => formatPlace(value)).join(', ')}`] : []
+    return end
+      ? [
+          `${quadraticMethods[curve.method].title} ends at ${end.map((value) => formatPlace(value)).join(', ')}`,
+        ]
+      : []
   })
   return `${texts.plane}: ${ends.join('; ')}`
 }

@@ -9,7 +9,12 @@ import { Page } from '../../../../app/api/side-page.ts'
 import { HeadedTable } from '../../../../app/api/tables.ts'
 import { AddressProblems, Card, Marker, Part, workerColor } from '../../../../app/api/widgets.ts'
 import type { ConfigIssue } from '../../../../engine/index.ts'
-import { checkExperiment, type ExperimentText, quadraticMethodIds, quadraticMethods } from '../experiment.ts'
+import {
+  checkExperiment,
+  type ExperimentText,
+  quadraticMethodIds,
+  quadraticMethods,
+} from '../experiment.ts'
 import { quadraticPresets, quadraticProblem } from '../problem.ts'
 import { parseAddress, writeAddress } from './address.ts'
 import { PlaneCard } from './PlaneCard.tsx'
@@ -17,7 +22,10 @@ import { Settings } from './Settings.tsx'
 import { figureRows, sentence, texts } from './texts.ts'
 import { type ShownCurve, useCurves } from './use-curves.ts'
 
-/** The page of the GMC paper's quadratic: controls, paths in the plane, distances and figures. The page's address contains its state. */
+/**
+ * The page of the GMC paper's quadratic: controls, paths in the plane, distances and figures. The
+ * page's address contains its state.
+ */
 export function QuadraticApp() {
   const [typed, setTyped, problems, dismiss] = useAddress()
   const { experiment, issues } = useMemo(() => checkExperiment(typed), [typed])
@@ -42,7 +50,9 @@ export function QuadraticApp() {
         </div>
         <Part name={texts.results} shows={[shown]}>
           <div className="plots" data-busy={busy || undefined}>
-            {preset === 'plane' && k.length > 0 && <PlaneCard problem={problem} k={k} shown={shown} />}
+            {preset === 'plane' && k.length > 0 && (
+              <PlaneCard problem={problem} k={k} shown={shown} />
+            )}
             {k.map((value) => (
               <DistanceCard key={value} k={value} shown={shown} />
             ))}
@@ -54,15 +64,31 @@ export function QuadraticApp() {
   )
 }
 
-function useAddress(): [ExperimentText, (texts: ExperimentText) => void, ConfigIssue[], () => void] {
+function useAddress(): [
+  ExperimentText,
+  (texts: ExperimentText) => void,
+  ConfigIssue[],
+  () => void,
+] {
   const [{ texts: typed, problems }, setAddress] = useState(() => parseAddress(readPageQuery()))
   useEffect(() => {
     // Safari allows only a hundred changes in half a minute, and a slider makes more.
-    const timer = setTimeout(() => history.replaceState(null, '', `${location.pathname}${writeAddress(typed) || '?preset=plane'}`), 200)
+    const timer = setTimeout(
+      () =>
+        history.replaceState(
+          null,
+          '',
+          `${location.pathname}${writeAddress(typed) || '?preset=plane'}`,
+        ),
+      200,
+    )
     return () => clearTimeout(timer)
   }, [typed])
   const setTyped = (texts: ExperimentText) =>
-    setAddress(({ problems }) => ({ problems, texts: Object.fromEntries(Object.entries(texts).filter(([, text]) => text !== undefined)) }))
+    setAddress(({ problems }) => ({
+      problems,
+      texts: Object.fromEntries(Object.entries(texts).filter(([, text]) => text !== undefined)),
+    }))
   return [typed, setTyped, problems, () => setAddress({ texts: typed, problems: [] })]
 }
 
@@ -81,7 +107,9 @@ const ofK = ({ shown, k }: Props) => shown.filter(({ curve }) => curve.k === nul
 /** Whether the curves with this chart's k are the same. Others do not require a new drawing. */
 function isSame(a: Props, b: Props): boolean {
   const [before, after] = [ofK(a), ofK(b)]
-  return a.k === b.k && before.length === after.length && before.every((shown, i) => shown === after[i])
+  return (
+    a.k === b.k && before.length === after.length && before.every((shown, i) => shown === after[i])
+  )
 }
 
 /** Distance to the optimum over the steps, for all algorithms with the same k. */
@@ -103,7 +131,8 @@ const DistanceCard = memo(function DistanceCard(props: Props) {
   )
 }, isSame)
 
-const powerTick = (value: number) => (value < 1e-2 || value >= 1e4 ? value.toExponential() : formatNumber(value))
+const powerTick = (value: number) =>
+  value < 1e-2 || value >= 1e4 ? value.toExponential() : formatNumber(value)
 
 function chartOf(shown: ShownCurve[]): { rows: ChartRow[]; lines: ChartLine[] } {
   const steps = Math.max(0, ...shown.map(({ experiment }) => experiment.steps))
@@ -111,22 +140,35 @@ function chartOf(shown: ShownCurve[]): { rows: ChartRow[]; lines: ChartLine[] } 
   const rows: ChartRow[] = []
   for (let step = 0; step <= steps; step += every) {
     const row: ChartRow = { x: step, step }
-    for (const { curve } of shown) if (step < curve.distances.length) row[curve.method] = Math.max(MIN_DISTANCE, curve.distances[step])
+    for (const { curve } of shown)
+      if (step < curve.distances.length)
+        row[curve.method] = Math.max(MIN_DISTANCE, curve.distances[step])
     rows.push(row)
   }
   const lines = shown.map(({ curve }) => {
     const rank = quadraticMethodIds.indexOf(curve.method)
-    return { key: curve.method, name: quadraticMethods[curve.method].title, rank, color: workerColor(rank), width: 1.5 }
+    return {
+      key: curve.method,
+      name: quadraticMethods[curve.method].title,
+      rank,
+      color: workerColor(rank),
+      width: 1.5,
+    }
   })
   return { rows, lines }
 }
 
-const distance = (value: number | null | undefined) => (value == null ? texts.diverged : formatNumber(value))
+const distance = (value: number | null | undefined) =>
+  value == null ? texts.diverged : formatNumber(value)
 
 /** A table with the figures of every curve. */
 function FiguresCard({ shown, busy }: { shown: ShownCurve[]; busy: boolean }) {
   return (
-    <Card title={texts.figures} help={texts.figuresHelp} legend={busy && <span className="dim">{texts.computing}</span>}>
+    <Card
+      title={texts.figures}
+      help={texts.figuresHelp}
+      legend={busy && <span className="dim">{texts.computing}</span>}
+    >
       <div className="figures">
         <HeadedTable aria-busy={busy} heads={Object.values(texts.columns)}>
           {figureRows(shown).map(({ method, k, figures }) => (
@@ -138,7 +180,11 @@ function FiguresCard({ shown, busy }: { shown: ShownCurve[]; busy: boolean }) {
               <td>{k ?? texts.all}</td>
               <td>{distance(figures.distances.at(-1)?.distance)}</td>
               <td>{distance(figures.tailDistance)}</td>
-              <td>{figures.firstWithinFifth === null ? texts.never : formatCount(figures.firstWithinFifth)}</td>
+              <td>
+                {figures.firstWithinFifth === null
+                  ? texts.never
+                  : formatCount(figures.firstWithinFifth)}
+              </td>
             </tr>
           ))}
         </HeadedTable>

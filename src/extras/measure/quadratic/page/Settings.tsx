@@ -2,7 +2,14 @@ import '../../../../app/dashboard/run/form.css'
 import { Button, Checkbox, Slider, Stack, TextInput } from '@mantine/core'
 import { Choice, Marker } from '../../../../app/api/widgets.ts'
 import { adviceIn, type ConfigIssue, readNumber } from '../../../../engine/index.ts'
-import { defaultTexts, type Experiment, type ExperimentText, experimentNote, quadraticMethodIds, quadraticMethods } from '../experiment.ts'
+import {
+  defaultTexts,
+  type Experiment,
+  type ExperimentText,
+  experimentNote,
+  quadraticMethodIds,
+  quadraticMethods,
+} from '../experiment.ts'
 import type { QuadraticPreset } from '../problem.ts'
 import { texts } from './texts.ts'
 
@@ -34,7 +41,11 @@ export function Settings({ typed, preset, issues, onChange }: Props) {
     />
   )
   return (
-    <form className="run-form" aria-label={texts.settings} onSubmit={(event) => event.preventDefault()}>
+    <form
+      className="run-form"
+      aria-label={texts.settings}
+      onSubmit={(event) => event.preventDefault()}
+    >
       <fieldset>
         <legend className="caption">{texts.fields.preset}</legend>
         <Choice
@@ -42,13 +53,19 @@ export function Settings({ typed, preset, issues, onChange }: Props) {
           options={texts.presets}
           value={preset}
           // k and steps mean something else in another number of dimensions.
-          onChange={(value) => onChange({ ...typed, preset: value, k: undefined, steps: undefined })}
+          onChange={(value) =>
+            onChange({ ...typed, preset: value, k: undefined, steps: undefined })
+          }
         />
         <p className="dim small">{texts.presetHelp[preset]}</p>
       </fieldset>
       <fieldset>
         <legend className="caption">{texts.methods}</legend>
-        <MethodChoice text={filled.methods} issue={issueOf('methods')} onChange={(methods) => change('methods', methods)} />
+        <MethodChoice
+          text={filled.methods}
+          issue={issueOf('methods')}
+          onChange={(methods) => change('methods', methods)}
+        />
       </fieldset>
       <fieldset>
         <legend className="caption">{texts.settings}</legend>
@@ -74,7 +91,9 @@ export function Settings({ typed, preset, issues, onChange }: Props) {
               m="8px 4px 0"
               step={0.05}
               value={Math.log10(numberOr(filled.learningRate, 0.005))}
-              onChange={(power) => change('learningRate', String(Number((10 ** power).toPrecision(2))))}
+              onChange={(power) =>
+                change('learningRate', String(Number((10 ** power).toPrecision(2))))
+              }
               thumbLabel={texts.fields.learningRate}
               thumbProps={{ 'aria-valuetext': filled.learningRate }}
             />
@@ -96,14 +115,24 @@ function numberOr(text: string, otherwise: number): number {
   return value !== null && value > 0 ? value : otherwise
 }
 
-function MethodChoice({ text, issue, onChange }: { text: string; issue?: string; onChange(text: string): void }) {
+function MethodChoice({
+  text,
+  issue,
+  onChange,
+}: {
+  text: string
+  issue?: string
+  onChange(text: string): void
+}) {
   const chosen = text.split(',').map((part) => part.trim())
   return (
     <Checkbox.Group
       aria-label={texts.methods}
       value={chosen}
       error={issue}
-      onChange={(values) => onChange(quadraticMethodIds.filter((id) => values.includes(id)).join(','))}
+      onChange={(values) =>
+        onChange(quadraticMethodIds.filter((id) => values.includes(id)).join(','))
+      }
     >
       <Stack gap={8}>
         {quadraticMethodIds.map((id, rank) => (

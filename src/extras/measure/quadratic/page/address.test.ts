@@ -20,8 +20,20 @@ it('says what it leaves out, and keeps the rest', () => {
 })
 
 it('any address gives an experiment that can be run', () => {
-  const field = fc.constantFrom('preset', 'methods', 'k', 'beta', 'learningRate', 'steps', 'seed', 'x')
-  const text = fc.oneof(fc.string(), fc.constantFrom('plane', 'large', '1,50', 'gmc', '0.3', '1e400'))
+  const field = fc.constantFrom(
+    'preset',
+    'methods',
+    'k',
+    'beta',
+    'learningRate',
+    'steps',
+    'seed',
+    'x',
+  )
+  const text = fc.oneof(
+    fc.string(),
+    fc.constantFrom('plane', 'large', '1,50', 'gmc', '0.3', '1e400'),
+  )
   fc.assert(
     fc.property(fc.array(fc.tuple(field, text)), (entries) => {
       expect(checkExperiment(parseAddress(new URLSearchParams(entries)).texts).issues).toEqual([])

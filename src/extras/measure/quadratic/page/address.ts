@@ -1,5 +1,10 @@
 import type { ConfigIssue } from '../../../../engine/index.ts'
-import { checkExperiment, defaultTexts, type ExperimentText, experimentFields } from '../experiment.ts'
+import {
+  checkExperiment,
+  defaultTexts,
+  type ExperimentText,
+  experimentFields,
+} from '../experiment.ts'
 import { quadraticPresets } from '../problem.ts'
 
 /** The experiment in an address. */
@@ -18,10 +23,19 @@ export function parseAddress(query: URLSearchParams): QuadraticAddress {
   for (const [name, text] of query) {
     const field = experimentFields.find((known) => known === name)
     if (field) texts[field] = text.slice(0, MAX_LENGTH)
-    else problems.push({ field: name.slice(0, 60), message: 'not a field of this experiment; left out' })
+    else
+      problems.push({
+        field: name.slice(0, 60),
+        message: 'not a field of this experiment; left out',
+      })
   }
-  // Removing an invalid field may make another one invalid: the range of k, for example, depends on the preset.
-  for (let { issues } = checkExperiment(texts); issues.length > 0; { issues } = checkExperiment(texts)) {
+  // Removing an invalid field may make another one invalid: the range of k, for example, depends on
+  // the preset.
+  for (
+    let { issues } = checkExperiment(texts);
+    issues.length > 0;
+    { issues } = checkExperiment(texts)
+  ) {
     const { field, message } = issues[0]
     problems.push({ field, message })
     delete texts[field as keyof ExperimentText]

@@ -22,7 +22,13 @@ it('the whole view holds start and minimizers, at equal scale on both axes', () 
 
 it('the near view holds where a method settles, and never shrinks to nothing', () => {
   const experiment = parseExperiment({})
-  const curve: Curve = { method: 'gmc', k: 1, path: [], diverged: false, distances: [8, 4, 2, 1, 0.1, 0.1, 0.1, 0.1] }
+  const curve: Curve = {
+    method: 'gmc',
+    k: 1,
+    path: [],
+    diverged: false,
+    distances: [8, 4, 2, 1, 0.1, 0.1, 0.1, 0.1],
+  }
   const { x } = frameOf('near', problem, [{ experiment, curve }], size)
   expect(x[1]).toBeGreaterThan(0.1)
   expect(x[1]).toBeLessThan(0.3)
@@ -31,5 +37,6 @@ it('the near view holds where a method settles, and never shrinks to nothing', (
 
 it('the objective is the same all along a contour', () => {
   const [hx, hy] = meanCurvature(problem)
-  for (const [a, b] of contourAxes(problem, frameOf('whole', problem, [], size))) expect(hx * a * a).toBeCloseTo(hy * b * b, 9)
+  for (const [a, b] of contourAxes(problem, frameOf('whole', problem, [], size)))
+    expect(hx * a * a).toBeCloseTo(hy * b * b, 9)
 })

@@ -37,11 +37,16 @@ export function frameOf(
   return {
     x: [center[0] - halfWidth, center[0] + halfWidth],
     y: [center[1] - halfHeight, center[1] + halfHeight],
-    place: ([x, y]) => [size.width / 2 + (x - center[0]) / unit, size.height / 2 - (y - center[1]) / unit],
+    place: ([x, y]) => [
+      size.width / 2 + (x - center[0]) / unit,
+      size.height / 2 - (y - center[1]) / unit,
+    ],
   }
 }
 
-/** The start, the minimizers, and their mirror images at the optimum, because momentum overshoots. */
+/**
+ * The start, the minimizers, and their mirror images at the optimum, because momentum overshoots.
+ */
 function wholeBox(problem: QuadraticProblem): [Point, Point] {
   const best = optimum(problem)
   const points = [problem.start, ...problem.minimizer]
@@ -68,14 +73,23 @@ function nearBox(problem: QuadraticProblem, shown: ShownCurve[]): [Point, Point]
   ]
 }
 
-/** Semi-axes of evenly spaced contour ellipses of F around the optimum, enough to fill the frame. */
+/**
+ * Semi-axes of evenly spaced contour ellipses of F around the optimum, enough to fill the frame.
+ */
 export function contourAxes(problem: QuadraticProblem, frame: PlaneFrame): Point[] {
   const curvature = meanCurvature(problem)
   const best = optimum(problem)
   const gentlest = Math.min(...curvature)
-  const far = Math.max(...frame.x.map((x) => Math.abs(x - best[0])), ...frame.y.map((y) => Math.abs(y - best[1])))
+  const far = Math.max(
+    ...frame.x.map((x) => Math.abs(x - best[0])),
+    ...frame.y.map((y) => Math.abs(y - best[1])),
+  )
   return Array.from({ length: CONTOURS }, (_, i) => {
-    const radius = ((i + 1) / CONTOURS) * far * Math.SQRT2 * Math.sqrt(Math.max(...curvature) / gentlest)
-    return [radius * Math.sqrt(gentlest / curvature[0]), radius * Math.sqrt(gentlest / curvature[1])] as const
+    const radius =
+      ((i + 1) / CONTOURS) * far * Math.SQRT2 * Math.sqrt(Math.max(...curvature) / gentlest)
+    return [
+      radius * Math.sqrt(gentlest / curvature[0]),
+      radius * Math.sqrt(gentlest / curvature[1]),
+    ] as const
   })
 }

@@ -58,9 +58,12 @@ const EQUAL = 1.25
 /** Compares GMC with DGC without masking, at the smallest k. */
 export function sentence(shown: ShownCurve[]): string {
   const diverged = shown.find(({ curve }) => curve.diverged)
-  if (diverged) return `${quadraticMethods[diverged.curve.method].title} diverges: try a smaller learning rate or less momentum.`
+  if (diverged)
+    return `${quadraticMethods[diverged.curve.method].title} diverges: try a smaller learning rate or less momentum.`
   const gmc = shown.find(({ curve }) => curve.method === 'gmc')
-  const dgc = shown.find(({ curve }) => curve.method === 'dgc-no-masking' && curve.k === gmc?.curve.k)
+  const dgc = shown.find(
+    ({ curve }) => curve.method === 'dgc-no-masking' && curve.k === gmc?.curve.k,
+  )
   if (!gmc || !dgc) return 'Choose GMC and DGC without masking to see them side by side.'
   const [near, far] = [tailOf(gmc), tailOf(dgc)]
   const words = `At k = ${gmc.curve.k} GMC settles ${formatNumber(near)} from the optimum and DGC without masking ${formatNumber(far)}`
@@ -68,9 +71,11 @@ export function sentence(shown: ShownCurve[]): string {
   return near > far * EQUAL ? `${words}: here DGC ends nearer.` : `${words}: about the same.`
 }
 
-const timesFarther = (ratio: number) => (ratio > 1_000 ? 'more than a thousand times' : `${ratio.toFixed(ratio < 10 ? 1 : 0)} times`)
+const timesFarther = (ratio: number) =>
+  ratio > 1_000 ? 'more than a thousand times' : `${ratio.toFixed(ratio < 10 ? 1 : 0)} times`
 
-const tailOf = ({ curve, experiment }: ShownCurve): number => milestonesOf(curve, experiment.steps).tailDistance ?? Number.NaN
+const tailOf = ({ curve, experiment }: ShownCurve): number =>
+  milestonesOf(curve, experiment.steps).tailDistance ?? Number.NaN
 
 /** One row of the table. */
 export interface FigureRow {
@@ -80,4 +85,8 @@ export interface FigureRow {
 }
 
 export const figureRows = (shown: ShownCurve[]): FigureRow[] =>
-  shown.map(({ curve, experiment }) => ({ method: curve.method, k: curve.k, figures: milestonesOf(curve, experiment.steps) }))
+  shown.map(({ curve, experiment }) => ({
+    method: curve.method,
+    k: curve.k,
+    figures: milestonesOf(curve, experiment.steps),
+  }))

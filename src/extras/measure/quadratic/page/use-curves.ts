@@ -2,20 +2,28 @@ import { startTransition, useEffect, useRef, useState } from 'react'
 import { type Curve, curvesOf, runCurve } from '../curve.ts'
 import type { Experiment } from '../experiment.ts'
 
-/** A curve and its experiment. While a new experiment is computed, the old curves stay on screen. */
+/**
+ * A curve and its experiment. While a new experiment is computed, the old curves stay on screen.
+ */
 export interface ShownCurve {
   experiment: Experiment
   curve: Curve
 }
 
-/** Computation starts this long after a change, so that it does not start at every position of a dragged slider. */
+/**
+ * Computation starts this long after a change, so that it does not start at every position of a
+ * dragged slider.
+ */
 const SETTLE_MS = 120
 const MAX_KEPT = 100
 
 const nameOf = ({ method, k }: Pick<Curve, 'method' | 'k'>) => `${method} ${k}`
 
 /** A key made of everything that a curve depends on. */
-function keyOf({ preset, beta, learningRate, steps, seed }: Experiment, curve: Pick<Curve, 'method' | 'k'>): string {
+function keyOf(
+  { preset, beta, learningRate, steps, seed }: Experiment,
+  curve: Pick<Curve, 'method' | 'k'>,
+): string {
   return JSON.stringify([preset, beta, learningRate, steps, seed, nameOf(curve)])
 }
 
@@ -25,7 +33,10 @@ function keyOf({ preset, beta, learningRate, steps, seed }: Experiment, curve: P
  */
 export function useCurves(experiment: Experiment | null): { shown: ShownCurve[]; busy: boolean } {
   const kept = useRef(new Map<string, ShownCurve>())
-  const [state, setState] = useState<{ shown: ShownCurve[]; busy: boolean }>({ shown: [], busy: true })
+  const [state, setState] = useState<{ shown: ShownCurve[]; busy: boolean }>({
+    shown: [],
+    busy: true,
+  })
   useEffect(() => {
     if (!experiment) return
     const wanted = curvesOf(experiment)
@@ -36,7 +47,11 @@ export function useCurves(experiment: Experiment | null): { shown: ShownCurve[];
         setState(({ shown }) => ({
           busy,
           shown: wanted.flatMap((curve) => {
-            const old = shown.find((other) => other.experiment.preset === experiment.preset && nameOf(other.curve) === nameOf(curve))
+            const old = shown.find(
+              (other) =>
+                other.experiment.preset === experiment.preset &&
+                nameOf(other.curve) === nameOf(curve),
+            )
             return keep.get(keyOf(experiment, curve)) ?? old ?? []
           }),
         })),

@@ -6,7 +6,8 @@ import { joinNames, LabError, shortened, splitNames } from '../../../../engine/i
 import type { FolderOfClasses, PictureClass } from '../../images/image-folder.ts'
 
 /*
- * Decides which folder is which class, and says so. A model only knows numbers of classes, so a run that continues keeps the order that it had.
+ * Decides which folder is which class, and says so. A model only knows numbers of classes, so a run
+ * that continues keeps the order that it had.
  */
 
 /** The file in a run's folder that says which folder of pictures is which class. */
@@ -17,24 +18,44 @@ const MAX_NAMED = 12
 export interface ClassOrder {
   /** the folders of the run that continues, if its folder says them */
   folders: readonly string[] | null
-  /** Without them, folders that have the same names as one of these lists take its order. All others are sorted by name. */
+  /**
+   * Without them, folders that have the same names as one of these lists take its order. All others
+   * are sorted by name.
+   */
   lists: readonly (readonly string[])[]
-  /** Whether the run was begun by a release up to 2026-12-21, which sorted folders by the codes of their letters: 1, 10, 2, and Dog, cat */
+  /**
+   * Whether the run was begun by a release up to 2026-12-21, which sorted folders by the codes of
+   * their letters: 1, 10, 2, and Dog, cat
+   */
   isOld: boolean
 }
 
 /** @param named the names of classes in the user's settings */
 export async function orderFor(named: unknown, { run, trained }: Earlier): Promise<ClassOrder> {
-  const table = run?.folder ? await readFile(path.join(run.folder, CLASSES_FILE), 'utf8').catch(() => null) : null
-  const folders = table === null ? null : parse<{ folder: string }>(table, { columns: true, bom: true }).map(({ folder }) => folder)
+  const table = run?.folder
+    ? await readFile(path.join(run.folder, CLASSES_FILE), 'utf8').catch(() => null)
+    : null
+  const folders =
+    table === null
+      ? null
+      : parse<{ folder: string }>(table, { columns: true, bom: true }).map(({ folder }) => folder)
   const names = Array.isArray(named) ? named.map(String) : splitNames(String(named ?? ''))
-  return { folders, lists: [names, trained?.classNames ?? []], isOld: run !== undefined && folders === null }
+  return {
+    folders,
+    lists: [names, trained?.classNames ?? []],
+    isOld: run !== undefined && folders === null,
+  }
 }
 
 /** @throws LabError `dataset` if a run that continues had other folders */
-export function inOrder(place: string, classes: readonly PictureClass[], { folders, lists, isOld }: ClassOrder): PictureClass[] {
+export function inOrder(
+  place: string,
+  classes: readonly PictureClass[],
+  { folders, lists, isOld }: ClassOrder,
+): PictureClass[] {
   for (const list of folders ? [folders] : lists) {
-    const placeOf = ({ name, folder }: PictureClass) => (list.includes(folder) ? list.indexOf(folder) : list.indexOf(name))
+    const placeOf = ({ name, folder }: PictureClass) =>
+      list.includes(folder) ? list.indexOf(folder) : list.indexOf(name)
     const places = new Set(classes.map(placeOf))
     if (places.size === list.length && places.size === classes.length && !places.has(-1))
       return classes.toSorted((a, b) => placeOf(a) - placeOf(b))
@@ -48,19 +69,28 @@ export function inOrder(place: string, classes: readonly PictureClass[], { folde
 }
 
 /** Says which folder is which class. */
-export function classLine({ classes, hasFolders }: Pick<FolderOfClasses, 'classes' | 'hasFolders'>, names: readonly string[]): string {
+export function classLine(
+  { classes, hasFolders }: Pick<FolderOfClasses, 'classes' | 'hasFolders'>,
+  names: readonly string[],
+): string {
   const isNamed = classes.some(({ folder }, i) => folder !== names[i])
   const shown = classes
     .slice(0, MAX_NAMED)
-    .map(({ folder }, i) => `${joinNames([names[i]])}${isNamed ? ` (${hasFolders ? 'folder ' : ''}${folder})` : ''}`)
+    .map(
+      ({ folder }, i) =>
+        `${joinNames([names[i]])}${isNamed ? ` (${hasFolders ? 'folder ' : ''}${folder})` : ''}`,
+    )
   const more = classes.length - shown.length
-  const rest = more > 0 ? ` and ${more} more; ${CLASSES_FILE} in the folder of the results has all` : ''
+  const rest =
+    more > 0 ? ` and ${more} more; ${CLASSES_FILE} in the folder of the results has all` : ''
   return `Classes${isNamed || !hasFolders ? '' : ', named after their folders'}: ${shown.join(', ')}${rest}`
 }
 
 /** The content of `classes.csv`. */
 export function classTable(classes: readonly PictureClass[], names: readonly string[]): string {
   const cell = (text: string) => (/[",\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text)
-  const rows = classes.map(({ folder, pictures }, i) => [names[i], folder, String(pictures.length)].map(cell))
+  const rows = classes.map(({ folder, pictures }, i) =>
+    [names[i], folder, String(pictures.length)].map(cell),
+  )
   return [['class', 'folder', 'images'], ...rows].map((row) => `${row.join()}\n`).join('')
 }

@@ -8,7 +8,10 @@ import { type Picture, readPictures } from './read-images.ts'
 /** Images that are in memory at once, with 29 KB each. */
 const AT_ONCE = 500
 
-/** Reads images at the size that the backbone takes, and resolves with their embeddings. Those of unreadable files mean nothing. */
+/**
+ * Reads images at the size that the backbone takes, and resolves with their embeddings. Those of
+ * unreadable files mean nothing.
+ */
 export async function embedFiles(
   files: readonly Picture[],
   preparing: Preparing = {},
@@ -22,7 +25,12 @@ export async function embedFiles(
     for (let first = 0; first < files.length; first += AT_ONCE) {
       const some = files.slice(first, first + AT_ONCE)
       const { images } = await readPictures(some, input.imageShape, undefined, isLegacy)
-      rows.set(await embed(images, input.imageShape, (part) => onProgress?.(first + Math.round(part * some.length))), first * width)
+      rows.set(
+        await embed(images, input.imageShape, (part) =>
+          onProgress?.(first + Math.round(part * some.length)),
+        ),
+        first * width,
+      )
     }
     return rows
   } finally {

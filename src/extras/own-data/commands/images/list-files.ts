@@ -14,7 +14,8 @@ interface ListedFiles {
 }
 
 /**
- * Lists all files in a folder and its subfolders, and follows symbolic links. Each folder is read only once, so links cannot lead in circles.
+ * Lists all files in a folder and its subfolders, and follows symbolic links. Each folder is read
+ * only once, so links cannot lead in circles.
  * @throws LabError `dataset`, and the system's errors for folders that cannot be read
  */
 export async function listFiles(root: string): Promise<ListedFiles> {
@@ -23,13 +24,17 @@ export async function listFiles(root: string): Promise<ListedFiles> {
   const home = await realpath(root)
   const known = new Set<string>()
   let folders = ['']
-  // Links are followed after all real folders are known, so that a folder is listed under its own name and not under that of a link.
+  // Links are followed after all real folders are known, so that a folder is listed under its own
+  // name and not under that of a link.
   let links: string[] = []
 
   const read = async (folder: string) => {
     const place = await realpath(path.join(root, folder))
     // A link to a folder that contains this one would add everything beside it.
-    if (known.has(place) || (folder !== '' && `${home}${path.sep}`.startsWith(`${place}${path.sep}`)))
+    if (
+      known.has(place) ||
+      (folder !== '' && `${home}${path.sep}`.startsWith(`${place}${path.sep}`))
+    )
       return leftOut.push({ file: folder, why: 'linked twice' })
     known.add(place)
     for (const entry of await readdir(place, { withFileTypes: true })) {

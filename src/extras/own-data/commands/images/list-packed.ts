@@ -21,7 +21,9 @@ export async function listPacked(
     order,
   )
   const labelOf = new Map<string | null, number>(classes.map(({ name }, label) => [name, label]))
-  const rows = parts.flatMap((part) => part.labels.map((name, row) => ({ part, row, label: labelOf.get(name) })))
+  const rows = parts.flatMap((part) =>
+    part.labels.map((name, row) => ({ part, row, label: labelOf.get(name) })),
+  )
   const owners = new Map<string, Owner>()
   for (const [position, { part, row, label }] of rows.entries()) {
     if (label !== undefined) classes[label].pictures.push(position)

@@ -10,17 +10,20 @@ export interface Owner {
 }
 
 /**
- * Takes owners for one whose names differ only in letter case, or in how accents are stored: people do not write their names the same way each time.
- * The name with the most pictures stays.
+ * Takes owners for one whose names differ only in letter case, or in how accents are stored: people
+ * do not write their names the same way each time. The name with the most pictures stays.
  */
 export function joinedOwners(owners: readonly Owner[]): { owners: Owner[]; notes: string[] } {
   const people = new Map<string, Owner[]>()
-  for (const owner of owners) people.set(foldedName(owner.name), [...(people.get(foldedName(owner.name)) ?? []), owner])
+  for (const owner of owners)
+    people.set(foldedName(owner.name), [...(people.get(foldedName(owner.name)) ?? []), owner])
   const joined = [...people.values()].map((same) => ({
     name: same.reduce((a, b) => (b.pictures.length > a.pictures.length ? b : a)).name,
     pictures: same.flatMap(({ pictures }) => pictures).sort((a, b) => a - b),
   }))
-  const alike = [...people.values()].filter(({ length }) => length > 1).map((same) => same.map(({ name }) => shortened(name)).join(' and '))
+  const alike = [...people.values()]
+    .filter(({ length }) => length > 1)
+    .map((same) => same.map(({ name }) => shortened(name)).join(' and '))
   const note = `Took ${named(alike)} for one owner${alike.length > 1 ? ' each' : ''}. If they are different people, give them names that differ in more than capitals`
   return { owners: joined, notes: alike.length > 0 ? [note] : [] }
 }
@@ -36,11 +39,16 @@ const HEADER = ['file', 'owner']
 const EXPECTED = 'expected a table with the columns file and owner, saved as CSV'
 
 /**
- * Reads who owns which file, from a table with the columns `file` and `owner`, as spreadsheets save it. Owners are sorted by name.
+ * Reads who owns which file, from a table with the columns `file` and `owner`, as spreadsheets save
+ * it. Owners are sorted by name.
  * @param most so many owners are allowed
  * @throws LabError `dataset` naming the line that is wrong
  */
-export async function readOwners(table: string, files: readonly string[], most: number): Promise<Owner[]> {
+export async function readOwners(
+  table: string,
+  files: readonly string[],
+  most: number,
+): Promise<Owner[]> {
   try {
     return ownersIn(await entriesOf(await readTextFile(table)), files, most)
   } catch (error) {
@@ -54,20 +62,28 @@ function ownersIn(entries: OwnerEntry[], files: readonly string[], most: number)
     throw new TextError(
       `names ${people} owners; at most ${most} can train, each as a worker. With --partition owners, a worker can have the images of several`,
     )
-  // Unicode can encode the same accent in two ways, and systems differ in which they use. An exact match takes precedence.
-  const places = new Map([...files.entries()].map(([position, file]) => [file.normalize(), position]))
+  // Unicode can encode the same accent in two ways, and systems differ in which they use. An exact
+  // match takes precedence.
+  const places = new Map(
+    [...files.entries()].map(([position, file]) => [file.normalize(), position]),
+  )
   for (const [position, file] of files.entries()) places.set(file, position)
-  const placeOf = (file: string) => places.get(file) ?? places.get(file.replaceAll('\\', '/').normalize())
+  const placeOf = (file: string) =>
+    places.get(file) ?? places.get(file.replaceAll('\\', '/').normalize())
   const outer = foldersBefore(entries[0].file, (file) => placeOf(file) !== undefined)
 
   const ownerOf = new Map<number, string>()
   for (const { line, file, owner } of entries) {
     const position = file.startsWith(outer) ? placeOf(file.slice(outer.length)) : undefined
     if (position === undefined)
-      throw new TextError(`names ${shortened(file)} in line ${line}, and there is no such image; one that is there: ${shortened(files[0])}`)
+      throw new TextError(
+        `names ${shortened(file)} in line ${line}, and there is no such image; one that is there: ${shortened(files[0])}`,
+      )
     const other = ownerOf.get(position)
     if (other !== undefined && foldedName(other) !== foldedName(owner))
-      throw new TextError(`names two owners of ${shortened(file)}: ${shortened(other)}, and in line ${line} ${shortened(owner)}`)
+      throw new TextError(
+        `names two owners of ${shortened(file)}: ${shortened(other)}, and in line ${line} ${shortened(owner)}`,
+      )
     ownerOf.set(position, other ?? owner)
   }
   const owners = new Map<string, Owner>()
@@ -81,7 +97,10 @@ function ownersIn(entries: OwnerEntry[], files: readonly string[], most: number)
   return [...owners.values()].sort((a, b) => (a.name < b.name ? -1 : 1))
 }
 
-/** The folders in front of all names, such as `pets/` of `pets/cat/1.png`, if the table was written from an outer folder. */
+/**
+ * The folders in front of all names, such as `pets/` of `pets/cat/1.png`, if the table was written
+ * from an outer folder.
+ */
 function foldersBefore(file: string, isThere: (file: string) => boolean): string {
   const parts = file.split(/(?<=[\\/])/)
   const from = parts.findIndex((_, i) => isThere(parts.slice(i).join('')))
@@ -90,17 +109,28 @@ function foldersBefore(file: string, isThere: (file: string) => boolean): string
 
 async function entriesOf(text: string): Promise<OwnerEntry[]> {
   const lines = text.split('\n')
-  const header = lines.findIndex((line) => HEADER.every((name) => roughCells(line).map(columnName).includes(name)))
+  const header = lines.findIndex((line) =>
+    HEADER.every((name) => roughCells(line).map(columnName).includes(name)),
+  )
   if (header < 0)
-    throw new TextError(text.trim() === '' ? `is empty; ${EXPECTED}` : `has no line with the names of its columns; ${EXPECTED}`)
+    throw new TextError(
+      text.trim() === ''
+        ? `is empty; ${EXPECTED}`
+        : `has no line with the names of its columns; ${EXPECTED}`,
+    )
   const { columns, rows } = await readCells(lines, header)
   const [fileColumn, ownerColumn] = HEADER.map((name) => columns.map(columnName).indexOf(name))
   if (rows.length === 0) throw new TextError(`has only a header; ${EXPECTED}`)
   return rows.map(({ cells, line }) => {
     const [file, owner] = [cells[fileColumn], cells[ownerColumn]]
-    if (!file || !owner) throw new TextError(`has no ${file ? 'owner' : 'file'} in line ${line}: ${shortened(cells.join(' '))}`)
+    if (!file || !owner)
+      throw new TextError(
+        `has no ${file ? 'owner' : 'file'} in line ${line}: ${shortened(cells.join(' '))}`,
+      )
     if (cells.slice(columns.length).some((cell) => cell !== ''))
-      throw new TextError(`has more columns in line ${line} than in its header; a name that holds a separator must stand in quotes`)
+      throw new TextError(
+        `has more columns in line ${line} than in its header; a name that holds a separator must stand in quotes`,
+      )
     return { line, file, owner: owner.normalize() }
   })
 }

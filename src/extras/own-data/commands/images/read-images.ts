@@ -20,15 +20,24 @@ export interface DecodedPictures {
   turnedGray: number
 }
 
-/** The path of an image, or a function that takes one out of a file with many: decoded, as the bytes of a file, or why there is none. */
+/**
+ * The path of an image, or a function that takes one out of a file with many: decoded, as the bytes
+ * of a file, or why there is none.
+ */
 export type Picture = string | (() => Promise<Pixels | Uint8Array | LeftOut['why']>)
 
 type Size = Pick<Pixels, 'width' | 'height'>
 
-/** JPEG decoders round differently anyway, and are many times as fast at a part of the size. This is four times what the backbone takes. */
+/**
+ * JPEG decoders round differently anyway, and are many times as fast at a part of the size. This is
+ * four times what the backbone takes.
+ */
 const JPEG_SIDE = 392
 
-/** Reads pictures of any common format for a model: cuts out the middle and scales it to the model's input shape. */
+/**
+ * Reads pictures of any common format for a model: cuts out the middle and scales it to the model's
+ * input shape.
+ */
 export async function readPictures(
   files: readonly Picture[],
   shape: ImageShape,
@@ -77,9 +86,14 @@ async function readPicture(
     const { format, width, height } = await source.metadata()
     // Turns a photo upright, as its metadata says.
     source.rotate()
-    if (isLegacy) source.resize(shape[1], shape[0], { fit: 'cover' }).flatten({ background: 'white' })
-    else if (format === 'jpeg') source.resize(JPEG_SIDE, JPEG_SIDE, { fit: 'outside', withoutEnlargement: true })
-    const { data, info } = await source.toColorspace('srgb').raw().toBuffer({ resolveWithObject: true })
+    if (isLegacy)
+      source.resize(shape[1], shape[0], { fit: 'cover' }).flatten({ background: 'white' })
+    else if (format === 'jpeg')
+      source.resize(JPEG_SIDE, JPEG_SIDE, { fit: 'outside', withoutEnlargement: true })
+    const { data, info } = await source
+      .toColorspace('srgb')
+      .raw()
+      .toBuffer({ resolveWithObject: true })
     onRead({ width, height }, { ...info, data })
     return isLegacy ? data : imageFor({ ...info, data }, shape)
   }
@@ -94,7 +108,8 @@ async function readPicture(
     const fromBitmap = bitmap && (await scaled(bitmap))
     return fromBitmap ? { picture: fromBitmap, isCutOff: false } : 'no image'
   }
-  // Sharp refuses a JPEG file without its last bytes, which other programs show. Of other formats, they show nothing.
+  // Sharp refuses a JPEG file without its last bytes, which other programs show. Of other formats,
+  // they show nothing.
   const part = signature === '\xff\xd8' ? await scaled(sharp(file, { failOn: 'none' })) : null
   if (!part) return 'no image'
   return isMostlyMissing(part) ? 'cut off' : { picture: part, isCutOff: true }
@@ -103,8 +118,12 @@ async function readPicture(
 /** Opens a BMP file, which sharp cannot read. */
 async function openBitmap(file: string | Uint8Array): Promise<Sharp> {
   const [{ default: sharp }, { decode }] = await Promise.all([import('sharp'), import('bmp-ts')])
-  const { data, width, height } = decode(typeof file === 'string' ? await readFile(file) : Buffer.from(file), { toRGBA: true })
-  // Most files say nothing about transparency, which looks like a picture that is transparent everywhere.
+  const { data, width, height } = decode(
+    typeof file === 'string' ? await readFile(file) : Buffer.from(file),
+    { toRGBA: true },
+  )
+  // Most files say nothing about transparency, which looks like a picture that is transparent
+  // everywhere.
   let opacity = 0
   for (let i = 3; i < data.length; i += 4) opacity |= data[i]
   if (opacity === 0) for (let i = 3; i < data.length; i += 4) data[i] = 255
@@ -128,7 +147,10 @@ export async function areImages(files: readonly string[]): Promise<boolean[]> {
 }
 
 /** Works on one item per core at a time, because sharp uses one thread for each image. */
-async function onAllCores<T>(items: readonly T[], work: (item: T, position: number) => Promise<void>): Promise<void> {
+async function onAllCores<T>(
+  items: readonly T[],
+  work: (item: T, position: number) => Promise<void>,
+): Promise<void> {
   const waiting = items.entries()
   const next = async () => {
     for (const [position, item] of waiting) await work(item, position)
@@ -139,7 +161,12 @@ async function onAllCores<T>(items: readonly T[], work: (item: T, position: numb
 async function startOf(file: string): Promise<Uint8Array> {
   const handle = await open(file).catch(() => null)
   try {
-    const { bytesRead, buffer } = (await handle?.read(new Uint8Array(HEIC_BYTES), 0, HEIC_BYTES, 0)) ?? { bytesRead: 0 }
+    const { bytesRead, buffer } = (await handle?.read(
+      new Uint8Array(HEIC_BYTES),
+      0,
+      HEIC_BYTES,
+      0,
+    )) ?? { bytesRead: 0 }
     return buffer?.subarray(0, bytesRead) ?? new Uint8Array()
   } catch {
     return new Uint8Array()

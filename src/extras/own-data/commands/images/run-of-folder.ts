@@ -53,17 +53,27 @@ export interface UserFiles {
   filesOf?(config: RunConfig): Record<string, string>
 }
 
-/** The error for `--dataset own` without a folder. In tabs people add their own pictures, but simulated workers need a folder. */
+/**
+ * The error for `--dataset own` without a folder. In tabs people add their own pictures, but
+ * simulated workers need a folder.
+ */
 const withoutFolder = new ConfigError([
-  { field: '--dataset', message: 'expected folder:PATH, a folder with one subfolder of images for each class' },
+  {
+    field: '--dataset',
+    message: 'expected folder:PATH, a folder with one subfolder of images for each class',
+  },
 ])
 
 /**
  * Looks into the folder that --dataset names; null for other data sets.
- * @param earlier what the run continues: a checkpoint's settings decide how its pictures are divided
+ * @param earlier what the run continues: a checkpoint's settings decide how its pictures are
+ * divided
  * @throws LabError `dataset`, ConfigError
  */
-export async function runOfFolder(flags: Record<string, unknown>, earlier: Earlier = {}): Promise<UserFiles | null> {
+export async function runOfFolder(
+  flags: Record<string, unknown>,
+  earlier: Earlier = {},
+): Promise<UserFiles | null> {
   const { dataset } = flags
   if (typeof dataset !== 'string' || !dataset.startsWith(FOLDER)) {
     refuseOwners(flags)
@@ -75,12 +85,18 @@ export async function runOfFolder(flags: Record<string, unknown>, earlier: Earli
   const order = await orderFor(given.classNames, earlier)
   const folder = await listFolder(
     dataset.slice(FOLDER.length),
-    { table: flags.owners as string | undefined, areDealt: given.partition === 'owners', isIndexed },
+    {
+      table: flags.owners as string | undefined,
+      areDealt: given.partition === 'owners',
+      isIndexed,
+    },
     order,
   )
   const { classes, files } = folder
   // LEAF has thousands of owners, and its data is also used without them.
-  const ofOwners = folder.isPacked && folder.owners && given.partition === undefined && { partition: 'owners' }
+  const ofOwners = folder.isPacked &&
+    folder.owners &&
+    given.partition === undefined && { partition: 'owners' }
   const areDealt = Boolean(ofOwners) || given.partition === 'owners'
   const owners = isIndexed || (folder.isPacked && !areDealt) ? null : folder.owners
   if (owners && !areDealt && flags.workers !== undefined && numberOf('workers') !== owners.length) {
@@ -89,26 +105,53 @@ export async function runOfFolder(flags: Record<string, unknown>, earlier: Earli
   }
   const split = givenSplitOf(folder.splits)
   const hasTestSet =
-    split !== null && behaviorOf({ pipelineVersion: Number(given.pipelineVersion ?? flags.defaults ?? CONFIG_VERSION) }).keepsGivenSplit
+    split !== null &&
+    behaviorOf({
+      pipelineVersion: Number(given.pipelineVersion ?? flags.defaults ?? CONFIG_VERSION),
+    }).keepsGivenSplit
   const count = hasTestSet ? split.trainCount : files.length
   if (!areDealt) refuseFew(owners ?? [])
   // A data set may have other owners for its test set.
-  const trainers = owners?.filter(({ pictures }) => !hasTestSet || pictures.some((position) => split.uses[position] === USE.train)) ?? null
+  const trainers =
+    owners?.filter(
+      ({ pictures }) =>
+        !hasTestSet || pictures.some((position) => split.uses[position] === USE.train),
+    ) ?? null
   const workers = workersFor(trainers, areDealt ? given.workers : undefined) ?? numberOf('workers')
   const classNames = classes.map(({ name }) => name)
   const notes: string[] = []
-  const load = (config: RunConfig) => readFolder(folder, split, config, notes, flags.threads as number | undefined)
+  const load = (config: RunConfig) =>
+    readFolder(folder, split, config, notes, flags.threads as number | undefined)
   const sample: Sampler = async (shape) => {
-    const some = sampleOf(folder.pictures.filter((_, position) => !hasTestSet || split.uses[position] === USE.train))
+    const some = sampleOf(
+      folder.pictures.filter((_, position) => !hasTestSet || split.uses[position] === USE.train),
+    )
     const [{ images, unreadable }, each] = [await readPictures(some, shape), imageBytes(shape)]
-    return some.flatMap((_, i) => (unreadable.has(i) ? [] : [images.subarray(i * each, (i + 1) * each)]))
+    return some.flatMap((_, i) =>
+      unreadable.has(i) ? [] : [images.subarray(i * each, (i + 1) * each)],
+    )
   }
   const { trained } = earlier
   const { takesFormatFromModel } = frontEndBehaviorOf(Number(flags.defaults ?? CONFIG_VERSION))
   const ofModel = trained && !trained.kind && takesFormatFromModel && settingsForFormat(trained)
   return {
-    source: { modality: 'images', classNames, count, hasTestSet, ownerCount: trainers?.length ?? 0, notes, load, sample },
-    found: { ...ofOwners, ...ofModel, classNames, workers, trainImages: epochOf(count, workers, numberOf('batchSize'), hasTestSet) },
+    source: {
+      modality: 'images',
+      classNames,
+      count,
+      hasTestSet,
+      ownerCount: trainers?.length ?? 0,
+      notes,
+      load,
+      sample,
+    },
+    found: {
+      ...ofOwners,
+      ...ofModel,
+      classNames,
+      workers,
+      trainImages: epochOf(count, workers, numberOf('batchSize'), hasTestSet),
+    },
     filesOf: ({ classNames }) => ({ [CLASSES_FILE]: classTable(classes, classNames) }),
   }
 }
@@ -117,13 +160,17 @@ export async function runOfFolder(flags: Record<string, unknown>, earlier: Earli
 export function refuseOwners({ owners }: Record<string, unknown>): void {
   if (owners !== undefined)
     throw new ConfigError([
-      { field: '--owners', message: `got ${shortened(String(owners))}; allowed only with --dataset folder:PATH or table:FILE` },
+      {
+        field: '--owners',
+        message: `got ${shortened(String(owners))}; allowed only with --dataset folder:PATH or table:FILE`,
+      },
     ])
 }
 
 /** With owners, there are as many workers as these unless the user wants fewer. */
 const workersFor = (owners: readonly Owner[] | null, wanted: unknown) =>
-  (wanted === undefined ? null : numberIn('workers', String(wanted))) ?? (owners && Math.min(owners.length, MAX_WORKERS))
+  (wanted === undefined ? null : numberIn('workers', String(wanted))) ??
+  (owners && Math.min(owners.length, MAX_WORKERS))
 
 async function readFolder(
   pictures: PictureFolder,
@@ -147,9 +194,17 @@ async function readFolder(
   const keptSplit = behaviorOf(config).keepsGivenSplit ? split : null
   const splits = [...new Set(pictures.splits)].filter((name) => name !== null)
   if (keptSplit) tell(keptSplit.note)
-  else if (splits.length > 1) tell(`The images in ${splits.join(' and ')} are used together; a fifth of all is set aside to test`)
+  else if (splits.length > 1)
+    tell(
+      `The images in ${splits.join(' and ')} are used together; a fifth of all is set aside to test`,
+    )
   const count = files.length.toLocaleString('en-US')
-  const report = (done: number) => progress.update('reading images', done / files.length, `${done.toLocaleString('en-US')} of ${count}`)
+  const report = (done: number) =>
+    progress.update(
+      'reading images',
+      done / files.length,
+      `${done.toLocaleString('en-US')} of ${count}`,
+    )
   const { imageShape } = ownFormatOf(config)
   const bytes = files.length * imageBytes(imageShape)
   if (bytes > MAX_SCALED_BYTES)
@@ -157,21 +212,35 @@ async function readFolder(
       'dataset',
       `${count} images of ${imageShape.join(' x ')} take ${bytes} bytes; allowed: ${MAX_SCALED_BYTES}. Take a smaller --image-size`,
     )
-  const { images, unreadable, cutOff, sizes, turnedGray } = await readPictures(paths, imageShape, report, isLegacy)
-  if (turnedGray > 0) tell(`${turnedGray} color images were turned gray, because the model or --image-statistics has one channel`)
+  const { images, unreadable, cutOff, sizes, turnedGray } = await readPictures(
+    paths,
+    imageShape,
+    report,
+    isLegacy,
+  )
+  if (turnedGray > 0)
+    tell(
+      `${turnedGray} color images were turned gray, because the model or --image-statistics has one channel`,
+    )
   for (const note of cropNotes(sizes)) tell(note)
-  const rows = modalityOf(config).needsBackbone ? await embedFiles(paths, { threads, tell: progress.tell }, report, isLegacy) : undefined
-  const refused = [...unreadable].map(([position, why]): LeftOut => ({ file: path.posix.join(base, files[position]), why }))
+  const rows = modalityOf(config).needsBackbone
+    ? await embedFiles(paths, { threads, tell: progress.tell }, report, isLegacy)
+    : undefined
+  const refused = [...unreadable].map(
+    ([position, why]): LeftOut => ({ file: path.posix.join(base, files[position]), why }),
+  )
   for (const line of leftOutLines([...leftOut, ...refused])) tell(line)
 
-  if (cutOff.length > 0) tell(cutOffLine(cutOff.map((position) => path.posix.join(base, files[position]))))
+  if (cutOff.length > 0)
+    tell(cutOffLine(cutOff.map((position) => path.posix.join(base, files[position]))))
 
   const all = { images, labels, ...(rows && { rows }) }
   const isRead = (position: number) => !unreadable.has(position)
   const kept = [...files.keys()].filter(isRead)
   const readable = unreadable.size === 0 ? all : examplesAt(all, kept)
   const missing = classNames.find((_, label) => !readable.labels.includes(label))
-  if (missing !== undefined) throw new LabError('dataset', `${folder} has no image of ${missing} that the lab can read`)
+  if (missing !== undefined)
+    throw new LabError('dataset', `${folder} has no image of ${missing} that the lab can read`)
   const isTraining = (position: number) => !keptSplit || keptSplit.uses[position] === USE.train
   let next = 0
   // Only training images have an index.
@@ -188,7 +257,8 @@ async function readFolder(
   }
   if (config.partition === 'owners') {
     const ownerOf = new Uint32Array(files.length)
-    for (const [owner, own] of owners.entries()) for (const position of own.pictures) ownerOf[position] = owner
+    for (const [owner, own] of owners.entries())
+      for (const position of own.pictures) ownerOf[position] = owner
     return { ...whole, owners: Uint32Array.from(kept, (position) => ownerOf[position]) }
   }
   const able = owners.map(({ name, pictures }) => ({ name, pictures: pictures.filter(isRead) }))

@@ -1,6 +1,25 @@
-import { ConfigError, LabError, MAX_WORKERS, quoteValue, sum, type TableLayout } from '../../../../engine/index.ts'
-import { counted, describeTables, type TableSource, tableSource } from '../../pipeline/table-source.ts'
-import { byNameIn, type Column, codesAmong, rowsAt, type Table, tablesByOwner } from '../../tables/table.ts'
+import {
+  ConfigError,
+  LabError,
+  MAX_WORKERS,
+  quoteValue,
+  sum,
+  type TableLayout,
+} from '../../../../engine/index.ts'
+import {
+  counted,
+  describeTables,
+  type TableSource,
+  tableSource,
+} from '../../pipeline/table-source.ts'
+import {
+  byNameIn,
+  type Column,
+  codesAmong,
+  rowsAt,
+  type Table,
+  tablesByOwner,
+} from '../../tables/table.ts'
 import type { TableWords } from '../../tables/table-words.ts'
 import { choiceOf, wishesOf } from './choice.ts'
 import { exampleAt, readTables } from './files.ts'
@@ -19,7 +38,11 @@ export async function agreeOn(
   { layout: fixed, isLegacy, onProgress }: Agreeing = {},
 ): Promise<TableSource> {
   const example = exampleAt(place)
-  const words = { ...typed, label: typed.label ?? example?.label, owners: typed.owners ?? example?.owners }
+  const words = {
+    ...typed,
+    label: typed.label ?? example?.label,
+    owners: typed.owners ?? example?.owners,
+  }
   const keep = [words.label, words.owners].filter((name) => name !== undefined)
   const files = await readTables(place, { ...wishesOf(words), keep, isLegacy, onProgress })
   const lines = [
@@ -28,7 +51,10 @@ export async function agreeOn(
   ]
   if (words.owners !== undefined && files.length > 1)
     throw new ConfigError([
-      { field: '--owners', message: `got ${quoteValue(words.owners)}; allowed only with a single table. Of several, each is an owner's` },
+      {
+        field: '--owners',
+        message: `got ${quoteValue(words.owners)}; allowed only with a single table. Of several, each is an owner's`,
+      },
     ])
   const choice = choiceOf(words, files)
   const ownerColumn = (table: Table) => byNameIn(table.columns)(words.owners ?? '') as Column
@@ -41,9 +67,16 @@ export async function agreeOn(
       table,
       [...ownerOfRows(table).entries()].flatMap(([row, owner]) => (owner < 0 ? [] : [row])),
     )
-  const all = !people ? files : areMany ? files.map(owned) : tablesByOwner(files[0], ownerColumn(files[0]), people)
+  const all = !people
+    ? files
+    : areMany
+      ? files.map(owned)
+      : tablesByOwner(files[0], ownerColumn(files[0]), people)
   if (files.length > MAX_WORKERS)
-    throw new LabError('dataset', `these are ${files.length} tables; at most ${MAX_WORKERS} can train, each as a worker`)
+    throw new LabError(
+      'dataset',
+      `these are ${files.length} tables; at most ${MAX_WORKERS} can train, each as a worker`,
+    )
   const ownerless = people ? files[0].rows - sum(all.map(({ rows }) => rows)) : 0
   if (ownerless > 0) lines.push(`Left out ${counted(ownerless, 'row')} without an owner.`)
 
@@ -60,7 +93,8 @@ export async function agreeOn(
 /** Returns the different cells of a column, sorted. */
 function ownersIn(column: Column): string[] {
   if (column.kind === 'category') return column.categories
-  if (column.kind === 'number') return Array.from(new Set(column.values.filter((value) => !Number.isNaN(value)).sort()), String)
+  if (column.kind === 'number')
+    return Array.from(new Set(column.values.filter((value) => !Number.isNaN(value)).sort()), String)
   const message = `got ${quoteValue(column.name)}, which has ${column.kind === 'date' ? 'dates' : 'no cells'}; allowed: a column with the names or numbers of owners`
   throw new ConfigError([{ field: '--owners', message }])
 }

@@ -1,4 +1,7 @@
-/* What the user says about a table: the flags, and which columns they mean. A sweep has the same words in its `base`. */
+/*
+ * What the user says about a table: the flags, and which columns they mean. A sweep has the same
+ * words in its `base`.
+ */
 
 import { type Command, Option } from 'commander'
 import { offering } from '../../../../cli/flags/flag-values.ts'
@@ -42,11 +45,20 @@ export function addTableFlags(command: Command): Command {
   const flags = [
     new Option('--label <column>', 'the column to predict'),
     offering(
-      new Option('--predict <what>', 'what the label is. Without this flag, words and up to 10 whole numbers are classes'),
+      new Option(
+        '--predict <what>',
+        'what the label is. Without this flag, words and up to 10 whole numbers are classes',
+      ),
       PREDICTED,
     ),
-    new Option('--ignore <columns>', 'columns not to learn from, with commas between them. Names and numbers of rows are left out anyway'),
-    new Option('--columns <columns>', 'the only columns to learn from, even if they seem to number the rows'),
+    new Option(
+      '--ignore <columns>',
+      'columns not to learn from, with commas between them. Names and numbers of rows are left out anyway',
+    ),
+    new Option(
+      '--columns <columns>',
+      'the only columns to learn from, even if they seem to number the rows',
+    ),
   ]
   for (const flag of flags) command.addOption(flag.helpGroup(GROUP))
   return addCellFlags(command)
@@ -59,7 +71,10 @@ export function addCellFlags(command: Command): Command {
       '--types <pairs>',
       `what columns hold, where the lab guesses wrong: --types district=category,weight=number. Types: ${columnTypes.join(', ')}`,
     ),
-    new Option('--not-missing <words>', 'words that are values, although they usually mean a missing cell: --not-missing NA'),
+    new Option(
+      '--not-missing <words>',
+      'words that are values, although they usually mean a missing cell: --not-missing NA',
+    ),
   ]
   for (const flag of flags) command.addOption(flag.helpGroup(GROUP))
   return addReadingFlags(command, GROUP)
@@ -74,7 +89,10 @@ export function wishesOf({ types, missing, notMissing, sheet }: TableWords): Rea
     const type = columnTypes.find((known) => known === typed?.toLowerCase())
     if (!type)
       throw new ConfigError([
-        { field: '--types', message: `got ${quoteValue(pair)}; allowed: COLUMN=TYPE, with the types ${columnTypes.join(', ')}` },
+        {
+          field: '--types',
+          message: `got ${quoteValue(pair)}; allowed: COLUMN=TYPE, with the types ${columnTypes.join(', ')}`,
+        },
       ])
     return { name, type }
   })
@@ -82,10 +100,18 @@ export function wishesOf({ types, missing, notMissing, sheet }: TableWords): Rea
 }
 
 /** @throws ConfigError for flags that only tables have */
-export function refuseTableFlags(flags: Record<string, unknown>, allowed = 'allowed only with --dataset table:FILE'): void {
+export function refuseTableFlags(
+  flags: Record<string, unknown>,
+  allowed = 'allowed only with --dataset table:FILE',
+): void {
   const given = tableWords.filter((word) => word !== 'owners' && flags[word] !== undefined)
   if (given.length > 0)
-    throw new ConfigError(given.map((word) => ({ field: asFlag(word), message: `got ${quoteValue(flags[word])}; ${allowed}` })))
+    throw new ConfigError(
+      given.map((word) => ({
+        field: asFlag(word),
+        message: `got ${quoteValue(flags[word])}; ${allowed}`,
+      })),
+    )
 }
 
 /** What an earlier run has chosen, unless the user chooses another label. */
@@ -105,12 +131,16 @@ const MAX_LISTED = 40
 export function choiceOf(words: TableWords, tables: readonly Table[]): ColumnChoice {
   const all = tables.flatMap(({ columns }) => columns)
   const find = byNameIn(all)
-  const names = all.filter((column) => find(column.name) === column).map(({ name }) => shortName(name))
+  const names = all
+    .filter((column) => find(column.name) === column)
+    .map(({ name }) => shortName(name))
   const allowed = `allowed: ${names.slice(0, MAX_LISTED).join(', ')}${names.length > MAX_LISTED ? ` and ${names.length - MAX_LISTED} more` : ''}`
-  const refuse = (word: keyof TableWords, message: string) => new ConfigError([{ field: asFlag(word), message }])
+  const refuse = (word: keyof TableWords, message: string) =>
+    new ConfigError([{ field: asFlag(word), message }])
   const column = (word: keyof TableWords, typed: string) => {
     const found = find(typed)
-    if (!found) throw refuse(word, `got ${quoteValue(typed)}; ${allowed}${didYouMean(typed, names)}`)
+    if (!found)
+      throw refuse(word, `got ${quoteValue(typed)}; ${allowed}${didYouMean(typed, names)}`)
     return shortName(found.name)
   }
   // The name of a single column may have a comma.
@@ -119,7 +149,10 @@ export function choiceOf(words: TableWords, tables: readonly Table[]): ColumnCho
 
   if (words.label === undefined) {
     const likely = likelyLabel(outlineOf(tables[0]))
-    throw refuse('label', `expected the column to predict; ${allowed}${likely ? `. Did you mean ${likely}?` : ''}`)
+    throw refuse(
+      'label',
+      `expected the column to predict; ${allowed}${likely ? `. Did you mean ${likely}?` : ''}`,
+    )
   }
   const { predict } = words
   if (predict !== undefined && !PREDICTED.includes(predict))
@@ -128,8 +161,21 @@ export function choiceOf(words: TableWords, tables: readonly Table[]): ColumnCho
   for (const { name } of wishesOf(words).types ?? []) column('types', name)
   const owners = words.owners === undefined ? [] : [column('owners', words.owners)]
   const [ignored, kept] = [several('ignore'), several('columns')]
-  if (owners.includes(label)) throw refuse('owners', `got ${quoteValue(label)}, which is the column to predict; allowed: any other`)
-  if (ignored.includes(label)) throw refuse('ignore', `got ${quoteValue(label)}, which is the column to predict; allowed: any other`)
+  if (owners.includes(label))
+    throw refuse(
+      'owners',
+      `got ${quoteValue(label)}, which is the column to predict; allowed: any other`,
+    )
+  if (ignored.includes(label))
+    throw refuse(
+      'ignore',
+      `got ${quoteValue(label)}, which is the column to predict; allowed: any other`,
+    )
   const others = words.columns === undefined ? [] : names.filter((name) => !kept.includes(name))
-  return { label, ...(predict && { isNumber: predict === 'number' }), ignored: [...owners, ...ignored, ...others], kept }
+  return {
+    label,
+    ...(predict && { isNumber: predict === 'number' }),
+    ignored: [...owners, ...ignored, ...others],
+    kept,
+  }
 }

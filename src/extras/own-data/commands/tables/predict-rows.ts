@@ -13,7 +13,8 @@ import { readTableFile } from './files.ts'
 const TOGETHER = 10_000
 
 /**
- * Prints a line for each row. Columns are found by their names, in any order, and others do not matter.
+ * Prints a line for each row. Columns are found by their names, in any order, and others do not
+ * matter.
  * @param classLine says which classes are likeliest
  * @throws LabError `dataset`
  */
@@ -25,13 +26,24 @@ export async function predictRows(
 ): Promise<void> {
   const { label, columns } = trained.layout
   for (const file of files) {
-    const table = await readTableFile(file, { ...wishesFor(trained.layout), missing: listIn(missing), sheet })
+    const table = await readTableFile(file, {
+      ...wishesFor(trained.layout),
+      missing: listIn(missing),
+      sheet,
+    })
     const [find, names] = [byNameIn(table.columns), columns.map(({ name }) => name)]
     if (!names.some(find))
-      throw new LabError('dataset', `${table.name} has none of the columns that the model learned from: ${named(names)}`)
-    for (const note of [...table.notes, ...auditNewRows(table, trained.layout)]) process.stderr.write(`${file}: ${note}\n`)
+      throw new LabError(
+        'dataset',
+        `${table.name} has none of the columns that the model learned from: ${named(names)}`,
+      )
+    for (const note of [...table.notes, ...auditNewRows(table, trained.layout)])
+      process.stderr.write(`${file}: ${note}\n`)
     for (let first = 0; first < table.rows; first += TOGETHER) {
-      const rows = Array.from({ length: Math.min(TOGETHER, table.rows - first) }, (_, i) => first + i)
+      const rows = Array.from(
+        { length: Math.min(TOGETHER, table.rows - first) },
+        (_, i) => first + i,
+      )
       const lines = (await answersFor(trained, rowsAt(table, rows))).map((answer, i) => {
         const row = rows[i] + 1
         const place = `${files.length > 1 ? `${file} ` : ''}${String(row).padStart(String(table.rows).length)}`
@@ -40,8 +52,12 @@ export async function predictRows(
             ? JSON.stringify({ file, row, number: answer.number })
             : `${place}  ${label.name} ${roundedFor(answer.number, trained.layout)}`
         const { name, text } = classLine(answer.probabilities)
-        const probabilities = Object.fromEntries(trained.classNames.map((one, k) => [one, answer.probabilities[k]]))
-        return json ? JSON.stringify({ file, row, class: name, probabilities }) : `${place}  ${text}`
+        const probabilities = Object.fromEntries(
+          trained.classNames.map((one, k) => [one, answer.probabilities[k]]),
+        )
+        return json
+          ? JSON.stringify({ file, row, class: name, probabilities })
+          : `${place}  ${text}`
       })
       process.stdout.write(`${lines.join('\n')}\n`)
     }

@@ -1,10 +1,26 @@
-/* What follows from `--dataset table:FILE` for a run: its settings, the rows of its workers, and what is said about its model at the end. */
+/*
+ * What follows from `--dataset table:FILE` for a run: its settings, the rows of its workers, and
+ * what is said about its model at the end.
+ */
 
 import type { Earlier } from '../../../../cli/extras.ts'
 import { givenSettings } from '../../../../cli/flags/config-flags.ts'
 import { progressLine } from '../../../../cli/system/progress.ts'
-import { ConfigError, predictsNumber, quoteValue, readLayout, readsAsIn5, sum } from '../../../../engine/index.ts'
-import { guessingScore, importantColumns, scoreOn, type TableModel, type TableScore } from '../../tables/findings.ts'
+import {
+  ConfigError,
+  predictsNumber,
+  quoteValue,
+  readLayout,
+  readsAsIn5,
+  sum,
+} from '../../../../engine/index.ts'
+import {
+  guessingScore,
+  importantColumns,
+  scoreOn,
+  type TableModel,
+  type TableScore,
+} from '../../tables/findings.ts'
 import { rowsAt, type Table } from '../../tables/table.ts'
 import { type TableWords, tableWords } from '../../tables/table-words.ts'
 import type { UserFiles } from '../images/run-of-folder.ts'
@@ -12,15 +28,23 @@ import { agreeOn } from './agreed.ts'
 import { refuseTableFlags, TABLE, wordsOfLayout } from './choice.ts'
 import { WHERE } from './files.ts'
 
-/** The error for `--dataset own-table` without a place. In tabs people add their own tables, but simulated workers need files. */
-const withoutTables = new ConfigError([{ field: '--dataset', message: `expected table:PATH, ${WHERE}` }])
+/**
+ * The error for `--dataset own-table` without a place. In tabs people add their own tables, but
+ * simulated workers need files.
+ */
+const withoutTables = new ConfigError([
+  { field: '--dataset', message: `expected table:PATH, ${WHERE}` },
+])
 
 /**
  * Reads the tables that `--dataset table:PATH` names; null for other data sets.
  * @param earlier what the run continues. Like the file of --config, it says which columns to use
  * @throws LabError `dataset`, ConfigError
  */
-export async function runOfTables(flags: Record<string, unknown>, { run, trained }: Earlier = {}): Promise<UserFiles | null> {
+export async function runOfTables(
+  flags: Record<string, unknown>,
+  { run, trained }: Earlier = {},
+): Promise<UserFiles | null> {
   const { dataset } = flags
   if (dataset === 'own-table' || dataset === TABLE) throw withoutTables
   if (typeof dataset !== 'string' || !dataset.startsWith(TABLE)) {
@@ -29,8 +53,11 @@ export async function runOfTables(flags: Record<string, unknown>, { run, trained
   }
   const saved = run?.saved.config
   const { given, numberOf } = await givenSettings(flags, saved)
-  const typed: TableWords = Object.fromEntries(tableWords.flatMap((word) => (flags[word] === undefined ? [] : [[word, flags[word]]])))
-  const fixed = trained?.layout ?? (flags.table === undefined ? null : readLayout(String(flags.table)))
+  const typed: TableWords = Object.fromEntries(
+    tableWords.flatMap((word) => (flags[word] === undefined ? [] : [[word, flags[word]]])),
+  )
+  const fixed =
+    trained?.layout ?? (flags.table === undefined ? null : readLayout(String(flags.table)))
   const before = fixed ?? readLayout(String(given.table ?? ''))
   const chosen = before ? wordsOfLayout(before, typed) : {}
   const layout = fixed && chosen.label !== undefined ? fixed : undefined
@@ -53,7 +80,12 @@ export async function runOfTables(flags: Record<string, unknown>, { run, trained
       },
     ])
   const workers = numberOf('workers')
-  if (given.workers !== undefined && (given.partition ?? 'owners') === 'owners' && agreed.ownerCount > 0 && workers > agreed.ownerCount) {
+  if (
+    given.workers !== undefined &&
+    (given.partition ?? 'owners') === 'owners' &&
+    agreed.ownerCount > 0 &&
+    workers > agreed.ownerCount
+  ) {
     const message = `got ${workers}; allowed: at most ${agreed.ownerCount}, for so many own the rows. To deal all rows anew, add --partition iid`
     throw new ConfigError([{ field: '--workers', message }])
   }
@@ -61,7 +93,9 @@ export async function runOfTables(flags: Record<string, unknown>, { run, trained
     found: { table },
     source: agreed,
     findings: async (model, { config, testPositions }) =>
-      config.heldOutImages > 0 ? [] : findingLines(model as TableModel, rowsAmong(agreed.tables, testPositions())),
+      config.heldOutImages > 0
+        ? []
+        : findingLines(model as TableModel, rowsAmong(agreed.tables, testPositions())),
   }
 }
 
@@ -88,7 +122,8 @@ async function findingLines(trained: TableModel, aside: readonly Table[]): Promi
   for (const table of some) scores.push(await scoreOn(trained, table))
   const [own, guessing] = [mean(scores), mean(some.map((table) => guessingScore(layout, table)))]
   const percent = (share: number, digits = 1) => `${(100 * share).toFixed(digits)} %`
-  const rounded = (value: number) => Number(value.toPrecision(3)).toLocaleString('en-US', { maximumSignificantDigits: 3 })
+  const rounded = (value: number) =>
+    Number(value.toPrecision(3)).toLocaleString('en-US', { maximumSignificantDigits: 3 })
   const ofRows = `the ${rows.toLocaleString('en-US')} rows that were set aside`
 
   // Owners may differ, so each counts with its rows.

@@ -33,18 +33,26 @@ function file(name: string, lines: readonly string[]): string {
 }
 
 const [header, ...patients] = (await (await exampleTables[0].file()).text()).trim().split('\n')
-const ownLines = ['City', 'Hillside', 'Lakeview'].map((name) => [header, ...patients.filter((line) => line.includes(`,${name},`))])
+const ownLines = ['City', 'Hillside', 'Lakeview'].map((name) => [
+  header,
+  ...patients.filter((line) => line.includes(`,${name},`)),
+])
 const own = ownLines.map((lines, i) => file(`own/${i + 9}.csv`, lines))
 const whole = file('whole.csv', [header, ...patients])
 
 async function planned(place: string, flags: Record<string, unknown> = {}, earlier?: Earlier) {
-  const { config, shards, notes, source } = await preparedBy({ dataset: `table:${place}`, ...flags }, earlier)
+  const { config, shards, notes, source } = await preparedBy(
+    { dataset: `table:${place}`, ...flags },
+    earlier,
+  )
   return { config, shards, lines: notes.slice(source.notes.length) }
 }
 const label = 'readmitted'
 
 it('gives the settings and rows that tabs would have: from files, a folder, a column of owners and the example', async () => {
-  const tables = await Promise.all(ownLines.map((lines) => readTable(new Blob([lines.join('\n')]), 'tab')))
+  const tables = await Promise.all(
+    ownLines.map((lines) => readTable(new Blob([lines.join('\n')]), 'tab')),
+  )
   const { layout } = agreeHere(tables, { label })
   const inTabs = {
     config: parseRunConfig({ ...tableRecipe(layout, 3), evaluateBetweenRounds: false }),
@@ -55,7 +63,9 @@ it('gives the settings and rows that tabs would have: from files, a folder, a co
   expect(await planned(path.join(root, 'own'), { label: 'READMITTED' })).toEqual(inTabs)
   expect(await planned(whole, { label, owners: 'hospital' })).toEqual(inTabs)
   expect(await planned('hospitals')).toEqual(inTabs)
-  expect((await planned(own.toReversed().join(','), { label })).shards).toEqual(inTabs.shards.toReversed())
+  expect((await planned(own.toReversed().join(','), { label })).shards).toEqual(
+    inTabs.shards.toReversed(),
+  )
 })
 
 it.each([
@@ -66,7 +76,10 @@ it.each([
 ])('deals the rows with %j', async (flags, workers, partition, rest) => {
   const { config, shards, lines } = await planned(whole, { label, owners: 'hospital', ...flags })
   expect(config).toMatchObject({ workers, partition })
-  expect([shards.length, shards.flatMap(({ labels }) => [...labels]).length]).toEqual([workers, patients.length - rest])
+  expect([shards.length, shards.flatMap(({ labels }) => [...labels]).length]).toEqual([
+    workers,
+    patients.length - rest,
+  ])
   expect(lines.filter((line) => line.startsWith('Left out'))).toEqual(
     rest > 0 ? [`Left out ${rest} of the rows, which the partition gives to no worker.`] : [],
   )
@@ -76,14 +89,27 @@ it.each([{ algorithm: 'd-sum' }, { algorithm: 'gmc', compressor: 'top-k' }, { de
   'lets masks give way to %j',
   async (flags) => {
     const { config, lines } = await planned('hospitals', flags)
-    expect([config.privacy.id, ...lines]).toEqual(['none', expect.stringContaining('Secure aggregation is off')])
-    await expect(planned('hospitals', { ...flags, privacy: 'masks' })).rejects.toThrow('allowed with')
+    expect([config.privacy.id, ...lines]).toEqual([
+      'none',
+      expect.stringContaining('Secure aggregation is off'),
+    ])
+    await expect(planned('hospitals', { ...flags, privacy: 'masks' })).rejects.toThrow(
+      'allowed with',
+    )
   },
 )
 
 it.each([
-  [whole, {}, /--label: expected the column to predict; allowed: No\., hospital, .* Did you mean readmitted\?/],
-  [whole, { label: 'readmited' }, /--label: got "readmited"; allowed: .* Did you mean readmitted\?/],
+  [
+    whole,
+    {},
+    /--label: expected the column to predict; allowed: No\., hospital, .* Did you mean readmitted\?/,
+  ],
+  [
+    whole,
+    { label: 'readmited' },
+    /--label: got "readmited"; allowed: .* Did you mean readmitted\?/,
+  ],
   [whole, { label, ignore: 'sex,glucos' }, /--ignore: got "glucos".* Did you mean glucose\?/],
   [whole, { label, owners: label }, /--owners: got "readmitted", which is the column to predict/],
   [whole, { label, predict: 'number' }, /cannot be predicted as a number/],
@@ -97,7 +123,9 @@ it.each([
 })
 
 it('refuses the flags of tables with other data', async () => {
-  await expect(runOfTables({ dataset: 'shapes10', label })).rejects.toThrow('--label: got "readmitted"; allowed only with --dataset table:')
+  await expect(runOfTables({ dataset: 'shapes10', label })).rejects.toThrow(
+    '--label: got "readmitted"; allowed only with --dataset table:',
+  )
 })
 
 describe('a run that is repeated', () => {
@@ -114,7 +142,9 @@ describe('a run that is repeated', () => {
       expect([dataset, words.join(' ').includes('deviation')]).toEqual(['table:PATH', false])
       expect(await planned(own.join(','), shown)).toMatchObject({ config, shards })
 
-      const sweep = await withUserData(readSweep('s.yaml', sweepOf({ config }).replace('PATH', 'hospitals')))
+      const sweep = await withUserData(
+        readSweep('s.yaml', sweepOf({ config }).replace('PATH', 'hospitals')),
+      )
       const last = planOfSweep(sweep).rows[0].choices[0].runs[2].config
       expect([last, (await sweep.data?.dealtFor(last))?.shards]).toEqual([config, shards])
     },
@@ -122,39 +152,60 @@ describe('a run that is repeated', () => {
 
   it('takes its columns from --config', async () => {
     const { config, shards } = await planned('hospitals', flags)
-    expect(await planned(own.join(','), { config: file('config.json', [JSON.stringify(config)]) })).toMatchObject({ config, shards })
+    expect(
+      await planned(own.join(','), { config: file('config.json', [JSON.stringify(config)]) }),
+    ).toMatchObject({ config, shards })
   })
 
   it('is only resumed with the same rows', async () => {
     const { config } = await planned('hospitals', flags)
-    const resume = (files: string[]) => runOfTables({ dataset: `table:${files}`, resume: 'run' }, { run: { saved: { config } } } as Earlier)
+    const resume = (files: string[]) =>
+      runOfTables({ dataset: `table:${files}`, resume: 'run' }, {
+        run: { saved: { config } },
+      } as Earlier)
     expect((await resume(own))?.found).toEqual({ table: config.table })
     await expect(resume(own.slice(1))).rejects.toThrow('the run began with other rows')
   })
 })
 
 it('a sweep may deal the rows of three owners to more workers, and tunes on a validation set', async () => {
-  const file = 'base: { dataset: "table:hospitals", workers: 6 }\naxes: { partition: [iid, dirichlet] }\ntune: { learningRate: [0.1, 0.3] }'
+  const file =
+    'base: { dataset: "table:hospitals", workers: 6 }\naxes: { partition: [iid, dirichlet] }\ntune: { learningRate: [0.1, 0.3] }'
   const { rows } = planOfSweep(await withUserData(readSweep('s.yaml', file)))
-  expect(rows.map(({ choices: [{ trial, runs }] }) => [trial.config.heldOutImages, runs[0].config.heldOutImages])).toEqual([
+  expect(
+    rows.map(({ choices: [{ trial, runs }] }) => [
+      trial.config.heldOutImages,
+      runs[0].config.heldOutImages,
+    ]),
+  ).toEqual([
     [38, 0],
     [38, 0],
   ])
 })
 
 it('a sweep of a regression tunes by R² and shows it, also where it is negative', async () => {
-  const rows = Array.from({ length: 200 }, (_, i) => `${(i * 37) % 101},${(i * 53) % 89},${((i * 37) % 101) * 1.5 + (i % 7)}`)
+  const rows = Array.from(
+    { length: 200 },
+    (_, i) => `${(i * 37) % 101},${(i * 53) % 89},${((i * 37) % 101) * 1.5 + (i % 7)}`,
+  )
   const table = file('prices.csv', ['size,age,price', ...rows])
   const text = `base: { dataset: "table:${table}", label: price, workers: 2, model: logistic, steps: 2 }\naxes: { seed: [1] }\ntune: { learningRate: [0.1, 0.3, 0.9] }`
   const plan = planOfSweep(await withUserData(readSweep('s.yaml', text)))
   const [low, best, high] = plan.rows[0].choices
   const record = (key: string, r2: number): [string, RunRecord] => [
     key,
-    { key, status: 'finished', accuracy: { mean: 0, worst: 0, averaged: 0 }, r2: { mean: r2, worst: r2, averaged: r2 } } as RunRecord,
+    {
+      key,
+      status: 'finished',
+      accuracy: { mean: 0, worst: 0, averaged: 0 },
+      r2: { mean: r2, worst: r2, averaged: r2 },
+    } as RunRecord,
   ]
   const trials = [record(low.trial.key, -2), record(best.trial.key, -1), record(high.trial.key, -3)]
   const found = tableOf(plan, new Map([...trials, record(best.runs[0].key, -0.5)]))
-  expect(found).toMatchObject([{ tuned: { learningRate: 0.3 }, accuracy: { mean: 0 }, r2: { mean: -0.5 } }])
+  expect(found).toMatchObject([
+    { tuned: { learningRate: 0.3 }, accuracy: { mean: 0 }, r2: { mean: -0.5 } },
+  ])
   expect(tableText(found)).toMatch(/R² of the averaged model.*-50\.0 %/s)
 })
 
@@ -167,37 +218,81 @@ it('a sweep says if some of its runs go without secure aggregation', async () =>
 
 it('a sweep does not take the results of other owners for its own, and names the line of a wrong column', async () => {
   const keys = async (base: string) =>
-    keysIn(planOfSweep(await withUserData(readSweep('s.yaml', `base: { dataset: "table:${base}", label: ${label} }`))))
+    keysIn(
+      planOfSweep(
+        await withUserData(
+          readSweep('s.yaml', `base: { dataset: "table:${base}", label: ${label} }`),
+        ),
+      ),
+    )
   expect(await keys(`${own}`)).toEqual(await keys('hospitals'))
   expect(await keys(`${own}`)).not.toEqual(await keys(`${own.toReversed()}`))
-  await expect(withUserData(readSweep('s.yaml', 'base:\n  dataset: table:wine\n  ignore: [hue, ahs]'))).rejects.toThrow(
-    /s\.yaml:3:3 base\.ignore: got "ahs"/,
+  await expect(
+    withUserData(readSweep('s.yaml', 'base:\n  dataset: table:wine\n  ignore: [hue, ahs]')),
+  ).rejects.toThrow(/s\.yaml:3:3 base\.ignore: got "ahs"/)
+  expect(() => readSweep('s.yaml', 'axes: { dataset: [table:wine] }')).toThrow(
+    'a sweep can have one source',
   )
-  expect(() => readSweep('s.yaml', 'axes: { dataset: [table:wine] }')).toThrow('a sweep can have one source')
 })
 
-it('trains, says what it found, goes on from the model, answers for rows, and sweeps', { timeout: 240_000 }, () => {
-  const lab = (...words: string[]) => spawnSync(process.execPath, ['scripts/lab.mjs', ...words], { encoding: 'utf8' })
+it('trains, says what it found, goes on from the model, answers for rows, and sweeps', {
+  timeout: 240_000,
+}, () => {
+  const lab = (...words: string[]) =>
+    spawnSync(process.execPath, ['scripts/lab.mjs', ...words], { encoding: 'utf8' })
   const out = path.join(root, 'results')
   const lacking = file(
     'lacking.csv',
     ownLines[2].map((line, i) => (i === 0 ? line.replace('sex', 'gender') : line)),
   )
-  const first = lab('simulate', '--dataset', `table:${[own[0], own[1], lacking]}`, '--label', label, '--threads', '1', '--out', out)
-  expect(first.stderr).toContain(`Not used: gender, which is in the table of ${lacking}, but not in that of ${own[0]} and ${own[1]}.`)
+  const first = lab(
+    'simulate',
+    '--dataset',
+    `table:${[own[0], own[1], lacking]}`,
+    '--label',
+    label,
+    '--threads',
+    '1',
+    '--out',
+    out,
+  )
+  expect(first.stderr).toContain(
+    `Not used: gender, which is in the table of ${lacking}, but not in that of ${own[0]} and ${own[1]}.`,
+  )
   expect(first.stderr).toContain('Not used: No., which seems to number the rows.')
   const [, reported] = /averaged model ([\d.]+) %/.exec(first.stdout) ?? []
-  const [, right, guessed] = /set aside, ([\d.]+) % are right; always guessing the commonest class: ([\d.]+) %/.exec(first.stdout) ?? []
+  const [, right, guessed] =
+    /set aside, ([\d.]+) % are right; always guessing the commonest class: ([\d.]+) %/.exec(
+      first.stdout,
+    ) ?? []
   expect(Number(right)).toBeCloseTo(Number(reported), 0)
   expect(Number(right)).toBeGreaterThan(Number(guessed) + 20)
   expect(first.stdout).toMatch(/relies most on: diagnosis \d+ %/)
 
   const model = path.join(out, readdirSync(out)[0], 'model.safetensors')
-  const further = lab('simulate', '--dataset', `table:${own[0]}`, '--from', model, '--workers', '1', '--steps', '5', '--json', '--out', out)
+  const further = lab(
+    'simulate',
+    '--dataset',
+    `table:${own[0]}`,
+    '--from',
+    model,
+    '--workers',
+    '1',
+    '--steps',
+    '5',
+    '--json',
+    '--out',
+    out,
+  )
   const { config, accuracy } = JSON.parse(further.stdout)
   expect([readLayout(config.table)?.rows, accuracy.averaged > 0.8]).toEqual([patients.length, true])
 
-  const rows = file('new.csv', ['Age;Diagnosis;creatinine', '90;HEART;1,9', '30;fracture;0,7', '60;gout;'])
+  const rows = file('new.csv', [
+    'Age;Diagnosis;creatinine',
+    '90;HEART;1,9',
+    '30;fracture;0,7',
+    '60;gout;',
+  ])
   const answered = lab('predict', model, rows, '--json')
   expect(
     answered.stdout
@@ -205,13 +300,20 @@ it('trains, says what it found, goes on from the model, answers for rows, and sw
       .split('\n')
       .map((line) => JSON.parse(line)),
   ).toMatchObject([{ row: 1, class: 'yes' }, { row: 2, class: 'no' }, { row: 3 }])
-  expect(answered.stderr).toMatch(/In diagnosis, these are new to the model, and count as unknown: gout/)
-  expect(lab('predict', model, file('other.csv', ['a,b', '1,2'])).stderr).toContain('has none of the columns that the model learned from')
+  expect(answered.stderr).toMatch(
+    /In diagnosis, these are new to the model, and count as unknown: gout/,
+  )
+  expect(lab('predict', model, file('other.csv', ['a,b', '1,2'])).stderr).toContain(
+    'has none of the columns that the model learned from',
+  )
 
   const onnx = path.join(root, 'model.onnx')
   expect([lab('export', model, '--onnx', onnx).stderr, existsSync(onnx)]).toEqual(['', true])
 
-  const sweep = file('sweep.yaml', ['base: { dataset: "table:wine", steps: 50 }', 'axes: { algorithm: [fedavgm, d-sum] }'])
+  const sweep = file('sweep.yaml', [
+    'base: { dataset: "table:wine", steps: 50 }',
+    'axes: { algorithm: [fedavgm, d-sum] }',
+  ])
   expect(lab('sweep', sweep, '--threads', '1', '--out', path.join(root, 'sweep')).stdout).toMatch(
     /fedavgm +\| 1 +\| (9\d|100).*\n\| d-sum +\| 1 +\| (9\d|100)/,
   )

@@ -3,18 +3,33 @@ import { stat } from 'node:fs/promises'
 import path from 'node:path'
 import { progressLine } from '../../../../cli/system/progress.ts'
 import { openPieces } from '../../../../cli/system/read-files.ts'
-import { LabError, MAX_CLASSES, passageWriter, shortened, unpackZip } from '../../../../engine/index.ts'
+import {
+  LabError,
+  MAX_CLASSES,
+  passageWriter,
+  shortened,
+  unpackZip,
+} from '../../../../engine/index.ts'
 import { isOfSystem } from '../../images/image-folder.ts'
-import { formatOf, guessedTextLines, isNamedAsText, type LeftOutText, leftOutTextLines, openText } from '../../text/text-files.ts'
+import {
+  formatOf,
+  guessedTextLines,
+  isNamedAsText,
+  type LeftOutText,
+  leftOutTextLines,
+  openText,
+} from '../../text/text-files.ts'
 import { listFiles } from '../images/list-files.ts'
 
 /*
- * Reads the texts in a folder, a ZIP file or a single file, and says who has written them. They may be larger than the longest string, and than half of
- * the memory, so each file is turned into passages piece by piece.
+ * Reads the texts in a folder, a ZIP file or a single file, and says who has written them. They may
+ * be larger than the longest string, and than half of the memory, so each file is turned into
+ * passages piece by piece.
  */
 
 /** What the user can name. */
-export const WHERE = 'a text file, or a folder or ZIP file with a .txt or .md file, or a subfolder, for each author'
+export const WHERE =
+  'a text file, or a folder or ZIP file with a .txt or .md file, or a subfolder, for each author'
 /** Most bytes of all files together. Training takes about three times as much memory. */
 const MAX_BYTES = 2_000_000_000
 /** Files that must be unpacked. For all but ZIP files, the user has to do that. */
@@ -49,12 +64,22 @@ interface Source {
 /** @throws LabError `dataset` if there is no text to learn from */
 export async function readAuthors(place: string): Promise<Found> {
   const { sources, isOneFile } = await sourcesIn(place).catch((error: Error) => {
-    throw error instanceof LabError ? error : new LabError('dataset', `${place} cannot be read (${error.message}); expected ${WHERE}`)
+    throw error instanceof LabError
+      ? error
+      : new LabError('dataset', `${place} cannot be read (${error.message}); expected ${WHERE}`)
   })
-  const total = sources.reduce((sum, { path, size }) => sum + (isOneFile || isNamedAsText(path) ? size : 0), 0)
+  const total = sources.reduce(
+    (sum, { path, size }) => sum + (isOneFile || isNamedAsText(path) ? size : 0),
+    0,
+  )
   if (total > MAX_BYTES) {
-    const [has, most] = [total, MAX_BYTES].map((bytes) => `${Math.ceil(bytes / 1e6).toLocaleString('en-US')} MB`)
-    throw new LabError('dataset', `${place} has ${has} of files; ${most} of text are the most. Name a part of it`)
+    const [has, most] = [total, MAX_BYTES].map(
+      (bytes) => `${Math.ceil(bytes / 1e6).toLocaleString('en-US')} MB`,
+    )
+    throw new LabError(
+      'dataset',
+      `${place} has ${has} of files; ${most} of text are the most. Name a part of it`,
+    )
   }
   const progress = total > LONG_BYTES ? progressLine('texts') : null
   const leftOut: LeftOutText[] = []
@@ -81,17 +106,27 @@ export async function readAuthors(place: string): Promise<Found> {
   }
   for (const author of authors.values()) add(author, author.write('', true))
   const found = [...authors.values()].filter(({ bytes }) => bytes > 0)
-  const short = [...authors.values()].flatMap(({ name, bytes }) => (bytes === 0 ? [shortened(name)] : []))
+  const short = [...authors.values()].flatMap(({ name, bytes }) =>
+    bytes === 0 ? [shortened(name)] : [],
+  )
   const silent = [...names].filter((name) => !authors.has(name)).map(shortened)
   const notes = [
     ...leftOutTextLines(leftOut),
     ...guessedTextLines(guessed),
-    ...(short.length > 0 ? [`Left out ${short.join(', ')}, whose texts are shorter than a passage, which is about 500 characters`] : []),
+    ...(short.length > 0
+      ? [
+          `Left out ${short.join(', ')}, whose texts are shorter than a passage, which is about 500 characters`,
+        ]
+      : []),
     ...(silent.length > 0 ? [`So nothing is learned from ${silent.join(', ')}`] : []),
   ]
-  if (found.length === 0) throw new LabError('dataset', [`${place} has no texts; expected ${WHERE}`, ...notes].join('. '))
+  if (found.length === 0)
+    throw new LabError('dataset', [`${place} has no texts; expected ${WHERE}`, ...notes].join('. '))
   if (found.length > MAX_CLASSES)
-    throw new LabError('dataset', `${place} has texts of ${found.length} authors; ${MAX_CLASSES} are the most`)
+    throw new LabError(
+      'dataset',
+      `${place} has texts of ${found.length} authors; ${MAX_CLASSES} are the most`,
+    )
   return { authors: found, isOneFile, notes }
 }
 
@@ -101,7 +136,10 @@ function add(author: Author, passages: Uint8Array): void {
   author.bytes += passages.length
 }
 
-/** Lists what is in a ZIP file, as if it were the folder that was packed. @throws LabError `dataset` for a damaged one, and for archives of other kinds */
+/**
+ * Lists what is in a ZIP file, as if it were the folder that was packed.
+ * @throws LabError `dataset` for a damaged one, and for archives of other kinds
+ */
 async function packedIn(place: string): Promise<Source[]> {
   const sources: Source[] = []
   for await (const { path, size, read } of unpackZip(place, await openPieces(place)))
@@ -109,11 +147,16 @@ async function packedIn(place: string): Promise<Source[]> {
   // Most programs pack the folder itself, too.
   const [outer] = (sources.at(0)?.path ?? '').split('/')
   const isWrapped = sources.every(({ path }) => path.startsWith(`${outer}/`))
-  const within = sources.map((source) => (isWrapped ? { ...source, path: source.path.slice(outer.length + 1) } : source))
+  const within = sources.map((source) =>
+    isWrapped ? { ...source, path: source.path.slice(outer.length + 1) } : source,
+  )
   return within.sort((a, b) => (a.path < b.path ? -1 : 1))
 }
 
-/** Lists the files that the user has named, sorted. @throws LabError `dataset`, and the system's errors for files that cannot be read */
+/**
+ * Lists the files that the user has named, sorted.
+ * @throws LabError `dataset`, and the system's errors for files that cannot be read
+ */
 async function sourcesIn(place: string): Promise<{ sources: Source[]; isOneFile: boolean }> {
   const sourceOf = async (path: string, file: string): Promise<Source> => ({
     path,
@@ -126,5 +169,8 @@ async function sourcesIn(place: string): Promise<{ sources: Source[]; isOneFile:
     return { sources: [await sourceOf(path.basename(place), place)], isOneFile: true }
   }
   const { files } = await listFiles(place)
-  return { sources: await Promise.all(files.sort().map((file) => sourceOf(file, path.join(place, file)))), isOneFile: false }
+  return {
+    sources: await Promise.all(files.sort().map((file) => sourceOf(file, path.join(place, file)))),
+    isOneFile: false,
+  }
 }

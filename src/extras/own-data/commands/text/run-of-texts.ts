@@ -14,22 +14,37 @@ import {
 } from '../../../../engine/index.ts'
 import type { PictureClass } from '../../images/image-folder.ts'
 import type { Pool } from '../../pipeline/deal.ts'
-import { CLASSES_FILE, type ClassOrder, classTable, inOrder, orderFor } from '../images/class-order.ts'
+import {
+  CLASSES_FILE,
+  type ClassOrder,
+  classTable,
+  inOrder,
+  orderFor,
+} from '../images/class-order.ts'
 import { refuseOwners, type UserFiles } from '../images/run-of-folder.ts'
 import { type Author, readAuthors, WHERE } from './authors.ts'
 
 const TEXTS = modalities.text.user.prefix
 
-/** The error for `--dataset own-texts` without a place. In tabs people add their own texts, but simulated workers need files. */
-const withoutTexts = new ConfigError([{ field: '--dataset', message: `expected texts:PATH, ${WHERE}` }])
+/**
+ * The error for `--dataset own-texts` without a place. In tabs people add their own texts, but
+ * simulated workers need files.
+ */
+const withoutTexts = new ConfigError([
+  { field: '--dataset', message: `expected texts:PATH, ${WHERE}` },
+])
 
 /**
- * Reads the texts that `--dataset texts:PATH` names; null for other data sets. In a folder, each file or subfolder is an author, and nobody's texts are
- * divided among workers unless the user chooses another partition. A single file is divided.
+ * Reads the texts that `--dataset texts:PATH` names; null for other data sets. In a folder, each
+ * file or subfolder is an author, and nobody's texts are divided among workers unless the user
+ * chooses another partition. A single file is divided.
  * @param earlier what the run continues
  * @throws LabError `dataset`, ConfigError
  */
-export async function runOfTexts(flags: Record<string, unknown>, earlier: Earlier = {}): Promise<UserFiles | null> {
+export async function runOfTexts(
+  flags: Record<string, unknown>,
+  earlier: Earlier = {},
+): Promise<UserFiles | null> {
   const { dataset } = flags
   if (dataset === 'own-texts') throw withoutTexts
   if (typeof dataset !== 'string' || !dataset.startsWith(TEXTS)) return null
@@ -40,11 +55,17 @@ export async function runOfTexts(flags: Record<string, unknown>, earlier: Earlie
   const { notes } = found
   const order = await orderFor(given.classNames, earlier)
   const partition = given.partition ?? (found.isOneFile ? 'iid' : 'owners')
-  const able = partition === 'owners' ? withEnough(found.authors, numberOf('workers'), order, notes) : found.authors
+  const able =
+    partition === 'owners'
+      ? withEnough(found.authors, numberOf('workers'), order, notes)
+      : found.authors
   const authors = order.isOld ? able : ordered(place, able, order)
   const classes = classesOf(authors)
   const all = passagesOf(authors)
-  const workers = given.workers === undefined && !found.isOneFile ? Math.min(authors.length, numberOf('workers')) : numberOf('workers')
+  const workers =
+    given.workers === undefined && !found.isOneFile
+      ? Math.min(authors.length, numberOf('workers'))
+      : numberOf('workers')
   const classNames = authors.map(({ name }) => name)
   const load = (config: RunConfig): Pool => {
     if (config.classNames.length !== authors.length) {
@@ -56,7 +77,12 @@ export async function runOfTexts(flags: Record<string, unknown>, earlier: Earlie
     return { parts: [all], areShards: false, owners: Uint32Array.from(all.labels) }
   }
   return {
-    found: { classNames, partition, workers, trainImages: epochOf(all.labels.length, workers, numberOf('batchSize')) },
+    found: {
+      classNames,
+      partition,
+      workers,
+      trainImages: epochOf(all.labels.length, workers, numberOf('batchSize')),
+    },
     filesOf: ({ classNames }) => ({ [CLASSES_FILE]: classTable(classes, classNames) }),
     source: { modality: 'text', classNames, count: all.labels.length, ownerCount: 0, notes, load },
   }
@@ -64,9 +90,16 @@ export async function runOfTexts(flags: Record<string, unknown>, earlier: Earlie
 
 /** Authors as classes, whose pictures are passages. Only their number counts. */
 const classesOf = (authors: readonly Author[]): PictureClass[] =>
-  authors.map(({ name, bytes }) => ({ name, folder: name, pictures: new Array(bytes / PASSAGE_BYTES) }))
+  authors.map(({ name, bytes }) => ({
+    name,
+    folder: name,
+    pictures: new Array(bytes / PASSAGE_BYTES),
+  }))
 
-/** Sorts authors as people do, or as the run that continues had them. @throws LabError `dataset` if that had others */
+/**
+ * Sorts authors as people do, or as the run that continues had them.
+ * @throws LabError `dataset` if that had others
+ */
 function ordered(place: string, authors: readonly Author[], order: ClassOrder): Author[] {
   const sorted = classesOf(authors).sort((a, b) => byName(a.name, b.name))
   const places = new Map(inOrder(place, sorted, order).map(({ folder }, i) => [folder, i]))
@@ -74,11 +107,21 @@ function ordered(place: string, authors: readonly Author[], order: ClassOrder): 
 }
 
 /** If each author has a worker of their own, leaves out those who have too little text for one. */
-function withEnough(authors: Author[], workers: number, { lists: [given] }: ClassOrder, notes: string[]): Author[] {
+function withEnough(
+  authors: Author[],
+  workers: number,
+  { lists: [given] }: ClassOrder,
+  notes: string[],
+): Author[] {
   const enough = authors.filter(({ bytes }) => bytes >= MIN_EXAMPLES * PASSAGE_BYTES)
   // A run that is repeated has names for those who were not left out, and as many workers.
   const isRepeated = given[0] !== '' && given.length === enough.length
-  if ((authors.length > workers && !isRepeated) || enough.length === 0 || enough.length === authors.length) return authors
+  if (
+    (authors.length > workers && !isRepeated) ||
+    enough.length === 0 ||
+    enough.length === authors.length
+  )
+    return authors
   const names = authors.flatMap((author) => (enough.includes(author) ? [] : [author.name]))
   notes.push(
     `Left out ${names.join(', ')}, who ${names.length === 1 ? 'has' : 'have'} less than ${MIN_EXAMPLES} passages, about a page of text. Each worker needs so many`,
@@ -86,7 +129,10 @@ function withEnough(authors: Author[], workers: number, { lists: [given] }: Clas
   return enough
 }
 
-/** All passages behind each other, with their authors as labels. The authors' own copies are given up, because there may be gigabytes. */
+/**
+ * All passages behind each other, with their authors as labels. The authors' own copies are given
+ * up, because there may be gigabytes.
+ */
 function passagesOf(authors: readonly Author[]): Examples {
   const images = new Uint8Array(authors.reduce((sum, { bytes }) => sum + bytes, 0))
   const labels = new Uint8Array(images.length / PASSAGE_BYTES)

@@ -28,7 +28,8 @@ async function read(folder: string, flags: Record<string, string> = {}) {
   return { config, dealt: shards, lines: source.notes }
 }
 
-const long = (word: string, passages = 10) => word.repeat((passages * PASSAGE_BYTES) / word.length + 1)
+const long = (word: string, passages = 10) =>
+  word.repeat((passages * PASSAGE_BYTES) / word.length + 1)
 
 it('each file or subfolder is an author, whose texts stay with one worker', async () => {
   const folder = folderOf({
@@ -54,7 +55,8 @@ it('each file or subfolder is an author, whose texts stay with one worker', asyn
   for (const { images, labels } of dealt) {
     expect(images.length).toBe(labels.length * PASSAGE_BYTES)
     const text = textOf(images).toLowerCase()
-    for (const [label, letter] of ['q', 'z', 'j'].entries()) expect(text.includes(letter)).toBe(labels.includes(label))
+    for (const [label, letter] of ['q', 'z', 'j'].entries())
+      expect(text.includes(letter)).toBe(labels.includes(label))
   }
   expect(lines).toEqual([
     'Authors: ada, ben, eve, oma',
@@ -71,7 +73,11 @@ it('each file or subfolder is an author, whose texts stay with one worker', asyn
 })
 
 it('whoever has less text than a worker needs is left out if everyone has a worker', async () => {
-  const folder = folderOf({ 'ada.txt': long('q.'), 'ben.txt': long('z.'), 'eve.txt': long('j.', 2) })
+  const folder = folderOf({
+    'ada.txt': long('q.'),
+    'ben.txt': long('z.'),
+    'eve.txt': long('j.', 2),
+  })
   const { config, lines } = await read(folder)
   expect(config).toMatchObject({ classNames: ['ada', 'ben'], workers: 2 })
   expect(lines).toEqual([
@@ -84,7 +90,9 @@ it('whoever has less text than a worker needs is left out if everyone has a work
 })
 
 it('workers share a single file', async () => {
-  const { config, dealt, lines } = await read(path.join(folderOf({ 'novel.log': long('Call me Ishmael. ', 40) }), 'novel.log'))
+  const { config, dealt, lines } = await read(
+    path.join(folderOf({ 'novel.log': long('Call me Ishmael. ', 40) }), 'novel.log'),
+  )
   expect(config).toMatchObject({ classNames: ['novel'], partition: 'iid', workers: 4 })
   expect(dealt.map(({ labels }) => labels.length)).toEqual([7, 7, 7, 7])
   expect(lines).toEqual(['Authors: novel'])
@@ -98,24 +106,44 @@ it('a ZIP file is as good as the folder in it, and authors are sorted as people 
     'letters/old/1.txt': long('j.'),
     '__MACOSX/letters/._9.txt': 'x',
   }
-  writeFileSync(file, zipSync(Object.fromEntries(Object.entries(texts).map(([name, text]) => [name, strToU8(text)]))))
+  writeFileSync(
+    file,
+    zipSync(Object.fromEntries(Object.entries(texts).map(([name, text]) => [name, strToU8(text)]))),
+  )
   const { config, dealt, lines } = await read(file, { classNames: 'nine,ten,old', workers: '1' })
   expect(textOf(dealt[0].images.subarray(0, 9))).toContain('z.')
-  expect([config.classNames, lines]).toEqual([['nine', 'ten', 'old'], ['Authors: nine (9), ten (10), old']])
-  await expect(read(path.join(folderOf({ 'pets.tgz': Buffer.from('\x1f\x8b', 'latin1') }), 'pets.tgz'))).rejects.toThrow('Unpack it first')
+  expect([config.classNames, lines]).toEqual([
+    ['nine', 'ten', 'old'],
+    ['Authors: nine (9), ten (10), old'],
+  ])
+  await expect(
+    read(path.join(folderOf({ 'pets.tgz': Buffer.from('\x1f\x8b', 'latin1') }), 'pets.tgz')),
+  ).rejects.toThrow('Unpack it first')
 })
 
 it('says what is wrong with a folder', async () => {
-  await expect(read(path.join(root, 'nowhere'))).rejects.toThrow(/nowhere cannot be read .* expected a text file, or a folder/)
-  await expect(read(folderOf({ 'photo.jpg': '' }))).rejects.toThrow('has no texts; expected a text file')
-  await expect(read(folderOf({ 'ada.txt': Buffer.from([0xc4, 0xe3, 0xba, 0xc3]) }))).rejects.toThrow(
+  await expect(read(path.join(root, 'nowhere'))).rejects.toThrow(
+    /nowhere cannot be read .* expected a text file, or a folder/,
+  )
+  await expect(read(folderOf({ 'photo.jpg': '' }))).rejects.toThrow(
+    'has no texts; expected a text file',
+  )
+  await expect(
+    read(folderOf({ 'ada.txt': Buffer.from([0xc4, 0xe3, 0xba, 0xc3]) })),
+  ).rejects.toThrow(
     /has no texts.* Left out ada\.txt, whose encoding is unclear\. Save it again with the encoding UTF-8/,
   )
-  await expect(read(folderOf({ 'ada.txt': long('q.', 4) }))).rejects.toThrow('4 passages are too few for 1 workers, of which each needs 5.')
-  await expect(runOfTexts({ dataset: 'own-texts' })).rejects.toThrow('--dataset: expected texts:PATH, a text file, or a folder')
+  await expect(read(folderOf({ 'ada.txt': long('q.', 4) }))).rejects.toThrow(
+    '4 passages are too few for 1 workers, of which each needs 5.',
+  )
+  await expect(runOfTexts({ dataset: 'own-texts' })).rejects.toThrow(
+    '--dataset: expected texts:PATH, a text file, or a folder',
+  )
   await expect(read(folderOf({ 'ada.txt': long('q.') }), { classNames: 'x,y' })).rejects.toThrow(
     '--class-names: got 2 names for 1 authors: ada',
   )
-  await expect(read(root, { owners: 'owners.csv' })).rejects.toThrow('--owners: got owners.csv; allowed only with --dataset folder:PATH')
+  await expect(read(root, { owners: 'owners.csv' })).rejects.toThrow(
+    '--owners: got owners.csv; allowed only with --dataset folder:PATH',
+  )
   expect(await runOfTexts({ dataset: 'speeches' })).toBeNull()
 })

@@ -1,12 +1,29 @@
 /*
- * Data sets whose files hold many images each: .npz, Parquet, SVHN's .mat and LEAF's JSON. A reader for each format, which is loaded when it is needed,
- * lists their labels and owners. From there on, they are like the images of a folder.
+ * Data sets whose files hold many images each: .npz, Parquet, SVHN's .mat and LEAF's JSON. A reader
+ * for each format, which is loaded when it is needed, lists their labels and owners. From there on,
+ * they are like the images of a folder.
  */
 
-import { byName, LabError, MAX_CLASS_NAME_LENGTH, MAX_CLASSES, messageOf, named, quoteValue, TextError } from '../../../../engine/index.ts'
+import {
+  byName,
+  LabError,
+  MAX_CLASS_NAME_LENGTH,
+  MAX_CLASSES,
+  messageOf,
+  named,
+  quoteValue,
+  TextError,
+} from '../../../../engine/index.ts'
 import { isSplit } from '../image-folder.ts'
 import { rangeOf } from './pixel-range.ts'
-import { bytesOf, newReserve, PACKED_LIMITS, type PackedFile, type PackedImages, type Reader } from './reader.ts'
+import {
+  bytesOf,
+  newReserve,
+  PACKED_LIMITS,
+  type PackedFile,
+  type PackedImages,
+  type Reader,
+} from './reader.ts'
 
 const readers: Record<string, () => Promise<Reader>> = {
   '.npz': async () => (await import('./npz.ts')).readNpz,
@@ -19,10 +36,15 @@ const formatOf = (file: string) => file.slice(file.lastIndexOf('.')).toLowerCase
 /** Whether a reader should get this file. Most JSON files beside data are something else. */
 export async function isPacked(file: PackedFile): Promise<boolean> {
   if (formatOf(file.path) !== '.json') return formatOf(file.path) in readers
-  return /^\s*\{\s*"(?:users|num_samples|user_data|hierarchies)"/.test(new TextDecoder().decode(await bytesOf(file, 100)))
+  return /^\s*\{\s*"(?:users|num_samples|user_data|hierarchies)"/.test(
+    new TextDecoder().decode(await bytesOf(file, 100)),
+  )
 }
 
-/** The part of a data set that a path names, as `train` in `train/0.json` and in `train-00000-of-00002.parquet`. */
+/**
+ * The part of a data set that a path names, as `train` in `train/0.json` and in
+ * `train-00000-of-00002.parquet`.
+ */
 const splitIn = (file: string): string | undefined => file.split(/[^a-z]+/i).findLast(isSplit)
 
 type Part = PackedImages & { file: string }
@@ -36,12 +58,16 @@ export interface PackedOptions {
 }
 
 /** @param folder how messages name all files together @throws LabError `dataset` */
-export async function readPacked(folder: string, packed: readonly PackedFile[], options: PackedOptions) {
+export async function readPacked(
+  folder: string,
+  packed: readonly PackedFile[],
+  options: PackedOptions,
+) {
   const { parts, notes } = await readParts(folder, packed, options)
   const seen = new Set(parts.flatMap(({ labels }) => labels).filter((label) => label !== null))
-  const names = [...new Set([...parts.flatMap(({ classNames = [] }) => classNames), ...[...seen].sort(byName)])].filter((name) =>
-    seen.has(name),
-  )
+  const names = [
+    ...new Set([...parts.flatMap(({ classNames = [] }) => classNames), ...[...seen].sort(byName)]),
+  ].filter((name) => seen.has(name))
   if (names.length < 2 || names.length > MAX_CLASSES)
     throw new LabError(
       'dataset',
@@ -72,7 +98,9 @@ async function readParts(
   const { ownersColumn, limits = PACKED_LIMITS } = options
   // SVHN has extra_32x32.mat beside its splits, and LEAF the files from which they were drawn.
   const ofSplits = packed.filter(({ path }) => splitIn(path))
-  const chosen = (ofSplits.length > 0 ? ofSplits : packed).toSorted((a, b) => byName(a.path, b.path))
+  const chosen = (ofSplits.length > 0 ? ofSplits : packed).toSorted((a, b) =>
+    byName(a.path, b.path),
+  )
   const files = chosen.map(({ path }) => path)
   const format = formatOf(files[0])
   if (ownersColumn !== undefined && !['.parquet', '.npz'].includes(format))
@@ -82,7 +110,9 @@ async function readParts(
     )
   const mayBeOwners = options.areFilesOwners && ownersColumn === undefined && format !== '.json'
   const areOwners =
-    mayBeOwners && new Set(files.map(ownerOf)).size > 1 && files.every((file) => formatOf(file) === format && !PIECE.test(file))
+    mayBeOwners &&
+    new Set(files.map(ownerOf)).size > 1 &&
+    files.every((file) => formatOf(file) === format && !PIECE.test(file))
   if (!areOwners) refuseSeveral(folder, files)
   const [read, reserve] = [await readers[format](), newReserve(limits)]
   const parts: Part[] = []
@@ -90,18 +120,24 @@ async function readParts(
     const file = source.path
     const own = await read(source, reserve, ownersColumn).catch((cause: unknown) => {
       if (cause instanceof LabError && cause.message.includes(file)) throw cause
-      throw new LabError('dataset', `${file} ${cause instanceof TextError ? cause.message : `cannot be read (${messageOf(cause)})`}`, {
-        cause,
-      })
+      throw new LabError(
+        'dataset',
+        `${file} ${cause instanceof TextError ? cause.message : `cannot be read (${messageOf(cause)})`}`,
+        {
+          cause,
+        },
+      )
     })
     for (const part of own) {
       const owners = areOwners ? new Array(part.labels.length).fill(ownerOf(file)) : part.owners
       parts.push({ ...part, owners, file, split: part.split ?? splitIn(file) })
     }
   }
-  if (!areOwners && files.length > 1 && parts.length > files.length) refuseSeveral(folder, files, true)
+  if (!areOwners && files.length > 1 && parts.length > files.length)
+    refuseSeveral(folder, files, true)
   const isLabeled = ({ labels }: Part) => labels.some((label) => label !== null)
-  const leftOut = (some: readonly string[], why: string) => (some.length > 0 ? [`Left out ${named(some)}, ${why}`] : [])
+  const leftOut = (some: readonly string[], why: string) =>
+    some.length > 0 ? [`Left out ${named(some)}, ${why}`] : []
   const used = new Set(files)
   const notes = [
     ...parts.flatMap((part) => part.notes),

@@ -1,7 +1,8 @@
 import { expect, it } from 'vitest'
 import { extentOf, rangeOf } from './pixel-range.ts'
 
-const ramp = (from: number, to: number) => Array.from({ length: 1_001 }, (_, i) => from + ((to - from) * i) / 1_000)
+const ramp = (from: number, to: number) =>
+  Array.from({ length: 1_001 }, (_, i) => from + ((to - from) * i) / 1_000)
 
 it.each<[string, number[][], number[]]>([
   ['a rounding error', [[...ramp(0, 1), 1.0000001], ramp(0, 1)], [0, 1]],
@@ -16,5 +17,7 @@ it.each<[string, number[][], number[]]>([
 })
 
 it('what lies outside is named', () => {
-  expect(rangeOf([extentOf('x', [...ramp(0, 1), 200])]).note).toMatch(/from 0 to 1 are read.*from 0 to 200, and are clipped/)
+  expect(rangeOf([extentOf('x', [...ramp(0, 1), 200])]).note).toMatch(
+    /from 0 to 1 are read.*from 0 to 200, and are clipped/,
+  )
 })

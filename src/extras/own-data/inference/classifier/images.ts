@@ -7,13 +7,17 @@ import { classify } from '../classify.ts'
 import type { PageModel } from '../write-page.ts'
 
 /** Returns an element of classifier.html, which has everything that the page's scripts look for. */
-export const find = <E extends Element = HTMLElement>(selector: string): E => document.querySelector(selector) as E
+export const find = <E extends Element = HTMLElement>(selector: string): E =>
+  document.querySelector(selector) as E
 
 /** Time between two classifications of the camera's picture. */
 const LOOK_EVERY_MS = 150
 
 const [video, canvas] = [find<HTMLVideoElement>('video'), find<HTMLCanvasElement>('canvas')]
-const [camera, file] = [find<HTMLButtonElement>('#pictures button'), find<HTMLInputElement>('#pictures input')]
+const [camera, file] = [
+  find<HTMLButtonElement>('#pictures button'),
+  find<HTMLInputElement>('#pictures input'),
+]
 const message = find('#pictures [role=status]')
 
 const [paper, draw] = [find<SVGSVGElement>('.paper'), find<HTMLButtonElement>('#draw')]
@@ -23,13 +27,20 @@ const MAX_ROWS = 12
 /** From this probability on, the second answer is named as well. */
 const MAYBE = 0.25
 
-/** Adds rows for classes. Returns a function that shows the probabilities of the classes, given from the likeliest class to the least likely. */
+/**
+ * Adds rows for classes. Returns a function that shows the probabilities of the classes, given from
+ * the likeliest class to the least likely.
+ */
 export function addRows(
   classNames: readonly string[],
   answers: HTMLElement,
 ): (probabilities: ArrayLike<number>, likeliest: readonly number[]) => void {
   const rows = classNames.slice(0, MAX_ROWS).map((name) => {
-    const [label, bar, percent] = [document.createElement('span'), document.createElement('progress'), document.createElement('span')]
+    const [label, bar, percent] = [
+      document.createElement('span'),
+      document.createElement('progress'),
+      document.createElement('span'),
+    ]
     label.dir = 'auto'
     bar.value = 0
     answers.append(label, bar, percent)
@@ -57,7 +68,8 @@ export function addRows(
 /** Reads the backbone that is written into the page, and names its makers. */
 function backboneIn(base64: string): Uint8Array {
   const { credit, page, license } = backbone
-  find('#network').textContent = `A published network looks at each picture first: ${credit}. ${page} ${license}`
+  find('#network').textContent =
+    `A published network looks at each picture first: ${credit}. ${page} ${license}`
   const letters = atob(base64)
   const packed = new Uint8Array(letters.length)
   for (let i = 0; i < letters.length; i++) packed[i] = letters.charCodeAt(i)
@@ -88,7 +100,8 @@ export function classifyPictures(trained: PageModel): void {
 
   const stopCamera = () => {
     cameraUse++
-    if (video.srcObject instanceof MediaStream) for (const track of video.srcObject.getTracks()) track.stop()
+    if (video.srcObject instanceof MediaStream)
+      for (const track of video.srcObject.getTracks()) track.stop()
     video.srcObject = null
     video.hidden = true
     paper.setAttribute('hidden', '')
@@ -103,7 +116,9 @@ export function classifyPictures(trained: PageModel): void {
     draw.textContent = 'New drawing'
     message.textContent = 'Draw on the paper.'
     drawOnPaper(async (lines) => {
-      message.textContent = await answer(pictureOf(lines, looking ? pictureSizes[1] : imageShape[0]))
+      message.textContent = await answer(
+        pictureOf(lines, looking ? pictureSizes[1] : imageShape[0]),
+      )
     })
   }
 
@@ -117,19 +132,24 @@ export function classifyPictures(trained: PageModel): void {
       canvas.getContext('2d')?.drawImage(bitmap, 0, 0)
       message.textContent = await answer(shrunk(bitmap, width, height, imageShape))
     } catch {
-      message.textContent = 'This browser cannot read that file as a picture. Choose a JPEG or PNG file.'
+      message.textContent =
+        'This browser cannot read that file as a picture. Choose a JPEG or PNG file.'
     }
   }
 
   camera.onclick = async () => {
     try {
-      // `mediaDevices` is undefined if a browser allows local pages no camera; the error then leads to the same message.
-      const stream = await navigator.mediaDevices.getUserMedia({ video: { facingMode: 'environment' } })
+      // `mediaDevices` is undefined if a browser allows local pages no camera; the error then leads
+      // to the same message.
+      const stream = await navigator.mediaDevices.getUserMedia({
+        video: { facingMode: 'environment' },
+      })
       stopCamera()
       video.srcObject = stream
       await video.play()
     } catch {
-      message.textContent = 'There is no camera here, or this page may not use it. Choose a picture instead, or drop one on this page.'
+      message.textContent =
+        'There is no camera here, or this page may not use it. Choose a picture instead, or drop one on this page.'
       return
     }
     video.hidden = false
@@ -156,13 +176,20 @@ export function classifyPictures(trained: PageModel): void {
   })
 }
 
-/** Wipes the paper, and lets a mouse, a finger or a pen draw on it. @param onLine called with all lines when one is finished */
+/**
+ * Wipes the paper, and lets a mouse, a finger or a pen draw on it.
+ * @param onLine called with all lines when one is finished
+ */
 function drawOnPaper(onLine: (lines: readonly Line[]) => void): void {
   const lines: Line[] = []
   /** The pointer that draws. Meanwhile, other fingers do not. */
   let pointer: number | null = null
   // A line of a single point is a dot, which needs a length to be drawn.
-  const show = () => find('.paper path').setAttribute('d', lines.map((line) => `M${[line[0], ...line].join('L')}`).join(''))
+  const show = () =>
+    find('.paper path').setAttribute(
+      'd',
+      lines.map((line) => `M${[line[0], ...line].join('L')}`).join(''),
+    )
   show()
   paper.style.strokeWidth = String(PEN)
   // Otherwise Chromium takes a quick line for a swipe, and ignores the next tap.

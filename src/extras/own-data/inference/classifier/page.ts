@@ -8,12 +8,16 @@ import { classifyPictures, find } from './images.ts'
 import { answerRows } from './rows.ts'
 
 /*
- * The page that people take along: classifier.html is built as one file, and a model is written into it (inference/write-page.ts). It is opened
- * from a disk, without a server, so it has no other files and no framework. What it does follows from the model.
+ * The page that people take along: classifier.html is built as one file, and a model is written
+ * into it (inference/write-page.ts). It is opened from a disk, without a server, so it has no other
+ * files and no framework. What it does follows from the model.
  */
 
 // These come first, because the lines below use them at once.
-const [text, button] = [find<HTMLTextAreaElement>('textarea'), find<HTMLButtonElement>('#text button')]
+const [text, button] = [
+  find<HTMLTextAreaElement>('textarea'),
+  find<HTMLButtonElement>('#text button'),
+]
 const [temperature, message] = [find<HTMLInputElement>('#text input'), find('#text [role=status]')]
 
 const trained = readModel(find('#model').textContent)
@@ -29,7 +33,10 @@ function readModel(json: string | null): PageModel | null {
   return { ...others, weights: new Float32Array(bytes.buffer) }
 }
 
-/** Continues what people type, in the same field, so that they can change it and let the model go on from there. */
+/**
+ * Continues what people type, in the same field, so that they can change it and let the model go on
+ * from there.
+ */
 function continueTexts(trained: PageModel): void {
   const { learnedFrom } = trained
   if (learnedFrom) {
@@ -57,7 +64,10 @@ function continueTexts(trained: PageModel): void {
     const { length } = text.value
     const [seed] = crypto.getRandomValues(new Uint32Array(1))
     try {
-      const characters = continueText(trained, text.value, { temperature: Number(temperature.value), seed })
+      const characters = continueText(trained, text.value, {
+        temperature: Number(temperature.value),
+        seed,
+      })
       for await (const word of inWords(characters, MAX_CHARACTERS, stopping.signal)) {
         text.value += word
         text.scrollTop = text.scrollHeight

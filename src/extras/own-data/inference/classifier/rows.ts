@@ -1,4 +1,7 @@
-/* The page for the model of a table: a form with a field for each column, whose answer follows what is typed. */
+/*
+ * The page for the model of a table: a form with a field for each column, whose answer follows what
+ * is typed.
+ */
 
 import { type LaidOutColumn, messageOf } from '../../../../engine/index.ts'
 import { answersFor, shownFor, type TableModel, typedRow } from '../../tables/findings.ts'
@@ -20,19 +23,29 @@ export function answerRows(trained: TableModel): void {
   find('#table h1 bdi').textContent = label.name
   find('#learned').textContent = layout.rows.toLocaleString('en-US')
   const fields = layout.columns.map(addField)
-  const showProbabilities = addRows(label.kind === 'category' ? classNames : [], find('#table .answers'))
+  const showProbabilities = addRows(
+    label.kind === 'category' ? classNames : [],
+    find('#table .answers'),
+  )
   find('#table').hidden = false
 
   let [asked, timer] = [0, 0]
   const answer = async () => {
     const own = ++asked
-    const { row, problems } = typedRow(layout, new Map(fields.map(({ column, control }) => [column.name, control.value])))
+    const { row, problems } = typedRow(
+      layout,
+      new Map(fields.map(({ column, control }) => [column.name, control.value])),
+    )
     for (const [i, { column, control, remark }] of fields.entries()) {
       const cell = row.columns[i]
-      const isFar = column.kind === 'number' && cell.kind === 'number' && Math.abs(cell.values[0] - column.mean) > FAR * column.deviation
+      const isFar =
+        column.kind === 'number' &&
+        cell.kind === 'number' &&
+        Math.abs(cell.values[0] - column.mean) > FAR * column.deviation
       control.setAttribute('aria-invalid', String(problems.has(column.name)))
       remark.textContent =
-        problems.get(column.name) ?? (isFar ? `This is far from the mean, ${plain(column.mean)}. Is the unit right?` : '')
+        problems.get(column.name) ??
+        (isFar ? `This is far from the mean, ${plain(column.mean)}. Is the unit right?` : '')
     }
     find('#table .answers').style.visibility = problems.size > 0 ? 'hidden' : ''
     if (problems.size > 0) {
@@ -42,7 +55,8 @@ export function answerRows(trained: TableModel): void {
     const [found] = await answersFor(trained, row)
     if (own !== asked) return
     const known = fields.filter(({ control }) => control.value.trim() !== '').length
-    find('#known').textContent = `From ${known} of ${fields.length} fields. Empty ones count as unknown.`
+    find('#known').textContent =
+      `From ${known} of ${fields.length} fields. Empty ones count as unknown.`
     if ('number' in found) {
       message.textContent = `About ${shownFor(found.number, layout)}`
       return
@@ -71,7 +85,11 @@ export function answerRows(trained: TableModel): void {
 }
 
 function addField(column: LaidOutColumn, position: number) {
-  const [field, label, remark] = [document.createElement('div'), document.createElement('label'), document.createElement('small')]
+  const [field, label, remark] = [
+    document.createElement('div'),
+    document.createElement('label'),
+    document.createElement('small'),
+  ]
   const control = controlFor(column)
   control.id = `field-${position}`
   remark.id = `remark-${position}`
@@ -85,12 +103,19 @@ function addField(column: LaidOutColumn, position: number) {
 function controlFor(column: LaidOutColumn): HTMLInputElement | HTMLSelectElement {
   if (column.kind === 'category') {
     const select = document.createElement('select')
-    select.append(new Option('(unknown)', ''), ...column.categories.map((name) => new Option(name, name)))
+    select.append(
+      new Option('(unknown)', ''),
+      ...column.categories.map((name) => new Option(name, name)),
+    )
     return select
   }
   const input = document.createElement('input')
   if (column.kind === 'date') return Object.assign(input, { type: 'date' })
   // The keys for decimals on an iPhone have no minus sign.
   const inputMode = column.mean > 2 * column.deviation ? 'decimal' : 'text'
-  return Object.assign(input, { type: 'text', inputMode, placeholder: `mean ${plain(column.mean)}` })
+  return Object.assign(input, {
+    type: 'text',
+    inputMode,
+    placeholder: `mean ${plain(column.mean)}`,
+  })
 }

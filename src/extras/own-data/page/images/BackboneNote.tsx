@@ -6,14 +6,22 @@ import { teachTexts } from './texts.ts'
 
 const { photos: words } = teachTexts
 
-/** Says how far this tab is with getting the backbone, or why it has none. Nothing once it is there. */
+/**
+ * Says how far this tab is with getting the backbone, or why it has none. Nothing once it is there.
+ */
 export function PhotoNote() {
   const network = usePhotos((state) => state.network)
   const onServer = useLab(({ datasets }) => datasets[backbone.folder])
   if (network.phase === 'loading' && network.bytes > 0)
-    return <Coming text={words.loading(network.got, network.bytes)} fraction={network.got / network.bytes} />
+    return (
+      <Coming
+        text={words.loading(network.got, network.bytes)}
+        fraction={network.got / network.bytes}
+      />
+    )
   if (network.phase !== 'missing') return null
-  if (onServer?.state === 'preparing') return <Coming text={words.onItsWay} fraction={onServer.fraction} />
+  if (onServer?.state === 'preparing')
+    return <Coming text={words.onItsWay} fraction={onServer.fraction} />
   const tryAgain = async () => {
     if (onServer?.canRequest) await requestDataset(backbone.folder)
     await openPhotos()

@@ -11,7 +11,11 @@ interface Props {
 }
 
 /** The mirrored picture of a camera, and a choice if there are several cameras. */
-export function Camera({ camera: { video, phase, message, httpsAddress, cameras, chosen, choose }, label, children }: Props) {
+export function Camera({
+  camera: { video, phase, message, httpsAddress, cameras, chosen, choose },
+  label,
+  children,
+}: Props) {
   return (
     <Stack className="camera" gap={6}>
       <div className="camera-picture">

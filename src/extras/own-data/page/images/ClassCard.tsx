@@ -11,14 +11,26 @@ import type { TaughtClass } from '../../room/taught-classes.ts'
 import { useDataActions } from '../actions.ts'
 import { Camera } from './Camera.tsx'
 import { DrawingPad } from './DrawingPad.tsx'
-import { addPictures, keptForm, type OwnPicture, removePicture, useOwnPictures } from './own-images.ts'
+import {
+  addPictures,
+  keptForm,
+  type OwnPicture,
+  removePicture,
+  useOwnPictures,
+} from './own-images.ts'
 import { teachTexts as words } from './texts.ts'
 import { useCamera } from './use-camera.ts'
 
-/** Time between two pictures while the button is held. With less, pictures of a slowly moving hand would all be the same. */
+/**
+ * Time between two pictures while the button is held. With less, pictures of a slowly moving hand
+ * would all be the same.
+ */
 const TAKE_EVERY_MS = 150
 
-/** Most thumbnails of a class. A folder may have thousands of pictures, which would take seconds to draw. */
+/**
+ * Most thumbnails of a class. A folder may have thousands of pictures, which would take seconds to
+ * draw.
+ */
 const MAX_THUMBNAILS = 200
 
 interface Props {
@@ -31,11 +43,15 @@ interface Props {
   locked: boolean
 }
 
-/** A class with its name and this tab's pictures of it. Files may be dropped anywhere on the card. */
+/**
+ * A class with its name and this tab's pictures of it. Files may be dropped anywhere on the card.
+ */
 export function ClassCard({ taught, camera, onCamera, onFiles, locked }: Props) {
   const { key, name } = taught
   // A picture of another class draws nothing here.
-  const pictures = useOwnPictures(useShallow(({ pictures }) => pictures.filter((picture) => picture.key === key)))
+  const pictures = useOwnPictures(
+    useShallow(({ pictures }) => pictures.filter((picture) => picture.key === key)),
+  )
   const steered = useLab(({ room }) => isSteered(room))
   const [reading, setReading] = useState(0)
   const [drawing, setDrawing] = useState(false)
@@ -43,7 +59,11 @@ export function ClassCard({ taught, camera, onCamera, onFiles, locked }: Props) 
     setReading((count) => count + 1)
     await onFiles(files).finally(() => setReading((count) => count - 1))
   }
-  const dropzone = useDropzone({ onDropAccepted: (files) => void read(files), noClick: true, noKeyboard: true })
+  const dropzone = useDropzone({
+    onDropAccepted: (files) => void read(files),
+    noClick: true,
+    noKeyboard: true,
+  })
   return (
     <div
       {...dropzone.getRootProps()}
@@ -51,7 +71,9 @@ export function ClassCard({ taught, camera, onCamera, onFiles, locked }: Props) 
       data-accept={dropzone.isDragAccept || undefined}
       aria-busy={reading > 0}
     >
-      <input {...dropzone.getInputProps({ 'aria-label': words.filesOf(name), accept: 'image/*' })} />
+      <input
+        {...dropzone.getInputProps({ 'aria-label': words.filesOf(name), accept: 'image/*' })}
+      />
       <Group component="header" gap={8} wrap="nowrap">
         <ClassName taught={taught} locked={locked || steered} />
         {reading > 0 && <Loader size="xs" />}
@@ -84,16 +106,30 @@ export function ClassCard({ taught, camera, onCamera, onFiles, locked }: Props) 
         >
           {drawing ? words.closeCamera : words.draw}
         </Button>
-        <Button size="sm" variant="light" leftSection={<ImageIcon />} aria-label={`${words.files}: ${name}`} onClick={dropzone.open}>
+        <Button
+          size="sm"
+          variant="light"
+          leftSection={<ImageIcon />}
+          aria-label={`${words.files}: ${name}`}
+          onClick={dropzone.open}
+        >
           {words.files}
         </Button>
       </SimpleGrid>
       <div className="own-of-class">
         {camera && <ClassCamera taught={taught} />}
         {drawing && !camera && (
-          <DrawingPad label={words.paperFor(name)} things={[name]} onDone={(picture) => addPictures(key, [picture])} />
+          <DrawingPad
+            label={words.paperFor(name)}
+            things={[name]}
+            onDone={(picture) => addPictures(key, [picture])}
+          />
         )}
-        {pictures.length > 0 ? <Thumbnails pictures={pictures} name={name} /> : <p className="dim drop-hint">{words.dropHint}</p>}
+        {pictures.length > 0 ? (
+          <Thumbnails pictures={pictures} name={name} />
+        ) : (
+          <p className="dim drop-hint">{words.dropHint}</p>
+        )}
       </div>
     </div>
   )
@@ -103,7 +139,8 @@ function ClassName({ taught: { key, name }, locked }: { taught: TaughtClass; loc
   const { nameClass } = useDataActions()
   const [typed, setTyped] = useState<string | null>(null)
   const rename = () => {
-    if (typed !== null && typed.trim() !== name && typed.trim() !== '') nameClass(key, typed).catch(() => {})
+    if (typed !== null && typed.trim() !== name && typed.trim() !== '')
+      nameClass(key, typed).catch(() => {})
     setTyped(null)
   }
   return (
@@ -130,12 +167,17 @@ function ClassName({ taught: { key, name }, locked }: { taught: TaughtClass; loc
   )
 }
 
-/** A button that removes the class. It asks for confirmation if any tab has pictures of the class. */
+/**
+ * A button that removes the class. It asks for confirmation if any tab has pictures of the class.
+ */
 function RemoveClass({ taught: { key, name }, locked }: { taught: TaughtClass; locked: boolean }) {
   const { removeClass } = useDataActions()
   const [asking, setAsking] = useState(false)
   const tabs = useLab((state) => state.room.tabs)
-  const count = tabs.reduce((sum, { pictures }) => sum + (pictures.find((other) => other.key === key)?.count ?? 0), 0)
+  const count = tabs.reduce(
+    (sum, { pictures }) => sum + (pictures.find((other) => other.key === key)?.count ?? 0),
+    0,
+  )
   return (
     <>
       <ActionIcon
@@ -185,7 +227,9 @@ function Thumbnails({ pictures, name }: { pictures: readonly OwnPicture[]; name:
       <ul className="thumbnails" aria-label={words.picturesOf(name)}>
         {pictures
           .slice(hidden)
-          .map((picture, i) => <Thumbnail key={picture.id} picture={picture} name={name} number={hidden + i + 1} />)
+          .map((picture, i) => (
+            <Thumbnail key={picture.id} picture={picture} name={name} number={hidden + i + 1} />
+          ))
           .reverse()}
       </ul>
       {hidden > 0 && <p className="dim">{words.more(hidden)}</p>}
@@ -194,11 +238,27 @@ function Thumbnails({ pictures, name }: { pictures: readonly OwnPicture[]; name:
 }
 
 /** Hundreds of them stay as they are when one is added. */
-const Thumbnail = memo(function Thumbnail({ picture, name, number }: { picture: OwnPicture; name: string; number: number }) {
+const Thumbnail = memo(function Thumbnail({
+  picture,
+  name,
+  number,
+}: {
+  picture: OwnPicture
+  name: string
+  number: number
+}) {
   return (
     <li>
-      <button type="button" title={words.removeHint} onClick={() => removePicture(picture, words.removedPicture(name))}>
-        <Picture bytes={picture.bytes} shape={shapeOf(picture.bytes)} label={words.removePicture(name, number)} />
+      <button
+        type="button"
+        title={words.removeHint}
+        onClick={() => removePicture(picture, words.removedPicture(name))}
+      >
+        <Picture
+          bytes={picture.bytes}
+          shape={shapeOf(picture.bytes)}
+          label={words.removePicture(name, number)}
+        />
         <XIcon size={14} />
       </button>
     </li>

@@ -28,13 +28,16 @@ export function Classes({ camera, onCamera }: Props) {
   const touched = useRef<string | null>(null)
   const section = useRef<HTMLElement>(null)
   const count = useRef(classes.length)
-  // When a class is removed, its button disappears together with the focus, so the section takes the focus.
+  // When a class is removed, its button disappears together with the focus, so the section takes
+  // the focus.
   useEffect(() => {
-    if (classes.length < count.current && document.activeElement === document.body) section.current?.focus({ preventScroll: true })
+    if (classes.length < count.current && document.activeElement === document.body)
+      section.current?.focus({ preventScroll: true })
     count.current = classes.length
   }, [classes.length])
   usePaste((files) => {
-    const key = classes.find((taught) => taught.key === (camera ?? touched.current))?.key ?? classes[0]?.key
+    const key =
+      classes.find((taught) => taught.key === (camera ?? touched.current))?.key ?? classes[0]?.key
     if (key) void takeFiles(files, key)
   })
   return (
@@ -91,7 +94,12 @@ function FirstClasses() {
       <p className="dim">{words.askMore}</p>
       <Group className="examples" justify="center" gap={8} mt={12}>
         {words.examples.map((names) => (
-          <Button key={names[0]} size="md" variant="light" onClick={() => void add(names).catch(() => {})}>
+          <Button
+            key={names[0]}
+            size="md"
+            variant="light"
+            onClick={() => void add(names).catch(() => {})}
+          >
             {names.join(' · ')}
           </Button>
         ))}
@@ -144,7 +152,9 @@ function FolderZone() {
     try {
       setOutcome(null)
       setProgress(words.unpacking)
-      const read = await readFolder(dropped, (done, total) => setProgress(words.reading(done, total))).catch((error: Error) => {
+      const read = await readFolder(dropped, (done, total) =>
+        setProgress(words.reading(done, total)),
+      ).catch((error: Error) => {
         addToLog('warning', error.message)
         throw error
       })
@@ -156,8 +166,13 @@ function FolderZone() {
         addPictures(own, pictures)
       }
       const { classes } = useLab.getState().room
-      const added = found.classes.map((one) => ({ ...one, name: classes.find(({ key }) => key === one.key)?.name ?? one.name }))
-      setOutcome([words.added(added), ...found.notes.map((note) => `${note}.`), ...read.notes].join(' '))
+      const added = found.classes.map((one) => ({
+        ...one,
+        name: classes.find(({ key }) => key === one.key)?.name ?? one.name,
+      }))
+      setOutcome(
+        [words.added(added), ...found.notes.map((note) => `${note}.`), ...read.notes].join(' '),
+      )
       tellLeftOut(found.leftOut, read.cutOff)
     } finally {
       setProgress(null)
@@ -166,7 +181,10 @@ function FolderZone() {
   useEffect(() => {
     if (waitingFiles.length > 0) void take(waitingFiles.splice(0)).catch(() => {})
   })
-  const dropzone = useDropzone({ onDropAccepted: (files) => void take(files).catch(() => {}), disabled: progress !== null })
+  const dropzone = useDropzone({
+    onDropAccepted: (files) => void take(files).catch(() => {}),
+    disabled: progress !== null,
+  })
   return (
     <>
       <div
@@ -188,14 +206,23 @@ function FolderZone() {
 }
 
 async function readFolder(dropped: File[], onProgress: (done: number, total: number) => void) {
-  const [files, { readPackedFiles }] = await Promise.all([withoutZips(dropped), import('./packed-files.ts')])
-  return (await readPackedFiles(files, onProgress)) ?? readPictures(files, (done) => onProgress(done, files.length))
+  const [files, { readPackedFiles }] = await Promise.all([
+    withoutZips(dropped),
+    import('./packed-files.ts'),
+  ])
+  return (
+    (await readPackedFiles(files, onProgress)) ??
+    readPictures(files, (done) => onProgress(done, files.length))
+  )
 }
 
 async function takeFiles(files: readonly File[], key: string): Promise<void> {
   const { pictures, leftOut, beside, cutOff, notes } = await readPictures(files)
   for (const note of notes) addToLog('warning', note)
-  tellLeftOut([...leftOut, ...beside.map(({ file }) => ({ file, why: 'no image' as const }))], cutOff)
+  tellLeftOut(
+    [...leftOut, ...beside.map(({ file }) => ({ file, why: 'no image' as const }))],
+    cutOff,
+  )
   addPictures(
     key,
     pictures.map(({ bytes }) => bytes),
@@ -210,7 +237,9 @@ function usePaste(onFiles: (files: File[]) => void): void {
     const paste = ({ clipboardData, defaultPrevented }: ClipboardEvent) => {
       // The card that has the focus has handled them already.
       if (defaultPrevented) return
-      const files = [...(clipboardData?.files ?? [])].filter(({ type }) => type.startsWith('image/'))
+      const files = [...(clipboardData?.files ?? [])].filter(({ type }) =>
+        type.startsWith('image/'),
+      )
       if (files.length > 0) handler.current(files)
     }
     window.addEventListener('paste', paste)

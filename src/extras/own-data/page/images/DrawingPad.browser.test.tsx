@@ -41,15 +41,24 @@ afterEach(() => {
 
 const paper = () => document.querySelector('svg[viewBox="0 0 1 1"]') as SVGSVGElement
 const press = async (name: string) => {
-  const button = () => [...document.querySelectorAll('button')].find(({ textContent }) => textContent === name)
+  const button = () =>
+    [...document.querySelectorAll('button')].find(({ textContent }) => textContent === name)
   await expect.poll(() => button()?.disabled).toBe(false)
   button()?.click()
 }
 
-function point(type: 'down' | 'move' | 'up' | 'cancel', pointerId: number, x: number, y: number, pointerType = 'touch'): void {
+function point(
+  type: 'down' | 'move' | 'up' | 'cancel',
+  pointerId: number,
+  x: number,
+  y: number,
+  pointerType = 'touch',
+): void {
   const { left, top } = paper().getBoundingClientRect()
   const place = { clientX: left + x, clientY: top + y }
-  paper().dispatchEvent(new PointerEvent(`pointer${type}`, { pointerId, pointerType, bubbles: true, ...place }))
+  paper().dispatchEvent(
+    new PointerEvent(`pointer${type}`, { pointerId, pointerType, bubbles: true, ...place }),
+  )
 }
 
 const picture = (...lines: Line[]) =>

@@ -9,11 +9,17 @@ interface Props {
   label: string
   /** width and height of the pictures; absent: the largest from which a run can learn */
   size?: number
-  /** what people may want to draw here. The lab can draw some things for those who cannot, or would rather not */
+  /**
+   * what people may want to draw here. The lab can draw some things for those who cannot, or would
+   * rather not
+   */
   things: readonly string[]
   /** called after each change with the whole drawing; null for clean paper */
   onChange?(picture: Uint8Array | null): void
-  /** called with a finished drawing, after which the paper is clean again; without it, there is no button for that */
+  /**
+   * called with a finished drawing, after which the paper is clean again; without it, there is no
+   * button for that
+   */
   onDone?(picture: Uint8Array): void
 }
 
@@ -43,20 +49,36 @@ export function DrawingPad({ label, size = largestPicture, things, onChange, onD
     end()
   }
   const undoByKey = (event: KeyboardEvent) => {
-    if (event.key.toLowerCase() !== 'z' || !(event.ctrlKey || event.metaKey) || event.shiftKey || event.altKey) return
+    if (
+      event.key.toLowerCase() !== 'z' ||
+      !(event.ctrlKey || event.metaKey) ||
+      event.shiftKey ||
+      event.altKey
+    )
+      return
     event.preventDefault()
     if (canUndo) undo()
   }
   const known = things.filter((thing) => Object.hasOwn(drawers, thing))
   return (
-    <Stack className="drawing-pad" gap={6} role="group" aria-label={label} tabIndex={-1} onKeyDown={undoByKey}>
+    <Stack
+      className="drawing-pad"
+      gap={6}
+      role="group"
+      aria-label={label}
+      tabIndex={-1}
+      onKeyDown={undoByKey}
+    >
       <svg
         ref={keepTouches}
         viewBox="0 0 1 1"
         aria-hidden="true"
         strokeWidth={PEN}
         onPointerDown={down}
-        onPointerMove={(event) => event.pointerId === drawing.current && extend(pointsOf(event.currentTarget, event.nativeEvent))}
+        onPointerMove={(event) =>
+          event.pointerId === drawing.current &&
+          extend(pointsOf(event.currentTarget, event.nativeEvent))
+        }
         onPointerUp={(event) => up(event, finish)}
         // The browser has taken the touch for something else, such as a palm.
         onPointerCancel={(event) => up(event, undo)}
@@ -78,7 +100,9 @@ export function DrawingPad({ label, size = largestPicture, things, onChange, onD
           <Button
             variant="default"
             title={words.exampleHint}
-            onClick={() => replace(drawers[known[Math.floor(known.length * Math.random())]](Math.random))}
+            onClick={() =>
+              replace(drawers[known[Math.floor(known.length * Math.random())]](Math.random))
+            }
           >
             {words.example}
           </Button>
@@ -100,8 +124,9 @@ export function DrawingPad({ label, size = largestPicture, things, onChange, onD
 }
 
 /**
- * Chromium takes a quick line for a swipe, although nothing scrolls here, and the next tap for an order to stop it. Then “Add” would do nothing. React's
- * own listeners cannot prevent that, because they are passive.
+ * Chromium takes a quick line for a swipe, although nothing scrolls here, and the next tap for an
+ * order to stop it. Then “Add” would do nothing. React's own listeners cannot prevent that, because
+ * they are passive.
  */
 function keepTouches(paper: SVGSVGElement) {
   const keep = (event: TouchEvent) => event.preventDefault()
@@ -111,7 +136,10 @@ function keepTouches(paper: SVGSVGElement) {
 
 type Drawing = readonly Line[]
 
-/** The lines on the paper, each of which can be undone, and so can wiping it. @param onChange called when a line is finished, and after any other change */
+/**
+ * The lines on the paper, each of which can be undone, and so can wiping it.
+ * @param onChange called when a line is finished, and after any other change
+ */
 function useDrawing(onChange: (lines: Drawing) => void) {
   /** the paper after each change, the latest last */
   const [versions, setVersions] = useState<readonly Drawing[]>([[]])
@@ -129,7 +157,10 @@ function useDrawing(onChange: (lines: Drawing) => void) {
     begin: (line: Line) => show([...latest.current, [...linesOf(latest.current), line]]),
     extend(points: Line) {
       const lines = linesOf(latest.current)
-      show([...latest.current.slice(0, -1), [...lines.slice(0, -1), [...lines[lines.length - 1], ...points]]])
+      show([
+        ...latest.current.slice(0, -1),
+        [...lines.slice(0, -1), [...lines[lines.length - 1], ...points]],
+      ])
     },
     finish,
     undo() {

@@ -7,7 +7,10 @@ import { tableTexts } from '../tables/texts.ts'
 import { openTaught } from './taught-models.ts'
 import { teachTexts as words } from './texts.ts'
 
-/** Opens a model from a file, to try it and to continue training from it. A room without classes gets those of the model. */
+/**
+ * Opens a model from a file, to try it and to continue training from it. A room without classes
+ * gets those of the model.
+ */
 export function OpenModel() {
   const { nameClass } = useDataActions()
   const open = async (trained: TrainedModel, name: string) => {
@@ -15,7 +18,8 @@ export function OpenModel() {
     if (trained.layout) throw new LabError('model', tableTexts.noModelOfPictures)
     openTaught(trained, name)
     if (useLab.getState().room.classes.length > 0) return
-    for (const name of trained.classNames) await nameClass(keyFor(useLab.getState().room.classes, name), name)
+    for (const name of trained.classNames)
+      await nameClass(keyFor(useLab.getState().room.classes, name), name)
   }
   return <OpenModelButton onOpen={open} />
 }

@@ -12,7 +12,10 @@ import { TrainCard } from './TrainCard.tsx'
 import { TryIt } from './TryIt.tsx'
 import { teachTexts as words } from './texts.ts'
 
-/** The screen “Teach it together”, which replaces the dashboard: collect pictures, train, try the model. */
+/**
+ * The screen “Teach it together”, which replaces the dashboard: collect pictures, train, try the
+ * model.
+ */
 export default function Teach() {
   const anyClasses = useLab((state) => state.room.classes.length > 0)
   // Only one place at a time uses the camera: a class, or the trial of the model.
@@ -42,16 +45,24 @@ export default function Teach() {
 /** Stands for the trial in place of a class's key, which is never empty. */
 const TRIAL = ''
 
-/** A table with the number of pictures that each tab has of each class. There may be many tabs, so each has a row, and this one comes first. */
+/**
+ * A table with the number of pictures that each tab has of each class. There may be many tabs, so
+ * each has a row, and this one comes first.
+ */
 function People() {
   const room = useLab((state) => state.room)
   const { classes } = room
   const friends = friendsIn(room)
   const tabs = [...room.tabs, ...friends].sort((a, b) => Number(b.self) - Number(a.self))
-  const counts = tabs.map(({ pictures }) => classes.map(({ key }) => pictures.find((other) => other.key === key)?.count ?? 0))
+  const counts = tabs.map(({ pictures }) =>
+    classes.map(({ key }) => pictures.find((other) => other.key === key)?.count ?? 0),
+  )
   const most = Math.max(1, ...counts.flat())
   const total = classes.map((_, label) => counts.reduce((sum, own) => sum + own[label], 0))
-  const rows = [{ name: words.all, self: false, counts: total }, ...tabs.map(({ name, self }, i) => ({ name, self, counts: counts[i] }))]
+  const rows = [
+    { name: words.all, self: false, counts: total },
+    ...tabs.map(({ name, self }, i) => ({ name, self, counts: counts[i] })),
+  ]
   return (
     <Card title={words.people} help={words.peopleHelp} className="teach-people" gap={8}>
       <HeatTable
@@ -63,12 +74,17 @@ function People() {
         columns={classes.map(({ key, name }, label) => ({
           key,
           header: <ClassName name={name} />,
-          fractions: [total[label] / Math.max(1, ...total), ...counts.map((own) => own[label] / most)],
+          fractions: [
+            total[label] / Math.max(1, ...total),
+            ...counts.map((own) => own[label] / most),
+          ],
           text: (row: number) => String(rows[row].counts[label]),
           title: (row: number) => words.countOf(rows[row].name, rows[row].counts[label], name),
         }))}
       />
-      {friends.length > 0 && <p className="dim">{words.friendsHelp(friends.map(({ draws }) => draws))}</p>}
+      {friends.length > 0 && (
+        <p className="dim">{words.friendsHelp(friends.map(({ draws }) => draws))}</p>
+      )}
     </Card>
   )
 }

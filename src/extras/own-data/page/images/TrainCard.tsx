@@ -49,7 +49,13 @@ function Start({ onStart }: { onStart(): void }) {
         variant={isWaiting ? 'default' : undefined}
         onClick={next.press}
       >
-        {isWaiting ? words.photos.cancel : isTaught ? words.trainAgain : workers > 1 ? words.trainTogether : words.train}
+        {isWaiting
+          ? words.photos.cancel
+          : isTaught
+            ? words.trainAgain
+            : workers > 1
+              ? words.trainTogether
+              : words.train}
       </Button>
       <div role="status">
         {isTaught && <Outcome />}
@@ -79,7 +85,9 @@ function Start({ onStart }: { onStart(): void }) {
 
 /** Why the run cannot start or waits, and from which model it goes on. */
 function Status({ next: { steered, missing, isWaiting, backbone, opened } }: { next: NextRun }) {
-  const failure = useLab(({ run }) => (run?.config.dataset === 'own' && run.phase === 'failed' ? run.message : null))
+  const failure = useLab(({ run }) =>
+    run?.config.dataset === 'own' && run.phase === 'failed' ? run.message : null,
+  )
   return (
     <>
       {failure !== null && <p className="problem">{failure}</p>}
@@ -102,12 +110,18 @@ function Status({ next: { steered, missing, isWaiting, backbone, opened } }: { n
 function FineTuning({ next }: { next: NextRun }) {
   const mayGain = useLab(
     ({ run, room, metrics }) =>
-      run?.config.startFrom === 'photos' && isWorthFineTuning(picturesIn(room), latestResult(metrics)?.accuracy.averaged ?? 1),
+      run?.config.startFrom === 'photos' &&
+      isWorthFineTuning(picturesIn(room), latestResult(metrics)?.accuracy.averaged ?? 1),
   )
   if (!mayGain || !next.backbone.isAvailable || next.opened || !next.canStart) return null
   return (
     <>
-      <Button size="sm" variant="default" fullWidth onClick={() => next.start({ from: 'fine-tuning' })}>
+      <Button
+        size="sm"
+        variant="default"
+        fullWidth
+        onClick={() => next.start({ from: 'fine-tuning' })}
+      >
         {words.photos.fineTune}
       </Button>
       <p className="dim">{words.photos.fineTuneHelp}</p>
@@ -122,7 +136,9 @@ function BackboneChoice({ next: { backbone, missing, opened, steered } }: { next
     <>
       {isOffered && <PhotoNote />}
       {backbone.isUsed && <Looking />}
-      {here !== 'missing' && lacking.length > 0 && !missing && <p className="dim">{words.photos.lacking(lacking)}</p>}
+      {here !== 'missing' && lacking.length > 0 && !missing && (
+        <p className="dim">{words.photos.lacking(lacking)}</p>
+      )}
       {backbone.isAvailable && !opened && !steered && (
         <Checkbox
           label={words.photos.use}
@@ -181,7 +197,13 @@ function Training() {
       <p>{config.dataset === 'own' ? text : words.otherRun}</p>
       <Progress size="lg" value={100 * fraction} aria-label={words.progress} />
       <PhoneNote />
-      <Button size="sm" variant="default" fullWidth leftSection={<SquareIcon />} onClick={actions.stop}>
+      <Button
+        size="sm"
+        variant="default"
+        fullWidth
+        leftSection={<SquareIcon />}
+        onClick={actions.stop}
+      >
         {words.stop}
       </Button>
     </>

@@ -5,7 +5,14 @@ import { download } from '../../../../app/api/base.ts'
 import { addToLog, Slot, useLab } from '../../../../app/api/lab.ts'
 import { Picture } from '../../../../app/api/widgets.ts'
 import { writeSafetensors } from '../../../../cluster/index.ts'
-import { getInputShape, type ImageShape, imageBytes, messageOf, type TrainedModel, usesBackbone } from '../../../../engine/index.ts'
+import {
+  getInputShape,
+  type ImageShape,
+  imageBytes,
+  messageOf,
+  type TrainedModel,
+  usesBackbone,
+} from '../../../../engine/index.ts'
 import { shapeOf } from '../../images/own-images.ts'
 import { savePage } from '../save-page.ts'
 import { PhotoNote } from './BackboneNote.tsx'
@@ -21,7 +28,10 @@ import { type Answers, answersOf, type TaughtModels, useTaught } from './taught-
 import { teachTexts as words } from './texts.ts'
 import { useCamera } from './use-camera.ts'
 
-/** Time between two classifications of the camera's picture, which leaves the page enough time for everything else. */
+/**
+ * Time between two classifications of the camera's picture, which leaves the page enough time for
+ * everything else.
+ */
 const LOOK_EVERY_MS = 150
 
 interface Props {
@@ -29,7 +39,10 @@ interface Props {
   onCamera(on: boolean): void
 }
 
-/** Classifies a picture with all models, side by side, so that everybody sees how much the others contributed. */
+/**
+ * Classifies a picture with all models, side by side, so that everybody sees how much the others
+ * contributed.
+ */
 export function TryIt({ camera, onCamera }: Props) {
   const { models, aloneProgress } = useTaught()
   const [taken, setPicture] = useState<Uint8Array | null>(null)
@@ -45,7 +58,8 @@ export function TryIt({ camera, onCamera }: Props) {
     if (!file || !shape) return
     onCamera(false)
     setDrawing(false)
-    const shrink = (source: CanvasImageSource, width: number, height: number) => shrunk(source, width, height, shape)
+    const shrink = (source: CanvasImageSource, width: number, height: number) =>
+      shrunk(source, width, height, shape)
     await readPicture(file, shrink).then(setPicture, async (error) =>
       tellLeftOut([{ file: file.name, why: await whyUnreadable(file, error) }]),
     )
@@ -79,7 +93,11 @@ export function TryIt({ camera, onCamera }: Props) {
             >
               {drawing ? words.closeCamera : words.draw}
             </Button>
-            <FileButton accept="image/*" onChange={(file) => void take(file)} inputProps={{ 'aria-label': words.tryFile }}>
+            <FileButton
+              accept="image/*"
+              onChange={(file) => void take(file)}
+              inputProps={{ 'aria-label': words.tryFile }}
+            >
               {(props) => (
                 <Button size="sm" {...props} variant="light" leftSection={<ImageIcon />}>
                   {words.picture}
@@ -97,12 +115,30 @@ export function TryIt({ camera, onCamera }: Props) {
               onChange={setPicture}
             />
           ) : (
-            picture && <Picture bytes={picture} shape={hasPhotos ? shapeOf(picture) : shape} label={words.shown} />
+            picture && (
+              <Picture
+                bytes={picture}
+                shape={hasPhotos ? shapeOf(picture) : shape}
+                label={words.shown}
+              />
+            )
           )}
           {hasPhotos && <PhotoNote />}
-          <AllAnswers models={models} answers={answers} aloneProgress={aloneProgress} live={camera} />
-          <TakeAlong trained={models.together} shown={picture && answers?.together ? { picture, probabilities: answers.together } : null} />
-          {models && usesBackbone(models.together) && <p className="small dim">{words.photos.credit}</p>}
+          <AllAnswers
+            models={models}
+            answers={answers}
+            aloneProgress={aloneProgress}
+            live={camera}
+          />
+          <TakeAlong
+            trained={models.together}
+            shown={
+              picture && answers?.together ? { picture, probabilities: answers.together } : null
+            }
+          />
+          {models && usesBackbone(models.together) && (
+            <p className="small dim">{words.photos.credit}</p>
+          )}
         </>
       ) : (
         <>
@@ -115,8 +151,8 @@ export function TryIt({ camera, onCamera }: Props) {
 }
 
 /**
- * The answers of all models for a picture; null until they are computed. A camera may bring pictures faster than a slow device answers, so only the
- * newest one waits.
+ * The answers of all models for a picture; null until they are computed. A camera may bring
+ * pictures faster than a slow device answers, so only the newest one waits.
  */
 function useAnswers(models: TaughtModels | null, picture: Uint8Array | null): Answers | null {
   const [answers, setAnswers] = useState<Answers | null>(null)
@@ -141,7 +177,13 @@ function useAnswers(models: TaughtModels | null, picture: Uint8Array | null): An
   return answers
 }
 
-function TrialCamera({ shape, onPicture }: { shape: ImageShape; onPicture(picture: Uint8Array): void }) {
+function TrialCamera({
+  shape,
+  onPicture,
+}: {
+  shape: ImageShape
+  onPicture(picture: Uint8Array): void
+}) {
   const camera = useCamera()
   const { video } = camera
   const listener = useRef(onPicture)
@@ -149,7 +191,8 @@ function TrialCamera({ shape, onPicture }: { shape: ImageShape; onPicture(pictur
   useEffect(() => {
     const timer = setInterval(() => {
       const { current } = video
-      if (current?.videoWidth) listener.current(shrunk(current, current.videoWidth, current.videoHeight, shape))
+      if (current?.videoWidth)
+        listener.current(shrunk(current, current.videoWidth, current.videoHeight, shape))
     }, LOOK_EVERY_MS)
     return () => clearInterval(timer)
   }, [video, shape])
@@ -164,7 +207,12 @@ interface AnswersProps {
   live: boolean
 }
 
-function AllAnswers({ models: { together: trained, own, alone }, answers, aloneProgress, live }: AnswersProps) {
+function AllAnswers({
+  models: { together: trained, own, alone },
+  answers,
+  aloneProgress,
+  live,
+}: AnswersProps) {
   const { classNames } = trained
   const hasOthers = alone !== null || aloneProgress !== null
   const bestClass = (probabilities: Float32Array | null | undefined) =>
@@ -172,7 +220,12 @@ function AllAnswers({ models: { together: trained, own, alone }, answers, aloneP
   const [together, byItself] = [bestClass(answers?.together), bestClass(answers?.alone)]
   return (
     <div className="answers">
-      <Answer title={hasOthers || own ? words.together : words.yourModel} classNames={classNames} probabilities={answers?.together} main />
+      <Answer
+        title={hasOthers || own ? words.together : words.yourModel}
+        classNames={classNames}
+        probabilities={answers?.together}
+        main
+      />
       {own && <Answer title={words.own} classNames={classNames} probabilities={answers?.own} />}
       {hasOthers &&
         (alone ? (
@@ -185,7 +238,11 @@ function AllAnswers({ models: { together: trained, own, alone }, answers, aloneP
           </section>
         ))}
       {together && byItself && (
-        <p className="worth" data-differs={together !== byItself} role={live ? undefined : 'status'}>
+        <p
+          className="worth"
+          data-differs={together !== byItself}
+          role={live ? undefined : 'status'}
+        >
           {together === byItself ? words.same(together) : words.differs(together, byItself)}
         </p>
       )}
@@ -205,7 +262,10 @@ interface AnswerProps {
   main?: boolean
 }
 
-/** The class that a model predicts for a picture, in large letters, and the probability of each class. */
+/**
+ * The class that a model predicts for a picture, in large letters, and the probability of each
+ * class.
+ */
 function Answer({ title, classNames, probabilities, main = false }: AnswerProps) {
   const best = probabilities ? probabilities.indexOf(Math.max(...probabilities)) : -1
   return (
@@ -218,7 +278,9 @@ function Answer({ title, classNames, probabilities, main = false }: AnswerProps)
         {classNames.map((name, label) => (
           <li key={name}>
             <span dir="auto">{name}</span>
-            <span className="number">{probabilities && `${Math.round(100 * probabilities[label])} %`}</span>
+            <span className="number">
+              {probabilities && `${Math.round(100 * probabilities[label])} %`}
+            </span>
             <Progress
               className="wide"
               value={100 * (probabilities?.[label] ?? 0)}
@@ -248,24 +310,37 @@ function TakeAlong({ trained, shown }: TakeAlongProps) {
     .toLowerCase()
     .replace(/[^\p{L}\p{N}-]+/gu, '-')
     .slice(0, MAX_FILE_NAME_LENGTH)
-  const save = (ending: string, content: BlobPart) => download(`${name}.${ending}`, new Blob([content]))
+  const save = (ending: string, content: BlobPart) =>
+    download(`${name}.${ending}`, new Blob([content]))
   return (
     <Group component="section" gap={8} mt={14} aria-label={words.take}>
       <h3>{words.take}</h3>
       <Tooltip label={words.pageHint}>
-        <Button variant="light" leftSection={<DownloadIcon />} onClick={() => void savePage(name, trained)}>
+        <Button
+          variant="light"
+          leftSection={<DownloadIcon />}
+          onClick={() => void savePage(name, trained)}
+        >
           {words.page}
         </Button>
       </Tooltip>
       {shown && (
         <Tooltip label={words.card.hint}>
-          <Button variant="light" leftSection={<DownloadIcon />} onClick={() => void saveCard(cardOf(useLab.getState(), trained, shown))}>
+          <Button
+            variant="light"
+            leftSection={<DownloadIcon />}
+            onClick={() => void saveCard(cardOf(useLab.getState(), trained, shown))}
+          >
             {words.card.save}
           </Button>
         </Tooltip>
       )}
       <Slot name="modelButtons" given={{ name, trained }} />
-      <Button variant="default" leftSection={<DownloadIcon />} onClick={() => save('safetensors', writeSafetensors(trained))}>
+      <Button
+        variant="default"
+        leftSection={<DownloadIcon />}
+        onClick={() => save('safetensors', writeSafetensors(trained))}
+      >
         safetensors
       </Button>
       <OpenModel />

@@ -3,7 +3,10 @@ import { memberOf, roomWith, runWith } from '../../../../app/base/state.fixture.
 import { cardOf } from './card.ts'
 import { teachTexts } from './texts.ts'
 
-const model: Parameters<typeof cardOf>[1] = { classNames: ['Fish', 'Sun', 'House'], imageShape: [32, 32, 3] }
+const model: Parameters<typeof cardOf>[1] = {
+  classNames: ['Fish', 'Sun', 'House'],
+  imageShape: [32, 32, 3],
+}
 const shown = { picture: new Uint8Array(3), probabilities: Float32Array.of(0.1, 0.2, 0.7) }
 const classes = ['Fish', 'Sun', 'House', 'Moon'].map((name) => ({ key: name.toLowerCase(), name }))
 const pictures = [
@@ -21,14 +24,21 @@ const sentence = (state: Parameters<typeof cardOf>[0]) => {
 
 it('the card to take home says what the model answers, and who taught what to how many', () => {
   const run = runWith(['a', 'b', 'c'], 'finished')
-  expect(cardOf({ room, run }, model, shown)).toMatchObject({ answer: 'House', taught: ['Fish'], others: 2, picture: shown.picture })
+  expect(cardOf({ room, run }, model, shown)).toMatchObject({
+    answer: 'House',
+    taught: ['Fish'],
+    others: 2,
+    picture: shown.picture,
+  })
   expect(sentence({ room, run })).toBe('Mia taught Fish to 2 others.')
   const simulation = { backend: null, preparing: null }
   const friends = { ...room, tabs: [mia] }
-  expect(sentence({ room: friends, run: runWith(['worker-0', 'worker-1'], 'finished', { simulation }) })).toBe(
-    'Mia taught Fish to 1 other.',
-  )
+  expect(
+    sentence({ room: friends, run: runWith(['worker-0', 'worker-1'], 'finished', { simulation }) }),
+  ).toBe('Mia taught Fish to 1 other.')
   expect(sentence({ room: friends, run: null })).toBe('Mia taught Fish.')
   const watching = { ...room, tabs: [{ ...mia, pictures: [] }] }
-  expect(sentence({ room: watching, run: runWith(['b', 'c'], 'finished') })).toBe('Mia learned this from 2 others.')
+  expect(sentence({ room: watching, run: runWith(['b', 'c'], 'finished') })).toBe(
+    'Mia learned this from 2 others.',
+  )
 })

@@ -28,16 +28,23 @@ export interface CardContent {
 /** What the card of this tab says, when its model has given these probabilities for the picture. */
 export function cardOf(
   { room, run }: Pick<LabState, 'room' | 'run'>,
-  { classNames, imageShape, rowsFrom }: Pick<TrainedModel, 'classNames' | 'imageShape' | 'rowsFrom'>,
+  {
+    classNames,
+    imageShape,
+    rowsFrom,
+  }: Pick<TrainedModel, 'classNames' | 'imageShape' | 'rowsFrom'>,
   { picture, probabilities }: { picture: Uint8Array; probabilities: Float32Array },
 ): CardContent {
   const self = room.tabs.find((tab) => tab.self)
   const keys = self?.pictures.filter(({ count }) => count > 0).map(({ key }) => key) ?? []
-  // Among simulated workers, one has this tab's pictures. A tab that only watched is none of the run's workers.
+  // Among simulated workers, one has this tab's pictures. A tab that only watched is none of the
+  // run's workers.
   const own = run?.simulation ? run.workers[0]?.id : self?.id
   return {
     name: self?.name ?? words.you,
-    taught: room.classes.filter(({ key, name }) => keys.includes(key) && classNames.includes(name)).map(({ name }) => name),
+    taught: room.classes
+      .filter(({ key, name }) => keys.includes(key) && classNames.includes(name))
+      .map(({ name }) => name),
     others: run?.workers.filter(({ id }) => id !== own).length ?? 0,
     picture,
     shape: rowsFrom ? shapeOf(picture) : imageShape,
@@ -46,7 +53,14 @@ export function cardOf(
 }
 
 /** Saves a picture with the model's answer, and who taught what to how many. */
-export async function saveCard({ name, taught, others, picture, shape, answer }: CardContent): Promise<void> {
+export async function saveCard({
+  name,
+  taught,
+  others,
+  picture,
+  shape,
+  answer,
+}: CardContent): Promise<void> {
   const canvas = new OffscreenCanvas(WIDTH, HEIGHT)
   const context = canvas.getContext('2d')
   if (!context) throw new Error(words.noCanvas)

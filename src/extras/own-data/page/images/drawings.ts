@@ -3,12 +3,14 @@ import { randomStream } from '../../../../engine/index.ts'
 import { largestPicture } from './own-images.ts'
 
 /*
- * Drawings that the lab makes: for people who cannot draw, and for the simulated friends, with whom one person alone can see what others contribute.
+ * Drawings that the lab makes: for people who cannot draw, and for the simulated friends, with whom
+ * one person alone can see what others contribute.
  */
 
 type Draw = (random: () => number) => Line[]
 
-const between = (random: () => number, least: number, most: number) => least + (most - least) * random()
+const between = (random: () => number, least: number, most: number) =>
+  least + (most - least) * random()
 
 /** A closed curve around a center, as unsteady as a hand. */
 function roundish(random: () => number, x: number, y: number, width: number, height: number): Line {
@@ -33,18 +35,32 @@ const fish: Draw = (random) => {
   ]
   const toTail = random() < 0.5 ? -1 : 1
   const [begin, end] = [x + toTail * length, x + toTail * (length + between(random, 0.12, 0.17))]
-  return [roundish(random, x, y, length, height), shaky(random, [begin, y], [end, y - 0.1], [end, y + 0.1], [begin, y])]
+  return [
+    roundish(random, x, y, length, height),
+    shaky(random, [begin, y], [end, y - 0.1], [end, y + 0.1], [begin, y]),
+  ]
 }
 
 const sun: Draw = (random) => {
-  const [x, y, radius] = [between(random, 0.42, 0.58), between(random, 0.42, 0.58), between(random, 0.13, 0.21)]
+  const [x, y, radius] = [
+    between(random, 0.42, 0.58),
+    between(random, 0.42, 0.58),
+    between(random, 0.13, 0.21),
+  ]
   const rays = Math.round(between(random, 6, 12))
-  const [gap, length, turn] = [between(random, 0.02, 0.07), between(random, 0.09, 0.17), between(random, 0, 1)]
+  const [gap, length, turn] = [
+    between(random, 0.02, 0.07),
+    between(random, 0.09, 0.17),
+    between(random, 0, 1),
+  ]
   return [
     roundish(random, x, y, radius, radius),
     ...Array.from({ length: rays }, (_, i): Line => {
       const angle = ((i + turn) / rays) * 2 * Math.PI + between(random, -0.1, 0.1)
-      const at = (far: number): [number, number] => [x + far * Math.cos(angle), y + far * Math.sin(angle)]
+      const at = (far: number): [number, number] => [
+        x + far * Math.cos(angle),
+        y + far * Math.sin(angle),
+      ]
       return [at(radius + gap), at(radius + gap + length * between(random, 0.7, 1.3))]
     }),
   ]
@@ -52,16 +68,35 @@ const sun: Draw = (random) => {
 
 const house: Draw = (random) => {
   const [left, right] = [between(random, 0.12, 0.32), between(random, 0.68, 0.88)]
-  const [top, eaves, floor] = [between(random, 0.08, 0.25), between(random, 0.38, 0.52), between(random, 0.75, 0.92)]
+  const [top, eaves, floor] = [
+    between(random, 0.08, 0.25),
+    between(random, 0.38, 0.52),
+    between(random, 0.75, 0.92),
+  ]
   const ridge = (left + right) / 2 + between(random, -0.06, 0.06)
   const overhang = random() < 0.5 ? 0 : between(random, 0.03, 0.08)
   const lines = [
     shaky(random, [left, eaves], [left, floor], [right, floor], [right, eaves]),
-    shaky(random, [left - overhang, eaves], [ridge, top], [right + overhang, eaves], [left - overhang, eaves]),
+    shaky(
+      random,
+      [left - overhang, eaves],
+      [ridge, top],
+      [right + overhang, eaves],
+      [left - overhang, eaves],
+    ),
   ]
   const width = between(random, 0.08, 0.14)
   const door = between(random, left + 0.08, right - width - 0.08)
-  if (random() < 0.6) lines.push(shaky(random, [door, floor], [door, floor - 0.2], [door + width, floor - 0.2], [door + width, floor]))
+  if (random() < 0.6)
+    lines.push(
+      shaky(
+        random,
+        [door, floor],
+        [door, floor - 0.2],
+        [door + width, floor - 0.2],
+        [door + width, floor],
+      ),
+    )
   return lines
 }
 

@@ -1,4 +1,7 @@
-/* The backbone in this page: gets it when it is first needed, and lets a thread turn pictures into rows. Rows stay in this tab, like the pictures. */
+/*
+ * The backbone in this page: gets it when it is first needed, and lets a thread turn pictures into
+ * rows. Rows stay in this tab, like the pictures.
+ */
 
 import { proxy } from 'comlink'
 import { create } from 'zustand'
@@ -38,9 +41,12 @@ export function openPhotos(): Promise<ReturnType<typeof startThread>> {
 
 async function open() {
   const thread = startThread()
-  const show = (got: number, bytes: number) => usePhotos.setState({ network: { phase: 'loading', got, bytes } })
+  const show = (got: number, bytes: number) =>
+    usePhotos.setState({ network: { phase: 'loading', got, bytes } })
   show(0, 0)
-  await thread.run((jobs) => jobs.openBackbone(datasetsUrl(), proxy(show))).catch((error) => giveUp(thread, error))
+  await thread
+    .run((jobs) => jobs.openBackbone(datasetsUrl(), proxy(show)))
+    .catch((error) => giveUp(thread, error))
   usePhotos.setState({ network: { phase: 'ready' } })
   return thread
 }
@@ -58,13 +64,18 @@ export async function rowOf(picture: Uint8Array): Promise<Uint8Array> {
   if (known) return known
   const thread = await openPhotos()
   const seen = sharper.get(picture) ?? picture
-  const row = await thread.run((jobs) => jobs.embed(seen, shapeOf(seen))).catch((error) => giveUp(thread, error))
+  const row = await thread
+    .run((jobs) => jobs.embed(seen, shapeOf(seen)))
+    .catch((error) => giveUp(thread, error))
   rows.set(picture, row)
   sharper.delete(picture)
   return row
 }
 
-/** The rows of these pictures, one after the other, as part of `Examples`. If one is missing, the training worker has to look at them itself. */
+/**
+ * The rows of these pictures, one after the other, as part of `Examples`. If one is missing, the
+ * training worker has to look at them itself.
+ */
 export function withRowsOf(pictures: readonly Uint8Array[]): { rows?: Uint8Array } {
   const found = pictures.flatMap((picture) => rows.get(picture) ?? [])
   if (found.length === 0 || found.length < pictures.length) return {}

@@ -1,14 +1,24 @@
 import { expect, it } from 'vitest'
 import { folderClasses } from './folder-classes.ts'
 
-const read = (...paths: string[]) => ({ pictures: paths.map((path, i) => ({ path, bytes: Uint8Array.of(i) })), leftOut: [], beside: [] })
+const read = (...paths: string[]) => ({
+  pictures: paths.map((path, i) => ({ path, bytes: Uint8Array.of(i) })),
+  leftOut: [],
+  beside: [],
+})
 const known = [{ key: 'Kitty', name: 'Cat' }]
 
 it('each subfolder of a dropped folder is a class, under its whole name', async () => {
   const long = 'Holiday pictures of class 7b, '
   const result = await folderClasses(
     known,
-    read(`pets/${long}dogs/1.png`, `pets/${long}cats/1.png`, 'pets/cat/1.png', 'pets/cat/2.png', 'pets/all.png'),
+    read(
+      `pets/${long}dogs/1.png`,
+      `pets/${long}cats/1.png`,
+      'pets/cat/1.png',
+      'pets/cat/2.png',
+      'pets/all.png',
+    ),
   )
   expect(result).toEqual({
     classes: [
@@ -23,21 +33,28 @@ it('each subfolder of a dropped folder is a class, under its whole name', async 
 
 it('nothing is taken from a folder that cannot be taken as a whole', async () => {
   const many = Array.from({ length: 64 }, (_, i) => `pets/${i}/1.png`)
-  expect(await folderClasses(known, read(...many))).toBe('With this folder there would be 65 classes, and a model can learn 64 at most.')
+  expect(await folderClasses(known, read(...many))).toBe(
+    'With this folder there would be 65 classes, and a model can learn 64 at most.',
+  )
   expect(await folderClasses([], read('pets/Dog/1.png', 'pets/dog/1.png'))).toContain(
     'Dog and dog differ only in letter case. Rename one folder',
   )
-  expect(await folderClasses([], read('pets/cat/a/1.png', 'pets/dog/a/1.png'))).toContain('pets/cat/a and pets/dog/a have the same name.')
-  expect(await folderClasses([], read(`pets/${'x'.repeat(101)}/1.png`, 'pets/dog/1.png'))).toContain(
-    'at most 100 characters; this one has 101',
+  expect(await folderClasses([], read('pets/cat/a/1.png', 'pets/dog/a/1.png'))).toContain(
+    'pets/cat/a and pets/dog/a have the same name.',
   )
+  expect(
+    await folderClasses([], read(`pets/${'x'.repeat(101)}/1.png`, 'pets/dog/1.png')),
+  ).toContain('at most 100 characters; this one has 101')
   expect(await folderClasses([], read('1.png'))).toContain('not in subfolders')
   expect(await folderClasses([], read())).toContain('no pictures')
 })
 
 it('a table among the pictures can say their classes', async () => {
   const beside = [{ file: 'pets/train.csv', text: async () => 'id;label\n1;cat\n2;dog\n3;' }]
-  const result = await folderClasses([], { ...read('pets/train/1.png', 'pets/train/2.png', 'pets/train/3.png'), beside })
+  const result = await folderClasses([], {
+    ...read('pets/train/1.png', 'pets/train/2.png', 'pets/train/3.png'),
+    beside,
+  })
   expect(result).toMatchObject({
     classes: [{ name: 'cat' }, { name: 'dog' }],
     leftOut: [{ file: 'pets/train/3.png', why: 'no label' }],

@@ -17,12 +17,17 @@ interface FolderClasses {
 }
 
 /**
- * The classes in a dropped folder, matched with those of the room. If any part of the folder is unusable, returns a sentence that says why, and
- * nothing is added.
+ * The classes in a dropped folder, matched with those of the room. If any part of the folder is
+ * unusable, returns a sentence that says why, and nothing is added.
  */
 export async function folderClasses(
   known: readonly TaughtClass[],
-  { pictures, leftOut, beside, folders: given }: Pick<DroppedPictures, 'pictures' | 'leftOut' | 'beside'> & { folders?: FolderOfClasses },
+  {
+    pictures,
+    leftOut,
+    beside,
+    folders: given,
+  }: Pick<DroppedPictures, 'pictures' | 'leftOut' | 'beside'> & { folders?: FolderOfClasses },
 ): Promise<FolderClasses | string> {
   const folders =
     given ??
@@ -45,18 +50,24 @@ export async function folderClasses(
     const problem = nameProblem(name)
     if (problem !== null) return `${name}: ${problem}`
   }
-  if (known.length + fresh.length > MAX_TAUGHT) return words.tooMany(known.length + fresh.length, MAX_TAUGHT)
+  if (known.length + fresh.length > MAX_TAUGHT)
+    return words.tooMany(known.length + fresh.length, MAX_TAUGHT)
   const outside = folders.outside.map(
     (position): LeftOut => ({
       file: pictures[position].path,
       why: folders.hasFolders ? 'no class' : 'no label',
     }),
   )
-  const unused = beside.filter(({ file }) => !folders.used?.includes(file)).map(({ file }): LeftOut => ({ file, why: 'no image' }))
+  const unused = beside
+    .filter(({ file }) => !folders.used?.includes(file))
+    .map(({ file }): LeftOut => ({ file, why: 'no image' }))
   return { classes, leftOut: [...leftOut, ...unused, ...outside], notes: folders.notes ?? [] }
 }
 
-async function foldersOf(paths: readonly string[], beside: DroppedPictures['beside']): Promise<FolderOfClasses | string> {
+async function foldersOf(
+  paths: readonly string[],
+  beside: DroppedPictures['beside'],
+): Promise<FolderOfClasses | string> {
   try {
     return await findClasses(paths, beside)
   } catch (error) {

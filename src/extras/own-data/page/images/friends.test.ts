@@ -2,7 +2,12 @@ import { expect, it } from 'vitest'
 import { type Line, pictureOf } from '../../../../app/base/pen.ts'
 import { memberOf, roomWith } from '../../../../app/base/state.fixture.ts'
 import { simulate, trainedIn } from '../../../../cluster/index.ts'
-import { chooseBackend, openBackend, parseRunConfig, type TrainedModel } from '../../../../engine/index.ts'
+import {
+  chooseBackend,
+  openBackend,
+  parseRunConfig,
+  type TrainedModel,
+} from '../../../../engine/index.ts'
 import { atSize } from '../../images/own-images.ts'
 import { ownDataSource } from '../../loader/index.ts'
 import { drawingsOf } from './drawings.ts'
@@ -18,8 +23,12 @@ it('whoever is alone has a friend for each class that this tab has no pictures o
   expect(friendsIn(room).map(({ draws }) => draws)).toEqual(['Sun', 'House'])
   expect(adviceOn(room)).toMatchObject({ workers: 3, missing: null })
   const begun = { ...own, pictures: [{ key: 'fish', count: 4 }] }
-  expect(adviceOn({ ...room, tabs: [begun] }).missing, 'four are too few, but not none').toMatch(/^Only tabs with 5 pictures .* Fish/)
-  expect(adviceOn({ ...room, tabs: [{ ...own, pictures: [] }] }).missing).toMatch(/^First draw or take some pictures of Fish/)
+  expect(adviceOn({ ...room, tabs: [begun] }).missing, 'four are too few, but not none').toMatch(
+    /^Only tabs with 5 pictures .* Fish/,
+  )
+  expect(adviceOn({ ...room, tabs: [{ ...own, pictures: [] }] }).missing).toMatch(
+    /^First draw or take some pictures of Fish/,
+  )
   const drewSun = { ...own, pictures: [...own.pictures, { key: 'sun', count: 1 }] }
   expect(friendsIn({ ...room, tabs: [drewSun] }).map(({ draws }) => draws)).toEqual(['House'])
   expect(friendsIn({ ...room, tabs: [own, memberOf('b', 1)] })).toEqual([])
@@ -43,7 +52,9 @@ const house: Line[] = [
   ],
 ]
 
-it('after five drawings of fish, this tab recognizes a house, which only its friend has drawn', { tags: 'long' }, async () => {
+it('after five drawings of fish, this tab recognizes a house, which only its friend has drawn', {
+  tags: 'long',
+}, async () => {
   const config = parseRunConfig({ ...teachingRun(['Fish', 'Sun', 'House'], 3, 60), workers: 3 })
   const drawn = drawingsOf('Fish', 5).map((picture) => atSize(picture, config.pictureSize))
   const images = new Uint8Array(drawn.length * drawn[0].length)

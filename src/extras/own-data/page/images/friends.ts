@@ -6,7 +6,10 @@ import { inShape } from './own-images.ts'
 import { teachTexts } from './texts.ts'
 
 /** What a room needs to know of somebody who brings pictures. */
-export type Person = Pick<ShownTab, 'id' | 'name' | 'self' | 'pictures' | 'busy' | 'sitsOut' | 'largePicturesSeconds'>
+export type Person = Pick<
+  ShownTab,
+  'id' | 'name' | 'self' | 'pictures' | 'busy' | 'sitsOut' | 'largePicturesSeconds'
+>
 
 interface Friend extends Person {
   /** name of the class that it has drawn */
@@ -19,14 +22,18 @@ const KNOWN = ['Sun', 'House']
 const DRAWINGS = 20
 
 /**
- * Whoever is alone in a room has simulated friends, so that nobody needs a second person to see what others contribute: one for each class that a friend
- * can draw and this tab has no pictures of.
+ * Whoever is alone in a room has simulated friends, so that nobody needs a second person to see
+ * what others contribute: one for each class that a friend can draw and this tab has no pictures
+ * of.
  */
 export function friendsIn({ tabs, classes }: Pick<ShownRoom, 'tabs' | 'classes'>): Friend[] {
   const [self, ...others] = tabs
   if (!self || others.length > 0) return []
   return classes
-    .filter(({ key, name }) => KNOWN.includes(name) && !self.pictures.some((own) => own.key === key && own.count > 0))
+    .filter(
+      ({ key, name }) =>
+        KNOWN.includes(name) && !self.pictures.some((own) => own.key === key && own.count > 0),
+    )
     .map(({ key, name }, i) => ({
       id: `friend ${name}`,
       name: teachTexts.friend(i + 1),
@@ -40,9 +47,14 @@ export function friendsIn({ tabs, classes }: Pick<ShownRoom, 'tabs' | 'classes'>
 }
 
 /** The pictures of the friends in a run, one after the other. */
-export const picturesOfFriends = (room: Pick<ShownRoom, 'tabs' | 'classes'>, { classNames, ...format }: RunConfig): Examples[] =>
+export const picturesOfFriends = (
+  room: Pick<ShownRoom, 'tabs' | 'classes'>,
+  { classNames, ...format }: RunConfig,
+): Examples[] =>
   friendsIn(room).map(({ draws }) => {
-    const drawings = drawingsOf(draws, DRAWINGS).map((picture) => inShape(picture, ownFormatOf(format).imageShape))
+    const drawings = drawingsOf(draws, DRAWINGS).map((picture) =>
+      inShape(picture, ownFormatOf(format).imageShape),
+    )
     const images = new Uint8Array(drawings.length * drawings[0].length)
     drawings.forEach((drawing, i) => images.set(drawing, i * drawing.length))
     return { images, labels: new Uint8Array(drawings.length).fill(classNames.indexOf(draws)) }

@@ -34,7 +34,12 @@ it('reads JPEG files that lack their end, as far as they go', async () => {
   }
   const jpeg = await canvas.convertToBlob({ type: 'image/jpeg' })
   const part = (name: string, end: number) => new File([jpeg.slice(0, end)], name)
-  const files = [part('whole.jpg', jpeg.size), part('without end.jpg', -2), part('a third.jpg', jpeg.size / 3), part('nothing.jpg', 2)]
+  const files = [
+    part('whole.jpg', jpeg.size),
+    part('without end.jpg', -2),
+    part('a third.jpg', jpeg.size / 3),
+    part('nothing.jpg', 2),
+  ]
   const { pictures, leftOut, cutOff } = await readPictures(files)
   expect(pictures.map(({ path }) => path)).toEqual(['whole.jpg', 'without end.jpg'])
   expect(cutOff).toEqual(['without end.jpg'])
@@ -65,6 +70,10 @@ it('reads a ZIP file like the folder in it', async () => {
   ])
   expect([...found.classes[0].pictures[0].slice(0, 3)]).toEqual([255, 0, 0])
   expect(found.leftOut).toEqual([{ file: 'pets/dog/notes.txt', why: 'no image' }])
-  await expect(withoutZips([new File(['hello'], 'pets.zip')])).rejects.toThrow(/^pets\.zip: no ZIP file/)
-  await expect(withoutZips([new File([Uint8Array.of(0x1f, 0x8b)], 'pets.tar.gz')])).rejects.toThrow(/packed as gzip\. Unpack it first/)
+  await expect(withoutZips([new File(['hello'], 'pets.zip')])).rejects.toThrow(
+    /^pets\.zip: no ZIP file/,
+  )
+  await expect(withoutZips([new File([Uint8Array.of(0x1f, 0x8b)], 'pets.tar.gz')])).rejects.toThrow(
+    /packed as gzip\. Unpack it first/,
+  )
 })

@@ -1,6 +1,13 @@
 import { addToLog } from '../../../../app/api/lab.ts'
 import { decodeText, unpackZip } from '../../../../engine/index.ts'
-import { cutOffLine, HEIC_BYTES, isHeic, isOfSystem, type LeftOut, leftOutLines } from '../../images/image-folder.ts'
+import {
+  cutOffLine,
+  HEIC_BYTES,
+  isHeic,
+  isOfSystem,
+  type LeftOut,
+  leftOutLines,
+} from '../../images/image-folder.ts'
 import { mayNameClasses, type SideFile } from '../../images/image-labels.ts'
 import { isMostlyMissing } from '../../images/own-images.ts'
 import { cropNotes } from '../../pipeline/scale.ts'
@@ -16,7 +23,9 @@ export interface DroppedPictures {
   cutOff: string[]
 }
 
-/** The mark at the end of a JPEG file. Browsers show a file that lacks it, but make no bitmap of it. */
+/**
+ * The mark at the end of a JPEG file. Browsers show a file that lacks it, but make no bitmap of it.
+ */
 const END_OF_JPEG = Uint8Array.of(0xff, 0xd9)
 
 /** Of more pictures, the versions for the backbone would take too much memory: 29 KB each. */
@@ -39,8 +48,8 @@ export async function withoutZips(files: readonly File[]): Promise<File[]> {
 }
 
 /**
- * Reads picture files of any size and format that the browser supports. It reads one after the other and keeps only the small version that models
- * use.
+ * Reads picture files of any size and format that the browser supports. It reads one after the
+ * other and keeps only the small version that models use.
  */
 export async function readPictures(
   files: readonly File[],
@@ -55,10 +64,17 @@ export async function readPictures(
   for (const [i, file] of files.entries()) {
     const path = pathOf(file)
     if (isOfSystem(path)) read.leftOut.push({ file: path, why: 'no image' })
-    else if (mayNameClasses(path)) read.beside.push({ file: path, text: async () => decodeText(new Uint8Array(await file.arrayBuffer())) })
+    else if (mayNameClasses(path))
+      read.beside.push({
+        file: path,
+        text: async () => decodeText(new Uint8Array(await file.arrayBuffer())),
+      })
     else {
       try {
-        read.pictures.push({ path, bytes: await readPicture(file, shrink, () => read.cutOff.push(path)) })
+        read.pictures.push({
+          path,
+          bytes: await readPicture(file, shrink, () => read.cutOff.push(path)),
+        })
       } catch (error) {
         read.leftOut.push({ file: path, why: await whyUnreadable(file, error) })
       }
@@ -70,9 +86,14 @@ export async function readPictures(
 
 /**
  * @param shrink makes a small version, as `keptForm` does
- * @param onCutOff called if the file lacks its end. If most of the picture is missing, it cannot be read
+ * @param onCutOff called if the file lacks its end. If most of the picture is missing, it cannot be
+ * read
  */
-export async function readPicture(file: Blob, shrink: Shrink, onCutOff?: () => void): Promise<Uint8Array> {
+export async function readPicture(
+  file: Blob,
+  shrink: Shrink,
+  onCutOff?: () => void,
+): Promise<Uint8Array> {
   let isCutOff = false
   const bitmap = await createImageBitmap(file).catch((error) => {
     isCutOff = true
@@ -81,7 +102,8 @@ export async function readPicture(file: Blob, shrink: Shrink, onCutOff?: () => v
   })
   try {
     const picture = shrink(bitmap, bitmap.width, bitmap.height)
-    if (isCutOff && isMostlyMissing(picture)) throw new PictureCutOff('most of the picture is missing')
+    if (isCutOff && isMostlyMissing(picture))
+      throw new PictureCutOff('most of the picture is missing')
     if (isCutOff) onCutOff?.()
     return picture
   } finally {
@@ -91,7 +113,9 @@ export async function readPicture(file: Blob, shrink: Shrink, onCutOff?: () => v
 
 class PictureCutOff extends Error {}
 
-/** Safari can read HEIC photos, but other browsers cannot, so they get an explanation of their own. */
+/**
+ * Safari can read HEIC photos, but other browsers cannot, so they get an explanation of their own.
+ */
 export async function whyUnreadable(file: Blob, error: unknown): Promise<LeftOut['why']> {
   if (error instanceof PictureCutOff) return 'cut off'
   const start = await file
@@ -107,4 +131,5 @@ export function tellLeftOut(leftOut: readonly LeftOut[], cutOff: readonly string
 }
 
 /** Files from a dropped folder have a `path`, files from a folder input a `webkitRelativePath`. */
-export const pathOf = (file: File & { path?: string }) => (file.webkitRelativePath || file.path || file.name).replace(/^\.?\/+/, '')
+export const pathOf = (file: File & { path?: string }) =>
+  (file.webkitRelativePath || file.path || file.name).replace(/^\.?\/+/, '')

@@ -35,8 +35,16 @@ export interface OwnPicture {
   bytes: Uint8Array
 }
 
-/** Returns an image as this tab keeps it. The backbone sees more than that, so a sharper version waits for it, unless there are too many. */
-export function keptForm(source: CanvasImageSource, width: number, height: number, withSharper = true): Uint8Array {
+/**
+ * Returns an image as this tab keeps it. The backbone sees more than that, so a sharper version
+ * waits for it, unless there are too many.
+ */
+export function keptForm(
+  source: CanvasImageSource,
+  width: number,
+  height: number,
+  withSharper = true,
+): Uint8Array {
   return keptPixels(pixelsOf(source, width, height), withSharper)
 }
 
@@ -50,13 +58,18 @@ export function keptPixels(pixels: Pixels, withSharper: boolean): Uint8Array {
   return kept
 }
 
-/** This tab's pictures, oldest first. Those of a removed class are kept in case the class returns. */
-export const useOwnPictures = create<{ pictures: readonly OwnPicture[] }>()(() => ({ pictures: [] }))
+/**
+ * This tab's pictures, oldest first. Those of a removed class are kept in case the class returns.
+ */
+export const useOwnPictures = create<{ pictures: readonly OwnPicture[] }>()(() => ({
+  pictures: [],
+}))
 
 let lastId = 0
 
 /** @param added as `keptForm` returns them */
-export const addPictures = (key: string, added: readonly Uint8Array[]): void => restorePictures(added.map((bytes) => ({ key, bytes })))
+export const addPictures = (key: string, added: readonly Uint8Array[]): void =>
+  restorePictures(added.map((bytes) => ({ key, bytes })))
 
 export function restorePictures(added: readonly Omit<OwnPicture, 'id'>[]): void {
   const fresh = added.map(({ key, bytes }): OwnPicture => ({ id: ++lastId, key, bytes }))
@@ -64,10 +77,17 @@ export function restorePictures(added: readonly Omit<OwnPicture, 'id'>[]): void 
 }
 
 /** Removes a picture, which the user can take back. @param told says so */
-export const removePicture = (picture: OwnPicture, told: string): void => removeWithUndo(useOwnPictures, 'pictures', picture, told)
+export const removePicture = (picture: OwnPicture, told: string): void =>
+  removeWithUndo(useOwnPictures, 'pictures', picture, told)
 
-export function countsOf(pictures: readonly OwnPicture[], classes: readonly TaughtClass[]): PictureCounts {
-  return classes.map(({ key }) => ({ key, count: pictures.reduce((count, picture) => count + Number(picture.key === key), 0) }))
+export function countsOf(
+  pictures: readonly OwnPicture[],
+  classes: readonly TaughtClass[],
+): PictureCounts {
+  return classes.map(({ key }) => ({
+    key,
+    count: pictures.reduce((count, picture) => count + Number(picture.key === key), 0),
+  }))
 }
 
 export function inShape(data: Uint8Array, shape: ImageShape): Uint8Array {
@@ -77,7 +97,9 @@ export function inShape(data: Uint8Array, shape: ImageShape): Uint8Array {
 
 /** This tab's pictures of these classes, with their labels. */
 export function picturesOf(classNames: readonly string[]): { bytes: Uint8Array; label: number }[] {
-  const labels = new Map(useLab.getState().room.classes.map(({ key, name }) => [key, classNames.indexOf(name)]))
+  const labels = new Map(
+    useLab.getState().room.classes.map(({ key, name }) => [key, classNames.indexOf(name)]),
+  )
   return useOwnPictures
     .getState()
     .pictures.map(({ key, bytes }) => ({ bytes, label: labels.get(key) ?? -1 }))
@@ -88,6 +110,11 @@ export function picturesOf(classNames: readonly string[]): { bytes: Uint8Array; 
 export function ownPicturesFor(config: Pick<RunConfig, 'classNames' | 'pictureSize'>): Examples {
   const [pictures, { imageShape }] = [picturesOf(config.classNames), ownFormatOf(config)]
   const images = new Uint8Array(pictures.length * imageBytes(imageShape))
-  for (const [i, { bytes }] of pictures.entries()) images.set(inShape(bytes, imageShape), i * imageBytes(imageShape))
-  return { images, labels: Uint8Array.from(pictures, ({ label }) => label), ...withRowsOf(pictures.map(({ bytes }) => bytes)) }
+  for (const [i, { bytes }] of pictures.entries())
+    images.set(inShape(bytes, imageShape), i * imageBytes(imageShape))
+  return {
+    images,
+    labels: Uint8Array.from(pictures, ({ label }) => label),
+    ...withRowsOf(pictures.map(({ bytes }) => bytes)),
+  }
 }

@@ -17,5 +17,9 @@ export function pixelsOf(source: CanvasImageSource, width: number, height: numbe
 }
 
 /** Returns an image as bytes, in the shape that a model needs. */
-export const shrunk = (source: CanvasImageSource, width: number, height: number, shape: ImageShape): Uint8Array =>
-  imageFor(pixelsOf(source, width, height), shape)
+export const shrunk = (
+  source: CanvasImageSource,
+  width: number,
+  height: number,
+  shape: ImageShape,
+): Uint8Array => imageFor(pixelsOf(source, width, height), shape)

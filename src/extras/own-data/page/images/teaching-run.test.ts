@@ -2,7 +2,13 @@ import { expect, it } from 'vitest'
 import { memberOf, roomWith } from '../../../../app/base/state.fixture.ts'
 import { trainedIn } from '../../../../cluster/index.ts'
 import { parseRunConfig, plainModelOf } from '../../../../engine/index.ts'
-import { fineTuningRun, isWorthFineTuning, nextRunIn, photoAdviceOn, pictureSizeIn } from './teaching-run.ts'
+import {
+  fineTuningRun,
+  isWorthFineTuning,
+  nextRunIn,
+  photoAdviceOn,
+  pictureSizeIn,
+} from './teaching-run.ts'
 
 const pictures = [{ key: 'Cat', count: 20 }]
 
@@ -10,13 +16,18 @@ it('a room looks closely if it wants to and no device that learns is too slow fo
   const fast = memberOf('a', 0, { pictures, largePicturesSeconds: 2.4 })
   const slow = memberOf('b', 1, { pictures, largePicturesSeconds: 200 })
   expect(pictureSizeIn(roomWith([fast, slow]), false)).toMatchObject({ size: 32 })
-  expect(pictureSizeIn(roomWith([fast]), true)).toEqual({ size: 64, text: expect.stringContaining('about 3 seconds') })
+  expect(pictureSizeIn(roomWith([fast]), true)).toEqual({
+    size: 64,
+    text: expect.stringContaining('about 3 seconds'),
+  })
   expect(pictureSizeIn(roomWith([fast, slow]), true)).toEqual({
     size: 32,
     text: expect.stringMatching(/^Tab b would need about 3 minutes/),
   })
   // A tab that only watches may be as slow as it likes.
-  expect(pictureSizeIn(roomWith([fast, { ...slow, pictures: [] }]), true)).toMatchObject({ size: 64 })
+  expect(pictureSizeIn(roomWith([fast, { ...slow, pictures: [] }]), true)).toMatchObject({
+    size: 64,
+  })
 })
 
 it('the photo network is needed in tabs that learn, and tabs of older releases could not even watch', () => {
@@ -32,20 +43,44 @@ it('the photo network is needed in tabs that learn, and tabs of older releases c
 })
 
 it('offers fine-tuning for many pictures on which a linear probe errs, in a run of bounded length', () => {
-  expect([isWorthFineTuning(510, 0.91), isWorthFineTuning(60, 0.8), isWorthFineTuning(510, 0.99)]).toEqual([true, false, false])
+  expect([
+    isWorthFineTuning(510, 0.91),
+    isWorthFineTuning(60, 0.8),
+    isWorthFineTuning(510, 0.99),
+  ]).toEqual([true, false, false])
   const config = parseRunConfig({ ...fineTuningRun(['cat', 'dog'], 3, 20_000), workers: 3 })
   expect(config).toMatchObject({ model: 'dinov2-small', learningRate: 0.004, steps: 125 })
 })
 
 it('the next run follows the way of learning, and a model from a file keeps its layers and its size', () => {
   const classes = ['Cat', 'Dog'].map((name) => ({ key: name, name }))
-  const room = { ...roomWith([memberOf('a', 0, { pictures }), memberOf('b', 1, { pictures }), memberOf('c', 2)]), classes }
+  const room = {
+    ...roomWith([memberOf('a', 0, { pictures }), memberOf('b', 1, { pictures }), memberOf('c', 2)]),
+    classes,
+  }
   const common = { dataset: 'own', classNames: ['Cat', 'Dog'], workers: 2 }
-  expect(nextRunIn(room, { from: 'pixels', size: 32 })).toMatchObject({ ...common, model: 'cnn-tiny', pictureSize: 32 })
-  expect(nextRunIn(room, { from: 'embeddings' })).toMatchObject({ ...common, model: 'logistic', startFrom: 'photos', pictureSize: 64 })
-  expect(nextRunIn(room, { from: 'fine-tuning' })).toMatchObject({ ...common, model: 'dinov2-small', pictureSize: 64 })
+  expect(nextRunIn(room, { from: 'pixels', size: 32 })).toMatchObject({
+    ...common,
+    model: 'cnn-tiny',
+    pictureSize: 32,
+  })
+  expect(nextRunIn(room, { from: 'embeddings' })).toMatchObject({
+    ...common,
+    model: 'logistic',
+    startFrom: 'photos',
+    pictureSize: 64,
+  })
+  expect(nextRunIn(room, { from: 'fine-tuning' })).toMatchObject({
+    ...common,
+    model: 'dinov2-small',
+    pictureSize: 64,
+  })
   const config = parseRunConfig({ ...common, model: 'cnn', pictureSize: 64 })
   const { size, stateSize } = plainModelOf(config)
   const opened = trainedIn(config, new Float32Array(size + stateSize))
-  expect(nextRunIn(room, { from: 'pixels', size: 32 }, opened)).toMatchObject({ model: 'cnn', pictureSize: 64, startFrom: 'scratch' })
+  expect(nextRunIn(room, { from: 'pixels', size: 32 }, opened)).toMatchObject({
+    model: 'cnn',
+    pictureSize: 64,
+    startFrom: 'scratch',
+  })
 })

@@ -18,8 +18,9 @@ const MAX_SECONDS = 60
 const BATCH_SIZE = 16
 
 /**
- * The settings of a run that teaches a model. With three tabs that had 24 pictures each, nearly all of one class, the model recognized 115 of 126 new
- * pictures of apples, bicycles and sunflowers (CIFAR-100), even from scratch. One tab alone reached 83. Training takes seconds on one core.
+ * The settings of a run that teaches a model. With three tabs that had 24 pictures each, nearly all
+ * of one class, the model recognized 115 of 126 new pictures of apples, bicycles and sunflowers
+ * (CIFAR-100), even from scratch. One tab alone reached 83. Training takes seconds on one core.
  */
 export const teachingRun = (
   classNames: string[],
@@ -40,20 +41,33 @@ export const teachingRun = (
   evaluateAveraged: 'always',
 })
 
-/** The same behind the backbone. Pictures are large for tabs that have to look at theirs when the run begins. */
+/**
+ * The same behind the backbone. Pictures are large for tabs that have to look at theirs when the
+ * run begins.
+ */
 export const photoRun = (classNames: string[], workers: number, count: number): RunConfigInput => ({
   ...teachingRun(classNames, workers, count, 64),
   startFrom: 'photos',
   model: 'logistic',
 })
 
-/** Fine-tuning sees each picture so often, and so many in all at most. A core needs a tenth of a second for one. */
+/**
+ * Fine-tuning sees each picture so often, and so many in all at most. A core needs a tenth of a
+ * second for one.
+ */
 const [FINE_TUNING_EPOCHS, MAX_FINE_TUNED] = [3, 6_000]
 
 /** The same with adapters in the backbone. */
-export function fineTuningRun(classNames: string[], workers: number, count: number): RunConfigInput {
+export function fineTuningRun(
+  classNames: string[],
+  workers: number,
+  count: number,
+): RunConfigInput {
   const { schedule: _, ...common } = teachingRun(classNames, workers, count, 64)
-  const steps = Math.max(40, Math.ceil(Math.min(FINE_TUNING_EPOCHS * count, MAX_FINE_TUNED) / (workers * BATCH_SIZE)))
+  const steps = Math.max(
+    40,
+    Math.ceil(Math.min(FINE_TUNING_EPOCHS * count, MAX_FINE_TUNED) / (workers * BATCH_SIZE)),
+  )
   return {
     ...common,
     model: 'dinov2-small',
@@ -64,16 +78,22 @@ export function fineTuningRun(classNames: string[], workers: number, count: numb
   }
 }
 
-/** With fewer pictures, or if a linear probe makes fewer mistakes on the held-out ones, there is probably little to gain. Both limits are rules of thumb. */
+/**
+ * With fewer pictures, or if a linear probe makes fewer mistakes on the held-out ones, there is
+ * probably little to gain. Both limits are rules of thumb.
+ */
 const [MIN_FINE_TUNED, GOOD_ENOUGH] = [500, 0.95]
 
-export const isWorthFineTuning = (count: number, probeAccuracy: number): boolean => count >= MIN_FINE_TUNED && probeAccuracy < GOOD_ENOUGH
+export const isWorthFineTuning = (count: number, probeAccuracy: number): boolean =>
+  count >= MIN_FINE_TUNED && probeAccuracy < GOOD_ENOUGH
 
 /** Whether the room's next run can start from the backbone. */
 export interface PhotoAdvice {
   /** the other tabs that stand in the way */
   lacking: string[]
-  /** the other tabs that would train, and are still getting the network or showing it their pictures */
+  /**
+   * the other tabs that would train, and are still getting the network or showing it their pictures
+   */
   busy: string[]
 }
 
@@ -82,7 +102,9 @@ export function photoAdviceOn({ tabs }: LabState['room']): PhotoAdvice {
   const namesOf = (some: typeof tabs) => some.map(({ name }) => name)
   return {
     // Tabs of older releases say nothing, and could not even watch.
-    lacking: namesOf(others.filter((tab) => tab.photos === undefined || (learns(tab) && tab.photos === 'missing'))),
+    lacking: namesOf(
+      others.filter((tab) => tab.photos === undefined || (learns(tab) && tab.photos === 'missing')),
+    ),
     busy: namesOf(others.filter((tab) => learns(tab) && tab.photos === 'busy')),
   }
 }
@@ -98,22 +120,29 @@ export interface TeachingAdvice {
 
 const total = (pictures: { count: number }[]) => pictures.reduce((sum, { count }) => sum + count, 0)
 
-const learns = ({ pictures, busy, sitsOut }: Person) => total(pictures) >= MIN_EXAMPLES && !busy && !sitsOut
+const learns = ({ pictures, busy, sitsOut }: Person) =>
+  total(pictures) >= MIN_EXAMPLES && !busy && !sitsOut
 
 /** Who would train: the tabs with enough pictures, and simulated friends. */
-const learners = (room: LabState['room']): Person[] => [...room.tabs, ...friendsIn(room)].filter(learns)
+const learners = (room: LabState['room']): Person[] =>
+  [...room.tabs, ...friendsIn(room)].filter(learns)
 
 /** How many pictures they have. */
-export const picturesIn = (room: LabState['room']): number => total(learners(room).flatMap(({ pictures }) => pictures))
+export const picturesIn = (room: LabState['room']): number =>
+  total(learners(room).flatMap(({ pictures }) => pictures))
 
 /**
- * Decides from how many pixels of each picture the room learns, and says so. All tabs must learn from the same, so the slowest decides whether they can
- * look closely.
+ * Decides from how many pixels of each picture the room learns, and says so. All tabs must learn
+ * from the same, so the slowest decides whether they can look closely.
  */
-export function pictureSizeIn(room: LabState['room'], closely: boolean): { size: RunConfig['pictureSize']; text: string } {
+export function pictureSizeIn(
+  room: LabState['room'],
+  closely: boolean,
+): { size: RunConfig['pictureSize']; text: string } {
   if (!closely) return { size: 32, text: words.usualSize }
   const slowest = learners(room).reduce(
-    (slowest, { name, self, largePicturesSeconds: seconds }) => (seconds && seconds > slowest.seconds ? { name, self, seconds } : slowest),
+    (slowest, { name, self, largePicturesSeconds: seconds }) =>
+      seconds && seconds > slowest.seconds ? { name, self, seconds } : slowest,
     { name: '', self: false, seconds: 0 },
   )
   return slowest.seconds > MAX_SECONDS
@@ -130,7 +159,9 @@ export function adviceOn(room: LabState['room']): TeachingAdvice {
     count: total(training.flatMap(({ pictures }) => pictures.filter((own) => own.key === key))),
   }))
   const without = classes.filter((_, i) => counts[i].count === 0)
-  const areBegun = without.every(({ key }) => tabs.some(({ pictures }) => pictures.some((own) => own.key === key && own.count > 0)))
+  const areBegun = without.every(({ key }) =>
+    tabs.some(({ pictures }) => pictures.some((own) => own.key === key && own.count > 0)),
+  )
   const names = without.map(({ name }) => name)
   const few = counts.filter(({ count }) => count > 0 && count < ENOUGH)
   const self = tabs.find((tab) => tab.self)
@@ -152,14 +183,31 @@ export function adviceOn(room: LabState['room']): TeachingAdvice {
   }
 }
 
-/** How a room learns: from pixels, from the backbone's embeddings, or by fine-tuning the backbone. */
-export type Way = { from: 'pixels'; size: RunConfig['pictureSize'] } | { from: 'embeddings' } | { from: 'fine-tuning' }
+/**
+ * How a room learns: from pixels, from the backbone's embeddings, or by fine-tuning the backbone.
+ */
+export type Way =
+  | { from: 'pixels'; size: RunConfig['pictureSize'] }
+  | { from: 'embeddings' }
+  | { from: 'fine-tuning' }
 
-/** The settings of the room's next run. @param opened a model from a file, which goes on with its own layers, and with images of the size that it knows */
+/**
+ * The settings of the room's next run.
+ * @param opened a model from a file, which goes on with its own layers, and with images of the size
+ * that it knows
+ */
 export function nextRunIn(room: LabState['room'], way: Way, opened?: TrainedModel): RunConfigInput {
-  const about = [room.classes.map(({ name }) => name), learners(room).length, picturesIn(room)] as const
+  const about = [
+    room.classes.map(({ name }) => name),
+    learners(room).length,
+    picturesIn(room),
+  ] as const
   const config =
-    way.from === 'pixels' ? teachingRun(...about, way.size) : way.from === 'embeddings' ? photoRun(...about) : fineTuningRun(...about)
+    way.from === 'pixels'
+      ? teachingRun(...about, way.size)
+      : way.from === 'embeddings'
+        ? photoRun(...about)
+        : fineTuningRun(...about)
   const [, workers] = about
   return opened
     ? {

@@ -12,7 +12,12 @@ import {
 } from '../../../../app/api/lab.ts'
 import { inThread } from '../../../../app/api/threads.ts'
 import { imagesLearned, type RunCoordinator, type Tab } from '../../../../cluster/index.ts'
-import { messageOf, parseRunConfig, type RunConfig, type TrainedModel } from '../../../../engine/index.ts'
+import {
+  messageOf,
+  parseRunConfig,
+  type RunConfig,
+  type TrainedModel,
+} from '../../../../engine/index.ts'
 import { DEFAULT_ROOM } from '../../../../p2p/index.ts'
 import { modelRelayOf } from '../../room/model-relay.ts'
 import { nameClass, type TaughtClass } from '../../room/taught-classes.ts'
@@ -26,10 +31,16 @@ import { type KeptModels, packModels, unpackModels, useTaught } from './taught-m
 import { teachingRun } from './teaching-run.ts'
 import { teachTexts } from './texts.ts'
 
-/** Pictures may arrive by the dozen, so they are counted only this often, and stored when none has come for as long. */
+/**
+ * Pictures may arrive by the dozen, so they are counted only this often, and stored when none has
+ * come for as long.
+ */
 const REPORT_EVERY_MS = 400
 
-/** Tells the room how many pictures this tab has, but never which. Also collects the trained models, and stores both for a reload of the tab. */
+/**
+ * Tells the room how many pictures this tab has, but never which. Also collects the trained models,
+ * and stores both for a reload of the tab.
+ */
 export async function keepTeaching(tab: Tab, solo: SimulationControls): Promise<void> {
   const { coordinator } = tab
   useInsight.subscribe(takeModels)
@@ -43,7 +54,8 @@ export async function keepTeaching(tab: Tab, solo: SimulationControls): Promise<
       const together = useTaught.getState().models?.together
       if (together) modelRelayOf(tab).share(together)
       // A shard of `lab run` is not among the page's pictures, and its worker is still to be saved.
-      if (run.workers.length > 1 && !tab.haveShards) solo.start(aloneIn(run.config), undefined, [ownPicturesFor(run.config)])
+      if (run.workers.length > 1 && !tab.haveShards)
+        solo.start(aloneIn(run.config), undefined, [ownPicturesFor(run.config)])
     }
   })
 
@@ -54,10 +66,12 @@ export async function keepTeaching(tab: Tab, solo: SimulationControls): Promise<
   }
   restorePictures(kept?.pictures ?? [])
   // Earlier releases led every browser to the lobby.
-  const isHere = ({ name, isHome }: ShownRoom) => kept?.room === name || (isHome && kept?.room === DEFAULT_ROOM)
+  const isHere = ({ name, isHome }: ShownRoom) =>
+    kept?.room === name || (isHome && kept?.room === DEFAULT_ROOM)
   if (kept && isHere(useLab.getState().room)) {
     if (kept.models) bringBackModels(kept.models)
-    // Somebody who has never trained would otherwise see the first screen instead of what they have drawn.
+    // Somebody who has never trained would otherwise see the first screen instead of what they have
+    // drawn.
     if (kept.classes.length > 0) leaveFront()
   }
   const report = atMostEvery(REPORT_EVERY_MS, () => {
@@ -70,23 +84,41 @@ export async function keepTeaching(tab: Tab, solo: SimulationControls): Promise<
     const { name, classes } = useLab.getState().room
     const { pictures } = useOwnPictures.getState()
     const { models } = useTaught.getState()
-    const own = pictures.map(({ key, bytes }) => ({ key, bytes, row: rows.get(bytes), owner: ownerOf.get(bytes) }))
-    void keepPictures({ room: name, classes, pictures: own, ...(models && { models: packModels(models) }) })
+    const own = pictures.map(({ key, bytes }) => ({
+      key,
+      bytes,
+      row: rows.get(bytes),
+      owner: ownerOf.get(bytes),
+    }))
+    void keepPictures({
+      room: name,
+      classes,
+      pictures: own,
+      ...(models && { models: packModels(models) }),
+    })
   }
   let pause: ReturnType<typeof setTimeout> | undefined
   const reportSoon = () => {
-    // Storing writes all pictures anew. With hundreds, the page would do little else while more of them come.
+    // Storing writes all pictures anew. With hundreds, the page would do little else while more of
+    // them come.
     clearTimeout(pause)
     pause = setTimeout(keep, REPORT_EVERY_MS)
     report()
   }
-  // This comes first, so that the room hears of new pictures and of the wait for their rows together.
+  // This comes first, so that the room hears of new pictures and of the wait for their rows
+  // together.
   keepLooking()
   useOwnPictures.subscribe(reportSoon)
   usePhotos.subscribe((now, before) => photosSaid(now) !== photosSaid(before) && reportSoon())
-  // Every evaluation of a run brings new models. Only the last ones are stored, because all pictures are written with them.
-  useTaught.subscribe(({ models }, before) => models !== before.models && !isActive(useLab.getState().run) && keep())
-  useLab.subscribe(({ run }, before) => before.run?.config.dataset === 'own' && isActive(before.run) && !isActive(run) && keep())
+  // Every evaluation of a run brings new models. Only the last ones are stored, because all
+  // pictures are written with them.
+  useTaught.subscribe(
+    ({ models }, before) => models !== before.models && !isActive(useLab.getState().run) && keep(),
+  )
+  useLab.subscribe(
+    ({ run }, before) =>
+      before.run?.config.dataset === 'own' && isActive(before.run) && !isActive(run) && keep(),
+  )
 
   let hasMeasured = false
   let hasEntered = false
@@ -94,16 +126,24 @@ export async function keepTeaching(tab: Tab, solo: SimulationControls): Promise<
     const { room } = state
     if (!hasEntered && room.phase === 'open') {
       hasEntered = true
-      if (kept && isHere(room) && room.classes.length === 0 && room.tabs.length === 1) bringBack(coordinator, kept)
+      if (kept && isHere(room) && room.classes.length === 0 && room.tabs.length === 1)
+        bringBack(coordinator, kept)
     }
     if (room.classes === before) return
     reportSoon()
     if (room.classes.length > 0 && !hasMeasured) {
       hasMeasured = true
       // Every device has a CPU.
-      const large = parseRunConfig({ ...teachingRun(['one', 'another'], 1, 100, 64), workers: 1, backend: 'simd' })
+      const large = parseRunConfig({
+        ...teachingRun(['one', 'another'], 1, 100, 64),
+        workers: 1,
+        backend: 'simd',
+      })
       inThread((jobs) => jobs.measurePace(large, true)).then(
-        ({ speed }) => coordinator.updateAbout({ largePicturesSeconds: imagesLearned(large) * speed.secondsPerImage }),
+        ({ speed }) =>
+          coordinator.updateAbout({
+            largePicturesSeconds: imagesLearned(large) * speed.secondsPerImage,
+          }),
         // A device that cannot train on its CPU says nothing about its speed.
         () => {},
       )
@@ -119,8 +159,9 @@ export async function keepTeaching(tab: Tab, solo: SimulationControls): Promise<
 }
 
 /**
- * After a room has taught a model, this tab trains once more with its own pictures alone, for comparison. No other tab hears of it, and the next run of
- * the room takes its place. An epoch stays as long as it was for each worker in the room's run.
+ * After a room has taught a model, this tab trains once more with its own pictures alone, for
+ * comparison. No other tab hears of it, and the next run of the room takes its place. An epoch
+ * stays as long as it was for each worker in the room's run.
  */
 const aloneIn = (config: RunConfig): RunConfig => ({
   ...config,
@@ -133,7 +174,9 @@ function showSolo(solo: SimulationControls): void {
   solo.listen({
     onState(run) {
       useLab.setState({ trainsAside: isActive(run) })
-      useTaught.setState(({ aloneProgress }) => ({ aloneProgress: isActive(run) ? (aloneProgress ?? 0) : null }))
+      useTaught.setState(({ aloneProgress }) => ({
+        aloneProgress: isActive(run) ? (aloneProgress ?? 0) : null,
+      }))
     },
     onMetrics(events) {
       const step = events.findLast((one) => one.type === 'step')?.step
@@ -141,7 +184,10 @@ function showSolo(solo: SimulationControls): void {
       if (step && steps) useTaught.setState({ aloneProgress: step / steps })
     },
     onInsight(_, insight) {
-      if (insight.type === 'models') useTaught.setState(({ models }) => ({ models: models && { ...models, alone: insight.own } }))
+      if (insight.type === 'models')
+        useTaught.setState(({ models }) => ({
+          models: models && { ...models, alone: insight.own },
+        }))
     },
   })
 }
@@ -151,7 +197,10 @@ function bringBack(coordinator: RunCoordinator, { classes }: KeptPictures): void
   for (const { key, name } of classes) nameClass(coordinator, key, name).catch(() => {})
 }
 
-/** Shows the models from before a reload, unless the page has a newer one or cannot read them any more. */
+/**
+ * Shows the models from before a reload, unless the page has a newer one or cannot read them any
+ * more.
+ */
 function bringBackModels(kept: KeptModels): void {
   try {
     const models = unpackModels(kept)
@@ -163,29 +212,47 @@ function bringBackModels(kept: KeptModels): void {
   }
 }
 
-/** Takes this tab's model and the mean of all models, which its worker reports at each evaluation. */
+/**
+ * Takes this tab's model and the mean of all models, which its worker reports at each evaluation.
+ */
 function takeModels({ run: id, models }: ReturnType<typeof useInsight.getState>): void {
   const { run } = useLab.getState()
   const last = [...models.values()].at(-1)
   if (!last || run?.id !== id || run.config.dataset !== 'own') return
-  useTaught.setState({ models: { together: buildShownModel(run, last.averaged), own: findDistinctLocalModel(last), alone: null } })
+  useTaught.setState({
+    models: {
+      together: buildShownModel(run, last.averaged),
+      own: findDistinctLocalModel(last),
+      alone: null,
+    },
+  })
 }
 
-/** Takes the model of a run in which this tab did not train. A tab that was reloaded has it already, and its own ones too. */
+/**
+ * Takes the model of a run in which this tab did not train. A tab that was reloaded has it already,
+ * and its own ones too.
+ */
 export function takeShared(together: TrainedModel): void {
   const known = useTaught.getState().models?.together.weights
-  const isKnown = known?.length === together.weights.length && known.every((weight, i) => weight === together.weights[i])
+  const isKnown =
+    known?.length === together.weights.length &&
+    known.every((weight, i) => weight === together.weights[i])
   if (!isKnown) useTaught.setState({ models: { together, own: null, alone: null } })
 }
 
 /** Whether this run has trained a model on this tab's pictures. */
 function hasTaught({ config, workers, simulation }: ShownRun): boolean {
   const { room } = useLab.getState()
-  const isHere = simulation ? friendsIn(room).length > 0 : workers.some(({ id }) => room.tabs.some((tab) => tab.self && tab.id === id))
+  const isHere = simulation
+    ? friendsIn(room).length > 0
+    : workers.some(({ id }) => room.tabs.some((tab) => tab.self && tab.id === id))
   return config.dataset === 'own' && isHere
 }
 
-/** A tab's own pictures, the room's classes and the models that it taught, stored for a reload of the tab. */
+/**
+ * A tab's own pictures, the room's classes and the models that it taught, stored for a reload of
+ * the tab.
+ */
 interface KeptPictures {
   /** the room that has the classes */
   room: string

@@ -1,9 +1,12 @@
 import { entryTexts } from '../entry-texts.ts'
 
-const pictures = (count: number) => `${count.toLocaleString('en-US')} ${count === 1 ? 'picture' : 'pictures'}`
+const pictures = (count: number) =>
+  `${count.toLocaleString('en-US')} ${count === 1 ? 'picture' : 'pictures'}`
 /** Rounded, because it is measured within a moment. */
 const duration = (seconds: number) =>
-  seconds < 90 ? `${Math.ceil(seconds)} ${seconds <= 1 ? 'second' : 'seconds'}` : `${Math.round(seconds / 60)} minutes`
+  seconds < 90
+    ? `${Math.ceil(seconds)} ${seconds <= 1 ? 'second' : 'seconds'}`
+    : `${Math.round(seconds / 60)} minutes`
 const listed = (names: readonly string[]) => new Intl.ListFormat('en').format(names)
 
 const some = (tabs: readonly string[]) => (tabs.length > 3 ? `${tabs.length} tabs` : listed(tabs))
@@ -12,13 +15,16 @@ const some = (tabs: readonly string[]) => (tabs.length > 3 ? `${tabs.length} tab
 export const teachTexts = {
   ...entryTexts.images,
   private: 'Your pictures never leave this tab. Only what the model learns from them is shared.',
-  begun: (names: readonly string[]) => `This room is teaching a model to recognize ${listed(names)}.`,
+  begun: (names: readonly string[]) =>
+    `This room is teaching a model to recognize ${listed(names)}.`,
 
   classes: 'Classes',
   ask: 'What should the model recognize?',
-  askTeacher: 'Your teacher chooses what the model will recognize. Then you can bring pictures here.',
+  askTeacher:
+    'Your teacher chooses what the model will recognize. Then you can bring pictures here.',
   steered: 'Your teacher starts the training.',
-  askMore: 'Choose an example, or name your own classes. Everyone in the room sees them and can add more.',
+  askMore:
+    'Choose an example, or name your own classes. Everyone in the room sees them and can add more.',
   examples: [
     ['Fish', 'Sun', 'House'],
     ['Rock', 'Paper', 'Scissors'],
@@ -51,9 +57,11 @@ export const teachTexts = {
   hold: 'Hold to take pictures',
   cameraOf: (name: string) => `Camera for ${name}`,
   noCamera: 'No camera was found. Drop or choose picture files instead.',
-  cameraRefused: 'This page is not allowed to use the camera. Allow it in the address bar, or drop picture files instead.',
+  cameraRefused:
+    'This page is not allowed to use the camera. Allow it in the address bar, or drop picture files instead.',
   cameraBusy: 'The camera does not answer. Another program may be using it.',
-  cameraNeedsHttps: 'Browsers only allow cameras on https pages. Start the lab with --lan, or choose picture files instead.',
+  cameraNeedsHttps:
+    'Browsers only allow cameras on https pages. Start the lab with --lan, or choose picture files instead.',
   cameraByHttps:
     'Browsers only allow cameras on https pages. Choose picture files instead, or open this page by https. If the browser warns about the certificate, choose Advanced and continue:',
   noCameraOnIphone:
@@ -64,20 +72,27 @@ export const teachTexts = {
   folder: 'Folder',
   folderHint:
     'Drop or choose a folder that has one subfolder for each class. You can also drop a ZIP file of it, or a data set as .npz, Parquet, .mat or LEAF’s JSON.',
-  usedTogether: 'Training and test images are used together here, and a fifth of all is set aside to test',
+  usedTogether:
+    'Training and test images are used together here, and a fifth of all is set aside to test',
   scaledTwice: (count: number, side: number) =>
     `This page has kept ${pictures(count)} in another size than ${side} x ${side} pixels, and scales them again. For full detail, choose the model or the size first, and then add them.`,
-  notMeasured: 'Real tabs tell each other nothing about their images, so these are normalized with the statistics of CIFAR-10.',
+  notMeasured:
+    'Real tabs tell each other nothing about their images, so these are normalized with the statistics of CIFAR-10.',
   unpacking: 'Opening the files',
-  reading: (done: number, total: number) => `Reading file ${done.toLocaleString('en-US')} of ${total.toLocaleString('en-US')}…`,
+  reading: (done: number, total: number) =>
+    `Reading file ${done.toLocaleString('en-US')} of ${total.toLocaleString('en-US')}…`,
   added: (classes: readonly { name: string; folder: string; pictures: readonly unknown[] }[]) =>
     `Added ${listed(
-      classes.map(({ name, folder, pictures: { length } }) => `${pictures(length)} of ${name}${folder === name ? '' : ` (${folder})`}`),
+      classes.map(
+        ({ name, folder, pictures: { length } }) =>
+          `${pictures(length)} of ${name}${folder === name ? '' : ` (${folder})`}`,
+      ),
     )}.`,
   noFolders: 'These files are not in subfolders. Drop them onto their class instead.',
   noPictures: 'There are no pictures in this folder that can be opened.',
   alike: (sentence: string) => `${sentence}. Rename one folder, or put their pictures together.`,
-  tooMany: (count: number, most: number) => `With this folder there would be ${count} classes, and a model can learn ${most} at most.`,
+  tooMany: (count: number, most: number) =>
+    `With this folder there would be ${count} classes, and a model can learn ${most} at most.`,
   more: (count: number) => `and ${count.toLocaleString('en-US')} more`,
   picturesOf: (name: string) => `Your pictures of ${name}`,
   removedPicture: (name: string) => `Removed a picture of ${name}.`,
@@ -99,27 +114,35 @@ export const teachTexts = {
   stop: 'Stop',
   progress: 'Progress of the training',
   preparing: 'Getting ready…',
-  training: (tabs: number, done: string) => `${tabs === 1 ? 'This tab trains' : `${tabs} tabs train together`}: ${done}`,
-  trainingWithFriends: (friends: number, done: string) => `You train with ${friends === 1 ? 'a friend' : `${friends} friends`}: ${done}`,
+  training: (tabs: number, done: string) =>
+    `${tabs === 1 ? 'This tab trains' : `${tabs} tabs train together`}: ${done}`,
+  trainingWithFriends: (friends: number, done: string) =>
+    `You train with ${friends === 1 ? 'a friend' : `${friends} friends`}: ${done}`,
   otherRun: 'This room is training something else. Stop that run, or wait until it has finished.',
   outcome: (accuracy: string) => `Done. The model gets ${accuracy} of the test pictures right.`,
   oneClass: 'Add a second class, so that the model has something to choose from.',
-  without: (names: readonly string[]) => `First draw or take some pictures of ${listed(names)}. Twenty per class are plenty.`,
+  without: (names: readonly string[]) =>
+    `First draw or take some pictures of ${listed(names)}. Twenty per class are plenty.`,
   tooFew: (names: readonly string[], fewest: number) =>
     `Only tabs with ${fewest} pictures or more can train. Add some of ${listed(names)}.`,
   few: (name: string, count: number, enough: number) =>
     `${name} has only ${pictures(count)}. With ${enough} or more, the model learns it better.`,
-  watch: (fewest: number) => `This tab has fewer than ${fewest} pictures, so it will only watch, and get the model at the end.`,
+  watch: (fewest: number) =>
+    `This tab has fewer than ${fewest} pictures, so it will only watch, and get the model at the end.`,
 
   photos: {
     use: 'Start from the photo network',
     help: 'It has seen millions of photos, so ten of each class are often enough. It looks at yours in this tab. DINOv2 by Meta AI, Apache License 2.0.',
-    loading: (got: number, bytes: number) => `Getting the photo network: ${Math.floor(got / 1e6)} of ${Math.round(bytes / 1e6)} MB`,
-    onItsWay: 'The lab is still downloading the photo network. You can train without it, but will need many more pictures.',
-    missing: 'This tab could not get the photo network. Without it, you will need many more pictures.',
+    loading: (got: number, bytes: number) =>
+      `Getting the photo network: ${Math.floor(got / 1e6)} of ${Math.round(bytes / 1e6)} MB`,
+    onItsWay:
+      'The lab is still downloading the photo network. You can train without it, but will need many more pictures.',
+    missing:
+      'This tab could not get the photo network. Without it, you will need many more pictures.',
     credit: 'This model uses DINOv2 by Meta AI, Apache License 2.0.',
     fineTune: 'Fine-tune the photo network',
-    fineTuneHelp: 'You have enough pictures to adapt the network itself (LoRA). That often mends some mistakes, and takes a few minutes.',
+    fineTuneHelp:
+      'You have enough pictures to adapt the network itself (LoRA). That often mends some mistakes, and takes a few minutes.',
     again: 'Try again',
     looking: (count: number) => `Looking at ${pictures(count)}…`,
     cancel: 'Cancel',
@@ -129,7 +152,8 @@ export const teachTexts = {
       `The photo network is missing in ${some(names)}, so the model starts from scratch and needs more pictures.`,
   },
   closely: 'Look closely',
-  usualSize: 'The model learns from 32 x 32 pixels of each picture. If things are small in your pictures, let it look closely.',
+  usualSize:
+    'The model learns from 32 x 32 pixels of each picture. If things are small in your pictures, let it look closely.',
   closeSize: (seconds: number) =>
     `The model learns from 64 x 64 pixels of each picture, so that it sees small things too. ${seconds > 0 ? `That takes about ${duration(seconds)}.` : ''}`.trim(),
   tooSlow: (name: string | null, seconds: number) =>
@@ -147,7 +171,8 @@ export const teachTexts = {
   alone: 'Your pictures alone',
   aloneTraining: 'For comparison, another model is now learning from your pictures alone.',
   same: (name: string) => `Both say ${name}.`,
-  differs: (together: string, alone: string) => `Without the others, your model would have said ${alone} instead of ${together}.`,
+  differs: (together: string, alone: string) =>
+    `Without the others, your model would have said ${alone} instead of ${together}.`,
 
   card: {
     save: 'Card',
@@ -171,8 +196,10 @@ export const teachTexts = {
   goesOn: (file: string) => `Training will continue from ${file}.`,
   afresh: 'Start from scratch',
   page: 'Web page',
-  pageHint: 'A single file that recognizes things by camera or in pictures, offline and without the lab',
+  pageHint:
+    'A single file that recognizes things by camera or in pictures, offline and without the lab',
   yours: 'your pictures and models',
-  modelLost: (reason: string) => `The model from before the reload ${reason}. Train again to get a new one.`,
+  modelLost: (reason: string) =>
+    `The model from before the reload ${reason}. Train again to get a new one.`,
   noPage: (reason: string) => `The page could not be made: ${reason}`,
 } as const

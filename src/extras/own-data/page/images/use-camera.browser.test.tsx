@@ -14,7 +14,8 @@ async function getUserMedia({ video }: MediaStreamConstraints = {}): Promise<Med
   const { exact } = ((video as MediaTrackConstraints).deviceId ?? {}) as { exact?: string }
   if (plugged.length === 0) throw new DOMException('', 'NotFoundError')
   // In Chromium, an OverconstrainedError is not an Error.
-  if (exact && !plugged.includes(exact)) throw { name: 'OverconstrainedError', constraint: 'deviceId' }
+  if (exact && !plugged.includes(exact))
+    throw { name: 'OverconstrainedError', constraint: 'deviceId' }
   const id = exact ?? plugged[0]
   if (id === 'busy') throw new DOMException('', 'NotReadableError')
   const canvas = document.createElement('canvas')
@@ -36,7 +37,13 @@ beforeEach(() => {
   tracks = {}
   vi.spyOn(navigator.mediaDevices, 'getUserMedia').mockImplementation(getUserMedia)
   vi.spyOn(navigator.mediaDevices, 'enumerateDevices').mockImplementation(async () =>
-    plugged.map((id) => ({ deviceId: id, kind: 'videoinput', label: id, groupId: '', toJSON: () => ({}) })),
+    plugged.map((id) => ({
+      deviceId: id,
+      kind: 'videoinput',
+      label: id,
+      groupId: '',
+      toJSON: () => ({}),
+    })),
   )
   root = createRoot(document.body.appendChild(document.createElement('div')))
   root.render(<Shown />)
@@ -46,10 +53,16 @@ afterEach(() => {
   vi.restoreAllMocks()
 })
 
-const state = () => ({ phase: camera.phase, chosen: camera.chosen, cameras: camera.cameras.map(({ id }) => id) })
+const state = () => ({
+  phase: camera.phase,
+  chosen: camera.chosen,
+  cameras: camera.cameras.map(({ id }) => id),
+})
 
 it('takes another camera when the chosen one is unplugged, now or between two uses, and offers the choice again', async () => {
-  await expect.poll(state).toEqual({ phase: 'on', chosen: 'built-in', cameras: ['built-in', 'usb'] })
+  await expect
+    .poll(state)
+    .toEqual({ phase: 'on', chosen: 'built-in', cameras: ['built-in', 'usb'] })
   camera.choose('usb')
   await expect.poll(state).toMatchObject({ phase: 'on', chosen: 'usb' })
   plugged = ['built-in']
@@ -76,10 +89,16 @@ it('lets people choose another camera where one does not answer', async () => {
 it('says on a page without https what helps this device', () => {
   const url = new URL('https://192.168.1.7:5173/#room=class')
   const lan = { url, secure: true }
-  const iphone = { userAgent: 'Mozilla/5.0 (iPhone; CPU iPhone OS 18_0 like Mac OS X) Safari/604.1', maxTouchPoints: 5 }
-  const mac = 'Mozilla/5.0 (Macintosh; Intel Mac OS X 10_15_7) AppleWebKit/605.1.15 Version/18.0 Safari/605.1.15'
+  const iphone = {
+    userAgent: 'Mozilla/5.0 (iPhone; CPU iPhone OS 18_0 like Mac OS X) Safari/604.1',
+    maxTouchPoints: 5,
+  }
+  const mac =
+    'Mozilla/5.0 (Macintosh; Intel Mac OS X 10_15_7) AppleWebKit/605.1.15 Version/18.0 Safari/605.1.15'
   expect(withoutHttps(iphone, lan).message).toContain('take a photo')
-  expect(withoutHttps({ userAgent: mac, maxTouchPoints: 5 }, lan)).toEqual(withoutHttps(iphone, lan))
+  expect(withoutHttps({ userAgent: mac, maxTouchPoints: 5 }, lan)).toEqual(
+    withoutHttps(iphone, lan),
+  )
   expect(withoutHttps({ userAgent: mac, maxTouchPoints: 0 }, lan).httpsAddress).toBe(url.href)
   expect(withoutHttps({ userAgent: mac, maxTouchPoints: 0 }, null).message).toContain('--lan')
 })

@@ -47,12 +47,14 @@ export function useCamera(): Camera {
         preferred = track.getSettings().deviceId ?? ''
         // Browsers reveal the names of cameras only after the user has allowed one.
         const cameras = await listCameras()
-        if (!isOver) setState({ phase: 'on', message: '', httpsAddress: null, cameras, chosen: preferred })
+        if (!isOver)
+          setState({ phase: 'on', message: '', httpsAddress: null, cameras, chosen: preferred })
       } catch (error) {
         close()
         // The user may choose another camera that works.
         const cameras = await listCameras().catch(() => [])
-        if (!isOver) setState({ phase: 'failed', ...cameraProblem(error), cameras, chosen: requested.id })
+        if (!isOver)
+          setState({ phase: 'failed', ...cameraProblem(error), cameras, chosen: requested.id })
       }
     }
     void open()
@@ -65,46 +67,71 @@ export function useCamera(): Camera {
 }
 
 /**
- * Opens the camera with this id, or any other if it is gone. Throws TypeError if the page did not come by https, because browsers then offer no
- * cameras.
+ * Opens the camera with this id, or any other if it is gone. Throws TypeError if the page did not
+ * come by https, because browsers then offer no cameras.
  */
 async function openCamera(id: string): Promise<MediaStream> {
   const width = { ideal: 640 }
   if (id)
     try {
-      return await navigator.mediaDevices.getUserMedia({ video: { width, deviceId: { exact: id } } })
+      return await navigator.mediaDevices.getUserMedia({
+        video: { width, deviceId: { exact: id } },
+      })
     } catch (error) {
       if (!isMissing(error)) throw error
     }
   return navigator.mediaDevices.getUserMedia({ video: { width } })
 }
 
-/** Lists the cameras. Before the user has allowed one, browsers give them no ids, and they are left out. */
+/**
+ * Lists the cameras. Before the user has allowed one, browsers give them no ids, and they are left
+ * out.
+ */
 async function listCameras(): Promise<Camera['cameras']> {
   const devices = await navigator.mediaDevices.enumerateDevices()
   return devices
     .filter(({ kind, deviceId }) => kind === 'videoinput' && deviceId !== '')
-    .map(({ deviceId, label }, i) => ({ id: deviceId, name: label || teachTexts.someCamera(i + 1) }))
+    .map(({ deviceId, label }, i) => ({
+      id: deviceId,
+      name: label || teachTexts.someCamera(i + 1),
+    }))
 }
 
 // In some browsers, an OverconstrainedError is not an Error.
 const nameOf = (error: unknown) => (error as { name?: string }).name
-const isMissing = (error: unknown) => ['NotFoundError', 'OverconstrainedError'].includes(nameOf(error) ?? '')
+const isMissing = (error: unknown) =>
+  ['NotFoundError', 'OverconstrainedError'].includes(nameOf(error) ?? '')
 
 type Problem = Pick<Camera, 'message' | 'httpsAddress'>
 
 function cameraProblem(error: unknown): Problem {
-  if (!isSecureContext) return withoutHttps(navigator, createInvitation(new URL(location.href), useLab.getState().meeting.address))
+  if (!isSecureContext)
+    return withoutHttps(
+      navigator,
+      createInvitation(new URL(location.href), useLab.getState().meeting.address),
+    )
   const { cameraRefused, noCamera, cameraBusy } = teachTexts
-  return { message: nameOf(error) === 'NotAllowedError' ? cameraRefused : isMissing(error) ? noCamera : cameraBusy, httpsAddress: null }
+  return {
+    message:
+      nameOf(error) === 'NotAllowedError'
+        ? cameraRefused
+        : isMissing(error)
+          ? noCamera
+          : cameraBusy,
+    httpsAddress: null,
+  }
 }
 
 /**
- * Says how to use a camera on a page that came by plain http. With `--lan`, iPhones and iPads must use http, because they reject the lab's
- * certificate for signaling.
+ * Says how to use a camera on a page that came by plain http. With `--lan`, iPhones and iPads must
+ * use http, because they reject the lab's certificate for signaling.
  */
-export function withoutHttps(device: Pick<Navigator, 'userAgent' | 'maxTouchPoints'>, invitation: Invitation | null): Problem {
+export function withoutHttps(
+  device: Pick<Navigator, 'userAgent' | 'maxTouchPoints'>,
+  invitation: Invitation | null,
+): Problem {
   if (isAppleMobile(device)) return { message: teachTexts.noCameraOnIphone, httpsAddress: null }
-  if (invitation?.secure) return { message: teachTexts.cameraByHttps, httpsAddress: invitation.url.href }
+  if (invitation?.secure)
+    return { message: teachTexts.cameraByHttps, httpsAddress: invitation.url.href }
   return { message: teachTexts.cameraNeedsHttps, httpsAddress: null }
 }

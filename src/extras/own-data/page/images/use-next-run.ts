@@ -11,7 +11,9 @@ import { adviceOn, nextRunIn, photoAdviceOn, pictureSizeIn, type Way } from './t
 
 export type NextRun = ReturnType<typeof useNextRun>
 
-/** What the user has chosen for the room's next run, what follows from that, and how to start it. */
+/**
+ * What the user has chosen for the room's next run, what follows from that, and how to start it.
+ */
 export function useNextRun(onStart: () => void) {
   const actions = useDataActions()
   const room = useLab((state) => state.room)
@@ -34,7 +36,9 @@ export function useNextRun(onStart: () => void) {
   const start = (way: Way = usual) => {
     onStart()
     const config = nextRunIn(room, way, opened?.trained)
-    const started = opened ? actions.startFrom(opened.trained, config) : actions.start(config, friendsIn(room).length > 0)
+    const started = opened
+      ? actions.startFrom(opened.trained, config)
+      : actions.start(config, friendsIn(room).length > 0)
     // A refusal appears as a notice.
     started.then(forgetOpened, () => {})
   }
@@ -46,7 +50,19 @@ export function useNextRun(onStart: () => void) {
     if (canStart) start()
   })
   const press = () => (backbone.mustWait ? setWaiting(!isWaiting) : start())
-  return { ...advice, opened, steered, canStart, backbone, closely, setClosely, sizeText: pixels.text, isWaiting, press, start }
+  return {
+    ...advice,
+    opened,
+    steered,
+    canStart,
+    backbone,
+    closely,
+    setClosely,
+    sizeText: pixels.text,
+    isWaiting,
+    press,
+    start,
+  }
 }
 
 /** Whether the next run starts from the backbone. A model from a file decides that itself. */
@@ -57,5 +73,14 @@ function useBackboneChoice(opened?: TrainedModel) {
   const { lacking, busy } = photoAdviceOn(room)
   const isAvailable = mayUsePhotos(room) && here !== 'missing' && lacking.length === 0
   const isUsed = opened ? opened.rowsFrom !== undefined : isAvailable && isWanted
-  return { here, lacking, busy, isAvailable, isWanted, setWanted, isUsed, mustWait: isUsed && (here === 'busy' || busy.length > 0) }
+  return {
+    here,
+    lacking,
+    busy,
+    isAvailable,
+    isWanted,
+    setWanted,
+    isUsed,
+    mustWait: isUsed && (here === 'busy' || busy.length > 0),
+  }
 }

@@ -4,7 +4,14 @@ import { isActive, isSteered } from '../../../../app/api/base.ts'
 import { useLab } from '../../../../app/api/lab.ts'
 import { Card, Choice } from '../../../../app/api/widgets.ts'
 import { auditSpellings, auditTable } from '../../tables/audit.ts'
-import type { ColumnChoice, Fit, LeftOutColumn, NamedOutline, Wanted, WantedColumn } from '../../tables/fit.ts'
+import type {
+  ColumnChoice,
+  Fit,
+  LeftOutColumn,
+  NamedOutline,
+  Wanted,
+  WantedColumn,
+} from '../../tables/fit.ts'
 import { byNameIn, type Column, keyOfName, type Table } from '../../tables/table.ts'
 import { useDataActions } from '../actions.ts'
 import { useOwnTable } from './own-table.ts'
@@ -37,7 +44,9 @@ export function Columns() {
             flex={1}
             label={words.label}
             value={find(choice.label)?.name}
-            onChange={({ currentTarget }) => chooseColumns({ ...choice, label: currentTarget.value, isNumber: undefined })}
+            onChange={({ currentTarget }) =>
+              chooseColumns({ ...choice, label: currentTarget.value, isNumber: undefined })
+            }
             data={labels.flatMap((column) => (find(column.name) === column ? [column.name] : []))}
           />
           {canBeEither && (
@@ -75,7 +84,11 @@ function Audit({ tabs, wanted }: { tabs: readonly NamedOutline[]; wanted: Wanted
   const columns = JSON.stringify(wanted)
   const own = useMemo(() => {
     const audit = (table: Table) => auditTable(table, JSON.parse(columns), tableTexts.controls)
-    return read.length > 1 ? read.flatMap((table) => audit(table).map((note) => `${table.name}: ${note}`)) : brought ? audit(brought) : []
+    return read.length > 1
+      ? read.flatMap((table) => audit(table).map((note) => `${table.name}: ${note}`))
+      : brought
+        ? audit(brought)
+        : []
   }, [read, brought, columns])
   const notes = [...auditSpellings(tabs, wanted), ...own]
   if (notes.length === 0) return null
@@ -91,23 +104,42 @@ function Audit({ tabs, wanted }: { tabs: readonly NamedOutline[]; wanted: Wanted
   )
 }
 
-function From({ choice, fit, order }: { choice: ColumnChoice; fit: Fit; order: readonly { name: string }[] }) {
+function From({
+  choice,
+  fit,
+  order,
+}: {
+  choice: ColumnChoice
+  fit: Fit
+  order: readonly { name: string }[]
+}) {
   const { chooseColumns } = useDataActions()
   const [showsAll, showAll] = useState(false)
   const brought = useOwnTable((state) => state.brought)
-  const own = useMemo(() => new Map(brought?.columns.map((column) => [keyOfName(column.name), cellsIn(column)])), [brought])
+  const own = useMemo(
+    () => new Map(brought?.columns.map((column) => [keyOfName(column.name), cellsIn(column)])),
+    [brought],
+  )
   const find = byNameIn<WantedColumn | LeftOutColumn>([
     ...fit.used,
     ...fit.leftOut.filter(({ why }) => why !== 'lacking' && why !== 'differs'),
   ])
   const columns = [...new Set(order.flatMap(({ name }) => find(name) ?? []))]
   const use = (name: string, isUsed: boolean) => {
-    const [ignored, kept] = [choice.ignored, choice.kept].map((names = []) => names.filter((other) => keyOfName(other) !== keyOfName(name)))
-    chooseColumns({ ...choice, ignored: isUsed ? ignored : [...ignored, name], kept: isUsed ? [...kept, name] : kept })
+    const [ignored, kept] = [choice.ignored, choice.kept].map((names = []) =>
+      names.filter((other) => keyOfName(other) !== keyOfName(name)),
+    )
+    chooseColumns({
+      ...choice,
+      ignored: isUsed ? ignored : [...ignored, name],
+      kept: isUsed ? [...kept, name] : kept,
+    })
   }
   const describe = (column: WantedColumn | LeftOutColumn) => {
     if ('why' in column) return column.reason
-    return column.kind === 'category' ? words.categories(column.categories) : (own.get(keyOfName(column.name)) ?? words.kindOf[column.kind])
+    return column.kind === 'category'
+      ? words.categories(column.categories)
+      : (own.get(keyOfName(column.name)) ?? words.kindOf[column.kind])
   }
   return (
     <>
@@ -141,7 +173,10 @@ function From({ choice, fit, order }: { choice: ColumnChoice; fit: Fit; order: r
 
 const dayOf = (days: number) => new Date(days * 86_400_000).toISOString().slice(0, 10)
 
-/** The range of this tab's own numbers or dates, by which people see whether their file was understood. Others never get it. */
+/**
+ * The range of this tab's own numbers or dates, by which people see whether their file was
+ * understood. Others never get it.
+ */
 function cellsIn(column: Column): string | undefined {
   if (!('values' in column)) return undefined
   let [least, most, gaps] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY, 0]
@@ -151,6 +186,7 @@ function cellsIn(column: Column): string | undefined {
     if (value > most) most = value
   }
   if (least > most) return undefined
-  const range = column.kind === 'date' ? words.dates(dayOf(least), dayOf(most)) : words.numbers(least, most)
+  const range =
+    column.kind === 'date' ? words.dates(dayOf(least), dayOf(most)) : words.numbers(least, most)
   return gaps > 0 ? `${range}, ${words.gaps(gaps)}` : range
 }

@@ -23,7 +23,8 @@ export function Findings() {
   const shown = useRef(result)
   // Narrow screens have the result below the button that was pressed.
   useEffect(() => {
-    if (result !== shown.current && !document.activeElement?.matches('input[type=text]')) top.current?.scrollIntoView({ block: 'start' })
+    if (result !== shown.current && !document.activeElement?.matches('input[type=text]'))
+      top.current?.scrollIntoView({ block: 'start' })
     shown.current = result
   }, [result])
   if (!trained) return <Card title={words.title} empty={words.empty} />
@@ -33,7 +34,14 @@ export function Findings() {
       {findings && (
         <Card title={known?.all.alone === null ? words.titleAlone : words.title} gap={8}>
           <p className="table-verdict" role="status">
-            {known ? words.verdict(known.all, trained.layout.label.name, isNumber, known.owners.length === 1) : words.comparing}
+            {known
+              ? words.verdict(
+                  known.all,
+                  trained.layout.label.name,
+                  isNumber,
+                  known.owners.length === 1,
+                )
+              : words.comparing}
           </p>
           {known && <p className="dim">{words.basis(known.all, isNumber)}</p>}
           {known && known.owners.length > 1 && <Owners owners={known.owners} isNumber={isNumber} />}
@@ -45,7 +53,10 @@ export function Findings() {
       )}
       {known && (
         <Card title={words.columns} help={words.columnsHelp} gap={6}>
-          <Shares shares={known.columns.slice(0, MAX_COLUMNS_SHOWN)} whole={known.columns[0].share || 1} />
+          <Shares
+            shares={known.columns.slice(0, MAX_COLUMNS_SHOWN)}
+            whole={known.columns[0].share || 1}
+          />
         </Card>
       )}
     </Stack>
@@ -57,7 +68,9 @@ const MAX_RECALLS = 10
 
 /** What all workers have measured together at the end of the run. */
 function Metrics() {
-  const config = useLab(({ run }) => (run?.phase === 'finished' && run.config.table ? run.config : null))
+  const config = useLab(({ run }) =>
+    run?.phase === 'finished' && run.config.table ? run.config : null,
+  )
   const metrics = useLab((state) => state.metrics)
   useLab((state) => state.metricsVersion)
   const isSimulated = useLab(({ run }) => Boolean(run?.simulation))
@@ -70,7 +83,9 @@ function Metrics() {
   const facts = [
     ...(r2 === null ? [] : [['R²', formatPercent(r2)]]),
     ...moreMetrics(result),
-    ...recalls.flatMap((recall, label) => (recall === null ? [] : [[words.recall(classNames[label]), formatPercent(recall)]])),
+    ...recalls.flatMap((recall, label) =>
+      recall === null ? [] : [[words.recall(classNames[label]), formatPercent(recall)]],
+    ),
     ...(epsilon === null ? [] : [[words.epsilon, epsilon]]),
   ]
   if (facts.length === 0) return null
@@ -124,7 +139,13 @@ function Owners({ owners, isNumber }: { owners: TableFindings['owners']; isNumbe
 }
 
 /** Names with a bar each. @param whole the share that fills a bar */
-export function Shares({ shares, whole = 1 }: { shares: readonly { name: string; share: number }[]; whole?: number }) {
+export function Shares({
+  shares,
+  whole = 1,
+}: {
+  shares: readonly { name: string; share: number }[]
+  whole?: number
+}) {
   return (
     <Stack component="ul" className="table-shares" gap={5}>
       {shares.map(({ name, share }) => (

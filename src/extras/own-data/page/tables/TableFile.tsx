@@ -35,7 +35,8 @@ export function TableFile() {
         <Stack component="ul" gap={6}>
           {read.map(({ name, rows, columns, notes }) => (
             <li key={name}>
-              <strong dir="auto">{example?.title ?? name}</strong> <span className="dim">{words.size(rows, columns.length)}</span>
+              <strong dir="auto">{example?.title ?? name}</strong>{' '}
+              <span className="dim">{words.size(rows, columns.length)}</span>
               {notes.length > 0 && <p className="dim small">{notes.join(' ')}</p>}
             </li>
           ))}
@@ -164,7 +165,8 @@ function Owners({ source: { owners, only } }: { source: ChosenFiles }) {
 }
 
 function ReadAgain({ source }: { source: ChosenFiles }) {
-  const [typed, setTyped] = useState<Pick<ChosenFiles, 'missing' | 'notMissing' | 'sheet' | 'types'>>(source)
+  const [typed, setTyped] =
+    useState<Pick<ChosenFiles, 'missing' | 'notMissing' | 'sheet' | 'types'>>(source)
   const { missing, notMissing = '', sheet, types = [] } = typed
   const names = useOwnTable(({ read }) => read)[0].columns.map(({ name }) => name)
   const [chosen, choose] = useState('')
@@ -194,10 +196,17 @@ function ReadAgain({ source }: { source: ChosenFiles }) {
             label={words.notMissing}
             description={words.notMissingHelp}
             value={notMissing}
-            onChange={({ currentTarget }) => setTyped({ ...typed, notMissing: currentTarget.value })}
+            onChange={({ currentTarget }) =>
+              setTyped({ ...typed, notMissing: currentTarget.value })
+            }
           />
           <Group gap={8} grow w="100%">
-            <NativeSelect label={words.typeOf} value={name} data={names} onChange={({ currentTarget }) => choose(currentTarget.value)} />
+            <NativeSelect
+              label={words.typeOf}
+              value={name}
+              data={names}
+              onChange={({ currentTarget }) => choose(currentTarget.value)}
+            />
             <NativeSelect
               label={words.holds}
               value={types.find((one) => one.name === name)?.type ?? ''}

@@ -14,7 +14,10 @@ import { TryRow } from './TryRow.tsx'
 import { tableTexts as words } from './texts.ts'
 import './table.css'
 
-/** The screen “Learn from a table”, which replaces the dashboard: bring a table, choose its columns, train, try the model. */
+/**
+ * The screen “Learn from a table”, which replaces the dashboard: bring a table, choose its columns,
+ * train, try the model.
+ */
 export default function TableScreen() {
   const hasTables = useNextTables(({ tabs }) => tabs.length > 0)
   const trained = useLearned((state) => state.trained)
@@ -51,7 +54,12 @@ export default function TableScreen() {
 function usePastedCells(): void {
   useEffect(() => {
     const paste = ({ target, clipboardData }: ClipboardEvent) => {
-      if (!clipboardData || (target instanceof Element && target.matches('input:not([type=checkbox], [type=radio]), textarea'))) return
+      if (
+        !clipboardData ||
+        (target instanceof Element &&
+          target.matches('input:not([type=checkbox], [type=radio]), textarea'))
+      )
+        return
       const text = clipboardData.getData('text/plain')
       // Excel also offers a picture of the cells, as a file.
       if (text.trim().includes('\n')) void openTables([new File([text], words.file.pasted)])

@@ -48,7 +48,13 @@ export function TrainTables() {
         aria-disabled={isAgreeing}
         onClick={active ? actions.stop : isAgreeing ? undefined : start}
       >
-        {active ? teachTexts.stop : isTrained ? words.again : workers > 1 ? words.together : words.alone}
+        {active
+          ? teachTexts.stop
+          : isTrained
+            ? words.again
+            : workers > 1
+              ? words.together
+              : words.alone}
       </Button>
       {active && <TrainingProgress />}
       <div role="status">
@@ -60,7 +66,9 @@ export function TrainTables() {
         ))}
         {steered && <p className="dim">{teachTexts.steered}</p>}
         {fit?.problem && <p className="problem">{fit.problem}</p>}
-        {run?.config.dataset === 'own-table' && run.phase === 'failed' && <p className="problem">{run.message}</p>}
+        {run?.config.dataset === 'own-table' && run.phase === 'failed' && (
+          <p className="problem">{run.message}</p>
+        )}
       </div>
       {!steered && (
         <>

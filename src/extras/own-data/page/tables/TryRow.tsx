@@ -6,7 +6,13 @@ import { addToLog } from '../../../../app/api/lab.ts'
 import { Card } from '../../../../app/api/widgets.ts'
 import { writeSafetensors } from '../../../../cluster/index.ts'
 import { type LaidOutColumn, messageOf } from '../../../../engine/index.ts'
-import { answersFor, type RowAnswer, shownFor, type TableModel, typedRow } from '../../tables/findings.ts'
+import {
+  answersFor,
+  type RowAnswer,
+  shownFor,
+  type TableModel,
+  typedRow,
+} from '../../tables/findings.ts'
 import { byNameIn, type Table } from '../../tables/table.ts'
 import { teachTexts } from '../images/texts.ts'
 import { savePage } from '../save-page.ts'
@@ -31,7 +37,10 @@ export function TryRow({ trained }: { trained: TableModel }) {
   // Those that matter most come first, if not all are shown.
   const find = byNameIn(layout.columns)
   const isLong = layout.columns.length > FIRST_SHOWN
-  const columns = isLong && findings && findings !== 'under way' ? findings.columns.flatMap(({ name }) => find(name) ?? []) : layout.columns
+  const columns =
+    isLong && findings && findings !== 'under way'
+      ? findings.columns.flatMap(({ name }) => find(name) ?? [])
+      : layout.columns
   const name = fileNameOf(layout.label.name, Date.now())
   return (
     <Card title={words.title} help={words.help} gap={10}>
@@ -58,7 +67,11 @@ export function TryRow({ trained }: { trained: TableModel }) {
       <Group component="section" gap={8} aria-label={teachTexts.take}>
         <h3>{teachTexts.take}</h3>
         <Tooltip label={words.pageHint}>
-          <Button variant="light" leftSection={<DownloadIcon />} onClick={() => void savePage(name, trained)}>
+          <Button
+            variant="light"
+            leftSection={<DownloadIcon />}
+            onClick={() => void savePage(name, trained)}
+          >
             {teachTexts.page}
           </Button>
         </Tooltip>
@@ -89,13 +102,24 @@ function useAnswer(trained: TableModel, row: Table): RowAnswer | null {
   return answer
 }
 
-function Answer({ answer, trained: { classNames, layout } }: { answer: RowAnswer | null; trained: TableModel }) {
-  const shares = answer && 'probabilities' in answer ? classNames.map((name, label) => ({ name, share: answer.probabilities[label] })) : []
+function Answer({
+  answer,
+  trained: { classNames, layout },
+}: {
+  answer: RowAnswer | null
+  trained: TableModel
+}) {
+  const shares =
+    answer && 'probabilities' in answer
+      ? classNames.map((name, label) => ({ name, share: answer.probabilities[label] }))
+      : []
   const likeliest = shares.toSorted((a, b) => b.share - a.share).slice(0, MAX_CLASSES_SHOWN)
   return (
     <>
       <p role="status" dir="auto">
-        {answer && 'number' in answer ? shownFor(answer.number, layout) : (likeliest[0]?.name ?? '–')}
+        {answer && 'number' in answer
+          ? shownFor(answer.number, layout)
+          : (likeliest[0]?.name ?? '–')}
       </p>
       <Shares shares={shares.filter((one) => likeliest.includes(one))} />
     </>
@@ -113,14 +137,26 @@ function Field({ column, onChange, ...shown }: FieldProps) {
   const common = {
     ...shown,
     label: <bdi>{column.name}</bdi>,
-    onChange: ({ currentTarget }: { currentTarget: { value: string } }) => onChange(currentTarget.value),
+    onChange: ({ currentTarget }: { currentTarget: { value: string } }) =>
+      onChange(currentTarget.value),
   }
-  if (column.kind === 'category') return <NativeSelect {...common} data={[{ value: '', label: words.unknown }, ...column.categories]} />
+  if (column.kind === 'category')
+    return (
+      <NativeSelect
+        {...common}
+        data={[{ value: '', label: words.unknown }, ...column.categories]}
+      />
+    )
   // The keys for decimals on an iPhone have no minus sign.
   const inputMode = column.mean > 2 * column.deviation ? 'decimal' : 'text'
   return column.kind === 'date' ? (
     <TextInput {...common} type="date" />
   ) : (
-    <TextInput {...common} type="text" inputMode={inputMode} placeholder={words.usual(column.mean)} />
+    <TextInput
+      {...common}
+      type="text"
+      inputMode={inputMode}
+      placeholder={words.usual(column.mean)}
+    />
   )
 }

@@ -24,7 +24,8 @@ interface Learned {
 export const useLearned = create<Learned>()(() => ({ trained: null, findings: null }))
 
 /** Takes the model of a run in which this tab did not train. */
-export const takeTableModel = (trained: TableModel): void => useLearned.setState({ trained, findings: null })
+export const takeTableModel = (trained: TableModel): void =>
+  useLearned.setState({ trained, findings: null })
 
 export function keepTables(tab: Tab): void {
   keepNextTables(tab)
@@ -55,7 +56,8 @@ export function keepTables(tab: Tab): void {
 /** Larger files would take long to store, and fill the place that browsers give a page. */
 const MAX_KEPT_BYTES = 30_000_000
 
-export const isKept = ({ files }: ChosenFiles): boolean => sum(files.map(({ size }) => size)) <= MAX_KEPT_BYTES
+export const isKept = ({ files }: ChosenFiles): boolean =>
+  sum(files.map(({ size }) => size)) <= MAX_KEPT_BYTES
 
 /** Files are stored as bytes, because Safari's private windows store no File. */
 type KeptSource = Omit<ChosenFiles, 'files'> & { files: { name: string; bytes: ArrayBuffer }[] }
@@ -67,14 +69,20 @@ async function keepSource(): Promise<void> {
     if (source === before.source) return
     const store = async () => {
       if (!source || !isKept(source)) return tabStore.put(null)
-      const files = await Promise.all(source.files.map(async (file) => ({ name: file.name, bytes: await file.arrayBuffer() })))
+      const files = await Promise.all(
+        source.files.map(async (file) => ({ name: file.name, bytes: await file.arrayBuffer() })),
+      )
       return tabStore.put({ ...source, files })
     }
-    // A file that has changed on the disk cannot be read again, and an older table must not come back in its place.
+    // A file that has changed on the disk cannot be read again, and an older table must not come
+    // back in its place.
     storing = storing.then(store).catch(() => tabStore.put(null))
   })
   const kept = await tabStore.get().catch(() => undefined)
   const { source, progress } = useOwnTable.getState()
   if (kept && !source && progress === null)
-    await readSource({ ...kept, files: kept.files.map(({ name, bytes }) => new File([bytes], name)) })
+    await readSource({
+      ...kept,
+      files: kept.files.map(({ name, bytes }) => new File([bytes], name)),
+    })
 }

@@ -1,10 +1,19 @@
-/* The table that this tab brings: reading its file, and dividing its rows among simulated owners. None of it leaves the tab. */
+/*
+ * The table that this tab brings: reading its file, and dividing its rows among simulated owners.
+ * None of it leaves the tab.
+ */
 
 import { proxy } from 'comlink'
 import { create } from 'zustand'
 import { isActive } from '../../../../app/api/base.ts'
 import { changeWithUndo, showScreen, useLab } from '../../../../app/api/lab.ts'
-import { byName, type Examples, messageOf, type RunConfig, readLayout } from '../../../../engine/index.ts'
+import {
+  byName,
+  type Examples,
+  messageOf,
+  type RunConfig,
+  readLayout,
+} from '../../../../engine/index.ts'
 import { encodeTable } from '../../tables/encode.ts'
 import type { ExampleTable } from '../../tables/examples.ts'
 import { outlineOf } from '../../tables/outline.ts'
@@ -18,7 +27,9 @@ const words = tableTexts.file
 /** Most owners that a tab simulates. */
 const MAX_OWNERS = 32
 
-/** Stands for three equal parts, in place of the name of a column with owners, which is never blank. */
+/**
+ * Stands for three equal parts, in place of the name of a column with owners, which is never blank.
+ */
 export const IN_TURNS = ' '
 
 /** What a person has chosen, from which the tables follow. */
@@ -29,7 +40,10 @@ export interface ChosenFiles {
   example: string | null
   /** more spellings of "missing", with semicolons between them */
   missing: string
-  /** words that are values, in the same way. This and the next two are absent in what release 0.1.0 has stored, which is read as it was then */
+  /**
+   * words that are values, in the same way. This and the next two are absent in what release 0.1.0
+   * has stored, which is read as it was then
+   */
   notMissing?: string
   types?: Wishes['types']
   version?: 2
@@ -61,12 +75,19 @@ interface Reading {
   problem: string | null
 }
 
-export const useOwnTable = create<OwnTable & Reading>()(() => ({ ...nothing, progress: null, problem: null }))
+export const useOwnTable = create<OwnTable & Reading>()(() => ({
+  ...nothing,
+  progress: null,
+  problem: null,
+}))
 
 /** Ends the reading of a file when another one is chosen. */
 let reading: AbortController | null = null
 
-/** Reads the files of a source in place of this tab's table. If that fails, the table stays, and `problem` says why. */
+/**
+ * Reads the files of a source in place of this tab's table. If that fails, the table stays, and
+ * `problem` says why.
+ */
 export async function readSource(source: ChosenFiles): Promise<boolean> {
   const { files, sheet, types, version } = source
   if (files.length > MAX_OWNERS) return refuse(words.tooMany(files.length, MAX_OWNERS))
@@ -80,7 +101,11 @@ export async function readSource(source: ChosenFiles): Promise<boolean> {
   useOwnTable.setState({ progress: 0, problem: null })
   try {
     const tell = (progress: number) => void (signal.aborted || useOwnTable.setState({ progress }))
-    const read = await inThread((jobs) => jobs.readTables(files, { ...wishes, sheet: sheet.trim() || undefined }, proxy(tell)), signal)
+    const read = await inThread(
+      (jobs) =>
+        jobs.readTables(files, { ...wishes, sheet: sheet.trim() || undefined }, proxy(tell)),
+      signal,
+    )
     useOwnTable.setState({ ...tablesOf(source, read), progress: null })
     return true
   } catch (error) {
@@ -99,16 +124,27 @@ const plain = { example: null, missing: '', sheet: '', owners: '', only: '', ver
 export async function openTables(files: readonly File[]): Promise<void> {
   showScreen('table')
   if (isActive(useLab.getState().run)) refuse(words.whileTraining)
-  else if (files.length > 0) await readSource({ ...plain, files: files.toSorted((a, b) => byName(a.name, b.name)) })
+  else if (files.length > 0)
+    await readSource({ ...plain, files: files.toSorted((a, b) => byName(a.name, b.name)) })
 }
 
 /** Takes an example. In company, each tab gets another part of it. */
 export async function openExample({ name, owners = IN_TURNS, file }: ExampleTable): Promise<void> {
   const content = await file().catch((error: unknown) => refuse(messageOf(error)))
-  if (!content || !(await readSource({ ...plain, files: [new File([content], `${name}.csv`)], example: name, owners }))) return
+  if (
+    !content ||
+    !(await readSource({
+      ...plain,
+      files: [new File([content], `${name}.csv`)],
+      example: name,
+      owners,
+    }))
+  )
+    return
   const { tabs } = useLab.getState().room
   const { parts } = useOwnTable.getState()
-  if (tabs.length > 1) divideTable({ only: parts[(tabs.find(({ self }) => self)?.place ?? 0) % parts.length].name })
+  if (tabs.length > 1)
+    divideTable({ only: parts[(tabs.find(({ self }) => self)?.place ?? 0) % parts.length].name })
 }
 
 export function divideTable(changes: Partial<Pick<ChosenFiles, 'owners' | 'only'>>): void {
@@ -116,7 +152,8 @@ export function divideTable(changes: Partial<Pick<ChosenFiles, 'owners' | 'only'
   if (source) useOwnTable.setState(tablesOf({ ...source, only: '', ...changes }, read))
 }
 
-export const removeTable = (): void => changeWithUndo(useOwnTable, { ...nothing, problem: null }, words.removed)
+export const removeTable = (): void =>
+  changeWithUndo(useOwnTable, { ...nothing, problem: null }, words.removed)
 
 /** The columns by which a table can be divided, with the owners in each. */
 export const ownerColumns = (table: Table): { name: string; owners: string[] }[] =>
@@ -129,14 +166,22 @@ function tablesOf(source: ChosenFiles, read: readonly Table[]): OwnTable {
   const column = read.length === 1 ? byNameIn(first.columns)(source.owners) : undefined
   const owners = column && ownerColumns(first).find(({ name }) => name === source.owners)?.owners
   const isInTurns = read.length === 1 && source.owners === IN_TURNS
-  const parts = owners ? tablesByOwner(first, column, owners) : isInTurns ? tablesInTurns(first, [1, 2, 3].map(words.part)) : read
+  const parts = owners
+    ? tablesByOwner(first, column, owners)
+    : isInTurns
+      ? tablesInTurns(first, [1, 2, 3].map(words.part))
+      : read
   const only = parts.find(({ name }) => name === source.only)
-  const whole = owners ? { ...first, columns: first.columns.filter((other) => other !== column) } : first
+  const whole = owners
+    ? { ...first, columns: first.columns.filter((other) => other !== column) }
+    : first
   return { source, read, parts, held: only ? [only] : parts, brought: only ?? whole }
 }
 
 /** The rows from which this tab's worker learns; none without a table. */
 export function ownRowsFor(config: RunConfig, table = useOwnTable.getState().brought): Examples {
   const layout = readLayout(config.table)
-  return table && layout ? encodeTable(table, layout) : { images: new Uint8Array(), labels: new Uint8Array() }
+  return table && layout
+    ? encodeTable(table, layout)
+    : { images: new Uint8Array(), labels: new Uint8Array() }
 }

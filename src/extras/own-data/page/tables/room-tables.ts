@@ -1,4 +1,7 @@
-/* The tables of the next run, as this page shows them: those of the room's tabs, or the parts of its own one while no other tab brings any. */
+/*
+ * The tables of the next run, as this page shows them: those of the room's tabs, or the parts of
+ * its own one while no other tab brings any.
+ */
 
 import { create } from 'zustand'
 import { addToLog, showScreen, useLab } from '../../../../app/api/lab.ts'
@@ -38,7 +41,10 @@ export const useNextTables = create<NextTables>()(() => ({
   notes: [],
 }))
 
-/** Tells the room the outline of this tab's table, and keeps `useNextTables` up to date. When another tab brings the room's first table, this one follows. */
+/**
+ * Tells the room the outline of this tab's table, and keeps `useNextTables` up to date. When
+ * another tab brings the room's first table, this one follows.
+ */
 export function keepNextTables(tab: Tab): void {
   const { coordinator, room } = tab
   const tables = tableSumsOf(tab)
@@ -70,7 +76,10 @@ export function keepNextTables(tab: Tab): void {
   }
   coordinator.subscribe(show)
   const bring = ({ held, brought } = useOwnTable.getState()) => {
-    parts = held.length > 1 ? held.map((table) => ({ id: '', name: table.name, outline: outlineOf(table) })) : []
+    parts =
+      held.length > 1
+        ? held.map((table) => ({ id: '', name: table.name, outline: outlineOf(table) }))
+        : []
     known = ''
     useNextTables.setState({ notes: [] })
     try {
@@ -86,7 +95,13 @@ export function keepNextTables(tab: Tab): void {
 
 function simulatedTables(tabs: RoomTables['tabs'], choice: ColumnChoice | null): RoomTables {
   const fit = choice && fitTables(tabs, choice)
-  return { tabs, choice, fit, isMasked: (fit?.members.length ?? 0) >= MIN_SECURE_AGGREGATION_WORKERS && crypto.subtle !== undefined }
+  return {
+    tabs,
+    choice,
+    fit,
+    isMasked:
+      (fit?.members.length ?? 0) >= MIN_SECURE_AGGREGATION_WORKERS && crypto.subtle !== undefined,
+  }
 }
 
 /**
@@ -108,7 +123,10 @@ export async function configureTables(
 ): Promise<RunConfig> {
   const tables = tableSumsOf(tab)
   const { fit, choice, isMasked, isSimulated } = useNextTables.getState()
-  const given: RunConfigInput = { ...(model && { model }), ...(isPrivate && { privacy: { id: isMasked ? 'masks-and-noise' : 'noise' } }) }
+  const given: RunConfigInput = {
+    ...(model && { model }),
+    ...(isPrivate && { privacy: { id: isMasked ? 'masks-and-noise' : 'noise' } }),
+  }
   const here = isSimulated && fit && tablesIn(fit.members.length)
   useNextTables.setState({ isAgreeing: true, notes: [] })
   try {
@@ -123,7 +141,10 @@ export async function configureTables(
   }
 }
 
-/** The tables of a run's workers in this tab. Null for simulated workers that are not the owners, to whom the rows are dealt like images. */
+/**
+ * The tables of a run's workers in this tab. Null for simulated workers that are not the owners, to
+ * whom the rows are dealt like images.
+ */
 export function tablesIn(simulated: number | null): readonly Table[] | null {
   const { held, brought } = useOwnTable.getState()
   const { choice } = useNextTables.getState()

@@ -13,12 +13,17 @@ const quoted = (name: string) => `“${isolated(name)}”`
 export const tableTexts = {
   ...entryTexts.table,
   instead: 'I have a spreadsheet instead',
-  private: 'Your rows never leave this tab. Others see the names of your columns and categories, and the sizes of your classes.',
+  private:
+    'Your rows never leave this tab. Others see the names of your columns and categories, and the sizes of your classes.',
   begun: (name: string) => `${isolated(name)} has brought a table. Add yours to learn together.`,
   noModelOfPictures: 'is the model of a table, and cannot name pictures',
   yours: 'your table',
   noTable: 'This run needs a table with something to predict. Choose “Bring your own table” first.',
-  controls: { missing: '“Also counts as missing”', notMissing: '“Never counts as missing”', types: '“Type of a column”' },
+  controls: {
+    missing: '“Also counts as missing”',
+    notMissing: '“Never counts as missing”',
+    types: '“Type of a column”',
+  },
 
   file: {
     title: 'Your table',
@@ -28,8 +33,10 @@ export const tableTexts = {
     limits: `One row for each case, with a header. Up to ${formatCount(MAX_ROWS)} rows, ${formatCount(MAX_COLUMNS)} columns and ${formatCount(MAX_CELLS)} cells.`,
     pasted: 'Pasted cells',
     reading: 'Reading the table',
-    tooMany: (count: number, most: number) => `These are ${count} files; allowed: ${most}, one for each simulated owner.`,
-    whileTraining: 'Wait until the run is over: a table cannot be changed while a model learns from it.',
+    tooMany: (count: number, most: number) =>
+      `These are ${count} files; allowed: ${most}, one for each simulated owner.`,
+    whileTraining:
+      'Wait until the run is over: a table cannot be changed while a model learns from it.',
     size: (count: number, columns: number) => `${rows(count)}, ${formatCount(columns)} columns`,
     remove: 'Remove',
     removed: 'Your table was removed from this tab.',
@@ -38,7 +45,8 @@ export const tableTexts = {
     save: 'Save this file',
     more: 'Missing values, column types and sheets',
     missing: 'Also counts as missing',
-    missingHelp: 'Empty cells, n/a and the like already do. Separate others with semicolons: -999; unknown',
+    missingHelp:
+      'Empty cells, n/a and the like already do. Separate others with semicolons: -999; unknown',
     notMissing: 'Never counts as missing',
     notMissingHelp: 'For example NA, if that is a region',
     typeOf: 'Type of a column',
@@ -65,7 +73,8 @@ export const tableTexts = {
     numbers: (least: number, most: number) => `${formatNumber(least)} to ${formatNumber(most)}`,
     dates: (first: string, last: string) => `${first} to ${last}`,
     categories: (names: readonly string[]) =>
-      names.slice(0, 4).map(isolated).join(', ') + (names.length > 4 ? ` and ${names.length - 4} more` : ''),
+      names.slice(0, 4).map(isolated).join(', ') +
+      (names.length > 4 ? ` and ${names.length - 4} more` : ''),
     kindOf: { number: 'numbers', date: 'dates' },
     gaps: (count: number) => `${formatCount(count)} missing`,
     audit: 'Worth a look',
@@ -80,17 +89,21 @@ export const tableTexts = {
     together: 'Train together',
     again: 'Train again',
     agreeing: 'Agreeing on columns and scales…',
-    training: (workers: number, done: number) => `${workers === 1 ? 'Training' : `${workers} tables train together`}: ${percent(done)}`,
+    training: (workers: number, done: number) =>
+      `${workers === 1 ? 'Training' : `${workers} tables train together`}: ${percent(done)}`,
     model: 'Model',
     models: { '': 'Chosen by validation', logistic: 'Linear', 'mlp-ple': 'MLP' },
-    modelHelp: 'An MLP (a small neural network) can learn curves and how columns work together, but needs more rows.',
+    modelHelp:
+      'An MLP (a small neural network) can learn curves and how columns work together, but needs more rows.',
     private: 'Differential privacy',
     privateHelp: `Noise limits what training reveals about any one row, to about ε = ${DEFAULT_EPSILON}. It costs accuracy, and does not cover averages, class sizes or test results.`,
     simulated: 'All of these are simulated in this tab.',
     masked: 'Sums and models are masked: nobody sees those of a single table.',
-    twoTables: 'With two tables, each can work out the other’s averages and model. From three on, these are masked.',
+    twoTables:
+      'With two tables, each can work out the other’s averages and model. From three on, these are masked.',
     noMasks: 'Averages and models are not masked, because a page here was opened without https.',
-    lonely: 'Invite others with tables like yours, or divide your rows to see what learning together gives.',
+    lonely:
+      'Invite others with tables like yours, or divide your rows to see what learning together gives.',
     watching: 'Without a table, this tab still gets the model at the end.',
     owners: 'Who has a table',
     rows,
@@ -102,7 +115,12 @@ export const tableTexts = {
     empty: 'Train a model to see how good it is, and to try it on a new row.',
     comparing: 'Training alone, to compare…',
     failed: (reason: string) => `The comparison with training alone has failed: ${reason}`,
-    verdict: ({ alone, together }: Comparison, label: string, isNumber: boolean, isMine: boolean) => {
+    verdict: (
+      { alone, together }: Comparison,
+      label: string,
+      isNumber: boolean,
+      isMine: boolean,
+    ) => {
       const [one, all] = [alone ?? 0, together].map(isNumber ? formatNumber : percent)
       if (alone === null)
         return isNumber

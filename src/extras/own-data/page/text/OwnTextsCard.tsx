@@ -10,18 +10,32 @@ import { addToLog, countSimulatedWorkers, useLab } from '../../../../app/api/lab
 import { ownRank } from '../../../../app/api/records.ts'
 import { Card } from '../../../../app/api/widgets.ts'
 import { MIN_EXAMPLES } from '../../../../engine/index.ts'
-import { addTextFiles, countPassages, hasTexts, removeFile, removeTexts, setTyped, useOwnTexts } from './own-texts.ts'
+import {
+  addTextFiles,
+  countPassages,
+  hasTexts,
+  removeFile,
+  removeTexts,
+  setTyped,
+  useOwnTexts,
+} from './own-texts.ts'
 import { ownTextTexts as words } from './texts.ts'
 
 const TEXT_FILES = '.txt,.md,.zip,text/plain,text/markdown,application/zip'
 
-/** Adds files, and says which ones are of no use. Only one message is on screen at a time, so all of it is one. */
+/**
+ * Adds files, and says which ones are of no use. Only one message is on screen at a time, so all of
+ * it is one.
+ */
 export async function takeTextFiles(files: readonly File[]): Promise<void> {
   const problems = await addTextFiles(files)
   if (problems.length > 0) addToLog('warning', problems.join(' '))
 }
 
-/** Where people add texts of their own, and see how much the others have. During a run, and in a recording, only the latter is shown. */
+/**
+ * Where people add texts of their own, and see how much the others have. During a run, and in a
+ * recording, only the latter is shown.
+ */
 export function OwnTextsCard({ deal }: SlotProps['shards']) {
   const hasRun = useLab(({ run }) => run?.phase === 'replay' || isActive(run))
   return (
@@ -55,7 +69,13 @@ function Collect() {
           {own.files.map((file) => (
             <Group component="li" key={file.name} gap={2}>
               <bdi>{file.name}</bdi>
-              <ActionIcon size="xs" variant="subtle" color="gray" aria-label={words.removeFile(file.name)} onClick={() => removeFile(file)}>
+              <ActionIcon
+                size="xs"
+                variant="subtle"
+                color="gray"
+                aria-label={words.removeFile(file.name)}
+                onClick={() => removeFile(file)}
+              >
                 <XIcon size={12} />
               </ActionIcon>
             </Group>
@@ -63,7 +83,12 @@ function Collect() {
         </Group>
       )}
       <Group gap="6px 10px">
-        <FileButton multiple accept={TEXT_FILES} onChange={takeTextFiles} inputProps={{ 'aria-label': words.filesLabel }}>
+        <FileButton
+          multiple
+          accept={TEXT_FILES}
+          onChange={takeTextFiles}
+          inputProps={{ 'aria-label': words.filesLabel }}
+        >
           {(props) => (
             <Button {...props} variant="light" leftSection={<FileUpIcon />}>
               {words.files}
@@ -98,7 +123,12 @@ function People({ run, shards }: Pick<Deal, 'run' | 'shards'>) {
         name: run.workers[rank]?.name ?? pageTexts.worker(rank),
         count: shard.reduce((sum, count) => sum + count, 0),
       }))
-    : tabs.map(({ place, name, self, passages }) => ({ rank: place, self, name, count: passages ?? 0 }))
+    : tabs.map(({ place, name, self, passages }) => ({
+        rank: place,
+        self,
+        name,
+        count: passages ?? 0,
+      }))
   if (counts.length < 2 || (!run && simulated)) return null
   const most = Math.max(1, ...counts.map(({ count }) => count))
   return (
@@ -108,7 +138,11 @@ function People({ run, shards }: Pick<Deal, 'run' | 'shards'>) {
         {counts.map(({ rank, self, name, count }) => (
           <li key={rank}>
             <WorkerName rank={rank} name={name} self={self} />
-            <span className="bar" style={{ width: `${(100 * count) / most}%` }} aria-hidden="true" />
+            <span
+              className="bar"
+              style={{ width: `${(100 * count) / most}%` }}
+              aria-hidden="true"
+            />
             <span className="number dim">{words.count(count)}</span>
           </li>
         ))}

@@ -8,7 +8,15 @@ import { trainedIn } from '../../../../cluster/index.ts'
 import type { TrainedModel } from '../../../../engine/index.ts'
 import { OpenModelButton } from '../OpenModelButton.tsx'
 import { writingTexts as words } from './texts.ts'
-import { chooseWriting, EVERYONE, OPENED, openWriter, startWriting, stopWriting, useWriting } from './writing-store.ts'
+import {
+  chooseWriting,
+  EVERYONE,
+  OPENED,
+  openWriter,
+  startWriting,
+  stopWriting,
+  useWriting,
+} from './writing-store.ts'
 
 interface Writer {
   value: string
@@ -23,7 +31,11 @@ function useWriters(run: ShownRun | null): Writer[] {
   const writers: Writer[] = []
   const first = models?.get(Math.min(...models.keys()))
   if (run && models && first) {
-    writers.push({ value: EVERYONE, label: words.everyone, model: () => trainedIn(run.config, first.averaged) })
+    writers.push({
+      value: EVERYONE,
+      label: words.everyone,
+      model: () => trainedIn(run.config, first.averaged),
+    })
     if (run.workers.length > 1)
       for (const [rank, { own }] of [...models].sort(([a], [b]) => a - b))
         writers.push({
@@ -82,7 +94,8 @@ export function WriteCard({ run }: { run: ShownRun | null }) {
         <Temperature />
       </Group>
       {text && (
-        // Screen readers hear when the text is complete, instead of every word while others still come.
+        // Screen readers hear when the text is complete, instead of every word while others still
+        // come.
         <section className="written" dir="auto" aria-label={words.written} aria-busy={isWriting}>
           <span className="dim">{text.beginning}</span>
           {text.continued}

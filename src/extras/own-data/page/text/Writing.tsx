@@ -5,25 +5,38 @@ import { Shards } from '../../../../app/api/dashboard.ts'
 import { useInsight, useLab, useLiveMetrics } from '../../../../app/api/lab.ts'
 import type { MetricsStore, TextSample } from '../../../../app/api/records.ts'
 import { Card, Marker } from '../../../../app/api/widgets.ts'
-import { bitsPerCharacter, canaryOf, countedIn, type Exposure, isText } from '../../../../engine/index.ts'
+import {
+  bitsPerCharacter,
+  canaryOf,
+  countedIn,
+  type Exposure,
+  isText,
+} from '../../../../engine/index.ts'
 import { writingTexts as words } from './texts.ts'
 import { WriteCard } from './WriteCard.tsx'
 
 const evaluationsOf = ({ evaluationCount }: MetricsStore) => evaluationCount
 const none: readonly TextSample[] = []
 
-/** What the models of a run write: a continuation of what people type, and after each evaluation one of the same beginning. */
+/**
+ * What the models of a run write: a continuation of what people type, and after each evaluation one
+ * of the same beginning.
+ */
 export default function Writing() {
   // Until the next run begins, the last one may have learned from images.
   const run = useLab(({ run }) => (run && isText(run.config.dataset) ? run : null))
   // Undefined if the run on screen is not a recording.
   const kept = useLab(({ replay }) => replay?.insight)
-  const live = useInsight(({ run: of, insight }) => (of === run?.id ? (insight.texts ?? none) : none))
+  const live = useInsight(({ run: of, insight }) =>
+    of === run?.id ? (insight.texts ?? none) : none,
+  )
   const hasModels = useInsight(({ run: of, models }) => of === run?.id && models.size > 0)
   const self = useLab(({ room }) => room.tabs.find((tab) => tab.self)?.id)
   const { metrics } = useLiveMetrics(evaluationsOf)
   // For the next run, people can add more of their own texts.
-  const collects = useLab(({ run, draft }) => draft.dataset === 'own-texts' && run?.phase !== 'replay' && !isActive(run))
+  const collects = useLab(
+    ({ run, draft }) => draft.dataset === 'own-texts' && run?.phase !== 'replay' && !isActive(run),
+  )
   if (!run)
     return (
       <div className="view">
@@ -33,14 +46,24 @@ export default function Writing() {
         {!collects && <Shards />}
       </div>
     )
-  const latest = Math.max(...metrics.ranked().map(({ evaluations }) => (evaluations.length > 0 ? evaluations.last('step') : 0)))
-  const isWatching = run.phase !== 'replay' && !run.simulation && run.workers.every(({ id }) => id !== self)
-  const samples = kept === undefined ? live : (kept?.texts ?? none).filter(({ step }) => step <= latest)
+  const latest = Math.max(
+    ...metrics
+      .ranked()
+      .map(({ evaluations }) => (evaluations.length > 0 ? evaluations.last('step') : 0)),
+  )
+  const isWatching =
+    run.phase !== 'replay' && !run.simulation && run.workers.every(({ id }) => id !== self)
+  const samples =
+    kept === undefined ? live : (kept?.texts ?? none).filter(({ step }) => step <= latest)
   return (
     <div className="view">
       <WriteCard run={run} />
       {collects && <Shards />}
-      <Card title={words.samples} unit={samples.length > 0 && words.continued(samples[0].beginning)} help={words.samplesHelp}>
+      <Card
+        title={words.samples}
+        unit={samples.length > 0 && words.continued(samples[0].beginning)}
+        help={words.samplesHelp}
+      >
         {samples.length === 0 ? (
           <p className="empty">
             {kept === null
@@ -56,7 +79,12 @@ export default function Writing() {
         ) : (
           <ol className="text-samples rows">
             {samples.toReversed().map((sample) => (
-              <Sample key={`${sample.step} ${sample.rank}`} sample={sample} run={run} metrics={metrics} />
+              <Sample
+                key={`${sample.step} ${sample.rank}`}
+                sample={sample}
+                run={run}
+                metrics={metrics}
+              />
             ))}
           </ol>
         )}
@@ -76,16 +104,23 @@ interface SampleProps {
   metrics: MetricsStore
 }
 
-/** What everyone's model and a worker's own have written after a step, and how well they predict. */
+/**
+ * What everyone's model and a worker's own have written after a step, and how well they predict.
+ */
 function Sample({ sample: { step, rank, own, averaged, exposure }, run, metrics }: SampleProps) {
   const evaluations = metrics.workers.get(rank)?.evaluations
   const row = evaluations?.find('step', step) ?? -1
   const bits = (column: 'loss' | 'averagedLoss') => {
     const loss = row < 0 ? Number.NaN : (evaluations?.at(row, column) ?? Number.NaN)
-    return Number.isFinite(loss) && <span className="dim">{words.bits(formatBits(bitsPerCharacter(loss)))}</span>
+    return (
+      Number.isFinite(loss) && (
+        <span className="dim">{words.bits(formatBits(bitsPerCharacter(loss)))}</span>
+      )
+    )
   }
   const code = canaryOf(run.config.secret)?.code
-  const likelier = (of: Exposure | null | undefined) => code && of && <p className="likelier">{words.likelier(code, of)}</p>
+  const likelier = (of: Exposure | null | undefined) =>
+    code && of && <p className="likelier">{words.likelier(code, of)}</p>
   const name = run.workers[rank]?.name ?? pageTexts.worker(rank)
   return (
     <li>

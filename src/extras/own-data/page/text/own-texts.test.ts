@@ -16,11 +16,14 @@ import {
 beforeEach(removeTexts)
 
 const fileOf = (name: string, ...content: BlobPart[]) => new File(content, name)
-const words = (count: number, word = 'ship') => Array.from({ length: count }, (_, i) => `${word} ${i}`).join(' ')
+const words = (count: number, word = 'ship') =>
+  Array.from({ length: count }, (_, i) => `${word} ${i}`).join(' ')
 
 it('what was typed and what is in files become passages together', async () => {
   expect(setTyped(`  ${words(400)}  `)).toBeNull()
-  expect(await addTextFiles([fileOf('a.txt', words(400, 'Möwe')), fileOf('b.md', words(3, 'brief'))])).toEqual([])
+  expect(
+    await addTextFiles([fileOf('a.txt', words(400, 'Möwe')), fileOf('b.md', words(3, 'brief'))]),
+  ).toEqual([])
   const { images, labels } = ownPassages()
   expect(labels.length).toBe(countPassages(useOwnTexts.getState()))
   expect(images.length).toBe(labels.length * PASSAGE_BYTES)
@@ -32,7 +35,9 @@ it('what was typed and what is in files become passages together', async () => {
 
   // A line that is there twice stays there twice, and an empty one stays empty.
   setTyped('one\n\none')
-  expect(ownPassages().images).toEqual(passagesIn(`one\n\none\n${words(400, 'Möwe')}\n${words(3, 'brief')}\n`))
+  expect(ownPassages().images).toEqual(
+    passagesIn(`one\n\none\n${words(400, 'Möwe')}\n${words(3, 'brief')}\n`),
+  )
 
   const before = ownPassages().labels.length
   removeFile(useOwnTexts.getState().files.filter(({ name }) => name === 'a.txt')[0])
@@ -41,8 +46,12 @@ it('what was typed and what is in files become passages together', async () => {
 
 it('keeps two files with the same name, and notices a file that is there already', async () => {
   expect(await addTextFiles([fileOf('notes.txt', 'Monday')])).toEqual([])
-  expect(await addTextFiles([fileOf('notes.txt', 'Tuesday'), fileOf('notes.txt', 'Wednesday')])).toEqual([])
-  expect(await addTextFiles([fileOf('copy.txt', 'Monday\n')])).toEqual(['Left out copy.txt, whose text is there already.'])
+  expect(
+    await addTextFiles([fileOf('notes.txt', 'Tuesday'), fileOf('notes.txt', 'Wednesday')]),
+  ).toEqual([])
+  expect(await addTextFiles([fileOf('copy.txt', 'Monday\n')])).toEqual([
+    'Left out copy.txt, whose text is there already.',
+  ])
   expect(useOwnTexts.getState().files).toEqual([
     { name: 'notes.txt', text: 'Monday\n' },
     { name: 'notes (2).txt', text: 'Tuesday\n' },
@@ -51,7 +60,8 @@ it('keeps two files with the same name, and notices a file that is there already
 })
 
 it('takes the texts of a folder, and names the other files in it', async () => {
-  const inFolder = (path: string, content: BlobPart) => Object.assign(fileOf(path.split('/').at(-1) ?? '', content), { path })
+  const inFolder = (path: string, content: BlobPart) =>
+    Object.assign(fileOf(path.split('/').at(-1) ?? '', content), { path })
   const problems = await addTextFiles([
     inFolder('/diary/may.txt', 'May'),
     inFolder('/diary/old/june.md', 'June'),
@@ -59,9 +69,20 @@ it('takes the texts of a folder, and names the other files in it', async () => {
     inFolder('/diary/beach.jpg', Uint8Array.of(0xff, 0xd8, 0xff, 0xe0, 0, 16)),
     inFolder('/diary/july.rtf', '{\\rtf1 July}'),
   ])
-  expect(useOwnTexts.getState().files.map(({ name }) => name)).toEqual(['diary/may.txt', 'diary/old/june.md'])
-  const packed = zipSync({ 'old/august.txt': strToU8('August'), 'old/sea.png': Uint8Array.of(0x89, 0x50, 0) })
-  expect(await addTextFiles([fileOf('year.zip', packed as BlobPart), fileOf('broken.zip', 'PK\x03\x04')])).toEqual([
+  expect(useOwnTexts.getState().files.map(({ name }) => name)).toEqual([
+    'diary/may.txt',
+    'diary/old/june.md',
+  ])
+  const packed = zipSync({
+    'old/august.txt': strToU8('August'),
+    'old/sea.png': Uint8Array.of(0x89, 0x50, 0),
+  })
+  expect(
+    await addTextFiles([
+      fileOf('year.zip', packed as BlobPart),
+      fileOf('broken.zip', 'PK\x03\x04'),
+    ]),
+  ).toEqual([
     expect.stringContaining('broken.zip: damaged'),
     'Left out old/sea.png, which is neither .txt nor .md.',
   ])

@@ -1,8 +1,22 @@
 import { create } from 'zustand'
 import { offerUndo, removeWithUndo } from '../../../../app/api/lab.ts'
-import { asSentence, type Examples, LabError, named, PASSAGE_BYTES, passagesIn, unpackZip } from '../../../../engine/index.ts'
+import {
+  asSentence,
+  type Examples,
+  LabError,
+  named,
+  PASSAGE_BYTES,
+  passagesIn,
+  unpackZip,
+} from '../../../../engine/index.ts'
 import { isOfSystem } from '../../images/image-folder.ts'
-import { formatOf, guessedTextLines, type LeftOutText, leftOutTextLines, openText } from '../../text/text-files.ts'
+import {
+  formatOf,
+  guessedTextLines,
+  type LeftOutText,
+  leftOutTextLines,
+  openText,
+} from '../../text/text-files.ts'
 import { ownTextTexts as words } from './texts.ts'
 
 /** Most characters that a tab may have: a long novel. */
@@ -20,7 +34,8 @@ export interface OwnTexts {
 const nothing: OwnTexts = { typed: '', files: [] }
 export const useOwnTexts = create<OwnTexts>()(() => nothing)
 
-export const hasTexts = ({ typed, files }: OwnTexts): boolean => typed.trim() !== '' || files.length > 0
+export const hasTexts = ({ typed, files }: OwnTexts): boolean =>
+  typed.trim() !== '' || files.length > 0
 
 /** The texts that were stored, and those that somebody has added until they were read. */
 export function joinedTexts(stored: OwnTexts, added: OwnTexts): OwnTexts {
@@ -29,7 +44,8 @@ export function joinedTexts(stored: OwnTexts, added: OwnTexts): OwnTexts {
   return { typed: [stored.typed, added.typed].filter(Boolean).join('\n'), files }
 }
 
-const charactersIn = ({ typed, files }: OwnTexts) => files.reduce((sum, { text }) => sum + text.length, typed.length)
+const charactersIn = ({ typed, files }: OwnTexts) =>
+  files.reduce((sum, { text }) => sum + text.length, typed.length)
 
 /** All texts, each with a line break at its end. One that is there twice counts once. */
 function together({ typed, files }: OwnTexts): string {
@@ -39,19 +55,26 @@ function together({ typed, files }: OwnTexts): string {
 }
 
 /** Number of passages into which these texts are cut together. */
-export const countPassages = (own: OwnTexts): number => passagesIn(together(own)).length / PASSAGE_BYTES
+export const countPassages = (own: OwnTexts): number =>
+  passagesIn(together(own)).length / PASSAGE_BYTES
 
-/** Takes other texts, unless they are too long together. Returns a sentence if they are, or else null. */
+/**
+ * Takes other texts, unless they are too long together. Returns a sentence if they are, or else
+ * null.
+ */
 function change(next: OwnTexts): string | null {
   const length = charactersIn(next)
-  if (length > MAX_CHARACTERS && length > charactersIn(useOwnTexts.getState())) return words.tooMuch(length, MAX_CHARACTERS)
+  if (length > MAX_CHARACTERS && length > charactersIn(useOwnTexts.getState()))
+    return words.tooMuch(length, MAX_CHARACTERS)
   useOwnTexts.setState(next)
   return null
 }
 
-export const setTyped = (typed: string): string | null => change({ ...useOwnTexts.getState(), typed })
+export const setTyped = (typed: string): string | null =>
+  change({ ...useOwnTexts.getState(), typed })
 
-export const removeFile = (file: AddedText): void => removeWithUndo(useOwnTexts, 'files', file, words.removedFile(file.name))
+export const removeFile = (file: AddedText): void =>
+  removeWithUndo(useOwnTexts, 'files', file, words.removedFile(file.name))
 
 export function removeTexts(): void {
   const removed = useOwnTexts.getState()
@@ -64,7 +87,10 @@ interface AddedText {
   text: string
 }
 
-/** Adds the texts in these files, which may come from a folder. Returns sentences about what was left out or guessed. */
+/**
+ * Adds the texts in these files, which may come from a folder. Returns sentences about what was
+ * left out or guessed.
+ */
 export async function addTextFiles(files: readonly File[]): Promise<string[]> {
   const leftOut: LeftOutText[] = []
   const tooLong: string[] = []
@@ -87,10 +113,12 @@ export async function addTextFiles(files: readonly File[]): Promise<string[]> {
   const problems: string[] = []
   for (const file of files) {
     const name = pathOf(file)
-    if ((await formatOf(file).catch(() => null)) !== 'ZIP') await take(name, file.size, name.includes('/'), async () => file)
+    if ((await formatOf(file).catch(() => null)) !== 'ZIP')
+      await take(name, file.size, name.includes('/'), async () => file)
     else
       try {
-        for await (const { path, size, read } of unpackZip(name, file)) await take(path, size, true, async () => new Blob([await read()]))
+        for await (const { path, size, read } of unpackZip(name, file))
+          await take(path, size, true, async () => new Blob([await read()]))
       } catch (error) {
         if (!(error instanceof LabError)) throw error
         problems.push(error.message)
@@ -101,7 +129,8 @@ export async function addTextFiles(files: readonly File[]): Promise<string[]> {
   const kept = [...own.files]
   let room = MAX_CHARACTERS - charactersIn(own)
   for (const { name, text } of read) {
-    if (kept.some((other) => other.text.trim() === text.trim())) leftOut.push({ file: name, why: 'there already' })
+    if (kept.some((other) => other.text.trim() === text.trim()))
+      leftOut.push({ file: name, why: 'there already' })
     else if (text.length > room) tooLong.push(name)
     else {
       kept.push({ name: freeName(name, kept), text })
@@ -117,17 +146,22 @@ export async function addTextFiles(files: readonly File[]): Promise<string[]> {
 }
 
 /** Files from a dropped folder have a `path`, which begins with its name. */
-const pathOf = (file: File & { path?: string }) => (file.webkitRelativePath || file.path || file.name).replace(/^\.?\/+/, '')
+const pathOf = (file: File & { path?: string }) =>
+  (file.webkitRelativePath || file.path || file.name).replace(/^\.?\/+/, '')
 
 /** Two files may have the same name. The second notes.txt becomes notes (2).txt. */
 function freeName(name: string, others: readonly AddedText[]): string {
   const [, begin, ending] = /^(.*?)(\.[^./]*)?$/s.exec(name) ?? ['', name, '']
   let free = name
-  for (let number = 2; others.some((other) => other.name === free); number++) free = `${begin} (${number})${ending ?? ''}`
+  for (let number = 2; others.some((other) => other.name === free); number++)
+    free = `${begin} (${number})${ending ?? ''}`
   return free
 }
 
-/** The passages from which this tab's worker learns. Nobody says who has written them, so all have the same label. */
+/**
+ * The passages from which this tab's worker learns. Nobody says who has written them, so all have
+ * the same label.
+ */
 export function ownPassages(): Examples {
   const images = passagesIn(together(useOwnTexts.getState()))
   return { images, labels: new Uint8Array(images.length / PASSAGE_BYTES) }

@@ -13,7 +13,8 @@ const told = vi.fn()
 const tab = { coordinator: { say: told }, room: { receive() {}, subscribe() {} } } as unknown as Tab
 const share = vi.spyOn(modelRelayOf(tab), 'share').mockImplementation(() => {})
 const alone = roomWith([memberOf('a', 0)])
-const withOther = (passages: number | null) => roomWith([memberOf('a', 0), memberOf('b', 1, { passages })])
+const withOther = (passages: number | null) =>
+  roomWith([memberOf('a', 0), memberOf('b', 1, { passages })])
 
 const begin = useLab.getInitialState()
 beforeEach(() => {
@@ -38,7 +39,11 @@ it('the room hears how much text a tab has, while that brings texts', async () =
 
 it('a tab brings texts when another one begins, unless it is busy, and the user can undo that', async () => {
   keepOwnTexts(tab)
-  useLab.setState({ draft: { dataset: 'mnist' }, run: runWith(['a', 'b'], 'running'), room: withOther(null) })
+  useLab.setState({
+    draft: { dataset: 'mnist' },
+    run: runWith(['a', 'b'], 'running'),
+    room: withOther(null),
+  })
   useLab.setState({ room: withOther(3) })
   expect(useLab.getState().draft).toEqual({ dataset: 'mnist' })
 
@@ -56,10 +61,16 @@ it('in a locked room, only the host makes the others bring texts', async () => {
   useLab.setState({ room: locked(withOther(null)) })
   useLab.setState({ room: locked(withOther(3)) })
   expect(useLab.getState().draft).toEqual({})
-  const led = (passages: number | null) => locked(roomWith([memberOf('a', 0, { self: false, passages }), memberOf('b', 1, { self: true })]))
+  const led = (passages: number | null) =>
+    locked(
+      roomWith([memberOf('a', 0, { self: false, passages }), memberOf('b', 1, { self: true })]),
+    )
   useLab.setState({ room: led(null), screen: 'teach' })
   useLab.setState({ room: led(3) })
-  expect(useLab.getState(), 'wherever this tab is').toMatchObject({ draft: { dataset: 'own-texts' }, screen: 'dashboard' })
+  expect(useLab.getState(), 'wherever this tab is').toMatchObject({
+    draft: { dataset: 'own-texts' },
+    screen: 'dashboard',
+  })
 })
 
 it('whoever was alone trains with the tabs that come', async () => {
@@ -72,7 +83,9 @@ it('whoever was alone trains with the tabs that come', async () => {
 it('after a run of the room, workers share their model, and tabs without texts write with it', async () => {
   keepOwnTexts(tab)
   const config = parseRunConfig({ dataset: 'own-texts', workers: 2 })
-  const weights = new Float32Array(buildModel('gpt-tiny', { imageShape: [1, 1, 1], classes: 1 }).size).fill(0.5)
+  const weights = new Float32Array(
+    buildModel('gpt-tiny', { imageShape: [1, 1, 1], classes: 1 }).size,
+  ).fill(0.5)
   useLab.setState({ run: runWith(['a', 'b'], 'running', { config }) })
   addInsight('r1', { type: 'models', rank: 0, step: 9, own: weights, averaged: weights })
   useLab.setState({ run: runWith(['a', 'b'], 'finished', { config }) })
@@ -83,5 +96,8 @@ it('after a run of the room, workers share their model, and tabs without texts w
 
   useLab.setState({ run: runWith(['b', 'c'], 'finished', { id: 'r2', config }) })
   takeWriter(trainedIn(config, weights))
-  expect(useInsight.getState()).toMatchObject({ run: 'r2', models: new Map([[0, { averaged: weights }]]) })
+  expect(useInsight.getState()).toMatchObject({
+    run: 'r2',
+    models: new Map([[0, { averaged: weights }]]),
+  })
 })

@@ -1,5 +1,13 @@
 import { atMostEvery, isActive, type ShownRoom } from '../../../../app/api/base.ts'
-import { buildShownModel, changeWithUndo, type LabState, leaveReplay, setSimulated, useInsight, useLab } from '../../../../app/api/lab.ts'
+import {
+  buildShownModel,
+  changeWithUndo,
+  type LabState,
+  leaveReplay,
+  setSimulated,
+  useInsight,
+  useLab,
+} from '../../../../app/api/lab.ts'
 import type { Tab } from '../../../../cluster/index.ts'
 import { modelRelayOf } from '../../room/model-relay.ts'
 import { storeNames, TabStore } from '../tab-store.ts'
@@ -11,13 +19,19 @@ import { ownTextTexts } from './texts.ts'
 const REPORT_EVERY_MS = 400
 
 /**
- * Tells the room how much text of its own this tab has, but never which, and stores the texts for a reload of the tab. When another tab begins to collect
- * texts, this one does too.
+ * Tells the room how much text of its own this tab has, but never which, and stores the texts for a
+ * reload of the tab. When another tab begins to collect texts, this one does too.
  */
 export function keepOwnTexts(tab: Tab): void {
   const { coordinator } = tab
   useLab.subscribe(({ run }, before) => {
-    if (run?.phase !== 'finished' || before.run?.phase === 'finished' || run.simulation || run.config.dataset !== 'own-texts') return
+    if (
+      run?.phase !== 'finished' ||
+      before.run?.phase === 'finished' ||
+      run.simulation ||
+      run.config.dataset !== 'own-texts'
+    )
+      return
     const own = useInsight.getState()
     const [last] = own.run === run.id ? own.models.values() : []
     if (last) modelRelayOf(tab).share(buildShownModel(run, last.averaged))
@@ -59,9 +73,21 @@ const collects = ({ draft }: LabState) => draft.dataset === 'own-texts'
 function follow(state: LabState, before: ShownRoom | null): void {
   const { locked } = state.room
   const collector = collectorIn(state.room, locked)
-  if (collector && !(before && collectorIn(before, locked)) && !collects(state) && mayBeTakenAlong(state)) joinIn(collector.name)
+  if (
+    collector &&
+    !(before && collectorIn(before, locked)) &&
+    !collects(state) &&
+    mayBeTakenAlong(state)
+  )
+    joinIn(collector.name)
   // Whoever was alone has simulated workers. From now on, the others bring texts too.
-  else if (collects(state) && before?.tabs.length === 1 && state.room.tabs.length > 1 && !isActive(state.run)) setSimulated(false)
+  else if (
+    collects(state) &&
+    before?.tabs.length === 1 &&
+    state.room.tabs.length > 1 &&
+    !isActive(state.run)
+  )
+    setSimulated(false)
 }
 
 /** Another tab that collects texts. In a locked room, only the host takes the others along. */

@@ -17,13 +17,26 @@ const write: Parameters<typeof keepTextSamples>[0] = async ({ trained }, onWord)
 }
 
 const evaluate = (step: number, own: number, averaged: number) =>
-  addInsight('r1', { type: 'models', rank: 0, step, own: Float32Array.of(own), averaged: Float32Array.of(averaged) })
-const written = () => (useInsight.getState().insight.texts ?? []).map(({ step, own, averaged }) => [step, own, averaged])
+  addInsight('r1', {
+    type: 'models',
+    rank: 0,
+    step,
+    own: Float32Array.of(own),
+    averaged: Float32Array.of(averaged),
+  })
+const written = () =>
+  (useInsight.getState().insight.texts ?? []).map(({ step, own, averaged }) => [
+    step,
+    own,
+    averaged,
+  ])
 
 beforeEach(() => {
   vi.useFakeTimers()
   vi.stubGlobal('document', page)
-  useLab.setState({ run: runWith(['a', 'b'], 'running', { config: parseRunConfig({ dataset: 'speeches' }) }) })
+  useLab.setState({
+    run: runWith(['a', 'b'], 'running', { config: parseRunConfig({ dataset: 'speeches' }) }),
+  })
 })
 afterEach(() => {
   vi.useRealTimers()

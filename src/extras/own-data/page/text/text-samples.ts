@@ -1,5 +1,12 @@
 import { isActive } from '../../../../app/api/base.ts'
-import { addText, addToLog, findDistinctLocalModel, type ShownModels, useInsight, useLab } from '../../../../app/api/lab.ts'
+import {
+  addText,
+  addToLog,
+  findDistinctLocalModel,
+  type ShownModels,
+  useInsight,
+  useLab,
+} from '../../../../app/api/lab.ts'
 import { trainedIn } from '../../../../cluster/index.ts'
 import { canaryOf, isText, messageOf, type RunConfig } from '../../../../engine/index.ts'
 import { DEFAULT_TEMPERATURE } from '../../text/continue-text.ts'
@@ -7,8 +14,8 @@ import { write } from '../threads.ts'
 import { writingTexts } from './texts.ts'
 
 /**
- * All samples begin like this, so that they can be compared. In runs with a secret, the models may give it away. People's own texts are about anything,
- * so there the model begins itself.
+ * All samples begin like this, so that they can be compared. In runs with a secret, the models may
+ * give it away. People's own texts are about anything, so there the model begins itself.
  */
 const beginningFor = ({ dataset, secret }: RunConfig) =>
   canaryOf(secret)?.beginning ?? (dataset === 'speeches' ? 'The people of this country ' : '')
@@ -16,12 +23,16 @@ const beginningFor = ({ dataset, secret }: RunConfig) =>
 const CHARACTERS = 160
 /** The same for all samples and tabs: what changes between two samples is the model. */
 const SEED = 1
-/** During a run, writing rests this many times as long as the last sample took, because training needs the CPU as well. */
+/**
+ * During a run, writing rests this many times as long as the last sample took, because training
+ * needs the CPU as well.
+ */
 const REST = 9
 
 /**
- * In runs that learn text, lets the models of each evaluation write a few lines. Hidden pages write only when they are shown again. If evaluations
- * come faster than samples may be written, some are left out, but never the last one.
+ * In runs that learn text, lets the models of each evaluation write a few lines. Hidden pages write
+ * only when they are shown again. If evaluations come faster than samples may be written, some are
+ * left out, but never the last one.
  */
 export function keepTextSamples(writeText = write): void {
   let isWriting = false
@@ -32,9 +43,19 @@ export function keepTextSamples(writeText = write): void {
   const writeNext = async () => {
     const { run: id, models } = useInsight.getState()
     const run = ownRun()
-    // A tab in a room has only its own worker. Of simulated ones, the first writes, whichever is ready first.
+    // A tab in a room has only its own worker. Of simulated ones, the first writes, whichever is
+    // ready first.
     const last = run?.simulation ? models.get(0) : [...models.values()][0]
-    if (!last || last === done || !run || run.id !== id || !isText(run.config.dataset) || isWriting || document.hidden) return
+    if (
+      !last ||
+      last === done ||
+      !run ||
+      run.id !== id ||
+      !isText(run.config.dataset) ||
+      isWriting ||
+      document.hidden
+    )
+      return
     clearTimeout(timer)
     const startMs = performance.now()
     const trains: boolean = isActive(run)
@@ -64,8 +85,17 @@ export function keepTextSamples(writeText = write): void {
       const own = findDistinctLocalModel(last)
       const averaged = await continued(last.averaged)
       const alone = own && (await continued(own))
-      const exposure = averaged.exposure && { own: alone?.exposure ?? null, averaged: averaged.exposure }
-      const sample = { step: last.step, rank: last.rank, beginning, own: alone?.text ?? null, averaged: averaged.text }
+      const exposure = averaged.exposure && {
+        own: alone?.exposure ?? null,
+        averaged: averaged.exposure,
+      }
+      const sample = {
+        step: last.step,
+        rank: last.rank,
+        beginning,
+        own: alone?.text ?? null,
+        averaged: averaged.text,
+      }
       addText(run.id, exposure ? { ...sample, exposure } : sample)
     } catch (error) {
       addToLog('info', writingTexts.noSample(messageOf(error)))

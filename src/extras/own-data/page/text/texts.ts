@@ -4,14 +4,18 @@ import type { Exposure } from '../../../../engine/index.ts'
 /** What models of text write. */
 export const writingTexts = {
   title: 'Writing',
-  empty: 'Press Start. Every worker then learns from the texts of its own authors, and the models write here what they have learned.',
-  emptyOwn: 'Add some text, and press Start when everybody is ready. The models then write here what they have learned.',
+  empty:
+    'Press Start. Every worker then learns from the texts of its own authors, and the models write here what they have learned.',
+  emptyOwn:
+    'Add some text, and press Start when everybody is ready. The models then write here what they have learned.',
   emptyWatching: 'This tab is not taking part in the run. The models stay in the tabs that train.',
   emptyWatchingOwn: 'This tab has too little text to take part, and gets the model at the end.',
-  emptyRecording: 'This recording has no texts. They stay in the browser that did the training, and are not part of metrics files.',
+  emptyRecording:
+    'This recording has no texts. They stay in the browser that did the training, and are not part of metrics files.',
   notYet: 'The models write their first lines after the first evaluation.',
   soon: 'The models are writing their first lines.',
-  replayed: 'A recording keeps what the models wrote, but not the models. Train again to write with them.',
+  replayed:
+    'A recording keeps what the models wrote, but not the models. Train again to write with them.',
 
   write: 'Write with the model',
   writeHelp:
@@ -24,13 +28,16 @@ export const writingTexts = {
   everyone: 'Everyone’s model',
   same: 'every worker has it now',
   /** goes on from the name of a file */
-  onlyTexts: (model: string) => `has the model ${model}, which recognizes pictures; open it in “Teach it together”`,
+  onlyTexts: (model: string) =>
+    `has the model ${model}, which recognizes pictures; open it in “Teach it together”`,
   ownOf: (name: string) => `${isolated(name)}’s own`,
   temperature: 'Temperature',
-  temperatureHelp: 'With 0, the likeliest character always follows, and texts soon repeat themselves. Higher values leave more to chance.',
+  temperatureHelp:
+    'With 0, the likeliest character always follows, and texts soon repeat themselves. Higher values leave more to chance.',
   written: 'What the model has written',
   isWriting: 'The model is writing.',
-  done: (characters: number) => `The model has written ${formatCount(characters)} ${characters === 1 ? 'character' : 'characters'}.`,
+  done: (characters: number) =>
+    `The model has written ${formatCount(characters)} ${characters === 1 ? 'character' : 'characters'}.`,
   failed: (reason: string) => `The model cannot write: ${reason}`,
 
   samples: 'From babble to words',
@@ -58,9 +65,11 @@ function pages(passages: number): string {
 export const ownTextTexts = {
   title: 'Your own texts',
   help: 'The room’s model learns to write like all of these texts. The tabs only tell each other how many passages they have. A passage is a few lines long.',
-  private: 'Your texts never leave this tab. The model may repeat pieces of them, so bring nothing secret.',
+  private:
+    'Your texts never leave this tab. The model may repeat pieces of them, so bring nothing secret.',
   yours: 'your texts',
-  joined: (name: string) => `${isolated(name)} is collecting texts for a model that writes like all of you. Add some of yours.`,
+  joined: (name: string) =>
+    `${isolated(name)} is collecting texts for a model that writes like all of you. Add some of yours.`,
 
   typed: 'Paste or type a text',
   files: 'Add files',
@@ -71,7 +80,8 @@ export const ownTextTexts = {
   remove: 'Remove my texts',
   removed: 'Your texts were removed.',
   have: (count: number) => `You have ${passages(count)}.`,
-  needed: (fewest: number) => `At least ${formatCount(fewest)} are needed, which is about ${pages(fewest)} of text.`,
+  needed: (fewest: number) =>
+    `At least ${formatCount(fewest)} are needed, which is about ${pages(fewest)} of text.`,
   watch: 'Without them, this tab only watches.',
   shared: (workers: number) => `${formatCount(workers)} simulated workers share them.`,
 
@@ -80,5 +90,6 @@ export const ownTextTexts = {
 
   tooMuch: (length: number, most: number) =>
     `These are ${formatCount(length)} characters together, and a tab can have ${formatCount(most)}. Choose shorter texts.`,
-  noRoom: (names: string, most: number) => `Left out ${names}, because a tab can have ${formatCount(most)} characters of text.`,
+  noRoom: (names: string, most: number) =>
+    `Left out ${names}, because a tab can have ${formatCount(most)} characters of text.`,
 } as const

@@ -41,10 +41,17 @@ export async function startWriting(trained: TrainedModel, beginning: string): Pr
   const { temperature } = useWriting.getState()
   stopping = new AbortController()
   useWriting.setState({ text: { beginning, continued: '' }, isWriting: true })
-  const add = (word: string) => useWriting.setState(({ text }) => ({ text: { beginning, continued: (text?.continued ?? '') + word } }))
+  const add = (word: string) =>
+    useWriting.setState(({ text }) => ({
+      text: { beginning, continued: (text?.continued ?? '') + word },
+    }))
   const [seed] = crypto.getRandomValues(new Uint32Array(1))
   try {
-    await write({ trained, beginning, temperature, seed, most: MAX_CHARACTERS }, add, stopping.signal)
+    await write(
+      { trained, beginning, temperature, seed, most: MAX_CHARACTERS },
+      add,
+      stopping.signal,
+    )
   } catch (error) {
     addToLog('error', words.failed(messageOf(error)))
   }
@@ -57,13 +64,24 @@ export function openWriter(trained: TrainedModel, name: string): void {
   useWriting.setState({ opened: { name, trained }, chosen: OPENED })
 }
 
-export const chooseWriting = (choice: Partial<Pick<Writing, 'beginning' | 'temperature' | 'chosen'>>): void => useWriting.setState(choice)
+export const chooseWriting = (
+  choice: Partial<Pick<Writing, 'beginning' | 'temperature' | 'chosen'>>,
+): void => useWriting.setState(choice)
 
-/** Takes the model of a run in which this tab did not train, so that it can write too. A latecomer has not even seen that run. */
+/**
+ * Takes the model of a run in which this tab did not train, so that it can write too. A latecomer
+ * has not even seen that run.
+ */
 export function takeWriter(trained: TrainedModel): void {
   const { run } = useLab.getState()
   const { weights } = trained
   if (run?.config.dataset === 'own-texts' && run.phase !== 'replay' && !run.simulation)
-    addInsight(run.id, { type: 'models', rank: 0, step: run.config.steps, own: weights, averaged: weights })
+    addInsight(run.id, {
+      type: 'models',
+      rank: 0,
+      step: run.config.steps,
+      own: weights,
+      averaged: weights,
+    })
   else openWriter(trained, words.everyone)
 }

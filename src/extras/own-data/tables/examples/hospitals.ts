@@ -1,6 +1,7 @@
 /*
- * Makes up the patients of three hospitals. One rule says for all of them who comes back, but it depends on many columns, and each hospital has seen too
- * few patients to find it. Who comes to a hospital differs: in age, in diagnoses, and in what is measured. No number here is from medicine.
+ * Makes up the patients of three hospitals. One rule says for all of them who comes back, but it
+ * depends on many columns, and each hospital has seen too few patients to find it. Who comes to a
+ * hospital differs: in age, in diagnoses, and in what is measured. No number here is from medicine.
  */
 
 import { normal, type RandomSource, randomStream, sum } from '../../../../engine/index.ts'
@@ -24,7 +25,13 @@ const HOSPITALS: Hospital[] = [
     shifts: { 'blood pressure': 0.6, glucose: 0.3 },
     rarely: 'BMI',
   },
-  { name: 'Hillside', patients: 160, usual: ['fracture', 'lung', 'heart', 'stomach'], shifts: { age: 0.8, pulse: -0.4 }, rarely: 'sodium' },
+  {
+    name: 'Hillside',
+    patients: 160,
+    usual: ['fracture', 'lung', 'heart', 'stomach'],
+    shifts: { age: 0.8, pulse: -0.4 },
+    rarely: 'sodium',
+  },
   {
     name: 'Lakeview',
     patients: 145,
@@ -34,8 +41,14 @@ const HOSPITALS: Hospital[] = [
   },
 ]
 
-/** Each with its mean, its deviation, its number of decimals, and what a deviation adds to the risk and to the days in hospital. */
-const MEASUREMENTS: Record<string, [mean: number, deviation: number, decimals: number, risk: number, days: number]> = {
+/**
+ * Each with its mean, its deviation, its number of decimals, and what a deviation adds to the risk
+ * and to the days in hospital.
+ */
+const MEASUREMENTS: Record<
+  string,
+  [mean: number, deviation: number, decimals: number, risk: number, days: number]
+> = {
   age: [60, 11, 0, 1.5, 1.2],
   BMI: [27, 3.5, 1, 0.7, 0.2],
   'blood pressure': [132, 16, 0, 0.8, 0],
@@ -92,31 +105,48 @@ const CATEGORIES: Record<string, Effects> = {
     rest: [2, -1],
     diet: [1, 0],
   },
-  'goes on to': { home: [1.5, -1], relatives: [0, 0], 'day clinic': [-1, 0], rehabilitation: [-2, 1], 'nursing home': [1.5, 1] },
+  'goes on to': {
+    home: [1.5, -1],
+    relatives: [0, 0],
+    'day clinic': [-1, 0],
+    rehabilitation: [-2, 1],
+    'nursing home': [1.5, 1],
+  },
   'lives alone': { no: [-0.8, 0], yes: [0.8, 1] },
 }
 
-const FIRST_NAMES = 'Ada Ali Ana Ben Chen Dara Eli Eva Femi Hana Ivo Jo Kai Lea Luca Mei Nia Noor Omar Pia Ravi Sam Tom Uma Yuki Zoe'.split(
-  ' ',
-)
-const [BEGINNINGS, ENDINGS] = ['Ash Birch Clay Elm Fern Holm Marsh Oak Reed Stone Thorn Wood', 'by croft dale field ford ley ton wick'].map(
-  (parts) => parts.split(' '),
-)
+const FIRST_NAMES =
+  'Ada Ali Ana Ben Chen Dara Eli Eva Femi Hana Ivo Jo Kai Lea Luca Mei Nia Noor Omar Pia Ravi Sam Tom Uma Yuki Zoe'.split(
+    ' ',
+  )
+const [BEGINNINGS, ENDINGS] = [
+  'Ash Birch Clay Elm Fern Holm Marsh Oak Reed Stone Thorn Wood',
+  'by croft dale field ford ley ton wick',
+].map((parts) => parts.split(' '))
 
 /** Share of a hospital's patients who have one of its usual diagnoses for certain. */
 const TYPICAL_SHARE = 0.5
 const [FIRST_DAY_MS, DAY_MS] = [Date.UTC(2024, 0, 1), 86_400_000]
 
-/** Returns the lines of the CSV file, which are the same for the same seed. Of the first three, the usual one shows the gain most clearly. */
+/**
+ * Returns the lines of the CSV file, which are the same for the same seed. Of the first three, the
+ * usual one shows the gain most clearly.
+ */
 export function hospitalLines(seed = 3): string[] {
   const rows = HOSPITALS.flatMap((hospital) => {
     const random = randomStream(seed, 'hospitals', hospital.name)
     return Array.from({ length: hospital.patients }, () => patientOf(hospital, random))
   })
-  return [['No.', ...Object.keys(rows[0])], ...rows.map((row, i) => [i + 1, ...Object.values(row)])].map((cells) => cells.join(','))
+  return [
+    ['No.', ...Object.keys(rows[0])],
+    ...rows.map((row, i) => [i + 1, ...Object.values(row)]),
+  ].map((cells) => cells.join(','))
 }
 
-function patientOf({ name, usual, shifts, rarely }: Hospital, random: RandomSource): Record<string, string> {
+function patientOf(
+  { name, usual, shifts, rarely }: Hospital,
+  random: RandomSource,
+): Record<string, string> {
   const draw = normal(random, 1)
   const oneOf = (some: readonly string[]) => some[random.integer(some.length)]
   const diagnosis = oneOf(random.uniform() < TYPICAL_SHARE ? usual : Object.keys(DIAGNOSES))
@@ -133,10 +163,15 @@ function patientOf({ name, usual, shifts, rarely }: Hospital, random: RandomSour
   }
   for (const [column, [mean, deviation, decimals, risk, days]] of Object.entries(MEASUREMENTS)) {
     const deviations = Math.max(-3, Math.min(3, draw() + (shifts[column] ?? 0)))
-    cells[column] = column === rarely && random.uniform() < 0.15 ? '' : (mean + deviations * deviation).toFixed(decimals)
+    cells[column] =
+      column === rarely && random.uniform() < 0.15
+        ? ''
+        : (mean + deviations * deviation).toFixed(decimals)
     effects.push([risk * deviations, days * deviations])
   }
-  cells['days in hospital'] = String(Math.max(1, Math.round(7 + sum(effects.map(([, days]) => days)) + 1.2 * draw())))
+  cells['days in hospital'] = String(
+    Math.max(1, Math.round(7 + sum(effects.map(([, days]) => days)) + 1.2 * draw())),
+  )
   cells.readmitted = sum(effects.map(([risk]) => risk)) + 0.3 * draw() > 0.5 ? 'yes' : 'no'
   return cells
 }

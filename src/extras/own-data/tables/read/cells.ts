@@ -1,4 +1,7 @@
-/* Says what the text of a cell means: a number, a date, nothing or a word. What has two meanings keeps both, until its column decides. */
+/*
+ * Says what the text of a cell means: a number, a date, nothing or a word. What has two meanings
+ * keeps both, until its column decides.
+ */
 
 import { foldedName, inLatin, readNumber } from '../../../../engine/index.ts'
 import { keyOfName } from '../table.ts'
@@ -73,13 +76,20 @@ function plainNumber(text: string): Meaning | null {
   const value = Number(hasComma ? text.replace(',', '.') : text)
   if (!Number.isFinite(value)) return null
   if (EITHER.test(text)) return { form: hasComma ? Form.commaOrGroups : Form.pointOrGroups, value }
-  return { form: hasComma ? Form.decimalComma : text.includes('.') ? Form.decimalPoint : Form.number, value }
+  return {
+    form: hasComma ? Form.decimalComma : text.includes('.') ? Form.decimalPoint : Form.number,
+    value,
+  }
 }
 
-const UNIT = /(?:US|[ACR])?\p{Sc}|%|\b(?:EUR|USD|GBP|CHF|JPY|CAD|AUD|INR|CNY|SEK|NOK|DKK|PLN|CZK|kr|Fr)\b\.?|zł|Kč/u
+const UNIT =
+  /(?:US|[ACR])?\p{Sc}|%|\b(?:EUR|USD|GBP|CHF|JPY|CAD|AUD|INR|CNY|SEK|NOK|DKK|PLN|CZK|kr|Fr)\b\.?|zł|Kč/u
 const UNIT_AT_AN_END = new RegExp(`^([+-]?)\\s*(?:${UNIT.source})\\s*|\\s*(?:${UNIT.source})$`, 'u')
 
-/** Reads numbers with groups of digits, a currency or a percent sign, and losses as accountants write them: (12) and 12-. 12 % is 12. */
+/**
+ * Reads numbers with groups of digits, a currency or a percent sign, and losses as accountants
+ * write them: (12) and 12-. 12 % is 12.
+ */
 function dressedNumber(typed: string): Meaning | null {
   const text = typed
     .replace(/^'/, '')
@@ -100,7 +110,10 @@ function dressedNumber(typed: string): Meaning | null {
 
 const CLOCK = /(\d{1,2}):([0-5]\d)(?::([0-5]\d(?:[.,]\d+)?))?\s*(?:([ap])\.?m\.?)?/
 const ONLY_CLOCK = new RegExp(`^${CLOCK.source}$`, 'i')
-const TIME_AT_THE_END = new RegExp(`(?:T|,?\\s+)${CLOCK.source}\\s*(?:Z|UTC|GMT|[+-]\\d\\d(?::?\\d\\d)?)?$`, 'i')
+const TIME_AT_THE_END = new RegExp(
+  `(?:T|,?\\s+)${CLOCK.source}\\s*(?:Z|UTC|GMT|[+-]\\d\\d(?::?\\d\\d)?)?$`,
+  'i',
+)
 
 function hoursOf([, hours, minutes, seconds = '0', half]: RegExpExecArray): number {
   const whole = half ? (Number(hours) % 12) + (half.toLowerCase() === 'p' ? 12 : 0) : Number(hours)
@@ -116,14 +129,24 @@ function hoursIn(text: string): Meaning | null {
 const YEAR_FIRST = /^(\d{4})([-/.])(\d{1,2})\2(\d{1,2})$/
 const ONLY_MONTH = /^(\d{4})-(\d\d)$/
 const YEAR_LAST = /^(\d{1,2})([-/.]) ?(\d{1,2})\2 ?(\d{4}|\d\d)$/
-const DAY_AND_NAME = /^(?:\p{L}+\.?,? )?(\d{1,2})(?:st|nd|rd|th|\.)?[-/ ]?(\p{L}{3,})\.?[-/, ]*(\d{4}|\d\d)$/u
-const NAME_AND_DAY = /^(?:\p{L}+\.?,? )?(\p{L}{3,})\.?[- ](?:(\d{1,2})(?:st|nd|rd|th)?[-, ]+)?(\d{4})$/u
+const DAY_AND_NAME =
+  /^(?:\p{L}+\.?,? )?(\d{1,2})(?:st|nd|rd|th|\.)?[-/ ]?(\p{L}{3,})\.?[-/, ]*(\d{4}|\d\d)$/u
+const NAME_AND_DAY =
+  /^(?:\p{L}+\.?,? )?(\p{L}{3,})\.?[- ](?:(\d{1,2})(?:st|nd|rd|th)?[-, ]+)?(\d{4})$/u
 
-/** The time counts as it is written, whatever zone follows it: a day must be the same day wherever the file is read. */
+/**
+ * The time counts as it is written, whatever zone follows it: a day must be the same day wherever
+ * the file is read.
+ */
 function dateIn(typed: string): Meaning | null {
   const time = typed.includes(':') ? TIME_AT_THE_END.exec(typed) : null
   const text = time ? typed.slice(0, time.index) : typed
-  const date = (form: Form, year: string, month: string | number, day: string | number = 1): Meaning | null => {
+  const date = (
+    form: Form,
+    year: string,
+    month: string | number,
+    day: string | number = 1,
+  ): Meaning | null => {
     const days = daysOf(fullYear(year), Number(month), Number(day))
     return days === null ? null : { form, value: days + (time ? hoursOf(time) / 24 : 0) }
   }
@@ -135,7 +158,12 @@ function dateIn(typed: string): Meaning | null {
     if (Number(second) > 12) return date(Form.monthFirst, year, first, second)
     if (Number(first) === Number(second)) return date(Form.date, year, second, first)
     // Those who write points begin with the day.
-    return date(Number(first) > 12 || sign === '.' ? Form.dayFirst : Form.dayOrMonth, year, second, first)
+    return date(
+      Number(first) > 12 || sign === '.' ? Form.dayFirst : Form.dayOrMonth,
+      year,
+      second,
+      first,
+    )
   }
   parts = ONLY_MONTH.exec(text)
   if (parts) return date(Form.date, parts[1], parts[2])
@@ -146,9 +174,13 @@ function dateIn(typed: string): Meaning | null {
 }
 
 /** As in Excel, 29 is 2029 and 30 is 1930. */
-const fullYear = (year: string) => Number(year) + (year.length > 2 ? 0 : Number(year) < 30 ? 2000 : 1900)
+const fullYear = (year: string) =>
+  Number(year) + (year.length > 2 ? 0 : Number(year) < 30 ? 2000 : 1900)
 
-/** In English, German, French, Spanish, Italian and Dutch. They are written out, because those of `Intl` differ between browsers. */
+/**
+ * In English, German, French, Spanish, Italian and Dutch. They are written out, because those of
+ * `Intl` differ between browsers.
+ */
 const MONTHS = [
   'january januar jänner janvier enero gennaio januari',
   'february februar février febrero febbraio februari',
@@ -165,13 +197,19 @@ const MONTHS = [
 ].map((names) => names.split(' '))
 
 /** From 1, and 0 for a word that begins no month's name. */
-const monthNamed = (word: string) => MONTHS.findIndex((names) => names.some((name) => name.startsWith(foldedName(word)))) + 1
+const monthNamed = (word: string) =>
+  MONTHS.findIndex((names) => names.some((name) => name.startsWith(foldedName(word)))) + 1
 
 const DAY_MS = 86_400_000
 
 function daysOf(year: number, month: number, day: number): number | null {
   const time = Date.UTC(year, month - 1, day)
-  const isReal = year >= 1000 && month >= 1 && month <= 12 && day >= 1 && (day <= 28 || new Date(time).getUTCDate() === day)
+  const isReal =
+    year >= 1000 &&
+    month >= 1 &&
+    month <= 12 &&
+    day >= 1 &&
+    (day <= 28 || new Date(time).getUTCDate() === day)
   return isReal ? time / DAY_MS : null
 }
 
@@ -179,16 +217,24 @@ function daysOf(year: number, month: number, day: number): number | null {
 export function withMonthFirst(days: number): number {
   const whole = Math.floor(days)
   const date = new Date(whole * DAY_MS)
-  return Date.UTC(date.getUTCFullYear(), date.getUTCDate() - 1, date.getUTCMonth() + 1) / DAY_MS + (days - whole)
+  return (
+    Date.UTC(date.getUTCFullYear(), date.getUTCDate() - 1, date.getUTCMonth() + 1) / DAY_MS +
+    (days - whole)
+  )
 }
 
 /** Writes a cell for a name or a category. */
 export function textOf(cell: Cell): string {
   if (typeof cell !== 'object') return String(cell)
-  return new Date(Math.round(cell.days * DAY_MS)).toISOString().slice(0, Number.isInteger(cell.days) ? 10 : 19)
+  return new Date(Math.round(cell.days * DAY_MS))
+    .toISOString()
+    .slice(0, Number.isInteger(cell.days) ? 10 : 19)
 }
 
-/** "None" and "unknown" are not among these, because they are often answers. The second half is what spreadsheets show for a failed formula. */
+/**
+ * "None" and "unknown" are not among these, because they are often answers. The second half is what
+ * spreadsheets show for a failed formula.
+ */
 const MISSING =
   /^(?:|n[./]?a\.?|nan|nat|null|<na>|\\n|k\.?a\.?|n\.[dv]\.?|missing|\(blank\)|[-–—−]+|\?+|\.+|#+|#(?:n\/?[adv]|nv|div\/0|value|wert|valeur|ref|bezug|name|nom|num|zahl|nombre|null|spill|calc)[!?]?|err:\d+)$/
 
@@ -197,9 +243,14 @@ export const meansMissing = (word: string): boolean => MISSING.test(keyOfName(wo
 
 /** Removes the single quotes in which SQL dumps and Weka put cells, and Python's b'…'. */
 export const withoutSingleQuotes = (cell: Cell): Cell =>
-  typeof cell === 'string' && cell.length > 1 && "'’".includes(cell[cell.length - 1]) ? cell.replace(/^b?['‘](.*)['’]$/, '$1').trim() : cell
+  typeof cell === 'string' && cell.length > 1 && "'’".includes(cell[cell.length - 1])
+    ? cell.replace(/^b?['‘](.*)['’]$/, '$1').trim()
+    : cell
 
-/** A category without what comes from typing it: full-width letters, invisible characters, and a punctuation mark at its end. */
+/**
+ * A category without what comes from typing it: full-width letters, invisible characters, and a
+ * punctuation mark at its end.
+ */
 export const plainSpelling = (word: string): string =>
   word
     .replace(/[\uff01-\uff9f]+/g, (wide) => wide.normalize('NFKC'))
@@ -207,4 +258,5 @@ export const plainSpelling = (word: string): string =>
     .replace(/^([^.]*[\p{L}\d])\s?[.,;!。]$/u, '$1') || word
 
 /** What people write into a cell for yes, if they leave it empty for no. */
-export const isTick = (word: string): boolean => /^(?:[x×✓✔✗✘☑☒✅√•●○〇*+1yj]\ufe0f?|yes|true|ja|oui|s[ií]|on|checked)$/iu.test(word)
+export const isTick = (word: string): boolean =>
+  /^(?:[x×✓✔✗✘☑☒✅√•●○〇*+1yj]\ufe0f?|yes|true|ja|oui|s[ií]|on|checked)$/iu.test(word)

@@ -1,16 +1,31 @@
 /*
- * Collects the cells of a column, and decides at the end what they are: numbers, dates, categories or text. Nothing is decided before the last row, so
- * the order of rows does not matter, and the file is read only once. A cell takes nine bytes meanwhile.
+ * Collects the cells of a column, and decides at the end what they are: numbers, dates, categories
+ * or text. Nothing is decided before the last row, so the order of rows does not matter, and the
+ * file is read only once. A cell takes nine bytes meanwhile.
  */
 
 import { byName, named, quoteValue, shortened } from '../../../../engine/index.ts'
 import { type Column, type ColumnType, keyOfName, UNTICKED } from '../table.ts'
-import { type Cell, Form, isDate, isNumber, isTick, meaningOf, meansMissing, plainSpelling, textOf, withMonthFirst } from './cells.ts'
+import {
+  type Cell,
+  Form,
+  isDate,
+  isNumber,
+  isTick,
+  meaningOf,
+  meansMissing,
+  plainSpelling,
+  textOf,
+  withMonthFirst,
+} from './cells.ts'
 import { Quantities } from './quantities.ts'
 
 /** A column with more different words than this is text. */
 const MAX_WORDS = 1_000
-/** With more different numbers than this, a column measures something, and its words are remarks. With fewer, it may be 1, 2, 3+. */
+/**
+ * With more different numbers than this, a column measures something, and its words are remarks.
+ * With fewer, it may be 1, 2, 3+.
+ */
 const FEW_VALUES = 12
 /** Fewer cells do not show whether words repeat. */
 const MIN_FOR_TEXT = 8
@@ -63,7 +78,10 @@ export class CellsOfColumn {
   private readonly isKept: boolean
   private readonly quantities: Quantities | null
 
-  /** @param rules `isKept`: it has categories, however many words there are. `type`: what the user says that it holds */
+  /**
+   * @param rules `isKept`: it has categories, however many words there are. `type`: what the user
+   * says that it holds
+   */
   constructor(
     readonly name: string,
     private readonly rules: { isKept?: boolean; type?: ColumnType; isLegacy?: boolean },
@@ -80,13 +98,17 @@ export class CellsOfColumn {
   set(row: number, cell: Cell): void {
     if (row >= this.forms.length) this.resize(Math.ceil(1.5 * row))
     const known = typeof cell === 'string' && this.words.size > 0 ? this.words.get(cell) : undefined
-    const { form, value } = known === undefined ? meaningOf(cell) : { form: Form.word, value: known }
+    const { form, value } =
+      known === undefined ? meaningOf(cell) : { form: Form.word, value: known }
     if (form === Form.word) {
       this.quantities?.add(row, String(cell))
       return void this.put(row, form, known ?? this.listed(String(cell)))
     }
     if (isNumber(form)) this.sum += value
-    if (this.unclear === '' && (form === Form.pointOrGroups || form === Form.commaOrGroups || form === Form.dayOrMonth))
+    if (
+      this.unclear === '' &&
+      (form === Form.pointOrGroups || form === Form.commaOrGroups || form === Form.dayOrMonth)
+    )
       this.unclear = String(cell)
     this.put(row, form, value)
   }
@@ -120,7 +142,10 @@ export class CellsOfColumn {
     const { forms, values, counts, quantities } = this
     if (!quantities || counts[Form.word] === 0) return []
     const isMissing = [...this.words.keys()].map(meansMissing)
-    const words = forms.reduce((total, form, row) => total + Number(form === Form.word && !isMissing[values[row]]), 0)
+    const words = forms.reduce(
+      (total, form, row) => total + Number(form === Form.word && !isMissing[values[row]]),
+      0,
+    )
     const units = quantities.take(this.rules.type === 'number' ? 0 : words, this.count(isNumber))
     for (const unit of units)
       for (const [i, row] of unit.rows.entries()) {
@@ -141,9 +166,21 @@ export class CellsOfColumn {
     const first = forms.findIndex((form) => form !== Form.empty)
     const tick = first < 0 ? '' : (this.textAt(first, words) ?? '').toLowerCase()
     if (!isTick(tick) || !forms.includes(Form.empty)) return null
-    if (forms.some((form, row) => form !== Form.empty && this.textAt(row, words)?.toLowerCase() !== tick)) return null
-    notes.push(`${shortened(name)} has only ${quoteValue(tick)} and empty cells, so an empty one means no.`)
-    return { name, kind: 'category', categories: [UNTICKED, tick], codes: Int32Array.from(forms, (form) => Number(form !== Form.empty)) }
+    if (
+      forms.some(
+        (form, row) => form !== Form.empty && this.textAt(row, words)?.toLowerCase() !== tick,
+      )
+    )
+      return null
+    notes.push(
+      `${shortened(name)} has only ${quoteValue(tick)} and empty cells, so an empty one means no.`,
+    )
+    return {
+      name,
+      kind: 'category',
+      categories: [UNTICKED, tick],
+      codes: Int32Array.from(forms, (form) => Number(form !== Form.empty)),
+    }
   }
 
   private count(is: (form: number) => boolean): number {
@@ -176,18 +213,24 @@ export class CellsOfColumn {
     this.values = values
   }
 
-  /** Gives cells with two meanings the one that the column shows, or else the file. Returns a sentence if neither does. */
+  /**
+   * Gives cells with two meanings the one that the column shows, or else the file. Returns a
+   * sentence if neither does.
+   */
   private settle({ habits, separator }: Surroundings): string | null {
     const { forms, values, counts } = this
     if (this.unclear === '') return null
     const own = habitsOf([this])
     const shownComma = own.decimalComma ?? habits.decimalComma
     const shownDayFirst = own.dayFirst ?? habits.dayFirst
-    // Spreadsheets separate cells by semicolons where commas separate decimals, and those countries begin dates with the day.
-    const decimalComma = shownComma ?? (separator === ';' || (separator !== ',' && counts[Form.commaOrGroups] > 0))
+    // Spreadsheets separate cells by semicolons where commas separate decimals, and those countries
+    // begin dates with the day.
+    const decimalComma =
+      shownComma ?? (separator === ';' || (separator !== ',' && counts[Form.commaOrGroups] > 0))
     const dayFirst = shownDayFirst ?? separator === ';'
     const settled = (form: number, value: number) => {
-      if (form === (decimalComma ? Form.pointOrGroups : Form.commaOrGroups)) return Math.round(1000 * value)
+      if (form === (decimalComma ? Form.pointOrGroups : Form.commaOrGroups))
+        return Math.round(1000 * value)
       return form === Form.dayOrMonth && !dayFirst ? withMonthFirst(value) : value
     }
     for (let row = 0; row < forms.length; row++) values[row] = settled(forms[row], values[row])
@@ -208,14 +251,20 @@ export class CellsOfColumn {
     const words = [...this.words.keys()]
     // Beside +, - is the result of a test.
     const isMissing = words.map(
-      (word) => keys.has(keyOfName(word)) || (meansMissing(word) && !kept.has(keyOfName(word)) && !(word === '-' && this.has('+'))),
+      (word) =>
+        keys.has(keyOfName(word)) ||
+        (meansMissing(word) && !kept.has(keyOfName(word)) && !(word === '-' && this.has('+'))),
     )
     for (const word of words.filter((_, i) => isMissing[i])) takenAsMissing.add(word)
-    const meanings = missing.map((word) => ({ word, ...meaningOf(word.trim()) })).filter(({ form }) => form > Form.word)
-    for (let row = 0; row < forms.length; row++) if (forms[row] === Form.word && isMissing[values[row]]) this.empty(row)
+    const meanings = missing
+      .map((word) => ({ word, ...meaningOf(word.trim()) }))
+      .filter(({ form }) => form > Form.word)
+    for (let row = 0; row < forms.length; row++)
+      if (forms[row] === Form.word && isMissing[values[row]]) this.empty(row)
     for (const { word, form, value } of meanings)
       for (let row = 0; row < forms.length; row++) {
-        if (values[row] !== value || forms[row] <= Form.word || isDate(forms[row]) !== isDate(form)) continue
+        if (values[row] !== value || forms[row] <= Form.word || isDate(forms[row]) !== isDate(form))
+          continue
         this.empty(row)
         takenAsMissing.add(word)
       }
@@ -236,17 +285,26 @@ export class CellsOfColumn {
     for (let row = 0; strays > 0 && row < forms.length; row++) {
       if (fits(forms[row])) {
         if (different.size <= FEW_VALUES) different.add(values[row])
-      } else if (forms[row] !== Form.empty && strayTexts.size <= FEW_VALUES) strayTexts.add(this.textAt(row, words) ?? '…')
+      } else if (forms[row] !== Form.empty && strayTexts.size <= FEW_VALUES)
+        strayTexts.add(this.textAt(row, words) ?? '…')
     }
     const measures = different.size > FEW_VALUES && (fitting >= strays || strayTexts.size <= 3)
-    const areSlips = !this.isKept && (50 * strays <= filled || (5 * strays <= filled && strays === strayTexts.size))
-    if (type ? type === 'category' : strays > 0 && !measures && !areSlips) return this.categories(words, filled, notes)
+    const areSlips =
+      !this.isKept &&
+      (50 * strays <= filled || (5 * strays <= filled && strays === strayTexts.size))
+    if (type ? type === 'category' : strays > 0 && !measures && !areSlips)
+      return this.categories(words, filled, notes)
 
     for (let row = 0; row < forms.length; row++) if (!fits(forms[row])) values[row] = Number.NaN
     if (strays > 0) {
-      const what = strays === 1 ? `1 cell is no ${kind} and counts` : `${strays.toLocaleString('en-US')} cells are no ${kind}s and count`
+      const what =
+        strays === 1
+          ? `1 cell is no ${kind} and counts`
+          : `${strays.toLocaleString('en-US')} cells are no ${kind}s and count`
       const examples = [...strayTexts].slice(0, 3).map(quoteValue)
-      notes.push(`In ${shortened(name)}, ${what} as missing: ${named(examples)}${strayTexts.size > 3 ? ' and others' : ''}.`)
+      notes.push(
+        `In ${shortened(name)}, ${what} as missing: ${named(examples)}${strayTexts.size > 3 ? ' and others' : ''}.`,
+      )
     }
     return { name, kind, values }
   }
@@ -263,29 +321,40 @@ export class CellsOfColumn {
     for (let row = 0; row < forms.length; row++) {
       if (forms[row] === Form.empty) continue
       const text = this.textAt(row, words)
-      if (text === undefined || (cells.size > MAX_WORDS && !this.isKept)) return { name, kind: 'text' }
+      if (text === undefined || (cells.size > MAX_WORDS && !this.isKept))
+        return { name, kind: 'text' }
       cells.set(text, (cells.get(text) ?? 0) + 1)
     }
     const spelled = this.rules.isLegacy ? String : plainSpelling
     const groups = new Map<string, { name: string; spellings: string[]; cells: number }>()
-    for (const [text, count] of [...cells].sort(([a, ofA], [b, ofB]) => ofB - ofA || (a < b ? -1 : 1))) {
+    for (const [text, count] of [...cells].sort(
+      ([a, ofA], [b, ofB]) => ofB - ofA || (a < b ? -1 : 1),
+    )) {
       const plain = spelled(text)
-      const group = groups.get(keyOfName(plain)) ?? { name: plain.normalize().replace(/\s+/g, ' '), spellings: [], cells: 0 }
+      const group = groups.get(keyOfName(plain)) ?? {
+        name: plain.normalize().replace(/\s+/g, ' '),
+        spellings: [],
+        cells: 0,
+      }
       group.spellings.push(text)
       group.cells += count
       groups.set(keyOfName(plain), group)
     }
     const singles = [...groups.values()].filter((group) => group.cells === 1).length
-    if (!this.isKept && filled >= MIN_FOR_TEXT && 2 * singles > filled) return { name, kind: 'text' }
+    if (!this.isKept && filled >= MIN_FOR_TEXT && 2 * singles > filled)
+      return { name, kind: 'text' }
 
     const changed = [...cells.keys()]
       .filter((text) => spelled(text) !== text)
       .map((text) => `${quoteValue(text)} as ${quoteValue(spelled(text))}`)
     if (changed.length > 0) notes.push(`In ${shortened(name)}, read ${named(changed)}.`)
     const sorted = [...groups.values()].sort((a, b) => byName(a.name, b.name))
-    const codeOf = new Map(sorted.flatMap(({ spellings }, code) => spellings.map((text) => [text, code] as const)))
+    const codeOf = new Map(
+      sorted.flatMap(({ spellings }, code) => spellings.map((text) => [text, code] as const)),
+    )
     const codes = new Int32Array(forms.length).fill(-1)
-    for (let row = 0; row < forms.length; row++) if (forms[row] !== Form.empty) codes[row] = codeOf.get(this.textAt(row, words) ?? '') ?? -1
+    for (let row = 0; row < forms.length; row++)
+      if (forms[row] !== Form.empty) codes[row] = codeOf.get(this.textAt(row, words) ?? '') ?? -1
     return { name, kind: 'category', categories: sorted.map((group) => group.name), codes }
   }
 }

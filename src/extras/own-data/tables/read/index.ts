@@ -1,4 +1,7 @@
-/* Reads a spreadsheet as people have it: a CSV file in any dialect, or an Excel file. What it is follows from its content, and not from its name. */
+/*
+ * Reads a spreadsheet as people have it: a CSV file in any dialect, or an Excel file. What it is
+ * follows from its content, and not from its name.
+ */
 
 import { LabError, TextError } from '../../../../engine/index.ts'
 import type { Table } from '../table.ts'
@@ -14,7 +17,10 @@ const EXPECTED = 'CSV or as an Excel file (.xlsx)'
 
 /** How other files begin, and what to do with them. */
 const OTHER_FILES: [RegExp, string][] = [
-  [/^\xd0\xcf.\xe0/, `is an old Excel file (.xls), or has a password. Open it, and save it without one as ${EXPECTED}`],
+  [
+    /^\xd0\xcf.\xe0/,
+    `is an old Excel file (.xls), or has a password. Open it, and save it without one as ${EXPECTED}`,
+  ],
   [/^%PDF-/, `is a PDF file. Ask for the spreadsheet that it was made from, saved as ${EXPECTED}`],
   [
     /^(?:\x89PNG|\xff\xd8\xff|GIF8[79]a|RIFF.{4}WEBP|.{4}ftyp(?:hei|mif|avif))/s,
@@ -30,11 +36,16 @@ const OTHER_FILES: [RegExp, string][] = [
 ]
 
 /**
- * Reads a table: `await readTable(file, file.name, { keep: ['diagnosis'] })`. Its `notes` say what was guessed or left out.
+ * Reads a table: `await readTable(file, file.name, { keep: ['diagnosis'] })`. Its `notes` say what
+ * was guessed or left out.
  * @param name how to name the file to the user
  * @throws LabError `dataset` that says what is wrong with the file, and what to do
  */
-export async function readTable(file: Blob, name: string, options: ReadOptions = {}): Promise<Table> {
+export async function readTable(
+  file: Blob,
+  name: string,
+  options: ReadOptions = {},
+): Promise<Table> {
   let done = 0
   // A file in an older encoding is begun twice.
   const onProgress = (fraction: number) => {
@@ -42,15 +53,22 @@ export async function readTable(file: Blob, name: string, options: ReadOptions =
     options.onProgress?.(done)
   }
   try {
-    const start = String.fromCharCode(...new Uint8Array(await file.slice(0, 256).arrayBuffer())).replace(/^\xef\xbb\xbf/, '')
+    const start = String.fromCharCode(
+      ...new Uint8Array(await file.slice(0, 256).arrayBuffer()),
+    ).replace(/^\xef\xbb\xbf/, '')
     const other = OTHER_FILES.find(([beginning]) => beginning.test(start))
     if (other) throw new TextError(other[1])
-    const read = start.startsWith('PK\x03\x04') ? (await import('./workbook.ts')).readWorkbook : (await import('./csv.ts')).readCsv
+    const read = start.startsWith('PK\x03\x04')
+      ? (await import('./workbook.ts')).readWorkbook
+      : (await import('./csv.ts')).readCsv
     const table = await read(file, name, options, onProgress)
     onProgress(1)
     return table
   } catch (error) {
-    if (error instanceof DOMException) throw new LabError('dataset', `${name} cannot be read. Choose it again.`, { cause: error })
-    throw error instanceof TextError ? new LabError('dataset', `${name} ${error.message}${/[.?]$/.test(error.message) ? '' : '.'}`) : error
+    if (error instanceof DOMException)
+      throw new LabError('dataset', `${name} cannot be read. Choose it again.`, { cause: error })
+    throw error instanceof TextError
+      ? new LabError('dataset', `${name} ${error.message}${/[.?]$/.test(error.message) ? '' : '.'}`)
+      : error
   }
 }

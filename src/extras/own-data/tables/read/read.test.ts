@@ -7,30 +7,38 @@ import { type Column, MAX_ROWS, type Table } from '../table.ts'
 import { type ReadOptions, readTable } from './index.ts'
 import { header, workbook } from './workbook.fixture.ts'
 
-const read = (content: string | Uint8Array, options?: ReadOptions) => readTable(new Blob([content as BlobPart]), 'a.csv', options)
+const read = (content: string | Uint8Array, options?: ReadOptions) =>
+  readTable(new Blob([content as BlobPart]), 'a.csv', options)
 const day = (iso: string) => Date.parse(iso) / 86_400_000
 
 function cellsOf(column: Column): (string | number | null)[] | 'text' {
   if (column.kind === 'text') return 'text'
-  if (column.kind === 'category') return Array.from(column.codes, (code) => column.categories[code] ?? null)
+  if (column.kind === 'category')
+    return Array.from(column.codes, (code) => column.categories[code] ?? null)
   return Array.from(column.values, (value) => (Number.isNaN(value) ? null : value))
 }
-const plain = ({ columns }: Table) => Object.fromEntries(columns.map((column) => [column.name, cellsOf(column)]))
+const plain = ({ columns }: Table) =>
+  Object.fromEntries(columns.map((column) => [column.name, cellsOf(column)]))
 
 /** Reads cells as the second column of a table with tabs. */
 async function column(cells: readonly string[], options?: ReadOptions) {
-  const { columns, notes } = await read(`row\tx\n${cells.map((cell, i) => `${i}\t${cell}`).join('\n')}`, options)
+  const { columns, notes } = await read(
+    `row\tx\n${cells.map((cell, i) => `${i}\t${cell}`).join('\n')}`,
+    options,
+  )
   return { kind: columns[1].kind, cells: cellsOf(columns[1]), notes }
 }
 
-const CSV = 'age,size,town,seen\n31,1.5,Köln,2024-01-13\n45,1234.25,Bonn,2024-02-01\n52,,Köln,2023-12-31\n28,-0.5,Bonn,\n'
+const CSV =
+  'age,size,town,seen\n31,1.5,Köln,2024-01-13\n45,1234.25,Bonn,2024-02-01\n52,,Köln,2023-12-31\n28,-0.5,Bonn,\n'
 const CELLS = {
   age: [31, 45, 52, 28],
   size: [1.5, 1234.25, null, -0.5],
   town: ['Köln', 'Bonn', 'Köln', 'Bonn'],
   seen: [day('2024-01-13'), day('2024-02-01'), day('2023-12-31'), null],
 }
-const GERMAN = 'age;size;town;seen\r\n31;1,5;Köln;13.01.2024\r\n45;1.234,25;Bonn;01.02.2024\r\n52;k.A.;Köln;31.12.2023\r\n28;-0,5;Bonn;\r\n'
+const GERMAN =
+  'age;size;town;seen\r\n31;1,5;Köln;13.01.2024\r\n45;1.234,25;Bonn;01.02.2024\r\n52;k.A.;Köln;31.12.2023\r\n28;-0,5;Bonn;\r\n'
 
 describe('a CSV file', () => {
   it('needs no notes if it is plain', async () => {
@@ -47,7 +55,11 @@ describe('a CSV file', () => {
     ['quotes around everything', CSV.replace(/[^,\n]+/g, ' "$&" ')],
     ['old line ends', CSV.replaceAll('\n', '\r')],
     ['a title', `Patients, 2024\n\n${GERMAN}`, /row 1, above/],
-    ['a title as Excel fills it up', `Patients;;;\nExported;01.03.2024;;\n;;;\n${GERMAN}`, /rows 1, 2, above/],
+    [
+      'a title as Excel fills it up',
+      `Patients;;;\nExported;01.03.2024;;\n;;;\n${GERMAN}`,
+      /rows 1, 2, above/,
+    ],
     ['units', CSV.replace('\n', '\nyears,cm,,\n'), /row 2, above/],
     ['one unit', CSV.replace('\n', '\n-,cm,,\n'), /row 2, above/],
     ['NULs behind texts', CSV.replace('Bonn', 'Bonn\0')],
@@ -57,8 +69,16 @@ describe('a CSV file', () => {
     ['empty rows and columns', CSV.replace(/^(?=.)/gm, ',').replaceAll('\n', ',,\n,,,\n\n')],
     ['the header again', CSV.replace('52,', 'age,size,town,seen\n52,'), /row 4, where the names/],
     ['a short row', CSV.replace('Bonn,\n', 'Bonn\n'), /end of row 5/],
-    ['a row with a comma too many', CSV.replace('52,', '1,2,5,Bonn,2024-01-01\n52,'), /row 4, with more cells/],
-    ['failed formulas', CSV.replace(',,', ',#DIV/0!,').replace('Bonn,\n', 'Bonn,#N/A\n'), /#DIV\/0!, #N\/A/],
+    [
+      'a row with a comma too many',
+      CSV.replace('52,', '1,2,5,Bonn,2024-01-01\n52,'),
+      /row 4, with more cells/,
+    ],
+    [
+      'failed formulas',
+      CSV.replace(',,', ',#DIV/0!,').replace('Bonn,\n', 'Bonn,#N/A\n'),
+      /#DIV\/0!, #N\/A/,
+    ],
   ])('is read with %s', async (_, content, note) => {
     const table = await read(content)
     expect(plain(table)).toEqual(CELLS)
@@ -87,11 +107,19 @@ describe('a CSV file', () => {
   })
 
   it('keeps rows together whose quotes span the pieces of a long file', async () => {
-    const rows = Array.from({ length: 30_000 }, (_, i) => `${i},"one, ""two""\nthree\n\nfour",5'${i % 2}"`)
+    const rows = Array.from(
+      { length: 30_000 },
+      (_, i) => `${i},"one, ""two""\nthree\n\nfour",5'${i % 2}"`,
+    )
     const progress: number[] = []
-    const table = await read(`n,remark,size\n${rows.join('\n')}`, { onProgress: (done) => progress.push(done) })
+    const table = await read(`n,remark,size\n${rows.join('\n')}`, {
+      onProgress: (done) => progress.push(done),
+    })
     expect(plain(table).n).toEqual(rows.map((_, i) => i))
-    expect(table.columns.slice(1)).toMatchObject([{ categories: ['one, "two" three four'] }, { categories: [`5'0"`, `5'1"`] }])
+    expect(table.columns.slice(1)).toMatchObject([
+      { categories: ['one, "two" three four'] },
+      { categories: [`5'0"`, `5'1"`] },
+    ])
     expect(progress).toEqual(progress.toSorted((a, b) => a - b))
     expect([new Set(progress).size > 3, progress.at(-1)]).toEqual([true, 1])
   })
@@ -142,7 +170,18 @@ describe('a column', () => {
   it.each([
     [['01/02/2024', '13/02/2024'], '2024-02-01'],
     [['01/02/2024', '02/13/2024'], '2024-01-02'],
-    [['1.2.24', '2024/2/1', '1 Feb 2024', '01-Feb-24', 'February 1st, 2024', '1. Februar 2024', 'Feb 2024'], '2024-02-01'],
+    [
+      [
+        '1.2.24',
+        '2024/2/1',
+        '1 Feb 2024',
+        '01-Feb-24',
+        'February 1st, 2024',
+        '1. Februar 2024',
+        'Feb 2024',
+      ],
+      '2024-02-01',
+    ],
     [['2024-02-01T18:00:00+09:00', '2024-02-01 6:00 PM'], '2024-02-01T18:00Z'],
     [['3 May 1965', '03.05.65'], '1965-05-03'],
   ])('has the dates %j', async (cells, first) => {
@@ -153,9 +192,16 @@ describe('a column', () => {
   })
 
   it('takes from other columns what it does not show itself, and otherwise says what it guessed', async () => {
-    expect(await read('a;b\n1.234;2,5\n')).toMatchObject({ columns: [{ values: Float64Array.of(1234) }, {}], notes: [] })
-    expect((await read('a;b\n1.234;2\n')).notes).toEqual([expect.stringContaining('In a, took 1.234 for 1234, which is a guess')])
-    expect((await read('a,b\n01/02/2024,2\n')).notes).toEqual([expect.stringContaining('took 01/02/2024 for 2024-01-02')])
+    expect(await read('a;b\n1.234;2,5\n')).toMatchObject({
+      columns: [{ values: Float64Array.of(1234) }, {}],
+      notes: [],
+    })
+    expect((await read('a;b\n1.234;2\n')).notes).toEqual([
+      expect.stringContaining('In a, took 1.234 for 1234, which is a guess'),
+    ])
+    expect((await read('a,b\n01/02/2024,2\n')).notes).toEqual([
+      expect.stringContaining('took 01/02/2024 for 2024-01-02'),
+    ])
   })
 
   it('names stray words among numbers', async () => {
@@ -182,8 +228,16 @@ describe('a column', () => {
   })
 
   it('takes more words for missing', async () => {
-    expect((await column(['-999.0', '3', '-999'], { missing: ['-999'] })).cells).toEqual([null, 3, null])
-    expect((await column(['Unknown', 'a', 'b'], { missing: ['unknown'] })).cells).toEqual([null, 'a', 'b'])
+    expect((await column(['-999.0', '3', '-999'], { missing: ['-999'] })).cells).toEqual([
+      null,
+      3,
+      null,
+    ])
+    expect((await column(['Unknown', 'a', 'b'], { missing: ['unknown'] })).cells).toEqual([
+      null,
+      'a',
+      'b',
+    ])
   })
 
   it.each([20, 3_000])('is text with %i names, unless it is kept', async (length) => {
@@ -209,66 +263,135 @@ describe('any table', () => {
   })
 
   it('is read as it was written, and a third of it as the whole', async () => {
-    const property = fc.asyncProperty(dialects, fc.array(row, { minLength: 30, maxLength: 400, size: 'max' }), async (dialect, rows) => {
-      const { separator, locale, missing, above, below } = dialect
-      const money = new Intl.NumberFormat(locale, { minimumFractionDigits: 2 })
-      const line = (cells: string[]) =>
-        cells.map((cell) => (cell.includes(separator) || cell.includes('"') ? `"${cell.replaceAll('"', '""')}"` : cell)).join(separator)
-      const lines = rows.map(({ cents, days, kind, count }, i) => {
-        const iso = new Date(days * 86_400_000).toISOString().slice(0, 10)
-        const date = locale === 'en-US' ? iso : iso.split('-').reverse().join('.')
-        return line([kind, money.format(cents / 100), date, i % 7 === 3 ? missing : String(count)])
-      })
-      const third = Math.floor(rows.length / 3)
-      for (const [from, to] of [
-        [0, rows.length],
-        [third, 2 * third],
-      ]) {
-        const table = await read(`${above}${line(['kind', 'price', 'day', 'count'])}\n${lines.slice(from, to).join('\n')}\n${below}`)
-        const part = rows.slice(from, to)
-        expect(plain(table)).toEqual({
-          kind: part.map(({ kind }) => kind),
-          price: part.map(({ cents }) => cents / 100),
-          day: part.map(({ days }) => days),
-          count: part.map(({ count }, i) => ((from + i) % 7 === 3 ? null : count)),
+    const property = fc.asyncProperty(
+      dialects,
+      fc.array(row, { minLength: 30, maxLength: 400, size: 'max' }),
+      async (dialect, rows) => {
+        const { separator, locale, missing, above, below } = dialect
+        const money = new Intl.NumberFormat(locale, { minimumFractionDigits: 2 })
+        const line = (cells: string[]) =>
+          cells
+            .map((cell) =>
+              cell.includes(separator) || cell.includes('"')
+                ? `"${cell.replaceAll('"', '""')}"`
+                : cell,
+            )
+            .join(separator)
+        const lines = rows.map(({ cents, days, kind, count }, i) => {
+          const iso = new Date(days * 86_400_000).toISOString().slice(0, 10)
+          const date = locale === 'en-US' ? iso : iso.split('-').reverse().join('.')
+          return line([
+            kind,
+            money.format(cents / 100),
+            date,
+            i % 7 === 3 ? missing : String(count),
+          ])
         })
-      }
-    })
+        const third = Math.floor(rows.length / 3)
+        for (const [from, to] of [
+          [0, rows.length],
+          [third, 2 * third],
+        ]) {
+          const table = await read(
+            `${above}${line(['kind', 'price', 'day', 'count'])}\n${lines.slice(from, to).join('\n')}\n${below}`,
+          )
+          const part = rows.slice(from, to)
+          expect(plain(table)).toEqual({
+            kind: part.map(({ kind }) => kind),
+            price: part.map(({ cents }) => cents / 100),
+            day: part.map(({ days }) => days),
+            count: part.map(({ count }, i) => ((from + i) % 7 === 3 ? null : count)),
+          })
+        }
+      },
+    )
     await fc.assert(property, { seed: 1, numRuns: 150 })
   })
 
   it('is read or refused with a sentence, whatever is in it', async () => {
-    const pieces = fc.constantFrom(',', ';', '\t', '\n', '\n', '"', ' ', '1', '2.5', 'a', 'Total', '-', '1.2.2024', 'sep=', '\xe4', '\0')
-    const property = fc.asyncProperty(fc.array(pieces, { maxLength: 40, size: 'max' }), async (parts) => {
-      const found = await read(Buffer.from(parts.join(''), 'latin1')).catch((error: Error) => error)
-      if (found instanceof Error)
-        return void expect(found).toMatchObject({ kind: 'dataset', message: expect.stringMatching(/^a\.csv .*\.$/) })
-      for (const cells of found.columns.map(cellsOf)) if (cells !== 'text') expect(cells).toHaveLength(found.rows)
-    })
+    const pieces = fc.constantFrom(
+      ',',
+      ';',
+      '\t',
+      '\n',
+      '\n',
+      '"',
+      ' ',
+      '1',
+      '2.5',
+      'a',
+      'Total',
+      '-',
+      '1.2.2024',
+      'sep=',
+      '\xe4',
+      '\0',
+    )
+    const property = fc.asyncProperty(
+      fc.array(pieces, { maxLength: 40, size: 'max' }),
+      async (parts) => {
+        const found = await read(Buffer.from(parts.join(''), 'latin1')).catch(
+          (error: Error) => error,
+        )
+        if (found instanceof Error)
+          return void expect(found).toMatchObject({
+            kind: 'dataset',
+            message: expect.stringMatching(/^a\.csv .*\.$/),
+          })
+        for (const cells of found.columns.map(cellsOf))
+          if (cells !== 'text') expect(cells).toHaveLength(found.rows)
+      },
+    )
     await fc.assert(property, { seed: 1, numRuns: 2_000 })
   })
 })
 
 describe('an Excel file', () => {
-  const styled = [1.234, 45323, 0.07, 45323.75, 3, 0.3125].map((value, style) => `<c s="${style}"><v>${value}</v></c>`).join('')
+  const styled = [1.234, 45323, 0.07, 45323.75, 3, 0.3125]
+    .map((value, style) => `<c s="${style}"><v>${value}</v></c>`)
+    .join('')
   const others =
     '<c r="H3" t="s"><v>0</v></c><c t="b"><v>1</v></c><c t="e"><f>1/0</f><v>#DIV/0!</v></c><x:c><x:f>1+1</x:f><x:v>2</x:v></x:c>'
   const data = `${header('abcdefghijk')}<row r="3">${styled}${others}</row>`
 
   it('has its cells as they are shown', async () => {
     const cells = Object.values(plain(await read(workbook({ data }))))
-    expect(cells.flat()).toEqual([1.234, day('2024-02-01'), 7, day('2024-02-01T18:00Z'), 3, 7.5, 'text', 'R&D', 'TRUE', 'text', 2])
+    expect(cells.flat()).toEqual([
+      1.234,
+      day('2024-02-01'),
+      7,
+      day('2024-02-01T18:00Z'),
+      3,
+      7.5,
+      'text',
+      'R&D',
+      'TRUE',
+      'text',
+      2,
+    ])
   })
 
   it('may count days from 1904', async () => {
-    expect(plain(await read(workbook({ data }, '<workbookPr date1904="1"/>'))).b).toEqual([day('2028-02-02')])
+    expect(plain(await read(workbook({ data }, '<workbookPr date1904="1"/>'))).b).toEqual([
+      day('2028-02-02'),
+    ])
   })
 
   it('gives its largest sheet, or the one that is named', async () => {
-    const file = workbook({ Cover: `${header('yz')}<row><c><v>1</v></c><c><f>A1</f><v/></c></row>`, Patients: data })
-    expect((await read(file)).notes[0]).toBe('Read the sheet Patients, which is the largest, and not Cover.')
-    expect(await read(file, { sheet: 'cover' })).toMatchObject({ rows: 1, notes: [expect.stringContaining('Formulas without a saved')] })
-    await expect(read(file, { sheet: 'Patinets' })).rejects.toThrow('no sheet "Patinets"; allowed: Cover, Patients. Did you mean Patients?')
+    const file = workbook({
+      Cover: `${header('yz')}<row><c><v>1</v></c><c><f>A1</f><v/></c></row>`,
+      Patients: data,
+    })
+    expect((await read(file)).notes[0]).toBe(
+      'Read the sheet Patients, which is the largest, and not Cover.',
+    )
+    expect(await read(file, { sheet: 'cover' })).toMatchObject({
+      rows: 1,
+      notes: [expect.stringContaining('Formulas without a saved')],
+    })
+    await expect(read(file, { sheet: 'Patinets' })).rejects.toThrow(
+      'no sheet "Patinets"; allowed: Cover, Patients. Did you mean Patients?',
+    )
   })
 })
 
@@ -297,10 +420,16 @@ it.each<[string, () => string | Uint8Array]>([
   ['is a file of Numbers', () => zipSync({ 'Index/Document.iwa': strToU8('a') })],
   ['is a PDF file', () => '%PDF-1.7'],
   ['is an image', () => Uint8Array.of(0xff, 0xd8, 0xff, 0xe0)],
-  ['is no table, and no text at all', () => Uint8Array.from({ length: 5_000 }, (_, i) => i * i * 7 + i)],
+  [
+    'is no table, and no text at all',
+    () => Uint8Array.from({ length: 5_000 }, (_, i) => i * i * 7 + i),
+  ],
   ['is JSON', () => '[{"a": 1}]'],
   ['is damaged', () => workbook({ cut: '<row><c'.concat(' r="ZZZZ1"/></row>') })],
   ['damaged, its end is missing', () => workbook({ a: header('ab') }).slice(0, 300)],
 ])('refuses a file that %s', async (sentence, content) => {
-  await expect(read(content())).rejects.toMatchObject({ kind: 'dataset', message: expect.stringContaining(sentence) })
+  await expect(read(content())).rejects.toMatchObject({
+    kind: 'dataset',
+    message: expect.stringContaining(sentence),
+  })
 })

@@ -1,7 +1,17 @@
-/* What the user can say about the cells of a table, applied alike to files and to the rows that a program passes. */
+/*
+ * What the user can say about the cells of a table, applied alike to files and to the rows that a
+ * program passes.
+ */
 
 import { named, shortened, type TableLayout } from '../../../../engine/index.ts'
-import { byNameIn, type Column, type ColumnType, type Controls, flagControls, keyOfName } from '../table.ts'
+import {
+  byNameIn,
+  type Column,
+  type ColumnType,
+  type Controls,
+  flagControls,
+  keyOfName,
+} from '../table.ts'
 import { meansMissing } from './cells.ts'
 import { CellsOfColumn, habitsOf } from './columns.ts'
 
@@ -10,7 +20,10 @@ export interface Wishes {
   missing?: readonly string[]
   /** words that are values, such as the region NA */
   notMissing?: readonly string[]
-  /** columns whose words stay categories, however many different ones there are: the label and the owners */
+  /**
+   * columns whose words stay categories, however many different ones there are: the label and the
+   * owners
+   */
   keep?: readonly string[]
   types?: readonly { name: string; type: ColumnType }[]
   controls?: Controls
@@ -18,12 +31,17 @@ export interface Wishes {
   isLegacy?: boolean
 }
 
-/** How to read new rows for a model: a few rows do not show what their columns hold, but its layout does. */
+/**
+ * How to read new rows for a model: a few rows do not show what their columns hold, but its layout
+ * does.
+ */
 export function wishesFor({ version, columns }: TableLayout): Wishes {
   return {
     isLegacy: !version,
     types: columns.map(({ name, kind }) => ({ name, type: kind })),
-    notMissing: columns.flatMap((column) => (column.kind === 'category' ? column.categories.filter(meansMissing) : [])),
+    notMissing: columns.flatMap((column) =>
+      column.kind === 'category' ? column.categories.filter(meansMissing) : [],
+    ),
   }
 }
 
@@ -51,13 +69,25 @@ export function finishColumns(
   const [notes, taken, habits] = [[] as string[], new Set<string>(), habitsOf(cells)]
   const columns = cells.map((own) => {
     const takenAsMissing = new Set<string>()
-    const column = own.finish(rows, { habits, separator, missing, notMissing, notes, takenAsMissing })
+    const column = own.finish(rows, {
+      habits,
+      separator,
+      missing,
+      notMissing,
+      notes,
+      takenAsMissing,
+    })
     for (const word of takenAsMissing) taken.add(word)
-    const doubtful = [...takenAsMissing].find((word) => /^\p{L}+$/u.test(word) && !missing.includes(word))
+    const doubtful = [...takenAsMissing].find(
+      (word) => /^\p{L}+$/u.test(word) && !missing.includes(word),
+    )
     if (doubtful && column.kind === 'category')
-      notes.push(`If ${doubtful} is a category of ${shortened(column.name)}, keep it with ${controls.notMissing}.`)
+      notes.push(
+        `If ${doubtful} is a category of ${shortened(column.name)}, keep it with ${controls.notMissing}.`,
+      )
     return column
   })
-  if (taken.size > 0) notes.push(`Took these for missing values: ${named([...taken].sort().map(shortened))}.`)
+  if (taken.size > 0)
+    notes.push(`Took these for missing values: ${named([...taken].sort().map(shortened))}.`)
   return { columns, notes }
 }

@@ -14,7 +14,10 @@ interface XmlReader {
 }
 
 /** Tags come without their prefixes. A part that is not there has none. */
-export async function readXml(part: ZippedFile | undefined, { open, close, onProgress }: XmlReader): Promise<void> {
+export async function readXml(
+  part: ZippedFile | undefined,
+  { open, close, onProgress }: XmlReader,
+): Promise<void> {
   if (!part) return
   const { Parser } = await import('saxen')
   const parser = new Parser()
@@ -34,7 +37,10 @@ export async function readXml(part: ZippedFile | undefined, { open, close, onPro
       tag,
       tag === 'c'
         ? attributes
-        : () => Object.fromEntries(Object.entries(attributes()).map(([key, value]) => [key, decode(withAstral(value))])),
+        : () =>
+            Object.fromEntries(
+              Object.entries(attributes()).map(([key, value]) => [key, decode(withAstral(value))]),
+            ),
     )
   })
   parser.on('closeTag', (name) => {
@@ -56,7 +62,10 @@ export async function readXml(part: ZippedFile | undefined, { open, close, onPro
   parser.end()
 }
 
-/** The parser cuts references to characters beyond U+FFFF down to 16 bits, and openpyxl writes emoji as such. */
+/**
+ * The parser cuts references to characters beyond U+FFFF down to 16 bits, and openpyxl writes emoji
+ * as such.
+ */
 const withAstral = (text: string) =>
   text.replace(/&#(x[\da-f]+|\d+);/gi, (whole, digits) => {
     const code = Number(`0${digits}`)
@@ -64,13 +73,23 @@ const withAstral = (text: string) =>
   })
 
 /** Gives the text of a part piece by piece. It may be in UTF-8 or UTF-16. */
-export async function readText(part: ZippedFile, take: (text: string) => void, onProgress?: (fraction: number) => void): Promise<void> {
+export async function readText(
+  part: ZippedFile,
+  take: (text: string) => void,
+  onProgress?: (fraction: number) => void,
+): Promise<void> {
   let decoder: InstanceType<typeof TextDecoder> | undefined
   let bytes = 0
   await part.readInPieces((piece) => {
     if (piece.length === 0) return
     const [first, second] = piece
-    decoder ??= new TextDecoder(first === 0xff || second === 0 ? 'utf-16le' : first === 0xfe || first === 0 ? 'utf-16be' : 'utf-8')
+    decoder ??= new TextDecoder(
+      first === 0xff || second === 0
+        ? 'utf-16le'
+        : first === 0xfe || first === 0
+          ? 'utf-16be'
+          : 'utf-8',
+    )
     take(decoder.decode(piece, { stream: true }))
     bytes += piece.length
     onProgress?.(Math.min(1, bytes / part.size))

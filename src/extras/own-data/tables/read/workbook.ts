@@ -1,9 +1,18 @@
 /*
- * Reads a sheet of an Excel file (.xlsx), which is a ZIP file of XML files (ECMA-376, part 1, section 18). Rows go to the table while they are unpacked:
- * libraries for workbooks keep all of a sheet in memory first, as text and again as objects. Formulas count with the result that was saved.
+ * Reads a sheet of an Excel file (.xlsx), which is a ZIP file of XML files (ECMA-376, part 1,
+ * section 18). Rows go to the table while they are unpacked: libraries for workbooks keep all of a
+ * sheet in memory first, as text and again as objects. Formulas count with the result that was
+ * saved.
  */
 
-import { allowedNames, quoteValue, shortened, TextError, unpackZip, type ZippedFile } from '../../../../engine/index.ts'
+import {
+  allowedNames,
+  quoteValue,
+  shortened,
+  TextError,
+  unpackZip,
+  type ZippedFile,
+} from '../../../../engine/index.ts'
 import { keyOfName, type Table } from '../table.ts'
 import type { Cell } from './cells.ts'
 import { Gatherer } from './gather.ts'
@@ -34,11 +43,17 @@ export async function readWorkbook(
   const { sheets, ...workbook } = await openWorkbook(parts)
   const names = sheets.map((sheet) => sheet.name)
   const { sheet: wanted } = wishes
-  const chosen = sheets.filter((sheet) => (wanted === undefined ? !sheet.isHidden : keyOfName(sheet.name) === keyOfName(wanted)))
-  if (wanted !== undefined && chosen.length === 0) throw new TextError(`has no sheet ${quoteValue(wanted)}; ${allowedNames(wanted, names)}`)
+  const chosen = sheets.filter((sheet) =>
+    wanted === undefined ? !sheet.isHidden : keyOfName(sheet.name) === keyOfName(wanted),
+  )
+  if (wanted !== undefined && chosen.length === 0)
+    throw new TextError(`has no sheet ${quoteValue(wanted)}; ${allowedNames(wanted, names)}`)
   // A cover or a page of remarks is smaller than the table.
   const surveyed = await Promise.all(
-    chosen.map(async (one) => ({ ...one, ...(wishes.isLegacy ? { size: one.part.size, merged: [] } : await survey(one.part)) })),
+    chosen.map(async (one) => ({
+      ...one,
+      ...(wishes.isLegacy ? { size: one.part.size, merged: [] } : await survey(one.part)),
+    })),
   )
   const [sheet] = surveyed.sort((a, b) => b.size - a.size)
   if (!sheet) throw new TextError('has no sheet with cells')
@@ -47,12 +62,22 @@ export async function readWorkbook(
   const table = gatherer.finish(name)
   if (wanted === undefined && sheets.length > 1) {
     const others = names.filter((other) => other !== sheet.name).map(shortened)
-    table.notes.unshift(`Read the sheet ${shortened(sheet.name)}, which is the largest, and not ${others.join(', ')}.`)
+    table.notes.unshift(
+      `Read the sheet ${shortened(sheet.name)}, which is the largest, and not ${others.join(', ')}.`,
+    )
   }
-  if (filled > 0) table.notes.push('A cell that is merged over several rows counts in each of them.')
-  // XlsxWriter and QuickBooks save 0 for every formula, and leave the calculation to whoever opens the file.
-  if (areZero) table.notes.push('All formulas have the saved result 0. If they were never calculated, open the file and save it again.')
-  if (unsaved) table.notes.push('Formulas without a saved result count as missing. To get their results, open the file and save it again.')
+  if (filled > 0)
+    table.notes.push('A cell that is merged over several rows counts in each of them.')
+  // XlsxWriter and QuickBooks save 0 for every formula, and leave the calculation to whoever opens
+  // the file.
+  if (areZero)
+    table.notes.push(
+      'All formulas have the saved result 0. If they were never calculated, open the file and save it again.',
+    )
+  if (unsaved)
+    table.notes.push(
+      'Formulas without a saved result count as missing. To get their results, open the file and save it again.',
+    )
   return table
 }
 
@@ -63,7 +88,9 @@ async function openWorkbook(parts: ReadonlyMap<string, ZippedFile>) {
       open(tag, attributes) {
         if (tag !== 'Relationship') return
         const { Id: id = '', Type: type = '', Target: target = '' } = attributes()
-        const part = parts.get((target.startsWith('/') ? target.slice(1) : folder + target).toLowerCase())
+        const part = parts.get(
+          (target.startsWith('/') ? target.slice(1) : folder + target).toLowerCase(),
+        )
         if (part) targets.push({ id, type: type.replace(/^.*\//, ''), part })
       },
     })
@@ -80,7 +107,8 @@ async function openWorkbook(parts: ReadonlyMap<string, ZippedFile>) {
   await readXml(main, {
     open(tag, attributes) {
       // Workbooks from older Macs count days from 1904.
-      if (tag === 'workbookPr' && /^(?:1|true)$/.test(attributes().date1904 ?? '')) firstDay = 24_107
+      if (tag === 'workbookPr' && /^(?:1|true)$/.test(attributes().date1904 ?? ''))
+        firstDay = 24_107
       if (tag !== 'sheet') return
       const { name = '', state = 'visible', ...others } = attributes()
       const [, id] = Object.entries(others).find(([key]) => key.endsWith(':id')) ?? []
@@ -88,7 +116,12 @@ async function openWorkbook(parts: ReadonlyMap<string, ZippedFile>) {
       if (target) sheets.push({ name, isHidden: state !== 'visible', part: target.part })
     },
   })
-  return { sheets, firstDay, texts: await textsIn(partOf('sharedStrings')), shownAs: await stylesIn(partOf('styles')) }
+  return {
+    sheets,
+    firstDay,
+    texts: await textsIn(partOf('sharedStrings')),
+    shownAs: await stylesIn(partOf('styles')),
+  }
 }
 
 function otherArchive(paths: readonly string[]): string {
@@ -96,16 +129,22 @@ function otherArchive(paths: readonly string[]): string {
     return 'is a file of Numbers. Open it, and export it to CSV or Excel'
   if (paths.includes('content.xml')) return `is an OpenDocument file. ${SAVE_AGAIN}`
   if (paths.includes('xl/workbook.bin')) return `is a binary workbook (.xlsb). ${SAVE_AGAIN}`
-  if (paths.includes('[content_types].xml')) return 'is a document, and no spreadsheet. Copy its table into one, and save that as CSV'
+  if (paths.includes('[content_types].xml'))
+    return 'is a document, and no spreadsheet. Copy its table into one, and save that as CSV'
   return 'is a ZIP file, and no spreadsheet. Unpack it first'
 }
 
 /** Characters that XML cannot hold are written as _x000D_. */
-const plainText = (text: string) => text.replace(/_x([\da-f]{4})_/gi, (_, code) => String.fromCharCode(Number.parseInt(code, 16))).trim()
+const plainText = (text: string) =>
+  text
+    .replace(/_x([\da-f]{4})_/gi, (_, code) => String.fromCharCode(Number.parseInt(code, 16)))
+    .trim()
 
 async function textsIn(part?: ZippedFile): Promise<string[]> {
   const texts: string[] = []
-  await readXml(part, { close: (tag, text) => void (tag === 'si' && texts.push(plainText(text()))) })
+  await readXml(part, {
+    close: (tag, text) => void (tag === 'si' && texts.push(plainText(text()))),
+  })
   return texts
 }
 
@@ -115,14 +154,22 @@ type ShownAs = 'number' | 'percent' | 'date' | 'time'
 function builtIn(id: number): ShownAs {
   if (id === 9 || id === 10) return 'percent'
   if ((id >= 18 && id <= 21) || id === 32 || id === 33 || (id >= 45 && id <= 47)) return 'time'
-  return (id >= 14 && id <= 22) || (id >= 27 && id <= 36) || (id >= 50 && id <= 58) ? 'date' : 'number'
+  return (id >= 14 && id <= 22) || (id >= 27 && id <= 36) || (id >= 50 && id <= 58)
+    ? 'date'
+    : 'number'
 }
 
 function describedAs(code: string): ShownAs {
   // Texts, colors and languages in a format say nothing about its value, but [h] does.
   const signs = code.replace(/"[^"]*"|[\\_*].|\[(?![hms]+\])[^\]]*\]|general|standard/gi, '')
   if (/[dy]/i.test(signs)) return 'date'
-  return /[hs]|\[m+\]/i.test(signs) ? 'time' : /m/i.test(signs) ? 'date' : signs.includes('%') ? 'percent' : 'number'
+  return /[hs]|\[m+\]/i.test(signs)
+    ? 'time'
+    : /m/i.test(signs)
+      ? 'date'
+      : signs.includes('%')
+        ? 'percent'
+        : 'number'
 }
 
 async function stylesIn(part?: ZippedFile): Promise<ShownAs[]> {
@@ -135,7 +182,8 @@ async function stylesIn(part?: ZippedFile): Promise<ShownAs[]> {
       if (tag !== 'numFmt' && tag !== 'xf') return
       const { numFmtId = '0', formatCode = '' } = attributes()
       if (tag === 'numFmt') described.set(Number(numFmtId), describedAs(formatCode))
-      else if (list === 'cellXfs') styles.push(described.get(Number(numFmtId)) ?? builtIn(Number(numFmtId)))
+      else if (list === 'cellXfs')
+        styles.push(described.get(Number(numFmtId)) ?? builtIn(Number(numFmtId)))
     },
   })
   return styles
@@ -144,7 +192,10 @@ async function stylesIn(part?: ZippedFile): Promise<ShownAs[]> {
 /** A cell that is merged from one row down to another. */
 type Merged = Record<'column' | 'top' | 'bottom', number>
 
-/** Counts the cells that have a value, and not only a format, and finds the merged ones, which a sheet lists only after its rows. */
+/**
+ * Counts the cells that have a value, and not only a format, and finds the merged ones, which a
+ * sheet lists only after its rows.
+ */
 async function survey(part: ZippedFile): Promise<{ size: number; merged: Merged[] }> {
   const merged: Merged[] = []
   let [size, rest] = [0, '']
@@ -155,13 +206,19 @@ async function survey(part: ZippedFile): Promise<{ size: number; merged: Merged[
     // Far longer than a tag.
     rest = text.slice(end).slice(-1_000)
     size += tags.match(/<\/(?:\w+:)?(?:v|is)>/g)?.length ?? 0
-    for (const [, letters, top, bottom] of tags.matchAll(/<(?:\w+:)?mergeCell\s+ref=["']([A-Z]+)(\d+):[A-Z]+(\d+)/g))
-      if (top !== bottom) merged.push({ column: columnOf(letters), top: Number(top), bottom: Number(bottom) })
+    for (const [, letters, top, bottom] of tags.matchAll(
+      /<(?:\w+:)?mergeCell\s+ref=["']([A-Z]+)(\d+):[A-Z]+(\d+)/g,
+    ))
+      if (top !== bottom)
+        merged.push({ column: columnOf(letters), top: Number(top), bottom: Number(bottom) })
   })
   return { size, merged: merged.sort((a, b) => a.top - b.top) }
 }
 
-/** Returns whether there were formulas without a result, whether all had 0, and how many cells were filled from merged ones. */
+/**
+ * Returns whether there were formulas without a result, whether all had 0, and how many cells were
+ * filled from merged ones.
+ */
 async function readRows(
   { part, merged }: { part: ZippedFile; merged: readonly Merged[] },
   workbook: Workbook,
@@ -187,7 +244,8 @@ async function readRows(
       }
     for (; merged[next]?.top <= number; next++) {
       const { column, top, bottom } = merged[next]
-      if (top === number && (cells[column] ?? '') !== '') spanning.set(column, { value: cells[column], bottom })
+      if (top === number && (cells[column] ?? '') !== '')
+        spanning.set(column, { value: cells[column], bottom })
     }
     gatherer.add({ cells, number })
   }
@@ -222,12 +280,20 @@ async function readRows(
 function columnOf(place: string): number {
   let column = 0
   for (let i = 0; place.charCodeAt(i) >= 65; i++) column = 26 * column + (place.charCodeAt(i) & 31)
-  if (column < 1 || column > LAST_COLUMN) throw new TextError(`is damaged: it has a cell ${quoteValue(place)}. ${SAVE_AGAIN}`)
+  if (column < 1 || column > LAST_COLUMN)
+    throw new TextError(`is damaged: it has a cell ${quoteValue(place)}. ${SAVE_AGAIN}`)
   return column - 1
 }
 
-/** Percentages and times count as they are shown, so that a sheet gives the same numbers as its CSV file. */
-function cellOf(text: string, { t: type = 'n', s: style = '0' }: Attributes, { texts, shownAs, firstDay }: Workbook): Cell {
+/**
+ * Percentages and times count as they are shown, so that a sheet gives the same numbers as its CSV
+ * file.
+ */
+function cellOf(
+  text: string,
+  { t: type = 'n', s: style = '0' }: Attributes,
+  { texts, shownAs, firstDay }: Workbook,
+): Cell {
   if (text === '') return ''
   if (type === 's') return texts[Number(text)] ?? ''
   if (type === 'b') return text === '0' ? 'FALSE' : 'TRUE'

@@ -2,15 +2,21 @@ import type { OperationOf } from '../../../../plan/operations.ts'
 import type { Kernel } from '../../kernel.ts'
 import type { Tiles } from '../../tiles.ts'
 import { batchMoments, batchProducts } from '../batch-norm.ts'
-import { channelMoments, channelProducts, chunkingOf, normalize, normGradient } from '../channel-norm.ts'
+import {
+  channelMoments,
+  channelProducts,
+  chunkingOf,
+  normalize,
+  normGradient,
+} from '../channel-norm.ts'
 import { totalsOf } from './reduce.ts'
 
 /** number of positions that one thread adds up: few, because a workgroup combines the sums */
 const CHUNK = 16
 
 /**
- * Does the same as the kernels for software (../batch-norm.ts), but a workgroup combines the moments of all chunks of a channel. Returns null
- * for running statistics.
+ * Does the same as the kernels for software (../batch-norm.ts), but a workgroup combines the
+ * moments of all chunks of a channel. Returns null for running statistics.
  */
 export function batchNorm(operation: OperationOf<'batch-norm'>, tiles: Tiles): Kernel[] | null {
   const { shape, from } = operation
@@ -49,7 +55,10 @@ if (lane == 0) {${end}
   ]
 }
 
-export function batchNormGradient(operation: OperationOf<'batch-norm-gradient'>, tiles: Tiles): Kernel[] {
+export function batchNormGradient(
+  operation: OperationOf<'batch-norm-gradient'>,
+  tiles: Tiles,
+): Kernel[] {
   const { shape } = operation
   const chunking = chunkingOf(shape, CHUNK)
   const { kernel, end } = batchProducts(operation, chunking)

@@ -1,20 +1,37 @@
-/* Fast convolutions for real GPUs: threads work in groups, which load pixels and weights once and share them. */
+/*
+ * Fast convolutions for real GPUs: threads work in groups, which load pixels and weights once and
+ * share them.
+ */
 
-import { type ConvShape, convFlops, isPlain, type OperationOf, type Region } from '../../../../plan/operations.ts'
+import {
+  type ConvShape,
+  convFlops,
+  isPlain,
+  type OperationOf,
+  type Region,
+} from '../../../../plan/operations.ts'
 import { arrayOf, type Kernel, lines, widthFor } from '../../kernel.ts'
 import type { Tiles } from '../../tiles.ts'
 import { geluOf, geluSlope } from '../pointwise.ts'
 
 const LANES = 64
-/** number of channels that are summed up in one step, and of the vectors of four that contain them */
+/**
+ * number of channels that are summed up in one step, and of the vectors of four that contain them
+ */
 const DEPTH = 16
 const VECTORS = DEPTH / 4
-/** Each row of the shared tiles is one vector longer than its content, so that neighboring lanes read from different banks. */
+/**
+ * Each row of the shared tiles is one vector longer than its content, so that neighboring lanes
+ * read from different banks.
+ */
 const ROW = VECTORS + 1
 /** with fewer workgroups, a large GPU is not busy */
 const ENOUGH_WORKGROUPS = 512
 
-/** What a workgroup computes: `down` x `across` lanes, each with this many pixels and vectors of output channels. */
+/**
+ * What a workgroup computes: `down` x `across` lanes, each with this many pixels and vectors of
+ * output channels.
+ */
 interface WorkgroupTile {
   down: number
   across: number
@@ -23,8 +40,8 @@ interface WorkgroupTile {
 }
 
 /**
- * A convolution, or the gradient of its input. Output pixel (y, x) takes tap (ky, kx) from input pixel (y stride, x stride) + direction ((ky,
- * kx) - pad).
+ * A convolution, or the gradient of its input. Output pixel (y, x) takes tap (ky, kx) from input
+ * pixel (y stride, x stride) + direction ((ky, kx) - pad).
  */
 interface Product {
   name: string
@@ -50,12 +67,15 @@ export function conv(
 ): Kernel[] | null {
   const common = { shape, weight: weight.offset, bias: bias ? bias.offset : null }
   const name = gelu ? 'conv, gelu' : 'conv'
-  return product({ ...common, name, input: x, output: y, addend, direction: 1, gelu: gelu?.y }, tiles)
+  return product(
+    { ...common, name, input: x, output: y, addend, direction: 1, gelu: gelu?.y },
+    tiles,
+  )
 }
 
 /**
- * Computes dx = dy * weight, transposed [+ addend], and the gradient of a GELU if there is one. Returns null with a stride, because most taps of
- * a pixel would then have no input.
+ * Computes dx = dy * weight, transposed [+ addend], and the gradient of a GELU if there is one.
+ * Returns null with a stride, because most taps of a pixel would then have no input.
  */
 export function convInputGradient(
   { shape, dy, weight, addend, dx }: OperationOf<'conv-input-gradient'>,
@@ -65,18 +85,31 @@ export function convInputGradient(
   if (shape.stride > 1) return null
   const common = { shape, weight: weight.offset, bias: null }
   const name = gelu ? 'conv input gradient, gelu gradient' : 'conv input gradient'
-  return product({ ...common, name, input: dy, output: gelu?.dx ?? dx, addend, direction: -1, geluAt: gelu?.x }, tiles)
+  return product(
+    { ...common, name, input: dy, output: gelu?.dx ?? dx, addend, direction: -1, geluAt: gelu?.x },
+    tiles,
+  )
 }
 
 /**
- * Multiplies the weights with a matrix that has a row for each output pixel, with the channels of all taps. That im2col matrix is never stored (implicit GEMM): a
- * workgroup loads a few channels of one tap at a time into shared memory, and loads the next ones while it computes.
+ * Multiplies the weights with a matrix that has a row for each output pixel, with the channels of
+ * all taps. That im2col matrix is never stored (implicit GEMM): a workgroup loads a few channels of
+ * one tap at a time into shared memory, and loads the next ones while it computes.
  */
-function product({ name, shape, input, output, weight, bias, addend, direction, gelu, geluAt }: Product, tiles: Tiles): Kernel[] | null {
+function product(
+  { name, shape, input, output, weight, bias, addend, direction, gelu, geluAt }: Product,
+  tiles: Tiles,
+): Kernel[] | null {
   const { batch, kernel, stride, pad } = shape
   const outside = { height: shape.outHeight, width: shape.outWidth, channels: shape.outChannels }
   const [from, to] = direction === 1 ? [shape, outside] : [outside, shape]
-  if (!isPlain(shape) || from.channels % DEPTH !== 0 || to.channels % DEPTH !== 0 || widthFor(weight, bias ?? 0) === 1) return null
+  if (
+    !isPlain(shape) ||
+    from.channels % DEPTH !== 0 ||
+    to.channels % DEPTH !== 0 ||
+    widthFor(weight, bias ?? 0) === 1
+  )
+    return null
   const rows = batch * to.height * to.width
   const tile = tileFor(rows, to.channels, tiles.productPixels)
   const { down, across, pixels, vectors } = tile
@@ -85,11 +118,12 @@ function product({ name, shape, input, output, weight, bias, addend, direction, 
   const steps = kernel * kernel * chunks
   const [loaded, weights] = [(high * VECTORS) / LANES, (wide * DEPTH) / LANES]
   const straight = kernel === 1 && stride === 1 && pad === 0
-  const each = (line: (p: number, v: number) => string) => lines(pixels, (p) => lines(vectors, (v) => line(p, v)))
+  const each = (line: (p: number, v: number) => string) =>
+    lines(pixels, (p) => lines(vectors, (v) => line(p, v)))
 
   /**
-   * Loads the values of a step into registers. Where the first step's are is computed before the loop, because compilers would compute it each
-   * time.
+   * Loads the values of a step into registers. Where the first step's are is computed before the
+   * loop, because compilers would compute it each time.
    */
   const fetch = (step: string) => `{
 let step = ${step};
@@ -118,13 +152,22 @@ ${lines(weights, (j) => `b${j} = load_w(from${j} + onward);`)}
       ? `let from${j} = g.weight + ${place} / ${wide} * g.outChannels + first + ${place} % ${wide};`
       : `let from${j} = g.weight + (first * 4 + ${place} / ${VECTORS}) * g.channels + ${place} % ${VECTORS};`
   }
-  // The four output channels of a lane are in rows that are `wide` apart, so that neighboring lanes read neighboring rows.
-  const ownWeights = direction === 1 ? 'lane' : `(lane / ${VECTORS} % 4 * ${wide} + lane / ${4 * VECTORS}) * ${ROW} + lane % ${VECTORS}`
-  const keepWeights = (j: number) => `weights[ownWeights + ${j * (direction === 1 ? LANES : (LANES / 4 / VECTORS) * ROW)}] = b${j};`
-  /** Reads the weights of four input channels for all output vectors of a lane: w<k>_<v> belongs to the k-th channel. */
+  // The four output channels of a lane are in rows that are `wide` apart, so that neighboring lanes
+  // read neighboring rows.
+  const ownWeights =
+    direction === 1
+      ? 'lane'
+      : `(lane / ${VECTORS} % 4 * ${wide} + lane / ${4 * VECTORS}) * ${ROW} + lane % ${VECTORS}`
+  const keepWeights = (j: number) =>
+    `weights[ownWeights + ${j * (direction === 1 ? LANES : (LANES / 4 / VECTORS) * ROW)}] = b${j};`
+  /**
+   * Reads the weights of four input channels for all output vectors of a lane: w<k>_<v> belongs to
+   * the k-th channel.
+   */
   const readWeights = (q: number, v: number) => {
     const column = `across + ${v * across}`
-    if (direction === 1) return lines(4, (k) => `let w${k}_${v} = weights[${(q * 4 + k) * wide} + ${column}];`)
+    if (direction === 1)
+      return lines(4, (k) => `let w${k}_${v} = weights[${(q * 4 + k) * wide} + ${column}];`)
     return `${lines(4, (c) => `let t${c}_${v} = weights[(${c * wide} + ${column}) * ${ROW} + ${q}];`)}
 ${lines(4, (k) => `let w${k}_${v} = vec4f(${[0, 1, 2, 3].map((c) => `t${c}_${v}.${'xyzw'[k]}`).join(', ')});`)}`
   }
@@ -165,7 +208,10 @@ ${gelu ? `store_gelu(${at}, ${geluOf('value')});` : ''}
       threads: Math.ceil(rows / high) * (to.channels / 4 / wide) * LANES,
       workgroup: {
         size: LANES,
-        shared: { inputs: arrayOf('vec4f', high * ROW), weights: arrayOf('vec4f', direction === 1 ? DEPTH * wide : 4 * wide * ROW) },
+        shared: {
+          inputs: arrayOf('vec4f', high * ROW),
+          weights: arrayOf('vec4f', direction === 1 ? DEPTH * wide : 4 * wide * ROW),
+        },
       },
       loops: [steps],
       flops: convFlops(shape),
@@ -218,12 +264,18 @@ ${lines(vectors, (v) => store(p, v))}
   ]
 }
 
-/** Large tiles need fewer loads for the same product. Small ones keep a GPU busy if there is little to compute. */
+/**
+ * Large tiles need fewer loads for the same product. Small ones keep a GPU busy if there is little
+ * to compute.
+ */
 function tileFor(rows: number, channels: number, mostPixels: number): WorkgroupTile {
   const wide = [16, 8, 4].find((vectors) => (channels / 4) % vectors === 0) as number
   const vectors = wide === 16 ? 2 : 1
   const across = wide / vectors
   const down = LANES / across
-  const pixels = [mostPixels, 4].find((pixels) => Math.ceil(rows / down / pixels) * (channels / 4 / wide) >= ENOUGH_WORKGROUPS) ?? 2
+  const pixels =
+    [mostPixels, 4].find(
+      (pixels) => Math.ceil(rows / down / pixels) * (channels / 4 / wide) >= ENOUGH_WORKGROUPS,
+    ) ?? 2
   return { down, across, pixels, vectors }
 }

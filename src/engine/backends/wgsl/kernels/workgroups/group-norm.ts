@@ -1,6 +1,6 @@
 /*
- * Fast group normalization for real GPUs: a group of threads reads its values once and keeps them, instead of reading them again for each
- * sum.
+ * Fast group normalization for real GPUs: a group of threads reads its values once and keeps them,
+ * instead of reading them again for each sum.
  */
 
 import type { Norm, OperationOf } from '../../../../plan/operations.ts'
@@ -16,7 +16,10 @@ const MIN_LANES = 64
 /** number of vectors of each input that a lane keeps in registers */
 const MAX_HELD = 16
 
-/** How a workgroup divides one group of one image: each lane has the same channels of evenly spaced positions. */
+/**
+ * How a workgroup divides one group of one image: each lane has the same channels of evenly spaced
+ * positions.
+ */
 interface Lanes {
   width: 1 | 4
   /** number of vectors of this width in a position */
@@ -31,26 +34,42 @@ interface Lanes {
 }
 
 /** Returns null if the lanes cannot share the channels evenly, or cannot keep all values. */
-function lanesFor({ positions, channels }: Norm['shape'], groups: number, conv: ImageConv | null, mostLanes: number): Lanes | null {
+function lanesFor(
+  { positions, channels }: Norm['shape'],
+  groups: number,
+  conv: ImageConv | null,
+  mostLanes: number,
+): Lanes | null {
   const width = widthFor(channels / groups)
   const vectors = channels / groups / width
   if (ROWS % vectors !== 0) return null
   if (conv) {
-    const source = width === 4 ? convolveImage(conv, vectors, conv.direction === 1 ? 'x' : 'd', mostLanes) : null
+    const source =
+      width === 4 ? convolveImage(conv, vectors, conv.direction === 1 ? 'x' : 'd', mostLanes) : null
     return source && { width, vectors, ...source, source }
   }
   const all = positions * vectors
   const lanes = Math.max(MIN_LANES, divisorUpTo(all, mostLanes, MIN_LANES))
   const held = Math.ceil(all / lanes)
-  return held <= MAX_HELD ? { width, vectors, lanes, held, first: `lane / ${vectors}`, apart: lanes / vectors } : null
+  return held <= MAX_HELD
+    ? { width, vectors, lanes, held, first: `lane / ${vectors}`, apart: lanes / vectors }
+    : null
 }
 
-/** Returns the common parts of both directions: where a lane's vectors are, and the scale of its channels. */
-function layOf({ shape, scale, bias, evo }: Norm, groups: number, { width, vectors, lanes, held, first, apart }: Lanes) {
+/**
+ * Returns the common parts of both directions: where a lane's vectors are, and the scale of its
+ * channels.
+ */
+function layOf(
+  { shape, scale, bias, evo }: Norm,
+  groups: number,
+  { width, vectors, lanes, held, first, apart }: Lanes,
+) {
   const { positions, channels } = shape
   const as = typeOf(width)
   const ragged = (positions * vectors) % lanes !== 0
-  const each = (line: (k: number) => string) => lines(held, (k) => (ragged && k === held - 1 ? `if (inside) {\n${line(k)}\n}` : line(k)))
+  const each = (line: (k: number) => string) =>
+    lines(held, (k) => (ragged && k === held - 1 ? `if (inside) {\n${line(k)}\n}` : line(k)))
   const parameter = (name: string) =>
     `${as}(${Array.from({ length: width }, (_, k) => `load_parameters(g.${name} + channel + ${k})`).join(', ')})`
   const count = `${(positions * channels) / groups}.0`
@@ -77,7 +96,8 @@ let bias = ${parameter('bias')};`,
 
 /**
  * Each workgroup reads one group of an image once, keeps it in registers, and writes it normalized.
- * @param pair given if the workgroup should also compute x by a convolution. It writes x only if `keepsX`, which an evaluation does not need.
+ * @param pair given if the workgroup should also compute x by a convolution. It writes x only if
+ * `keepsX`, which an evaluation does not need.
  */
 export function groupNorm(
   operation: OperationOf<'group-norm'>,
@@ -86,15 +106,23 @@ export function groupNorm(
 ): Kernel[] | null {
   const conv = pair?.conv ?? null
   const { shape, groups, epsilon, relu, x, residual, y, statistics } = operation
-  const lay = lanesFor(shape, groups, conv && { shape: conv.shape, input: conv.x, weight: conv.weight.offset, direction: 1 }, tiles.lanes)
+  const lay = lanesFor(
+    shape,
+    groups,
+    conv && { shape: conv.shape, input: conv.x, weight: conv.weight.offset, direction: 1 },
+    tiles.lanes,
+  )
   if (!lay) return null
   const { as, each, count, threads, integers, numerator, at, begin } = layOf(operation, groups, lay)
   const { width, held, lanes, source } = lay
   const { workgroup, total } = totalsOf(['sum', 'deviations'], lanes, tiles)
   const sumOf = (value: string) => (width === 4 ? `dot(${value}, vec4f(1.0))` : value)
-  // The gradient needs to know which values have passed the ReLU. A note with one bit for each value is an eighth as large as y.
+  // The gradient needs to know which values have passed the ReLU. A note with one bit for each
+  // value is an eighth as large as y.
   const note = pair?.keepsX && relu && residual ? pair.slices.reserveNote(y, threads * 4) : null
-  const given = source ? source.body : `${lines(held, (k) => `var x${k} = ${as}();`)}\n${each((k) => `x${k} = load_x(${at(k)});`)}`
+  const given = source
+    ? source.body
+    : `${lines(held, (k) => `var x${k} = ${as}();`)}\n${each((k) => `x${k} = load_x(${at(k)});`)}`
   return [
     {
       name: conv ? 'conv, group norm' : 'group norm',
@@ -127,7 +155,9 @@ if (lane == 0) {
   store_statistics(group * 2 + 1, inverse);
 }
 ${each(
-  (k) => `let z${k} = ${numerator(k)} * inverse * scale + bias${residual ? ` + load_residual(${at(k)})` : ''};
+  (
+    k,
+  ) => `let z${k} = ${numerator(k)} * inverse * scale + bias${residual ? ` + load_residual(${at(k)})` : ''};
 store_y(${at(k)}, ${relu ? `max(z${k}, ${as}())` : `z${k}`});`,
 )}
 ${note === null ? '' : `store_slices(g.note + group * ${lanes} + lane, ${Array.from({ length: held }, (_, k) => `select(vec4f(), vec4f(${2 ** k}), z${k} > vec4f())`).join(' + ')});`}`,
@@ -136,8 +166,8 @@ ${note === null ? '' : `store_slices(g.note + group * ${lanes} + lane, ${Array.f
 }
 
 /**
- * Does the same as the kernels for software (../group-norm.ts), but reads each value only once. The sums of each channel in an image become
- * slices of the gradients of scale and bias.
+ * Does the same as the kernels for software (../group-norm.ts), but reads each value only once. The
+ * sums of each channel in an image become slices of the gradients of scale and bias.
  * @param conv the convolution whose input gradient is dy, if the workgroup should compute that too
  */
 export function groupNormGradient(
@@ -147,7 +177,12 @@ export function groupNormGradient(
   conv: OperationOf<'conv-input-gradient'> | null = null,
 ): Kernel[] | null {
   const { shape, groups, scale, bias, relu, residual, x, y, statistics, dy, dz, dx } = operation
-  const lay = lanesFor(shape, groups, conv && { shape: conv.shape, input: conv.dy, weight: conv.weight.offset, direction: -1 }, tiles.lanes)
+  const lay = lanesFor(
+    shape,
+    groups,
+    conv && { shape: conv.shape, input: conv.dy, weight: conv.weight.offset, direction: -1 },
+    tiles.lanes,
+  )
   if (!lay) return null
   const note = conv && slices.noteAbout(y)
   // With a convolution, y would be one buffer more than every device can bind.
@@ -162,9 +197,11 @@ export function groupNormGradient(
     // Without a residual, the input of the ReLU follows from x, which is already loaded.
     return `${residual ? `load_y(${at(k)})` : `x${k} * inverse * scale + bias`} > ${as}()`
   }
-  // Without fusion, registers are scarce: the lanes keep only the gradient, and load x again. `g.zero` hides from compilers that it is the same.
+  // Without fusion, registers are scarce: the lanes keep only the gradient, and load x again.
+  // `g.zero` hides from compilers that it is the same.
   const reloads = !tiles.fusesNormalization
-  const given = (k: number) => (source ? `d${k}${addend ? ` + load_addend(${at(k)})` : ''}` : `load_dy(${at(k)})`)
+  const given = (k: number) =>
+    source ? `d${k}${addend ? ` + load_addend(${at(k)})` : ''}` : `load_dy(${at(k)})`
   return [
     {
       name: conv ? 'conv input gradient, group norm gradient' : 'group norm gradient',
@@ -174,9 +211,18 @@ export function groupNormGradient(
         x: { at: x, as },
         parameters: { at: 'parameters', as: 'f32' },
         statistics: { at: statistics, as: 'f32' },
-        ...(relu && residual && { ...(!source && { y: { at: y, as } }), dz: { at: dz, as, writes: true as const } }),
+        ...(relu &&
+          residual && {
+            ...(!source && { y: { at: y, as } }),
+            dz: { at: dz, as, writes: true as const },
+          }),
         dx: { at: dx, as, writes: true },
-        slices: { at: 'slices', as, writes: true, floats: 2 * shape.batch * shape.channels + (note === null ? 0 : threads * 4) },
+        slices: {
+          at: 'slices',
+          as,
+          writes: true,
+          floats: 2 * shape.batch * shape.channels + (note === null ? 0 : threads * 4),
+        },
       },
       integers: {
         ...integers,
@@ -188,7 +234,10 @@ export function groupNormGradient(
         ...(note !== null && { note: note / 4 }),
       },
       threads,
-      workgroup: { size: lanes, shared: { ...source?.shared, kept: arrayOf(as, lanes), weighted: arrayOf('vec2f', ROWS) } },
+      workgroup: {
+        size: lanes,
+        shared: { ...source?.shared, kept: arrayOf(as, lanes), weighted: arrayOf('vec2f', ROWS) },
+      },
       ...(source && { loops: source.loops, flops: source.flops }),
       body: `${begin}
 ${source ? source.body : lines(held, (k) => `var d${k} = ${as}();`)}
@@ -200,7 +249,9 @@ ${note === null ? '' : `let bits = vec4u(load_slices(g.note + group * ${lanes} +
 var dBias = ${as}();
 var dScale = ${as}();
 ${each(
-  (k) => `${reloads ? `x${k} = load_x(${at(k)}) - mean;\n` : ''}d${k} = ${relu ? `select(${as}(), ${given(k)}, ${passed(k)})` : given(k)};
+  (
+    k,
+  ) => `${reloads ? `x${k} = load_x(${at(k)}) - mean;\n` : ''}d${k} = ${relu ? `select(${as}(), ${given(k)}, ${passed(k)})` : given(k)};
 ${relu && residual ? `store_dz(${at(k)}, d${k});` : ''}
 dBias += d${k};
 dScale += d${k} * ${numerator(k)};`,

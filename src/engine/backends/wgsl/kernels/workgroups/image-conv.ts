@@ -1,15 +1,21 @@
 /*
- * A convolution that can go on computing with its own result, because one group of threads has the whole image. This saves writing the result and
- * reading it again.
+ * A convolution that can go on computing with its own result, because one group of threads has the
+ * whole image. This saves writing the result and reading it again.
  */
 
 import { type ConvShape, convFlops, isPlain, type Region } from '../../../../plan/operations.ts'
 import { arrayOf, type Kernel, lines } from '../../kernel.ts'
 
-/** number of neighboring pixels in a column that a lane computes; the rows that they are in are a band */
+/**
+ * number of neighboring pixels in a column that a lane computes; the rows that they are in are a
+ * band
+ */
 const PIXELS = 8
 const MIN_LANES = 64
-/** Shared memory for pixels and weights. Every device has 16,384 bytes, and the normalization needs the rest. */
+/**
+ * Shared memory for pixels and weights. Every device has 16,384 bytes, and the normalization needs
+ * the rest.
+ */
 const MAX_BYTES = 12_000
 
 /** What a workgroup convolves: one image, for which it computes a few vectors of four channels. */
@@ -23,18 +29,25 @@ export interface ImageConv {
 }
 
 /**
- * A convolution in which each workgroup sees a whole image, so that it can use the result before writing it: `<name>0`, `<name>1`, ... are the
- * pixels of a lane. Shared memory has a few channels of the image at a time, with a zero at both ends of each row, while the next ones are being
+ * A convolution in which each workgroup sees a whole image, so that it can use the result before
+ * writing it: `<name>0`, `<name>1`, ... are the pixels of a lane. Shared memory has a few channels
+ * of the image at a time, with a zero at both ends of each row, while the next ones are being
  * loaded. The body needs `n`, the image, and `vector`, the lane's first vector among all channels.
  * @param vectors number of vectors of a pixel that the workgroup computes
  * @returns null for shapes that cannot be divided evenly, or are too large
  */
-export function convolveImage({ shape, input, weight, direction }: ImageConv, vectors: number, name: string, mostLanes: number) {
+export function convolveImage(
+  { shape, input, weight, direction }: ImageConv,
+  vectors: number,
+  name: string,
+  mostLanes: number,
+) {
   const { kernel, pad } = shape
   const outside = { height: shape.outHeight, width: shape.outWidth, channels: shape.outChannels }
   const [from, to] = direction === 1 ? [shape, outside] : [outside, shape]
   const lanes = (to.height / PIXELS) * to.width * vectors
-  const even = shape.height === outside.height * shape.stride && shape.width === outside.width * shape.stride
+  const even =
+    shape.height === outside.height * shape.stride && shape.width === outside.width * shape.stride
   // Kernels of 1x1 and 3x3 that keep or halve the size of the image.
   if (!isPlain(shape) || !even || kernel !== 2 * pad + 1 || pad > 1 || shape.stride > 2) return null
   if (to.height % PIXELS !== 0 || lanes % MIN_LANES !== 0 || lanes > mostLanes) return null
@@ -44,7 +57,9 @@ export function convolveImage({ shape, input, weight, direction }: ImageConv, ve
   const [stride, height, width] = [shape.stride / skip, from.height / skip, from.width / skip]
   const wide = width + 2
   const bytesOfChannel = 4 * height * wide + 16 * kernel * kernel * vectors
-  const depth = [4, 2, 1].find((depth) => from.channels % depth === 0 && depth * bytesOfChannel <= MAX_BYTES)
+  const depth = [4, 2, 1].find(
+    (depth) => from.channels % depth === 0 && depth * bytesOfChannel <= MAX_BYTES,
+  )
   if (!depth) return null
   const as = depth === 1 ? 'f32' : (`vec${depth}f` as 'vec2f' | 'vec4f')
   const chunks = from.channels / depth
@@ -53,32 +68,51 @@ export function convolveImage({ shape, input, weight, direction }: ImageConv, ve
   const cells = (height / band) * wide
   const [pixels, weights] = [height * width, kernel * kernel * depth * vectors]
 
-  /** the products of one column of the kernel, each with the row of the input that it takes, counted from the band's first */
+  /**
+   * the products of one column of the kernel, each with the row of the input that it takes, counted
+   * from the band's first
+   */
   const products = Array.from({ length: kernel * PIXELS }, (_, i) => {
     const [ky, p] = [Math.floor(i / PIXELS), i % PIXELS]
     return { ky, p, row: direction === 1 ? p * stride + ky - pad : (p + pad - ky) / stride }
   }).filter(({ row }) => Number.isInteger(row))
   const rows = [...new Set(products.map(({ row }) => row))].sort((a, b) => a - b)
   // Above the first band and below the last one, a lane reads the zero at the end of a row.
-  const cellOf = (row: number) => (row < 0 ? `max(cell - ${wide}, 0)` : row < band ? 'cell' : `min(cell + ${wide}, ${cells - 1})`)
+  const cellOf = (row: number) =>
+    row < 0 ? `max(cell - ${wide}, 0)` : row < band ? 'cell' : `min(cell + ${wide}, ${cells - 1})`
   const part = (value: string, k: number) => (depth === 1 ? value : `${value}.${'xyzw'[k]}`)
 
-  /** Divides `count` items among the lanes. @param checked whether lanes without an item skip their line */
+  /**
+   * Divides `count` items among the lanes.
+   * @param checked whether lanes without an item skip their line
+   */
   const share = (count: number, line: (j: number, index: string) => string, checked = true) =>
     lines(Math.ceil(count / lanes), (j) => {
       const index = `(lane + ${j * lanes})`
-      return !checked || (j + 1) * lanes <= count ? line(j, index) : `if (${index} < ${count}) {\n${line(j, index)}\n}`
+      return !checked || (j + 1) * lanes <= count
+        ? line(j, index)
+        : `if (${index} < ${count}) {\n${line(j, index)}\n}`
     })
-  /** Declares a pixel that the lane loads: its value, where that comes from, and where it goes in shared memory. */
+  /**
+   * Declares a pixel that the lane loads: its value, where that comes from, and where it goes in
+   * shared memory.
+   */
   const ownPixel = (j: number, index: string) => {
     const [row, column] = [`${index} / ${width}`, `${index} % ${width}`]
     return `var a${j}: ${as};
 let pixel${j} = ((n * ${from.height} + ${row} * ${skip}) * ${from.width} + ${column} * ${skip}) * ${chunks};
 let pixelTo${j} = vec2i(${row} % ${band}, ${row} / ${band} * ${wide} + ${column} + 1);`
   }
-  /** Does the same for the weights of a vector, at one tap and one of the first channels of the input. */
+  /**
+   * Does the same for the weights of a vector, at one tap and one of the first channels of the
+   * input.
+   */
   const ownWeight = (j: number, index: string) => {
-    const [tap, inner, outer] = [`${index} / ${depth * vectors}`, `${index} / ${vectors} % ${depth}`, `(begin + ${index} % ${vectors} * 4)`]
+    const [tap, inner, outer] = [
+      `${index} / ${depth * vectors}`,
+      `${index} / ${vectors} % ${depth}`,
+      `(begin + ${index} % ${vectors} * 4)`,
+    ]
     const [row, column] = direction === 1 ? [inner, outer] : [outer, inner]
     return `var b${j}: vec4f;
 let weight${j} = g.weight + (${tap} * ${shape.channels} + ${row}) * ${shape.outChannels} + ${column};
@@ -91,17 +125,25 @@ ${share(pixels, (j) => `a${j} = load_input(pixel${j} + chunk);`)}
 ${share(weights, (j) => `b${j} = vec4f(${[0, 1, 2, 3].map((c) => `load_parameters(weight${j} + chunk * ${depth * nextInner} + ${c * nextOuter})`).join(', ')});`)}
 }`
   // With a stride, a pixel gets its gradient through every second column of the kernel.
-  const [firstColumn, nextColumn] = direction === 1 ? ['0', 1] : [`(column + ${pad}) % ${stride}`, stride]
+  const [firstColumn, nextColumn] =
+    direction === 1 ? ['0', 1] : [`(column + ${pad}) % ${stride}`, stride]
 
   return {
     lanes,
     held: PIXELS,
     first: `lane / ${vectors * to.width} * ${PIXELS * to.width} + lane / ${vectors} % ${to.width}`,
     apart: to.width,
-    buffers: { input: { at: input, as }, parameters: { at: 'parameters', as: 'f32' } } satisfies Kernel['buffers'],
-    // If the kernel's width were a constant, compilers would unroll the loop to three times the code, for which some need seconds.
+    buffers: {
+      input: { at: input, as },
+      parameters: { at: 'parameters', as: 'f32' },
+    } satisfies Kernel['buffers'],
+    // If the kernel's width were a constant, compilers would unroll the loop to three times the
+    // code, for which some need seconds.
     integers: { weight, chunks, kernel },
-    shared: { image: arrayOf(as, band, cells), weights: arrayOf('vec4f', kernel * depth, kernel * vectors) },
+    shared: {
+      image: arrayOf(as, band, cells),
+      weights: arrayOf('vec4f', kernel * depth, kernel * vectors),
+    },
     flops: convFlops(shape),
     loops: [chunks, Math.ceil(kernel / nextColumn)],
     body: `

@@ -10,7 +10,10 @@ import type { Slices } from './slices.ts'
 const PER_ROW = ROWS
 /** number of vectors of a row that a lane keeps in registers */
 const MAX_HELD = 8
-/** A workgroup takes several rounds of rows if enough workgroups remain, because each leaves a slice of the gradients of scale and bias. */
+/**
+ * A workgroup takes several rounds of rows if enough workgroups remain, because each leaves a slice
+ * of the gradients of scale and bias.
+ */
 const MAX_ROUNDS = 8
 const ENOUGH_WORKGROUPS = 96
 
@@ -20,7 +23,12 @@ type LayerNormOperation = OperationOf<'layer-norm'> | OperationOf<'layer-norm-gr
 function layOf({ rows, columns, scale, bias }: LayerNormOperation, most: number, lanes: number) {
   const atOnce = lanes / PER_ROW
   const held = columns / 4 / PER_ROW
-  if (widthFor(columns, scale.offset, bias.offset) === 1 || !Number.isInteger(held) || held > MAX_HELD) return null
+  if (
+    widthFor(columns, scale.offset, bias.offset) === 1 ||
+    !Number.isInteger(held) ||
+    held > MAX_HELD
+  )
+    return null
   const rounds = Math.max(1, Math.min(most, Math.floor(rows / atOnce / ENOUGH_WORKGROUPS)))
   const groups = Math.ceil(rows / atOnce / rounds)
   return {
@@ -34,7 +42,8 @@ function layOf({ rows, columns, scale, bias }: LayerNormOperation, most: number,
     each: (line: (k: number) => string) => lines(held, line),
     column: (k: number) => `lane % ${PER_ROW} + ${k * PER_ROW}`,
     /** Returns WGSL for the sum of an array's elements over all lanes of the same row. */
-    overRow: (array: string) => Array.from({ length: PER_ROW }, (_, k) => `${array}[own + ${k}]`).join(' + '),
+    overRow: (array: string) =>
+      Array.from({ length: PER_ROW }, (_, k) => `${array}[own + ${k}]`).join(' + '),
   }
 }
 
@@ -56,7 +65,10 @@ export function layerNorm(operation: OperationOf<'layer-norm'>, { lanes }: Tiles
       },
       integers,
       threads,
-      workgroup: { size: lanes, shared: { sums: arrayOf('f32', lanes), squares: arrayOf('f32', lanes) } },
+      workgroup: {
+        size: lanes,
+        shared: { sums: arrayOf('f32', lanes), squares: arrayOf('f32', lanes) },
+      },
       body: `
 let own = lane - lane % ${PER_ROW};
 let row = group * ${lay.atOnce} + lane / ${PER_ROW};
@@ -80,13 +92,22 @@ ${each((k) => `store_y(first + ${column(k)}, x${k} * inverse * load_parameters(g
   ]
 }
 
-/** Computes dx [+ addend] by rows, as for software (../layer-norm.ts), and at the same time slices of the gradients of scale and bias. */
-export function layerNormGradient(operation: OperationOf<'layer-norm-gradient'>, { lanes }: Tiles, slices: Slices): Kernel[] | null {
+/**
+ * Computes dx [+ addend] by rows, as for software (../layer-norm.ts), and at the same time slices
+ * of the gradients of scale and bias.
+ */
+export function layerNormGradient(
+  operation: OperationOf<'layer-norm-gradient'>,
+  { lanes }: Tiles,
+  slices: Slices,
+): Kernel[] | null {
   const { columns, scale, bias, x, statistics, dy, addend, dx } = operation
   const lay = layOf(operation, scale.isBase ? 1 : MAX_ROUNDS, lanes)
   if (!lay) return null
   const { rounds, groups, threads, integers, each, column, overRow } = lay
-  const [ofScale, ofBias] = [scale, bias].map((tensor) => (tensor.isBase ? { at: 0 } : slices.reserve(tensor, groups)))
+  const [ofScale, ofBias] = [scale, bias].map((tensor) =>
+    tensor.isBase ? { at: 0 } : slices.reserve(tensor, groups),
+  )
   const as = typeOf(4)
   return [
     {
@@ -98,11 +119,16 @@ export function layerNormGradient(operation: OperationOf<'layer-norm-gradient'>,
         statistics: { at: statistics, as: 'f32' },
         ...(addend && { addend: { at: addend, as } }),
         dx: { at: dx, as, writes: true },
-        ...(!scale.isBase && { slices: { at: 'slices', as, writes: true, floats: 2 * groups * columns } }),
+        ...(!scale.isBase && {
+          slices: { at: 'slices', as, writes: true, floats: 2 * groups * columns },
+        }),
       },
       integers: { ...integers, rounds, scales: ofScale.at / 4, biases: ofBias.at / 4 },
       threads,
-      workgroup: { size: lanes, shared: { sums: arrayOf('vec2f', lanes), kept: arrayOf('vec4f', lanes) } },
+      workgroup: {
+        size: lanes,
+        shared: { sums: arrayOf('vec2f', lanes), kept: arrayOf('vec4f', lanes) },
+      },
       loops: [rounds],
       body: `
 let own = lane - lane % ${PER_ROW};
@@ -145,4 +171,5 @@ if (lane < ${PER_ROW}) { store_slices(g.${place} + group * g.columns + ${column(
   ]
 }
 
-const sumOf = (count: number, term: (k: number) => string) => Array.from({ length: count }, (_, k) => term(k)).join(' + ')
+const sumOf = (count: number, term: (k: number) => string) =>
+  Array.from({ length: count }, (_, k) => term(k)).join(' + ')

@@ -2,15 +2,19 @@ import type { Parameter } from '../../../../models/types.ts'
 import type { Region } from '../../../../plan/operations.ts'
 import { arrayOf, type Kernel } from '../../kernel.ts'
 
-/** In the final sum, a workgroup takes COLUMNS vectors of four floats, and several lanes share each. */
+/**
+ * In the final sum, a workgroup takes COLUMNS vectors of four floats, and several lanes share each.
+ */
 const COLUMNS = 32
 const FLOATS = COLUMNS * 4
 /** number of integers in a workgroup's entry in the table */
 const ENTRY = 5
 
 /**
- * Gradients that kernels write in slices, so that many workgroups can compute one gradient. A single dispatch at the end of the step adds up the
- * slices of all parameters, always in the same order. Their buffer lasts for the whole step, so kernels can also leave notes there for later ones.
+ * Gradients that kernels write in slices, so that many workgroups can compute one gradient. A
+ * single dispatch at the end of the step adds up the slices of all parameters, always in the same
+ * order. Their buffer lasts for the whole step, so kernels can also leave notes there for later
+ * ones.
  */
 export class Slices {
   private floats = 0
@@ -26,20 +30,32 @@ export class Slices {
     this.rows = lanes / COLUMNS
   }
 
-  /** Reserves room for `count` slices of a parameter's gradient. The first slice begins at `at`, and the next ones follow every `stride` floats. */
+  /**
+   * Reserves room for `count` slices of a parameter's gradient. The first slice begins at `at`, and
+   * the next ones follow every `stride` floats.
+   */
   reserve({ offset, size }: Parameter, count: number): { at: number; stride: number } {
     const at = this.floats
     const stride = Math.ceil(size / 4) * 4
     this.floats += count * stride
     this.summed += count * stride
     for (let done = 0; done < size; done += FLOATS) {
-      this.entries.push((at + done) / 4, stride / 4, count, offset + done, Math.min(FLOATS, size - done))
+      this.entries.push(
+        (at + done) / 4,
+        stride / 4,
+        count,
+        offset + done,
+        Math.min(FLOATS, size - done),
+      )
       this.rounds += Math.ceil(count / this.rows)
     }
     return { at, stride }
   }
 
-  /** Reserves room for a note about a region, and returns where it begins. @param floats a multiple of 4 */
+  /**
+   * Reserves room for a note about a region, and returns where it begins.
+   * @param floats a multiple of 4
+   */
   reserveNote(about: Region, floats: number): number {
     this.notes.set(about, this.floats)
     this.floats += floats
@@ -52,8 +68,8 @@ export class Slices {
   }
 
   /**
-   * The table that the final sum reads. Each entry says where the slices are, how far apart and how many, where their sum goes, and how many
-   * floats it has.
+   * The table that the final sum reads. Each entry says where the slices are, how far apart and how
+   * many, where their sum goes, and how many floats it has.
    */
   get table(): Int32Array<ArrayBuffer> {
     return Int32Array.from(this.entries)

@@ -2,12 +2,18 @@ import type { Claim } from '../claim.ts'
 import { full, minutes, night } from '../claim.ts'
 
 /** One random block in each tensor, as in the code that the paper compares with. */
-const blocksOf = (ratio: number) => ({ compressor: 'block', 'compressor.perTensor': true, 'compressor.ratio': ratio })
+const blocksOf = (ratio: number) => ({
+  compressor: 'block',
+  'compressor.perTensor': true,
+  'compressor.ratio': ratio,
+})
 const detached = (id: string, lambdas: number[]) => lambdas.map((lambda) => ({ id, lambda }))
 const plus = (lambda: number) => ({ algorithm: 'gmc-plus', 'algorithm.lambda': lambda })
 const defA = (lambda: number) => ({ algorithm: 'def-a', 'algorithm.lambda': lambda })
 
-/** Sending random blocks of the vector. The published numbers are for ResNet20 on CIFAR-100, IID. */
+/**
+ * Sending random blocks of the vector. The published numbers are for ResNet20 on CIFAR-100, IID.
+ */
 export const gmcBlocks: Claim = {
   name: 'gmc-blocks',
   paper: 'GMC, Tables 3 and 4',
@@ -41,7 +47,12 @@ export const gmcBlocks: Claim = {
           schedule: 'cosine',
           ...blocksOf(0.02),
         },
-        axes: { algorithm: [...detached('gmc-plus', [0, 0.3, 0.5, 0.8, 1]), ...detached('def-a', [0, 0.3, 0.5, 0.8, 1])] },
+        axes: {
+          algorithm: [
+            ...detached('gmc-plus', [0, 0.3, 0.5, 0.8, 1]),
+            ...detached('def-a', [0, 0.3, 0.5, 0.8, 1]),
+          ],
+        },
         tune: { learningRate: [0.005, 0.01, 0.02] },
       },
     ],
@@ -54,7 +65,12 @@ export const gmcBlocks: Claim = {
           partition: 'iid',
           ...blocksOf(0.01),
         },
-        axes: { algorithm: [...detached('gmc-plus', [0, 0.3, 0.5, 0.8, 1]), ...detached('def-a', [0, 0.3, 0.5, 0.8, 1])] },
+        axes: {
+          algorithm: [
+            ...detached('gmc-plus', [0, 0.3, 0.5, 0.8, 1]),
+            ...detached('def-a', [0, 0.3, 0.5, 0.8, 1]),
+          ],
+        },
         tune: { learningRate: [0.02, 0.05, 0.1] },
       },
     ],

@@ -1,7 +1,10 @@
 import type { Claim, Sweep } from '../claim.ts'
 import { full } from '../claim.ts'
 
-/** The paper's network, batches, compression and decay of the learning rate, but 10 epochs instead of 200. */
+/**
+ * The paper's network, batches, compression and decay of the learning rate, but 10 epochs instead
+ * of 200.
+ */
 const base: Sweep['base'] = {
   ...full,
   model: 'resnet20-gn',
@@ -14,7 +17,10 @@ const base: Sweep['base'] = {
 }
 const masked = { id: 'dgc', masking: true }
 
-/** Puts a number of our own beside a published one. The paper gives no learning rates: those of `night` were the best of several after one epoch. */
+/**
+ * Puts a number of our own beside a published one. The paper gives no learning rates: those of
+ * `night` were the best of several after one epoch.
+ */
 export const gmcResnet20: Claim = {
   name: 'gmc-resnet20',
   paper: 'GMC, Table 2, with ResNet20',
@@ -27,7 +33,8 @@ export const gmcResnet20: Claim = {
     ],
     full: [
       {
-        // The paper names no ratio. With this one, GMC's first 100 steps have an RCC of 0.65 %; the paper has 0.64 %.
+        // The paper names no ratio. With this one, GMC's first 100 steps have an RCC of 0.65 % ;
+        // the paper has 0.64 % .
         base: {
           ...base,
           'compressor.ratio': 0.002,

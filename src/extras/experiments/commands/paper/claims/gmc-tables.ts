@@ -47,13 +47,25 @@ export const gmcTables: Claim = {
   says: 'Global momentum equals local momentum on IID data and is ahead of it on skewed data, where masking the momentum hurts',
   sweeps: {
     minutes: [
-      { base: ofMinutes, axes: { partition: 'iid', algorithm: methods.slice(0, 2) }, tune: { learningRate: [0.007, 0.02] } },
-      { base: ofMinutes, axes: { partition: 'dirichlet', algorithm: methods }, tune: { learningRate: [0.007, 0.02] } },
+      {
+        base: ofMinutes,
+        axes: { partition: 'iid', algorithm: methods.slice(0, 2) },
+        tune: { learningRate: [0.007, 0.02] },
+      },
+      {
+        base: ofMinutes,
+        axes: { partition: 'dirichlet', algorithm: methods },
+        tune: { learningRate: [0.007, 0.02] },
+      },
     ],
     night: [
       {
         base: ofNight,
-        axes: { alpha: alphas, 'compressor.ratio': ratios, algorithm: ['gmc', { id: 'dgc', masking: false }, 'def-a'] },
+        axes: {
+          alpha: alphas,
+          'compressor.ratio': ratios,
+          algorithm: ['gmc', { id: 'dgc', masking: false }, 'def-a'],
+        },
         tune: { learningRate: [0.007, 0.02] },
       },
     ],
@@ -105,5 +117,8 @@ export const gmcTables: Claim = {
       published: { more: [86.51], less: [78.65], place: 'Table 2' },
     },
   ],
-  maps: [against('dgc', 'DGC without masking', dgc), against('def-a', 'DEF-A', { algorithm: 'def-a' })],
+  maps: [
+    against('dgc', 'DGC without masking', dgc),
+    against('def-a', 'DEF-A', { algorithm: 'def-a' }),
+  ],
 }

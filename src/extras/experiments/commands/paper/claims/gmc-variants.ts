@@ -9,7 +9,8 @@ export const gmcVariants: Claim = {
   isReconstructed: true,
   says: 'Momentum inside what is compressed, without the learning rate, is ahead of the two other ways to combine them',
   sweeps: {
-    // All algorithms use one learning rate, as in the figure. Algorithm 4 differs from GMC only while the rate falls.
+    // All algorithms use one learning rate, as in the figure. Algorithm 4 differs from GMC only
+    // while the rate falls.
     minutes: [
       {
         base: {

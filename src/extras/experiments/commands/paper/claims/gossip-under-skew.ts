@@ -15,14 +15,29 @@ const base: Sweep['base'] = {
   evaluateEvery: 1_000,
 }
 
-const baselines = ['d-psgd', 'gt-dsgd', 'momentum-tracking', { id: 'qg-gutm', mu: 0 }, { id: 'qg-gutm', mu: 0.06 }]
-
-const lasting = (epochs: number): Sweep[] => [
-  { base: { ...base, epochs, learningRate: 0.1, schedule: 'step' }, axes: { algorithm: baselines } },
-  { base: { ...base, epochs, learningRate: 5, schedule: 'constant' }, axes: { algorithm: ['dpa'] } },
+const baselines = [
+  'd-psgd',
+  'gt-dsgd',
+  'momentum-tracking',
+  { id: 'qg-gutm', mu: 0 },
+  { id: 'qg-gutm', mu: 0.06 },
 ]
 
-/** Accuracies after 200 epochs in the DPA paper: of the averaged model, and the mean of the workers' own. */
+const lasting = (epochs: number): Sweep[] => [
+  {
+    base: { ...base, epochs, learningRate: 0.1, schedule: 'step' },
+    axes: { algorithm: baselines },
+  },
+  {
+    base: { ...base, epochs, learningRate: 5, schedule: 'constant' },
+    axes: { algorithm: ['dpa'] },
+  },
+]
+
+/**
+ * Accuracies after 200 epochs in the DPA paper: of the averaged model, and the mean of the workers'
+ * own.
+ */
 const published: [says: string, row: WantedSettings, accuracy: string][] = [
   ['DSGD', { algorithm: 'd-psgd' }, '70.0 %, own 57.7 %'],
   ['gradient tracking', { algorithm: 'gt-dsgd' }, '71.9 %, own 69.9 %'],
@@ -40,7 +55,11 @@ export const gossipUnderSkew: Claim = {
   comparisons: [],
   maps: [],
   benchmark: {
-    rows: published.map(([says, row, accuracy]) => ({ says, row, accuracy: `${accuracy} (200 epochs)` })),
+    rows: published.map(([says, row, accuracy]) => ({
+      says,
+      row,
+      accuracy: `${accuracy} (200 epochs)`,
+    })),
     differs:
       'The scale night has 10 epochs with the same rates, so only its order can be compared. QG-DSGDm is QG-GUTm with mu 0, as in the authors’ scripts. Their averaged model comes from further rounds of gossip, and the lab’s is the exact mean. The lab draws its own shards, all of the same size.',
   },

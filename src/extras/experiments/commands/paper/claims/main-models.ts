@@ -1,16 +1,32 @@
 import type { Claim, Comparison, Sweep, WantedSettings } from '../claim.ts'
 
-const common = { dataset: 'cifar10', testImages: 10_000, alpha: 0.1, backend: 'int16', workers: 4, evaluateAveraged: 'always' }
+const common = {
+  dataset: 'cifar10',
+  testImages: 10_000,
+  alpha: 0.1,
+  backend: 'int16',
+  workers: 4,
+  evaluateAveraged: 'always',
+}
 /** Every row freezes and calibrates BatchNorm alike, whatever its recipe does. */
 const resnet = { epochs: 4, freezeBatchNorm: 0.3, calibrationImages: 512 }
 
-/** Each family of algorithms begins with a grid of three rates around these, which the tuner extends. */
+/**
+ * Each family of algorithms begins with a grid of three rates around these, which the tuner
+ * extends.
+ */
 const resnetRates = { momentum: 0.08, compressed: 0.04, quasiGlobal: 0.04, sgd: 0.3, muon: 0.015 }
 const vitRates = { momentum: 0.05, compressed: 0.1, quasiGlobal: 0.025, sgd: 0.2, muon: 0.003 }
 
 const tasks = [
   { model: 'resnet20-bn', partition: 'dirichlet', base: resnet, maxSeeds: 3, rates: resnetRates },
-  { model: 'resnet20-bn', partition: 'iid', base: resnet, maxSeeds: 1, rates: { ...resnetRates, compressed: 0.32, muon: 0.03 } },
+  {
+    model: 'resnet20-bn',
+    partition: 'iid',
+    base: resnet,
+    maxSeeds: 1,
+    rates: { ...resnetRates, compressed: 0.32, muon: 0.03 },
+  },
   { model: 'vit', partition: 'dirichlet', base: { epochs: 2 }, maxSeeds: 1, rates: vitRates },
 ]
 
@@ -25,7 +41,11 @@ const rows: ({ family: keyof typeof resnetRates } & Partial<Pick<Sweep, 'axes' |
   { family: 'sgd', axes: { algorithm: 'fedavg' } },
   { family: 'muon', axes: { algorithm: 'gt-muon' } },
   // Gossip after every step, with GT-Muon's optimizer.
-  { family: 'muon', axes: { algorithm: 'd-psgd', optimizer: 'muon' }, base: { 'optimizer.matrixBeta': 0.8 } },
+  {
+    family: 'muon',
+    axes: { algorithm: 'd-psgd', optimizer: 'muon' },
+    base: { 'optimizer.matrixBeta': 0.8 },
+  },
   { family: 'momentum', axes: { algorithm: 'centralized' }, base: { workers: 1, batchSize: 64 } },
   // Its result is that of the workers' own models.
   { family: 'momentum', axes: { algorithm: 'local' }, base: { ownModelTests: 0 } },
@@ -38,9 +58,15 @@ const ahead = (says: string, more: WantedSettings, less: WantedSettings): Compar
   less: [{ ...skewed, ...less }],
   from: 0,
 })
-const gtDsum = (strength: number) => ({ algorithm: 'gt-dsum', 'algorithm.trackingStrength': strength })
+const gtDsum = (strength: number) => ({
+  algorithm: 'gt-dsum',
+  'algorithm.trackingStrength': strength,
+})
 
-/** The three papers' algorithms, the lab's own and the baselines on the two main models, with equal length and tuning. */
+/**
+ * The three papers' algorithms, the lab's own and the baselines on the two main models, with equal
+ * length and tuning.
+ */
 export const mainModels: Claim = {
   name: 'main-models',
   paper: 'UMP, with ResNet20 and the ViT',
@@ -61,7 +87,11 @@ export const mainModels: Claim = {
   comparisons: [
     ahead('GT-DSUM is ahead of D-SUM', gtDsum(1), { algorithm: 'd-sum' }),
     ahead('GT-DSUM is ahead of itself without tracking', gtDsum(1), gtDsum(0)),
-    ahead('GT-Muon is ahead of Muon with gossip alone', { algorithm: 'gt-muon' }, { algorithm: 'd-psgd' }),
+    ahead(
+      'GT-Muon is ahead of Muon with gossip alone',
+      { algorithm: 'gt-muon' },
+      { algorithm: 'd-psgd' },
+    ),
   ],
   maps: [],
 }

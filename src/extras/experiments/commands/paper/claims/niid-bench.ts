@@ -20,15 +20,51 @@ const momentum = { optimizer: { id: 'momentum', beta1: 0.9 } }
 /** These have no momentum here. Without one, steps of the same length need ten times the rate. */
 const withoutMomentum: Sweep['base'] = { ...base, learningRate: 0.1 }
 
-const shards: Sweep['axes'][] = [{ partition: ['dirichlet-uneven', 'iid'] }, { partition: 'classes', classesPerWorker: [3, 2, 1] }]
+const shards: Sweep['axes'][] = [
+  { partition: ['dirichlet-uneven', 'iid'] },
+  { partition: 'classes', classesPerWorker: [3, 2, 1] },
+]
 
-/** Accuracies in per cent: FedAvg's in Table 3 of the paper (Li et al. 2022), and Flower's repetition (baselines/niid_bench in adap/flower). */
-const published: [says: string, row: Record<string, string | number>, paper: number, repeated: Record<string, number>][] = [
-  ['IID', { partition: 'iid' }, 70.4, { fedavg: 71.7, scaffold: 70.7, fedprox: 70.6, fednova: 71.1 }],
-  ['Dirichlet 0.5', { partition: 'dirichlet-uneven' }, 68.2, { fedavg: 63.4, scaffold: 68, fedprox: 65.6, fednova: 65 }],
-  ['3 classes each', { classesPerWorker: 3 }, 58.3, { fedavg: 58.1, scaffold: 60, fedprox: 60, fednova: 57.7 }],
-  ['2 classes each', { classesPerWorker: 2 }, 49.8, { fedavg: 49.9, scaffold: 48.9, fedprox: 50, fednova: 46.4 }],
-  ['1 class each', { classesPerWorker: 1 }, 10, { fedavg: 10, scaffold: 10, fedprox: 11.6, fednova: 10 }],
+/**
+ * Accuracies in per cent: FedAvg's in Table 3 of the paper (Li et al. 2022), and Flower's
+ * repetition (baselines/niid_bench in adap/flower).
+ */
+const published: [
+  says: string,
+  row: Record<string, string | number>,
+  paper: number,
+  repeated: Record<string, number>,
+][] = [
+  [
+    'IID',
+    { partition: 'iid' },
+    70.4,
+    { fedavg: 71.7, scaffold: 70.7, fedprox: 70.6, fednova: 71.1 },
+  ],
+  [
+    'Dirichlet 0.5',
+    { partition: 'dirichlet-uneven' },
+    68.2,
+    { fedavg: 63.4, scaffold: 68, fedprox: 65.6, fednova: 65 },
+  ],
+  [
+    '3 classes each',
+    { classesPerWorker: 3 },
+    58.3,
+    { fedavg: 58.1, scaffold: 60, fedprox: 60, fednova: 57.7 },
+  ],
+  [
+    '2 classes each',
+    { classesPerWorker: 2 },
+    49.8,
+    { fedavg: 49.9, scaffold: 48.9, fedprox: 50, fednova: 46.4 },
+  ],
+  [
+    '1 class each',
+    { classesPerWorker: 1 },
+    10,
+    { fedavg: 10, scaffold: 10, fedprox: 11.6, fednova: 10 },
+  ],
 ]
 const titles = { fedavg: 'FedAvg', fedprox: 'FedProx', scaffold: 'SCAFFOLD', fednova: 'FedNova' }
 
@@ -38,9 +74,18 @@ export const niidBench: Claim = {
   says: 'Ten clients with different classes, a small network, and four algorithms',
   sweeps: {
     full: [
-      ...shards.map((axes) => ({ base: withMomentum, axes: { ...axes, algorithm: 'fedavg', ...momentum } })),
-      ...shards.map((axes) => ({ base: withMomentum, axes: { ...axes, algorithm: { id: 'fedprox', proximalMu: 0.01 }, ...momentum } })),
-      ...shards.map((axes) => ({ base: withoutMomentum, axes: { ...axes, algorithm: ['scaffold', 'fednova'] } })),
+      ...shards.map((axes) => ({
+        base: withMomentum,
+        axes: { ...axes, algorithm: 'fedavg', ...momentum },
+      })),
+      ...shards.map((axes) => ({
+        base: withMomentum,
+        axes: { ...axes, algorithm: { id: 'fedprox', proximalMu: 0.01 }, ...momentum },
+      })),
+      ...shards.map((axes) => ({
+        base: withoutMomentum,
+        axes: { ...axes, algorithm: ['scaffold', 'fednova'] },
+      })),
     ],
   },
   comparisons: [],

@@ -2,7 +2,13 @@
 
 import type { Claim, Sweep } from '../claim.ts'
 
-const common: Sweep['base'] = { algorithm: 'fedavg', localEpochs: 1, weightDecay: 0, augment: false, testImages: 10_000 }
+const common: Sweep['base'] = {
+  algorithm: 'fedavg',
+  localEpochs: 1,
+  weightDecay: 0,
+  augment: false,
+  testImages: 10_000,
+}
 
 /** benchmarks/image_classification/configs/baseline.yaml in apple/pfl-research. */
 const pflBase: Sweep['base'] = {
@@ -25,7 +31,10 @@ export const pflCifar10: Claim = {
     full: [
       { base: { ...pflBase, rounds: 1_500 }, axes: { partition: 'iid' } },
       { base: { ...pflBase, rounds: 3_000, alpha: 0.1 }, axes: { partition: 'dirichlet' } },
-      { base: { ...pflBase, rounds: 3_000, alpha: 0.1 }, axes: { partition: 'dirichlet', clipClients: 10 } },
+      {
+        base: { ...pflBase, rounds: 3_000, alpha: 0.1 },
+        axes: { partition: 'dirichlet', clipClients: 10 },
+      },
     ],
   },
   comparisons: [],
@@ -33,8 +42,16 @@ export const pflCifar10: Claim = {
   benchmark: {
     rows: [
       { says: 'IID', row: { partition: 'iid' }, accuracy: '-' },
-      { says: 'Dirichlet 0.1', row: { partition: 'dirichlet', clipClients: undefined }, accuracy: '-' },
-      { says: 'Dirichlet 0.1, clients clipped at 10', row: { partition: 'dirichlet', clipClients: 10 }, accuracy: '-' },
+      {
+        says: 'Dirichlet 0.1',
+        row: { partition: 'dirichlet', clipClients: undefined },
+        accuracy: '-',
+      },
+      {
+        says: 'Dirichlet 0.1, clients clipped at 10',
+        row: { partition: 'dirichlet', clipClients: 10 },
+        accuracy: '-',
+      },
     ],
     differs:
       'pfl-research reads CIFAR’s images with their colors and pixels in the wrong order, so its accuracies are those of scrambled images, and do not stand here. With Dirichlet 0.1, accuracy stays near 70 % from round 1,900 on. In round 2,915, the steps of a single client grow without limit and spoil the common model, also when TensorFlow.js computes them. With gradients clipped at 10 (`clipNorm`), training goes on.',

@@ -1,6 +1,9 @@
 import type { Claim, Sweep } from '../claim.ts'
 
-/** The paper's clients and batches, but 200 rounds instead of 4,000, and a small network instead of ResNet18. */
+/**
+ * The paper's clients and batches, but 200 rounds instead of 4,000, and a small network instead of
+ * ResNet18.
+ */
 const base: Sweep['base'] = {
   dataset: 'cifar10',
   model: 'cnn-niid',
@@ -16,7 +19,11 @@ const base: Sweep['base'] = {
   evaluateEvery: 0,
 }
 
-const published = (accuracy: number) => ({ more: [accuracy], less: [72.8], place: 'Reddi et al. 2021, CIFAR-10' })
+const published = (accuracy: number) => ({
+  more: [accuracy],
+  less: [72.8],
+  place: 'Reddi et al. 2021, CIFAR-10',
+})
 const aheadOfFedAvg = (algorithm: string, title: string, accuracy: number) => ({
   says: `${title} is ahead of FedAvg`,
   more: [{ algorithm }],
@@ -33,11 +40,21 @@ export const serverSteps: Claim = {
     night: [
       {
         base,
-        axes: { algorithm: ['fedavg', { id: 'fedadam', serverLr: 0.01 }, { id: 'fedyogi', serverLr: 0.01 }] },
+        axes: {
+          algorithm: [
+            'fedavg',
+            { id: 'fedadam', serverLr: 0.01 },
+            { id: 'fedyogi', serverLr: 0.01 },
+          ],
+        },
         tune: { learningRate: [0.02, 0.05, 0.1] },
       },
       // With its momentum of 0.9, the server's steps add up to ten times their rate.
-      { base, axes: { algorithm: 'fedavgm' }, tune: { learningRate: [0.05, 0.1], 'algorithm.serverLr': [0.1, 0.3] } },
+      {
+        base,
+        axes: { algorithm: 'fedavgm' },
+        tune: { learningRate: [0.05, 0.1], 'algorithm.serverLr': [0.1, 0.3] },
+      },
     ],
   },
   comparisons: [

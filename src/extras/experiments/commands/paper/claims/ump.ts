@@ -1,6 +1,18 @@
-import { type Claim, type ClaimMap, type Comparison, full, minutes, night, type Sweep } from '../claim.ts'
+import {
+  type Claim,
+  type ClaimMap,
+  type Comparison,
+  full,
+  minutes,
+  night,
+  type Sweep,
+} from '../claim.ts'
 
-const row = (algorithm: string, alpha: number, topology = 'ring') => ({ algorithm, alpha, topology })
+const row = (algorithm: string, alpha: number, topology = 'ring') => ({
+  algorithm,
+  alpha,
+  topology,
+})
 const tracking = { id: 'gt-dsum', localSteps: 8, momentumChanges: 'each-round' }
 const plain = { id: 'd-sum', localSteps: 8 }
 /** These algorithms have no local steps, so they communicate eight times as often. */
@@ -31,7 +43,11 @@ const inFull = {
   schedule: 'step',
 }
 
-const aheadOf = (title: string, algorithm: string, { where = '', topology = 'ring' } = {}): Comparison => ({
+const aheadOf = (
+  title: string,
+  algorithm: string,
+  { where = '', topology = 'ring' } = {},
+): Comparison => ({
   says: `GT-DSUM is ahead of ${title} at alpha 0.1${where}`,
   more: [row('gt-dsum', 0.1, topology)],
   less: [row(algorithm, 0.1, topology)],
@@ -54,7 +70,10 @@ const mapAgainstDSum = (name: string, title: string, algorithm: string): ClaimMa
   },
 })
 
-/** There are no published numbers here, because the paper's tables were not available. A summary says that accuracy improves by "up to 57.6 %". */
+/**
+ * There are no published numbers here, because the paper's tables were not available. A summary
+ * says that accuracy improves by "up to 57.6 % ".
+ */
 export const ump: Claim = {
   name: 'ump',
   paper: 'UMP',
@@ -63,13 +82,23 @@ export const ump: Claim = {
   sweeps: {
     // All algorithms use one learning rate. The larger scales search the best one for each.
     minutes: [
-      { base: ofMinutes, axes: { topology: 'ring', alpha: [100, 0.1], algorithm: [tracking, plain] } },
-      { base: ofMinutes, axes: { topology: 'one-peer-exponential', alpha: 0.1, algorithm: [tracking, plain] } },
+      {
+        base: ofMinutes,
+        axes: { topology: 'ring', alpha: [100, 0.1], algorithm: [tracking, plain] },
+      },
+      {
+        base: ofMinutes,
+        axes: { topology: 'one-peer-exponential', alpha: 0.1, algorithm: [tracking, plain] },
+      },
     ],
     night: [
       {
         base: ofNight,
-        axes: { alpha: alphas, 'algorithm.localSteps': localSteps, algorithm: [{ id: 'gt-dsum', momentumChanges: 'each-round' }, 'd-sum'] },
+        axes: {
+          alpha: alphas,
+          'algorithm.localSteps': localSteps,
+          algorithm: [{ id: 'gt-dsum', momentumChanges: 'each-round' }, 'd-sum'],
+        },
         tune: { learningRate: [0.0075, 0.015, 0.03] },
       },
       // Its rates are not tuned for each setting, as those of the other two are.
@@ -82,7 +111,11 @@ export const ump: Claim = {
         axes: { topology, alpha: [100, 1, 0.1], algorithm: [tracking, plain, ...withMomentum] },
         tune: { learningRate: [0.02, 0.05, 0.1] },
       },
-      { base: inFull, axes: { topology, alpha: [100, 1, 0.1], algorithm: [kGt] }, tune: { learningRate: [0.2, 0.5, 1] } },
+      {
+        base: inFull,
+        axes: { topology, alpha: [100, 1, 0.1], algorithm: [kGt] },
+        tune: { learningRate: [0.2, 0.5, 1] },
+      },
     ]),
   },
   comparisons: [
@@ -96,7 +129,13 @@ export const ump: Claim = {
     aheadOf('K-GT', 'k-gt'),
     aheadOf('D-PSGD with momentum', 'd-psgd-m'),
     aheadOf('quasi-global momentum', 'qg-dsgdm'),
-    aheadOf('D-SUM', 'd-sum', { where: ' on a graph that changes every round', topology: 'one-peer-exponential' }),
+    aheadOf('D-SUM', 'd-sum', {
+      where: ' on a graph that changes every round',
+      topology: 'one-peer-exponential',
+    }),
   ],
-  maps: [mapAgainstDSum('d-sum', 'GT-DSUM', 'gt-dsum'), mapAgainstDSum('qg-dsum', 'QG-DSUM', 'qg-dsum')],
+  maps: [
+    mapAgainstDSum('d-sum', 'GT-DSUM', 'gt-dsum'),
+    mapAgainstDSum('qg-dsum', 'QG-DSUM', 'qg-dsum'),
+  ],
 }
