@@ -96,7 +96,9 @@ it.each([
 )
 
 it('the source names only pages that exist', () => {
-  const sources = ['src', 'scripts', 'e2e'].flatMap((folder) => filesIn(folder, /\.(tsx?|m[tj]s)$/))
+  const sources = ['src', 'scripts', 'setup', 'e2e'].flatMap((folder) =>
+    filesIn(folder, /\.(tsx?|m[tj]s)$/),
+  )
   // Chromium's own documentation has a folder docs/gpu.
   const named = sources.flatMap((file) => read(file).match(/\bdocs\/(?!gpu\/)[\w/-]+\.md/g) ?? [])
   expect(named.length).toBeGreaterThan(0)

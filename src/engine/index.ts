@@ -200,7 +200,7 @@ export { packBackbone } from './models/backbone-file.ts'
 export { ModelBuilder } from './models/builder.ts'
 export { embeddingModel, hasAdapters, isPretrained, loraOf, withBackbone } from './models/dinov2.ts'
 export { isTextModel } from './models/gpt.ts'
-export { hasFrozen, hasGroups, relaid, sharedPart, withGroups } from './models/groups.ts'
+export { copyToLayout, hasFrozen, hasGroups, sharedPart, withGroups } from './models/groups.ts'
 export {
   addStep,
   classesOfHead,
@@ -397,7 +397,7 @@ export {
   type RoundArray,
   type RoundTimes,
   type SentBytes,
-  tradeCounted,
+  tradeModelSums,
   type VectorShape,
 } from './trainer/communicator.ts'
 export {

@@ -24,7 +24,7 @@ export { type Line, PEN, pictureOf, pointsOf } from '../base/pen.ts'
 export {
   isActive,
   isHost,
-  isSteered,
+  isLockedByOtherTab,
   type ShownRoom,
   type ShownRun,
   type ShownTab,

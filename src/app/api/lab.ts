@@ -9,7 +9,7 @@ export { logAndRethrow, logErrors } from '../lab/log-errors.ts'
 export {
   changeWithUndo,
   copySettingsToForm,
-  leaveFront,
+  leaveStartPage,
   offerUndo,
   removeWithUndo,
   revealViews,

@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { afterEach, expect, it, vi } from 'vitest'
 import { takeLock } from './locks.ts'
 

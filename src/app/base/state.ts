@@ -116,7 +116,7 @@ export const isHost = ({ tabs }: Pick<ShownRoom, 'tabs'>): boolean =>
  * Whether this tab is in a room that another one has locked. Then only the other one can change
  * what all tabs see and train.
  */
-export const isSteered = ({ locked, tabs }: Pick<ShownRoom, 'locked' | 'tabs'>): boolean =>
+export const isLockedByOtherTab = ({ locked, tabs }: Pick<ShownRoom, 'locked' | 'tabs'>): boolean =>
   locked && tabs.some(({ self, host }) => self && !host)
 
 /**

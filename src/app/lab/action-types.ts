@@ -18,7 +18,7 @@ export interface LabActions extends RunActions, RoomActions {
    * Whether anybody is in a room; null if that cannot be found out. Without a secret, the room is
    * one of this server.
    */
-  isAnybodyIn(room: string, secret: string): Promise<boolean | null>
+  isRoomOccupied(room: string, secret: string): Promise<boolean | null>
   /** Prepares the official files of a data set in this browser. */
   prepareFiles(files: readonly File[]): Promise<void>
   /** Makes this tab's worker train slowly or lose messages on purpose, until the next call. */

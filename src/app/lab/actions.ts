@@ -23,7 +23,7 @@ export function createActions(
   tab: Tab,
   simulation: SimulatedRun,
   trainingThread: Pick<PageWorker, 'post'>,
-  isAnybodyIn: LabActions['isAnybodyIn'],
+  isRoomOccupied: LabActions['isRoomOccupied'],
 ): LabActions {
   const getControlledRun = (): Run => (simulation.active ? simulation : tab.coordinator)
 
@@ -31,6 +31,9 @@ export function createActions(
     return logAndRethrow(() => launch({ config, simulated, kind: 'new' }))
   }
 
+  /**
+   * All ways to start end here, except for a simulation that continues from the browser's storage.
+   */
   async function launch(request: Launch): Promise<void> {
     const {
       config,
@@ -42,6 +45,7 @@ export function createActions(
     // The pretrained backbone may still be downloading.
     if (usesBackbone(config)) await waitForBackbone()
     if (simulated) return simulation.start(parseRunConfig(config), savedWorkers, userExamples)
+    // An extra may have its own request to the host, such as one that announces imported weights.
     if (startInRoom) return startInRoom()
     return tab.coordinator.start(config, savedWorkers)
   }
@@ -70,7 +74,7 @@ export function createActions(
   return {
     ...createRoomActions(tab),
     tab,
-    isAnybodyIn,
+    isRoomOccupied,
     prepareFiles,
     start,
     launch,

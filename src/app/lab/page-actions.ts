@@ -23,7 +23,7 @@ export const showScreen = (screen: ScreenName): void => set({ screen })
  * Shows the dashboard in place of a screen on which nothing has begun yet. Whoever works with own
  * data goes on with that.
  */
-export const leaveFront = (): void =>
+export const leaveStartPage = (): void =>
   set(({ screen }) => (hasOwnData(screen) ? {} : { screen: 'dashboard' }))
 export const showView = (view: ViewName): void => set({ view })
 export const showArea = (area: 'run' | 'views'): void => set({ area })

@@ -53,7 +53,7 @@ export interface PageState {
    * id of the run that was on screen when the lesson was opened; a lesson compares only its own
    * runs
    */
-  beforeLesson: string | null
+  runIdBeforeLesson: string | null
   draft: Draft
   /** the algorithm from which somebody's own rule was made; null if it was not made from one */
   changedFrom: AlgorithmConfig | null

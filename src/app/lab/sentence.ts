@@ -10,7 +10,7 @@ import {
 } from '../../engine/index.ts'
 import { fieldAdvice } from '../../library/index.ts'
 import { formatBits, formatBytes, formatCount, formatPercent, isolated } from '../base/format.ts'
-import { isActive, isSteered, type ShownRun } from '../base/state.ts'
+import { isActive, isLockedByOtherTab, type ShownRun } from '../base/state.ts'
 import { fieldLabel, shortLabel, stepsText } from '../base/texts/labels.ts'
 import { pageTexts } from '../base/texts/page.ts'
 import { fewNames, freeTabs } from '../record/cluster-view.ts'
@@ -65,7 +65,7 @@ export function describeSituation({
     return 'This tab is getting ready. In a few seconds it will start training with the others, from the mean of their models.'
   if (self && isActive(run) && !run.simulation && !worker)
     return explainWatching(self.sitsOut, room)
-  const givesTips = lesson === null && !isSteered(room)
+  const givesTips = lesson === null && !isLockedByOtherTab(room)
   switch (run.phase) {
     case 'preparing':
       if (run.simulation)
@@ -110,7 +110,7 @@ function describeBeforeRun(
     return `Start trains ${simulated} simulated ${simulated === 1 ? 'worker' : 'workers'} in this tab. Other tabs in the room are not affected.`
   if (own?.sitsOut)
     return `You are ${self}. The host has chosen this tab to sit out the next run, so it will watch.`
-  if (isSteered(room))
+  if (isLockedByOtherTab(room))
     return `You are ${self}. The teacher is in control: your tab starts when the host presses Start.`
   if (tabs <= 1 && room.tabs.some(({ self, browser, busy }) => !self && browser === 'this' && busy))
     return `You are ${self}. Another tab of this browser is busy with simulated workers. Wait for it, or stop it and train together with one click.`
@@ -129,7 +129,7 @@ export function summarizeNextRun({
   simulated,
 }: Pick<LabState, 'room' | 'draft' | 'simulated'>): string | null {
   const { config } = checkRun(draft, countTabWorkers({ room, simulated }))
-  if (!config || (!simulated && isSteered(room))) return null
+  if (!config || (!simulated && isLockedByOtherTab(room))) return null
   const { workers, model, dataset, steps, clients, clientsPerRound } = config
   const who = hasClients(config)
     ? `${formatCount(clientsPerRound)} of ${formatCount(clients)} clients`

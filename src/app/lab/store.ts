@@ -78,7 +78,7 @@ const initialState = (): LabState => ({
   run: null,
   replay: null,
   earlier: [],
-  beforeLesson: null,
+  runIdBeforeLesson: null,
   draft: {},
   changedFrom: null,
   changedDuring: null,

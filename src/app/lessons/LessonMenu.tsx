@@ -13,7 +13,7 @@ import { useLab } from '../lab/store.ts'
 export const LESSONS_BUTTON = 'lessons-button'
 
 /** The other pages lead here with this fragment. */
-const isAskedFor = location.hash === '#lessons'
+const isAskedFor = globalThis.location?.hash === '#lessons'
 if (isAskedFor) history.replaceState(history.state, '', location.pathname + location.search)
 
 /** The menu of lessons. */

@@ -1,6 +1,6 @@
 import trackingRound from '../../../docs/figures/tracking-round.svg?no-inline'
 import { isEmbedded } from '../base/embedded.ts'
-import { isActive, isSteered } from '../base/state.ts'
+import { isActive, isLockedByOtherTab } from '../base/state.ts'
 import { useStart } from '../dashboard/run/use-start.ts'
 import { useActions } from '../lab/actions-context.ts'
 import {
@@ -19,8 +19,8 @@ import {
 } from '../lab/lessons/variants.ts'
 import {
   chooseTrial,
-  chosenTrial,
   enterStep,
+  findChosenTrial,
   isSimulated,
   leaveLesson,
 } from '../lab/lessons/visit.ts'
@@ -47,7 +47,7 @@ export function LessonPanel() {
 }
 
 function WayBack() {
-  const shown = useLab(({ room }) => (isSteered(room) ? room.lesson : null))
+  const shown = useLab(({ room }) => (isLockedByOtherTab(room) ? room.lesson : null))
   return (
     shown && (
       <section className="card lesson">
@@ -156,7 +156,10 @@ function useChosenTrial(place: LessonPosition): number {
   const simulated = useLab((state) => state.simulated)
   const room = useLab((state) => state.room.lesson)
   // biome-ignore lint/correctness/useExhaustiveDependencies: what the room sees decides whether the lesson is simulated
-  return useMemo(() => chosenTrial(place, { draft, simulated }), [place, draft, simulated, room])
+  return useMemo(
+    () => findChosenTrial(place, { draft, simulated }),
+    [place, draft, simulated, room],
+  )
 }
 
 /**
@@ -381,7 +384,7 @@ function ForAll({ place }: { place: LessonPosition }) {
           variant="default"
           leftSection={<FolderPlusIcon />}
           onClick={() =>
-            changePlan({ lesson: toShownLesson(place, chosenTrial(place, useLab.getState())) })
+            changePlan({ lesson: toShownLesson(place, findChosenTrial(place, useLab.getState())) })
           }
         >
           {words.show}

@@ -3,7 +3,7 @@ import { messageOf } from '../../engine/index.ts'
 import { isHost } from '../base/state.ts'
 import { findShownPosition, isShownToRoom, toShownLesson } from '../lab/lessons/position.ts'
 import { lessonTexts } from '../lab/lessons/texts.ts'
-import { chooseTrial, chosenTrial, enterStep, leaveLesson } from '../lab/lessons/visit.ts'
+import { chooseTrial, enterStep, findChosenTrial, leaveLesson } from '../lab/lessons/visit.ts'
 import { setSimulated, showScreen } from '../lab/page-actions.ts'
 import { findProtectedActivity } from '../lab/room/home.ts'
 import { addToLog, type LabState, useLab } from '../lab/store.ts'
@@ -33,7 +33,7 @@ function lead(
   const { room, lesson, draft } = state
   if (!room.lesson || (lesson === before.lesson && draft === before.draft)) return
   if (!lesson) return showLesson(null)
-  const trial = chosenTrial(lesson, state)
+  const trial = findChosenTrial(lesson, state)
   // With settings of its own in the form, the host is still at the last trial.
   const shown = toShownLesson(
     lesson,

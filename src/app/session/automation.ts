@@ -11,7 +11,7 @@ import {
 import { type BackendChoice, resolveScripted, sleep, textsOf } from '../../engine/index.ts'
 import type { ShownRun } from '../base/state.ts'
 import type { Session } from '../lab/extras.ts'
-import { leaveFront } from '../lab/page-actions.ts'
+import { leaveStartPage } from '../lab/page-actions.ts'
 import { buildShownModel, useInsight } from '../lab/predictions/insight-store.ts'
 import { checkRun, countTabWorkers } from '../lab/run/check-run.ts'
 import { useLab } from '../lab/store.ts'
@@ -51,7 +51,7 @@ export function automationOf({ actions, tab }: Session): LabAutomation {
       if (scripted) useLab.setState({ settingsNotes: textsOf(scripted.notes) })
       await actions.start(chosen, simulated)
       // Scripts expect the dashboard.
-      leaveFront()
+      leaveStartPage()
     },
     async takeShard(shard) {
       const { images, labels, targets, ...others } = Object.fromEntries(
@@ -68,7 +68,7 @@ export function automationOf({ actions, tab }: Session): LabAutomation {
     checkpoints: {
       restore(config) {
         tab.coordinator.startFromCheckpoint(config, config.workers)
-        leaveFront()
+        leaveStartPage()
       },
       hasWorker: (worker) => tab.coordinator.hasWorker(worker),
       async saveOwn(part) {

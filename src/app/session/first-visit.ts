@@ -1,7 +1,7 @@
 import { userDataOf } from '../../engine/index.ts'
-import { isActive, isSteered } from '../base/state.ts'
+import { isActive, isLockedByOtherTab } from '../base/state.ts'
 import { browserStorage, keepsData, tabStorage } from '../base/storage.ts'
-import { leaveFront, showScreen, showView } from '../lab/page-actions.ts'
+import { leaveStartPage, showScreen, showView } from '../lab/page-actions.ts'
 import { loadRecording, loadStoredRuns, useKeptRuns } from '../lab/past-runs/kept-runs.ts'
 import { leaveReplay, openReplay } from '../lab/past-runs/replay.ts'
 import {
@@ -82,7 +82,7 @@ export async function greet(address: URL): Promise<void> {
   // A browser that stores nothing would show the first screen at each visit.
   if (keepsData()) showScreen('front')
   const stop = useLab.subscribe(({ screen, room }) => {
-    if (screen === 'front' && isSteered(room)) leaveFront()
+    if (screen === 'front' && isLockedByOtherTab(room)) leaveStartPage()
     if (screen === 'front') return
     stop()
     if (room.tabs.length > 1) return

@@ -3,7 +3,7 @@ import {
   aloneSignaling,
   connectionOf,
   DEFAULT_ROOM,
-  isAnybodyIn,
+  isRoomOccupied,
   isSomebodysHome,
   mendedLink,
   peerjsSignaling,
@@ -91,7 +91,7 @@ export async function startSession(inRoom: readonly RoomExtra[]): Promise<Sessio
   )
   followPage(room)
   const actions = createActions(tab, simulation, worker, (room, secret) =>
-    isAnybodyIn(options.signaling, room, secret || ofServer),
+    isRoomOccupied(options.signaling, room, secret || ofServer),
   )
   keepClassLesson((lesson) => actions.changePlan({ lesson }))
   forbidFaultsInLockedRoom(actions)

@@ -1,5 +1,5 @@
 import { useDebouncedState } from '@mantine/hooks'
-import { isSteered } from '../base/state.ts'
+import { isLockedByOtherTab } from '../base/state.ts'
 import { headerTexts } from '../base/texts/header.ts'
 import { Logo } from '../base/widgets/Logo.tsx'
 import { SchemeButton } from '../base/widgets/SchemeButton.tsx'
@@ -69,7 +69,7 @@ export function Header() {
 
 /** Leads to the first screen, except for tabs that somebody else leads. A run goes on meanwhile. */
 function HomeButton() {
-  const steered = useLab(({ room }) => isSteered(room))
+  const steered = useLab(({ room }) => isLockedByOtherTab(room))
   if (steered) return <Logo />
   const go = () => showScreen('front')
   return (
@@ -113,7 +113,7 @@ function RoomLine() {
             headerTexts.inRoom(room.name),
             headerTexts.tabCount(count),
             ...(self ? [headerTexts.youAre(self.name)] : []),
-            ...(isSteered(room) ? [headerTexts.teacherSteers] : []),
+            ...(isLockedByOtherTab(room) ? [headerTexts.teacherSteers] : []),
             ...(room.isHome ? [] : ['']),
           ].join(' · ')
         : `${headerTexts.inRoom(room.name)} · ${headerTexts.roomPhase[room.phase]}`}{' '}

@@ -1,3 +1,5 @@
+// @module-tag long
+
 /*
  * How CIFAR-10 arrives: from stand-ins for Hugging Face and the official host on this machine, and
  * from copies as people have them.

@@ -122,7 +122,7 @@ export class CheckpointRelay {
       if (this.room.isHost) this.addArrivedState(from, workers[0])
       else this.coordinator.restoreOwn(workers[0])
     } catch {
-      this.room.accuse(from, 'it sent a worker that makes no sense')
+      this.room.banPeer(from, 'it sent a worker that makes no sense')
     }
   }
 

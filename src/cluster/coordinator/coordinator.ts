@@ -77,7 +77,8 @@ export class RunCoordinator implements Run {
     this.worker = new OwnWorker(room, postOrder, storage)
     this.plan = this.fields.readPlan({ phase: 'joining', plan: null })
     this.about = { ...this.fields.initialAbout, before: this.worker.readFormerIdentity() }
-    room.keepPlanWith(this.fields.restrictStandInPlan)
+    // While the owner of a locked room is away, another tab stands in as host, with fewer rights.
+    room.setStandInPlanFilter(this.fields.restrictStandInPlan)
     this.requests = new PendingRequests(room)
     this.metrics = new MetricsRelay(room)
     this.history = new HistoryRelay(room, (events) =>
@@ -334,7 +335,7 @@ export class RunCoordinator implements Run {
     const message = readMessage(body)
     const isOfNewerRelease = message === 'new'
     if (isOfNewerRelease) return
-    if (message === null) return this.room.accuse(from, INVALID_MESSAGE)
+    if (message === null) return this.room.banPeer(from, INVALID_MESSAGE)
     switch (message.type) {
       case 'ask':
         return this.answerRequest(from, message.id, message.ask)
@@ -346,7 +347,7 @@ export class RunCoordinator implements Run {
         return this.history.answer(from, message.run)
       case 'history': {
         const isValid = this.history.receive(from, message)
-        if (!isValid) this.room.accuse(from, 'it sent metrics that cannot be')
+        if (!isValid) this.room.banPeer(from, 'it sent metrics that cannot be')
         return
       }
       default:
@@ -356,7 +357,7 @@ export class RunCoordinator implements Run {
 
   private answerRequest(from: PeerId, id: number, request: unknown): void {
     const parsed = this.fields.parseRequest(request)
-    if (parsed.kind === 'invalid') return this.room.accuse(from, INVALID_MESSAGE)
+    if (parsed.kind === 'invalid') return this.room.banPeer(from, INVALID_MESSAGE)
     if (!this.room.isHost) return
     const error = this.host.handleRequest(from, parsed)
     this.room.send(from, { type: 'answer', id, error } satisfies RunMessage)

@@ -15,7 +15,7 @@ import type { Observation, Rule, StatusChange } from './host/observation.ts'
 import { choosePauseStep, confirmPause, movePause, removeUnpaused } from './host/pausing.ts'
 import { failIfUnprepared, startWhenReady } from './host/preparing.ts'
 import { createRun, type StartRequest } from './host/starting.ts'
-import { isActive, type RunStatus } from './plan.ts'
+import { isActive, MAX_TEXT_LENGTH, type RunStatus } from './plan.ts'
 
 export type HostState =
   | { name: 'idle' }
@@ -92,10 +92,11 @@ function decideWhileIdle(event: HostEvent): HostEffect {
 }
 
 function decideDuringRun({ name, status }: ActiveState, event: HostEvent): HostEffect {
-  const publish = (change: StatusChange): HostEffect => ({
-    type: 'publish',
-    status: { ...status, ...change },
-  })
+  const publish = (change: StatusChange): HostEffect => {
+    // Tabs would refuse a plan with a longer message.
+    const message = (change.message ?? status.message).slice(0, MAX_TEXT_LENGTH)
+    return { type: 'publish', status: { ...status, ...change, message } }
+  }
   const trainUntil = (until: number) =>
     publish({ phase: 'running', until, saving: false, message: '' })
   const tooEarly = refuse('The run is still being prepared. Wait until it runs.')

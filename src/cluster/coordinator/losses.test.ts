@@ -251,3 +251,21 @@ describe('whoever goes', () => {
     )
   })
 })
+
+it.each([1_990, 5_000])(
+  'goes on without a worker whose error has %i characters',
+  async (length) => {
+    const [host, failing] = await world.running(2)
+    failing.coordinator.onWorkerEvent({
+      type: 'failed',
+      run: failing.run,
+      message: 'x'.repeat(length),
+    })
+    await world.settle()
+    expect(host.state).toMatchObject({
+      phase: 'running',
+      roster: { members: [host.id] },
+      message: expect.stringContaining('xxx'),
+    })
+  },
+)

@@ -112,7 +112,7 @@ export class MetricsRelay {
     const isAllowedFromSender = (event: MetricEvent) => !this.room.isHost || event.rank === sender
     const hasHostJustChanged = performance.now() - this.becameHostAtMs < HOST_CHANGE_GRACE_MS
     if (!parsedEvents || !(hasHostJustChanged || parsedEvents.every(isAllowedFromSender)))
-      return this.room.accuse(from, 'it sent metrics that cannot be')
+      return this.room.banPeer(from, 'it sent metrics that cannot be')
     const acceptedEvents = parsedEvents.filter(isAllowedFromSender)
     this.recordSteps(acceptedEvents)
     this.notifyHandlers(

@@ -5,7 +5,7 @@
 
 import type { PeerId, Room, TabStorage } from '../../p2p/index.ts'
 import { listPartners } from '../worker/partners.ts'
-import { type About, isActive, type RunStatus, readWorkerBefore } from './plan.ts'
+import { type About, isActive, parseFormerIdentity, type RunStatus } from './plan.ts'
 import {
   advanceWorker,
   initialWorkerState,
@@ -44,12 +44,13 @@ export class OwnWorker {
 
   /** Which worker of which run this tab was before it was reloaded. */
   readFormerIdentity(): About['before'] {
-    return readWorkerBefore(this.storage?.getItem(WORKER_KEY))
+    return parseFormerIdentity(this.storage?.getItem(WORKER_KEY))
   }
 
   /** Called whenever the host has changed the run in the room's plan. */
   followPlan(status: RunStatus | null, { isBusy }: { isBusy: boolean }): void {
     this.status = status
+    // Opens WebRTC channels to these tabs.
     this.room.meet(this.listNeededPeers())
     if (status) this.storeIdentity(status)
     this.dispatch({ type: 'planChanged', status, isBusy })

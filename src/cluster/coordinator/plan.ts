@@ -10,7 +10,8 @@ import { backendNames, measured, parseRunConfig, userDataOf } from '../../engine
 import { isNewTo, MAX_TABS, type RoomState } from '../../p2p/index.ts'
 
 const peerId = z.string().min(1).max(80)
-const text = z.string().max(2_000)
+export const MAX_TEXT_LENGTH = 2_000
+const text = z.string().max(MAX_TEXT_LENGTH)
 const count = z.int().min(0)
 const config = z.unknown().transform((input, context) => {
   try {
@@ -286,7 +287,7 @@ export const readMessage = createKindReader(message)
 export const readRequest = createKindReader(ask)
 
 /** Reads which worker a tab was, as it has stored it for the time after a reload. */
-export function readWorkerBefore(json: string | null | undefined): About['before'] {
+export function parseFormerIdentity(json: string | null | undefined): About['before'] {
   try {
     return workerBefore.safeParse(JSON.parse(json ?? 'null')).data ?? null
   } catch {

@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { expect, it } from 'vitest'
 import type { MetricEvent } from '../../engine/index.ts'
 import { evaluationEvent, stepEvent } from '../results/events.fixture.ts'

@@ -12,7 +12,14 @@
 import { findNextEvaluation, type MetricEvent } from '../../engine/index.ts'
 import type { PeerId } from '../../p2p/index.ts'
 import type { WorkerCommand, WorkerEvent } from '../tab/protocol.ts'
-import { hasPaused, isActive, type RunFacts, type RunStatus, type WorkerReport } from './plan.ts'
+import {
+  hasPaused,
+  isActive,
+  MAX_TEXT_LENGTH,
+  type RunFacts,
+  type RunStatus,
+  type WorkerReport,
+} from './plan.ts'
 import { findWorkerNumber } from './workers.ts'
 
 /** A worker that should pause, and is silent for this long, must already be in its next step. */
@@ -183,6 +190,8 @@ function prepare(
   const { run, config, restored } = status
   const { selfId, nowMs } = context
   const joins = status.phase !== 'preparing'
+  // A report names the roster for which the worker has prepared, so that the host can tell an old
+  // one.
   const since = findInvitation(status, context)?.since ?? status.roster.number
   const order: WorkerOrder = {
     type: 'prepare',
@@ -195,6 +204,7 @@ function prepare(
     joins,
     restored,
   }
+  // The host lists the workers' computers when it wants their speeds, to choose batch sizes.
   if (status.computers) order.measures = true
   const state: StateInRun = {
     name: 'preparing',
@@ -262,7 +272,7 @@ function applyThreadEvent(state: StateInRun, event: ThreadEvent, context: Contex
     case 'paused':
       return updateReport(state, { pausedAt: event.step })
     case 'failed':
-      return updateReport(state, { failure: event.message })
+      return updateReport(state, { failure: event.message.slice(0, MAX_TEXT_LENGTH) })
     case 'renewRoster':
       return requestNewRoster(state, event.message)
     case 'stalled':
@@ -289,7 +299,9 @@ function updateReport(state: StateInRun, changes: Partial<WorkerReport>): StateI
 
 /** Asks the host for a new roster of the same members, which makes all of them resynchronize. */
 function requestNewRoster(state: StateInRun, message: string): StateInRun {
-  return updateReport(state, { renew: { roster: state.status.roster.number, message } })
+  return updateReport(state, {
+    renew: { roster: state.status.roster.number, message: message.slice(0, MAX_TEXT_LENGTH) },
+  })
 }
 
 // --- regular checks ---

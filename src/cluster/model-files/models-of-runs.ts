@@ -1,6 +1,7 @@
 import { sha256 } from '@noble/hashes/sha2.js'
 import { bytesToHex } from '@noble/hashes/utils.js'
 import {
+  copyToLayout,
   hasGroups,
   IMPORT_LIMITS,
   type ImagesChoice,
@@ -22,7 +23,6 @@ import {
   readLayerGraph,
   readProvenance,
   readStartingSnapshot,
-  relaid,
   sum,
   type TrainedModel,
   tensorsOfGraph,
@@ -137,7 +137,7 @@ export function workersFrom(trained: TrainedModel, config: RunConfig): Simulated
   const [plain, whole] = [plainModelOf(config), readStartingSnapshot(trained, config)]
   const { parameters, state } = extractSharedPart(config, plain, whole)
   const personal = {
-    state: whole.state && relaid(whole.state, plain.state, withGroups(plain, config).state),
+    state: whole.state && copyToLayout(whole.state, plain.state, withGroups(plain, config).state),
   }
   return Array.from({ length: config.workers }, () => ({
     steps: 0,

@@ -21,7 +21,7 @@ import {
   RosterChanged,
   type StepContext,
   scalarCount,
-  tradeCounted,
+  tradeModelSums,
   type Vector,
 } from '../../engine/index.ts'
 import {
@@ -252,7 +252,7 @@ function createWorkers(
       neighbors: () => exchange.neighbors(),
       trade(messages) {
         count.mixed(run.dimension, nextMatrix(), rank)
-        return tradeCounted(exchange, messages)
+        return tradeModelSums(exchange, messages)
       },
       weights: () => exchange.weights(),
       tradeMessages(messages, kind = 'model') {

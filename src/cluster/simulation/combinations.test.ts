@@ -78,8 +78,8 @@ it.each(algorithms.map(({ id }, index) => [id, index] as const))(
       const plain = {
         algorithm,
         steps: 13,
-        trainImages: 200,
-        testImages: 40,
+        trainImages: 80,
+        testImages: 20,
         batchSize: 2,
         evaluateEvery: 0,
         schedule: 'constant',

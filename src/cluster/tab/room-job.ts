@@ -112,11 +112,12 @@ export class RoomJob extends TrainingJob<Extract<WorkerCommand, { type: 'prepare
   }
 
   private async waitForCheckpoint(): Promise<WorkerState> {
+    this.stopSignal.throwIfAborted()
     while (!this.checkpoint) {
-      this.stopSignal.throwIfAborted()
       await new Promise<void>((resolve) => {
         this.endWaitForCheckpoint = resolve
       })
+      this.stopSignal.throwIfAborted()
     }
     return this.checkpoint
   }

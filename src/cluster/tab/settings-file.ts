@@ -2,13 +2,13 @@ import { decodeText, parseJsonText, TextError } from '../../engine/index.ts'
 import { readSettings, SETTINGS_FILE } from '../../p2p/index.ts'
 
 /**
- * Reads a host's answer to the request for tabswarm.json, which people write with any editor.
- * Settings are empty if the host has no such file.
+ * Reads a web server's answer to the request for tabswarm.json, which people write with any editor.
+ * Settings are empty if the server has no such file.
  */
 export async function readSettingsResponse(
   response: Response,
 ): Promise<ReturnType<typeof readSettings>> {
-  // Some hosts answer with a page if a file is missing.
+  // Some servers answer with a page if a file is missing.
   if (!response.ok || response.headers.get('Content-Type')?.startsWith('text/html'))
     return { settings: {}, problem: null }
   const bytes = new Uint8Array(await response.arrayBuffer())

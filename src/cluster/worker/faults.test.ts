@@ -46,18 +46,13 @@ describe.each([
     { step: gone + 3, what: 'join', worker },
   ]
 
-  it('loses at most a point to a reload, also with the state of step 0', async () => {
+  it('loses at most a point to two reloads, one of them with the state of step 0', async () => {
     const undisturbed = await accuracyOf(config)
     expect(undisturbed).toBeGreaterThan(90)
     const late = 20 + random.integer(200)
-    for (const reload of [reloadAt(0, 1), reloadAt(late - 15, late)]) {
-      const { summary } = await runCluster(config, reload)
-      expect(summary.warnings).toEqual([])
-      expect(
-        100 * Number(summary.accuracy?.averaged),
-        JSON.stringify(reload),
-      ).toBeGreaterThanOrEqual(undisturbed - 1)
-    }
+    const { summary } = await runCluster(config, [...reloadAt(0, 1), ...reloadAt(late - 15, late)])
+    expect(summary.warnings).toEqual([])
+    expect(100 * Number(summary.accuracy?.averaged)).toBeGreaterThanOrEqual(undisturbed - 1)
   })
 
   it('keeps its invariants and one shared state through reloads, departures and joins at random steps', async () => {

@@ -1,5 +1,6 @@
 // @module-tag long
 
+import { createHash } from 'node:crypto'
 import { expect, it } from 'vitest'
 import {
   LARGE_MODEL_SIZE,
@@ -10,7 +11,6 @@ import {
 } from '../../engine/index.ts'
 import { createMemoryNetwork } from '../../p2p/index.ts'
 import { datasetLoader } from '../datasets/dataset-loader.ts'
-import { hashOfWeights } from '../model-files/models-of-runs.ts'
 import { simd } from './cluster.fixture.ts'
 import { createRunWorker } from './run-worker.ts'
 import type { RunWorkerOptions } from './types.ts'
@@ -41,7 +41,10 @@ const config = parseRunConfig({
   algorithm: { id: 'gt-dsgd' },
 })
 const hashesOf = ({ algorithm }: WorkerState) =>
-  Object.entries(algorithm.vectors).map(([name, values]) => [name, hashOfWeights(values)])
+  Object.entries(algorithm.vectors).map(([name, values]) => [
+    name,
+    createHash('sha1').update(values).digest('hex'),
+  ])
 
 it('a worker with a large model returns with that alone, keeps the trackers’ sum, and is saved a vector at a time', async () => {
   const members = ['a', 'b']

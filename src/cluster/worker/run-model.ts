@@ -1,10 +1,15 @@
 /*
  * The model of a run, whose tensors may be divided into *groups*: shared ones, personal ones that
  * stay with each worker, and frozen ones. The *base* holds the frozen and pretrained values.
+ *
+ * A run's initial weights follow from its seed, or are the lab's own CIFAR-10 model (`startFrom`).
+ * Or they come from a file, which `config.parent` describes. The saved state `from` then has them
+ * in `start`, and a worker that joins later never gets them (`startIsUnknown`).
  */
 
 import {
   commonParameters,
+  copyToLayout,
   hasFrozen,
   isPretrained,
   joinWeights,
@@ -14,7 +19,6 @@ import {
   type RunConfig,
   type RunModel,
   readStartingSnapshot,
-  relaid,
   type Snapshot,
   sharedPart,
   type WorkerData,
@@ -25,16 +29,19 @@ import { cifar10Model } from '../model-files/cifar10-model.ts'
 import type { RunWorkerOptions } from './types.ts'
 
 /**
- * Simulated workers have the same settings, and need the same model to share its plans and base.
+ * Simulated workers have the same settings, and need the same model object, so that it is compiled
+ * and its base is loaded only once.
  */
 const modelsByConfig = new WeakMap<RunConfig, RunModel & { checksum: number }>()
 
 /** The model with which a worker's run has begun. */
 export interface StartingModel extends RunModel {
-  /** what workers share of it */
+  /** The shared tensors with which a worker without a saved state begins. */
   shared: Snapshot
-  /** its shared tensors, if this worker knows them */
-  sharedStart: Float32Array | undefined
+  /**
+   * The point from which evaluations measure how far a model has moved; undefined if it is unknown.
+   */
+  distanceOrigin: Float32Array | undefined
   checksum: number
 }
 
@@ -49,24 +56,24 @@ export async function loadStartingModel(
       `frozen: got ${config.frozen === 'none' ? 'tensors that the imported model freezes' : config.frozen}, in a run that began from a file. Frozen tensors are never sent, so nobody can join it late`,
     )
   const ungrouped = plainModelOf(config, data)
-  const whole: Snapshot =
+  const allTensors: Snapshot =
     config.startFrom === 'cifar10'
       ? readStartingSnapshot(await cifar10Model(), config)
       : {
           parameters: (config.parent && from?.start) || commonParameters(ungrouped, config.seed),
           state: null,
         }
-  const initialParameters = from?.start ?? whole.parameters
+  const initialParameters = from?.start ?? allTensors.parameters
   return {
     ...(await buildRunModel(config, ungrouped, initialParameters, data.loadWeights)),
-    shared: extractSharedPart(config, ungrouped, whole),
-    sharedStart: startIsUnknown
+    shared: extractSharedPart(config, ungrouped, allTensors),
+    distanceOrigin: startIsUnknown
       ? undefined
       : extractSharedPart(config, ungrouped, { parameters: initialParameters, state: null })
           .parameters,
     // The settings of a run that began from a file have the hash of its weights, which a latecomer
     // does not get.
-    checksum: config.parent ? 0 : crc32(new Uint8Array(whole.parameters.buffer)),
+    checksum: config.parent ? 0 : crc32(new Uint8Array(allTensors.parameters.buffer)),
   }
 }
 
@@ -92,21 +99,26 @@ export async function buildRunModel(
   if (cached?.checksum === checksum) return cached
   if (isPretrained(config.model) && !loadWeights)
     throw new LabError('model', `model: got ${config.model}, whose weights are not available here`)
+  // The base has the pretrained weights as downloaded (`packed`), then this run's frozen tensors
+  // (`own`).
   const { base } = grouped
-  const pretrained = ungrouped.base?.size ?? 0
+  const pretrainedSize = ungrouped.base?.size ?? 0
   const frozen = (base?.parameters ?? [])
-    .map((tensor) => ({ ...tensor, offset: tensor.offset - pretrained }))
+    .map((tensor) => ({ ...tensor, offset: tensor.offset - pretrainedSize }))
     .filter(({ offset }) => offset >= 0)
-  const packed = pretrained > 0 ? await loadWeights?.() : undefined
+  const packed = pretrainedSize > 0 ? await loadWeights?.() : undefined
   const runModel: RunModel = {
     model: base
-      ? { ...grouped, base: { ...base, packed, own: relaid(start, ungrouped.parameters, frozen) } }
+      ? {
+          ...grouped,
+          base: { ...base, packed, own: copyToLayout(start, ungrouped.parameters, frozen) },
+        }
       : grouped,
-    start: relaid(start, ungrouped.parameters, grouped.parameters),
+    start: copyToLayout(start, ungrouped.parameters, grouped.parameters),
     weightsOf: ({ parameters, state }) =>
       joinWeights(
-        relaid(parameters, grouped.parameters, ungrouped.parameters, start.slice()),
-        state && relaid(state, grouped.state, ungrouped.state),
+        copyToLayout(parameters, grouped.parameters, ungrouped.parameters, start.slice()),
+        state && copyToLayout(state, grouped.state, ungrouped.state),
       ),
   }
   modelsByConfig.set(config, { ...runModel, checksum })
@@ -114,12 +126,19 @@ export async function buildRunModel(
 }
 
 /** Returns what workers share of a model without groups. */
-export function extractSharedPart(config: RunConfig, ungrouped: Model, whole: Snapshot): Snapshot {
+export function extractSharedPart(
+  config: RunConfig,
+  ungrouped: Model,
+  allTensors: Snapshot,
+): Snapshot {
   const grouped = withGroups(ungrouped, config)
-  if (grouped === ungrouped) return whole
+  if (grouped === ungrouped) return allTensors
   const { parameters, state } = sharedPart(grouped)
   return {
-    parameters: relaid(whole.parameters, ungrouped.parameters, parameters),
-    state: whole.state && state.length > 0 ? relaid(whole.state, ungrouped.state, state) : null,
+    parameters: copyToLayout(allTensors.parameters, ungrouped.parameters, parameters),
+    state:
+      allTensors.state && state.length > 0
+        ? copyToLayout(allTensors.state, ungrouped.state, state)
+        : null,
   }
 }

@@ -27,7 +27,7 @@ import { createRecoveryOptions } from './recovery.ts'
 import { loadStartingModel } from './run-model.ts'
 import type { NumberedWorkerOptions, RunWorker, RunWorkerOptions, TrainingFacts } from './types.ts'
 import { createWorkerControls, type PreparedWorker } from './worker-controls.ts'
-import { acknowledgesMessageLoss, WorkerExchange } from './worker-exchange.ts'
+import { sendersLearnOfDrops, WorkerExchange } from './worker-exchange.ts'
 
 /** @throws LabError if the configuration asks for something that is not available here */
 export async function createRunWorker(given: RunWorkerOptions): Promise<RunWorker> {
@@ -90,6 +90,7 @@ async function prepareWorker(
     device,
     classCounts: hasClassCounts ? data.counts[worker] : undefined,
     datasetCopy: data.datasetCopy,
+    // Whether the communication cost counts a server's answer as a dense vector.
     denseDown: definition.denseDown ?? false,
     randomness: (step) => createPrivacyNoiseSource(options, step),
   })
@@ -170,5 +171,5 @@ const canCombineOnGpu = (config: RunConfig): boolean =>
   config.defence === 'none' &&
   !config.float16 &&
   config.maxStaleRounds === 0 &&
-  !acknowledgesMessageLoss(config) &&
+  !sendersLearnOfDrops(config) &&
   !hasSecureAggregation(config)

@@ -90,10 +90,10 @@ export class WorkerExchange extends Exchange {
       attackScale: sendingFactor(config, worker),
       isLost: (from, to) =>
         isLost(config, gossipRound(), from, to) ||
-        (acknowledgesMessageLoss(config) &&
+        (sendersLearnOfDrops(config) &&
           getMixingMatrix(this.size, gossipRound())[from][to] !== 0 &&
           isLost(config, gossipRound(), to, from)),
-      acknowledgesTrackers: acknowledgesMessageLoss(config),
+      acknowledgesTrackers: sendersLearnOfDrops(config),
       usualNorms: savedGuardState,
       onRefused(peer: PeerId, reason) {
         refused.round = gossipRound()
@@ -155,7 +155,7 @@ export class WorkerExchange extends Exchange {
  * Whether a receiver tells of a loss, so that a link fails in both directions. The mixing matrix of
  * an undirected graph then stays doubly stochastic.
  */
-export const acknowledgesMessageLoss = (config: RunConfig): boolean =>
+export const sendersLearnOfDrops = (config: RunConfig): boolean =>
   config.dropRate > 0 &&
   behaviorOf(config).losesBothDirections &&
   Boolean(findAlgorithm(config.algorithm)?.tracksSums)

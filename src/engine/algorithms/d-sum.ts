@@ -13,7 +13,8 @@ const hyperparameters = z.object({
 })
 
 /**
- * D-SUM: K local steps of stochastic unified momentum, then gossip averaging of the model.
+ * D-SUM: K local steps of stochastic unified momentum, then gossip averaging of the model. With s =
+ * 0 the momentum is heavy ball, and with s = 1 Nesterov.
  *
  * Du, Cheng, Ni: A unified momentum-based paradigm (AIJ 332, 2024), with the one-buffer form of SUM
  * (Yan et al. 2018).
@@ -28,6 +29,7 @@ export const dSum: AlgorithmDefinition<typeof hyperparameters.shape> = {
     'a third party’s summary of the paper and the serial method that it generalizes (Yan et al. 2018)',
   whatIsSent: 'The model to every neighbor every K steps; with “mix momentum” also the momentum.',
   bytesPerStep: '4D deg / K',
+  // The pseudocode that the dashboard shows. A test runs it against `create`.
   box: ({ mixMomentum }) => `
       m = beta m + g
       x = x - eta (s g + (1 - s (1 - beta)) m)
@@ -36,6 +38,7 @@ export const dSum: AlgorithmDefinition<typeof hyperparameters.shape> = {
   onTimeVaryingTopologies: 'The mean model follows SUM on the mean gradient, as on a fixed graph.',
   onStaleVectors:
     'Gossip no longer keeps the mean model exactly: stale vectors pull it back slightly, less so as the learning rate falls.',
+  // It compresses nothing itself, but a run may compress these vectors for it.
   compressors: 0,
   compressible: ['model', 'momentum'],
   hyperparameters,

@@ -173,7 +173,7 @@ function layOut(tensors: (Parameter | StateSlot)[], start = 0): number {
 type Layout = readonly Pick<Parameter, 'name' | 'offset' | 'size'>[]
 
 /** Copies the tensors that two layouts have in common. */
-export function relaid(
+export function copyToLayout(
   values: Float32Array,
   from: Layout,
   to: Layout,

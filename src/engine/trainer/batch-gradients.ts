@@ -6,9 +6,9 @@ import type { Vector } from '../base/vector.ts'
 import { dpSgdOf, shareOfNoise } from '../protection/privacy.ts'
 import { findRoundEnd } from '../settings/rounds.ts'
 import { computeNoisyGradient } from './dp-sgd.ts'
-import { finishGradient } from './gradient.ts'
+import { applyClippingAndDecay } from './gradient.ts'
 import type { PendingLosses } from './losses.ts'
-import { getFrozenMode } from './model-state.ts'
+import { getBatchNormMode } from './model-state.ts'
 import type { RecoverableDevice } from './recoverable-device.ts'
 import type { TrainerOptions } from './trainer-options.ts'
 
@@ -68,12 +68,16 @@ export class BatchGradients {
         random: randomness(step),
       })
     } else {
-      await runner.gradient(parameters, { ...batch, mode: getFrozenMode(config, step) }, gradient)
+      await runner.gradient(
+        parameters,
+        { ...batch, mode: getBatchNormMode(config, step) },
+        gradient,
+      )
     }
     this.losses.onNewGradient()
     // If workers share the noise, only their sum is private, so nothing nonlinear may come before
     // it.
-    await finishGradient(
+    await applyClippingAndDecay(
       gradient,
       parameters,
       runner.model,

@@ -269,7 +269,7 @@ export class ClientRounds {
     const replaceByClientMeans = async (arrays: RoundArray[]) => {
       const ownSums = arrays.map(({ kind, values }, index) => ({
         kind,
-        whole: sums.at(index, values.length),
+        integers: sums.at(index, values.length),
       }))
       const means = await communicator.sumFixedPoint(ownSums)
       for (const [index, { values }] of arrays.entries()) values.set(means[index])
@@ -337,15 +337,15 @@ export class ClientRounds {
   private async chooseByHighestLoss(candidates: readonly Turn[]): Promise<Turn[]> {
     const { config, communicator } = this.parts.options
     const { algorithm, runner } = this.parts.device.current
-    const whole = new Float64Array(candidates.length)
+    const integers = new Float64Array(candidates.length)
     for (const turn of turnsOf(candidates, communicator, { keepWorkers: false })) {
       await yieldToMessages()
       let loss = 0
       for await (const batch of this.clients.batches.unchanged(turn.client, runner.evaluationBatch))
         loss += (await runner.evaluate(algorithm.model, batch)).lossSum
-      whole[candidates.indexOf(turn)] = Math.round((loss / turn.images) * UNIT)
+      integers[candidates.indexOf(turn)] = Math.round((loss / turn.images) * UNIT)
     }
-    const [losses] = await communicator.sumFixedPoint([{ kind: 'evaluation', whole }])
+    const [losses] = await communicator.sumFixedPoint([{ kind: 'evaluation', integers }])
     return candidates
       .map((turn, i) => ({ turn, loss: losses[i] }))
       .sort((a, b) => b.loss - a.loss || a.turn.client - b.turn.client)

@@ -23,7 +23,7 @@ export interface RoundArray {
  */
 export interface FixedPointArray {
   kind: VectorKind
-  whole: Float64Array
+  integers: Float64Array
 }
 
 /** Bytes that this worker has sent so far. */
@@ -216,7 +216,7 @@ export async function averageWithNumbers(
  * Sends sums of models to the neighbors. The number of models in each sum travels beside it, as an
  * array with one value.
  */
-export async function tradeCounted(
+export async function tradeModelSums(
   communicator: Communicator,
   messages: ReadonlyMap<number, Counted>,
 ): Promise<Map<number, Counted>> {

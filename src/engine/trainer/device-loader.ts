@@ -60,7 +60,7 @@ export interface DeviceLoaderOptions extends RunModel {
   /** Indices of the test images whose predictions are shown. */
   previewIndices: number[]
   /** The shared tensors with which the run began, if they are known. */
-  sharedStart: Float32Array | undefined
+  distanceOrigin: Float32Array | undefined
 }
 
 /**
@@ -86,7 +86,7 @@ export class DeviceLoader {
     from: WorkerPart,
     onProgress?: (fraction: number) => void,
   ): Promise<{ device: DeviceObjects; selfTest: SelfTest | null }> {
-    const { config, definition, worker, data, previewIndices, start, sharedStart, weightsOf } =
+    const { config, definition, worker, data, previewIndices, start, distanceOrigin, weightsOf } =
       this.options
     const whole = this.backend.runner(this.options.model)
     const selfTest = await whole.prepare(
@@ -145,7 +145,7 @@ export class DeviceLoader {
         data.clients && !differentialPrivacyOf(config)
           ? await sampleOfClients(data.clients, config.seed)
           : undefined,
-      start: sharedStart,
+      start: distanceOrigin,
       personal,
       weightsOf,
       evaluated: from.evaluated,

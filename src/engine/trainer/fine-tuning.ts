@@ -10,10 +10,13 @@ import { sizeOfGroup } from '../models/groups.ts'
 import { tensorsFor } from '../optimizers/index.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
 import { behaviorOf } from '../settings/versions/behavior.ts'
-import { finishGradient } from './gradient.ts'
-import { getFrozenMode } from './model-state.ts'
+import { applyClippingAndDecay } from './gradient.ts'
+import { getBatchNormMode } from './model-state.ts'
 import { createLocalOptimizer } from './personal-tensors.ts'
 import type { DeviceObjects, Snapshot } from './worker-state.ts'
+
+/** Tensors that belong to no other group are shared between the workers. */
+const SHARED_GROUP = undefined
 
 /** Fine-tunes, tests the result, and leaves the worker as it was. */
 export type FineTuning = <T extends object>(
@@ -28,11 +31,12 @@ export const createFineTuning =
     isStopped: () => boolean,
   ): FineTuning =>
   async (test) => {
-    const runner = personal?.whole ?? sharedRunner
+    // The algorithm has only the shared tensors, but fine-tuning also trains the personal ones.
+    const runner = personal?.fullRunner ?? sharedRunner
     const start = personal?.join(algorithm.model) ?? algorithm.model
     const { model, space, state } = runner
     const { fineTuneSteps: steps, fineTuneRate, learningRate } = config
-    const before = await state?.read()
+    const originalStatistics = await state?.read()
     const memory = new Memory(space)
     try {
       const x = memory.vector('model', start)
@@ -40,14 +44,14 @@ export const createFineTuning =
       const takeStep = createLocalOptimizer(
         config,
         memory,
-        tensorsFor(model, behaviorOf(config), [undefined, 'personal']),
+        tensorsFor(model, behaviorOf(config), [SHARED_GROUP, 'personal']),
       )
-      const trained = model.size - sizeOfGroup(model.parameters, 'frozen')
+      const trainableCount = model.size - sizeOfGroup(model.parameters, 'frozen')
       for (let step = 0; step < steps && !isStopped(); step++) {
         await yieldToMessages()
         await runner.gradient(
           x,
-          { ...batches.take(), mode: getFrozenMode(config, config.steps) },
+          { ...batches.take(), mode: getBatchNormMode(config, config.steps) },
           g,
         )
         if (!Number.isFinite(await runner.loss()))
@@ -55,17 +59,19 @@ export const createFineTuning =
             'diverged',
             `fineTuneRate: got ${fineTuneRate}, with which fine-tuning has diverged; take a smaller one`,
           )
-        await finishGradient(g, x, model, config)
+        await applyClippingAndDecay(g, x, model, config)
         await takeStep(x, g, { learningRate: fineTuneRate * learningRate * (1 - step / steps) })
-        // Weight decay has moved the frozen tensors too.
-        if (trained < model.size) x.setPart(trained, start, trained, model.size - trained)
+        // Frozen tensors come last in the vector. Weight decay has moved them, so they are put
+        // back.
+        if (trainableCount < model.size)
+          x.setPart(trainableCount, start, trainableCount, model.size - trainableCount)
       }
       return {
         ...(await test(runner, x)),
         tuned: { parameters: await x.read(), state: state && (await state.read()) },
       }
     } finally {
-      if (before) state?.write(before)
+      if (originalStatistics) state?.write(originalStatistics)
       memory.dispose()
     }
   }

@@ -11,7 +11,7 @@ import type { RunConfig } from '../settings/fields/index.ts'
  * Clips the gradient at a point, scales the parts that learn faster or more slowly, and adds the
  * weight decay.
  */
-export async function finishGradient(
+export async function applyClippingAndDecay(
   gradient: Vector,
   at: Vector,
   model: Model,

@@ -27,7 +27,7 @@ export const isFrozenAt = (
   step: number,
 ): boolean => step >= steps - Math.round(freezeBatchNorm * steps) && freezeBatchNorm > 0
 
-export function getFrozenMode(config: RunConfig, step: number): FrozenMode | undefined {
+export function getBatchNormMode(config: RunConfig, step: number): FrozenMode | undefined {
   if (isFrozenAt(config, step)) return behaviorOf(config).foldsBatchNorm ? 'folded' : 'frozen'
 }
 

@@ -49,7 +49,7 @@ export class PersonalTensors {
   /** Has only the shared tensors and state. Disposing it frees everything here. */
   readonly shared: ModelRunner
   /** Has all tensors. The gradient of frozen ones is zero. */
-  readonly whole: ModelRunner
+  readonly fullRunner: ModelRunner
   private readonly joined: Vector
   private readonly gradient: Vector
   private readonly personal?: {
@@ -90,7 +90,7 @@ export class PersonalTensors {
         takeStep: createLocalOptimizer(config, memory, tensors),
       }
     }
-    this.whole = {
+    this.fullRunner = {
       ...runner,
       async gradient(at, batch, into) {
         await runner.gradient(at, batch, into)
@@ -121,20 +121,20 @@ export class PersonalTensors {
   }
 
   /**
-   * Returns all tensors, with these shared ones, and gives `whole` the shared state. The next call
-   * uses the vector again.
+   * Returns all tensors, with these shared ones, and gives `fullRunner` the shared state. The next
+   * call uses the vector again.
    */
   join(at: Vector): Vector {
-    const { joined, personal, shared, whole } = this
-    if (shared.state) whole.state?.setPart(0, shared.state, 0, shared.state.size)
+    const { joined, personal, shared, fullRunner } = this
+    if (shared.state) fullRunner.state?.setPart(0, shared.state, 0, shared.state.size)
     if (personal) joined.setPart(at.size, personal.x, 0, personal.x.size)
     return joined.setPart(0, at, 0, at.size)
   }
 
-  /** To be called when `whole` has changed its state. */
+  /** To be called when `fullRunner` has changed its state. */
   shareState(): void {
-    const { shared, whole } = this
-    if (whole.state) shared.state?.setPart(0, whole.state, 0, shared.state.size)
+    const { shared, fullRunner } = this
+    if (fullRunner.state) shared.state?.setPart(0, fullRunner.state, 0, shared.state.size)
   }
 
   /**
@@ -147,7 +147,7 @@ export class PersonalTensors {
     learningRate: number,
     compute: (runner: ModelRunner, at: Vector, into: Vector) => Promise<void>,
   ) {
-    await compute(this.whole, this.join(at), this.gradient)
+    await compute(this.fullRunner, this.join(at), this.gradient)
     this.shareState()
     into.setPart(0, this.gradient, 0, into.size)
     if (!this.personal) return
@@ -163,7 +163,7 @@ export class PersonalTensors {
     const [parameters, personal, state = null] = await Promise.all([
       this.joined.read(),
       this.personal?.x.read(),
-      this.whole.state?.read(),
+      this.fullRunner.state?.read(),
     ])
     parameters.set(shared.parameters)
     parameters.set(personal ?? [], shared.parameters.length)
@@ -174,7 +174,7 @@ export class PersonalTensors {
   async save(): Promise<PersonalState> {
     const [memory, state = null] = await Promise.all([
       this.personal?.memory.save(),
-      this.whole.state?.read(),
+      this.fullRunner.state?.read(),
     ])
     return { memory, state }
   }

@@ -10,7 +10,7 @@ export const asEvaluationArray = (values: Float32Array): RoundArray => ({
 
 /** Evaluations may send this share of the training bytes. */
 const MAX_SHARE = 0.1
-/** Bytes that each worker sends for every value of a mean (p2p/exchange/shares.ts). */
+/** Bytes that each worker sends for every value of a mean (p2p/exchange/slices.ts). */
 function estimateBytesPerValue(workers: number): number {
   let hops = 4
   if (workers <= 64) hops = 3

@@ -16,7 +16,7 @@ import {
   averageWithNumbers,
   beginExchange,
   exchangeVectors,
-  tradeCounted,
+  tradeModelSums,
 } from './communicator.ts'
 import type { Counters } from './counters.ts'
 import type { PendingLosses } from './losses.ts'
@@ -85,7 +85,7 @@ export class StepContexts {
       tradeMessages: (messages, kind = 'model') =>
         rounds.run(step, () => communicator.tradeMessages(kind, messages)),
       trade: async (modelSums) => {
-        const received = await rounds.run(step, () => tradeCounted(communicator, modelSums))
+        const received = await rounds.run(step, () => tradeModelSums(communicator, modelSums))
         // RelaySGD's sums of models lack the state, so that is gossiped along the same edges.
         await this.mixState(step, device.current.runner.state)
         return received

@@ -54,9 +54,12 @@ export class Trainer {
     const { step } = progress
     // Fits the whitening layer before the first step, and calibrates BatchNorm before it freezes.
     await modelState.beforeStep(step, () => contexts.finishPendingMix())
+    // The charts begin with the untrained model, which is tested on a few images.
     if (step === 0 && hasQuickEvaluations(config)) await evaluateWorker(this.parts)
     await this.trainStep(step)
     const isEvaluationDue = findNextEvaluation(config, step) === progress.step
+    // To test the averaged model, all must send theirs. `limitsTraffic` skips that if it costs too
+    // much.
     if (isEvaluationDue)
       await evaluateWorker(this.parts, { limitsTraffic: config.evaluateAveraged !== 'always' })
   }
@@ -73,6 +76,7 @@ export class Trainer {
     const context = contexts.create(step)
     let clientResult: { loss: Promise<number> | null } | undefined
     try {
+      // In cross-device federated learning, a step is a whole round of simulated clients.
       if (clients) clientResult = await clients.trainRound(step)
       // The sketcher calls `algorithm.step`, and records small random projections for the
       // dashboard.

@@ -18,7 +18,7 @@ import {
   listOtherRanks,
   type Round,
 } from './round.ts'
-import { averageInShares } from './shares.ts'
+import { averageInSlices } from './slices.ts'
 
 /**
  * How the mean over all workers is computed.
@@ -37,7 +37,7 @@ import { averageInShares } from './shares.ts'
  * A mean contains only parts that the guard admits. All workers decide this alike, or rank 0
  * decides it. In a ring, sums are only checked for values that are not finite.
  *
- * Vectors for evaluations are always averaged in shares (shares.ts), which gives bitwise the same
+ * Vectors for evaluations are always averaged in slices (slices.ts), which gives bitwise the same
  * result as all-gather for fewer bytes.
  */
 export type Aggregation = 'all-gather' | 'server' | 'ring'
@@ -61,7 +61,7 @@ export async function averageArrays(
   options: MeanOptions,
 ): Promise<Message[]> {
   if (arrays.some(({ kind }) => kind === 'evaluation'))
-    return asMessages(await averageInShares(round, arrays))
+    return asMessages(await averageInSlices(round, arrays))
   switch (aggregation) {
     case 'all-gather':
       return averageByAllGather(round, arrays, guard, options)

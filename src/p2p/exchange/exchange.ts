@@ -1,8 +1,8 @@
 /*
  * How a worker exchanges vectors with the others, over any transport. All workers call the same
  * methods in the same order, and each call is a *round*. What one worker sends to another in a
- * round is a *frame*. It holds *arrays*, which are dense vectors, or *messages*, which may be
- * compressed.
+ * round is a *frame*. Callers pass a `RoundArray`, which is a dense vector, or a `Message`, which
+ * may be compressed. In a frame, both become a `FrameArray`.
  *
  * The base class numbers the rounds, and sends and awaits their frames. When a worker comes or
  * goes, it rejects every round until `settle` has been called. A rejected round changes no array.
@@ -41,7 +41,7 @@ import {
 } from './round.ts'
 import { Rounds } from './rounds.ts'
 import { SecureAggregation } from './secure-aggregation.ts'
-import { averageInShares } from './shares.ts'
+import { averageInSlices } from './slices.ts'
 
 export class Exchange extends Rounds implements Communicator, DryRounds {
   /** Refuses received vectors that are not finite, or far longer than usual. */
@@ -165,12 +165,12 @@ export class Exchange extends Rounds implements Communicator, DryRounds {
    */
   async sumFixedPoint(parts: readonly FixedPointArray[]): Promise<Float32Array[]> {
     // Frames carry only float32, so each integer travels as the bits of two floats.
-    const arrays = parts.map(({ kind, whole }) =>
-      createDenseArray(kind, asFloats(splitIntoWords(whole))),
+    const arrays = parts.map(({ kind, integers }) =>
+      createDenseArray(kind, asFloats(splitIntoWords(integers))),
     )
     const sumWithoutDividing = createFixedPointMean(1)
     return this.runRound('average', (round) =>
-      averageInShares(round, arrays, WORDS_PER_VALUE, sumWithoutDividing),
+      averageInSlices(round, arrays, WORDS_PER_VALUE, sumWithoutDividing),
     )
   }
 

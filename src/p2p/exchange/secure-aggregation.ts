@@ -29,7 +29,7 @@ import {
   listOtherRanks,
   type Round,
 } from './round.ts'
-import { averageInShares } from './shares.ts'
+import { averageInSlices } from './slices.ts'
 
 /** Larger values are reduced to this one, because the sum over 128 workers must stay below 2^31. */
 const MAX_MAGNITUDE = 2 ** 24
@@ -46,7 +46,7 @@ export class SecureAggregation {
   /**
    * Returns the mean of each array over all workers, or over the ranks given. The arrays must be
    * dense, or have the same blocks on all workers. With `server`, all parts are sent to rank 0.
-   * Otherwise the mean is computed in shares (shares.ts), because no worker can use a single part
+   * Otherwise the mean is computed in slices (slices.ts), because no worker can use a single part
    * anyway.
    */
   async average(
@@ -76,7 +76,7 @@ export class SecureAggregation {
     const sent = parts.map(({ kind, words }) => createDenseArray(kind, asFloats(words)))
     const means = await (aggregation === 'server'
       ? averageAtServer(round, sent, count)
-      : averageInShares(round, sent, WORDS_PER_VALUE, createFixedPointMean(count)))
+      : averageInSlices(round, sent, WORDS_PER_VALUE, createFixedPointMean(count)))
     return arrays.map(({ message }, a) => ({ ...message, values: means[a] }) as Message)
   }
 

@@ -1,3 +1,8 @@
+/*
+ * Notices when a worker waits too long for its peers. For each communication round, the exchange
+ * calls `begin`, then `watch` for every wait within it, and `end` if the round has succeeded.
+ */
+
 import type { PeerId } from '../wire/types.ts'
 
 /**
@@ -16,7 +21,9 @@ const ROUNDS_TO_WAIT = 10
 const FIRST_ROUND_MS = 6_000
 /** Longer rounds count as this long, for example when a page was asleep. */
 const MAX_ROUND_MS = 60_000
-/** Part of the longest round's length that is still expected after the next round. */
+/**
+ * The expected length of a round is a running maximum, which shrinks by this factor in every round.
+ */
 const DURATION_DECAY = 0.9
 const TICK_MS = 1_000
 
@@ -40,12 +47,12 @@ export interface Stall {
  * was asleep does not blame others.
  */
 export class StallDetector {
-  private usualMs = FIRST_ROUND_MS
-  /** Time spent computing before the current call. The others have as much to do. */
-  private workMs = 0
-  private calledMs = 0
-  /** Null if no round has ended since the last call, the start or a pause. */
-  private endedMs: number | null = null
+  private recentMaxRoundMs = FIRST_ROUND_MS
+  /** Time spent computing before the current round. The others have as much to do. */
+  private computeMs = 0
+  private beganAtMs = 0
+  /** Null if no round has ended since `begin`, the start or a pause. */
+  private endedAtMs: number | null = null
   /** True if a wait has been overdue since the last round that ended. */
   private wasOverdue = false
 
@@ -56,26 +63,26 @@ export class StallDetector {
   ) {}
 
   begin(): void {
-    this.calledMs = performance.now()
-    // After a change of roster, the interrupted call is repeated without computing anything first.
-    if (this.endedMs !== null) this.workMs = this.calledMs - this.endedMs
-    this.endedMs = null
+    this.beganAtMs = performance.now()
+    // After a change of roster, the interrupted round is repeated without computing anything first.
+    if (this.endedAtMs !== null) this.computeMs = this.beganAtMs - this.endedAtMs
+    this.endedAtMs = null
   }
 
-  /** Called when the call is done. `isRound` is false for settling, which exchanges no vectors. */
+  /** `isRound` is false for the handshake after a change of roster, which exchanges no vectors. */
   end(isRound: boolean): void {
     if (isRound) this.wasOverdue = false
-    this.endedMs = performance.now()
-    this.usualMs = Math.max(
-      Math.min(MAX_ROUND_MS, this.workMs + this.endedMs - this.calledMs),
-      DURATION_DECAY * this.usualMs,
+    this.endedAtMs = performance.now()
+    this.recentMaxRoundMs = Math.max(
+      Math.min(MAX_ROUND_MS, this.computeMs + this.endedAtMs - this.beganAtMs),
+      DURATION_DECAY * this.recentMaxRoundMs,
     )
   }
 
-  /** The time until the next call does not count as computing. */
+  /** The time until the next round does not count as computing. */
   pause(): void {
-    this.endedMs = null
-    this.workMs = 0
+    this.endedAtMs = null
+    this.computeMs = 0
   }
 
   /** Called when a wait begins. Returns a function to call when it is over. */
@@ -97,7 +104,7 @@ export class StallDetector {
       )
         return
       // On a slow network, the repeated round will take as long as this one.
-      if (overdue && !reported?.overdue) this.usualMs *= 2
+      if (overdue && !reported?.overdue) this.recentMaxRoundMs *= 2
       this.wasOverdue ||= overdue
       reported = { ...stall, overdue, again }
       this.onStalled(reported)
@@ -109,6 +116,6 @@ export class StallDetector {
   }
 
   private get limitMs(): number {
-    return Math.max(MIN_LIMIT_MS, ROUNDS_TO_WAIT * Math.max(this.usualMs, this.workMs))
+    return Math.max(MIN_LIMIT_MS, ROUNDS_TO_WAIT * Math.max(this.recentMaxRoundMs, this.computeMs))
   }
 }

@@ -135,7 +135,7 @@ export class NamedChannels {
     if ((body as { type?: unknown } | null)?.type !== 'channels') return
     const { room } = this
     const { data } = message.safeParse(body)
-    if (!data) return room.accuse(sender, 'it sent a message for a channel that makes no sense')
+    if (!data) return room.banPeer(sender, 'it sent a message for a channel that makes no sense')
     if (!room.isHost) return data.items.forEach((item) => this.deliver(item))
     const ration =
       this.rations.get(sender) ??
@@ -145,7 +145,7 @@ export class NamedChannels {
     for (const item of data.items.filter(({ from }) => from === sender)) {
       const bytes = bytesOf(item.value)
       if (bytes > MAX_CHANNEL_BYTES || !ration.take(bytes))
-        return room.accuse(sender, 'it sent too much through a channel')
+        return room.banPeer(sender, 'it sent too much through a channel')
       const guard = this.guards.get(item.name)
       if (guard) guard(item)
       else this.accept(item)
@@ -159,7 +159,7 @@ export class NamedChannels {
       last = last.then(async () => {
         const result = await checked(schema, item.value)
         if (!result.issues && (await admit(result.value).catch(() => false))) this.accept(item)
-        else this.room.accuse(item.from, `it sent a message for ${name} that makes no sense`)
+        else this.room.banPeer(item.from, `it sent a message for ${name} that makes no sense`)
       })
     })
   }

@@ -172,7 +172,7 @@ export class Rendezvous {
  * signaling server does not answer.
  * @param room in any letter case
  */
-export async function isAnybodyIn(
+export async function isRoomOccupied(
   signaling: Signaling,
   room: string,
   secret: string,

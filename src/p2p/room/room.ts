@@ -110,7 +110,7 @@ export class Room {
     offense: new Set<(sentence: string) => void>(),
   }
 
-  private readonly transfers = new Transfers((peer, what) => this.accuse(peer, what))
+  private readonly transfers = new Transfers((peer, what) => this.banPeer(peer, what))
   private readonly named = new NamedChannels(this)
 
   constructor({
@@ -245,7 +245,7 @@ export class Room {
   /**
    * Sets which parts of the plan a tab may change that only stands in as host. By default, none.
    */
-  keepPlanWith(keepPlan: KeepPlan): void {
+  setStandInPlanFilter(keepPlan: KeepPlan): void {
     this.membership.kept.keepPlan = keepPlan
   }
 
@@ -309,7 +309,7 @@ export class Room {
   }
 
   /** Disconnects a peer that has sent something that no tab of this version sends. */
-  accuse(peer: PeerId, what: string): void {
+  banPeer(peer: PeerId, what: string): void {
     this.channels.ban(peer, what)
   }
 

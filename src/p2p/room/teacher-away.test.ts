@@ -1,3 +1,5 @@
+// @module-tag long
+
 /* A locked room on a slow network, while the tab that has locked it reloads or is gone. */
 
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'

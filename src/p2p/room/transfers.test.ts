@@ -4,10 +4,10 @@ import { MAX_MESSAGE_BYTES } from '../wire/frame-layout.ts'
 import { MAX_UNFINISHED_BYTES, Transfers } from './transfers.ts'
 
 function receiving(allowedBytes: (from: string) => number) {
-  const [accuse, onArrival, onProgress, onRefused] = [vi.fn(), vi.fn(), vi.fn(), vi.fn()]
-  const transfers = new Transfers(accuse)
+  const [banPeer, onArrival, onProgress, onRefused] = [vi.fn(), vi.fn(), vi.fn(), vi.fn()]
+  const transfers = new Transfers(banPeer)
   transfers.receive('worker', { allowedBytes, onArrival, onProgress, onRefused })
-  return { transfers, accuse, onArrival, onProgress, onRefused }
+  return { transfers, banPeer, onArrival, onProgress, onRefused }
 }
 
 it('reports progress, and counts a message as unfinished until its last chunk', () => {
@@ -26,14 +26,16 @@ it('reports progress, and counts a message as unfinished until its last chunk', 
 })
 
 it('skips what nobody expects, and accuses only a tab that announces more than it may send', () => {
-  const { transfers, accuse } = receiving((from) => (from === 'entitled' ? 100 : 0))
+  const { transfers, banPeer } = receiving((from) => (from === 'entitled' ? 100 : 0))
   expect([
     transfers.admit('stranger', 'worker', 1),
     transfers.admit('entitled', 'model', 1),
   ]).toEqual([null, null])
-  expect(accuse).not.toHaveBeenCalled()
+  expect(banPeer).not.toHaveBeenCalled()
   expect(transfers.admit('entitled', 'worker', 101)).toBeNull()
-  expect(accuse.mock.calls).toEqual([['entitled', 'it announced 101 bytes, where 100 are allowed']])
+  expect(banPeer.mock.calls).toEqual([
+    ['entitled', 'it announced 101 bytes, where 100 are allowed'],
+  ])
   expect(transfers.unfinishedBytes).toBe(0)
 })
 

@@ -34,8 +34,8 @@ export class Transfers {
   /** The announced sizes of all messages that have begun and not ended. */
   unfinishedBytes = 0
 
-  /** @param accuse disconnects a tab that has done what no tab of this version does */
-  constructor(private readonly accuse: (peer: PeerId, what: string) => void) {}
+  /** @param banPeer disconnects a tab that has done what no tab of this version does */
+  constructor(private readonly banPeer: (peer: PeerId, what: string) => void) {}
 
   receive(kind: DataKind, receiver: Receiver): void {
     this.receivers.set(kind, receiver)
@@ -49,7 +49,7 @@ export class Transfers {
     // this tab.
     if (!receiver || allowed === 0) return null
     if (bytes > allowed) {
-      this.accuse(from, `it announced ${bytes} bytes, where ${allowed} are allowed`)
+      this.banPeer(from, `it announced ${bytes} bytes, where ${allowed} are allowed`)
       return null
     }
     if (this.unfinishedBytes + bytes > MAX_UNFINISHED_BYTES) {

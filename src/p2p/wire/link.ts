@@ -88,8 +88,8 @@ interface Outgoing {
 /**
  * One peer's end of a data channel. It cuts messages into chunks, waits for the channel to drain,
  * and counts every byte. Control messages are sent before waiting data, but never in the middle of
- * one. The owner of the channel must pass what arrives to `receive`, and call `expire` at
- * intervals.
+ * a data message. The owner of the channel must pass what arrives to `receive`, and call `expire`
+ * at intervals.
  */
 export class Link {
   /**

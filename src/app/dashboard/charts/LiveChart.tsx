@@ -1,6 +1,6 @@
 import { memo, useMemo } from 'react'
 import { countedIn, findNextEvaluation } from '../../../engine/index.ts'
-import { isActive, isSteered, type ShownRun } from '../../base/state.ts'
+import { isActive, isLockedByOtherTab, type ShownRun } from '../../base/state.ts'
 import { atStep } from '../../base/texts/labels.ts'
 import { pastRunTexts } from '../../lab/past-runs/texts.ts'
 import { countSimulatedWorkers } from '../../lab/run/check-run.ts'
@@ -117,7 +117,8 @@ export function emptyText({
   room,
   simulated,
 }: Pick<LabState, 'run' | 'room' | 'simulated'>): string {
-  if (!run) return !simulated && isSteered(room) ? chartTexts.emptySteered : chartTexts.empty
+  if (!run)
+    return !simulated && isLockedByOtherTab(room) ? chartTexts.emptySteered : chartTexts.empty
   switch (run.phase) {
     case 'preparing':
     case 'running':

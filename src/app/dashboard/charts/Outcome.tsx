@@ -10,7 +10,7 @@ import type { RunResult } from '../../../cluster/index.ts'
 import { findPartnerKind, isPersonalized, type RunConfig, taskOf } from '../../../engine/index.ts'
 import { type Draft, without } from '../../../library/index.ts'
 import { formatPercent } from '../../base/format.ts'
-import { isSteered, type ShownRun } from '../../base/state.ts'
+import { isLockedByOtherTab, type ShownRun } from '../../base/state.ts'
 import { atStep } from '../../base/texts/labels.ts'
 import { useActions } from '../../lab/actions-context.ts'
 import { setDraft } from '../../lab/page-actions.ts'
@@ -30,7 +30,7 @@ export function Outcome() {
   const run = useLab((state) => state.run)
   // Lessons and comparisons choose their next run themselves.
   const mayChooseNext = useLab(
-    ({ lesson, room, isQueueRunning }) => !lesson && !isQueueRunning && !isSteered(room),
+    ({ lesson, room, isQueueRunning }) => !lesson && !isQueueRunning && !isLockedByOtherTab(room),
   )
   return (
     <div className="outcome">

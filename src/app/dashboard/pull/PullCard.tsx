@@ -1,7 +1,7 @@
 import type { Disagreement } from '../../../cluster/index.ts'
 import { findAlgorithm, findPartnerKind, sum } from '../../../engine/index.ts'
 import { isEmbedded } from '../../base/embedded.ts'
-import { isActive, isSteered, type ShownRun } from '../../base/state.ts'
+import { isActive, isLockedByOtherTab, type ShownRun } from '../../base/state.ts'
 import { atStep } from '../../base/texts/labels.ts'
 import { Card } from '../../base/widgets/Card.tsx'
 import { showChartsFor } from '../../lab/page-actions.ts'
@@ -28,7 +28,7 @@ export function PullCard() {
   const empty = useLab((state) =>
     state.run ? (angles.whyEmpty?.(state.run, state.metrics) ?? emptyText(state)) : INTRO,
   )
-  const mayStart = useLab(({ run, room }) => !isActive(run) && !isSteered(room))
+  const mayStart = useLab(({ run, room }) => !isActive(run) && !isLockedByOtherTab(room))
   const steps = sketchedStepsOf(useLiveMetrics(sketchesOf).metrics)
   const last = run && steps.at(-1)
   return (

@@ -1,7 +1,7 @@
 import type { SimulationState } from '../../../cluster/index.ts'
 import { isOnGpu } from '../../../engine/index.ts'
 import { findingOf } from '../../base/reach.ts'
-import { isSteered, type ShownRun } from '../../base/state.ts'
+import { isLockedByOtherTab, type ShownRun } from '../../base/state.ts'
 import { stageText } from '../../base/texts/header.ts'
 import { pageTexts } from '../../base/texts/page.ts'
 import { useActions } from '../../lab/actions-context.ts'
@@ -76,7 +76,9 @@ export function Tabs({ isDetailed }: { isDetailed: boolean }) {
         ))}
       </ul>
       {isDetailed && <LinkTable />}
-      {(isDetailed || hasFaults) && !run?.simulation && !isSteered(room) && <FaultInjection />}
+      {(isDetailed || hasFaults) && !run?.simulation && !isLockedByOtherTab(room) && (
+        <FaultInjection />
+      )}
       {isDetailed && <WhyButton />}
     </>
   )

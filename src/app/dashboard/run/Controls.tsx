@@ -19,8 +19,8 @@ export function Controls() {
   const isRunActive = useLab(({ run }) => isActive(run))
   const isPaused = useLab(({ run }) => run?.phase === 'paused')
   const isLedByTeacher = useLab(followsLesson)
-  const { allowed: mayControlRuns, start, hint: startHint } = useStart()
-  const canControlRun = mayControlRuns && isRunActive
+  const { allowed: hasPermission, start, hint: startHint } = useStart()
+  const canControlRun = hasPermission && isRunActive
   const pauseControl = usePauseControl()
   const { startButton, pauseButton, toolbar } = useSteadyFocus(isRunActive)
 

@@ -1,5 +1,5 @@
 import { useMemo } from 'react'
-import { isActive, isSteered } from '../../base/state.ts'
+import { isActive, isLockedByOtherTab } from '../../base/state.ts'
 import { headerTexts } from '../../base/texts/header.ts'
 import { pageTexts } from '../../base/texts/page.ts'
 import { useActions } from '../../lab/actions-context.ts'
@@ -39,5 +39,5 @@ function explainRefusal({ run, room, simulated }: LabState): string | null {
   if (room.phase === 'removed') return pageTexts.removed.hint
   const isInRoom = room.phase === 'open' || room.phase === 'offline'
   if (!isInRoom) return headerTexts.controls.closedHint
-  return isSteered(room) ? headerTexts.controls.lockedHint : null
+  return isLockedByOtherTab(room) ? headerTexts.controls.lockedHint : null
 }

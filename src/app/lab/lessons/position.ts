@@ -1,6 +1,6 @@
 import type { ShownLesson } from '../../../cluster/index.ts'
 import { type Draft, draftFor } from '../../../library/index.ts'
-import { isHost, isSteered } from '../../base/state.ts'
+import { isHost, isLockedByOtherTab } from '../../base/state.ts'
 import type { LabState } from '../store.ts'
 import { decodeLesson } from './code.ts'
 import { findLesson } from './library/index.ts'
@@ -34,7 +34,7 @@ export const isShownToRoom = (
  * others can use its buttons too.
  */
 export const followsLesson = ({ lesson, room }: Pick<LabState, 'lesson' | 'room'>): boolean =>
-  isShownToRoom(lesson, room) && isSteered(room)
+  isShownToRoom(lesson, room) && isLockedByOtherTab(room)
 
 /** Whether this tab is the host of others, so that it can show them a lesson. */
 export const mayLead = ({ room }: Pick<LabState, 'room'>): boolean =>

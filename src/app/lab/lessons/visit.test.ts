@@ -8,8 +8,8 @@ import { useLab } from '../store.ts'
 import { parseLesson } from './schema.ts'
 import {
   chooseTrial,
-  chosenTrial,
   enterStep,
+  findChosenTrial,
   leaveLesson,
   openLesson,
   shownControls,
@@ -69,10 +69,10 @@ it('compares only runs that began since it was opened', () => {
 
 it('knows which trial stands in the form', () => {
   enterStep(second)
-  expect(chosenTrial(second, useLab.getState())).toBe(0)
+  expect(findChosenTrial(second, useLab.getState())).toBe(0)
   chooseTrial(second, 1)
-  expect(chosenTrial(second, useLab.getState())).toBe(1)
-  expect(chosenTrial(second, { ...useLab.getState(), simulated: false })).toBe(-1)
+  expect(findChosenTrial(second, useLab.getState())).toBe(1)
+  expect(findChosenTrial(second, { ...useLab.getState(), simulated: false })).toBe(-1)
   useLab.setState(({ draft }) => ({ draft: { ...draft, alpha: '7' } }))
-  expect(chosenTrial(second, useLab.getState())).toBe(-1)
+  expect(findChosenTrial(second, useLab.getState())).toBe(-1)
 })

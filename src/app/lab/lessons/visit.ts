@@ -1,4 +1,9 @@
-import { leaveFront } from '../page-actions.ts'
+/*
+ * Moves through a lesson. It has *steps*, and each step has one or more *trials*: sets of settings
+ * that a button puts into the form. The form's values are the store's `draft`.
+ */
+
+import { leaveStartPage } from '../page-actions.ts'
 import { checkRun } from '../run/check-run.ts'
 import { type LabState, useLab } from '../store.ts'
 import { getLessonStep, isShownToRoom, listTrialDrafts } from './position.ts'
@@ -9,9 +14,14 @@ import type { ControlName, Lesson, LessonPosition } from './schema.ts'
  * @param code the encoded lesson, if it comes from a link
  */
 export function openLesson(lesson: Lesson, code: string | null = null): void {
-  useLab.setState(({ run }) => ({ allControls: false, earlier: [], beforeLesson: run?.id ?? null }))
+  // The charts of a lesson compare only its own runs, so the earlier ones are cleared.
+  useLab.setState(({ run }) => ({
+    allControls: false,
+    earlier: [],
+    runIdBeforeLesson: run?.id ?? null,
+  }))
   enterStep({ lesson, step: 0, code })
-  leaveFront()
+  leaveStartPage()
 }
 
 /**
@@ -44,15 +54,17 @@ export function chooseTrial(position: LessonPosition, trial: number): void {
 }
 
 /** Index of the trial whose settings are in the form; -1 if the form has other settings. */
-export function chosenTrial(
+export function findChosenTrial(
   position: LessonPosition,
   { draft, simulated }: Pick<LabState, 'draft' | 'simulated'>,
 ): number {
   if (simulated !== isSimulated(position)) return -1
+  // In a room, the tabs decide the number of workers, so both sides get the same arbitrary one.
   const workers = simulated ? null : 1
-  const textOf = (of: typeof draft) => JSON.stringify(checkRun(of, workers).config)
-  const typed = textOf(draft)
-  return listTrialDrafts(position).findIndex((trial) => textOf(trial) === typed)
+  const serializeConfig = (formValues: typeof draft) =>
+    JSON.stringify(checkRun(formValues, workers).config)
+  const formConfigJson = serializeConfig(draft)
+  return listTrialDrafts(position).findIndex((trial) => serializeConfig(trial) === formConfigJson)
 }
 
 /** The controls that a lesson leaves in sight; null for all. */

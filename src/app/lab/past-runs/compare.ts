@@ -49,8 +49,8 @@ export const endComparisons = (): void =>
  * way, or there is no room for this one, that is logged.
  */
 export function compareWithNext(run: Pick<ShownRun, 'id' | 'config'>, metrics: MetricsStore): void {
-  const { earlier, beforeLesson } = useLab.getState()
-  if (run.id === beforeLesson) return
+  const { earlier, runIdBeforeLesson } = useLab.getState()
+  if (run.id === runIdBeforeLesson) return
   const now = withPrevious(earlier, run, metrics)
   useLab.setState({ earlier: now })
   const left = earlier.find((other) => !now.includes(other))

@@ -6,7 +6,7 @@ import { atStep } from '../../base/texts/labels.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { noInsight } from '../../record/predictions/recorded-insight.ts'
 import type { InterruptedRun, Launch, RunActions } from '../action-types.ts'
-import { leaveFront } from '../page-actions.ts'
+import { leaveStartPage } from '../page-actions.ts'
 import { useInsight } from '../predictions/insight-store.ts'
 import type { SimulatedRun } from '../run/simulated-run.ts'
 import { addToLog, useLab } from '../store.ts'
@@ -20,7 +20,7 @@ export async function continueFromFile(file: File, launch: RunActions['launch'])
   const { config, workers } = checkpoint
   const simulated = checkpoint.simulated || useLab.getState().simulated
   await launch({ config, simulated, kind: 'continued', saved: workers })
-  leaveFront()
+  leaveStartPage()
   showMetrics(metrics)
   addToLog('info', pastRunTexts.checkpoint.opened(file.name, atStep(config, workers[0].steps)))
 }

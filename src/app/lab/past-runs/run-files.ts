@@ -21,7 +21,7 @@ import { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { headerOf, importedRun, keptRunOf, runTitle } from '../../record/past-runs/kept-run.ts'
 import { packMetrics, readMetrics } from '../../record/past-runs/metrics-file.ts'
 import { showOpening } from '../../record/past-runs/opening.ts'
-import { changeWithUndo, leaveFront } from '../page-actions.ts'
+import { changeWithUndo, leaveStartPage } from '../page-actions.ts'
 import { addToLog, useLab } from '../store.ts'
 import { loadInsight, refreshStoredRuns, storeRun, useKeptRuns } from './kept-runs.ts'
 import { watchReplay } from './replay.ts'
@@ -123,7 +123,7 @@ export function openSettings(name: string, json: unknown): boolean {
   const { config, notes } = isComplete(chosenOf(settings))
     ? { config: readPastConfig(settings), notes: [] }
     : resolveStored(settings, { frontEnd: 'file' })
-  leaveFront()
+  leaveStartPage()
   changeWithUndo(
     useLab,
     { draft: draftFor(config), simulated: true, settingsNotes: textsOf(notes) },

@@ -5,7 +5,7 @@
 
 import { noFaults, type ShownLesson } from '../../../cluster/index.ts'
 import { isSomebodysHome } from '../../../p2p/index.ts'
-import { isSteered, type ShownRoom } from '../../base/state.ts'
+import { isLockedByOtherTab, type ShownRoom } from '../../base/state.ts'
 import { tabStorage } from '../../base/storage.ts'
 import type { LabActions } from '../action-types.ts'
 import { useLab } from '../store.ts'
@@ -50,5 +50,5 @@ export function updateLessonLock(
 /** In a locked room, only the host may inject faults. */
 export const forbidFaultsInLockedRoom = ({ injectFaults }: Pick<LabActions, 'injectFaults'>) =>
   useLab.subscribe(({ room, faults }) => {
-    if (faults !== noFaults && isSteered(room)) injectFaults(noFaults)
+    if (faults !== noFaults && isLockedByOtherTab(room)) injectFaults(noFaults)
   })

@@ -4,7 +4,7 @@
  * screen's race, and otherwise when somebody asks for it in any tab of the same browser.
  */
 
-import { isActive, isSteered, type ShownRoom } from '../../base/state.ts'
+import { isActive, isLockedByOtherTab, type ShownRoom } from '../../base/state.ts'
 import { type LabState, useLab, waitForState } from '../store.ts'
 import { isRace } from './race.ts'
 import type { SimulatedRun } from './simulated-run.ts'
@@ -29,7 +29,7 @@ export function isKeptApart({
 }: Pick<LabState, 'room' | 'run' | 'simulated' | 'lesson'>): boolean {
   const others = listSiblingTabs(room)
   const isRoomTraining = isActive(run) && run.simulation === null
-  if (others.length === 0 || lesson || isSteered(room) || isRoomTraining) return false
+  if (others.length === 0 || lesson || isLockedByOtherTab(room) || isRoomTraining) return false
   return simulated || others.some(({ busy }) => busy)
 }
 

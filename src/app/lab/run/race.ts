@@ -12,8 +12,7 @@ export interface Moment {
   /** mean accuracy of the workers' own models, from 0 to 1 */
   accuracy: number
   /**
-   * what each worker's model takes the shown test images for: a digit for each, which is the class;
-   * absent where nobody asks
+   * each worker's predicted classes for the shown test images, one digit per image, such as '3071'
    */
   takes?: readonly string[]
 }
@@ -23,7 +22,9 @@ export interface Race {
   together: readonly Moment[]
 }
 
-/** Positions of the slider, from the same images for everyone to a few classes for each. */
+/**
+ * The Dirichlet alpha at each position of the slider, from IID shards to a few classes for each.
+ */
 export const ALPHAS = [100, 1, 0.4, 0.15, 0.05] as const
 
 const WORKERS = 6

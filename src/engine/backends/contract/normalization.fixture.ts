@@ -190,17 +190,19 @@ export function normalizationContract(target: Target): void {
     )
 
   describe('group and batch normalization', () => {
-    it('group normalization with its gradients', () =>
+    it('group normalization with its gradients', { tags: 'long' }, () =>
       fc.assert(
         fc.asyncProperty(cases, (example) => check('group', example)),
         settings,
-      ))
+      ),
+    )
 
-    it('EvoNorm with its gradients', () =>
+    it('EvoNorm with its gradients', { tags: 'long' }, () =>
       fc.assert(
         fc.asyncProperty(cases, (example) => check('group', { ...example, relu: false }, true)),
         settings,
-      ))
+      ),
+    )
 
     it('batch normalization in training with its gradients and running statistics', () =>
       fc.assert(

@@ -1,3 +1,5 @@
+// @module-tag long
+
 import * as tf from '@tensorflow/tfjs'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { shapes10 } from '../../data/shapes10.ts'

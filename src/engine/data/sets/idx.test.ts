@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { describe, expect, it } from 'vitest'
 import type { OfficialFiles } from '../dataset.ts'
 import { prepareImages } from '../prepare.ts'

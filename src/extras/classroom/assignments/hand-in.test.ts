@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { strToU8, zipSync } from 'fflate'
 import { describe, expect, it } from 'vitest'
 import { memberOf, roomWith } from '../../../app/base/state.fixture.ts'

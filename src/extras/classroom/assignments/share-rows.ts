@@ -1,6 +1,12 @@
 import { isActive } from '../../../app/api/base.ts'
 import type { LabActions } from '../../../app/api/lab.ts'
-import { hasOwnData, leaveFront, loadStoredRuns, storeRun, useLab } from '../../../app/api/lab.ts'
+import {
+  hasOwnData,
+  leaveStartPage,
+  loadStoredRuns,
+  storeRun,
+  useLab,
+} from '../../../app/api/lab.ts'
 import { findShownPosition, openLesson } from '../../../app/api/lessons.ts'
 import {
   headerOf,
@@ -74,7 +80,7 @@ async function takePart(
   // Whoever is busy with something else is left alone, and so is a tab that sits out.
   if (!place || isElsewhere || room.tabs.some(({ self, sitsOut }) => self && sitsOut)) return
   if (!lesson) openLesson(place.lesson, place.code)
-  leaveFront()
+  leaveStartPage()
   await runMissingRows(place.lesson, actions)
   const { tabs, sharedRows } = useLab.getState().room
   if (sharedRows && tabs.some(({ self, host }) => self && host))

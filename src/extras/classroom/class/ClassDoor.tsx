@@ -80,14 +80,14 @@ export function CodeButton() {
 }
 
 export function CodeField({ label, hasFocus = false }: { label: string; hasFocus?: boolean }) {
-  const { isAnybodyIn } = useActions()
+  const { isRoomOccupied } = useActions()
   const [code, setCode] = useState('')
   const [problem, setProblem] = useState('')
   const [looking, setLooking] = useState(false)
   const join = async (event: FormEvent) => {
     event.preventDefault()
     setLooking(true)
-    setProblem(await joinClass(code, isAnybodyIn))
+    setProblem(await joinClass(code, isRoomOccupied))
     setLooking(false)
   }
   return (

@@ -6,7 +6,7 @@ import { isHost } from '../../../app/api/base.ts'
 import { DeviceNote, LessonChoice, QrCode } from '../../../app/api/dashboard.ts'
 import {
   createInvitation,
-  leaveFront,
+  leaveStartPage,
   showScreen,
   useActions,
   useLab,
@@ -28,7 +28,7 @@ export function ClassStart() {
       <main className="class-start">
         <h2>{words.nobodyIn(room.name)}</h2>
         <CodeField label={words.codeOrLink} />
-        <Way text={words.stay} go={leaveFront} />
+        <Way text={words.stay} go={leaveStartPage} />
       </main>
     )
   const leads = isHost(room)
@@ -49,7 +49,7 @@ export function ClassStart() {
       {leads ? (
         <Way text={words.more} go={showClassView} />
       ) : (
-        <Way text={words.lookAround} go={leaveFront} />
+        <Way text={words.lookAround} go={leaveStartPage} />
       )}
     </main>
   )

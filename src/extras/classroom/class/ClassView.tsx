@@ -1,7 +1,7 @@
 import {
   classNamesOf,
   isHost,
-  isSteered,
+  isLockedByOtherTab,
   pageTexts,
   type ShownRun,
   type ShownTab,
@@ -36,7 +36,7 @@ export default function ClassView() {
   const [pendingOrder, setPendingOrder] = useState<{ id: string; order: TileOrder } | null>(null)
   if (room.phase === 'removed') return <Outside />
   const host = isHost(room)
-  const steered = isSteered(room) && !allowed
+  const steered = isLockedByOtherTab(room) && !allowed
   const tiles = tilesOf(room, run, metrics)
   const shards = run?.simulation ? [] : (run?.shards ?? [])
   const mostPictures = Math.max(1, ...shards.flat())

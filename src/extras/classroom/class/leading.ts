@@ -1,5 +1,5 @@
 import { create } from 'zustand'
-import { isHost, isSteered, type ShownRoom, tabStorage } from '../../../app/api/base.ts'
+import { isHost, isLockedByOtherTab, type ShownRoom, tabStorage } from '../../../app/api/base.ts'
 import type { LabActions } from '../../../app/api/lab.ts'
 import {
   CLASS_KEY,
@@ -7,7 +7,7 @@ import {
   enterRoom,
   generateRoomCode,
   hasOwnData,
-  leaveFront,
+  leaveStartPage,
   showScreen,
   useLab,
 } from '../../../app/api/lab.ts'
@@ -33,7 +33,7 @@ export function openClass(): void {
  */
 export async function joinClass(
   typed: string,
-  isAnybodyIn: LabActions['isAnybodyIn'],
+  isRoomOccupied: LabActions['isRoomOccupied'],
 ): Promise<string> {
   const [found] = /https?:\/\/\S+/.exec(typed) ?? []
   const link = found && URL.canParse(found) ? mendedLink(new URL(found)) : null
@@ -46,7 +46,7 @@ export async function joinClass(
     return classTexts.noCode
   // Only its own server knows who is in a room.
   const isHere = !link || link.origin === location.origin
-  if (isHere && (await isAnybodyIn(room, secret)) === false) return classTexts.nobodyIn(room)
+  if (isHere && (await isRoomOccupied(room, secret)) === false) return classTexts.nobodyIn(room)
   if (link) enterLink(link)
   else enterRoom(room)
   return ''
@@ -88,7 +88,7 @@ export function keepClass({ setLocked, rename }: Pick<LabActions, 'setLocked' | 
       room !== before.room &&
       !isHost(room)
     )
-      leaveFront()
+      leaveStartPage()
   })
 }
 
@@ -99,7 +99,7 @@ export const leadsClass = (room: ShownRoom): boolean =>
   (room.locked || (isCode(room.name, 'class') && room.tabs.length > 1))
 
 export const isPupilIn = (room: ShownRoom): boolean =>
-  !isSomebodysHome(room.name) && isSteered(room)
+  !isSomebodysHome(room.name) && isLockedByOtherTab(room)
 
 /** Whether a link has led to the code of a class that nobody has opened. */
 export const isNobodyThere = ({ name, tabs, locked }: ShownRoom): boolean =>

@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { expect, it, vi } from 'vitest'
 import { browserStorage } from '../../../app/base/storage.ts'
 import { decodeLesson, encodeLesson } from '../../../app/lab/lessons/code.ts'

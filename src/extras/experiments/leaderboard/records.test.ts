@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { beforeAll, describe, expect, it } from 'vitest'
 import { type RunSummary, simulate } from '../../../cluster/index.ts'
 import {

@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { expect, it } from 'vitest'
 import type { RunConfig } from '../../../engine/index.ts'
 import { planOfSweep } from './plan.ts'

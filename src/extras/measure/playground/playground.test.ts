@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { expect, it } from 'vitest'
 import { parseScene, writeScene } from './address.ts'
 import { play } from './play.ts'

@@ -5,7 +5,7 @@
 
 import { create } from 'zustand'
 import type { Launch } from '../../../app/api/lab.ts'
-import { addToLog, leaveFront, setField } from '../../../app/api/lab.ts'
+import { addToLog, leaveStartPage, setField } from '../../../app/api/lab.ts'
 import { connectJobGroup } from '../../../app/api/threads.ts'
 import { importedIn, type Tab, workersFrom } from '../../../cluster/index.ts'
 import { messageOf, parseRunConfig, readLayerGraph } from '../../../engine/index.ts'
@@ -45,7 +45,7 @@ export async function openOnnx(file: File, files: readonly File[]): Promise<void
     opened = importedOf(read)
     useOpenedModel.setState({ read })
     for (const [path, value] of Object.entries(opened.settings)) setField(path, value)
-    leaveFront()
+    leaveStartPage()
     addToLog('info', importTexts.opened(file.name))
   } catch (error) {
     addToLog('error', messageOf(error))

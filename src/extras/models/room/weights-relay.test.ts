@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { expect, it, vi } from 'vitest'
 import {
   config,
@@ -70,7 +72,7 @@ it('a host that does not train passes them on', async () => {
 
 it('weights that do not have the run’s hash reach no other worker, and only their sender is blamed', async () => {
   const [host, opener, other] = await world.join(3)
-  const [byHost, byOther] = [host, other].map(({ room }) => vi.spyOn(room, 'accuse'))
+  const [byHost, byOther] = [host, other].map(({ room }) => vi.spyOn(room, 'banPeer'))
   await start(opener, values.with(0, 7))
   expect([host, other].map(startsOf)).toEqual([[], []])
   expect(byHost).toHaveBeenCalledWith(opener.id, expect.stringContaining('other weights'))

@@ -115,7 +115,7 @@ export class WeightsRelay {
   private answer(to: PeerId, body: unknown): void {
     if (Object(body).type !== 'askWeights') return
     const { data } = request.safeParse(body)
-    if (!data) return this.room.accuse(to, 'it sent a message about runs that makes no sense')
+    if (!data) return this.room.banPeer(to, 'it sent a message about runs that makes no sense')
     this.requests.set(to, data)
     this.serve()
   }
@@ -177,7 +177,7 @@ export class WeightsRelay {
       end > values.byteLength ||
       (end === values.byteLength && hashOfWeights(values) !== hashIn(transfer.weights))
     )
-      return this.room.accuse(from, 'it sent other weights than those of the run')
+      return this.room.banPeer(from, 'it sent other weights than those of the run')
     transfer.receivedBytes = end
     this.coordinator.onTransferProgress(from, 'weights', end / values.byteLength)
     this.serve()

@@ -53,7 +53,7 @@ async function train(brought: (Examples | null)[]) {
     config,
     backend,
     brought,
-    place: { sources: [ownDataSource] },
+    dataAccess: { sources: [ownDataSource] },
     onInsight: (insight: Insight) => void insights.push(insight),
   }
   return { ...(await withEvents(simulate, options)), insights }

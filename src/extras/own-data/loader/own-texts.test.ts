@@ -45,7 +45,7 @@ async function train(brought: (Examples | null)[]) {
     run: 'own-texts',
     config,
     backend,
-    place: { sources: [ownDataSource] },
+    dataAccess: { sources: [ownDataSource] },
     brought,
     onInsight: (insight: Insight) => void insights.push(insight),
   }

@@ -1,7 +1,7 @@
 import { Button, Stack, Tooltip } from '@mantine/core'
 import { FileUpIcon, PencilIcon, Table2Icon, UsersRoundIcon } from 'lucide-react'
 import type { ReactNode } from 'react'
-import { isActive, isSteered } from '../../../app/api/base.ts'
+import { isActive, isLockedByOtherTab } from '../../../app/api/base.ts'
 import { prepareWriting, showScreen, useLab } from '../../../app/api/lab.ts'
 import { entryTexts } from './entry-texts.ts'
 
@@ -14,7 +14,7 @@ export function OwnDataButtons() {
   const isShown = useLab(({ lesson, composing }) => !lesson && !composing)
   // It stays where it is during a run, so that the form below does not jump.
   const disabled = useLab(({ run }) => isActive(run))
-  const steered = useLab(({ room }) => isSteered(room))
+  const steered = useLab(({ room }) => isLockedByOtherTab(room))
   const teaches = useLab(({ room }) => room.classes.length > 0)
   const hasTables = useLab(({ room }) => room.tabs.some(({ table }) => table))
   if (!isShown || (steered && !teaches && !hasTables)) return null

@@ -1,4 +1,4 @@
-import { isActive, isSteered } from '../../../app/api/base.ts'
+import { isActive, isLockedByOtherTab } from '../../../app/api/base.ts'
 import { findProtectedActivity, hasOwnData, type LabState } from '../../../app/api/lab.ts'
 /**
  * Whether this tab may follow others who begin to collect images, texts or tables: if nothing would
@@ -12,5 +12,5 @@ export function mayBeTakenAlong(state: LabState): boolean {
     !lesson &&
     !extras.some((extra) => extra.isOccupied?.(state)) &&
     !hasOwnData(screen)
-  return !findProtectedActivity(state) && (isFree || isSteered(room))
+  return !findProtectedActivity(state) && (isFree || isLockedByOtherTab(room))
 }

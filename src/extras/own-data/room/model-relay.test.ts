@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { expect, it, vi } from 'vitest'
 import {
   config,
@@ -83,6 +85,8 @@ it('takes no model from a tab that only watches, and removes a worker that sends
   watcher.page.coordinator.updateAbout({ model: { run: worker.page.run, has: true } })
   await world.settle(1_000)
   watcher.room.sendData(host.page.id, 'model', writeSafetensors(taught(9)).buffer)
+  // Once the only worker is removed, the watcher would be the right source.
+  await world.settle(5_000)
   worker.room.sendData(host.page.id, 'model', new Uint8Array(16).buffer)
   await world.settle(1_000)
   expect(host.heard).toEqual([])

@@ -88,7 +88,7 @@ export class ModelRelay {
       this.arrived = readSafetensors(new Uint8Array(file))
       this.onModel?.(this.arrived)
     } catch {
-      return this.room.accuse(from, 'it sent a model that makes no sense')
+      return this.room.banPeer(from, 'it sent a model that makes no sense')
     }
     if (this.run) this.hold(this.run, file)
   }

@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { expect, it, vi } from 'vitest'
 import { freshWorld, type Page } from '../../../cluster/coordinator/coordinator-world.fixture.ts'
 import { type TableLayout, tableRecipe } from '../../../engine/index.ts'

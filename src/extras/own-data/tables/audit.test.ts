@@ -1,3 +1,5 @@
+// @module-tag long
+
 /* Tables as people have them: what is read, and what is said about it. */
 
 import { strToU8, unzipSync, zipSync } from 'fflate'

@@ -44,20 +44,20 @@ const library = [
 ]
 
 /** Most pages open no lesson, so they are only parsed when somebody asks for them. */
-function parsedLater(lessons: readonly LessonInput[]): () => readonly Lesson[] {
+function parseOnDemand(lessons: readonly LessonInput[]): () => readonly Lesson[] {
   let parsed: readonly Lesson[] | null = null
   return () => {
-    // What they say of their results was seen with the defaults of this version.
+    // Their texts describe results that were measured with the defaults of settings version 6.
     parsed ??= lessons.map((lesson) => parseLesson({ version: 6, ...lesson }))
     return parsed
   }
 }
 
 /** The lessons of the lab. Later ones build on earlier ones. */
-export const allLessons = parsedLater(library)
+export const allLessons = parseOnDemand(library)
 
 /** These take the place of their lessons where CIFAR-10 is at hand. */
-export const cifarEditions = parsedLater([
+export const cifarEditions = parseOnDemand([
   nonIidOnCifar,
   skewAndCureOnCifar,
   clientDriftOnCifar,
@@ -65,10 +65,11 @@ export const cifarEditions = parsedLater([
   gradientTrackingOnCifar,
 ])
 
-const onlyInLinks = parsedLater(firstTrackingLessons)
+/** No menu lists these, but links to them still work. */
+const formerEditions = parseOnDemand(firstTrackingLessons)
 
 export const findLesson = (id: string): Lesson | undefined =>
-  [...allLessons(), ...cifarEditions(), ...onlyInLinks()].find((lesson) => lesson.id === id)
+  [...allLessons(), ...cifarEditions(), ...formerEditions()].find((lesson) => lesson.id === id)
 
 /**
  * Returns the lesson's edition for CIFAR-10 if it has one and the data set is at hand, and

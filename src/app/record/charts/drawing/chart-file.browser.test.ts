@@ -1,3 +1,5 @@
+// @module-tag long
+
 import '../../../base/styles/styles.css'
 import './line-chart.css'
 import { expect, it } from 'vitest'

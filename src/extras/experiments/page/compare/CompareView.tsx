@@ -38,8 +38,8 @@ function RunsByHand() {
   const [scope, setScope] = useState<keyof typeof words.scopes>('charts')
   const kept = useKeptRuns(({ runs }) => runs)
   const drawn = useLab(
-    useShallow(({ run, earlier, beforeLesson, lesson }) =>
-      [run, ...earlier].map((one) => one?.id).filter((id) => !lesson || id !== beforeLesson),
+    useShallow(({ run, earlier, runIdBeforeLesson, lesson }) =>
+      [run, ...earlier].map((one) => one?.id).filter((id) => !lesson || id !== runIdBeforeLesson),
     ),
   )
   const curves = useAwaited(

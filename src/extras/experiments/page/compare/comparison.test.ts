@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { expect, it } from 'vitest'
 import { loadStoredRuns, storeRun } from '../../../../app/lab/past-runs/kept-runs.ts'
 import { isBasicField } from '../../../../app/lab/run/find-fields.ts'

@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { afterAll, expect, it, vi } from 'vitest'
 import { codeOf } from '../../../../app/base/link-code.ts'
 import { parseRunConfig } from '../../../../engine/index.ts'

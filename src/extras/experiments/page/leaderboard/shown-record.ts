@@ -4,7 +4,7 @@
  */
 
 import { create } from 'zustand'
-import { leaveFront, revealViews } from '../../../../app/api/lab.ts'
+import { leaveStartPage, revealViews } from '../../../../app/api/lab.ts'
 import type { KeptRun, MetricsStore } from '../../../../app/api/records.ts'
 import { summarize } from '../../../../cluster/index.ts'
 import { quoteValue } from '../../../../engine/index.ts'
@@ -59,5 +59,5 @@ export async function openRecord(json: unknown): Promise<void> {
   useRecord.setState({
     shown: { kind: 'opened', record, check: verdictOfSettings(record) ?? 'waiting' },
   })
-  leaveFront()
+  leaveStartPage()
 }

@@ -3,7 +3,7 @@ import { CameraIcon, ImageIcon, PencilIcon, XIcon } from 'lucide-react'
 import { memo, type ReactNode, useEffect, useRef, useState } from 'react'
 import { useDropzone } from 'react-dropzone'
 import { useShallow } from 'zustand/react/shallow'
-import { isSteered } from '../../../../app/api/base.ts'
+import { isLockedByOtherTab } from '../../../../app/api/base.ts'
 import { useLab } from '../../../../app/api/lab.ts'
 import { Picture, typedKey } from '../../../../app/api/widgets.ts'
 import { shapeOf } from '../../images/own-images.ts'
@@ -52,7 +52,7 @@ export function ClassCard({ taught, camera, onCamera, onFiles, locked }: Props) 
   const pictures = useOwnPictures(
     useShallow(({ pictures }) => pictures.filter((picture) => picture.key === key)),
   )
-  const steered = useLab(({ room }) => isSteered(room))
+  const steered = useLab(({ room }) => isLockedByOtherTab(room))
   const [reading, setReading] = useState(0)
   const [drawing, setDrawing] = useState(false)
   const read = async (files: File[]) => {

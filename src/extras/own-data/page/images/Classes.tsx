@@ -2,7 +2,7 @@ import { Button, Group, Stack, TextInput } from '@mantine/core'
 import { FolderIcon, Table2Icon } from 'lucide-react'
 import { useEffect, useRef, useState } from 'react'
 import { useDropzone } from 'react-dropzone'
-import { isActive, isSteered } from '../../../../app/api/base.ts'
+import { isActive, isLockedByOtherTab } from '../../../../app/api/base.ts'
 import { addToLog, showScreen, useLab } from '../../../../app/api/lab.ts'
 import { keyFor } from '../../room/taught-classes.ts'
 import { useDataActions } from '../actions.ts'
@@ -24,7 +24,7 @@ interface Props {
 export function Classes({ camera, onCamera }: Props) {
   const classes = useLab((state) => state.room.classes)
   const learning = useLab((state) => isActive(state.run))
-  const steered = useLab(({ room }) => isSteered(room))
+  const steered = useLab(({ room }) => isLockedByOtherTab(room))
   const touched = useRef<string | null>(null)
   const section = useRef<HTMLElement>(null)
   const count = useRef(classes.length)

@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { createRoot, type Root } from 'react-dom/client'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { type Line, pictureOf } from '../../../../app/base/pen.ts'

@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { zipSync } from 'fflate'
 import { expect, it } from 'vitest'
 import { atSize, shapeOf } from '../../images/own-images.ts'

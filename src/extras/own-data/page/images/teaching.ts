@@ -5,7 +5,7 @@ import {
   buildShownModel,
   findDistinctLocalModel,
   type LabState,
-  leaveFront,
+  leaveStartPage,
   showScreen,
   useInsight,
   useLab,
@@ -72,7 +72,7 @@ export async function keepTeaching(tab: Tab, solo: SimulationControls): Promise<
     if (kept.models) bringBackModels(kept.models)
     // Somebody who has never trained would otherwise see the first screen instead of what they have
     // drawn.
-    if (kept.classes.length > 0) leaveFront()
+    if (kept.classes.length > 0) leaveStartPage()
   }
   const report = atMostEvery(REPORT_EVERY_MS, () => {
     coordinator.updateAbout({

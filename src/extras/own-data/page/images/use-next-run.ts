@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'react'
-import { isSteered } from '../../../../app/api/base.ts'
+import { isLockedByOtherTab } from '../../../../app/api/base.ts'
 import { useLab } from '../../../../app/api/lab.ts'
 import { isPretrained, type TrainedModel } from '../../../../engine/index.ts'
 import { useDataActions } from '../actions.ts'
@@ -20,7 +20,7 @@ export function useNextRun(onStart: () => void) {
   const last = useLab((state) => state.run?.config)
   const opened = useTaught((state) => state.opened)
   const advice = adviceOn(room)
-  const steered = isSteered(room)
+  const steered = isLockedByOtherTab(room)
   const backbone = useBackboneChoice(opened?.trained)
   // Until somebody chooses here, the room's next run looks as closely as its last one.
   const [chosen, setClosely] = useState<boolean | null>(null)

@@ -1,6 +1,6 @@
 import { Checkbox, Group, NativeSelect, Stack } from '@mantine/core'
 import { useMemo, useState } from 'react'
-import { isActive, isSteered } from '../../../../app/api/base.ts'
+import { isActive, isLockedByOtherTab } from '../../../../app/api/base.ts'
 import { useLab } from '../../../../app/api/lab.ts'
 import { Card, Choice } from '../../../../app/api/widgets.ts'
 import { auditSpellings, auditTable } from '../../tables/audit.ts'
@@ -27,7 +27,8 @@ const FIRST_SHOWN = 15
 export function Columns() {
   const { chooseColumns } = useDataActions()
   const { tabs, choice, fit, isAgreeing } = useNextTables()
-  const disabled = useLab(({ run, room }) => isActive(run) || isSteered(room)) || isAgreeing
+  const disabled =
+    useLab(({ run, room }) => isActive(run) || isLockedByOtherTab(room)) || isAgreeing
   if (!choice || !fit) return <Card title={words.title} empty={words.nothing} />
   const all = tabs.flatMap(({ outline }) => outline.columns)
   const labels = all.filter(({ kind }) => kind === 'number' || kind === 'category')

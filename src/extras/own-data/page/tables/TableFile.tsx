@@ -1,7 +1,7 @@
 import { Button, FileButton, Group, NativeSelect, Progress, Stack, TextInput } from '@mantine/core'
 import { FileUpIcon } from 'lucide-react'
 import { useMemo, useState } from 'react'
-import { download, isActive, isSteered } from '../../../../app/api/base.ts'
+import { download, isActive, isLockedByOtherTab } from '../../../../app/api/base.ts'
 import { useLab } from '../../../../app/api/lab.ts'
 import { Card } from '../../../../app/api/widgets.ts'
 import { type ExampleTable, exampleTables } from '../../tables/examples.ts'
@@ -98,7 +98,8 @@ function Examples({ disabled }: { disabled: boolean }) {
   const open = async (example: ExampleTable) => {
     const isFirst = useNextTables.getState().tabs.length === 0
     await openExample(example)
-    if (isFirst && !isSteered(useLab.getState().room)) chooseColumns({ label: example.label })
+    if (isFirst && !isLockedByOtherTab(useLab.getState().room))
+      chooseColumns({ label: example.label })
   }
   return (
     <>

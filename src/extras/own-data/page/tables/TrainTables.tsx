@@ -1,7 +1,7 @@
 import { Button, Checkbox, Group, NativeSelect, Progress } from '@mantine/core'
 import { PlayIcon, SquareIcon } from 'lucide-react'
 import { useState } from 'react'
-import { isActive, isSteered } from '../../../../app/api/base.ts'
+import { isActive, isLockedByOtherTab } from '../../../../app/api/base.ts'
 import { useActions, useLab } from '../../../../app/api/lab.ts'
 import { useDataActions } from '../actions.ts'
 import { teachTexts } from '../images/texts.ts'
@@ -17,7 +17,7 @@ export function TrainTables() {
   const actions = useActions()
   const { tabs, fit, isAgreeing, isSimulated, isMasked, notes } = useNextTables()
   const run = useLab((state) => state.run)
-  const steered = useLab(({ room }) => isSteered(room))
+  const steered = useLab(({ room }) => isLockedByOtherTab(room))
   const hasTable = useOwnTable(({ brought }) => brought !== null)
   const isTrained = useLearned(({ trained }) => trained !== null)
   const [model, setModel] = useState<keyof typeof words.models>('')

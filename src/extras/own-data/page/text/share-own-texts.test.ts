@@ -10,7 +10,10 @@ import { keepOwnTexts } from './share-own-texts.ts'
 import { takeWriter } from './writing-store.ts'
 
 const told = vi.fn()
-const tab = { coordinator: { say: told }, room: { receive() {}, subscribe() {} } } as unknown as Tab
+const tab = {
+  coordinator: { updateAbout: told },
+  room: { receive() {}, subscribe() {} },
+} as unknown as Tab
 const share = vi.spyOn(modelRelayOf(tab), 'share').mockImplementation(() => {})
 const alone = roomWith([memberOf('a', 0)])
 const withOther = (passages: number | null) =>

@@ -1,0 +1,112 @@
+/*
+ * All-reduce by reduce-scatter and all-gather. Every array of D values is cut into N slices. Worker
+ * j gets everybody's slice j and averages it, and then all gather the means. A worker sends about 2
+ * D values if N <= 8, 3 D if N <= 64, and 4 D beyond that, instead of (N - 1) D. Each value is
+ * still summed in rank order, so the result is bitwise that of a plain all-gather.
+ */
+
+import type { FrameArray } from '../wire/frame.ts'
+import { mean } from './combine.ts'
+import { gather, RADIX } from './gather.ts'
+import { createDenseArray, expectLike, getDenseValues, type Round } from './round.ts'
+
+/**
+ * @param wordsPerValue 2 for fixed-point values, which take two float32 entries each. The means are
+ * plain floats.
+ * @param averageParts gets all workers' parts of one slice in rank order, and returns their mean
+ */
+export async function averageInSlices(
+  round: Round,
+  arrays: readonly FrameArray[],
+  wordsPerValue = 1,
+  averageParts: (parts: readonly FrameArray[]) => Float32Array = averageFloats,
+): Promise<Float32Array[]> {
+  const { size } = round
+  const getSliceLength = ({ message }: FrameArray) => Math.ceil(message.size / wordsPerValue / size)
+  const slices = Array.from({ length: size }, (_, j) =>
+    arrays.map((array) =>
+      createDenseArray(
+        array.kind,
+        takeSlice(getDenseValues(array), j, wordsPerValue * getSliceLength(array)),
+      ),
+    ),
+  )
+  const arrived = await scatterSlices(round, slices)
+  const means = arrays.map(({ kind }, a) =>
+    createDenseArray(kind, averageParts(arrived.map((arraysOfRank) => arraysOfRank[a]))),
+  )
+  const gathered = await gather(round, means)
+  return arrays.map((array, a) => {
+    const values = new Float32Array(array.message.size / wordsPerValue)
+    for (const [j, arraysOfRank] of gathered) {
+      const at = Math.min(j * getSliceLength(array), values.length)
+      values.set(getDenseValues(arraysOfRank[a]).subarray(0, values.length - at), at)
+    }
+    return values
+  })
+}
+
+/** Returns a view of one slice, or a copy padded with zeros if it reaches beyond the end. */
+function takeSlice(values: Float32Array, number: number, length: number): Float32Array {
+  const slice = values.subarray(number * length, (number + 1) * length)
+  if (slice.length === length) return slice
+  const filled = new Float32Array(length)
+  filled.set(slice)
+  return filled
+}
+
+const averageFloats = (parts: readonly FrameArray[]) =>
+  getDenseValues({
+    kind: parts[0].kind,
+    message: mean(
+      parts.map(({ message }) => message),
+      parts[0].message.size,
+    ),
+  })
+
+/**
+ * Sends slice j to rank j, and returns all workers' parts of this worker's slice, by rank. To need
+ * only the links of an all-gather, a slice makes one hop for each base-8 digit of its distance: to
+ * get 19 = 2 * 8 + 3 ranks ahead, it hops by 3 and then by 16. Slices with the same hop share a
+ * frame.
+ */
+async function scatterSlices(
+  round: Round,
+  slices: readonly FrameArray[][],
+): Promise<FrameArray[][]> {
+  const { rank, size } = round
+  /** Slices under way, by the whole distance that they travel. */
+  const inTransit = slices.map((_, distance) => slices[(rank + distance) % size])
+  for (let digitValue = 1; digitValue < size; digitValue *= RADIX) {
+    const hops = Array.from({ length: RADIX - 1 }, (_, i) => ({
+      hopLength: (i + 1) * digitValue,
+      distances: inTransit.flatMap((_, distance) =>
+        Math.floor(distance / digitValue) % RADIX === i + 1 ? [distance] : [],
+      ),
+    })).filter(({ distances }) => distances.length > 0)
+    // All workers must send the same amount in a phase.
+    for (const slicesPerFrame of new Set(hops.map(({ distances }) => distances.length))) {
+      const hopsOfPhase = hops.filter(({ distances }) => distances.length === slicesPerFrame)
+      const sent = new Map(
+        hopsOfPhase.map(({ hopLength, distances }) => [
+          (rank + hopLength) % size,
+          distances.flatMap((distance) => inTransit[distance]),
+        ]),
+      )
+      const from = hopsOfPhase.map(({ hopLength }) => (rank + size - hopLength) % size)
+      const received = await round.exchange({
+        send: sent,
+        from: [...from].sort((a, b) => a - b),
+        expect: expectLike(hopsOfPhase[0].distances.flatMap((distance) => inTransit[distance])),
+      })
+      hopsOfPhase.forEach(({ distances }, i) => {
+        const frame = received.get(from[i]) ?? []
+        const arraysPerSlice = frame.length / slicesPerFrame
+        distances.forEach((distance, k) => {
+          inTransit[distance] = frame.slice(k * arraysPerSlice, (k + 1) * arraysPerSlice)
+        })
+      })
+    }
+  }
+  return inTransit.map((_, source) => inTransit[(rank + size - source) % size])
+}
