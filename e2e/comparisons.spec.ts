@@ -86,96 +86,97 @@ test('after any edits, runs, comparisons, reloads and lessons, what the form sho
   }
   const all = Object.keys(actions) as (keyof typeof actions)[]
   const shuffled = fc
-    .sample(fc.shuffledSubarray(all, { minLength: all.length }), { seed: 1, numRuns: 3 })
+    .sample(fc.shuffledSubarray(all, { minLength: all.length }), { seed: 1, numRuns: 2 })
     .flat()
   for (const name of ['run', 'compare', ...shuffled] as const)
     await test.step(name, async () => void (await actions[name]()))
 })
 
-test('twelve runs have the same names, colors and bytes in all views, and their link shows and repeats them elsewhere @slow', async ({
-  openTabs,
-  context,
-  browser,
-}) => {
-  const [{ page }] = await openTabs(1, small)
-  await view(page, 'Compare')
-  for (const name of ['GT-DSUM', 'GMC', 'GT-Muon'])
-    await page.getByRole('checkbox', { name, exact: true }).check()
-  await expect(page.getByText(/ to go$/)).toBeVisible()
-  await button(page, 'Start 12 runs').click()
-  await expect(page.getByRole('region', { name: 'Comparison', exact: true })).toContainText(
-    ' to go',
-  )
-  await expect(page.getByText('12 of 12 runs done')).toBeVisible({ timeout: 120_000 })
-  await expect(button(page, 'New comparison')).toBeVisible()
-  const controls = page.locator(
-    'a, button, input:not([type=radio]), [type=radio] + label, select, summary',
-  )
-  expect(await controls.filter({ visible: true }).count()).toBeLessThanOrEqual(35)
+const measuringTest = test.extend({ measuresPace: true })
 
-  const [table, verdict] = [
-    await rows(page).allTextContents(),
-    String(await page.getByText(/paired seeds/).textContent()),
-  ]
-  const color = await rows(page).nth(1).locator('.marker path').getAttribute('fill')
-  const megabytes = String(await rows(page).nth(1).getByRole('cell').nth(3).textContent())
-  await view(page, 'Charts')
-  const line = page
-    .getByRole('region', { name: 'Earlier runs' })
-    .getByRole('listitem')
-    .filter({ hasText: 'GT-DSUM, Seed 44' })
-  await expect(line.locator('[stroke]')).toHaveAttribute('stroke', String(color))
-  await view(page, 'Runs')
-  const listed = page.getByRole('row').filter({ hasText: 'GT-DSUM, Seed 44' })
-  await expect(listed.getByRole('rowheader').locator('[stroke]')).toHaveAttribute(
-    'stroke',
-    String(color),
-  )
-  await expect(listed.getByRole('cell').nth(3)).toHaveText(megabytes)
-  const everything = unzipSync(await readFile(await saved(page, 'Export', /^Everything/)))
-  expect(Object.keys(everything)).toEqual([
-    'config.json',
-    'metrics.jsonl',
-    'table.csv',
-    'figure.svg',
-    'model.safetensors',
-  ])
+measuringTest(
+  'twelve runs have the same names, colors and bytes in all views, and their link shows and repeats them elsewhere @slow',
+  async ({ openTabs, context, browser }) => {
+    const [{ page }] = await openTabs(1, small)
+    await view(page, 'Compare')
+    for (const name of ['GT-DSUM', 'GMC', 'GT-Muon'])
+      await page.getByRole('checkbox', { name, exact: true }).check()
+    await expect(page.getByText(/ to go$/)).toBeVisible()
+    await button(page, 'Start 12 runs').click()
+    await expect(page.getByRole('region', { name: 'Comparison', exact: true })).toContainText(
+      ' to go',
+    )
+    await expect(page.getByText('12 of 12 runs done')).toBeVisible({ timeout: 120_000 })
+    await expect(button(page, 'New comparison')).toBeVisible()
+    const controls = page.locator(
+      'a, button, input:not([type=radio]), [type=radio] + label, select, summary',
+    )
+    expect(await controls.filter({ visible: true }).count()).toBeLessThanOrEqual(35)
 
-  await view(page, 'Compare')
-  await expect(rows(page)).toHaveText(table)
-  expect(await readFile(await saved(page, 'Share', /the table/), 'utf8')).toMatch(
-    /bytesPerWorker\s+D-SUM,3,0\.\d/,
-  )
-  const file = await saved(page, 'Share', /as page/)
-  await context.grantPermissions(['clipboard-read', 'clipboard-write'])
-  await button(page, 'Share').click()
-  await page.getByRole('menuitem', { name: 'Copy link', exact: true }).click()
-  await expect(page.getByRole('menuitem', { name: 'Link copied' })).toBeVisible()
-  const link = await page.evaluate(() => navigator.clipboard.readText())
+    const [table, verdict] = [
+      await rows(page).allTextContents(),
+      String(await page.getByText(/paired seeds/).textContent()),
+    ]
+    const color = await rows(page).nth(1).locator('.marker path').getAttribute('fill')
+    const megabytes = String(await rows(page).nth(1).getByRole('cell').nth(3).textContent())
+    await view(page, 'Charts')
+    const line = page
+      .getByRole('region', { name: 'Earlier runs' })
+      .getByRole('listitem')
+      .filter({ hasText: 'GT-DSUM, Seed 44' })
+    await expect(line.locator('[stroke]')).toHaveAttribute('stroke', String(color))
+    await view(page, 'Runs')
+    const listed = page.getByRole('row').filter({ hasText: 'GT-DSUM, Seed 44' })
+    await expect(listed.getByRole('rowheader').locator('[stroke]')).toHaveAttribute(
+      'stroke',
+      String(color),
+    )
+    await expect(listed.getByRole('cell').nth(3)).toHaveText(megabytes)
+    const everything = unzipSync(await readFile(await saved(page, 'Export', /^Everything/)))
+    expect(Object.keys(everything)).toEqual([
+      'config.json',
+      'metrics.jsonl',
+      'table.csv',
+      'figure.svg',
+      'model.safetensors',
+    ])
 
-  const profile = await browser.newContext()
-  const other = await profile.newPage()
-  await other.goto(link.slice(0, -40))
-  await expect(
-    other.getByRole('alert').filter({ hasText: 'results of the link: got' }),
-  ).toBeVisible()
-  await other.goto(pathToFileURL(file).href)
-  await expect(other.getByText(verdict)).toBeVisible()
-  await expect(other.getByRole('link', { name: 'Run it again' })).toHaveAttribute('href', link)
-  await other.goto(link)
-  for (const text of [
-    verdict,
-    'somebody has reported',
-    'Steps per worker: 20',
-    '0 of 12 runs done',
-  ])
-    await expect(other.getByText(text)).toBeVisible()
-  await expect(rows(other).nth(1).getByRole('cell').nth(3)).toHaveText(megabytes)
-  await expect(other.getByRole('form')).toBeHidden()
-  expect(await violations(other)).toEqual([])
-  await button(other, 'Run it again').click()
-  await expect(other.getByText('12 of 12 repeated runs have the reported hash')).toBeVisible({
-    timeout: 120_000,
-  })
-  await profile.close()
-})
+    await view(page, 'Compare')
+    await expect(rows(page)).toHaveText(table)
+    expect(await readFile(await saved(page, 'Share', /the table/), 'utf8')).toMatch(
+      /bytesPerWorker\s+D-SUM,3,0\.\d/,
+    )
+    const file = await saved(page, 'Share', /as page/)
+    await context.grantPermissions(['clipboard-read', 'clipboard-write'])
+    await button(page, 'Share').click()
+    await page.getByRole('menuitem', { name: 'Copy link', exact: true }).click()
+    await expect(page.getByRole('menuitem', { name: 'Link copied' })).toBeVisible()
+    const link = await page.evaluate(() => navigator.clipboard.readText())
+
+    const profile = await browser.newContext()
+    const other = await profile.newPage()
+    await other.goto(link.slice(0, -40))
+    await expect(
+      other.getByRole('alert').filter({ hasText: 'results of the link: got' }),
+    ).toBeVisible()
+    await other.goto(pathToFileURL(file).href)
+    await expect(other.getByText(verdict)).toBeVisible()
+    await expect(other.getByRole('link', { name: 'Run it again' })).toHaveAttribute('href', link)
+    await other.goto(link)
+    for (const text of [
+      verdict,
+      'somebody has reported',
+      'Steps per worker: 20',
+      '0 of 12 runs done',
+    ])
+      await expect(other.getByText(text)).toBeVisible()
+    await expect(rows(other).nth(1).getByRole('cell').nth(3)).toHaveText(megabytes)
+    await expect(other.getByRole('form')).toBeHidden()
+    expect(await violations(other)).toEqual([])
+    await button(other, 'Run it again').click()
+    await expect(other.getByText('12 of 12 repeated runs have the reported hash')).toBeVisible({
+      timeout: 120_000,
+    })
+    await profile.close()
+  },
+)

@@ -37,6 +37,8 @@ export const int16Runs = (['vit', 'resnet20-bn'] as const).map(
 
 interface LabFixtures {
   server: LabServer
+  /** Whether pages measure the device's speed, for their estimates of a run's duration. */
+  measuresPace: boolean
   /**
    * Opens `count` tabs of one room, one after the other, and waits until each sees all others. Only
    * the first `watched` tabs draw. The others act like hidden tabs, which leaves the CPU to the
@@ -203,6 +205,15 @@ function beNoFirstVisitor(context: BrowserContext): Promise<unknown> {
 }
 
 /**
+ * Pages measure their speed again after every change of the form. They wait for this lock first.
+ */
+function preventPaceMeasurement(context: BrowserContext): Promise<unknown> {
+  return context.addInitScript(() => {
+    navigator.locks?.request('tabswarm pace', () => new Promise(() => {})).catch(() => {})
+  })
+}
+
+/**
  * A room that the tests of a file use one after the other, because opening a tab takes longer than
  * most runs. Returns its tabs, which are there when a test begins. After a test that has failed,
  * the next one gets a new room.
@@ -226,6 +237,7 @@ export function shareRoom(
       await server.close()
     }
     await beNoFirstVisitor(context)
+    await preventPaceMeasurement(context)
     await prepare(context)
     await openMore(context, `${server.url}${query}`, tabs, count, watched)
   })
@@ -243,7 +255,9 @@ export const test = base.extend<LabFixtures>({
     await use(server)
     await server.close()
   },
-  context: async ({ context }, use) => {
+  measuresPace: [false, { option: true }],
+  context: async ({ context, measuresPace }, use) => {
+    if (!measuresPace) await preventPaceMeasurement(context)
     await beNoFirstVisitor(context)
     await use(context)
   },

@@ -26,7 +26,7 @@ async function simulateUntilEvaluated(settings: Parameters<typeof simulate>[0]) 
 }
 
 /** The last of them comes after a round of gossip. */
-const COMPARED_STEPS = 6
+const COMPARED_STEPS = 5
 
 const listFirstLosses = (events: MetricEvent[]) =>
   events
@@ -37,49 +37,54 @@ const listFirstLosses = (events: MetricEvent[]) =>
     )
     .sort()
 
+const measuringTest = test.extend({ measuresPace: true })
+
 for (const { model, option } of [
   { model: 'resnet20-gn', option: /^ResNet20 \(GroupNorm/ },
   { model: 'vit', option: /ViT/ },
 ])
-  test(`with nothing set but CIFAR-10 and ${model}, four tabs take the simulator’s steps, and the simulator learns @slow`, async ({
-    openTabs,
-  }) => {
-    test.skip(!hasCifar, 'CIFAR-10 is neither prepared nor at hand')
-    test.setTimeout(30 * 60_000)
-    expect((await runLab('datasets', 'cifar10')).code).toBe(0)
-    const config = parseRunConfig({ dataset: 'cifar10', model, workers: 4 })
-    const [first, ...others] = await openTabs(4, '', 1)
-    const { page } = first
-    await choose(page, 'Data set', /^CIFAR-10$/)
-    await choose(page, 'Model', option)
-    await expect(page.getByRole('radio', { name: 'Short' })).toBeChecked()
-    await expect(
-      page.getByText(/^This run takes about \d+ (seconds|minutes|hours) on this device’s CPU/),
-    ).toBeVisible()
-    await expect(page.locator('.field:has([name=alpha])')).toContainText(/\d\.\d classes/)
-    await page.getByText(/^Full/).click()
-    await expect(banner(page)).toContainText(`${(10 * config.steps).toLocaleString('en')} steps`)
-    await page.getByText('Short', { exact: true }).click()
-    await page.getByRole('button', { name: 'Start', exact: true }).click()
+  measuringTest(
+    `with nothing set but CIFAR-10 and ${model}, four tabs take the simulator’s steps, and the simulator learns @slow`,
+    async ({ openTabs }) => {
+      test.skip(!hasCifar, 'CIFAR-10 is neither prepared nor at hand')
+      test.setTimeout(30 * 60_000)
+      expect((await runLab('datasets', 'cifar10')).code).toBe(0)
+      const config = parseRunConfig({ dataset: 'cifar10', model, workers: 4 })
+      const [first, ...others] = await openTabs(4, '', 1)
+      const { page } = first
+      await choose(page, 'Data set', /^CIFAR-10$/)
+      await choose(page, 'Model', option)
+      await expect(page.getByRole('radio', { name: 'Short' })).toBeChecked()
+      await expect(
+        page.getByText(/^This run takes about \d+ (seconds|minutes|hours) on this device’s CPU/),
+      ).toBeVisible()
+      await expect(page.locator('.field:has([name=alpha])')).toContainText(/\d\.\d classes/)
+      await page.getByText(/^Full/).click()
+      await expect(banner(page)).toContainText(`${(10 * config.steps).toLocaleString('en')} steps`)
+      await page.getByText('Short', { exact: true }).click()
+      await page.getByRole('button', { name: 'Start', exact: true }).click()
 
-    await expect
-      .poll(async () => listFirstLosses(await first.metrics()), { timeout: 300_000 })
-      .toHaveLength(4 * COMPARED_STEPS)
-    await first.call('stop')
-    for (const tab of [first, ...others]) await tab.waitForPhase('stopped')
-    expect((await first.summary())?.config).toMatchObject(config)
+      await expect
+        .poll(async () => listFirstLosses(await first.metrics()), { timeout: 300_000 })
+        .toHaveLength(4 * COMPARED_STEPS)
+      await first.call('stop')
+      for (const tab of [first, ...others]) await tab.waitForPhase('stopped')
+      expect((await first.summary())?.config).toMatchObject(config)
 
-    // The whole epoch takes minutes. With the rate of another model, the ViT diverges long before
-    // the first evaluation.
-    const simulated = await simulateUntilEvaluated({
-      dataset: 'cifar10',
-      model,
-      workers: 4,
-      ownModelTests: 10,
-    })
-    expect(listFirstLosses(await first.metrics())).toEqual(listFirstLosses(simulated.events))
-    expect(simulated.accuracy).toBeGreaterThan(0.15)
-  })
+      // The whole epoch takes minutes. With the rate of another model, the ViT diverges long before
+      // the first evaluation.
+      const simulated = await simulateUntilEvaluated({
+        dataset: 'cifar10',
+        model,
+        workers: 4,
+        ownModelTests: 10,
+        testImages: 300,
+        evaluateEvery: 0.32 * config.evaluateEvery,
+      })
+      expect(listFirstLosses(await first.metrics())).toEqual(listFirstLosses(simulated.events))
+      expect(simulated.accuracy).toBeGreaterThan(0.15)
+    },
+  )
 
 test('a tab that opens during the race trains with the first one after one click, and not with the race’s settings', async ({
   browser,

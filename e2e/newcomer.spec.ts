@@ -4,7 +4,7 @@ import type { Page, Request } from '@playwright/test'
 import { expectSameInNode } from './in-node.ts'
 import { entriesIn, expect, openMoreExports, quickRun, Tab, test } from './lab-fixture.ts'
 
-test.use({ contextOptions: { reducedMotion: 'no-preference' } })
+test.use({ measuresPace: true, contextOptions: { reducedMotion: 'no-preference' } })
 
 /** A run that learns something within seconds. */
 const query = new URLSearchParams({

@@ -59,7 +59,7 @@ test('where all is well, “Connections” says how each tab is reached, by keyb
   await expect.poll(async () => (await third.links()).length).toBe(1)
 })
 
-test('tabs train together, every dashboard shows all workers, and tells the bytes by kind and link, also without a mouse @core', async () => {
+test('tabs train together, every dashboard shows all workers, and tells the bytes by kind and link, also without a mouse', async () => {
   const [first, second, third] = tabs
   expect((await first.state()).room.members.map((member) => member.host)).toEqual([
     true,
