@@ -1,7 +1,7 @@
 import type { RunConfigInput } from '../src/engine/index.ts'
 import { expect, quickRun, test } from './lab-fixture.ts'
 
-const block = [{ op: 'conv', out: 48, stride: 2 }, { op: 'batch-norm' }, { op: 'relu' }]
+const block = [{ op: 'conv', out: 96, stride: 2 }, { op: 'batch-norm' }, { op: 'relu' }]
 const compressed: RunConfigInput = {
   ...quickRun,
   ...{
@@ -50,8 +50,8 @@ test('tabs with compressed updates and a calibration end as the simulation does,
     { algorithm: { id: 'qg-dsum', localSteps: 2 }, valueBits: 2 },
   ] as RunConfigInput[]) {
     const inTabs = await ended(config, false)
-    // A single dense model has 175 kB.
-    expect(inTabs.payload).toBeLessThan(35_000)
+    // A single dense model has 680 kB.
+    expect(inTabs.payload).toBeLessThan(136_000)
     const uncounted = async () =>
       (await tab.links()).map(
         ({ sent, measured }) => (measured?.sent ?? 0) - sent.payload - sent.framing - sent.control,

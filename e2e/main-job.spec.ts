@@ -79,6 +79,7 @@ for (const { model, option } of [
         workers: 4,
         ownModelTests: 10,
         testImages: 300,
+        evaluateAveraged: 'always',
         evaluateEvery: 0.32 * config.evaluateEvery,
       })
       expect(listFirstLosses(await first.metrics())).toEqual(listFirstLosses(simulated.events))
