@@ -17,7 +17,9 @@ const isRank = (cell = '') => /^\d+$/.test(cell)
 /** from, to, and a weight other than 1 */
 export type Edge = number[]
 
-export type WrittenGraph = { rows: number[][] } | { edges: Edge[]; isDirected: boolean }
+export type WrittenGraph =
+  | { rows: number[][] }
+  | { edges: Edge[]; isDirected: boolean; ambiguity?: string }
 
 interface Line {
   /** counted from 1 */
@@ -39,9 +41,11 @@ export function writtenGraphIn(whole: string): WrittenGraph {
     throw new TextError(
       'it is empty; allowed: edges such as 0 1;1 2, or the rows of a mixing matrix',
     )
-  const lines = isFile && all.length > 1 ? withoutHeader(all) : all
-  const neighbors = isFile && (ofAdjacencyMatrix(lines) || ofAdjacencyList(lines))
+  const namedEdges = isFile && all.length > 1 ? readNamedColumns(all) : null
+  const lines = namedEdges ?? (isFile && all.length > 1 ? withoutHeader(all) : all)
+  const { neighbors, ambiguity } = isFile && !namedEdges ? readNeighbors(lines, whole) : {}
   const isMatrix =
+    !namedEdges &&
     lines[0].cells.every(isNumber) &&
     lines.some(
       ({ cells }) =>
@@ -55,7 +59,7 @@ export function writtenGraphIn(whole: string): WrittenGraph {
   const said = /^# *(un)?directed\s*$/im.exec(whole)
   const { oneWay, bothWays, isConnected } = directionsOf(edges)
   const seemsDirected = isFile && oneWay && isConnected && (bothWays || Boolean(neighbors))
-  return { edges, isDirected: arrows > 0 || (said ? !said[1] : seemsDirected) }
+  return { edges, isDirected: arrows > 0 || (said ? !said[1] : seemsDirected), ambiguity }
 }
 
 /**
@@ -80,6 +84,54 @@ export function directionsOf(edges: readonly Edge[]) {
 }
 
 /**
+ * Returns the lines of a table with named columns as source, target and weight; null for other
+ * files.
+ */
+function readNamedColumns([header, ...rows]: Line[]): Line[] | null {
+  const names = header.cells
+    .map((name) => name.replaceAll(/\W/g, '').toLowerCase())
+    .filter((name, column) => name !== '' || column === 0)
+  const findColumn = (...wanted: string[]) => names.findIndex((name) => wanted.includes(name))
+  const source = findColumn('source', 'from')
+  const target = findColumn('target', 'to')
+  if (source < 0 || target < 0) return null
+  const columns = [source, target, findColumn('weight')]
+  return rows.map((row) => ({
+    ...row,
+    cells: columns.flatMap((column) => row.cells[column] ?? []),
+  }))
+}
+
+/** The line `0 1 2` is an edge with the weight 2, or a node with two neighbors. */
+function readNeighbors(
+  lines: Line[],
+  whole: string,
+): { neighbors?: Edge[] | false; ambiguity?: string } {
+  const declared = /^# *(edge|adjacency) list\s*$/im.exec(whole)?.[1].toLowerCase()
+  if (declared === 'edge') return {}
+  const ofMatrix = !declared && ofAdjacencyMatrix(lines)
+  if (ofMatrix) return { neighbors: ofMatrix }
+  const neighbors = ofAdjacencyList(lines)
+  const isAmbiguous = neighbors && !declared && lines.every(({ cells }) => cells.length === 3)
+  if (!isAmbiguous) return { neighbors }
+
+  const hasZeroWeight = lines.some(({ cells }) => cells[2] === '0')
+  const isSymmetric = !directionsOf(neighbors).oneWay
+  // networkx writes the time into an adjacency list, but not into an edge list.
+  const hasNetworkxHeader = /^# GMT/m.test(whole)
+  if (hasZeroWeight || isSymmetric || hasNetworkxHeader)
+    return {
+      neighbors,
+      ambiguity:
+        'each line is read as a node and its two neighbors; for weighted edges, add a line "# edge list"',
+    }
+  return {
+    ambiguity:
+      'each line is read as an edge and its weight; for a node and its two neighbors, add a line "# adjacency list"',
+  }
+}
+
+/**
  * pandas writes the names of the columns, and by default an index. decentralizepy writes the number
  * of nodes.
  */
@@ -100,9 +152,7 @@ function withoutHeader(lines: Line[]): Line[] {
     rest.every(
       ({ cells }) => cells.length === names.length && cells.every((cell) => Number(cell) <= 1),
     )
-  return /^(source|from)\W+(target|to)\b/i.test(text) || (countsColumns && areWeights)
-    ? rest
-    : lines
+  return countsColumns && areWeights ? rest : lines
 }
 
 /**

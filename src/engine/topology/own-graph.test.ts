@@ -57,6 +57,21 @@ describe('an edge list', () => {
     expect(read(read(text).text)).toEqual(read(text))
   })
 
+  it('with small whole weights is no adjacency list, unless it says so', () => {
+    const text = '0 1 2\n1 2 3\n2 3 1\n3 0 2'
+    expect(read(text).matrix).toEqual(mixingMatrix('ring', 4))
+    expect(read(text).remarks[0]).toContain('# adjacency list')
+    expect(read(`# adjacency list\n${text}`).links.flat()).toHaveLength(8)
+  })
+
+  it.each([
+    'source,target,weight\n0,1,2\n1,2,3\n2,3,1\n3,0,2',
+    ',weight,source,target\n0,1,0,1\n1,1,1,2\n2,1,2,3\n3,1,3,0',
+    '0 1 3\n1 0 2\n2 1 3\n3 0 2',
+  ])('%j is a ring', (text) => {
+    expect(read(text).matrix).toEqual(mixingMatrix('ring', 4))
+  })
+
   it('gets Metropolis weights, as its matrix has them when NumPy has written it', () => {
     const { matrix } = read(barbell)
     expect(matrix[2]).toEqual([1 / 4, 1 / 4, 1 / 4, 1 / 4, 0, 0])

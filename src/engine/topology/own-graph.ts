@@ -49,7 +49,9 @@ function parsed(whole: string): OwnGraph {
     throw new TextError(`it has ${whole.length} characters; allowed: ${MAX_GRAPH_FILE_LENGTH}`)
   const written = writtenGraphIn(whole)
   const { matrix, text, remarks } =
-    'rows' in written ? fromRows(written.rows) : fromEdges(written.edges, written.isDirected)
+    'rows' in written
+      ? fromRows(written.rows)
+      : fromEdges(written.edges, written.isDirected, written.ambiguity)
   if (text.length > MAX_GRAPH_LENGTH)
     throw new TextError(
       `its numbers take ${text.length} characters; allowed: ${MAX_GRAPH_LENGTH}. Write fewer digits`,
@@ -72,7 +74,7 @@ function parsed(whole: string): OwnGraph {
   }
 }
 
-function fromEdges(edges: Edge[], isDirected: boolean) {
+function fromEdges(edges: Edge[], isDirected: boolean, ambiguity?: string) {
   const senders = Array.from(
     { length: 1 + edges.reduce((most, [i, j]) => Math.max(most, i, j), 0) },
     () => new Set<number>(),
@@ -99,6 +101,7 @@ function fromEdges(edges: Edge[], isDirected: boolean) {
       .map(([from, ...rest]) => `${from}${isDirected ? '>' : ' '}${rest.join(' ')}`)
       .join(';'),
     remarks: [
+      ambiguity !== undefined && ambiguity,
       isDirected &&
         'it is read as a directed graph; a line "# undirected" in its file changes that',
       !isDirected &&
