@@ -35,9 +35,9 @@ test('a run goes on, whatever happens to its tabs, and they say what it was', as
     // If two tabs connect to each other at the same time, one of the two channels is closed again,
     // which may cause such messages.
     expect(
-      messages.filter(
-        (message) => !/connection to another worker|Messages were lost/.test(message),
-      ),
+      messages
+        .filter((message) => !/connection to another worker|Messages were lost/.test(message))
+        .map((message) => message.replace(/ It has lost most examples.*/, '')),
     ).toEqual([
       'Tab 4 trains from now on. The run goes on with 4 workers.',
       'Tab 4: its training worker broke down, and another one goes on.',

@@ -23,6 +23,11 @@ element.replaceChildren()
 const root = createRoot(element)
 
 tellStrayErrors()
+// Vite throws this error once the listeners are done, and the page then shows its message.
+window.addEventListener('vite:preloadError', ({ payload: error }) => {
+  if (/dynamically imported|module script|preload CSS/i.test(error.message))
+    error.message = pageTexts.partIsMissing
+})
 addExtras(pageExtras, roomExtras)
 const session = await Promise.resolve(roomExtras)
   .then<Session>(isEmbedded ? startEmbeddedSession : startSession)

@@ -282,3 +282,23 @@ describe('in a room', () => {
     )
   })
 })
+
+it('gives a simulated run’s model every field that its type documents', async () => {
+  const model = await simulate({ ...quick, workers: 2, steps: 4, trainImages: 100, testImages: 20 })
+  const number = expect.any(Number)
+  expect(model).toMatchObject({
+    notes: expect.any(Array),
+    disagreement: {
+      step: 4,
+      gradientAngle: number,
+      directionAngle: number,
+      sketchedDistance: number,
+    },
+    metrics: {
+      examples: 20,
+      accuracy: number,
+      balancedAccuracy: number,
+      recall: expect.any(Object),
+    },
+  })
+})

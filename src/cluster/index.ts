@@ -10,6 +10,13 @@ export {
   writeCheckpoint,
 } from './checkpoint/checkpoint.ts'
 export { type OnSave, withLast } from './checkpoint/checkpointing.ts'
+export {
+  type CheckpointPart,
+  explainNoCheckpoints,
+  findWholeStep,
+  listObsoleteParts,
+  type StoreCheckpointPart,
+} from './checkpoint/common-checkpoints.ts'
 export { MAX_NPY_HEADER_BYTES, type NpyHeader, readNpyHeader } from './checkpoint/npy.ts'
 export { ZipWriter } from './checkpoint/zip.ts'
 export { RunCoordinator } from './coordinator/coordinator.ts'

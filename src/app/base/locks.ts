@@ -49,11 +49,24 @@ function takeIfFree(
   })
 }
 
-/** The lock that a tab holds while it trains a simulated run. */
+/** The lock that a tab holds while it trains a run. */
 const lockOf = (run: string) => `tabswarm-run ${run}`
 
 /** Takes a simulated run for this tab, as `takeLock` does. */
 export const takeRun = (run: string): Promise<(() => void) | null> => takeLock(lockOf(run))
+
+/**
+ * For a run of the room, which several tabs of this browser may train. They queue for its lock, so
+ * that it is held as long as any of them is in the run. Returns the function that leaves the queue.
+ */
+export function shareRun(run: string): () => void {
+  let leave = () => {}
+  const left = new Promise<void>((resolve) => {
+    leave = resolve
+  })
+  void usableLocks().then((locks) => locks?.request(lockOf(run), () => left).catch(() => {}))
+  return leave
+}
 
 /** Whether no tab of this browser trains this run. */
 export async function isIdle(run: string): Promise<boolean> {
@@ -68,7 +81,7 @@ export async function takenLocks(): Promise<ReadonlySet<string | undefined>> {
   return new Set(held.flatMap(({ name, mode }) => (mode === 'exclusive' ? [name] : [])))
 }
 
-/** Returns a function that says whether a tab of this browser trains a simulated run now. */
+/** Returns a function that says whether a tab of this browser trains a run now. */
 export async function runsUnderWay(): Promise<(run: string) => boolean> {
   const names = await takenLocks()
   return (run) => names.has(lockOf(run))

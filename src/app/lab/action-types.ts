@@ -43,7 +43,7 @@ export interface RunActions {
   saveRun(): Promise<void>
   /** Continues a run from a checkpoint file. */
   openRun(file: File): Promise<void>
-  /** Continues a simulation whose page was closed or reloaded. */
+  /** Continues a run whose pages were closed, with simulated workers. */
   continueRun(interrupted: InterruptedRun): Promise<void>
   /** Clears this tab's charts and resets the form. It stops no run, and can be undone. */
   reset(): void
@@ -91,6 +91,8 @@ export interface Launch {
 export interface InterruptedRun {
   run: ArchivedRun
   step: number
+  /** It has a common checkpoint, so it can continue in tabs or simulated. */
+  wasInTabs?: boolean
 }
 
 /** A run of simulated workers in this tab, as extras see it. run/simulated-run.ts implements it. */

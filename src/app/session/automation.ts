@@ -9,10 +9,10 @@ import {
   writeSafetensors,
 } from '../../cluster/index.ts'
 import { type BackendChoice, resolveScripted, sleep, textsOf } from '../../engine/index.ts'
-import type { ShownRun } from '../base/state.ts'
+import { isActive, type ShownRun } from '../base/state.ts'
 import type { Session } from '../lab/extras.ts'
 import { leaveStartPage } from '../lab/page-actions.ts'
-import { buildShownModel, useInsight } from '../lab/predictions/insight-store.ts'
+import { buildShownModel, findModels, useInsight } from '../lab/predictions/insight-store.ts'
 import { checkRun, countTabWorkers } from '../lab/run/check-run.ts'
 import { useLab } from '../lab/store.ts'
 import { endOf } from '../record/past-runs/kept-run.ts'
@@ -101,17 +101,17 @@ export function automationOf({ actions, tab }: Session): LabAutomation {
         config: run.config,
         backends: backendsOf(run, backends),
       }
+      const isRunning: boolean = isActive(run)
       return summarize(
         { ...facts, notes: (replay?.kept ?? run).notes },
-        replay?.kept.end ?? endOf(run.phase),
-        whole.lastEvents(),
+        replay?.kept.end ?? (isRunning ? 'unfinished' : endOf(run.phase)),
+        [...whole.lastEvents(), ...whole.notes],
       )
     },
     model(which) {
-      const { run } = useLab.getState()
-      const { models, run: insightRun } = useInsight.getState()
-      const [last] = models.values()
-      if (!run || run.id !== insightRun || !last) return null
+      const { run, replay } = useLab.getState()
+      const last = run && (findModels(run.id) ?? replay?.models)
+      if (!run || !last) return null
       return base64Of(
         writeSafetensors(buildShownModel(run, which === 'own' ? last.own : last.averaged)),
       )

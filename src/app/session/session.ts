@@ -19,8 +19,11 @@ import type { Session } from '../lab/extras.ts'
 import { chooseEdition } from '../lab/lessons/edition.ts'
 import { enterStep } from '../lab/lessons/visit.ts'
 import { setCores } from '../lab/page-actions.ts'
+import { listenForContinuations } from '../lab/past-runs/continue-in-tabs.ts'
 import { watchInterrupted } from '../lab/past-runs/interrupted.ts'
-import { storeRunsAutomatically } from '../lab/past-runs/keep-runs.ts'
+import { storeRunsAutomatically, storeRunUnderWay } from '../lab/past-runs/keep-runs.ts'
+import { watchRoomCheckpoints } from '../lab/past-runs/room-checkpoints.ts'
+import { pastRunTexts } from '../lab/past-runs/texts.ts'
 import { addInsight } from '../lab/predictions/insight-store.ts'
 import { keepConnections } from '../lab/room/connections.ts'
 import { announcePresence, publishActivity, resolveRoom } from '../lab/room/home.ts'
@@ -95,6 +98,8 @@ export async function startSession(inRoom: readonly RoomExtra[]): Promise<Sessio
   )
   keepClassLesson((lesson) => actions.changePlan({ lesson }))
   forbidFaultsInLockedRoom(actions)
+  watchRoomCheckpoints(tab)
+  listenForContinuations(actions)
   return { actions, tab, createBackgroundRun: () => new SimulatedRun({ worker, datasetsUrl }) }
 }
 
@@ -221,6 +226,9 @@ function tellFullStorage(): void {
 function takeEvent(event: WorkerEvent, tab: Tab): void {
   if (event.type === 'insight') return addInsight(event.run, event.insight)
   if (event.type === 'cores') return useLab.setState({ coresInUse: event.count })
+  if (event.type === 'stored') return storeRunUnderWay(event.run)
+  if (event.type === 'unstored')
+    return addToLog('warning', pastRunTexts.interrupted.roomRunNotStored(event.message))
   tab.onWorkerEvent(event)
   if (event.type !== 'tick') return
   showLinks(tab)

@@ -7,6 +7,7 @@ import { readSafetensors } from '../../cluster/index.ts'
 import {
   type BackendChoice,
   isPersonalized,
+  messageOf,
   type RunConfig,
   usesBackbone,
 } from '../../engine/index.ts'
@@ -65,7 +66,11 @@ export async function runInTabs(
           own: readSafetensors(file).weights,
         })
     }
-    return { summary, attachments: { [SCREENSHOT_FILE]: await cluster.screenshot() } }
+    const screenshot = await cluster.screenshot().catch((error) => {
+      progress.tell(`run: warning: the results have no screenshot: ${messageOf(error)}`)
+      return null
+    })
+    return { summary, attachments: screenshot && { [SCREENSHOT_FILE]: screenshot } }
   } finally {
     await cluster?.close()
     await browser.close()

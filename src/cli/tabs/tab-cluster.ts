@@ -20,6 +20,7 @@ import {
   TabsError,
   waitForLinks,
 } from './pages.ts'
+import { RunFollower } from './run-follower.ts'
 import { TabStates } from './tab-states.ts'
 
 /** After the last metrics, the charts need up to this long to be drawn. */
@@ -104,14 +105,16 @@ export class TabCluster {
       // Another lab may be of an earlier release.
       const known = this.server && (await tuningsOfTabs.read())
       if (known) await page.evaluate((known) => window.lab.tunings(known), known)
+      const follower = new RunFollower(page, () => this.pages, (await stateOf(page))?.run?.id)
       const summary = await runInRoom(
-        await this.roomFor(page, config, listener),
+        this.roomFor(follower, config, listener),
         config,
         listener,
         saved,
       )
-      if (known) await tuningsOfTabs.addNew(await page.evaluate(() => window.lab.tunings()), known)
-      return { summary, model: await modelIn(page) }
+      if (known)
+        await tuningsOfTabs.addNew(await follower.page.evaluate(() => window.lab.tunings()), known)
+      return { summary, model: await modelIn(follower.page) }
     }, listener.signal)
   }
 
@@ -178,13 +181,8 @@ export class TabCluster {
     }
   }
 
-  private async roomFor(
-    page: Page,
-    config: RunConfig,
-    { onInsight }: RoomListener,
-  ): Promise<OwnRoom> {
-    const before = (await stateOf(page))?.run?.id
-    let heard = 0
+  private roomFor(follower: RunFollower, config: RunConfig, { onInsight }: RoomListener): OwnRoom {
+    const { page } = follower
     return {
       start: (isRestored) =>
         isRestored
@@ -195,20 +193,20 @@ export class TabCluster {
               storedConfig(config),
             ),
       look: async () => {
-        const run = (await stateOf(page))?.run
-        if (!run || run.id === before) return null
-        const events = await page.evaluate((from) => window.lab.metrics(from), heard)
-        heard += events.length
-        if (run.phase === 'failed' && events.length === 0)
+        const run = await follower.look()
+        if (!run) return null
+        if (run.phase === 'failed' && run.events.length === 0)
           throw new TabsError(run.message || 'the run failed')
-        // Each page only knows the clients that its own worker plays.
+        // Each page only knows the clients that its own worker simulates.
         if (onInsight && hasClients(config))
-          for (const state of await Promise.all(this.pages.map(stateOf)))
+          for (const state of await Promise.all(
+            this.pages.map((tab) => stateOf(tab).catch(() => null)),
+          ))
             for (const clients of state?.run?.clients ?? [])
               onInsight({ ...clients, type: 'clients' })
-        return { ...run, events }
+        return run
       },
-      steer: (order) => page.evaluate((order) => window.lab[order](), order),
+      steer: (order) => follower.page.evaluate((order) => window.lab[order](), order),
       members: () => this.pages.map(this.states.memberOf),
     }
   }

@@ -9,6 +9,7 @@
  * follows from the `RunStatus` that all tabs have, so a new host continues where the last one was.
  */
 
+import { planCheckpoint } from './host/checkpoints.ts'
 import { grantNewRoster, removeAbsent, removeFailed, removeSilent } from './host/departures.ts'
 import { admitNewcomers } from './host/newcomers.ts'
 import type { Observation, Rule, StatusChange } from './host/observation.ts'
@@ -66,7 +67,7 @@ const trainingRules = [
 /** What a `check` tries in each state. The first rule that changes something ends the check. */
 const rules: Record<ActiveState['name'], Rule[]> = {
   preparing: [removeAbsent, failIfUnprepared, startWhenReady],
-  running: trainingRules,
+  running: [...trainingRules, planCheckpoint],
   pausing: [...trainingRules, movePause, confirmPause, removeUnpaused],
   paused: [...trainingRules, movePause],
 }

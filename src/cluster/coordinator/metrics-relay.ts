@@ -44,7 +44,7 @@ export class MetricsRelay {
   private relayedAtMs = Number.NEGATIVE_INFINITY
   private heldBack = new Map<number, StepEvent>()
   /** The last step event of each worker. */
-  private latest = new Map<number, StepEvent>()
+  readonly latestSteps = new Map<number, StepEvent>()
   /** On the host: the tabs present at the last check. `newcomers` are those that were new then. */
   private present = new Set<PeerId>()
   private newcomers: PeerId[] = []
@@ -69,7 +69,7 @@ export class MetricsRelay {
     this.relayedSteps.clear()
     this.relayedAtMs = Number.NEGATIVE_INFINITY
     this.heldBack.clear()
-    this.latest.clear()
+    this.latestSteps.clear()
   }
 
   /**
@@ -83,7 +83,7 @@ export class MetricsRelay {
     if (run?.phase === 'paused')
       for (const id of this.newcomers)
         if (id !== selfId)
-          for (const message of splitIntoMessages(run.run, [...this.latest.values()]))
+          for (const message of splitIntoMessages(run.run, [...this.latestSteps.values()]))
             this.room.send(id, message)
     this.newcomers = tabs.flatMap(({ id }) => (this.present.has(id) ? [] : [id]))
     this.present = new Set(tabs.map(({ id }) => id))
@@ -149,6 +149,7 @@ export class MetricsRelay {
   }
 
   private recordSteps(events: MetricEvent[]): void {
+    for (const event of events) if (event.type === 'step') this.latestSteps.set(event.rank, event)
     for (const event of events)
       this.steps.set(event.rank, Math.max(this.getReportedStep(event.rank), readStep(event)))
   }
@@ -171,7 +172,6 @@ export class MetricsRelay {
 
   private queueForSending(events: MetricEvent[]): void {
     for (const event of events) {
-      if (event.type === 'step') this.latest.set(event.rank, event)
       if (event.type === 'step' && this.room.isHost && !this.isRelayedStep(event.step)) {
         this.heldBack.set(event.rank, event)
         continue

@@ -6,7 +6,13 @@
  */
 
 import { z } from 'zod'
-import { backendNames, measured, parseRunConfig, userDataOf } from '../../engine/index.ts'
+import {
+  backendNames,
+  measured,
+  parseRunConfig,
+  stepEvent,
+  userDataOf,
+} from '../../engine/index.ts'
 import { isNewTo, MAX_TABS, type RoomState } from '../../p2p/index.ts'
 
 const peerId = z.string().min(1).max(80)
@@ -37,6 +43,9 @@ const runFacts = z.object({
   checksums: z.object({ shards: count, weights: count, datasetOrder: count.optional() }),
 })
 
+/** What a worker had sent when its last tab left. The next one counts on from there. */
+const sentBytes = stepEvent.pick({ payloadBytes: true, framingBytes: true, payloadByKind: true })
+
 const phases = ['preparing', 'running', 'paused', 'finished', 'stopped', 'failed'] as const
 
 const runStatus = z
@@ -59,7 +68,9 @@ const runStatus = z
      * Tabs that are preparing to join the run as workers. `since` is the number of the roster when
      * they were asked to.
      */
-    coming: z.array(z.object({ id: peerId, since: count })).max(MAX_TABS),
+    coming: z
+      .array(z.object({ id: peerId, since: count, sent: sentBytes.optional() }))
+      .max(MAX_TABS),
     phase: z.enum(phases),
     /** Tabs that must stay out because their workers would compute other results. */
     refused: z.array(peerId).max(1_000),
@@ -76,6 +87,8 @@ const runStatus = z
     until: count.nullable(),
     /** During this pause, all tabs send the states of their workers to the host. */
     saving: z.boolean(),
+    /** Every worker stores its state after this many steps, for a common checkpoint. */
+    checkpointAt: count.optional(),
     /** Tells the user what has happened. */
     message: text,
     facts: runFacts.nullable(),
@@ -148,6 +161,8 @@ const about = z.object({
   preparing: z.object({ stage: text, fraction: z.number() }).nullable(),
   /** A script has given the tab its shard for the next run. */
   hasShard: z.boolean().optional(),
+  /** The tab shows somebody's results, and joins no run that is under way. */
+  onlyReads: z.boolean().optional(),
   /** The worker runs without a browser, so there is no page that anybody sees. */
   headless: z.boolean(),
   /** The same for all tabs of a browser. Null without one, and for older tabs. */

@@ -28,7 +28,10 @@ const PAUSE_CONFIRMATION_MS = 1_000
 /** A command for the training thread. The tab completes `prepare` with what only it knows. */
 export type WorkerOrder =
   | Omit<Extract<WorkerCommand, { type: 'prepare' }>, 'datasetsUrl' | 'switchboard' | 'brought'>
-  | Extract<WorkerCommand, { type: 'go' | 'roster' | 'runUntil' | 'save' | 'restore' | 'stop' }>
+  | Extract<
+      WorkerCommand,
+      { type: 'go' | 'roster' | 'runUntil' | 'checkpoint' | 'save' | 'restore' | 'stop' }
+    >
 
 /** The events of the training thread that change the report. */
 export type ThreadEvent = Extract<
@@ -50,7 +53,7 @@ interface InRun {
   status: RunStatus
   report: WorkerReport
   /** What the thread was last ordered, so that no order is sent twice. */
-  ordered: { pauseAt: number | null; roster: number; isSaving: boolean }
+  ordered: { pauseAt: number | null; roster: number; isSaving: boolean; checkpointAt?: number }
   /** `changedAtMs` is the time of the last metric or order to pause. */
   progress: { step: number; evaluatedStep: number; changedAtMs: number }
 }
@@ -189,10 +192,11 @@ function prepare(
 ): WorkerTransition & { state: StateInRun } {
   const { run, config, restored } = status
   const { selfId, nowMs } = context
+  const invitation = findInvitation(status, context)
   const joins = status.phase !== 'preparing'
   // A report names the roster for which the worker has prepared, so that the host can tell an old
   // one.
-  const since = findInvitation(status, context)?.since ?? status.roster.number
+  const since = invitation?.since ?? status.roster.number
   const order: WorkerOrder = {
     type: 'prepare',
     run,
@@ -206,6 +210,7 @@ function prepare(
   }
   // The host lists the workers' computers when it wants their speeds, to choose batch sizes.
   if (status.computers) order.measures = true
+  if (invitation?.sent) order.sentBefore = invitation.sent
   const state: StateInRun = {
     name: 'preparing',
     status,
@@ -244,6 +249,10 @@ function forwardChanges(state: StateInRun, status: RunStatus, context: Context):
     next.progress = { ...state.progress, changedAtMs: context.nowMs }
   }
   if (status.saving && !state.ordered.isSaving) orders.push({ type: 'save' })
+  if (status.checkpointAt !== undefined && status.checkpointAt !== state.ordered.checkpointAt) {
+    orders.push({ type: 'checkpoint', step: status.checkpointAt })
+    ordered.checkpointAt = status.checkpointAt
+  }
   if (status.roster.number > state.ordered.roster) {
     orders.push({ type: 'roster', roster: status.roster, message: status.message })
     ordered.roster = status.roster.number

@@ -23,7 +23,7 @@ import {
 import { addBytes, addPayload, type ByteCount, zeroPayload } from '../../p2p/index.ts'
 import { type Disagreement, disagreementsIn } from './disagreement.ts'
 import { type RunResult, runResult, type Scores, serverBytesOf } from './result.ts'
-import { warningsOf } from './warnings.ts'
+import { describeRosterChanges, identifyRosterChange, warningsOf } from './warnings.ts'
 
 /** Bytes sent, by purpose, and the payload also by what its vectors hold. */
 interface SummedBytes extends ByteCount {
@@ -47,7 +47,10 @@ export interface RunSummary {
    * in older files
    */
   notes?: string[]
-  /** invariants that the last evaluation found broken (warnings.ts); absent in older files */
+  /**
+   * invariants that the last evaluation found broken, and workers that came or left (warnings.ts);
+   * absent in older files
+   */
   warnings?: string[]
   /** of a published data set, once the run has finished; absent in older files */
   datasetCopy?: DatasetCopy
@@ -149,9 +152,9 @@ export interface SummaryFacts extends Pick<RunSummary, 'run' | 'simulated' | 'no
 }
 
 /**
- * Summary of a run under way. It keeps only the last event of each type, worker and sender, which
- * is all that a summary needs, so its memory does not grow with the run. Events of one worker must
- * arrive in order.
+ * Summary of a run under way. It keeps only the last event of each type, worker and sender, and one
+ * of each change of roster, which is all that a summary needs, so its memory does not grow with the
+ * run. Events of one worker must arrive in order.
  */
 export class RunningSummary {
   private readonly last = new Map<string, MetricEvent>()
@@ -159,6 +162,12 @@ export class RunningSummary {
   constructor(readonly facts: SummaryFacts) {}
 
   add(event: MetricEvent): void {
+    if (event.type === 'view') {
+      const key = `view ${identifyRosterChange(event)}`
+      const known = this.last.get(key)
+      if (known?.type !== 'view' || event.step > known.step) this.last.set(key, event)
+      return
+    }
     const about = event.type === 'refused' ? ` ${event.sender} ${event.reason}` : ''
     this.last.set(`${event.type} ${event.rank}${about}`, event)
   }
@@ -231,7 +240,7 @@ export function summarize(
     simulated,
     config: storedConfig(config),
     notes,
-    warnings: warningsOf(config, evaluations),
+    warnings: [...warningsOf(config, evaluations), ...describeRosterChanges(events)],
     ...(finished[0]?.datasetCopy && { datasetCopy: finished[0].datasetCopy }),
     workers,
     steps: furthest,

@@ -3,6 +3,7 @@
  * ends with a figure, so it has to say so.
  */
 
+import type { ViewEvent } from '../../engine/index.ts'
 import {
   type EvaluationEvent,
   findPartnerKind,
@@ -80,4 +81,23 @@ export function watchForWarnings(config: RunConfig): (event: MetricEvent) => str
       (text) => !told.has(text) && told.add(text),
     )
   }
+}
+
+/** A continued run counts its rosters from 1 again, so their number is not enough. */
+export const identifyRosterChange = ({ view, message }: ViewEvent): string =>
+  `${view} ${message.split('. ')[0]}`
+
+/**
+ * One sentence for each time that a worker came, left or restarted, which changes a run's result.
+ */
+export function describeRosterChanges(events: readonly MetricEvent[]): string[] {
+  const changes = new Map<string, ViewEvent>()
+  for (const event of events) {
+    if (event.type !== 'view') continue
+    const key = identifyRosterChange(event)
+    // Every worker reports a change, but one that has just joined does not know the step yet.
+    if (event.step > (changes.get(key)?.step ?? -1)) changes.set(key, event)
+  }
+  const inOrder = [...changes.values()].sort((a, b) => a.step - b.step)
+  return inOrder.map(({ step, message }) => `The workers changed at step ${step}: ${message}`)
 }

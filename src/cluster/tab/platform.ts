@@ -1,4 +1,5 @@
 import type { chooseBackend, TuningStore } from '../../engine/index.ts'
+import type { StoreCheckpointPart } from '../checkpoint/common-checkpoints.ts'
 import type { MachineMemory } from '../limits/memory.ts'
 import type { Cores, StartThread } from '../threads/types.ts'
 import type { DataAccess, DataSource } from '../worker/data-loader.ts'
@@ -33,6 +34,8 @@ export interface Platform {
   countFairShareOfCores(): Promise<number>
   /** Opens a place where the states of workers survive a crash. Rejects if there is none. */
   openStateStore(): Promise<StateStore>
+  /** Absent where runs have no common checkpoints. */
+  storeCheckpointPart?: StoreCheckpointPart
   /**
    * Opens the place where simulated runs survive the page; absent where none are simulated. Rejects
    * if nothing can be stored.

@@ -4,6 +4,7 @@ import type {
   Insight,
   MetricEvent,
   RunConfig,
+  TrainerOptions,
   WorkerState,
 } from '../../engine/index.ts'
 import type { DirectLink, PeerId, Roster, Stall } from '../../p2p/index.ts'
@@ -35,6 +36,7 @@ export type WorkerCommand =
       restored: boolean
       /** The answer says how long a gradient step takes. */
       measures?: boolean
+      sentBefore?: TrainerOptions['sentBefore']
       datasetsUrl: string
       /** Port to the shared worker that links the tabs of this browser; null if there is none. */
       switchboard: MessagePort | null
@@ -77,6 +79,8 @@ export type WorkerCommand =
       /** of a tab's own worker, as in `Trainer.save` */
       part?: number
     }
+  /** Store this worker's state after so many steps, for a common checkpoint. */
+  | { type: 'checkpoint'; step: number }
   | { type: 'stop' }
   /** Slow this worker down or lose its messages, from now on and in every run of the room. */
   | { type: 'faults'; faults: Faults }
@@ -104,9 +108,9 @@ export type WorkerEvent =
   | { type: 'paused'; run: string; step: number }
   /** States of the workers by rank; null if the run was over before. */
   | { type: 'saved'; run: string; workers: SimulatedWorkerState[] | null }
-  /** The computer has stored the simulated run as it was after this step. */
+  /** The computer has stored all workers of the run as they were after this step. */
   | { type: 'stored'; run: string; step: number }
-  /** The simulated run could not be stored, which is said once. Training goes on. */
+  /** The run could not be stored, which is said once. Training goes on. */
   | { type: 'unstored'; run: string; message: string }
   /**
    * This worker's device was lost and has been replaced. The members need a new roster to repair

@@ -7,6 +7,7 @@ import {
   type Backend,
   type Insight,
   type MetricEvent,
+  messageOf,
   sustainedStepMs,
   type WorkerState,
   workloadOf,
@@ -28,6 +29,9 @@ export class RoomJob extends TrainingJob<Extract<WorkerCommand, { type: 'prepare
   private checkpoint: WorkerState | null = null
   private endWaitForCheckpoint: (() => void) | null = null
 
+  private stepToStore: number | null = null
+  private hasReportedStorageFailure = false
+
   get directPeers(): readonly PeerId[] {
     return this.directLinks?.peers ?? []
   }
@@ -42,7 +46,13 @@ export class RoomJob extends TrainingJob<Extract<WorkerCommand, { type: 'prepare
     this.endWaitForCheckpoint?.()
   }
 
+  storeStateAt(step: number): void {
+    this.stepToStore = step
+  }
+
   changeRoster(roster: Roster, reason: string): void {
+    // States from before and after a change of roster would not fit together.
+    this.stepToStore = null
     this.worker?.changeRoster(roster, reason)
   }
 
@@ -141,7 +151,11 @@ export class RoomJob extends TrainingJob<Extract<WorkerCommand, { type: 'prepare
       transport: injectMessageLoss(transport, getFaults),
       onEvent: (event) => this.onMetric(event),
       onInsight: (insight) => this.sendInsight(insight),
-      onRoundEnd: (save) => resources.storedStates.saveIfDue(run, worker, save),
+      sentBefore: this.command.sentBefore,
+      onRoundEnd: async (save) => {
+        await this.storeCheckpointIfDue()
+        await resources.storedStates.saveIfDue(run, worker, save)
+      },
       renewRoster: (message) => page.post({ type: 'renewRoster', run, message }),
       onStalled: (stall) => page.post({ type: 'stalled', run, stall }),
       onFailure: (error) => this.reportFailure(error),
@@ -191,6 +205,27 @@ export class RoomJob extends TrainingJob<Extract<WorkerCommand, { type: 'prepare
     } finally {
       ownCore.release()
     }
+  }
+
+  /** Training waits until the state is copied, but not until it is written. */
+  private async storeCheckpointIfDue(): Promise<void> {
+    const { storeCheckpointPart } = this.resources.platform
+    if (!storeCheckpointPart || !this.worker || this.worker.steps !== this.stepToStore) return
+    this.stepToStore = null
+    // If the GPU is lost, the next step notices that, and recovers.
+    const state = await this.worker.save().catch(() => null)
+    if (!state) return
+    const { run, config, worker } = this.command
+    storeCheckpointPart({ run, worker, workerCount: config.workers, state }).then(
+      ({ isWhole }) => {
+        if (isWhole) this.page.post({ type: 'stored', run, step: state.steps })
+      },
+      (error) => {
+        if (!this.hasReportedStorageFailure)
+          this.page.post({ type: 'unstored', run, message: messageOf(error) })
+        this.hasReportedStorageFailure = true
+      },
+    )
   }
 
   private onMetric(event: MetricEvent): void {

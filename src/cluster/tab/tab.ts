@@ -67,6 +67,12 @@ export class Tab {
     this.room.receive('frame', {
       allowedBytes: (from) => (this.coordinator.isWorker(from) ? MAX_MESSAGE_BYTES : 0),
       onArrival: (from, message) => post({ type: 'frame', from, message }, [message]),
+      // The round could never end without this frame.
+      onRefused: (_from, reason) => {
+        const run = this.coordinator.getState().run?.id
+        const message = `it could not receive a frame: ${reason}. Choose a topology with fewer neighbors, or compression`
+        if (run) this.coordinator.onWorkerEvent({ type: 'failed', run, message })
+      },
     })
     for (const extra of extras) extra.open?.(this)
   }
@@ -149,7 +155,7 @@ export class Tab {
         break
       case 'stored':
       case 'unstored':
-        // Only simulated runs are stored like this, and those have a listener of their own.
+        // Only a page offers to continue runs, and it takes these events itself.
         break
       default:
         this.coordinator.onWorkerEvent(event)

@@ -61,6 +61,9 @@ export class TrainingWorker {
       case 'roster':
         this.roomJob?.changeRoster(command.roster, command.message)
         break
+      case 'checkpoint':
+        this.roomJob?.storeStateAt(command.step)
+        break
       case 'restore':
         this.roomJob?.receiveCheckpoint(command.worker)
         break

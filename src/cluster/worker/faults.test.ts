@@ -20,6 +20,9 @@ const configOf = (settings: object) => resolve({ ...small, ...settings }).config
 const accuracyOf = async (...run: Parameters<typeof runCluster>) =>
   100 * Number((await runCluster(...run)).summary.accuracy?.averaged)
 
+const listBrokenInvariants = ({ warnings = [] }: { warnings?: string[] }) =>
+  warnings.filter((text) => !text.startsWith('The workers changed'))
+
 /** It learns nearly all shapes, so that chance moves its accuracy by less than a point. */
 const wider = JSON.parse(smallNetwork.layers).map((layer: { out?: number }) =>
   layer.out ? { ...layer, out: 24 } : layer,
@@ -51,7 +54,11 @@ describe.each([
     expect(undisturbed).toBeGreaterThan(90)
     const late = 20 + random.integer(200)
     const { summary } = await runCluster(config, [...reloadAt(0, 1), ...reloadAt(late - 15, late)])
-    expect(summary.warnings).toEqual([])
+    expect(summary.warnings).toEqual(
+      [1, 4, late, late + 3].map(
+        (step) => `The workers changed at step ${step}: something has happened`,
+      ),
+    )
     expect(100 * Number(summary.accuracy?.averaged)).toBeGreaterThanOrEqual(undisturbed - 1)
   })
 
@@ -68,7 +75,7 @@ describe.each([
         { ...config, steps: 16, batchSize: 4, trainImages: 400, testImages: 20 },
         happenings,
       )
-      expect(summary.warnings, JSON.stringify(happenings)).toEqual([])
+      expect(listBrokenInvariants(summary), JSON.stringify(happenings)).toEqual([])
       for (const { modelState } of states)
         expect([...(modelState ?? [])]).toEqual(
           [...(states[0].modelState ?? [])].map((value) => expect.closeTo(value, 3)),
@@ -134,7 +141,7 @@ it('a refused message leaves neither trackers nor public copies wrong', async ()
       { onFrame, isDeaf },
     )
     expect(summary.refused).toEqual([{ sender: 1, reason: 'not-finite', count: 1 }])
-    return summary.warnings
+    return listBrokenInvariants(summary)
   }
   expect(await warningsWith(true)).toEqual([
     expect.stringContaining('trackers'),

@@ -32,6 +32,7 @@ export interface RunWorkerOptions {
    * train with the next roster.
    */
   joinsAs?: JoinKind
+  sentBefore?: TrainerOptions['sentBefore']
   /** Set if the run began from a checkpoint or imported weights, which this worker has missed. */
   startIsUnknown?: boolean
   transport: Transport

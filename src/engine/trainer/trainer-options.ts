@@ -3,7 +3,7 @@ import type { Batches } from '../data/batches.ts'
 import type { ClientBatches } from '../data/clients.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
 import type { Communicator, DryRounds } from './communicator.ts'
-import type { DatasetCopy, MetricEvent } from './events.ts'
+import type { DatasetCopy, MetricEvent, StepEvent } from './events.ts'
 import type { Insight } from './insight.ts'
 import type { SharedDevice } from './shared-device.ts'
 import type { DeviceObjects, Recovery, Snapshot, WorkerState } from './worker-state.ts'
@@ -52,6 +52,8 @@ export interface TrainerOptions {
   from?: WorkerState
   /** Set for a worker that joins a run under way. */
   joinsAs?: JoinKind
+  /** What this worker had sent when its last tab left. A stored state may be older, or missing. */
+  sentBefore?: Pick<StepEvent, 'payloadBytes' | 'framingBytes' | 'payloadByKind'>
   /** Null if the device cannot be lost. */
   recovery: Recovery | null
   /**

@@ -6,7 +6,7 @@ import { differentialPrivacyOf } from '../protection/privacy.ts'
 import { countedIn } from '../settings/fields/clients.ts'
 import { BatchGradients } from './batch-gradients.ts'
 import { ClientRounds } from './client-rounds.ts'
-import { Counters } from './counters.ts'
+import { Counters, type Totals } from './counters.ts'
 import { PendingLosses } from './losses.ts'
 import { ModelState } from './model-state.ts'
 import { RecoverableDevice } from './recoverable-device.ts'
@@ -37,7 +37,7 @@ export function createTrainerParts(options: TrainerOptions): TrainerParts {
   const progress = { step: savedState?.steps ?? 0, joinKind, isStopped: false }
 
   const device = new RecoverableDevice(options.device, options.recovery)
-  const counters = new Counters(options.communicator, savedState?.totals)
+  const counters = new Counters(options.communicator, findEarlierTotals(options))
   const losses = createPendingLosses(options, device)
   const modelState = new ModelState(options, device)
   const gradients = new BatchGradients(options, device, losses)
@@ -59,6 +59,25 @@ export function createTrainerParts(options: TrainerOptions): TrainerParts {
     contexts,
     clients,
     reporter: new MetricReporter(options, counters),
+  }
+}
+
+function findEarlierTotals({ from: savedState, sentBefore }: TrainerOptions): Totals | undefined {
+  const saved = savedState?.totals
+  if (!sentBefore || sentBefore.payloadBytes <= (saved?.sent.payload ?? 0)) return saved
+  const sent = {
+    payload: sentBefore.payloadBytes,
+    framing: sentBefore.framingBytes,
+    control: saved?.sent.control ?? 0,
+    byKind: sentBefore.payloadByKind,
+  }
+  return {
+    seconds: 0,
+    otherMs: 0,
+    serverScalars: { up: 0, down: 0 },
+    waitedForMs: {},
+    ...saved,
+    sent,
   }
 }
 

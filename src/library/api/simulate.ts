@@ -60,7 +60,8 @@ export function simulateIn(
     const source = lab === undefined ? environment.lab : labAddress(lab)
     const datasetsUrl = source ? new URL('datasets/', source).href : ''
     warnAbout(notes)
-    const running = new RunningSummary({ run: '', simulated: true, config, backends: [] })
+    const backends = Array.from({ length: config.workers }, () => null)
+    const running = new RunningSummary({ run: '', simulated: true, config, backends })
     let worker: StartedWorker | undefined
     const averaged = new Promise<Float32Array>((resolve, reject) => {
       let [weights, finished]: [Float32Array, number] = [new Float32Array(), 0]

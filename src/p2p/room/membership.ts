@@ -135,13 +135,22 @@ export class Membership {
     return this.election.hostIsLost ? [host, this.election.heir(this.documentCopy)] : [host]
   }
 
+  private get ownedRoom(): RoomDocument | null {
+    return this.host && !this.host.standsIn && this.document.locked ? this.document : null
+  }
+
+  /** The next tick would do this too, but the page may be reloaded before. */
+  rememberLock(): void {
+    this.options.recall.remember(this.ownedRoom)
+  }
+
   /** Must be called every second. */
   tick(): void {
     const { links, signaling, recall, errors, onChange } = this.options
     this.desk.tick()
     this.kept.tick((id) => links.has(id))
     this.pass.tick(this.document.host)
-    recall.tick(this.host && !this.host.standsIn && this.document.locked ? this.document : null)
+    recall.tick(this.ownedRoom)
     links.want(recall.called)
     for (const id of this.election.tick()) links.ban(id, 'it has tried to speak for the host')
     if (this.phase !== 'joined') return

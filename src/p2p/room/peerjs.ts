@@ -30,6 +30,15 @@ const MAX_RETRY_MS = 4_000
 const QUIET_S = 4
 /** After this time without any message, the socket is replaced. */
 const DEAF_S = 10
+/**
+ * The public PeerJS broker reportedly closes a socket whose candidate does not look like a real
+ * one.
+ */
+const PROBE = {
+  type: 'data',
+  connectionId: 'dc_probe',
+  candidate: { candidate: 'candidate:0 1 udp 1 0.0.0.0 9 typ host', sdpMid: '0', sdpMLineIndex: 0 },
+}
 
 /**
  * Signaling and channels through PeerJS, which is loaded with the first registration.
@@ -88,10 +97,12 @@ class PeerRegistration implements Registration {
     if (!peer || peer.disconnected) return
     // PeerJS sends this message too, but its timer is throttled in hidden pages.
     if (++this.seconds % HEARTBEAT_EVERY_S === 0) peer.socket.send({ type: 'HEARTBEAT' })
+    // PeerJS keeps each echo for a connection that never comes. Asking for them discards them.
+    peer._getMessages(PROBE.connectionId)
     this.quietS++
     if (this.quietS > DEAF_S) peer.disconnect()
     else if (this.quietS > QUIET_S || this.state !== 'connected')
-      peer.socket.send({ type: 'CANDIDATE', dst: this.id, payload: {} })
+      peer.socket.send({ type: 'CANDIDATE', dst: this.id, payload: PROBE })
   }
 
   release(): void {

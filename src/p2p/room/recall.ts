@@ -78,6 +78,11 @@ export class Recall {
     if (++this.awakeS > CALLING_S.to) this.missing.clear()
     for (const id of this.called)
       this.links.get(id)?.send({ type: 'recall', proof: proofOf(this.passOf(id), this.self) })
+    this.remember(owned)
+  }
+
+  /** Stores the locked room that this page owns, for the time after a reload. */
+  remember(owned: RoomDocument | null): void {
     if (owned === this.stored) return
     this.stored = owned
     this.storage?.setItem(

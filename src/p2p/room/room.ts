@@ -362,6 +362,7 @@ export class Room {
 
   setLocked(locked: boolean): void {
     this.asLeader('lock or unlock the room').change({ locked })
+    this.membership.rememberLock()
   }
 
   /** Removes a tab for good: all tabs see its loss, and its page may not join again. */

@@ -242,3 +242,16 @@ it('all follow the stand-in once the teacher has stayed away for five minutes', 
   await run(1_000)
   expect(second.getState().locked).toBe(false)
 })
+
+it('stores a lock at once, because the page may be reloaded before its next tick', async () => {
+  world = new RoomWorld()
+  storage = storageOf()
+  const teacher = world.join({ storage })
+  await run(2_000)
+  const setItem = vi.spyOn(storage, 'setItem')
+  teacher.setLocked(true)
+  expect(setItem).toHaveBeenCalledWith(
+    expect.stringContaining('tabswarm-owned'),
+    expect.stringContaining('"locked":true'),
+  )
+})

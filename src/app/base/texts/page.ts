@@ -33,6 +33,8 @@ export const pageTexts = {
     `Training crashed in this tab: ${reason}. ${replaced ? 'It has been restarted.' : 'Reload this tab.'}`,
   workerSilent:
     'Training has not answered in this tab for a minute. It may be busy with a very large batch, or hang.',
+  partIsMissing:
+    'A part of the lab could not be loaded: its server is away, or has a new version. Save your model under “Export”, then reload this page.',
   restartWorker: 'Restart training',
   strayError: (message: string) => `Something went wrong on this page: ${message}`,
   failedPart: {

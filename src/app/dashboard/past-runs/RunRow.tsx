@@ -11,6 +11,7 @@ import { typedKey } from '../../base/widgets/typed-key.ts'
 import { toggleComparison } from '../../lab/past-runs/compare.ts'
 import { deleteRun, loadMetrics, loadRecording, renameRun } from '../../lab/past-runs/kept-runs.ts'
 import { watchReplay } from '../../lab/past-runs/replay.ts'
+import { useRunsWithModel } from '../../lab/past-runs/stored-models.ts'
 import { pastRunTexts } from '../../lab/past-runs/texts.ts'
 import { Slot } from '../../lab/Slot.tsx'
 import { addToLog, useLab } from '../../lab/store.ts'
@@ -32,6 +33,8 @@ export function RunRow({ run, difference }: { run: ArchivedRun; difference?: str
   if (simulated) facts.push(pageTexts.simulated)
   if (figures.workersChanged || run.seats.some(({ lost }) => lost))
     facts.push(chartTexts.runs.workersChanged)
+  const hasModel = useRunsWithModel(({ ids }) => ids.includes(run.id))
+  if (hasModel) facts.push(pastRunTexts.keptRuns.hasModel)
   const look = useLab(({ earlier }) => earlier.find(({ id }) => id === run.id)?.look)
   return (
     <tr>

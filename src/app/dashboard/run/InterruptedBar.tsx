@@ -4,9 +4,12 @@ import { isActive } from '../../base/state.ts'
 import { atStep } from '../../base/texts/labels.ts'
 import type { InterruptedRun } from '../../lab/action-types.ts'
 import { useActions } from '../../lab/actions-context.ts'
+import { logErrors } from '../../lab/log-errors.ts'
+import { requestContinuation } from '../../lab/past-runs/continue-in-tabs.ts'
 import { discardInterrupted, useInterrupted } from '../../lab/past-runs/interrupted.ts'
 import { pastRunTexts } from '../../lab/past-runs/texts.ts'
 import { addToLog, useLab } from '../../lab/store.ts'
+import { freeTabs } from '../../record/cluster-view.ts'
 
 /**
  * Offers to continue a run that ended with its page. The element is always there, because screen
@@ -20,7 +23,10 @@ export function InterruptedBar() {
 
 function Offer({ interrupted }: { interrupted: InterruptedRun }) {
   const { continueRun } = useActions()
-  const { run, step } = interrupted
+  const { run, step, wasInTabs } = interrupted
+  const texts = pastRunTexts.interrupted
+  const tabCount = useLab(({ room }) => freeTabs(room).length)
+  const canContinueInTabs = wasInTabs && tabCount === run.config.workers
   const bar = useRef<HTMLElement>(null)
   // The button that was pressed goes away, and the focus would go with it.
   useLayoutEffect(() => {
@@ -32,21 +38,34 @@ function Offer({ interrupted }: { interrupted: InterruptedRun }) {
   }, [])
   const discard = async () => {
     await discardInterrupted(interrupted)
-    addToLog('info', pastRunTexts.interrupted.discarded(run.name))
+    addToLog('info', texts.discarded(run.name))
   }
   return (
-    <section ref={bar} className="replay-bar" aria-label={pastRunTexts.interrupted.title}>
+    <section ref={bar} className="replay-bar" aria-label={texts.title}>
       <p className="replay-title">
-        {pastRunTexts.interrupted.text(run.name, atStep(run.config, step), run.config.steps)}
+        {texts.text(run.name, atStep(run.config, step), run.config.steps)}
+        {wasInTabs && !canContinueInTabs && ` ${texts.needsTabs(run.config.workers, tabCount)}`}
       </p>
       <div className="replay-buttons">
+        {canContinueInTabs && (
+          <Button
+            size="compact-xs"
+            onClick={() => logErrors(() => requestContinuation(interrupted))}
+          >
+            {texts.continue}
+          </Button>
+        )}
         {/* A refusal is in the log. */}
-        <Button size="compact-xs" onClick={() => void continueRun(interrupted).catch(() => {})}>
-          {pastRunTexts.interrupted.continue}
+        <Button
+          size="compact-xs"
+          variant={wasInTabs ? 'default' : undefined}
+          onClick={() => void continueRun(interrupted).catch(() => {})}
+        >
+          {wasInTabs ? texts.continueSimulated : texts.continue}
         </Button>
-        <Tooltip label={pastRunTexts.interrupted.discardHint}>
+        <Tooltip label={texts.discardHint}>
           <Button size="compact-xs" variant="default" onClick={() => void discard()}>
-            {pastRunTexts.interrupted.discard}
+            {texts.discard}
           </Button>
         </Tooltip>
       </div>

@@ -10,6 +10,7 @@ import { leaveStartPage } from '../page-actions.ts'
 import { useInsight } from '../predictions/insight-store.ts'
 import type { SimulatedRun } from '../run/simulated-run.ts'
 import { addToLog, useLab } from '../store.ts'
+import { convertToSimulation } from './continue-in-tabs.ts'
 import { truncateMetrics, useInterrupted } from './interrupted.ts'
 import { loadRecording } from './kept-runs.ts'
 import { readRunFile } from './run-files.ts'
@@ -26,7 +27,8 @@ export async function continueFromFile(file: File, launch: RunActions['launch'])
 }
 
 /**
- * Continues a simulation from the checkpoint that the browser stored before its page was closed.
+ * Continues a run with simulated workers, from the checkpoint that the browser stored before its
+ * page was closed.
  */
 export async function continueInterrupted(
   interrupted: InterruptedRun,
@@ -48,6 +50,7 @@ export async function continueInterrupted(
     throw new RunRefused(pastRunTexts.interrupted.elsewhere)
   }
   try {
+    if (interrupted.wasInTabs) await convertToSimulation(interrupted)
     simulation.continue(interrupted, releaseLock, userExamples)
   } catch (error) {
     releaseLock()

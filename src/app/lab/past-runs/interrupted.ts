@@ -1,15 +1,17 @@
 import { create } from 'zustand'
+import { findWholeStep } from '../../../cluster/index.ts'
 import { isIdle, usableLocks } from '../../base/locks.ts'
 import { MetricsStore } from '../../record/metrics/metrics-store.ts'
+import { hasDiverged } from '../../record/past-runs/kept-run.ts'
 import type { InterruptedRun } from '../action-types.ts'
 import { useLab } from '../store.ts'
 import { openCheckpointStore, type StoredFile } from '../threads/checkpoint-store.ts'
+import { deleteCommonCheckpoints, listCheckpointParts } from '../threads/common-checkpoint-store.ts'
 import { refreshStoredRuns, useKeptRuns } from './kept-runs.ts'
 
 /*
- * A simulated run ends with its page: when that is reloaded or closed, when it crashes, or when the
- * browser needs its memory. Its workers and what it has measured were stored until then, so the
- * next page offers to continue it.
+ * A run ends with its pages: when they are closed or crash, or when the browser needs their memory.
+ * Its workers and its metrics were stored until then, so the next page offers to continue it.
  */
 
 /** The run that the page offers to continue. */
@@ -30,10 +32,12 @@ const MAX_INTERRUPTED_RUNS = 3
 export function watchInterrupted(): void {
   const refresh = () =>
     void findInterrupted().catch(() => useInterrupted.setState({ interrupted: null }))
-  useLab.subscribe(
-    ({ run }, before) =>
-      run !== before.run && run?.simulation && run.phase === 'failed' && refresh(),
-  )
+  useLab.subscribe(({ run }, before) => {
+    if (!run || run.phase === before.run?.phase) return
+    // A run of the room also stops when its last worker is gone.
+    const mayHaveLostWorkers = run.phase === 'stopped' && !run.simulation
+    if (run.phase === 'failed' || mayHaveLostWorkers) refresh()
+  })
   document.addEventListener('visibilitychange', () => !document.hidden && refresh())
   refresh()
 }
@@ -43,6 +47,33 @@ export function watchInterrupted(): void {
  * browser stores nothing.
  */
 export async function findInterrupted(): Promise<void> {
+  const found = [...(await findSimulations()), ...(await findRunsOfTabs())]
+  const [newest = null] = found.sort((a, b) => b.run.endedAtMs - a.run.endedAtMs)
+  useInterrupted.setState({ interrupted: newest })
+}
+
+async function findRunsOfTabs(): Promise<InterruptedRun[]> {
+  const hasLocks = (await usableLocks()) !== null
+  const found: InterruptedRun[] = []
+  for (const id of (await listCheckpointParts()).keys()) {
+    if (!(await isIdle(id))) continue
+    // The run may have changed until its lock was free.
+    await refreshStoredRuns()
+    const run = useKeptRuns.getState().runs?.find((stored) => stored.id === id)
+    const parts = (await listCheckpointParts()).get(id) ?? []
+    const step = run ? findWholeStep(parts, run.config.workers) : null
+    const isWorthContinuing =
+      run && run.end !== 'finished' && !hasDiverged(run) && !isOld(run.endedAtMs)
+    if (isWorthContinuing && step !== null) found.push({ run, step, wasInTabs: true })
+    // Without locks, a run that has no record yet may be writing its first checkpoint.
+    else if (run || (hasLocks && (await isIdle(id)))) await deleteCommonCheckpoints(id)
+  }
+  found.sort((a, b) => b.run.endedAtMs - a.run.endedAtMs)
+  for (const { run } of found.splice(MAX_INTERRUPTED_RUNS)) await deleteCommonCheckpoints(run.id)
+  return found
+}
+
+async function findSimulations(): Promise<InterruptedRun[]> {
   const store = await openCheckpointStore()
   const files = await store.list()
   const stored = [...new Set(files.map(({ run }) => run))]
@@ -74,7 +105,7 @@ export async function findInterrupted(): Promise<void> {
       found.push({ run, step: file.step })
     else await store.forget(id)
   }
-  useInterrupted.setState({ interrupted: found[0] ?? null })
+  return found
 }
 
 /**
@@ -103,6 +134,7 @@ export const forgetStored = async (run: string): Promise<void> =>
 /** Gives up the run that the page offers to continue, and offers the next one. */
 export async function discardInterrupted({ run }: InterruptedRun): Promise<void> {
   await forgetStored(run.id)
+  await deleteCommonCheckpoints(run.id)
   await findInterrupted()
 }
 

@@ -5,11 +5,20 @@ import { findInsight, useInsight } from '../predictions/insight-store.ts'
 import { useLab } from '../store.ts'
 import { refreshStoredRuns, storeRun } from './kept-runs.ts'
 import { stashRun } from './left-run.ts'
+import { storeFinalModels } from './stored-models.ts'
 
 let lastWrite: Promise<void> = Promise.resolve()
 
 /** Resolves when the runs that have ended so far are stored. */
 export const waitUntilRunsStored = (): Promise<void> => lastWrite
+
+/** Stores the metrics of the room's run, when a common checkpoint of it has become whole. */
+export function storeRunUnderWay(id: string): void {
+  const { run, metrics, room } = useLab.getState()
+  if (run?.id !== id || !isActive(run)) return
+  const record = { ...keptRunOf(run, metrics, room, Date.now()), wasUnderWay: true }
+  lastWrite = lastWrite.then(() => storeRun(record, metrics, findInsight(id))).catch(() => {})
+}
 
 /**
  * Stores every run of this page when it ends, and again if metrics of other tabs or texts of its
@@ -39,6 +48,7 @@ export function storeRunsAutomatically(): () => void {
       insight,
     ]
     if (!active) unstoredRun = parts
+    if (run.phase === 'finished') void storeFinalModels(run)
     lastWrite = lastWrite
       .then(() => storeRun(...parts))
       .catch(() => {})

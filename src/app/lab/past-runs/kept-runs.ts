@@ -17,8 +17,10 @@ import { headerOf, type KeptRun, updatedRun } from '../../record/past-runs/kept-
 import { packMetrics, readMetrics, unpackResults } from '../../record/past-runs/metrics-file.ts'
 import type { Watch } from '../../record/past-runs/opening.ts'
 import type { RecordedInsight } from '../../record/predictions/recorded-insight.ts'
+import type { ShownModels } from '../predictions/insight-store.ts'
 import { addToLog } from '../store.ts'
 import { archiveStashedRun } from './left-run.ts'
+import { deleteModels, loadModels, refreshRunsWithModel, storeModels } from './stored-models.ts'
 import { pastRunTexts } from './texts.ts'
 
 interface KeptRuns {
@@ -27,7 +29,7 @@ interface KeptRuns {
   /** why the browser stores no runs; null if it does */
   refusal: string | null
   /** the run that was deleted last, which can be restored */
-  deleted: { run: ArchivedRun; files: RunFiles } | null
+  deleted: { run: ArchivedRun; files: RunFiles; models?: ShownModels } | null
 }
 
 /** The list of stored runs, as the page shows it. */
@@ -69,10 +71,14 @@ async function warnNotStored(
 /** Reads the list again, because other tabs of this browser add to it as well. */
 export async function refreshStoredRuns(): Promise<void> {
   const { list } = await getArchive()
-  // Simulated runs are stored while they train, but until they end, they have no place in this
+  refreshRunsWithModel().catch(() => {})
+  // Runs are stored while they train, but until they end, they have no place in this
   // list.
   const isUnderWay = await runsUnderWay()
-  useKeptRuns.setState({ runs: (await list()).filter(({ id }) => !isUnderWay(id)) })
+  // At the end of a room's run, a slower tab may hold its lock for another moment.
+  const hasEnded = ({ id, simulated, wasUnderWay }: ArchivedRun) =>
+    !(simulated || wasUnderWay) || !isUnderWay(id)
+  useKeptRuns.setState({ runs: (await list()).filter(hasEnded) })
 }
 
 /** All stored runs, newest first. If the browser does not answer in time, those that are known. */
@@ -140,12 +146,20 @@ export async function renameRun(id: string, name: string): Promise<void> {
   await refreshStoredRuns()
 }
 
+/** Deletes a run for good, because another one has taken its place. */
+export async function removeRun(id: string): Promise<void> {
+  await (await getArchive()).remove(id)
+  await refreshStoredRuns()
+}
+
 /** Deletes a run. It can be restored until the next one is deleted. */
 export async function deleteRun(run: ArchivedRun): Promise<void> {
   const { files, remove } = await getArchive()
   const kept = await files(run.id)
   await remove(run.id)
-  useKeptRuns.setState({ deleted: kept ? { run, files: kept } : null })
+  const models = await loadModels(run.id)
+  if (models) await deleteModels(run.id)
+  useKeptRuns.setState({ deleted: kept ? { run, files: kept, models } : null })
   await refreshStoredRuns()
 }
 
@@ -154,6 +168,7 @@ export async function undoDelete(): Promise<void> {
   const { deleted } = useKeptRuns.getState()
   if (!deleted) return
   await (await getArchive()).put(deleted.run, deleted.files)
+  if (deleted.models) await storeModels(deleted.run.id, deleted.models)
   useKeptRuns.setState({ deleted: null })
   await refreshStoredRuns()
 }

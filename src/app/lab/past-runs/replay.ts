@@ -4,6 +4,7 @@ import { endOf, type KeptRun, replayedRun } from '../../record/past-runs/kept-ru
 import { Recording, ReplayCursor, type Speed, speeds } from '../../record/past-runs/recording.ts'
 import type { RecordedInsight } from '../../record/predictions/recorded-insight.ts'
 import { hasOwnData, type LabState, useLab } from '../store.ts'
+import { loadModels } from './stored-models.ts'
 import { pastRunTexts } from './texts.ts'
 
 /**
@@ -39,6 +40,13 @@ export function openReplay(
       before: replay?.before ?? { run, metrics: shown },
     },
   })
+  void addStoredModels(kept.id)
+}
+
+async function addStoredModels(run: string): Promise<void> {
+  const models = await loadModels(run)
+  const { replay } = useLab.getState()
+  if (models && replay?.kept.id === run) useLab.setState({ replay: { ...replay, models } })
 }
 
 /** Playing a recording should not take longer than this, if the highest speed allows it. */

@@ -3,6 +3,9 @@ import { formatCount } from '../../base/format.ts'
 /** Runs that are over. */
 export const pastRunTexts = {
   keptRuns: {
+    hasModel: 'model kept',
+    modelNotKept: (why: string) =>
+      `The model will be lost when this page closes, because ${why}. “Export” saves it.`,
     title: 'Runs kept in this browser',
     help: 'This browser keeps every run that ends on this page, with its metrics and predictions: the newest 300, up to 100 MB. Nothing is sent anywhere.',
     import: 'Open run…',
@@ -66,6 +69,15 @@ export const pastRunTexts = {
     text: (name: string, at: string, steps: number) =>
       `“${name}” was interrupted. Continue from ${at} of ${formatCount(steps)}?`,
     continue: 'Continue',
+    continueSimulated: 'Continue simulated',
+    needsTabs: (needed: number, open: number) =>
+      `It needs ${needed} ${needed === 1 ? 'tab' : 'tabs'}, and this room has ${open}.`,
+    hostIsElsewhere:
+      'The host of this room is in another browser, which does not have this run. Continue it simulated, or leave the room.',
+    cannotContinue: (why: string) =>
+      `This run cannot continue once all its tabs are closed, because ${why}.`,
+    roomRunNotStored: (why: string) =>
+      `This run could not be stored: ${why}. It trains on, but cannot continue from here once all its tabs are closed.`,
     discard: 'Discard',
     discardHint: 'The run cannot continue then. What it has measured stays in the “Runs” view',
     discarded: (name: string) =>

@@ -79,6 +79,18 @@ export function findInsight(run: string): RecordedInsight | null {
   return shown.run === run && shown.insight.pictures.size > 0 ? shown.insight : null
 }
 
+/** The models of this tab's first worker in a run. All workers have the same averaged one. */
+export function findModels(run: string): ShownModels | undefined {
+  const shown = useInsight.getState()
+  return shown.run === run ? shown.models.values().next().value : undefined
+}
+
+/** A recording's model is that of its end, wherever its replay is. */
+function listFinalEvents() {
+  const { replay, metrics } = useLab.getState()
+  return (replay?.cursor.recording.whole ?? metrics).lastEvents()
+}
+
 interface OnePicture {
   key: string
   bytes: Uint8Array
@@ -106,11 +118,7 @@ export const buildShownModel = (
   { config, simulation }: ShownRun,
   weights: Float32Array,
 ): TrainedModel =>
-  modelOfRun(
-    config,
-    weights,
-    computePrivacyBudget(config, simulation !== null, useLab.getState().metrics.lastEvents()),
-  )
+  modelOfRun(config, weights, computePrivacyBudget(config, simulation !== null, listFinalEvents()))
 
 /**
  * Returns everyone's model of a run's last evaluation, or with personalization a worker's own, and
@@ -119,10 +127,11 @@ export const buildShownModel = (
 export function useTrained(
   run: ShownRun | null,
 ): { trained: TrainedModel; name: string; rank: number } | null {
-  // All workers have the same mean.
-  const model = useInsight((shown) =>
-    run && shown.run === run.id ? shown.models.values().next().value : undefined,
+  const liveModels = useInsight(() => run && findModels(run.id))
+  const storedModels = useLab(({ replay }) =>
+    replay?.kept.id === run?.id ? replay?.models : undefined,
   )
+  const model = liveModels ?? storedModels
   return run && model
     ? {
         trained: buildShownModel(run, isPersonalized(run.config) ? model.own : model.averaged),

@@ -10,6 +10,7 @@ import { chooseBackend } from '../../../engine/index.ts'
 import { usableLocks } from '../../base/locks.ts'
 import { browserName } from './browser-name.ts'
 import { openCheckpointStore } from './checkpoint-store.ts'
+import { storeCheckpointPart } from './common-checkpoint-store.ts'
 import { countFairShareOfCores, createThreadFactory, takeCores } from './cores.ts'
 import { browserStateStore } from './state-store.ts'
 import { browserTunings } from './tuning-store.ts'
@@ -33,6 +34,7 @@ export function serveTraining(sources: readonly DataSource[]): void {
       takeCores,
       countFairShareOfCores,
       openStateStore: browserStateStore,
+      storeCheckpointPart,
       openCheckpointStore,
     },
   )

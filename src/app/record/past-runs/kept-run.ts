@@ -69,6 +69,8 @@ export interface KeptRun extends Pick<ShownRun, 'notes'> {
   id: string
   name: string
   end: RunEnd
+  /** set if a run of the room was stored with a checkpoint, and not at its end */
+  wasUnderWay?: boolean
   /** why it failed */
   message: string
   /**
@@ -242,7 +244,7 @@ export const updatedRun = (run: KeptRun, before: KeptRun | undefined): KeptRun =
   ...run,
   name: before?.name ?? run.name,
   // A run of the room ended when its first page said so. A simulated one is stored while it trains.
-  endedAtMs: before && !run.simulated ? before.endedAtMs : run.endedAtMs,
+  endedAtMs: before && !run.simulated && !before.wasUnderWay ? before.endedAtMs : run.endedAtMs,
 })
 
 /** The run to show during a replay. */

@@ -1,3 +1,4 @@
+import type { Insight } from '../../../engine/index.ts'
 import type { ShownRun } from '../../base/state.ts'
 import type { MetricsStore } from '../metrics/metrics-store.ts'
 import type { RecordedInsight } from '../predictions/recorded-insight.ts'
@@ -105,6 +106,8 @@ export interface Replay {
   unasked: boolean
   /** the predictions that its page showed; null if none were stored */
   insight: RecordedInsight | null
+  /** the final models, once they are loaded; absent if the browser does not have them */
+  models?: Extract<Insight, { type: 'models' }>
   /** the current moment, in seconds since the start of the run */
   seconds: number
   speed: Speed

@@ -4,7 +4,9 @@
  * removed worker may come back (newcomers.ts).
  */
 
+import { imagesOf, sum } from '../../../engine/index.ts'
 import type { RunStatus } from '../plan.ts'
+import { findWorkerNumber } from '../workers.ts'
 import {
   formatNames,
   formatWorkerCount,
@@ -16,6 +18,7 @@ import { findSilentMembers } from './silent.ts'
 
 /** A worker is overdue after 10 s at the earliest, so one with progress within this time is not. */
 const RECENT_PROGRESS_MS = 8_000
+const MAX_NAMED_CLASSES = 10
 
 export const removeAbsent: Rule = (status, { members, presentTabs, lossReasons }) => {
   const absent = members.filter(({ id }) => !presentTabs.has(id))
@@ -82,7 +85,29 @@ export function removeMembers(
       phase: 'failed',
       message: `${reason} The run was still being prepared: start it again.`,
     }
-  return { roster, message: `${reason} The run goes on with ${formatWorkerCount(members.length)}.` }
+  return {
+    roster,
+    message: `${reason} The run goes on with ${formatWorkerCount(members.length)}.${describeLostClasses(status, removed)}`,
+  }
+}
+
+/** Under label skew, a worker may take whole classes along, which explains a lower accuracy. */
+function describeLostClasses(status: RunStatus, removed: readonly Member[]): string {
+  const shards = status.facts?.shards ?? []
+  if (shards.length < 2) return ''
+  const lostShards = removed.map(({ id }) => shards[findWorkerNumber(status, id)] ?? [])
+  const countExamples = (rows: number[][], label: number) =>
+    sum(rows.map((counts) => counts[label] ?? 0))
+  const { classNames } = imagesOf(status.config)
+  const lostClasses = classNames.filter(
+    (_, label) => 2 * countExamples(lostShards, label) > countExamples(shards, label),
+  )
+  if (lostClasses.length === 0) return ''
+  const rest =
+    lostClasses.length > MAX_NAMED_CLASSES
+      ? `, and ${lostClasses.length - MAX_NAMED_CLASSES} more`
+      : ''
+  return ` It has lost most examples of these classes: ${lostClasses.slice(0, MAX_NAMED_CLASSES).join(', ')}${rest}.`
 }
 
 function renewRoster({ roster }: RunStatus, message: string): StatusChange {

@@ -63,14 +63,24 @@ const addReadyTabs: Rule = (status, observation) => {
   }
 }
 
-const inviteCandidate: Rule = (status, { candidates, reports, presentTabs }) => {
+const inviteCandidate: Rule = (status, { candidates, reports, presentTabs, latestSteps }) => {
   const { roster, coming, refused } = status
   for (const tab of candidates) {
     const isInRun = roster.members.includes(tab.id) || coming.some(({ id }) => id === tab.id)
     const isUnfit = refused.includes(tab.id) || reports.get(tab.id)?.failure
     if (isInRun || isUnfit) continue
     const workers = addWorker(status, tab, presentTabs, MAX_TABS)
-    if (workers) return { workers, coming: [...coming, { id: tab.id, since: roster.number }] }
+    if (!workers) continue
+    const lastStep = latestSteps.get(findWorkerNumber({ workers }, tab.id))
+    const sent = lastStep && {
+      payloadBytes: lastStep.payloadBytes,
+      framingBytes: lastStep.framingBytes,
+      payloadByKind: lastStep.payloadByKind,
+    }
+    return {
+      workers,
+      coming: [...coming, { id: tab.id, since: roster.number, ...(sent && { sent }) }],
+    }
   }
   return null
 }

@@ -1,5 +1,6 @@
 /* What the host's rules get, as plain data, and what they return. */
 
+import type { StepEvent } from '../../../engine/index.ts'
 import type { PeerId } from '../../../p2p/index.ts'
 import type { RunStatus, WorkerReport } from '../plan.ts'
 import type { Candidate } from '../workers.ts'
@@ -14,6 +15,8 @@ export interface Member {
   step: number
   /** The time since it last showed progress. */
   silenceMs: number
+  /** The same for all tabs of one browser; null for a worker without one. */
+  browser: string | null
 }
 
 /** What the host knows about its room at one moment. */
@@ -28,6 +31,10 @@ export interface Observation {
   lossReasons: ReadonlyMap<PeerId, string>
   /** The reports on this run, also of tabs that are not in the roster. */
   reports: ReadonlyMap<PeerId, WorkerReport>
+  /** What has happened since the host last ordered a checkpoint, or else since the first step. */
+  sinceCheckpointOrder: { elapsedMs: number; steps: number }
+  /** The last step that each worker has reported, by its number, even if its tab is gone. */
+  latestSteps: ReadonlyMap<number, StepEvent>
   /** The tabs that could join the run. */
   candidates: readonly Candidate[]
   /** The name of the tab that is still sending the run's initial weights to the host. */

@@ -21,6 +21,7 @@ export class RoomObserver {
   weightsSender: PeerId | null = null
   /** For each worker, a value that changes with its progress, and when it last did. */
   private readonly lastProgress = new Map<PeerId, { marker: unknown; atMs: number }>()
+  private checkpointOrder = { key: '', atMs: 0, step: 0 }
 
   constructor(
     private readonly room: Room,
@@ -47,6 +48,8 @@ export class RoomObserver {
       presentTabs: new Set(state.tabs.map(({ id }) => id)),
       lossReasons: this.lossReasons,
       reports,
+      sinceCheckpointOrder: this.measureSinceCheckpointOrder(run),
+      latestSteps: this.metrics.latestSteps,
       candidates: run ? this.listCandidates(run) : [],
       weightsSenderName:
         this.weightsSender && (this.findTab(this.weightsSender)?.name ?? 'A tab that has left'),
@@ -78,6 +81,7 @@ export class RoomObserver {
       name: status.workers[worker].name,
       report,
       step,
+      browser: readAbout(this.findTab(id)?.about).browser,
       silenceMs: this.measureSilence(id, marker),
     }
   }
@@ -90,6 +94,18 @@ export class RoomObserver {
     return 0
   }
 
+  private measureSinceCheckpointOrder(
+    status: RunStatus | null,
+  ): Observation['sinceCheckpointOrder'] {
+    const nowMs = performance.now()
+    const step = this.metrics.getReportedStep(0)
+    const key = `${status?.run} ${status?.checkpointAt}`
+    // A continued run reports no step before the one after its checkpoint.
+    if (key !== this.checkpointOrder.key || this.checkpointOrder.step === 0)
+      this.checkpointOrder = { key, atMs: nowMs, step }
+    return { elapsedMs: nowMs - this.checkpointOrder.atMs, steps: step - this.checkpointOrder.step }
+  }
+
   private listCandidates({ run, config, workers }: RunStatus): Candidate[] {
     const state = this.room.getState()
     const { latecomers, assignment } = readRoomPlan(state)
@@ -100,7 +116,9 @@ export class RoomObserver {
       if (!isAvailable || assignment.sitOut.includes(id) || !this.fields.hasDataFor(config, about))
         return []
       if (about.before?.run !== run)
-        return declinesRun(about, config.dataset) ? [] : [{ id, name, worker: null }]
+        return about.onlyReads || declinesRun(about, config.dataset)
+          ? []
+          : [{ id, name, worker: null }]
 
       // A reloaded tab has a new id. It waits until its former page has been removed from the room.
       const { worker } = about.before

@@ -71,7 +71,10 @@ export const experimentsPage: PageExtra = {
     },
   ],
   beforeRoom: watchComparison,
-  start({ actions }) {
+  start({ actions, tab }) {
+    // Whoever opens a link with results does not want to change the run of their other tabs.
+    if (useComparison.getState().comparison?.reported)
+      tab.coordinator.updateAbout({ onlyReads: true })
     if (useComparison.getState().comparison?.isRunning)
       void import('./compare/queue.ts').then(({ runComparison }) =>
         runComparison(actions, { afterReload: true }),

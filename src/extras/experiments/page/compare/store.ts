@@ -117,7 +117,8 @@ export function watchComparison(): void {
     const fragment = new URLSearchParams(url.hash.slice(1))
     const text = fragment.get(PARAMETER)
     if (text === null) return
-    const reported = fragment.get(RESULTS) ?? undefined
+    // Punctuation after a link often becomes part of it. The code itself is base64url.
+    const reported = fragment.get(RESULTS)?.replace(/[^\w-]{1,10}$/, '')
     // A reload must not replace what has been begun since.
     for (const name of [PARAMETER, RESULTS]) fragment.delete(name)
     url.hash = fragment.toString()

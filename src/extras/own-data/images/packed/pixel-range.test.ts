@@ -21,3 +21,15 @@ it('what lies outside is named', () => {
     /from 0 to 1 are read.*from 0 to 200, and are clipped/,
   )
 })
+
+it('says when the values fill little of their range', () => {
+  const findNote = (max: number) =>
+    rangeOf([
+      extentOf(
+        'x',
+        Array.from({ length: 2_000 }, (_, i) => i % (max + 1)),
+      ),
+    ]).note
+  expect(findNote(16)).toContain('from 0 to 16, so the images have little contrast')
+  expect(findNote(255)).not.toContain('contrast')
+})

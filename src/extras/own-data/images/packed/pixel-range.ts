@@ -19,6 +19,7 @@ export type PixelRange = [black: number, white: number]
 const [SAMPLE, OUTLIERS] = [4_096, 0.005]
 /** of a range, by which interpolation may overshoot it */
 const SLACK = 0.1
+const MIN_FILLED_SHARE = 0.25
 /** Standardized pixels stay below this. */
 const MAX_STANDARDIZED = 16
 
@@ -64,5 +65,9 @@ export function rangeOf(extents: readonly Extent[]): { range: PixelRange; note: 
     min < range[0] || max > range[1]
       ? `; the values reach from ${told([min, max])}, and are clipped`
       : ''
-  return { range, note: `Pixels from ${told(range)} are read as black to white${clipped}` }
+  const isFaint = high - low < MIN_FILLED_SHARE * (range[1] - range[0])
+  const faint = isFaint
+    ? `; nearly all values lie from ${told([low, high])}, so the images have little contrast. Scale them to fill that range`
+    : ''
+  return { range, note: `Pixels from ${told(range)} are read as black to white${clipped}${faint}` }
 }

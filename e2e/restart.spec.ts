@@ -1,0 +1,112 @@
+/*
+ * Real browsers with a profile on disk, which are killed or closed in the middle of a run in tabs.
+ */
+
+import { type BrowserContext, chromium } from '@playwright/test'
+import { chromiumFlags, findChromium } from '../setup/chromium.mjs'
+import { openTabs } from '../src/cli/tabs/pages.ts'
+import { CONFIG_VERSION, type RunConfigInput } from '../src/engine/index.ts'
+import { inNode } from './in-node.ts'
+import { entriesIn, expect, Tab, test } from './lab-fixture.ts'
+
+const block = [{ op: 'conv', out: 8, stride: 2 }, { op: 'batch-norm' }, { op: 'relu' }]
+/**
+ * The main job's recipe, with its tracking, compression, whitening and freeze, on a small network.
+ */
+const settings = {
+  version: CONFIG_VERSION,
+  recipe: 'cifar10-resnet20',
+  dataset: 'shapes10',
+  model: 'own-layers',
+  layers: JSON.stringify([...block, ...block, { op: 'mean-pool' }]),
+  trainImages: 200,
+  testImages: 20,
+  calibrationImages: 8,
+  steps: 300,
+  batchSize: 2,
+  evaluateEvery: 0,
+  backend: 'simd',
+} as RunConfigInput
+
+let context: BrowserContext
+test.afterEach(() => context.close())
+
+/** Opens the browser with this test's profile. Only the last tab draws, and it is not the host. */
+async function openBrowser(url: string, count: number): Promise<Tab[]> {
+  context = await chromium.launchPersistentContext(test.info().outputPath('profile'), {
+    executablePath: findChromium() ?? undefined,
+    args: chromiumFlags,
+  })
+  const address = `${url}?simulated=false`
+  const beside = count > 1 ? await openTabs(context, address, { count: count - 1, drawn: 0 }) : []
+  const pages = await openTabs(context, address, { count: 1, drawn: 1, beside })
+  await pages[count - 1].bringToFront()
+  return pages.map((page) => new Tab(page))
+}
+
+async function killBrowser(): Promise<void> {
+  const session = await context.browser()?.newBrowserCDPSession()
+  const { processInfo = [] } = (await session?.send('SystemInfo.getProcessInfo')) ?? {}
+  const closed = context.waitForEvent('close')
+  for (const { id, type } of processInfo) if (type === 'browser') process.kill(id, 'SIGKILL')
+  await closed
+}
+
+/** Waits until a run is stored with a whole checkpoint after this step, and returns its step. */
+async function waitForCheckpoint({ page }: Tab, afterStep: number): Promise<number> {
+  const findStep = async () => {
+    const states = (await entriesIn(page, 'tabswarm-checkpoints', 'states')) as { steps: number }[]
+    const runs = await entriesIn(page, 'tabswarm-runs', 'runs')
+    return runs.length === 1 && states.length >= 2 && states[0].steps === states[1].steps
+      ? states[0].steps
+      : 0
+  }
+  await expect.poll(findStep, { timeout: 120_000 }).toBeGreaterThan(afterStep)
+  return findStep()
+}
+
+test('a run survives two kills of its browser with the same hash, and its model survives a reload @slow', async ({
+  server,
+}) => {
+  const findOffer = ({ page }: Tab) => page.getByRole('region', { name: 'Interrupted run' })
+  const [firstHost] = await openBrowser(server.url, 2)
+  await firstHost.slowDown(500)
+  await firstHost.start(settings)
+  await firstHost.waitForStep(1)
+  const firstStep = await waitForCheckpoint(firstHost, 0)
+  await killBrowser()
+
+  const [host, other] = await openBrowser(server.url, 2)
+  await host.slowDown(500)
+  await expect(findOffer(other)).toContainText(`Continue from step ${firstStep} of 300?`)
+  await findOffer(other).getByRole('button', { name: 'Continue', exact: true }).click()
+  const secondStep = await waitForCheckpoint(host, firstStep)
+  expect((await other.state()).run).toMatchObject({ simulated: false, workers: 2 })
+  expect(await other.metrics()).toContainEqual(expect.objectContaining({ type: 'step', step: 1 }))
+  await killBrowser()
+
+  const [alone] = await openBrowser(server.url, 1)
+  await expect(findOffer(alone)).toContainText(
+    `step ${secondStep} of 300? It needs 2 tabs, and this room has 1.`,
+  )
+  await findOffer(alone).getByRole('button', { name: 'Continue simulated' }).click()
+  await alone.waitForPhase('finished')
+  const summary = await alone.summary()
+  if (!summary) throw new Error('a finished run has no summary')
+  const uninterrupted = await inNode(summary)
+  expect(summary).toMatchObject({
+    parametersSha256: uninterrupted.parametersSha256,
+    sentBytes: { payload: uninterrupted.sentBytes.payload },
+    warnings: [],
+  })
+
+  const { page } = alone
+  const readModel = () => page.evaluate(() => window.lab?.model())
+  const model = await readModel()
+  expect(model).toBeTruthy()
+  await page.getByRole('tab', { name: 'Runs' }).click()
+  await expect(page.locator('.run-facts')).toHaveText([/finished.*model kept/])
+  await page.reload()
+  await expect.poll(readModel).toBe(model)
+  expect(await entriesIn(page, 'tabswarm-checkpoints', 'states')).toEqual([])
+})

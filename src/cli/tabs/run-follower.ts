@@ -1,0 +1,90 @@
+/* Reads a run and its metrics from one tab, and from another one if that is reloaded or gone. */
+
+import type { Page } from 'playwright'
+import type { MetricEvent } from '../../engine/index.ts'
+import { stateOf, TabsError } from './pages.ts'
+
+export class RunFollower {
+  private runId: string | null = null
+  /** When the followed page was loaded. After a reload, it lacks metrics. */
+  private loadedAtMs: number | null = null
+  private readEventCount = 0
+  private hasSwitched = false
+  /** For each type of event and each worker: how far its events have been passed on. */
+  private readonly positions = new Map<string, number>()
+
+  constructor(
+    public page: Page,
+    private readonly listPages: () => Page[],
+    private readonly previousRunId?: string,
+  ) {}
+
+  /** Returns the run once it exists, and the events that are new since the last call. */
+  async look() {
+    try {
+      return await this.readPage()
+    } catch (error) {
+      const otherPage = await this.findOtherPage()
+      if (!otherPage) throw error
+      this.page = otherPage
+      this.loadedAtMs = null
+      this.readEventCount = 0
+      this.hasSwitched = true
+      return null
+    }
+  }
+
+  private async readPage() {
+    const { loadedAtMs, state, events } = await this.page.evaluate(
+      (from) => ({
+        loadedAtMs: performance.timeOrigin,
+        state: window.lab.state(),
+        events: window.lab.metrics(from),
+      }),
+      this.readEventCount,
+    )
+    const { run, room } = state
+    this.loadedAtMs ??= loadedAtMs
+    // A page that is being closed has left the room, and shows the run as stopped.
+    if (loadedAtMs !== this.loadedAtMs || room.phase === 'failed')
+      throw new TabsError('no tab is left in the run')
+    if (!run || run.id === this.previousRunId) return null
+    this.runId = run.id
+    this.readEventCount += events.length
+    return { ...run, events: events.filter((event) => this.recordIfNew(event)) }
+  }
+
+  private async findOtherPage(): Promise<Page | null> {
+    for (const page of this.listPages()) {
+      if (page === this.page) continue
+      const state = await stateOf(page).catch(() => null)
+      if (
+        state?.run?.id === this.runId &&
+        state.run.phase !== 'replay' &&
+        state.room.phase !== 'failed'
+      )
+        return page
+    }
+    return null
+  }
+
+  /**
+   * Another tab has the same events, but in another order. Those of one type and worker are in
+   * order.
+   */
+  private recordIfNew(event: MetricEvent): boolean {
+    const { key, position } = locateEvent(event)
+    if (this.hasSwitched && position <= (this.positions.get(key) ?? -1)) return false
+    this.positions.set(key, position)
+    return true
+  }
+}
+
+function locateEvent(event: MetricEvent): { key: string; position: number } {
+  const key = `${event.type} ${event.rank}`
+  if (event.type === 'finished') return { key, position: event.steps }
+  if (event.type === 'view') return { key, position: event.view }
+  if (event.type === 'refused')
+    return { key: `${key} ${event.sender} ${event.reason}`, position: event.count }
+  return { key, position: event.step }
+}
