@@ -43,7 +43,7 @@ export {
   type SimulationState,
   type WorkerOfRun,
 } from './coordinator/run.ts'
-export { listTrainingTabs, sortByAssignment } from './coordinator/workers.ts'
+export { hasOriginalWorkers, listTrainingTabs, sortByAssignment } from './coordinator/workers.ts'
 export { type RetryHints, readRetryHints, TransientError, withBackoff } from './datasets/backoff.ts'
 export { checksumOf, datasetLoader, withFeatureSkew } from './datasets/dataset-loader.ts'
 export { fetchBackbone, filesAt, NOT_YET, PROGRESS_HEADER } from './datasets/fetch-backbone.ts'

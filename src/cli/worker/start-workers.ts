@@ -1,5 +1,7 @@
 /* Starts workers without a browser in this process. */
 
+import { createHash } from 'node:crypto'
+import { hostname } from 'node:os'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { RoomExtra, WorkerEvent } from '../../cluster/index.ts'
@@ -65,6 +67,7 @@ export function startWorkers({
       extras,
       post: (command, transfer = []) => port1.postMessage(command, transfer),
     })
+    worker.tab.coordinator.updateAbout({ computer: identifyComputer(invitation.room) })
     port1.onmessage = ({ data }: MessageEvent<WorkerEvent>) => worker.take(data)
     port1.postMessage({ type: 'cores', most: Math.max(1, Math.floor(cores / count)) })
     return worker
@@ -78,4 +81,9 @@ export function startWorkers({
 export async function leave(workers: readonly HeadlessWorker[]): Promise<void> {
   for (const { tab } of workers) tab.room.leave()
   await sleep(GOODBYE_MS)
+}
+
+/** A hash, so that the room is not told this computer's name. */
+function identifyComputer(room: string): string {
+  return createHash('sha256').update(`${room} ${hostname()}`).digest('hex').slice(0, 8)
 }

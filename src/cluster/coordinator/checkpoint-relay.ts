@@ -89,7 +89,10 @@ export class CheckpointRelay {
   /**
    * On the host: starts a run in which every tab continues one of the workers. @throws RunRefused
    */
-  async open(config: RunConfigInput, workers: readonly SimulatedWorkerState[]): Promise<void> {
+  async startFromStates(
+    config: RunConfigInput,
+    workers: readonly SimulatedWorkerState[],
+  ): Promise<void> {
     this.coordinator.startFromCheckpoint(config, workers.length)
     const { roster } = this.coordinator.getState()
     for (const [rank, id] of roster?.members.entries() ?? [])

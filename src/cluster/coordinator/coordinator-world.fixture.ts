@@ -66,7 +66,7 @@ export class Page {
       events.forEach((event) => this.heard.push(`${event.type} ${event.rank}`)),
     )
     this.coordinator.onHistory((events) => this.earlier.push(...events))
-    this.flushing = setInterval(() => this.coordinator.flush(), FLUSH_EVERY_MS)
+    this.flushing = setInterval(() => this.coordinator.tick(), FLUSH_EVERY_MS)
   }
 
   get id() {

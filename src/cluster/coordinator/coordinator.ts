@@ -8,6 +8,9 @@
  *
  * Each tab also publishes an `About` of itself, such as its backend. plan.ts has all these schemas.
  * Models and gradients do not pass through here: workers send them directly to each other.
+ *
+ * Names on the wire cannot change: in the plan's status of a run, `run` is its id, and `until` the
+ * step at which to pause. `About.before` is the worker that a tab was before a reload.
  */
 
 import type { MetricEvent, RunConfigInput } from '../../engine/index.ts'
@@ -59,7 +62,7 @@ export class RunCoordinator implements Run {
 
   private readonly stateListeners = new Set<(state: CoordinatorState) => void>()
   private readonly historyListeners = new Set<(events: MetricEvent[]) => void>()
-  private readonly flushListeners = new Set<() => void>()
+  private readonly tickListeners = new Set<() => void>()
   private readonly roomSubscriptions: (() => void)[]
 
   /**
@@ -74,7 +77,7 @@ export class RunCoordinator implements Run {
     extras: readonly RoomExtra[] = [],
   ) {
     this.fields = new RoomFields(extras)
-    this.worker = new OwnWorker(room, postOrder, storage)
+    this.worker = new OwnWorker(room, (order) => postOrder(this.addSentBytes(order)), storage)
     this.plan = this.fields.readPlan({ phase: 'joining', plan: null })
     this.about = { ...this.fields.initialAbout, before: this.worker.readFormerIdentity() }
     // While the owner of a locked room is away, another tab stands in as host, with fewer rights.
@@ -124,9 +127,9 @@ export class RunCoordinator implements Run {
     return () => this.historyListeners.delete(listener)
   }
 
-  /** Calls the listener with every `flush`. Unlike a timer, that keeps its pace in a hidden tab. */
-  onFlush(listener: () => void): void {
-    this.flushListeners.add(listener)
+  /** Calls the listener with every `tick`. Unlike a timer, that keeps its pace in a hidden tab. */
+  onTick(listener: () => void): void {
+    this.tickListeners.add(listener)
   }
 
   /** Whether this tab trains the worker with this number. */
@@ -143,7 +146,9 @@ export class RunCoordinator implements Run {
 
   /** Starts a run with one worker for each free tab. Only the host can continue saved workers. */
   start = (config: RunConfigInput, saved?: SimulatedWorkerState[]): Promise<void> =>
-    saved ? this.checkpoints.open(config, saved) : this.askHost({ type: 'start', config })
+    saved
+      ? this.checkpoints.startFromStates(config, saved)
+      : this.askHost({ type: 'start', config })
   pause = (): Promise<void> => this.askHost({ type: 'pause' })
   resume = (): Promise<void> => this.askHost({ type: 'resume' })
   stepRound = (): Promise<void> => this.askHost({ type: 'stepRound' })
@@ -170,8 +175,8 @@ export class RunCoordinator implements Run {
 
   /** Clears a run that is over, from this tab only. */
   forgetEndedRun(): void {
-    const { run } = this.plan
-    if (run && !isActive(run)) this.forgottenRunId = run.run
+    const { run: status } = this.plan
+    if (status && !isActive(status)) this.forgottenRunId = status.run
     this.publishState()
   }
 
@@ -232,6 +237,7 @@ export class RunCoordinator implements Run {
 
   // --- what this tab publishes about itself ---
 
+  /** The room passes what a tab `say`s about itself to the host, and from there to all tabs. */
   updateAbout(changes: Partial<About>): void {
     this.about = { ...this.about, ...changes }
     this.room.say({ about: this.about })
@@ -300,7 +306,7 @@ export class RunCoordinator implements Run {
   private reportToHost(event: ThreadEvent): void {
     if (event.type === 'ready') this.updateAbout({ backend: event.backend, preparing: null })
     if (event.type === 'metrics') this.metrics.addOwnEvents(event.events)
-    // Metrics usually wait for `flush`, but they must not arrive after a report that follows them.
+    // Metrics usually wait for `tick`, but they must not arrive after a report that follows them.
     const changesReport =
       event.type !== 'metrics' || event.events.some(({ type }) => type === 'finished')
     if (changesReport) this.metrics.send()
@@ -315,13 +321,21 @@ export class RunCoordinator implements Run {
     this.host.check()
   }
 
+  /** A new thread of this tab has no invitation that says what its worker had sent. */
+  private addSentBytes(order: WorkerOrder): WorkerOrder {
+    if (order.type !== 'prepare' || !order.joins) return order
+    const lastStep = this.metrics.latestSteps.get(order.worker)
+    const isNewer = lastStep && lastStep.payloadBytes > (order.sentBefore?.payloadBytes ?? 0)
+    return isNewer ? { ...order, sentBefore: lastStep } : order
+  }
+
   /** Sends collected metrics and checks deadlines. The tab calls it one to four times a second. */
-  flush(): void {
+  tick(): void {
     this.publishProgressIfDue()
     this.metrics.send()
     if (this.room.isHost) this.metrics.updateNewcomers()
     this.history.flush()
-    for (const listener of this.flushListeners) listener()
+    for (const listener of this.tickListeners) listener()
     this.worker.check()
     this.host.check()
   }

@@ -14,7 +14,7 @@ import { grantNewRoster, removeAbsent, removeFailed, removeSilent } from './host
 import { admitNewcomers } from './host/newcomers.ts'
 import type { Observation, Rule, StatusChange } from './host/observation.ts'
 import { choosePauseStep, confirmPause, movePause, removeUnpaused } from './host/pausing.ts'
-import { failIfUnprepared, startWhenReady } from './host/preparing.ts'
+import { failIfUnprepared, failWithoutWeights, startWhenReady } from './host/preparing.ts'
 import { createRun, type StartRequest } from './host/starting.ts'
 import { isActive, MAX_TEXT_LENGTH, type RunStatus } from './plan.ts'
 
@@ -66,7 +66,7 @@ const trainingRules = [
 
 /** What a `check` tries in each state. The first rule that changes something ends the check. */
 const rules: Record<ActiveState['name'], Rule[]> = {
-  preparing: [removeAbsent, failIfUnprepared, startWhenReady],
+  preparing: [removeAbsent, failWithoutWeights, failIfUnprepared, startWhenReady],
   running: [...trainingRules, planCheckpoint],
   pausing: [...trainingRules, movePause, confirmPause, removeUnpaused],
   paused: [...trainingRules, movePause],

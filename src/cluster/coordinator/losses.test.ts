@@ -119,10 +119,10 @@ describe('losing tabs', () => {
 it('blames nobody who was host until now for passing on what others have measured', async () => {
   const [a, b, c] = await world.running(3)
   c.train(1)
-  c.coordinator.flush()
+  c.coordinator.tick()
   await world.settle(20)
   a.room.handOver(b.id)
-  a.coordinator.flush()
+  a.coordinator.tick()
   await world.settle(1_000)
   for (const page of [a, b, c])
     expect(page.state).toMatchObject({

@@ -56,7 +56,10 @@ export class OwnWorker {
     this.dispatch({ type: 'planChanged', status, isBusy })
   }
 
-  /** Looks for what no event reports: links that have opened or broken, and a missed pause. */
+  /**
+   * Looks for what no event reports: links that have opened or broken, and an order to pause that
+   * came too late.
+   */
   check(): void {
     if (this.state.name !== 'idle')
       this.dispatch({ type: 'check', isLinked: this.reachesPartners() })

@@ -172,6 +172,8 @@ const about = z.object({
    * computer may have.
    */
   isLocal: z.boolean().optional(),
+  /** The same for the command line's workers on one computer, within this room. */
+  computer: z.string().max(80).optional(),
   /**
    * Its user is doing something else while strangers are in the room: bringing this kind of data,
    * or something that concerns only `itself`.

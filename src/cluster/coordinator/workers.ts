@@ -90,3 +90,11 @@ export function listTrainingTabs<T extends { id: PeerId }>(
 
 export const findTabName = (room: Room, id: PeerId | null): string =>
   room.getState().tabs.find((tab) => tab.id === id)?.name ?? 'Another tab'
+
+/** False while a worker is missing, and for good once a further one has joined. */
+export const hasOriginalWorkers = ({
+  config,
+  roster,
+  workers,
+}: Pick<RunStatus, 'config' | 'roster' | 'workers'>): boolean =>
+  roster.members.length === config.workers && workers.length === config.workers

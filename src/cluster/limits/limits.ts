@@ -101,7 +101,7 @@ const LATENCY_MS = 10
 /** How much faster messages between workers within one browser are (scripts/bench/wire.mts). */
 const DIRECT_SPEEDUP = 10
 
-/** Null if no worker has done a step yet. */
+/** Finds the bottleneck of a run. Null if no worker has done a step yet. */
 export async function findLimit(run: RunPace): Promise<Limit | null> {
   const { config } = run
   // Messages within a browser take almost no time. A worker that waits there is waiting for the

@@ -162,7 +162,7 @@ export class Tab {
     }
     if (performance.now() - this.flushedAtMs < FLUSH_MS) return
     this.flushedAtMs = performance.now()
-    this.coordinator.flush()
+    this.coordinator.tick()
   }
 
   /**

@@ -49,14 +49,14 @@ export function speedKeyOf(config: RunConfig): string {
 
 /**
  * Trains on made-up examples, with the backend that a tab would get.
- * @param isSustained whether a CPU's pace is its mean over some seconds, with the run's own
+ * @param options.isSustained whether a CPU's pace is its mean over some seconds, with the run's own
  * batches, and not that of its best moment
  * @throws LabError `backend` if the run's backend does not work here
  */
 export async function measureRunSpeed(
   config: RunConfig,
   selecting?: SelectorOptions,
-  isSustained = false,
+  { isSustained = false } = {},
 ): Promise<RunSpeed> {
   const workload = { ...workloadOf(config), batch: config.batchSize }
   const backends = new BackendSelector(selecting)

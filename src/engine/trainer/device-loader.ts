@@ -105,7 +105,7 @@ export class DeviceLoader {
         )
       : undefined
     this.personal = personal
-    const runner = personal?.shared ?? whole
+    const runner = personal?.sharedRunner ?? whole
     const { model } = runner
     const memory = new Memory(runner.space, from.algorithm)
     if (from.modelState) runner.state?.write(from.modelState)

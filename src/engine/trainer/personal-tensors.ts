@@ -37,7 +37,8 @@ export function createLocalOptimizer(
     { weightDecay: config.weightDecay, optimizer: optimizerOf(config), memory, ...tensors },
     typeof beta === 'number' ? { beta } : undefined,
   )
-  // DPA's large rate needs its warm-up and its averaging, which these steps lack.
+  // An algorithm's recipe may multiply the learning rate, because it averages its iterates. These
+  // plain steps do not, so they divide by that factor again.
   const factor =
     (behaviorOf(config).keepsPersonalRate && findAlgorithm(config.algorithm)?.recipe?.rateFactor) ||
     1
@@ -47,7 +48,7 @@ export function createLocalOptimizer(
 
 export class PersonalTensors {
   /** Has only the shared tensors and state. Disposing it frees everything here. */
-  readonly shared: ModelRunner
+  readonly sharedRunner: ModelRunner
   /** Has all tensors. The gradient of frozen ones is zero. */
   readonly fullRunner: ModelRunner
   private readonly joined: Vector
@@ -97,20 +98,24 @@ export class PersonalTensors {
         if (frozen > 0) into.scalePart(0, model.size - frozen, frozen)
       },
     }
-    this.shared = {
+    this.sharedRunner = {
       ...runner,
       model: part,
       space: backend.vectors(part.size),
       state: part.stateSize > 0 ? backend.vectors(part.stateSize).zeros() : null,
       gradient: () =>
-        Promise.reject(new Error('with parameter groups, gradients come from OwnTensors.learn')),
+        Promise.reject(
+          new Error(
+            'with parameter groups, gradients come from PersonalTensors.computeGradientAndUpdate',
+          ),
+        ),
       evaluate: (at, batch) => runner.evaluate(this.join(at), batch),
       logits: (at, batch, mode) => runner.logits(this.join(at), batch, mode),
       dispose: () => {
         for (const owned of [
           this.joined,
           this.gradient,
-          this.shared.state,
+          this.sharedRunner.state,
           this.personal?.memory,
           runner,
         ])
@@ -125,16 +130,18 @@ export class PersonalTensors {
    * call uses the vector again.
    */
   join(at: Vector): Vector {
-    const { joined, personal, shared, fullRunner } = this
-    if (shared.state) fullRunner.state?.setPart(0, shared.state, 0, shared.state.size)
+    const { joined, personal, sharedRunner, fullRunner } = this
+    if (sharedRunner.state)
+      fullRunner.state?.setPart(0, sharedRunner.state, 0, sharedRunner.state.size)
     if (personal) joined.setPart(at.size, personal.x, 0, personal.x.size)
     return joined.setPart(0, at, 0, at.size)
   }
 
   /** To be called when `fullRunner` has changed its state. */
   shareState(): void {
-    const { shared, fullRunner } = this
-    if (fullRunner.state) shared.state?.setPart(0, fullRunner.state, 0, shared.state.size)
+    const { sharedRunner, fullRunner } = this
+    if (fullRunner.state)
+      sharedRunner.state?.setPart(0, fullRunner.state, 0, sharedRunner.state.size)
   }
 
   /**
@@ -158,7 +165,7 @@ export class PersonalTensors {
     void this.saveOrRecall()
   }
 
-  /** Completes a shared model on the host. */
+  /** Adds the personal and frozen tensors to a copy of the shared ones in main memory. */
   async completeModel(shared: Snapshot): Promise<Snapshot> {
     const [parameters, personal, state = null] = await Promise.all([
       this.joined.read(),

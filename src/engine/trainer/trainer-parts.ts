@@ -62,6 +62,10 @@ export function createTrainerParts(options: TrainerOptions): TrainerParts {
   }
 }
 
+/**
+ * A worker went on sending after its state was stored, so the host's count of its bytes may be
+ * higher.
+ */
 function findEarlierTotals({ from: savedState, sentBefore }: TrainerOptions): Totals | undefined {
   const saved = savedState?.totals
   if (!sentBefore || sentBefore.payloadBytes <= (saved?.sent.payload ?? 0)) return saved

@@ -1,7 +1,8 @@
 /*
  * Messages of other workers arrive in any order. Those that come early, for a later round or a
  * newer roster, are kept. Those that do not belong are dropped and counted. The worker waits for
- * the frames of one slot at a time.
+ * the frames of one *slot* at a time, which is one phase of one round. Asynchronous gossip has the
+ * slot `newest` instead, in which a peer's frame replaces its earlier one.
  */
 
 import { type DecodedFrame, decodeFrame, type Frame } from '../wire/frame.ts'
@@ -97,7 +98,7 @@ export class Reception {
   ): Promise<F[]> {
     const { number: roster } = this.roster
     const found = new Map<PeerId, Arrived>()
-    let earlier = new Map<PeerId, Arrived>()
+    let arrivedBeforeWait = new Map<PeerId, Arrived>()
     let timer: ReturnType<typeof setTimeout> | undefined
     if (slot === 'newest')
       this.recentMixRounds = [...this.recentMixRounds, this.round].slice(
@@ -123,7 +124,7 @@ export class Reception {
           // Where old vectors are allowed, nobody had to wait for those that had arrived before.
           const waited =
             slot === 'newest'
-              ? arrived.filter((arrival) => earlier.get(arrival.from) !== arrival)
+              ? arrived.filter((arrival) => arrivedBeforeWait.get(arrival.from) !== arrival)
               : arrived
           this.options.onWaited(waited.map(({ message }) => message))
           resolve(arrived.flatMap(({ frame, from }) => (fits(frame, from) ? [frame] : [])))
@@ -132,12 +133,12 @@ export class Reception {
       this.pendingWait = pendingWait
       for (const peer of sources) this.offerToWait(peer)
       this.lastSender = null
-      earlier = new Map(found)
+      arrivedBeforeWait = new Map(found)
       const takeStale = () => {
         pendingWait.takesStale = true
         this.finishIfComplete()
       }
-      if (slot === 'newest') timer = setTimeout(takeStale, this.updateGraceMs())
+      if (slot === 'newest') timer = setTimeout(takeStale, this.measureGraceMs())
       this.finishIfComplete()
     })
   }
@@ -146,7 +147,7 @@ export class Reception {
    * Returns how long to wait for newer vectors, because old ones pull a model back. This is enough
    * for neighbors at the same pace, and short if one is held up.
    */
-  private updateGraceMs(): number {
+  private measureGraceMs(): number {
     const workMs = performance.now() - this.mixedAtMs
     if (workMs < this.workMs) this.workMs = workMs
     return Number.isFinite(this.workMs) ? this.workMs / 2 : 0
@@ -207,8 +208,6 @@ export class Reception {
   }
 
   private storeFrame(arrived: Arrived): DropReason | null {
-    // A peer may be one round ahead for each member in between if nobody needs an answer, as on a
-    // directed ring.
     const reason = this.findDropReason(arrived)
     if (reason) return reason
     const { from, frame } = arrived
@@ -216,7 +215,10 @@ export class Reception {
     const before = slot === 'newest' ? this.inbox.get(from, frame.roster, slot)?.frame : undefined
     if (before?.type === 'round' && frame.type === 'round' && before.round < frame.round)
       this.inbox.take(from, frame.roster, slot)
-    return this.inbox.put(slot, arrived, 2 * this.roster.members.length + 4)
+    // On a directed ring, a peer may be one round ahead for each member in between. This leaves a
+    // margin.
+    const maxFramesPerPeer = 2 * this.roster.members.length + 4
+    return this.inbox.put(slot, arrived, maxFramesPerPeer)
   }
 
   /** True for frames of which only each peer's newest one counts. */

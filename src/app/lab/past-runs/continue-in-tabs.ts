@@ -17,7 +17,7 @@ import {
   moveCommonCheckpoint,
 } from '../threads/common-checkpoint-store.ts'
 import { truncateMetrics, useInterrupted } from './interrupted.ts'
-import { loadRecording, removeRun, storeRun } from './kept-runs.ts'
+import { loadRecording, removeRun, storeRun, wasStorageRefused } from './kept-runs.ts'
 import { pastRunTexts } from './texts.ts'
 
 const CHANNEL = 'tabswarm-continue'
@@ -54,7 +54,7 @@ export function listenForContinuations(actions: LabActions): void {
   }
 }
 
-async function continueAsHost(
+export async function continueAsHost(
   interrupted: InterruptedRun,
   { launch, tab }: LabActions,
 ): Promise<void> {
@@ -72,6 +72,7 @@ async function continueAsHost(
     broadcast({ type: 'continued', runId, earlierEvents: metrics.events(), notice })
     // In this order, a crash at any moment leaves a checkpoint together with its run.
     await storeRun({ ...run, id: runId, wasUnderWay: true }, metrics, recording.insight)
+    if (wasStorageRefused(runId)) return
     await moveCommonCheckpoint(run.id, step, runId)
     await removeRun(run.id)
   } finally {

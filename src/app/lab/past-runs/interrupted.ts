@@ -52,22 +52,27 @@ export async function findInterrupted(): Promise<void> {
   useInterrupted.setState({ interrupted: newest })
 }
 
-async function findRunsOfTabs(): Promise<InterruptedRun[]> {
+export async function findRunsOfTabs(): Promise<InterruptedRun[]> {
   const hasLocks = (await usableLocks()) !== null
   const found: InterruptedRun[] = []
+  const unlistedIds: string[] = []
   for (const id of (await listCheckpointParts()).keys()) {
     if (!(await isIdle(id))) continue
     // The run may have changed until its lock was free.
     await refreshStoredRuns()
     const run = useKeptRuns.getState().runs?.find((stored) => stored.id === id)
-    const parts = (await listCheckpointParts()).get(id) ?? []
-    const step = run ? findWholeStep(parts, run.config.workers) : null
-    const isWorthContinuing =
-      run && run.end !== 'finished' && !hasDiverged(run) && !isOld(run.endedAtMs)
+    if (!run) {
+      unlistedIds.push(id)
+      continue
+    }
+    if (!hasLocks && !seemsIdle({ storedAtMs: run.endedAtMs })) continue
+    const step = findWholeStep((await listCheckpointParts()).get(id) ?? [], run.config.workers)
+    const isWorthContinuing = run.end !== 'finished' && !hasDiverged(run) && !isOld(run.endedAtMs)
     if (isWorthContinuing && step !== null) found.push({ run, step, wasInTabs: true })
-    // Without locks, a run that has no record yet may be writing its first checkpoint.
-    else if (run || (hasLocks && (await isIdle(id)))) await deleteCommonCheckpoints(id)
+    else await deleteCommonCheckpoints(id)
   }
+  // A record may only be unreadable for now, or not written yet, so a few of these stay.
+  for (const id of unlistedIds.slice(MAX_INTERRUPTED_RUNS)) await deleteCommonCheckpoints(id)
   found.sort((a, b) => b.run.endedAtMs - a.run.endedAtMs)
   for (const { run } of found.splice(MAX_INTERRUPTED_RUNS)) await deleteCommonCheckpoints(run.id)
   return found
@@ -116,10 +121,10 @@ const isOld = (storedAtMs: number) =>
   storedAtMs > Date.UTC(2026, 0) && Date.now() - storedAtMs > RETENTION_MS
 
 /**
- * Without locks, nobody knows whether another tab still trains a run. One that does stores it every
- * few seconds.
+ * Without locks, nobody knows whether another tab still trains a run. One that does stores it at
+ * least twice a minute.
  */
-function seemsIdle(newest: StoredFile | undefined): boolean {
+function seemsIdle(newest: Pick<StoredFile, 'storedAtMs'> | undefined): boolean {
   const [visit] = performance.getEntriesByType('navigation') as PerformanceNavigationTiming[]
   return visit?.type === 'reload' || Date.now() - (newest?.storedAtMs ?? 0) > QUIET_MS
 }

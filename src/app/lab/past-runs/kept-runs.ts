@@ -19,6 +19,7 @@ import type { Watch } from '../../record/past-runs/opening.ts'
 import type { RecordedInsight } from '../../record/predictions/recorded-insight.ts'
 import type { ShownModels } from '../predictions/insight-store.ts'
 import { addToLog } from '../store.ts'
+import { deleteCommonCheckpoints } from '../threads/common-checkpoint-store.ts'
 import { archiveStashedRun } from './left-run.ts'
 import { deleteModels, loadModels, refreshRunsWithModel, storeModels } from './stored-models.ts'
 import { pastRunTexts } from './texts.ts'
@@ -58,6 +59,8 @@ function getArchive(): Promise<RunArchive> {
  * hear of this only once.
  */
 const refused = new Set<string>()
+
+export const wasStorageRefused = (id: string): boolean => refused.has(id)
 
 async function warnNotStored(
   { id, name, packedBytes }: KeptRun & { packedBytes?: number },
@@ -159,6 +162,7 @@ export async function deleteRun(run: ArchivedRun): Promise<void> {
   await remove(run.id)
   const models = await loadModels(run.id)
   if (models) await deleteModels(run.id)
+  deleteCommonCheckpoints(run.id).catch(() => {})
   useKeptRuns.setState({ deleted: kept ? { run, files: kept, models } : null })
   await refreshStoredRuns()
 }

@@ -12,7 +12,7 @@ import { headerOf, type KeptRun, updatedRun } from '../../record/past-runs/kept-
  * has just written.
  */
 
-const LEFT_KEY = 'tabswarm-left-run'
+const STASH_KEY = 'tabswarm-left-run'
 /** More would not fit. */
 const MAX_EVENTS = 50_000
 
@@ -21,7 +21,7 @@ export function stashRun(run: KeptRun, metrics: MetricsStore): void {
   if (metrics.eventCount > MAX_EVENTS) return
   const file = gzipSync(strToU8(metricLines(headerOf(run), metrics.events())), { level: 1 })
   browserStorage.setItem(
-    LEFT_KEY,
+    STASH_KEY,
     JSON.stringify({
       run: { ...run, config: storedConfig(run.config) },
       file: strFromU8(file, true),
@@ -31,7 +31,7 @@ export function stashRun(run: KeptRun, metrics: MetricsStore): void {
 
 /** Puts the run that the last page has left into the archive, unless it got there after all. */
 export async function archiveStashedRun({ list, put }: RunArchive): Promise<void> {
-  const left = browserStorage.getItem(LEFT_KEY)
+  const left = browserStorage.getItem(STASH_KEY)
   if (left === null) return
   const { run, file } = JSON.parse(left)
   const [readable] = readRun(run)
@@ -43,5 +43,5 @@ export async function archiveStashedRun({ list, put }: RunArchive): Promise<void
       metrics: new Uint8Array(strToU8(file, true)),
       insight: null,
     })
-  browserStorage.removeItem(LEFT_KEY)
+  browserStorage.removeItem(STASH_KEY)
 }

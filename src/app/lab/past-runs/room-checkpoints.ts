@@ -4,6 +4,7 @@
 
 import {
   explainNoCheckpoints,
+  hasOriginalWorkers,
   isActive,
   type RunStatus,
   readRoomPlan,
@@ -15,19 +16,23 @@ import { deleteCommonCheckpoints } from '../threads/common-checkpoint-store.ts'
 import { pastRunTexts } from './texts.ts'
 
 export function watchRoomCheckpoints({ room, coordinator }: Tab): void {
-  let current: { id: string; leave(): void; isExplained: boolean } | null = null
+  let current: { id: string; leave(): void; lastReason: string | null } | null = null
 
   /** A run also stops when its last worker is gone. Then somebody may want to continue it. */
-  function hasEndedOnPurpose({ phase, roster }: RunStatus): boolean {
+  function hasEndedOnPurpose({ phase, roster, checkpointAt }: RunStatus): boolean {
+    // Whoever stops a run right after continuing it has only cancelled that.
+    const hasOwnCheckpoint = checkpointAt !== undefined
     const hasWorkers = room.getState().tabs.some(({ id }) => roster.members.includes(id))
-    return phase === 'finished' || (phase === 'stopped' && hasWorkers)
+    return phase === 'finished' || (phase === 'stopped' && hasWorkers && hasOwnCheckpoint)
   }
 
-  function explainIfNotStored({ config, facts, roster }: RunStatus): void {
+  function explainIfNotStored({ config, facts, roster, workers }: RunStatus): string | null {
+    if (!hasOriginalWorkers({ config, roster, workers }))
+      return pastRunTexts.interrupted.workersDiffer(config.workers)
     const { tabs } = coordinator.getState()
     const browsers = roster.members.map((id) => tabs.get(id)?.browser ?? null)
     const reason = explainNoCheckpoints({ config, parameters: facts?.parameters ?? 0, browsers })
-    if (reason) addToLog('info', pastRunTexts.interrupted.cannotContinue(reason))
+    return reason && pastRunTexts.interrupted.cannotContinue(reason)
   }
 
   coordinator.subscribe(() => {
@@ -40,9 +45,11 @@ export function watchRoomCheckpoints({ room, coordinator }: Tab): void {
       current = null
     }
     if (!status || activeId === null) return
-    current ??= { id: activeId, leave: shareRun(activeId), isExplained: false }
-    if (status.phase === 'preparing' || current.isExplained) return
-    current.isExplained = true
-    explainIfNotStored(status)
+    current ??= { id: activeId, leave: shareRun(activeId), lastReason: null }
+    const areAllPresent = status.roster.members.every((id) => coordinator.getState().tabs.has(id))
+    if (status.phase === 'preparing' || !areAllPresent) return
+    const reason = explainIfNotStored(status)
+    if (reason && reason !== current.lastReason) addToLog('info', reason)
+    current.lastReason = reason
   })
 }

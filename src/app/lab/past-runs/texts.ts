@@ -74,6 +74,8 @@ export const pastRunTexts = {
       `It needs ${needed} ${needed === 1 ? 'tab' : 'tabs'}, and this room has ${open}.`,
     hostIsElsewhere:
       'The host of this room is in another browser, which does not have this run. Continue it simulated, or leave the room.',
+    workersDiffer: (count: number) =>
+      `This run gets no checkpoints, because it does not have exactly the ${count} workers with which it began. An earlier one stays.`,
     cannotContinue: (why: string) =>
       `This run cannot continue once all its tabs are closed, because ${why}.`,
     roomRunNotStored: (why: string) =>

@@ -20,7 +20,7 @@ interface Tables extends DBSchema {
   states: { key: Key; value: WorkerState }
 }
 
-const WRITE_TIMEOUT_MS = 30_000
+const TIMEOUT_MS = 30_000
 
 const getDatabase = reopened((terminated) =>
   openDB<Tables>('tabswarm-checkpoints', 1, {
@@ -59,7 +59,7 @@ export const storeCheckpointPart: StoreCheckpointPart = async ({
     return result
   }
   try {
-    return await answered(write(), WRITE_TIMEOUT_MS)
+    return await answered(write(), TIMEOUT_MS)
   } catch (error) {
     throw new Error(await storageProblem(error), { cause: error })
   }
@@ -67,7 +67,10 @@ export const storeCheckpointPart: StoreCheckpointPart = async ({
 
 /** The stored parts of each run. */
 export async function listCheckpointParts(): Promise<Map<string, CheckpointPart[]>> {
-  const keys = await answered(getDatabase().then((database) => database.getAllKeys('states')))
+  const keys = await answered(
+    getDatabase().then((database) => database.getAllKeys('states')),
+    TIMEOUT_MS,
+  )
   const partsByRun = new Map<string, CheckpointPart[]>()
   for (const key of keys) partsByRun.set(key[0], [...(partsByRun.get(key[0]) ?? []), toPart(key)])
   return partsByRun

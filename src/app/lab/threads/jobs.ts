@@ -1,3 +1,5 @@
+/* Work that would block the page, and therefore runs in a background thread. */
+
 import {
   exchangeSecondsPerStep,
   findLimit,
@@ -13,7 +15,13 @@ export interface DevicePace {
   exchangeSecondsPerStep: number
 }
 
+const getBackendOptions = () => ({
+  name: browserName(navigator.userAgent),
+  tunings: browserTunings,
+})
+
 export const jobs = {
+  /** Finds the bottleneck of a run: computing, the network, or a slow worker. */
   findLimit,
 
   /**
@@ -22,29 +30,28 @@ export const jobs = {
    */
   async prepareDataset(
     files: readonly File[],
-    chosen: string,
-    tell: (progress: OpfsProgress) => unknown,
+    chosenDataset: string,
+    reportProgress: (progress: OpfsProgress) => unknown,
   ) {
-    let told: unknown
+    let lastReport: unknown
     const onProgress = (progress: OpfsProgress) => {
-      told = tell(progress)
+      lastReport = reportProgress(progress)
     }
-    return prepareInOpfs(files, { chosen, onProgress }).finally(() => told)
+    try {
+      return await prepareInOpfs(files, { chosen: chosenDataset, onProgress })
+    } finally {
+      // Progress travels on another port than the result, and must not arrive after it.
+      await lastReport
+    }
   },
 
   /** Measures how fast this device would carry out a run. */
   measurePace: async (config: RunConfig, isSimulated: boolean): Promise<DevicePace> => ({
-    speed: await measureRunSpeed(config, {
-      name: browserName(navigator.userAgent),
-      tunings: browserTunings,
-    }),
+    speed: await measureRunSpeed(config, getBackendOptions()),
     exchangeSecondsPerStep: isSimulated ? 0 : await exchangeSecondsPerStep(config),
   }),
 
+  /** Measures the mean speed over some seconds, during which other threads may share the CPU. */
   measureSustained: (config: RunConfig) =>
-    measureRunSpeed(
-      config,
-      { name: browserName(navigator.userAgent), tunings: browserTunings },
-      true,
-    ),
+    measureRunSpeed(config, getBackendOptions(), { isSustained: true }),
 }

@@ -2,6 +2,7 @@
 
 import { findRoundEnd } from '../../../engine/index.ts'
 import { explainNoCheckpoints } from '../../checkpoint/common-checkpoints.ts'
+import { hasOriginalWorkers } from '../workers.ts'
 import type { Rule } from './observation.ts'
 
 const FIRST_CHECKPOINT_AFTER_MS = 10_000
@@ -12,7 +13,7 @@ const CHECKPOINT_INTERVAL_MS = 30_000
 const LEAD_MS = 3_000
 
 export const planCheckpoint: Rule = (
-  { config, workers, facts, checkpointAt },
+  { config, roster, workers, facts, checkpointAt },
   { members, sinceCheckpointOrder },
 ) => {
   const { elapsedMs, steps: stepsSince } = sinceCheckpointOrder
@@ -22,8 +23,7 @@ export const planCheckpoint: Rule = (
   const steps = members.map(({ step }) => step)
   const isPreviousPending = Math.min(...steps) <= (checkpointAt ?? 0)
   // When tabs are closed one by one, the last checkpoint with all of them must stay.
-  const hasOriginalWorkers = members.length === config.workers && workers.length === config.workers
-  if (isPreviousPending || !hasOriginalWorkers) return null
+  if (isPreviousPending || !hasOriginalWorkers({ config, roster, workers })) return null
   const browsers = members.map(({ browser }) => browser)
   if (explainNoCheckpoints({ config, parameters: facts?.parameters ?? 0, browsers })) return null
 

@@ -39,6 +39,8 @@ export interface Observation {
   candidates: readonly Candidate[]
   /** The name of the tab that is still sending the run's initial weights to the host. */
   weightsSenderName: string | null
+  /** Why that tab has gone before all weights had arrived, as a sentence. */
+  weightsSenderLoss: string | null
 }
 
 export type StatusChange = Partial<RunStatus>

@@ -53,7 +53,13 @@ export class RoomObserver {
       candidates: run ? this.listCandidates(run) : [],
       weightsSenderName:
         this.weightsSender && (this.findTab(this.weightsSender)?.name ?? 'A tab that has left'),
+      weightsSenderLoss: this.explainLostWeightsSender(),
     }
+  }
+
+  private explainLostWeightsSender(): string | null {
+    if (!this.weightsSender || this.findTab(this.weightsSender)) return null
+    return this.lossReasons.get(this.weightsSender) ?? 'A tab is gone.'
   }
 
   private collectReports({ run, config }: RunStatus): Map<PeerId, WorkerReport> {

@@ -11,6 +11,14 @@ import { shrinkSlowBatches } from './stragglers.ts'
 const isReady = ({ report }: Member, { roster }: RunStatus) =>
   report?.since === roster.number && report.facts !== null
 
+/** The tab that has opened a model's file need not be a worker. */
+export const failWithoutWeights: Rule = (_status, { weightsSenderLoss }) => {
+  if (!weightsSenderLoss) return null
+  const advice = 'Open their file in another tab, then start again.'
+  const message = `${weightsSenderLoss} It had the weights that this run begins with. ${advice}`
+  return { phase: 'failed', message }
+}
+
 /** Fails the run if a worker cannot prepare, or has made no progress for too long. */
 export const failIfUnprepared: Rule = (status, { members, weightsSenderName }) => {
   const failed = members.find(({ report }) => report?.failure)

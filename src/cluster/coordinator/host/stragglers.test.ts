@@ -35,6 +35,12 @@ it('a slow device gets a smaller batch, with which all prepare again before anyb
   }
 })
 
+it('headless workers on different computers are told apart', async () => {
+  const abouts = ['a', 'a', 'b'].map((computer) => ({ headless: true, computer }))
+  const [host] = await measured(abouts, [100, 900, 900])
+  expect(host.orders.at(-1)).toMatchObject({ config: { batchSizes: '32,32,10' } })
+})
+
 it.each([
   ['speeds are close', apart, [100, 170, 90], 'by-speed'],
   [

@@ -14,8 +14,8 @@ export function requestSpeedMeasurement(
 ): RunStatus {
   if (status.config.batchSizes !== 'by-speed' || status.restored) return status
   const computers = status.workers.map(({ id }) => {
-    const { isLocal, browser } = readAbout(tabs.find((tab) => tab.id === id)?.about)
-    return isLocal ? 'local' : (browser ?? 'headless')
+    const { isLocal, browser, computer } = readAbout(tabs.find((tab) => tab.id === id)?.about)
+    return isLocal ? 'local' : (browser ?? computer ?? 'headless')
   })
   return new Set(computers).size > 1 ? { ...status, computers } : status
 }

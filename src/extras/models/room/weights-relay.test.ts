@@ -100,3 +100,14 @@ it('if the tab with the weights stalls, the message names it, and not the tabs t
     /^Tab 3 has the weights that this run begins with, and has sent none for \d+ s\. Reload/,
   )
 })
+
+it('if the tab with the weights closes, the run fails at once and names it, though it is no worker', async () => {
+  const [host, , opener] = await world.join(3)
+  host.coordinator.changePlan({ assignment: { ...host.state.assignment, sitOut: [opener.id] } })
+  vi.spyOn(opener.room, 'sendData').mockImplementation(() => {})
+  await start(opener)
+  opener.room.leave()
+  await world.settle(2_000)
+  expect(host.state.phase).toBe('failed')
+  expect(host.state.message).toMatch(/^Tab 3 .* It had the weights that this run begins with/)
+})

@@ -70,7 +70,7 @@ export class WeightsRelay {
     })
     room.onMessage((from, body) => this.answer(from, body))
     room.subscribe(() => this.follow())
-    coordinator.onFlush(() => this.follow())
+    coordinator.onTick(() => this.follow())
   }
 
   /**

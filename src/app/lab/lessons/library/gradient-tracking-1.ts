@@ -50,7 +50,7 @@ const onShapes: LessonInput = {
     'Full gradient tracking brings the workers close to the averaged model, for three times the bytes. Quasi-global momentum with a small dose of tracking also improves the averaged model: by 1 to 7 points over D-SUM with the same bytes, and the workers by 3 to 16.',
 }
 
-export const firstTrackingLessons = [
+export const legacyTrackingLessons = [
   onShapes,
   onCifar(onShapes, {
     config: trackingOnCifar.config,

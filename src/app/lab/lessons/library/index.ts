@@ -6,7 +6,7 @@ import { federatedAssignment } from './federated-assignment.ts'
 import { goodStart } from './good-start.ts'
 import { gossip } from './gossip.ts'
 import { gradientTracking, gradientTrackingOnCifar } from './gradient-tracking.ts'
-import { firstTrackingLessons } from './gradient-tracking-1.ts'
+import { legacyTrackingLessons } from './gradient-tracking-1.ts'
 import { inventGossip } from './invent-gossip.ts'
 import { megabyte } from './megabyte.ts'
 import { misbehavingTabs } from './misbehaving-tabs.ts'
@@ -66,7 +66,7 @@ export const cifarEditions = parseOnDemand([
 ])
 
 /** No menu lists these, but links to them still work. */
-const formerEditions = parseOnDemand(firstTrackingLessons)
+const formerEditions = parseOnDemand(legacyTrackingLessons)
 
 export const findLesson = (id: string): Lesson | undefined =>
   [...allLessons(), ...cifarEditions(), ...formerEditions()].find((lesson) => lesson.id === id)
