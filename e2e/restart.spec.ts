@@ -5,7 +5,8 @@
 import { type BrowserContext, chromium } from '@playwright/test'
 import { chromiumFlags, findChromium } from '../setup/chromium.mjs'
 import { openTabs } from '../src/cli/tabs/pages.ts'
-import { CONFIG_VERSION, type RunConfigInput } from '../src/engine/index.ts'
+import { TabCluster } from '../src/cli/tabs/tab-cluster.ts'
+import { CONFIG_VERSION, type RunConfigInput, resolve } from '../src/engine/index.ts'
 import { inNode } from './in-node.ts'
 import { entriesIn, expect, Tab, test } from './lab-fixture.ts'
 
@@ -29,7 +30,7 @@ const settings = {
 } as RunConfigInput
 
 let context: BrowserContext
-test.afterEach(() => context.close())
+test.afterEach(() => context?.close())
 
 /** Opens the browser with this test's profile. Only the last tab draws, and it is not the host. */
 async function openBrowser(url: string, count: number): Promise<Tab[]> {
@@ -56,8 +57,11 @@ async function killBrowser(): Promise<void> {
 async function waitForCheckpoint({ page }: Tab, afterStep: number): Promise<number> {
   const findStep = async () => {
     const states = (await entriesIn(page, 'tabswarm-checkpoints', 'states')) as { steps: number }[]
-    const runs = await entriesIn(page, 'tabswarm-runs', 'runs')
-    return runs.length === 1 && states.length >= 2 && states[0].steps === states[1].steps
+    const runs = (await entriesIn(page, 'tabswarm-runs', 'runs')) as { id: string }[]
+    const runId = await page.evaluate(() => window.lab.state().run?.id)
+    return runs.some(({ id }) => id === runId) &&
+      states.length >= 2 &&
+      states[0].steps === states[1].steps
       ? states[0].steps
       : 0
   }
@@ -81,6 +85,7 @@ test('a run survives two kills of its browser with the same hash, and its model 
   await expect(findOffer(other)).toContainText(`Continue from step ${firstStep} of 300?`)
   await findOffer(other).getByRole('button', { name: 'Continue', exact: true }).click()
   const secondStep = await waitForCheckpoint(host, firstStep)
+  await expect.poll(() => entriesIn(host.page, 'tabswarm-runs', 'runs')).toHaveLength(1)
   expect((await other.state()).run).toMatchObject({ simulated: false, workers: 2 })
   expect(await other.metrics()).toContainEqual(expect.objectContaining({ type: 'step', step: 1 }))
   await killBrowser()
@@ -109,4 +114,56 @@ test('a run survives two kills of its browser with the same hash, and its model 
   await page.reload()
   await expect.poll(readModel).toBe(model)
   expect(await entriesIn(page, 'tabswarm-checkpoints', 'states')).toEqual([])
+})
+
+test('a script’s run survives crashed tabs before and after its first checkpoint, with the same hash @slow', async ({
+  browser,
+  server,
+}) => {
+  const cluster = await TabCluster.open(browser, {
+    count: 2,
+    drawn: 0,
+    lab: new URL(server.url),
+    photos: false,
+  })
+  const getTab = (rank: number) => new Tab(cluster.pages[rank])
+  const crash = ({ page }: Tab) => page.goto('chrome://crash').catch(() => {})
+  try {
+    const steps: number[] = []
+    let recoveries = 0
+    await getTab(0).slowDown(500)
+    const { version: _, ...chosen } = settings as Record<string, unknown>
+    const training = cluster.train(resolve({ ...chosen, workers: 2 }).config, {
+      signal: new AbortController().signal,
+      onEvent(event) {
+        if (event.type === 'step' && event.rank === 1) steps.push(event.step)
+      },
+      onRecovery() {
+        recoveries++
+        if (recoveries === 1) void getTab(0).slowDown(500)
+      },
+    })
+    const disturb = async () => {
+      await getTab(0).waitForStep(1)
+      await crash(getTab(1))
+      await expect.poll(() => recoveries, { timeout: 120_000 }).toBe(1)
+      const step = await waitForCheckpoint(getTab(0), 0)
+      await getTab(0).waitForStep(step + 3)
+      await crash(getTab(0))
+    }
+    const [{ summary }] = await Promise.all([training, disturb()])
+    const undisturbed = await inNode(summary)
+    expect(summary).toMatchObject({
+      status: 'finished',
+      parametersSha256: undisturbed.parametersSha256,
+      sentBytes: { payload: undisturbed.sentBytes.payload },
+      warnings: [
+        expect.stringMatching(/from its start/),
+        expect.stringMatching(/from its checkpoint at step \d+/),
+      ],
+    })
+    expect(steps).toEqual(Array.from({ length: 300 }, (_, index) => index + 1))
+  } finally {
+    await cluster.close()
+  }
 })

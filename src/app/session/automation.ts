@@ -12,6 +12,8 @@ import { type BackendChoice, resolveScripted, sleep, textsOf } from '../../engin
 import { isActive, type ShownRun } from '../base/state.ts'
 import type { Session } from '../lab/extras.ts'
 import { leaveStartPage } from '../lab/page-actions.ts'
+import { continueAsHost } from '../lab/past-runs/continue-in-tabs.ts'
+import { findRunsOfTabs } from '../lab/past-runs/interrupted.ts'
 import { buildShownModel, findModels, useInsight } from '../lab/predictions/insight-store.ts'
 import { checkRun, countTabWorkers } from '../lab/run/check-run.ts'
 import { useLab } from '../lab/store.ts'
@@ -69,6 +71,14 @@ export function automationOf({ actions, tab }: Session): LabAutomation {
       restore(config) {
         tab.coordinator.startFromCheckpoint(config, config.workers)
         leaveStartPage()
+      },
+      async continueRun(runId) {
+        const interrupted = (await findRunsOfTabs()).find(({ run }) => run.id === runId)
+        if (!interrupted) return null
+        await continueAsHost(interrupted, actions)
+        leaveStartPage()
+        const { run } = tab.coordinator.getState()
+        return run && { runId: run.id, step: interrupted.step }
       },
       hasWorker: (worker) => tab.coordinator.hasWorker(worker),
       async saveOwn(part) {

@@ -363,6 +363,8 @@ export interface RunRecorder {
   savesEnd: boolean
   /** Takes the models of an evaluation. */
   onInsight(insight: Insight): void
+  /** Writes the summary and the models at once, for a run whose attachments take a while. */
+  onEnd(summary: RunSummary): Promise<void>
   /** When it fires, the run should stop and return the results that it has. */
   signal: AbortSignal
 }
@@ -401,8 +403,21 @@ export async function recordRun<Ended extends RecordedRun>(
   const models = new Map<string, Float32Array>()
   const broken = new AbortController()
   let results = null as ResultsFolder | null
+  async function writeResults({ summary, attachments }: RecordedRun): Promise<void> {
+    broken.signal.throwIfAborted()
+    const files = [...models].flatMap(([name, weights]) => {
+      const trained = modelOfRun(summary.config, weights, summary.privacy, place.provenance)
+      return [
+        [name, writeSafetensors(trained)],
+        ...Object.entries(place.filesBeside?.(name, trained) ?? {}),
+      ]
+    })
+    await results?.end(summary, { ...attachments, ...Object.fromEntries(files) })
+    models.clear()
+  }
   try {
     const { summary, attachments } = await run({
+      onEnd: (summary) => writeResults({ summary }),
       onBegin(summary) {
         summary.facts.notes = [...new Set([...(earlier?.notes ?? []), ...(place.notes ?? [])])]
         summary.facts.wasSimulated = from?.saved.simulated || earlier?.privacy?.isPublic
@@ -423,15 +438,7 @@ export async function recordRun<Ended extends RecordedRun>(
       },
       signal: AbortSignal.any([signal, broken.signal]),
     })
-    broken.signal.throwIfAborted()
-    const files = [...models].flatMap(([name, weights]) => {
-      const trained = modelOfRun(summary.config, weights, summary.privacy, place.provenance)
-      return [
-        [name, writeSafetensors(trained)],
-        ...Object.entries(place.filesBeside?.(name, trained) ?? {}),
-      ]
-    })
-    await results?.end(summary, { ...attachments, ...Object.fromEntries(files) })
+    await writeResults({ summary, attachments })
     if (results) place.onWritten?.(results.path)
     progress.done(`results in ${results?.path}`)
     if (results?.canGoOn && summary.status === 'stopped')

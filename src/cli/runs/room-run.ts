@@ -56,9 +56,15 @@ export interface OwnRoom {
   look(): Promise<SeenRun | null>
   steer(order: Order): Promise<unknown>
   members(): OwnMember[]
+  /**
+   * After a crash, opens the room again and continues from its last checkpoint. Returns that step,
+   * which is 0 if the run must be started again; null if nothing has crashed.
+   */
+  recoverIfCrashed?(): Promise<number | null>
 }
 
-export type RoomListener = Pick<RunRecorder, 'onEvent' | 'signal'> & Partial<RunRecorder>
+export type RoomListener = Pick<RunRecorder, 'onEvent' | 'signal'> &
+  Partial<RunRecorder> & { onRecovery?(note: string): void }
 
 /** What this process is doing about the run. */
 type Steering =
@@ -78,18 +84,33 @@ export async function runInRoom(
   saved?: SavedWorkers,
 ): Promise<RunSummary> {
   const save = listener.onSave && (async () => listener.onSave?.(workersOf(room, config)))
-  const restoreMore = restorerOf(room, config, saved)
+  const recoveryNotes: string[] = []
+  let restoreMore = restorerOf(room, config, saved)
   const follow = followerOf(config, listener)
   let steering: Steering = { is: 'training', saveAtMs: performance.now() + SAVE_AFTER.leastMs }
   await room.start(saved !== undefined)
   for (; ; await sleep(POLL_MS)) {
+    const recoveredStep = (await room.recoverIfCrashed?.()) ?? null
+    if (recoveredStep !== null) {
+      const origin = recoveredStep === 0 ? 'its start' : `its checkpoint at step ${recoveredStep}`
+      const note = `A tab crashed. All tabs were opened again, and the run went on from ${origin}.`
+      recoveryNotes.push(note)
+      listener.onRecovery?.(note)
+      steering = { is: 'training', saveAtMs: performance.now() + SAVE_AFTER.leastMs }
+    }
+    if (recoveredStep === 0) {
+      restoreMore = restorerOf(room, config, saved)
+      await room.start(saved !== undefined)
+    }
     const run = await room.look()
     if (!run) continue
     await restoreMore()
     const summary = follow(run)
     if (run.phase === 'finished' && listener.savesEnd) await save?.()
-    if (summary && (run.phase === 'finished' || run.phase === 'stopped'))
-      return summary.now(run.phase)
+    if (summary && (run.phase === 'finished' || run.phase === 'stopped')) {
+      const result = summary.now(run.phase)
+      return { ...result, warnings: [...(result.warnings ?? []), ...recoveryNotes] }
+    }
     const [next, order] = await steer(steering, run.phase, listener.signal.aborted, save)
     steering = next
     // The run may have ended since the last look.

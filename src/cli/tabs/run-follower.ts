@@ -5,18 +5,20 @@ import type { MetricEvent } from '../../engine/index.ts'
 import { stateOf, TabsError } from './pages.ts'
 
 export class RunFollower {
-  private runId: string | null = null
+  runId: string | null = null
   /** When the followed page was loaded. After a reload, it lacks metrics. */
   private loadedAtMs: number | null = null
   private readEventCount = 0
   private hasSwitched = false
+  /** After a crash, the workers repeat steps whose events have been passed on. */
+  private isRepeating = false
   /** For each type of event and each worker: how far its events have been passed on. */
   private readonly positions = new Map<string, number>()
 
   constructor(
     public page: Page,
     private readonly listPages: () => Page[],
-    private readonly previousRunId?: string,
+    private previousRunId?: string,
   ) {}
 
   /** Returns the run once it exists, and the events that are new since the last call. */
@@ -26,12 +28,23 @@ export class RunFollower {
     } catch (error) {
       const otherPage = await this.findOtherPage()
       if (!otherPage) throw error
-      this.page = otherPage
-      this.loadedAtMs = null
-      this.readEventCount = 0
-      this.hasSwitched = true
+      this.switchTo(otherPage)
       return null
     }
+  }
+
+  /** Follows the run that continues this one in new tabs. */
+  followContinuation(page: Page): void {
+    this.previousRunId = this.runId ?? this.previousRunId
+    this.isRepeating = true
+    this.switchTo(page)
+  }
+
+  private switchTo(page: Page): void {
+    this.page = page
+    this.loadedAtMs = null
+    this.readEventCount = 0
+    this.hasSwitched = true
   }
 
   private async readPage() {
@@ -51,7 +64,11 @@ export class RunFollower {
     if (!run || run.id === this.previousRunId) return null
     this.runId = run.id
     this.readEventCount += events.length
-    return { ...run, events: events.filter((event) => this.recordIfNew(event)) }
+    const newEvents = events.filter((event) => this.recordIfNew(event))
+    if (newEvents.some(({ type }) => type === 'step')) this.isRepeating = false
+    // A checkpoint of repeated steps would not match the metrics that are written by then.
+    const phase = this.isRepeating && run.phase === 'running' ? 'preparing' : run.phase
+    return { ...run, phase, events: newEvents }
   }
 
   private async findOtherPage(): Promise<Page | null> {

@@ -45,6 +45,7 @@ export async function runInTabs(
       config,
       {
         ...recorder,
+        onRecovery: (note) => progress.tell(`run: warning: ${note}`),
         onBegin(summary) {
           for (const [rank, backend] of summary.facts.backends.entries())
             if (backend) progress.tell(`run: worker ${rank}: ${backendText(backend, config)}`)
@@ -66,6 +67,7 @@ export async function runInTabs(
           own: readSafetensors(file).weights,
         })
     }
+    await recorder.onEnd(summary)
     const screenshot = await cluster.screenshot().catch((error) => {
       progress.tell(`run: warning: the results have no screenshot: ${messageOf(error)}`)
       return null

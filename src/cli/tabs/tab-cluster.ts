@@ -11,6 +11,7 @@ import { type Examples, hasClients, type RunConfig, storedConfig } from '../../e
 import { type OwnRoom, type RoomListener, runInRoom } from '../runs/room-run.ts'
 import { type LabServer, startServer } from '../server/server.ts'
 import { tuningsOfTabs } from '../system/tunings.ts'
+import { CrashRecovery } from './crash-recovery.ts'
 import {
   DASHBOARD,
   type Opening,
@@ -38,6 +39,7 @@ interface ClusterOpening extends Omit<Opening, 'beside'> {
 }
 
 export class TabCluster {
+  hasCrashedTab = false
   private opened: Page[] = []
   private closing: Promise<void> | null = null
 
@@ -47,7 +49,14 @@ export class TabCluster {
     private readonly server: LabServer | null,
     private readonly states: TabStates,
     readonly url: string,
-  ) {}
+    private readonly drawnTabs: number,
+  ) {
+    context.on('page', (page) =>
+      page.on('crash', () => {
+        this.hasCrashedTab ||= this.opened.includes(page)
+      }),
+    )
+  }
 
   /** Leaves nothing open if it fails. @throws TabsError; the signal's reason */
   static async open(
@@ -68,6 +77,7 @@ export class TabCluster {
         server,
         states,
         address.href,
+        opening.drawn,
       )
       cluster.opened = await openTabs(cluster.context, address.href, opening)
       return cluster
@@ -80,6 +90,15 @@ export class TabCluster {
   /** The tabs that are still open, by rank. */
   get pages(): Page[] {
     return this.opened.filter((page) => !page.isClosed())
+  }
+
+  /** Replaces all tabs by new ones. The browser's storage stays. */
+  async reopen(signal?: AbortSignal): Promise<Page[]> {
+    const count = this.pages.length
+    await Promise.all(this.pages.map((page) => page.close()))
+    this.hasCrashedTab = false
+    this.opened = await openTabs(this.context, this.url, { count, drawn: this.drawnTabs, signal })
+    return this.opened
   }
 
   /** @throws TabsError if there are no tabs any more */
@@ -100,7 +119,8 @@ export class TabCluster {
     listener: RoomListener,
     saved?: SavedWorkers,
   ): Promise<{ summary: RunSummary; model: Uint8Array | null }> {
-    return this.inFirstTab(async (page) => {
+    return this.inFirstTab(async () => {
+      const [page] = this.hasCrashedTab ? await this.reopen(listener.signal) : this.pages
       await waitForLinks(this.pages, this.pages.length, listener.signal)
       // Another lab may be of an earlier release.
       const known = this.server && (await tuningsOfTabs.read())
@@ -181,19 +201,26 @@ export class TabCluster {
     }
   }
 
-  private roomFor(follower: RunFollower, config: RunConfig, { onInsight }: RoomListener): OwnRoom {
-    const { page } = follower
+  private roomFor(
+    follower: RunFollower,
+    config: RunConfig,
+    { onInsight, signal }: RoomListener,
+  ): OwnRoom {
+    const recovery = new CrashRecovery(this, follower, config)
     return {
+      recoverIfCrashed: async () => (recovery.isDue ? recovery.recover(signal) : null),
       start: (isRestored) =>
         isRestored
-          ? page.evaluate((config) => window.lab.checkpoints.restore(config), config)
+          ? follower.page.evaluate((config) => window.lab.checkpoints.restore(config), config)
           : // Without its version, the page would take the configuration for an old one.
-            page.evaluate(
+            follower.page.evaluate(
               (config) => window.lab.start(config, { simulated: false }),
               storedConfig(config),
             ),
       look: async () => {
-        const run = await follower.look()
+        const run = await follower.look().catch((error) => {
+          if (!recovery.isDue) throw error
+        })
         if (!run) return null
         if (run.phase === 'failed' && run.events.length === 0)
           throw new TabsError(run.message || 'the run failed')

@@ -90,6 +90,11 @@ export interface LabAutomation {
    */
   checkpoints: {
     restore(config: RunConfig): void
+    /**
+     * On the host: continues an interrupted run from its common checkpoint, under a new id. Null if
+     * this browser has none. Labs up to release 0.3.0 lack this function.
+     */
+    continueRun?(runId: string): Promise<{ runId: string; step: number } | null>
     hasWorker(worker: number): boolean
     saveOwn(part: number): Promise<Uint8Array<ArrayBuffer>[]>
     restoreOwn(url: string, size: number): Promise<void>

@@ -1,0 +1,60 @@
+/*
+ * When a tab of a scripted run crashes, the others would train on without its data. Instead, all
+ * tabs are opened again, and continue from the common checkpoint in their browser's storage.
+ */
+
+import type { Page } from 'playwright'
+import { type RunConfig, userDataOf } from '../../engine/index.ts'
+import { TabsError } from './pages.ts'
+import type { RunFollower } from './run-follower.ts'
+
+const MAX_RECOVERIES = 2
+/** Without a checkpoint, a run only begins again if that repeats no more than this. */
+const MAX_REPEATED_MS = 5 * 60_000
+const ADVICE = 'Memory may have run out: take fewer workers or a smaller model.'
+
+interface ReopenableTabs {
+  readonly hasCrashedTab: boolean
+  /** Returns the new tabs, of which the first is the host. */
+  reopen(signal?: AbortSignal): Promise<Page[]>
+}
+
+export class CrashRecovery {
+  private recoveryCount = 0
+  private readonly startedAtMs = performance.now()
+
+  constructor(
+    private readonly tabs: ReopenableTabs,
+    private readonly follower: RunFollower,
+    private readonly config: RunConfig,
+  ) {}
+
+  /** A protected run must send no round twice, and new tabs would lack the user's own data. */
+  get isDue(): boolean {
+    return this.tabs.hasCrashedTab && this.config.privacy.id === 'none' && !userDataOf(this.config)
+  }
+
+  /**
+   * Returns the step from which the run continues; 0 if the caller must start it again.
+   * @throws TabsError
+   */
+  async recover(signal: AbortSignal): Promise<number> {
+    this.recoveryCount++
+    if (this.recoveryCount > MAX_RECOVERIES)
+      throw new TabsError(`a tab crashed ${this.recoveryCount} times. ${ADVICE}`)
+    const elapsedMs = performance.now() - this.startedAtMs
+    const [host] = await this.tabs.reopen(signal)
+    this.follower.followContinuation(host)
+    const continued = await host.evaluate(
+      (runId) => (runId ? window.lab.checkpoints.continueRun?.(runId) : null),
+      this.follower.runId,
+    )
+    if (continued) {
+      this.follower.runId = continued.runId
+      return continued.step
+    }
+    if (elapsedMs > MAX_REPEATED_MS)
+      throw new TabsError(`a tab crashed, and its browser has no checkpoint of the run. ${ADVICE}`)
+    return 0
+  }
+}
