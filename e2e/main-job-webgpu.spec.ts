@@ -35,8 +35,8 @@ const smallNetwork = {
 
 /**
  * Relative differences from the CPU. The first gradient differs by about 1e-6. Muon and
- * quantization then amplify rounding errors: with BatchNorm, later gradients differ by up to 3.4 %
- * , and losses by up to 0.5 % .
+ * quantization then amplify rounding errors: with BatchNorm, later gradients differ by up to 3.4 %,
+ * and losses by up to 0.5 %.
  */
 const tolerances = { firstGradient: 1e-3, gradients: 0.15, trainingLosses: 0.02, testLosses: 0.02 }
 type Measure = keyof typeof tolerances

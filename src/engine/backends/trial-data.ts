@@ -14,8 +14,8 @@ import type { Model } from '../models/types.ts'
 const SPREAD = 0.4
 /**
  * Behind BatchNorm, so many inputs of ReLUs are near zero that rounding flips some, which changes
- * the gradient of a ResNet by about 1 % . With biases this far from zero, it changes by less than
- * 0.01 % , and each channel still has values on both sides.
+ * the gradient of a ResNet by about 1 %. With biases this far from zero, it changes by less than
+ * 0.01 %, and each channel still has values on both sides.
  */
 const BIAS_SHIFT = 2
 

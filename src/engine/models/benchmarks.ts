@@ -58,7 +58,7 @@ const networks = {
    * McMahan et al. 2017 (FedAvg) for CIFAR-10, from a tutorial of TensorFlow
    * (tutorials/image/cifar10). There, images are cut to 24 x 24 pixels, and squares of 3 x 3 pixels
    * are pooled, which overlap. Its local response normalization is left out: it changes values
-   * around 1 by less than 0.1 % .
+   * around 1 by less than 0.1 %.
    */
   'cnn-fedavg': {
     convolutions: [

@@ -21,7 +21,7 @@ import {
   verdictOn,
 } from '../results/curves.ts'
 import { columnsOf } from '../results/SweepTable.tsx'
-import { linkWith, MAX_LINK } from './reported.ts'
+import { CHAT_LINK, linkWith, MAX_LINK } from './reported.ts'
 import type { KeptRecord } from './results.ts'
 import { type Comparison, linkTo } from './store.ts'
 import { comparisonTexts as words } from './texts.ts'
@@ -65,6 +65,7 @@ function Items({ comparison, name, curves, shown, own }: Props) {
   return (
     <>
       {!fits && <Menu.Label>{words.tooLong}</Menu.Label>}
+      {fits && link.length > CHAT_LINK && <Menu.Label>{words.longForChats}</Menu.Label>}
       <CopyButton value={fits ? link : linkTo({ text: comparison.text })}>
         {({ copied, copy }) => (
           <Menu.Item closeMenuOnClick={false} onClick={copy}>

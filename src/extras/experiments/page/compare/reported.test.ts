@@ -8,7 +8,7 @@ import { type RunRecord, wantedRuns } from '../../sweep/tuning.ts'
 import { commonText, unlikeText, verdictOn } from '../results/curves.ts'
 import { sweepUnderWay } from '../sweep/sweep.fixture.ts'
 import { planOfText, sweepTextOf } from './definition.ts'
-import { agreements, linkWith, MAX_LINK, reportedIn } from './reported.ts'
+import { agreements, CHAT_LINK, linkWith, MAX_LINK, reportedIn } from './reported.ts'
 import { curvesOfPlan } from './results.ts'
 
 vi.stubGlobal('location', new URL('https://lab.example/'))
@@ -61,6 +61,11 @@ it('twelve long runs fit into a link, with their table, their verdict and the en
   expect(got.map(({ row }) => row)).toEqual(sent.map(({ row }) => row))
   expect(verdictOn(got)).toBe(String(verdictOn(sent)))
   expect(got[0].points.at(-1)?.step).toBe(1_000)
+})
+
+it('two long runs fit into a chat', () => {
+  const text = new URLSearchParams(new URL(link).hash.slice(1)).values().next().value ?? ''
+  expect(linkWith({ text }, runs.slice(0, 2)).length).toBeLessThanOrEqual(CHAT_LINK)
 })
 
 it('the largest comparison is too long for a link, but opens from its page', {

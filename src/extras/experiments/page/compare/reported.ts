@@ -12,7 +12,9 @@ import { possibleChoices, type Records, type RunRecord } from '../../sweep/tunin
 import { MAX_COMPARED_RUNS } from './definition.ts'
 import { type Comparison, linkTo } from './store.ts'
 
-/** Mail and chat programs cut longer links. */
+/** Some chat programs take no longer messages. */
+export const CHAT_LINK = 2_000
+/** Mail programs cut longer links. */
 export const MAX_LINK = 8_000
 /** A link has as many points of each curve as fit. */
 const POINTS = [40, 20, 10]
@@ -51,7 +53,7 @@ function thinned(record: RunRecord, points: number) {
   })
 }
 
-/** Returns the link with the finest curves that fit, or else with the coarsest. */
+/** Returns the link with the finest curves that fit into a chat, or else with the coarsest. */
 export function linkWith(
   { text }: Pick<Comparison, 'text'>,
   records: readonly RunRecord[],
@@ -63,7 +65,7 @@ export function linkWith(
       reported: codeOf({ version: 1, runs: records.map((run) => thinned(run, points)) }),
     }),
   )
-  return links.find(({ length }) => length <= MAX_LINK) ?? links[links.length - 1]
+  return links.find(({ length }) => length <= CHAT_LINK) ?? links[links.length - 1]
 }
 
 const refusal = (got: string) =>

@@ -31,6 +31,7 @@ export const comparisonTexts = {
   copyLink: 'Copy link',
   copySettings: 'Copy link without results',
   tooLong: 'These results are too long for a link. The page has all of them.',
+  longForChats: 'Some chats cut a link as long as this one. The saved page is safer.',
   savePage: 'Save as page (.html)',
   saveTable: 'Save the table (.csv)',
   reported: 'These are results that somebody has reported. They were not computed here.',

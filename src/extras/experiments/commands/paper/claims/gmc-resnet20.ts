@@ -33,8 +33,8 @@ export const gmcResnet20: Claim = {
     ],
     full: [
       {
-        // The paper names no ratio. With this one, GMC's first 100 steps have an RCC of 0.65 % ;
-        // the paper has 0.64 % .
+        // The paper names no ratio. With this one, GMC's first 100 steps have an RCC of 0.65 %;
+        // the paper has 0.64 %.
         base: {
           ...base,
           'compressor.ratio': 0.002,
