@@ -30,12 +30,12 @@ const suites = {
     length: 'short',
     scenarios: '--grep=@core',
     announcement:
-      'These tests cover every layer in about 8 minutes on two slow cores. `npm run test:full` has the long ones too.',
+      'These tests cover every layer in about 5 minutes on two slow cores. `npm run test:full` has the long ones too.',
   },
   full: {
     groups: allGroups,
     length: 'all',
-    announcement: 'All tests take about 90 minutes on two slow cores.',
+    announcement: 'All tests take about 75 minutes on two slow cores.',
   },
   rest: {
     groups: testGroups,
