@@ -59,6 +59,7 @@ export class RunCoordinator implements Run {
   private progressPublishedAtMs = Number.NEGATIVE_INFINITY
   /** A run that is over, and that the user has cleared from this tab. */
   private forgottenRunId: string | null = null
+  private lastJoinOrder: Extract<WorkerOrder, { type: 'prepare' }> | null = null
 
   private readonly stateListeners = new Set<(state: CoordinatorState) => void>()
   private readonly historyListeners = new Set<(events: MetricEvent[]) => void>()
@@ -325,8 +326,12 @@ export class RunCoordinator implements Run {
   private addSentBytes(order: WorkerOrder): WorkerOrder {
     if (order.type !== 'prepare' || !order.joins) return order
     const lastStep = this.metrics.latestSteps.get(order.worker)
-    const isNewer = lastStep && lastStep.payloadBytes > (order.sentBefore?.payloadBytes ?? 0)
-    return isNewer ? { ...order, sentBefore: lastStep } : order
+    const earlierOrder = this.lastJoinOrder?.run === order.run ? this.lastJoinOrder : null
+    const invited = order.sentBefore ?? earlierOrder?.sentBefore
+    const isStepNewer = lastStep && lastStep.payloadBytes > (invited?.payloadBytes ?? 0)
+    const sentBefore = isStepNewer ? lastStep : invited
+    this.lastJoinOrder = sentBefore ? { ...order, sentBefore } : order
+    return this.lastJoinOrder
   }
 
   /** Sends collected metrics and checks deadlines. The tab calls it one to four times a second. */
