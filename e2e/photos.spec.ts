@@ -48,7 +48,7 @@ async function cifarPhotos(names: string[], count: number) {
   )
 }
 
-test('five tabs teach three things with ten photos each, behind the photo network @slow', async ({
+test('five tabs teach three things with ten photos each, on a pretrained backbone @slow', async ({
   context,
   openTabs,
 }, info) => {

@@ -3,7 +3,7 @@
  * them (codes.ts). Each group of 64 values has its own scale, because layers differ widely in
  * magnitude. A group's error is never longer than the group, which error feedback relies on.
  *
- * For whole vectors, the SIMD backends have kernels with the same bits, and WebGPU has some that
+ * For whole vectors, the SIMD backends have bitwise equal kernels, and WebGPU has some that
  * round in float32.
  */
 

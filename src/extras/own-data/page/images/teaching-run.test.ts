@@ -30,7 +30,7 @@ it('a room looks closely if it wants to and no device that learns is too slow fo
   })
 })
 
-it('the photo network is needed in tabs that learn, and tabs of older releases could not even watch', () => {
+it('the backbone is needed in tabs that learn, and tabs of older releases could not even watch', () => {
   const room = roomWith([
     memberOf('a', 0, { pictures, photos: 'ready', self: false }),
     memberOf('b', 1, { pictures, photos: 'busy' }),
