@@ -37,7 +37,7 @@ const save = async (name: string, selector: string) =>
 await save('swarm', '.card.swarm')
 await save('pull', '.card:has(.pull)')
 await page.setViewportSize({ width: 1150, height: 900 })
-await page.goto(new URL('?recipe=cifar10-resnet20&simulated=true&v=8', page.url()).href)
+await page.goto(new URL('?recipe=cifar10-resnet20&simulated=true&v=9', page.url()).href)
 await page.locator('.card.shards').scrollIntoViewIfNeeded()
 await sleep(3_000)
 await save('shards', '.card.shards')

@@ -43,6 +43,7 @@ export {
   isAsked,
   plannedIn,
   resolvedDraft,
+  versionIn,
   without,
 } from './form/draft.ts'
 export {

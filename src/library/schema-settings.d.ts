@@ -31,8 +31,8 @@ export interface SchemaSettings {
   classesPerWorker?: number
   /** Quantity skew, as the Dirichlet parameter of the number of examples: with 1, some workers have ten times as many as others; 0: all have the same number; 0 to 1,000,000 */
   sizeAlpha?: number
-  /** How shards of different sizes and the clients that are asked for their loss are drawn. 4: as in runs of earlier versions, in which shards of up to ten images were equally large, and clients with many images were asked no more often than others */
-  drawVersion?: 4 | 5
+  /** How shards and clients are drawn. 6: a Dirichlet partition is drawn in groups of about equal size; new runs take it where that makes a difference. 5: in groups of ten, as published, so that the last of 11 workers gets an IID shard. 4: also, shards of up to ten images are equally large, and clients with many images are asked for their loss no more often than others */
+  drawVersion?: 4 | 5 | 6
   /** How your own data is read, scaled and split. 7: a test set that the files give is kept; new runs take it if there is one. 6: all examples are split anew. 5: as in release 0.1.0, to repeat its runs: a regression target is one of 41 classes, and duplicates may be on both sides of the split */
   pipelineVersion?: 5 | 6 | 7
   /** Feature skew: how the images of each worker look different from those of the others, although their classes are the same */
@@ -287,6 +287,8 @@ export interface SchemaSettings {
   batchSize?: number
   /** Smaller batches for stragglers. equal: none. by-speed: a room with several computers measures them at the start, and stores the result here as a list with the batch of each worker, such as 64,64,16 */
   batchSizes?: string
+  /** A room sets this when it stores a list in batchSizes, so that a run with the same settings on other devices measures them again */
+  batchSizesMeasured?: boolean
   /** Base learning rate; above 0, at most 100 */
   learningRate?: number
   /** Local optimizer: how each worker gets from a gradient to its next model. sgd: with the momentum of the algorithm, if it has one. Others take its place: SGD with a momentum of its own; Adam or AdamW, whose steps hardly depend on the size of the gradients; or Muon, which also makes the steps of matrices orthogonal, with AdamW (muon) or with SGD (muon-sgd) for the other weights */
@@ -346,7 +348,9 @@ export interface SchemaSettings {
   evaluateEvery?: number
   /** Also evaluate at step 0 and densely at first. Every evaluation then tests the averaged model, and all but the last take only 200 to 2,000 examples */
   quickEvaluations?: boolean
-  /** On how many of the test examples each worker tests its own model; 0: on all. Fewer save time with many workers. The averaged model is always tested on all; 0 to 1,000,000 */
+  /** Each worker tests its local model on another part of the test examples, so that their mean and the averaged model are measured on the same examples. ownModelTests is then the smallest size of a part */
+  splitLocalTests?: boolean
+  /** On how many of the test examples each worker tests its local model; 0: on all. Fewer save time with many workers. The averaged model is always tested on all; 0 to 1,000,000 */
   ownModelTests?: number
   /** Test-time augmentation: how often the network sees each test image before it decides. 2: the image and its mirror image, which is about 1 point better; 6: both of them shifted by a pixel too. Each takes as long as one test */
   testTimeAugmentation?: 1 | 2 | 6

@@ -81,7 +81,7 @@ it('a run is short or full, also after another model is chosen', () => {
 
 it('a link leaves the recipe out, and one of an earlier version keeps the plain defaults', () => {
   expect(linkTo(draftFor(onCifar({ model: 'vit' }))).search).toBe(
-    '?dataset=cifar10&model=vit&simulated=true&v=6',
+    '?dataset=cifar10&model=vit&simulated=true&v=9',
   )
   for (const version of ['', '&v=3', '&v=5']) {
     const { draft } = parseUrl(new URL(`https://lab.test/?dataset=cifar10&model=vit${version}`))
@@ -155,7 +155,7 @@ it('a link says that it counts as version 1, and what it ignores stays ignored',
     new URL('https://lab.test/?model=resnet20-bn&algorithm=gt-dsum&valueBits=2'),
   )
   expect(notes).toEqual([
-    expect.stringMatching(/version 1, with .*learningRate 0.01 instead of .*&v=8/),
+    expect.stringMatching(/version 1, with .*learningRate 0.01 instead of .*&v=9/),
     expect.stringMatching(/^valueBits 2 has no effect/),
   ])
   expect(configOf(draft)).toMatchObject({ compressUpdates: false, valueBits: 32 })

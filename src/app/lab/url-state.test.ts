@@ -24,16 +24,17 @@ describe('parseUrl', () => {
     ])
   })
 
-  it('a link of version 7 keeps its run in a room of any size, and one of today follows the room', () => {
-    const inClass = (version: number) =>
-      checkDraft({
-        ...parseUrl(new URL(`?recipe=cifar10-resnet20&v=${version}`, base)).draft,
-        workers: '16',
-      }).config
-    expect(inClass(7)).toEqual(
-      resolve({ recipe: 'cifar10-resnet20', workers: 16 }, { version: 7 }).config,
-    )
-    expect(inClass(8)).toMatchObject({ topology: 'kautz', batchSize: 24 })
+  it.each([7, 8, 9])('a link of version %i has its own run in a room of any size', (version) => {
+    for (const epochs of [0.7, 7]) {
+      const link = new URL(`?recipe=cifar10-resnet20&epochs=${epochs}&v=${version}`, base)
+      const state = parseUrl(link)
+      const passedOn = parseUrl(writeUrl(base, state))
+      for (const workers of [4, 10, 20]) {
+        const { config } = resolve({ recipe: 'cifar10-resnet20', epochs, workers }, { version })
+        for (const { draft } of [state, passedOn])
+          expect(checkDraft({ ...draft, workers: String(workers) }).config).toEqual(config)
+      }
+    }
   })
 
   it('a link has the user’s own graph whole, or else a form that asks for it', () => {

@@ -205,6 +205,10 @@ function applyVersionDefaults(
       tryResolve({ workers: MAX_WORKERS, ...old.chosen }, { ...options, version }).origins
     const then = originsIn(version)
     const today = originsIn()
+    const hasEarlierRules =
+      version < CONFIG_VERSION && 'recipe' in kept && Object.values(then).includes('workers')
+    if (hasEarlierRules && !('workers' in kept))
+      return { draft: { ...kept, defaults: String(version) }, notes: textsOf(notes) }
     const forAnyRoom = valuesWhere(
       old.values,
       (path) => today[path] === 'workers' && then[path] !== 'workers',

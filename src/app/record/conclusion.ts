@@ -97,9 +97,12 @@ const onAverage = (mean: number, examples = 'images') =>
 
 const testedImages = ({ heldOutImages, testImages }: RunConfig) => heldOutImages || testImages
 
-/** A worker's own model may be tested on fewer. */
-export const ownTests = (config: RunConfig): number =>
-  Math.min(testedImages(config), config.ownModelTests || Number.POSITIVE_INFINITY)
+/** A local model may be tested on fewer. */
+export function ownTests(config: RunConfig): number {
+  const all = testedImages(config)
+  const part = config.splitLocalTests ? Math.floor(all / config.workers) : 0
+  return Math.min(all, Math.max(part, config.ownModelTests || all))
+}
 
 /**
  * By how much the accuracies of equally good models differ in 19 of 20 cases, only because each is

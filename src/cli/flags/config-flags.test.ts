@@ -80,7 +80,7 @@ describe('flags', () => {
     ])
     const plain = { ...(await parse('--dataset', 'cifar10')), model: 'vit' }
     expect(await vit('--recipe', 'usual', '--defaults', '6')).toEqual(plain)
-    expect(await vit('--recipe', 'usual')).toEqual(await vit('--defaults', '7'))
+    expect(await vit('--recipe', 'usual', '--defaults', '8')).toEqual(await vit('--defaults', '7'))
     expect(await vit('--defaults', '5')).toEqual(plain)
     expect(await vit('--recipe', 'fast', '--defaults', '6')).toEqual({
       ...(await parse('--dataset', 'cifar10', '--recipe', 'fast', '--defaults', '6')),
@@ -97,7 +97,9 @@ describe('flags', () => {
     expect(await parse('--recipe', 'slow-network', ...task.split(' '), '--defaults', '6')).toEqual(
       config,
     )
-    expect(await parse('--recipe', 'slow-network', ...task.split(' '))).toEqual({
+    expect(
+      await parse('--recipe', 'slow-network', ...task.split(' '), '--draw-version', '5'),
+    ).toEqual({
       ...config,
       trainerVersion: 8,
     })

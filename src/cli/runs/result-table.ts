@@ -62,7 +62,7 @@ export function resultTable(summary: RunSummary): string {
     `${text ? 'characters predicted' : score.name}: averaged model ${percent(accuracy?.averaged ?? null)}${ofWorkers(`, workers' mean ${percent(accuracy?.mean ?? null)}, worst ${percent(accuracy?.worst ?? null)}`)}`,
     ...(tested.averaged
       ? [
-          `tested: the averaged model on ${tested.averaged}${ofWorkers(`; workers' own models on ${tested.own}`)}`,
+          `tested: the averaged model on ${tested.averaged}${ofWorkers(`; local models on ${tested.own}`)}`,
         ]
       : []),
     ...(text

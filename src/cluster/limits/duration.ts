@@ -50,7 +50,8 @@ function imagesEvaluated(config: RunConfig): number {
   const layout = readLayout(config.table)
   // A worker tests on the fifth of its own rows that it has set aside.
   const all = heldOutImages || (layout ? layout.rows / 5 / workers : config.testImages)
-  const own = Math.min(all, ownModelTests || all)
+  const part = config.splitLocalTests ? all / workers : 0
+  const own = Math.min(all, Math.max(part, ownModelTests || all))
   const quick = getQuickEvaluationSizes(config, config.steps / 4)
   const each = quick && Math.min(all, quick.averaged) + workers * Math.min(own, quick.own)
   const count = evaluationCount(config)

@@ -159,11 +159,13 @@ export function testedOn(
     behaviorOf(config).firstTestsAveraged && !userDataOf(config)
       ? 'worker 0'
       : 'whoever tests, which no single file has'
+  const isSplit = config.splitLocalTests && most !== averaged
+  const each = isSplit ? 'each, which together are the same ones' : 'each'
   return {
     averaged: averaged
       ? `${averaged} ${examples}${config.personal === 'none' ? '' : `, with the personal tensors of ${whose}`}`
       : null,
-    own: most ? `${fewest === most ? most : `${fewest} to ${most}`} ${examples} each` : null,
+    own: most ? `${fewest === most ? most : `${fewest} to ${most}`} ${examples} ${each}` : null,
   }
 }
 

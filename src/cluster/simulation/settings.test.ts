@@ -163,6 +163,7 @@ const changes = chosenOf({
     quickEvaluations: true,
     batchSizes: '1,2,2,2,2',
     ownModelTests: 5,
+    splitLocalTests: true,
     testTimeAugmentation: 2,
   },
   ...{
@@ -203,6 +204,7 @@ it('the changes cover all settings but those that need other data, another backe
     'dataset',
     'algorithm',
     'maxStaleRounds',
+    'batchSizesMeasured',
     'trainerVersion',
     'backend',
     'preferInt16',

@@ -1,6 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { effectiveClasses, partition } from './partition.ts'
+import { meanOf } from '../base/sums.ts'
+import { effectiveClasses, hasUnequalGroups, partition } from './partition.ts'
 import { EXPECTED_DIGEST, partitionsDigest } from './partition-digest.fixture.ts'
 
 const even = (classes: number, each: number) => new Array<number>(classes).fill(each)
@@ -211,4 +212,34 @@ it.each([
   [[0, 0], 0],
 ])('a shard with the counts %j has %d effective classes', (counts, classes) => {
   expect(effectiveClasses(counts)).toBeCloseTo(classes, 12)
+})
+
+it('with balanced groups, gives each of 2 to 64 workers a skewed shard', () => {
+  const deal = (workers: number, seed: number, balancesGroups: boolean) =>
+    partition({
+      classCounts: new Array(10).fill(500),
+      workers,
+      scheme: 'dirichlet',
+      alpha: 0.1,
+      seed,
+      balancesGroups,
+    }).counts
+  const seeds = [1, 2, 3, 4, 5]
+  const classesByWorker = (workers: number, balancesGroups: boolean) => {
+    const deals = seeds.map((seed) => deal(workers, seed, balancesGroups))
+    return deals[0].map((_, worker) =>
+      meanOf(deals.map((counts) => effectiveClasses(counts[worker]))),
+    )
+  }
+  expect(classesByWorker(11, false).at(-1)).toBeCloseTo(10, 0)
+  for (let workers = 2; workers <= 64; workers++) {
+    const published = deal(workers, 1, false)
+    const isChanged = JSON.stringify(deal(workers, 1, true)) !== JSON.stringify(published)
+    expect(isChanged, `${workers} workers`).toBe(hasUnequalGroups('dirichlet', workers))
+    if (workers <= 10) expect(isChanged).toBe(false)
+    // Two workers have to share ten classes.
+    const limit = workers === 2 ? 7 : 5.5
+    const mostClasses = Math.max(...classesByWorker(workers, true))
+    expect(mostClasses, `${workers} workers`).toBeLessThan(limit)
+  }
 })

@@ -63,6 +63,8 @@ export interface PartitionOptions {
   sizeAlpha?: number
   /** whether shards of ten images or fewer can differ in size; default: yes */
   variesTinyShards?: boolean
+  /** whether the groups of a Dirichlet draw are about equally large; default: no, as published */
+  balancesGroups?: boolean
   /** what to call the images in messages; default: pictures */
   records?: string
 }
@@ -90,7 +92,8 @@ export const MIN_ALPHA = 0.001
  * `dirichlet` is the procedure of Lin et al. 2021 (`build_non_iid_by_dirichlet`). For each group of
  * at most ten workers and each class, it draws proportions ~ Dirichlet(alpha), with none for
  * workers that are already full. It repeats this until the smallest chunk is at least half the
- * mean, and then cuts the sequence of all chunks into equal shards.
+ * mean, and then cuts the sequence of all chunks into equal shards. Only `balancesGroups` departs
+ * from the source: see `listGroupSizes`.
  *
  * The draw only decides how many images of a class a shard gets. Which ones they are follows from a
  * seeded rotation of the class's list. So a shard consists of a few contiguous parts of a file
@@ -133,6 +136,7 @@ function countsOf(
     classesPerWorker = 2,
     sizeAlpha = 0,
     variesTinyShards,
+    balancesGroups = false,
     records = 'images',
   }: PartitionOptions,
   random: RandomSource,
@@ -148,10 +152,11 @@ function countsOf(
     filled += count
   })
   shuffle(labels, random)
+  const groupSizes = listGroupSizes(workers, { balancesGroups })
   const sequence =
     scheme === 'iid'
       ? runsOf(labels)
-      : dirichletSequence(labels, classCounts.length, workers, alpha, random, records)
+      : dirichletSequence(labels, classCounts.length, groupSizes, alpha, random, records)
   return cut(
     sequence,
     classCounts.length,
@@ -168,22 +173,42 @@ function runsOf(labels: Uint16Array): Run[] {
   return Array.from(labels, (label) => ({ class: label, count: 1 }))
 }
 
+/**
+ * The published procedure fills groups of ten. Of 11 workers, the last is then alone in its group,
+ * and gets an IID shard at any alpha. Balanced, the groups have 6 and 5 workers.
+ */
+function listGroupSizes(workers: number, options: { balancesGroups: boolean }): number[] {
+  const groupCount = Math.ceil(workers / GROUP_SIZE)
+  return Array.from({ length: groupCount }, (_, group) =>
+    options.balancesGroups
+      ? Math.ceil((workers - group) / groupCount)
+      : Math.min(GROUP_SIZE, workers - group * GROUP_SIZE),
+  )
+}
+
+/** Whether `balancesGroups` changes the shards of so many workers. */
+export function hasUnequalGroups(partition: string, workers: number): boolean {
+  const lastGroupSize = workers % GROUP_SIZE
+  const isLastGroupSmall = lastGroupSize > 0 && lastGroupSize < GROUP_SIZE - 1
+  return partition === 'dirichlet' && workers > GROUP_SIZE && isLastGroupSmall
+}
+
 function dirichletSequence(
   labels: Uint16Array,
   classes: number,
-  workers: number,
+  groupSizes: number[],
   alpha: number,
   random: RandomSource,
   records: string,
 ): Run[] {
+  const workers = sum(groupSizes)
   const sequence: Run[] = []
   let dealt = 0
-  for (let first = 0; first < workers; first += GROUP_SIZE) {
-    const groupWorkers = Math.min(GROUP_SIZE, workers - first)
-    const end =
-      first + groupWorkers === workers
-        ? labels.length
-        : dealt + Math.floor((labels.length * groupWorkers) / workers)
+  for (const [group, groupWorkers] of groupSizes.entries()) {
+    const isLastGroup = group === groupSizes.length - 1
+    const end = isLastGroup
+      ? labels.length
+      : dealt + Math.floor((labels.length * groupWorkers) / workers)
     const counts = new Array<number>(classes).fill(0)
     for (let i = dealt; i < end; i++) counts[labels[i]]++
     dealt = end

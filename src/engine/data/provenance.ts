@@ -22,7 +22,7 @@ const split = z.object({
   classesPerWorker: whole,
   sizeAlpha: z.number().min(0),
   testImages: whole,
-  drawVersion: z.literal([4, 5]),
+  drawVersion: z.literal([4, 5, 6]),
   pipelineVersion: z.literal([5, 6, 7]),
 })
 

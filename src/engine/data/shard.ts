@@ -81,7 +81,7 @@ export interface PartitionChoice {
 /** As `partitionOf`, among `workers`, and each time anew. */
 export async function makePartition(
   dataset: Dataset,
-  choice: PartitionChoice & Pick<PartitionOptions, 'variesTinyShards'>,
+  choice: PartitionChoice & Pick<PartitionOptions, 'variesTinyShards' | 'balancesGroups'>,
 ): Promise<Partition> {
   const { trainImages, heldOutImages = 0, partition: scheme } = choice
   const first = trainImages - heldOutImages

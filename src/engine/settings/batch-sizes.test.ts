@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { BatchStream } from '../data/batches.ts'
-import { batchSizesBySpeed } from './batch-sizes.ts'
-import { resolve } from './resolve.ts'
+import { batchSizesBySpeed, beforeMeasuring } from './batch-sizes.ts'
+import { parseRunConfig, resolve } from './resolve.ts'
 import { identityOf } from './versions/stored.ts'
 
 it.each([
@@ -44,4 +44,12 @@ it('a worker with a smaller batch keeps the run’s epochs, and goes through its
   const stream = new BatchStream({ images: labels, labels }, new Float32Array(), options)
   expect(stream.batchesPerEpoch).toBe(2)
   expect(new Set(Array.from({ length: 8 }, () => [...stream.take().labels]).flat()).size).toBe(32)
+})
+
+it('measured batch sizes are measured again for the next run, and typed ones stay', () => {
+  const typed = resolve({ workers: 2, batchSizes: '32,8' }).config
+  const measured = parseRunConfig({ ...typed, batchSizesMeasured: true })
+  expect(beforeMeasuring(typed)).toEqual(typed)
+  expect(beforeMeasuring(measured)).toEqual({ ...typed, batchSizes: 'by-speed' })
+  expect(identityOf(measured)).toEqual(identityOf(typed))
 })

@@ -29,9 +29,14 @@ export const listedBatchSizes = ({ batchSizes }: Batched): number[] =>
 export const batchSizeOf = (run: Batched, worker: number): number =>
   listedBatchSizes(run)[worker] ?? run.batchSize
 
-/** The settings from which a room has made such a run. Its next one may have other devices. */
-export const beforeMeasuring = <Run extends Batched>(run: Run): Run =>
-  listedBatchSizes(run).length > 0 ? { ...run, batchSizes: 'by-speed' } : run
+/**
+ * The settings from which a room has made such a run. Its next one may have other devices. A list
+ * that somebody has typed stays.
+ */
+export const beforeMeasuring = <Run extends { batchSizes: string; batchSizesMeasured: boolean }>(
+  run: Run,
+): Run =>
+  run.batchSizesMeasured ? { ...run, batchSizes: 'by-speed', batchSizesMeasured: false } : run
 
 export interface MeasuredWorker {
   /**

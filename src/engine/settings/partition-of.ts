@@ -28,7 +28,7 @@ export function partitionOf(
     classesPerWorker,
     sizeAlpha,
   } = choice
-  const { variesTinyShards } = behaviorOf(choice)
+  const { variesTinyShards, balancesGroups } = behaviorOf(choice)
   const workers = clients || choice.workers
   const key = JSON.stringify([
     trainImages,
@@ -41,10 +41,12 @@ export function partitionOf(
     classesPerWorker,
     sizeAlpha,
     variesTinyShards,
+    balancesGroups,
   ])
   const known = partitions.get(dataset)
   if (known?.key === key) return known.partition
-  const made = makePartition(dataset, { ...choice, workers, variesTinyShards }).catch((error) => {
+  const options = { ...choice, workers, variesTinyShards, balancesGroups }
+  const made = makePartition(dataset, options).catch((error) => {
     throw clients ? aboutClients(error) : error
   })
   partitions.set(dataset, { key, partition: made })

@@ -137,7 +137,7 @@ it('recipes follow what flags change in a file that leaves settings open, but no
       { frontEnd: 'flags', file: resolveStored(written, { frontEnd: 'file' }) },
     )
   const { config } = resolve(main)
-  expect(over({ ...main, version: 8 }).config).toEqual(
+  expect(over({ ...main, version: 9 }).config).toEqual(
     resolve({ ...main, algorithm: 'd-sum' }).config,
   )
   expect(over(storedConfig(config)).config.learningRate).toBe(config.learningRate)

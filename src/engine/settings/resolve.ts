@@ -11,6 +11,7 @@ import { chosenOf, type Values, valuesWhere, writtenName } from './chosen.ts'
 import { judge } from './constraints/index.ts'
 import type { Verdict } from './constraints/row.ts'
 import { ConfigError } from './errors.ts'
+import { needsBalancedGroups } from './fields/data.ts'
 import { type RunConfig, settingAt } from './fields/index.ts'
 import { stepsOf } from './fields/training.ts'
 import {
@@ -220,21 +221,40 @@ const stages: readonly Stage[] = [
   forStragglers,
   ownTrainImages,
   namedEvaluations,
-  ({ edition, run, chosen, frontEnd, file }) => [
-    {
-      origin: 'version',
-      values: {
-        ...(!file && (frontEnd === 'flags' || frontEnd === 'sweep') && scriptDefaults),
-        ...edition.defaults(run, chosen),
-      },
-    },
-    // Only where it makes a difference, so that other runs keep their identity, and open in earlier
-    // releases.
-    edition.foldsBatchNorm &&
-      freezesBatchNorm(run) &&
-      !isComplete(chosen) && { origin: 'model', values: { trainerVersion: 8 } },
-  ],
+  localTests,
+  defaultsOfVersion,
+  newerSwitches,
 ]
+
+/** Where a recipe saves time on the tests of local models, they still cover the whole test set. */
+function localTests({ edition, run, chosen }: StageInput): ReturnType<Stage> {
+  const isLimitedByRecipe =
+    !('ownModelTests' in chosen) && (run.ownModelTests > 0 || run.quickEvaluations)
+  return [
+    edition.splitsLocalTests &&
+      isLimitedByRecipe && { origin: 'dataset', values: { splitLocalTests: true } },
+  ]
+}
+
+function defaultsOfVersion({ edition, run, chosen, frontEnd, file }: StageInput): Layer[] {
+  const isScript = !file && (frontEnd === 'flags' || frontEnd === 'sweep')
+  const values = { ...(isScript && scriptDefaults), ...edition.defaults(run, chosen) }
+  return [{ origin: 'version', values }]
+}
+
+/**
+ * A version switch is raised only where it makes a difference, so that other runs keep their
+ * identity, and open in earlier releases.
+ */
+function newerSwitches({ edition, run, chosen }: StageInput): ReturnType<Stage> {
+  if (isComplete(chosen)) return []
+  return [
+    edition.foldsBatchNorm &&
+      freezesBatchNorm(run) && { origin: 'model', values: { trainerVersion: 8 } },
+    edition.balancesGroups &&
+      needsBalancedGroups(run) && { origin: 'dataset', values: { drawVersion: 6 } },
+  ]
+}
 
 /** Steps replace the epochs of a recipe or file, and fewer bits ask for compression. */
 function implied({ run, chosen, edition }: StageInput): ReturnType<Stage> {

@@ -60,6 +60,7 @@ async function evaluated(
   seeds: number[],
   sent: SentBytes | null = null,
   mostAlone?: number,
+  { splitsLocalTests = false } = {},
 ) {
   const backend = await openBackend({
     name,
@@ -90,6 +91,7 @@ async function evaluated(
         strip,
         start,
         maxLocalExamples: mostAlone,
+        splitsLocalTests,
       }),
     }
   })
@@ -220,6 +222,19 @@ describe.each<BackendName>(['simd', 'wasm'])('what is evaluated together, on %s'
       expect(scores.averagedAccuracy).toBe(scores.accuracy)
       expect(predictions.averagedStrip).toEqual(predictions.strip)
     }
+  })
+
+  it('with split tests, equal local models have the averaged one’s confusion between them', async () => {
+    const { results } = await evaluated(name, [1, 1, 1], null, 10, { splitsLocalTests: true })
+    expect(results.map(({ scores }) => scores.examples)).toEqual([23, 23, 24])
+    const [{ predictions }] = results
+    const summed = predictions.confusion.map((_, cell) =>
+      sum(results.map((result) => result.predictions.confusion[cell])),
+    )
+    expect(summed).toEqual(predictions.averagedConfusion)
+
+    const extended = await evaluated(name, [1, 1, 1], null, 50, { splitsLocalTests: true })
+    expect(extended.results.map(({ scores }) => scores.examples)).toEqual([50, 50, 50])
   })
 
   it('distances say how far each model is from the mean, and from the start', async () => {

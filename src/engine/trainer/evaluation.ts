@@ -14,7 +14,13 @@ import { type EvaluatedVectors, readEvaluatedVectors } from './evaluated-vectors
 import type { EvaluationEvent } from './events.ts'
 import type { FineTuning } from './fine-tuning.ts'
 import type { JointPredictions } from './insight.ts'
-import { clientsNotTested, type JointTestParts, testAveraged, testClients } from './joint-test.ts'
+import {
+  clientsNotTested,
+  findTestRange,
+  type JointTestParts,
+  testAveraged,
+  testClients,
+} from './joint-test.ts'
 import { reweightAccuracy } from './metrics.ts'
 import type { PersonalTensors } from './personal-tensors.ts'
 import {
@@ -52,8 +58,10 @@ export interface EvaluatorParts extends JointTestParts {
   isCommon?: boolean
   /** whether a calibration is only for the averaged model */
   keepsOwnState?: boolean
-  /** on how many of the first test images a worker tests its own model; absent: on all */
+  /** on how many of the first test images a worker tests its local model; absent: on all */
   maxLocalExamples?: number
+  /** whether it takes its part of the test images instead, extended to at least that many */
+  splitsLocalTests?: boolean
   /**
    * this worker's distribution: its examples of each class, and with feature skew the test images
    * as it would see them; or a test split of its own
@@ -139,7 +147,9 @@ export class Evaluator {
     // A calibration changes the statistics with which the own model is tested, so that test then
     // comes after it.
     let localResult =
-      testsLocalModel && !calibrate ? await this.testLocalModel(algorithm.model, fineTune) : null
+      testsLocalModel && !calibrate
+        ? await this.testLocalModel(algorithm.model, communicator, fineTune)
+        : null
     const arrays = [mean.model, mean.point, calibrate ? null : mean.state, mean.correction].filter(
       (array) => array !== null,
     )
@@ -149,7 +159,8 @@ export class Evaluator {
       testsLocalModel ? sentBytes : null,
     )
     if (calibrate && isAveraged) await this.calibrate(vectors, calibrate)
-    if (testsLocalModel) localResult ??= await this.testLocalModel(algorithm.model, fineTune)
+    if (testsLocalModel)
+      localResult ??= await this.testLocalModel(algorithm.model, communicator, fineTune)
 
     if (!isAveraged && localResult)
       return {
@@ -170,19 +181,31 @@ export class Evaluator {
     }
   }
 
-  /** Tests this worker's own model, or what fine-tuning makes of it. */
-  private async testLocalModel(model: Vector, fineTune?: FineTuning) {
-    if (fineTune) return fineTune((runner, at) => this.testModel(at, runner))
-    return { ...(await this.testModel(model, this.parts.runner)), tuned: null }
+  /** Tests this worker's local model, or what fine-tuning makes of it. */
+  private async testLocalModel(model: Vector, communicator: Communicator, fineTune?: FineTuning) {
+    const examples = this.selectLocalTest(communicator)
+    if (fineTune) return fineTune((runner, at) => this.testModel(at, runner, examples))
+    return { ...(await this.testModel(model, this.parts.runner, examples)), tuned: null }
   }
 
-  private async testModel(model: Vector, runner: ModelRunner) {
+  private selectLocalTest({ rank, size }: Communicator): Examples {
+    const { test, splitsLocalTests, testIsOwn, maxLocalExamples } = this.parts
+    const total = test.labels.length
+    const isSplit = splitsLocalTests && !testIsOwn
+    const [first, end] = isSplit ? findTestRange(total, rank, size) : [0, 0]
+    const count = Math.max(end - first, maxLocalExamples ?? total)
+    if (count >= total) return test
+    const positions = Array.from({ length: count }, (_, offset) => (first + offset) % total)
+    return examplesAt(test, positions)
+  }
+
+  private async testModel(model: Vector, runner: ModelRunner, examples: Examples) {
     const parts = { ...this.parts, runner }
     const { test, local, strip, classes, maxLocalExamples = test.labels.length } = parts
-    const count = Math.min(maxLocalExamples, test.labels.length)
-    const isWhole = count === test.labels.length
-    const score = await scoreModel(parts, model, 0, count)
-    const skewed = local?.test ? await scoreModel(parts, model, 0, count, local.test) : score
+    const isWhole = examples === test
+    const score = await scoreModel(parts, model, 0, examples.labels.length, examples)
+    const skewedCount = Math.min(maxLocalExamples, test.labels.length)
+    const skewed = local?.test ? await scoreModel(parts, model, 0, skewedCount, local.test) : score
     const ofSplit =
       local?.split && (await scoreModel(parts, model, 0, local.split.labels.length, local.split))
     let personalizedAccuracy: number | null = null
@@ -195,7 +218,7 @@ export class Evaluator {
             local.counts,
           )
     }
-    // The images of the strip may not be among the first.
+    // The images of the strip may not be among these.
     const ofStrip = isWhole
       ? selectPredictions(score, strip)
       : await scoreModel(parts, model, 0, strip.length, examplesAt(test, strip))

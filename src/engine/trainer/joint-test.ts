@@ -122,7 +122,7 @@ export async function testClients(
 /**
  * Where a worker's part of so many examples begins and ends. Workers beyond the testers get none.
  */
-const findTestRange = (count: number, rank: number, testers: number) =>
+export const findTestRange = (count: number, rank: number, testers: number) =>
   [rank, rank + 1].map((boundary) => Math.min(count, Math.floor((boundary * count) / testers)))
 
 /**

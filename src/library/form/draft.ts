@@ -27,7 +27,10 @@ import {
 } from '../../engine/index.ts'
 import { type FieldSpec, fieldAt, runFields } from './fields.ts'
 
-/** What the user has typed, by path of the field. Numbers stay text until they are valid. */
+/**
+ * What the user has typed, by path of the field. Numbers stay text until they are valid. A draft
+ * from an earlier link may also have `defaults`, the version by which it follows the room's size.
+ */
 export type Draft = Readonly<Record<string, string | boolean>>
 
 export interface CheckedDraft {
@@ -41,10 +44,14 @@ export interface CheckedDraft {
  * Reads the numbers and lists in a draft. What cannot be read stays text, for the resolver to
  * refuse.
  */
-export const chosenIn = (draft: Draft): Values =>
+export const chosenIn = ({ defaults, ...fields }: Draft): Values =>
   Object.fromEntries(
-    Object.entries(draft).map(([path, typed]) => [path, valueIn(fieldAt.get(path), typed)]),
+    Object.entries(fields).map(([path, typed]) => [path, valueIn(fieldAt.get(path), typed)]),
   )
+
+/** Undefined for today's version. */
+export const versionIn = ({ defaults }: Draft): number | undefined =>
+  defaults === undefined ? undefined : Number(defaults)
 
 function valueIn(field: FieldSpec | undefined, typed: string | boolean): unknown {
   if (field?.kind === 'number' && typeof typed === 'string')
@@ -86,7 +93,8 @@ const known = new WeakMap<Draft, Resolved>()
 
 /** What a draft means, as far as it is valid. Every field asks for it, so it is remembered. */
 export function resolvedDraft(draft: Draft): Resolved {
-  const resolved = known.get(draft) ?? tryResolve(chosenIn(draft), { frontEnd: 'form' })
+  const resolved =
+    known.get(draft) ?? tryResolve(chosenIn(draft), { frontEnd: 'form', version: versionIn(draft) })
   known.set(draft, resolved)
   return resolved
 }
@@ -143,6 +151,7 @@ export function isAsked(path: string, draft: Draft, simulated: boolean): boolean
   // New runs that freeze BatchNorm get a later trainer than the schema's default.
   if (path === 'trainerVersion' && config.freezeBatchNorm > 0 && path in draft && !unused.has(path))
     return true
+  if (path === 'drawVersion' && !unused.has(path)) return path in draft
   if (settings[path]?.isForOldRuns) return String(values[path]) !== fieldAt.get(path)?.initial
   return !(
     userDataOf(config) &&
@@ -184,6 +193,7 @@ export function changed(draft: Draft, path: string, value: string | boolean): Dr
     const others = without(
       draft,
       'recipe',
+      'defaults',
       ...(value === 'usual' ? [] : ['startFrom']),
       ...(hasLength ? ['steps', 'epochs'] : []),
     )
@@ -196,5 +206,5 @@ export function changed(draft: Draft, path: string, value: string | boolean): Dr
     return without(next, 'compressUpdates')
   if (!['dataset', 'startFrom'].includes(path) || canLearn(plannedIn(next).model, plannedIn(next)))
     return next
-  return { ...without(next, 'model', 'recipe', 'startFrom'), [path]: value }
+  return { ...without(next, 'model', 'recipe', 'defaults', 'startFrom'), [path]: value }
 }

@@ -25,6 +25,8 @@ export function issueText(path: string, message: string): string {
   const field = fieldAt.get(path)
   const value = WRONG_VALUE.exec(message)?.[1]
   if (!field || value === undefined || !ABOUT_RANGE.test(message)) return message
+  // A text is wrong for its length or its content, which only the message knows.
+  if ((field.kind === 'text' || field.kind === 'lines') && value.startsWith('"')) return message
   const note =
     field.kind === 'number' && value.startsWith('"')
       ? readNumber(JSON.parse(value), field).note

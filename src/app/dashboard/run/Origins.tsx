@@ -10,6 +10,7 @@ import {
   type FieldSpec,
   fieldValue,
   resolvedDraft,
+  versionIn,
   without,
 } from '../../../library/index.ts'
 import { fieldLabel, optionLabel } from '../../base/texts/labels.ts'
@@ -56,6 +57,7 @@ export function SettingsNotes() {
   const notes = useMemo(() => {
     const { notes } = tryResolve(chosenIn(draft), {
       frontEnd: 'form',
+      version: versionIn(draft),
       isSimulated,
       nameOf: (path) => `“${fieldLabel(path)}”`,
     })

@@ -30,7 +30,7 @@ export function shrinkSlowBatches(
   const measured = computers.map((computer, worker) => ({ computer, stepMs: stepMs[worker] }))
   const batchSizes = batchSizesBySpeed(status.config.batchSize, measured)
   if (batchSizes === null) return null
-  const config = { ...status.config, batchSizes }
+  const config = { ...status.config, batchSizes, batchSizesMeasured: true }
   const slow = batchSizes
     .split(',')
     .flatMap((size, worker) =>

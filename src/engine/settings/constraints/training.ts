@@ -2,7 +2,7 @@
 
 import { optimizerOf, stepsPerRound } from '../../algorithms/index.ts'
 import { LabError } from '../../base/errors.ts'
-import { modalities } from '../../modalities/index.ts'
+import { modalities, userDataOf } from '../../modalities/index.ts'
 import { isPretrained } from '../../models/dinov2.ts'
 import { tensorsChosenBy } from '../../models/groups.ts'
 import { isImported } from '../../models/imported.ts'
@@ -23,6 +23,7 @@ import {
   inapplicable,
   inert,
   refused,
+  tolerated,
   unlessAlgorithm,
   unlessImages,
 } from './row.ts'
@@ -124,6 +125,10 @@ export const ofTraining: Constraint[] = [
   ignored('fineTuneRate', (run) => run.fineTuneSteps === 0 && `${run.name('fineTuneSteps')} is 0`),
 
   inapplicable('batchSizes', whyEqualBatches),
+  tolerated(
+    'batchSizesMeasured',
+    (run) => listedBatchSizes(run).length === 0 && `${run.name('batchSizes')} is no list`,
+  ),
   refused('batchSizes', (run) => {
     const sizes = listedBatchSizes(run)
     const isWrong =
@@ -226,6 +231,14 @@ export const ofTraining: Constraint[] = [
     (run) =>
       (hasClients(run) || run.ownModelTests >= (run.heldOutImages || run.testImages)) &&
       'every model is tested on all examples',
+  ),
+  tolerated(
+    'splitLocalTests',
+    (run) =>
+      (hasClients(run) ||
+        Boolean(userDataOf(run)) ||
+        !(run.ownModelTests || run.quickEvaluations)) &&
+      'every local model is tested on all of its test examples',
   ),
   doubtful(
     'evaluateBetweenRounds',

@@ -9,7 +9,12 @@ import {
   STATISTICS_FORM,
 } from '../../data/own-format.ts'
 import { readIndices } from '../../data/own-indices.ts'
-import { hasSmallUnevenShards, MIN_ALPHA, partitionNames } from '../../data/partition.ts'
+import {
+  hasSmallUnevenShards,
+  hasUnequalGroups,
+  MIN_ALPHA,
+  partitionNames,
+} from '../../data/partition.ts'
 import { datasetFormats, formatNames } from '../../data/sets/index.ts'
 import { shiftNames } from '../../data/shift.ts'
 import { canaryProblem } from '../../protection/canary.ts'
@@ -48,6 +53,10 @@ export interface Drawn {
 export const isDrawnAnew = (run: Drawn): boolean =>
   (run.clients > 0 && run.candidates > 0) ||
   hasSmallUnevenShards(run, (run.trainImages - run.heldOutImages) / (run.clients || run.workers))
+
+/** Whether `drawVersion` 6 gives a run other shards than 5. */
+export const needsBalancedGroups = (run: Drawn): boolean =>
+  hasUnequalGroups(run.partition, run.clients || run.workers)
 
 /** Enough for 1,000 columns with long names. */
 const MAX_LAYOUT_LENGTH = 300_000
@@ -147,8 +156,8 @@ export const data = {
     label: 'α of shard sizes',
   },
   drawVersion: {
-    schema: z.literal([4, 5]).default(5),
-    help: 'How shards of different sizes and the clients that are asked for their loss are drawn. 4: as in runs of earlier versions, in which shards of up to ten images were equally large, and clients with many images were asked no more often than others',
+    schema: z.literal([4, 5, 6]).default(5),
+    help: 'How shards and clients are drawn. 6: a Dirichlet partition is drawn in groups of about equal size; new runs take it where that makes a difference. 5: in groups of ten, as published, so that the last of 11 workers gets an IID shard. 4: also, shards of up to ten images are equally large, and clients with many images are asked for their loss no more often than others',
     label: 'Drawn as in version',
     isForOldRuns: true,
   },

@@ -70,6 +70,12 @@ export const training = {
     suggestions: ['equal', 'by-speed'],
     off: 'equal',
   },
+  batchSizesMeasured: {
+    schema: z.boolean().default(false),
+    help: 'A room sets this when it stores a list in batchSizes, so that a run with the same settings on other devices measures them again',
+    label: 'Batches were measured',
+    isForOldRuns: true,
+  },
   learningRate: {
     isBasic: true,
     schema: z.number().positive().max(100).default(0.01),
@@ -172,10 +178,15 @@ export const training = {
     schema: z.boolean().default(false),
     help: 'Also evaluate at step 0 and densely at first. Every evaluation then tests the averaged model, and all but the last take only 200 to 2,000 examples',
   },
+  splitLocalTests: {
+    schema: z.boolean().default(false),
+    help: 'Each worker tests its local model on another part of the test examples, so that their mean and the averaged model are measured on the same examples. ownModelTests is then the smallest size of a part',
+    label: 'Split the test set among local models',
+  },
   ownModelTests: {
     schema: z.int().min(0).max(1_000_000).default(0),
-    help: 'On how many of the test examples each worker tests its own model; 0: on all. Fewer save time with many workers. The averaged model is always tested on all',
-    label: 'Test own models on',
+    help: 'On how many of the test examples each worker tests its local model; 0: on all. Fewer save time with many workers. The averaged model is always tested on all',
+    label: 'Test local models on',
     unit: 'images',
   },
   testViews: {

@@ -5,11 +5,11 @@
 
 import { findAlgorithm } from '../../algorithms/index.ts'
 import { chosenOf, writtenName } from '../chosen.ts'
-import type { RunConfigInput } from '../fields/index.ts'
+import type { RunConfig, RunConfigInput } from '../fields/index.ts'
 import { stepsOf } from '../fields/training.ts'
 import type { Layer, Stage, StageInput } from '../layers.ts'
 
-interface NamedRecipe {
+export interface NamedRecipe {
   title: string
   help: string
   /** what it chooses for every run */
@@ -22,10 +22,14 @@ interface NamedRecipe {
   forAlgorithm?: RunConfigInput
   /** what was tuned for its own model and algorithm, and holds only for these */
   tuned?: RunConfigInput
+  /** takes the place of parts of `tuned` in a run of at most one epoch */
+  tunedShort?: RunConfigInput
   /** Each of these gives way if it does not go with the user's choices. */
   extras?: RunConfigInput
   /** whether the rules of workers.ts apply */
   followsWorkers?: true
+  /** whether any number of workers shares the global batch of four, where `tuned` holds */
+  keepsGlobalBatch?: true
 }
 
 const signsToAServer = {
@@ -85,6 +89,9 @@ export const namedRecipes = {
     title: 'CIFAR-10: ResNet20',
     help: 'ResNet20 on non-IID CIFAR-10 (alpha 0.1), by GT-Muon with quantized gossip',
     choices: { ...mainJob, model: 'resnet20-bn', epochs: 7, preferInt16: true },
+    // So few images are worth more as twice the steps, and BatchNorm needs half of them to settle.
+    tunedShort: { batchSize: 32, learningRate: 0.018, freezeBatchNorm: 0.5 },
+    keepsGlobalBatch: true,
     evaluations: 7,
     extras: { calibrationImages: 512, calibrateEvaluations: true },
   },
@@ -105,6 +112,8 @@ export const namedRecipes = {
       ...mainJob,
       model: 'dinov2-small',
       epochs: 0.5,
+      // Each is tested twice, and takes half as long as a training image.
+      testImages: 5_000,
       batchSize: 32,
       evaluateAveraged: 'always',
     },
@@ -154,6 +163,10 @@ export function recipeIn({ chosen, file, edition }: StageInput): Partial<NamedRe
   return name ? (edition.namedRecipes[name] ?? namedRecipes[name]) : {}
 }
 
+/** Whether a run has the model and the algorithm for which its recipe was tuned. */
+export const isTunedFor = ({ choices }: Partial<NamedRecipe>, run: RunConfig): boolean =>
+  run.algorithm.id === choices?.algorithm?.id && run.model === choices?.model
+
 export const namedChoices: Stage = (input) => {
   const { choices } = recipeIn(input)
   // The user's own data takes the place of the recipe's.
@@ -182,7 +195,9 @@ export const namedEvaluations: Stage = (input) => {
 
 export const namedTuning: Stage = (input) => {
   const { run, chosen } = input
-  const { choices, compression, forAlgorithm, tuned, extras = {} } = recipeIn(input)
+  const recipe = recipeIn(input)
+  const { choices, compression, forAlgorithm, tuned, tunedShort, extras = {} } = recipe
+  const isShort = run.epochs > 0 && run.epochs <= 1 && !('steps' in chosen)
   const part = (values: object, optional?: string): Layer => ({
     origin: 'recipe',
     values: chosenOf(values),
@@ -195,7 +210,8 @@ export const namedTuning: Stage = (input) => {
   return [
     choices?.dataset === run.dataset && part({ testImages: choices.testImages ?? 10_000 }),
     forAlgorithm && hasItsAlgorithm && part(forAlgorithm),
-    tuned && hasItsAlgorithm && run.model === choices?.model && part(tuned),
+    tuned && isTunedFor(recipe, run) && part(tuned),
+    tunedShort && isShort && isTunedFor(recipe, run) && part(tunedShort),
     ...Object.entries(extras).map(([name, value]) =>
       part({ [name]: value }, `The recipe’s ${(input.nameOf ?? writtenName)(name)} is left out`),
     ),

@@ -5,11 +5,12 @@ import { resolveScripted, resolveStored, storedConfig } from '../versions/stored
 
 const main = { recipe: 'cifar10-resnet20', workers: 16 }
 const today = {
-  batchSize: 24,
+  batchSize: 16,
   topology: 'kautz',
   algorithm: { beta: 0.9 },
   trainerVersion: 8,
-  learningRate: 0.018,
+  learningRate: 0.013,
+  drawVersion: 6,
 }
 const before = {
   batchSize: 64,
@@ -50,6 +51,16 @@ describe('a recipe follows the number of workers', () => {
     })
   })
 
+  it('ResNet20’s short run has half the global batch, and no full run uploads 1,000 MB', () => {
+    const short = { recipe: main.recipe, epochs: 0.7 }
+    expect(resolve(short).config).toMatchObject({ batchSize: 32, freezeBatchNorm: 0.5 })
+    expect(resolve({ ...short, workers: 10 }).config).toMatchObject({ batchSize: 12, steps: 292 })
+    expect(resolve({ ...short, algorithm: 'd-sum' }).config.batchSize).toBe(16)
+    const bytesPerStep = 3 * 198_100
+    for (let workers = 5; workers <= 16; workers++)
+      expect(resolve({ ...main, workers }).config.steps * bytesPerStep).toBeLessThan(1e9)
+  })
+
   it('without refusing anything that version 7 allowed', { tags: 'long' }, () => {
     const others = [
       { participation: 0.5 },
@@ -69,7 +80,7 @@ describe('a recipe follows the number of workers', () => {
   it('only once, if a run’s own file is given with its recipe', () => {
     const { config } = resolve(main)
     const file = resolveStored(storedConfig(config), { frontEnd: 'file' })
-    expect(file.version).toBe(8)
+    expect(file.version).toBe(9)
     expect(resolve({ recipe: main.recipe }, { file }).config).toEqual(config)
   })
 })
@@ -84,7 +95,7 @@ describe('a choice under which it learns badly', () => {
       expect.stringMatching(
         /^topology ring: 16 workers mix slowly.*gap 0\.051.*Take topology kautz/,
       ),
-      expect.stringMatching(/^batchSize 64: .*only 336 steps.*Take batchSize 24/),
+      expect.stringMatching(/^batchSize 64: .*only 336 steps.*Take batchSize 16/),
     ])
     expect(notesOf({ topology: 'one-peer-exponential' })).toEqual([
       expect.stringContaining('a single neighbor'),
@@ -123,4 +134,21 @@ describe('version 7 keeps its run', () => {
   it('but a script that names no version starts a new one', () => {
     expect(resolveScripted(main, {}).config).toMatchObject(today)
   })
+})
+
+it('version 8 keeps its runs', () => {
+  const inVersion8 = (settings: object) => resolve(settings, { version: 8 }).config
+  expect(inVersion8(main)).toMatchObject({
+    batchSize: 24,
+    learningRate: 0.018,
+    drawVersion: 5,
+    splitLocalTests: false,
+  })
+  expect(storedConfig(inVersion8(main)).version).toBe(8)
+  expect(inVersion8({ recipe: main.recipe, epochs: 0.7 })).toMatchObject({
+    batchSize: 64,
+    learningRate: 0.015,
+    freezeBatchNorm: 0.75,
+  })
+  expect(inVersion8({ recipe: 'cifar10-lora' }).testImages).toBe(10_000)
 })

@@ -15,7 +15,7 @@ import type { RunConfig } from '../fields/index.ts'
 import { stepsOf } from '../fields/training.ts'
 import type { Layer, Stage, StageInput } from '../layers.ts'
 import type { Note } from '../resolve.ts'
-import { recipeIn } from './named.ts'
+import { isTunedFor, recipeIn } from './named.ts'
 
 const TUNED_WORKERS = 4
 /** A ring of eight is below this. */
@@ -25,37 +25,52 @@ const MIN_BATCH = 8
 const FEW_STEPS = 200
 
 /**
- * Workers share the global batch of four, in multiples of four examples. They send the same bytes
- * in every step, so in a long run, each further worker adds a sixth of a batch to it.
+ * A tracker has the noise of the few small batches nearby. More momentum averages over the steps
+ * that gossip needs to bring the others.
  */
-function batchFor(run: RunConfig, tuned: number): number {
-  const isShort =
-    run.epochs > 0 && stepsOf({ ...run, workers: TUNED_WORKERS, batchSize: tuned }) < FEW_STEPS
-  const added = isShort ? 0 : (run.workers - TUNED_WORKERS) / 6
-  const batch = (tuned * (TUNED_WORKERS + added)) / run.workers
-  return Math.min(tuned, Math.max(MIN_BATCH, 4 * Math.round(batch / 4)))
+const MUON_BETA = 0.9
+/** With that momentum and the same global batch, a lower learning rate is better. */
+const LEARNING_RATE_FACTOR = 0.85
+
+/**
+ * The global batch, as a multiple of that of four workers. Workers send the same bytes in every
+ * step, so in a long run, each further one adds a sixth of a batch, which saves steps.
+ */
+function findBatchGrowth(run: RunConfig, tunedBatch: number): number {
+  const tunedSteps = stepsOf({ ...run, workers: TUNED_WORKERS, batchSize: tunedBatch })
+  if (run.epochs > 0 && tunedSteps < FEW_STEPS) return 1
+  return (TUNED_WORKERS + (run.workers - TUNED_WORKERS) / 6) / TUNED_WORKERS
+}
+
+/** Each worker's part of a global batch, in multiples of four examples. */
+function divideBatch(tunedBatch: number, growth: number, workers: number): number {
+  const batch = (tunedBatch * TUNED_WORKERS * growth) / workers
+  return Math.min(tunedBatch, Math.max(MIN_BATCH, 4 * Math.round(batch / 4)))
 }
 
 export const forWorkers: Stage = (input) => {
   const { run, edition, suggested } = input
-  const [isNamed, hasMuon] = [recipeIn(input).followsWorkers, run.algorithm.id === 'gt-muon']
-  if (!(isNamed || (isImported(run) && hasMuon)) || run.workers <= TUNED_WORKERS || hasClients(run))
-    return []
+  const recipe = recipeIn(input)
+  const hasMuon = run.algorithm.id === 'gt-muon'
+  const followsWorkers = recipe.followsWorkers || (isImported(run) && hasMuon)
+  if (!followsWorkers || run.workers <= TUNED_WORKERS || hasClients(run)) return []
+
   const tuned = suggested()
-  const batchSize = batchFor(run, tuned.batchSize)
-  const gossips = findPartnerKind(run) === 'neighbors' && allowsKautz(run)
-  const growth = (run.workers * batchSize) / (TUNED_WORKERS * tuned.batchSize)
+  const keepsGlobalBatch = recipe.keepsGlobalBatch && isTunedFor(recipe, run)
+  const growth = keepsGlobalBatch ? 1 : findBatchGrowth(run, tuned.batchSize)
+  const batchSize = divideBatch(tuned.batchSize, growth, run.workers)
+  // The square-root scaling rule of adaptive optimizers.
+  const scaling = Math.sqrt((run.workers * batchSize) / (TUNED_WORKERS * tuned.batchSize))
+  const learningRate = tuned.learningRate * (keepsGlobalBatch ? LEARNING_RATE_FACTOR : scaling)
   const forMuon = {
-    // A tracker has the noise of the few small batches nearby. More momentum averages over the
-    // steps that gossip needs to bring the others.
-    'algorithm.beta': 0.9,
-    // The square-root scaling rule of adaptive optimizers.
-    learningRate: Number((tuned.learningRate * Math.sqrt(growth)).toPrecision(2)),
+    'algorithm.beta': MUON_BETA,
+    learningRate: Number(learningRate.toPrecision(2)),
   }
+  const gossips = findPartnerKind(run) === 'neighbors' && allowsKautz(run)
   const values = { batchSize, ...(gossips && { topology: 'kautz' }), ...(hasMuon && forMuon) }
   const layer: Layer = {
     origin: 'workers',
-    above: isNamed ? undefined : 'algorithm',
+    above: recipe.followsWorkers ? undefined : 'algorithm',
     values: edition.followsWorkers ? values : {},
   }
   return [{ ...layer, warnings: (final) => warningsOf(final, values, input) }]

@@ -6,7 +6,11 @@ import { behaviorOf } from './behavior.ts'
 
 it('the newest versions have every behavior, and runs of version 4 have none', () => {
   expect(
-    new Set(Object.values(behaviorOf(parseRunConfig({ trainerVersion: 8, pipelineVersion: 7 })))),
+    new Set(
+      Object.values(
+        behaviorOf(parseRunConfig({ trainerVersion: 8, pipelineVersion: 7, drawVersion: 6 })),
+      ),
+    ),
   ).toEqual(new Set([true]))
   expect(
     new Set(Object.values(behaviorOf({ trainerVersion: 6, drawVersion: 4, pipelineVersion: 5 }))),

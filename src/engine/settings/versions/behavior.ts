@@ -46,6 +46,8 @@ export function behaviorOf({ trainerVersion = 7, drawVersion = 5, pipelineVersio
     variesTinyShards: draws5,
     /** Clients with more images are likelier to be asked for their loss. */
     asksClientsBySize: draws5,
+    /** The groups of workers in a Dirichlet partition are about equally large. */
+    balancesGroups: drawVersion >= 6,
     /** All copies of an example go to one worker, and to one side of the split. */
     keepsCopiesTogether: pipelineVersion >= 6,
     /** A split into training and test examples that the user's files give is kept. */

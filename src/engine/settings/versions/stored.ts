@@ -12,7 +12,7 @@ import { chosenOf, pathOfName, type Values, valuesWhere, writtenName } from '../
 import { judgedOf } from '../constraints/index.ts'
 import { ConfigError, issueAt } from '../errors.ts'
 import { hasClients } from '../fields/clients.ts'
-import { isDrawnAnew } from '../fields/data.ts'
+import { isDrawnAnew, needsBalancedGroups } from '../fields/data.ts'
 import { loraSettings } from '../fields/fine-tuning.ts'
 import { fieldsByName, type RunConfig } from '../fields/index.ts'
 import { type Layer, merge, withDerived } from '../layers.ts'
@@ -40,6 +40,7 @@ export function versionOfNew(config: RunConfig): number {
   const { algorithm, defence, defendAgainst, drawVersion } = config
   const values = chosenOf(config)
   const isSet = (name: string) => values[pathOfName(name)] !== fieldsByName.get(name)?.initial
+  if (drawVersion > 5 || config.splitLocalTests || config.batchSizesMeasured) return 9
   if (
     config.trainerVersion > 7 ||
     config.topology === 'kautz' ||
@@ -94,8 +95,9 @@ export const storedConfig = (config: RunConfig): StoredConfig => ({
  * The same for the choices of a link, so that it also opens in earlier releases unless it needs
  * something newer.
  */
-export function versionOfChoices({ chosen, config, issues }: Resolved): number {
-  if (issues.length > 0 || 'recipe' in chosen || isImported(config)) return CONFIG_VERSION
+export function versionOfChoices(resolved: Resolved): number {
+  const { chosen, config, issues } = resolved
+  if (issues.length > 0 || 'recipe' in chosen || isImported(config)) return resolved.version
   let version = versionOfNew(config)
   while (
     version < CONFIG_VERSION &&
@@ -259,16 +261,8 @@ const later = new Set([
  * a later version adds settings.
  */
 export function identityOf(config: RunConfig, ofRows?: string): Values {
-  const {
-    partition,
-    classesPerWorker,
-    optimizer,
-    secret,
-    secretShare,
-    defence,
-    defendAgainst,
-    drawVersion,
-  } = config
+  const { partition, classesPerWorker, optimizer, secret, secretShare, defence, defendAgainst } =
+    config
   const { weighted, trackingStrength = 1, overSenders, ...algorithm } = config.algorithm
   const effective = {
     ...config,
@@ -281,6 +275,7 @@ export function identityOf(config: RunConfig, ofRows?: string): Values {
     epochs: 0,
     rounds: 0,
     batchSizes: listedBatchSizes(config).join() || 0,
+    batchSizesMeasured: false,
     // Clients give the same model however many workers play them.
     workers: hasClients(config) ? 0 : config.workers,
     optimizer: optimizer.id === 'sgd' ? 0 : optimizer,
@@ -294,7 +289,7 @@ export function identityOf(config: RunConfig, ofRows?: string): Values {
       config.trainerVersion > (hasTrainerVersions(config) ? 6 : 7) ? config.trainerVersion : 0,
     repeatableNoise:
       userDataOf(config) && differentialPrivacyOf(config) && !config.repeatableNoise ? 'no' : 0,
-    drawVersion: drawVersion === 4 || !isDrawnAnew(config) ? 0 : drawVersion,
+    drawVersion: findEffectiveDrawVersion(config),
   }
   const isOff = (value: unknown) => value === 0 || value === false || value === 'none'
   return valuesWhere(
@@ -302,4 +297,10 @@ export function identityOf(config: RunConfig, ofRows?: string): Values {
     (name, value) =>
       !isOff(value) && !(later.has(name) && value === fieldsByName.get(name)?.initial),
   )
+}
+
+/** The oldest `drawVersion` that gives a run its shards and clients, with 0 for version 4. */
+function findEffectiveDrawVersion(config: RunConfig): number {
+  if (config.drawVersion >= 6 && needsBalancedGroups(config)) return 6
+  return config.drawVersion >= 5 && isDrawnAnew(config) ? 5 : 0
 }

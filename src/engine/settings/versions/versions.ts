@@ -6,6 +6,7 @@
 
 import { findAlgorithm, optimizerOf } from '../../algorithms/index.ts'
 import { ownIndicesOf } from '../../data/own-indices.ts'
+import type { FrozenMode } from '../../data/stored-images.ts'
 import { userDataOf } from '../../modalities/index.ts'
 import { optimizers } from '../../optimizers/index.ts'
 import { differentialPrivacyOf } from '../../protection/privacy.ts'
@@ -19,12 +20,18 @@ import {
   unlessImages,
 } from '../constraints/row.ts'
 import { layersLackBatchNorm } from '../constraints/training.ts'
-import { isDrawnAnew } from '../fields/data.ts'
+import { isDrawnAnew, needsBalancedGroups } from '../fields/data.ts'
 import type { RunConfig, RunConfigInput } from '../fields/index.ts'
 import type { DataFacts } from '../layers.ts'
 import { fastParts } from '../recipes/model.ts'
-import { forSlowNetworks, type RecipeName } from '../recipes/named.ts'
+import {
+  forSlowNetworks,
+  type NamedRecipe,
+  namedRecipes,
+  type RecipeName,
+} from '../recipes/named.ts'
 import type { Resolved, ResolveOptions } from '../resolve.ts'
+import { behaviorOf } from './behavior.ts'
 
 /**
  * For each former version, from 0: the defaults that it was the last to have. When you change a
@@ -59,7 +66,8 @@ const formerDefaults: readonly ((run: RunConfig) => Values)[] = [
     ...(hasTrainerVersions(run) && { trainerVersion: 6 }),
     ...(userDataOf(run) && differentialPrivacyOf(run) && { repeatableNoise: true }),
   }),
-  // In version 7, only recipes differed: see `editionOf`.
+  // In versions 7 and 8, only recipes and switches differed: see `editionOf`.
+  () => ({}),
   () => ({}),
 ]
 
@@ -73,6 +81,11 @@ const dependsOnTrainer = (run: RunConfig) => hasTrainerVersions(run) || freezesB
 
 export const freezesBatchNorm = (run: RunConfig): boolean =>
   run.freezeBatchNorm > 0 && !layersLackBatchNorm(run)
+
+/** How a run computes BatchNorm once it is frozen; undefined if it never is. */
+export function findFrozenMode(run: RunConfig): FrozenMode | undefined {
+  if (freezesBatchNorm(run)) return behaviorOf(run).foldsBatchNorm ? 'folded' : 'frozen'
+}
 
 /** Whether trainers 6 and 7 differ in this run. */
 export function hasTrainerVersions(run: RunConfig): boolean {
@@ -100,7 +113,10 @@ export const readsAsIn5 = (
 export const ofVersionFields = [
   tolerated(
     'drawVersion',
-    (run) => !isDrawnAnew(run) && 'all versions draw this run’s shards and clients alike',
+    (run) =>
+      !isDrawnAnew(run) &&
+      !needsBalancedGroups(run) &&
+      'all versions draw this run’s shards and clients alike',
   ),
   tolerated('pipelineVersion', (run) => !userDataOf(run) && 'only your own data is prepared'),
   tolerated(
@@ -161,6 +177,18 @@ const recipesUpTo6: Partial<Record<RecipeName, { choices: RunConfigInput }>> = {
     },
   },
 }
+
+const recipesUpTo8: Partial<Record<RecipeName, NamedRecipe>> = {
+  'cifar10-resnet20': {
+    ...namedRecipes['cifar10-resnet20'],
+    tunedShort: undefined,
+    keepsGlobalBatch: undefined,
+  },
+  'cifar10-lora': {
+    ...namedRecipes['cifar10-lora'],
+    choices: { ...namedRecipes['cifar10-lora'].choices, testImages: undefined },
+  },
+}
 const plainRecipesUpTo6: Partial<Record<string, Values>> = {
   dpa: { learningRate: 0.2 },
   'dpa-1g': { learningRate: 0.2 },
@@ -186,7 +214,7 @@ export function editionOf({
     }),
     hasModelRecipes: ({ recipe }: Values) =>
       recipe === undefined ? versionOfRecipes >= 6 : !(isOld && namedUpTo6.includes(recipe)),
-    namedRecipes: isOld ? recipesUpTo6 : {},
+    namedRecipes: { ...(versionOfRecipes <= 8 && recipesUpTo8), ...(isOld && recipesUpTo6) },
     /**
      * whether ResNet20 and the ViT on CIFAR have rates for single algorithms, and ResNet20 freezes
      * BatchNorm with all of them
@@ -196,6 +224,8 @@ export function editionOf({
     evaluatesQuickly: versionOfRecipes >= 8,
     keepsImageFormat: version >= 8,
     foldsBatchNorm: version >= 8,
+    balancesGroups: version >= 9,
+    splitsLocalTests: versionOfRecipes >= 9,
     plainRecipes: isOld ? plainRecipesUpTo6 : {},
     /**
      * whether text has a recipe, fewer bits turn compression on, and recipes follow what flags
@@ -246,8 +276,14 @@ export const isComplete = (chosen: Values): boolean =>
   fieldsOfVersion0.every((name) => pathOfName(name) in chosen)
 
 /**
- * What a file says beneath flags. If only these choose Muon or AdamW, their version decides which
- * one that is.
+ * What a file says beneath flags. A version switch that made no difference in the file's run stays
+ * open: if only the flags choose Muon or 11 workers, their version decides what that means.
  */
-export const fixedBy = ({ values, config }: Resolved): Values =>
-  dependsOnTrainer(config) ? values : { ...values, trainerVersion: undefined }
+export function fixedBy({ values, config }: Resolved): Values {
+  const isDrawOpen = config.drawVersion === 5 && !needsBalancedGroups(config)
+  return {
+    ...values,
+    ...(!dependsOnTrainer(config) && { trainerVersion: undefined }),
+    ...(isDrawOpen && { drawVersion: undefined }),
+  }
+}

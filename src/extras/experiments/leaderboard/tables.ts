@@ -21,6 +21,7 @@ export const GOAL = 0.8
 
 /**
  * The seed belongs to the task because it deals the shards, and some deals are easier than others.
+ * So does the published way to draw them.
  */
 export const TASK = {
   dataset: 'cifar10',
@@ -29,6 +30,7 @@ export const TASK = {
   workers: 16,
   alpha: 0.1,
   seed: 42,
+  drawVersion: 5,
   backend: 'simd',
 } as const satisfies RunConfigInput
 
@@ -77,6 +79,7 @@ const FREE: readonly (keyof RunConfig)[] = [
     'mirroring',
   ] as const),
   ...(['evaluateEvery', 'evaluateBetweenRounds', 'evaluateAveraged', 'ownModelTests'] as const),
+  'splitLocalTests',
   ...(['backend', 'preferInt16', 'trainerVersion'] as const),
 ]
 
