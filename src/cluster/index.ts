@@ -131,6 +131,12 @@ export { type CheckpointStore, estimateBytes } from './tab/stored-simulation.ts'
 export { Tab, type TabLink } from './tab/tab.ts'
 export { TrainingWorker } from './tab/training-worker.ts'
 export type { StateStore, StoredState } from './tab/worker-states.ts'
+export {
+  countCpuThreads,
+  type LocalWorkers,
+  measureContendedStepMs,
+  openBackendFor,
+} from './threads/open-backend.ts'
 export { serveThread } from './threads/serve-thread.ts'
 export { ThreadLink } from './threads/thread-link.ts'
 export type { Cores, SimulationThread, StartThread } from './threads/types.ts'

@@ -251,9 +251,9 @@ export { MAX_CHARACTERS } from './rules/syntax.ts'
 export type { Equation } from './rules/typeset.ts'
 export {
   measureRunSpeed,
+  measureSpeedOn,
   type RunSpeed,
   speedKeyOf,
-  sustainedStepMs,
 } from './selection/run-speed.ts'
 export {
   BackendSelector,
@@ -268,8 +268,8 @@ export {
   type TrainingLoop,
 } from './selection/training-loop.ts'
 export { TURN_PATIENCE_MS, type TuningStore } from './selection/tuning-store.ts'
-export { workloadOf } from './selection/workload.ts'
-export { batchSizesBySpeed, beforeMeasuring } from './settings/batch-sizes.ts'
+export { sustainedStepMs, workloadOf } from './selection/workload.ts'
+export { batchSizeOf, batchSizesBySpeed, beforeMeasuring } from './settings/batch-sizes.ts'
 export { choicesFor, differences, isSameConfig } from './settings/choices.ts'
 export {
   camelName,

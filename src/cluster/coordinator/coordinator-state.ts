@@ -31,10 +31,11 @@ export function toRunState({
     id: run,
     config,
     phase,
-    workers: workers.map((worker) => ({
-      ...worker,
-      lost: !roster.members.includes(worker.id),
-      coming: coming.some(({ id }) => id === worker.id),
+    workers: workers.map(({ id, name }) => ({
+      id,
+      name,
+      lost: !roster.members.includes(id),
+      coming: coming.some((tab) => tab.id === id),
     })),
     shards: facts?.shards ?? null,
     parameters: facts?.parameters ?? null,

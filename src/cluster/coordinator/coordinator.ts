@@ -59,7 +59,6 @@ export class RunCoordinator implements Run {
   private progressPublishedAtMs = Number.NEGATIVE_INFINITY
   /** A run that is over, and that the user has cleared from this tab. */
   private forgottenRunId: string | null = null
-  private lastJoinOrder: Extract<WorkerOrder, { type: 'prepare' }> | null = null
 
   private readonly stateListeners = new Set<(state: CoordinatorState) => void>()
   private readonly historyListeners = new Set<(events: MetricEvent[]) => void>()
@@ -78,7 +77,7 @@ export class RunCoordinator implements Run {
     extras: readonly RoomExtra[] = [],
   ) {
     this.fields = new RoomFields(extras)
-    this.worker = new OwnWorker(room, (order) => postOrder(this.addSentBytes(order)), storage)
+    this.worker = new OwnWorker(room, postOrder, storage)
     this.plan = this.fields.readPlan({ phase: 'joining', plan: null })
     this.about = { ...this.fields.initialAbout, before: this.worker.readFormerIdentity() }
     // While the owner of a locked room is away, another tab stands in as host, with fewer rights.
@@ -141,6 +140,20 @@ export class RunCoordinator implements Run {
   /** Whether a tab has a worker in the run, and so may send frames to this one. */
   isWorker(id: PeerId): boolean {
     return this.plan.run?.workers.some((worker) => worker.id === id) ?? false
+  }
+
+  /** The number of the run's workers in this browser or process, including this tab's. */
+  countLocalWorkers(): number {
+    const workerIds = new Set(this.plan.run?.workers.map(({ id }) => id))
+    const otherTabs = this.room
+      .getState()
+      .tabs.filter(({ id }) => id !== this.room.selfId && workerIds.has(id))
+    const findMachine = ({ browser, computer }: About) => browser ?? computer
+    const own = findMachine(this.about)
+    const localTabs = otherTabs.filter(
+      ({ about }) => own && findMachine(this.fields.readAbout(about)) === own,
+    )
+    return 1 + localTabs.length
   }
 
   // --- controlling the run; a refusal is a `RunRefused` ---
@@ -320,18 +333,6 @@ export class RunCoordinator implements Run {
   onWorkerReplaced(): void {
     this.worker.dispatch({ type: 'threadReplaced' })
     this.host.check()
-  }
-
-  /** A new thread of this tab has no invitation that says what its worker had sent. */
-  private addSentBytes(order: WorkerOrder): WorkerOrder {
-    if (order.type !== 'prepare' || !order.joins) return order
-    const lastStep = this.metrics.latestSteps.get(order.worker)
-    const earlierOrder = this.lastJoinOrder?.run === order.run ? this.lastJoinOrder : null
-    const invited = order.sentBefore ?? earlierOrder?.sentBefore
-    const isStepNewer = lastStep && lastStep.payloadBytes > (invited?.payloadBytes ?? 0)
-    const sentBefore = isStepNewer ? lastStep : invited
-    this.lastJoinOrder = sentBefore ? { ...order, sentBefore } : order
-    return this.lastJoinOrder
   }
 
   /** Sends collected metrics and checks deadlines. The tab calls it one to four times a second. */

@@ -6,6 +6,7 @@
 import type { PeerId, Room, TabStorage } from '../../p2p/index.ts'
 import { listPartners } from '../worker/partners.ts'
 import { type About, isActive, parseFormerIdentity, type RunStatus } from './plan.ts'
+import { chooseLaterCount, OwnSentBytes } from './sent-so-far.ts'
 import {
   advanceWorker,
   initialWorkerState,
@@ -20,13 +21,16 @@ export class OwnWorker {
   private state = initialWorkerState
   /** The room's run, whether or not this tab takes part. */
   private status: RunStatus | null = null
+  private readonly sentBytes: OwnSentBytes
 
   /** @param storage survives a reload of this tab, which then becomes the same worker again */
   constructor(
     private readonly room: Room,
     private readonly postOrder: (order: WorkerOrder) => void,
     private readonly storage?: TabStorage,
-  ) {}
+  ) {
+    this.sentBytes = new OwnSentBytes(storage)
+  }
 
   /** The id of the run that the training thread has; null while it is idle. */
   get runId(): string | null {
@@ -66,14 +70,26 @@ export class OwnWorker {
   }
 
   dispatch(event: WorkerMachineEvent): void {
+    if (event.type === 'metrics') {
+      const lastStep = event.events.findLast((metric) => metric.type === 'step')
+      if (lastStep) this.sentBytes.update(event.run, lastStep)
+    }
     const previousReport = this.state.report
     const { state, orders } = advanceWorker(this.state, event, {
       selfId: this.room.selfId,
       nowMs: performance.now(),
     })
     this.state = state
-    for (const order of orders) this.postOrder(order)
+    for (const order of orders) this.postOrder(this.addSentBytes(order))
     if (this.state.report !== previousReport) this.room.say({ report: this.state.report })
+  }
+
+  /** A thread that joins a run under way counts on from what its worker has sent before. */
+  private addSentBytes(order: WorkerOrder): WorkerOrder {
+    if (order.type !== 'prepare' || !order.joins) return order
+    const inPlan = this.status?.workers[order.worker].sent
+    const sentBefore = chooseLaterCount(inPlan, this.sentBytes.find(order.run, order.worker))
+    return sentBefore ? { ...order, sentBefore } : order
   }
 
   private storeIdentity(status: RunStatus): void {

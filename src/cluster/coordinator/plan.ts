@@ -6,14 +6,9 @@
  */
 
 import { z } from 'zod'
-import {
-  backendNames,
-  measured,
-  parseRunConfig,
-  stepEvent,
-  userDataOf,
-} from '../../engine/index.ts'
+import { backendNames, measured, parseRunConfig, userDataOf } from '../../engine/index.ts'
 import { isNewTo, MAX_TABS, type RoomState } from '../../p2p/index.ts'
+import { sentSoFar } from './sent-so-far.ts'
 
 const peerId = z.string().min(1).max(80)
 export const MAX_TEXT_LENGTH = 2_000
@@ -43,9 +38,6 @@ const runFacts = z.object({
   checksums: z.object({ shards: count, weights: count, datasetOrder: count.optional() }),
 })
 
-/** What a worker had sent when its last tab left. The next one counts on from there. */
-const sentBytes = stepEvent.pick({ payloadBytes: true, framingBytes: true, payloadByKind: true })
-
 const phases = ['preparing', 'running', 'paused', 'finished', 'stopped', 'failed'] as const
 
 const runStatus = z
@@ -54,10 +46,10 @@ const runStatus = z
     config,
     /**
      * The tab of each worker, or the last one that it had. A tab that returns is the same worker
-     * again, with the same shard.
+     * again, with the same shard. `sent` is what the worker had sent when it last left the roster.
      */
     workers: z
-      .array(z.object({ id: peerId, name: z.string().max(60) }))
+      .array(z.object({ id: peerId, name: z.string().max(60), sent: sentSoFar.optional() }))
       .min(1)
       .max(MAX_TABS),
     /**
@@ -68,9 +60,7 @@ const runStatus = z
      * Tabs that are preparing to join the run as workers. `since` is the number of the roster when
      * they were asked to.
      */
-    coming: z
-      .array(z.object({ id: peerId, since: count, sent: sentBytes.optional() }))
-      .max(MAX_TABS),
+    coming: z.array(z.object({ id: peerId, since: count })).max(MAX_TABS),
     phase: z.enum(phases),
     /** Tabs that must stay out because their workers would compute other results. */
     refused: z.array(peerId).max(1_000),

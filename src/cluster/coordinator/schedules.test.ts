@@ -6,7 +6,7 @@
  */
 
 import { expect, it } from 'vitest'
-import { sleep } from '../../engine/index.ts'
+import { type StepEvent, sleep } from '../../engine/index.ts'
 import { Exchange, MAX_MESSAGE_BYTES, type PeerId } from '../../p2p/index.ts'
 import { InterruptedRound, ringMatrix } from '../../p2p/memory/swarm.fixture.ts'
 import { uniformFrom } from '../../p2p/wire/messages.fixture.ts'
@@ -130,10 +130,13 @@ it.each(Array.from({ length: SCHEDULES }, (_, index) => index + 1))(
 
     /** The open pages, each with the function that ends its worker. */
     const openPages = new Map<Page, () => void>()
+    const latestByTab = new Map<Page['storage'], Map<number, StepEvent>>()
     function open(page: Page): void {
       page.coordinator.updateAbout({ browser: 'the same' })
       openPages.set(page, addWorker(page, storePart))
-      const latest = new Map<number, { step: number; payloadBytes: number }>()
+      // A script that watches a tab has also seen what that showed before a reload.
+      const latest = latestByTab.get(page.storage) ?? new Map<number, StepEvent>()
+      latestByTab.set(page.storage, latest)
       page.coordinator.onMetrics((events) => {
         for (const event of events) {
           const previous = latest.get(event.rank) ?? { step: 0, payloadBytes: 0 }

@@ -27,7 +27,10 @@ const PAUSE_CONFIRMATION_MS = 1_000
 
 /** A command for the training thread. The tab completes `prepare` with what only it knows. */
 export type WorkerOrder =
-  | Omit<Extract<WorkerCommand, { type: 'prepare' }>, 'datasetsUrl' | 'switchboard' | 'brought'>
+  | Omit<
+      Extract<WorkerCommand, { type: 'prepare' }>,
+      'datasetsUrl' | 'switchboard' | 'brought' | 'localTabs'
+    >
   | Extract<
       WorkerCommand,
       { type: 'go' | 'roster' | 'runUntil' | 'checkpoint' | 'save' | 'restore' | 'stop' }
@@ -210,7 +213,6 @@ function prepare(
   }
   // The host lists the workers' computers when it wants their speeds, to choose batch sizes.
   if (status.computers) order.measures = true
-  if (invitation?.sent) order.sentBefore = invitation.sent
   const state: StateInRun = {
     name: 'preparing',
     status,

@@ -63,7 +63,7 @@ export function addWorker(
   const worker = [currentNumber, tab.worker ?? -1, ...workers.keys()].find(isFree) ?? workers.length
   if (worker >= maxWorkers) return null
   const next = [...workers]
-  next[worker] = { id: tab.id, name: tab.name }
+  next[worker] = { ...workers[worker], id: tab.id, name: tab.name }
   return next
 }
 

@@ -12,6 +12,8 @@ import {
   type TuningStore,
   workloadOf,
 } from '../../engine/index.ts'
+import type { SelectOptions } from '../../engine/selection/selector.ts'
+import type { Tuning } from '../../engine/selection/tuning-store.ts'
 import { type Faults, watchDriver } from './driver.fixture.ts'
 import { expectAsOnCpu, smallRun, trained, withBatchNorm } from './small-run.fixture.ts'
 
@@ -25,13 +27,14 @@ function select(
     tunings,
     cores = 1e-6,
     gradients = Number.POSITIVE_INFINITY,
-  }: { tunings?: TuningStore; cores?: number; gradients?: number } = {},
+    measureContendedMs,
+  }: { tunings?: TuningStore; gradients?: number } & SelectOptions = {},
 ) {
   const selector = new BackendSelector({ chooseBackend: asHardware, tunings, patienceMs: 600_000 })
   return selector.open(
     config.backend,
     { ...workloadOf(config, config.workers), gradients },
-    { cores },
+    { cores, measureContendedMs },
   )
 }
 
@@ -164,8 +167,25 @@ describe('auto', () => {
     )
   })
 
-  it('also tests a plan that a run needs only later', async () => {
-    const config = smallRun({ ...withBatchNorm, steps: 8, freezeBatchNorm: 0.5 })
+  it('compiles and tests the plan with folded BatchNorm before the run', async () => {
+    const config = smallRun({ ...withBatchNorm, steps: 8, freezeBatchNorm: 0.5, trainerVersion: 8 })
+    const faults: Faults = {}
+    await watchDriver(faults)
+    const lateShaders: string[] = []
+    await trained(config, await select(config), (event) => {
+      if (event.type !== 'step') return
+      const isTraining = event.step < config.steps
+      faults.miscompile = (code, label) => {
+        if (isTraining) lateShaders.push(label)
+        return code
+      }
+    })
+    expect(lateShaders).toEqual([])
+  })
+
+  it('also tests a plan that a run needs only later, to calibrate BatchNorm', async () => {
+    const calibrated = { steps: 8, freezeBatchNorm: 0.5, calibrationImages: 24 }
+    const config = smallRun({ ...withBatchNorm, ...calibrated })
     const faults: Faults = {}
     await watchDriver(faults)
     const backend = await select(config)
@@ -191,6 +211,27 @@ it('refuses a wrong driver if wgsl was asked for by name', async () => {
   await expect(select({ ...linear, backend: 'wgsl' })).rejects.toThrow(
     /^backend: this device fails the self-test .* Choose auto or simd$/,
   )
+})
+
+it('counts threads by their measured speed, and gives every tab the same verdict', async () => {
+  await watchDriver()
+  const stored = new Map<string, Tuning>()
+  const tunings = {
+    get: async (key: string) => stored.get(key),
+    put: async (key: string, tuning: Tuning) => stored.set(key, tuning),
+  }
+  await select(linear, { tunings })
+  // The GPU is now worth 12 cores.
+  for (const [key, tuning] of stored) stored.set(key, { ...tuning, gpuMs: 100, cpuMs: 1_200 })
+  const choose = async (cores: number, contendedMs: number) => {
+    const measureContendedMs = vi.fn(async () => contendedMs / linear.workers)
+    const { choice } = await select(linear, { tunings, cores, measureContendedMs })
+    return [choice.name, measureContendedMs.mock.calls.length]
+  }
+  expect(await choose(8, 1_200), 'fewer threads need no measurement').toEqual(['wgsl', 0])
+  expect(await choose(16, 2_000), '16 hyper-threads are worth 9.6 cores').toEqual(['wgsl', 1])
+  expect(await choose(16, 1_200), 'another tab').toEqual(['wgsl', 0])
+  expect(await choose(14, 1_200), '14 whole cores').toEqual(['simd', 1])
 })
 
 it('remembers the winner and the verdict, tests the winner again, and forgets one that fails', async () => {

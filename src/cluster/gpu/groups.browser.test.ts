@@ -28,7 +28,7 @@ it.each([false, true])(
       }),
     )
     const runner = (await open(hardware)).runner(model, 2)
-    expect((await runner.prepare(1, undefined, 0))?.gradient).toBeLessThan(1e-3)
+    expect((await runner.prepare(1, { evaluated: 0 }))?.gradient).toBeLessThan(1e-3)
     runner.dispose()
   },
 )

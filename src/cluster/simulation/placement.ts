@@ -9,12 +9,11 @@ import {
   type BackendSelector,
   isOnGpu,
   isPretrained,
-  modalityOf,
   type RunConfig,
   userDataOf,
-  workloadOf,
 } from '../../engine/index.ts'
 import { type MachineMemory, memoryLine } from '../limits/memory.ts'
+import { countCpuThreads, openBackendFor } from '../threads/open-backend.ts'
 import { startBatchHelpers } from '../threads/thread-link.ts'
 import { createThreadedSimulation } from '../threads/threaded-simulation.ts'
 import type { Cores, StartThread } from '../threads/types.ts'
@@ -73,15 +72,11 @@ export async function placeSimulation(
   backend?: Backend,
 ): Promise<Placement> {
   const { backends, here, startThread, memory } = machine
-  // Behind the backbone there is little to train, and each thread would embed all test images.
-  const useful = modalityOf(config).needsBackbone ? 1 : Math.min(machine.maxThreads, config.workers)
-  const opened =
-    backend ??
-    (here &&
-      (await backends.open(config.backend, workloadOf(config, links ? 1 : config.workers), {
-        ...following,
-        cores: useful,
-      })))
+  const { maxThreads } = machine
+  const workers = { kind: 'simulated', hasLinks: Boolean(links) } as const
+  const computer = { backends, cores: maxThreads, startThread }
+  const opened = backend ?? (here && (await openBackendFor(config, workers, computer, following)))
+  const useful = Math.min(countCpuThreads(config, workers, maxThreads), config.workers)
   const choice = opened?.choice ?? (await backends.choose(config.backend, config))
   // A single thread keeps a GPU busy.
   const wanted = isOnGpu(choice.name) ? 1 : useful

@@ -37,6 +37,8 @@ export type WorkerCommand =
       /** The answer says how long a gradient step takes. */
       measures?: boolean
       sentBefore?: TrainerOptions['sentBefore']
+      /** The number of the run's workers on this computer, including this one. */
+      localTabs: number
       datasetsUrl: string
       /** Port to the shared worker that links the tabs of this browser; null if there is none. */
       switchboard: MessagePort | null

@@ -13,6 +13,7 @@ import {
   workloadOf,
 } from '../../engine/index.ts'
 import { DirectLinks, type PeerId, type Roster, type Transport } from '../../p2p/index.ts'
+import { openBackendFor } from '../threads/open-backend.ts'
 import { createRunWorker } from '../worker/run-worker.ts'
 import type { RunWorker, RunWorkerOptions } from '../worker/types.ts'
 import { withData } from '../worker/with-data.ts'
@@ -69,18 +70,16 @@ export class RoomJob extends TrainingJob<Extract<WorkerCommand, { type: 'prepare
   }
 
   protected async selectBackend(forced?: Backend): Promise<SelectedBackend> {
-    const { config, onProgress, signal } = this.createCommonOptions()
+    const { config, localTabs, datasetsUrl } = this.command
     const { platform, maxThreads, backends } = this.resources
-    // The tabs of a machine share its GPU, which therefore has to beat the cores of all of them.
-    const cores = Math.min(platform.cores, maxThreads * config.workers)
+    const computer = {
+      backends,
+      cores: Math.min(platform.cores, maxThreads * localTabs),
+      startThread: platform.createThreadStarter(datasetsUrl),
+    }
+    const workers = { kind: 'tabs', count: localTabs } as const
     const backend =
-      forced ??
-      (await backends.open(config.backend, workloadOf(config), {
-        cores,
-        sharers: config.workers,
-        onProgress,
-        signal,
-      }))
+      forced ?? (await openBackendFor(config, workers, computer, this.createCommonOptions()))
     return { choice: backend.choice, prepareTraining: () => this.prepareTraining(backend) }
   }
 

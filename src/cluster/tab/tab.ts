@@ -88,7 +88,13 @@ export class Tab {
         const localExamples =
           userDataOf(order.config) && (this.shard ?? this.getLocalExamples?.(order.config))
         return post(
-          { ...order, datasetsUrl, switchboard, brought: localExamples },
+          {
+            ...order,
+            datasetsUrl,
+            switchboard,
+            localTabs: this.coordinator.countLocalWorkers(),
+            brought: localExamples,
+          },
           switchboard ? [switchboard] : [],
         )
       }

@@ -1,6 +1,6 @@
 /*
  * The far side of a further thread. It computes only one of these: some of a simulation's workers,
- * parts of a worker's batches, or what a data source asks for. Each thread has a backend of its
+ * parts of a worker's batches, a measurement, or what a data source asks for. Each thread has a backend of its
  * own.
  */
 
@@ -14,7 +14,9 @@ import {
   LabError,
   type MetricEvent,
   openHelper,
+  type RunConfig,
   type SelectorOptions,
+  sustainedStepMs,
   type ThreadPort,
   workloadOf,
 } from '../../engine/index.ts'
@@ -90,6 +92,11 @@ function functionsOf(dataAccess: DataAccess, selecting?: SelectorOptions) {
     },
     computeParts: ((job) => helper.computeParts(job)) as typeof helper.computeParts,
     computeLayer: ((job) => helper.computeLayer(job)) as typeof helper.computeLayer,
+
+    async timeStep(config: RunConfig, cpu: BackendName) {
+      const workload = workloadOf(config)
+      return sustainedStepMs(await new BackendSelector(selecting).open(cpu, workload), workload)
+    },
 
     async prepare({ choice, restored, ...order }: ThreadOrder, listener: ThreadListener) {
       const { config, links, ports } = order

@@ -4,7 +4,7 @@
  */
 
 import type { Vector, VectorSpace } from '../base/vector.ts'
-import type { Batch } from '../data/stored-images.ts'
+import type { Batch, FrozenMode } from '../data/stored-images.ts'
 import type { Mode, Model } from '../models/types.ts'
 
 /** the backends of the lab's own engine, which runs compiled plans */
@@ -86,14 +86,9 @@ export interface ModelRunner {
   /**
    * Prepares for training with such batches: compiles, and tests itself. Resolves with the result
    * of the test, or null if no test is needed.
-   * @param evaluated number of examples that will be evaluated; by default a batch
    * @throws LabError `backend` if the test fails
    */
-  prepare(
-    batch: number,
-    onProgress?: (fraction: number) => void,
-    evaluated?: number,
-  ): Promise<SelfTest | null>
+  prepare(batch: number, options?: PrepareOptions): Promise<SelfTest | null>
   dispose(): void
 }
 
@@ -164,3 +159,11 @@ export const backendNames = [
   'webgl',
   'cpu',
 ] as const
+
+export interface PrepareOptions {
+  /** the number of examples that will be evaluated; by default a batch */
+  evaluated?: number
+  /** how the run will train once BatchNorm is frozen, which needs a plan of its own */
+  frozenMode?: FrozenMode
+  onProgress?(fraction: number): void
+}

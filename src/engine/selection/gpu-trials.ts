@@ -51,13 +51,10 @@ export class GpuTrials {
   }
 
   async passes(kernels: Kernels): Promise<boolean> {
-    const { model, workers, batch, evaluated } = this.workload
+    const { model, workers, batch, evaluated, frozen } = this.workload
     const runner = (await this.backend(kernels)).runner(model, workers)
-    return (
-      (await this.unlessFailed(
-        runner.prepare(batch, undefined, evaluated).finally(runner.dispose),
-      )) !== null
-    )
+    const selfTest = runner.prepare(batch, { evaluated, frozenMode: frozen?.mode })
+    return (await this.unlessFailed(selfTest.finally(runner.dispose))) !== null
   }
 
   async stepMs(kernels: Kernels): Promise<number> {

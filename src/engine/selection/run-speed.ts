@@ -5,7 +5,6 @@
 
 import { optimizerOf } from '../algorithms/index.ts'
 import { isOnGpu } from '../backends/choose.ts'
-import { trialBatch } from '../backends/trial-data.ts'
 import type { Backend } from '../backends/types.ts'
 import { Memory } from '../base/memory.ts'
 import { imagesOf } from '../data/images-of-run.ts'
@@ -17,8 +16,8 @@ import { localStep } from '../optimizers/index.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
 import { behaviorOf } from '../settings/versions/behavior.ts'
 import { BackendSelector, type SelectorOptions } from './selector.ts'
-import { labLoop, loopSettings, stepMsOf } from './training-loop.ts'
-import { cpuStepMs, gpuStepMs, type Workload, workloadOf } from './workload.ts'
+import { loopSettings } from './training-loop.ts'
+import { cpuStepMs, gpuStepMs, workloadOf } from './workload.ts'
 
 export interface RunSpeed {
   /** forward and backward pass, on one core or on the GPU */
@@ -29,7 +28,6 @@ export interface RunSpeed {
 }
 
 const MEASURE_MS = 200
-const SUSTAINED = { ms: 2_000, batch: 64 }
 
 /** The settings on which the speed depends, so that one measurement can serve several runs. */
 export function speedKeyOf(config: RunConfig): string {
@@ -48,50 +46,31 @@ export function speedKeyOf(config: RunConfig): string {
 }
 
 /**
- * Trains on made-up examples, with the backend that a tab would get.
- * @param options.isSustained whether a CPU's pace is its mean over some seconds, with the run's own
- * batches, and not that of its best moment
+ * Trains on made-up examples, with the backend that a single worker would get.
  * @throws LabError `backend` if the run's backend does not work here
  */
 export async function measureRunSpeed(
   config: RunConfig,
   selecting?: SelectorOptions,
-  { isSustained = false } = {},
 ): Promise<RunSpeed> {
-  const workload = { ...workloadOf(config), batch: config.batchSize }
   const backends = new BackendSelector(selecting)
   try {
-    const backend = await backends.open(config.backend, workload)
-    const onGpu = isOnGpu(backend.choice.name)
-    const stepMs = () => (onGpu ? gpuStepMs : cpuStepMs)(backend, workload)
-    // WebAssembly is still being optimized during the first measurement.
-    const ms =
-      isSustained && !onGpu
-        ? await sustainedStepMs(backend, workload)
-        : Math.min(await stepMs(), await stepMs())
-    const secondsPerImage = ms / 1_000 / workload.batch
-    return {
-      secondsPerImage,
-      secondsPerUpdate: await updateSeconds(config, backend, workload.model),
-      isOnGpu: onGpu,
-    }
+    return await measureSpeedOn(await backends.open(config.backend, workloadOf(config)), config)
   } finally {
     backends.close()
   }
 }
 
-/** The mean time of a gradient step over some seconds. */
-export async function sustainedStepMs(
-  backend: Backend,
-  { model, batch }: Workload,
-): Promise<number> {
-  const examples = Math.min(batch, SUSTAINED.batch)
-  const loop = await labLoop(backend, model, trialBatch(model, examples))
-  try {
-    await stepMsOf([loop], 0)
-    return ((await stepMsOf([loop], SUSTAINED.ms)) / examples) * batch
-  } finally {
-    loop.dispose()
+export async function measureSpeedOn(backend: Backend, config: RunConfig): Promise<RunSpeed> {
+  const workload = { ...workloadOf(config), batch: config.batchSize }
+  const onGpu = isOnGpu(backend.choice.name)
+  const timeStep = () => (onGpu ? gpuStepMs : cpuStepMs)(backend, workload)
+  // WebAssembly is still being optimized during the first measurement.
+  const stepMs = Math.min(await timeStep(), await timeStep())
+  return {
+    secondsPerImage: stepMs / 1_000 / workload.batch,
+    secondsPerUpdate: await updateSeconds(config, backend, workload.model),
+    isOnGpu: onGpu,
   }
 }
 

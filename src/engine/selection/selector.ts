@@ -46,8 +46,13 @@ export interface SelectorOptions {
 }
 
 export interface SelectOptions {
-  /** number of cores that would compute instead of the GPU; default 1 */
+  /** number of threads that would compute instead of the GPU; default 1 */
   cores?: number
+  /**
+   * Times a step of one worker while so many threads compute. Hyper-threads and efficiency cores
+   * make that longer than on a single thread. Without a result, they count as whole cores.
+   */
+  measureContendedMs?(cpu: BackendChoice): Promise<number | null>
   /** number of such workloads that may share these cores or the GPU; default 1 */
   sharers?: number
   signal?: AbortSignal
@@ -144,6 +149,7 @@ export class BackendSelector {
       batch,
       workers,
       ...(workload.preferInt16 ? ['int16'] : []),
+      ...(workload.frozen ? [workload.frozen.mode] : []),
       ...(model.base ? [model.base.size] : []),
       // The same weights can be exported for images of any size.
       ...(model.extras.layers ? [bytesToHex(sha256(utf8ToBytes(model.extras.layers)))] : []),
@@ -158,8 +164,8 @@ export class BackendSelector {
       )
     tuning ??= await this.tuned(request, key, cpuMs)
     if (tuning.problem) trials.problems.unshift(tuning.problem)
-    const slowdown = (tuning.gpuMs * cores) / tuning.cpuMs
-    if (isAuto && slowdown > 1)
+    const slowdown = isAuto ? await this.compareWithCpu(request, key, tuning) : 0
+    if (slowdown > 1)
       return this.onCpu(
         workload,
         `it is ${Number(slowdown.toPrecision(2))} times as fast here as the GPU${ruledOut(trials)}`,
@@ -168,6 +174,34 @@ export class BackendSelector {
     // The winner no longer passes, so the next run tunes again.
     if (backend.kernels !== tuning.kernels) await this.remember(key, { ...tuning, measuredAtMs: 0 })
     return backend
+  }
+
+  /** Returns how many times as long the GPU takes as all threads together. */
+  private async compareWithCpu(
+    { trials: { workload }, cores = 1, measureContendedMs }: Request,
+    key: string,
+    tuning: Tuning,
+  ): Promise<number> {
+    const { gpuMs, cpuMs } = tuning
+    const withWholeCores = (gpuMs * cores) / cpuMs
+    const isClear = withWholeCores <= 1 || gpuMs >= cpuMs
+    if (isClear || !measureContendedMs) return withWholeCores
+
+    const endTurn = await this.options.tunings?.takeTurn?.().catch(() => null)
+    try {
+      // Another tab may have measured it meanwhile, and all must come to the same verdict.
+      const stored = validTuning(await this.options.tunings?.get(key).catch(() => null))
+      const contendedMs = { ...tuning.contendedMs, ...stored?.contendedMs }
+      if (!contendedMs[cores]) {
+        const { choice } = await this.cpu(workload)
+        const stepMs = await measureContendedMs(choice)
+        contendedMs[cores] = stepMs === null ? cpuMs : workload.workers * stepMs
+        await this.remember(key, { ...tuning, contendedMs })
+      }
+      return (gpuMs * cores) / contendedMs[cores]
+    } finally {
+      endTurn?.()
+    }
   }
 
   private async tuned(

@@ -37,7 +37,7 @@ export async function labLoop(
 ): Promise<LabLoop> {
   const runner = backend.runner(model, together)
   const selfTest = await runner
-    .prepare(batch.labels.length / model.positions, undefined, 0)
+    .prepare(batch.labels.length / model.positions, { evaluated: 0, frozenMode: batch.mode })
     .catch((error) => {
       runner.dispose()
       throw error

@@ -28,6 +28,11 @@ const tuning = z.object({
   /** a step of all workers on the GPU, and on one core */
   gpuMs: z.number().positive(),
   cpuMs: z.number().positive(),
+  /**
+   * by the number of threads: a step of all workers on one of them while all compute. It is
+   * measured only if it decides between GPU and CPU
+   */
+  contendedMs: z.record(z.string(), z.number().positive()).optional(),
   /** why other kernels were ruled out */
   problem: z.string().max(1_000).nullable(),
   measuredAtMs: z.number(),

@@ -2,12 +2,14 @@
 
 import { trialBatch } from '../backends/trial-data.ts'
 import type { Backend } from '../backends/types.ts'
+import type { FrozenMode } from '../data/stored-images.ts'
 import { withGroups } from '../models/groups.ts'
 import type { Model } from '../models/types.ts'
 import { dpSgdOf } from '../protection/privacy.ts'
 import { hasClients } from '../settings/fields/clients.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
 import { plainModelOf } from '../settings/fields/model.ts'
+import { findFrozenMode } from '../settings/versions/versions.ts'
 import { type LabLoop, labLoop, stepMsOf } from './training-loop.ts'
 
 export interface Workload {
@@ -20,6 +22,8 @@ export interface Workload {
   gradients: number
   /** number of test examples; 0 if nothing is evaluated */
   evaluated: number
+  /** how BatchNorm is computed once it is frozen, and in which share of the steps it is */
+  frozen?: { mode: FrozenMode; share: number }
   /** whether `auto` takes int16 on a CPU */
   preferInt16?: boolean
 }
@@ -31,12 +35,14 @@ export function workloadOf(config: RunConfig, workers = 1): Workload {
   const gradients = hasClients(config)
     ? Number.POSITIVE_INFINITY
     : (config.steps * config.batchSize) / batch
+  const frozenMode = findFrozenMode(config)
   return {
     model,
     batch,
     workers,
     gradients,
     evaluated: config.testImages,
+    frozen: frozenMode && { mode: frozenMode, share: config.freezeBatchNorm },
     preferInt16: config.preferInt16,
   }
 }
@@ -44,10 +50,11 @@ export function workloadOf(config: RunConfig, workers = 1): Workload {
 /** Larger batches are hardly faster on a CPU, and would only make the measurement long. */
 const MAX_CPU_BATCH = 16
 const MEASURE_MS = 120
+const SUSTAINED = { ms: 2_000, batch: 64 }
 
 /** The time of a step of all workers on a GPU. */
 export const gpuStepMs = (backend: Backend, workload: Workload): Promise<number> =>
-  fastestStepMs(backend, workload, 1)
+  averageOverRun(workload, (mode) => fastestStepMs(backend, workload, { mode, samples: 1 }))
 
 /**
  * The time of a step of all workers on one core. WebAssembly is optimized while it runs, so this
@@ -55,20 +62,47 @@ export const gpuStepMs = (backend: Backend, workload: Workload): Promise<number>
  */
 export async function cpuStepMs(backend: Backend, workload: Workload): Promise<number> {
   const batch = Math.min(workload.batch, MAX_CPU_BATCH)
-  return (
-    ((await fastestStepMs(backend, { ...workload, batch, workers: 1 }, 3)) / batch) *
-    workload.batch *
-    workload.workers
+  const smaller = { ...workload, batch, workers: 1 }
+  const stepMs = await averageOverRun(workload, (mode) =>
+    fastestStepMs(backend, smaller, { mode, samples: 3 }),
   )
+  return (stepMs / batch) * workload.batch * workload.workers
+}
+
+/** The mean time of one worker's step over some seconds, in which other threads may compute too. */
+export function sustainedStepMs(backend: Backend, workload: Workload): Promise<number> {
+  const { model, batch } = workload
+  const examples = Math.min(batch, SUSTAINED.batch)
+  return averageOverRun(workload, async (mode, share) => {
+    const loop = await labLoop(backend, model, { ...trialBatch(model, examples), mode })
+    try {
+      await stepMsOf([loop], 0)
+      return ((await stepMsOf([loop], share * SUSTAINED.ms)) / examples) * batch
+    } finally {
+      loop.dispose()
+    }
+  })
+}
+
+/** Steps with frozen BatchNorm have a plan of their own, so both kinds are timed. */
+async function averageOverRun(
+  { frozen }: Workload,
+  timeStep: (mode: FrozenMode | undefined, share: number) => Promise<number>,
+): Promise<number> {
+  if (!frozen) return timeStep(undefined, 1)
+  const frozenMs = await timeStep(frozen.mode, frozen.share)
+  if (frozen.share === 1) return frozenMs
+  const unfrozenMs = await timeStep(undefined, 1 - frozen.share)
+  return frozen.share * frozenMs + (1 - frozen.share) * unfrozenMs
 }
 
 /** Other programs can only slow a sample down, so the fastest counts. */
 async function fastestStepMs(
   backend: Backend,
   { model, batch, workers }: Workload,
-  samples: number,
+  { mode, samples }: { mode?: FrozenMode; samples: number },
 ): Promise<number> {
-  const examples = trialBatch(model, batch)
+  const examples = { ...trialBatch(model, batch), mode }
   const loops: LabLoop[] = []
   try {
     while (loops.length < workers) loops.push(await labLoop(backend, model, examples, workers))

@@ -13,6 +13,7 @@ import { batchSizeOf } from '../settings/batch-sizes.ts'
 import { hasClients } from '../settings/fields/clients.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
 import { behaviorOf } from '../settings/versions/behavior.ts'
+import { findFrozenMode } from '../settings/versions/versions.ts'
 import { isChanging } from '../topology/graphs.ts'
 import { type CalibrationParts, calibrate } from './calibration.ts'
 import { STEPS_IN_TURN } from './client-turn.ts'
@@ -89,11 +90,11 @@ export class DeviceLoader {
     const { config, definition, worker, data, previewIndices, start, distanceOrigin, weightsOf } =
       this.options
     const whole = this.backend.runner(this.options.model)
-    const selfTest = await whole.prepare(
-      dpSgdOf(config) ? 1 : batchSizeOf(config, worker),
+    const selfTest = await whole.prepare(dpSgdOf(config) ? 1 : batchSizeOf(config, worker), {
+      evaluated: config.testImages,
+      frozenMode: findFrozenMode(config),
       onProgress,
-      config.testImages,
-    )
+    })
     // A worker that begins again from a shared model keeps its personal tensors.
     const personal = hasGroups(config)
       ? new PersonalTensors(
@@ -140,6 +141,7 @@ export class DeviceLoader {
       keepsOwnState: keepsOwnState(config),
       firstTestsAll: config.personal !== 'none' && behaviorOf(config).firstTestsAveraged,
       maxLocalExamples: config.ownModelTests || undefined,
+      splitsLocalTests: config.splitLocalTests,
       // With differential privacy, the accuracy on training images must stay unknown.
       clients:
         data.clients && !differentialPrivacyOf(config)

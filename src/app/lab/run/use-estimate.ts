@@ -5,15 +5,8 @@
 
 import { useWindowEvent } from '@mantine/hooks'
 import { useEffect, useState } from 'react'
-import { computingSeconds } from '../../../cluster/index.ts'
-import {
-  isImported,
-  LARGE_MODEL_SIZE,
-  meanOf,
-  plainModelOf,
-  type RunConfig,
-  speedKeyOf,
-} from '../../../engine/index.ts'
+import { computingSeconds, type LocalWorkers } from '../../../cluster/index.ts'
+import { LARGE_MODEL_SIZE, type RunConfig, speedKeyOf } from '../../../engine/index.ts'
 import { usableLocks } from '../../base/locks.ts'
 import { isActive } from '../../base/state.ts'
 import { freeTabs } from '../../record/cluster-view.ts'
@@ -24,14 +17,8 @@ import type { DevicePace } from '../threads/jobs.ts'
 
 /** Whoever is still typing or clicking does not start a measurement with every change. */
 const MEASURE_AFTER_MS = 600
-/** A batch has few parts, so one worker gains little from more cores than these. */
-const CORES_PER_WORKER = 2
-/** Runs of faster models are over before a second measurement would pay. */
-const SLOW_SECONDS_PER_IMAGE = 0.001
 /** So many of the latest runs with the same model correct an estimate. */
 const LEARNED_FROM = 5
-/** Each has a model of its own in memory. */
-const MAX_MEASURING_THREADS = 8
 
 /**
  * @param waitsForUse The thread's code is a fifth of the page. With this, a class that only opens
@@ -43,12 +30,11 @@ export function useEstimate(config: RunConfig, isSimulated: boolean, waitsForUse
     ({ room }) => freeTabs(room).filter(({ self, browser }) => self || browser === 'this').length,
   )
   const here = isSimulated ? config.workers : Math.min(config.workers, Math.max(1, inThisBrowser))
-  const threads = Math.min(cores, CORES_PER_WORKER * here)
+  const workers: LocalWorkers = isSimulated ? { kind: 'simulated' } : { kind: 'tabs', count: here }
   const kept = useKeptRuns(({ runs }) => runs)
-  const computed = (run: RunConfig, { speed, exchangeSecondsPerStep }: DevicePace) =>
+  const computed = (run: RunConfig, { speed, threads, exchangeSecondsPerStep }: DevicePace) =>
     (here / config.workers) *
-    (computingSeconds(run, speed) / (speed.isOnGpu ? 1 : threads) +
-      run.steps * exchangeSecondsPerStep)
+    (computingSeconds(run, speed) / threads + run.steps * exchangeSecondsPerStep)
   // An imported run has no backends, and may come from any device.
   const alike = (kept ?? [])
     .filter(
@@ -61,7 +47,7 @@ export function useEstimate(config: RunConfig, isSimulated: boolean, waitsForUse
     )
     .slice(0, LEARNED_FROM)
   return {
-    pace: usePace(config, isSimulated, waitsForUse, threads),
+    pace: usePace(config, workers, cores, { waitsForUse }),
     hasOtherDevices: here < config.workers,
     /** @param run the same with any length */
     secondsOf(run: RunConfig, pace: DevicePace): number {
@@ -77,9 +63,6 @@ export function useEstimate(config: RunConfig, isSimulated: boolean, waitsForUse
   }
 }
 
-const isLarge = (config: RunConfig) =>
-  isImported(config) && plainModelOf(config).size > LARGE_MODEL_SIZE
-
 /** `unknown`: it cannot be measured, or not now. */
 type Pace = DevicePace | 'measuring' | 'unknown'
 
@@ -88,9 +71,9 @@ const paces = new Map<string, Pace>()
 /** Measures in a thread of its own, but not beside a run or in a hidden tab. */
 function usePace(
   config: RunConfig,
-  isSimulated: boolean,
-  waitsForUse: boolean,
-  threads: number,
+  localWorkers: LocalWorkers,
+  cores: number,
+  { waitsForUse }: { waitsForUse: boolean },
 ): Pace {
   const { algorithm, compressor, aggregation, topology, graph, float16, links, workers } = config
   const compression = [
@@ -101,8 +84,18 @@ function usePace(
   ]
   const key = JSON.stringify([
     speedKeyOf(config),
-    threads,
-    isSimulated || [algorithm, compression, aggregation, topology, graph, float16, links, workers],
+    cores,
+    workers,
+    localWorkers,
+    localWorkers.kind === 'tabs' && [
+      algorithm,
+      compression,
+      aggregation,
+      topology,
+      graph,
+      float16,
+      links,
+    ],
   ])
   const isBusy = useLab(
     ({ run, room }) => isActive(run) || room.tabs.some(({ self, hidden }) => self && hidden),
@@ -119,7 +112,9 @@ function usePace(
     const measure = async () => {
       // Start will say why a backend does not work.
       const alone = () =>
-        measurePace(config, isSimulated, threads, ending.signal).catch(() => 'unknown' as const)
+        inThread((jobs) => jobs.measurePace(config, localWorkers, cores), ending.signal).catch(
+          () => 'unknown' as const,
+        )
       // Tabs that measured at the same time would each find the device slow. An aborted thread may
       // never answer.
       const aborted = new Promise<Pace>((resolve) =>
@@ -139,36 +134,6 @@ function usePace(
     }
   }, [key, waits])
   return paces.get(key) ?? (waits ? 'unknown' : 'measuring')
-}
-
-/**
- * A run has neither the best moment of a core, nor a whole one if hyper-threads share it. So a slow
- * model is measured again, with all threads at work.
- */
-async function measurePace(
-  config: RunConfig,
-  isSimulated: boolean,
-  threads: number,
-  signal: AbortSignal,
-): Promise<DevicePace> {
-  const alone = await inThread((jobs) => jobs.measurePace(config, isSimulated), signal)
-  if (
-    alone.speed.isOnGpu ||
-    alone.speed.secondsPerImage < SLOW_SECONDS_PER_IMAGE ||
-    isLarge(config)
-  )
-    return alone
-  const measure = () => inThread((jobs) => jobs.measureSustained(config), signal)
-  const speeds = await Promise.all(
-    Array.from({ length: Math.min(threads, MAX_MEASURING_THREADS) }, measure),
-  )
-  return {
-    ...alone,
-    speed: {
-      ...alone.speed,
-      secondsPerImage: meanOf(speeds.map(({ secondsPerImage }) => secondsPerImage)),
-    },
-  }
 }
 
 /** Whether somebody has pointed, clicked or typed on this screen. */

@@ -63,6 +63,11 @@ export const createThreadFactory =
     return { port: worker, end: () => worker.terminate() }
   }
 
+/** Starts further threads from a thread of the page, with the same script. */
+export const createThreadStarter = createThreadFactory(
+  () => new Worker(location.href, { type: 'module', name: 'helper' }),
+)
+
 /** Makes this thread serve the one that has started it with `createThreadFactory`. */
 export function serveStarter(sources: readonly DataSource[]): void {
   self.onmessage = ({ data: datasetsUrl }: MessageEvent<string>) => {

@@ -1,24 +1,35 @@
 /* Work that would block the page, and therefore runs in a background thread. */
 
 import {
+  countCpuThreads,
   exchangeSecondsPerStep,
   findLimit,
+  type LocalWorkers,
+  measureContendedStepMs,
   type OpfsProgress,
+  openBackendFor,
   prepareInOpfs,
 } from '../../../cluster/index.ts'
-import { measureRunSpeed, type RunConfig, type RunSpeed } from '../../../engine/index.ts'
+import {
+  BackendSelector,
+  measureSpeedOn,
+  type RunConfig,
+  type RunSpeed,
+  workloadOf,
+} from '../../../engine/index.ts'
 import { browserName } from './browser-name.ts'
+import { createThreadStarter } from './cores.ts'
 import { browserTunings } from './tuning-store.ts'
 
 export interface DevicePace {
   speed: RunSpeed
+  /** how many threads compute at that speed; 1 on a GPU */
+  threads: number
   exchangeSecondsPerStep: number
 }
 
-const getBackendOptions = () => ({
-  name: browserName(navigator.userAgent),
-  tunings: browserTunings,
-})
+/** Runs of faster models are over before a second measurement would pay. */
+const SLOW_SECONDS_PER_IMAGE = 0.001
 
 export const jobs = {
   /** Finds the bottleneck of a run: computing, the network, or a slow worker. */
@@ -45,13 +56,38 @@ export const jobs = {
     }
   },
 
-  /** Measures how fast this device would carry out a run. */
-  measurePace: async (config: RunConfig, isSimulated: boolean): Promise<DevicePace> => ({
-    speed: await measureRunSpeed(config, getBackendOptions()),
-    exchangeSecondsPerStep: isSimulated ? 0 : await exchangeSecondsPerStep(config),
-  }),
-
-  /** Measures the mean speed over some seconds, during which other threads may share the CPU. */
-  measureSustained: (config: RunConfig) =>
-    measureRunSpeed(config, getBackendOptions(), { isSustained: true }),
+  /**
+   * Measures how fast this device would carry out a run, on the backend that the run will take.
+   * @param cores how many the user allows
+   */
+  async measurePace(config: RunConfig, workers: LocalWorkers, cores: number): Promise<DevicePace> {
+    const backends = new BackendSelector({
+      name: browserName(navigator.userAgent),
+      tunings: browserTunings,
+    })
+    const startThread = createThreadStarter('')
+    try {
+      const backend = await openBackendFor(config, workers, { backends, cores, startThread })
+      const speed = await measureSpeedOn(backend, config)
+      const threads = speed.isOnGpu ? 1 : countCpuThreads(config, workers, cores)
+      // A run has neither the best moment of a core, nor a whole one if hyper-threads share it.
+      if (!speed.isOnGpu && speed.secondsPerImage >= SLOW_SECONDS_PER_IMAGE) {
+        const stepMs = await measureContendedStepMs(
+          config,
+          backend.choice.name,
+          threads,
+          startThread,
+        )
+        if (stepMs !== null) speed.secondsPerImage = stepMs / 1_000 / workloadOf(config).batch
+      }
+      const isSimulated = workers.kind === 'simulated'
+      return {
+        speed,
+        threads,
+        exchangeSecondsPerStep: isSimulated ? 0 : await exchangeSecondsPerStep(config),
+      }
+    } finally {
+      backends.close()
+    }
+  },
 }

@@ -11,7 +11,7 @@ import { usableLocks } from '../../base/locks.ts'
 import { browserName } from './browser-name.ts'
 import { openCheckpointStore } from './checkpoint-store.ts'
 import { storeCheckpointPart } from './common-checkpoint-store.ts'
-import { countFairShareOfCores, createThreadFactory, takeCores } from './cores.ts'
+import { countFairShareOfCores, createThreadStarter, takeCores } from './cores.ts'
 import { browserStateStore } from './state-store.ts'
 import { browserTunings } from './tuning-store.ts'
 
@@ -27,9 +27,7 @@ export function serveTraining(sources: readonly DataSource[]): void {
       // In some browsers, a worker cannot start other workers.
       hasThreads: typeof Worker === 'function',
       memory: deviceMemory(),
-      createThreadStarter: createThreadFactory(
-        () => new Worker(location.href, { type: 'module', name: 'helper' }),
-      ),
+      createThreadStarter,
       cores: navigator.hardwareConcurrency,
       takeCores,
       countFairShareOfCores,

@@ -6,6 +6,7 @@
 
 import { imagesOf, sum } from '../../../engine/index.ts'
 import type { RunStatus } from '../plan.ts'
+import { chooseLaterCount } from '../sent-so-far.ts'
 import { findWorkerNumber } from '../workers.ts'
 import {
   formatNames,
@@ -87,8 +88,18 @@ export function removeMembers(
     }
   return {
     roster,
+    workers: recordSentBytes(status, removed),
     message: `${reason} The run goes on with ${formatWorkerCount(members.length)}.${describeLostClasses(status, removed)}`,
   }
+}
+
+/** The plan keeps these counts, because the host may be another tab when the workers return. */
+function recordSentBytes({ workers }: RunStatus, removed: readonly Member[]): RunStatus['workers'] {
+  return workers.map((worker) => {
+    const reported = removed.find(({ id }) => id === worker.id)?.sent
+    const sent = chooseLaterCount(reported, worker.sent)
+    return sent ? { ...worker, sent } : worker
+  })
 }
 
 /** Under label skew, a worker may take whole classes along, which explains a lower accuracy. */

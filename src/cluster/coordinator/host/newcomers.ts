@@ -63,7 +63,7 @@ const addReadyTabs: Rule = (status, observation) => {
   }
 }
 
-const inviteCandidate: Rule = (status, { candidates, reports, presentTabs, latestSteps }) => {
+const inviteCandidate: Rule = (status, { candidates, reports, presentTabs }) => {
   const { roster, coming, refused } = status
   for (const tab of candidates) {
     const isInRun = roster.members.includes(tab.id) || coming.some(({ id }) => id === tab.id)
@@ -71,16 +71,7 @@ const inviteCandidate: Rule = (status, { candidates, reports, presentTabs, lates
     if (isInRun || isUnfit) continue
     const workers = addWorker(status, tab, presentTabs, MAX_TABS)
     if (!workers) continue
-    const lastStep = latestSteps.get(findWorkerNumber({ workers }, tab.id))
-    const sent = lastStep && {
-      payloadBytes: lastStep.payloadBytes,
-      framingBytes: lastStep.framingBytes,
-      payloadByKind: lastStep.payloadByKind,
-    }
-    return {
-      workers,
-      coming: [...coming, { id: tab.id, since: roster.number, ...(sent && { sent }) }],
-    }
+    return { workers, coming: [...coming, { id: tab.id, since: roster.number }] }
   }
   return null
 }

@@ -1,8 +1,8 @@
 /* What the host's rules get, as plain data, and what they return. */
 
-import type { StepEvent } from '../../../engine/index.ts'
 import type { PeerId } from '../../../p2p/index.ts'
 import type { RunStatus, WorkerReport } from '../plan.ts'
+import type { SentSoFar } from '../sent-so-far.ts'
 import type { Candidate } from '../workers.ts'
 
 /** A worker in the roster, as the host sees it. */
@@ -13,6 +13,8 @@ export interface Member {
   report: WorkerReport | null
   /** The number of gradient steps that it has reported. */
   step: number
+  /** The bytes that it has reported; absent before its first step. */
+  sent?: SentSoFar
   /** The time since it last showed progress. */
   silenceMs: number
   /** The same for all tabs of one browser; null for a worker without one. */
@@ -33,8 +35,6 @@ export interface Observation {
   reports: ReadonlyMap<PeerId, WorkerReport>
   /** What has happened since the host last ordered a checkpoint, or else since the first step. */
   sinceCheckpointOrder: { elapsedMs: number; steps: number }
-  /** The last step that each worker has reported, by its number, even if its tab is gone. */
-  latestSteps: ReadonlyMap<number, StepEvent>
   /** The tabs that could join the run. */
   candidates: readonly Candidate[]
   /** The name of the tab that is still sending the run's initial weights to the host. */

@@ -12,6 +12,7 @@ import {
   type WorkerReport,
 } from '../plan.ts'
 import type { RoomFields } from '../room-extras.ts'
+import { toSentSoFar } from '../sent-so-far.ts'
 import { type Candidate, findWorkerNumber } from '../workers.ts'
 import type { Member, Observation } from './observation.ts'
 
@@ -49,7 +50,6 @@ export class RoomObserver {
       lossReasons: this.lossReasons,
       reports,
       sinceCheckpointOrder: this.measureSinceCheckpointOrder(run),
-      latestSteps: this.metrics.latestSteps,
       candidates: run ? this.listCandidates(run) : [],
       weightsSenderName:
         this.weightsSender && (this.findTab(this.weightsSender)?.name ?? 'A tab that has left'),
@@ -76,6 +76,7 @@ export class RoomObserver {
   private observeMember(status: RunStatus, id: PeerId, report: WorkerReport | null): Member {
     const worker = findWorkerNumber(status, id)
     const step = this.metrics.getReportedStep(worker)
+    const lastStep = this.metrics.latestSteps.get(worker)
     const isPaused = status.until !== null && hasPaused(report, status.until)
     // A tab announces its progress while it prepares. Later, steps, pausing and resuming count.
     const marker =
@@ -87,6 +88,7 @@ export class RoomObserver {
       name: status.workers[worker].name,
       report,
       step,
+      sent: lastStep && toSentSoFar(lastStep),
       browser: readAbout(this.findTab(id)?.about).browser,
       silenceMs: this.measureSilence(id, marker),
     }

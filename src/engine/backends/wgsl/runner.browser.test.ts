@@ -95,7 +95,7 @@ describe('training on wgsl', () => {
   ])('passes its own test with %s on batches of %i', async (name, batch, data) => {
     const runner = backend.runner(buildModel(name, data))
     const stages: number[] = []
-    const found = await runner.prepare(batch, (fraction) => stages.push(fraction))
+    const found = await runner.prepare(batch, { onProgress: (fraction) => stages.push(fraction) })
     expect(found?.loss).toBeLessThan(1e-4)
     expect(found?.gradient).toBeLessThan(1e-3)
     expect(stages.at(-1)).toBe(1)
@@ -106,7 +106,7 @@ describe('training on wgsl', () => {
     const runner = (await openAsHardware('wgsl')).runner(
       buildModel('resnet20-gn', shapes10.manifest),
     )
-    const found = await runner.prepare(2, () => {})
+    const found = await runner.prepare(2)
     expect(found?.loss).toBeLessThan(1e-4)
     expect(found?.gradient).toBeLessThan(1e-3)
     runner.dispose()
@@ -119,9 +119,7 @@ describe('training on wgsl', () => {
         ? (['wgsl', 'wgsl-f16'] as const)
         : (['wgsl'] as const)) {
         const runner = (await openAsHardware(name)).runner(model)
-        expect((await runner.prepare(8, () => {}))?.loss).toBeLessThan(
-          name === 'wgsl' ? 1e-4 : 4e-3,
-        )
+        expect((await runner.prepare(8))?.loss).toBeLessThan(name === 'wgsl' ? 1e-4 : 4e-3)
         runner.dispose()
       }
     },

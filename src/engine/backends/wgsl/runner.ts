@@ -70,7 +70,7 @@ export function wgslRunner(
   const compile = (batch: number, purpose: Purpose, mode?: Mode) =>
     plans.get(model, batch, purpose, { mode, networks: purpose === 'gradient' ? together : 1 })
   /**
-   * A run can come to need further plans, such as one with frozen BatchNorm. If that fails, the run
+   * A run can come to need further plans, such as one that calibrates BatchNorm. If that fails, the run
    * goes on as after a lost device.
    */
   async function planFor(batch: number, purpose: Purpose, mode?: Mode) {
@@ -138,19 +138,22 @@ export function wgslRunner(
       return new Float32Array(await commands.read(compiled.placeOf(logits), logits.size * 4))
     },
 
-    async prepare(batch, onProgress, evaluated = batch) {
-      const sizes: [Purpose, number][] = [
-        [model.size > 0 ? 'gradient' : 'logits', normalizedTogether(model, batch)],
+    async prepare(batch, { evaluated = batch, frozenMode, onProgress } = {}) {
+      const learned = normalizedTogether(model, batch)
+      const needed: { purpose: Purpose; size: number; mode?: Mode }[] = [
+        { purpose: model.size > 0 ? 'gradient' : 'logits', size: learned },
       ]
-      if (evaluated > 0)
-        sizes.push(['evaluation', evaluatedAtOnce(Math.min(evaluated, evaluationBatch))])
+      if (frozenMode) needed.push({ purpose: 'gradient', size: learned, mode: frozenMode })
+      if (evaluated > 0) {
+        const size = evaluatedAtOnce(Math.min(evaluated, evaluationBatch))
+        needed.push({ purpose: 'evaluation', size })
+      }
       let done = 0
-      const advance = () => onProgress?.(++done / (2 * sizes.length))
-      const tests = sizes.map(async ([purpose, size]) =>
-        verify({ purpose, compiled: await compile(size, purpose).finally(advance) }).finally(
-          advance,
-        ),
-      )
+      const advance = () => onProgress?.(++done / (2 * needed.length))
+      const tests = needed.map(async ({ purpose, size, mode }) => {
+        const compiled = await compile(size, purpose, mode).finally(advance)
+        return verify({ purpose, compiled, mode }).finally(advance)
+      })
       // After a failure the caller frees the plans, which no test may be using then.
       await Promise.allSettled(tests)
       const [ofTraining] = await Promise.all(tests)

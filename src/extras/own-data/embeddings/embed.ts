@@ -30,7 +30,7 @@ export const EMBEDDED_TOGETHER = 8
 export async function openBackbone(packed: Uint8Array, gpu?: Backend): Promise<Embed> {
   const backend = gpu ?? (await openCpu('to embed images'))
   const runner = backend.runner(withBackbone(embeddingModel(), packed))
-  if (gpu) await runner.prepare(EMBEDDED_TOGETHER, undefined, 0)
+  if (gpu) await runner.prepare(EMBEDDED_TOGETHER, { evaluated: 0 })
   const nothingTrained = runner.space.zeros()
   const { input, width } = backbone
   const table = byteTable(input)

@@ -139,7 +139,7 @@ export async function keepTeaching(tab: Tab, solo: SimulationControls): Promise<
         workers: 1,
         backend: 'simd',
       })
-      inThread((jobs) => jobs.measurePace(large, true)).then(
+      inThread((jobs) => jobs.measurePace(large, { kind: 'simulated' }, 1)).then(
         ({ speed }) =>
           coordinator.updateAbout({
             largePicturesSeconds: imagesLearned(large) * speed.secondsPerImage,
