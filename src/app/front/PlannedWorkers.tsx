@@ -3,6 +3,7 @@ import { FolderPlusIcon } from 'lucide-react'
 import { findMainClasses } from '../../engine/index.ts'
 import { classNamesOf } from '../base/datasets.ts'
 import { workerColor } from '../base/theme.ts'
+import { WindowButton } from '../dashboard/room/WindowButton.tsx'
 import { WorkerName } from '../dashboard/room/WorkerName.tsx'
 import { useSamples } from '../dashboard/shards/Samples.tsx'
 import { canReachOthers } from '../lab/room/room-on-screen.ts'
@@ -35,12 +36,12 @@ export function PlannedWorkers({ job }: { job: MainJobState }) {
     { length: Math.min(config.workers, MAX_SHOWN_WORKERS) },
     (_, rank) => rank,
   )
-  const openTab = () => {
+  const openWorker = (features: string) => {
     const { name: room, secret } = useLab.getState().room
     window.open(
       writeUrl(new URL(location.href), { draft, simulated: false, lesson: null, room, secret }),
       '_blank',
-      'noopener',
+      features,
     )
   }
   return (
@@ -73,15 +74,17 @@ export function PlannedWorkers({ job }: { job: MainJobState }) {
       {canReachOthers && (
         <Group gap={12} justify="space-between" wrap="nowrap">
           <p className="dim">{isAlone ? words.alone : words.shards}</p>
-          <Button
-            size="compact-sm"
-            variant="light"
-            flex="none"
-            leftSection={<FolderPlusIcon />}
-            onClick={openTab}
-          >
-            {swarmTexts.add.tab}
-          </Button>
+          <Group gap={6} flex="none">
+            <Button
+              size="compact-sm"
+              variant="light"
+              leftSection={<FolderPlusIcon />}
+              onClick={() => openWorker('noopener')}
+            >
+              {swarmTexts.add.tab}
+            </Button>
+            <WindowButton size="compact-sm" open={openWorker} />
+          </Group>
         </Group>
       )}
     </>

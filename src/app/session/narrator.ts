@@ -4,12 +4,17 @@ import { headerTexts } from '../base/texts/header.ts'
 import { pageTexts } from '../base/texts/page.ts'
 import type { ScreenName } from '../lab/page-state.ts'
 import { addToLog, type LabState, useLab } from '../lab/store.ts'
+import { findHiddenSlowdown } from '../record/hidden-tabs.ts'
 
 /** Logs what happens in the room and in its runs. Returns a function that stops it. */
 export function narrate(): () => void {
   let heard: Heard | null = null
+  let runWithSlowTabs: string | undefined
   return useLab.subscribe((now, before) => {
-    if (now.nowMs !== before.nowMs) heard = tellStandstill(now, heard)
+    if (now.nowMs !== before.nowMs) {
+      heard = tellStandstill(now, heard)
+      if (now.run?.id !== runWithSlowTabs && tellSlowHiddenTabs(now)) runWithSlowTabs = now.run?.id
+    }
     if (now.room !== before.room) tellRoom(now.room, before.room, now.screen)
     if (now.run !== before.run) tellRun(now.run, before.run)
   })
@@ -49,6 +54,14 @@ function tellStandstill(
     )
   }
   return { run: run.id, atMs: nowMs, hidden: document.hidden }
+}
+
+/** Returns whether there was something to tell. */
+function tellSlowHiddenTabs({ run, room, metrics }: LabState): boolean {
+  if (run?.phase !== 'running' || run.simulation !== null || document.hidden) return false
+  const slowdown = findHiddenSlowdown(run, room.tabs, metrics)
+  if (slowdown !== null) addToLog('warning', pageTexts.slowHiddenTabs(slowdown))
+  return slowdown !== null
 }
 
 function tellRoom(now: LabState['room'], before: LabState['room'], screen: ScreenName): void {

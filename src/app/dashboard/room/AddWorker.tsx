@@ -12,6 +12,7 @@ import { canReachOthers } from '../../lab/room/room-on-screen.ts'
 import { swarmTexts } from '../../lab/room/texts.ts'
 import { type LabState, useLab } from '../../lab/store.ts'
 import { writeUrl } from '../../lab/url-state.ts'
+import { WindowButton } from './WindowButton.tsx'
 
 /**
  * Ways to add workers: another tab, another device, or a link for somebody else.
@@ -26,10 +27,10 @@ export const AddWorker = memo(function AddWorker({ others = false }: { others?: 
   const [showsDevices, setShowsDevices] = useState(false)
   const id = useId()
   const title = others ? swarmTexts.add.invite : swarmTexts.add.title
-  const openTab = () => {
+  const openWorker = (features: string) => {
     // The new tab joins the room's runs, so this tab must not simulate the next one.
     setSimulated(false)
-    window.open(link, '_blank', 'noopener')
+    window.open(link, '_blank', features)
   }
   return (
     <section className="add-worker" aria-label={title}>
@@ -38,10 +39,15 @@ export const AddWorker = memo(function AddWorker({ others = false }: { others?: 
           {title}
         </Box>
         {canReachOthers && (
-          <Button variant="light" leftSection={<FolderPlusIcon />} onClick={openTab}>
+          <Button
+            variant="light"
+            leftSection={<FolderPlusIcon />}
+            onClick={() => openWorker('noopener')}
+          >
             {swarmTexts.add.tab}
           </Button>
         )}
+        {canReachOthers && <WindowButton open={openWorker} />}
         {canReachOthers && (
           <Button
             variant="default"

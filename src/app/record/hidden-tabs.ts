@@ -1,0 +1,45 @@
+/*
+ * Some systems give hidden tabs a low priority, efficiency cores or less of the GPU. Every round
+ * then waits for them. The tabs of one browser share their hardware, so a visible one shows how
+ * fast the others could be.
+ */
+
+import { batchSizeOf } from '../../engine/index.ts'
+import type { ShownRun, ShownTab } from '../base/state.ts'
+import type { MetricsStore } from './metrics/metrics-store.ts'
+import { stepTimes } from './metrics/step-times.ts'
+
+const COMPARED_STEPS = 20
+/** Tabs that compete for the same cores differ by less. */
+const MIN_SLOWDOWN = 1.8
+/** A person would not notice a smaller delay of each step. */
+const MIN_DELAY_MS = 50
+
+/**
+ * How many times as long this browser's hidden workers compute as its visible ones. Null unless all
+ * of them are clearly slower.
+ */
+export function findHiddenSlowdown(
+  { config, workers }: Pick<ShownRun, 'config' | 'workers'>,
+  tabs: readonly Pick<ShownTab, 'id' | 'self' | 'browser' | 'hidden' | 'backend'>[],
+  metrics: MetricsStore,
+): number | null {
+  const backend = tabs.find(({ self }) => self)?.backend?.name
+  const hiddenMs: number[] = []
+  const visibleMs: number[] = []
+  for (const worker of metrics.ranked()) {
+    const tab = tabs.find(({ id }) => id === workers[worker.rank]?.id)
+    const isComparable = (tab?.self || tab?.browser === 'this') && tab.backend?.name === backend
+    const times = stepTimes(worker, COMPARED_STEPS)
+    if (!isComparable || times?.steps !== COMPARED_STEPS) continue
+    const fullBatchMs = (times.parts.compute * config.batchSize) / batchSizeOf(config, worker.rank)
+    if (tab.hidden) hiddenMs.push(fullBatchMs)
+    else visibleMs.push(fullBatchMs)
+  }
+  if (hiddenMs.length === 0 || visibleMs.length === 0) return null
+  const fastestHiddenMs = Math.min(...hiddenMs)
+  const slowestVisibleMs = Math.max(...visibleMs)
+  const slowdown = fastestHiddenMs / slowestVisibleMs
+  const isClear = slowdown >= MIN_SLOWDOWN && fastestHiddenMs - slowestVisibleMs >= MIN_DELAY_MS
+  return isClear ? slowdown : null
+}
