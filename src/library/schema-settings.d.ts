@@ -117,7 +117,7 @@ export interface SchemaSettings {
   localSteps?: number
   /** Gossip the momentum as well as the model (twice the bytes); in d-sum */
   mixMomentum?: boolean
-  /** When the momentum changes. each-round, the lab’s own reading of the paper: it stays the same during the local steps, which is stable with any number of them. each-step: it follows every gradient, and neighbors mix it (half as many bytes again); in gt-dsum */
+  /** When the momentum changes. each-round, the lab’s own reading of the paper: it stays the same during the local steps, which is stable with any number of them, and is not gossiped. each-step, as in the summary of the paper: it follows every gradient, and is gossiped (half as many bytes again); in gt-dsum */
   momentumChanges?: 'each-step' | 'each-round'
   /** How much of the tracker’s correction is added to each gradient: 1 is full gradient tracking, 0 is none; 0 to 1; in gt-dsum */
   trackingStrength?: number

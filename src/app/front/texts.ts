@@ -32,7 +32,7 @@ export const mainJobTexts = {
   algorithms: {
     'gt-muon': 'Gossip with gradient tracking and Muon',
     'd-sum': 'Gossip with momentum and local steps',
-    'gt-dsum': 'D-SUM with gradient tracking',
+    'gt-dsum': 'D-SUM with gradient tracking, but without gossip of the momentum',
     'pr-sgd-m': 'Local steps, then an all-reduce',
     gmc: 'Sparse updates with global momentum',
     'gmc-plus': 'GMC with detached error feedback',

@@ -16,7 +16,7 @@ const hyperparameters = z.object({
     .enum(['each-step', 'each-round'])
     .default('each-round')
     .describe(
-      'When the momentum changes. each-round, the lab’s own reading of the paper: it stays the same during the local steps, which is stable with any number of them. each-step: it follows every gradient, and neighbors mix it (half as many bytes again)',
+      'When the momentum changes. each-round, the lab’s own reading of the paper: it stays the same during the local steps, which is stable with any number of them, and is not gossiped. each-step, as in the summary of the paper: it follows every gradient, and is gossiped (half as many bytes again)',
     ),
   trackingStrength: fraction(
     1,
@@ -49,7 +49,8 @@ const PULL = 1 / 3
 export const gtDsum: AlgorithmDefinition<typeof hyperparameters.shape> = {
   id: 'gt-dsum',
   title: 'GT-DSUM',
-  goodFor: 'Non-IID shards. With strong label skew, it needs few local steps',
+  goodFor:
+    'Non-IID shards. With strong label skew, it needs few local steps. Unlike in the summary of its paper, the momentum is not gossiped unless it changes at each step',
   source: 'Du, Cheng, Ni (2024), GT-DSUM',
   arxiv: '2303.00179',
   reconstructedFrom:
