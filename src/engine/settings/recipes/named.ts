@@ -28,7 +28,7 @@ export interface NamedRecipe {
   extras?: RunConfigInput
   /** whether the rules of workers.ts apply */
   followsWorkers?: true
-  /** whether any number of workers shares the global batch of four, where `tuned` holds */
+  /** whether the global batch size stays at its four-worker value, where `tuned` holds */
   keepsGlobalBatch?: true
 }
 
@@ -167,6 +167,9 @@ export function recipeIn({ chosen, file, edition }: StageInput): Partial<NamedRe
 export const isTunedFor = ({ choices }: Partial<NamedRecipe>, run: RunConfig): boolean =>
   run.algorithm.id === choices?.algorithm?.id && run.model === choices?.model
 
+export const isShortRun = ({ run, chosen }: StageInput): boolean =>
+  run.epochs > 0 && run.epochs <= 1 && !('steps' in chosen)
+
 export const namedChoices: Stage = (input) => {
   const { choices } = recipeIn(input)
   // The user's own data takes the place of the recipe's.
@@ -197,7 +200,6 @@ export const namedTuning: Stage = (input) => {
   const { run, chosen } = input
   const recipe = recipeIn(input)
   const { choices, compression, forAlgorithm, tuned, tunedShort, extras = {} } = recipe
-  const isShort = run.epochs > 0 && run.epochs <= 1 && !('steps' in chosen)
   const part = (values: object, optional?: string): Layer => ({
     origin: 'recipe',
     values: chosenOf(values),
@@ -211,7 +213,7 @@ export const namedTuning: Stage = (input) => {
     choices?.dataset === run.dataset && part({ testImages: choices.testImages ?? 10_000 }),
     forAlgorithm && hasItsAlgorithm && part(forAlgorithm),
     tuned && isTunedFor(recipe, run) && part(tuned),
-    tunedShort && isShort && isTunedFor(recipe, run) && part(tunedShort),
+    tunedShort && isShortRun(input) && isTunedFor(recipe, run) && part(tunedShort),
     ...Object.entries(extras).map(([name, value]) =>
       part({ [name]: value }, `The recipe’s ${(input.nameOf ?? writtenName)(name)} is left out`),
     ),

@@ -61,6 +61,11 @@ describe('a recipe follows the number of workers', () => {
       expect(resolve({ ...main, workers }).config.steps * bytesPerStep).toBeLessThan(1e9)
   })
 
+  it('a class of 30 has larger batches in the full run, to save steps', () => {
+    const inClass = resolve({ ...main, workers: 30 }).config
+    expect(inClass).toMatchObject({ batchSize: 16, steps: 728, learningRate: 0.021 })
+  })
+
   it('without refusing anything that version 7 allowed', { tags: 'long' }, () => {
     const others = [
       { participation: 0.5 },
