@@ -13,6 +13,7 @@ import {
   MAX_CLASSES,
   MAX_WORKERS,
   pathOfName,
+  type Resolved,
   storedValue,
   switchedPrivacy,
   textsOf,
@@ -171,6 +172,8 @@ function applyPrivacySwitches(
   return id === undefined ? draft : { ...draft, 'privacy.id': id }
 }
 
+const inForm = { frontEnd: 'form' } as const
+
 /**
  * A field that a link omits keeps the default from when the link was made. The form has today's
  * defaults, so these become choices.
@@ -189,42 +192,46 @@ function applyVersionDefaults(
       recipe: typed.recipe,
       version: /^\s*\d/.test(named ?? '') && Number.isFinite(Number(named)) ? Number(named) : named,
     })
-    const options = { frontEnd: 'form' } as const
-    const good = removeBadFields(typed, problems, version)
-    const old = tryResolve(chosenIn(good), { ...options, version })
+    const validFields = removeBadFields(typed, problems, version)
+    const linkedRun = tryResolve(chosenIn(validFields), { ...inForm, version })
     // What its version ignores must not take effect today.
-    const kept = valuesWhere(good, (path) => !old.unused.has(path) || isKept(old, path))
-    const notes = [
-      ...(isAssumed && Object.keys(good).length > 0
-        ? assumedVersion(old, options, `&${VERSION}=${CONFIG_VERSION}`)
-        : []),
-      ...old.notes.filter(({ field }) => field in good && !(field in kept)),
-    ]
-    // A link for tabs does not know their number, which today's recipes follow.
-    const originsIn = (version?: number) =>
-      tryResolve({ workers: MAX_WORKERS, ...old.chosen }, { ...options, version }).origins
-    const then = originsIn(version)
-    const today = originsIn()
-    const hasEarlierRules =
-      version < CONFIG_VERSION && 'recipe' in kept && Object.values(then).includes('workers')
-    if (hasEarlierRules && !('workers' in kept))
-      return { draft: { ...kept, defaults: String(version) }, notes: textsOf(notes) }
-    const forAnyRoom = valuesWhere(
-      old.values,
-      (path) => today[path] === 'workers' && then[path] !== 'workers',
+    const usedFields = valuesWhere(
+      validFields,
+      (path) => !linkedRun.unused.has(path) || isKept(linkedRun, path),
     )
-    return {
-      draft: {
-        ...draftOf({ ...choicesFor(old.values, options, chosenIn(kept)), ...forAnyRoom }),
-        ...kept,
-      },
-      notes: textsOf(notes),
-    }
+    const notes = linkedRun.notes.filter(
+      ({ field }) => field in validFields && !(field in usedFields),
+    )
+    if (isAssumed && Object.keys(validFields).length > 0)
+      notes.unshift(...assumedVersion(linkedRun, inForm, `&${VERSION}=${CONFIG_VERSION}`))
+    return { draft: pinEarlierDefaults(usedFields, linkedRun, version), notes: textsOf(notes) }
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error
     problems.push(...error.issues.map(({ message }) => ({ field: VERSION, message })))
     return { draft: removeBadFields(typed, problems), notes: [] }
   }
+}
+
+/** Adds to a link's fields what today's form needs to train the run that the link meant. */
+function pinEarlierDefaults(fields: Draft, linkedRun: Resolved, version: number): Draft {
+  const scaledThen = listScaledSettings(linkedRun, version)
+  const scaledToday = listScaledSettings(linkedRun, CONFIG_VERSION)
+  // A link for tabs does not know their number, so no fixed values can replace its version's rules.
+  const hasEarlierRules = version < CONFIG_VERSION && 'recipe' in fields && scaledThen.length > 0
+  if (hasEarlierRules && !('workers' in fields)) return { ...fields, defaults: String(version) }
+
+  const changedDefaults = choicesFor(linkedRun.values, inForm, chosenIn(fields))
+  const formerlyFixed = valuesWhere(
+    linkedRun.values,
+    (path) => scaledToday.includes(path) && !scaledThen.includes(path),
+  )
+  return { ...draftOf({ ...changedDefaults, ...formerlyFixed }), ...fields }
+}
+
+/** The settings that a version derives from the number of workers. */
+function listScaledSettings({ chosen }: Resolved, version: number): string[] {
+  const { origins } = tryResolve({ workers: MAX_WORKERS, ...chosen }, { ...inForm, version })
+  return Object.keys(origins).filter((path) => origins[path] === 'workers')
 }
 
 function parseSwitch(field: string, text: string, problems: ConfigIssue[]): boolean | null {

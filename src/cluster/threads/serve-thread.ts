@@ -1,7 +1,7 @@
 /*
  * The far side of a further thread. It computes only one of these: some of a simulation's workers,
- * parts of a worker's batches, a measurement, or what a data source asks for. Each thread has a backend of its
- * own.
+ * parts of a worker's batches, a measurement, or what a data source asks for. Each thread has a
+ * backend of its own.
  */
 
 import { expose, type Remote } from 'comlink'

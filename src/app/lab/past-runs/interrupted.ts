@@ -89,13 +89,15 @@ async function findSimulations(): Promise<InterruptedRun[]> {
     ),
   )
   await refreshStoredRuns()
-  const { runs } = useKeptRuns.getState()
+  const { runs, refusal } = useKeptRuns.getState()
   const found: InterruptedRun[] = []
   for (const id of stored.filter((_, i) => idle[i])) {
     // The training worker deletes what it has stored of a run that has just ended here.
     const { run: shown } = useLab.getState()
     if (shown?.id === id && shown.phase !== 'failed' && shown.phase !== 'replay') continue
     const run = runs?.find((run) => run.id === id)
+    const isRecordUnreadable = !run && refusal !== null
+    if (isRecordUnreadable) continue
     const complete = files.filter((file) => file.run === id && file.complete)
     // The metrics are stored a moment after the workers, so they may lack the steps before the
     // newest file.

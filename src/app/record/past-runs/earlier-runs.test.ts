@@ -42,6 +42,11 @@ it('lets nothing go that was chosen, and refuses to choose a seventh', () => {
   expect(withPrevious(earlier, finishedRun('i'), evaluated())).toBe(earlier)
 })
 
+it('has a run once, even if a double click chooses it twice', () => {
+  const once = withChosen([], finishedRun('a'), evaluated())
+  expect(ids(withChosen(once, finishedRun('a'), evaluated()))).toBe('a')
+})
+
 it('keeps the line of each chart that stands for the whole run, over every axis', () => {
   const [run] = withPrevious([], finishedRun('a'), evaluated())
   const accuracyOver = (axis: XAxis) => curveOf(run, accuracy, axis, 'off')

@@ -69,6 +69,7 @@ export function withChosen(
   run: Identified,
   metrics: MetricsStore,
 ): readonly EarlierRun[] {
+  if (earlier.some(({ id }) => id === run.id)) return earlier
   const look = freeLook(earlier, run.config)
   if (!look) throw new Error(chartTexts.runs.full)
   return [earlierRun(run, metrics, look, true), ...earlier]

@@ -70,8 +70,8 @@ export function wgslRunner(
   const compile = (batch: number, purpose: Purpose, mode?: Mode) =>
     plans.get(model, batch, purpose, { mode, networks: purpose === 'gradient' ? together : 1 })
   /**
-   * A run can come to need further plans, such as one that calibrates BatchNorm. If that fails, the run
-   * goes on as after a lost device.
+   * A run can come to need further plans, such as one that calibrates BatchNorm. If that fails,
+   * the run goes on as after a lost device.
    */
   async function planFor(batch: number, purpose: Purpose, mode?: Mode) {
     try {
