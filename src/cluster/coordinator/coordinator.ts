@@ -34,6 +34,7 @@ import {
 import { type RoomExtra, RoomFields } from './room-extras.ts'
 import { type Run, RunRefused } from './run.ts'
 import { RunHost } from './run-host.ts'
+import { KnownSentBytes } from './sent-so-far.ts'
 import type { ThreadEvent, WorkerOrder } from './worker-machine.ts'
 import { predictRoster } from './workers.ts'
 
@@ -77,16 +78,18 @@ export class RunCoordinator implements Run {
     extras: readonly RoomExtra[] = [],
   ) {
     this.fields = new RoomFields(extras)
-    this.worker = new OwnWorker(room, postOrder, storage)
+    const sentBytes = new KnownSentBytes(storage)
+    this.worker = new OwnWorker(room, postOrder, sentBytes, storage)
     this.plan = this.fields.readPlan({ phase: 'joining', plan: null })
     this.about = { ...this.fields.initialAbout, before: this.worker.readFormerIdentity() }
     // While the owner of a locked room is away, another tab stands in as host, with fewer rights.
     room.setStandInPlanFilter(this.fields.restrictStandInPlan)
     this.requests = new PendingRequests(room)
-    this.metrics = new MetricsRelay(room)
-    this.history = new HistoryRelay(room, (events) =>
-      this.historyListeners.forEach((listener) => listener(events)),
-    )
+    this.metrics = new MetricsRelay(room, sentBytes)
+    this.history = new HistoryRelay(room, (events) => {
+      if (this.plan.run) sentBytes.update(this.plan.run.run, events)
+      for (const listener of this.historyListeners) listener(events)
+    })
     this.metrics.onEvents((events) => this.history.add(events))
     this.host = new RunHost(room, this.metrics, this.fields)
     this.checkpoints = new CheckpointRelay(room, this)
@@ -319,7 +322,7 @@ export class RunCoordinator implements Run {
 
   private reportToHost(event: ThreadEvent): void {
     if (event.type === 'ready') this.updateAbout({ backend: event.backend, preparing: null })
-    if (event.type === 'metrics') this.metrics.addOwnEvents(event.events)
+    if (event.type === 'metrics') this.metrics.addOwnEvents(event.run, event.events)
     // Metrics usually wait for `tick`, but they must not arrive after a report that follows them.
     const changesReport =
       event.type !== 'metrics' || event.events.some(({ type }) => type === 'finished')

@@ -14,6 +14,7 @@ import {
 } from '../../engine/index.ts'
 import { inParts, isNewTo, type PeerId, type Room } from '../../p2p/index.ts'
 import { type RunMessage, type RunStatus, readRoomPlan } from './plan.ts'
+import type { KnownSentBytes } from './sent-so-far.ts'
 import { findWorkerNumber } from './workers.ts'
 
 const EVENTS_PER_MESSAGE = 500
@@ -44,13 +45,16 @@ export class MetricsRelay {
   private relayedAtMs = Number.NEGATIVE_INFINITY
   private heldBack = new Map<number, StepEvent>()
   /** The last step event of each worker. */
-  readonly latestSteps = new Map<number, StepEvent>()
+  private readonly latestSteps = new Map<number, StepEvent>()
   /** On the host: the tabs present at the last check. `newcomers` are those that were new then. */
   private present = new Set<PeerId>()
   private newcomers: PeerId[] = []
   private becameHostAtMs = Number.NEGATIVE_INFINITY
 
-  constructor(private readonly room: Room) {}
+  constructor(
+    private readonly room: Room,
+    readonly sentBytes: KnownSentBytes,
+  ) {}
 
   onEvents(handler: (events: MetricEvent[]) => void): () => void {
     this.handlers.add(handler)
@@ -95,8 +99,9 @@ export class MetricsRelay {
   }
 
   /** Takes events of this page's own worker. */
-  addOwnEvents(events: MetricEvent[]): void {
-    this.recordSteps(events)
+  addOwnEvents(runId: string, events: MetricEvent[]): void {
+    this.recordSteps(runId, events)
+    this.sentBytes.store()
     this.notifyHandlers(events.filter((event) => !this.isTakenFromHost(event)))
     this.queueForSending(events)
   }
@@ -114,7 +119,7 @@ export class MetricsRelay {
     if (!parsedEvents || !(hasHostJustChanged || parsedEvents.every(isAllowedFromSender)))
       return this.room.banPeer(from, 'it sent metrics that cannot be')
     const acceptedEvents = parsedEvents.filter(isAllowedFromSender)
-    this.recordSteps(acceptedEvents)
+    this.recordSteps(id, acceptedEvents)
     this.notifyHandlers(
       acceptedEvents.filter((event) => event.rank !== ownWorker || this.isTakenFromHost(event)),
     )
@@ -123,6 +128,7 @@ export class MetricsRelay {
 
   /** Sends the collected events. */
   send(): void {
+    this.sentBytes.store()
     const state = this.room.getState()
     const { run } = readRoomPlan(state)
     // After a change of host, the events wait for the channel to the new one. It accepts only those
@@ -148,7 +154,8 @@ export class MetricsRelay {
     this.send()
   }
 
-  private recordSteps(events: MetricEvent[]): void {
+  private recordSteps(runId: string, events: MetricEvent[]): void {
+    this.sentBytes.update(runId, events)
     for (const event of events) if (event.type === 'step') this.latestSteps.set(event.rank, event)
     for (const event of events)
       this.steps.set(event.rank, Math.max(this.getReportedStep(event.rank), readStep(event)))

@@ -6,7 +6,7 @@
 import type { PeerId, Room, TabStorage } from '../../p2p/index.ts'
 import { listPartners } from '../worker/partners.ts'
 import { type About, isActive, parseFormerIdentity, type RunStatus } from './plan.ts'
-import { chooseLaterCount, OwnSentBytes } from './sent-so-far.ts'
+import { chooseLaterCount, type KnownSentBytes } from './sent-so-far.ts'
 import {
   advanceWorker,
   initialWorkerState,
@@ -21,16 +21,14 @@ export class OwnWorker {
   private state = initialWorkerState
   /** The room's run, whether or not this tab takes part. */
   private status: RunStatus | null = null
-  private readonly sentBytes: OwnSentBytes
 
   /** @param storage survives a reload of this tab, which then becomes the same worker again */
   constructor(
     private readonly room: Room,
     private readonly postOrder: (order: WorkerOrder) => void,
+    private readonly sentBytes: KnownSentBytes,
     private readonly storage?: TabStorage,
-  ) {
-    this.sentBytes = new OwnSentBytes(storage)
-  }
+  ) {}
 
   /** The id of the run that the training thread has; null while it is idle. */
   get runId(): string | null {
@@ -70,10 +68,6 @@ export class OwnWorker {
   }
 
   dispatch(event: WorkerMachineEvent): void {
-    if (event.type === 'metrics') {
-      const lastStep = event.events.findLast((metric) => metric.type === 'step')
-      if (lastStep) this.sentBytes.update(event.run, lastStep)
-    }
     const previousReport = this.state.report
     const { state, orders } = advanceWorker(this.state, event, {
       selfId: this.room.selfId,

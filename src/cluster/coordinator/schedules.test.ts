@@ -20,6 +20,8 @@ import { config, freshWorld, type Page } from './coordinator-world.fixture.ts'
 import type { WorkerOrder } from './worker-machine.ts'
 
 const SCHEDULES = Number(process.env.TABSWARM_SCHEDULES ?? 200)
+/** These rare schedules have each found a fault, so they always run. */
+const RARE_SEEDS = [1_174]
 const STEPS = 24
 const STEP_MS = 2_000
 const MAX_SECONDS = 900
@@ -106,7 +108,9 @@ function addWorker(page: Page, storePart: (part: CheckpointPart) => void): () =>
   return stop
 }
 
-it.each(Array.from({ length: SCHEDULES }, (_, index) => index + 1))(
+const firstSeeds = Array.from({ length: SCHEDULES }, (_, index) => index + 1)
+
+it.each([...new Set([...RARE_SEEDS, ...firstSeeds])])(
   'a run ends, and its counters never go back (seed %i)',
   async (seed) => {
     const uniform = uniformFrom(seed)

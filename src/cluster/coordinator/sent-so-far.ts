@@ -1,11 +1,11 @@
 /*
  * A worker's count of sent bytes outlives its training thread, which may crash, be reloaded, or be
- * replaced by that of another tab. Two records keep the count: the room's plan has the last one
- * that reached the host, and the worker's own tab has the last one that it has shown.
+ * replaced by that of another tab. Every tab remembers the last counts that it has seen, also
+ * through a reload. The host writes a count into the room's plan when that worker leaves.
  */
 
 import { z } from 'zod'
-import { type StepEvent, stepEvent } from '../../engine/index.ts'
+import { type MetricEvent, stepEvent } from '../../engine/index.ts'
 import type { TabStorage } from '../../p2p/index.ts'
 
 const STORAGE_KEY = 'tabswarm-sent'
@@ -17,14 +17,8 @@ export const sentSoFar = stepEvent.pick({
 })
 export type SentSoFar = z.output<typeof sentSoFar>
 
-const ownRecord = z.object({ run: z.string(), worker: z.int(), sent: sentSoFar })
-type OwnRecord = z.output<typeof ownRecord>
-
-export const toSentSoFar = (step: StepEvent): SentSoFar => ({
-  payloadBytes: step.payloadBytes,
-  framingBytes: step.framingBytes,
-  payloadByKind: step.payloadByKind,
-})
+const countsOfRun = z.object({ run: z.string(), byWorker: z.record(z.string(), sentSoFar) })
+type CountsOfRun = z.output<typeof countsOfRun>
 
 /** Counts only grow, so the larger one is the later one. */
 export function chooseLaterCount(first?: SentSoFar, second?: SentSoFar): SentSoFar | undefined {
@@ -32,29 +26,43 @@ export function chooseLaterCount(first?: SentSoFar, second?: SentSoFar): SentSoF
   return first.payloadBytes >= second.payloadBytes ? first : second
 }
 
-/** What this tab's worker has sent. */
-export class OwnSentBytes {
-  private record: OwnRecord | undefined
+/** What each worker of the room's run has sent, as far as this tab knows. */
+export class KnownSentBytes {
+  private counts: CountsOfRun | undefined
+  private isStored = true
 
   /** @param storage survives a reload of this tab */
   constructor(private readonly storage?: TabStorage) {
-    this.record = parseRecord(storage?.getItem(STORAGE_KEY))
+    this.counts = parseCounts(storage?.getItem(STORAGE_KEY))
   }
 
-  update(run: string, step: StepEvent): void {
-    this.record = { run, worker: step.rank, sent: toSentSoFar(step) }
-    this.storage?.setItem(STORAGE_KEY, JSON.stringify(this.record))
+  update(run: string, events: readonly MetricEvent[]): void {
+    if (this.counts?.run !== run) this.counts = { run, byWorker: {} }
+    const { byWorker } = this.counts
+    for (const event of events) {
+      if (event.type !== 'step') continue
+      const { rank, payloadBytes, framingBytes, payloadByKind } = event
+      if (payloadBytes < (byWorker[rank]?.payloadBytes ?? 0)) continue
+      byWorker[rank] = { payloadBytes, framingBytes, payloadByKind }
+      this.isStored = false
+    }
+  }
+
+  /** Storing all counts after each worker's step would be quadratic in the size of the room. */
+  store(): void {
+    if (this.isStored) return
+    this.storage?.setItem(STORAGE_KEY, JSON.stringify(this.counts))
+    this.isStored = true
   }
 
   find(run: string, worker: number): SentSoFar | undefined {
-    const { record } = this
-    return record?.run === run && record.worker === worker ? record.sent : undefined
+    return this.counts?.run === run ? this.counts.byWorker[worker] : undefined
   }
 }
 
-function parseRecord(json: string | null | undefined): OwnRecord | undefined {
+function parseCounts(json: string | null | undefined): CountsOfRun | undefined {
   try {
-    return ownRecord.safeParse(JSON.parse(json ?? 'null')).data
+    return countsOfRun.safeParse(JSON.parse(json ?? 'null')).data
   } catch {
     return undefined
   }

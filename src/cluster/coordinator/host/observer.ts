@@ -12,7 +12,6 @@ import {
   type WorkerReport,
 } from '../plan.ts'
 import type { RoomFields } from '../room-extras.ts'
-import { toSentSoFar } from '../sent-so-far.ts'
 import { type Candidate, findWorkerNumber } from '../workers.ts'
 import type { Member, Observation } from './observation.ts'
 
@@ -76,7 +75,6 @@ export class RoomObserver {
   private observeMember(status: RunStatus, id: PeerId, report: WorkerReport | null): Member {
     const worker = findWorkerNumber(status, id)
     const step = this.metrics.getReportedStep(worker)
-    const lastStep = this.metrics.latestSteps.get(worker)
     const isPaused = status.until !== null && hasPaused(report, status.until)
     // A tab announces its progress while it prepares. Later, steps, pausing and resuming count.
     const marker =
@@ -88,7 +86,7 @@ export class RoomObserver {
       name: status.workers[worker].name,
       report,
       step,
-      sent: lastStep && toSentSoFar(lastStep),
+      sent: this.metrics.sentBytes.find(status.run, worker),
       browser: readAbout(this.findTab(id)?.about).browser,
       silenceMs: this.measureSilence(id, marker),
     }
