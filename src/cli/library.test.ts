@@ -84,7 +84,7 @@ describe('a program’s own data', () => {
     await expect(train({ types: { height: 'number' } })).rejects.toThrow(
       'data.types: got "height"; allowed: the columns age, weight',
     )
-    await expect(train({}, { defaults: 9 })).rejects.toThrow('defaults: got 9; allowed: 1 to')
+    await expect(train({}, { defaults: 99 })).rejects.toThrow('defaults: got 99; allowed: 1 to')
   })
 
   it('can be text, which the model continues', async () => {

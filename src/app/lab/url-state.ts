@@ -217,7 +217,7 @@ function pinEarlierDefaults(fields: Draft, linkedRun: Resolved, version: number)
   const scaledThen = listScaledSettings(linkedRun, version)
   const scaledToday = listScaledSettings(linkedRun, CONFIG_VERSION)
   // A link for tabs does not know their number, so no fixed values can replace its version's rules.
-  const hasEarlierRules = version < CONFIG_VERSION && 'recipe' in fields && scaledThen.length > 0
+  const hasEarlierRules = version < CONFIG_VERSION && 'recipe' in fields && scaledToday.length > 0
   if (hasEarlierRules && !('workers' in fields)) return { ...fields, defaults: String(version) }
 
   const changedDefaults = choicesFor(linkedRun.values, inForm, chosenIn(fields))

@@ -183,12 +183,19 @@ describe('auto', () => {
     expect(lateShaders).toEqual([])
   })
 
-  it('also tests a plan that a run needs only later, to calibrate BatchNorm', async () => {
-    const calibrated = { steps: 8, freezeBatchNorm: 0.5, calibrationImages: 24 }
-    const config = smallRun({ ...withBatchNorm, ...calibrated })
+  it('also tests a plan that a run needs only later', async () => {
+    const config = smallRun({ ...withBatchNorm, steps: 8, freezeBatchNorm: 0.5 })
     const faults: Faults = {}
     await watchDriver(faults)
-    const backend = await select(config)
+    // The backend is not told of the freeze, so it has to compile that plan at step 4.
+    const backend = await select({ ...config, freezeBatchNorm: 0 })
+    const createRunner = backend.runner.bind(backend)
+    vi.spyOn(backend, 'runner').mockImplementation((...parameters) => {
+      const runner = createRunner(...parameters)
+      const { prepare } = runner
+      runner.prepare = (batch, options) => prepare(batch, { ...options, frozenMode: undefined })
+      return runner
+    })
     faults.miscompile = (code) => code.replaceAll(/(fn store_.* = \w+\()value/g, '$1 0.5 * value')
     const { events } = await trained(config, backend)
     expect(events.find(({ type }) => type === 'view')).toMatchObject({

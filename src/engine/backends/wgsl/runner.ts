@@ -70,7 +70,7 @@ export function wgslRunner(
   const compile = (batch: number, purpose: Purpose, mode?: Mode) =>
     plans.get(model, batch, purpose, { mode, networks: purpose === 'gradient' ? together : 1 })
   /**
-   * A run can come to need further plans, such as one that calibrates BatchNorm. If that fails,
+   * A run can come to need further plans, such as one for another batch size. If that fails,
    * the run goes on as after a lost device.
    */
   async function planFor(batch: number, purpose: Purpose, mode?: Mode) {

@@ -137,7 +137,7 @@ describe('a run of an imported model', () => {
       ...untouched,
       freezeBatchNorm: 0.75,
     })
-    expect(storedConfig(configOf(vit.settings)).version).toBe(7)
+    expect(storedConfig(configOf({ ...vit.settings, splitLocalTests: false })).version).toBe(7)
     expect(tryResolve({ ...cnn.settings, whitening: true }).issues).toMatchObject([
       { field: 'whitening' },
     ])
