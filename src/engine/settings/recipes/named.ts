@@ -28,8 +28,6 @@ export interface NamedRecipe {
   extras?: RunConfigInput
   /** whether the rules of workers.ts apply */
   followsWorkers?: true
-  /** whether the global batch size stays at its four-worker value, where `tuned` holds */
-  keepsGlobalBatch?: true
 }
 
 const signsToAServer = {
@@ -91,7 +89,6 @@ export const namedRecipes = {
     choices: { ...mainJob, model: 'resnet20-bn', epochs: 7, preferInt16: true },
     // So few images are worth more as twice the steps, and BatchNorm needs half of them to settle.
     tunedShort: { batchSize: 32, learningRate: 0.018, freezeBatchNorm: 0.5 },
-    keepsGlobalBatch: true,
     evaluations: 7,
     extras: { calibrationImages: 512, calibrateEvaluations: true },
   },
@@ -164,11 +161,16 @@ export function recipeIn({ chosen, file, edition }: StageInput): Partial<NamedRe
 }
 
 /** Whether a run has the model and the algorithm for which its recipe was tuned. */
-export const isTunedFor = ({ choices }: Partial<NamedRecipe>, run: RunConfig): boolean =>
+const isTunedFor = ({ choices }: Partial<NamedRecipe>, run: RunConfig): boolean =>
   run.algorithm.id === choices?.algorithm?.id && run.model === choices?.model
 
-export const isShortRun = ({ run, chosen }: StageInput): boolean =>
-  run.epochs > 0 && run.epochs <= 1 && !('steps' in chosen)
+/** The recipe's `tunedShort`, if it applies to this run. */
+export function findShortTuning(input: StageInput): RunConfigInput | undefined {
+  const { run, chosen } = input
+  const recipe = recipeIn(input)
+  const isShort = run.epochs > 0 && run.epochs <= 1 && !('steps' in chosen)
+  return isShort && isTunedFor(recipe, run) ? recipe.tunedShort : undefined
+}
 
 export const namedChoices: Stage = (input) => {
   const { choices } = recipeIn(input)
@@ -199,7 +201,8 @@ export const namedEvaluations: Stage = (input) => {
 export const namedTuning: Stage = (input) => {
   const { run, chosen } = input
   const recipe = recipeIn(input)
-  const { choices, compression, forAlgorithm, tuned, tunedShort, extras = {} } = recipe
+  const { choices, compression, forAlgorithm, tuned, extras = {} } = recipe
+  const tunedShort = findShortTuning(input)
   const part = (values: object, optional?: string): Layer => ({
     origin: 'recipe',
     values: chosenOf(values),
@@ -213,7 +216,7 @@ export const namedTuning: Stage = (input) => {
     choices?.dataset === run.dataset && part({ testImages: choices.testImages ?? 10_000 }),
     forAlgorithm && hasItsAlgorithm && part(forAlgorithm),
     tuned && isTunedFor(recipe, run) && part(tuned),
-    tunedShort && isShortRun(input) && isTunedFor(recipe, run) && part(tunedShort),
+    tunedShort && part(tunedShort),
     ...Object.entries(extras).map(([name, value]) =>
       part({ [name]: value }, `The recipe’s ${(input.nameOf ?? writtenName)(name)} is left out`),
     ),

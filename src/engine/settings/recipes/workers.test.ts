@@ -5,11 +5,11 @@ import { resolveScripted, resolveStored, storedConfig } from '../versions/stored
 
 const main = { recipe: 'cifar10-resnet20', workers: 16 }
 const today = {
-  batchSize: 16,
+  batchSize: 24,
   topology: 'kautz',
   algorithm: { beta: 0.9 },
   trainerVersion: 8,
-  learningRate: 0.013,
+  learningRate: 0.018,
   drawVersion: 6,
 }
 const before = {
@@ -100,7 +100,7 @@ describe('a choice under which it learns badly', () => {
       expect.stringMatching(
         /^topology ring: 16 workers mix slowly.*gap 0\.051.*Take topology kautz/,
       ),
-      expect.stringMatching(/^batchSize 64: .*only 336 steps.*Take batchSize 16/),
+      expect.stringMatching(/^batchSize 64: .*only 336 steps.*Take batchSize 24/),
     ])
     expect(notesOf({ topology: 'one-peer-exponential' })).toEqual([
       expect.stringContaining('a single neighbor'),

@@ -179,11 +179,7 @@ const recipesUpTo6: Partial<Record<RecipeName, { choices: RunConfigInput }>> = {
 }
 
 const recipesUpTo8: Partial<Record<RecipeName, NamedRecipe>> = {
-  'cifar10-resnet20': {
-    ...namedRecipes['cifar10-resnet20'],
-    tunedShort: undefined,
-    keepsGlobalBatch: undefined,
-  },
+  'cifar10-resnet20': { ...namedRecipes['cifar10-resnet20'], tunedShort: undefined },
   'cifar10-lora': {
     ...namedRecipes['cifar10-lora'],
     choices: { ...namedRecipes['cifar10-lora'].choices, testImages: undefined },
