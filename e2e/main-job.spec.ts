@@ -161,7 +161,7 @@ test('the form follows a fifth tab, warns of a poor graph, and the tabs train wh
     calibrationImages: 10,
   }
   const chosen = { recipe: 'cifar10-resnet20', backend: 'int16', ...small }
-  const query = `?${new URLSearchParams({ ...chosen, v: 8 } as never)}`
+  const query = `?${new URLSearchParams({ ...chosen, v: 9 } as never)}`
   const [first] = await openTabs(4, query, 1)
   const { page } = first
   const topology = page.getByRole('combobox', { name: 'Topology', exact: true })

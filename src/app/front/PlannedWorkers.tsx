@@ -83,7 +83,7 @@ export function PlannedWorkers({ job }: { job: MainJobState }) {
             >
               {swarmTexts.add.tab}
             </Button>
-            <WindowButton size="compact-sm" open={openWorker} />
+            <WindowButton open={openWorker} />
           </Group>
         </Group>
       )}

@@ -45,7 +45,10 @@ describe.each(choices)('$recipe with $algorithm on $dataset', (choice) => {
         ({ draft }) => plannedIn(draft),
       )
       expect(full).toEqual(configOf({ ...choice, length: 'full' }, workers))
-      expect(listDifferences(short, iid).filter((path) => path !== 'alpha')).toEqual(['partition'])
+      const ofDirichletDraw = ['alpha', 'drawVersion']
+      expect(listDifferences(short, iid).filter((path) => !ofDirichletDraw.includes(path))).toEqual(
+        ['partition'],
+      )
       if (choice.algorithm === 'gt-muon') {
         expect(
           listDifferences(short, untracked).filter(

@@ -1,4 +1,4 @@
-import { Button, type ButtonProps, Tooltip } from '@mantine/core'
+import { ActionIcon, Tooltip } from '@mantine/core'
 import { AppWindowIcon } from 'lucide-react'
 import { swarmTexts } from '../../lab/room/texts.ts'
 import { listSiblingTabs } from '../../lab/run/own-tabs.ts'
@@ -13,19 +13,19 @@ const FRAME = { width: 8, height: 80 }
  * hidden tabs, but not windows that can be seen.
  * @param open gets the features for `window.open`
  */
-export function WindowButton({ open, ...props }: ButtonProps & { open(features: string): void }) {
+export function WindowButton({ open }: { open(features: string): void }) {
   const openWindow = () => open(describeWindow(listSiblingTabs(useLab.getState().room).length))
   return (
     <Tooltip label={swarmTexts.add.windowHint}>
-      <Button
+      <ActionIcon
         variant="default"
+        size={28}
         visibleFrom="sm"
-        leftSection={<AppWindowIcon />}
+        aria-label={swarmTexts.add.window}
         onClick={openWindow}
-        {...props}
       >
-        {swarmTexts.add.window}
-      </Button>
+        <AppWindowIcon />
+      </ActionIcon>
     </Tooltip>
   )
 }

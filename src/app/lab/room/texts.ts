@@ -85,7 +85,7 @@ export const swarmTexts = {
     invite: 'Invite others',
     tab: 'Another tab',
     window: 'Small window',
-    windowHint: 'Opens a worker that stays in sight. Some computers slow hidden tabs down',
+    windowHint: 'Small window: a worker that stays in sight. Some computers slow hidden tabs down',
     device: 'Phone or laptop',
     onlyHere: (host: string) =>
       `${host} only works on this computer. Phones and other computers cannot reach it.`,

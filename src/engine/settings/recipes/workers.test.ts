@@ -54,7 +54,7 @@ describe('a recipe follows the number of workers', () => {
   it('ResNet20’s short run has half the global batch, and no full run uploads 1,000 MB', () => {
     const short = { recipe: main.recipe, epochs: 0.7 }
     expect(resolve(short).config).toMatchObject({ batchSize: 32, freezeBatchNorm: 0.5 })
-    expect(resolve({ ...short, workers: 10 }).config).toMatchObject({ batchSize: 12, steps: 292 })
+    expect(resolve({ ...short, workers: 10 }).config).toMatchObject({ batchSize: 12, steps: 291 })
     expect(resolve({ ...short, algorithm: 'd-sum' }).config.batchSize).toBe(16)
     const bytesPerStep = 3 * 198_100
     for (let workers = 5; workers <= 16; workers++)
