@@ -43,6 +43,11 @@ export const movedSections: Record<string, Record<string, string>> = {
   'internals/architecture': { 'decisions-worth-knowing': 'internals/decisions#reproducibility' },
   'reference/communication': { 'batchnorm-calibration': 'guides/resnet-vit#batchnorm-calibration' },
   'reference/files': { 'the-trainers-version': 'reference/compatibility#the-trainers-version' },
+  results: {
+    'appendix-all-runs-of-lab-paper': 'results/report#all-runs-of-lab-paper',
+    benchmarks: 'results/report#benchmarks',
+    'claims-of-the-papers': 'results/report#claims-of-the-papers',
+  },
 }
 
 /** A place of these two lists, as a link from a served page. */

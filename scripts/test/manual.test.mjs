@@ -62,9 +62,9 @@ it.each(Object.entries(resultFiles()))(
   },
 )
 
-it('the appendix of the results is what lab report writes', { tags: 'long' }, async () => {
+it('the report beside the raw data is what lab report writes', { tags: 'long' }, async () => {
   const { page } = reportOf(await sweepsIn(path.join(root, 'docs/results')), 'figures', false)
-  expect(read('docs/results.md')).toContain(page)
+  expect(read('docs/results/report.md')).toContain(page)
 })
 
 const tuned = [

@@ -41,7 +41,7 @@ export function gmcTable(): string {
     'algorithm',
     'epochs',
     'classes',
-    'rate',
+    'learning rate',
     'ratio',
     'accuracy',
     'RCC',

@@ -13,7 +13,7 @@ import { markdownTable } from '../../src/library/index.ts'
 import { gmcCurves, gmcTable } from './gmc-table.mts'
 import { algorithmTable, bytesFigure, megabytes, percent, rowsOf } from './main-models.mts'
 import { trackingTable } from './tracking-table.mts'
-import { workersFigure, workersTable } from './workers.mts'
+import { seedsTable, workersFigure, workersTable } from './workers.mts'
 
 const read = (file: string) => readFileSync(path.join(projectFolder, file), 'utf8')
 const linesOf = (name: string): Record<string, string>[] =>
@@ -52,10 +52,10 @@ function headlines(): string {
     row('ResNet20', 'the-main-job', 'GT-Muon', 4, 7, mainJob(4)),
     row('ResNet20', 'more-workers', 'GT-Muon', 30, 7, mainJob(30)),
     row('ResNet20', 'the-algorithms-compared', 'GMC', 4, 4, gmc),
-    row('ViT', 'the-main-job', 'GT-Muon', 4, 4, vit),
+    row('ViT', 'the-main-job', 'GT-Muon', 4, 4.4, vit),
   ]
   return markdownTable(
-    ['model', 'algorithm', 'workers', 'epochs', 'seeds', 'accuracy', 'sent by one'],
+    ['model', 'algorithm', 'workers', 'epochs', 'seeds', 'accuracy', 'upload per worker'],
     rows,
     { isAligned: false },
   )
@@ -111,6 +111,7 @@ export const resultFiles = (): Record<string, string> => ({
   'README.md': withTables('README.md', [headlines()]),
   'docs/cifar10.md': withTables('docs/cifar10.md', [
     shortRunsTable(),
+    seedsTable(),
     workersTable(),
     algorithmTable(),
   ]).replace(/^## Leaderboard\n.*?(?=\n## )/ms, () => `#${leaderboard}`),

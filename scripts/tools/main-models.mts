@@ -18,6 +18,7 @@ import { markdownTable } from '../../src/library/index.ts'
 export const storedSweep = (name: string) =>
   readSweepSummary(readFileSync(path.join(projectFolder, `docs/results/${name}.json`), 'utf8'))
 
+const WORKERS = 4
 const summary = storedSweep('main-models-full')
 
 const titles: Record<string, string> = {
@@ -59,18 +60,18 @@ export function algorithmTable(): string {
     // The average of unrelated models says little.
     const isAlone = settings.algorithm === 'local'
     return [
-      isAlone ? `${name} (own models)` : name,
+      isAlone ? `${name} (local models)` : name,
       ...tasks.map((task) =>
         accuracyOf(
           task.flatMap((row) => (row.name === name ? row.runs : [])),
           isAlone ? 'mean' : 'averaged',
         ),
       ),
-      megabytes(runs.map(({ sentBytes }) => Number(sentBytes?.payload))),
+      megabytes(runs.map(({ sentBytes }) => Number(sentBytes?.payload) / WORKERS)),
     ]
   })
   return markdownTable(
-    ['algorithm', 'ResNet20, α 0.1', 'ResNet20, IID', 'ViT, α 0.1', 'sent by all, ResNet20'],
+    ['algorithm', 'ResNet20, α 0.1', 'ResNet20, IID', 'ViT, α 0.1', 'upload per worker, ResNet20'],
     rows,
     { isAligned: false },
   )
@@ -78,7 +79,14 @@ export function algorithmTable(): string {
 
 const drawn = ['GT-Muon', 'GMC', 'PR-SGD-Momentum', 'GT-DSUM', 'D-SUM']
 
+const countPerWorker = (run: Runs[number]) => ({
+  ...run,
+  curve: run.curve.map((point) => ({ ...point, sentBytes: point.sentBytes / WORKERS })),
+})
+
 export function bytesFigure(): string {
-  const methods = rowsOf('resnet20-bn').filter(({ name }) => drawn.includes(name))
+  const methods = rowsOf('resnet20-bn')
+    .filter(({ name }) => drawn.includes(name))
+    .map((method) => ({ ...method, isPerWorker: true, runs: method.runs.map(countPerWorker) }))
   return svgOf(drawFigure(figureOf(methods, 'megabytes').figure, figureWidths.page))
 }

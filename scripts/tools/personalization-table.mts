@@ -1,4 +1,4 @@
-// Prints the table of docs/guides/personalization.md: the runs of its lesson with three seeds.
+// Prints the results of the lesson on personalization, with three seeds.
 import { findLesson } from '../../src/app/lab/lessons/library/index.ts'
 import { listTrialConfigs } from '../../src/app/lab/lessons/schema.ts'
 import { ensureDataset } from '../../src/cli/datasets/prepare-dataset.ts'

@@ -21,7 +21,7 @@ export function trackingTable(): string {
     return [[...settings.map(String), accuracyOf(runs), accuracyOf(runs, 'mean')]]
   })
   return markdownTable(
-    ['model', 'workers', 'tracking', 'rate', 'averaged model', "workers' own models"],
+    ['model', 'workers', 'tracking', 'learning rate', 'averaged model', 'local models'],
     rows,
     { isAligned: false },
   )

@@ -8,11 +8,11 @@ import { fileURLToPath } from 'node:url'
 import { parse } from 'csv-parse/sync'
 import { projectFolder } from '../../src/cli/system/paths.ts'
 import type { SimulationResult } from '../../src/cluster/index.ts'
-import { readPastConfig } from '../../src/engine/index.ts'
+import { meanOf, readPastConfig } from '../../src/engine/index.ts'
 import { svgOf } from '../../src/extras/experiments/figures/drawing.ts'
 import { drawFigure } from '../../src/extras/experiments/figures/figure.ts'
 import { commandOf, csvOf, markdownTable, repetitionOf } from '../../src/library/index.ts'
-import { percent } from './main-models.mts'
+import { megabytes, percent } from './main-models.mts'
 
 const file = path.join(projectFolder, 'docs/results/workers.csv')
 const stored = (from = file): Record<string, string>[] =>
@@ -26,11 +26,27 @@ export function workersTable(): string {
       run.batchSize,
       run.steps,
       percent([Number(run.accuracy)]),
-      `${(Number(run.mostBytes) / 1e6).toFixed(1)} MB`,
+      megabytes([Number(run.mostBytes)]),
     ])
-  return markdownTable(['workers', 'batch', 'steps', 'accuracy', 'most sent by one'], rows, {
+  return markdownTable(['workers', 'batch size', 'steps', 'accuracy', 'upload per worker'], rows, {
     isAligned: false,
   })
+}
+
+/** ResNet20's short run on shards that it was not tuned on. */
+export function seedsTable(): string {
+  const rows = stored()
+    .filter((run) => run.group === 'short confirmation')
+    .sort((a, b) => Number(a.workers) - Number(b.workers))
+    .map((run) => [
+      run.workers,
+      `${run.seed} (${run.name})`,
+      run.effectiveClasses,
+      percent([Number(run.accuracy)]),
+      megabytes([Number(run.mostBytes)]),
+    ])
+  const header = ['workers', 'seed', 'effective classes', 'accuracy', 'upload per worker']
+  return markdownTable(header, rows, { isAligned: false })
 }
 
 /** Three panels side by side. scripts/bench/workers.mts gives the times. */
@@ -52,7 +68,7 @@ export function workersFigure(): string {
   }
   const panels = [
     panel('Test accuracy (%)', 'averaged model', runs, 'accuracy', 100),
-    panel('MB', 'most sent by one worker', runs, 'mostBytes', 1e-6),
+    panel('MB', 'upload per worker', runs, 'mostBytes', 1e-6),
     panel('Simulated minutes', 'sharing 100 Mbit/s', times, 'seconds', 1 / 60),
   ]
   const shapes = panels.flatMap(({ shapes, width }, k) => {
@@ -73,10 +89,13 @@ export function workersFigure(): string {
 
 function rowOf(group: string, name: string, summary: SimulationResult['summary']) {
   const config = readPastConfig(summary.config)
+  const classesByWorker = summary.workers.map(({ effectiveClasses }) => Number(effectiveClasses))
   return {
     group,
     name,
     workers: config.workers,
+    seed: config.seed,
+    effectiveClasses: meanOf(classesByWorker).toFixed(2),
     batchSize: config.batchSize,
     steps: summary.steps,
     accuracy: summary.accuracy?.averaged,
