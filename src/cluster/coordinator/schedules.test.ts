@@ -21,7 +21,7 @@ import type { WorkerOrder } from './worker-machine.ts'
 
 const SCHEDULES = Number(process.env.TABSWARM_SCHEDULES ?? 200)
 /** These rare schedules have each found a fault, so they always run. */
-const RARE_SEEDS = [1_174]
+const RARE_SEEDS = [1_174, 7_552]
 const STEPS = 24
 const STEP_MS = 2_000
 const MAX_SECONDS = 900

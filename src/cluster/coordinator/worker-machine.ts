@@ -64,7 +64,7 @@ interface InRun {
 export type WorkerMachineState =
   /** In no run. The report on the last one remains. */
   | { name: 'idle'; report: WorkerReport | null }
-  /** The thread loads its shard and model. `restartReason` is set if the others wait meanwhile. */
+  /** The thread loads its shard and model. `restartReason` says why it does so once more. */
   | (InRun & { name: 'preparing'; restartReason: string | null })
   /** The thread is prepared, but channels to some partners are not open yet. */
   | (InRun & { name: 'linking'; restartReason: string | null; facts: RunFacts })
@@ -102,10 +102,10 @@ export function advanceWorker(
     case 'leave':
       return leaveRun(state)
     case 'threadReplaced':
-      return prepareAgain(
+      return prepare(
         state.status,
-        'its training worker broke down, and another one goes on.',
         context,
+        'its training worker broke down, and another one goes on.',
       )
     case 'check':
       if (!isActive(state.status)) return { state, orders: [] }
@@ -179,13 +179,8 @@ function enterIfNeeded({ name, report }: WorkerMachineState, status: RunStatus, 
   // A tab that loses the room stops its thread. If it is back quickly, it is still in the roster.
   const isAwaited = isKnownRun && isActive(status) && !report.failure && !report.finished
   if (isIdle && isAwaited)
-    return prepareAgain(status, 'it lost the room for a moment, and is back.', context)
+    return prepare(status, context, 'it lost the room for a moment, and is back.')
   return null
-}
-
-function prepareAgain(status: RunStatus, reason: string, context: Context) {
-  const areOthersWaiting = status.phase !== 'preparing' && isMember(status, context)
-  return prepare(status, context, areOthersWaiting ? reason : null)
 }
 
 function prepare(
@@ -327,7 +322,9 @@ function checkLinks(
     if (!isLinked) return state
     const { facts, restartReason, ...inRun } = state
     const ready = updateReport({ ...inRun, name: 'ready', hasLostLink: false }, { facts })
-    return restartReason ? requestNewRoster(ready, restartReason) : ready
+    // The host may have started the run meanwhile, trusting the report of the former thread.
+    const isAwaited = state.status.phase !== 'preparing' && isMember(state.status, context)
+    return restartReason && isAwaited ? requestNewRoster(ready, restartReason) : ready
   }
   if (!isLinked) return { ...state, hasLostLink: isMember(state.status, context) }
   if (!state.hasLostLink) return state
