@@ -170,7 +170,7 @@ function describeProgress(
     result.averagedStep === result.step &&
     averaged - mean > Math.max(0.05, chance)
   )
-    return `The averaged model gets ${formatPercent(averaged)} right, the workers’ own models only ${formatPercent(mean)}. They have drifted apart, and averaging combines what each has learned.`
+    return `The averaged model gets ${formatPercent(averaged)} right, the workers’ local models only ${formatPercent(mean)}. They have drifted apart, and averaging combines what each has learned.`
   if (config.partition === 'dirichlet' && mean - worst > Math.max(0.08, chance))
     return `The worst worker is ${formatPercent(mean - worst)} below the mean. “${shardTexts.namedTitle}” shows which classes it misses.`
   if (partners === 'nobody')

@@ -12,7 +12,7 @@ import { storeOf } from './metrics/store.fixture.ts'
 import { figuresOf } from './past-runs/kept-run.ts'
 
 interface Numbers {
-  /** accuracy of each worker's own model */
+  /** accuracy of each worker's local model */
   own: number[]
   averaged?: number | null
   consensusDistance?: number
@@ -173,7 +173,7 @@ it('says what fewer bytes cost, and what more bytes buy', { tags: 'long' }, () =
   ])
 })
 
-it('looks at the workers’ own models where they train no common one', () => {
+it('looks at the workers’ local models where they train no common one', () => {
   const attacked = ended({ attack: 'sign-flip' }, { ...four(0.3), averaged: 0.8 })
   expect(conclusion(attacked, [])).toBe(
     'Under attack, the workers name 30 % of new images right on average, and the worst of them 30 %.',
@@ -233,7 +233,7 @@ it('knows equal models, models that have drifted apart, and runs that end betwee
   )
   const apart = { own: [0.5, 0.6], averaged: 0.75 }
   expect(conclusion(ended({}, apart), [])).toMatch(
-    /own models are at 55 % on average: together they know more than each of them\.$/,
+    /local models are at 55 % on average: together they know more than each of them\.$/,
   )
   expect(conclusion(ended({ steps: 202 }, apart), [])).toMatch(
     /at 55 %, because the run ended in the middle of a round/,

@@ -153,7 +153,7 @@ function resultOfTable(
   const who = isCommon
     ? 'The averaged model'
     : config.workers > 1
-      ? 'A worker’s own model'
+      ? 'A worker’s local model'
       : 'The model'
   const cost = sentBytes > 0 ? `, for ${formatBytes(sentBytes)} sent by each worker` : ''
   return predictsNumber(layout)
@@ -253,7 +253,7 @@ function comparison(
 
 const bits = (loss: number) => formatBits(bitsPerCharacter(loss))
 
-/** What a run that learns from text has reached, and how much its workers' own models lack. */
+/** What a run that learns from text has reached, and how much its workers' local models lack. */
 function resultOfText(
   { config, workers, metrics }: EndedRun,
   { loss, sentBytes }: RunResult,
@@ -267,7 +267,7 @@ function resultOfText(
   const common = `Everyone’s model is wrong by ${bits(loss.averaged)} bits a character, for ${formatBytes(sentBytes)} sent by each worker`
   return bitsPerCharacter(loss.mean - loss.averaged) < FEW_BITS
     ? `${common}.`
-    : `${common}; the workers’ own models by ${bits(loss.mean)}.`
+    : `${common}; the workers’ local models by ${bits(loss.mean)}.`
 }
 
 /** Another seed changes a small model of text by up to this many bits a character. */
@@ -408,10 +408,10 @@ function missingClass({ config, workers, shards, metrics }: EndedRun): string | 
 
 /** The difference between the averaged model and the workers' own. */
 function gap({ config }: EndedRun, { accuracy: { mean, averaged } }: RunResult): string | null {
-  // Workers test their own models on what they bring, but the averaged model on what all bring.
+  // Workers test their local models on what they bring, but the averaged model on what all bring.
   if (averaged === null || !haveCommonModel(config) || userDataOf(config)) return null
   if (averaged - mean <= chanceAmong(mean, ownTests(config), testedImages(config))) return null
   if (config.steps % stepsPerRound(config) !== 0)
-    return `The workers’ own models are at ${percent(mean)}, because the run ended in the middle of a round: they have drifted apart since their last exchange.`
-  return `The workers’ own models are at ${percent(mean)} on average: together they know more than each of them.`
+    return `The workers’ local models are at ${percent(mean)}, because the run ended in the middle of a round: they have drifted apart since their last exchange.`
+  return `The workers’ local models are at ${percent(mean)} on average: together they know more than each of them.`
 }

@@ -44,7 +44,7 @@ export const imagesLearned = (config: RunConfig): number =>
         config.fineTuneSteps * config.workers) *
       config.batchSize
 
-/** Every worker tests its own model, and all workers together test the averaged model. */
+/** Every worker tests its local model, and all workers together test the averaged model. */
 function imagesEvaluated(config: RunConfig): number {
   const { workers, heldOutImages, ownModelTests, testViews } = config
   const layout = readLayout(config.table)

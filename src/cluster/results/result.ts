@@ -20,7 +20,7 @@ import {
 const size = z.number().min(0)
 const fraction = z.number().min(0).max(1)
 
-/** Accuracies of the workers' own models, and of the averaged one; null if that was not tested. */
+/** Accuracies of the workers' local models, and of the averaged one; null if that was not tested. */
 export const scoresSchema = z.object({
   mean: fraction,
   worst: fraction,
@@ -41,7 +41,7 @@ export interface RunResult {
   regression: Record<'r2' | 'rmse' | 'mae', Scores> | null
   /** For classification, of the averaged model. A class without test examples has no recall. */
   classification: { balancedAccuracy: number; recall: (number | null)[]; support: number[] } | null
-  /** of the workers' own models, each on its own distribution; null unless they classify */
+  /** of the workers' local models, each on its own distribution; null unless they classify */
   personalizedAccuracy: { mean: number; worst: number } | null
   /**
    * on how many examples the averaged model was tested, and each worker's own at least and at most;

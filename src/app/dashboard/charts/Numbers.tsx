@@ -100,7 +100,7 @@ function factsOf(run: ShownRun, metrics: MetricsStore): Fact[] {
       {
         name: names.worst,
         value: resultOf('worst'),
-        note: tested.own && `own models, on ${tested.own}`,
+        note: tested.own && `local models, on ${tested.own}`,
       },
     )
   if (consensusDistance !== null && metrics.workers.size > 1 && !many)

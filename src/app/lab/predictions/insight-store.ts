@@ -34,7 +34,7 @@ interface InsightState {
   clients: ReadonlyMap<number, LearningClients>
 }
 
-/** A worker's own model and the averaged one. */
+/** A worker's local model and the averaged one. */
 export type ShownModels = Extract<Insight, { type: 'models' }>
 
 export const useInsight = create<InsightState>()(() => ({
@@ -69,7 +69,7 @@ export function addText(run: string, sample: TextSample): void {
 /** Weights that differ by less than this count as equal. */
 const ROUNDING = 1e-5
 
-/** The weights of a worker's own model; null if they equal those of the averaged one. */
+/** The weights of a worker's local model; null if they equal those of the averaged one. */
 export const findDistinctLocalModel = ({ own, averaged }: ShownModels): Float32Array | null =>
   own.every((value, i) => Math.abs(value - averaged[i]) < ROUNDING) ? null : own
 

@@ -9,7 +9,7 @@ export const accuracy: Chart = {
   name: 'accuracy',
   of: 'classification',
   title: 'Test accuracy',
-  help: 'Share of test examples that a model gets right. Each worker tests its own model; the averaged model is the mean of all of them. The band is its 95 % confidence interval, which is wide where few examples were tested.',
+  help: 'Share of test examples that a model gets right. Each worker tests its local model; the averaged model is the mean of all of them. The band is its 95 % confidence interval, which is wide where few examples were tested.',
   format: (value) => `${value.toFixed(1)} %`,
   formatTick: (value) => `${value} %`,
   fromZero: true,
@@ -42,7 +42,7 @@ export const personalizedAccuracy: Chart = {
   ...accuracy,
   name: 'personalized',
   title: 'Personalized accuracy',
-  help: 'Accuracy of each worker’s own model on test examples of its own distribution: with its mix of classes, and with its feature skew. The baseline is training alone (the algorithm “Local only”).',
+  help: 'Accuracy of each worker’s local model on test examples of its own distribution: with its mix of classes, and with its feature skew. The baseline is training alone (the algorithm “Local only”).',
   fromZero: false,
   rows: (metrics, axis, smoothing) =>
     resultRows(metrics, axis, smoothing, {
@@ -62,7 +62,7 @@ export const rSquared: Chart = {
   ...accuracy,
   of: 'regression',
   title: scores.regression.title,
-  help: 'The coefficient of determination: the share of the target’s variance that a model explains in rows that nobody trained on. 100 % is perfect, 0 is no better than the mean, and below 0 is worse. Each worker tests its own model on its own rows; the averaged model is tested on those of all.',
+  help: 'The coefficient of determination: the share of the target’s variance that a model explains in rows that nobody trained on. 100 % is perfect, 0 is no better than the mean, and below 0 is worse. Each worker tests its local model on its own rows; the averaged model is tested on those of all.',
   fromZero: false,
   rows: (metrics, axis, smoothing) =>
     metrics.ranked().some(({ evaluations }) => evaluations.lastWith('r2') >= 0)
@@ -84,7 +84,7 @@ export const testBits: Chart = {
   of: 'language-modeling',
   title: 'Test texts',
   unit: chartTexts.ofText.unit,
-  help: 'How wrong a model is about texts that nobody trained on: how many bits it needs for each character. For the presidents’ speeches, guessing among all tokens takes 4.1, and knowing only how frequent each one is 3.6. The less, the better. Each worker tests its own model; the averaged model is the mean of all of them.',
+  help: 'How wrong a model is about texts that nobody trained on: how many bits it needs for each character. For the presidents’ speeches, guessing among all tokens takes 4.1, and knowing only how frequent each one is 3.6. The less, the better. Each worker tests its local model; the averaged model is the mean of all of them.',
   format: (value) => chartTexts.ofText.bits(formatBits(value)),
   formatTick: formatPlace,
   noisy: true,

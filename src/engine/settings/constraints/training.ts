@@ -179,7 +179,7 @@ export const ofTraining: Constraint[] = [
     'biasRate',
     (run) =>
       optimizers[optimizerOf(run).id].isAdaptive &&
-      `${optimizerOf(run).id} gives every weight a rate of its own`,
+      `${optimizerOf(run).id} gives every weight a learning rate of its own`,
   ),
   doubtful('schedule', (run) => {
     const isFlat =

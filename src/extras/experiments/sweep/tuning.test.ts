@@ -73,7 +73,7 @@ it('other tuned settings keep their best values meanwhile', () => {
   })
 })
 
-it('workers that never exchange are tuned by their own models', () => {
+it('workers that never exchange are tuned by their local models', () => {
   expect(swept(`base: { algorithm: local }\n${GRID}`, bestAt(0.16)).tuned).toEqual({
     learningRate: 0.02,
   })

@@ -193,7 +193,7 @@ function claimsText(sections: readonly Section[]): string {
 /** Marks accuracies of workers that have trained alone since their last exchange. */
 const ALONE = ' *'
 const ALONE_EXPLANATION =
-  '\\* These runs end in the middle of a round. Their workers have drifted apart since the last exchange, so their own models are usually worse than right after one.'
+  '\\* These runs end in the middle of a round. Their workers have drifted apart since the last exchange, so their local models are usually worse than right after one.'
 
 function sectionText(
   { title, claim, maps, compared, curves, sweep }: Section,
@@ -261,7 +261,7 @@ function tableCells({ summary: { table, runs }, configs }: ReportedSweep): [stri
     'runs',
     'averaged model',
     'to the best, points',
-    "workers' own models",
+    "workers' local models",
     'MB sent',
   ]
   const cells = table.map((row) => [

@@ -52,7 +52,7 @@ export class SweepProgress {
 function resultText({ purpose, status, message, accuracy, r2 }: RunRecord, score?: 'mean'): string {
   if (status === 'failed') return `FAILED: ${message}`
   const figure = `${r2 ? 'R² ' : ''}${(((r2 ?? accuracy)?.[score ?? 'averaged'] ?? 0) * 100).toFixed(1)} %`
-  return `${score ? "workers' own models " : ''}${figure}${purpose === 'trial' ? ' on the validation set' : ''}`
+  return `${score ? "workers' local models " : ''}${figure}${purpose === 'trial' ? ' on the validation set' : ''}`
 }
 
 /** A time such as `18:40`, or `Sat 18:40` if it is more than 12 hours away. */

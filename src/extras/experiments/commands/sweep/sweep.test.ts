@@ -102,7 +102,7 @@ it('goes on after kill -9, and ends with the numbers of runs that nobody has int
   )
 })
 
-it('shows the accuracy by which a trial is judged: without communication, that of the own models', async () => {
+it('shows the accuracy by which a trial is judged: without communication, that of the local models', async () => {
   const base = {
     trainImages: 200,
     heldOutImages: 100,
@@ -129,7 +129,7 @@ it('shows the accuracy by which a trial is judged: without communication, that o
         purpose === 'trial' && settings.control && settings.weightDecay === 0,
     ) ?? {}
   expect(accuracy?.mean).not.toBe(accuracy?.averaged)
-  expect(line).toContain(`workers' own models ${(100 * Number(accuracy?.mean)).toFixed(1)} %`)
+  expect(line).toContain(`workers' local models ${(100 * Number(accuracy?.mean)).toFixed(1)} %`)
 })
 
 it('leaves out the waiting runs of an earlier, larger start', async () => {
