@@ -310,7 +310,7 @@ export interface SchemaSettings {
   optimizerMatrixRate?: number
   /** 6: train as release 0.2.0 did, to repeat its runs bitwise. 8: fold frozen BatchNorm into its convolution, which is faster than 7 and rounds differently */
   trainerVersion?: 6 | 7 | 8
-  /** Learning rate over the run. constant. cosine: falls to zero. step: x0.1 at 50 % and 75 %. These change between epochs, so a run of a single one keeps its rate. triangle: rises over the first quarter and falls to nearly zero, with every step; best for short runs. linear: falls to zero, with every step */
+  /** Learning rate over the run. constant. cosine: falls to zero. step: x0.1 at 50 % and 75 %. These change between epochs, so a run of a single one keeps its learning rate. triangle: rises over the first quarter and falls to nearly zero, with every step; best for short runs. linear: falls to zero, with every step */
   schedule?: 'constant' | 'cosine' | 'step' | 'triangle' | 'linear'
   /** Epochs at the start over which the learning rate rises linearly; 0 to 1,000 */
   warmupEpochs?: number
@@ -318,7 +318,7 @@ export interface SchemaSettings {
   warmupSteps?: number
   /** Share of each label that is divided among all classes, so that a network never becomes quite sure. 0.1 or 0.2 often improves the accuracy; 0 to 0.9 */
   labelSmoothing?: number
-  /** Learning rate of the biases of normalization layers, as a multiple of that of the other weights. 64 makes short runs better, with SGD and a small rate; 1 to 1,000 */
+  /** Learning rate of the biases of normalization layers, as a multiple of that of the other weights. 64 makes short runs better, with SGD and a small learning rate; 1 to 1,000 */
   biasRate?: number
   /** Share of the run, at its end, in which BatchNorm uses its running statistics instead of those of each batch (FixBN). On non-IID shards this gains much accuracy; 0: never; 0 to 1 */
   freezeBatchNorm?: number

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { algorithms } from '../../algorithms/index.ts'
 import { modalities } from '../../modalities/index.ts'
 import type { RunConfig } from '../fields/index.ts'
-import { parseRunConfig } from '../resolve.ts'
+import { parseRunConfig, resolve } from '../resolve.ts'
 import { resolveStored, storedConfig } from '../versions/stored.ts'
 import { modelsWithRecipe } from './model.ts'
 
@@ -111,7 +111,19 @@ it.each(['gt-dsum', 'gmc'])('the ViT with %s keeps the rate of its family in ver
   ).toBe(0.05)
 })
 
-it('the main job keeps its rate and its early freeze for GT-Muon', () => {
+it.each(['d-sum', 'gt-dsum'])('%s gossips every two steps in ResNet20’s main job only', (id) => {
+  const findLocalSteps = (settings: object, version?: number) =>
+    resolve({ recipe: 'cifar10-resnet20', algorithm: id, ...settings }, { version }).values[
+      'algorithm.localSteps'
+    ]
+  expect(findLocalSteps({})).toBe(2)
+  expect(findLocalSteps({ localSteps: 8 })).toBe(8)
+  expect(findLocalSteps({ model: 'cnn' })).toBe(4)
+  expect(findLocalSteps({ recipe: 'demo' })).toBe(4)
+  expect(findLocalSteps({}, 8)).toBe(4)
+})
+
+it('the main job keeps its learning rate and its early freeze for GT-Muon', () => {
   const of = (id: string) => parseRunConfig({ recipe: 'cifar10-resnet20', algorithm: { id } })
   expect(of('gt-muon')).toMatchObject({
     learningRate: 0.015,

@@ -24,10 +24,14 @@ export interface NamedRecipe {
   tuned?: RunConfigInput
   /** takes the place of parts of `tuned` in a run of at most one epoch */
   tunedShort?: RunConfigInput
+  /** what was tuned for its own model with other algorithms, by their ids */
+  tunedForOthers?: Partial<Record<string, RunConfigInput>>
   /** Each of these gives way if it does not go with the user's choices. */
   extras?: RunConfigInput
   /** whether the rules of workers.ts apply */
   followsWorkers?: true
+  /** whether the global batch size stays at its four-worker value, where `tuned` holds */
+  keepsGlobalBatch?: true
 }
 
 const signsToAServer = {
@@ -89,6 +93,12 @@ export const namedRecipes = {
     choices: { ...mainJob, model: 'resnet20-bn', epochs: 7, preferInt16: true },
     // So few images are worth more as twice the steps, and BatchNorm needs half of them to settle.
     tunedShort: { batchSize: 32, learningRate: 0.018, freezeBatchNorm: 0.5 },
+    keepsGlobalBatch: true,
+    // Under strong skew, gossip every four steps lets the models drift too far.
+    tunedForOthers: {
+      'd-sum': { algorithm: { id: 'd-sum', localSteps: 2 } },
+      'gt-dsum': { algorithm: { id: 'gt-dsum', localSteps: 2 } },
+    },
     evaluations: 7,
     extras: { calibrationImages: 512, calibrateEvaluations: true },
   },
@@ -161,16 +171,11 @@ export function recipeIn({ chosen, file, edition }: StageInput): Partial<NamedRe
 }
 
 /** Whether a run has the model and the algorithm for which its recipe was tuned. */
-const isTunedFor = ({ choices }: Partial<NamedRecipe>, run: RunConfig): boolean =>
+export const isTunedFor = ({ choices }: Partial<NamedRecipe>, run: RunConfig): boolean =>
   run.algorithm.id === choices?.algorithm?.id && run.model === choices?.model
 
-/** The recipe's `tunedShort`, if it applies to this run. */
-export function findShortTuning(input: StageInput): RunConfigInput | undefined {
-  const { run, chosen } = input
-  const recipe = recipeIn(input)
-  const isShort = run.epochs > 0 && run.epochs <= 1 && !('steps' in chosen)
-  return isShort && isTunedFor(recipe, run) ? recipe.tunedShort : undefined
-}
+export const isShortRun = ({ run, chosen }: StageInput): boolean =>
+  run.epochs > 0 && run.epochs <= 1 && !('steps' in chosen)
 
 export const namedChoices: Stage = (input) => {
   const { choices } = recipeIn(input)
@@ -201,8 +206,7 @@ export const namedEvaluations: Stage = (input) => {
 export const namedTuning: Stage = (input) => {
   const { run, chosen } = input
   const recipe = recipeIn(input)
-  const { choices, compression, forAlgorithm, tuned, extras = {} } = recipe
-  const tunedShort = findShortTuning(input)
+  const { choices, compression, forAlgorithm, tuned, tunedShort, extras = {} } = recipe
   const part = (values: object, optional?: string): Layer => ({
     origin: 'recipe',
     values: chosenOf(values),
@@ -211,12 +215,14 @@ export const namedTuning: Stage = (input) => {
   const isDense =
     chosen.valueBits === 32 &&
     (chosen['compressor.id'] ?? compression?.compressor?.id) === 'identity'
+  const tunedForOther = run.model === choices?.model && recipe.tunedForOthers?.[run.algorithm.id]
   const hasItsAlgorithm = run.algorithm.id === choices?.algorithm?.id
   return [
     choices?.dataset === run.dataset && part({ testImages: choices.testImages ?? 10_000 }),
     forAlgorithm && hasItsAlgorithm && part(forAlgorithm),
     tuned && isTunedFor(recipe, run) && part(tuned),
-    tunedShort && part(tunedShort),
+    tunedShort && isShortRun(input) && isTunedFor(recipe, run) && part(tunedShort),
+    tunedForOther && part(tunedForOther),
     ...Object.entries(extras).map(([name, value]) =>
       part({ [name]: value }, `The recipe’s ${(input.nameOf ?? writtenName)(name)} is left out`),
     ),

@@ -5,11 +5,11 @@ import { resolveScripted, resolveStored, storedConfig } from '../versions/stored
 
 const main = { recipe: 'cifar10-resnet20', workers: 16 }
 const today = {
-  batchSize: 24,
+  batchSize: 16,
   topology: 'kautz',
   algorithm: { beta: 0.9 },
   trainerVersion: 8,
-  learningRate: 0.018,
+  learningRate: 0.013,
   drawVersion: 6,
 }
 const before = {
@@ -61,6 +61,13 @@ describe('a recipe follows the number of workers', () => {
       expect(resolve({ ...main, workers }).config.steps * bytesPerStep).toBeLessThan(1e9)
   })
 
+  it('version 8 keeps the larger batches of its full run', () => {
+    expect(resolve(main, { version: 8 }).config).toMatchObject({
+      batchSize: 24,
+      learningRate: 0.018,
+    })
+  })
+
   it('a class of 30 has larger batches in the full run, to save steps', () => {
     const inClass = resolve({ ...main, workers: 30 }).config
     expect(inClass).toMatchObject({ batchSize: 16, steps: 728, learningRate: 0.021 })
@@ -100,7 +107,7 @@ describe('a choice under which it learns badly', () => {
       expect.stringMatching(
         /^topology ring: 16 workers mix slowly.*gap 0\.051.*Take topology kautz/,
       ),
-      expect.stringMatching(/^batchSize 64: .*only 336 steps.*Take batchSize 24/),
+      expect.stringMatching(/^batchSize 64: .*only 336 steps.*Take batchSize 16/),
     ])
     expect(notesOf({ topology: 'one-peer-exponential' })).toEqual([
       expect.stringContaining('a single neighbor'),

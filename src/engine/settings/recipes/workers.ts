@@ -15,7 +15,7 @@ import type { RunConfig } from '../fields/index.ts'
 import { stepsOf } from '../fields/training.ts'
 import type { Layer, Stage, StageInput } from '../layers.ts'
 import type { Note } from '../resolve.ts'
-import { findShortTuning, recipeIn } from './named.ts'
+import { isShortRun, isTunedFor, recipeIn } from './named.ts'
 
 const TUNED_WORKERS = 4
 /** A ring of eight is below this. */
@@ -23,6 +23,8 @@ const MIN_GAP = 0.25
 const MIN_BATCH = 8
 /** A run with fewer steps has none to spare. */
 const FEW_STEPS = 200
+/** More workers are usually a class on one Wi-Fi, where every step of a long run costs seconds. */
+const MAX_WORKERS_OF_SMALL_ROOM = 16
 
 /**
  * A tracker has the noise of the few small batches nearby. More momentum averages over the steps
@@ -56,7 +58,8 @@ export const forWorkers: Stage = (input) => {
   if (!followsWorkers || run.workers <= TUNED_WORKERS || hasClients(run)) return []
 
   const tuned = suggested()
-  const keepsGlobalBatch = findShortTuning(input) !== undefined
+  const canAffordSteps = run.workers <= MAX_WORKERS_OF_SMALL_ROOM || isShortRun(input)
+  const keepsGlobalBatch = recipe.keepsGlobalBatch && isTunedFor(recipe, run) && canAffordSteps
   const growth = keepsGlobalBatch ? 1 : findBatchGrowth(run, tuned.batchSize)
   const batchSize = divideBatch(tuned.batchSize, growth, run.workers)
   // The square-root scaling rule of adaptive optimizers.

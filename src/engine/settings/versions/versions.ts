@@ -144,7 +144,7 @@ export const constraintsUpTo6 = [
     'biasRate',
     (run) =>
       optimizers[run.optimizer.id].isAdaptive &&
-      `${run.named('optimizer.id')} gives every weight a rate of its own`,
+      `${run.named('optimizer.id')} gives every weight a learning rate of its own`,
   ),
 ]
 
@@ -179,7 +179,12 @@ const recipesUpTo6: Partial<Record<RecipeName, { choices: RunConfigInput }>> = {
 }
 
 const recipesUpTo8: Partial<Record<RecipeName, NamedRecipe>> = {
-  'cifar10-resnet20': { ...namedRecipes['cifar10-resnet20'], tunedShort: undefined },
+  'cifar10-resnet20': {
+    ...namedRecipes['cifar10-resnet20'],
+    tunedShort: undefined,
+    keepsGlobalBatch: undefined,
+    tunedForOthers: undefined,
+  },
   'cifar10-lora': {
     ...namedRecipes['cifar10-lora'],
     choices: { ...namedRecipes['cifar10-lora'].choices, testImages: undefined },
