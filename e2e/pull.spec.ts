@@ -1,3 +1,4 @@
+import { recordedRuns } from '../src/app/dashboard/pull/recorded-runs.ts'
 import { violations } from './axe.ts'
 import { expect, Tab, test } from './lab-fixture.ts'
 
@@ -83,7 +84,7 @@ test('in real tabs, the bold arrows line up with tracking and fan out without, a
   await first.call('stop')
 })
 
-test('the recording plays without a data set, can be scrubbed, and leads to the same run', async ({
+test('the recording plays without a data set, can be scrubbed, compares any two runs, and leads to the main job', async ({
   browser,
   server,
 }) => {
@@ -93,15 +94,23 @@ test('the recording plays without a data set, can be scrubbed, and leads to the 
   await page.goto(server.url)
   await page.getByRole('button', { name: 'Watch a recording' }).click()
   const dialog = page.getByRole('dialog', { name: /^A recording/ })
-  await expect(dialog).toContainText(/step [\d,]{2,} of/)
+  await expect(dialog).toContainText(/epoch [1-7]\.\d\d of 7/)
   await dialog.getByRole('slider', { name: 'Moment' }).press('Home')
-  await expect(dialog).toContainText('step 1 of')
+  await expect(dialog).toContainText('epoch 0.00 of 7')
   await page.keyboard.press('End')
-  await expect(dialog.getByRole('region', { name: 'With gradient tracking' })).toContainText(
-    /8\d\.\d % accuracy/,
+  await expect(dialog.getByRole('region', { name: 'GT-Muon' })).toContainText(
+    /8\d\.\d % accuracy, 541 MB/,
   )
+  const againstBytes = dialog.getByRole('region', { name: 'Accuracy against MB' })
+  for (const [id, { name }] of Object.entries(recordedRuns)) {
+    await dialog.getByRole('combobox', { name: 'First run' }).selectOption(id)
+    const card = dialog.getByRole('region', { name, exact: true }).first()
+    await expect(card).toContainText(/[5-8]\d\.\d % accuracy, \d+ MB/)
+    await expect(againstBytes).toContainText(name)
+    await expect(againstBytes.locator('.chart-lines path[d*=L]')).toHaveCount(2)
+  }
   expect(await violations(page)).toEqual([])
-  await dialog.getByRole('button', { name: 'Run this in your tabs' }).click()
+  await dialog.getByRole('button', { name: 'Run GT-Muon in your tabs' }).click()
   await expect
     .poll(async () => (await tab.summary())?.config)
     .toMatchObject({ model: 'resnet20-bn', dataset: 'shapes10', epochs: 10 })

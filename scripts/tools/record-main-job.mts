@@ -1,26 +1,30 @@
-// Trains the main job with and without gradient tracking, and writes the recording that the page
-// plays. It takes about 40 core-minutes.
-//   npx tsx scripts/tools/record-main-job.mts [--with FOLDER] [--without FOLDER]    A folder is that of such a run, if it has been trained already.
+// Trains the main job with each recorded algorithm, and writes the file that the page plays. Each of
+// the eight runs takes about 20 core-minutes.
+//   npx tsx scripts/tools/record-main-job.mts [--only gmc,d-sum] [--gmc FOLDER] ...
+// Each id of recorded-runs.ts is a flag, which names the folder of that run if it is trained already.
 
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import type { RecordedRun } from '../../src/app/dashboard/pull/Recording.tsx'
+import {
+  type RecordedRun,
+  type RecordedRunId,
+  recordedRunIds,
+  recordedRuns,
+} from '../../src/app/dashboard/pull/recorded-runs.ts'
 import { pullFrameOf } from '../../src/app/record/pull/plane.ts'
 import { labScript, projectFolder } from '../../src/cli/system/paths.ts'
 import { readMetricHeader, readMetricLine, sketchedStepsIn } from '../../src/cluster/index.ts'
 import { commandOf, repetitionOf } from '../../src/library/index.ts'
 import { readFlags } from '../harness.mts'
 
-const mainJob = 'simulate --recipe cifar10-resnet20 --backend int16'
-/**
- * Gossip with GT-Muon's optimizer and hyperparameters. The rate is also the one that was tuned for
- * it (docs/cifar10.md).
- */
-const control = `${mainJob} --algorithm d-psgd --optimizer muon --optimizer-matrix-beta 0.8 --learning-rate 0.015 --schedule linear --batch-size 64 --freeze-batch-norm 0.75`
+const FILE = path.join(projectFolder, 'src/app/dashboard/pull/recorded-main-job.json')
 
-function trained(command: string): string {
+/** Returns the folder of the results. */
+function train(id: RecordedRunId): string {
+  const command =
+    `simulate --recipe cifar10-resnet20 --backend int16 ${recordedRuns[id].flags}`.trim()
   const out = mkdtempSync(path.join(tmpdir(), 'tabswarm-recording-'))
   execFileSync(process.execPath, [labScript, ...command.split(' '), '--out', out], {
     stdio: 'inherit',
@@ -28,7 +32,7 @@ function trained(command: string): string {
   return path.join(out, readdirSync(out)[0])
 }
 
-function recorded(folder: string): RecordedRun {
+function readRecordedRun(folder: string): RecordedRun {
   const [first, ...lines] = readFileSync(path.join(folder, 'metrics.jsonl'), 'utf8')
     .trim()
     .split('\n')
@@ -52,14 +56,19 @@ function recorded(folder: string): RecordedRun {
   }
 }
 
-const [folders] = readFlags({ with: undefined, without: undefined })
-const runs = {
-  without: recorded(folders.without ?? trained(control)),
-  with: recorded(folders.with ?? trained(mainJob)),
-}
-const rounded = (key: string, value: unknown) =>
+const folderFlags = Object.fromEntries(recordedRunIds.map((id) => [id, ''])) as Record<
+  RecordedRunId,
+  string
+>
+const [{ only, ...folders }] = readFlags({ ...folderFlags, only: recordedRunIds.join() })
+const chosenIds = only.split(',') as RecordedRunId[]
+if (!chosenIds.every((id) => recordedRunIds.includes(id)))
+  throw new Error(`--only: got ${only}; allowed: ${recordedRunIds.join(', ')}`)
+
+const runs: Record<string, RecordedRun> = JSON.parse(readFileSync(FILE, 'utf8'))
+const round = (key: string, value: unknown) =>
   typeof value === 'number' ? Number(value.toFixed(/^\d|Angle/.test(key) ? 2 : 4)) : value
-writeFileSync(
-  path.join(projectFolder, 'src/app/dashboard/pull/recorded-main-job.json'),
-  `${JSON.stringify(runs, rounded)}\n`,
-)
+for (const id of chosenIds) {
+  runs[id] = readRecordedRun(folders[id] || train(id))
+  writeFileSync(FILE, `${JSON.stringify(runs, round)}\n`)
+}

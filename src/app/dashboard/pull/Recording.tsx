@@ -1,80 +1,50 @@
 /*
- * Plays two real runs of the main job side by side. scripts/tools/record-main-job.mts makes their
- * file.
+ * Plays any two recorded runs of the main job side by side: where their workers pull, and their
+ * accuracy against epochs and against bytes.
  */
 
 import './recording.css'
-import { Button, Group, Slider } from '@mantine/core'
+import { Button, Group, NativeSelect, Slider } from '@mantine/core'
 import { useDocumentVisibility } from '@mantine/hooks'
 import { PauseIcon, PlayIcon } from 'lucide-react'
-import { useEffect, useMemo, useState } from 'react'
-import { formatCount, formatPercent } from '../../base/format.ts'
+import { useEffect, useState } from 'react'
+import { formatPercent } from '../../base/format.ts'
 import { Card } from '../../base/widgets/Card.tsx'
 import { accuracy } from '../../record/charts/accuracy.ts'
 import { LineChartCard } from '../../record/charts/drawing/LineChartCard.tsx'
+import { price } from '../../record/charts/price.ts'
 import { Pull } from '../../record/pull/Pull.tsx'
-import type { PullFrame } from '../../record/pull/plane.ts'
+import { cutRunAt, listAccuracyRows, RECORDED_EPOCHS } from './playback.ts'
 import file from './recorded-main-job.json'
+import {
+  type RecordedRun,
+  type RecordedRunId,
+  recordedRunIds,
+  recordedRuns,
+} from './recorded-runs.ts'
 
-export interface RecordedRun {
-  command: string
-  parametersSha256: string
-  frames: PullFrame[]
-  evaluations: { step: number; accuracy: number; megabytes: number }[]
-}
-
-const runs = file as unknown as Record<'without' | 'with', RecordedRun>
-const SECONDS = 30
+const runs = file as unknown as Record<RecordedRunId, RecordedRun>
+const PLAYING_MS = 30_000
+const LAST_MOMENT = 140
 const sides = [
-  {
-    key: 'without',
-    name: 'Without tracking',
-    color: 'var(--warn)',
-    says: 'Each worker follows its own gradient, and gossip undoes most of its step.',
-  },
-  {
-    key: 'with',
-    name: 'With gradient tracking',
-    color: 'var(--accent)',
-    says: 'The gradients disagree just as much, but all follow an estimate of their mean.',
-  },
+  { key: 'first', label: 'First run', color: 'var(--warn)', dash: '7 4' },
+  { key: 'second', label: 'Second run', color: 'var(--accent)', dash: undefined },
 ] as const
-const lines = sides.map((side) => ({ ...side, rank: null, width: 3 }))
-const { frames } = runs.with
-const last = frames.length - 1
-const largest = Math.max(
-  ...sides.flatMap(({ key }) => runs[key].frames.map(({ sketchedDistance }) => sketchedDistance)),
-)
-const allRows = runs.with.evaluations.map(({ step }, i) => ({
-  x: step,
-  step,
-  with: 100 * runs.with.evaluations[i].accuracy,
-  without: 100 * runs.without.evaluations[i].accuracy,
-}))
+const options = recordedRunIds.map((id) => ({ value: id, label: recordedRuns[id].name }))
 
 export default function Recording({ onRun }: { onRun?(): void }) {
-  const [at, setAt] = useState(() =>
-    matchMedia('(prefers-reduced-motion: reduce)').matches ? last : 0,
-  )
-  const [isPaused, setIsPaused] = useState(false)
-  const isPlaying = !isPaused && at < last
-  const isVisible = useDocumentVisibility() === 'visible'
-  useEffect(() => {
-    if (!isPlaying || !isVisible) return
-    const timer = setInterval(
-      () => setAt((before) => Math.min(last, before + 1)),
-      (1_000 * SECONDS) / last,
-    )
-    return () => clearInterval(timer)
-  }, [isPlaying, isVisible])
-  const go = (to: number, pauses: boolean) => {
-    setAt(to)
-    setIsPaused(pauses)
-  }
-  const { step } = frames[at]
-  const evaluated = allRows.findLastIndex((row) => row.step <= step)
-  const rows = useMemo(() => allRows.slice(0, evaluated + 1), [evaluated])
-  const place = `step ${formatCount(step)} of ${formatCount(frames[last].step)}`
+  const { moment, isPlaying, toggle, pauseAt } = usePlayer()
+  const [chosenIds, setChosenIds] = useState<RecordedRunId[]>(['without', 'with'])
+  const epoch = (RECORDED_EPOCHS * moment) / LAST_MOMENT
+  const place = `epoch ${epoch.toFixed(2)} of ${RECORDED_EPOCHS}`
+  const played = sides.map((side, index) => {
+    const id = chosenIds[index]
+    return { ...side, ...recordedRuns[id], ...cutRunAt(runs[id], epoch), id }
+  })
+  const allFrames = chosenIds.flatMap((id) => runs[id].frames)
+  const largestDistance = Math.max(...allFrames.map(({ sketchedDistance }) => sketchedDistance))
+  const allEvaluations = chosenIds.flatMap((id) => runs[id].evaluations)
+  const lines = played.map((run) => ({ ...run, rank: null, width: 3, sparse: true }))
   return (
     <>
       <Group gap={14}>
@@ -82,55 +52,101 @@ export default function Recording({ onRun }: { onRun?(): void }) {
           variant="default"
           w={96}
           leftSection={isPlaying ? <PauseIcon /> : <PlayIcon />}
-          onClick={() => go(at % last, isPlaying)}
+          onClick={toggle}
         >
           {isPlaying ? 'Pause' : 'Play'}
         </Button>
         <Slider
           flex="1 1 180px"
-          max={last}
-          value={at}
-          onChange={(to) => go(to, true)}
+          max={LAST_MOMENT}
+          value={moment}
+          onChange={pauseAt}
+          label={null}
           thumbLabel="Moment"
           thumbValueText={place}
         />
         <span className="recording-place">{place}</span>
-        {onRun && <Button onClick={onRun}>Run this in your tabs</Button>}
+        {onRun && <Button onClick={onRun}>Run GT-Muon in your tabs</Button>}
       </Group>
       <div className="recording-runs">
-        {sides.map(({ key, name, color, says }) => (
-          <Card
-            key={key}
-            title={name}
-            legend={
-              <strong style={{ color }}>
-                {formatPercent(runs[key].evaluations[evaluated].accuracy)} accuracy
-              </strong>
-            }
-          >
-            <Pull frame={runs[key].frames[at]} largest={largest} />
-            <p className="takeaway">{says}</p>
-          </Card>
-        ))}
+        {played.map(({ key, id, label, name, color, takeaway, frame, evaluations }, index) => {
+          const latest = evaluations[evaluations.length - 1]
+          return (
+            <Card
+              key={key}
+              title={name}
+              legend={
+                <strong style={{ color }}>
+                  {formatPercent(latest.accuracy)} accuracy, {latest.megabytes.toFixed(0)} MB
+                </strong>
+              }
+            >
+              <NativeSelect
+                aria-label={label}
+                mt={4}
+                data={options}
+                value={id}
+                onChange={({ currentTarget }) =>
+                  setChosenIds(chosenIds.with(index, currentTarget.value as RecordedRunId))
+                }
+              />
+              <Pull frame={frame} largest={largestDistance} />
+              <p className="takeaway">{takeaway}</p>
+            </Card>
+          )
+        })}
         <LineChartCard
           {...accuracy}
-          help="Of the averaged model."
-          rows={rows}
+          help="Of the averaged model. All but the last evaluation use a sample of the test images."
+          rows={listAccuracyRows(played, 'epochs')}
           lines={lines}
-          xUnit="steps of the recording"
-          xEnd={frames[last].step}
+          xUnit="epochs of the recording"
+          xEnd={RECORDED_EPOCHS}
+          empty=""
+          stale={false}
+        />
+        <LineChartCard
+          {...price}
+          rows={listAccuracyRows(played, 'megabytes')}
+          lines={lines}
+          xUnit="MB uploaded per worker"
+          xEnd={Math.max(...allEvaluations.map(({ megabytes }) => megabytes))}
           empty=""
           stale={false}
         />
       </div>
       <p className="dim">
-        Four simulated workers on a ring, Dirichlet α 0.1, one seed. Both runs have the same shards,
-        optimizer and learning rate. Each worker sends{' '}
-        {sides
-          .map(({ key }) => `${runs[key].evaluations.at(-1)?.megabytes.toFixed(0)} MB ${key}`)
-          .join(' and ')}{' '}
-        tracking. With it, models are sent with 1 bit instead of 4, and stay no closer together.
+        Each is one run of four simulated workers, on the same shards with Dirichlet α 0.1. Gossip
+        uses a ring.
       </p>
     </>
   )
+}
+
+/** Plays from the first moment on, unless the user prefers reduced motion. */
+function usePlayer() {
+  const [moment, setMoment] = useState(() =>
+    matchMedia('(prefers-reduced-motion: reduce)').matches ? LAST_MOMENT : 0,
+  )
+  const [isPaused, setIsPaused] = useState(false)
+  const isPlaying = !isPaused && moment < LAST_MOMENT
+  const isVisible = useDocumentVisibility() === 'visible'
+  useEffect(() => {
+    if (!isPlaying || !isVisible) return
+    const advance = () => setMoment((before) => Math.min(LAST_MOMENT, before + 1))
+    const timer = setInterval(advance, PLAYING_MS / LAST_MOMENT)
+    return () => clearInterval(timer)
+  }, [isPlaying, isVisible])
+  return {
+    moment,
+    isPlaying,
+    toggle() {
+      if (moment === LAST_MOMENT) setMoment(0)
+      setIsPaused(isPlaying)
+    },
+    pauseAt(chosen: number) {
+      setMoment(chosen)
+      setIsPaused(true)
+    },
+  }
 }

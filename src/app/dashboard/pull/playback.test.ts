@@ -1,0 +1,42 @@
+import { expect, it } from 'vitest'
+import { cutRunAt, listAccuracyRows, RECORDED_EPOCHS } from './playback.ts'
+import file from './recorded-main-job.json'
+import { type RecordedRun, type RecordedRunId, recordedRunIds } from './recorded-runs.ts'
+
+const runs = file as unknown as Record<RecordedRunId, RecordedRun>
+
+it('has a recording of every listed run, in under 1 MB', () => {
+  expect(Object.keys(runs).sort()).toEqual(recordedRunIds.toSorted())
+  expect(JSON.stringify(file).length).toBeLessThan(1e6)
+})
+
+it.each(recordedRunIds)('%s plays from its first evaluation to its last', (id) => {
+  const run = runs[id]
+  expect(cutRunAt(run, 0).evaluations).toMatchObject([{ step: 0, epochs: 0 }])
+  const end = cutRunAt(run, RECORDED_EPOCHS)
+  expect(end.evaluations).toMatchObject(run.evaluations)
+  expect(end.frame).toBe(run.frames.at(-1))
+})
+
+it('shows runs with batches of different sizes at the same epoch', () => {
+  const [muon, gmc] = [runs.with, runs.gmc].map((run) => cutRunAt(run, 2.5).evaluations.at(-1))
+  expect([muon?.step, gmc?.step]).toEqual([390, 1_562])
+  expect(muon?.epochs).toBeCloseTo(2)
+  expect(gmc?.epochs).toBeCloseTo(2)
+})
+
+it('merges the accuracies of two runs in the order of their bytes', () => {
+  const evaluate = (megabytes: number, accuracy: number) => ({
+    step: 1,
+    epochs: 1,
+    megabytes,
+    accuracy,
+  })
+  const first = { key: 'first', evaluations: [evaluate(1, 0.25), evaluate(9, 0.75)] }
+  const second = { key: 'second', evaluations: [evaluate(4, 0.5)] }
+  expect(listAccuracyRows([first, second], 'megabytes')).toMatchObject([
+    { x: 1, first: 25 },
+    { x: 4, second: 50 },
+    { x: 9, first: 75 },
+  ])
+})

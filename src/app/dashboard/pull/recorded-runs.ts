@@ -1,0 +1,47 @@
+/* The full runs of the main job that the page can play. scripts/tools/record-main-job.mts trains them. */
+
+import type { PullFrame } from '../../record/pull/plane.ts'
+
+export interface RecordedRun {
+  command: string
+  parametersSha256: string
+  frames: PullFrame[]
+  /** Of the averaged model. `megabytes` is the upload of one worker so far. */
+  evaluations: { step: number; accuracy: number; megabytes: number }[]
+}
+
+/** `flags` are those beside `--recipe cifar10-resnet20`. */
+export const recordedRuns = {
+  with: {
+    name: 'GT-Muon',
+    flags: '',
+    takeaway:
+      'The gradients disagree, but with gradient tracking, all workers follow an estimate of their mean.',
+  },
+  without: {
+    name: 'Muon without tracking',
+    flags:
+      '--algorithm d-psgd --optimizer muon --optimizer-matrix-beta 0.8 --learning-rate 0.015 --schedule linear --batch-size 64 --freeze-batch-norm 0.75',
+    takeaway:
+      'Each worker follows its own gradient, and gossip undoes most of its step. Optimizer and learning rate are GT-Muon’s.',
+  },
+  'gt-dsum': {
+    name: 'GT-DSUM',
+    flags: '--algorithm gt-dsum',
+    takeaway:
+      'A tracker corrects each local step. Models and trackers are gossiped, but not the momentum.',
+  },
+  'gt-dsum-without': {
+    name: 'GT-DSUM without tracking',
+    flags: '--algorithm gt-dsum --tracking-strength 0',
+    takeaway: 'This control still sends GT-DSUM’s tracker, but does not use it.',
+  },
+  gmc: {
+    name: 'GMC',
+    flags: '--algorithm gmc',
+    takeaway: 'All workers share one model, and each sends only the largest 1 % of its update.',
+  },
+}
+
+export type RecordedRunId = keyof typeof recordedRuns
+export const recordedRunIds = Object.keys(recordedRuns) as RecordedRunId[]
