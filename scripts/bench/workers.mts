@@ -10,7 +10,7 @@ const configOf = (workers: number) =>
   resolve({ recipe: 'cifar10-resnet20', backend: 'int16', workers }).config
 const { secondsPerImage, secondsPerUpdate } = await measureRunSpeed(configOf(4))
 console.log('workers,computingSeconds,seconds')
-for (const workers of [1, 2, 4, 8, 16, 30]) {
+for (const workers of [1, 2, 4, 7, 16, 30]) {
   const config = configOf(workers)
   const computing = config.batchSize * secondsPerImage + secondsPerUpdate
   const link = { latencyMs: 5, bitsPerSecond: 100e6 / workers, downBitsPerSecond: 100e6 / workers }

@@ -35,9 +35,14 @@ export const movedSections: Record<string, Record<string, string>> = {
     'testing-without-a-gpu': 'internals/extending#testing-without-a-gpu',
     features: 'reference/flower#features',
   },
+  cifar10: {
+    'short-runs-and-the-demo': 'cifar10#the-papers-algorithms',
+    'other-seeds-and-numbers-of-workers': 'cifar10#short-runs-with-other-seeds',
+  },
   'guides/own-images': { 'the-model': 'guides/resnet-vit#use-the-trained-model' },
   'guides/pytorch': {
     speed: 'benchmarks#imported-models',
+    'the-witness': 'guides/pytorch#reference-gradients',
     'a-built-in-model-in-pytorch': 'guides/resnet-vit#use-the-trained-model',
   },
   'internals/architecture': { 'decisions-worth-knowing': 'internals/decisions#reproducibility' },

@@ -2,27 +2,14 @@
 
 import { methodsOf } from '../../src/extras/experiments/figures/methods.ts'
 import { markdownTable } from '../../src/library/index.ts'
-import { accuracyOf, rowsOf, storedSweep } from './main-models.mts'
+import { accuracyOf, storedSweep } from './main-models.mts'
 
 export function trackingTable(): string {
-  const methods = [
-    ...methodsOf(storedSweep('sweeps/tracking-ring-8')),
-    ...rowsOf('resnet20-bn'),
-    ...rowsOf('vit'),
-  ]
-  const rows = methods.flatMap(({ config, runs }) => {
+  const rows = methodsOf(storedSweep('sweeps/tracking-ring-8')).flatMap(({ config, runs }) => {
     if (config?.algorithm.id !== 'gt-dsum') return []
-    const settings = [
-      `\`${config.model}\``,
-      config.workers,
-      config.algorithm.trackingStrength ? 'yes' : 'no',
-      config.learningRate,
-    ]
-    return [[...settings.map(String), accuracyOf(runs), accuracyOf(runs, 'mean')]]
+    const tracking = config.algorithm.trackingStrength ? 'yes' : 'no'
+    return [[tracking, String(config.learningRate), accuracyOf(runs), accuracyOf(runs, 'mean')]]
   })
-  return markdownTable(
-    ['model', 'workers', 'tracking', 'learning rate', 'averaged model', 'local models'],
-    rows,
-    { isAligned: false },
-  )
+  const header = ['tracking', 'learning rate', 'averaged model', 'local models']
+  return markdownTable(header, rows, { isAligned: false })
 }

@@ -15,29 +15,42 @@ import { commandOf, csvOf, markdownTable, repetitionOf } from '../../src/library
 import { megabytes, percent } from './main-models.mts'
 
 const file = path.join(projectFolder, 'docs/results/workers.csv')
-const stored = (from = file): Record<string, string>[] =>
+export const readRuns = (from = file): Record<string, string>[] =>
   parse(readFileSync(from, 'utf8'), { columns: true })
 
+const byWorkers = (a: Record<string, string>, b: Record<string, string>) =>
+  Number(a.workers) - Number(b.workers)
+
 export function workersTable(): string {
-  const rows = stored()
+  const rows = readRuns()
     .filter((run) => run.group === 'full')
+    .sort(byWorkers)
     .map((run) => [
       run.workers,
+      run.name === 'most skewed' ? `${run.seed} (${run.name})` : run.seed,
+      run.effectiveClasses,
       run.batchSize,
       run.steps,
       percent([Number(run.accuracy)]),
       megabytes([Number(run.mostBytes)]),
     ])
-  return markdownTable(['workers', 'batch size', 'steps', 'accuracy', 'upload per worker'], rows, {
-    isAligned: false,
-  })
+  const header = [
+    'workers',
+    'seed',
+    'effective classes',
+    'batch size',
+    'steps',
+    'accuracy',
+    'upload per worker',
+  ]
+  return markdownTable(header, rows, { isAligned: false })
 }
 
 /** ResNet20's short run on shards that it was not tuned on. */
 export function seedsTable(): string {
-  const rows = stored()
+  const rows = readRuns()
     .filter((run) => run.group === 'short confirmation')
-    .sort((a, b) => Number(a.workers) - Number(b.workers))
+    .sort(byWorkers)
     .map((run) => [
       run.workers,
       `${run.seed} (${run.name})`,
@@ -51,8 +64,10 @@ export function seedsTable(): string {
 
 /** Three panels side by side. scripts/bench/workers.mts gives the times. */
 export function workersFigure(): string {
-  const runs = stored().filter(({ group }) => group === 'full')
-  const times = stored(file.replace(/\.csv$/, '-time.csv'))
+  const runs = readRuns()
+    .filter(({ group }) => group === 'full')
+    .sort(byWorkers)
+  const times = readRuns(file.replace(/\.csv$/, '-time.csv'))
   const panel = (
     label: string,
     name: string,
@@ -110,7 +125,7 @@ if (process.argv[1] === fileURLToPath(import.meta.url)) {
   const given = process.argv.slice(2)
   if (given.length === 0 || given.length % 3 !== 0)
     throw new Error(`got ${given.length} arguments; allowed: GROUP NAME SUMMARY for each run`)
-  const runs: Record<string, unknown>[] = stored()
+  const runs: Record<string, unknown>[] = readRuns()
   for (let i = 0; i < given.length; i += 3)
     runs.push(rowOf(given[i], given[i + 1], JSON.parse(readFileSync(given[i + 2], 'utf8'))))
   const latest = [

@@ -1,0 +1,82 @@
+/*
+ * The measured runs of what the start page offers: the accuracies that it announces, and their
+ * tables in the README and the manual. headlines.mts writes them. In the raw data, a run's name is
+ * its recipe, algorithm, length and data set.
+ */
+
+import { mainJobTexts } from '../../src/app/front/texts.ts'
+import { meanOf } from '../../src/engine/index.ts'
+import { markdownTable } from '../../src/library/index.ts'
+import { megabytes, percent } from './main-models.mts'
+import { readRuns } from './workers.mts'
+
+const RECIPE = 'cifar10-resnet20'
+const DEFAULT_WORKERS = '4'
+/** The start page's algorithms, and two variants of GT-DSUM. */
+const titles = {
+  'gt-muon': 'GT-Muon',
+  'd-sum': 'D-SUM',
+  'gt-dsum': 'GT-DSUM',
+  'gt-dsum-without': 'GT-DSUM without tracking',
+  'gt-dsum-each-step': 'GT-DSUM with gossiped momentum',
+  'pr-sgd-m': 'PR-SGD-Momentum',
+  gmc: 'GMC',
+  'gmc-plus': 'GMC+',
+}
+
+const runs = readRuns().flatMap((run): (typeof run)[] => {
+  if (['full', 'seeds'].includes(run.group))
+    return [{ ...run, name: `${RECIPE} gt-muon full cifar10` }]
+  return ['start page', 'start page variant'].includes(run.group) ? [run] : []
+})
+
+/** The run with four workers and the default seed. */
+const findRun = (algorithm: string, length: 'short' | 'full', dataset = 'cifar10') =>
+  runs.find(
+    ({ name, workers, seed }) =>
+      name === `${RECIPE} ${algorithm} ${length} ${dataset}` &&
+      workers === DEFAULT_WORKERS &&
+      seed === '42',
+  )
+const formatAccuracy = (fraction?: string) => (fraction ? percent([Number(fraction)]) : '-')
+const formatUpload = (bytes?: string) => (bytes ? megabytes([Number(bytes)]) : '-')
+const formatTable = (header: string[], rows: string[][]) =>
+  markdownTable(header, rows, { isAligned: false })
+
+/** Means over the seeds, as JSON for the page. */
+export function measuredRuns(): string {
+  const offered = runs.filter(({ group }) => group !== 'start page variant')
+  const distinct = new Map(offered.map((run) => [`${run.name} ${run.workers}`, run]))
+  const means = [...distinct.values()].map(({ name, workers }) => {
+    const seeds = offered.filter((run) => run.name === name && run.workers === workers)
+    const accuracy = meanOf(seeds.map((run) => Number(run.accuracy)))
+    return { name, workers: Number(workers), accuracy: Number(accuracy.toFixed(4)) }
+  })
+  return `${JSON.stringify(means, null, 2)}\n`
+}
+
+export function headlineTable(): string {
+  const rows = Object.entries(titles)
+    .filter(([id]) => id in mainJobTexts.algorithms)
+    .map(([id, name]) => [
+      name,
+      formatAccuracy(findRun(id, 'short')?.accuracy),
+      formatAccuracy(findRun(id, 'full')?.accuracy),
+      formatUpload(findRun(id, 'full')?.mostBytes),
+    ])
+  return formatTable(['algorithm', 'short run', 'full run', 'upload per worker, full run'], rows)
+}
+
+export function startPageTable(): string {
+  const rows = Object.entries(titles).map(([id, name]) => [
+    name,
+    formatAccuracy(findRun(id, 'short', 'shapes10')?.accuracy),
+    formatAccuracy(findRun(id, 'short')?.accuracy),
+    formatAccuracy(findRun(id, 'full')?.accuracy),
+    formatUpload(findRun(id, 'full')?.mostBytes),
+  ])
+  return formatTable(
+    ['algorithm', 'demo', 'short run', 'full run', 'upload per worker, full run'],
+    rows,
+  )
+}
