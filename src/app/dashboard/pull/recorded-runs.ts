@@ -25,6 +25,11 @@ export const recordedRuns = {
     takeaway:
       'Each worker follows its own gradient, and gossip undoes most of its step. Optimizer and learning rate are GT-Muon’s.',
   },
+  'd-sum': {
+    name: 'D-SUM',
+    flags: '--algorithm d-sum',
+    takeaway: 'Each worker takes local steps with momentum, and then gossips its model.',
+  },
   'gt-dsum': {
     name: 'GT-DSUM',
     flags: '--algorithm gt-dsum',
@@ -36,10 +41,21 @@ export const recordedRuns = {
     flags: '--algorithm gt-dsum --tracking-strength 0',
     takeaway: 'This control still sends GT-DSUM’s tracker, but does not use it.',
   },
+  'pr-sgd-m': {
+    name: 'PR-SGD-Momentum',
+    flags: '--algorithm pr-sgd-m',
+    takeaway: 'After their local steps, all workers average their models and momenta.',
+  },
   gmc: {
     name: 'GMC',
     flags: '--algorithm gmc',
     takeaway: 'All workers share one model, and each sends only the largest 1 % of its update.',
+  },
+  'gmc-plus': {
+    name: 'GMC+',
+    flags: '--algorithm gmc-plus',
+    takeaway:
+      'It sends as little as GMC, but takes each gradient at a point that includes some of what is still unsent.',
   },
 }
 
