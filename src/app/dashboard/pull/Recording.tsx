@@ -36,7 +36,7 @@ export default function Recording({ onRun }: { onRun?(): void }) {
   const { moment, isPlaying, toggle, pauseAt } = usePlayer()
   const [chosenIds, setChosenIds] = useState<RecordedRunId[]>(['without', 'with'])
   const epoch = (RECORDED_EPOCHS * moment) / LAST_MOMENT
-  const place = `epoch ${epoch.toFixed(2)} of ${RECORDED_EPOCHS}`
+  const epochLabel = `epoch ${epoch.toFixed(2)} of ${RECORDED_EPOCHS}`
   const played = sides.map((side, index) => {
     const id = chosenIds[index]
     return { ...side, ...recordedRuns[id], ...cutRunAt(runs[id], epoch), id }
@@ -63,9 +63,9 @@ export default function Recording({ onRun }: { onRun?(): void }) {
           onChange={pauseAt}
           label={null}
           thumbLabel="Moment"
-          thumbValueText={place}
+          thumbValueText={epochLabel}
         />
-        <span className="recording-place">{place}</span>
+        <span className="recording-place">{epochLabel}</span>
         {onRun && <Button onClick={onRun}>Run GT-Muon in your tabs</Button>}
       </Group>
       <div className="recording-runs">
