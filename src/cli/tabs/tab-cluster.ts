@@ -138,7 +138,7 @@ export class TabCluster {
     }, listener.signal)
   }
 
-  /** The file of each tab's own model after a run, with its rank. */
+  /** The file of each tab's local model after a run, with its rank. */
   async ownModels(): Promise<{ rank: number; file: Uint8Array }[]> {
     const ofTab = async (page: Page) => {
       // A tab that was reloaded has another place in the room, but the same worker.

@@ -119,7 +119,7 @@ export interface LabAutomation {
   summary(): RunSummary | null
   /**
    * The averaged model of the last evaluation that this tab took part in, as a safetensors file in
-   * base64; null before the first evaluation. With `'own'`, this tab's own model.
+   * base64; null before the first evaluation. With `'own'`, this tab's local model.
    */
   model(which?: 'own'): string | null
   /** The open links of this tab. */

@@ -177,7 +177,7 @@ it('DMSGD freezes the same statistics on all workers', async () => {
   for (const { modelState } of states) expect(modelState).toEqual(states[0].modelState)
 })
 
-it('a calibration leaves the own models of the baseline without exchange as they are', async () => {
+it('a calibration leaves the local models of the baseline without exchange as they are', async () => {
   const config = configOf({
     ...smallNetwork,
     algorithm: 'local',

@@ -85,7 +85,7 @@ interface Received extends Counted {
 }
 
 /**
- * Adds up the worker's own model and all received sums except the one from `except`, in rank order.
+ * Adds up the local model and all received sums except the one from `except`, in rank order.
  */
 function sumUp(own: Float32Array, received: readonly Received[], except?: number): Counted {
   const all: Counted = { sum: own.slice(), count: 1 }

@@ -74,7 +74,7 @@ export interface ModalityOf<Id extends string> {
   isSlow: boolean
   /** whether its length is usually counted in epochs */
   countsEpochs: boolean
-  /** whether a page shows what each worker's own model makes, and so needs all of them */
+  /** whether a page shows what each worker's local model makes, and so needs all of them */
   showsEachModel: boolean
   whyNot: Limits
   user: UserData

@@ -9,7 +9,7 @@ export interface Equation {
 }
 
 /**
- * What worker i does. `x_i` is its own model; a letter without an index is the same for all
+ * What worker i does. `x_i` is its local model; a letter without an index is the same for all
  * workers.
  */
 export interface Equations {

@@ -23,7 +23,7 @@ export function findRoundEnd(config: Rounds, step: number): number {
 
 /**
  * Evaluations happen after steps that are multiples of this. Inside a round, workers have drifted
- * apart, so their own models are worse than after an exchange, and a curve with both kinds of
+ * apart, so their local models are worse than after an exchange, and a curve with both kinds of
  * evaluations would jump up and down. Whoever evaluates more often than workers exchange wants to
  * see just that.
  */
@@ -58,7 +58,7 @@ function earlyEvaluations(config: Evaluations): number[] {
 }
 
 /**
- * On how many examples the averaged and each own model are tested at most, and each worker
+ * On how many examples the averaged and each local model are tested at most, and each worker
  * calibrates. Null for a full evaluation, such as the last.
  */
 export function getQuickEvaluationSizes(

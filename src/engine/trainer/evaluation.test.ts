@@ -409,7 +409,7 @@ describe('text', () => {
 })
 
 it.each([[[1]], [[1, 2]]])(
-  'tests own models on fewer images if asked, but never the averaged one or the strip (seeds %j)',
+  'tests local models on fewer images if asked, but never the averaged one or the strip (seeds %j)',
   async (seeds) => {
     const [[whole], [brief]] = [
       (await evaluated('simd', seeds)).results,

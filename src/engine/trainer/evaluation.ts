@@ -144,7 +144,7 @@ export class Evaluator {
     const { own, mean } = vectors
     const distanceFromStart = start ? Math.sqrt(squaredDistance(own.model, start)) : null
 
-    // A calibration changes the statistics with which the own model is tested, so that test then
+    // A calibration changes the statistics with which the local model is tested, so that test then
     // comes after it.
     let localResult =
       testsLocalModel && !calibrate
@@ -253,7 +253,7 @@ export class Evaluator {
   }
 
   /**
-   * Tests the averaged model. Its results stand for the own model's too, if that was not tested.
+   * Tests the averaged model. Its results stand for the local model's too, if that was not tested.
    */
   private async testAveragedModel(
     vectors: EvaluatedVectors,
@@ -262,7 +262,7 @@ export class Evaluator {
   ) {
     const { own, mean } = vectors
     const parameters = (mean.point ?? mean.model).values
-    // The average over a single worker is its own model, which has just been tested.
+    // The average over a single worker is its local model, which has just been tested.
     const known =
       communicator.size === 1 && !mean.point && !localResult?.tuned ? localResult?.onAll : undefined
     const { score, strip, agreement } = await testAveraged(this.parts, vectors, communicator, known)

@@ -87,7 +87,7 @@ export const evaluationEvent = z.object({
   step: count,
   epoch: measured,
   /**
-   * test accuracy (from 0 to 1) and mean cross-entropy of this worker's own model; for regression,
+   * test accuracy (from 0 to 1) and mean cross-entropy of the local model; for regression,
    * R² but at least 0, and the mean loss
    */
   accuracy: measured,
@@ -98,7 +98,7 @@ export const evaluationEvent = z.object({
    */
   averagedAccuracy: number,
   averagedLoss: number,
-  /** accuracy of this worker's own model for each class */
+  /** accuracy of this worker's local model for each class */
   classAccuracy: accuracies,
   averagedClassAccuracy: accuracies.nullable(),
   /**
@@ -129,7 +129,7 @@ export const evaluationEvent = z.object({
    */
   stateError: number.default(null),
   /**
-   * On how many examples this worker's own model and the averaged one were tested; null in older
+   * On how many examples this worker's local model and the averaged one were tested; null in older
    * files.
    */
   examples: someCount.default(null),
@@ -167,7 +167,7 @@ export const evaluationEvent = z.object({
   averagedRmse: number.default(null),
   averagedMae: number.default(null),
   /**
-   * For classification: accuracy of this worker's own model on its own distribution, with its class
+   * For classification: accuracy of the local model on this worker's distribution, with its class
    * frequencies and feature skew.
    */
   personalizedAccuracy: number.default(null),

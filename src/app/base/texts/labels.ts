@@ -19,7 +19,7 @@ const partLabels: Record<string, string> = {
   'algorithm.beta': 'Momentum β',
   'algorithm.s': 'Momentum kind s',
   'optimizer.matrixBeta': 'Momentum of matrices',
-  'optimizer.matrixRate': 'Rate of matrices',
+  'optimizer.matrixRate': 'Learning-rate factor of matrices',
   'optimizer.beta1': 'Momentum β₁',
   'optimizer.beta2': 'β₂ of squares',
   'optimizer.epsilon': 'ε',

@@ -9,7 +9,7 @@ import { isSameConfig, parseRunConfig, type RunConfig } from '../../../engine/in
 /** One evaluation of all workers. */
 export interface Moment {
   step: number
-  /** mean accuracy of the workers' own models, from 0 to 1 */
+  /** mean accuracy of the workers' local models, from 0 to 1 */
   accuracy: number
   /**
    * each worker's predicted classes for the shown test images, one digit per image, such as '3071'

@@ -84,7 +84,7 @@ export const testBits: Chart = {
   of: 'language-modeling',
   title: 'Test texts',
   unit: chartTexts.ofText.unit,
-  help: 'How wrong a model is about texts that nobody trained on: how many bits it needs for each character. For the presidents’ speeches, guessing among all tokens takes 4.1, and knowing only how frequent each one is 3.6. The less, the better. Each worker tests its local model; the averaged model is the mean of all of them.',
+  help: 'The cross-entropy on texts that nobody trained on, in bits per character. Lower is better. Each worker tests its local model; the averaged model is the mean of all of them.',
   format: (value) => chartTexts.ofText.bits(formatBits(value)),
   formatTick: formatPlace,
   noisy: true,

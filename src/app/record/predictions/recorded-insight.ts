@@ -38,7 +38,7 @@ export interface RecordedPredictions {
 /** What the models of an evaluation have written, all from the same beginning. */
 export interface TextSample {
   step: number
-  /** the worker whose own model this is about */
+  /** the worker whose local model this is about */
   rank: number
   beginning: string
   /** null if the worker's model is the averaged one */

@@ -74,7 +74,7 @@ export const fineTuning = {
   fineTuneRate: {
     schema: z.number().positive().max(100).default(0.3),
     help: 'Local fine-tuning begins at this multiple of the learning rate, and ends at zero',
-    label: 'Fine-tuning rate',
+    label: 'Learning-rate factor of fine-tuning',
     unit: 'times',
   },
 } satisfies Record<string, Setting>

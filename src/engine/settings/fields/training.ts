@@ -96,7 +96,7 @@ export const training = {
   schedule: {
     schema: z.enum(['constant', 'cosine', 'step', 'triangle', 'linear']).default('constant'),
     help: 'Learning rate over the run. constant. cosine: falls to zero. step: x0.1 at 50 % and 75 %. These change between epochs, so a run of a single one keeps its learning rate. triangle: rises over the first quarter and falls to nearly zero, with every step; best for short runs. linear: falls to zero, with every step',
-    label: 'Rate schedule',
+    label: 'Learning-rate schedule',
   },
   warmupEpochs: {
     schema: z.number().min(0).max(1_000).default(0),
@@ -117,7 +117,7 @@ export const training = {
   biasRate: {
     schema: z.number().min(1).max(1_000).default(1),
     help: 'Learning rate of the biases of normalization layers, as a multiple of that of the other weights. 64 makes short runs better, with SGD and a small learning rate',
-    label: 'Rate of biases',
+    label: 'Learning-rate factor of biases',
     unit: 'times',
     off: 1,
   },

@@ -123,7 +123,7 @@ const SPEAKERS = 43
 function textRecipe(dataset: string, { run, given }: StageInput): ReturnType<Stage> {
   // People bring less text than presidents, and a model soon knows that by heart.
   const size = dataset === 'speeches' ? { trainImages: 20_900, steps: 600 } : { steps: 300 }
-  // Evaluations fall into rounds, where each worker's own model writes differently.
+  // Evaluations fall into rounds, where each worker's local model writes differently.
   const evaluations = {
     testImages: SPEAKERS,
     evaluateEvery: 60,

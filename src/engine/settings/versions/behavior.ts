@@ -65,7 +65,7 @@ export const frontEndBehaviorOf = (version: number) => ({
   findsGivenSplit: version >= 7,
   /**
    * A sweep's grid of learning rates grows at its edges, and workers that never communicate are
-   * judged by their own models.
+   * judged by their local models.
    */
   growsGrids: version >= 7,
   /** Among a sweep's rows with fewer bits, that of an uncompressed run is named by its 32. */

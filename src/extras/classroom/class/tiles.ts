@@ -51,7 +51,7 @@ export interface ClassTile {
   trains: { step: number; steps: number; clients: number } | null
   imagesPerSecond: number | null
   /**
-   * how good its own model was at its last evaluation: its accuracy, R² or bits for each character;
+   * how good its local model was at its last evaluation: its accuracy, R² or bits per character;
    * null before that
    */
   result: { accuracy: number } | { r2: number } | { bits: number } | null

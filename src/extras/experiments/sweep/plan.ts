@@ -52,7 +52,7 @@ export interface Choice {
   /** a run for each seed */
   runs: PlannedRun[]
   /**
-   * Workers that never exchange are judged by their own models, because the average of these says
+   * Workers that never exchange are judged by their local models, because the average of these says
    * little.
    */
   score?: 'mean'

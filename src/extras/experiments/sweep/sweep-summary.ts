@@ -33,7 +33,7 @@ const row = z.object({
   failed: count,
   /** Accuracy of the averaged model on test images; null before the first run has finished. */
   accuracy: estimate.nullable(),
-  /** Mean accuracy of the workers' own models. */
+  /** Mean accuracy of the workers' local models. */
   localAccuracy: estimate.nullable(),
   /** The same two for a regression, whose accuracies are R², but at least 0. */
   r2: signedEstimate.nullable().optional(),

@@ -58,7 +58,7 @@ export const goodStart: LessonInput = {
       text: [
         'With 15 local steps, the workers talk only ten times. In the second run they never do. The averaged model then shows what a single average at the end would give.',
       ],
-      watch: 'the workers’ own models (thin lines), and their average (thick blue line).',
+      watch: 'the workers’ local models (thin lines), and their average (thick blue line).',
       seen: 'Ten rounds give an averaged model of about 80 % for 0.3 MB. Workers that never talk stay at about 30 %, because each knows only its own classes. Yet the average of their models reaches 65 %.',
       axis: 'steps',
       config: photos,

@@ -43,7 +43,7 @@ export const nonIid: LessonInput = {
       ],
       watch:
         'the swarm: which classes each worker has, and how well it names one that it lacks. Beside it, the arrows point apart. In the chart, see how far the thin lines are from the thick blue line of the averaged model.',
-      seen: 'With α = 1, the averaged model still reaches 80 to 92 %, and the workers 74 to 86 % on average. With α = 0.1, the averaged model reaches 55 to 78 %, the workers 46 to 63 % on average, and the worst one less than 50 %. At the end of each run, the averaged model is better than the workers’ own models.',
+      seen: 'With α = 1, the averaged model still reaches 80 to 92 %, and the workers 74 to 86 % on average. With α = 0.1, the averaged model reaches 55 to 78 %, the workers 46 to 63 % on average, and the worst one less than 50 %. At the end of each run, the averaged model is better than the workers’ local models.',
       trials: [
         { label: 'Make the data non-IID: α = 1', config: { alpha: 1 } },
         { label: 'A few classes each: α = 0.1', config: { alpha: 0.1 } },

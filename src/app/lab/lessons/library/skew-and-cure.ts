@@ -44,7 +44,7 @@ export const skewAndCure: LessonInput = {
       ],
       watch:
         'the thick blue line against line A of the first run. In the swarm, each worker has only a few tall bars. Its dashed arrow shows where these classes pull it.',
-      seen: '85 to 92 %, which is 4 to 9 points less than before. The workers’ own models are further behind, at 77 to 91 %.',
+      seen: '85 to 92 %, which is 4 to 9 points less than before. The workers’ local models are further behind, at 77 to 91 %.',
       charts: ['averaged', 'price'],
       axis: 'steps',
       config: { alpha: 0.1 },
@@ -79,10 +79,10 @@ export const skewAndCureOnCifar = onCifar(skewAndCure, {
       seen: '53 to 55 % in five tries with different seeds. These are real photos (CIFAR-10) and a tiny network; guessing gets 10 %.',
     },
     {
-      seen: '40 to 47 %, which is 8 to 14 points less than before. The workers’ own models are further behind, at 34 to 44 %.',
+      seen: '40 to 47 %, which is 8 to 14 points less than before. The workers’ local models are further behind, at 34 to 44 %.',
     },
     {
-      seen: '49 to 55 %: 6 to 11 points better than the run before, and at most 4 behind the first, for the same 31 MB per worker. The workers’ own models gain 8 to 15 points.',
+      seen: '49 to 55 %: 6 to 11 points better than the run before, and at most 4 behind the first, for the same 31 MB per worker. The workers’ local models gain 8 to 15 points.',
     },
   ],
   conclusion:

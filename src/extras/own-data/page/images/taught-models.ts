@@ -8,7 +8,7 @@ import { datasetsUrl, rowOf } from './embeddings.ts'
 export interface TaughtModels {
   /** the mean of all workers' models, which everybody has taught */
   together: TrainedModel
-  /** weights of this tab's own model; null if it equals the mean */
+  /** weights of this tab's local model; null if it equals the mean */
   own: Float32Array | null
   /**
    * weights trained on this tab's pictures alone, to show what the others contributed; null until

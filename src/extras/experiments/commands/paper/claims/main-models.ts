@@ -47,7 +47,7 @@ const rows: ({ family: keyof typeof resnetRates } & Partial<Pick<Sweep, 'axes' |
     base: { 'optimizer.matrixBeta': 0.8 },
   },
   { family: 'momentum', axes: { algorithm: 'centralized' }, base: { workers: 1, batchSize: 64 } },
-  // Its result is that of the workers' own models.
+  // Its result is that of the workers' local models.
   { family: 'momentum', axes: { algorithm: 'local' }, base: { ownModelTests: 0 } },
 ]
 
