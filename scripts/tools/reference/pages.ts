@@ -6,14 +6,14 @@
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
-import { Command, type Option } from 'commander'
+import { type Argument, Command, type Option } from 'commander'
 import { slug } from 'github-slugger'
 import type { Extras } from '../../../src/cli/extras.ts'
 import { addConfigFlags } from '../../../src/cli/flags/config-flags.ts'
 import { commandsBelow, examplesOf, namesOf } from '../../../src/cli/help/examples.ts'
 import { labProgram } from '../../../src/cli/program.ts'
 import { projectFolder } from '../../../src/cli/system/paths.ts'
-import { groupNames } from '../../../src/engine/index.ts'
+import { algorithms, groupNames, modelNames } from '../../../src/engine/index.ts'
 import { aliases } from '../../../src/engine/settings/versions/aliases.ts'
 import { IN_CHECKOUT, markdownTable } from '../../../src/library/index.ts'
 import { settingsTypes } from './settings-types.ts'
@@ -81,6 +81,12 @@ const flagsOf = (command: Command) =>
     .filter((one) => !one.hidden && !(hasSettings(command) && isOfRun(one)))
     .map((one) => rowOf(one, localDefaults[`${namesOf(command)} ${one.long}`]))
 
+/** Those of its subcommands stand in their own sections. */
+function ownExamplesOf(command: Command, extras: Extras) {
+  const ofSubcommands = command.commands.flatMap((one) => examplesOf(one, extras))
+  return examplesOf(command, extras).filter((example) => !ofSubcommands.includes(example))
+}
+
 /** From this many on, flags that an earlier command explains are only named. */
 const MIN_SHARED_FLAGS = 3
 
@@ -93,19 +99,19 @@ function commandSection(command: Command, earlier: readonly Command[], extras: E
   const rows = [
     ...command.registeredArguments.map((one) => [
       `\`${one.name().toUpperCase()}\``,
-      cell(withChoices(one)),
+      meaningOf(one),
       '',
     ]),
     ...flags.filter((row) => !shared.includes(row)),
     ...(like ? [[shared.map(([flag]) => flag).join(', '), `as for ${linkTo(like)}`, '']] : []),
   ]
-  const examples = examplesOf(command, extras).map(
+  const examples = ownExamplesOf(command, extras).map(
     ([line, effect]) => `# ${effect}\n${LAB} ${line}`,
   )
   return [
     `## \`lab ${namesOf(command)}\``,
     `${cell(command.description())}.${hasSettings(command) ? ' It also takes [all settings of a run](settings.md).' : ''}`,
-    `\`\`\`sh\n${examples.join('\n')}\n\`\`\``,
+    ...(examples.length > 0 ? [`\`\`\`sh\n${examples.join('\n')}\n\`\`\``] : []),
     ...(rows.length > 0 ? [table(['argument or flag', 'meaning', 'default'], rows)] : []),
   ].join('\n\n')
 }
@@ -117,27 +123,29 @@ const introduction = () =>
   )[0]
 
 function settingsSection(): string {
+  const optionsUnder = (heading: string) =>
+    runOptions.filter(({ helpGroupHeading = 'Options:' }) => helpGroupHeading === heading)
   const flagsUnder = (heading: string) =>
-    table(
-      ['flag', 'meaning', 'default'],
-      runOptions
-        .filter(({ helpGroupHeading = 'Options:' }) => helpGroupHeading === heading)
-        .map((one) => rowOf(one)),
-    )
-  const sections = [...groupNames, 'Hyperparameters of algorithms'].map(
-    (name) => `### ${name}\n\n${flagsUnder(`${name}:`)}`,
+    table(['flag', 'meaning', 'default'], optionsUnder(heading).map(settingRowOf))
+  const sections = groupNames.map((name) => `### ${name}\n\n${flagsUnder(`${name}:`)}`)
+  const hyperparameters = optionsUnder('Hyperparameters of algorithms:').map(
+    ({ long }) => `\`${long}\``,
   )
   return `## All settings
 
 These tables have the flags. Elsewhere, names are in camelCase: \`--batch-size\` is \`batchSize\`. Settings of an algorithm, compressor, optimizer or privacy mechanism may also be written with a dot, or nested, as stored files have them: \`--local-steps\` is \`algorithm.localSteps\`, and \`--compressor-ratio\` is \`compressor.ratio\`.
 
-The defaults below are the plain ones. Data sets, models and algorithms [bring their own](#origins). Numbers may have [a decimal comma](files.md#files-that-you-write-or-edit).
+The defaults below are the plain ones. Data sets, models and algorithms [bring their own](#origins). A \`[boolean]\` is \`true\` or \`false\`, and the flag alone means \`true\`. Numbers may have [a decimal comma](files.md#files-that-you-write-or-edit).
 
 ### Where the defaults come from
 
 ${flagsUnder('Options:')}
 
 ${sections.join('\n\n')}
+
+### Hyperparameters of algorithms
+
+[Each algorithm's section](algorithms.md#index) explains its hyperparameters, with their defaults. Their flags are ${hyperparameters.join(', ')}.
 
 ## Older names
 
@@ -147,6 +155,19 @@ ${table(['standard name', 'older and stored name'], olderNames())}
 
 \`secureAggregation\` and \`differentialPrivacy\` each switch one half of \`privacy\`.
 `
+}
+
+/** Settings whose help repeats a table of the manual, which explains each choice. */
+const explainedElsewhere: Record<string, string> = {
+  '--recipe': '[A named recipe](#named-recipes); whatever you choose beside it wins',
+  '--model':
+    '[The network to train](models.md), or the path of [an ONNX file](../guides/pytorch.md)',
+  '--backend': '[What computes the gradients](backends.md)',
+}
+
+function settingRowOf(option: Option): string[] {
+  const [flags, meaning, initial] = rowOf(option)
+  return [flags, explainedElsewhere[option.long ?? ''] ?? meaning, initial]
 }
 
 function olderNames(): string[][] {
@@ -162,17 +183,21 @@ function rowOf(option: Option, localDefault?: string): string[] {
   const initial =
     option.defaultValueDescription ??
     (typeof option.defaultValue === 'boolean' ? '' : String(option.defaultValue ?? ''))
-  return [`\`${option.flags}\``, cell(withChoices(option)), localDefault ?? cell(initial)]
+  return [`\`${option.flags}\``, meaningOf(option), localDefault ?? cell(initial)]
 }
 
-const withChoices = ({
-  description,
-  argChoices,
-}: {
-  description: string
-  argChoices?: readonly string[]
-}) =>
-  `${description}${argChoices ? `: ${argChoices.map((choice) => `\`${choice}\``).join(', ')}` : ''}`
+/** Long lists of choices that several commands take, and the pages that explain them. */
+const listPages = new Map([
+  [algorithms.map(({ id }) => id).join(), '[ids of algorithms](algorithms.md#index)'],
+  [modelNames.join(), '[names of models](models.md)'],
+])
+
+function meaningOf({ description, argChoices }: Argument | Option): string {
+  const isSwitch = argChoices?.join() === 'true,false'
+  if (!argChoices || isSwitch) return cell(description)
+  const listed = argChoices.map((choice) => `\`${choice}\``).join(', ')
+  return `${cell(description)}: ${listPages.get(argChoices.join()) ?? listed}`
+}
 
 /** Help is plain text, in which these signs mean nothing. */
 const cell = (text: string) => text.replaceAll(/[|<*[]/g, '\\$&').replaceAll('\n', ' ')

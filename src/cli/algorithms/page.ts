@@ -58,8 +58,6 @@ ${[...shared.values()].map((field) => `| \`${field.path}\` | ${field.help} | ${a
 
 Running statistics of batch normalization (1,568 numbers for ResNet20) are mixed or averaged with the model (with RelaySGD in a round of their own), never compressed or rounded, and count as payload. Algorithms that send only gradients, residuals or compressed differences (DMSGD, GMC and its variants, DGC, CSER, DEF-A, EF21-SGDM, SparseLoCo, CHOCO-SGD, MoTEF) leave each worker its own, and average them only for evaluations.
 
-[Topologies and compression](communication.md) and [robust aggregation](../guides/byzantine.md) have pages of their own.
-
 ### Workers that come and go
 
 The mixing matrix is computed again, and all continue from the furthest step. A new worker starts from the mean model of the others. What all workers have in common is made equal again, as those that stayed have it; trackers and corrections are centered, to keep their sums; everything else stays with its worker, also when it returns. What a leaving worker had not yet sent is lost. The Workers view shows whether the algorithm's invariants hold.
@@ -95,32 +93,20 @@ With \`adamw\` and \`muon\`, \`weightDecay\` is only in the first line; otherwis
 ${sections.join('\n')}`
 }
 
-/** All algorithms in one table, with links to their sections and papers. */
+/** All algorithms in one table, with links to their sections. */
 function indexOfAlgorithms(): string {
   const published = definitions.filter(({ arxiv, url }) => arxiv ?? url)
   const reconstructed = published.filter(({ reconstructedFrom }) => reconstructedFrom)
   const exchanges = { neighbors: 'gossip', everybody: 'global average', nobody: 'none' }
-  const rows = definitions.map(
-    ({ id, title, partners, compressors, source, arxiv, url, reconstructedFrom }) => {
-      const exchange =
-        id === 'own-rule' ? 'any' : `${exchanges[partners]}${compressors > 0 ? ', compressed' : ''}`
-      const paper = arxiv
-        ? `[${source}](https://arxiv.org/abs/${arxiv})`
-        : url
-          ? `[${source}](${url})`
-          : source
-      return [
-        `[${title}](#${slug(`${title} ${id}`)})`,
-        `\`${id}\``,
-        exchange,
-        paper,
-        reconstructedFrom ? 'yes' : '',
-      ]
-    },
-  )
+  const rows = definitions.map(({ id, title, partners, compressors, reconstructedFrom }) => [
+    `[${title}](#${slug(`${title} ${id}`)})`,
+    `\`${id}\``,
+    id === 'own-rule' ? 'any' : `${exchanges[partners]}${compressors > 0 ? ', compressed' : ''}`,
+    reconstructedFrom ? 'yes' : '',
+  ])
   return `Of the ${published.length} published algorithms, ${reconstructed.length} are **reconstructed**: their papers' formulas were not available, and each section says what they follow instead.
 
-${markdownTable(['algorithm', 'id', 'communication', 'source', 'reconstructed'], rows, { isAligned: false })}`
+${markdownTable(['algorithm', 'id', 'communication', 'reconstructed'], rows, { isAligned: false })}`
 }
 
 async function section(
@@ -133,7 +119,6 @@ async function section(
     id,
     title,
     goodFor,
-    source,
     reconstructedFrom,
     whatIsSent,
     whenMembersChange,
@@ -154,7 +139,7 @@ async function section(
     '',
     `${goodFor}.`,
     '',
-    `${source.charAt(0).toUpperCase()}${source.slice(1)}.${reconstructedFrom ? ` Reconstructed from ${reconstructedFrom}.` : ''}`,
+    `${citationOf(definition)}.${reconstructedFrom ? ` Reconstructed from ${reconstructedFrom}.` : ''}`,
     '',
     '```',
     updateOf(definition),
@@ -177,6 +162,12 @@ async function section(
     ),
     ...(fields.length > 0 ? [''] : []),
   ].join('\n')
+}
+
+function citationOf({ source, arxiv, url }: AlgorithmDefinition): string {
+  const text = `${source.charAt(0).toUpperCase()}${source.slice(1)}`
+  const address = arxiv ? `https://arxiv.org/abs/${arxiv}` : url
+  return address ? `[${text}](${address})` : text
 }
 
 const GUT = 'aparna-aketi/global_update_tracking'
