@@ -4,6 +4,16 @@ import { spawn } from 'node:child_process'
 import { projectFolder, SetupError } from './project.mjs'
 
 const HEARTBEAT_MS = 5_000
+/**
+ * npm passes its settings on to scripts in these variables. A nested npm would refuse the first
+ * with EALLOWSCRIPTS (npm/cli#9912). With the others, it would download to another folder, or not
+ * at all.
+ */
+const OUTER_NPM_SETTINGS = [
+  'npm_config_allow_scripts',
+  'npm_config_pack_destination',
+  'npm_config_dry_run',
+]
 
 /** @typedef {(line: string) => void} Log */
 
@@ -36,11 +46,9 @@ export async function runStep(title, log, work) {
  * @returns {Promise<void>}
  */
 export function runProgram(command, args, failure, { cwd = projectFolder } = {}) {
-  // `npm run` passes the user's setting on in this variable, which a nested npm then refuses with
-  // EALLOWSCRIPTS (npm/cli#9912).
   const env = Object.fromEntries(
     Object.entries(process.env).filter(
-      ([name]) => name.toLowerCase() !== 'npm_config_allow_scripts',
+      ([name]) => !OUTER_NPM_SETTINGS.includes(name.toLowerCase()),
     ),
   )
   /** @type {import('node:child_process').SpawnOptions} */

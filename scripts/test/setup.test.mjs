@@ -73,6 +73,14 @@ describe('packages', () => {
   })
 })
 
+it('a nested npm writes into its own folder, whatever the outer `npm pack` was told', async () => {
+  vi.stubEnv('npm_config_pack_destination', path.join(folder, 'outer'))
+  vi.stubEnv('npm_config_dry_run', 'true')
+  writeFileSync(path.join(folder, 'package.json'), '{ "name": "texts", "version": "1.0.0" }')
+  await runProgram('npm', ['pack'], 'It could not be packed.', { cwd: folder })
+  expect(await fs.readdir(folder)).toContain('texts-1.0.0.tgz')
+})
+
 it('says every five seconds that a step is still working', async () => {
   vi.useFakeTimers()
   const lines = []
