@@ -1,5 +1,6 @@
 // Makes the README's animation: a time lapse of the short main job in four real tabs. The figures
-// of docs/concepts.md come from the same run, and from the playground.
+// of docs/concepts.md come from the same run, and from the playground. The last screenshot is the
+// first screen.
 //   npx tsx scripts/tools/animation.mts
 
 import path from 'node:path'
@@ -9,10 +10,13 @@ import { openCluster } from '../../src/cli/tabs/open-cluster.ts'
 import { sleep } from '../../src/engine/index.ts'
 import { openLab } from '../harness.mts'
 
-const STEPS_A_FRAME = 4
+const TABS = 4
+/** The toy example on the first screen has ended by then. */
+const TOY_EXAMPLE_MS = 20_000
+const STEPS_A_FRAME = 8
 const figure = (name: string) => path.join(projectFolder, 'docs/figures', name)
 const lab = await openLab()
-const cluster = await openCluster(lab.browser, { tabs: 4 })
+const cluster = await openCluster(lab.browser, { tabs: TABS })
 const [page] = cluster.pages
 await page.setViewportSize({ width: 1440, height: 900 })
 const frames: Buffer[] = []
@@ -52,4 +56,12 @@ for (const [name, preset] of Object.entries({
   await save(name, '.playground-sides')
 }
 await cluster.close()
+
+const visitor = await lab.browser.newContext({ viewport: { width: 1440, height: 900 } })
+for (let tab = 0; tab < TABS; tab++) await (await visitor.newPage()).goto(lab.server.url)
+const [firstScreen] = visitor.pages()
+await firstScreen.getByRole('button', { name: `Train in ${TABS} tabs` }).waitFor()
+await firstScreen.getByText(/^Full: about/).waitFor()
+await sleep(TOY_EXAMPLE_MS)
+await firstScreen.screenshot({ path: path.join(projectFolder, 'docs/first-screen.png') })
 await lab.end()
