@@ -1,10 +1,10 @@
 // Compares the times that the page names with those that its runs take, from the click to the
 // result. All run in one fresh profile, in this order.
-//   npx tsx scripts/bench/estimates.mts [--tabs 1] [--short]
+//   npx tsx scripts/bench/estimates.mts [--tabs 1] [--short] [--model ResNet20]
 
 import { beginTable, openLab, readFlags } from '../harness.mts'
 
-const [{ tabs, short }] = readFlags({ tabs: 1, short: false })
+const [{ tabs, short, model }] = readFlags({ tabs: 1, short: false, model: 'ResNet20' })
 const { server, browser, end } = await openLab()
 const context = await browser.newContext()
 context.setDefaultTimeout(2 * 3_600_000)
@@ -44,6 +44,7 @@ async function measure(
   )
 }
 
+await page.getByText(model, { exact: true }).click()
 for (const length of short ? ['Short'] : ['Short', 'Full']) {
   const estimate = new RegExp(`^${length}: `)
   await page.getByText(estimate).click()

@@ -116,7 +116,6 @@ function rowOf(group: string, name: string, summary: SimulationResult['summary']
     accuracy: summary.accuracy?.averaged,
     mostBytes: Math.max(...summary.workers.map(({ sentBytes }) => Number(sentBytes?.payload))),
     simulatedSeconds: summary.simulatedTime?.totalSeconds.toFixed(0) ?? '',
-    wallSeconds: summary.wallSeconds.toFixed(0),
     parametersSha256: summary.parametersSha256,
     command: commandOf(repetitionOf({ config }), 'lab'),
   }
