@@ -64,7 +64,11 @@ test('a teacher leads a whole class through a lesson: everybody sees the text, t
   await pupil.waitForPhase('finished')
   expect((await pupil.state()).run).toMatchObject({ simulated: false, workers: 10 })
   const own = pupil.page.getByRole('region', { name: 'Your part: tab 1 2' }).getByRole('table')
-  await expect(own.getByRole('rowheader')).toHaveText(['you have', 'you name', 'all together'])
+  await expect(own.getByRole('rowheader')).toHaveText([
+    'your images',
+    'your model',
+    'averaged model',
+  ])
   await expect(own.getByRole('columnheader')).toHaveCount(11)
 
   await lessonOf(teacher).getByRole('button', { name: 'Stop showing it' }).click()

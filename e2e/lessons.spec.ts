@@ -90,7 +90,7 @@ test('the story of label skew ends with three curves, and with workers that name
   await expect(
     tab.page.getByRole('region', { name: 'Earlier runs' }).getByRole('listitem'),
   ).toHaveCount(2)
-  await expect(tab.page.getByRole('region', { name: /can name/ })).toBeVisible()
+  await expect(tab.page.getByRole('region', { name: 'Per-class accuracy' })).toBeVisible()
 })
 
 test('lessons move to CIFAR-10 where it is at hand, from a plain link and from the menu', async ({

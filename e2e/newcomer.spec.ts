@@ -64,7 +64,7 @@ test('a newcomer opens the page, which is under 1 MB, brings a second tab, sees 
   await expect(
     page.getByRole('group', { name: /^Test accuracy at step 80: .*avg\. model/ }),
   ).toHaveAccessibleName(new RegExp(shown))
-  const conclusion = `The averaged model names ${Math.round(100 * averaged[averaged.length - 1])} % of new images right`
+  const conclusion = `The averaged model reaches ${Math.round(100 * averaged[averaged.length - 1])} % test accuracy`
   await expect(second.page.getByRole('status').filter({ hasText: conclusion })).toBeVisible()
 
   await context.grantPermissions(['clipboard-read', 'clipboard-write'])

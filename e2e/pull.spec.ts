@@ -74,7 +74,7 @@ test('in real tabs, the bold arrows line up with tracking and fan out without, a
   await first.waitForStep(11)
   await page.getByRole('combobox', { name: 'Class to follow' }).selectOption('rows')
   await expect(
-    page.getByRole('img', { name: /^Tab .* of rows, names \d+ % of them right/ }),
+    page.getByRole('img', { name: /^Tab .* of rows, \d+ % accuracy on that class/ }),
   ).toHaveCount(4)
   await tabs[3].page.close()
   await expect(page.getByRole('region', { name: 'Test accuracy', exact: true })).toContainText(

@@ -57,7 +57,7 @@ test('a run is kept over a reload, replayed by keyboard, renamed, reported, dele
   await expect(strip.locator('.verdict')).toHaveCount(2 * 12)
   await expect.poll(() => tab.summary()).toEqual(before)
   await page.getByRole('tab', { name: 'Charts' }).click()
-  await page.getByText('Has', { exact: true }).click()
+  await page.getByText('Counts', { exact: true }).click()
   await expect(
     page.getByRole('region', { name: 'Images by class and worker' }).getByRole('columnheader'),
   ).toHaveCount(3)

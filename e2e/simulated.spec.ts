@@ -83,7 +83,7 @@ test('one tab shows how data would be dealt, and trains a simulated cluster that
   expect(summary.accuracy).toEqual(expected.accuracy)
   expect(summary.sentBytes).toEqual(expected.sentBytes)
 
-  await page.getByText('Has', { exact: true }).click()
+  await page.getByText('Counts', { exact: true }).click()
   expect(await shardCells(page).allTextContents(), 'what the workers have made of it').toEqual(
     planned,
   )

@@ -20,7 +20,7 @@ function write(file: string, text: string): void {
 }
 
 const isDownload = (file: string) =>
-  /\.(png|gif|svg|csv|yaml)$|tabswarm_export\.py$/.test(file) && existsSync(file)
+  /\.(png|gif|svg|csv|txt|yaml)$|tabswarm_export\.py$/.test(file) && existsSync(file)
 
 const all = pages()
 for (const page of all) {

@@ -8,7 +8,7 @@ import { projectFolder } from '../../src/cli/system/paths.ts'
 import { recordsPage } from '../../src/extras/experiments/commands/records.ts'
 import { gmcCurves, gmcTable } from './gmc-table.mts'
 import { algorithmTable, bytesFigure } from './main-models.mts'
-import { headlineTable, measuredRuns, startPageTable } from './start-page-runs.mts'
+import { headlineTable, measuredRuns, modelsTable, startPageTable } from './start-page-runs.mts'
 import { trackingTable } from './tracking-table.mts'
 import { seedsTable, workersFigure, workersTable } from './workers.mts'
 
@@ -28,6 +28,7 @@ function withTables(page: string, tables: string[]): string {
 export const resultFiles = (): Record<string, string> => ({
   'README.md': withTables('README.md', [headlineTable()]),
   'docs/cifar10.md': withTables('docs/cifar10.md', [
+    modelsTable(),
     startPageTable(),
     seedsTable(),
     workersTable(),

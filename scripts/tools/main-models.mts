@@ -46,12 +46,16 @@ export const megabytes = (bytes: number[]) =>
 const points = (fraction: number) => (100 * fraction).toFixed(1)
 export const percent = (fractions: number[]) => `${points(meanOf(fractions))} %`
 
+/** The mean over the seeds, and each seed's figure if there are several. */
+export const percentWithSeeds = (fractions: number[]) =>
+  fractions.length > 1
+    ? `${percent(fractions)} (${fractions.map(points).join(', ')})`
+    : percent(fractions)
+
 type Runs = ReturnType<typeof rowsOf>[number]['runs']
 
-/** The mean over the seeds, and each seed's figure if there are several. */
 export function accuracyOf(runs: Runs, which: 'averaged' | 'mean' = 'averaged'): string {
-  const each = runs.map(({ accuracy }) => Number(accuracy?.[which]))
-  return runs.length > 1 ? `${percent(each)} (${each.map(points).join(', ')})` : percent(each)
+  return percentWithSeeds(runs.map(({ accuracy }) => Number(accuracy?.[which])))
 }
 
 export function algorithmTable(): string {

@@ -7,7 +7,7 @@
 import { mainJobTexts } from '../../src/app/front/texts.ts'
 import { meanOf } from '../../src/engine/index.ts'
 import { markdownTable } from '../../src/library/index.ts'
-import { megabytes, percent } from './main-models.mts'
+import { megabytes, percent, percentWithSeeds } from './main-models.mts'
 import { readRuns } from './workers.mts'
 
 const RECIPE = 'cifar10-resnet20'
@@ -23,6 +23,8 @@ const titles = {
   gmc: 'GMC',
   'gmc-plus': 'GMC+',
 }
+
+const modelsByRecipe = { [RECIPE]: 'ResNet20', 'cifar10-vit': 'ViT', 'cifar10-lora': 'LoRA' }
 
 const runs = readRuns().flatMap((run): (typeof run)[] => {
   if (['full', 'seeds'].includes(run.group))
@@ -53,6 +55,25 @@ export function measuredRuns(): string {
     return { name, workers: Number(workers), accuracy: Number(accuracy.toFixed(4)) }
   })
   return `${JSON.stringify(means, null, 2)}\n`
+}
+
+/** GT-Muon with each model of the start page, and every seed that was measured. */
+export function modelsTable(): string {
+  const rows = Object.entries(modelsByRecipe).map(([recipe, model]) => {
+    const findRuns = (length: 'short' | 'full') =>
+      runs.filter(
+        ({ name, workers }) =>
+          name === `${recipe} gt-muon ${length} cifar10` && workers === DEFAULT_WORKERS,
+      )
+    const [short, full] = [findRuns('short'), findRuns('full')]
+    return [
+      model,
+      percentWithSeeds(short.map(({ accuracy }) => Number(accuracy))),
+      percentWithSeeds(full.map(({ accuracy }) => Number(accuracy))),
+      megabytes(full.map(({ mostBytes }) => Number(mostBytes))),
+    ]
+  })
+  return formatTable(['model', 'short run', 'full run', 'upload per worker, full run'], rows)
 }
 
 export function headlineTable(): string {

@@ -291,6 +291,6 @@ it('says how well the models of text write', () => {
       metrics.add(evaluationEvent(rank, 10, { averagedLoss: bits * Math.LN2 }))
     return describeSituation({ ...state, run: text, metrics })
   }
-  expect(at(5)).toMatch(/still babble: they are wrong by 5\.00 bits a character/)
+  expect(at(5)).toMatch(/still babble: their test loss is 5\.00 bits per character/)
   expect(at(2.5)).toMatch(/write words/)
 })

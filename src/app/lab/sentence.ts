@@ -154,7 +154,7 @@ function describeProgress(
   if (refused.length > 0)
     return `${fewNames(refused)} ${refused.length === 1 ? 'sends' : 'send'} impossible numbers. The other workers ignore them and keep training.`
   if (hasClients(config))
-    return `In each round, ${formatCount(config.clientsPerRound)} of ${formatCount(config.clients)} clients learn from their own ${nounsOf(config.dataset).data}. Then the common model takes over what they have learned.`
+    return `In each round, ${formatCount(config.clientsPerRound)} of ${formatCount(config.clients)} clients learn from their own ${nounsOf(config.dataset).data}. Then their updates are aggregated into the global model.`
   if (workers.length === 1)
     return `One worker is training alone, so no bytes are sent.${givesTips ? ` ${suggestMoreWorkers(simulation)} and start again to see gossip.` : ''}`
   if (!result)
@@ -162,7 +162,7 @@ function describeProgress(
   const task = taskOf(config)
   if (task === 'language-modeling') return describeTextProgress(result)
   if (task === 'regression')
-    return `With ${formatBytes(result.sentBytes)} sent by each worker, R² is ${formatPercent((result.regression?.r2 ?? result.accuracy).mean)} on average. ${describeDistance(result)}.`
+    return `After an upload of ${formatBytes(result.sentBytes)} per worker, R² is ${formatPercent((result.regression?.r2 ?? result.accuracy).mean)} on average. ${describeDistance(result)}.`
   const { mean, worst, averaged } = result.accuracy
   const chance = chanceAmong(mean, result.tested?.fewest ?? ownTests(config))
   if (
@@ -170,13 +170,13 @@ function describeProgress(
     result.averagedStep === result.step &&
     averaged - mean > Math.max(0.05, chance)
   )
-    return `The averaged model gets ${formatPercent(averaged)} right, the workers’ local models only ${formatPercent(mean)}. They have drifted apart, and averaging combines what each has learned.`
+    return `The averaged model reaches ${formatPercent(averaged)} test accuracy, the workers’ local models only ${formatPercent(mean)}. They have drifted apart, and averaging combines what each has learned.`
   if (config.partition === 'dirichlet' && mean - worst > Math.max(0.08, chance))
-    return `The worst worker is ${formatPercent(mean - worst)} below the mean. “${shardTexts.namedTitle}” shows which classes it misses.`
+    return `The worst worker is ${formatPercent(mean - worst)} below the mean. “${shardTexts.accuracyTitle}” shows which classes it misses.`
   if (partners === 'nobody')
     return `Without sending a byte, the workers reach ${formatPercent(mean)} test accuracy on average. ${describeDistance(result)}.`
   const latest = result.averagedStep === result.step ? (averaged ?? mean) : mean
-  return `With ${formatBytes(result.sentBytes)} sent by each worker, test accuracy is ${formatPercent(latest)}. ${describeDistance(result)}.`
+  return `After an upload of ${formatBytes(result.sentBytes)} per worker, test accuracy is ${formatPercent(latest)}. ${describeDistance(result)}.`
 }
 
 /**
@@ -188,7 +188,7 @@ function describeTextProgress({ loss }: RunResult): string {
   let said = 'write words'
   if (bits > 2.7) said = 'write syllables and short words'
   if (bits > 3.8) said = 'still babble'
-  return `The models ${said}: they are wrong by ${formatBits(bits)} bits a character. “${pageTexts.views.writing}” shows what they write.`
+  return `The models ${said}: their test loss is ${formatBits(bits)} bits per character. “${pageTexts.views.writing}” shows what they write.`
 }
 
 const suggestMoreWorkers = (simulation: ShownRun['simulation']) =>

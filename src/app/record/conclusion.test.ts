@@ -85,8 +85,8 @@ it('says what changed with the only setting that is different, and what explains
       kept({ alpha: 100 }, 0.92),
     ]),
   ).toBe(
-    'With Dirichlet α 0.1 instead of 100, you lost 23 points: the averaged model names 69 % right, not 92 %. ' +
-      'Worker 3 never saw an image of “cross”, and names 2 % of them right.',
+    'With Dirichlet α 0.1 instead of 100, you lost 23 points: the averaged model reaches 69 % test accuracy, not 92 %. ' +
+      'Worker 3 never saw an image of “cross”, and has 2 % accuracy on that class.',
   )
 })
 
@@ -103,7 +103,7 @@ it('compares with the newest run that differs in one setting only, and was whole
   ]
   expect(conclusion(run, earlier)).toMatch(/^With Dirichlet α 0.1 instead of 6, you lost 40 points/)
   expect(conclusion(run, [{ ...kept({ alpha: 100 }, 0.9), id: 'now' }])).toMatch(
-    /^The averaged model names 50 %/,
+    /^The averaged model reaches 50 %/,
   )
   expect(conclusion(ended({ alpha: 0.1 }, four(0.5), { workers: lost }), earlier)).toMatch(
     /^The averaged model/,
@@ -176,20 +176,20 @@ it('says what fewer bytes cost, and what more bytes buy', { tags: 'long' }, () =
 it('looks at the workers’ local models where they train no common one', () => {
   const attacked = ended({ attack: 'sign-flip' }, { ...four(0.3), averaged: 0.8 })
   expect(conclusion(attacked, [])).toBe(
-    'Under attack, the workers name 30 % of new images right on average, and the worst of them 30 %.',
+    'Under attack, the local models reach 30 % test accuracy on average, and the worst of them 30 %.',
   )
   expect(conclusion(attacked, [kept({}, 0.9)])).toBe(
-    'With the attack “send the opposite”, you lost 60 points: the workers on average name 30 % right, not 90 %.',
+    'With the attack “send the opposite”, you lost 60 points: the local models on average reach 30 % test accuracy, not 90 %.',
   )
   expect(
     conclusion(ended({ algorithm: { id: 'local' } }, { own: [0.4, 0.2], averaged: 0.1 }), []),
-  ).toMatch(/^Without exchanging anything, the workers name 30 % .* worst of them 20 %\.$/)
+  ).toMatch(/^Without exchanging anything, the local models reach 30 % .* worst of them 20 %\.$/)
 })
 
 it('tells what workers have learned from each other', () => {
   const shards = [tenClasses(50).with(0, 0), tenClasses(50)]
   expect(conclusion(ended({}, { own: [0.8, 0.8] }, { shards }), [])).toMatch(
-    /Worker 0 never saw an image of “circle”, and still names 80 % of them right: it learned that from the others\.$/,
+    /Worker 0 never saw an image of “circle”, and still reaches 80 % accuracy on that class: it learned that from the others\.$/,
   )
   expect(
     conclusion(ended({ ownModelTests: 250 }, { own: [0.8, 0.8] }, { shards }), []),
@@ -223,7 +223,7 @@ it('claims nothing about own images on which a worker was not tested', () => {
     { shards },
   )
   expect(conclusion(run, [])).toBe(
-    'The averaged model names 90 % of new images right, for 2.0 MB sent by each worker.',
+    'The averaged model reaches 90 % test accuracy, with an upload of 2.0 MB per worker.',
   )
 })
 
@@ -242,10 +242,10 @@ it('knows equal models, models that have drifted apart, and runs that end betwee
 
 it('says what a run without a good result has shown', () => {
   expect(conclusion(ended({}, { own: [0.12, 0.1] }), [])).toMatch(
-    /^Hardly anything has been learned yet: 12 % .* guessing gives 10 %/,
+    /^Hardly anything has been learned yet: test accuracy is 12 %, and guessing gives 10 %/,
   )
   expect(conclusion(ended({}, { own: [0.8] }), [])).toBe(
-    'One worker, which trained alone, names 80 % of new images right.',
+    'One worker, which trained alone, reaches 80 % test accuracy.',
   )
   expect(conclusion(ended({}, four(0.4), { end: 'stopped' }), [])).toMatch(
     /^Stopped after 200 of 200 steps/,
@@ -281,12 +281,12 @@ it('speaks of clients, and not of the workers who play them', () => {
   }
   const first = run({}, 0.7, 4)
   expect(conclusion(first, [])).toBe(
-    'The common model names 70 % of new images right, for 4.0 MB that clients would send. ' +
-      'Half of the clients have at most 75 % of their own images named right, and a tenth at most 25 %.',
+    'The global model reaches 70 % test accuracy, for which clients would send 4.0 MB. ' +
+      'On the clients’ own images, the median accuracy is 75 %, and the 10th percentile is 25 %.',
   )
   const before = { ...kept({ ...input, workers: 3 }, 0.7), figures: figuresOf(first.metrics) }
   expect(conclusion(run({ clientsPerRound: 50 }, 0.8, 20), [before])).toMatch(
-    /^With 50 clients in a round instead of 10, you gained 10 points, for 5 times the bytes: the common model names 80 % right, not 70 %/,
+    /^With 50 clients in a round instead of 10, you gained 10 points, for 5 times the bytes: the global model reaches 80 % test accuracy, not 70 %/,
   )
   expect(conclusion(run({ rounds: 10 }, 0.5, 2), [before])).toMatch(
     /^With 10 rounds instead of 20, you lost 20 points, for half the bytes/,
@@ -367,16 +367,16 @@ it('speaks of bits a character where the models learn text', () => {
   })
   const together = run(text, [2.5, 2.5], 2.5, 3e6)
   expect(conclusion(together, [])).toBe(
-    'Everyone’s model is wrong by 2.50 bits a character, for 3.0 MB sent by each worker.',
+    'The averaged model has a test loss of 2.50 bits per character, with an upload of 3.0 MB per worker.',
   )
   const alone: RunConfigInput = { ...text, algorithm: { id: 'local' } }
   const apart = run(alone, [3, 3.2], 3.6, 0)
   expect(conclusion(apart, [])).toBe(
-    'Each on its own, the workers are wrong by 3.10 bits a character on average, and the worst of them by 3.20.',
+    'The local models have a test loss of 3.10 bits per character on average, and the worst of them has 3.20.',
   )
   const before = { ...kept(alone, 0.3), figures: figuresOf(apart.metrics) }
   expect(conclusion(together, [before])).toBe(
-    'With DiLoCo instead of Local only, everyone’s model is wrong by 2.50 bits a character, not 3.10.',
+    'With DiLoCo instead of Local only, the averaged model has a test loss of 2.50 bits per character, not 3.10.',
   )
   const withFewer = {
     ...kept({ ...text, trainImages: 400 }, 0.3),
@@ -388,6 +388,6 @@ it('speaks of bits a character where the models learn text', () => {
   expect(
     conclusion({ ...together, end: 'stopped', config: { ...together.config, steps: 200 } }, []),
   ).toBe(
-    'Stopped after 100 of 200 steps. At step 100, the workers are wrong by 2.50 bits a character on average.',
+    'Stopped after 100 of 200 steps. At step 100, the local models have a test loss of 2.50 bits per character on average.',
   )
 })

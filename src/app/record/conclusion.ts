@@ -58,9 +58,9 @@ export function conclusion(run: EndedRun, earlier: readonly EarlierResult[]): st
   const task = taskOf(config)
   if (end === 'stopped') {
     const reached = {
-      classification: onAverage(evaluation.accuracy.mean, nounsOf(config.dataset).examples),
-      regression: `the workers have an R² of ${percent((evaluation.regression?.r2 ?? evaluation.accuracy).mean)} on average`,
-      'language-modeling': `the workers are wrong by ${bits(evaluation.loss.mean)} bits a character on average`,
+      classification: onAverage(evaluation.accuracy.mean),
+      regression: `the local models have an R² of ${percent((evaluation.regression?.r2 ?? evaluation.accuracy).mean)} on average`,
+      'language-modeling': `the local models have a test loss of ${bits(evaluation.loss.mean)} bits per character on average`,
     }[task]
     return `Stopped after ${formatCount(Math.max(metrics.maxStep, evaluation.step))} of ${stepsText(config, config.steps)}. At ${atStep(config, evaluation.step)}, ${reached}.`
   }
@@ -84,7 +84,7 @@ export function conclusion(run: EndedRun, earlier: readonly EarlierResult[]): st
       .join(' ')
   const { personalizedAccuracy: own, accuracy } = evaluation
   if (own && isPersonalized(config))
-    return `The personal models name ${percent(own.mean)} of new images like their workers’ own right, and ${percent(accuracy.mean)} of all. ${privacyLoss(run) ?? ''}`.trim()
+    return `The personalized models reach ${percent(own.mean)} test accuracy on their workers’ own distributions, and ${percent(accuracy.mean)} on all test images. ${privacyLoss(run) ?? ''}`.trim()
   const compared = comparison(run, evaluation, earlier)
   return [compared ?? result(run, evaluation), explanation(run, evaluation, compared !== null)]
     .filter((part) => part !== null)
@@ -92,8 +92,9 @@ export function conclusion(run: EndedRun, earlier: readonly EarlierResult[]): st
 }
 
 const percent = (fraction: number) => `${Math.round(100 * fraction)} %`
-const onAverage = (mean: number, examples = 'images') =>
-  `the workers name ${percent(mean)} of new ${examples} right on average`
+const onAverage = (mean: number) =>
+  `the local models reach ${percent(mean)} test accuracy on average`
+const withUpload = (bytes: number) => `with an upload of ${formatBytes(bytes)} per worker`
 
 const testedImages = ({ heldOutImages, testImages }: RunConfig) => heldOutImages || testImages
 
@@ -117,6 +118,8 @@ const haveCommonModel = (config: RunConfig) =>
   (config.workers > 1 && findPartnerKind(config) !== 'nobody' && config.attack === 'none')
 
 const clientBytes = (metrics: MetricsStore) => figuresOf(metrics).serverBytes ?? 0
+const withClientUpload = (metrics: MetricsStore) =>
+  `for which clients would send ${formatBytes(clientBytes(metrics))}`
 
 /** What a run has reached, if there is no other one to compare it with. */
 function result(
@@ -126,13 +129,13 @@ function result(
   const guessing = 1 / (latestByClass(metrics)?.workers[0].accuracies.length || 1)
   const best = Math.max(mean, averaged ?? 0)
   if (best < guessing + chanceAmong(guessing, testedImages(config)))
-    return `Hardly anything has been learned yet: ${percent(best)} of new images are named right, and guessing gives ${percent(guessing)}.`
+    return `Hardly anything has been learned yet: test accuracy is ${percent(best)}, and guessing gives ${percent(guessing)}.`
   if (hasClients(config))
-    return `The common model names ${percent(best)} of new images right, for ${formatBytes(clientBytes(metrics))} that clients would send.`
+    return `The global model reaches ${percent(best)} test accuracy, ${withClientUpload(metrics)}.`
   if (metrics.workers.size === 1)
-    return `One worker, which trained alone, names ${percent(mean)} of new images right.`
+    return `One worker, which trained alone, reaches ${percent(mean)} test accuracy.`
   if (haveCommonModel(config) && averaged !== null)
-    return `The averaged model names ${percent(averaged)} of new images right, for ${formatBytes(sentBytes)} sent by each worker.`
+    return `The averaged model reaches ${percent(averaged)} test accuracy, ${withUpload(sentBytes)}.`
   const how =
     findPartnerKind(config) === 'nobody'
       ? 'Without exchanging anything'
@@ -155,10 +158,10 @@ function resultOfTable(
     : config.workers > 1
       ? 'A worker’s local model'
       : 'The model'
-  const cost = sentBytes > 0 ? `, for ${formatBytes(sentBytes)} sent by each worker` : ''
+  const cost = sentBytes > 0 ? `, ${withUpload(sentBytes)}` : ''
   return predictsNumber(layout)
-    ? `${who} explains ${share} of the variance of ${label} in new rows (R²)${cost}.`
-    : `${who} gets ${label} right for ${share} of new rows${cost}.`
+    ? `${who} explains ${share} of the variance of ${label} in the test rows (R²)${cost}.`
+    : `${who} predicts ${label} with ${share} test accuracy${cost}.`
 }
 
 /**
@@ -242,13 +245,13 @@ function comparison(
   if (difference <= chance || points === 0)
     return `${changeText(change)}, accuracy is about the same${price}: ${percent(now)} and ${percent(before)}. Chance alone can make that difference.`
   const whose = hasClients(config)
-    ? 'the common model names'
+    ? 'the global model reaches'
     : areCommon
-      ? 'the averaged model names'
-      : 'the workers on average name'
+      ? 'the averaged model reaches'
+      : 'the local models on average reach'
   const doubt =
     points < FEW_POINTS && ofSeeds.length === 0 ? ', though some of that may be chance' : ''
-  return `${changeText(change)}, you ${now < before ? 'lost' : 'gained'} ${points} ${points === 1 ? 'point' : 'points'}${price}: ${whose} ${percent(now)} right, not ${percent(before)}${doubt}.`
+  return `${changeText(change)}, you ${now < before ? 'lost' : 'gained'} ${points} ${points === 1 ? 'point' : 'points'}${price}: ${whose} ${percent(now)} test accuracy, not ${percent(before)}${doubt}.`
 }
 
 const bits = (loss: number) => formatBits(bitsPerCharacter(loss))
@@ -259,15 +262,15 @@ function resultOfText(
   { loss, sentBytes }: RunResult,
 ): string {
   if (hasClients(config))
-    return `The common model is wrong by ${bits(loss.mean)} bits a character, for ${formatBytes(clientBytes(metrics))} that clients would send.`
+    return `The global model has a test loss of ${bits(loss.mean)} bits per character, ${withClientUpload(metrics)}.`
   if (workers.length === 1)
-    return `One worker, which trained alone, is wrong by ${bits(loss.mean)} bits a character.`
+    return `One worker, which trained alone, has a test loss of ${bits(loss.mean)} bits per character.`
   if (!haveCommonModel(config) || loss.averaged === null)
-    return `Each on its own, the workers are wrong by ${bits(loss.mean)} bits a character on average, and the worst of them by ${bits(loss.worst)}.`
-  const common = `Everyone’s model is wrong by ${bits(loss.averaged)} bits a character, for ${formatBytes(sentBytes)} sent by each worker`
+    return `The local models have a test loss of ${bits(loss.mean)} bits per character on average, and the worst of them has ${bits(loss.worst)}.`
+  const common = `The averaged model has a test loss of ${bits(loss.averaged)} bits per character, ${withUpload(sentBytes)}`
   return bitsPerCharacter(loss.mean - loss.averaged) < FEW_BITS
     ? `${common}.`
-    : `${common}; the workers’ local models by ${bits(loss.mean)}.`
+    : `${common}. The local models have ${bits(loss.mean)}.`
 }
 
 /** Another seed changes a small model of text by up to this many bits a character. */
@@ -294,9 +297,9 @@ function comparisonOfText(
   const price = priceText(run, sentBytes, other.figures)
   const changed = changeText(change, nounsOf(config.dataset))
   if (Math.abs(bitsPerCharacter(now - before)) < FEW_BITS)
-    return `${changed}, the models are about as good${price}: ${bits(now)} and ${bits(before)} bits a character.`
-  const whose = haveCommonModel(config) ? 'everyone’s model is' : 'the workers are'
-  return `${changed}, ${whose} wrong by ${bits(now)} bits a character, not ${bits(before)}${price}.`
+    return `${changed}, the models are about as good${price}: ${bits(now)} and ${bits(before)} bits per character.`
+  const whose = haveCommonModel(config) ? 'the averaged model has' : 'the local models have'
+  return `${changed}, ${whose} a test loss of ${bits(now)} bits per character, not ${bits(before)}${price}.`
 }
 
 const shares = new Map([
@@ -359,17 +362,17 @@ function privacyLoss({ config, metrics, simulated = false }: EndedRun): string |
     : `The run can have revealed at most ε = ${formatNumber(epsilon)} about any one ${one}${describePrivacyCaveats(config, isPublic)}.`
 }
 
-/** How well the common model serves the clients. */
+/** How well the global model serves the clients. */
 function served({ clientAccuracy }: RunResult): string | null {
   // Of a model that has learned next to nothing, the result says enough.
   if (!clientAccuracy?.median) return null
-  return `Half of the clients have at most ${percent(clientAccuracy.median)} of their own images named right, and a tenth at most ${percent(clientAccuracy.low)}.`
+  return `On the clients’ own images, the median accuracy is ${percent(clientAccuracy.median)}, and the 10th percentile is ${percent(clientAccuracy.low)}.`
 }
 
 /** With fewer test images, chance moves the accuracy of one class by more than 14 points. */
 const MIN_TESTS_OF_CLASS = 50
 
-/** Classes of which a worker has no pictures are what it can only learn from others. Did it? */
+/** A worker can learn a class of which it has no images only from the others. Did it? */
 function missingClass({ config, workers, shards, metrics }: EndedRun): string | null {
   const latest = latestByClass(metrics)
   if (!shards || !latest) return null
@@ -383,8 +386,8 @@ function missingClass({ config, workers, shards, metrics }: EndedRun): string | 
   if (taker >= 0)
     return `${workers[taker].name} left during the run, and nobody else had images of “${gone}”.`
 
-  // Workers test their models on what they bring, so nobody knows how well they name what they have
-  // none of.
+  // Workers test their models on what they bring, so their accuracy on a class that they lack is
+  // unknown.
   if (userDataOf(config)) return null
   if (ownTests(config) / names.length < MIN_TESTS_OF_CLASS) return null
   const unseen = latest.workers.flatMap(({ rank, accuracies }) =>
@@ -401,9 +404,9 @@ function missingClass({ config, workers, shards, metrics }: EndedRun): string | 
   )
   const who = `${workers[least.rank]?.name ?? `Worker ${least.rank}`} never saw an image of “${names[least.label]}”`
   if (least.accuracy >= 0.5 && findPartnerKind(config) !== 'nobody')
-    return `${who}, and still names ${percent(least.accuracy)} of them right: it learned that from the others.`
+    return `${who}, and still reaches ${percent(least.accuracy)} accuracy on that class: it learned that from the others.`
   if (Math.max(...seen) - least.accuracy < 0.25) return null
-  return `${who}, and names ${least.accuracy === 0 ? 'none' : percent(least.accuracy)} of them right.`
+  return `${who}, and has ${percent(least.accuracy)} accuracy on that class.`
 }
 
 /** The difference between the averaged model and the workers' own. */

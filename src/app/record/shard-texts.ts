@@ -3,10 +3,10 @@ import { formatCount } from '../base/format.ts'
 
 export const shardTexts = {
   title: 'Who has which images',
-  namedTitle: 'Who can name what',
-  help: 'Each column is a worker, with some of the images that it learns from: the more images in a cell, the more it has of that class. Once the workers have been tested, the numbers say how many of 100 new images each one names right. The smaller the Dirichlet α, the more uneven the shards.',
+  accuracyTitle: 'Per-class accuracy',
+  help: 'Each column is a worker, with some of the images that it learns from: the more images in a cell, the more it has of that class. Once the workers have been tested, the numbers are the test accuracy of each local model on that class. The smaller the Dirichlet α, the more uneven the shards.',
   choice: 'What the table shows',
-  choices: { has: 'Has', names: 'Can name' },
+  choices: { counts: 'Counts', accuracies: 'Accuracy' },
   perWorker: (least: number, most: number) =>
     least === most
       ? `${formatCount(least)} images each`
@@ -20,24 +20,24 @@ export const shardTexts = {
     classes: 'Classes of a client',
   },
   nextRun: (data: string | undefined) => (data ? `next run: ${data}` : 'next run'),
-  namedUnit: (at: string) => `% of new images named right, after ${at}`,
+  accuracyUnit: (at: string) => `% of test images, after ${at}`,
   label: 'Images by class and worker',
-  namedLabel: 'Test accuracy by class and worker',
+  accuracyLabel: 'Test accuracy by class and worker',
   alpha: (alpha: string) => `α = ${alpha}`,
   skewed: 'non-IID',
   even: 'IID',
   slider: 'Dirichlet α of the next run: left is strong label skew, right is nearly IID',
   cell: (name: string, count: number, worker: string) =>
     `${name}: ${formatCount(count)} images at ${worker}`,
-  namedCell: (percent: string, whose: string) => `${percent} named right by ${whose}`,
+  accuracyCell: (percent: string, whose: string) => `Test accuracy of ${whose}: ${percent}`,
   averaged: 'the averaged model of all workers',
   averagedShort: 'all',
   own: {
     title: (name: string) => `Your part: ${name}`,
-    help: 'The images that your worker learns from, how many of 100 new images of each class it names right, and how many the averaged model of all workers does.',
-    has: 'you have',
-    names: 'you name',
-    together: 'all together',
+    help: 'The images that your worker learns from, and the test accuracy on each class: that of your local model, and that of the averaged model of all workers.',
+    counts: 'your images',
+    local: 'your model',
+    averaged: 'averaged model',
   },
   empty: 'When a run starts, you can see here who has which images.',
   emptyOver: 'This run ended before the images were handed out.',
@@ -61,10 +61,10 @@ export const passageTexts = {
 
 const rowTexts = {
   title: 'Who has which rows',
-  help: 'Each column is a worker. A cell says how many rows it has of that class, or with a target near that number. Once the workers of a classification have been tested, the numbers are the recall: how many of 100 new rows of a class each one gets right.',
+  help: 'Each column is a worker. A cell says how many rows it has of that class, or with a target near that number. Once the workers of a classification have been tested, the numbers are the recall: the share of a class’s test rows that each local model predicts correctly.',
   perWorker: (least: number, most: number) =>
     `${formatCount(least)}${least === most ? '' : ` to ${formatCount(most)}`} rows each`,
-  namedUnit: (at: string) => `% of new rows named right, after ${at}`,
+  accuracyUnit: (at: string) => `% of test rows, after ${at}`,
   label: 'Rows by class and worker',
   empty: 'When a run starts, you can see here who has which rows.',
   emptyOver: 'This run ended before the rows were handed out.',

@@ -17,7 +17,7 @@ const evaluationsOf = ({ evaluationCount }: MetricsStore) => evaluationCount
 
 /**
  * In a run with so many workers that their table has no room for images: what this tab's own worker
- * learns from, what it can name, and what all workers together can name.
+ * learns from, and the per-class accuracy of its local model and of the averaged one.
  */
 export function OwnPart() {
   const run = useLab((state) => state.run)
@@ -33,15 +33,15 @@ export function OwnPart() {
   const latest = latestByClass(metrics)
   const rows = [
     {
-      name: words.has,
+      name: words.counts,
       values: shard.map((count) => count / Math.max(1, ...shard)),
       text: (label: number) => formatCount(shard[label]),
     },
     {
-      name: words.names,
+      name: words.local,
       values: latest?.workers.find((worker) => worker.rank === rank)?.accuracies ?? null,
     },
-    { name: words.together, values: latest?.averaged ?? null },
+    { name: words.averaged, values: latest?.averaged ?? null },
   ].filter(({ values }) => values !== null)
   const columns = classNamesOf(shown.config, shard.length).map((name, label): Column => {
     const textOf = (row: number) =>

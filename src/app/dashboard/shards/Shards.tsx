@@ -26,13 +26,13 @@ import { useEffect, useState } from 'react'
 /** With more classes than this, there is no room for images. */
 const MAX_PICTURED = 12
 
-/** Only an evaluation changes what the workers can name. */
+/** Only an evaluation changes the accuracies. */
 const evaluationsOf = ({ evaluationCount }: MetricsStore) => evaluationCount
 
 /**
- * Who has which images or whose texts, and once the workers have been evaluated, what each of them
- * can name. Between runs, it shows the shards of the next one, and a slider for α deals the images
- * anew at once.
+ * Who has which images or whose texts, and once the workers have been evaluated, their per-class
+ * accuracy. Between runs, it shows the shards of the next one, and a slider for α partitions the
+ * images again at once.
  */
 export function Shards() {
   const deal = useDeal()
@@ -59,11 +59,11 @@ function ShardsCard({
   drafted: ReturnType<typeof plannedIn>['dataset']
 }) {
   const { metrics } = useLiveMetrics(evaluationsOf)
-  const [wish, setWish] = useState<'has' | 'names'>('names')
+  const [choice, setChoice] = useState<keyof typeof words.choices>('accuracies')
   const { shards, run, config, problem, deals } = deal
   const plannedText = useLab(showsText)
   const hasText = config ? isText(config.dataset) : plannedText
-  const { title, help, perWorker, wholeOwners, empty, emptyOver, namedUnit } = shardTextsOf(
+  const { title, help, perWorker, wholeOwners, empty, emptyOver, accuracyUnit } = shardTextsOf(
     config ?? { dataset: drafted },
   )
   // What has been trained may be on the same screen, and have other pictures.
@@ -102,15 +102,15 @@ function ShardsCard({
   // What each worker can predict of an author or of the step of a number says little, so there is
   // no choice for these.
   const latest = run && taskOf(config) === 'classification' ? latestByClass(metrics) : null
-  const named = wish === 'names' ? latest : null
+  const evaluation = choice === 'accuracies' ? latest : null
   const classes = classNamesOf(config, shards[0].length)
-  const facts = named
-    ? [namedUnit(atStep(config, named.step))]
+  const facts = evaluation
+    ? [accuracyUnit(atStep(config, evaluation.step))]
     : [perWorker(...sizesOf(shards)), config.partition === 'owners' && wholeOwners]
   return (
     <Card
       className="shards"
-      title={named ? words.namedTitle : title}
+      title={evaluation ? words.accuracyTitle : title}
       unit={
         <>
           {next} {facts.filter(Boolean).join(' · ')}
@@ -119,14 +119,19 @@ function ShardsCard({
       help={help}
       legend={
         latest && (
-          <Choice label={words.choice} options={words.choices} value={wish} onChange={setWish} />
+          <Choice
+            label={words.choice}
+            options={words.choices}
+            value={choice}
+            onChange={setChoice}
+          />
         )
       }
     >
       {hasText ? (
         <TextShards deal={deal} shards={shards} authors={classes} />
       ) : (
-        <ShardTable deal={deal} shards={shards} classes={classes} latest={named} />
+        <ShardTable deal={deal} shards={shards} classes={classes} latest={evaluation} />
       )}
       {deals && <AlphaSlider alpha={config.alpha} onSlide={deals} />}
     </Card>
@@ -170,7 +175,7 @@ function ShardTable({ deal, shards, classes, latest }: ShardTableProps) {
       title: (label) =>
         [
           words.cell(classes[label], shard[label], whose),
-          ...(accuracies ? [words.namedCell(formatPercent(accuracies[label]), whose)] : []),
+          ...(accuracies ? [words.accuracyCell(formatPercent(accuracies[label]), whose)] : []),
         ].join('. '),
       picture: pictured
         ? (label) => <Samples of={samples} rank={rank} label={label} share={shard[label] / most} />
@@ -186,11 +191,11 @@ function ShardTable({ deal, shards, classes, latest }: ShardTableProps) {
       fractions: averaged,
       text: (label) => percent(averaged[label]),
       title: (label) =>
-        `${classes[label]}: ${words.namedCell(formatPercent(averaged[label]), words.averaged)}`,
+        `${classes[label]}: ${words.accuracyCell(formatPercent(averaged[label]), words.averaged)}`,
     })
   return (
     <HeatTable
-      label={latest ? words.namedLabel : words.label}
+      label={latest ? words.accuracyLabel : words.label}
       rowsAre="class"
       rows={classes}
       numbered={numbered}

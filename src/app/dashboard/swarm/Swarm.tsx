@@ -1,6 +1,6 @@
 /*
  * The workers of the run on screen, or of the next one: who has which classes, who talks to whom,
- * and who can name the chosen class.
+ * and their accuracy on the chosen class.
  */
 
 import './swarm.css'

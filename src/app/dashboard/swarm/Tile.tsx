@@ -69,7 +69,7 @@ export const Tile = memo(function Tile({
     whose,
     status,
     className && `${has} of ${className}`,
-    percent && `names ${percent} % of them right`,
+    percent && `${percent} % accuracy on that class`,
   ]
     .filter(Boolean)
     .join(', ')

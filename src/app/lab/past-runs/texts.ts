@@ -32,8 +32,8 @@ export const pastRunTexts = {
       actions: 'Actions',
     },
     accuracyHint:
-      'Accuracy of the averaged model at the last evaluation; for text, how many bits a character it is wrong by',
-    sentHint: 'Sent by each worker, on average',
+      'Accuracy of the averaged model at the last evaluation; for text, its test loss in bits per character',
+    sentHint: 'Upload per worker, on average',
     nameOf: (name: string) => `Name of “${name}”`,
     replay: (name: string) => `Replay “${name}”`,
     compare: (name: string) => `Show the lines of “${name}” in the charts`,

@@ -4,18 +4,18 @@ import type { Chart } from './chart.ts'
 import { sharedRows } from './rows.ts'
 
 const lines = [
-  { key: 'clientsHigh', name: 'nine tenths are below', faint: true },
-  { key: 'clientsMedian', name: 'half are below', faint: false },
-  { key: 'clientsLow', name: 'a tenth is below', faint: true },
+  { key: 'clientsHigh', name: '90th percentile', faint: true },
+  { key: 'clientsMedian', name: 'median', faint: false },
+  { key: 'clientsLow', name: '10th percentile', faint: true },
 ] as const
 
-/** How well the common model serves the clients, which have different images. */
+/** How well the global model serves the clients, which have different images. */
 export const clients: Chart = {
   name: 'clients',
   of: 'clients',
   title: 'Accuracy of the clients',
   unit: 'of their own images',
-  help: 'How many of their own images the common model names right for a tenth, half and nine tenths of the clients. Where the lines are far apart, some people are served worse than others.',
+  help: 'The accuracy of the global model on each client’s own images. A tenth of the clients are below the 10th percentile, and half are below the median. Where the lines are far apart, some people are served worse than others.',
   format: formatPercent,
   formatTick: (value) => `${Math.round(100 * value)} %`,
   fromZero: true,

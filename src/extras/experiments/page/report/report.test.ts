@@ -70,7 +70,7 @@ it('has every chart, the settings that were changed, the classes, the shards and
   const changed = html.slice(html.indexOf('Changed settings'), html.indexOf('Charts</h2>'))
   expect(changed).toContain('<td>chain</td><td class="dim">ring</td>')
   expect(changed).not.toContain('Batch size')
-  expect(html).toMatch(/Who can name what .*after step 3/)
+  expect(html).toMatch(/Per-class accuracy .*after step 3/)
   expect(html).toContain('Images by class and worker')
   const [, encoded] = /base64,([^"]+)"/.exec(html) ?? []
   expect(Buffer.from(encoded, 'base64').toString()).toBe(

@@ -169,7 +169,7 @@ function classSection(config: RunConfig, metrics: MetricsStore, seats: KeptRun['
     1,
   )
   return section(
-    `${shardTexts.namedTitle} (${shardTextsOf(config).namedUnit(atStep(config, step))})`,
+    `${shardTexts.accuracyTitle} (${shardTextsOf(config).accuracyUnit(atStep(config, step))})`,
     table,
   )
 }
