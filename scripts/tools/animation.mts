@@ -1,9 +1,10 @@
 // Makes the README's animation: a time lapse of the short main job in four real tabs. The figures
-// of docs/concepts.md come from the same run, and from the playground. The last screenshot is the
-// first screen.
+// of docs/concepts.md come from the same run, its shards and the playground. The last screenshot is
+// the first screen.
 //   npx tsx scripts/tools/animation.mts
 
 import path from 'node:path'
+import type { Locator } from 'playwright'
 import sharp from 'sharp'
 import { projectFolder } from '../../src/cli/system/paths.ts'
 import { openCluster } from '../../src/cli/tabs/open-cluster.ts'
@@ -34,28 +35,31 @@ await sharp(frames, { join: { animated: true } })
   })
   .toFile(figure('dashboard.gif'))
 
-const save = async (name: string, selector: string) =>
-  sharp(await page.locator(selector).screenshot())
+const save = async (name: string, element: Locator) =>
+  sharp(await element.screenshot())
     .png({ palette: true })
     .toFile(figure(`concept-${name}.png`))
-await save('swarm', '.card.swarm')
-await save('pull', '.card:has(.pull)')
-await page.setViewportSize({ width: 1150, height: 900 })
-await page.goto(new URL('?recipe=cifar10-resnet20&simulated=true&v=9', page.url()).href)
-await page.locator('.card.shards').getByText('Counts', { exact: true }).click()
+await save('swarm', page.locator('.card.swarm'))
+await save('pull', page.locator('.card:has(.pull)'))
+await cluster.close()
+
+// A page without a run shows the shards of the next one.
+const idlePage = await lab.browser.newPage({ viewport: { width: 1150, height: 900 } })
+await idlePage.goto(`${lab.server.url}?recipe=cifar10-resnet20&simulated=true&v=9`)
+await idlePage.locator('.card.shards').waitFor()
 await sleep(3_000)
-await save('shards', '.card.shards')
-await page.setViewportSize({ width: 960, height: 800 })
-await page.goto(new URL('quadratic.html', page.url()).href)
+await save('shards', idlePage.locator('.card.shards'))
+await idlePage.setViewportSize({ width: 960, height: 800 })
+await idlePage.goto(new URL('quadratic.html', lab.server.url).href)
 for (const [name, preset] of Object.entries({
   momentum: 'Averaged momentum',
   compression: 'Compressed momentum',
 })) {
-  await page.getByText(preset, { exact: true }).click()
+  await idlePage.getByText(preset, { exact: true }).click()
   await sleep(2_000)
-  await save(name, '.playground-sides')
+  await save(name, idlePage.locator('.playground-sides'))
 }
-await cluster.close()
+await idlePage.close()
 
 const visitor = await lab.browser.newContext({ viewport: { width: 1440, height: 900 } })
 for (let tab = 0; tab < TABS; tab++) await (await visitor.newPage()).goto(lab.server.url)
