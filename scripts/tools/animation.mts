@@ -6,6 +6,7 @@
 import path from 'node:path'
 import type { Locator } from 'playwright'
 import sharp from 'sharp'
+import { ensureDataset } from '../../src/cli/datasets/prepare-dataset.ts'
 import { projectFolder } from '../../src/cli/system/paths.ts'
 import { openCluster } from '../../src/cli/tabs/open-cluster.ts'
 import { sleep } from '../../src/engine/index.ts'
@@ -16,6 +17,8 @@ const TABS = 4
 const TOY_EXAMPLE_MS = 20_000
 const STEPS_A_FRAME = 8
 const figure = (name: string) => path.join(projectFolder, 'docs/figures', name)
+// Pages that were opened before it is prepared would keep saying that it is missing.
+await ensureDataset('cifar10', {})
 const lab = await openLab()
 const cluster = await openCluster(lab.browser, { tabs: TABS })
 const [page] = cluster.pages
