@@ -19,11 +19,11 @@ import {
   readKnownRuns,
   Seeds,
 } from './paper/chosen-runs.ts'
-import { type Claim, planOfClaim, type Scale, scales, scalesOf, usualSeeds } from './paper/claim.ts'
+import { type Claim, getDefaultSeedCounts, planOfClaim, type Scale, scales, scalesOf } from './paper/claim.ts'
 import { claims } from './paper/index.ts'
 import { besidePublished, besideText } from './paper/published.ts'
-import { comparedText, countsText, mapText, verdictText } from './paper/text.ts'
-import { judge, together } from './paper/verdict.ts'
+import { comparedText, describeSpeedup, verdictText } from './paper/text.ts'
+import { evaluateClaim } from './paper/verdict.ts'
 import { dryRunText, durationText, estimateSeconds } from './sweep/estimate.ts'
 import { addMachineFlags, type MachineFlags, runSweep } from './sweep/run-sweep.ts'
 
@@ -53,21 +53,21 @@ export function paperCommand(): Command {
       oneOf(
         new Option(
           '--scale <name>',
-          'minutes: all claims in 15 minutes on 2 cores; night: in 8 hours; full: as published, for GPUs or patience. Without it, the smallest that the claim has',
+          'minutes: a claim takes a few minutes on 2 cores; night: some hours; full: as published, for GPUs or patience. Without it, the smallest that the claim has',
         ),
         scales,
       ).default('minutes'),
     )
     .option(
       '--seeds <number>',
-      'runs of each setting at first; default: 4 at minutes, else 3',
+      'runs of each setting at first; default: those of the claim’s design, or else 4 at minutes and 3 at other scales',
       parseWholeFrom1('--seeds'),
     )
     .addOption(
       new AliasedOption(
         'mostSeeds',
         '--max-seeds <number>',
-        'add runs where a comparison is not decided, up to this many; default: --seeds, or 4 at minutes, 12 at night, 6 at full',
+        'add runs where a comparison is not decided, up to this many; default: --seeds, or those of the claim’s design, or 4 at minutes, 12 at night, 6 at full',
       ).argParser(parseWholeFrom1('--max-seeds')),
     )
     .option(
@@ -108,16 +108,18 @@ export function paperCommand(): Command {
       if (issue) command.error(`error: --only: ${issue} (${claim.name})`)
     }
     if (!dryRun) return putToTheTest(chosen, flags)
-    const { first } = firstAndMost(flags)
-    const countOf = (settings: Settings) => (isWanted(settings, only) ? first : 0)
-    for (const claim of chosen)
+    for (const claim of chosen) {
+      const { first } = countSeeds(claim, flags)
+      const countOf = (settings: Settings) => (isWanted(settings, only) ? first : 0)
       process.stdout.write(await dryRunText(planOfClaim(claim, scale, first, countOf), threads))
+    }
   })
 }
 
-function firstAndMost({ scale, seeds, mostSeeds }: PaperFlags) {
-  const first = seeds ?? Math.min(usualSeeds[scale].first, mostSeeds ?? Number.POSITIVE_INFINITY)
-  return { first, most: Math.max(first, mostSeeds ?? seeds ?? usualSeeds[scale].most) }
+function countSeeds(claim: Claim, { scale, seeds, mostSeeds }: PaperFlags) {
+  const defaults = getDefaultSeedCounts(claim, scale)
+  const first = seeds ?? Math.min(defaults.first, mostSeeds ?? Number.POSITIVE_INFINITY)
+  return { first, most: Math.max(first, mostSeeds ?? seeds ?? defaults.most) }
 }
 
 /** Prints all claims, and how long it takes to test each on this machine. */
@@ -126,7 +128,7 @@ async function list(threads: number): Promise<void> {
   for (const claim of claims) {
     process.stdout.write(`${claim.name} (${claim.paper})\n  ${claim.says}.\n`)
     for (const scale of scalesOf(claim)) {
-      const plan = planOfClaim(claim, scale, usualSeeds[scale].first)
+      const plan = planOfClaim(claim, scale, getDefaultSeedCounts(claim, scale).first)
       const time = durationText(await estimateSeconds(plan, threads, speeds))
       process.stdout.write(
         `  --scale ${scale}: ${countRuns(plan)} runs, about ${time} on ${threads} threads of this machine\n`,
@@ -152,7 +154,7 @@ async function putToTheTest(chosen: readonly Claim[], flags: PaperFlags): Promis
  */
 async function judgedText(claim: Claim, flags: PaperFlags, signal: AbortSignal): Promise<string> {
   const { out, scale, known: knownFolder, only = [] } = flags
-  const { first, most } = firstAndMost(flags)
+  const { first, most } = countSeeds(claim, flags)
   const seeds = new Seeds(first, most)
   const place = knownFolder ? ` --known ${shellWord(knownFolder)}` : ''
   const chosen =
@@ -170,22 +172,11 @@ async function judgedText(claim: Claim, flags: PaperFlags, signal: AbortSignal):
       signal,
     })
     if (knownFolder) await keepSummary(knownFolder, summary)
-    const { maps, compared } = judge(claim, summary)
-    if (
-      !signal.aborted &&
-      seeds.add([...maps.flatMap(({ places }) => places.flat()), ...compared], summary.table)
-    )
-      continue
-    const verdict =
-      maps.length > 0
-        ? maps.map((one) => countsText(one, claim)).join('; ')
-        : verdictText(together(compared.map(({ verdict }) => verdict)), claim)
+    const { compared, speedups, verdict } = evaluateClaim(claim, summary)
+    if (!signal.aborted && seeds.add(compared, summary.table)) continue
     const details = claim.benchmark
       ? [...besidePublished(claim, summary).map(besideText), claim.benchmark.differs]
-      : [
-          ...maps.map((one) => mapText(one, claim)),
-          ...compared.map((one) => comparedText(one, claim)),
-        ]
-    return `${tableText(summary.table)}\n\n${claim.says} (${claim.paper})${claim.benchmark ? '' : `: ${verdict}`}\n${details.map((line) => `  ${line}\n`).join('')}\n`
+      : [...speedups.map(describeSpeedup), ...compared.map((one) => comparedText(one, claim))]
+    return `${tableText(summary.table)}\n\n${claim.says} (${claim.paper})${claim.benchmark ? '' : `: ${verdictText(verdict, claim)}`}\n${details.map((line) => `  ${line}\n`).join('')}\n`
   }
 }

@@ -44,6 +44,8 @@ export interface PlannedRow {
   settings: Settings
   /** If there are several, the one whose trial is best on held-out images is used. */
   choices: Choice[]
+  /** With it, the best trial is the one that first reaches this loss. */
+  targetLoss?: number
 }
 
 export interface Choice {

@@ -49,6 +49,12 @@ const row = z.object({
   config: z.record(z.string(), z.unknown()).nullable().optional(),
 })
 
+const curvePointSchema = evaluationSchema.extend({
+  /** The mean accuracy of the workers' local models; missing in sweeps of earlier releases. */
+  localAccuracy: fraction.optional(),
+})
+export type CurvePoint = z.output<typeof curvePointSchema>
+
 export const runRecordSchema = z.object({
   /** Name of the run's folder in `runs`. */
   key: z.string(),
@@ -82,7 +88,7 @@ export const runRecordSchema = z.object({
   relativeCommunicationCost: size.optional(),
   relativeUnicastCost: size.optional(),
   parametersSha256: z.string().nullable(),
-  curve: z.array(evaluationSchema),
+  curve: z.array(curvePointSchema),
 })
 
 const SCHEMA = 'tabswarm/sweep/1'

@@ -5,6 +5,7 @@
  */
 
 import type { Choice, PlannedRow, PlannedRun, SweepPlan } from './plan.ts'
+import { scoreStepsToLoss } from './steps-to-loss.ts'
 import type { SweepSummary } from './sweep-summary.ts'
 
 /** A run in a sweep's `summary.json`. */
@@ -19,17 +20,14 @@ const noRecords: Records = new Map()
  * have failed.
  */
 export function tuningOf(
-  { choices }: PlannedRow,
+  { choices, targetLoss }: PlannedRow,
   records = noRecords,
 ): { tried: Choice[]; chosen: Choice | null } {
   if (choices.length === 1) return { tried: [], chosen: choices[0] }
   for (const tried = [...choices]; ; ) {
     const trials = tried.flatMap(({ trial }) => records.get(trial.key) ?? [])
     if (trials.length < tried.length) return { tried, chosen: null }
-    const scores = trials.map(
-      ({ r2, accuracy }, i) =>
-        (r2 ?? accuracy)?.[tried[i].score ?? 'averaged'] ?? Number.NEGATIVE_INFINITY,
-    )
+    const scores = trials.map((trial, i) => scoreTrial(trial, tried[i], targetLoss))
     const best = Math.max(...scores)
     const chosen = Number.isFinite(best) ? tried[scores.indexOf(best)] : null
     const next = (
@@ -38,6 +36,12 @@ export function tuningOf(
     if (!next || tried.some(({ trial }) => trial.key === next.trial.key)) return { tried, chosen }
     tried.push(next)
   }
+}
+
+/** Higher is better. */
+function scoreTrial(trial: RunRecord, choice: Choice, targetLoss?: number): number {
+  if (targetLoss !== undefined) return scoreStepsToLoss(trial.curve, targetLoss)
+  return (trial.r2 ?? trial.accuracy)?.[choice.score ?? 'averaged'] ?? Number.NEGATIVE_INFINITY
 }
 
 const withLowestRate = (choices: Choice[]) =>

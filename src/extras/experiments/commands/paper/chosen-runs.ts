@@ -100,10 +100,11 @@ export function chosenPlan(
   { seeds, only, known }: { seeds: Seeds; only: Only; known: SweepSummary['runs'] },
 ) {
   const results = known.filter(({ purpose }) => purpose === 'result')
-  const lastSeed = Math.max(seeds.most, ...results.map(({ settings }) => Number(settings.seed)))
+  const knownSeeds = new Set(results.map(({ settings }) => settings.seed))
+  const seedCount = Math.max(seeds.most, knownSeeds.size)
   const { rows } = planOfClaim(claim, scale, 1)
   const rowsOfResults = results.map((run) => JSON.stringify(rowOf(run.settings, rows)?.settings))
-  return planOfClaim(claim, scale, lastSeed, (settings) => {
+  return planOfClaim(claim, scale, seedCount, (settings) => {
     const row = JSON.stringify(settings)
     return Math.max(
       isWanted(settings, only) ? seeds.of(settings) : 0,
@@ -122,25 +123,18 @@ export async function readKnownRuns(folder: string, sweep: string): Promise<Swee
 
 /**
  * Writes a sweep's summary to that folder, a line for each run, so that changes are easy to read.
- * It leaves out names of machines, and curves that have only their last point. It never replaces a
- * summary of more runs.
+ * It leaves out names of machines, and curves that have only their last point. It never drops a
+ * known run.
  */
 export async function keepSummary(folder: string, summary: SweepSummary): Promise<void> {
   const known = await readKnownRuns(folder, summary.name)
-  // A row that has only trials so far is not in the plan while `--only` names others.
-  const waiting = known.filter(
-    (run) =>
-      run.purpose === 'trial' &&
-      !summary.table.some(({ settings }) => isRow(run.settings, settings)),
-  )
-  const finished = [
-    ...summary.runs.filter(({ status, diverged }) => status === 'finished' || diverged),
-    ...waiting,
-  ]
-  if (finished.length < known.length) return
+  const ended = summary.runs.filter(({ status, diverged }) => status === 'finished' || diverged)
+  // These are trials of rows that `--only` has left out, and runs of an earlier design.
+  const unplanned = known.filter(({ key }) => !ended.some((run) => run.key === key))
+  const finished = [...ended, ...unplanned]
   const { runs: _, ...rest } = {
     ...summary,
-    runCount: summary.runCount + waiting.length,
+    runCount: summary.runCount + unplanned.length,
     machines: [],
     expectedEnd: null,
   }

@@ -8,8 +8,8 @@ import { type Choice, planOfSweep, type SweepPlan } from '../../sweep/plan.ts'
 import { readSweep } from '../../sweep/read-sweep.ts'
 
 /**
- * How large the experiments are. All claims together take 15 minutes or 8 hours on two cores;
- * `full` is as in the papers, for GPUs.
+ * How large the experiments are. On two cores, a claim takes minutes or up to a night; `full` is as
+ * in the papers, for GPUs.
  */
 export const scales = ['minutes', 'night', 'full'] as const
 export type Scale = (typeof scales)[number]
@@ -18,10 +18,21 @@ export type Scale = (typeof scales)[number]
  * The number of runs for each setting, each with its own seed: at first, and at most for
  * comparisons that are not decided before.
  */
-export const usualSeeds: Record<Scale, { first: number; most: number }> = {
+const DEFAULT_SEED_COUNTS: Record<Scale, { first: number; most: number }> = {
   minutes: { first: 4, most: 4 },
   night: { first: 3, most: 12 },
   full: { first: 3, most: 6 },
+}
+
+export function getDefaultSeedCounts({ seeds }: Claim, scale: Scale) {
+  const fixed = seeds?.[scale]
+  return fixed ? { first: fixed.length, most: fixed.length } : DEFAULT_SEED_COUNTS[scale]
+}
+
+/** The seeds of the claim's design, and after them 1, 2, 3, ... */
+function listSeeds({ seeds }: Claim, scale: Scale, count: number): number[] {
+  const counted = Array.from({ length: count }, (_, i) => i + 1)
+  return [...new Set([...(seeds?.[scale] ?? []), ...counted])].slice(0, count)
 }
 
 type SettingValue = string | number | boolean | ({ id: string } & Settings)
@@ -32,6 +43,8 @@ export interface Sweep {
   axes: Record<string, SettingValue | SettingValue[]>
   tune?: Record<string, number[]>
   trialLength?: number
+  /** With it, the trial that first reaches this loss wins, and not the most accurate one. */
+  targetLoss?: number
   defaults?: number
   /** the most seeds that its rows get */
   maxSeeds?: number
@@ -52,9 +65,14 @@ export interface Claim {
    * scales.
    */
   sweeps: Partial<Record<Scale, Sweep[]>>
+  /**
+   * The seeds of a design that was fixed before its runs. Unless flags ask for it, an undecided
+   * comparison then gets no more of them, because stopping at a verdict would bias it.
+   */
+  seeds?: Partial<Record<Scale, number[]>>
   comparisons: Comparison[]
-  /** where the claim holds, for scales that have all of a map's places */
-  maps: ClaimMap[]
+  /** for a claim about the steps to a loss */
+  speedups?: SpeedupTest[]
   /** for sweeps that test no claim, but repeat what others have published */
   benchmark?: Benchmark
 }
@@ -86,6 +104,8 @@ export interface Comparison {
   more: WantedSettings[]
   /** rows that are subtracted */
   less: WantedSettings[]
+  /** compares the local models at this step, and not the averaged model at the end */
+  localModelsAt?: number
   /** the smallest and largest number for which the claim holds, in percentage points */
   from?: number
   to?: number
@@ -96,29 +116,25 @@ export interface Comparison {
   published?: { more: number[]; less: number[]; place: string }
 }
 
-/** The same comparison for all combinations of two settings. */
-export interface ClaimMap {
-  name: string
-  says: string
-  rows: MapAxis
-  columns: MapAxis
-  at(row: number, column: number): Omit<Comparison, 'says' | 'published'>
+/** Expects that several workers reach a loss in proportionally fewer steps than one. */
+export interface SpeedupTest {
+  /** the algorithm and the shards, in words */
+  series: string
+  model: string
+  workers: number
+  /** the steps between two exchanges */
+  interval: number
+  /**
+   * Tests that vary the interval look for where the speedup ends, so they do not count against the
+   * claim.
+   */
+  varies: 'workers' | 'interval'
+  targetLoss: number
+  row: WantedSettings
+  oneWorker: WantedSettings
 }
 
-export interface MapAxis {
-  /** what the values are: `alpha` */
-  title: string
-  values: readonly number[]
-}
-
-/** The map's comparisons, row by row. */
-export const placesOf = ({ says, rows, columns, at }: ClaimMap): Comparison[][] =>
-  rows.values.map((row) =>
-    columns.values.map((column) => ({
-      says: `${says}: ${rows.title} ${row}, ${columns.title} ${column}`,
-      ...at(row, column),
-    })),
-  )
+export type Verdict = 'holds' | 'does not hold' | 'not decided'
 
 /** The scales at which a claim can be tested. */
 export const scalesOf = ({ sweeps }: Claim): Scale[] => scales.filter((scale) => sweeps[scale])
@@ -136,26 +152,14 @@ const DEFAULTS = 1
  * out
  */
 export function planOfClaim(
-  { name, sweeps }: Claim,
+  claim: Claim,
   scale: Scale,
   most: number,
   countOf = (_: Settings) => most,
 ): SweepPlan {
-  const seed = Array.from({ length: most }, (_, i) => i + 1)
-  const plans = (sweeps[scale] ?? []).map(({ base, axes, tune = {}, maxSeeds, ...parts }) =>
-    planOfSweep(
-      readSweep(
-        name,
-        JSON.stringify({
-          defaults: DEFAULTS,
-          ...parts,
-          base,
-          axes: { ...axes, seed: seed.slice(0, maxSeeds) },
-          tune,
-        }),
-      ),
-    ),
-  )
+  const { name, sweeps } = claim
+  const seed = listSeeds(claim, scale, most)
+  const plans = (sweeps[scale] ?? []).map((sweep) => planSweepOfClaim(name, sweep, seed))
   const rows = plans.flatMap(({ rows }) => rows)
   return {
     defaults: plans.at(0)?.defaults ?? DEFAULTS,
@@ -163,11 +167,19 @@ export function planOfClaim(
     name: `${name}-${scale}`,
     rows: rows
       .filter(({ settings }) => countOf(settings) > 0)
-      .map(({ settings, choices }) => ({
-        settings,
-        choices: choices.map((choice) => withSeeds(choice, countOf(settings))),
+      .map((row) => ({
+        ...row,
+        choices: row.choices.map((choice) => withSeeds(choice, countOf(row.settings))),
       })),
   }
+}
+
+function planSweepOfClaim(name: string, sweep: Sweep, seeds: number[]): SweepPlan {
+  const { axes, tune = {}, maxSeeds, targetLoss, ...parts } = sweep
+  const seed = seeds.slice(0, maxSeeds)
+  const file = { defaults: DEFAULTS, ...parts, axes: { ...axes, seed }, tune }
+  const plan = planOfSweep(readSweep(name, JSON.stringify(file)))
+  return { ...plan, rows: plan.rows.map((row) => ({ ...row, targetLoss })) }
 }
 
 function withSeeds({ runs, beyond, ...choice }: Choice, count: number): Choice {
@@ -199,6 +211,29 @@ export const full = {
   epochs: 200,
   schedule: 'cosine',
 }
+
+/** The start page's full run: ResNet20 in four workers at alpha 0.1, for seven epochs. */
+export const startPageRun = { recipe: 'cifar10-resnet20' }
+
+export const sweepStartPageRun = (axes: Sweep['axes'], base: Sweep['base'] = {}): Sweep => ({
+  defaults: 9,
+  base: { ...base, backend: 'int16' },
+  axes: { ...startPageRun, ...axes },
+})
+
+/** The start page's own seed, which the recordings have, and the first three others. */
+export const startPageSeeds = [42, 1, 2, 3]
+
+/**
+ * Tunes a rival that the start page does not offer. It gets the budget that each algorithm there
+ * has had: four trials of half an epoch, on 2,000 held-out images.
+ */
+export const tuneRival = (sweep: Sweep): Sweep => ({
+  ...sweep,
+  base: { ...sweep.base, heldOutImages: 2_000 },
+  tune: { learningRate: [0.04, 0.08, 0.16, 0.32] },
+  trialLength: 0.5 / 7,
+})
 
 /**
  * The networks and the compression of the GMC paper. It gives neither learning rates nor k/d, but

@@ -1,6 +1,7 @@
 import { sum } from '../../../../engine/index.ts'
-import type { Claim, Comparison } from './claim.ts'
-import type { Compared, ComparedMap, Difference, Verdict } from './verdict.ts'
+import type { Claim, Comparison, SpeedupTest, Verdict } from './claim.ts'
+import type { MeasuredSpeedup } from './speedup.ts'
+import type { Compared, Difference } from './verdict.ts'
 
 const signed = (points: number) => `${points < 0 ? '-' : '+'}${Math.abs(points).toFixed(1)}`
 
@@ -37,38 +38,22 @@ export function comparedText(compared: Compared, claim?: Provenance): string {
   return `${comparison.says}: ${verdictText(verdict, claim)}. Points over ${seeds} seed${seeds === 1 ? '' : 's'}: ${differenceText(compared)}${published}`
 }
 
-const verdicts: readonly Verdict[] = ['holds', 'does not hold', 'not decided']
-
-/**
- * In how many of the map's places a claim holds: `holds in 3 of 16 settings, does not hold in 5,
- * not decided in 8`
- */
-export function countsText({ places }: ComparedMap, claim?: Provenance): string {
-  const all = places.flat()
-  const [holds, ...others] = verdicts.map(
-    (wanted) => all.filter(({ verdict }) => verdict === wanted).length,
-  )
-  const rest = others.flatMap((count, i) =>
-    count > 0 ? `, ${verdictText(verdicts[i + 1], claim)} in ${count}` : [],
-  )
-  return `holds in ${holds} of ${all.length} settings${rest.join('')}`
+/** A speedup with its confidence interval: `5.9 [5.1, 6.8]` */
+export function formatSpeedup({ speedup, misses }: MeasuredSpeedup): string {
+  if (!speedup) return 'no runs yet'
+  const { mean, interval } = speedup
+  if (misses > 0) return `below ${mean.toFixed(1)}`
+  const ends = interval?.map((end) => end.toFixed(1))
+  return `${mean.toFixed(1)}${ends ? ` [${ends.join(', ')}]` : ''}`
 }
 
-/** Where a claim holds, where it does not, and where that is open, in a sentence each. */
-export function mapText({ map, places }: ComparedMap, claim?: Provenance): string {
-  const sentences = verdicts.flatMap((wanted) => {
-    const found = places.flatMap((row, r) => {
-      const columns = map.columns.values.filter((_, c) => row[c].verdict === wanted)
-      return columns.length > 0
-        ? [
-            `${map.rows.title} ${map.rows.values[r]} with ${map.columns.title} ${columns.join(', ')}`,
-          ]
-        : []
-    })
-    const said = verdictText(wanted, claim)
-    return found.length > 0
-      ? [`${said[0].toUpperCase()}${said.slice(1)}: ${found.join('; ')}.`]
-      : []
-  })
-  return `${map.says}. ${sentences.join(' ')}`
+export function nameSpeedupTest({ model, series, workers, interval }: SpeedupTest): string {
+  const exchanges = interval === 1 ? 'every step' : `every ${interval} steps`
+  return `${model}, ${series}, ${workers} workers that exchange ${exchanges}`
+}
+
+export function describeSpeedup(measured: MeasuredSpeedup): string {
+  const { test, verdict, seeds, misses } = measured
+  const missed = misses > 0 ? `; ${misses} did not reach it` : ''
+  return `${nameSpeedupTest(test)}: ${verdict}. Speedup to a loss of ${test.targetLoss} over ${seeds} seed${seeds === 1 ? '' : 's'}: ${formatSpeedup(measured)}${missed}`
 }

@@ -1,15 +1,8 @@
 import { isRow } from '../../sweep/rows.ts'
 import type { SweepSummary } from '../../sweep/sweep-summary.ts'
 import { type Estimate, estimateOf } from '../../sweep/table.ts'
-import {
-  type Claim,
-  type ClaimMap,
-  type Comparison,
-  placesOf,
-  type WantedSettings,
-} from './claim.ts'
-
-export type Verdict = 'holds' | 'does not hold' | 'not decided'
+import type { Claim, Comparison, Verdict, WantedSettings } from './claim.ts'
+import { type MeasuredSpeedup, measureSpeedups } from './speedup.ts'
 
 /**
  * A difference in percentage points of accuracy, over the seeds for which all rows have a result.
@@ -27,12 +20,6 @@ export interface Compared extends Difference {
 
 type Run = SweepSummary['runs'][number]
 
-/** A map whose comparisons are evaluated, row by row. */
-export interface ComparedMap {
-  map: ClaimMap
-  places: Compared[][]
-}
-
 type Results = Pick<SweepSummary, 'table' | 'runs'>
 
 /** Evaluates comparisons, except those for which the sweep lacks a row. */
@@ -46,17 +33,20 @@ function compare(comparisons: readonly Comparison[], { table, runs }: Results): 
     })
 }
 
-/**
- * Evaluates the maps of which the sweep has all places, or if there are none, single comparisons.
- */
-export function judge(
-  { comparisons, maps }: Claim,
-  results: Results,
-): { maps: ComparedMap[]; compared: Compared[] } {
-  const drawn = maps
-    .map((map) => ({ map, places: placesOf(map).map((row) => compare(row, results)) }))
-    .filter(({ map, places }) => places.every(({ length }) => length === map.columns.values.length))
-  return { maps: drawn, compared: drawn.length > 0 ? [] : compare(comparisons, results) }
+export interface ClaimResults {
+  compared: Compared[]
+  speedups: MeasuredSpeedup[]
+  verdict: Verdict
+}
+
+/** Evaluates the comparisons and speedups whose rows the sweep has. */
+export function evaluateClaim(claim: Claim, results: Results): ClaimResults {
+  const compared = compare(claim.comparisons, results)
+  const speedups = measureSpeedups(claim.speedups ?? [], results)
+  const deciding = [...compared, ...speedups.filter(({ test }) => test.varies === 'workers')]
+  // A single seed gives no interval, so such rows only accompany those that have one.
+  const repeated = deciding.filter(({ seeds }) => seeds !== 1)
+  return { compared, speedups, verdict: together(repeated.map(({ verdict }) => verdict)) }
 }
 
 /**
@@ -64,16 +54,10 @@ export function judge(
  * of the randomness cancels out.
  */
 export function pairedDifference(
-  { more, less }: Pick<Comparison, 'more' | 'less'>,
+  { more, less, localModelsAt }: Pick<Comparison, 'more' | 'less' | 'localModelsAt'>,
   runs: readonly Run[],
 ): Difference {
-  const results = runs.filter(({ purpose }) => purpose === 'result')
-  const bySeed = (wanted: WantedSettings) =>
-    new Map(
-      results
-        .filter(({ settings }) => isRow(settings, wanted))
-        .map((run) => [run.settings.seed, pointsOf(run)]),
-    )
+  const bySeed = (wanted: WantedSettings) => readAccuracies(runs, wanted, localModelsAt)
   const [gains, losses] = [more.map(bySeed), less.map(bySeed)]
   const differences = [...gains[0].keys()].flatMap((seed) => {
     const parts = [...gains.map((row) => row.get(seed)), ...losses.map((row) => row.get(seed))]
@@ -89,12 +73,23 @@ export function pairedDifference(
  */
 const GUESSING = 10
 
-const pointsOf = ({ status, diverged, accuracy }: Run): number | null =>
-  diverged
-    ? GUESSING
-    : status === 'finished' && accuracy?.averaged != null
-      ? 100 * accuracy.averaged
-      : null
+/**
+ * Returns the accuracies of a row in per cent, by seed.
+ * @param localModelsAt reads the mean of the local models at this step, and not the averaged model
+ */
+export function readAccuracies(runs: readonly Run[], row: WantedSettings, localModelsAt?: number) {
+  const accuracies = new Map<unknown, number>()
+  for (const { purpose, settings, diverged, accuracy, curve } of runs) {
+    if (purpose !== 'result' || !isRow(settings, row)) continue
+    const fraction =
+      localModelsAt === undefined
+        ? accuracy?.averaged
+        : curve.find(({ step }) => step === localModelsAt)?.localAccuracy
+    if (diverged) accuracies.set(settings.seed, GUESSING)
+    else if (typeof fraction === 'number') accuracies.set(settings.seed, 100 * fraction)
+  }
+  return accuracies
+}
 
 /**
  * A comparison is decided once the whole confidence interval lies inside the expected range, or

@@ -4,7 +4,7 @@ import { niceTicks, placeOn } from '../../../../library/index.ts'
 import { boxOf, type Drawing, lineOf, textAt } from '../../figures/drawing.ts'
 import { figureWidths, lookOf } from '../../figures/figure.ts'
 import { publishedPoints } from '../paper/text.ts'
-import type { Compared, ComparedMap } from '../paper/verdict.ts'
+import type { Compared } from '../paper/verdict.ts'
 
 const WIDTH = figureWidths.page
 const LETTERS = 8
@@ -63,63 +63,5 @@ export function drawDifferences(compared: readonly Compared[]): Drawing {
     width: WIDTH,
     height: bottom + 20,
     shapes: [...axis, ...rows],
-  }
-}
-
-/** Readable beside each other without telling red from green. */
-const colors = { holds: '#bfe0cf', 'does not hold': '#f6c9ad', 'not decided': '#ececec' }
-
-/**
- * A map of differences of accuracy: a colored cell for each place, with the difference and half the
- * width of its confidence interval.
- */
-export function drawMap(
-  { map: { says, rows, columns }, places }: ComparedMap,
-  isReconstructed = false,
-): Drawing {
-  const [TOP, LEFT, ROW] = [42, 62, 35]
-  const cell = (WIDTH - LEFT - EDGE) / columns.values.length
-  const x = (column: number) => LEFT + column * cell
-  const height = TOP + rows.values.length * ROW + 23
-  const cellOf = ({ verdict, difference }: Compared, column: number, y: number) => {
-    const box = boxOf(colors[verdict], [x(column), y], [x(column + 1) - 1.5, y + ROW - 1.5])
-    if (!difference) return [box]
-    const { mean, interval } = difference
-    const margin = interval
-      ? [textAt(`± ${(interval[1] - mean).toFixed(1)}`, [x(column + 0.5), y + 26], LETTERS)]
-      : []
-    return [
-      box,
-      textAt(`${mean < 0 ? '−' : '+'}${Math.abs(mean).toFixed(1)}`, [x(column + 0.5), y + 15], 10),
-      ...margin,
-    ]
-  }
-  const shapes = [
-    textAt(says, [EDGE, 13], 9, 'start'),
-    textAt(rows.title, [LEFT - 8, TOP - 7], LETTERS, 'end'),
-    textAt(columns.title, [WIDTH - EDGE, TOP - 19], LETTERS, 'end'),
-    ...columns.values.map((value, column) =>
-      textAt(String(value), [x(column + 0.5), TOP - 7], LETTERS),
-    ),
-    ...rows.values.flatMap((value, row) => [
-      textAt(String(value), [LEFT - 8, TOP + row * ROW + 20], LETTERS, 'end'),
-      ...places[row].flatMap((place, column) => cellOf(place, column, TOP + row * ROW)),
-    ]),
-    ...Object.entries(colors).flatMap(([verdict, color], i) => [
-      boxOf(color, [LEFT + i * 80, height - 15], [LEFT + i * 80 + 8, height - 7]),
-      textAt(
-        isReconstructed && verdict === 'does not hold' ? 'not reproduced' : verdict,
-        [LEFT + i * 80 + 12, height - 8],
-        LETTERS,
-        'start',
-      ),
-    ]),
-    textAt('difference in points, ± 95 % interval', [WIDTH - EDGE, height - 8], LETTERS, 'end'),
-  ]
-  return {
-    title: `${says}: difference of accuracy in percentage points`,
-    width: WIDTH,
-    height,
-    shapes,
   }
 }

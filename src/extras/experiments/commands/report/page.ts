@@ -20,18 +20,19 @@ import {
   type TableRow,
 } from '../../sweep/table.ts'
 import { possibleChoices } from '../../sweep/tuning.ts'
-import { type Claim, planOfClaim, scales, usualSeeds, type WantedSettings } from '../paper/claim.ts'
+import { type Claim, getDefaultSeedCounts, planOfClaim, scales, type WantedSettings } from '../paper/claim.ts'
 import { claims } from '../paper/index.ts'
 import { besideCells, besideHeader, besidePublished } from '../paper/published.ts'
-import { countsText, differenceText, mapText, publishedText, verdictText } from '../paper/text.ts'
+import type { MeasuredSpeedup } from '../paper/speedup.ts'
 import {
-  type Compared,
-  type ComparedMap,
-  judge,
-  pairedDifference,
-  together,
-} from '../paper/verdict.ts'
-import { drawDifferences, drawMap } from './drawings.ts'
+  differenceText,
+  formatSpeedup,
+  nameSpeedupTest,
+  publishedText,
+  verdictText,
+} from '../paper/text.ts'
+import { type ClaimResults, evaluateClaim, pairedDifference } from '../paper/verdict.ts'
+import { drawDifferences } from './drawings.ts'
 
 export interface ReportedSweep {
   summary: SweepSummary
@@ -39,12 +40,10 @@ export interface ReportedSweep {
   configs: ReadonlyMap<string, RunConfig>
 }
 
-interface Section {
+interface Section extends ClaimResults {
   title: string
   /** the claim that the sweep tests; null for other sweeps */
   claim: Claim | null
-  maps: ComparedMap[]
-  compared: Compared[]
   /** the accuracy of the first rows, for sweeps that test no claim */
   curves: MethodFigure | null
   sweep: ReportedSweep
@@ -64,7 +63,7 @@ export const methodsIn = ({ summary, configs }: ReportedSweep): Method[] =>
 /**
  * Writes a page of results in Markdown, and its figures, by file name.
  * @param rows with a table of all rows of each sweep. Without it, the page is short: it does not
- * spell out what its overview and its maps show
+ * spell out what its overview shows
  */
 export function reportOf(
   sweeps: readonly ReportedSweep[],
@@ -78,11 +77,7 @@ export function reportOf(
   const sections = all.filter(({ claim }) => !claim?.benchmark)
   const claimed = sections.filter(({ claim }) => claim)
   const figures = new Map(
-    sections.flatMap(({ claim, maps, compared, curves, sweep: { summary } }) => [
-      ...maps.map((one): [string, string] => [
-        mapFile(summary.name, one),
-        svgOf(drawMap(one, claim?.isReconstructed)),
-      ]),
+    sections.flatMap(({ compared, curves, sweep: { summary } }) => [
       ...(compared.length > 0
         ? [[`${summary.name}.svg`, svgOf(drawDifferences(compared))] as [string, string]]
         : []),
@@ -104,8 +99,6 @@ export function reportOf(
   return { page, figures }
 }
 
-const mapFile = (sweep: string, { map }: ComparedMap) => `${sweep}-${map.name}.svg`
-
 function sectionOf(sweep: ReportedSweep): Section {
   const { name } = sweep.summary
   const scale = scales.find((scale) => name.endsWith(`-${scale}`))
@@ -115,8 +108,9 @@ function sectionOf(sweep: ReportedSweep): Section {
     return {
       title: name,
       claim: null,
-      maps: [],
       compared: [],
+      speedups: [],
+      verdict: 'not decided',
       curves: methods.length > 0 ? figureOf(methods, 'steps') : null,
       sweep,
     }
@@ -124,11 +118,11 @@ function sectionOf(sweep: ReportedSweep): Section {
   const configs =
     sweep.configs.size > 0
       ? sweep.configs
-      : configsOf(planOfClaim(claim, scale, usualSeeds[scale].most), sweep.summary)
+      : configsOf(planOfClaim(claim, scale, getDefaultSeedCounts(claim, scale).most), sweep.summary)
   return {
     title: `${claim.paper}: \`${scale}\``,
     claim,
-    ...judge(claim, sweep.summary),
+    ...evaluateClaim(claim, sweep.summary),
     curves: null,
     sweep: { ...sweep, configs },
   }
@@ -170,23 +164,16 @@ function benchmarksText(benchmarks: readonly (ReportedSweep & { claim: Claim })[
 const EXPLANATION = `The word after a paper is the size of its runs, as in \`lab paper --scale\`.
 A comparison is the difference in the averaged model's test accuracy, in percentage points, between runs with the same seed, and so with the same data, shards and starting weights.
 It *holds* if its whole 95 % confidence interval over seeds (Student's t) lies in the range that the claim expects, *does not hold* if all of it lies outside, and is *not decided* otherwise. One seed gives no interval, so it decides nothing, however large the difference.
-A claim holds if all of its comparisons do. Where a paper's formulas were not available, the runs test the lab's reconstruction of its algorithms and cannot refute the paper, so a comparison that fails is *not reproduced by our reconstruction*. Figures show the expected range shaded, intervals as lines, and published values as diamonds.`
-
-const shareText = (compared: readonly Compared[]) =>
-  `${compared.filter(({ verdict }) => verdict === 'holds').length} of ${compared.length} comparisons hold`
+A speedup is the ratio of the steps that one worker and N workers need to reach a loss, and is expected to be at least N / 2.
+A claim holds if all of its comparisons with several seeds do. Where a paper's formulas were not available, the runs test the lab's reconstruction of its algorithms and cannot refute the paper, so a comparison that fails is *not reproduced by our reconstruction*. Figures show the expected range shaded, intervals as lines, and published values as diamonds.`
 
 function claimsText(sections: readonly Section[]): string {
-  const rows = sections.flatMap(({ title, claim, maps, compared }) =>
-    maps.length > 0
-      ? maps.map((one) => [title, one.map.says, countsText(one, claim)])
-      : [
-          [
-            title,
-            claim?.says ?? '',
-            `**${verdictText(together(compared.map(({ verdict }) => verdict)), claim)}**${compared.length > 1 ? `: ${shareText(compared)}` : ''}`,
-          ],
-        ],
-  )
+  const rows = sections.map(({ title, claim, compared, speedups, verdict }) => {
+    const all = [...compared, ...speedups]
+    const holding = all.filter((one) => one.verdict === 'holds')
+    const share = all.length > 1 ? `: ${holding.length} of ${all.length} comparisons hold` : ''
+    return [title, claim?.says ?? '', `**${verdictText(verdict, claim)}**${share}`]
+  })
   return `## Claims of the papers\n\n${markdownTable(['paper', 'claim', 'where it holds'], rows)}\n\n${EXPLANATION}`
 }
 
@@ -196,7 +183,7 @@ const ALONE_EXPLANATION =
   '\\* These runs end in the middle of a round. Their workers have drifted apart since the last exchange, so their local models are usually worse than right after one.'
 
 function sectionText(
-  { title, claim, maps, compared, curves, sweep }: Section,
+  { title, claim, compared, speedups, curves, sweep }: Section,
   figuresFolder: string,
   rows: boolean,
 ): string {
@@ -213,10 +200,7 @@ function sectionText(
   return [
     `## ${title}`,
     ...(status === 'finished' ? [] : [`${runs.length} of ${runCount} runs are done.`]),
-    ...maps.flatMap((one) => [
-      ...(rows ? [mapText(one, claim)] : []),
-      `![${one.map.says}](${figuresFolder}/${mapFile(name, one)})`,
-    ]),
+    ...(speedups.length > 0 ? [tabulateSpeedups(speedups)] : []),
     ...(claim && compared.length > 0
       ? [
           ...(rows ? [`${claim.says}.`] : []),
@@ -234,6 +218,19 @@ function sectionText(
       ? [`All runs: ${commonText([...configs.values()], settingNames(table))}.`]
       : []),
   ].join('\n\n')
+}
+
+function tabulateSpeedups(speedups: readonly MeasuredSpeedup[]): string {
+  const rows = speedups.map((measured) => [
+    nameSpeedupTest(measured.test),
+    measured.verdict,
+    formatSpeedup(measured),
+    String(measured.test.targetLoss),
+    String(measured.seeds),
+    String(measured.misses),
+  ])
+  const header = ['runs', 'verdict', 'speedup', 'target loss', 'seeds', 'seeds that miss it']
+  return markdownTable(header, rows)
 }
 
 function tableCells({ summary: { table, runs }, configs }: ReportedSweep): [string[], string[][]] {

@@ -9,10 +9,11 @@ import {
   writeWhole,
 } from '../../../../cli/runs/results.ts'
 import { labStart, projectFolder } from '../../../../cli/system/paths.ts'
-import { averagedCurve, type Evaluation } from '../../../../cluster/index.ts'
+import { averagedCurve } from '../../../../cluster/index.ts'
+import { sum } from '../../../../engine/index.ts'
 import { notebookOfSweep } from '../../figures/notebook.ts'
 import type { SweepPlan } from '../../sweep/plan.ts'
-import type { SweepSummary } from '../../sweep/sweep-summary.ts'
+import type { CurvePoint, SweepSummary } from '../../sweep/sweep-summary.ts'
 import { resultsIn, runsCsv, tableCsv, tableOf } from '../../sweep/table.ts'
 import { countRuns, type RunRecord, type WantedRun, wantedRuns } from '../../sweep/tuning.ts'
 import type { ArtifactTransfer } from './artifact-transfer.ts'
@@ -237,18 +238,21 @@ const MAX_POINTS = 100
  */
 async function readFinished(
   folder: string,
-  curve?: Evaluation[],
+  curve?: CurvePoint[],
 ): Promise<Omit<RunRecord, 'key' | 'purpose' | 'settings' | 'machine'> | null> {
   const summary = await summaryIn(folder)
   if (summary?.status !== 'finished') return null
-  const known =
-    curve ??
-    averagedCurve(
-      await evaluationsIn(path.join(folder, 'metrics.jsonl')),
-      (seconds) => Math.max(...seconds),
-      MAX_POINTS,
-    )
-  return resultsIn(summary, known)
+  return resultsIn(summary, curve ?? (await readCurve(folder)))
+}
+
+async function readCurve(folder: string): Promise<CurvePoint[]> {
+  const evaluations = await evaluationsIn(path.join(folder, 'metrics.jsonl'))
+  const curve = averagedCurve(evaluations, (seconds) => Math.max(...seconds), MAX_POINTS)
+  return curve.map((point) => {
+    const workers = evaluations.filter(({ step }) => step === point.step)
+    const localAccuracy = sum(workers.map(({ accuracy }) => accuracy)) / workers.length
+    return { ...point, localAccuracy }
+  })
 }
 
 /**

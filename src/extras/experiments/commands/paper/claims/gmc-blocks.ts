@@ -98,5 +98,4 @@ export const gmcBlocks: Claim = {
       published: { more: [67.94], less: [66.36], place: 'Tables 3 and 4' },
     },
   ],
-  maps: [],
 }

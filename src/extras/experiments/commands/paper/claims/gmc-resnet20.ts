@@ -1,26 +1,24 @@
 import type { Claim, Sweep } from '../claim.ts'
-import { full } from '../claim.ts'
+import { full, startPageRun, startPageSeeds, sweepStartPageRun, tuneRival } from '../claim.ts'
 
-/**
- * The paper's network, batches, compression and decay of the learning rate, but 10 epochs instead
- * of 200.
- */
-const base: Sweep['base'] = {
+const unmasked = { id: 'dgc', masking: false }
+const dgcRow = { algorithm: 'dgc', 'algorithm.masking': false }
+
+/** The paper's network, batches, length and schedule. */
+const asPublished: Sweep['base'] = {
   ...full,
   model: 'resnet20-gn',
-  evaluateEvery: 0,
   partition: 'dirichlet',
   alpha: 0.1,
-  epochs: 10,
   compressor: 'sampled-top-k',
-  'compressor.ratio': 0.0025,
+  // The paper names no ratio. With this one, GMC's first 100 steps have an RCC of 0.65 %; the paper
+  // has 0.64 %.
+  'compressor.ratio': 0.002,
+  ownModelTests: 250,
+  backend: 'int16',
 }
-const masked = { id: 'dgc', masking: true }
 
-/**
- * Puts a number of our own beside a published one. The paper gives no learning rates: those of
- * `night` were the best of several after one epoch.
- */
+/** GMC against DGC without momentum factor masking, which is its stronger form in the paper. */
 export const gmcResnet20: Claim = {
   name: 'gmc-resnet20',
   paper: 'GMC, Table 2, with ResNet20',
@@ -28,43 +26,33 @@ export const gmcResnet20: Claim = {
   says: 'GMC is ahead of DGC on skewed data',
   sweeps: {
     night: [
-      { base, axes: { algorithm: 'gmc', learningRate: 0.05 } },
-      { base, axes: { algorithm: masked, learningRate: 0.007 } },
+      sweepStartPageRun({ algorithm: 'gmc' }),
+      tuneRival(sweepStartPageRun({ algorithm: unmasked })),
     ],
     full: [
       {
-        // The paper names no ratio. With this one, GMC's first 100 steps have an RCC of 0.65 %;
-        // the paper has 0.64 %.
-        base: {
-          ...base,
-          'compressor.ratio': 0.002,
-          epochs: full.epochs,
-          evaluateEvery: full.evaluateEvery,
-          ownModelTests: 250,
-          backend: 'int16',
-        },
-        axes: { algorithm: ['gmc', { id: 'dgc', masking: false }] },
+        base: asPublished,
+        axes: { algorithm: ['gmc', unmasked] },
         tune: { learningRate: [0.0125, 0.025, 0.05, 0.1] },
         trialLength: 0.05,
         maxSeeds: 1,
       },
     ],
   },
+  seeds: { night: startPageSeeds },
   comparisons: [
     {
-      says: 'GMC is ahead of DGC with masking on skewed data',
-      more: [{ algorithm: 'gmc' }],
-      less: [{ algorithm: 'dgc', 'algorithm.masking': true }],
+      says: 'GMC is ahead of DGC in the start page’s full run',
+      more: [{ ...startPageRun, algorithm: 'gmc' }],
+      less: [{ ...startPageRun, ...dgcRow }],
       from: 0,
-      published: { more: [86.51], less: [67.13], place: 'Table 2' },
     },
     {
-      says: 'GMC is ahead of DGC without masking on skewed data',
-      more: [{ algorithm: 'gmc' }],
-      less: [{ algorithm: 'dgc', 'algorithm.masking': false }],
+      says: 'GMC is ahead of DGC after the paper’s 200 epochs',
+      more: [{ recipe: undefined, algorithm: 'gmc' }],
+      less: [{ recipe: undefined, ...dgcRow }],
       from: 0,
       published: { more: [86.51], less: [81.93], place: 'Table 2' },
     },
   ],
-  maps: [],
 }

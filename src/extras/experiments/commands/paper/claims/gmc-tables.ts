@@ -1,124 +1,132 @@
-import type { Claim, ClaimMap, WantedSettings } from '../claim.ts'
-import { gmcFull, minutes, night } from '../claim.ts'
+/*
+ * Tables 1, 2 and 4 of the GMC paper: every method on IID and on skewed shards. The published
+ * accuracies and relative communication costs (RCC) are those of ResNet20 on CIFAR-10.
+ */
 
-const methods = ['gmc', { id: 'dgc', masking: false }, { id: 'dgc', masking: true }]
-const others = ['def-a', { id: 'cser', resetInterval: 50 }]
-const iid = { partition: 'iid' }
-const skewed = { partition: 'dirichlet' }
-const gmc = { algorithm: 'gmc' }
-const dgc = { algorithm: 'dgc', 'algorithm.masking': false }
-const masked = { algorithm: 'dgc', 'algorithm.masking': true }
+import type { Claim, Comparison, Sweep, WantedSettings } from '../claim.ts'
+import { gmcFull, minutes } from '../claim.ts'
 
-const ofMinutes = {
-  ...minutes,
-  batchSize: 4,
-  steps: 700,
-  schedule: 'cosine',
-  alpha: 0.1,
-  'compressor.ratio': 0.15,
+export type Partition = 'iid' | 'dirichlet'
+
+export interface GmcMethod {
+  title: string
+  /** its settings in a row of the sweep */
+  row: WantedSettings
+  /** in per cent; Table 4 names no RCC */
+  published: Record<Partition, { accuracy: number; rcc?: number; place: string }>
 }
 
-const alphas = [100, 1, 0.1, 0.03]
-/** shares of the entries that are sent */
-const ratios = [0.15, 0.05, 0.015, 0.005]
-const ofNight = {
-  ...night,
-  batchSize: 8,
-  steps: 800,
-  schedule: 'cosine',
-}
-
-const against = (name: string, title: string, rival: WantedSettings): ClaimMap => ({
-  name,
-  says: `GMC is ahead of ${title}`,
-  rows: { title: 'share sent', values: ratios },
-  columns: { title: 'alpha', values: alphas },
-  at(ratio, alpha) {
-    const place = { 'compressor.ratio': ratio, alpha }
-    return { more: [{ ...gmc, ...place }], less: [{ ...rival, ...place }], from: 0 }
+/** Each pair is an accuracy and its RCC. */
+const withTopK = (title: string, row: WantedSettings, iid: number[], skewed: number[]) => ({
+  title,
+  row: { ...row, 'compressor.perTensor': undefined },
+  published: {
+    iid: { accuracy: iid[0], rcc: iid[1], place: 'Table 1' },
+    dirichlet: { accuracy: skewed[0], rcc: skewed[1], place: 'Table 2' },
   },
 })
 
-/** Compression with top-k. The published numbers are for ResNet20 on CIFAR-10. */
+const withBlocks = (title: string, algorithm: string, iid: number, skewed: number) => ({
+  title,
+  row: { algorithm, 'compressor.perTensor': true },
+  published: {
+    iid: { accuracy: iid, place: 'Table 4' },
+    dirichlet: { accuracy: skewed, place: 'Table 4' },
+  },
+})
+
+const dgcRow = (masking: boolean) => ({ algorithm: 'dgc', 'algorithm.masking': masking })
+
+export const gmcMethods = {
+  gmc: withTopK('GMC', { algorithm: 'gmc' }, [92.3, 0.64], [86.51, 0.64]),
+  dgc: withTopK('DGC', dgcRow(false), [92.3, 0.66], [81.93, 0.65]),
+  maskedDgc: withTopK('DGC with masking', dgcRow(true), [92.44, 0.66], [67.13, 0.65]),
+  cser: withTopK('CSER', { algorithm: 'cser' }, [91.7, 0.62], [78.65, 0.63]),
+  defA: withTopK('DEF-A', { algorithm: 'def-a' }, [92.29, 0.65], [82.15, 0.65]),
+  gmcPlus: withBlocks('GMC+ with random blocks', 'gmc-plus', 91.41, 79.25),
+  blockDefA: withBlocks('DEF-A with random blocks', 'def-a', 90.78, 78.17),
+} satisfies Record<string, GmcMethod>
+
+const { gmc, dgc, maskedDgc, cser, defA, gmcPlus, blockDefA } = gmcMethods
+const shardNames = { iid: 'IID data', dirichlet: 'skewed data' }
+
+function expectAhead(partition: Partition, method: GmcMethod, rival: GmcMethod): Comparison {
+  const { accuracy, place } = method.published[partition]
+  return {
+    says: `${method.title} is ahead of ${rival.title} on ${shardNames[partition]}`,
+    more: [{ ...method.row, partition }],
+    less: [{ ...rival.row, partition }],
+    from: 0,
+    published: { more: [accuracy], less: [rival.published[partition].accuracy], place },
+  }
+}
+
+/** Table 1 has all methods within a point, so GMC is only expected to keep up there. */
+const expectEqual = (rival: GmcMethod): Comparison => ({
+  ...expectAhead('iid', gmc, rival),
+  says: `GMC is at most 2 points behind ${rival.title} on IID data`,
+  from: -2,
+})
+
+const gmcAndDgc = ['gmc', { id: 'dgc', masking: false }, { id: 'dgc', masking: true }]
+
+const inMinutes = (partition: Partition, algorithm: Sweep['axes'][string]): Sweep => ({
+  base: {
+    ...minutes,
+    batchSize: 4,
+    steps: 700,
+    schedule: 'cosine',
+    alpha: 0.1,
+    'compressor.ratio': 0.15,
+  },
+  axes: { partition, algorithm },
+  tune: { learningRate: [0.007, 0.02] },
+})
+
+/** The paper's eight workers, momentum and schedule, with the tiny CNN for about four epochs. */
+const inSmall = (compression: Sweep['base'], axes: Sweep['axes']): Sweep => ({
+  defaults: 9,
+  base: {
+    ...minutes,
+    testImages: 10_000,
+    ownModelTests: 1,
+    backend: 'int16',
+    alpha: 0.1,
+    batchSize: 8,
+    steps: 3_000,
+    schedule: 'cosine',
+    ...compression,
+  },
+  axes: { partition: ['dirichlet', 'iid'], ...axes },
+  tune: { learningRate: [0.005, 0.01, 0.02] },
+})
+
 export const gmcTables: Claim = {
   name: 'gmc-tables',
-  paper: 'GMC, Tables 1 and 2',
+  paper: 'GMC, Tables 1, 2 and 4',
   isReconstructed: true,
-  says: 'Global momentum equals local momentum on IID data and is ahead of it on skewed data, where masking the momentum hurts',
+  says: 'With sparse communication, global momentum keeps up with local momentum on IID data, and is ahead of it on skewed data',
   sweeps: {
-    minutes: [
-      {
-        base: ofMinutes,
-        axes: { partition: 'iid', algorithm: methods.slice(0, 2) },
-        tune: { learningRate: [0.007, 0.02] },
-      },
-      {
-        base: ofMinutes,
-        axes: { partition: 'dirichlet', algorithm: methods },
-        tune: { learningRate: [0.007, 0.02] },
-      },
-    ],
+    minutes: [inMinutes('iid', gmcAndDgc.slice(0, 2)), inMinutes('dirichlet', gmcAndDgc)],
+    // The ratios give all methods about the same RCC.
     night: [
-      {
-        base: ofNight,
-        axes: {
-          alpha: alphas,
-          'compressor.ratio': ratios,
-          algorithm: ['gmc', { id: 'dgc', masking: false }, 'def-a'],
-        },
-        tune: { learningRate: [0.007, 0.02] },
-      },
+      inSmall({ 'compressor.ratio': 0.01 }, { algorithm: [...gmcAndDgc, 'def-a'] }),
+      // CSER sends as much again in its error resets.
+      inSmall({ 'compressor.ratio': 0.005 }, { algorithm: 'cser' }),
+      // Blocks need no indices, and all workers send the same one.
+      inSmall(
+        { compressor: 'block', 'compressor.ratio': 0.03 },
+        { algorithm: ['gmc-plus', 'def-a'], 'compressor.perTensor': true },
+      ),
     ],
-    full: gmcFull([...methods, ...others]),
+    full: gmcFull([...gmcAndDgc, 'def-a', { id: 'cser', resetInterval: 50 }]),
   },
+  seeds: { night: [1, 2, 3, 4, 5] },
   comparisons: [
-    {
-      says: 'GMC equals DGC without masking on IID data',
-      more: [{ ...iid, ...gmc }],
-      less: [{ ...iid, ...dgc }],
-      from: -2,
-      to: 2,
-      published: { more: [92.3], less: [92.3], place: 'Table 1' },
-    },
-    {
-      says: 'GMC equals DGC with masking on IID data',
-      more: [{ ...iid, ...gmc }],
-      less: [{ ...iid, ...masked }],
-      from: -2,
-      to: 2,
-      published: { more: [92.3], less: [92.44], place: 'Table 1' },
-    },
-    {
-      says: 'GMC is ahead of DGC without masking on skewed data',
-      more: [{ ...skewed, ...gmc }],
-      less: [{ ...skewed, ...dgc }],
-      from: 0,
-      published: { more: [86.51], less: [81.93], place: 'Table 2' },
-    },
-    {
-      says: 'Masking hurts DGC on skewed data',
-      more: [{ ...skewed, ...dgc }],
-      less: [{ ...skewed, ...masked }],
-      from: 0,
-      published: { more: [81.93], less: [67.13], place: 'Table 2' },
-    },
-    {
-      says: 'GMC is ahead of DEF-A on skewed data',
-      more: [{ ...skewed, ...gmc }],
-      less: [{ ...skewed, algorithm: 'def-a' }],
-      from: 0,
-      published: { more: [86.51], less: [82.15], place: 'Table 2' },
-    },
-    {
-      says: 'GMC is ahead of CSER on skewed data',
-      more: [{ ...skewed, ...gmc }],
-      less: [{ ...skewed, algorithm: 'cser' }],
-      from: 0,
-      published: { more: [86.51], less: [78.65], place: 'Table 2' },
-    },
-  ],
-  maps: [
-    against('dgc', 'DGC without masking', dgc),
-    against('def-a', 'DEF-A', { algorithm: 'def-a' }),
+    ...[dgc, maskedDgc, cser, defA].map((rival) => expectAhead('dirichlet', gmc, rival)),
+    expectAhead('dirichlet', dgc, maskedDgc),
+    ...[dgc, maskedDgc, cser, defA].map(expectEqual),
+    expectAhead('dirichlet', gmcPlus, blockDefA),
+    expectAhead('iid', gmcPlus, blockDefA),
   ],
 }

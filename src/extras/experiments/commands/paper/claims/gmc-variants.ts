@@ -60,5 +60,4 @@ export const gmcVariants: Claim = {
       from: 0,
     },
   ]),
-  maps: [],
 }

@@ -53,7 +53,6 @@ export const gossipUnderSkew: Claim = {
   says: 'Six gossip algorithms train ResNet20 with EvoNorm on a ring of 16 workers with Dirichlet 0.1',
   sweeps: { night: lasting(10), full: lasting(200) },
   comparisons: [],
-  maps: [],
   benchmark: {
     rows: published.map(([says, row, accuracy]) => ({
       says,

@@ -93,5 +93,4 @@ export const mainModels: Claim = {
       { algorithm: 'd-psgd' },
     ),
   ],
-  maps: [],
 }

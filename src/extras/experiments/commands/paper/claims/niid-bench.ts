@@ -89,7 +89,6 @@ export const niidBench: Claim = {
     ],
   },
   comparisons: [],
-  maps: [],
   benchmark: {
     rows: Object.entries(titles).flatMap(([algorithm, title]) =>
       published.map(([says, row, paper, repeated]) => ({

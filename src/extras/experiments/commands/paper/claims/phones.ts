@@ -38,7 +38,6 @@ export const pflCifar10: Claim = {
     ],
   },
   comparisons: [],
-  maps: [],
   benchmark: {
     rows: [
       { says: 'IID', row: { partition: 'iid' }, accuracy: '-' },
@@ -83,7 +82,6 @@ export const mnistLogistic: Claim = {
     ],
   },
   comparisons: [],
-  maps: [],
   benchmark: {
     rows: [
       {
@@ -122,7 +120,6 @@ export const femnist: Claim = {
     ],
   },
   comparisons: [],
-  maps: [],
   benchmark: {
     rows: [{ says: 'by writer', row: { partition: 'owners' }, accuracy: '83 %' }],
     differs:
@@ -157,7 +154,6 @@ export const fedavgCifar10: Claim = {
     ],
   },
   comparisons: [],
-  maps: [],
   benchmark: {
     rows: [{ says: 'IID, 280 rounds', row: { partition: 'iid' }, accuracy: '80 %' }],
     differs:

@@ -1,98 +1,174 @@
-import type { Claim, Sweep } from '../claim.ts'
-
-/**
- * Sweeps over the number of workers. An epoch is one pass of all workers together, so N workers
- * take an N-th of the steps, and all runs learn from equally many images.
- *
- * @param intervals steps between two averages, for each number of workers
- * @param rateOfOne learning rate of a single worker. N workers use N times as much, as in the
- * paper's theorem for a constant N T. For the tiny
- *   network, 0.002 was better on held-out images than half and twice as much, both with one worker and with eight
+/*
+ * Linear speedup of PR-SGD-Momentum, measured as the theorem states it: by the steps that the
+ * averaged model needs to reach a loss. The workers' own training loss would not do, because on
+ * skewed shards it is low without anything common having been learned.
  */
-const speedUp = (
-  intervals: Record<number, number[]>,
-  rateOfOne: number,
-  base: Sweep['base'],
-): Sweep[] =>
-  Object.entries(intervals).map(([workers, localSteps]) => ({
-    base: {
-      dataset: 'cifar10',
-      trainImages: 50_000,
-      partition: 'iid',
-      evaluateEvery: 0,
-      algorithm: 'pr-sgd-m',
-      ...base,
-    },
-    axes: {
-      workers: Number(workers),
-      learningRate: rateOfOne * Number(workers),
-      'algorithm.localSteps': localSteps,
-    },
+
+import type { Claim, SpeedupTest, Sweep } from '../claim.ts'
+
+const EVALUATIONS = 32
+/** Algorithm 1 averages after this many steps, unless a row says otherwise. */
+const INTERVAL = 4
+
+/** What all runs with one model have in common. */
+interface Task {
+  model: string
+  targetLoss: number
+  batchSize: number
+  /** on how many images the loss is measured: held-out ones in trials, and test images after */
+  evaluatedImages: number
+  /** the middle of a single worker's grid of learning rates */
+  learningRate: number
+  maxSeeds?: number
+}
+
+/** Runs that differ only in their number of workers, which the figure joins by a line. */
+interface Series {
+  title: string
+  algorithm: 'pr-sgd-m' | 'gossip-msgd'
+  partition: 'iid' | 'dirichlet'
+}
+
+interface Row {
+  task: Task
+  series: Series
+  workers: number
+  /** enough to pass the target by far, if the speedup holds */
+  steps: number
+  interval?: number
+}
+
+const tinyCnn: Task = {
+  model: 'cnn-tiny',
+  targetLoss: 1.5,
+  batchSize: 8,
+  evaluatedImages: 1_000,
+  learningRate: 0.002,
+}
+const resnet56: Task = {
+  model: 'resnet56-bn',
+  targetLoss: 1.7,
+  batchSize: 8,
+  evaluatedImages: 400,
+  learningRate: 0.014,
+  maxSeeds: 1,
+}
+const resnet56InFull: Task = {
+  ...resnet56,
+  targetLoss: 0.7,
+  batchSize: 32,
+  evaluatedImages: 5_000,
+  maxSeeds: undefined,
+}
+
+const iid: Series = { title: 'Algorithm 1, IID', algorithm: 'pr-sgd-m', partition: 'iid' }
+const skewed: Series = { ...iid, title: 'Algorithm 1, α 0.1', partition: 'dirichlet' }
+const ring: Series = { title: 'Algorithm 2, ring, IID', algorithm: 'gossip-msgd', partition: 'iid' }
+
+/** @param lengths the steps of a run, for each number of workers */
+const varyWorkers = (task: Task, series: Series, lengths: Record<number, number>): Row[] =>
+  Object.entries(lengths).map(([workers, steps]) => ({
+    task,
+    series,
+    workers: Number(workers),
+    steps,
   }))
 
-const all = [1, 4, 16, 64]
-const counts = [2, 4, 8]
+const varyInterval = (series: Series, lengths: Record<number, number>): Row[] =>
+  Object.entries(lengths).map(([interval, steps]) => ({
+    task: tinyCnn,
+    series,
+    workers: 8,
+    steps,
+    interval: Number(interval),
+  }))
+
+const iidLengths = { 2: 3_840, 4: 2_048, 8: 1_280, 16: 768 }
+
+const rowsByScale = {
+  minutes: varyWorkers(tinyCnn, iid, { 1: 6_400, 8: 1_280 }),
+  night: [
+    ...varyWorkers(tinyCnn, iid, { 1: 6_400, ...iidLengths }),
+    ...varyWorkers(tinyCnn, skewed, { 2: 4_608, 4: 3_072, 8: 2_048, 16: 1_280 }),
+    ...varyWorkers(tinyCnn, ring, iidLengths),
+    ...varyInterval(iid, { 1: 1_280, 16: 1_536, 64: 2_048 }),
+    ...varyInterval(skewed, { 1: 1_536, 16: 2_560, 64: 2_560 }),
+    ...varyWorkers(resnet56, iid, { 1: 1_792, 2: 1_024, 4: 512, 8: 384 }),
+  ],
+  full: varyWorkers(resnet56InFull, iid, { 1: 65_536, 2: 32_768, 4: 16_384, 8: 12_288 }),
+}
+
+const getInterval = ({ series, interval = INTERVAL }: Row) =>
+  series.algorithm === 'pr-sgd-m' ? interval : 1
+
+function identifyRow(row: Row) {
+  const { task, series, workers } = row
+  const { algorithm, partition } = series
+  const localSteps = algorithm === 'pr-sgd-m' && { 'algorithm.localSteps': getInterval(row) }
+  const { model, batchSize } = task
+  return { model, batchSize, algorithm, partition, workers, ...localSteps }
+}
+
+/**
+ * Three learning rates, a factor of 2 apart, for every row alike. The theorem's rate grows with the
+ * workers, and so does the middle of the grid.
+ */
+function listLearningRates({ task, workers }: Row): number[] {
+  const middle = Number((task.learningRate * workers ** 0.75).toPrecision(2))
+  return [middle / 2, middle, 2 * middle]
+}
+
+function toSweep(row: Row): Sweep {
+  const { task, series, steps } = row
+  return {
+    defaults: 9,
+    base: {
+      ...(series.partition === 'dirichlet' && { alpha: 0.1 }),
+      dataset: 'cifar10',
+      trainImages: 50_000,
+      testImages: task.evaluatedImages,
+      heldOutImages: task.evaluatedImages,
+      backend: 'int16',
+      schedule: 'constant',
+      steps,
+      evaluateEvery: steps / EVALUATIONS,
+      evaluateAveraged: 'always',
+      ownModelTests: 1,
+    },
+    axes: identifyRow(row),
+    tune: { learningRate: listLearningRates(row) },
+    targetLoss: task.targetLoss,
+    maxSeeds: task.maxSeeds,
+  }
+}
+
+function toSpeedupTest(row: Row): SpeedupTest {
+  const { task, series, workers } = row
+  return {
+    series: series.title,
+    model: task.model,
+    workers,
+    interval: getInterval(row),
+    varies: row.interval === undefined ? 'workers' : 'interval',
+    targetLoss: task.targetLoss,
+    row: identifyRow(row),
+    // One worker has all data, so skew and topology mean nothing to it.
+    oneWorker: identifyRow({ task, series: iid, workers: 1, steps: 0 }),
+  }
+}
 
 export const prSgd: Claim = {
   name: 'pr-sgd',
   paper: 'PR-SGD-Momentum',
-  says: 'N workers need an N-th of the steps, and few rounds of communication are enough',
+  says: 'N workers reach a given loss in about an N-th of the steps, although they communicate rarely',
   sweeps: {
-    minutes: speedUp({ 1: [1], 2: [4], 4: [4], 8: [1, 4] }, 0.002, {
-      model: 'cnn-tiny',
-      testImages: 2_000,
-      epochs: 0.4,
-      batchSize: 16,
-    }),
-    night: speedUp({ 1: [1], 2: all, 4: all, 8: all }, 0.002, {
-      model: 'cnn-tiny',
-      testImages: 5_000,
-      epochs: 2,
-      batchSize: 16,
-    }),
-    full: speedUp({ 1: [1], 2: all, 4: all, 8: all }, 0.0125, {
-      model: 'resnet56-bn',
-      testImages: 10_000,
-      epochs: 200,
-      batchSize: 32,
-    }),
+    minutes: rowsByScale.minutes.map(toSweep),
+    night: rowsByScale.night.map(toSweep),
+    full: rowsByScale.full.map(toSweep),
   },
-  comparisons: [
-    ...[2, 4, 8].map((count) => ({
-      says: `${count} workers that average every 4 steps are as good as one that takes ${count} times as many steps, to 2 points`,
-      more: [{ workers: count, 'algorithm.localSteps': 4 }],
-      less: [{ workers: 1 }],
-      from: -2,
-    })),
-    {
-      says: '8 workers that average every 4 steps are as good as with an average after each, to 2 points',
-      more: [{ workers: 8, 'algorithm.localSteps': 4 }],
-      less: [{ workers: 8, 'algorithm.localSteps': 1 }],
-      from: -2,
-    },
-  ],
-  maps: [
-    {
-      name: 'one-worker',
-      says: 'Several workers are as good as one that takes as many steps as all of them, to 2 points',
-      rows: { title: 'workers', values: counts },
-      columns: { title: 'steps between averages', values: all },
-      at: (workers, interval) => ({
-        more: [{ workers, 'algorithm.localSteps': interval }],
-        less: [{ workers: 1 }],
-        from: -2,
-      }),
-    },
-    {
-      name: 'rounds',
-      says: 'Few averages are as good as one after each step, to 2 points',
-      rows: { title: 'workers', values: counts },
-      columns: { title: 'steps between averages', values: all.slice(1) },
-      at: (workers, interval) => ({
-        more: [{ workers, 'algorithm.localSteps': interval }],
-        less: [{ workers, 'algorithm.localSteps': 1 }],
-        from: -2,
-      }),
-    },
-  ],
+  seeds: { minutes: [1, 2, 3], night: [1, 2, 3, 4, 5] },
+  comparisons: [],
+  speedups: [...rowsByScale.night, ...rowsByScale.full]
+    .filter(({ workers }) => workers > 1)
+    .map(toSpeedupTest),
 }

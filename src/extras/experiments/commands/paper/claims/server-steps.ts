@@ -62,5 +62,4 @@ export const serverSteps: Claim = {
     aheadOfFedAvg('fedadam', 'FedAdam', 77.4),
     aheadOfFedAvg('fedyogi', 'FedYogi', 78),
   ],
-  maps: [],
 }

@@ -1,11 +1,13 @@
 import {
   type Claim,
-  type ClaimMap,
   type Comparison,
   full,
   minutes,
-  night,
-  type Sweep,
+  startPageRun,
+  startPageSeeds,
+  sweepStartPageRun,
+  tuneRival,
+  type WantedSettings,
 } from '../claim.ts'
 
 const row = (algorithm: string, alpha: number, topology = 'ring') => ({
@@ -26,14 +28,46 @@ const ofMinutes = {
   steps: 400,
   learningRate: 0.02,
 }
-const localSteps = [1, 2, 4, 8]
-const alphas = [100, 1, 0.1, 0.03]
-const ofNight = {
-  ...night,
-  batchSize: 16,
-  steps: 800,
-  schedule: 'cosine',
+/** The start page's run has 5,467 steps, and gossips after every second one. */
+const LAST_GOSSIP_STEP = 5_466
+/** These settings change only what is measured, so the training is bitwise the start page's. */
+const afterGossip = {
+  evaluateEvery: LAST_GOSSIP_STEP / 6,
+  quickEvaluations: true,
+  evaluateAveraged: 'always',
+  ownModelTests: 500,
 }
+const withStrength = (trackingStrength: number) => ({ id: 'gt-dsum', trackingStrength })
+
+const onStartPage = (partition: string, trackingStrength?: number): WantedSettings => ({
+  ...startPageRun,
+  partition,
+  algorithm: trackingStrength === undefined ? 'd-sum' : 'gt-dsum',
+  'algorithm.trackingStrength': trackingStrength,
+})
+
+/** The rows of the scale `night`. */
+export const umpRows = {
+  dSum: onStartPage('dirichlet'),
+  gtDsum: onStartPage('dirichlet', 1),
+  control: onStartPage('dirichlet', 0),
+  dSumOnIid: onStartPage('iid'),
+  gtDsumOnIid: onStartPage('iid', 1),
+}
+
+/** Compares the averaged models at the end, and the local models right after the last gossip. */
+function compareBothModels(title: string, rival: WantedSettings): Comparison[] {
+  const expectation = { more: [umpRows.gtDsum], less: [rival], from: 0 }
+  return [
+    { ...expectation, says: `GT-DSUM is ahead of ${title}: averaged model` },
+    {
+      ...expectation,
+      says: `GT-DSUM is ahead of ${title}: local models`,
+      localModelsAt: LAST_GOSSIP_STEP,
+    },
+  ]
+}
+
 const inFull = {
   ...full,
   model: 'resnet20-gn',
@@ -54,22 +88,6 @@ const aheadOf = (
   from: 0,
 })
 
-const withoutCorrections = (alpha: number[], learningRate: number): Sweep => ({
-  base: { ...ofNight, learningRate },
-  axes: { alpha, 'algorithm.localSteps': localSteps, algorithm: 'qg-dsum' },
-})
-
-const mapAgainstDSum = (name: string, title: string, algorithm: string): ClaimMap => ({
-  name,
-  says: `${title} is ahead of D-SUM`,
-  rows: { title: 'local steps', values: localSteps },
-  columns: { title: 'alpha', values: alphas },
-  at(steps, alpha) {
-    const place = { 'algorithm.localSteps': steps, alpha }
-    return { more: [{ algorithm, ...place }], less: [{ algorithm: 'd-sum', ...place }], from: 0 }
-  },
-})
-
 /**
  * There are no published numbers here, because the paper's tables were not available. A summary
  * says that accuracy improves by "up to 57.6 % ".
@@ -78,7 +96,7 @@ export const ump: Claim = {
   name: 'ump',
   paper: 'UMP',
   isReconstructed: true,
-  says: 'GT-DSUM holds its accuracy as data gets more skewed, and on time-varying topologies',
+  says: 'On skewed data, gradient tracking makes GT-DSUM more accurate than D-SUM',
   sweeps: {
     // All algorithms use one learning rate. The larger scales search the best one for each.
     minutes: [
@@ -92,18 +110,20 @@ export const ump: Claim = {
       },
     ],
     night: [
+      sweepStartPageRun(
+        { partition: 'dirichlet', algorithm: [withStrength(1), 'd-sum'] },
+        afterGossip,
+      ),
+      tuneRival(
+        sweepStartPageRun({ partition: 'dirichlet', algorithm: withStrength(0) }, afterGossip),
+      ),
       {
-        base: ofNight,
-        axes: {
-          alpha: alphas,
-          'algorithm.localSteps': localSteps,
-          algorithm: [{ id: 'gt-dsum', momentumChanges: 'each-round' }, 'd-sum'],
-        },
-        tune: { learningRate: [0.0075, 0.015, 0.03] },
+        ...sweepStartPageRun(
+          { partition: 'iid', algorithm: [withStrength(1), 'd-sum'] },
+          afterGossip,
+        ),
+        maxSeeds: 1,
       },
-      // Its rates are not tuned for each setting, as those of the other two are.
-      withoutCorrections([100, 1], 0.03),
-      withoutCorrections([0.1, 0.03], 0.015),
     ],
     full: ['ring', 'one-peer-exponential', 'random-matching'].flatMap((topology) => [
       {
@@ -118,7 +138,10 @@ export const ump: Claim = {
       },
     ]),
   },
+  seeds: { night: startPageSeeds },
   comparisons: [
+    ...compareBothModels('D-SUM', umpRows.dSum),
+    ...compareBothModels('its control without tracking', umpRows.control),
     {
       says: 'GT-DSUM loses less than D-SUM when alpha falls from 100 to 0.1',
       more: [row('gt-dsum', 0.1), row('d-sum', 100)],
@@ -133,9 +156,5 @@ export const ump: Claim = {
       where: ' on a graph that changes every round',
       topology: 'one-peer-exponential',
     }),
-  ],
-  maps: [
-    mapAgainstDSum('d-sum', 'GT-DSUM', 'gt-dsum'),
-    mapAgainstDSum('qg-dsum', 'QG-DSUM', 'qg-dsum'),
   ],
 }

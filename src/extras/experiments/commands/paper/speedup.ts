@@ -1,0 +1,85 @@
+/*
+ * Tests linear speedup: N workers reach a target loss in an N-th of the steps of one worker. The
+ * theorem hides constants, so a speedup counts as linear if it is at least half of N.
+ */
+
+import { isRow } from '../../sweep/rows.ts'
+import { findStepsToLoss } from '../../sweep/steps-to-loss.ts'
+import type { SweepSummary } from '../../sweep/sweep-summary.ts'
+import { type Estimate, estimateOf } from '../../sweep/table.ts'
+import type { RunRecord } from '../../sweep/tuning.ts'
+import type { SpeedupTest, Verdict, WantedSettings } from './claim.ts'
+
+/** The parallel efficiency, which is speedup divided by workers, from which the claim holds. */
+export const MIN_EFFICIENCY = 0.5
+
+export interface MeasuredSpeedup {
+  test: SpeedupTest
+  /** the geometric mean over the seeds; null before there is a pair of runs */
+  speedup: Estimate | null
+  /** the geometric mean of the steps to the target loss */
+  steps: number | null
+  seeds: number
+  /**
+   * The seeds with which the workers did not reach the target. They count as reaching it in the
+   * last step, so `speedup` is then an upper bound.
+   */
+  misses: number
+  verdict: Verdict
+}
+
+/** Evaluates the tests whose rows the sweep has. */
+export function measureSpeedups(
+  tests: readonly SpeedupTest[],
+  { table, runs }: Pick<SweepSummary, 'table' | 'runs'>,
+): MeasuredSpeedup[] {
+  const hasRow = (wanted: WantedSettings) => table.some(({ settings }) => isRow(settings, wanted))
+  return tests
+    .filter(({ row, oneWorker }) => hasRow(row) && hasRow(oneWorker))
+    .map((test) => measureSpeedup(test, runs))
+}
+
+function measureSpeedup(test: SpeedupTest, runs: readonly RunRecord[]): MeasuredSpeedup {
+  const ofOneWorker = findArrivals(runs, test.oneWorker, test.targetLoss)
+  const pairs = findArrivals(runs, test.row, test.targetLoss).flatMap((many) => {
+    const one = ofOneWorker.find(({ seed }) => seed === many.seed)
+    // Without the single worker's steps, not even a bound is known.
+    return one && !one.isMiss ? { one, many } : []
+  })
+  const speedup = estimateGeometricMean(pairs.map(({ one, many }) => one.steps / many.steps))
+  const steps = estimateGeometricMean(pairs.map(({ many }) => many.steps))
+  const misses = pairs.filter(({ many }) => many.isMiss).length
+  const verdict = decideSpeedup(speedup, misses, MIN_EFFICIENCY * test.workers)
+  return { test, speedup, steps: steps?.mean ?? null, seeds: pairs.length, misses, verdict }
+}
+
+function findArrivals(runs: readonly RunRecord[], row: WantedSettings, targetLoss: number) {
+  const results = runs.filter(
+    ({ purpose, settings, status, diverged }) =>
+      purpose === 'result' && isRow(settings, row) && (status === 'finished' || diverged),
+  )
+  // A run that diverged has fewer steps than the others of its row.
+  const lastStep = Math.max(...results.map(({ steps }) => steps))
+  return results.map(({ settings, curve }) => {
+    const steps = findStepsToLoss(curve, targetLoss)
+    return { seed: settings.seed, steps: steps ?? lastStep, isMiss: steps === null }
+  })
+}
+
+/** Ratios are averaged as logarithms, so that twice as fast and half as fast cancel out. */
+function estimateGeometricMean(values: number[]): Estimate | null {
+  const ofLogarithms = estimateOf(values.map(Math.log))
+  if (!ofLogarithms) return null
+  const { mean, interval } = ofLogarithms
+  return {
+    mean: Math.exp(mean),
+    interval: interval && [Math.exp(interval[0]), Math.exp(interval[1])],
+  }
+}
+
+function decideSpeedup(speedup: Estimate | null, misses: number, required: number): Verdict {
+  if (!speedup?.interval) return 'not decided'
+  const [low, high] = speedup.interval
+  if (high < required) return 'does not hold'
+  return low >= required && misses === 0 ? 'holds' : 'not decided'
+}
