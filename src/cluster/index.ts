@@ -116,6 +116,7 @@ export {
   type WorkerEvaluation,
   wilsonInterval,
 } from './results/result.ts'
+export { findStepsToLoss, scoreStepsToLoss, smoothLosses } from './results/steps-to-loss.ts'
 export { RunningSummary, type RunSummary, summarize } from './results/summary.ts'
 export { watchForWarnings } from './results/warnings.ts'
 export { placeSimulation } from './simulation/placement.ts'

@@ -4,8 +4,8 @@
  * edge says only that the grid was too small.
  */
 
+import { scoreStepsToLoss } from '../../../cluster/index.ts'
 import type { Choice, PlannedRow, PlannedRun, SweepPlan } from './plan.ts'
-import { scoreStepsToLoss } from './steps-to-loss.ts'
 import type { SweepSummary } from './sweep-summary.ts'
 
 /** A run in a sweep's `summary.json`. */

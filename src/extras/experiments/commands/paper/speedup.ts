@@ -4,7 +4,7 @@
  */
 
 import { isRow } from '../../sweep/rows.ts'
-import { findStepsToLoss } from '../../sweep/steps-to-loss.ts'
+import { findStepsToLoss } from '../../../../cluster/index.ts'
 import type { SweepSummary } from '../../sweep/sweep-summary.ts'
 import { type Estimate, estimateOf } from '../../sweep/table.ts'
 import type { RunRecord } from '../../sweep/tuning.ts'

@@ -12,6 +12,7 @@ const INTERVAL = 4
 
 /** What all runs with one model have in common. */
 interface Task {
+  dataset: 'cifar10' | 'shapes10'
   model: string
   targetLoss: number
   batchSize: number
@@ -39,15 +40,26 @@ interface Row {
 }
 
 const tinyCnn: Task = {
+  dataset: 'cifar10',
   model: 'cnn-tiny',
   targetLoss: 1.5,
   batchSize: 8,
   evaluatedImages: 1_000,
   learningRate: 0.002,
 }
+/** It needs no download, and the page "Papers" runs it where CIFAR-10 is missing. */
+const onShapes: Task = {
+  ...tinyCnn,
+  dataset: 'shapes10',
+  targetLoss: 0.25,
+  batchSize: 4,
+  evaluatedImages: 250,
+  learningRate: 0.0014,
+}
 const resnet56: Task = {
+  dataset: 'cifar10',
   model: 'resnet56-bn',
-  targetLoss: 1.7,
+  targetLoss: 1.75,
   batchSize: 8,
   evaluatedImages: 400,
   learningRate: 0.014,
@@ -86,14 +98,14 @@ const varyInterval = (series: Series, lengths: Record<number, number>): Row[] =>
 const iidLengths = { 2: 3_840, 4: 2_048, 8: 1_280, 16: 768 }
 
 const rowsByScale = {
-  minutes: varyWorkers(tinyCnn, iid, { 1: 6_400, 8: 1_280 }),
+  minutes: varyWorkers(onShapes, iid, { 1: 3_072, 2: 1_792, 4: 1_024, 8: 640 }),
   night: [
     ...varyWorkers(tinyCnn, iid, { 1: 6_400, ...iidLengths }),
     ...varyWorkers(tinyCnn, skewed, { 2: 4_608, 4: 3_072, 8: 2_048, 16: 1_280 }),
     ...varyWorkers(tinyCnn, ring, iidLengths),
     ...varyInterval(iid, { 1: 1_280, 16: 1_536, 64: 2_048 }),
     ...varyInterval(skewed, { 1: 1_536, 16: 2_560, 64: 2_560 }),
-    ...varyWorkers(resnet56, iid, { 1: 1_792, 2: 1_024, 4: 512, 8: 384 }),
+    ...varyWorkers(resnet56, iid, { 1: 2_304, 2: 1_280, 4: 640, 8: 448 }),
   ],
   full: varyWorkers(resnet56InFull, iid, { 1: 65_536, 2: 32_768, 4: 16_384, 8: 12_288 }),
 }
@@ -124,8 +136,8 @@ function toSweep(row: Row): Sweep {
     defaults: 9,
     base: {
       ...(series.partition === 'dirichlet' && { alpha: 0.1 }),
-      dataset: 'cifar10',
-      trainImages: 50_000,
+      dataset: task.dataset,
+      ...(task.dataset === 'cifar10' && { trainImages: 50_000 }),
       testImages: task.evaluatedImages,
       heldOutImages: task.evaluatedImages,
       backend: 'int16',
@@ -166,9 +178,10 @@ export const prSgd: Claim = {
     night: rowsByScale.night.map(toSweep),
     full: rowsByScale.full.map(toSweep),
   },
-  seeds: { minutes: [1, 2, 3], night: [1, 2, 3, 4, 5] },
+  seeds: { minutes: [1, 2, 3, 4, 5], night: [1, 2, 3, 4, 5] },
   comparisons: [],
-  speedups: [...rowsByScale.night, ...rowsByScale.full]
+  speedups: Object.values(rowsByScale)
+    .flat()
     .filter(({ workers }) => workers > 1)
     .map(toSpeedupTest),
 }

@@ -1,6 +1,6 @@
 /* The measure of linear speedup: how many steps a run needs to reach a target loss. */
 
-import { sum } from '../../../engine/index.ts'
+import { sum } from '../../engine/index.ts'
 
 interface LossPoint {
   step: number
