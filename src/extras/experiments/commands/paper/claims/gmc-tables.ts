@@ -83,7 +83,7 @@ const inMinutes = (partition: Partition, algorithm: Sweep['axes'][string]): Swee
   tune: { learningRate: [0.007, 0.02] },
 })
 
-/** The paper's eight workers, momentum and schedule, with the tiny CNN for about four epochs. */
+/** The paper's eight workers, momentum and schedule, with the tiny CNN for about three epochs. */
 const inSmall = (compression: Sweep['base'], axes: Sweep['axes']): Sweep => ({
   defaults: 9,
   base: {
@@ -93,7 +93,7 @@ const inSmall = (compression: Sweep['base'], axes: Sweep['axes']): Sweep => ({
     backend: 'int16',
     alpha: 0.1,
     batchSize: 8,
-    steps: 3_000,
+    steps: 2_400,
     schedule: 'cosine',
     ...compression,
   },

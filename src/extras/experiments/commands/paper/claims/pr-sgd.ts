@@ -105,7 +105,7 @@ const rowsByScale = {
     ...varyWorkers(tinyCnn, ring, iidLengths),
     ...varyInterval(iid, { 1: 1_280, 16: 1_536, 64: 2_048 }),
     ...varyInterval(skewed, { 1: 1_536, 16: 2_560, 64: 2_560 }),
-    ...varyWorkers(resnet56, iid, { 1: 2_304, 2: 1_280, 4: 640, 8: 448 }),
+    ...varyWorkers(resnet56, iid, { 1: 1_792, 2: 1_024, 4: 512, 8: 384 }),
   ],
   full: varyWorkers(resnet56InFull, iid, { 1: 65_536, 2: 32_768, 4: 16_384, 8: 12_288 }),
 }
