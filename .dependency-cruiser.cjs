@@ -21,7 +21,18 @@ const engine = [
   ...['rules', 'optimizers', 'algorithms', 'protection', 'settings', 'selection', 'trainer'],
 ]
 const p2p = ['wire', 'exchange', '(memory|connection|room)']
-const app = ['base', 'record', 'lab', 'dashboard', 'lessons', 'front', 'session', 'shell', 'api']
+const app = [
+  'base',
+  'record',
+  'lab',
+  'dashboard',
+  'lessons',
+  'front',
+  'papers',
+  'session',
+  'shell',
+  'api',
+]
 const extras = ['own-data', 'models', 'experiments', '(classroom|measure)']
 
 /**

@@ -31,7 +31,7 @@ test('every page has the same navigation, which leads to the lessons', async ({ 
   ]) {
     // The manual's first request waits for its build.
     await page.goto(`${server.url}${name}.html`, { timeout: 300_000 })
-    await expect(pages, name).toHaveText(/^\s*Lab\s*Playground\s*Lessons\s*Manual\s*$/)
+    await expect(pages, name).toHaveText(/^\s*Lab\s*Papers\s*Playground\s*Lessons\s*Manual\s*$/)
     await expect(page.getByRole('heading', { level: 1 }), name).toBeVisible()
   }
   await pages.getByText('Lessons').click()

@@ -8,6 +8,22 @@ import { projectFolder } from '../../src/cli/system/paths.ts'
 import { recordsPage } from '../../src/extras/experiments/commands/records.ts'
 import { gmcCurves, gmcTable } from './gmc-table.mts'
 import { algorithmTable, bytesFigure } from './main-models.mts'
+import {
+  gmcExperiments,
+  speedupsByInterval,
+  speedupsByWorkers,
+  umpExperiments,
+} from './paper-experiments.mts'
+import {
+  drawExperiments,
+  drawSpeedups,
+  formatFindings,
+  tabulateDifferences,
+  tabulateGmcMethods,
+  tabulateSpeedups,
+  tabulateVerdicts,
+} from './paper-pages.mts'
+import { verdicts } from './paper-verdicts.mts'
 import { headlineTable, measuredRuns, modelsTable, startPageTable } from './start-page-runs.mts'
 import { trackingTable } from './tracking-table.mts'
 import { seedsTable, workersFigure, workersTable } from './workers.mts'
@@ -15,9 +31,10 @@ import { seedsTable, workersFigure, workersTable } from './workers.mts'
 const read = (file: string) => readFileSync(path.join(projectFolder, file), 'utf8')
 const leaderboard = await recordsPage(path.join(projectFolder, 'records'))
 
+/** Replaces the marked tables and paragraphs of a page, in their order. */
 function withTables(page: string, tables: string[]): string {
   const [first, ...rest] = read(page).split(
-    /(?<=headlines\.mts writes this table -->\n\n)(?:\|.*\n)+/,
+    /(?<=headlines\.mts writes this (?:table|paragraph) -->\n\n)(?:.+\n)+/,
   )
   if (rest.length !== tables.length)
     throw new Error(`${page} marks ${rest.length} tables; expected ${tables.length}`)
@@ -26,7 +43,7 @@ function withTables(page: string, tables: string[]): string {
 
 /** What each file must say. */
 export const resultFiles = (): Record<string, string> => ({
-  'README.md': withTables('README.md', [headlineTable()]),
+  'README.md': withTables('README.md', [headlineTable(), tabulateVerdicts()]),
   'docs/cifar10.md': withTables('docs/cifar10.md', [
     modelsTable(),
     startPageTable(),
@@ -34,7 +51,22 @@ export const resultFiles = (): Record<string, string> => ({
     workersTable(),
     algorithmTable(),
   ]).replace(/^## Leaderboard\n.*?(?=\n## )/ms, () => `#${leaderboard}`),
-  'docs/results.md': withTables('docs/results.md', [trackingTable(), gmcTable()]),
+  'docs/results.md': withTables('docs/results.md', [
+    `**${verdicts['pr-sgd']}**`,
+    tabulateSpeedups(speedupsByWorkers, 'workers'),
+    tabulateSpeedups(speedupsByInterval, 'period'),
+    `**${verdicts.ump}**`,
+    tabulateDifferences(umpExperiments),
+    trackingTable(),
+    `**${verdicts.gmc}**`,
+    tabulateDifferences(gmcExperiments),
+    tabulateGmcMethods(),
+    gmcTable(),
+  ]),
+  'src/app/papers/findings.json': formatFindings(),
+  'docs/figures/speedup.svg': drawSpeedups(),
+  'docs/figures/ump-differences.svg': drawExperiments(umpExperiments),
+  'docs/figures/gmc-differences.svg': drawExperiments(gmcExperiments),
   'src/app/front/measured-runs.json': measuredRuns(),
   'docs/figures/main-models.svg': bytesFigure(),
   'docs/figures/workers.svg': workersFigure(),

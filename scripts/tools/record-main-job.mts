@@ -1,5 +1,5 @@
-// Trains the main job with each recorded algorithm, and writes the file that the page plays. Each of
-// the eight runs takes about 20 core-minutes.
+// Trains the main job with each recorded algorithm, and writes the file that the page plays. Each
+// run takes about 40 minutes on one core of a 2 GHz Xeon.
 //   npx tsx scripts/tools/record-main-job.mts [--only gmc,d-sum] [--gmc FOLDER] ...
 // Each id of recorded-runs.ts is a flag, which names the folder of that run if it is trained already.
 
@@ -16,6 +16,7 @@ import {
 import { pullFrameOf } from '../../src/app/record/pull/plane.ts'
 import { labScript, projectFolder } from '../../src/cli/system/paths.ts'
 import { readMetricHeader, readMetricLine, sketchedStepsIn } from '../../src/cluster/index.ts'
+import { findFreezeStep } from '../../src/engine/index.ts'
 import { commandOf, repetitionOf } from '../../src/library/index.ts'
 import { readFlags } from '../harness.mts'
 
@@ -43,6 +44,7 @@ function readRecordedRun(folder: string): RecordedRun {
   return {
     command: commandOf(repetitionOf({ config }), 'lab'),
     parametersSha256: finished.parametersSha256,
+    freezeStep: findFreezeStep(config),
     frames: sketchedStepsIn(events).map((step) => pullFrameOf(step, config.workers)),
     evaluations: events.flatMap((event) =>
       event.type === 'evaluation' && event.rank === 0

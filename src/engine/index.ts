@@ -435,6 +435,7 @@ export {
   sampleBalanced,
   sampleUniformly,
 } from './trainer/insight.ts'
+export { countUnfrozenSteps, findFreezeStep } from './trainer/model-state.ts'
 export {
   countActiveWorkers,
   countLocalSteps,

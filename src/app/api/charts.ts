@@ -3,7 +3,7 @@
 export { accuracy } from '../record/charts/accuracy.ts'
 export { linePath } from '../record/charts/drawing/frame.ts'
 export { LineChartCard, loadDrawing } from '../record/charts/drawing/LineChartCard.tsx'
-export type { ChartLine } from '../record/charts/drawing/props.ts'
+export type { ChartLine, FreezeMark } from '../record/charts/drawing/props.ts'
 export { resetAxes } from '../record/charts/drawing/shared-axis.ts'
 export { type ChartRow, highKey, lowKey } from '../record/charts/rows.ts'
 export { chartTexts } from '../record/charts/texts.ts'

@@ -1,6 +1,7 @@
 /** The navigation of every page, also of the manual. The addresses are relative to the lab's. */
 export const siteLinks = {
   Lab: './',
+  Papers: './#paper=pr-sgd',
   Playground: 'quadratic.html',
   Lessons: './#lessons',
   Manual: 'manual/docs/index.html',

@@ -5,11 +5,13 @@
 
 import { Button, Group } from '@mantine/core'
 import { PlayIcon } from 'lucide-react'
-import { useId } from 'react'
+import { type ReactNode, useId } from 'react'
 import { findAlgorithm } from '../../engine/index.ts'
+import { findPaperOfAlgorithm, papers } from '../base/papers.ts'
 import { isActive } from '../base/state.ts'
 import { Choice } from '../base/widgets/Choice.tsx'
 import { RecordingButton } from '../dashboard/pull/RecordingButton.tsx'
+import { showPaper } from '../lab/page-actions.ts'
 import { isRace } from '../lab/run/race.ts'
 import { roughly, runTexts } from '../lab/run/texts.ts'
 import { useEstimate } from '../lab/run/use-estimate.ts'
@@ -25,14 +27,32 @@ const algorithmOptions = Object.entries(words.algorithms).map(([id, detail]) => 
   value: id as MainJobChoice['algorithm'],
   title: findAlgorithm(id)?.title ?? id,
   detail,
+  link: <PaperLink algorithm={id} />,
 }))
+
+/** GT-Muon is in none of the papers, but UMP's section tests gradient tracking. */
+function PaperLink({ algorithm }: { algorithm: string }) {
+  const paper = findPaperOfAlgorithm(algorithm)
+  const label = paper ? words.paper : words.relatedPaper
+  const shown = paper ?? 'ump'
+  return (
+    <button
+      type="button"
+      className="plain small paper-link"
+      aria-label={`${label}: ${papers[shown].name}`}
+      onClick={() => showPaper(shown)}
+    >
+      {label}
+    </button>
+  )
+}
 
 export function MainJob() {
   const job = useMainJob()
   const { choice, choose } = job
   const isTraining = useLab(({ run }) => isActive(run) && !isRace(run.config))
   const runRecorded = () => {
-    choose({ recipe: 'cifar10-resnet20', algorithm: 'gt-muon', length: 'full' })
+    choose({ recipe: 'cifar10-resnet20', length: 'full' })
     job.start()
   }
   const title = words.title(words.models[choice.recipe], choice.dataset === 'cifar10')
@@ -41,7 +61,11 @@ export function MainJob() {
       <div className="main-job-run">
         <Group gap="0 12px" justify="space-between">
           <h2>{title}</h2>
-          <RecordingButton label={words.recording} onRun={isTraining ? undefined : runRecorded} />
+          <RecordingButton
+            label={words.recording}
+            algorithm={choice.algorithm}
+            onRun={isTraining ? undefined : runRecorded}
+          />
         </Group>
         <PlannedWorkers job={job} />
         <Lengths job={job} />
@@ -117,7 +141,7 @@ function Lengths({ job }: { job: MainJobState }) {
 
 interface DescribedChoiceProps<Value extends string> {
   label: string
-  options: { value: Value; title: string; detail?: string }[]
+  options: { value: Value; title: string; detail?: string; link?: ReactNode }[]
   value: Value
   onChange(value: Value): void
 }
@@ -132,15 +156,18 @@ function DescribedChoice<Value extends string>({
   return (
     <div className="described-choice" role="radiogroup" aria-label={label}>
       {options.map((option) => (
-        <label key={option.value}>
-          <input
-            type="radio"
-            name={name}
-            checked={option.value === value}
-            onChange={() => onChange(option.value)}
-          />
-          <strong>{option.title}</strong> <span>{option.detail}</span>
-        </label>
+        <div key={option.value}>
+          <label>
+            <input
+              type="radio"
+              name={name}
+              checked={option.value === value}
+              onChange={() => onChange(option.value)}
+            />
+            <strong>{option.title}</strong> <span>{option.detail}</span>
+          </label>
+          {option.link}
+        </div>
       ))}
     </div>
   )

@@ -37,6 +37,8 @@ export const mainJobTexts = {
     gmc: 'Sparse updates with global momentum',
     'gmc-plus': 'GMC with detached error feedback',
   },
+  paper: 'Paper',
+  relatedPaper: 'Related paper',
   recording: 'Watch a recording',
   title: (model: string, hasCifar: boolean) =>
     `${model} on ${hasCifar ? 'CIFAR-10' : 'the built-in images'} in your tabs`,

@@ -7,6 +7,7 @@
 import type { StoreApi } from 'zustand'
 import { type AlgorithmConfig, beforeMeasuring } from '../../engine/index.ts'
 import { changed, type Draft, draftFor, without } from '../../library/index.ts'
+import type { PaperId } from '../base/papers.ts'
 import { isOneArea } from '../base/phone.ts'
 import type { ViewName } from '../base/state.ts'
 import { pageTexts } from '../base/texts/page.ts'
@@ -19,6 +20,7 @@ import { addToLog, hasOwnData, useLab } from './store.ts'
 const set = useLab.setState
 
 export const showScreen = (screen: ScreenName): void => set({ screen })
+export const showPaper = (paper: PaperId): void => set({ screen: 'papers', paper })
 /**
  * Shows the dashboard in place of a screen on which nothing has begun yet. Whoever works with own
  * data goes on with that.

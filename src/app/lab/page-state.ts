@@ -2,6 +2,7 @@ import type { Faults } from '../../cluster/index.ts'
 import type { AlgorithmConfig, ConfigIssue } from '../../engine/index.ts'
 import type { DatasetStatuses, Draft } from '../../library/index.ts'
 import type { Company } from '../../p2p/index.ts'
+import type { PaperId } from '../base/papers.ts'
 import type {
   LinkBytes,
   LogEntry,
@@ -26,6 +27,7 @@ import type { LessonPosition } from './lessons/schema.ts'
 export interface Screens {
   front: true
   dashboard: true
+  papers: true
 }
 
 export type ScreenName = keyof Screens
@@ -87,6 +89,8 @@ export interface PageState {
   /** the last warning, error or offer to undo something, until the user has dismissed it */
   notice: Notice | null
   screen: ScreenName
+  /** the paper to which the page “Papers” scrolls */
+  paper: PaperId
   /** what the middle of the dashboard shows */
   view: ViewName
   /** which half of the dashboard a narrow screen shows; null until anything has chosen one */

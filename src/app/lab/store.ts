@@ -96,6 +96,7 @@ const initialState = (): LabState => ({
   log: [],
   notice: null,
   screen: 'dashboard',
+  paper: 'pr-sgd',
   view: 'charts',
   area: null,
   isQueueRunning: false,

@@ -7,6 +7,7 @@ import { resolveRoom } from '../lab/room/home.ts'
 import { isInitialDraft, simulateWhileAlone } from '../lab/run/first-settings.ts'
 import { type LabState, useLab } from '../lab/store.ts'
 import { parseUrl, separateBadFields, type UrlState, writeUrl } from '../lab/url-state.ts'
+import { namesPaper, showLinkedPaper, withPaper } from './paper-address.ts'
 
 /**
  * Time between a change and the new address, because browsers limit how often a page may change its
@@ -51,7 +52,7 @@ export function keepAddress({ room, secret }: Pick<UrlState, 'room' | 'secret'>)
   let written: Settings = useLab.getState()
   let lastUrl = location.href
   let last = { change: '', atMs: 0 }
-  const stop = useLab.subscribe(({ draft, simulated, lesson, screen }, before) => {
+  const stop = useLab.subscribe(({ draft, simulated, lesson, screen, paper }, before) => {
     if (
       draft === before.draft &&
       simulated === before.simulated &&
@@ -69,7 +70,9 @@ export function keepAddress({ room, secret }: Pick<UrlState, 'room' | 'secret'>)
       const greets = isInitialDraft(draft) && simulated
       const chosen = greets ? { draft: {}, simulated: false } : { draft: good }
       const here = new URL(location.href)
-      const url = screen === 'front' ? here : writeUrl(here, { ...now, ...chosen, room, secret })
+      const hasForm = screen !== 'front' && screen !== 'papers'
+      const withSettings = hasForm ? writeUrl(here, { ...now, ...chosen, room, secret }) : here
+      const url = withPaper(withSettings, screen === 'papers' ? paper : null)
       const state: EntryState = { typed: bad, screen, greets }
       const change = changeBetween(written, now)
       const isSame = change === last.change && Date.now() - last.atMs < SAME_CHANGE_MS
@@ -95,10 +98,12 @@ export function keepAddress({ room, secret }: Pick<UrlState, 'room' | 'secret'>)
     const there = resolveRoom(mendedLink(address), asked, meeting.through === null)
     // Browsers load nothing if only the fragment has changed, as with a link to another room.
     if (there.room !== here.name || there.secret !== here.secret) return location.reload()
-    const screen = (history.state as EntryState | null)?.screen ?? 'dashboard'
+    const entryScreen = (history.state as EntryState | null)?.screen ?? 'dashboard'
+    const screen = namesPaper(address) ? 'papers' : entryScreen
     // If only the screen differs, the form stays as it is, also where nobody has chosen its
     // settings.
-    const isSamePlace = location.href === lastUrl && screen !== written.screen
+    const isSameAddress = withPaper(address, null).href === withPaper(new URL(lastUrl), null).href
+    const isSamePlace = isSameAddress && (screen !== written.screen || screen === 'papers')
     written = isSamePlace
       ? { ...written, screen }
       : { draft: { ...draft, ...typedBefore() }, simulated, lesson, screen }
@@ -106,6 +111,7 @@ export function keepAddress({ room, secret }: Pick<UrlState, 'room' | 'secret'>)
     lastUrl = location.href
     if (lesson && !isSamePlace) enterStep(lesson)
     useLab.setState(isSamePlace ? { screen } : written)
+    showLinkedPaper(address)
     if (!isSamePlace && (history.state as EntryState | null)?.greets) simulateWhileAlone()
   }
   window.addEventListener('popstate', goBack)

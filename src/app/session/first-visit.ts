@@ -12,6 +12,7 @@ import {
 import { isRace } from '../lab/run/race.ts'
 import { addToLog, hasExtraBegun, hasOwnData, type LabState, useLab } from '../lab/store.ts'
 import type { ArchivedRun } from '../record/past-runs/archive.ts'
+import { namesPaper, showLinkedPaper } from './paper-address.ts'
 
 /** Set once this browser has trained. */
 const TRAINED_KEY = 'tabswarm-has-trained'
@@ -42,6 +43,7 @@ export const simulatesForScripts = ({
  * them, and shows the last one later unless something has begun by then.
  */
 export async function greet(address: URL): Promise<void> {
+  showLinkedPaper(address)
   const trained = browserStorage.getItem(TRAINED_KEY) !== null
   if (!trained)
     useLab.subscribe(({ run }, before) => {
@@ -80,10 +82,10 @@ export async function greet(address: URL): Promise<void> {
   isLaterVisit = trained || kept.length > 0
   if (isLaterVisit) return
   // A browser that stores nothing would show the first screen at each visit.
-  if (keepsData()) showScreen('front')
+  if (keepsData() && !namesPaper(address)) showScreen('front')
   const stop = useLab.subscribe(({ screen, room }) => {
     if (screen === 'front' && isLockedByOtherTab(room)) leaveStartPage()
-    if (screen === 'front') return
+    if (screen === 'front' || screen === 'papers') return
     stop()
     if (room.tabs.length > 1) return
     hideFromCompany()

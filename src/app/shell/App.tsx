@@ -28,6 +28,8 @@ import { lazy, Suspense, useEffect, useState } from 'react'
 
 const Front = lazy(() => import('../front/Front.tsx'))
 
+const Papers = lazy(() => import('../papers/Papers.tsx'))
+
 const FoundElsewhere = lazy(() => import('./FoundElsewhere.tsx'))
 
 const areas = ['run', 'views'] as const
@@ -72,6 +74,13 @@ function Screen({ actions }: { actions: LabActions }) {
         <DashboardPart name={headerTexts.brand} way={toDashboard}>
           <Suspense>
             <Front />
+          </Suspense>
+        </DashboardPart>
+      )}
+      {screen === 'papers' && (
+        <DashboardPart name={headerTexts.papers} way={toDashboard}>
+          <Suspense fallback={<main className="empty">{pageTexts.views.loading}</main>}>
+            <Papers />
           </Suspense>
         </DashboardPart>
       )}

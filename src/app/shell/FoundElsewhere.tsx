@@ -1,7 +1,8 @@
-/* What the search finds besides settings: actions, lessons and sections of the manual. */
+/* What the search finds besides settings: actions, papers, lessons and sections of the manual. */
 
 import { NavLink } from '@mantine/core'
 import { useFetch } from '@mantine/hooks'
+import { paperIds, papers } from '../base/papers.ts'
 import { MANUAL_INDEX, type ManualHeading, siteLinks } from '../base/site.ts'
 import { isActive } from '../base/state.ts'
 import { hasWords } from '../base/words.ts'
@@ -11,7 +12,13 @@ import type { ExtraView } from '../lab/extras.ts'
 import { hasCifar } from '../lab/lessons/edition.ts'
 import { allLessons, editionOf } from '../lab/lessons/library/index.ts'
 import { openLesson } from '../lab/lessons/visit.ts'
-import { revealViews, setSearch, showConnectionHelp, showView } from '../lab/page-actions.ts'
+import {
+  revealViews,
+  setSearch,
+  showConnectionHelp,
+  showPaper,
+  showView,
+} from '../lab/page-actions.ts'
 import { useLab } from '../lab/store.ts'
 import { useViews } from './Views.tsx'
 
@@ -51,6 +58,11 @@ export default function FoundElsewhere({ search }: { search: string }) {
       { title: 'Open the playground', href: siteLinks.Playground },
       { title: 'Test this device', more: 'gpu benchmark', href: 'device.html' },
     ],
+    Papers: paperIds.map((id) => {
+      const { name, title, authors, claim, keywords } = papers[id]
+      const more = [title, authors, claim, keywords, 'paper'].join(' ')
+      return { title: `${name}: its claim, and what we measured`, more, go: () => showPaper(id) }
+    }),
     Lessons: allLessons().map((lesson) => ({
       title: lesson.title,
       more: lesson.summary,

@@ -1,4 +1,5 @@
 import { useDebouncedState } from '@mantine/hooks'
+import { paperIds } from '../base/papers.ts'
 import { isLockedByOtherTab } from '../base/state.ts'
 import { headerTexts } from '../base/texts/header.ts'
 import { Logo } from '../base/widgets/Logo.tsx'
@@ -7,7 +8,7 @@ import { SiteNav } from '../base/widgets/SiteNav.tsx'
 import { WhyButton } from '../dashboard/room/WhyButton.tsx'
 import { Controls } from '../dashboard/run/Controls.tsx'
 import { RunProgress } from '../dashboard/run/RunProgress.tsx'
-import { showScreen } from '../lab/page-actions.ts'
+import { showPaper, showScreen } from '../lab/page-actions.ts'
 import { enterRoom } from '../lab/room/home.ts'
 import { canReachOthers } from '../lab/room/room-on-screen.ts'
 import { swarmTexts } from '../lab/room/texts.ts'
@@ -38,6 +39,15 @@ export function Header() {
       Lab
     </button>
   )
+  const toPapers = (
+    <button
+      type="button"
+      aria-current={screen === 'papers' && 'page'}
+      onClick={() => showPaper(paperIds[0])}
+    >
+      {headerTexts.papers}
+    </button>
+  )
   // The first screen has a heading of its own.
   const Title = screen === 'front' ? 'p' : 'h1'
   return (
@@ -61,7 +71,7 @@ export function Header() {
       <div className="top-buttons">
         <Slot name="headerButtons" />
       </div>
-      <SiteNav inLab={{ Lab: toDashboard, Lessons: <LessonMenu /> }} />
+      <SiteNav inLab={{ Lab: toDashboard, Papers: toPapers, Lessons: <LessonMenu /> }} />
       <SchemeButton />
     </header>
   )

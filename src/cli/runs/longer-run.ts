@@ -4,6 +4,7 @@ import {
   ConfigError,
   computeLearningRate,
   countedIn,
+  countUnfrozenSteps,
   parseRunConfig,
   type RunConfig,
 } from '../../engine/index.ts'
@@ -49,7 +50,7 @@ export function continued(
   done: number,
 ): { config: RunConfig; notes: string[] } {
   const unit = countedIn(before)
-  const frozenAt = before.steps - Math.round(before.freezeBatchNorm * before.steps)
+  const frozenAt = countUnfrozenSteps(before)
   const config =
     frozenAt < done ? { ...longer, freezeBatchNorm: 1 - frozenAt / longer.steps } : longer
   const perEpoch = parseRunConfig({ ...before, epochs: 1, rounds: 0 }).steps

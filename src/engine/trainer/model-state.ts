@@ -12,6 +12,7 @@ import type { FrozenMode } from '../data/stored-images.ts'
 import { filtersFrom } from '../models/whitening.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
 import { behaviorOf } from '../settings/versions/behavior.ts'
+import { freezesBatchNorm } from '../settings/versions/versions.ts'
 import { type Communicator, exchangeVectors, type RoundArray } from './communicator.ts'
 import type { RecoverableDevice } from './recoverable-device.ts'
 import type { TrainerOptions } from './trainer-options.ts'
@@ -22,10 +23,19 @@ import type { DeviceObjects, Snapshot } from './worker-state.ts'
  * classes it has. The network learns to rely on that, and then fails on test images. Training on
  * with the common running statistics mends it: FixBN (Zhong, Chen, Chao, arXiv 2303.06530).
  */
-export const isFrozenAt = (
-  { freezeBatchNorm, steps }: Pick<RunConfig, 'freezeBatchNorm' | 'steps'>,
-  step: number,
-): boolean => step >= steps - Math.round(freezeBatchNorm * steps) && freezeBatchNorm > 0
+export const isFrozenAt = (config: FreezeSettings, step: number): boolean =>
+  config.freezeBatchNorm > 0 && step >= countUnfrozenSteps(config)
+
+type FreezeSettings = Pick<RunConfig, 'freezeBatchNorm' | 'steps'>
+
+export const countUnfrozenSteps = ({ freezeBatchNorm, steps }: FreezeSettings): number =>
+  steps - Math.round(freezeBatchNorm * steps)
+
+/** The step at which BatchNorm freezes; null unless that happens in the course of the run. */
+export function findFreezeStep(config: RunConfig): number | null {
+  const step = countUnfrozenSteps(config)
+  return freezesBatchNorm(config) && step > 0 && step < config.steps ? step : null
+}
 
 export function getBatchNormMode(config: RunConfig, step: number): FrozenMode | undefined {
   if (isFrozenAt(config, step)) return behaviorOf(config).foldsBatchNorm ? 'folded' : 'frozen'

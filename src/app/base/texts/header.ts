@@ -4,6 +4,7 @@ import type { RoomPhase, ShownPhase } from '../state.ts'
 export const headerTexts = {
   teacherSteers: 'the teacher is in control',
   toDashboard: 'Dashboard',
+  papers: 'Papers',
   brand: 'Tabswarm',
   home: 'First screen',
   tabCount: (count: number) => `${count} ${count === 1 ? 'tab' : 'tabs'}`,

@@ -6,7 +6,7 @@ import { pastRunTexts } from '../../lab/past-runs/texts.ts'
 import { countSimulatedWorkers } from '../../lab/run/check-run.ts'
 import { useLiveMetrics, useStaleSeconds } from '../../lab/run/live-metrics.ts'
 import { type LabState, useLab } from '../../lab/store.ts'
-import { type Chart, drawnAs, workerLines } from '../../record/charts/chart.ts'
+import { type Chart, drawnAs, listFreezeMarks, workerLines } from '../../record/charts/chart.ts'
 import { LineChartCard } from '../../record/charts/drawing/LineChartCard.tsx'
 import type { ChartLine, EarlierLine } from '../../record/charts/drawing/props.ts'
 import { xOfStep } from '../../record/charts/rows.ts'
@@ -69,6 +69,11 @@ export const LiveChart = memo(function LiveChart({ chart, workers, earlier = non
       })),
     [run, metrics, axis],
   )
+  // biome-ignore lint/correctness/useExhaustiveDependencies: the metrics change in place, and the revision says when
+  const freezes = useMemo(
+    () => config && listFreezeMarks(chart, config, metrics, axis),
+    [chart, config, metrics, axis, revision],
+  )
   const references = useMemo(() => config && chart.referencesFor?.(config), [chart, config])
   const empty = useLab((state) => whyEmpty(chart, state))
   const stale = useStaleSeconds() !== null
@@ -79,6 +84,7 @@ export const LiveChart = memo(function LiveChart({ chart, workers, earlier = non
       rows={rows}
       xEnd={xEnd}
       incidents={incidents}
+      freezes={freezes}
       references={references}
       lines={lines}
       earlier={compared}

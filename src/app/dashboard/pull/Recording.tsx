@@ -14,11 +14,13 @@ import { accuracy } from '../../record/charts/accuracy.ts'
 import { LineChartCard } from '../../record/charts/drawing/LineChartCard.tsx'
 import { price } from '../../record/charts/price.ts'
 import { Pull } from '../../record/pull/Pull.tsx'
-import { cutRunAt, listAccuracyRows, RECORDED_EPOCHS } from './playback.ts'
+import { cutRunAt, listAccuracyRows, locateFreeze, RECORDED_EPOCHS } from './playback.ts'
 import file from './recorded-main-job.json'
 import {
+  type RecordedAlgorithm,
   type RecordedRun,
   type RecordedRunId,
+  recordedPairs,
   recordedRunIds,
   recordedRuns,
 } from './recorded-runs.ts'
@@ -32,9 +34,14 @@ const sides = [
 ] as const
 const options = recordedRunIds.map((id) => ({ value: id, label: recordedRuns[id].name }))
 
-export default function Recording({ onRun }: { onRun?(): void }) {
+interface Props {
+  algorithm: RecordedAlgorithm
+  onRun?(): void
+}
+
+export default function Recording({ algorithm, onRun }: Props) {
   const { moment, isPlaying, toggle, pauseAt } = usePlayer()
-  const [chosenIds, setChosenIds] = useState<RecordedRunId[]>(['without', 'with'])
+  const [chosenIds, setChosenIds] = useState<readonly RecordedRunId[]>(recordedPairs[algorithm])
   const epoch = (RECORDED_EPOCHS * moment) / LAST_MOMENT
   const epochLabel = `epoch ${epoch.toFixed(2)} of ${RECORDED_EPOCHS}`
   const played = sides.map((side, index) => {
@@ -45,6 +52,12 @@ export default function Recording({ onRun }: { onRun?(): void }) {
   const largestDistance = Math.max(...allFrames.map(({ sketchedDistance }) => sketchedDistance))
   const allEvaluations = chosenIds.flatMap((id) => runs[id].evaluations)
   const lines = played.map((run) => ({ ...run, rank: null, width: 3, sparse: true }))
+  const listFreezes = (axis: 'epochs' | 'megabytes') =>
+    played.flatMap(({ id, color }) => {
+      const freeze = locateFreeze(runs[id])
+      return freeze ? { x: freeze[axis], color } : []
+    })
+  const ownName = recordedRuns[recordedPairs[algorithm][1]].name
   return (
     <>
       <Group gap={14}>
@@ -66,7 +79,7 @@ export default function Recording({ onRun }: { onRun?(): void }) {
           thumbValueText={epochLabel}
         />
         <span className="recording-place">{epochLabel}</span>
-        {onRun && <Button onClick={onRun}>Run GT-Muon in your tabs</Button>}
+        {onRun && <Button onClick={onRun}>Run {ownName} in your tabs</Button>}
       </Group>
       <div className="recording-runs">
         {played.map(({ key, id, label, name, color, takeaway, frame, evaluations }, index) => {
@@ -100,6 +113,7 @@ export default function Recording({ onRun }: { onRun?(): void }) {
           help="Of the averaged model. All but the last evaluation use a sample of the test images."
           rows={listAccuracyRows(played, 'epochs')}
           lines={lines}
+          freezes={listFreezes('epochs')}
           xUnit="epochs of the recording"
           xEnd={RECORDED_EPOCHS}
           empty=""
@@ -109,6 +123,7 @@ export default function Recording({ onRun }: { onRun?(): void }) {
           {...price}
           rows={listAccuracyRows(played, 'megabytes')}
           lines={lines}
+          freezes={listFreezes('megabytes')}
           xUnit="MB uploaded per worker"
           xEnd={Math.max(...allEvaluations.map(({ megabytes }) => megabytes))}
           empty=""

@@ -1,15 +1,23 @@
-import { Button } from '@mantine/core'
+import { Button, type ButtonProps } from '@mantine/core'
 import { FilmIcon } from 'lucide-react'
 import { lazy, Suspense, useState } from 'react'
 import { pageTexts } from '../../base/texts/page.ts'
 import { Dialog } from '../../base/widgets/Dialog.tsx'
 import { Part } from '../../base/widgets/Part.tsx'
+import type { RecordedAlgorithm } from './recorded-runs.ts'
 
 const Recording = lazy(() => import('./Recording.tsx'))
 const TITLE = 'A recording: ResNet20 on skewed shards of CIFAR-10'
 
-/** Opens the recording of the main job. @param onRun absent while no run can begin */
-export function RecordingButton({ label, onRun }: { label: string; onRun?(): void }) {
+interface Props extends Pick<ButtonProps, 'size' | 'variant'> {
+  label: string
+  algorithm?: RecordedAlgorithm
+  /** starts the algorithm's full run; absent while no run can begin */
+  onRun?(): void
+}
+
+/** Opens the recording of an algorithm beside that of its rival. */
+export function RecordingButton({ label, algorithm = 'gt-muon', onRun, ...look }: Props) {
   const [isOpen, setIsOpen] = useState(false)
   const run = () => {
     setIsOpen(false)
@@ -20,6 +28,7 @@ export function RecordingButton({ label, onRun }: { label: string; onRun?(): voi
       <Button
         size="compact-xs"
         variant="subtle"
+        {...look}
         leftSection={<FilmIcon size={14} />}
         aria-haspopup="dialog"
         onClick={() => setIsOpen(true)}
@@ -35,7 +44,7 @@ export function RecordingButton({ label, onRun }: { label: string; onRun?(): voi
       >
         <Part name={TITLE}>
           <Suspense fallback={<p className="empty">{pageTexts.views.loading}</p>}>
-            <Recording onRun={onRun && run} />
+            <Recording algorithm={algorithm} onRun={onRun && run} />
           </Suspense>
         </Part>
       </Dialog>

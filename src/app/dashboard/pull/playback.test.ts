@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { cutRunAt, listAccuracyRows, RECORDED_EPOCHS } from './playback.ts'
+import { cutRunAt, listAccuracyRows, locateFreeze, RECORDED_EPOCHS } from './playback.ts'
 import file from './recorded-main-job.json'
 import { type RecordedRun, type RecordedRunId, recordedRunIds } from './recorded-runs.ts'
 
@@ -16,6 +16,12 @@ it.each(recordedRunIds)('%s plays from its first evaluation to its last', (id) =
   const end = cutRunAt(run, RECORDED_EPOCHS)
   expect(end.evaluations).toMatchObject(run.evaluations)
   expect(end.frame).toBe(run.frames.at(-1))
+})
+
+it.each(recordedRunIds)('%s marks the freeze of BatchNorm that its command has', (id) => {
+  const { command } = runs[id]
+  const isMuon = id === 'with' || command.includes('--freeze-batch-norm 0.75')
+  expect(locateFreeze(runs[id])?.epochs).toBeCloseTo(RECORDED_EPOCHS * (isMuon ? 0.25 : 0.7), 2)
 })
 
 it('shows runs with batches of different sizes at the same epoch', () => {

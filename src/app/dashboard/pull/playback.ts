@@ -22,6 +22,14 @@ export function cutRunAt(run: RecordedRun, epoch: number) {
   }
 }
 
+/** Where BatchNorm freezes on each axis. Every step sends the same bytes. */
+export function locateFreeze(run: RecordedRun): { epochs: number; megabytes: number } | null {
+  if (run.freezeStep === null) return null
+  const share = run.freezeStep / countSteps(run)
+  const { megabytes } = run.evaluations[run.evaluations.length - 1]
+  return { epochs: share * RECORDED_EPOCHS, megabytes: share * megabytes }
+}
+
 export type PlayedRun = ReturnType<typeof cutRunAt>
 
 /** The accuracies of several runs in percent, each under its key, in the order of the axis. */

@@ -5,6 +5,7 @@ import type { PullFrame } from '../../record/pull/plane.ts'
 export interface RecordedRun {
   command: string
   parametersSha256: string
+  freezeStep: number | null
   frames: PullFrame[]
   /** Of the averaged model. `megabytes` is the upload of one worker so far. */
   evaluations: { step: number; accuracy: number; megabytes: number }[]
@@ -61,3 +62,15 @@ export const recordedRuns = {
 
 export type RecordedRunId = keyof typeof recordedRuns
 export const recordedRunIds = Object.keys(recordedRuns) as RecordedRunId[]
+
+/** The recording that each algorithm of the start page is first shown beside. */
+export const recordedPairs = {
+  'gt-muon': ['without', 'with'],
+  'd-sum': ['gt-dsum', 'd-sum'],
+  'gt-dsum': ['d-sum', 'gt-dsum'],
+  'pr-sgd-m': ['d-sum', 'pr-sgd-m'],
+  gmc: ['gmc-plus', 'gmc'],
+  'gmc-plus': ['gmc', 'gmc-plus'],
+} as const satisfies Record<string, [rival: RecordedRunId, own: RecordedRunId]>
+
+export type RecordedAlgorithm = keyof typeof recordedPairs

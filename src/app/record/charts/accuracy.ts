@@ -13,6 +13,7 @@ export const accuracy: Chart = {
   format: (value) => `${value.toFixed(1)} %`,
   formatTick: (value) => `${value} %`,
   fromZero: true,
+  marksFreeze: true,
   noisy: true,
   follows: 'evaluations',
   rows: (metrics, axis, smoothing) =>

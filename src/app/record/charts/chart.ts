@@ -1,10 +1,15 @@
-import type { RunConfig, StepOrRound, Task } from '../../../engine/index.ts'
+import {
+  findFreezeStep,
+  type RunConfig,
+  type StepOrRound,
+  type Task,
+} from '../../../engine/index.ts'
 import type { ShownRun } from '../../base/state.ts'
 import { workerColor } from '../../base/theme.ts'
 import type { MetricsStore } from '../metrics/metrics-store.ts'
 import type { Smoothing } from '../metrics/smoothing.ts'
-import type { ChartLine, ChartProps } from './drawing/props.ts'
-import { type ChartRow, workerKey, type XAxis } from './rows.ts'
+import type { ChartLine, ChartProps, FreezeMark } from './drawing/props.ts'
+import { type ChartRow, workerKey, type XAxis, xOfStep } from './rows.ts'
 import { chartTexts } from './texts.ts'
 
 /**
@@ -50,6 +55,8 @@ export interface Chart
   axis?: XAxis
   /** what makes it worth drawing again */
   follows: 'steps' | 'evaluations' | 'sketches'
+  /** it marks where BatchNorm freezes */
+  marksFreeze?: true
   /** its lines can be smoothed */
   noisy?: boolean
   /**
@@ -83,6 +90,19 @@ export function drawnAs(
   ]
   const xUnit = axis === 'steps' ? `${counted}s` : chartTexts.xAxisUnits[axis]
   return { axis, smoothing, unit: units.join(', ') || undefined, xUnit, counted }
+}
+
+/** On other axes than steps, the place of the freeze is known once the run has got there. */
+export function listFreezeMarks(
+  chart: Chart,
+  config: RunConfig,
+  metrics: MetricsStore,
+  axis: XAxis,
+): FreezeMark[] {
+  const step = chart.marksFreeze ? findFreezeStep(config) : null
+  if (step === null) return []
+  if (axis === 'steps') return [{ x: step }]
+  return metrics.maxStep >= step ? [{ x: xOfStep(metrics, axis, step) }] : []
 }
 
 const { lines } = chartTexts

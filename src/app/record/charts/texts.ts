@@ -20,6 +20,11 @@ export const chartTexts = {
   emptyAtEnd: 'Evaluated once, at the end of the run',
   readValues: (chart: string) =>
     `${chart}: use the arrow keys to read the values, plus to zoom in, and minus to see all`,
+  freeze: {
+    label: 'BatchNorm freezes',
+    sentence: 'On non-IID shards, accuracy can stall until BatchNorm freezes, and then jump.',
+    help: 'BatchNorm normalizes by the statistics of each batch, which on a skewed shard give its classes away. The model relies on that, and fails on test images. From the dotted line on, all workers use common, fixed statistics.',
+  },
   zoomHelp: 'Drag over the plot to zoom.',
   zoomOut: 'Reset zoom',
   fill: (chart: string) => `Fill the window with “${chart}”`,

@@ -1,5 +1,5 @@
 import { countedIn, hasClients, isPersonalized, taskOf } from '../../../engine/index.ts'
-import { drawnAs, workerLines } from '../charts/chart.ts'
+import { drawnAs, listFreezeMarks, workerLines } from '../charts/chart.ts'
 import type { ChartPicture } from '../charts/drawing/chart-file.tsx'
 import { chartsFor } from '../charts/index.ts'
 import type { XAxis } from '../charts/rows.ts'
@@ -30,6 +30,7 @@ export function chartPicturesOf(
         unit,
         xUnit,
         references: chart.referencesFor?.(config),
+        freezes: listFreezeMarks(chart, config, metrics, axis),
         rows: chart.rows(metrics, axis, smoothing),
         lines: chart.lines(workers),
         earlier: earlier.map((run) => ({ ...run, points: curveOf(run, chart, axis, smoothing) })),

@@ -19,7 +19,14 @@ import {
   readKnownRuns,
   Seeds,
 } from './paper/chosen-runs.ts'
-import { type Claim, getDefaultSeedCounts, planOfClaim, type Scale, scales, scalesOf } from './paper/claim.ts'
+import {
+  type Claim,
+  getDefaultSeedCounts,
+  planOfClaim,
+  type Scale,
+  scales,
+  scalesOf,
+} from './paper/claim.ts'
 import { claims } from './paper/index.ts'
 import { besidePublished, besideText } from './paper/published.ts'
 import { comparedText, describeSpeedup, verdictText } from './paper/text.ts'

@@ -5,7 +5,7 @@ import type { RunConfig } from '../../../engine/index.ts'
 import { planOfSweep } from './plan.ts'
 import { readSweep } from './read-sweep.ts'
 import { tableOf } from './table.ts'
-import { countRuns, possibleChoices, type RunRecord, wantedRuns } from './tuning.ts'
+import { chosenOf, countRuns, possibleChoices, type RunRecord, wantedRuns } from './tuning.ts'
 
 const GRID = 'axes: { seed: [1, 2] }\ntune: { learningRate: [0.02, 0.01, 0.04] }'
 const planOf = (text: string) => planOfSweep(readSweep('s.yaml', text))
@@ -122,4 +122,18 @@ it.each([
   ['trialLength: 0.5', 'trialLength: got 0.5; allowed only beside tune'],
 ])('refuses %j', (text, message) => {
   expect(() => planOf(text)).toThrow(message)
+})
+
+it('with a target loss, the trial that reaches it first wins, however accurate the others end', () => {
+  const [row] = planOf(GRID).rows
+  const records = new Map(
+    row.choices.map(({ trial }) => {
+      const isFastest = trial.config.learningRate === 0.02
+      const losses = isFastest ? [2, 1, 1, 1, 1] : [2, 2, 2, 0.1, 0.1]
+      const curve = losses.map((loss, step) => ({ step, loss }))
+      const record = { curve, accuracy: { averaged: isFastest ? 0.5 : 0.9 } }
+      return [trial.key, record as unknown as RunRecord]
+    }),
+  )
+  expect(chosenOf({ ...row, targetLoss: 1.3 }, records)?.tuned).toEqual({ learningRate: 0.02 })
 })

@@ -49,6 +49,7 @@ export const LineChartCard = memo(function LineChartCard({
   logX,
   xEnd,
   incidents,
+  freezes,
   references,
   fromZero,
   empty,
@@ -59,6 +60,7 @@ export const LineChartCard = memo(function LineChartCard({
   useEffect(() => void loadDrawing().catch(() => {}), [])
   const filled = rows.some((row) => lines.some(({ key }) => row[key] !== undefined))
   const drawn = filled || earlier.some(({ points }) => points.length > 0)
+  const hasFreeze = drawn && freezes !== undefined && freezes.length > 0
   const zoom = useSharedAxes(({ zooms }) => zooms[xUnit])
   const [fillsWindow, setFillsWindow] = useState(false)
   const plot = drawn && (
@@ -77,6 +79,7 @@ export const LineChartCard = memo(function LineChartCard({
           logX,
           xEnd,
           incidents,
+          freezes,
           references,
           fromZero,
           zoom,
@@ -111,11 +114,15 @@ export const LineChartCard = memo(function LineChartCard({
     <Card
       title={title}
       unit={unit}
-      help={`${help} ${chartTexts.zoomHelp}`}
+      help={[help, hasFreeze && chartTexts.freeze.help, chartTexts.zoomHelp]
+        .filter(Boolean)
+        .join(' ')}
       legend={legend}
       className={stale ? 'chart stale' : 'chart'}
     >
       {plot}
+      {/* The plot against bytes stands beside one that has this sentence. */}
+      {hasFreeze && !logX && <p className="dim small">{chartTexts.freeze.sentence}</p>}
       {!filled && <p className={drawn ? 'empty beside-earlier' : 'empty'}>{empty}</p>}
       <Dialog
         opened={fillsWindow}

@@ -2,13 +2,17 @@ import type { ReactNode } from 'react'
 import { formatPlace } from '../../../base/format.ts'
 import { Axes } from './Axes.tsx'
 import { ChartLines, EarlierLines } from './ChartLines.tsx'
+import { FreezeMarks } from './FreezeMarks.tsx'
 import type { ChartFrame } from './frame.ts'
 import type { ChartProps, EarlierLine } from './props.ts'
 import { ReferencePoints } from './ReferencePoints.tsx'
 import type { Zoom } from './shared-axis.ts'
 
 interface Props
-  extends Pick<ChartProps, 'rows' | 'lines' | 'xUnit' | 'format' | 'references' | 'incidents'> {
+  extends Pick<
+    ChartProps,
+    'rows' | 'lines' | 'xUnit' | 'format' | 'references' | 'incidents' | 'freezes'
+  > {
   width: number
   height: number
   frame: ChartFrame
@@ -35,6 +39,7 @@ export const Plot = ({
   format,
   references = [],
   incidents = [],
+  freezes = [],
   children,
   zoom,
 }: Props) => (
@@ -54,6 +59,7 @@ export const Plot = ({
         }
       }
     >
+      <FreezeMarks freezes={freezes} frame={frame} />
       <EarlierLines earlier={earlier} frame={frame} />
       <ChartLines rows={rows} lines={lines} frame={frame} />
       {incidents.map(({ x, text }, i) => {

@@ -20,7 +20,7 @@ const MIN_DRAG = 8
 const MIN_ZOOM = 0.005
 
 type Props = FrameOf &
-  Pick<ChartProps, 'title' | 'xUnit' | 'counted' | 'format' | 'incidents'> & {
+  Pick<ChartProps, 'title' | 'xUnit' | 'counted' | 'format' | 'incidents' | 'freezes'> & {
     formatTick: ChartProps['format']
   }
 

@@ -24,6 +24,7 @@ export type ChartPicture = Pick<
   | 'log'
   | 'logX'
   | 'references'
+  | 'freezes'
   | 'fromZero'
 > & {
   earlier: EarlierLine[]

@@ -40,6 +40,12 @@ export interface ReferencePoint {
   y: number
 }
 
+export interface FreezeMark {
+  x: number
+  /** that of its run's line, in a chart of several runs */
+  color?: string
+}
+
 /** What a chart shows and how, on the screen and in exported pictures. */
 export interface ChartProps {
   title: string
@@ -61,6 +67,8 @@ export interface ChartProps {
   xEnd?: number
   /** what has happened at places on the x axis, ascending */
   incidents?: readonly { x: number; text: string }[]
+  /** where BatchNorm freezes in the runs that are drawn */
+  freezes?: readonly FreezeMark[]
   references?: readonly ReferencePoint[]
   /** the y axis begins at zero */
   fromZero?: boolean

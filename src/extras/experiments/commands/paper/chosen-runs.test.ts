@@ -10,8 +10,8 @@ import { readSweep } from '../../sweep/read-sweep.ts'
 import type { SweepSummary } from '../../sweep/sweep-summary.ts'
 import { runSweep } from '../sweep/run-sweep.ts'
 import { chosenPlan, keepSummary, parseOnly, readKnownRuns, Seeds } from './chosen-runs.ts'
+import { mainModels } from './claims/main-models.ts'
 import { pflCifar10 } from './claims/phones.ts'
-import { ump } from './claims/ump.ts'
 
 let folder: string
 beforeEach(async () => {
@@ -59,13 +59,12 @@ const summaryOf = (done: typeof runs): SweepSummary => ({
   runs: done,
 })
 
-it('keeps what is finished, in a small file without names of machines, and never replaces more with less', async () => {
+it('keeps what is finished, in a small file without names of machines, and never drops a run', async () => {
   expect(await readKnownRuns(folder, 'small')).toEqual([])
   await keepSummary(folder, summaryOf(runs))
   await keepSummary(folder, summaryOf(runs.slice(1)))
-  expect((await readKnownRuns(folder, 'small')).map(({ key }) => key)).toEqual(
-    runs.map(({ key }) => key),
-  )
+  const kept = await readKnownRuns(folder, 'small')
+  expect(kept.map(({ key }) => key).sort()).toEqual(runs.map(({ key }) => key).sort())
   const text = await readFile(path.join(folder, 'small.json'), 'utf8')
   expect(text).not.toContain('a-private-name')
   expect(text.split('\n')).toHaveLength(runs.length + 3)
@@ -107,14 +106,14 @@ it('a sweep does not compute again what is known', async () => {
 })
 
 it('all rows keep their runs, also with more seeds than the command allows', async () => {
-  const known = await readKnownRuns(path.join(projectFolder, 'docs/results'), 'ump-night')
-  const { rows } = chosenPlan(ump, 'night', {
+  const known = await readKnownRuns(path.join(projectFolder, 'docs/results'), 'main-models-full')
+  const { rows } = chosenPlan(mainModels, 'full', {
     seeds: new Seeds(1, 1),
-    only: parseOnly('algorithm=qg-dsum'),
+    only: parseOnly('algorithm=gt-muon'),
     known,
   })
   const counts = rows.map(({ choices }) => choices[0].runs.length)
-  expect(Math.max(...counts)).toBe(5)
+  expect(Math.max(...counts)).toBe(3)
   expect(counts.reduce((sum, count) => sum + count)).toBe(
     known.filter(({ purpose }) => purpose === 'result').length,
   )

@@ -3,15 +3,15 @@
 import path from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { projectFolder } from '../../../../cli/system/paths.ts'
+import { findNextEvaluation, parseRunConfig, stepsPerRound } from '../../../../engine/index.ts'
 import { isRow } from '../../sweep/rows.ts'
 import type { SweepSummary } from '../../sweep/sweep-summary.ts'
 import { possibleChoices } from '../../sweep/tuning.ts'
 import { issueOfOnly, isWanted, parseOnly, readKnownRuns, Seeds } from './chosen-runs.ts'
-import { type ClaimMap, placesOf, planOfClaim, type Scale, scalesOf } from './claim.ts'
+import { getDefaultSeedCounts, planOfClaim, type Scale, scalesOf } from './claim.ts'
 import { claims } from './index.ts'
 import { besidePublished, besideText } from './published.ts'
-import { countsText, mapText } from './text.ts'
-import { judge, together } from './verdict.ts'
+import { evaluateClaim, together } from './verdict.ts'
 
 /** Enough to plan a claim quickly. */
 const SEEDS = 2
@@ -28,7 +28,7 @@ describe.each(claims.map((claim) => [claim.name, claim] as const))('%s', (_, cla
   const make = (scale: Scale) => {
     const plan = planOfClaim(claim, scale, SEEDS)
     const { rows } = plan
-    const { maps, compared } = judge(claim, {
+    const { speedups, compared } = evaluateClaim(claim, {
       table: rows as unknown as SweepSummary['table'],
       runs: [],
     })
@@ -37,9 +37,9 @@ describe.each(claims.map((claim) => [claim.name, claim] as const))('%s', (_, cla
         [trial, ...runs].map(({ key }) => key),
       ),
       rows,
-      comparisons: [...maps.flatMap(({ places }) => places.flat()), ...compared].map(
-        ({ comparison }) => comparison,
-      ),
+      comparisons: compared.map(({ comparison }) => comparison),
+      speedups: speedups.map(({ test }) => test),
+      seeds: rows[0].choices[0].runs.map(({ settings }) => settings.seed),
       published: besidePublished(claim, {
         table: rows as unknown as SweepSummary['table'],
         runs: [],
@@ -53,17 +53,18 @@ describe.each(claims.map((claim) => [claim.name, claim] as const))('%s', (_, cla
   it.each(scalesOf(claim))(
     'has at scale %s each row once that its comparisons and published results need, and all runs that docs/results knows',
     async (scale) => {
-      const { keys, rows, comparisons, published } = made(scale)
+      const { keys, rows, comparisons, speedups, published, seeds } = made(scale)
       const known = await readKnownRuns(
         path.join(projectFolder, 'docs/results'),
         `${claim.name}-${scale}`,
       )
       expect(
-        known.filter(({ key, settings }) => Number(settings.seed) <= SEEDS && !keys.includes(key)),
+        known.filter(({ key, settings }) => seeds.includes(settings.seed) && !keys.includes(key)),
       ).toEqual([])
-      expect(comparisons.length + published.length).toBeGreaterThan(0)
+      expect(comparisons.length + speedups.length + published.length).toBeGreaterThan(0)
       const needed = [
         ...comparisons.flatMap(({ more, less }) => [...more, ...less]),
+        ...speedups.flatMap(({ row, oneWorker }) => [row, oneWorker]),
         ...published.map(({ row }) => row),
       ]
       const counts = needed.map(
@@ -73,14 +74,15 @@ describe.each(claims.map((claim) => [claim.name, claim] as const))('%s', (_, cla
     },
   )
 
-  it('makes every comparison and every map at one scale at least, and has all that is published', () => {
+  it('makes every comparison and speedup at one scale at least, and has all that is published', () => {
     const all = new Set(
       scalesOf(claim).flatMap((scale) =>
         [...made(scale).comparisons, ...made(scale).published].map(({ says }) => says),
       ),
     )
-    const maps = claim.maps.flatMap((map) => placesOf(map).flat())
-    for (const { says } of [...claim.comparisons, ...maps, ...(claim.benchmark?.rows ?? [])])
+    const speedups = scalesOf(claim).flatMap((scale) => made(scale).speedups)
+    expect(new Set(speedups)).toEqual(new Set(claim.speedups))
+    for (const { says } of [...claim.comparisons, ...(claim.benchmark?.rows ?? [])])
       expect(all).toContain(says)
   })
 })
@@ -99,9 +101,10 @@ const runsOf = (
     status: averaged === null ? 'failed' : 'finished',
     diverged: averaged === null,
     accuracy: averaged === null ? null : { averaged, mean: 0, worst: 0 },
+    curve: [{ step: 10, localAccuracy: Number(averaged) / 2 }],
   })) as unknown as Run[]
 
-function comparing(ours: Run[], range: { from?: number; to?: number }) {
+function comparing(ours: Run[], range: { from?: number; to?: number; localModelsAt?: number }) {
   const runs = [...ours, ...runsOf('dgc', [0.5, 0.6, 0.4]), ...runsOf('dgc', [0.9], 'trial')]
   const table = ['gmc', 'dgc'].map((algorithm) => ({
     settings: { algorithm },
@@ -112,7 +115,7 @@ function comparing(ours: Run[], range: { from?: number; to?: number }) {
     less: [{ algorithm: 'dgc' }],
     ...range,
   }
-  return judge({ ...claims[0], maps: [], comparisons: [comparison] }, { table, runs }).compared[0]
+  return evaluateClaim({ ...claims[0], comparisons: [comparison] }, { table, runs }).compared[0]
 }
 
 describe('a comparison', () => {
@@ -150,6 +153,24 @@ describe('a comparison', () => {
       difference: null,
       verdict: 'not decided',
     })
+  })
+
+  it('compares the local models at a step, if the curves have it', () => {
+    expect(comparing(ahead, { localModelsAt: 10 }).difference?.mean).toBeCloseTo(1.5, 9)
+    expect(comparing(ahead, { localModelsAt: 12 }).seeds).toBe(0)
+  })
+
+  it('gets more seeds while it is not decided, up to a limit', () => {
+    const table = ['gmc', 'dgc', 'cser'].map((algorithm) => ({ settings: { algorithm } }))
+    const seeds = new Seeds(2, 5)
+    const counts = () => table.map(({ settings }) => seeds.of(settings))
+    expect(seeds.add([comparing(ahead, { from: 0 })], table)).toBe(false)
+    const undecided = [comparing(ahead, { from: 1 })]
+    expect(seeds.add(undecided, table)).toBe(true)
+    expect(counts()).toEqual([4, 4, 2])
+    expect(seeds.add(undecided, table)).toBe(true)
+    expect(counts()).toEqual([5, 5, 2])
+    expect(seeds.add(undecided, table)).toBe(false)
   })
 
   it('takes a model that diverged for one that guesses', () => {
@@ -224,67 +245,22 @@ it('a claim holds when all of its comparisons do', () => {
   expect(together([])).toBe('not decided')
 })
 
-describe('a map', () => {
-  const map: ClaimMap = {
-    name: 'gmc',
-    says: 'GMC is ahead of DGC',
-    rows: { title: 'local steps', values: [1, 4] },
-    columns: { title: 'alpha', values: [100, 0.1] },
-    at: (localSteps, alpha) => ({
-      more: [{ algorithm: 'gmc', localSteps, alpha }],
-      less: [{ algorithm: 'dgc', localSteps, alpha }],
-      from: 0,
-    }),
-  }
-  /** GMC is ahead by these points with the seeds 1 and 2. */
-  const results = (places: [localSteps: number, alpha: number, gains: number[]][]) => {
-    const runs = places.flatMap(([localSteps, alpha, gains]) =>
-      (['gmc', 'dgc'] as const).flatMap((algorithm) =>
-        runsOf(
-          algorithm,
-          gains.map((gain) => 0.5 + (algorithm === 'gmc' ? gain / 100 : 0)),
-        ).map((run) => ({ ...run, settings: { ...run.settings, localSteps, alpha } })),
-      ),
-    )
-    const table = places.flatMap(([localSteps, alpha]) =>
-      ['gmc', 'dgc'].map((algorithm) => ({ settings: { algorithm, localSteps, alpha } })),
-    )
-    return { runs, table } as unknown as Pick<SweepSummary, 'runs' | 'table'>
-  }
-  const all = results([
-    [1, 100, [4, 4.1]],
-    [1, 0.1, [5, 5.1]],
-    [4, 100, [-3, -3.1]],
-    [4, 0.1, [-3, 5]],
-  ])
-  const claim = { ...claims[0], maps: [map] }
+it('a fixed design has its own seeds, and gets further ones only on request', () => {
+  const claim = claims.find(({ name }) => name === 'gmc-resnet20') ?? expect.fail()
+  expect(getDefaultSeedCounts(claim, 'night')).toEqual({ first: 4, most: 4 })
+  const [{ choices }] = planOfClaim(claim, 'night', 6).rows
+  expect(choices[0].runs.map(({ config }) => config.seed)).toEqual([42, 1, 2, 3, 4, 5])
+})
 
-  it('says where the claim holds, where it does not, and where that is open', () => {
-    const { maps, compared } = judge(claim, all)
-    expect(compared).toEqual([])
-    expect(countsText(maps[0])).toBe(
-      'holds in 2 of 4 settings, does not hold in 1, not decided in 1',
-    )
-    expect(countsText(maps[0], { isReconstructed: true })).toBe(
-      'holds in 2 of 4 settings, not reproduced by our reconstruction in 1, not decided in 1',
-    )
-    expect(mapText(maps[0])).toBe(
-      'GMC is ahead of DGC. Holds: local steps 1 with alpha 100, 0.1. Does not hold: local steps 4 with alpha 100. Not decided: local steps 4 with alpha 0.1.',
-    )
-  })
-
-  it('is not drawn for a sweep that lacks a place', () => {
-    expect(judge(claim, results([[1, 100, [4, 4.1]]])).maps).toEqual([])
-  })
-
-  it('gets more seeds where it is not decided, up to a limit', () => {
-    const seeds = new Seeds(2, 5)
-    const places = judge(claim, all).maps[0].places.flat()
-    const counts = () => all.table.map(({ settings }) => seeds.of(settings))
-    expect(seeds.add(places, all.table)).toBe(true)
-    expect(counts()).toEqual([2, 2, 2, 2, 2, 2, 4, 4])
-    expect(seeds.add(places, all.table)).toBe(true)
-    expect(counts()).toEqual([2, 2, 2, 2, 2, 2, 5, 5])
-    expect(seeds.add(places, all.table)).toBe(false)
-  })
+it('the full runs of UMP train as on the start page, and test local models right after gossip', () => {
+  const claim = claims.find(({ name }) => name === 'ump') ?? expect.fail()
+  const [{ choices }] = planOfClaim(claim, 'night', 1).rows
+  const { config } = choices[0].runs[0]
+  const { evaluateEvery, evaluateAveraged, ownModelTests, backend } = config
+  const measuring = { evaluateEvery, evaluateAveraged, ownModelTests, backend }
+  const onStartPage = parseRunConfig({ recipe: 'cifar10-resnet20', algorithm: { id: 'gt-dsum' } })
+  expect(config).toEqual({ ...onStartPage, ...measuring, preferInt16: config.preferInt16 })
+  const lastGossip = config.steps - (config.steps % stepsPerRound(config))
+  expect(findNextEvaluation(config, lastGossip - 1)).toBe(lastGossip)
+  expect(claim.comparisons[1].localModelsAt).toBe(lastGossip)
 })

@@ -3,8 +3,8 @@
  * theorem hides constants, so a speedup counts as linear if it is at least half of N.
  */
 
-import { isRow } from '../../sweep/rows.ts'
 import { findStepsToLoss } from '../../../../cluster/index.ts'
+import { isRow } from '../../sweep/rows.ts'
 import type { SweepSummary } from '../../sweep/sweep-summary.ts'
 import { type Estimate, estimateOf } from '../../sweep/table.ts'
 import type { RunRecord } from '../../sweep/tuning.ts'

@@ -20,7 +20,13 @@ import {
   type TableRow,
 } from '../../sweep/table.ts'
 import { possibleChoices } from '../../sweep/tuning.ts'
-import { type Claim, getDefaultSeedCounts, planOfClaim, scales, type WantedSettings } from '../paper/claim.ts'
+import {
+  type Claim,
+  getDefaultSeedCounts,
+  planOfClaim,
+  scales,
+  type WantedSettings,
+} from '../paper/claim.ts'
 import { claims } from '../paper/index.ts'
 import { besideCells, besideHeader, besidePublished } from '../paper/published.ts'
 import type { MeasuredSpeedup } from '../paper/speedup.ts'

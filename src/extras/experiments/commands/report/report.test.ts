@@ -82,32 +82,43 @@ async function writeSweep(name: string): Promise<void> {
 }
 
 it('says what holds, and leaves alone what was written by hand', async () => {
-  await writeSweep('pr-sgd')
+  await writeSweep('ump')
   const page = path.join(folder, 'results.md')
   await writeReport(page, await sweepsIn(folder))
   const text = await readFile(page, 'utf8')
-  // The first row has 1 worker and the second has 2. In every seed, each row is a point behind the
+  // The rows alternate between GT-DSUM and D-SUM. In every seed, each is a point behind the
   // previous one.
-  expect(text).toMatch(/2 workers .*\| holds +\| -1\.0 \[-1\.0, -1\.0\] +\| 3 /)
-  expect(text).toMatch(/8 workers .* one .*\| does not hold +\| -4\.0 \[-4\.0, -4\.0\] +\| 3 /)
-  expect(text).toMatch(/PR-SGD-Momentum.*\*\*does not hold\*\*/)
-  expect(text).toContain(
-    'All runs: dataset cifar10, trainImages 50000, testImages 2000, partition iid, ',
+  expect(text).toMatch(
+    /ahead of D-SUM at alpha 0\.1 +\| holds +\| \+1\.0 \[\+1\.0, \+1\.0\] +\| 3 /,
   )
-  // The runs of 2 workers have 625 steps, one more than 156 rounds of 4. Those of 4 and 8 workers
-  // end with a round.
-  expect(text.match(/^\| [1248] .* \* \|/gm)).toEqual([
-    expect.stringMatching(/^\| 2 +\| 0.004 +\| 4 /),
-  ])
-  expect(text).toContain('These runs end in the middle of a round.')
-  expect(await readFile(path.join(folder, 'figures/pr-sgd-minutes.svg'), 'utf8')).toMatch(
-    /^<svg .*>2 workers .*Z" fill="#0072b2"/s,
+  expect(text).toMatch(/UMP: `minutes`.*comparisons hold/)
+  expect(text).toContain('All runs: dataset cifar10, trainImages 50000, testImages 2000, ')
+  expect(await readFile(path.join(folder, 'figures/ump-minutes.svg'), 'utf8')).toMatch(
+    /^<svg .*>GT-DSUM is ahead .*Z" fill="#0072b2"/s,
   )
 
   await writeFile(page, `# By hand\n${text.slice(text.indexOf('\n'))}\n## Also by hand\n`)
-  await writeReport(page, await sweepsIn(path.join(folder, 'pr-sgd-minutes')))
+  await writeReport(page, await sweepsIn(path.join(folder, 'ump-minutes')))
   expect(await readFile(page, 'utf8')).toBe(
     `# By hand\n${text.slice(text.indexOf('\n'))}\n## Also by hand\n`,
+  )
+})
+
+it('marks the local models of runs that end in the middle of a round', async () => {
+  await writeSweep('ump')
+  const [sweep] = await sweepsIn(folder)
+  const [[key, config]] = sweep.configs
+  const configs = new Map(sweep.configs).set(key, { ...config, steps: config.steps + 1 })
+  expect(reportOf([sweep], 'figures').page).not.toContain('middle of a round')
+  const { page } = reportOf([{ ...sweep, configs }], 'figures')
+  expect(page.match(/^\| ring .* \* +\|/gm)).toHaveLength(1)
+  expect(page).toContain('These runs end in the middle of a round.')
+})
+
+it('has a table of speedups for a claim about the steps to a loss', async () => {
+  const sweeps = await sweepsIn(path.join(projectFolder, 'docs/results/pr-sgd-minutes.json'))
+  expect(reportOf(sweeps, 'figures').page).toMatch(
+    /8 workers that exchange every 4 steps \| [a-z ]+\| \d\.\d \[\d\.\d, \d+\.\d\] +\| 0\.25 +\| 5 /,
   )
 })
 
@@ -124,8 +135,8 @@ it('has benchmarks in a table of their own, beside what others have published', 
 })
 
 it('draws the rows of a sweep that tests no claim, also as a figure of its own', async () => {
-  await writeSweep('pr-sgd')
-  const file = path.join(folder, 'pr-sgd-minutes/summary.json')
+  await writeSweep('ump')
+  const file = path.join(folder, 'ump-minutes/summary.json')
   const summary = JSON.parse(await readFile(file, 'utf8'))
   const evaluation = {
     epoch: 1,

@@ -1,8 +1,8 @@
-import type { ChartLine } from '../../../../app/api/charts.ts'
+import type { ChartLine, FreezeMark } from '../../../../app/api/charts.ts'
 import { type ChartRow, highKey, lowKey } from '../../../../app/api/charts.ts'
 import { commonSettings } from '../../../../app/api/records.ts'
 import { workerColor } from '../../../../app/api/widgets.ts'
-import type { RunConfig } from '../../../../engine/index.ts'
+import { findFreezeStep, type RunConfig } from '../../../../engine/index.ts'
 import {
   type FigureAxisName,
   figureAxes,
@@ -47,7 +47,7 @@ export const curvesOf = (summary: Pick<SweepSummary, 'table' | 'runs'>): SweepCu
 export function chartOf(
   curves: readonly PlottedCurve[],
   axis: FigureAxisName = 'steps',
-): { rows: ChartRow[]; lines: ChartLine[] } {
+): { rows: ChartRow[]; lines: ChartLine[]; freezes: FreezeMark[] } {
   const rows = new Map<number, ChartRow>()
   for (const { rank, points } of curves)
     for (const point of points) {
@@ -76,7 +76,18 @@ export function chartOf(
       width: 1.75,
       ofSeeds: true,
     }))
-  return { rows: [...rows.values()].sort((a, b) => a.x - b.x), lines }
+  const freezes = curves.flatMap((curve) => findFreezeMark(curve, axis) ?? [])
+  return { rows: [...rows.values()].sort((a, b) => a.x - b.x), lines, freezes }
+}
+
+/** Every axis grows evenly with the steps, so the last point gives the scale. */
+function findFreezeMark(curve: PlottedCurve, axis: FigureAxisName): FreezeMark | null {
+  const { rank, method, points, color = workerColor(rank) } = curve
+  const step = method.config && findFreezeStep(method.config)
+  const last = points.at(-1)
+  if (!step || !last || points.length < 2) return null
+  const x = (figureAxes[axis].of(last) * step) / last.step
+  return x > 0 ? { x, color } : null
 }
 
 export const scoreOf = ({ r2, accuracy }: SweepRow) => r2 ?? accuracy

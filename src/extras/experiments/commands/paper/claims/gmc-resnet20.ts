@@ -42,13 +42,13 @@ export const gmcResnet20: Claim = {
   seeds: { night: startPageSeeds },
   comparisons: [
     {
-      says: 'GMC is ahead of DGC in the start page’s full run',
+      says: 'GMC is ahead of a tuned DGC on skewed data',
       more: [{ ...startPageRun, algorithm: 'gmc' }],
       less: [{ ...startPageRun, ...dgcRow }],
       from: 0,
     },
     {
-      says: 'GMC is ahead of DGC after the paper’s 200 epochs',
+      says: 'GMC is ahead of DGC on skewed data',
       more: [{ recipe: undefined, algorithm: 'gmc' }],
       less: [{ recipe: undefined, ...dgcRow }],
       from: 0,

@@ -17,7 +17,12 @@ export interface GmcMethod {
 }
 
 /** Each pair is an accuracy and its RCC. */
-const withTopK = (title: string, row: WantedSettings, iid: number[], skewed: number[]) => ({
+const withTopK = (
+  title: string,
+  row: WantedSettings,
+  iid: number[],
+  skewed: number[],
+): GmcMethod => ({
   title,
   row: { ...row, 'compressor.perTensor': undefined },
   published: {
@@ -26,7 +31,7 @@ const withTopK = (title: string, row: WantedSettings, iid: number[], skewed: num
   },
 })
 
-const withBlocks = (title: string, algorithm: string, iid: number, skewed: number) => ({
+const withBlocks = (title: string, algorithm: string, iid: number, skewed: number): GmcMethod => ({
   title,
   row: { algorithm, 'compressor.perTensor': true },
   published: {

@@ -86,7 +86,7 @@ export const mainModels: Claim = {
   },
   comparisons: [
     ahead('GT-DSUM is ahead of D-SUM', gtDsum(1), { algorithm: 'd-sum' }),
-    ahead('GT-DSUM is ahead of itself without tracking', gtDsum(1), gtDsum(0)),
+    ahead('GT-DSUM is ahead of its control without tracking', gtDsum(1), gtDsum(0)),
     ahead(
       'GT-Muon is ahead of Muon with gossip alone',
       { algorithm: 'gt-muon' },

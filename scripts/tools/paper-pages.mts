@@ -1,0 +1,157 @@
+/* What the page “Papers”, the README and the manual show of the papers. headlines.mts writes it. */
+
+import { paperIds, papers } from '../../src/app/base/papers.ts'
+import type { Findings, SpeedupSeries } from '../../src/app/papers/findings.ts'
+import { formatDifference, formatSigned, formatSpeedup } from '../../src/app/papers/texts.ts'
+import { meanOf } from '../../src/engine/index.ts'
+import {
+  gmcMethods,
+  gmcTables,
+} from '../../src/extras/experiments/commands/paper/claims/gmc-tables.ts'
+import { drawDifferences } from '../../src/extras/experiments/commands/report/drawings.ts'
+import { svgOf } from '../../src/extras/experiments/figures/drawing.ts'
+import { drawFigure, figureWidths } from '../../src/extras/experiments/figures/figure.ts'
+import { isRow } from '../../src/extras/experiments/sweep/rows.ts'
+import { estimateText } from '../../src/extras/experiments/sweep/table.ts'
+import { markdownTable } from '../../src/library/index.ts'
+import {
+  type EvaluatedExperiment,
+  gmcExperiments,
+  listExperiments,
+  readResults,
+  speedupsByInterval,
+  speedupsByWorkers,
+  umpExperiments,
+} from './paper-experiments.mts'
+import { findRow, planCompressionRaces, planSpeedupRaces } from './paper-races.mts'
+import { verdicts } from './paper-verdicts.mts'
+
+const formatTable = (header: string[], rows: string[][]) =>
+  markdownTable(header, rows, { isAligned: false })
+
+export function formatFindings(): string {
+  const findings: Findings = {
+    'pr-sgd': {
+      verdict: verdicts['pr-sgd'],
+      byWorkers: speedupsByWorkers,
+      byInterval: speedupsByInterval,
+      races: planSpeedupRaces(),
+    },
+    ump: { verdict: verdicts.ump, experiments: listExperiments(umpExperiments) },
+    gmc: {
+      verdict: verdicts.gmc,
+      experiments: listExperiments(gmcExperiments),
+      races: planCompressionRaces(),
+    },
+  }
+  // The last digits of a logarithm depend on the version of Node.
+  const round = (_: string, value: unknown) =>
+    typeof value === 'number' && !Number.isInteger(value) ? Number(value.toPrecision(6)) : value
+  return `${JSON.stringify(findings, round)}\n`
+}
+
+/** For the README. */
+export const tabulateVerdicts = (): string =>
+  formatTable(
+    ['paper', 'its claim', 'what we measured, with 95 % intervals'],
+    paperIds.map((id) => {
+      const { name, arxiv, claim } = papers[id]
+      return [`[${name}](https://arxiv.org/abs/${arxiv})`, claim, verdicts[id]]
+    }),
+  )
+
+export function tabulateSpeedups(
+  series: readonly SpeedupSeries[],
+  across: 'workers' | 'period',
+): string {
+  const places = series.flatMap(({ points }) => points.map((point) => point[across]))
+  const columns = [...new Set(places)].sort((a, b) => a - b)
+  const hasBounds = across === 'period'
+  const rows = series.map(({ title, points, theoremBound }) => [
+    title,
+    ...columns.map((column) => {
+      const point = points.find((one) => one[across] === column)
+      return point ? formatSpeedup(point) : '-'
+    }),
+    ...(hasBounds ? [theoremBound?.toFixed(1) ?? '-'] : []),
+  ])
+  const header = hasBounds
+    ? ['steps between averages', ...columns.map(String), 'the theorem’s longest interval']
+    : ['workers', ...columns.map(String)]
+  return formatTable(header, rows)
+}
+
+export function drawSpeedups(): string {
+  const lines = speedupsByWorkers.map(({ title, points }) => ({
+    name: title.replace('α', 'alpha'),
+    points: [
+      { x: 1, y: 1, low: 1, high: 1 },
+      ...points.map(({ workers, mean, interval }) => ({
+        x: workers,
+        y: mean,
+        low: interval?.[0],
+        high: interval?.[1],
+      })),
+    ],
+  }))
+  const mostWorkers = Math.max(...lines.flatMap(({ points }) => points.map(({ x }) => x)))
+  const diagonal = { name: 'linear speedup', points: [1, mostWorkers].map((x) => ({ x, y: x })) }
+  const figure = {
+    title: 'Speedup against the number of workers',
+    x: { label: 'Workers', log: true },
+    y: { label: 'Speedup', log: true },
+    lines: [...lines, diagonal],
+  }
+  return svgOf(drawFigure(figure, figureWidths.page))
+}
+
+export function tabulateDifferences(experiments: Record<string, EvaluatedExperiment>): string {
+  const rows = listExperiments(experiments).flatMap(({ title, differences }) =>
+    differences.map((difference, i) => [
+      i === 0 ? title : '',
+      difference.title,
+      formatDifference(difference),
+      difference.published === undefined ? '-' : formatSigned(difference.published),
+    ]),
+  )
+  return formatTable(['runs', 'difference', 'points', 'published'], rows)
+}
+
+export function drawExperiments(experiments: Record<string, EvaluatedExperiment>): string {
+  const compared = Object.values(experiments).flatMap(({ title, compared }) =>
+    compared.map((one) => ({
+      ...one,
+      comparison: { ...one.comparison, says: `${title}: ${one.comparison.says}` },
+    })),
+  )
+  return svgOf(drawDifferences(compared))
+}
+
+/** Tables 1, 2 and 4 of the GMC paper, as far as they have run. */
+export function tabulateGmcMethods(): string {
+  const results = readResults(gmcTables, 'night')
+  const rows = (['iid', 'dirichlet'] as const).flatMap((partition) =>
+    Object.values(gmcMethods).flatMap(({ title, row, published }) => {
+      const wanted = { ...row, partition }
+      const measured = results.table.find(({ settings }) => isRow(settings, wanted))
+      if (!measured?.accuracy) return []
+      const costs = findRow(results, wanted).runs.map((run) =>
+        Number(run.relativeCommunicationCost),
+      )
+      const { accuracy, rcc, place } = published[partition]
+      return [
+        [
+          partition === 'iid' ? 'IID' : 'α 0.1',
+          title,
+          String(measured.tuned?.learningRate),
+          estimateText(measured.accuracy),
+          `${(100 * meanOf(costs)).toFixed(2)} %`,
+          `${accuracy.toFixed(2)} % (${place})`,
+          rcc ? `${rcc} %` : '-',
+        ],
+      ]
+    }),
+  )
+  const header = ['shards', 'method', 'learning rate', 'accuracy', 'RCC', 'published', 'its RCC']
+  return formatTable(header, rows)
+}

@@ -1,0 +1,90 @@
+/*
+ * A forest plot: each difference of accuracy with its confidence interval, and the published one.
+ * It is a table, so that a screen reader gets the same numbers.
+ */
+
+import { niceTicks, placeOn } from '../../library/index.ts'
+import type { Difference, Experiment } from './findings.ts'
+import { formatDifference, formatSigned, paperTexts as words } from './texts.ts'
+
+/** Returns the distance of a difference from the left end of the axis, in per cent. */
+type Scale = (points: number) => string
+
+export function DifferenceFigure({ experiments }: { experiments: readonly Experiment[] }) {
+  const all = experiments.flatMap(({ differences }) => differences)
+  const values = all.flatMap(({ mean, interval, published = 0 }) => [
+    mean,
+    published,
+    ...(interval ?? []),
+  ])
+  const range = { min: Math.min(0, ...values), max: Math.max(0, ...values) }
+  const { domain, ticks } = niceTicks(range, { log: false, count: 4 })
+  const scale: Scale = (points) => `${100 * placeOn(domain, false, points)}%`
+  const hasPublished = all.some(({ published }) => published !== undefined)
+  return (
+    <table className="differences">
+      <caption className="dim">{words.differences.caption}</caption>
+      <thead>
+        <tr>
+          <th scope="col">{words.differences.comparison}</th>
+          <td className="difference-plot">
+            <svg height={16} aria-hidden="true">
+              {ticks.map((tick) => (
+                <text key={tick} x={scale(tick)} y={13}>
+                  {tick}
+                </text>
+              ))}
+            </svg>
+          </td>
+          <th scope="col">{words.differences.measured}</th>
+          {hasPublished && <th scope="col">{words.differences.published}</th>}
+        </tr>
+      </thead>
+      {experiments.map(({ title, differences }) => (
+        <tbody key={title}>
+          <tr>
+            <th scope="rowgroup" colSpan={hasPublished ? 4 : 3}>
+              {title}
+            </th>
+          </tr>
+          {differences.map((difference) => (
+            <tr key={difference.title}>
+              <th scope="row">{difference.title}</th>
+              <td className="difference-plot">
+                <Whisker difference={difference} scale={scale} />
+              </td>
+              <td>{formatDifference(difference)}</td>
+              {hasPublished && (
+                <td>{difference.published !== undefined && formatSigned(difference.published)}</td>
+              )}
+            </tr>
+          ))}
+        </tbody>
+      ))}
+    </table>
+  )
+}
+
+function Whisker({ difference, scale }: { difference: Difference; scale: Scale }) {
+  const { mean, interval, published } = difference
+  return (
+    <svg height={26} aria-hidden="true">
+      <line className="zero" x1={scale(0)} x2={scale(0)} y2="100%" />
+      {published !== undefined && (
+        <svg x={scale(published)} y="50%" aria-hidden="true">
+          <path className="published" d="M0 -6L6 0L0 6L-6 0Z" />
+        </svg>
+      )}
+      {interval && (
+        <line
+          className="measured"
+          x1={scale(interval[0])}
+          x2={scale(interval[1])}
+          y1="50%"
+          y2="50%"
+        />
+      )}
+      <circle className="measured" cx={scale(mean)} cy="50%" r={3.5} />
+    </svg>
+  )
+}

@@ -1,0 +1,90 @@
+import { type ReactNode, useEffect, useId, useRef } from 'react'
+import { findAlgorithm, linesOf } from '../../engine/index.ts'
+import { type PaperId, papers } from '../base/papers.ts'
+import { siteLinks } from '../base/site.ts'
+import { useLab } from '../lab/store.ts'
+import { paperTexts as words } from './texts.ts'
+
+interface Props {
+  id: PaperId
+  verdict: string
+  /** its figure and its button */
+  children: ReactNode
+}
+
+export function PaperSection({ id, verdict, children }: Props) {
+  const { name, title, authors, arxiv, claim } = papers[id]
+  const headingId = useId()
+  const section = useRef<HTMLElement>(null)
+  const isAskedFor = useLab(({ paper }) => paper === id)
+  useEffect(() => {
+    if (!isAskedFor) return
+    section.current?.focus({ preventScroll: true })
+    section.current?.scrollIntoView()
+  }, [isAskedFor])
+  return (
+    <section ref={section} className="paper" aria-labelledby={headingId} tabIndex={-1}>
+      <header>
+        <h2 id={headingId}>{name}</h2>
+        <p className="dim">
+          {authors}:{' '}
+          <a href={`https://arxiv.org/abs/${arxiv}`} target="_blank" rel="noreferrer">
+            {title}
+          </a>
+        </p>
+      </header>
+      <dl>
+        <dt>{words.claim}</dt>
+        <dd>{claim}</dd>
+        <dt>{words.verdict}</dt>
+        <dd>{verdict}</dd>
+      </dl>
+      {children}
+      <Sources id={id} />
+    </section>
+  )
+}
+
+/** What somebody needs who wants to check the figure. */
+function Sources({ id }: { id: PaperId }) {
+  const { algorithms, experiments, scene } = papers[id]
+  const labCommand = useLab(({ meeting }) => meeting.command) ?? 'node scripts/lab.mjs'
+  const commands = experiments.map((name) => `${labCommand} paper ${name} --scale night`)
+  return (
+    <div className="paper-sources">
+      {algorithms.map((algorithm) => (
+        <Pseudocode key={algorithm} algorithm={algorithm} />
+      ))}
+      <div className="wide">
+        <h3>{words.repeat}</h3>
+        <pre>{commands.join('\n')}</pre>
+        <p>
+          <a
+            href={`manual/docs/results.html#${words.manualSections[id]}`}
+            target="_blank"
+            rel="noreferrer"
+          >
+            {words.manual}
+          </a>{' '}
+          ·{' '}
+          <a href={`${siteLinks.Playground}?show=${scene}`} target="_blank" rel="noreferrer">
+            {words.playground}
+          </a>
+        </p>
+      </div>
+      <p className="dim wide">{words.caveats[id]}</p>
+    </div>
+  )
+}
+
+function Pseudocode({ algorithm }: { algorithm: string }) {
+  const definition = findAlgorithm(algorithm)
+  if (!definition) return null
+  return (
+    <div>
+      <h3>{definition.title}</h3>
+      <pre>{linesOf(definition, definition.hyperparameters.parse({}))}</pre>
+      <p className="dim">src/engine/algorithms/{algorithm}.ts</p>
+    </div>
+  )
+}

@@ -1,0 +1,60 @@
+/*
+ * What the lab's experiments say about each paper. scripts/tools/headlines.mts computes
+ * findings.json from the raw data in docs/results, and a test keeps the two equal.
+ */
+
+import type { StoredConfig } from '../../engine/index.ts'
+
+/** A mean over seeds. `interval` is its 95 % confidence interval, which one seed does not have. */
+export interface Measured {
+  mean: number
+  interval: [low: number, high: number] | null
+  seeds: number
+}
+
+export interface SpeedupPoint extends Measured {
+  workers: number
+  /** the steps between two exchanges */
+  period: number
+  /** Some seeds did not reach the target loss. */
+  isUpperBound: boolean
+}
+
+export interface SpeedupSeries {
+  title: string
+  points: SpeedupPoint[]
+  /** for a series over intervals: the longest one that the theorem covers, with a constant of 1 */
+  theoremBound?: number
+}
+
+/** A difference of test accuracy in percentage points, between runs with the same seed. */
+export interface Difference extends Measured {
+  title: string
+  /** what the paper has */
+  published?: number
+}
+
+export interface Experiment {
+  title: string
+  differences: Difference[]
+}
+
+/** Runs that the page can train by itself: tuned rivals with the experiment's median seed. */
+export interface Race {
+  runs: { name: string; config: StoredConfig }[]
+  /** With it, the runs are compared by their steps to this loss, and otherwise by accuracy. */
+  targetLoss?: number
+}
+
+export type RacesByDataset = Record<'cifar10' | 'shapes10', Race>
+
+export interface Findings {
+  'pr-sgd': {
+    verdict: string
+    byWorkers: SpeedupSeries[]
+    byInterval: SpeedupSeries[]
+    races: RacesByDataset
+  }
+  ump: { verdict: string; experiments: Experiment[] }
+  gmc: { verdict: string; experiments: Experiment[]; races: RacesByDataset }
+}
