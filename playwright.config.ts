@@ -1,9 +1,10 @@
 import { defineConfig } from '@playwright/test'
-import { chromiumFlags, findChromium } from './setup/chromium.mjs'
+import { chromiumFlags, findChromium, gpuFlags } from './setup/chromium.mjs'
 import { placeFor } from './setup/places.mjs'
 
 export default defineConfig({
   testDir: 'e2e',
+  globalSetup: './scripts/test/before-playwright.mjs',
   outputDir: placeFor('test-results'),
   // A test that passes only the second time is a failing test.
   retries: 0,
@@ -21,7 +22,7 @@ export default defineConfig({
     launchOptions: {
       executablePath: findChromium() ?? undefined,
       args: [
-        ...chromiumFlags,
+        ...(process.env.TABSWARM_REAL_GPU ? gpuFlags() : chromiumFlags),
         // Another name of this computer, as other devices have.
         '--host-resolver-rules=MAP lab.test 127.0.0.1',
         // A camera that shows a green picture that moves. Only tests with the permission can use

@@ -105,8 +105,9 @@ test('two tabs train a small network on wgsl as on the CPU, and the dashboard sh
 
   await tabs[0].page.getByRole('button', { name: 'Details' }).click()
   const line = tabs[0].page.locator('.member-backend').first()
-  for (const text of ['wgsl', 'self-test passed', /software/i])
-    await expect(line).toContainText(text)
+  for (const text of ['wgsl', 'self-test passed']) await expect(line).toContainText(text)
+  if (process.env.TABSWARM_REAL_GPU) await expect(line).not.toContainText(/software/i)
+  else await expect(line).toContainText(/software/i)
 })
 
 test('two tabs train ResNet20 on wgsl as on the CPU, through the freeze of BatchNorm', async () => {

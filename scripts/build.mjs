@@ -4,6 +4,7 @@ import { spawnSync } from 'node:child_process'
 import path from 'node:path'
 import { parseArgs } from 'node:util'
 import { completeBuild, projectFolder, runScript, setUp } from '../setup/index.mjs'
+import { createProgramEnvironment } from '../setup/steps.mjs'
 
 const flags = process.argv.slice(2)
 const { outDir = 'dist', help } = parseArgs({
@@ -14,7 +15,8 @@ const vite = path.join(projectFolder, 'node_modules/vite/bin/vite.js')
 
 await runScript(async () => {
   if (flags.length === 0) return setUp({ build: true, manual: true })
+  const env = createProgramEnvironment()
   process.exitCode =
-    spawnSync(process.execPath, [vite, 'build', ...flags], { stdio: 'inherit' }).status ?? 1
+    spawnSync(process.execPath, [vite, 'build', ...flags], { stdio: 'inherit', env }).status ?? 1
   if (process.exitCode === 0 && !help) await completeBuild(outDir, console.log)
 })

@@ -18,3 +18,8 @@ export declare function findChromium(): string | null
  * tried.
  */
 export declare function ensureChromium(say: (line: string) => void): string
+/** Where browsers that the lab can drive are usually installed, the preferred ones first. */
+export declare function listUsualPlaces(where?: {
+  platform?: NodeJS.Platform
+  env?: NodeJS.ProcessEnv
+}): string[]

@@ -1,14 +1,24 @@
 // Finds or installs Chromium, and has the flags with which the lab starts it. This file only uses
 // Node's own modules, because set-up runs before packages are installed.
 import { spawnSync } from 'node:child_process'
-import { accessSync, constants, existsSync, readdirSync, statSync } from 'node:fs'
+import {
+  accessSync,
+  closeSync,
+  constants,
+  existsSync,
+  mkdtempSync,
+  openSync,
+  readdirSync,
+  statSync,
+} from 'node:fs'
 import { createRequire } from 'node:module'
+import { homedir, tmpdir } from 'node:os'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 
 const projectFolder = fileURLToPath(new URL('..', import.meta.url))
-const PLAYWRIGHT_LIMIT_MS = 180_000
-const PACKAGE_LIMIT_MS = 300_000
+/** What Debian recommends beside them would be a hundred more packages, and a daemon. */
+const APT_INSTALL = ['install', '-y', '--no-install-recommends', 'chromium', 'fonts-liberation']
 
 /**
  * Playwright sets these itself. They must be named again, because a second --enable-features or
@@ -103,23 +113,23 @@ export function ensureChromium(say) {
   if (existing) return existing
   const tried = [
     'TABSWARM_CHROMIUM is not set',
-    'no chromium or google-chrome in PATH or the usual places',
+    'no Chromium, Chrome or Edge in PATH or the usual places',
   ]
-  say('no Chromium here; trying: playwright install chromium')
-  tried.push(
-    attempt(process.execPath, [playwrightProgram(), 'install', 'chromium'], PLAYWRIGHT_LIMIT_MS),
-  )
+  const logFile = path.join(mkdtempSync(path.join(tmpdir(), 'tabswarm-')), 'chromium.log')
+  say(`no Chromium here; downloading Playwright's, which can take minutes. Log: ${logFile}`)
+  const download = [playwrightProgram(), 'install', '--no-shell', 'chromium']
+  tried.push(attempt(process.execPath, download, logFile))
   const downloaded = fromPlaywright()
   if (downloaded) return downloaded
   if (process.platform === 'linux' && process.getuid?.() === 0) {
-    say('trying: apt-get install -y chromium')
-    attempt('apt-get', ['update'], PACKAGE_LIMIT_MS)
-    tried.push(attempt('apt-get', ['install', '-y', 'chromium'], PACKAGE_LIMIT_MS))
+    say(`that failed; running: apt-get ${APT_INSTALL.join(' ')}`)
+    attempt('apt-get', ['update'], logFile)
+    tried.push(attempt('apt-get', APT_INSTALL, logFile))
     const packaged = installed()
     if (packaged) return packaged
   } else tried.push("the distribution's package was not tried (needs root on Debian or Ubuntu)")
   throw new Error(
-    `No Chromium. Tried:\n${tried.map((line) => `  - ${line}`).join('\n')}\nInstall Chromium or Chrome, or set TABSWARM_CHROMIUM to its executable.`,
+    `No Chromium. Tried:\n${tried.map((line) => `  - ${line}`).join('\n')}\n${logFile} has the details. Install Chromium, Chrome or Edge, or set TABSWARM_CHROMIUM to its executable.`,
   )
 }
 
@@ -139,20 +149,26 @@ function installed() {
   const candidates = folders.flatMap((folder) =>
     names.map((name) => path.join(folder, process.platform === 'win32' ? `${name}.exe` : name)),
   )
-  return [...candidates, ...usualPlaces()].find(isExecutable) ?? null
+  return [...candidates, ...listUsualPlaces()].find(isExecutable) ?? null
 }
 
-function usualPlaces() {
-  switch (process.platform) {
+/** Edge is a Chromium too, and comes with Windows. It is last, because no test has run in it. */
+export function listUsualPlaces({ platform = process.platform, env = process.env } = {}) {
+  switch (platform) {
     case 'darwin':
-      return [
-        '/Applications/Google Chrome.app/Contents/MacOS/Google Chrome',
-        '/Applications/Chromium.app/Contents/MacOS/Chromium',
+      return ['Google Chrome', 'Chromium', 'Microsoft Edge'].flatMap((name) =>
+        ['/', homedir()].map((root) =>
+          path.join(root, `Applications/${name}.app/Contents/MacOS/${name}`),
+        ),
+      )
+    case 'win32': {
+      const folders = [env.PROGRAMFILES, env['PROGRAMFILES(X86)'], env.LOCALAPPDATA].filter(Boolean)
+      const programs = [
+        'Google/Chrome/Application/chrome.exe',
+        'Microsoft/Edge/Application/msedge.exe',
       ]
-    case 'win32':
-      return [process.env.PROGRAMFILES, process.env['PROGRAMFILES(X86)'], process.env.LOCALAPPDATA]
-        .filter(Boolean)
-        .map((folder) => path.join(folder, 'Google/Chrome/Application/chrome.exe'))
+      return programs.flatMap((program) => folders.map((folder) => path.join(folder, program)))
+    }
     default:
       return [
         '/usr/bin/chromium',
@@ -160,6 +176,7 @@ function usualPlaces() {
         '/usr/lib/chromium/chromium',
         '/snap/bin/chromium',
         '/opt/google/chrome/chrome',
+        '/opt/microsoft/msedge/msedge',
       ]
   }
 }
@@ -184,18 +201,21 @@ function playwrightProgram() {
   )
 }
 
-/** Runs a command, and describes in one line how it ended. */
-function attempt(command, args, limitMs) {
+/**
+ * Runs a command, and describes in one line how it ended. It has no time limit, because a slow
+ * download may be long, and both installers give up a connection that has stalled.
+ */
+function attempt(command, args, logFile) {
+  const log = openSync(logFile, 'a')
   const { status, signal, error } = spawnSync(command, args, {
-    stdio: ['ignore', 2, 2],
-    timeout: limitMs,
+    stdio: ['ignore', log, log],
     cwd: projectFolder,
     env: { ...process.env, DEBIAN_FRONTEND: 'noninteractive' },
   })
+  closeSync(log)
   const shown = `${command} ${args.join(' ')}`
-  if (signal || error?.code === 'ETIMEDOUT') return `${shown}: gave up after ${limitMs / 1000} s`
   if (error) return `${shown}: ${error.message}`
-  return `${shown}: ended with ${status}${status === 0 ? ', but no browser was found after it' : ''}`
+  return `${shown}: ended with ${signal ?? status}${status === 0 ? ', but no browser was found after it' : ''}`
 }
 
 function isExecutable(file) {

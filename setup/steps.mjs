@@ -1,19 +1,29 @@
 // @ts-check
 // How a step of set-up runs other programs, and shows that it is still working.
-import { spawn } from 'node:child_process'
+import { spawn, spawnSync } from 'node:child_process'
 import { projectFolder, SetupError } from './project.mjs'
 
 const HEARTBEAT_MS = 5_000
 /**
- * npm passes its settings on to scripts in these variables. A nested npm would refuse the first
- * with EALLOWSCRIPTS (npm/cli#9912). With the others, it would download to another folder, or not
- * at all.
+ * Programs of set-up do not get these variables. npm passes its settings on to scripts in the first
+ * three: a nested npm would refuse the first with EALLOWSCRIPTS (npm/cli#9912), and with the others
+ * download to another folder, or not at all. With the last, Vite would build React's development
+ * version.
  */
-const OUTER_NPM_SETTINGS = [
+const WITHHELD_VARIABLES = [
   'npm_config_allow_scripts',
   'npm_config_pack_destination',
   'npm_config_dry_run',
+  'node_env',
 ]
+const ENDING_SIGNALS = /** @type {const} */ (['SIGINT', 'SIGTERM'])
+
+export function createProgramEnvironment() {
+  const variables = Object.entries(process.env)
+  return Object.fromEntries(
+    variables.filter(([name]) => !WITHHELD_VARIABLES.includes(name.toLowerCase())),
+  )
+}
 
 /** @typedef {(line: string) => void} Log */
 
@@ -46,11 +56,7 @@ export async function runStep(title, log, work) {
  * @returns {Promise<void>}
  */
 export function runProgram(command, args, failure, { cwd = projectFolder } = {}) {
-  const env = Object.fromEntries(
-    Object.entries(process.env).filter(
-      ([name]) => !OUTER_NPM_SETTINGS.includes(name.toLowerCase()),
-    ),
-  )
+  const env = createProgramEnvironment()
   /** @type {import('node:child_process').SpawnOptions} */
   const options = { cwd, env, stdio: ['ignore', 'pipe', 'pipe'] }
   // On Windows, npm is a script for the shell, and Node warns of separate arguments for a shell
@@ -59,6 +65,7 @@ export function runProgram(command, args, failure, { cwd = projectFolder } = {})
   const child = needsShell
     ? spawn([command, ...args].join(' '), { ...options, shell: true })
     : spawn(command, args, options)
+  endWithThisProcess(child, needsShell)
   /** @type {Buffer[]} */
   const output = []
   for (const stream of [child.stdout, child.stderr])
@@ -73,6 +80,29 @@ export function runProgram(command, args, failure, { cwd = projectFolder } = {})
       reject(new SetupError(`${failure} (${command} ended with ${signal ?? code})`))
     })
   })
+}
+
+/**
+ * After Ctrl-C, npm would finish its downloads unseen, and then delete what it has installed, under
+ * the hands of the next start. So it is killed; the next start installs what is missing.
+ * @param {import('node:child_process').ChildProcess} child
+ * @param {boolean} isWindowsShell
+ */
+function endWithThisProcess(child, isWindowsShell) {
+  const stopListening = () => {
+    for (const signal of ENDING_SIGNALS) process.off(signal, end)
+  }
+  /** @param {NodeJS.Signals} signal */
+  function end(signal) {
+    stopListening()
+    if (isWindowsShell) spawnSync('taskkill', ['/pid', String(child.pid), '/t', '/f'])
+    else child.kill('SIGKILL')
+    // A listener turns off the signal's usual effect, which this process must still have.
+    if (process.listenerCount(signal) === 0) process.kill(process.pid, signal)
+  }
+  // It comes first, so that it still counts the listeners that are called only once.
+  for (const signal of ENDING_SIGNALS) process.prependListener(signal, end)
+  child.once('close', stopListening)
 }
 
 /** @param {number} startedAt */

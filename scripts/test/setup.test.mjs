@@ -1,11 +1,14 @@
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import fs from 'node:fs/promises'
 import { hostname, tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { inProject, remove, renameWithRetries } from '../../setup/files.mjs'
+import { listUsualPlaces } from '../../setup/chromium.mjs'
+import { inProject, readTextOrNull, remove, renameWithRetries } from '../../setup/files.mjs'
 import { checkNode } from '../../setup/index.mjs'
-import { withLock } from '../../setup/lock.mjs'
+import { isAlive, withLock } from '../../setup/lock.mjs'
 import { planInstallation } from '../../setup/packages.mjs'
 import { runProgram, runStep } from '../../setup/steps.mjs'
 
@@ -79,6 +82,33 @@ it('a nested npm writes into its own folder, whatever the outer `npm pack` was t
   writeFileSync(path.join(folder, 'package.json'), '{ "name": "texts", "version": "1.0.0" }')
   await runProgram('npm', ['pack'], 'It could not be packed.', { cwd: folder })
   expect(await fs.readdir(folder)).toContain('texts-1.0.0.tgz')
+})
+
+it('builds without the NODE_ENV of the shell', async () => {
+  vi.stubEnv('NODE_ENV', 'development')
+  const program = 'process.exitCode = Number("NODE_ENV" in process.env)'
+  await expect(runProgram(process.execPath, ['-e', program], 'It is set.')).resolves.toBeUndefined()
+})
+
+it.skipIf(process.platform === 'win32')('Ctrl-C ends an installer that ignores it', async () => {
+  const pidFile = path.join(folder, 'pid')
+  const installer = `process.on('SIGINT', () => {}); fs.writeFileSync(${JSON.stringify(pidFile)}, String(process.pid)); setTimeout(() => {}, 600_000)`
+  const program = `import('./setup/steps.mjs').then(({ runProgram }) => runProgram(process.execPath, ['-e', process.argv[1]], ''))`
+  const setUp = spawn(process.execPath, ['-e', program, installer], { cwd: inProject() })
+  const readPid = () => Number(readTextOrNull(pidFile))
+  await expect.poll(readPid).toBeGreaterThan(0)
+  setUp.kill('SIGINT')
+  expect(await once(setUp, 'exit')).toEqual([null, 'SIGINT'])
+  await expect.poll(() => isRunning(readPid())).toBe(false)
+})
+
+/** In a container without an init process, an orphan that has ended stays as a zombie. */
+const isRunning = (pid) => isAlive(pid) && !/\) Z /.test(readTextOrNull(`/proc/${pid}/stat`) ?? '')
+
+it.each(['win32', 'darwin', 'linux'])('looks for Edge on %s, after Chrome', (platform) => {
+  const places = listUsualPlaces({ platform, env: { PROGRAMFILES: 'C:/Program Files' } })
+  expect(places[0]).toMatch(/chrom/i)
+  expect(places.at(-1)).toMatch(/edge/i)
 })
 
 it('says every five seconds that a step is still working', async () => {
