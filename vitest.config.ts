@@ -87,6 +87,8 @@ export default defineConfig({
           browser: {
             enabled: true,
             headless: true,
+            // Windows may reserve ports from 49152 on, where Vitest's default lies.
+            api: { port: 43_315 },
             screenshotFailures: false,
             provider: playwright({
               launchOptions: { executablePath: findChromium() ?? undefined, args: chromiumFlags },

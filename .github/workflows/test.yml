@@ -1,7 +1,10 @@
-# Runs `npm test` for every pull request, with the oldest and the newest Node that the lab is tested on, and all other tests once.
+# Runs `npm test` for every push and pull request, with the oldest and the newest Node that the lab is tested on, and on Windows.
+# All other tests run once, and a Mac trains the two main models on its real GPU.
 name: Test
 
 on:
+  push:
+    branches: [main]
   pull_request:
   workflow_dispatch:
 
@@ -14,12 +17,15 @@ concurrency:
 
 jobs:
   test:
-    runs-on: ubuntu-latest
+    runs-on: ${{ matrix.os }}
     timeout-minutes: 30
     strategy:
       fail-fast: false
       matrix:
-        node: [20, 24]
+        include:
+          - { os: ubuntu-latest, node: 20 }
+          - { os: ubuntu-latest, node: 24 }
+          - { os: windows-latest, node: 24 }
     steps:
       - uses: actions/checkout@v7
         with:
@@ -45,11 +51,27 @@ jobs:
         with:
           node-version: 24
           cache: npm
-      # Tests that lack CIFAR-10 or naga are skipped, and counted.
+      # Without CIFAR-10, its tests would be skipped, so a failed download fails the job.
       - if: matrix.group == 'node' || matrix.group == 'e2e'
-        run: npm run -s lab -- datasets cifar10
+        run: node scripts/lab.mjs datasets cifar10
         timeout-minutes: 20
-        continue-on-error: true
       - if: matrix.group == 'node'
         run: cargo install naga-cli --locked --debug
       - run: npm run test:full -- --only ${{ matrix.group }}
+
+  real-gpu:
+    runs-on: macos-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v7
+        with:
+          node-version: 24
+          cache: npm
+      - run: npm ci
+      # These train a small network, ResNet20 and the ViT on Metal, and compare them with the CPU.
+      - run: npx playwright test main-job-webgpu --grep "on wgsl as on the CPU"
+        env:
+          TABSWARM_REAL_GPU: 1

@@ -6,18 +6,22 @@ import { expect, it } from 'vitest'
 import { unpackZip } from '../../engine/index.ts'
 import { openPieces } from './read-files.ts'
 
-it('reads an archive beyond 4 GiB, of which most is a hole here', async () => {
-  const folder = mkdtempSync(path.join(tmpdir(), 'tabswarm-pieces-'))
-  try {
-    const file = path.join(folder, 'large.zip')
-    writeFileSync(file, '')
-    truncateSync(file, 2 ** 32 + 7)
-    appendFileSync(file, zipSync({ 'cat/1.png': Uint8Array.of(1, 2, 3) }))
-    const found: [string, number[]][] = []
-    for await (const entry of unpackZip(file, await openPieces(file)))
-      found.push([entry.path, [...(await entry.read())]])
-    expect(found).toEqual([['cat/1.png', [1, 2, 3]]])
-  } finally {
-    rmSync(folder, { recursive: true })
-  }
-})
+// On Windows, the hole would be written as 4 GiB of zeros.
+it.skipIf(process.platform === 'win32')(
+  'reads an archive beyond 4 GiB, of which most is a hole here',
+  async () => {
+    const folder = mkdtempSync(path.join(tmpdir(), 'tabswarm-pieces-'))
+    try {
+      const file = path.join(folder, 'large.zip')
+      writeFileSync(file, '')
+      truncateSync(file, 2 ** 32 + 7)
+      appendFileSync(file, zipSync({ 'cat/1.png': Uint8Array.of(1, 2, 3) }))
+      const found: [string, number[]][] = []
+      for await (const entry of unpackZip(file, await openPieces(file)))
+        found.push([entry.path, [...(await entry.read())]])
+      expect(found).toEqual([['cat/1.png', [1, 2, 3]]])
+    } finally {
+      rmSync(folder, { recursive: true })
+    }
+  },
+)

@@ -60,9 +60,16 @@ it('finds the files that a pattern means, which Windows leaves to programs', asy
     'a [b].png',
     'notes.txt',
   ])
-  await writeFile(path.join(photos, 'what?.png'), '')
-  expect(parsed(path.join(photos, 'what?.png'))[0]).toEqual([path.join(photos, 'what?.png')])
   expect(() => parsed(path.join(photos, '*.gif'))).toThrow('has such a name')
+})
+
+/** Windows forbids `?` and `"` in names, and has no `sh`. */
+const itOnUnix = it.skipIf(process.platform === 'win32')
+
+itOnUnix('takes a file whose name looks like a pattern', async () => {
+  const file = path.join(folder, 'what?.png')
+  await writeFile(file, '')
+  expect(parsed(file)[0]).toEqual([file])
 })
 
 it('finds files in the folder where the user calls npm, and still writes results to the project', {
@@ -95,7 +102,7 @@ it('finds files in the folder where the user calls npm, and still writes results
   ).rejects.toThrow(/model\.safetensors cannot be read/)
 })
 
-it('quotes a path so that the shell reads it as one word', async () => {
+itOnUnix('quotes a path so that the shell reads it as one word', async () => {
   const file = path.join(folder, 'it’s $HOME "x" `y`', "a'b.txt")
   await mkdir(path.dirname(file), { recursive: true })
   await writeFile(file, 'found')
