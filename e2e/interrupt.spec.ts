@@ -90,7 +90,7 @@ test('a simulation goes on after Ctrl-C and after kill -9, and ends as if nothin
   expect(stopped.code, stopped.errors).toBe(130)
   const [name] = await readdir(out)
   const folder = path.join(out, name)
-  expect(stopped.errors).toContain(`to go on: npm run lab -- simulate --resume ${folder}`)
+  expect(stopped.errors).toContain(`to go on: node scripts/lab.mjs simulate --resume ${folder}`)
   const resume = ['simulate', '--resume', folder, '--json']
 
   expect((await interrupted(resume, 'SIGKILL')).code).toBeNull()
@@ -145,7 +145,7 @@ test('the command that Ctrl-C prints for a table of one’s own goes on with it'
     ['simulate', '--dataset', `table:${table}`, ...flags.split(' '), '--out', out],
     'SIGINT',
   )
-  const [, command] = /to go on: npm run lab -- (.*)/.exec(stopped.errors) ?? []
+  const [, command] = /to go on: node scripts\/lab.mjs (.*)/.exec(stopped.errors) ?? []
   const resumed = await interrupted([...command.replaceAll("'", '').split(' '), '--json'], 'SIGINT')
   expect(resumed.code, resumed.errors).toBe(130)
   const { run, config } = JSON.parse(stopped.output)

@@ -2,7 +2,7 @@
 // The file operations of set-up. Removing and copying are asynchronous: in Node 23 to 24.13,
 // `rmSync` crashes or does nothing on Windows if the path is not ASCII.
 import { createHash } from 'node:crypto'
-import { readdirSync, readFileSync } from 'node:fs'
+import { readdirSync, readFileSync, renameSync } from 'node:fs'
 import fs from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -35,6 +35,23 @@ export async function renameWithRetries(from, to, { platform = process.platform 
     await sleep(pauseMs)
   }
   await fs.rename(from, to)
+}
+
+/**
+ * The same for callers that cannot wait for a promise.
+ * @param {string} from
+ * @param {string} to
+ */
+export function renameWithRetriesSync(from, to) {
+  for (const pauseMs of process.platform === 'win32' ? RENAME_PAUSES_MS : []) {
+    try {
+      return renameSync(from, to)
+    } catch (error) {
+      if (!BUSY_CODES.includes(errorCode(error))) throw error
+    }
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, pauseMs)
+  }
+  renameSync(from, to)
 }
 
 /** @param {unknown} error */

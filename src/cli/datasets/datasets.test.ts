@@ -100,7 +100,7 @@ describe('prepareDataset', () => {
       /train\.bin: 1000 bytes, expected 92160/,
     )
     await expect(openFileDataset(root, 'cifar100')).rejects.toThrow(
-      /npm run lab -- datasets cifar100/,
+      /node scripts\/lab.mjs datasets cifar100/,
     )
   })
 

@@ -1,8 +1,9 @@
 import { X509Certificate } from 'node:crypto'
-import { mkdir, readFile, rename, writeFile } from 'node:fs/promises'
+import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { isIP } from 'node:net'
 import path from 'node:path'
 import { generate } from 'selfsigned'
+import { renameWithRetries } from '../../../setup/files.mjs'
 
 const DAY_MS = 24 * 60 * 60 * 1000
 /** Safari rejects certificates that are valid for longer than 398 days. */
@@ -47,7 +48,7 @@ export async function lanCertificate(
   // certificate.
   const aside = `${file}.${process.pid}`
   await writeFile(aside, made.key + made.cert, { mode: 0o600 })
-  await rename(aside, file)
+  await renameWithRetries(aside, file)
   return certificateOf({ ...made, x509: new X509Certificate(made.cert) }, true)
 }
 

@@ -16,6 +16,7 @@ import {
 import { evaluationEvent, finishedEvent, stepEvent } from '../../cluster/results/events.fixture.ts'
 import { type BackendChoice, type MetricEvent, parseRunConfig } from '../../engine/index.ts'
 import { zeroPayload } from '../../p2p/index.ts'
+import { shellWord } from '../system/paths.ts'
 import { readInterrupted } from './interrupted-run.ts'
 import { resultTable } from './result-table.ts'
 import {
@@ -271,7 +272,7 @@ describe('results on disk', () => {
     )
     await writeFile(path.join(finished, 'model.safetensors'), '')
     await expect(readInterrupted(finished, { steps: `${config.steps + 3}` })).rejects.toThrow(
-      `To train its model further: npm run lab -- simulate --config ${finished}/config.json --from ${finished}/model.safetensors --steps ${config.steps + 3 - summary.steps}`,
+      `To train its model further: node scripts/lab.mjs simulate --config ${shellWord(path.join(finished, 'config.json'))} --from ${shellWord(path.join(finished, 'model.safetensors'))} --steps ${config.steps + 3 - summary.steps}`,
     )
     await expect(readInterrupted(stopped)).rejects.toThrow(
       / ended before it was first saved. To begin anew: .* --config .*config.json$/,
@@ -354,6 +355,30 @@ describe('results on disk', () => {
     await expect(recorded).rejects.toThrow(
       /^results can no longer be written to .*taken-away.* \(ENOENT.*\); make room there, or name another --out$/,
     )
+  })
+
+  it('go on with a warning while the summary cannot be replaced', async () => {
+    const folder = path.join(root, 'held-open')
+    // A folder in its place refuses the rename, as Windows does while a virus scanner reads it.
+    const obstacle = path.join(folder, 'summary.json')
+    await makeResultsFolder(obstacle)
+    let tell: (text: string) => void = () => {}
+    const warned = new Promise<string>((resolve) => {
+      tell = resolve
+    })
+    const progress = { event: () => {}, done: () => {}, tell }
+    const signal = new AbortController().signal
+    await recordRun({ folder, progress, signal }, async (run) => {
+      const running = new RunningSummary(facts)
+      run.onBegin(running)
+      expect(await warned).toMatch(
+        /^warning: summary.json in .* could not be updated .* the run goes on$/,
+      )
+      expect(run.signal.aborted).toBe(false)
+      await rm(obstacle, { recursive: true })
+      return { summary: running.now('finished') }
+    })
+    expect(JSON.parse(await readFile(obstacle, 'utf8')).status).toBe('finished')
   })
 
   it('of 300,000 steps need no more memory than those of a few', { tags: 'long' }, async () => {

@@ -10,11 +10,12 @@ import {
   truncateSync,
   writeFileSync,
 } from 'node:fs'
-import { mkdir, mkdtemp, readFile, rename, rm, rmdir, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, readFile, rm, rmdir, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { createInterface } from 'node:readline'
 import { promisify } from 'node:util'
 import { gunzipSync } from 'node:zlib'
+import { errorCode, renameWithRetries } from '../../../setup/files.mjs'
 import {
   type Checkpoint,
   checkpointPieces,
@@ -103,6 +104,7 @@ class ResultsFolder {
   canGoOn: boolean
   private saved: Promise<void> = Promise.resolve()
   private broken = false
+  private hasWarnedOfSummary = false
   /**
    * They are written last, so that a checkpoint of the end has none, and a longer run can follow.
    */
@@ -119,6 +121,7 @@ class ResultsFolder {
     from: InterruptedRun | null,
     readonly summary: RunningSummary,
     private readonly onBroken: (error: ResultsError) => void,
+    private readonly warn: (text: string) => void,
   ) {
     const { facts } = summary
     const own = from?.isLonger ? null : from?.folder
@@ -161,11 +164,7 @@ class ResultsFolder {
    * Saves the run, so that it can continue from here. Workers are written one at a time, because
    * all of them may not fit into memory.
    */
-  async keep(
-    workers: Parameters<OnSave>[0],
-    links: Checkpoint['links'],
-    warn: (text: string) => void,
-  ): Promise<void> {
+  async keep(workers: Parameters<OnSave>[0], links: Checkpoint['links']): Promise<void> {
     if (this.broken) return
     const { run, config, simulated } = this.summary.facts
     const saved = {
@@ -201,7 +200,7 @@ class ResultsFolder {
       this.canGoOn = true
     } catch (error) {
       if (error !== unread) return this.break(error)
-      if (error instanceof CheckpointSkipped) warn(`warning: ${error.message}`)
+      if (error instanceof CheckpointSkipped) this.warn(`warning: ${error.message}`)
     }
   }
 
@@ -239,7 +238,20 @@ class ResultsFolder {
   private save(): void {
     this.saved = this.saved
       .then(() => this.write(this.summary.now('unfinished')))
-      .catch((error) => this.break(error))
+      .catch((error) => this.onSummaryFailure(error))
+  }
+
+  /**
+   * The next summary replaces this one, so the run goes on, unless its folder is gone. A full disk
+   * stops it at the next metric.
+   */
+  private onSummaryFailure(error: unknown): void {
+    if (errorCode(error) === 'ENOENT') return this.break(error)
+    if (!this.hasWarnedOfSummary)
+      this.warn(
+        `warning: summary.json in ${this.path} could not be updated (${messageOf(error)}); the run goes on`,
+      )
+    this.hasWarnedOfSummary = true
   }
 
   private async write(summary: RunSummary): Promise<void> {
@@ -334,7 +346,7 @@ export async function writeWhole(
     await rm(`${file}.new`).catch(() => {})
     throw error
   })
-  await rename(`${file}.new`, file)
+  await renameWithRetries(`${file}.new`, file)
 }
 
 const jsonLine = (value: MetricHeader | MetricEvent) => `${JSON.stringify(value)}\n`
@@ -422,13 +434,19 @@ export async function recordRun<Ended extends RecordedRun>(
         summary.facts.notes = [...new Set([...(earlier?.notes ?? []), ...(place.notes ?? [])])]
         summary.facts.wasSimulated = from?.saved.simulated || earlier?.privacy?.isPublic
         summary.facts.run = (!from?.isLonger && from?.saved.run) || summary.facts.run
-        results = new ResultsFolder(place, from, summary, (error) => broken.abort(error))
+        results = new ResultsFolder(
+          place,
+          from,
+          summary,
+          (error) => broken.abort(error),
+          (text) => progress.tell?.(text),
+        )
       },
       onEvent(event) {
         results?.add(event)
         progress.event(event)
       },
-      onSave: async (workers) => results?.keep(workers, links, (text) => progress.tell?.(text)),
+      onSave: async (workers) => results?.keep(workers, links),
       savesEnd: 'root' in place,
       onInsight(insight) {
         if (insight.type !== 'models' || !results) return

@@ -31,16 +31,14 @@ export const userFolder =
   startFolder
 /**
  * The beginning of a command that works when it is pasted into the user's terminal, such as
- * `npm run lab --`.
+ * `node scripts/lab.mjs`. A fresh PowerShell refuses `npm`.
  */
 export const shownCommand = startOfCommand()
 /**
  * The same for people who see a page of the lab, which tells them nothing of this computer's
  * folders.
  */
-export const commandOnPages = shownCommand.startsWith('node ')
-  ? `npx ./${packageFile()}`
-  : shownCommand.replaceAll(path.sep, '/')
+export const commandOnPages = findCommandForPages()
 /** The folder of the built lab. */
 export const builtLabFolder = isPackage ? path.join(projectFolder, 'dist') : placeFor('dist')
 
@@ -76,10 +74,19 @@ function startOfCommand(): string {
   if (isPackage && !existsSync(path.join(owner, 'package.json'))) return commandName
   const isInside = !path.relative(owner, userFolder).startsWith('..')
   if (!isInside) return `node ${shellWord(labScript)}`
-  if (!isPackage) return 'npm run lab --'
+  if (!isPackage) return `node ${withSlashes(path.relative(userFolder, labScript))}`
   // Not `npx tabswarm`: in any other folder, npx asks the public registry for this name, which
   // anybody could take.
   return path.join(path.relative(userFolder, owner), 'node_modules/.bin', commandName)
+}
+
+function findCommandForPages(): string {
+  if (!isPackage) return labStart
+  return shownCommand.startsWith('node ') ? `npx ./${packageFile()}` : withSlashes(shownCommand)
+}
+
+function withSlashes(file: string): string {
+  return file.replaceAll(path.sep, '/')
 }
 
 /**

@@ -1,7 +1,8 @@
-import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { mkdir, readdir, readFile, rm, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { deserialize, serialize } from 'node:v8'
+import { renameWithRetriesSync } from '../../../setup/files.mjs'
 import type { StateStore } from '../../cluster/index.ts'
 import type { TabStorage } from '../../p2p/index.ts'
 import { jsonText, writeWhole } from '../runs/results.ts'
@@ -42,7 +43,7 @@ export function folderStorage(folder: string): TabStorage {
     setItem(key, value) {
       kept.set(key, value)
       writeFileSync(`${file}.new`, jsonText(Object.fromEntries(kept)))
-      renameSync(`${file}.new`, file)
+      renameWithRetriesSync(`${file}.new`, file)
     },
   }
 }

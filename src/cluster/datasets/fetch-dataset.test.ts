@@ -177,7 +177,7 @@ it('notices files of another length', async () => {
 it('says what to do when the data set is not there or not whole', async () => {
   const missing = await serve((_request, response) => response.writeHead(404).end())
   await expect(openFetchDataset(missing, 'cifar10')).rejects.toThrow(
-    /no data set "cifar10" yet; prepare it with: npm run lab -- datasets cifar10/,
+    /no data set "cifar10" yet; prepare it with: node scripts\/lab.mjs datasets cifar10/,
   )
   await expect(browserDatasets(missing)('cifar10')).rejects.toThrow(
     /no data set "cifar10" yet.*; or drop the official files on the page/,

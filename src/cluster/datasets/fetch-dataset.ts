@@ -42,7 +42,7 @@ async function fetchManifest(place: string, name: string) {
     await response.body?.cancel()
     throw new LabError(
       'dataset',
-      `the server has no data set "${name}" yet; prepare it with: npm run lab -- datasets ${name}`,
+      `the server has no data set "${name}" yet; prepare it with: node scripts/lab.mjs datasets ${name}`,
     )
   }
   if (!response.ok)

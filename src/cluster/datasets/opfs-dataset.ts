@@ -207,7 +207,7 @@ async function datasetsFolder(options: { create: boolean }): Promise<FileSystemD
   if (typeof navigator === 'undefined' || !navigator.storage?.getDirectory)
     throw new LabError(
       'dataset',
-      'browsers only keep data sets for pages that came by https or from localhost. Open this page there, or prepare the data set on the computer that runs the lab: npm run lab -- datasets cifar10 (or another name)',
+      'browsers only keep data sets for pages that came by https or from localhost. Open this page there, or prepare the data set on the computer that runs the lab: node scripts/lab.mjs datasets cifar10 (or another name)',
     )
   const root = await navigator.storage.getDirectory().catch((error: unknown) => {
     throw new LabError(

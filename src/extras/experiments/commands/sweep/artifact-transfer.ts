@@ -1,9 +1,10 @@
 import { createReadStream, existsSync } from 'node:fs'
-import { appendFile, open, rename, rm, stat } from 'node:fs/promises'
+import { appendFile, open, rm, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { promisify } from 'node:util'
 import { gunzip, gzip } from 'node:zlib'
 import { concatBytes } from '@noble/hashes/utils.js'
+import { renameWithRetries } from '../../../../../setup/files.mjs'
 import { CHECKPOINT_FILE, MODEL_FILE } from '../../../../cli/runs/results.ts'
 import { hashOfWeights } from '../../../../cluster/index.ts'
 import { STATE_DICT_FILE } from '../../../models/export/state-dict.ts'
@@ -72,7 +73,7 @@ export class ArtifactTransfer {
       )
     }
     for (const name of names)
-      await rename(path.join(folder, `${name}.new`), path.join(folder, name))
+      await renameWithRetries(path.join(folder, `${name}.new`), path.join(folder, name))
     if (names.includes(METRICS)) {
       const { size } = await stat(path.join(folder, METRICS))
       this.sent.set(key, {

@@ -5,7 +5,8 @@
 
 import { randomUUID } from 'node:crypto'
 import { existsSync } from 'node:fs'
-import { cp, mkdir, rename, rm } from 'node:fs/promises'
+import { cp, mkdir, rm } from 'node:fs/promises'
+import { renameWithRetries } from '../../../../../setup/files.mjs'
 import { emptyDatabaseFolder } from '../../../../cli/system/paths.ts'
 
 /**
@@ -46,7 +47,7 @@ async function tryToCreateFolder(
   try {
     await mkdir(temporary, { recursive: true })
     await fill(temporary)
-    await rename(temporary, folder)
+    await renameWithRetries(temporary, folder)
   } catch {
     await rm(temporary, { recursive: true, force: true }).catch(() => {})
   }
