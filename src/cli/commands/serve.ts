@@ -5,6 +5,7 @@ import { AliasedOption } from '../flags/aliased-option.ts'
 import { parseNumber } from '../flags/flag-values.ts'
 import type { LabServer } from '../server/server.ts'
 import { openBrowser } from '../system/open-browser.ts'
+import { shownCommand } from '../system/paths.ts'
 import { progressLine } from '../system/progress.ts'
 import { makeReady } from '../system/set-up.ts'
 
@@ -122,7 +123,11 @@ async function serve(options: ServeOptions): Promise<void> {
     )
   } else
     process.stdout.write(
-      `Tabswarm is at ${here} (open it in several tabs; --lan lets other devices in; Ctrl-C stops it)\n`,
+      `Tabswarm is at ${here} (open it in several tabs; Ctrl-C stops it)\n  to let other devices in: ${shownCommand} serve --lan\n`,
+    )
+  if (port === undefined && server.port !== DEFAULT_PORT)
+    process.stdout.write(
+      `  The usual port ${DEFAULT_PORT} is taken. Browsers store runs, models and checkpoints for each port, so those from ${DEFAULT_PORT} are not shown here. They return when that port is free.\n`,
     )
   for (const address of network || !isOpen(host) ? [] : lanAddresses())
     process.stdout.write(

@@ -213,6 +213,21 @@ it('takes the next free port, or says that the one asked for is taken', async ()
   taken.close()
 })
 
+it('skips a port that another program has on ::1, where localhost would lead to it', async ({
+  skip,
+}) => {
+  const taken = createServer()
+  const hasIpv6 = await new Promise((resolve) =>
+    taken.on('error', () => resolve(false)).listen(0, '::1', () => resolve(true)),
+  )
+  skip(!hasIpv6, 'this computer has no IPv6')
+  const { port } = taken.address() as { port: number }
+  const next = await startServer({ port, extraPorts: 20 })
+  expect(next.port).toBeGreaterThan(port)
+  await next.close()
+  taken.close()
+})
+
 it('skips the ports that Windows reserves, or says why the one asked for cannot be used', async () => {
   // Windows answers EACCES for them, and reserves hundreds in a row.
   const { listen } = Server.prototype
@@ -221,7 +236,7 @@ it('skips the ports that Windows reserves, or says why the one asked for cannot 
     this: Server,
     ...args: unknown[]
   ) {
-    if (reserved-- <= 0) return Reflect.apply(listen, this, args)
+    if (args[1] === '::1' || reserved-- <= 0) return Reflect.apply(listen, this, args)
     process.nextTick(() =>
       this.emit(
         'error',
@@ -236,7 +251,7 @@ it('skips the ports that Windows reserves, or says why the one asked for cannot 
     await next.close()
     reserved = 1
     await expect(startServer({ port: lab.port })).rejects.toThrow(
-      /^port \d+ is refused by this system.* choose another with --port/,
+      /^port \d+ is (refused by this system|reserved by Windows).* choose another with --port/,
     )
   } finally {
     vi.restoreAllMocks()

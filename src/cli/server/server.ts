@@ -130,14 +130,8 @@ async function listen(
   const last = port + extraPorts
   for (let candidate = port, reserved = 0; ; candidate++)
     try {
-      await new Promise<void>((resolve, reject) => {
-        server.once('error', reject)
-        server.listen(candidate, host, () => {
-          server.off('error', reject)
-          resolve()
-        })
-      })
-      return
+      if (extraPorts > 0) await requireFreeOnIpv6Loopback(candidate)
+      return await listenOnPort(server, host, candidate)
     } catch (error) {
       const { code, message } = error as NodeJS.ErrnoException
       if (extraPorts > 0 && code === 'EACCES' && reserved < MAX_RESERVED) {
@@ -152,6 +146,31 @@ async function listen(
         throw new ServerError(`${range} ${whyRefused(candidate)}`, { cause: error })
       throw new ServerError(`cannot listen on ${host}:${candidate}: ${message}`, { cause: error })
     }
+}
+
+function listenOnPort(server: Server, host: string, port: number): Promise<void> {
+  return new Promise((resolve, reject) => {
+    server.once('error', reject)
+    server.listen(port, host, () => {
+      server.off('error', reject)
+      resolve()
+    })
+  })
+}
+
+/**
+ * Browsers try `::1` first for `localhost`, so a program that has the port there would answer in
+ * the lab's place. Other errors mean that this computer has no IPv6.
+ * @throws Error with the code EADDRINUSE
+ */
+async function requireFreeOnIpv6Loopback(port: number): Promise<void> {
+  const probe = createServer()
+  try {
+    await listenOnPort(probe, '::1', port)
+    await new Promise((resolve) => probe.close(resolve))
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'EADDRINUSE') throw error
+  }
 }
 
 /** Why the system refuses a port that no program uses, and what to do. */
