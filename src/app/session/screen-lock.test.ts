@@ -19,7 +19,6 @@ beforeEach(() => {
   useDarkScreen.setState({ mayGoDark: 'no' })
   useLab.setState({ run: null })
   vi.stubGlobal('document', page)
-  vi.stubGlobal('matchMedia', (query: string) => ({ matches: query === '(pointer: coarse)' }))
 })
 
 /** @param refuses whether the browser refuses a lock now */
@@ -41,7 +40,7 @@ async function locksWith(...run: Parameters<typeof runWith>): Promise<number> {
   return locks
 }
 
-it('a phone keeps its screen on while it trains, and asks again when its page returns', async () => {
+it('any device keeps its screen on while it trains, and asks again when its page returns', async () => {
   const request = stubLocks()
   const show = async (hidden: boolean) => {
     page.hidden = hidden

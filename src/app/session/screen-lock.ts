@@ -1,15 +1,15 @@
-import { isPhone, trainsHere, useDarkScreen } from '../base/phone.ts'
+import { trainsHere, useDarkScreen } from '../base/phone.ts'
 import { useLab } from '../lab/store.ts'
 
 /**
- * Keeps the screen of a phone on while its tab trains, because a phone with a dark screen stops its
+ * Keeps the screen on while this tab trains. A laptop would fall asleep, and a dark phone stops its
  * pages. Browsers end this when the page is hidden, so it is asked for again when the page returns.
  * Only secure pages may ask, and no browser has to agree: Safari refuses until the page was tapped
  * a moment ago, and so it does where somebody else has started the run. Then the next tap asks
  * again. Returns a function that stops this.
  */
 export function keepScreenOn(): () => void {
-  if (!('wakeLock' in navigator) || !isPhone()) return () => {}
+  if (!('wakeLock' in navigator)) return () => {}
   let lock: Promise<WakeLockSentinel | null> | null = null
   const ask = (refused: 'until tapped' | 'yes') => {
     lock = navigator.wakeLock.request('screen').then(
