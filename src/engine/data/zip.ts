@@ -32,7 +32,7 @@ export async function* unpackZip(
   name: string,
   archive: PieceReader,
 ): AsyncGenerator<ZippedFile, void, void> {
-  const kind = await kindOf(archive)
+  const kind = await findArchiveKind(archive)
   if (kind && kind !== 'ZIP')
     throw new LabError('dataset', `${name}: no ZIP file, but packed as ${kind}. Unpack it first.`)
   // Loaded on demand, because most pages never see an archive.
@@ -124,7 +124,8 @@ const SIGNATURES = {
   '7z': '7z\xbc\xaf',
 }
 
-async function kindOf(archive: PieceReader): Promise<string | undefined> {
+/** Recognizes the usual archives by their first bytes. */
+export async function findArchiveKind(archive: PieceReader): Promise<string | undefined> {
   const start = String.fromCharCode(...new Uint8Array(await archive.slice(0, 512).arrayBuffer()))
   if (start.startsWith('ustar', 257)) return 'tar'
   return Object.entries(SIGNATURES).find(([, signature]) => start.startsWith(signature))?.[0]

@@ -1,12 +1,13 @@
 /*
- * The archives (`.tar.gz`) of CIFAR, in the binary and in the Python version: recognizing, checking
+ * The archives of CIFAR, in the binary and in the Python version: recognizing, checking
  * and unpacking them.
  */
 
-import { type ParsedTarFileItem, parseTar } from 'nanotar'
+import { parseTar } from 'nanotar'
 import { LabError } from '../../base/errors.ts'
 import type { OfficialFiles } from '../dataset.ts'
 import { decompress, MAX_UNPACKED_BYTES } from '../decompress.ts'
+import { findArchiveKind, unpackZip } from '../zip.ts'
 import { type CifarFormat, type CifarName, cifarFileName, cifarFormats } from './cifar-formats.ts'
 import { baseName, type ReadOptions } from './file-format.ts'
 
@@ -19,16 +20,24 @@ export async function readCifarArchive(
   file: File,
   { skipChecksum, onProgress }: ReadOptions = {},
 ): Promise<OfficialFiles> {
-  // Some browsers decompress what they download. No checksum is published for the result, so only
-  // its records are checked.
-  if (await isPlainTar(file)) {
+  const kind = await findArchiveKind(file)
+  // Some browsers decompress what they download, and Kaggle offers ZIP files. No checksum is
+  // published for either, so only their records are checked.
+  if (kind === 'ZIP') return readCifarZip(format, file)
+  if (kind === 'tar') {
     if (file.size > MAX_UNPACKED_BYTES)
       throw new LabError(
         'dataset',
         `${file.name}: ${file.size} bytes; allowed: at most ${MAX_UNPACKED_BYTES}. This is not ${format.title}.`,
       )
-    return pickFiles(format, file.name, new Uint8Array(await file.arrayBuffer()))
+    const tar = new Uint8Array(await file.arrayBuffer())
+    return pickFiles(format, file.name, listTar(file.name, tar))
   }
+  if (kind && kind !== 'gzip')
+    throw new LabError(
+      'dataset',
+      `${file.name}: packed as ${kind}; allowed: .tar.gz, .tar and .zip. Unpack it, for example with 7-Zip, and take its folder.`,
+    )
   if (!skipChecksum) {
     onProgress?.('check', 0)
     // The size alone reveals an incomplete file, without reading it.
@@ -44,7 +53,28 @@ export async function readCifarArchive(
   )
 }
 
-const isPlainTar = async (file: File) => (await file.slice(257, 262).text()) === 'ustar'
+async function readCifarZip(format: CifarFormat, file: File): Promise<OfficialFiles> {
+  const needed: readonly (string | null)[] = [...format.trainFiles, ...format.testFiles]
+  const entries: ArchiveEntry[] = []
+  let unpackedBytes = 0
+  for await (const { path, size, read } of unpackZip(file.name, file)) {
+    const isNeeded = needed.includes(cifarFileName(format, path))
+    if (isNeeded) unpackedBytes += size
+    if (unpackedBytes > MAX_UNPACKED_BYTES)
+      throw new LabError(
+        'dataset',
+        `${file.name}: unpacks to more than ${MAX_UNPACKED_BYTES} bytes. This is not ${format.title}.`,
+      )
+    entries.push({ name: path, data: isNeeded ? await read() : undefined })
+  }
+  const inner = entries.find(({ name }) => /\.(tar|gz|tgz|7z)$/i.test(name))
+  if (inner && unpackedBytes === 0)
+    throw new LabError(
+      'dataset',
+      `${file.name}: has another archive in it, ${inner.name}. Unpack the ZIP file, and take that one.`,
+    )
+  return pickFiles(format, file.name, entries)
+}
 
 const archiveOfSize = ({ archive, python }: CifarFormat, size: number) =>
   [archive, python.archive].find(({ bytes }) => bytes === size)
@@ -77,13 +107,18 @@ export async function unpackCifarArchive(
   compressed: ReadableStream<Uint8Array<ArrayBuffer>>,
   onRead?: (readBytes: number) => void,
 ): Promise<OfficialFiles> {
-  return pickFiles(format, archiveName, await decompress(archiveName, compressed, { onRead }))
+  const tar = await decompress(archiveName, compressed, { onRead })
+  return pickFiles(format, archiveName, listTar(archiveName, tar))
 }
 
-function pickFiles(format: CifarFormat, archiveName: string, tar: Uint8Array): OfficialFiles {
-  let entries: ParsedTarFileItem[]
+interface ArchiveEntry {
+  name: string
+  data?: Uint8Array
+}
+
+function listTar(archiveName: string, tar: Uint8Array): ArchiveEntry[] {
   try {
-    entries = parseTar(tar, { filter: ({ type }) => type === 'file' })
+    return parseTar(tar, { filter: ({ type }) => type === 'file' })
   } catch (error) {
     throw new LabError(
       'dataset',
@@ -91,6 +126,13 @@ function pickFiles(format: CifarFormat, archiveName: string, tar: Uint8Array): O
       { cause: error },
     )
   }
+}
+
+function pickFiles(
+  format: CifarFormat,
+  archiveName: string,
+  entries: ArchiveEntry[],
+): OfficialFiles {
   const find = (fileName: string) => {
     const entry = entries.find(({ name }) => cifarFileName(format, name) === fileName)
     if (!entry?.data)

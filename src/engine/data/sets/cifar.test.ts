@@ -1,4 +1,5 @@
 import fc from 'fast-check'
+import { zipSync } from 'fflate'
 import { describe, expect, it } from 'vitest'
 import { preparedFileBytes } from '../manifest.ts'
 import { prepareImages } from '../prepare.ts'
@@ -10,7 +11,12 @@ import {
   officialPixel,
 } from './cifar.fixture.ts'
 import { checkRecords, convertImage } from './cifar.ts'
-import { checkArchive, cifarFormatOfArchive, unpackCifarArchive } from './cifar-archive.ts'
+import {
+  checkArchive,
+  cifarFormatOfArchive,
+  readCifarArchive,
+  unpackCifarArchive,
+} from './cifar-archive.ts'
 import { cifarFormats } from './cifar-formats.ts'
 
 const { cifar10, cifar100 } = cifarFormats
@@ -155,6 +161,31 @@ describe('an official archive', () => {
     )
     expect(test[0].bytes).toEqual(files[5].bytes)
     expect(read).toBe(archive.length)
+  })
+
+  it('reads the same files from a ZIP archive', async () => {
+    const names = [...cifar10.trainFiles, ...cifar10.testFiles]
+    const contents = names.map((name, i) => [`cifar-10-batches-bin/${name}`, Uint8Array.of(i)])
+    const zip = zipSync({ 'readme.html': Uint8Array.of(9), ...Object.fromEntries(contents) })
+    const { train, test } = await readCifarArchive(cifar10, new File([zip.slice()], 'archive.zip'))
+    expect([...train, ...test].map(({ bytes }) => bytes[0])).toEqual([0, 1, 2, 3, 4, 5])
+  })
+
+  it('names the archive inside a ZIP archive', async () => {
+    const zip = zipSync({ 'cifar-10-python.tar.gz': Uint8Array.of(9) })
+    await expect(readCifarArchive(cifar10, new File([zip.slice()], 'archive.zip'))).rejects.toThrow(
+      'archive.zip: has another archive in it, cifar-10-python.tar.gz.',
+    )
+  })
+
+  it.each([
+    ['RAR', 'Rar!\x1a\x07'],
+    ['7z', "7z\xbc\xaf'\x1c"],
+  ])('says how to unpack a %s archive, and does not call it damaged', async (kind, start) => {
+    const file = new File([Uint8Array.from(start, (letter) => letter.charCodeAt(0))], 'cifar-10')
+    await expect(readCifarArchive(cifar10, file)).rejects.toThrow(
+      `cifar-10: packed as ${kind}; allowed: `,
+    )
   })
 
   it('names archive and offset when it is cut short or damaged', async () => {
