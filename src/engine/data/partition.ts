@@ -73,7 +73,7 @@ export interface PartitionOptions {
  * Number of workers among which one Dirichlet draw divides a class ("auxiliary workers" in the
  * source).
  */
-const GROUP_SIZE = 10
+export const GROUP_SIZE = 10
 const MAX_TRIES = 10_000
 /**
  * Most random numbers that are drawn for uneven shards. The page waits for them too, and this many

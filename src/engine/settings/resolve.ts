@@ -7,6 +7,7 @@
  */
 
 import { findAlgorithm } from '../algorithms/index.ts'
+import { GROUP_SIZE } from '../data/partition.ts'
 import { chosenOf, type Values, valuesWhere, writtenName } from './chosen.ts'
 import { judge } from './constraints/index.ts'
 import type { Verdict } from './constraints/row.ts'
@@ -31,6 +32,7 @@ import { namedChoices, namedEvaluations, namedTuning } from './recipes/named.ts'
 import { ownTrainImages, ownWorkers } from './recipes/own-files.ts'
 import { forStragglers, forWorkers } from './recipes/workers.ts'
 import { isPrivacySwitch } from './versions/aliases.ts'
+import { behaviorOf } from './versions/behavior.ts'
 import {
   CONFIG_VERSION,
   editionOf,
@@ -224,6 +226,7 @@ const stages: readonly Stage[] = [
   localTests,
   defaultsOfVersion,
   newerSwitches,
+  warnOfUnequalGroups,
 ]
 
 /** Where a recipe saves time on the tests of local models, they still cover the whole test set. */
@@ -254,6 +257,21 @@ function newerSwitches({ edition, run, chosen }: StageInput): ReturnType<Stage> 
     edition.balancesGroups &&
       needsBalancedGroups(run) && { origin: 'dataset', values: { drawVersion: 6 } },
   ]
+}
+
+/** A complete configuration keeps its draw, also if somebody has raised its number of workers. */
+function warnOfUnequalGroups({
+  chosen,
+  file,
+  nameOf = writtenName,
+}: StageInput): ReturnType<Stage> {
+  const warnings = (run: RunConfig): Note[] => {
+    if (behaviorOf(run).balancesGroups || !needsBalancedGroups(run) || run.clients > 0) return []
+    const name = nameOf('drawVersion')
+    const text = `${name} ${run.drawVersion}: the last Dirichlet group has only ${run.workers % GROUP_SIZE} of ${run.workers} workers, whose shards are closer to IID than the others. ${name} 6 balances the groups.`
+    return [{ field: 'drawVersion', text }]
+  }
+  return [(isComplete(chosen) || file !== undefined) && { origin: 'version', values: {}, warnings }]
 }
 
 /** Steps replace the epochs of a recipe or file, and fewer bits ask for compression. */

@@ -107,6 +107,10 @@ export function versionOfChoices(resolved: Resolved): number {
   return version
 }
 
+/** People who edit a file often put quotes around the number. */
+const readVersion = (written: unknown) =>
+  typeof written === 'string' && /^\d+$/.test(written) ? Number(written) : written
+
 /**
  * Takes the version out of settings. Those that name none are of the first release that could have
  * written them.
@@ -120,13 +124,13 @@ export function withVersion(written: unknown): {
   const { defaults, version: named = defaults, ...chosen } = chosenOf(written)
   const version =
     named !== undefined
-      ? named
+      ? readVersion(named)
       : 'recipe' in chosen
         ? NAMED_RECIPES_VERSION
         : isComplete(chosen)
           ? 0
           : 1
-  if (defaults !== undefined && defaults !== named)
+  if (defaults !== undefined && readVersion(defaults) !== version)
     throw new ConfigError([
       issueAt('defaults', defaults, 'version is given too; allowed: one of them'),
     ])

@@ -154,12 +154,28 @@ it('is stored with its version, and refused where that is newer', () => {
   expect(newer.map((settings) => storedConfig(settings).version)).toEqual([4, 4, 5])
   for (const settings of [config, ...newer])
     expect(resolveStored(storedConfig(settings)).config).toEqual(settings)
-  for (const version of [CONFIG_VERSION + 1, -1, '1', null]) {
+  for (const version of [CONFIG_VERSION + 1, -1, 'one', '', null]) {
     expect(() => resolveStored({ version })).toThrow(ConfigError)
     expect(() => resolveStored({ version })).toThrow(
       /^version: got .*; this Tabswarm reads versions 0 to/,
     )
   }
+})
+
+it('reads a version in quotes as its number', () => {
+  expect(resolveStored({ version: '9' }).version).toBe(9)
+  expect(resolveStored({ version: '3', defaults: 3 }).version).toBe(3)
+})
+
+it('warns if a configuration is reused with so many workers that its draw gives one an IID shard', () => {
+  const stored = storedConfig(parseRunConfig({ recipe: 'cifar10-resnet20' }))
+  const listWarned = (changes: object) =>
+    resolveStored({ ...stored, ...changes }).notes.filter(({ field }) => field === 'drawVersion')
+  expect(listWarned({ workers: 11 })).toMatchObject([
+    { text: expect.stringMatching(/1 of 11 workers.*drawVersion 6/) },
+  ])
+  expect(listWarned({ workers: 11, drawVersion: 6 })).toEqual([])
+  expect(listWarned({ workers: 10 })).toEqual([])
 })
 
 it('refuses what is no configuration', () => {
