@@ -53,7 +53,7 @@ for (const length of short ? ['Short'] : ['Short', 'Full']) {
 }
 if (short)
   printRow('main job, full', String(await page.getByText(/^Full: /).textContent()), 'not run')
-await page.goto(`${server.url}?simulated=${tabs === 1}&v=9`)
+await page.goto(`${server.url}?simulated=${tabs === 1}&v=10`)
 await page.getByRole('tab', { name: 'Compare' }).click()
 for (const label of ['GT-DSUM', '5'])
   await page

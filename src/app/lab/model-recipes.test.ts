@@ -155,7 +155,7 @@ it('a link says that it counts as version 1, and what it ignores stays ignored',
     new URL('https://lab.test/?model=resnet20-bn&algorithm=gt-dsum&valueBits=2'),
   )
   expect(notes).toEqual([
-    expect.stringMatching(/version 1, with .*learningRate 0.01 instead of .*&v=9/),
+    expect.stringMatching(/version 1, with .*learningRate 0.01 instead of .*&v=10/),
     expect.stringMatching(/^valueBits 2 has no effect/),
   ])
   expect(configOf(draft)).toMatchObject({ compressUpdates: false, valueBits: 32 })

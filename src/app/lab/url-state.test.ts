@@ -24,18 +24,21 @@ describe('parseUrl', () => {
     ])
   })
 
-  it.each([7, 8, 9])('a link of version %i has its own run in a room of any size', (version) => {
-    for (const epochs of [0.7, 7]) {
-      const link = new URL(`?recipe=cifar10-resnet20&epochs=${epochs}&v=${version}`, base)
-      const state = parseUrl(link)
-      const passedOn = parseUrl(writeUrl(base, state))
-      for (const workers of [4, 10, 20]) {
-        const { config } = resolve({ recipe: 'cifar10-resnet20', epochs, workers }, { version })
-        for (const { draft } of [state, passedOn])
-          expect(checkDraft({ ...draft, workers: String(workers) }).config).toEqual(config)
+  it.each([7, 8, 9, 10])(
+    'a link of version %i has its own run in a room of any size',
+    (version) => {
+      for (const epochs of [0.7, 7]) {
+        const link = new URL(`?recipe=cifar10-resnet20&epochs=${epochs}&v=${version}`, base)
+        const state = parseUrl(link)
+        const passedOn = parseUrl(writeUrl(base, state))
+        for (const workers of [4, 10, 20]) {
+          const { config } = resolve({ recipe: 'cifar10-resnet20', epochs, workers }, { version })
+          for (const { draft } of [state, passedOn])
+            expect(checkDraft({ ...draft, workers: String(workers) }).config).toEqual(config)
+        }
       }
-    }
-  })
+    },
+  )
 
   it('a link has the user’s own graph whole, or else a form that asks for it', () => {
     const reopened = (graph: string) => {

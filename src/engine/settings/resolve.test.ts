@@ -5,7 +5,7 @@ import { modalities } from '../modalities/index.ts'
 import { modelsWithBatchNorm } from '../models/index.ts'
 import { chosenOf } from './chosen.ts'
 import { plainModelOf } from './fields/model.ts'
-import { recipeNames } from './recipes/named.ts'
+import { type NamedRecipe, namedRecipes, type RecipeName, recipeNames } from './recipes/named.ts'
 import { resolve, textsOf } from './resolve.ts'
 import { resolveStored, storedConfig } from './versions/stored.ts'
 
@@ -30,6 +30,9 @@ it('knows the origin of every value', () => {
   ).toBe('version')
 })
 
+const findTunedRate = (recipe: RecipeName, algorithm: string) =>
+  (namedRecipes[recipe] as NamedRecipe).tunedForOthers?.[algorithm]?.learningRate
+
 describe.each(recipeNames)('the recipe %s', (recipe) => {
   it('works with every algorithm, which brings its own learning rate, and is stored as what it is', {
     tags: 'long',
@@ -44,7 +47,7 @@ describe.each(recipeNames)('the recipe %s', (recipe) => {
       const { config } = resolve({ recipe, ...chosen }, { frontEnd: 'flags' })
       if (id !== own.id)
         expect(config.learningRate, id).toBe(
-          resolve({ dataset, model, ...chosen }).config.learningRate,
+          findTunedRate(recipe, id) ?? resolve({ dataset, model, ...chosen }).config.learningRate,
         )
       expect(resolveStored(storedConfig(config)).config, id).toEqual(config)
     }
@@ -137,7 +140,7 @@ it('recipes follow what flags change in a file that leaves settings open, but no
       { frontEnd: 'flags', file: resolveStored(written, { frontEnd: 'file' }) },
     )
   const { config } = resolve(main)
-  expect(over({ ...main, version: 9 }).config).toEqual(
+  expect(over({ ...main, version: 10 }).config).toEqual(
     resolve({ ...main, algorithm: 'd-sum' }).config,
   )
   expect(over(storedConfig(config)).config.learningRate).toBe(config.learningRate)

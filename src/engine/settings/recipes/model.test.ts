@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { algorithms } from '../../algorithms/index.ts'
 import { modalities } from '../../modalities/index.ts'
@@ -122,6 +123,22 @@ it.each(['d-sum', 'gt-dsum'])('%s gossips every two steps in ResNet20’s main j
   expect(findLocalSteps({ recipe: 'demo' })).toBe(4)
   expect(findLocalSteps({}, 8)).toBe(4)
 })
+
+it.each(['d-sum', 'gt-dsum', 'pr-sgd-m', 'gmc', 'gmc-plus'])(
+  'in the demo, %s has the length and the learning rate of its sweep, and in version 9 the former ones',
+  (algorithm) => {
+    const resolveDemo = (settings: object, version?: number) =>
+      resolve({ recipe: 'demo', algorithm, ...settings }, { version }).config
+    const { table } = JSON.parse(readFileSync('docs/results/sweeps/demo.json', 'utf8')) as {
+      table: { config: RunConfig }[]
+    }
+    const { steps, learningRate } =
+      table.find(({ config }) => config.algorithm.id === algorithm)?.config ?? {}
+    expect(resolveDemo({})).toMatchObject({ steps, learningRate, evaluateEvery: 72 })
+    expect(resolveDemo({ steps: 10 }).steps).toBe(10)
+    expect(resolveDemo({}, 9)).toMatchObject({ steps: 48, learningRate: 0.08, evaluateEvery: 24 })
+  },
+)
 
 it('the main job keeps its learning rate and its early freeze for GT-Muon', () => {
   const of = (id: string) => parseRunConfig({ recipe: 'cifar10-resnet20', algorithm: { id } })

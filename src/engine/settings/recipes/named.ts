@@ -83,6 +83,15 @@ export const namedRecipes = {
       batchSize: 16,
       preferInt16: true,
     },
+    // Momentum SGD needs three times as many steps as Muon. docs/results/sweeps/demo.yaml has tuned
+    // the learning rates.
+    tunedForOthers: {
+      'd-sum': { steps: 144, learningRate: 0.32 },
+      'gt-dsum': { steps: 144, learningRate: 0.16 },
+      'pr-sgd-m': { steps: 144, learningRate: 0.16 },
+      gmc: { steps: 144, learningRate: 0.16 },
+      'gmc-plus': { steps: 144, learningRate: 0.64 },
+    },
     evaluations: 2,
     extras: { calibrationImages: 128, calibrateEvaluations: true },
   },

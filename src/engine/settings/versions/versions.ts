@@ -66,7 +66,8 @@ const formerDefaults: readonly ((run: RunConfig) => Values)[] = [
     ...(hasTrainerVersions(run) && { trainerVersion: 6 }),
     ...(userDataOf(run) && differentialPrivacyOf(run) && { repeatableNoise: true }),
   }),
-  // In versions 7 and 8, only recipes and switches differed: see `editionOf`.
+  // In versions 7 to 9, only recipes and switches differed: see `editionOf`.
+  () => ({}),
   () => ({}),
   () => ({}),
 ]
@@ -178,6 +179,9 @@ const recipesUpTo6: Partial<Record<RecipeName, { choices: RunConfigInput }>> = {
   },
 }
 
+const recipesUpTo9: Partial<Record<RecipeName, NamedRecipe>> = {
+  demo: { ...namedRecipes.demo, tunedForOthers: undefined },
+}
 const recipesUpTo8: Partial<Record<RecipeName, NamedRecipe>> = {
   'cifar10-resnet20': {
     ...namedRecipes['cifar10-resnet20'],
@@ -215,7 +219,11 @@ export function editionOf({
     }),
     hasModelRecipes: ({ recipe }: Values) =>
       recipe === undefined ? versionOfRecipes >= 6 : !(isOld && namedUpTo6.includes(recipe)),
-    namedRecipes: { ...(versionOfRecipes <= 8 && recipesUpTo8), ...(isOld && recipesUpTo6) },
+    namedRecipes: {
+      ...(versionOfRecipes <= 9 && recipesUpTo9),
+      ...(versionOfRecipes <= 8 && recipesUpTo8),
+      ...(isOld && recipesUpTo6),
+    },
     /**
      * whether ResNet20 and the ViT on CIFAR have rates for single algorithms, and ResNet20 freezes
      * BatchNorm with all of them
