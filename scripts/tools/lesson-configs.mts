@@ -1,8 +1,8 @@
 // Writes the settings of each distinct run of some lessons into a folder, to check what they say
 // with other seeds or in real tabs:
 //
-//   npx tsx scripts/tools/lesson-configs.mts runs label-skew-and-its-cure-cifar10
-//   node scripts/lab.mjs simulate --config runs/label-skew-and-its-cure-cifar10-3a.json --seed 2
+//   npx tsx scripts/tools/lesson-configs.mts runs label-skew-and-its-cure-2-cifar10
+//   node scripts/lab.mjs simulate --config runs/label-skew-and-its-cure-2-cifar10-3a.json --seed 2
 import { mkdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { allLessons, cifarEditions, findLesson } from '../../src/app/lab/lessons/library/index.ts'

@@ -1,5 +1,4 @@
-# The runs of the lesson "Label skew and its cure".
-# The lesson takes the seed with the median gain of QG-GUTm over D-SUM at alpha 0.1.
+# The lesson "Label skew and its cure" with eight workers, as earlier links have it, but with tuned learning rates.
 defaults: 6
 base:
   trainImages: 4000

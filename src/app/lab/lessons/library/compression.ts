@@ -1,10 +1,13 @@
 import type { LessonInput } from '../schema.ts'
 
 /** Sends 1 % of the entries. */
-const compressor = { id: 'top-k', ratio: 0.01 }
+export const compressor = { id: 'top-k', ratio: 0.01 }
 
+const dgc = { algorithm: { id: 'dgc', masking: false }, compressor }
+
+/** docs/results/sweeps/lesson-compression.yaml has tuned the learning rates, and chosen the seed. */
 export const compression: LessonInput = {
-  id: 'compression-and-error-feedback',
+  id: 'compression-and-error-feedback-2',
   title: 'Compression and error feedback',
   summary:
     'Send one number in 100 and keep the rest for later. Where the momentum is kept decides how large the steps can be.',
@@ -18,7 +21,8 @@ export const compression: LessonInput = {
     batchSize: 8,
     steps: 300,
     evaluateEvery: 30,
-    learningRate: 0.06,
+    learningRate: 0.03,
+    seed: 43,
     augment: false,
     alpha: 0.1,
     backend: 'simd',
@@ -31,7 +35,7 @@ export const compression: LessonInput = {
         'The workers have very different shards (α = 0.1). At every step, each one sends its whole gradient of 7,706 numbers, and all take the same step with the mean. This is distributed momentum SGD (DMSGD).',
       ],
       watch: 'the accuracy, and the megabytes per worker.',
-      seen: 'About 95 % after 300 steps, with 28 MB sent by each worker: 31 kB to each of three others at every step.',
+      seen: '98 to 100 % in five tries with different seeds, with 28 MB sent by each worker: 31 kB to each of three others at every step.',
       axis: 'steps',
     },
     {
@@ -42,11 +46,11 @@ export const compression: LessonInput = {
       ],
       watch:
         'the accuracy, compared with the lettered line of DMSGD: first against steps, then against MB.',
-      seen: 'Also more than 90 %, for only 0.4 MB per worker. Learning starts a little later. On an axis that goes up to 28 MB, the line sits at the very left edge.',
+      seen: '96 to 99 %, for only 0.4 MB per worker. On an axis that goes up to 28 MB, the line sits at the very left edge.',
       trials: [
         {
           label: 'Compress by a factor of 100 with GMC',
-          config: { algorithm: { id: 'gmc' }, compressor },
+          config: { algorithm: { id: 'gmc' }, compressor, learningRate: 0.06 },
         },
       ],
     },
@@ -57,35 +61,29 @@ export const compression: LessonInput = {
         'With momentum factor masking, a worker resets the momentum of the entries that it has just sent.',
       ],
       watch:
-        'both runs with local momentum, compared with GMC: same data, same learning rate, same number of bytes.',
-      seen: 'At this learning rate GMC ends above 95 %. DGC ends anywhere from 10 to 60 %, depending on chance. Without masking, most runs never get beyond guessing.',
+        'both runs with local momentum, compared with GMC. They have the same data and bytes, and each has the learning rate that was best for it on held-out images.',
+      seen: 'DGC reaches 88 to 96 %, and with masking 84 to 93 %. With all five seeds, GMC is ahead of DGC, by 1 to 8 points. This lesson has the seed in the middle.',
       trials: [
-        {
-          label: 'Local momentum: DGC',
-          config: { algorithm: { id: 'dgc', masking: false }, compressor },
-        },
+        { label: 'Local momentum: DGC', config: { ...dgc, learningRate: 0.0075 } },
         {
           label: 'DGC with masking',
-          config: { algorithm: { id: 'dgc', masking: true }, compressor },
+          config: { algorithm: { id: 'dgc', masking: true }, compressor, learningRate: 0.015 },
         },
       ],
     },
     {
-      title: 'Is it the data, or the size of the steps?',
+      title: 'Why does DGC need small steps?',
       text: [
-        'A typical entry waits for many steps before it is sent. Meanwhile, local momentum builds up to ten times the sum of its gradients. Then all of it arrives at once, although the other workers may have moved on.',
-        'So there are two ways to help DGC without masking: similar shards, so that all momenta point in roughly the same direction; or smaller steps, so that late updates do less harm.',
+        'The best learning rate of DGC is an eighth of that of GMC. A typical entry waits for many steps before it is sent. Meanwhile, local momentum builds up to ten times the sum of its gradients. Then all of it arrives at once, although the other workers may have moved on.',
+        'Give DGC the learning rate of GMC, and then also similar shards, so that all momenta point in roughly the same direction.',
       ],
       watch: 'DGC, compared with its own earlier line and with GMC.',
-      seen: 'Both help: 80 to 90 % with nearly even shards, and more than 90 % with small steps. So DGC can learn from very different shards if its steps are small enough. GMC also copes with large steps, and gets there sooner.',
+      seen: 'With this lesson’s seed, DGC falls from 93 to 30 %, and nearly even shards bring it back to 86 %. So it is the combination of large steps and different shards that local momentum cannot bear.',
       trials: [
+        { label: 'DGC with the learning rate of GMC', config: { ...dgc, learningRate: 0.06 } },
         {
-          label: 'DGC, nearly even shards',
-          config: { algorithm: { id: 'dgc', masking: false }, compressor, alpha: 100 },
-        },
-        {
-          label: 'DGC, steps a sixth as large',
-          config: { algorithm: { id: 'dgc', masking: false }, compressor, learningRate: 0.01 },
+          label: 'The same with nearly even shards',
+          config: { ...dgc, learningRate: 0.06, alpha: 100 },
         },
       ],
     },
@@ -99,7 +97,11 @@ export const compression: LessonInput = {
       trials: [
         {
           label: 'Back here: compress by a factor of 400',
-          config: { algorithm: { id: 'gmc' }, compressor: { id: 'top-k', ratio: 0.0025 } },
+          config: {
+            algorithm: { id: 'gmc' },
+            compressor: { id: 'top-k', ratio: 0.0025 },
+            learningRate: 0.06,
+          },
         },
       ],
       watch: 'how far the model gets with less than half of the bytes.',
@@ -107,5 +109,5 @@ export const compression: LessonInput = {
     },
   ],
   conclusion:
-    'One number in 100 is enough, if the rest is kept for later: GMC was as good as sending everything, for 0.4 MB instead of 28. What matters is whose momentum is compressed. With very different shards and large steps, the workers’ own momenta (DGC) learned little or nothing. With similar shards or smaller steps, they learned too.',
+    'One number in 100 is enough, if the rest is kept for later: GMC came within 3 points of sending everything, for 0.4 MB instead of 28. It matters whose momentum is compressed. With very different shards, the workers’ own momenta (DGC) need much smaller steps, and still end 1 to 8 points behind.',
 }

@@ -2,6 +2,7 @@ import { type Lesson, type LessonInput, parseLesson } from '../schema.ts'
 import { attacker } from './attacker.ts'
 import { clientDrift, clientDriftOnCifar } from './client-drift.ts'
 import { compression } from './compression.ts'
+import { legacyCompressionLesson } from './compression-1.ts'
 import { federatedAssignment } from './federated-assignment.ts'
 import { goodStart } from './good-start.ts'
 import { gossip } from './gossip.ts'
@@ -18,6 +19,7 @@ import { personalization } from './personalization.ts'
 import { privacy } from './privacy.ts'
 import { secret } from './secret.ts'
 import { skewAndCure, skewAndCureOnCifar } from './skew-and-cure.ts'
+import { legacySkewLessons } from './skew-and-cure-1.ts'
 import { thousandPhones } from './thousand-phones.ts'
 import { writing } from './writing.ts'
 
@@ -66,7 +68,11 @@ export const cifarEditions = parseOnDemand([
 ])
 
 /** No menu lists these, but links to them still work. */
-const formerEditions = parseOnDemand(legacyTrackingLessons)
+const formerEditions = parseOnDemand([
+  ...legacyTrackingLessons,
+  legacyCompressionLesson,
+  ...legacySkewLessons,
+])
 
 export const findLesson = (id: string): Lesson | undefined =>
   [...allLessons(), ...cifarEditions(), ...formerEditions()].find((lesson) => lesson.id === id)

@@ -104,6 +104,17 @@ it.each(['', '-cifar10'])(
   },
 )
 
+it.each([
+  ['label-skew-and-its-cure', 0.02],
+  ['label-skew-and-its-cure-cifar10', 0.02],
+  ['compression-and-error-feedback', 0.06],
+])('stored links to %s keep its seed and its learning rate', (id, learningRate) => {
+  const lesson = findLesson(id) ?? expect.fail()
+  for (const step of lesson.steps.slice(0, 3))
+    for (const config of listTrialConfigs(lesson, step))
+      expect(parseRunConfig(config)).toMatchObject({ seed: 42, learningRate })
+})
+
 it('the manual gives each lesson the minutes that the menu does', () => {
   const manual = readFileSync('docs/guides/teaching.md', 'utf8')
   for (const lesson of allLessons())

@@ -5,7 +5,7 @@ import type { LessonInput } from '../schema.ts'
  * lesson's order.
  */
 interface Edition extends Required<Pick<LessonInput, 'config' | 'conclusion'>> {
-  steps: { seen: string; text?: string[]; watch?: string }[]
+  steps: ({ seen: string } & Partial<LessonInput['steps'][number]>)[]
 }
 
 export const cifarIdOf = (id: string): string => `${id}-cifar10`

@@ -1,8 +1,12 @@
 import type { LessonInput } from '../schema.ts'
 import { onCifar } from './on-cifar.ts'
 
+/**
+ * The sweeps lesson-label-skew-16.yaml and lesson-label-skew-cifar10.yaml in docs/results/sweeps have
+ * tuned the learning rates, and chosen the seeds.
+ */
 export const skewAndCure: LessonInput = {
-  id: 'label-skew-and-its-cure',
+  id: 'label-skew-and-its-cure-2',
   title: 'Label skew and its cure',
   summary:
     'The whole story in three runs: pictures divided evenly, then unevenly, then unevenly with a better way to learn.',
@@ -11,20 +15,22 @@ export const skewAndCure: LessonInput = {
     model: 'cnn-tiny',
     algorithm: { id: 'd-sum', localSteps: 1 },
     topology: 'ring',
-    workers: 8,
+    workers: 16,
     trainImages: 4000,
     testImages: 500,
-    batchSize: 16,
+    ownModelTests: 100,
+    batchSize: 8,
     steps: 150,
     evaluateEvery: 25,
     evaluateAveraged: 'always',
-    learningRate: 0.02,
+    learningRate: 0.04,
+    seed: 43,
     schedule: 'linear',
     augment: false,
     alpha: 100,
     backend: 'simd',
   },
-  controls: ['alpha', 'algorithm', 'seed'],
+  controls: ['alpha', 'algorithm', 'learningRate', 'seed'],
   steps: [
     {
       title: 'Everyone has everything',
@@ -33,7 +39,7 @@ export const skewAndCure: LessonInput = {
         'First, every worker has about as many pictures of each of the ten classes. Such data is called IID.',
       ],
       watch: 'the thick blue line: how many new pictures the average of all models names right.',
-      seen: '94 to 97 % in five tries with different seeds. All workers know about the same.',
+      seen: '96 to 97 % in five tries with different seeds. This lesson has the seed whose result lies in the middle, and each run has the learning rate that suits it best.',
       charts: ['averaged', 'price'],
       axis: 'steps',
     },
@@ -44,7 +50,7 @@ export const skewAndCure: LessonInput = {
       ],
       watch:
         'the thick blue line against line A of the first run. In the swarm, each worker has only a few tall bars. Its dashed arrow shows where these classes pull it.',
-      seen: '85 to 92 %, which is 4 to 9 points less than before. The workers’ local models are further behind, at 77 to 91 %.',
+      seen: '89 to 96 %, which is 1 to 8 points less than before, and mostly 2. The worst worker’s local model is further behind, at 84 to 88 %.',
       charts: ['averaged', 'price'],
       axis: 'steps',
       config: { alpha: 0.1 },
@@ -56,18 +62,21 @@ export const skewAndCure: LessonInput = {
       ],
       watch:
         'all three runs in one chart: even (A), uneven (B) and cured (thick, blue). In the swarm, choose a class that a worker names without having a picture of it.',
-      seen: '94 to 99 %: as good as with even pictures, for the same 9 MB per worker. Even the worst worker is within a point of that.',
+      seen: 'About 97 %: as good as with even pictures, for the same 9 MB per worker. The worst worker has 93 to 98 %.',
       charts: ['averaged', 'price'],
       axis: 'steps',
-      config: { alpha: 0.1, algorithm: { id: 'qg-gutm' } },
+      config: { alpha: 0.1, algorithm: { id: 'qg-gutm' }, learningRate: 0.02 },
     },
   ],
   conclusion:
-    'Uneven pictures cost gossip 4 to 9 points. Workers that remember how their neighbors moved them win that back, without sharing a picture or sending more.',
+    'Uneven pictures cost gossip a few points. Workers that remember how their neighbors moved them win that back, without sharing a picture or sending more.',
 }
 
 export const skewAndCureOnCifar = onCifar(skewAndCure, {
   config: {
+    workers: 8,
+    batchSize: 16,
+    seed: 44,
     trainImages: 20_000,
     testImages: 1000,
     ownModelTests: 500,
@@ -76,15 +85,16 @@ export const skewAndCureOnCifar = onCifar(skewAndCure, {
   },
   steps: [
     {
-      seen: '53 to 55 % in five tries with different seeds. These are real photos (CIFAR-10) and a tiny network; guessing gets 10 %.',
+      seen: '54 to 55 % in five tries with different seeds. These are real photos (CIFAR-10) and a tiny network; guessing gets 10 %. This lesson has the seed whose result lies in the middle, and each run has the learning rate that suits it best.',
     },
     {
-      seen: '40 to 47 %, which is 8 to 14 points less than before. The workers’ local models are further behind, at 34 to 44 %.',
+      seen: '42 to 48 %, which is 7 to 13 points less than before. The workers’ local models are further behind, at 39 to 45 %.',
+      config: { alpha: 0.1, learningRate: 0.01 },
     },
     {
-      seen: '49 to 55 %: 6 to 11 points better than the run before, and at most 4 behind the first, for the same 31 MB per worker. The workers’ local models gain 8 to 15 points.',
+      seen: '53 to 55 %: 7 to 13 points better than the run before, and at most 3 behind the first, for the same 31 MB per worker. The workers’ local models gain 7 to 12 points.',
     },
   ],
   conclusion:
-    'Uneven photos cost gossip 8 to 14 points. Workers that remember how their neighbors moved them win most of that back, without sharing a photo or sending more.',
+    'Uneven photos cost gossip 7 to 13 points. Workers that remember how their neighbors moved them win most of that back, without sharing a photo or sending more.',
 })
