@@ -8,13 +8,12 @@ import { expect, Tab, test } from './lab-fixture.ts'
 
 const findings: Findings = JSON.parse(readFileSync('src/app/papers/findings.json', 'utf8'))
 
-/** The built-in images keep the races short. */
-test.beforeEach(({ page }) => page.route('**/api/datasets', (route) => route.fulfill({ json: {} })))
-
 test('an algorithm of the start page leads to its paper, whose address survives a reload and Back', async ({
-  page,
+  browser,
   server,
 }) => {
+  const context = await browser.newContext()
+  const page = await context.newPage()
   const { problems } = new Tab(page)
   await page.goto(server.url)
   await page.getByRole('button', { name: 'Paper: GMC' }).first().click()
@@ -51,10 +50,13 @@ test('an algorithm of the start page leads to its paper, whose address survives 
   await page.getByRole('region', { name: 'Papers' }).getByRole('button').click()
   await expect(speedups.getByText(papers['pr-sgd'].claim)).toBeInViewport()
   expect(problems).toEqual([])
+  await context.close()
 })
 
 test('the buttons train the rivals here, or play their recordings', async ({ page, server }) => {
   const tab = new Tab(page)
+  // The built-in images keep the races short.
+  await page.route('**/api/datasets', (route) => route.fulfill({ json: {} }))
   await page.goto(`${server.url}#paper=pr-sgd`)
   const speedups = page.getByRole('region', { name: 'PR-SGD-Momentum' })
   await speedups.getByRole('button', { name: /^Race/ }).click()

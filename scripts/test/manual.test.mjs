@@ -4,12 +4,15 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it } from 'vitest'
+import { findLesson } from '../../src/app/lab/lessons/library/index.ts'
+import { listTrialConfigs } from '../../src/app/lab/lessons/schema.ts'
 import { parseRunConfig } from '../../src/engine/index.ts'
 import { sweepsIn } from '../../src/extras/experiments/commands/report/files.ts'
 import { reportOf } from '../../src/extras/experiments/commands/report/page.ts'
 import { headingsOf, movedPages, movedSections, proseOf } from '../manual/pages.mts'
 import { resultFiles } from '../tools/headlines.mts'
-import { rowsOf } from '../tools/main-models.mts'
+import { rowsOf, storedSweep } from '../tools/main-models.mts'
+import { findMedianSeed } from '../tools/paper-races.mts'
 
 const root = path.resolve(import.meta.dirname, '../..')
 const read = (file) => readFileSync(path.join(root, file), 'utf8')
@@ -94,6 +97,36 @@ it.each([
     })
   },
 )
+
+const skewedPair = ['qg-gutm', 'd-sum'].map((algorithm) => ({ algorithm, alpha: 0.1 }))
+
+it.each([
+  ['label-skew-and-its-cure-2', 'lesson-label-skew-16', skewedPair],
+  ['label-skew-and-its-cure-2-cifar10', 'lesson-label-skew-cifar10', skewedPair],
+  [
+    'compression-and-error-feedback-2',
+    'lesson-compression',
+    [{ algorithm: 'gmc' }, { 'algorithm.masking': false }],
+  ],
+])('the lesson %s trains the tuned rows of %s, with the median seed', (id, sweep, rivals) => {
+  const results = storedSweep(`sweeps/${sweep}`)
+  const seed = findMedianSeed(results, rivals)
+  const pickTraining = ({ algorithm, alpha, learningRate, workers, batchSize, steps }) => ({
+    algorithm,
+    alpha,
+    learningRate,
+    workers,
+    batchSize,
+    steps,
+  })
+  const tuned = results.table.map(({ config }) => pickTraining(config))
+  const lesson = findLesson(id)
+  const configs = lesson.steps.slice(0, 3).flatMap((step) => listTrialConfigs(lesson, step))
+  for (const config of configs.map(parseRunConfig)) {
+    expect(config.seed).toBe(seed)
+    expect(tuned).toContainEqual(pickTraining(config))
+  }
+})
 
 it('the source names only pages that exist', () => {
   const sources = ['src', 'scripts', 'setup', 'e2e'].flatMap((folder) =>

@@ -82,6 +82,7 @@ function chosenShots(): Shot[] {
       }),
     ),
     { name: 'composer', open: openComposer },
+    { name: 'papers', open: openPapers },
     { name: 'quadratic', open: openQuadratic },
     { name: 'sweep', open: openSweep },
     ...['Charts', 'Predictions', 'Workers', 'Class', 'Runs', 'Update rule'].map(view),
@@ -110,6 +111,11 @@ async function openComposer(page: Page): Promise<void> {
   await page.getByRole('button', { name: 'Lessons' }).click()
   await page.getByRole('menuitem', { name: 'Share as lesson…' }).click()
   await page.getByRole('button', { name: 'Add the form as a step' }).click()
+}
+
+async function openPapers(page: Page): Promise<void> {
+  await page.goto('/#paper=pr-sgd')
+  await page.getByRole('region', { name: 'UMP' }).waitFor()
 }
 
 async function openQuadratic(page: Page): Promise<void> {

@@ -29,6 +29,9 @@ import { verdicts } from './paper-verdicts.mts'
 const formatTable = (header: string[], rows: string[][]) =>
   markdownTable(header, rows, { isAligned: false })
 
+const roundNumber = (_: string, value: unknown) =>
+  typeof value === 'number' ? Number(value.toPrecision(6)) : value
+
 export function formatFindings(): string {
   const findings: Findings = {
     'pr-sgd': {
@@ -45,9 +48,11 @@ export function formatFindings(): string {
     },
   }
   // The last digits of a logarithm depend on the version of Node.
-  const round = (_: string, value: unknown) =>
-    typeof value === 'number' && !Number.isInteger(value) ? Number(value.toPrecision(6)) : value
-  return `${JSON.stringify(findings, round)}\n`
+  const roundSpeedups = (key: string, value: unknown) =>
+    ['byWorkers', 'byInterval'].includes(key)
+      ? JSON.parse(JSON.stringify(value, roundNumber))
+      : value
+  return `${JSON.stringify(findings, roundSpeedups)}\n`
 }
 
 /** For the README. */

@@ -24,7 +24,6 @@ type Results = Pick<SweepSummary, 'table' | 'runs'>
 
 const MAX_RACING_WORKERS = 8
 const EVALUATIONS = 15
-const MAX_TEST_IMAGES = 1_000
 
 export function findRow(results: Results, wanted: WantedSettings) {
   const index = results.table.findIndex(({ settings }) => isRow(settings, wanted))
@@ -44,7 +43,8 @@ export function findMedianSeed(
     const rival = rivals.find(({ settings }) => settings.seed === run.settings.seed)
     return rival ? { seed: Number(run.settings.seed), effect: score(run) - score(rival) } : []
   })
-  effects.sort((a, b) => a.effect - b.effect)
+  // Accuracies often tie, and then rounding errors must not decide.
+  effects.sort((a, b) => Math.round(1e6 * (a.effect - b.effect)) || b.seed - a.seed)
   return effects[Math.floor((effects.length - 1) / 2)].seed
 }
 
@@ -72,7 +72,7 @@ function planSpeedupRace(scale: Scale): Race {
   return { runs, targetLoss }
 }
 
-/** It evaluates more often than the experiment, on fewer images. That leaves the training as it is. */
+/** It adds evaluations on samples of the test images, which leave the experiment's result as it is. */
 function planCompressionRace(results: Results, shards: WantedSettings): Race {
   const { gmc, dgc } = gmcMethods
   const seed = findMedianSeed(results, [
@@ -82,8 +82,8 @@ function planCompressionRace(results: Results, shards: WantedSettings): Race {
   const runs = [gmc, dgc].map(({ title, row }) => {
     const { config } = findRow(results, { ...row, ...shards })
     const evaluateEvery = config.steps / EVALUATIONS
-    const testImages = Math.min(config.testImages, MAX_TEST_IMAGES)
-    return { name: title, config: changeConfig(config, { seed, evaluateEvery, testImages }) }
+    const changes = { seed, evaluateEvery, quickEvaluations: true }
+    return { name: title, config: changeConfig(config, changes) }
   })
   return { runs }
 }

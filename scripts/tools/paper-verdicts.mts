@@ -31,8 +31,8 @@ function describeSpeedups(): string {
         `${formatSpeedup(one)} ${places[`${one.test.row.algorithm} ${one.test.row.partition}`]}`,
     )
   const count = (verdict: string) => tested.filter((one) => one.verdict === verdict).length
-  const share = `at least N / 2 in ${count('holds')} of ${tested.length} settings, and below that in ${count('does not hold')}`
-  return `With a tiny CNN, eight workers have a speedup of ${joinParts(ofEight)}; it is significantly ${share}.`
+  const share = `significantly above N / 2 in ${count('holds')} of ${tested.length} settings, and below in ${count('does not hold') || 'none'}`
+  return `With a tiny CNN, eight workers have a speedup of ${joinParts(ofEight)}; with 2 to 16 workers, it is ${share}.`
 }
 
 /** `leads DGC by +4.2 [+1.0, +7.4] points`, or why that cannot be said. */
@@ -70,7 +70,7 @@ function describeGlobalMomentum(): string {
       : []),
     `${describeLead(asPublished.compared[0], 'it')} after the paper’s 200 epochs of ResNet20`,
   ]
-  return `On skewed shards, GMC ${joinParts(leads)}.`
+  return `On skewed shards, GMC ${leads.slice(0, -1).join(', ')}, and ${leads.at(-1)}.`
 }
 
 export const verdicts: Record<PaperId, string> = {

@@ -113,7 +113,7 @@ function RaceChart({ race, curves }: { race: Race; curves: RaceCurves }) {
   )
   return (
     <LineChartCard
-      {...(hasTarget ? lossChart : { ...accuracy, help: words.accuracyHelp })}
+      {...(hasTarget ? lossChart : { ...accuracy, help: words.accuracyHelp, fromZero: false })}
       rows={listRaceRows(race, curves)}
       lines={hasTarget ? [...lines, targetLine] : lines}
       xUnit={words.steps}

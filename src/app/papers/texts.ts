@@ -77,6 +77,7 @@ export const paperTexts = {
     loss: 'Test loss',
     lossHelp:
       'The loss of the averaged model, smoothed over three evaluations. A run ends when it reaches the target.',
-    accuracyHelp: 'Share of test images that the workers’ common model gets right.',
+    accuracyHelp:
+      'Share of test images that the workers’ common model gets right. All but the last evaluation use a sample of them.',
   },
 }

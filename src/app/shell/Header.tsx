@@ -1,5 +1,6 @@
 import { useDebouncedState } from '@mantine/hooks'
 import { paperIds } from '../base/papers.ts'
+import { siteLinks } from '../base/site.ts'
 import { isLockedByOtherTab } from '../base/state.ts'
 import { headerTexts } from '../base/texts/header.ts'
 import { Logo } from '../base/widgets/Logo.tsx'
@@ -17,7 +18,7 @@ import { useLab } from '../lab/store.ts'
 import { LessonMenu } from '../lessons/LessonMenu.tsx'
 import './header.css'
 import { UnstyledButton } from '@mantine/core'
-import { useEffect, useRef } from 'react'
+import { type MouseEvent, useEffect, useRef } from 'react'
 
 export function Header() {
   const screen = useLab((state) => state.screen)
@@ -37,15 +38,6 @@ export function Header() {
       onClick={() => showScreen('dashboard')}
     >
       Lab
-    </button>
-  )
-  const toPapers = (
-    <button
-      type="button"
-      aria-current={screen === 'papers' && 'page'}
-      onClick={() => showPaper(paperIds[0])}
-    >
-      {headerTexts.papers}
     </button>
   )
   // The first screen has a heading of its own.
@@ -71,9 +63,24 @@ export function Header() {
       <div className="top-buttons">
         <Slot name="headerButtons" />
       </div>
-      <SiteNav inLab={{ Lab: toDashboard, Papers: toPapers, Lessons: <LessonMenu /> }} />
+      <SiteNav inLab={{ Lab: toDashboard, Papers: <PapersLink />, Lessons: <LessonMenu /> }} />
       <SchemeButton />
     </header>
+  )
+}
+
+/** Its address would replace the room in this tab's, so a plain click only changes the screen. */
+function PapersLink() {
+  const isCurrent = useLab(({ screen }) => screen === 'papers')
+  const showHere = (event: MouseEvent) => {
+    if (event.ctrlKey || event.metaKey || event.shiftKey) return
+    event.preventDefault()
+    showPaper(paperIds[0])
+  }
+  return (
+    <a href={siteLinks.Papers} aria-current={isCurrent && 'page'} onClick={showHere}>
+      {headerTexts.papers}
+    </a>
   )
 }
 

@@ -22,7 +22,7 @@ export const chartTexts = {
     `${chart}: use the arrow keys to read the values, plus to zoom in, and minus to see all`,
   freeze: {
     label: 'BatchNorm freezes',
-    sentence: 'On non-IID shards, accuracy can stall until BatchNorm freezes, and then jump.',
+    sentence: 'Under label skew, accuracy can jump once BatchNorm freezes.',
     help: 'BatchNorm normalizes by the statistics of each batch, which on a skewed shard give its classes away. The model relies on that, and fails on test images. From the dotted line on, all workers use common, fixed statistics.',
   },
   zoomHelp: 'Drag over the plot to zoom.',

@@ -16,6 +16,8 @@ export function tableOf({ rows }: Pick<SweepPlan, 'rows'>, records: Records): Ta
     const chosen = chosenOf(row, records)
     const own = chosen?.runs.flatMap(({ key }) => records.get(key) ?? []) ?? []
     const finished = own.filter(({ status }) => status === 'finished')
+    // A sweep that is only about the averaged model tests each local one on a single image.
+    const skipsLocalTests = chosen?.runs[0].config.ownModelTests === 1
     const bytes = finished.flatMap(({ sentBytes }) =>
       sentBytes ? sentBytes.payload + sentBytes.framing : [],
     )
@@ -26,7 +28,9 @@ export function tableOf({ rows }: Pick<SweepPlan, 'rows'>, records: Records): Ta
       finished: finished.length,
       failed: own.length - finished.length,
       accuracy: accuracyOf(finished.flatMap(({ accuracy }) => accuracy?.averaged ?? [])),
-      localAccuracy: accuracyOf(finished.flatMap(({ accuracy }) => accuracy?.mean ?? [])),
+      localAccuracy: skipsLocalTests
+        ? null
+        : accuracyOf(finished.flatMap(({ accuracy }) => accuracy?.mean ?? [])),
       ...(finished.some(({ r2 }) => r2) && {
         r2: estimateOf(finished.flatMap(({ r2 }) => r2?.averaged ?? [])),
         localR2: estimateOf(finished.flatMap(({ r2 }) => r2?.mean ?? [])),

@@ -151,7 +151,7 @@ it('draws the rows of a sweep that tests no claim, also as a figure of its own',
   const page = path.join(folder, 'results.md')
   await writeReport(page, await sweepsIn(folder))
   const caption =
-    'Test accuracy of the averaged model on CIFAR-10. Lines are means over 3 seeds, and bands show one standard deviation.'
+    'Test accuracy of the averaged model on CIFAR-10 with 8 workers. Lines are means over 3 seeds, and bands show one standard deviation.'
   expect(await readFile(page, 'utf8')).toContain(`(figures/mine.svg)\n\n${caption}`)
 
   const said = vi.spyOn(process.stdout, 'write').mockReturnValue(true)

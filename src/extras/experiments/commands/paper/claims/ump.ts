@@ -36,6 +36,7 @@ const afterGossip = {
   quickEvaluations: true,
   evaluateAveraged: 'always',
   ownModelTests: 500,
+  splitLocalTests: true,
 }
 const withStrength = (trackingStrength: number) => ({ id: 'gt-dsum', trackingStrength })
 
