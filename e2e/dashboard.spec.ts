@@ -123,7 +123,7 @@ test('the start page waits for CIFAR-10, asks before it trains anything else, an
     .toMatchObject({
       dataset: 'shapes10',
       model: 'resnet20-bn',
-      steps: 48,
+      steps: 144,
       algorithm: { id: 'gt-dsum' },
     })
   await page.close()
