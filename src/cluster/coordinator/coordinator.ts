@@ -25,6 +25,7 @@ import { OwnWorker } from './own-worker.ts'
 import { PendingRequests } from './pending-requests.ts'
 import {
   type About,
+  findActiveRun,
   isActive,
   type RoomPlan,
   type RunMessage,
@@ -84,6 +85,7 @@ export class RunCoordinator implements Run {
     this.about = { ...this.fields.initialAbout, before: this.worker.readFormerIdentity() }
     // While the owner of a locked room is away, another tab stands in as host, with fewer rights.
     room.setStandInPlanFilter(this.fields.restrictStandInPlan)
+    room.setActiveRunFinder(findActiveRun)
     this.requests = new PendingRequests(room)
     this.metrics = new MetricsRelay(room, sentBytes)
     this.history = new HistoryRelay(room, (events) => {

@@ -283,6 +283,11 @@ const parsePlan = createReader(plan, emptyPlan)
 /** Returns the host's decisions about runs. */
 export const readRoomPlan = ({ phase, plan }: Pick<RoomState, 'phase' | 'plan'>) =>
   phase === 'joined' ? parsePlan(plan) : emptyPlan
+/** Returns the id of a plan's run while that is under way. */
+export function findActiveRun(roomPlan: unknown): string | undefined {
+  const { run } = parsePlan(roomPlan)
+  return run && isActive(run) ? run.run : undefined
+}
 export const readAbout = createReader(about, initialAbout)
 export const readReport = createReader(report, null)
 /**

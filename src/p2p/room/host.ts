@@ -15,7 +15,8 @@ import {
 } from './document.ts'
 import { hashOf, idOf } from './identity.ts'
 import type { Links } from './links.ts'
-import { ABSENCE_S, type HostClaim, isGivenUp } from './lock.ts'
+import { ABSENCE_S, type HostClaim } from './lock.ts'
+import { decideMerge, type FindActiveRun } from './merging.ts'
 import { encodeMessage, type RoomMessage } from './messages.ts'
 import type { PeerSession } from './session.ts'
 
@@ -26,11 +27,6 @@ import type { PeerSession } from './session.ts'
 const PATIENCE_S = 5
 /** Seconds after a change of host in which all tabs must find the new one. */
 const MOVING_S = 15
-/**
- * A room may be founded while another exists whose host had lost the rendezvous id. It finds out
- * before it is this many seconds old.
- */
-const YOUNG_S = 30
 /**
  * Shortest time between two messages about changes. It grows with the room, because all tabs
  * receive them.
@@ -46,17 +42,15 @@ export interface HostOptions {
   claim: HostClaim
   maxTabs: number
   passOf(id: PeerId): string
+  findActiveRun: FindActiveRun
   /** Called when the document has changed. */
   onChange(): void
   /** Called with the reason before a tab is removed. */
   onLoss(id: PeerId, reason: string): void
   /** Called with this host's last document, which names another host. */
   onHandOver(document: RoomDocument): void
-  /**
-   * Called when this room was founded although another one existed. All its tabs must join that
-   * one's host.
-   */
-  onOlder(host: PeerId): void
+  /** Called when all tabs of this room must join the host of another room with its name. */
+  onGiveWay(host: PeerId): void
 }
 
 export class Host {
@@ -124,6 +118,10 @@ export class Host {
     const { self, links } = this.options
     return Object.keys(this.currentDocument.tabs).filter((id) => id === self || links.has(id))
       .length
+  }
+
+  get activeRun(): string | undefined {
+    return this.options.findActiveRun(this.currentDocument.plan)
   }
 
   /** Called when another tab has become host. This one sends nothing more. */
@@ -199,17 +197,19 @@ export class Host {
    * Handles a request to become a member. It may come from a newcomer, a tab that lost its channel,
    * or the host of another room with this name.
    */
-  admit(
-    session: PeerSession,
-    { tab, report, tabs, claim, former, called, lockedBy }: Extract<RoomMessage, { type: 'join' }>,
-  ): void {
-    const { self, maxTabs, onOlder, claim: own } = this.options
+  admit(session: PeerSession, request: Extract<RoomMessage, { type: 'join' }>): void {
+    const { tab, report, tabs, claim, former, called, lockedBy } = request
+    const { self, maxTabs, onGiveWay, claim: own } = this.options
     const { peer } = session
     const document = this.currentDocument
     if (document.dismissed.includes(peer))
       return session.send({ type: 'removed', reason: DISMISSED, final: true })
-    if (tabs > 1 || lockedBy !== undefined)
-      return this.givesWay(lockedBy) ? onOlder(peer) : session.send({ type: 'moved', to: self })
+    const ownRoom = { document, run: this.activeRun, tabCount: this.present, ageS: this.awakeS }
+    const outcome = decideMerge(ownRoom, request)
+    if (outcome === 'give way') return onGiveWay(peer)
+    if (outcome === 'stay apart') return session.send({ type: 'apart' })
+    // The visitor must first tell its own tabs, and then comes as a newcomer.
+    if (tabs > 1 || lockedBy !== undefined) return session.send({ type: 'moved', to: self })
     if (!document.tabs[peer] && Object.keys(document.tabs).length >= maxTabs)
       return session.send({
         type: 'removed',
@@ -229,20 +229,6 @@ export class Host {
     // secret too, and must not get it.
     if (claim !== null && hashOf(claim) === document.claim && !own.isOwn(document.claim))
       this.handOver(peer, true)
-  }
-
-  /**
-   * Decides whether this room joins another one with its name. Any tab can claim to bring a room
-   * along, so only a new room gives way: if its host is alone, or to a locked room. If it is locked
-   * itself, that must be the room that its host had before a reload.
-   */
-  private givesWay(lockedBy: string | undefined): boolean {
-    const document = this.currentDocument
-    if (document.term > 0 || this.awakeS >= YOUNG_S) return false
-    return (
-      this.present === 1 ||
-      (lockedBy !== undefined && (!document.locked || isGivenUp(lockedBy, document)))
-    )
   }
 
   /**

@@ -18,11 +18,15 @@ import { DISMISSED, Host } from './host.ts'
 import { LeaderElection } from './leader-election.ts'
 import type { Links } from './links.ts'
 import { type HostClaim, KeptDecisions } from './lock.ts'
+import type { FindActiveRun } from './merging.ts'
 import type { RoomMessage } from './messages.ts'
 import { Pass, type Recall } from './recall.ts'
 import { Rendezvous } from './rendezvous.ts'
 import type { PeerSession } from './session.ts'
 import type { Signaling } from './signaling.ts'
+
+const STAYS_APART =
+  'Other tabs have opened a second room with this name, where new tabs arrive. The run goes on here, and the two rooms merge when it has ended.'
 
 export interface MembershipOptions {
   self: PeerId
@@ -53,6 +57,7 @@ export class Membership {
   /** Null unless this page is host. */
   host: Host | null = null
   readonly kept = new KeptDecisions()
+  findActiveRun: FindActiveRun = () => undefined
   /**
    * True if this page has ever been host. Tabs then send to it until they have heard of the next
    * one.
@@ -211,6 +216,7 @@ export class Membership {
       former: this.former,
       called: this.options.called,
       lockedBy: this.host && locked ? claim : undefined,
+      run: this.host?.activeRun,
     })
   }
 
@@ -299,7 +305,8 @@ export class Membership {
       onLoss,
       passOf: (id) => this.options.recall.passOf(id),
       onHandOver: (document) => this.follow(document, self),
-      onOlder: (host) => this.moveTo(host),
+      findActiveRun: (plan) => this.findActiveRun(plan),
+      onGiveWay: (host) => this.moveTo(host),
     })
     this.hasHosted = true
     if (!host.standsIn) this.kept.forget()
@@ -398,6 +405,11 @@ export class Membership {
         if (this.host) this.moveTo(message.to)
         else void this.goTo(message.to)
         break
+      case 'apart':
+        if (!this.host) break
+        this.desk.postpone()
+        this.onClosedDoor(STAYS_APART)
+        break
       case 'app':
         if (follows) this.options.onMessage(session.peer, message.body)
         break
@@ -411,6 +423,8 @@ export class Membership {
       this.options.recall.onJoin(session.peer)
       return this.host.admit(session, message)
     }
+    // Only a host can decide which room gives way. The visitor will ask again.
+    if (message.run !== undefined) return session.send({ type: 'apart' })
     if (this.phase !== 'joined') {
       // This page has just given up its room. A newcomer that was on its way here comes along.
       const { asked } = this.desk

@@ -45,7 +45,7 @@ const roomMessage = z.discriminatedUnion('type', [
    * `tabs` the number of tabs that it brings along, including itself. `claim` is the secret of a
    * former host. `former` is the secret behind the id that the tab had before its page was lost,
    * and `called` its name then, or empty. A host whose own room is locked names the claim in its
-   * document as `lockedBy`.
+   * document as `lockedBy`, and one whose room has a run under way names its id as `run`.
    */
   z.object({
     type: z.literal('join'),
@@ -57,6 +57,7 @@ const roomMessage = z.discriminatedUnion('type', [
     former: z.string().max(MAX_NAME_LENGTH).nullable(),
     called: tabSchema.shape.name,
     lockedBy: z.string().max(64).optional(),
+    run: z.string().max(64).optional(),
   }),
   /**
    * What the tab says about itself now. All tabs receive `tab`, but only the host receives
@@ -75,6 +76,8 @@ const roomMessage = z.discriminatedUnion('type', [
   z.object({ type: z.literal('removed'), reason: sentence, final: z.boolean() }),
   /** The sender is not, or is no longer, the host of the room. The host is `to`. */
   z.object({ type: z.literal('moved'), to: peerId }),
+  /** To a host with a run: the two rooms cannot merge now (merging.ts). */
+  z.object({ type: z.literal('apart') }),
 
   // Between a tab and its host, either way.
   /** Messages of the layers above, which check `body`. */

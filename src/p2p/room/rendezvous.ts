@@ -13,6 +13,8 @@ import type { Registration, Signaling } from './signaling.ts'
 const CLAIM_TIMEOUT_MS = 5_000
 const FIRST_BACKOFF_MS = 200
 const MAX_BACKOFF_MS = 4_000
+/** Every visit takes one of the page's limited connections, and a run may last for hours. */
+const POSTPONED_MS = 15_000
 /**
  * Time to open a channel to the tab at the rendezvous id, and again for its answer: the host of a
  * large room collects newcomers before it tells them.
@@ -36,6 +38,7 @@ export interface RendezvousOptions {
 export class Rendezvous {
   private registration: Registration | null = null
   private seeking = false
+  private isPostponed = false
   private asking: {
     session: PeerSession
     settled: Promise<void>
@@ -111,6 +114,12 @@ export class Rendezvous {
     this.asking?.settle()
   }
 
+  /** Called when the tab that was asked cannot admit this page now, but later. */
+  postpone(): void {
+    this.isPostponed = true
+    this.settle()
+  }
+
   onUp(session: PeerSession): void {
     if (session !== this.asked) return
     this.asking?.wait()
@@ -133,8 +142,11 @@ export class Rendezvous {
       }
       if (claim === 'taken' && wanted()) await this.askAt(id)
       if (!wanted()) return
+      const backoffMs = Math.min(MAX_BACKOFF_MS, FIRST_BACKOFF_MS * 2 ** attempt)
+      const pauseMs = this.isPostponed ? POSTPONED_MS : backoffMs
+      this.isPostponed = false
       // The pause is random, so that two equally fast pages do not stay in step.
-      await sleep(Math.min(MAX_BACKOFF_MS, FIRST_BACKOFF_MS * 2 ** attempt) * (0.5 + Math.random()))
+      await sleep(pauseMs * (0.5 + Math.random()))
     }
   }
 

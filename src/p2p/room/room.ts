@@ -32,6 +32,7 @@ import { newIdentity, type TabStorage } from './identity.ts'
 import { Links, MAX_DIALING } from './links.ts'
 import { HostClaim, type KeepPlan } from './lock.ts'
 import { Membership } from './membership.ts'
+import type { FindActiveRun } from './merging.ts'
 import { encodeMessage } from './messages.ts'
 import { type Admit, type Channel, NamedChannels, type Schema } from './named-channels.ts'
 import { SIGNALING_LOST, type Unreached } from './reach.ts'
@@ -247,6 +248,11 @@ export class Room {
    */
   setStandInPlanFilter(keepPlan: KeepPlan): void {
     this.membership.kept.keepPlan = keepPlan
+  }
+
+  /** Sets how a plan shows a run under way. When two rooms meet, the one with a run prevails. */
+  setActiveRunFinder(findActiveRun: FindActiveRun): void {
+    this.membership.findActiveRun = findActiveRun
   }
 
   /**

@@ -24,6 +24,8 @@ export interface FakePage extends Signaling {
   vanish(): void
   /** Ends `vanish`. */
   appear(): void
+  /** Its new sockets reach the signaling server only after this time, as on a busy computer. */
+  holdSockets(durationMs: number): void
 }
 
 /**
@@ -45,13 +47,18 @@ export class FakeNetwork {
   page(): FakePage {
     const registrations: FakeRegistration[] = []
     const page = { silent: false }
+    let heldUntilMs = 0
     return {
       isWorn: false,
       register: (id, handlers) => {
         const registration = new FakeRegistration(this, id, handlers, page)
         registrations.push(registration)
-        this.later(() => registration.claim())
+        const heldMs = Math.max(0, heldUntilMs - performance.now())
+        setTimeout(() => registration.claim(), heldMs + this.delayMs())
         return registration
+      },
+      holdSockets: (durationMs) => {
+        heldUntilMs = performance.now() + durationMs
       },
       vanish: () => {
         page.silent = true
