@@ -4,8 +4,10 @@
 
 import { type BrowserContext, chromium } from '@playwright/test'
 import { chromiumFlags, findChromium } from '../setup/chromium.mjs'
+import type { KeptRun } from '../src/app/record/past-runs/kept-run.ts'
 import { openTabs } from '../src/cli/tabs/pages.ts'
 import { TabCluster } from '../src/cli/tabs/tab-cluster.ts'
+import { listWholeSteps } from '../src/cluster/index.ts'
 import { CONFIG_VERSION, type RunConfigInput, resolve } from '../src/engine/index.ts'
 import { inNode } from './in-node.ts'
 import { entriesIn, expect, Tab, test } from './lab-fixture.ts'
@@ -57,13 +59,11 @@ async function killBrowser(): Promise<void> {
 async function waitForCheckpoint({ page }: Tab, afterStep: number): Promise<number> {
   const findStep = async () => {
     const states = (await entriesIn(page, 'tabswarm-checkpoints', 'states')) as { steps: number }[]
-    const runs = (await entriesIn(page, 'tabswarm-runs', 'runs')) as { id: string }[]
+    const runs = (await entriesIn(page, 'tabswarm-runs', 'runs')) as KeptRun[]
     const runId = await page.evaluate(() => window.lab.state().run?.id)
-    return runs.some(({ id }) => id === runId) &&
-      states.length >= 2 &&
-      states[0].steps === states[1].steps
-      ? states[0].steps
-      : 0
+    const coveredStep = runs.find(({ id }) => id === runId)?.coverage?.step ?? 0
+    const parts = states.map(({ steps: step }, worker) => ({ step, worker }))
+    return Math.max(0, ...listWholeSteps(parts, 2).filter((step) => step <= coveredStep))
   }
   await expect.poll(findStep, { timeout: 120_000 }).toBeGreaterThan(afterStep)
   return findStep()

@@ -9,13 +9,14 @@ export {
   unpackWorker,
   writeCheckpoint,
 } from './checkpoint/checkpoint.ts'
+export { type CheckpointStore, isReplaced } from './checkpoint/checkpoint-store.ts'
 export { type OnSave, withLast } from './checkpoint/checkpointing.ts'
 export {
   type CheckpointPart,
   explainNoCheckpoints,
-  findWholeStep,
-  listObsoleteParts,
+  listWholeSteps,
   type StoreCheckpointPart,
+  type WorkerCheckpoint,
 } from './checkpoint/common-checkpoints.ts'
 export { MAX_NPY_HEADER_BYTES, type NpyHeader, readNpyHeader } from './checkpoint/npy.ts'
 export { ZipWriter } from './checkpoint/zip.ts'
@@ -43,7 +44,12 @@ export {
   type SimulationState,
   type WorkerOfRun,
 } from './coordinator/run.ts'
-export { hasOriginalWorkers, listTrainingTabs, sortByAssignment } from './coordinator/workers.ts'
+export {
+  hasAlwaysHadOriginalWorkers,
+  hasOriginalWorkers,
+  listTrainingTabs,
+  sortByAssignment,
+} from './coordinator/workers.ts'
 export { type RetryHints, readRetryHints, TransientError, withBackoff } from './datasets/backoff.ts'
 export { checksumOf, datasetLoader, withFeatureSkew } from './datasets/dataset-loader.ts'
 export { fetchBackbone, filesAt, NOT_YET, PROGRESS_HEADER } from './datasets/fetch-backbone.ts'
@@ -128,7 +134,7 @@ export { type Faults, noFaults } from './tab/fault-injection.ts'
 export type { Platform } from './tab/platform.ts'
 export type { WorkerAlive, WorkerCommand, WorkerEvent } from './tab/protocol.ts'
 export { readSettingsResponse } from './tab/settings-file.ts'
-export { type CheckpointStore, estimateBytes } from './tab/stored-simulation.ts'
+export { type CheckpointFileStore, estimateBytes } from './tab/stored-simulation.ts'
 export { Tab, type TabLink } from './tab/tab.ts'
 export { TrainingWorker } from './tab/training-worker.ts'
 export type { StateStore, StoredState } from './tab/worker-states.ts'

@@ -37,6 +37,12 @@ export async function takeLock(
   }
 }
 
+/** Does some work while no other tab does any under this name. Without locks, it does not wait. */
+export async function withLock(name: string, work: () => Promise<void>): Promise<void> {
+  const locks = await usableLocks()
+  await (locks ? locks.request(name, work) : work())
+}
+
 function takeIfFree(
   locks: LockManager,
   name: string,

@@ -79,6 +79,8 @@ export interface Launch {
    */
   kind: 'new' | 'agreed' | 'continued'
   saved?: SimulatedWorkerState[]
+  /** what was measured until they were saved, for all tabs of the room */
+  earlierEvents?: MetricEvent[]
   /** the user data of each simulated worker */
   brought?: Examples[]
   /** the numbers of examples with which a continued run was trained, if they are known */

@@ -47,7 +47,7 @@ export function createActions(
     if (simulated) return simulation.start(parseRunConfig(config), savedWorkers, userExamples)
     // An extra may have its own request to the host, such as one that announces imported weights.
     if (startInRoom) return startInRoom()
-    return tab.coordinator.start(config, savedWorkers)
+    return tab.coordinator.start(config, savedWorkers, request.earlierEvents)
   }
 
   /**

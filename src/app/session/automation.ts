@@ -13,7 +13,7 @@ import { isActive, type ShownRun } from '../base/state.ts'
 import type { Session } from '../lab/extras.ts'
 import { leaveStartPage } from '../lab/page-actions.ts'
 import { continueAsHost } from '../lab/past-runs/continue-in-tabs.ts'
-import { findRunsOfTabs } from '../lab/past-runs/interrupted.ts'
+import { listInterruptedRuns } from '../lab/past-runs/interrupted.ts'
 import { buildShownModel, findModels, useInsight } from '../lab/predictions/insight-store.ts'
 import { checkRun, countTabWorkers } from '../lab/run/check-run.ts'
 import { useLab } from '../lab/store.ts'
@@ -73,7 +73,7 @@ export function automationOf({ actions, tab }: Session): LabAutomation {
         leaveStartPage()
       },
       async continueRun(runId) {
-        const interrupted = (await findRunsOfTabs()).find(({ run }) => run.id === runId)
+        const interrupted = (await listInterruptedRuns()).find(({ run }) => run.id === runId)
         if (!interrupted) return null
         await continueAsHost(interrupted, actions)
         leaveStartPage()

@@ -226,7 +226,7 @@ function tellFullStorage(): void {
 function takeEvent(event: WorkerEvent, tab: Tab): void {
   if (event.type === 'insight') return addInsight(event.run, event.insight)
   if (event.type === 'cores') return useLab.setState({ coresInUse: event.count })
-  if (event.type === 'stored') return storeRunUnderWay(event.run)
+  if (event.type === 'stored') return void storeRunUnderWay(event.run, event.step)
   if (event.type === 'unstored')
     return addToLog('warning', pastRunTexts.interrupted.roomRunNotStored(event.message))
   tab.onWorkerEvent(event)

@@ -23,8 +23,10 @@ import {
   metricHeader,
   modelOfRun,
   type OnSave,
+  openCheckpoint,
   type RunningSummary,
   type RunSummary,
+  type SavedWorkers,
   type WorkerEvaluation,
   withLast,
   writeSafetensors,
@@ -43,6 +45,7 @@ import {
 import { csvOf, workerTable } from '../../library/index.ts'
 import type { CommandExtra } from '../extras.ts'
 import { shellWord, shownCommand } from '../system/paths.ts'
+import { openPieces } from '../system/read-files.ts'
 import type { InterruptedRun } from './interrupted-run.ts'
 import type { RunProgress } from './run-progress.ts'
 
@@ -202,6 +205,12 @@ class ResultsFolder {
       if (error !== unread) return this.break(error)
       if (error instanceof CheckpointSkipped) this.warn(`warning: ${error.message}`)
     }
+  }
+
+  /** The workers of the last checkpoint in this folder; null without one. @throws CheckpointError */
+  async loadCheckpoint(): Promise<SavedWorkers | null> {
+    if (!this.canGoOn) return null
+    return (await openCheckpoint(await openPieces(path.join(this.path, CHECKPOINT_FILE)))).worker
   }
 
   /** Writes the attachments and the last summary. @throws ResultsError */
@@ -372,6 +381,8 @@ export interface RunRecorder {
   onEvent(event: MetricEvent): void
   /** Called with the state of all workers, from which the run can continue. */
   onSave: OnSave
+  /** The workers that `onSave` has written last; null before that. */
+  loadCheckpoint(): Promise<SavedWorkers | null>
   savesEnd: boolean
   /** Takes the models of an evaluation. */
   onInsight(insight: Insight): void
@@ -447,6 +458,7 @@ export async function recordRun<Ended extends RecordedRun>(
         progress.event(event)
       },
       onSave: async (workers) => results?.keep(workers, links),
+      loadCheckpoint: async () => results?.loadCheckpoint() ?? null,
       savesEnd: 'root' in place,
       onInsight(insight) {
         if (insight.type !== 'models' || !results) return

@@ -49,6 +49,13 @@ interface SeenRun {
   events: MetricEvent[]
 }
 
+/** How a run goes on after a crash, and from which step. */
+export type Recovery =
+  /** The room has continued it from a checkpoint of its own. */
+  | { type: 'continued'; step: number }
+  /** It must be started again, from these workers or else from its seed. */
+  | { type: 'restart'; step: number; saved?: SavedWorkers }
+
 export interface OwnRoom {
   /** @param isRestored whether each worker waits for its state */
   start(isRestored: boolean): unknown
@@ -56,11 +63,8 @@ export interface OwnRoom {
   look(): Promise<SeenRun | null>
   steer(order: Order): Promise<unknown>
   members(): OwnMember[]
-  /**
-   * After a crash, opens the room again and continues from its last checkpoint. Returns that step,
-   * which is 0 if the run must be started again; null if nothing has crashed.
-   */
-  recoverIfCrashed?(): Promise<number | null>
+  /** After a crash, opens the room again. Null if nothing has crashed. */
+  recoverIfCrashed?(): Promise<Recovery | null>
 }
 
 export type RoomListener = Pick<RunRecorder, 'onEvent' | 'signal'> &
@@ -90,17 +94,17 @@ export async function runInRoom(
   let steering: Steering = { is: 'training', saveAtMs: performance.now() + SAVE_AFTER.leastMs }
   await room.start(saved !== undefined)
   for (; ; await sleep(POLL_MS)) {
-    const recoveredStep = (await room.recoverIfCrashed?.()) ?? null
-    if (recoveredStep !== null) {
-      const origin = recoveredStep === 0 ? 'its start' : `its checkpoint at step ${recoveredStep}`
+    const recovery = await room.recoverIfCrashed?.()
+    if (recovery) {
+      const origin = recovery.step === 0 ? 'its start' : `its checkpoint at step ${recovery.step}`
       const note = `A tab crashed. All tabs were opened again, and the run went on from ${origin}.`
       recoveryNotes.push(note)
       listener.onRecovery?.(note)
       steering = { is: 'training', saveAtMs: performance.now() + SAVE_AFTER.leastMs }
     }
-    if (recoveredStep === 0) {
-      restoreMore = restorerOf(room, config, saved)
-      await room.start(saved !== undefined)
+    if (recovery?.type === 'restart') {
+      restoreMore = restorerOf(room, config, recovery.saved)
+      await room.start(recovery.saved !== undefined)
     }
     const run = await room.look()
     if (!run) continue

@@ -1,10 +1,13 @@
 /*
  * When a tab of a scripted run crashes, the others would train on without its data. Instead, all
- * tabs are opened again, and continue from the common checkpoint in their browser's storage.
+ * tabs are opened again, and continue from the common checkpoint in their browser's storage, or
+ * else from the checkpoint in the run's folder.
  */
 
 import type { Page } from 'playwright'
+import { readSavedWorker, type SavedWorkers } from '../../cluster/index.ts'
 import { type RunConfig, userDataOf } from '../../engine/index.ts'
+import type { Recovery, RoomListener } from '../runs/room-run.ts'
 import { TabsError } from './pages.ts'
 import type { RunFollower } from './run-follower.ts'
 
@@ -23,10 +26,12 @@ export class CrashRecovery {
   private recoveryCount = 0
   private readonly startedAtMs = performance.now()
 
+  /** @param initialWorkers what the run began with, if it was resumed or has a trained model */
   constructor(
     private readonly tabs: ReopenableTabs,
     private readonly follower: RunFollower,
     private readonly config: RunConfig,
+    private readonly initialWorkers?: SavedWorkers,
   ) {}
 
   /** A protected run must send no round twice, and new tabs would lack the user's own data. */
@@ -34,11 +39,8 @@ export class CrashRecovery {
     return this.tabs.hasCrashedTab && this.config.privacy.id === 'none' && !userDataOf(this.config)
   }
 
-  /**
-   * Returns the step from which the run continues; 0 if the caller must start it again.
-   * @throws TabsError
-   */
-  async recover(signal: AbortSignal): Promise<number> {
+  /** @throws TabsError */
+  async recover({ signal, loadCheckpoint }: RoomListener): Promise<Recovery> {
     this.recoveryCount++
     if (this.recoveryCount > MAX_RECOVERIES)
       throw new TabsError(`a tab crashed ${this.recoveryCount} times. ${ADVICE}`)
@@ -51,10 +53,12 @@ export class CrashRecovery {
     )
     if (continued) {
       this.follower.runId = continued.runId
-      return continued.step
+      return { type: 'continued', step: continued.step }
     }
-    if (elapsedMs > MAX_REPEATED_MS)
-      throw new TabsError(`a tab crashed, and its browser has no checkpoint of the run. ${ADVICE}`)
-    return 0
+    const workersOnDisk = await loadCheckpoint?.()
+    if (!workersOnDisk && elapsedMs > MAX_REPEATED_MS)
+      throw new TabsError(`a tab crashed, and the run has no checkpoint. ${ADVICE}`)
+    const saved = workersOnDisk ?? this.initialWorkers
+    return { type: 'restart', step: (await readSavedWorker(saved, 0))?.steps ?? 0, saved }
   }
 }

@@ -127,7 +127,7 @@ export class TabCluster {
       if (known) await page.evaluate((known) => window.lab.tunings(known), known)
       const follower = new RunFollower(page, () => this.pages, (await stateOf(page))?.run?.id)
       const summary = await runInRoom(
-        this.roomFor(follower, config, listener),
+        this.roomFor(follower, config, listener, saved),
         config,
         listener,
         saved,
@@ -204,11 +204,13 @@ export class TabCluster {
   private roomFor(
     follower: RunFollower,
     config: RunConfig,
-    { onInsight, signal }: RoomListener,
+    listener: RoomListener,
+    saved?: SavedWorkers,
   ): OwnRoom {
-    const recovery = new CrashRecovery(this, follower, config)
+    const { onInsight } = listener
+    const recovery = new CrashRecovery(this, follower, config, saved)
     return {
-      recoverIfCrashed: async () => (recovery.isDue ? recovery.recover(signal) : null),
+      recoverIfCrashed: async () => (recovery.isDue ? recovery.recover(listener) : null),
       start: (isRestored) =>
         isRestored
           ? follower.page.evaluate((config) => window.lab.checkpoints.restore(config), config)

@@ -1,9 +1,10 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { config, freshWorld, type Page } from '../coordinator/coordinator-world.fixture.ts'
-import { type CheckpointPart, findWholeStep, listObsoleteParts } from './common-checkpoints.ts'
+import { isReplaced } from './checkpoint-store.ts'
+import { type CheckpointPart, listWholeSteps } from './common-checkpoints.ts'
 
-it('never loses a whole checkpoint, and keeps at most two, whichever writes fail or come late', () => {
+it('never loses the newest whole checkpoint, and keeps only one before that being written, whichever writes fail or come late', () => {
   const writes = fc.uniqueArray(fc.record({ step: fc.nat(5), worker: fc.nat(2) }), {
     selector: JSON.stringify,
     size: 'medium',
@@ -14,11 +15,11 @@ it('never loses a whole checkpoint, and keeps at most two, whichever writes fail
       let stored: CheckpointPart[] = []
       for (const part of parts) {
         stored.push(part)
-        const wholeStep = findWholeStep(stored, 3)
-        const obsolete = listObsoleteParts(stored, 3)
-        stored = stored.filter((other) => !obsolete.includes(other))
-        expect(findWholeStep(stored, 3)).toBe(wholeStep)
-        expect(new Set(stored.map(({ step }) => step)).size).toBeLessThanOrEqual(2)
+        const wholeSteps = listWholeSteps(stored, 3)
+        stored = stored.filter(({ step }) => !isReplaced(step, wholeSteps, part.step))
+        expect(Math.max(...listWholeSteps(stored, 3))).toBe(Math.max(...wholeSteps))
+        const earlierSteps = stored.map(({ step }) => step).filter((step) => step < part.step)
+        expect(new Set(earlierSteps).size).toBeLessThanOrEqual(1)
       }
     }),
     { numRuns: 1_000 },

@@ -29,26 +29,10 @@ export interface WorkerCheckpoint {
  */
 export type StoreCheckpointPart = (checkpoint: WorkerCheckpoint) => Promise<{ isWhole: boolean }>
 
-/** The step of the newest whole checkpoint; null if there is none. */
-export function findWholeStep(
-  parts: readonly CheckpointPart[],
-  workerCount: number,
-): number | null {
+export function listWholeSteps(parts: readonly CheckpointPart[], workerCount: number): number[] {
   const countParts = (step: number) => parts.filter((part) => part.step === step).length
-  const wholeSteps = parts
-    .map(({ step }) => step)
-    .filter((step) => countParts(step) === workerCount)
-  return wholeSteps.length > 0 ? Math.max(...wholeSteps) : null
-}
-
-/** Only the newest whole checkpoint is needed, and the one that is being written. */
-export function listObsoleteParts(
-  parts: readonly CheckpointPart[],
-  workerCount: number,
-): CheckpointPart[] {
-  const wholeStep = findWholeStep(parts, workerCount)
-  const newestStep = Math.max(...parts.map(({ step }) => step))
-  return parts.filter(({ step }) => step !== wholeStep && step !== newestStep)
+  const steps = new Set(parts.map(({ step }) => step))
+  return [...steps].filter((step) => countParts(step) === workerCount)
 }
 
 interface CheckpointedRun {

@@ -4,7 +4,7 @@
  * way, a state is a checkpoint with one worker.
  */
 
-import { type RunConfigInput, sum } from '../../engine/index.ts'
+import { type MetricEvent, type RunConfigInput, sum } from '../../engine/index.ts'
 import { MAX_MESSAGE_BYTES, type PeerId, type Room } from '../../p2p/index.ts'
 import { joinedBytes, packWorker, readCheckpoint } from '../checkpoint/checkpoint.ts'
 import type { SimulatedWorkerState } from '../simulation/types.ts'
@@ -92,8 +92,9 @@ export class CheckpointRelay {
   async startFromStates(
     config: RunConfigInput,
     workers: readonly SimulatedWorkerState[],
+    earlierEvents?: MetricEvent[],
   ): Promise<void> {
-    this.coordinator.startFromCheckpoint(config, workers.length)
+    this.coordinator.startFromCheckpoint(config, workers.length, earlierEvents)
     const { roster } = this.coordinator.getState()
     for (const [rank, id] of roster?.members.entries() ?? [])
       if (id === this.room.selfId) this.coordinator.restoreOwn(workers[rank])

@@ -163,10 +163,17 @@ export class RunCoordinator implements Run {
 
   // --- controlling the run; a refusal is a `RunRefused` ---
 
-  /** Starts a run with one worker for each free tab. Only the host can continue saved workers. */
-  start = (config: RunConfigInput, saved?: SimulatedWorkerState[]): Promise<void> =>
+  /**
+   * Starts a run with one worker for each free tab. Only the host can continue saved workers.
+   * @param earlierEvents what was measured until they were saved; all tabs get it as history
+   */
+  start = (
+    config: RunConfigInput,
+    saved?: SimulatedWorkerState[],
+    earlierEvents?: MetricEvent[],
+  ): Promise<void> =>
     saved
-      ? this.checkpoints.startFromStates(config, saved)
+      ? this.checkpoints.startFromStates(config, saved, earlierEvents)
       : this.askHost({ type: 'start', config })
   pause = (): Promise<void> => this.askHost({ type: 'pause' })
   resume = (): Promise<void> => this.askHost({ type: 'resume' })
@@ -216,7 +223,11 @@ export class RunCoordinator implements Run {
   }
 
   /** On the host: starts a run whose workers each wait for `restoreOwn` in their tab. */
-  startFromCheckpoint(config: RunConfigInput, workerCount: number): void {
+  startFromCheckpoint(
+    config: RunConfigInput,
+    workerCount: number,
+    earlierEvents: MetricEvent[] = [],
+  ): void {
     if (!this.hasHostRights)
       throw new RunRefused('Only the host can open a checkpoint for the room.')
     const refusal = this.host.startRun(
@@ -225,6 +236,7 @@ export class RunCoordinator implements Run {
       this.room.selfId,
     )
     if (refusal) throw new RunRefused(refusal)
+    this.history.addEarlier(earlierEvents)
   }
 
   /**
@@ -405,8 +417,9 @@ export class RunCoordinator implements Run {
     const isAnotherRun = status?.run !== previousStatus?.run
     if (isAnotherRun) {
       const hasMissedStart = status?.phase === 'running' || status?.phase === 'paused'
+      const isContinuedByOtherTab = status?.restored === true && !this.room.isHost
       this.metrics.reset()
-      this.history.begin(status?.run, hasMissedStart)
+      this.history.begin(status?.run, hasMissedStart || isContinuedByOtherTab)
     }
     // A tab that has lost the room has an empty plan, so this also stops its worker.
     if (status !== previousStatus) this.worker.followPlan(status, { isBusy: this.about.busy })

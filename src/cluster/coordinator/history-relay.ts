@@ -1,7 +1,7 @@
 /*
- * A tab that joins a run late has missed what was measured before. It asks the host, or if it is
- * the host itself, the former host. The answer comes in small parts, so that nobody's training has
- * to wait.
+ * A tab that joins a run late has missed what was measured before, and so has every tab of a run
+ * that continues from a checkpoint. It asks the host, or if it is the host itself, the former host.
+ * The answer comes in small parts, so that nobody's training has to wait.
  */
 
 import { type MetricEvent, sortEvents } from '../../engine/index.ts'
@@ -63,6 +63,15 @@ export class HistoryRelay {
     for (const event of events) this.history.add(event)
   }
 
+  /** Adds what was measured before this page followed the run. */
+  addEarlier(events: MetricEvent[]): void {
+    if (events.length === 0) return
+    const liveEvents = this.history.events()
+    this.history = new RunHistory()
+    this.add(sortEvents([...events, ...liveEvents]))
+    this.onHistory(events)
+  }
+
   /** Must be called a few times per second. */
   flush(): void {
     this.requestIfDue()
@@ -110,10 +119,7 @@ export class HistoryRelay {
     request.heardAtMs = performance.now()
     if (!last) return true
     this.pendingRequest = null
-    const liveEvents = this.history.events()
-    this.history = new RunHistory()
-    this.add(sortEvents([...request.events, ...liveEvents]))
-    this.onHistory(request.events)
+    this.addEarlier(request.events)
     return true
   }
 }

@@ -3,7 +3,7 @@ import type { StoreCheckpointPart } from '../checkpoint/common-checkpoints.ts'
 import type { MachineMemory } from '../limits/memory.ts'
 import type { Cores, StartThread } from '../threads/types.ts'
 import type { DataAccess, DataSource } from '../worker/data-loader.ts'
-import type { CheckpointStore } from './stored-simulation.ts'
+import type { CheckpointFileStore } from './stored-simulation.ts'
 import type { StateStore } from './worker-states.ts'
 
 /** What differs between a worker in a browser and one in Node. */
@@ -40,5 +40,5 @@ export interface Platform {
    * Opens the place where simulated runs survive the page; absent where none are simulated. Rejects
    * if nothing can be stored.
    */
-  openCheckpointStore?(): Promise<CheckpointStore>
+  openCheckpointStore?(): Promise<CheckpointFileStore>
 }

@@ -4,7 +4,11 @@ import type { Backend } from '../../engine/index.ts'
 import { type Machine, type Placement, placeSimulation } from '../simulation/placement.ts'
 import { saveAllWorkers } from '../simulation/simulation.ts'
 import type { WorkerCommand } from './protocol.ts'
-import { type CheckpointStore, readStoredWorkers, StoredSimulation } from './stored-simulation.ts'
+import {
+  type CheckpointFileStore,
+  readStoredWorkers,
+  StoredSimulation,
+} from './stored-simulation.ts'
 import { type JobTraining, type SelectedBackend, TrainingJob } from './training-job.ts'
 
 export class SimulationJob extends TrainingJob<Extract<WorkerCommand, { type: 'simulate' }>> {
@@ -83,7 +87,7 @@ export class SimulationJob extends TrainingJob<Extract<WorkerCommand, { type: 's
   }
 
   /** Null if the run is not to be stored, or the browser stores nothing. */
-  private async openCheckpointStore(): Promise<CheckpointStore | null> {
+  private async openCheckpointStore(): Promise<CheckpointFileStore | null> {
     const { platform } = this.resources
     if (!this.command.storing || !platform.openCheckpointStore) return null
     return platform.openCheckpointStore().catch(() => null)

@@ -1,8 +1,13 @@
 import { expect, it, vi } from 'vitest'
 import { chooseBackend, type MetricEvent, openBackend, parseRunConfig } from '../../engine/index.ts'
+import { openCheckpoint } from '../checkpoint/checkpoint.ts'
 import { createSimulation } from '../simulation/simulation.ts'
 import type { Simulation, SimulationOptions } from '../simulation/types.ts'
-import { type CheckpointStore, readStoredWorkers, StoredSimulation } from './stored-simulation.ts'
+import {
+  type CheckpointFileStore,
+  readStoredWorkers,
+  StoredSimulation,
+} from './stored-simulation.ts'
 
 const config = parseRunConfig({
   algorithm: { id: 'd-sum', localSteps: 2 },
@@ -15,20 +20,23 @@ const config = parseRunConfig({
   partition: 'iid',
 })
 
-/** Keeps files in memory, and all that has ever been written. */
 function memoryStore() {
-  const [files, written] = [new Map<number, Blob>(), new Map<number, Blob>()]
-  const store: CheckpointStore = {
+  const files = new Map<number, Blob>()
+  const store: CheckpointFileStore = {
     async write({ step }, pieces) {
       const file: Uint8Array<ArrayBuffer>[] = []
       for await (const piece of pieces) file.push(piece)
       files.set(step, new Blob(file))
-      written.set(step, new Blob(file))
     },
-    read: async (_, step) => written.get(step) ?? null,
-    forget: async () => files.clear(),
+    listRuns: async () => (files.size > 0 ? ['stored'] : []),
+    listWholeSteps: async () => [...files.keys()],
+    async load(_, step) {
+      const file = files.get(step)
+      return file ? (await openCheckpoint(file)).worker : null
+    },
+    delete: async () => files.clear(),
   }
-  return { store, files, written }
+  return { store, files }
 }
 
 async function simulation(options: Partial<SimulationOptions> = {}) {
@@ -45,8 +53,8 @@ async function simulation(options: Partial<SimulationOptions> = {}) {
   return { workers, results }
 }
 
-it('a run is stored when it pauses, continues from there elsewhere with bitwise equal results, and is forgotten at its end', async () => {
-  const { store, files, written } = memoryStore()
+it('a run is stored when it pauses, and continues from there elsewhere with bitwise equal results', async () => {
+  const { store, files } = memoryStore()
   const steps: number[] = []
   const { workers, results } = await simulation()
   const stored = new StoredSimulation(workers, { run: 'stored', config }, store, {
@@ -62,9 +70,8 @@ it('a run is stored when it pauses, continues from there elsewhere with bitwise 
   stored.runUntil(0)
   expect(await stored.run()).toBe(true)
   expect(steps).toEqual([2, 4])
-  expect(files.size).toBe(0)
 
-  for (const step of written.keys()) {
+  for (const step of steps) {
     const again = await simulation({ saved: await readStoredWorkers(store, 'stored', step) })
     await again.workers.run()
     expect(again.results()).toEqual(results())
@@ -132,7 +139,7 @@ it('a run that ends while it is being stored is not taken for one that the brows
   })
   const { store, files } = memoryStore()
   let written: Promise<unknown> | null = null
-  const watched: CheckpointStore = {
+  const watched: CheckpointFileStore = {
     ...store,
     write(...file) {
       const writing = store.write(...file)
@@ -151,4 +158,20 @@ it('a run that ends while it is being stored is not taken for one that the brows
   end()
   expect(await running).toBe(true)
   expect(files.size).toBe(0)
+})
+
+it.each([
+  ['is stopped', () => Promise.resolve(false), 0],
+  ['fails', () => Promise.reject(new Error('the GPU is gone')), 1],
+  ['finishes', () => Promise.resolve(true), 1],
+])('a run that %s leaves as many checkpoints as are still needed', async (_, run, count) => {
+  const { store, files } = memoryStore()
+  files.set(2, new Blob())
+  const { simulation } = endless(expect.unreachable)
+  const listener = { onStored: () => expect.unreachable(), onRefused: expect.unreachable }
+  const about = { run: 'stored', config }
+  await Promise.allSettled([
+    new StoredSimulation({ ...simulation, run }, about, store, listener).run(),
+  ])
+  expect(files.size).toBe(count)
 })

@@ -4,29 +4,26 @@
  * itself.
  */
 
-import { messageOf, type PieceReader, type RunConfig } from '../../engine/index.ts'
-import { checkpointPieces, openCheckpoint } from '../checkpoint/checkpoint.ts'
+import { messageOf, type RunConfig } from '../../engine/index.ts'
+import { checkpointPieces } from '../checkpoint/checkpoint.ts'
+import type { CheckpointStore } from '../checkpoint/checkpoint-store.ts'
 import { Checkpointing } from '../checkpoint/checkpointing.ts'
 import type { SavedWorkers, SimulatedWorkerState, Simulation } from '../simulation/types.ts'
 
 /** Most bytes that are stored of one run. While it is written, the save before is there as well. */
 const MAX_BYTES = 600_000_000
 
-/** Stores checkpoints of simulated workers, by run and step. */
-export interface CheckpointStore {
+/** A simulation writes each checkpoint as one file. */
+export interface CheckpointFileStore extends CheckpointStore {
   /**
-   * Stores a file, unless it is there already. The newest of the earlier files of this run stays,
-   * and older ones are deleted. Rejects with a clause that says why it cannot be stored.
+   * Stores a file, unless it is there already, and deletes those that it replaces. Rejects with a
+   * clause that says why it cannot be stored.
    * @param file `bytes` is its approximate size
    */
   write(
     file: { run: string; step: number; bytes: number },
     pieces: AsyncIterable<Uint8Array<ArrayBuffer>>,
   ): Promise<void>
-  /** Returns null if there is no such file. */
-  read(run: string, step: number): Promise<PieceReader | null>
-  /** Deletes all files of a run. */
-  forget(run: string): Promise<void>
 }
 
 interface Listener {
@@ -41,9 +38,9 @@ export async function readStoredWorkers(
   run: string,
   step: number,
 ): Promise<SavedWorkers> {
-  const file = await store?.read(run, step)
-  if (!file) throw new Error('What was stored of this run is gone, so it cannot continue.')
-  return (await openCheckpoint(file)).worker
+  const workers = await store?.load(run, step)
+  if (!workers) throw new Error('What was stored of this run is gone, so it cannot continue.')
+  return workers
 }
 
 /** A simulation whose checkpoints go to a page's store. */
@@ -54,19 +51,20 @@ export class StoredSimulation extends Checkpointing {
   constructor(
     simulation: Simulation,
     private readonly about: { run: string; config: RunConfig },
-    private readonly checkpoints: CheckpointStore,
+    private readonly checkpoints: CheckpointFileStore,
     private readonly listener: Listener,
   ) {
     super(simulation, (workers) => this.store(workers[Symbol.asyncIterator]()))
   }
 
-  /** What was stored is deleted when the run is over. */
+  /**
+   * Stopping gives the run up. After a failure, its checkpoints stay. After its end, they stay
+   * until the page has stored the results.
+   */
   override async run(): Promise<boolean> {
-    try {
-      return await super.run()
-    } finally {
-      await this.checkpoints.forget(this.about.run).catch(() => {})
-    }
+    const hasFinished = await super.run()
+    if (!hasFinished) await this.checkpoints.delete(this.about.run).catch(() => {})
+    return hasFinished
   }
 
   override saveNoMore(): void {

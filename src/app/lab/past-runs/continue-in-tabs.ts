@@ -1,33 +1,33 @@
 /*
  * Continues a run from its common checkpoint. Only the host can start saved workers, so the tabs of
- * this browser pass the request on to it, and get the run's earlier metrics back.
+ * this browser pass the request on to it.
  */
 
 import { checkpointPieces, estimateBytes, RunRefused } from '../../../cluster/index.ts'
-import { type MetricEvent, messageOf } from '../../../engine/index.ts'
+import { messageOf } from '../../../engine/index.ts'
 import { takeRun } from '../../base/locks.ts'
 import { atStep } from '../../base/texts/labels.ts'
+import { figuresOf } from '../../record/past-runs/kept-run.ts'
 import type { InterruptedRun, LabActions } from '../action-types.ts'
-import { addHistory } from '../run/run-on-screen.ts'
-import { addToLog, useLab, waitForState } from '../store.ts'
-import { openCheckpointStore } from '../threads/checkpoint-store.ts'
-import {
-  deleteCommonCheckpoints,
-  loadCommonCheckpoint,
-  moveCommonCheckpoint,
-} from '../threads/common-checkpoint-store.ts'
+import { addToLog, useLab } from '../store.ts'
+import { simulationCheckpoints } from '../threads/checkpoint-store.ts'
+import { commonCheckpoints, moveCommonCheckpoint } from '../threads/common-checkpoint-store.ts'
 import { truncateMetrics, useInterrupted } from './interrupted.ts'
-import { loadRecording, removeRun, storeRun, wasStorageRefused } from './kept-runs.ts'
+import {
+  loadRecording,
+  refreshStoredRuns,
+  removeRun,
+  storeRun,
+  wasStorageRefused,
+} from './kept-runs.ts'
 import { pastRunTexts } from './texts.ts'
 
 const CHANNEL = 'tabswarm-continue'
-/** Tabs of this browser in other rooms never see the continued run. */
-const RUN_APPEARS_WITHIN_MS = 60_000
 
 type Message =
   | { type: 'request'; hostId: string; interrupted: InterruptedRun }
   | { type: 'refused'; reason: string }
-  | { type: 'continued'; runId: string; earlierEvents: MetricEvent[]; notice: string }
+  | { type: 'continued'; notice: string }
 
 /** This page's listener has a channel of its own, so it gets the message too. */
 function broadcast(message: Message): void {
@@ -46,7 +46,10 @@ export function requestContinuation(interrupted: InterruptedRun): void {
 export function listenForContinuations(actions: LabActions): void {
   new BroadcastChannel(CHANNEL).onmessage = ({ data: message }: MessageEvent<Message>) => {
     if (message.type === 'refused') addToLog('warning', message.reason)
-    if (message.type === 'continued') void showEarlierMetrics(message)
+    if (message.type === 'continued') {
+      useInterrupted.setState({ interrupted: null })
+      addToLog('info', message.notice)
+    }
     if (message.type === 'request' && message.hostId === actions.tab.room.selfId)
       continueAsHost(message.interrupted, actions).catch((error) =>
         broadcast({ type: 'refused', reason: messageOf(error) }),
@@ -65,31 +68,22 @@ export async function continueAsHost(
     const saved = await loadWorkers(interrupted)
     const recording = await loadRecording(run)
     const metrics = truncateMetrics(recording.metrics, step)
-    await launch({ config: run.config, simulated: false, kind: 'continued', saved })
+    const earlierEvents = metrics.events()
+    await launch({ config: run.config, simulated: false, kind: 'continued', saved, earlierEvents })
     const runId = tab.coordinator.getState().run?.id
     if (!runId) return
     const notice = pastRunTexts.checkpoint.opened(run.name, atStep(run.config, step))
-    broadcast({ type: 'continued', runId, earlierEvents: metrics.events(), notice })
+    broadcast({ type: 'continued', notice })
     // In this order, a crash at any moment leaves a checkpoint together with its run.
-    await storeRun({ ...run, id: runId, wasUnderWay: true }, metrics, recording.insight)
+    const record = { ...run, id: runId, wasUnderWay: true, figures: figuresOf(metrics) }
+    await storeRun(record, metrics, recording.insight)
     if (wasStorageRefused(runId)) return
     await moveCommonCheckpoint(run.id, step, runId)
     await removeRun(run.id)
+    await refreshStoredRuns()
   } finally {
     releaseLock()
   }
-}
-
-async function showEarlierMetrics({
-  runId,
-  earlierEvents,
-  notice,
-}: Extract<Message, { type: 'continued' }>): Promise<void> {
-  useInterrupted.setState({ interrupted: null })
-  await waitForState(({ run }) => run?.id === runId, AbortSignal.timeout(RUN_APPEARS_WITHIN_MS))
-  if (useLab.getState().run?.id !== runId) return
-  addHistory(earlierEvents)
-  addToLog('info', notice)
 }
 
 /** Turns a common checkpoint into that of a simulation, which a single tab can continue. */
@@ -97,14 +91,14 @@ export async function convertToSimulation(interrupted: InterruptedRun): Promise<
   const { id: run, config } = interrupted.run
   const workers = await loadWorkers(interrupted)
   const pieces = checkpointPieces({ run, simulated: true, config, workers, events: [], metrics: 0 })
-  const store = await openCheckpointStore()
-  await store.write({ run, step: interrupted.step, bytes: estimateBytes(workers) }, pieces)
-  await deleteCommonCheckpoints(run)
+  const file = { run, step: interrupted.step, bytes: estimateBytes(workers) }
+  await simulationCheckpoints.write(file, pieces)
+  await commonCheckpoints.delete(run)
 }
 
 async function loadWorkers({ run, step }: InterruptedRun) {
-  const workers = await loadCommonCheckpoint(run.id, step)
-  if (workers.length !== run.config.workers)
+  const workers = await commonCheckpoints.load(run.id, step)
+  if (workers?.length !== run.config.workers)
     throw new RunRefused(pastRunTexts.interrupted.elsewhere)
   return workers
 }

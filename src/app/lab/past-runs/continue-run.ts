@@ -20,7 +20,8 @@ export async function continueFromFile(file: File, launch: RunActions['launch'])
   const { saved: checkpoint, metrics } = await readRunFile(file)
   const { config, workers } = checkpoint
   const simulated = checkpoint.simulated || useLab.getState().simulated
-  await launch({ config, simulated, kind: 'continued', saved: workers })
+  const earlierEvents = metrics.events()
+  await launch({ config, simulated, kind: 'continued', saved: workers, earlierEvents })
   leaveStartPage()
   showMetrics(metrics)
   addToLog('info', pastRunTexts.checkpoint.opened(file.name, atStep(config, workers[0].steps)))

@@ -1,23 +1,43 @@
-import { isActive } from '../../base/state.ts'
+import { isEmbedded } from '../../base/embedded.ts'
+import { isActive, type ShownRun } from '../../base/state.ts'
 import { askToKeep } from '../../base/storage.ts'
-import { keptRunOf } from '../../record/past-runs/kept-run.ts'
+import { type KeptRun, keptRunOf } from '../../record/past-runs/kept-run.ts'
+import { findCoveredStep } from '../../record/past-runs/put-run.ts'
 import { findInsight, useInsight } from '../predictions/insight-store.ts'
-import { useLab } from '../store.ts'
-import { refreshStoredRuns, storeRun } from './kept-runs.ts'
+import { type LabState, useLab, waitForState } from '../store.ts'
+import { refreshStoredRuns, storeRun, wasStorageRefused } from './kept-runs.ts'
 import { stashRun } from './left-run.ts'
+import { deleteCheckpoints, hasResult } from './retention.ts'
 import { storeFinalModels } from './stored-models.ts'
+
+/** The metrics of other workers come through the host, and those of a crashed one never. */
+const LATE_METRICS_MS = 3_000
 
 let lastWrite: Promise<void> = Promise.resolve()
 
 /** Resolves when the runs that have ended so far are stored. */
 export const waitUntilRunsStored = (): Promise<void> => lastWrite
 
-/** Stores the metrics of the room's run, when a common checkpoint of it has become whole. */
-export function storeRunUnderWay(id: string): void {
+/**
+ * Stores the metrics of the room's run, when its common checkpoint of this step has become whole.
+ */
+export async function storeRunUnderWay(id: string, step: number): Promise<void> {
+  const hasAllMetrics = ({ run, metrics }: LabState) =>
+    run?.id !== id || findCoveredStep(metrics, run.config) >= step
+  const patience = new AbortController()
+  setTimeout(() => patience.abort(), LATE_METRICS_MS)
+  await waitForState(hasAllMetrics, patience.signal)
   const { run, metrics, room } = useLab.getState()
   if (run?.id !== id || !isActive(run)) return
   const record = { ...keptRunOf(run, metrics, room, Date.now()), wasUnderWay: true }
   lastWrite = lastWrite.then(() => storeRun(record, metrics, findInsight(id))).catch(() => {})
+}
+
+/** The checkpoints of a run go when its metrics and its model are stored in their place. */
+async function replaceCheckpoints(run: ShownRun, record: KeptRun): Promise<void> {
+  await Promise.all([lastWrite, run.phase === 'finished' && storeFinalModels(run)])
+  if (hasResult(record) && !wasStorageRefused(run.id) && !isEmbedded)
+    await deleteCheckpoints(run.id)
 }
 
 /**
@@ -48,13 +68,13 @@ export function storeRunsAutomatically(): () => void {
       insight,
     ]
     if (!active) unstoredRun = parts
-    if (run.phase === 'finished') void storeFinalModels(run)
     lastWrite = lastWrite
       .then(() => storeRun(...parts))
       .catch(() => {})
       .then(() => {
         if (unstoredRun === parts) unstoredRun = null
       })
+    if (!active) replaceCheckpoints(run, parts[0]).catch(() => {})
     // A question in the middle of a run would only disturb. The next run does not wait for its
     // answer.
     if (!active) lastWrite.then(askToKeep).catch(() => {})

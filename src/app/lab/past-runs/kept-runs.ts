@@ -13,14 +13,15 @@ import {
   type RunArchive,
   type RunFiles,
 } from '../../record/past-runs/archive.ts'
-import { headerOf, type KeptRun, updatedRun } from '../../record/past-runs/kept-run.ts'
-import { packMetrics, readMetrics, unpackResults } from '../../record/past-runs/metrics-file.ts'
+import type { KeptRun } from '../../record/past-runs/kept-run.ts'
+import { readMetrics, unpackResults } from '../../record/past-runs/metrics-file.ts'
 import type { Watch } from '../../record/past-runs/opening.ts'
+import { putRun } from '../../record/past-runs/put-run.ts'
 import type { RecordedInsight } from '../../record/predictions/recorded-insight.ts'
 import type { ShownModels } from '../predictions/insight-store.ts'
 import { addToLog } from '../store.ts'
-import { deleteCommonCheckpoints } from '../threads/common-checkpoint-store.ts'
 import { archiveStashedRun } from './left-run.ts'
+import { deleteCheckpoints } from './retention.ts'
 import { deleteModels, loadModels, refreshRunsWithModel, storeModels } from './stored-models.ts'
 import { pastRunTexts } from './texts.ts'
 
@@ -100,12 +101,10 @@ export async function storeRun(
   insight: RecordedInsight | null,
 ): Promise<void> {
   try {
-    const file = await packMetrics(headerOf(run), metrics)
-    const { list, put, remove } = await getArchive()
-    const before = (await list()).find(({ id }) => id === run.id)
-    await put(updatedRun(run, before), { metrics: file, insight })
-    const dropped = beyondLimits(await list())
-    for (const { id } of dropped) await remove(id)
+    const archive = await getArchive()
+    await putRun(archive, run, metrics, insight)
+    const dropped = beyondLimits(await archive.list())
+    for (const { id } of dropped) await removeRun(id)
     if (dropped.length > 0)
       addToLog('warning', pastRunTexts.keptRuns.dropped(dropped.map(({ name }) => name)))
   } catch (error) {
@@ -149,20 +148,18 @@ export async function renameRun(id: string, name: string): Promise<void> {
   await refreshStoredRuns()
 }
 
-/** Deletes a run for good, because another one has taken its place. */
+/** Deletes a run for good, with the checkpoints that could not continue without it. */
 export async function removeRun(id: string): Promise<void> {
   await (await getArchive()).remove(id)
-  await refreshStoredRuns()
+  if (!isEmbedded) await deleteCheckpoints(id).catch(() => {})
 }
 
-/** Deletes a run. It can be restored until the next one is deleted. */
+/** Deletes a run. Its metrics and model can be restored until the next one is deleted. */
 export async function deleteRun(run: ArchivedRun): Promise<void> {
-  const { files, remove } = await getArchive()
-  const kept = await files(run.id)
-  await remove(run.id)
+  const kept = await (await getArchive()).files(run.id)
+  await removeRun(run.id)
   const models = await loadModels(run.id)
   if (models) await deleteModels(run.id)
-  deleteCommonCheckpoints(run.id).catch(() => {})
   useKeptRuns.setState({ deleted: kept ? { run, files: kept, models } : null })
   await refreshStoredRuns()
 }

@@ -4,7 +4,9 @@ import { storedConfig } from '../../../engine/index.ts'
 import { browserStorage } from '../../base/storage.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { type RunArchive, readRun } from '../../record/past-runs/archive.ts'
-import { headerOf, type KeptRun, updatedRun } from '../../record/past-runs/kept-run.ts'
+import { headerOf, type KeptRun } from '../../record/past-runs/kept-run.ts'
+import { readMetrics } from '../../record/past-runs/metrics-file.ts'
+import { putRun } from '../../record/past-runs/put-run.ts'
 
 /*
  * On a busy machine, a run that has ended takes a while to reach the archive. A page that closes
@@ -30,18 +32,17 @@ export function stashRun(run: KeptRun, metrics: MetricsStore): void {
 }
 
 /** Puts the run that the last page has left into the archive, unless it got there after all. */
-export async function archiveStashedRun({ list, put }: RunArchive): Promise<void> {
+export async function archiveStashedRun(archive: RunArchive): Promise<void> {
   const left = browserStorage.getItem(STASH_KEY)
   if (left === null) return
   const { run, file } = JSON.parse(left)
   const [readable] = readRun(run)
   // A newer release has left it, and can read it.
   if (!readable) return
-  const before = (await list()).find(({ id }) => id === readable.id)
-  if (!before || before.endedAtMs < readable.endedAtMs)
-    await put(updatedRun(readable, before), {
-      metrics: new Uint8Array(strToU8(file, true)),
-      insight: null,
-    })
+  const before = (await archive.list()).find(({ id }) => id === readable.id)
+  if (!before || before.endedAtMs < readable.endedAtMs) {
+    const { metrics } = await readMetrics(new Blob([new Uint8Array(strToU8(file, true))]))
+    await putRun(archive, readable, metrics, null)
+  }
   browserStorage.removeItem(STASH_KEY)
 }

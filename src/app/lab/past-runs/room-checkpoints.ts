@@ -4,26 +4,47 @@
 
 import {
   explainNoCheckpoints,
+  hasAlwaysHadOriginalWorkers,
   hasOriginalWorkers,
   isActive,
   type RunStatus,
   readRoomPlan,
   type Tab,
 } from '../../../cluster/index.ts'
-import { shareRun } from '../../base/locks.ts'
+import { shareRun, takeLock, takenLocks, usableLocks } from '../../base/locks.ts'
 import { addToLog } from '../store.ts'
-import { deleteCommonCheckpoints } from '../threads/common-checkpoint-store.ts'
+import { refreshOffer } from './interrupted.ts'
+import { waitUntilRunsStored } from './keep-runs.ts'
+import { deleteCheckpoints } from './retention.ts'
 import { pastRunTexts } from './texts.ts'
+
+/** A crashed tab loses its lock at once, long before the room notices that it is gone. */
+const getTabLockName = (id: string) => `tabswarm-tab ${id}`
+
+/**
+ * Stop gives a run up, unless it has lost a worker: then the user may want to go back to the
+ * checkpoint that has them all. Whoever stops a run right after continuing it has only cancelled
+ * that.
+ */
+async function wasGivenUp(status: RunStatus): Promise<boolean> {
+  const hasOwnCheckpoint = status.checkpointAt !== undefined
+  if (status.phase !== 'stopped' || !hasOwnCheckpoint || !hasAlwaysHadOriginalWorkers(status))
+    return false
+  if (!(await usableLocks())) return true
+  const lockNames = await takenLocks()
+  return status.roster.members.every((id) => lockNames.has(getTabLockName(id)))
+}
 
 export function watchRoomCheckpoints({ room, coordinator }: Tab): void {
   let current: { id: string; leave(): void; lastReason: string | null } | null = null
+  void takeLock(getTabLockName(room.selfId))
 
-  /** A run also stops when its last worker is gone. Then somebody may want to continue it. */
-  function hasEndedOnPurpose({ phase, roster, checkpointAt }: RunStatus): boolean {
-    // Whoever stops a run right after continuing it has only cancelled that.
-    const hasOwnCheckpoint = checkpointAt !== undefined
-    const hasWorkers = room.getState().tabs.some(({ id }) => roster.members.includes(id))
-    return phase === 'finished' || (phase === 'stopped' && hasWorkers && hasOwnCheckpoint)
+  /** @param status null if this tab has lost the room, where the run may go on */
+  async function endRun(status: RunStatus | null, leave: () => void): Promise<void> {
+    if (status && (await wasGivenUp(status))) await deleteCheckpoints(status.run).catch(() => {})
+    leave()
+    await waitUntilRunsStored()
+    refreshOffer()
   }
 
   function explainIfNotStored({ config, facts, roster, workers }: RunStatus): string | null {
@@ -39,9 +60,7 @@ export function watchRoomCheckpoints({ room, coordinator }: Tab): void {
     const status = readRoomPlan(room.getState()).run
     const activeId = status && isActive(status) ? status.run : null
     if (current && current.id !== activeId) {
-      const isObsolete = status?.run === current.id && hasEndedOnPurpose(status)
-      if (isObsolete) deleteCommonCheckpoints(current.id).catch(() => {})
-      current.leave()
+      void endRun(status?.run === current.id ? status : null, current.leave)
       current = null
     }
     if (!status || activeId === null) return

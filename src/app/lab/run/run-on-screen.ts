@@ -204,7 +204,7 @@ export function addMetrics(events: readonly MetricEvent[]): void {
 }
 
 /** Adds metrics from before this page joined the run. */
-export function addHistory(events: MetricEvent[]): void {
+function addHistory(events: MetricEvent[]): void {
   useLab.setState(({ replay, metrics, metricsVersion }) =>
     replay
       ? {

@@ -10,7 +10,7 @@ import { takeRun } from '../../base/locks.ts'
 import { isActive } from '../../base/state.ts'
 import { simulatedWorkers } from '../../record/cluster-view.ts'
 import type { InterruptedRun, SimulationControls, SimulationListener } from '../action-types.ts'
-import { forgetStored } from '../past-runs/interrupted.ts'
+import { deleteCheckpoints } from '../past-runs/retention.ts'
 import { pastRunTexts } from '../past-runs/texts.ts'
 import { addToLog } from '../store.ts'
 import type { PageWorker, WorkerRunEvent } from '../threads/page-worker.ts'
@@ -158,9 +158,8 @@ export class SimulatedRun implements SimulationControls {
 
   stop(): void {
     this.page.worker.post({ type: 'stop' })
-    // The worker deletes what is stored of a run at its end, and a run that is being prepared has
-    // no end.
-    if (this.state?.phase === 'preparing') void forgetStored(this.state.id).catch(() => {})
+    // The training thread deletes the checkpoints of a stopped run only once it has begun.
+    if (this.state?.phase === 'preparing') void deleteCheckpoints(this.state.id).catch(() => {})
     this.updateState({
       phase: 'stopped',
       simulation: { backend: null, ...this.state?.simulation, preparing: null },

@@ -1,10 +1,12 @@
+/* The checkpoints of simulated runs, in IndexedDB. */
+
 import { type DBSchema, openDB } from 'idb'
-import type { CheckpointStore } from '../../../cluster/index.ts'
+import { type CheckpointFileStore, isReplaced, openCheckpoint } from '../../../cluster/index.ts'
 import { answered, completed, reopened } from '../../base/database.ts'
 import { storageProblem } from '../../base/storage.ts'
 
 /** A stored file: the state of a simulated run after a step. */
-export interface StoredFile {
+interface StoredFile {
   run: string
   step: number
   storedAtMs: number
@@ -25,12 +27,6 @@ const PIECE_BYTES = 4_000_000
 const STORED_MS = 10_000
 const stored = <T>(writing: Promise<T>) => answered(writing, STORED_MS)
 
-/** The same store for the page, which offers to continue what is in it. */
-export interface BrowserCheckpointStore extends CheckpointStore {
-  /** newest first */
-  list(): Promise<StoredFile[]>
-}
-
 const database = reopened((terminated) =>
   openDB<Tables>('tabswarm-simulated', 1, {
     upgrade(fresh) {
@@ -41,61 +37,69 @@ const database = reopened((terminated) =>
   }),
 )
 
-/**
- * Opens the place in IndexedDB where simulated runs survive their page. Rejects if the browser
- * stores nothing.
- */
-export async function openCheckpointStore(): Promise<BrowserCheckpointStore> {
+export const simulationCheckpoints: CheckpointFileStore = {
+  listRuns: async () => [...new Set((await listFiles()).map(({ run }) => run))],
+  listWholeSteps,
+  async write({ run, step, bytes }, pieces) {
+    const wholeSteps = await listWholeSteps(run)
+    if (wholeSteps.includes(step)) return
+    const ownFiles = (await listFiles()).filter((file) => file.run === run)
+    for (const file of ownFiles)
+      if (!file.complete || isReplaced(file.step, wholeSteps, step))
+        await stored(remove(run, file.step))
+    try {
+      const file = { run, step, storedAtMs: Date.now(), complete: false }
+      await stored(putFile(file))
+      let index = 0
+      for await (const piece of joined(pieces)) {
+        const transaction = (await database()).transaction('pieces', 'readwrite')
+        await stored(completed(transaction, [transaction.store.put(piece, [run, step, index++])]))
+      }
+      await stored(putFile({ ...file, complete: true }))
+    } catch (error) {
+      await answered(remove(run, step)).catch(() => {})
+      throw new Error(await storageProblem(error, bytes), { cause: error })
+    }
+  },
+  async load(run, step) {
+    if (!(await listWholeSteps(run)).includes(step)) return null
+    let file = new Blob()
+    for (let index = 0; ; index++) {
+      const piece = await (await database()).get('pieces', [run, step, index])
+      if (!piece) return (await openCheckpoint(file)).worker
+      // The browser can keep a Blob outside of the memory.
+      file = new Blob([file, piece])
+    }
+  },
+  delete: (run) => answered(remove(run)),
+}
+
+/** Rejects if the browser stores nothing. */
+export async function openCheckpointStore(): Promise<CheckpointFileStore> {
   await answered(database())
-  const list = async () =>
-    (await answered((await database()).getAll('files'))).sort((a, b) => b.storedAtMs - a.storedAtMs)
-  const put = async (file: StoredFile) => {
-    const transaction = (await database()).transaction('files', 'readwrite')
-    await completed(transaction, [transaction.store.put(file)])
-  }
-  /** Deletes everything whose key begins like this: an array sorts after all numbers. */
-  const remove = async (...begin: [run: string, step?: number]) => {
-    const range = IDBKeyRange.bound(begin, [...begin, []])
-    const transaction = (await database()).transaction(['files', 'pieces'], 'readwrite')
-    await Promise.all([
-      transaction.objectStore('files').delete(range),
-      transaction.objectStore('pieces').delete(range),
-      transaction.done,
-    ])
-  }
-  return {
-    list,
-    async write({ run, step, bytes }, pieces) {
-      const own = (await list()).filter((file) => file.run === run)
-      const newest = own.find(({ complete }) => complete)
-      if (newest?.step === step) return
-      for (const file of own) if (file !== newest) await stored(remove(run, file.step))
-      try {
-        const file = { run, step, storedAtMs: Date.now(), complete: false }
-        await stored(put(file))
-        let index = 0
-        for await (const piece of joined(pieces)) {
-          const transaction = (await database()).transaction('pieces', 'readwrite')
-          await stored(completed(transaction, [transaction.store.put(piece, [run, step, index++])]))
-        }
-        await stored(put({ ...file, complete: true }))
-      } catch (error) {
-        await answered(remove(run, step)).catch(() => {})
-        throw new Error(await storageProblem(error, bytes), { cause: error })
-      }
-    },
-    async read(run, step) {
-      if (!(await answered((await database()).get('files', [run, step])))?.complete) return null
-      let file = new Blob()
-      for (let index = 0; ; index++) {
-        const piece = await (await database()).get('pieces', [run, step, index])
-        if (!piece) return file
-        // The browser can keep a Blob outside of the memory.
-        file = new Blob([file, piece])
-      }
-    },
-    forget: (run) => answered(remove(run)),
-  }
+  return simulationCheckpoints
+}
+
+const listFiles = () => answered(database().then((opened) => opened.getAll('files')))
+
+async function listWholeSteps(run: string): Promise<number[]> {
+  const files = await listFiles()
+  return files.filter((file) => file.run === run && file.complete).map(({ step }) => step)
+}
+
+async function putFile(file: StoredFile): Promise<void> {
+  const transaction = (await database()).transaction('files', 'readwrite')
+  await completed(transaction, [transaction.store.put(file)])
+}
+
+/** Deletes everything whose key begins like this: an array sorts after all numbers. */
+async function remove(...prefix: [run: string, step?: number]): Promise<void> {
+  const range = IDBKeyRange.bound(prefix, [...prefix, []])
+  const transaction = (await database()).transaction(['files', 'pieces'], 'readwrite')
+  await completed(transaction, [
+    transaction.objectStore('files').delete(range),
+    transaction.objectStore('pieces').delete(range),
+  ])
 }
 
 async function* joined(

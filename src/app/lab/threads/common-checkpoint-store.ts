@@ -6,8 +6,9 @@
 import { type DBSchema, openDB } from 'idb'
 import {
   type CheckpointPart,
-  findWholeStep,
-  listObsoleteParts,
+  type CheckpointStore,
+  isReplaced,
+  listWholeSteps,
   type StoreCheckpointPart,
 } from '../../../cluster/index.ts'
 import type { WorkerState } from '../../../engine/index.ts'
@@ -42,7 +43,7 @@ export const storeCheckpointPart: StoreCheckpointPart = async ({
   state,
 }) => {
   async function write() {
-    // The earlier checkpoint is deleted here, so the new one must really be on the disk.
+    // Earlier checkpoints are deleted here, so the new ones must really be on the disk.
     const transaction = (await getDatabase()).transaction('states', 'readwrite', {
       durability: 'strict',
     })
@@ -50,9 +51,11 @@ export const storeCheckpointPart: StoreCheckpointPart = async ({
     const putAndPrune = async () => {
       await store.put(state, [run, state.steps, worker])
       const parts = (await store.getAllKeys(createRange(run))).map(toPart)
-      for (const part of listObsoleteParts(parts, workerCount))
-        await store.delete([run, part.step, part.worker])
-      return { isWhole: findWholeStep(parts, workerCount) === state.steps }
+      const wholeSteps = listWholeSteps(parts, workerCount)
+      for (const part of parts)
+        if (isReplaced(part.step, wholeSteps, state.steps))
+          await store.delete([run, part.step, part.worker])
+      return { isWhole: wholeSteps.includes(state.steps) }
     }
     const result = putAndPrune()
     await completed(transaction, [result])
@@ -65,21 +68,22 @@ export const storeCheckpointPart: StoreCheckpointPart = async ({
   }
 }
 
-/** The stored parts of each run. */
-export async function listCheckpointParts(): Promise<Map<string, CheckpointPart[]>> {
-  const keys = await answered(
-    getDatabase().then((database) => database.getAllKeys('states')),
+const listKeys = (range?: IDBKeyRange) =>
+  answered(
+    getDatabase().then((database) => database.getAllKeys('states', range)),
     TIMEOUT_MS,
   )
-  const partsByRun = new Map<string, CheckpointPart[]>()
-  for (const key of keys) partsByRun.set(key[0], [...(partsByRun.get(key[0]) ?? []), toPart(key)])
-  return partsByRun
-}
 
-/** The states of one checkpoint, by worker. */
-export async function loadCommonCheckpoint(run: string, step: number): Promise<WorkerState[]> {
-  return (await getDatabase()).getAll('states', createRange(run, step))
-}
+export const commonCheckpoints = {
+  listRuns: async () => [...new Set((await listKeys()).map(([run]) => run))],
+  listWholeSteps: async (run, workerCount) =>
+    listWholeSteps((await listKeys(createRange(run))).map(toPart), workerCount),
+  async load(run, step) {
+    const states = await (await getDatabase()).getAll('states', createRange(run, step))
+    return states.length > 0 ? states : null
+  },
+  delete: async (run) => (await getDatabase()).delete('states', createRange(run)),
+} satisfies CheckpointStore
 
 /** A run gets a new id when it continues, and takes its checkpoint along. */
 export async function moveCommonCheckpoint(
@@ -95,8 +99,4 @@ export async function moveCommonCheckpoint(
     await store.delete(createRange(run))
   }
   await completed(transaction, [move()])
-}
-
-export async function deleteCommonCheckpoints(run: string): Promise<void> {
-  await (await getDatabase()).delete('states', createRange(run))
 }

@@ -31,6 +31,7 @@ import { shortLabel } from '../../base/texts/labels.ts'
 import { chartTexts } from '../charts/texts.ts'
 import { latestResult } from '../metrics/latest.ts'
 import type { MetricsStore } from '../metrics/metrics-store.ts'
+import { countWorkers } from './metrics-file.ts'
 
 /** How a run ended. */
 export type RunEnd = 'finished' | 'stopped' | 'failed'
@@ -89,6 +90,11 @@ export interface KeptRun extends Pick<ShownRun, 'notes'> {
   shards: number[][] | null
   parameters: number | null
   figures: RunFigures
+  /**
+   * how many events are stored, and the last step of which they have all workers; absent in runs
+   * that earlier versions have stored
+   */
+  coverage?: { step: number; eventCount: number }
 }
 
 /**
@@ -197,12 +203,13 @@ export function importedRun(
   metrics: MetricsStore,
   writtenAtMs: number,
 ): KeptRun {
-  const workers = Array.from({ length: config.workers }, (_, rank) => metrics.workers.get(rank))
+  const length = countWorkers({ config, facts })
+  const workers = Array.from({ length }, (_, rank) => metrics.workers.get(rank))
   const finished = workers.filter((worker) => worker?.finished)
   return {
     id: run,
     name: runTitle(config),
-    end: finished.length === config.workers ? 'finished' : 'stopped',
+    end: finished.length >= config.workers ? 'finished' : 'stopped',
     message: '',
     endedAtMs: writtenAtMs,
     simulated,
@@ -238,14 +245,6 @@ export function headerOf({
     ...(from && { from }),
   }
 }
-
-/** A run that replaces the stored one. The user may have renamed that. */
-export const updatedRun = (run: KeptRun, before: KeptRun | undefined): KeptRun => ({
-  ...run,
-  name: before?.name ?? run.name,
-  // A run of the room ended when its first page said so. A simulated one is stored while it trains.
-  endedAtMs: before && !run.simulated && !before.wasUnderWay ? before.endedAtMs : run.endedAtMs,
-})
 
 /** The run to show during a replay. */
 export function replayedRun({

@@ -62,6 +62,10 @@ export async function unpackResults(packed: Uint8Array<ArrayBuffer>): Promise<Me
   return metrics
 }
 
+/** Tabs may have joined a run as further workers, which its settings do not count. */
+export const countWorkers = ({ config, facts }: Pick<MetricHeader, 'config' | 'facts'>): number =>
+  Math.max(config.workers, facts?.names.length ?? 0)
+
 /** The header begins with a brace, after the byte-order mark that some editors write. */
 const BEGIN_BYTES = 4
 
@@ -95,9 +99,9 @@ export async function readMetrics(
       if (!header) header = readMetricHeader(line)
       else if (line !== '' && !cutOff) {
         const event = readMetricLine(line, number)
-        if (event.rank >= header.config.workers)
+        if (event.rank >= countWorkers(header))
           throw new MetricsFileError(
-            `line ${number}: rank: got ${event.rank}; allowed: 0 to ${header.config.workers - 1}, the workers of its header`,
+            `line ${number}: rank: got ${event.rank}; allowed: 0 to ${countWorkers(header) - 1}, the workers of its header`,
           )
         metrics.add(event)
       }

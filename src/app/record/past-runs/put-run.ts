@@ -1,0 +1,74 @@
+/*
+ * Every tab of a room stores the same run, and one that was reloaded or came late has only some of
+ * its metrics. So a record is never replaced by one with fewer events: the two are merged.
+ */
+
+import { MetricsFileError } from '../../../cluster/index.ts'
+import type { MetricEvent, RunConfig } from '../../../engine/index.ts'
+import { withLock } from '../../base/locks.ts'
+import type { MetricsStore } from '../metrics/metrics-store.ts'
+import type { RecordedInsight } from '../predictions/recorded-insight.ts'
+import type { RunArchive } from './archive.ts'
+import { figuresOf, headerOf, type KeptRun } from './kept-run.ts'
+import { packMetrics, readMetrics } from './metrics-file.ts'
+
+/** The last step that all workers with which the run began have reported. */
+export function findCoveredStep(metrics: MetricsStore, { workers }: RunConfig): number {
+  const steps = Array.from({ length: workers }, (_, rank) => metrics.workers.get(rank)?.step ?? 0)
+  return Math.min(...steps)
+}
+
+/** Adds a run to the archive, or brings its record up to date. */
+export function putRun(
+  archive: RunArchive,
+  run: KeptRun,
+  ownMetrics: MetricsStore,
+  insight: RecordedInsight | null,
+): Promise<void> {
+  return withLock(`tabswarm-record ${run.id}`, async () => {
+    const before = (await archive.list()).find(({ id }) => id === run.id)
+    const record = before ? updateRecord(before, run) : { ...run }
+    let metrics = ownMetrics
+    // A simulation has only one page, which drops steps on purpose when it repeats them.
+    if (before && !run.simulated && mayLackEvents(ownMetrics, before)) {
+      metrics = ownMetrics.withEarlier(await loadEvents(archive, run.id))
+      record.figures = figuresOf(metrics)
+    }
+    // More events may arrive while these are packed.
+    const step = findCoveredStep(metrics, run.config)
+    const file = await packMetrics(headerOf(record), metrics)
+    record.coverage = { step, eventCount: metrics.eventCount }
+    await archive.put(record, { metrics: file, insight })
+  })
+}
+
+/** Reading a long run takes a while, so a page that has seen all of it does without. */
+function mayLackEvents(metrics: MetricsStore, { coverage }: KeptRun): boolean {
+  const hasGaps = metrics.ranked().some(({ steps, step }) => steps.length < step)
+  return hasGaps || !coverage || metrics.eventCount < coverage.eventCount
+}
+
+/** A damaged file has nothing that could be kept. */
+async function loadEvents(archive: RunArchive, id: string): Promise<MetricEvent[]> {
+  const files = await archive.files(id)
+  try {
+    return files ? (await readMetrics(new Blob([files.metrics]))).metrics.events() : []
+  } catch (error) {
+    if (error instanceof MetricsFileError) return []
+    throw error
+  }
+}
+
+/** The user may have renamed the stored run. */
+function updateRecord(before: KeptRun, run: KeptRun): KeptRun {
+  if (run.simulated) return { ...run, name: before.name }
+  // Other tabs may have seen more of the run than this one.
+  if (before.end === 'finished') return { ...before, figures: run.figures }
+  return {
+    ...run,
+    name: before.name,
+    seats: before.seats.length > run.seats.length ? before.seats : run.seats,
+    // A run of the room ended when its first page said so.
+    endedAtMs: before.wasUnderWay ? run.endedAtMs : before.endedAtMs,
+  }
+}

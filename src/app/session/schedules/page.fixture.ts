@@ -1,0 +1,41 @@
+/*
+ * The part of a page that shows and stores its room's runs, connected as in session.ts. Its modules
+ * have state, so browser.fixture.ts bundles this file and runs it anew for every page.
+ */
+
+import type { Tab, WorkerCheckpoint } from '../../../cluster/index.ts'
+import type { LabActions, Launch } from '../../lab/action-types.ts'
+import {
+  listenForContinuations,
+  requestContinuation,
+} from '../../lab/past-runs/continue-in-tabs.ts'
+import { useInterrupted, watchInterrupted } from '../../lab/past-runs/interrupted.ts'
+import { storeRunsAutomatically, storeRunUnderWay } from '../../lab/past-runs/keep-runs.ts'
+import { watchRoomCheckpoints } from '../../lab/past-runs/room-checkpoints.ts'
+import { syncRoomToStore } from '../../lab/room/room-on-screen.ts'
+import { syncRunToStore } from '../../lab/run/run-on-screen.ts'
+import { SimulatedRun } from '../../lab/run/simulated-run.ts'
+import { useLab } from '../../lab/store.ts'
+import { storeCheckpointPart } from '../../lab/threads/common-checkpoint-store.ts'
+
+export function startPage({ room, coordinator }: Pick<Tab, 'room' | 'coordinator'>) {
+  const tab = { room, coordinator } as Tab
+  const launch = ({ config, saved, earlierEvents }: Launch) =>
+    coordinator.start(config, saved, earlierEvents)
+  const worker = { post() {}, follow() {}, leave() {} }
+  storeRunsAutomatically()
+  watchInterrupted()
+  syncRoomToStore(tab, { name: 'lobby', secret: '', isHome: true })
+  syncRunToStore(coordinator, new SimulatedRun({ worker, datasetsUrl: '' }), () => {})
+  watchRoomCheckpoints(tab)
+  listenForContinuations({ tab, launch } as LabActions)
+  return {
+    getScreen: useLab.getState,
+    getOffer: () => useInterrupted.getState().interrupted,
+    requestContinuation,
+    async storeState(checkpoint: WorkerCheckpoint): Promise<void> {
+      const { isWhole } = await storeCheckpointPart(checkpoint)
+      if (isWhole) await storeRunUnderWay(checkpoint.run, checkpoint.state.steps)
+    },
+  }
+}

@@ -1,0 +1,29 @@
+/*
+ * Where a browser keeps the checkpoints from which interrupted runs continue. Simulations and runs
+ * in tabs write theirs in different ways, but are found, loaded and deleted alike, by one rule:
+ *
+ * Something stored is deleted only when something at least as complete has taken its place, when
+ * the user asks, or when its stated time has passed.
+ */
+
+import type { SavedWorkers } from '../simulation/types.ts'
+
+export interface CheckpointStore {
+  /** The ids of the runs of which anything is stored. */
+  listRuns(): Promise<string[]>
+  /** The steps of a run's *whole* checkpoints, which have the states of all its workers. */
+  listWholeSteps(run: string, workerCount: number): Promise<number[]>
+  /** Null if there is no such checkpoint. @throws CheckpointError */
+  load(run: string, step: number): Promise<SavedWorkers | null>
+  /** Deletes everything of a run. */
+  delete(run: string): Promise<void>
+}
+
+/**
+ * Whether a stored step can be deleted while a checkpoint of `newStep` is written. The last whole
+ * one stays until the checkpoint after the new one, so that the run's metrics can catch up.
+ */
+export function isReplaced(step: number, wholeSteps: readonly number[], newStep: number): boolean {
+  const lastWholeStep = Math.max(...wholeSteps.filter((whole) => whole < newStep))
+  return step < newStep && step !== lastWholeStep
+}
