@@ -29,6 +29,7 @@ export function unsharedEntries(): Plugin {
 /** What only the training worker imports, or a page that is given an archive or a table. */
 export const workerPackages = [
   'comlink',
+  'debug',
   '@noble/hashes/sha2.js',
   '@noble/hashes/utils.js',
   '@stdlib/math-base-special-cos',

@@ -4,6 +4,7 @@
  */
 
 import { expose } from 'comlink'
+import { takeDebugChannels } from '../engine/index.ts'
 import { dataSources } from '../extras/data.ts'
 import { extraJobs } from '../extras/jobs.ts'
 import { serveStarter } from './lab/threads/cores.ts'
@@ -11,7 +12,7 @@ import type { JobGroups } from './lab/threads/job-thread.ts'
 import { serveTraining } from './lab/threads/training.ts'
 
 const groups: JobGroups = { core: () => import('./lab/threads/jobs.ts'), ...extraJobs }
-const [role, group] = self.name.split(' ')
+const [role, group] = takeDebugChannels(self.name).split(' ')
 
 if (role === 'training') serveTraining(dataSources)
 else if (role === 'helper') serveStarter(dataSources)

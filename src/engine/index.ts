@@ -42,6 +42,7 @@ export {
   type WgslName,
 } from './backends/types.ts'
 export type { DispatchWork } from './backends/wgsl/estimate.ts'
+export { addDebugChannels, logIgnored, takeDebugChannels } from './base/debug-log.ts'
 export {
   adviceIn,
   asSentence,

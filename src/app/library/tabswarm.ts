@@ -5,7 +5,7 @@
  */
 
 import { fetchBackbone } from '../../cluster/index.ts'
-import { messageOf } from '../../engine/index.ts'
+import { addDebugChannels, messageOf } from '../../engine/index.ts'
 import { libraryIn } from '../../library/api/library.ts'
 
 let workerUrl: Promise<string> | null = null
@@ -28,7 +28,7 @@ export const { simulate, join, loadModel } = libraryIn({
 
   startWorker(onEvent, onBroken, datasetsUrl) {
     const starting = loadWorker().then((url) => {
-      const worker = new Worker(url, { name: datasetsUrl })
+      const worker = new Worker(url, { name: addDebugChannels(datasetsUrl) })
       worker.onmessage = ({ data }) => onEvent(data)
       worker.onerror = ({ message }) =>
         onBroken(

@@ -3,7 +3,7 @@
  */
 
 import { TrainingWorker, type WorkerCommand } from '../../cluster/index.ts'
-import { chooseBackend } from '../../engine/index.ts'
+import { addDebugChannels, chooseBackend, takeDebugChannels } from '../../engine/index.ts'
 import { dataSources } from '../../extras/data.ts'
 import { browserName } from '../lab/threads/browser-name.ts'
 import {
@@ -14,8 +14,9 @@ import {
 } from '../lab/threads/cores.ts'
 
 const THREAD = 'thread '
+const name = takeDebugChannels(self.name)
 
-if (self.name.startsWith(THREAD)) serveStarter(dataSources)
+if (name.startsWith(THREAD)) serveStarter(dataSources)
 else {
   const worker = new TrainingWorker(
     (event, transfer = []) => self.postMessage(event, { transfer }),
@@ -26,7 +27,7 @@ else {
       hasThreads: typeof Worker === 'function',
       memory: null,
       createThreadStarter: createThreadFactory(
-        () => new Worker(location.href, { name: THREAD + self.name }),
+        () => new Worker(location.href, { name: addDebugChannels(THREAD + name) }),
       ),
       cores: navigator.hardwareConcurrency,
       takeCores,

@@ -67,6 +67,7 @@ export async function openTabs(
     pages.push(page)
     onPage?.(page, opened)
     if (opened >= drawn) await hide(page)
+    await forwardDebugLog(page, pages.length)
     await load(page, address)
     await waitForLinks([page], pages.length, signal)
   }
@@ -74,6 +75,20 @@ export async function openTabs(
   // Tabs behind others paint only once a second, and each click waits for that.
   await pages[0].bringToFront()
   return pages
+}
+
+/** Turns on the debug channels of this process in a tab too, and prints what they say there. */
+async function forwardDebugLog(page: Page, tabNumber: number): Promise<void> {
+  const namespaces = process.env.DEBUG
+  if (!namespaces?.includes('tabswarm')) return
+  await page.addInitScript((pattern) => {
+    // A new tab begins with an empty page, which has no storage.
+    if (location.protocol.startsWith('http')) localStorage.setItem('debug', pattern)
+  }, namespaces)
+  page.on('console', (message) => {
+    const text = message.text()
+    if (text.startsWith('tabswarm:')) process.stderr.write(`tab ${tabNumber} ${text}\n`)
+  })
 }
 
 async function load(page: Page, address: string): Promise<void> {

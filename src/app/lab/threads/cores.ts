@@ -5,7 +5,7 @@ import {
   type StartThread,
   serveThread,
 } from '../../../cluster/index.ts'
-import type { ThreadPort } from '../../../engine/index.ts'
+import { addDebugChannels, type ThreadPort } from '../../../engine/index.ts'
 import { usableLocks } from '../../base/locks.ts'
 
 const LOCK = 'tabswarm core'
@@ -65,7 +65,7 @@ export const createThreadFactory =
 
 /** Starts further threads from a thread of the page, with the same script. */
 export const createThreadStarter = createThreadFactory(
-  () => new Worker(location.href, { type: 'module', name: 'helper' }),
+  () => new Worker(location.href, { type: 'module', name: addDebugChannels('helper') }),
 )
 
 /** Makes this thread serve the one that has started it with `createThreadFactory`. */

@@ -1,4 +1,5 @@
 import { type Remote, wrap } from 'comlink'
+import { addDebugChannels } from '../../../engine/index.ts'
 import { pageTexts } from '../../base/texts/page.ts'
 import type { jobs } from './jobs.ts'
 
@@ -10,7 +11,10 @@ export type JobGroups = Record<string, () => Promise<{ jobs: object }>>
  * once.
  */
 export const startScript = (name: string): Worker =>
-  new Worker(new URL('../../thread.ts', import.meta.url), { type: 'module', name })
+  new Worker(new URL('../../thread.ts', import.meta.url), {
+    type: 'module',
+    name: addDebugChannels(name),
+  })
 
 export function connectJobGroup<Jobs>(group: string) {
   type Job<Result> = (jobs: Remote<Jobs>) => Promise<Result>
