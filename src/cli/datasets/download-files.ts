@@ -1,6 +1,6 @@
 /*
- * The way of every download in Node: wait for other processes that want the same, try each source
- * in turn, and repeat that with backoff.
+ * The way of every download in Node: wait for other processes that want the same, download from the
+ * best source, and begin again with backoff when all have failed.
  */
 
 import { statSync } from 'node:fs'
@@ -9,12 +9,14 @@ import path from 'node:path'
 import { withLock } from '../../../setup/lock.mjs'
 import { TransientError, withBackoff } from '../../cluster/index.ts'
 import { LabError, type PublishedFile, sum } from '../../engine/index.ts'
-import { download } from './download.ts'
+import { type DownloadResult, download, TICK_MS } from './download.ts'
 import {
   type DatasetProgress,
   type DownloadProgress,
   describeDownload,
 } from './download-progress.ts'
+import { isOtherBetter, type Mirror } from './mirrors.ts'
+import { SourceChoice } from './source-choice.ts'
 
 /** One way to get something. Unlike mirrors, two sources have different files. */
 export interface DownloadSource<Result> {
@@ -33,18 +35,20 @@ export interface DownloadJob<Result> {
   findResult(): Promise<Result | null>
   onProgress?(progress: DatasetProgress): void
   signal?: AbortSignal
+  /** how often the speed is measured */
+  tickMs?: number
 }
 
 /** @throws LabError that says what each host did; the reason of `signal` */
 export function downloadAndUse<Result>(job: DownloadJob<Result>): Promise<Result> {
-  const { sources, signal } = job
+  const { sources, signal, tickMs = TICK_MS } = job
   const report = (stage: DatasetProgress['stage'], detail: string) =>
     job.onProgress?.({ stage, fraction: Math.max(...sources.map(measureStoredFraction)), detail })
   const onWait = () => report('wait', 'another process is downloading it')
   const onPause = (seconds: number) =>
     report('download', `no host delivers; trying again in ${seconds} s`)
-  const failures = new Map<DownloadSource<Result>, LabError>()
-  const attempt = async () => (await job.findResult()) ?? tryEachSource(job, failures)
+  const choice = new SourceChoice(sources, countMissingBytes, tickMs)
+  const attempt = async () => (await job.findResult()) ?? trySources(job, choice)
   const [firstFile] = listPaths(sources[sources.length - 1])
   return withLock(`${firstFile}.lock`, () => withBackoff(attempt, { signal, onPause }), {
     signal,
@@ -52,41 +56,46 @@ export function downloadAndUse<Result>(job: DownloadJob<Result>): Promise<Result
   })
 }
 
-/**
- * @param failures the last error of each source. One that has failed for good is not asked again.
- */
-async function tryEachSource<Result>(
+/** Goes from source to source until one has given the result, or all have failed. */
+async function trySources<Result>(
   job: DownloadJob<Result>,
-  failures: Map<DownloadSource<Result>, LabError>,
+  choice: SourceChoice<DownloadSource<Result>>,
 ): Promise<Result> {
-  for (const source of job.sources) {
-    if (failures.has(source) && !(failures.get(source) instanceof TransientError)) continue
+  const missingAtFirst = sum(job.sources.map(countMissingBytes))
+  choice.forgetTransientFailures()
+  for (let source = choice.chooseNext(); source; source = choice.chooseNext()) {
     try {
-      await downloadMissingFiles(source, job)
+      const outcome = await downloadMissingFiles(source, job, choice)
+      if (outcome.kind === 'left') {
+        choice.recordTrial(source, { bytesPerSecond: outcome.bytesPerSecond })
+        continue
+      }
       const result = await source.use()
       await Promise.all(job.sources.map(removeFiles))
       return result
     } catch (error) {
       job.signal?.throwIfAborted()
       if (!(error instanceof LabError)) throw error
-      failures.set(source, error)
+      choice.recordTrial(source, { failure: error })
     }
   }
-  const errors = [...failures.values()]
+  const errors = choice.listFailures()
   const message = errors.map((error) => error.message.replace(/\.$/, '')).join('; ')
   const hints = errors.flatMap((error) => (error instanceof TransientError ? error.hints : []))
   if (hints.length === 0) throw new LabError('dataset', message)
   throw new TransientError('dataset', message, {
-    madeProgress: hints.some(({ madeProgress }) => madeProgress),
+    madeProgress: sum(job.sources.map(countMissingBytes)) < missingAtFirst,
     retryAfterMs: Math.max(...hints.map(({ retryAfterMs = 0 }) => retryAfterMs)),
   })
 }
 
-async function downloadMissingFiles(
-  { folder, files }: DownloadSource<unknown>,
-  { onProgress, signal }: DownloadJob<unknown>,
-) {
-  const totalBytes = sum(files.map(({ bytes }) => bytes))
+async function downloadMissingFiles<Result>(
+  source: DownloadSource<Result>,
+  { onProgress, signal, tickMs }: DownloadJob<Result>,
+  choice: SourceChoice<DownloadSource<Result>>,
+): Promise<DownloadResult> {
+  const { folder, files } = source
+  const totalBytes = countBytes(source)
   let earlierBytes = 0
   for (const { fileName, ...published } of files) {
     const file = path.join(folder, fileName)
@@ -99,18 +108,28 @@ async function downloadMissingFiles(
       }
       onProgress?.(describeDownload(ofAllFiles, totalBytes))
     }
-    if (fileSize(file) !== published.bytes)
-      await download({ ...published, file }, { onProgress: report, signal })
+    const shouldLeaveSource = (mirror: Mirror, position: number) => {
+      const otherSeconds = choice.estimateOthers(source, Boolean(mirror.bytesPerSecond))
+      return isOtherBetter(mirror, position, published.bytes + laterBytes, otherSeconds)
+    }
+    if (fileSize(file) !== published.bytes) {
+      const options = { onProgress: report, signal, tickMs, shouldLeaveSource }
+      const outcome = await download({ ...published, file }, options)
+      if (outcome.kind === 'left') return outcome
+    }
     earlierBytes += published.bytes
   }
+  return { kind: 'complete' }
 }
 
-function measureStoredFraction(source: DownloadSource<unknown>): number {
-  const storedBytes = sum(
-    listPaths(source).map((file) => fileSize(file) || fileSize(`${file}.part`)),
-  )
-  return storedBytes / sum(source.files.map(({ bytes }) => bytes))
-}
+const countBytes = ({ files }: DownloadSource<unknown>) => sum(files.map(({ bytes }) => bytes))
+
+const countMissingBytes = (source: DownloadSource<unknown>) =>
+  countBytes(source) -
+  sum(listPaths(source).map((file) => fileSize(file) || fileSize(`${file}.part`)))
+
+const measureStoredFraction = (source: DownloadSource<unknown>) =>
+  1 - countMissingBytes(source) / countBytes(source)
 
 async function removeFiles(source: DownloadSource<unknown>): Promise<void> {
   if (source.isKept) return

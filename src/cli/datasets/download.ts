@@ -14,7 +14,7 @@ import type { DownloadProgress } from './download-progress.ts'
 import { type Mirror, nextMirror, shouldLeave } from './mirrors.ts'
 import { type Outcome, transfer } from './transfer.ts'
 
-const TICK_MS = 1_000
+export const TICK_MS = 1_000
 /**
  * A connection needs a moment to reach its speed, so a mirror is not left before this many ticks.
  */
@@ -36,7 +36,15 @@ export interface DownloadOptions {
   signal?: AbortSignal
   /** how often the speed is measured */
   tickMs?: number
+  /**
+   * Whether to leave this file for another source. Asked only while no other mirror promises more.
+   * @param position the byte that the mirror sends next
+   */
+  shouldLeaveSource?(mirror: Mirror, position: number): boolean
 }
+
+/** A download that is left keeps its part, and says how fast its best mirror was. */
+export type DownloadResult = { kind: 'complete' } | { kind: 'left'; bytesPerSecond?: number }
 
 /**
  * Downloads a file, or continues an interrupted download. Goes on to another mirror when one is
@@ -44,10 +52,13 @@ export interface DownloadOptions {
  * @throws LabError `dataset` that says what each mirror did, when all have failed; the reason of
  * `signal` when it fires
  */
-export async function download(what: Download, options: DownloadOptions = {}): Promise<void> {
+export async function download(
+  what: Download,
+  options: DownloadOptions = {},
+): Promise<DownloadResult> {
   await mkdir(path.dirname(what.file), { recursive: true })
   const downloader = new Downloader(what, options)
-  await downloader.run().finally(() => downloader.tidyUp())
+  return downloader.run().finally(() => downloader.tidyUp())
 }
 
 class Downloader {
@@ -55,6 +66,7 @@ class Downloader {
   private readonly part: string
   /** a copy of the part, in which bytes are replaced on trial */
   private readonly trial: string
+  private isLeavingSource = false
 
   constructor(
     private readonly what: Download,
@@ -65,10 +77,10 @@ class Downloader {
     this.trial = `${what.file}.trial`
   }
 
-  async run(): Promise<void> {
+  async run(): Promise<DownloadResult> {
     const { bytes } = this.what
     if ((await sizeOf(this.part)) >= bytes) {
-      if ((await this.accept(this.part)).kind === 'complete') return
+      if ((await this.accept(this.part)).kind === 'complete') return { kind: 'complete' }
       await rm(this.part)
     }
     const bytesAtFirst = await sizeOf(this.part)
@@ -79,7 +91,12 @@ class Downloader {
       let outcome = await this.fetch(mirror, this.part, start, bytes)
       // A mirror may be left in the moment of its last bytes.
       if ((await sizeOf(this.part)) === bytes) outcome = await this.verify(mirror, start)
-      if (outcome.kind === 'complete') return this.report(mirror, bytes, bytes)
+      if (outcome.kind === 'complete') {
+        this.report(mirror, bytes, bytes)
+        return outcome
+      }
+      if (outcome.kind === 'left' && this.isLeavingSource)
+        return { kind: 'left', bytesPerSecond: mirror.bytesPerSecond }
       if (outcome.kind === 'left') continue
       if (outcome.kind === 'wrong') await truncate(this.part, start)
       const hasAdvanced = (await sizeOf(this.part)) > start
@@ -106,16 +123,16 @@ class Downloader {
 
   private fetch(mirror: Mirror, file: string, start: number, end: number): Promise<Outcome> {
     const { bytes } = this.what
-    const { signal, tickMs = TICK_MS } = this.options
+    const { signal, tickMs = TICK_MS, shouldLeaveSource } = this.options
+    this.isLeavingSource = false
     const onTick = (position: number, ticks: number) => {
       // When only the beginning is fetched, what follows it is there.
       const storedBytes = Math.max(position, start) + bytes - end
       this.report(mirror, storedBytes, position + bytes - end)
-      return (
-        end === bytes &&
-        ticks >= MIN_TRIAL_TICKS &&
-        shouldLeave(mirror, position, this.mirrors, { bytes, storedBytes })
-      )
+      if (end !== bytes || ticks < MIN_TRIAL_TICKS) return false
+      if (shouldLeave(mirror, position, this.mirrors, { bytes, storedBytes })) return true
+      this.isLeavingSource = shouldLeaveSource?.(mirror, position) ?? false
+      return this.isLeavingSource
     }
     return transfer(mirror, { file, bytes, start, end, tickMs, onTick, signal })
   }

@@ -62,14 +62,27 @@ export function shouldLeave(
   mirrors: readonly Mirror[],
   extent: Extent,
 ): boolean {
-  const secondsLeft = (extent.bytes - position) / (current.bytesPerSecond ?? 0)
-  if (!(secondsLeft > MAX_WAIT_SECONDS)) return false
-  const mayExplore = current.hasRanges !== false || position < MAX_SHARE_AT_RISK * extent.bytes
-  return mirrors
+  const others = mirrors
     .filter((other) => other !== current && !other.failure)
-    .some((other) =>
-      other.bytesPerSecond === undefined
-        ? mayExplore
-        : secondsFrom(other, extent) < MAX_TIME_RATIO * secondsLeft,
-    )
+    .map((other) => (other.bytesPerSecond === undefined ? undefined : secondsFrom(other, extent)))
+  return isOtherBetter(current, position, extent.bytes, others)
+}
+
+/**
+ * Whether to leave the mirror that is sending for any of these other mirrors or sources.
+ * @param bytes the position at which the download would be complete
+ * @param otherSeconds how long each would take; undefined if that is not known
+ */
+export function isOtherBetter(
+  current: Mirror,
+  position: number,
+  bytes: number,
+  otherSeconds: readonly (number | undefined)[],
+): boolean {
+  const secondsLeft = (bytes - position) / (current.bytesPerSecond ?? 0)
+  if (!(secondsLeft > MAX_WAIT_SECONDS)) return false
+  const mayExplore = current.hasRanges !== false || position < MAX_SHARE_AT_RISK * bytes
+  return otherSeconds.some((seconds) =>
+    seconds === undefined ? mayExplore : seconds < MAX_TIME_RATIO * secondsLeft,
+  )
 }
