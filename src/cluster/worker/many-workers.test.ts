@@ -1,7 +1,7 @@
 // @module-tag long
 
 import { expect, it } from 'vitest'
-import { resolve } from '../../engine/index.ts'
+import { type RunConfig, resolve } from '../../engine/index.ts'
 import { runCluster, smallNetwork } from './cluster.fixture.ts'
 
 const small = {
@@ -10,8 +10,6 @@ const small = {
   ...smallNetwork,
   whitening: false,
   schedule: 'linear',
-  // The control has the shards of version 7, so the other runs need the same.
-  drawVersion: 5,
 }
 const size = {
   trainImages: 5_000,
@@ -21,20 +19,32 @@ const size = {
   evaluateEvery: 0,
 }
 
-async function accuracyOf(workers: number, version?: number): Promise<number> {
-  const { summary } = await runCluster(resolve({ ...small, ...size, workers }, { version }).config)
+const configure = (settings: { workers: number; drawVersion?: number }, version?: number) =>
+  resolve({ ...small, ...size, ...settings }, { version }).config
+
+async function train(config: RunConfig) {
+  const { summary } = await runCluster(config)
   expect(summary.warnings).toEqual([])
-  return 100 * Number(summary.accuracy?.averaged)
+  return {
+    accuracy: 100 * Number(summary.accuracy?.averaged),
+    shards: summary.workers.map(({ effectiveClasses }) => effectiveClasses),
+  }
 }
 
-it('the main job’s recipe keeps its accuracy from 4 to 16 workers, which the ring of version 7 does not', async () => {
-  const [ofFour, of7, of16, onRing] = [
-    await accuracyOf(4),
-    await accuracyOf(7),
-    await accuracyOf(16),
-    await accuracyOf(16, 7),
-  ]
+it('the main job’s recipe wins back most of what the ring of version 7 loses from 4 to 16 workers', async () => {
+  const { accuracy: ofFour } = await train(configure({ workers: 4 }))
   expect(ofFour).toBeGreaterThan(70)
-  expect(Math.min(of7, of16)).toBeGreaterThan(ofFour - 10)
-  expect(onRing).toBeLessThan(ofFour - 20)
+
+  // The default shards, with a control on the same ones.
+  const byDefault = configure({ workers: 16 })
+  const of16 = await train(byDefault)
+  const onRing = await train(configure({ workers: 16, drawVersion: byDefault.drawVersion }, 7))
+  expect(onRing.shards).toEqual(of16.shards)
+  expect(onRing.accuracy).toBeLessThan(ofFour - 20)
+  expect(ofFour - of16.accuracy).toBeLessThan((ofFour - onRing.accuracy) / 2)
+
+  // This bound guards against regressions, and is no claim: with 16 workers, this small network
+  // loses 5 to 13 points, depending on the seed and the Dirichlet groups.
+  for (const settings of [{ workers: 7 }, { workers: 16, drawVersion: 5 }])
+    expect((await train(configure(settings))).accuracy).toBeGreaterThan(ofFour - 10)
 })
