@@ -51,7 +51,12 @@ export {
   sortByAssignment,
 } from './coordinator/workers.ts'
 export { type RetryHints, readRetryHints, TransientError, withBackoff } from './datasets/backoff.ts'
-export { checksumOf, datasetLoader, withFeatureSkew } from './datasets/dataset-loader.ts'
+export {
+  checksumOf,
+  datasetLoader,
+  identifyCopy,
+  withFeatureSkew,
+} from './datasets/dataset-loader.ts'
 export { fetchBackbone, filesAt, NOT_YET, PROGRESS_HEADER } from './datasets/fetch-backbone.ts'
 export { browserDatasets } from './datasets/fetch-dataset.ts'
 export { listOpfsDatasets, type OpfsProgress, prepareInOpfs } from './datasets/opfs-dataset.ts'

@@ -124,6 +124,7 @@ export {
   type StoredFile,
   storedFiles,
 } from './data/manifest.ts'
+export { describeUnofficialOrder } from './data/official-order.ts'
 export {
   importedInputOf,
   MAX_IMAGE_SIZE,

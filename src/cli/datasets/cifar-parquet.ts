@@ -44,6 +44,7 @@ export async function hasOtherColumns(file: string): Promise<boolean> {
 
 /**
  * Turns the rows into files of the binary version, in the order in which they stand.
+ * `prepareImages` puts the batches back into their official order.
  * @throws LabError `dataset`
  */
 export async function readCifarParquet(

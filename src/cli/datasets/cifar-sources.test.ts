@@ -18,7 +18,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { skipBackoffPauses } from '../../cluster/datasets/backoff.fixture.ts'
 import { datasetLoader } from '../../cluster/datasets/dataset-loader.ts'
 import { officialArchive, officialFiles } from '../../engine/data/sets/cifar.fixture.ts'
-import { cifarFormats, parseRunConfig } from '../../engine/index.ts'
+import { cifarFormats, type PublishedSet, parseRunConfig } from '../../engine/index.ts'
 import { openFileDataset } from './file-dataset.ts'
 import { findLocalSource } from './local-source.ts'
 import { ensureDataset, type PrepareDatasetOptions, prepareDataset } from './prepare-dataset.ts'
@@ -111,7 +111,7 @@ describe('a download', () => {
   })
   afterEach(() => server.close().closeAllConnections())
 
-  function download(options?: Partial<PrepareDatasetOptions>) {
+  function download(options?: Partial<PrepareDatasetOptions>, known?: Partial<PublishedSet>) {
     const pin = (fileName: string) => ({
       fileName,
       url: `${host}/${fileName}`,
@@ -120,15 +120,18 @@ describe('a download', () => {
     })
     const huggingFace = { repository: 'uoft-cs/cifar10', train: pin(TRAIN), test: pin(TEST) }
     const format = { ...small, archive: pin(ARCHIVE), downloads: [pin(ARCHIVE)], huggingFace }
-    return prepareDataset(format, {
-      root,
-      source: null,
-      downloadsRoot: path.join(folder, 'downloads'),
-      ...options,
-    })
+    return prepareDataset(
+      { ...format, ...known },
+      {
+        root,
+        source: null,
+        downloadsRoot: path.join(folder, 'downloads'),
+        ...options,
+      },
+    )
   }
 
-  it('has the same images from both sources, and workers can tell the copies apart', {
+  it('has the same images from both sources, and workers can tell an unknown order', {
     tags: 'long',
   }, async () => {
     const config = parseRunConfig({
@@ -150,6 +153,31 @@ describe('a download', () => {
     expect(ofHub.datasetCopy?.source).toMatch(/^Hugging Face's uoft-cs\/cifar10; by Alex/)
     expect(official.datasetCopy?.source).toMatch(/^official archive/)
     expect(ofHub.datasetCopy?.orderChecksum).not.toBe(official.datasetCopy?.orderChecksum)
+  })
+
+  it('gives the same files from both sources if the batches are recognized', async () => {
+    const labelsSha256 = batches.slice(0, 5).map(({ bytes }) =>
+      createHash('sha256')
+        .update(bytes.filter((_, i) => i % RECORD_BYTES === 0))
+        .digest('hex'),
+    )
+    const prepare = async () => {
+      const { source } = await download({}, { officialOrder: { labelsSha256, checksum: 0 } })
+      const dataset = await openFileDataset(root, 'cifar10')
+      return {
+        source,
+        files: [
+          await dataset.trainRecords(),
+          Buffer.from(await dataset.trainImages(0, 50)).toString('hex'),
+        ],
+      }
+    }
+    const ofHub = await prepare()
+    disturb = (url, response) => url.endsWith('.parquet') && response.writeHead(404).end()
+    const official = await prepare()
+    expect(ofHub.source).toMatch(/^Hugging Face/)
+    expect(official.source).toMatch(/^official archive/)
+    expect(ofHub.files).toEqual(official.files)
   })
 
   it('asks HF_ENDPOINT first, and refuses one that is no address', async () => {

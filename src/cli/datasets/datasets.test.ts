@@ -2,7 +2,17 @@
 
 import { createHash } from 'node:crypto'
 import { existsSync } from 'node:fs'
-import { mkdir, mkdtemp, readdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises'
+import {
+  copyFile,
+  mkdir,
+  mkdtemp,
+  readdir,
+  readFile,
+  rm,
+  stat,
+  truncate,
+  writeFile,
+} from 'node:fs/promises'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -10,7 +20,7 @@ import path from 'node:path'
 import { zipSync } from 'fflate'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { skipBackoffPauses } from '../../cluster/datasets/backoff.fixture.ts'
-import { simulate } from '../../cluster/index.ts'
+import { identifyCopy, simulate } from '../../cluster/index.ts'
 import {
   IMAGE_BYTES,
   officialArchive,
@@ -24,6 +34,7 @@ import { matFile } from '../../engine/data/sets/mat.fixture.ts'
 import {
   chooseBackend,
   cifarFormats,
+  describeUnofficialOrder,
   openBackend,
   type PublishedSet,
   parseRunConfig,
@@ -543,14 +554,25 @@ it('repeats the benchmark with the characters of 3,400 people on made-up ones of
 })
 
 describe.skipIf(!existsSync(shared))('the copies beside the checkout', () => {
-  it('prepares real CIFAR-10 whole', async () => {
-    const source = await findLocalSource(cifar10, shared)
+  it('prepares real CIFAR-10 whole, and in the official order from batches in another', async () => {
+    const renamed = path.join(folder, 'cifar-10-batches-bin')
+    await mkdir(renamed)
+    const names = [...cifar10.trainFiles, ...cifar10.testFiles]
+    for (const [position, batch] of [3, 2, 1, 4, 0, 5].entries())
+      await copyFile(
+        path.join(shared, 'cifar-10-batches-bin', names[batch]),
+        path.join(renamed, names[position]),
+      )
+    const source = await findLocalSource(cifar10, renamed)
     const manifest = await prepareDataset(cifar10, { root, source })
     expect(manifest.trainClassCounts).toEqual(Array(10).fill(5_000))
     const place = path.join(root, 'cifar10')
     for (const name of await readdir(place))
       expect((await stat(path.join(place, name))).size).toBeLessThan(25e6)
     const dataset = await openFileDataset(root, 'cifar10')
+    expect(
+      describeUnofficialOrder('cifar10', (await identifyCopy(dataset)).orderChecksum),
+    ).toBeNull()
     const records = await dataset.trainRecords()
     const official = await readFile(path.join(shared, 'cifar-10-batches-bin/data_batch_2.bin'))
     for (const position of [0, 12_345, 49_999]

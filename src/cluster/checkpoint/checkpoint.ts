@@ -378,6 +378,7 @@ const worker = z.looseObject({
     waitedForMs: amounts,
   }),
   examples: z.object({ count, fingerprint: z.string() }).optional(),
+  datasetCopy: z.object({ source: z.string(), orderChecksum: count }).optional(),
   heard: z.object({ ofNeighbors: amounts, ofAll: amounts, refusals: amounts }).optional(),
   clock: z
     .object({

@@ -51,7 +51,7 @@ export function datasetLoader({ openDataset, loadBackbone }: DataAccess = {}): D
 }
 
 /** The record numbers are sorted by class, so they differ if the labels came in another order. */
-async function identifyCopy(dataset: Dataset): Promise<DatasetCopy> {
+export async function identifyCopy(dataset: Dataset): Promise<DatasetCopy> {
   const { buffer, byteOffset, byteLength } = await dataset.trainRecords()
   return {
     source: dataset.manifest.source.slice(0, 500),

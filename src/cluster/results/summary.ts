@@ -23,7 +23,12 @@ import {
 import { addBytes, addPayload, type ByteCount, zeroPayload } from '../../p2p/index.ts'
 import { type Disagreement, disagreementsIn } from './disagreement.ts'
 import { type RunResult, runResult, type Scores, serverBytesOf } from './result.ts'
-import { describeRosterChanges, identifyRosterChange, warningsOf } from './warnings.ts'
+import {
+  describeRosterChanges,
+  identifyRosterChange,
+  listIndexWarnings,
+  warningsOf,
+} from './warnings.ts'
 
 /** Bytes sent, by purpose, and the payload also by what its vectors hold. */
 interface SummedBytes extends ByteCount {
@@ -48,8 +53,8 @@ export interface RunSummary {
    */
   notes?: string[]
   /**
-   * invariants that the last evaluation found broken, and workers that came or left (warnings.ts);
-   * absent in older files
+   * indices into a copy in another order, invariants that the last evaluation found broken, and
+   * workers that came or left (warnings.ts); absent in older files
    */
   warnings?: string[]
   /** of a published data set, once the run has finished; absent in older files */
@@ -240,7 +245,11 @@ export function summarize(
     simulated,
     config: storedConfig(config),
     notes,
-    warnings: [...warningsOf(config, evaluations), ...describeRosterChanges(events)],
+    warnings: [
+      ...listIndexWarnings(config, events),
+      ...warningsOf(config, evaluations),
+      ...describeRosterChanges(events),
+    ],
     ...(finished[0]?.datasetCopy && { datasetCopy: finished[0].datasetCopy }),
     workers,
     steps: furthest,

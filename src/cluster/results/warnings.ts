@@ -5,6 +5,7 @@
 
 import type { ViewEvent } from '../../engine/index.ts'
 import {
+  describeUnofficialOrder,
   type EvaluationEvent,
   findPartnerKind,
   isAttacker,
@@ -69,17 +70,24 @@ export function warningsOf(config: RunConfig, evaluations: readonly EvaluationEv
   ]
 }
 
+/** Indices from other software count in the official order, which the run's copy may lack. */
+export function listIndexWarnings(config: RunConfig, events: readonly MetricEvent[]): string[] {
+  if (config.partition !== 'own-indices') return []
+  const [copy] = events.flatMap((event) => ('datasetCopy' in event && event.datasetCopy) || [])
+  const warning = copy && describeUnofficialOrder(config.dataset, copy.orderChecksum)
+  return warning ? [warning] : []
+}
+
 /** Returns a function that takes a run's events, and returns each warning once. */
 export function watchForWarnings(config: RunConfig): (event: MetricEvent) => string[] {
   const [last, told] = [new Map<number, EvaluationEvent>(), new Set<string>()]
   let members = config.workers
+  const isNew = (text: string) => !told.has(text) && told.add(text)
   return (event) => {
     if (event.type === 'view') members = event.members
-    if (event.type !== 'evaluation') return []
+    if (event.type !== 'evaluation') return listIndexWarnings(config, [event]).filter(isNew)
     const all = [...last.set(event.rank, event).values()].filter(({ step }) => step === event.step)
-    return (all.length >= members ? warningsOf(config, all) : []).filter(
-      (text) => !told.has(text) && told.add(text),
-    )
+    return (all.length >= members ? warningsOf(config, all) : []).filter(isNew)
   }
 }
 

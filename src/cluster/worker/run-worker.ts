@@ -7,6 +7,7 @@ import {
   type AlgorithmDefinition,
   compressedAlgorithmOf,
   createStateFromModel,
+  type DatasetCopy,
   DeviceLoader,
   findAlgorithm,
   hasClients,
@@ -57,8 +58,9 @@ async function prepareWorker(
 
   // 1. The shard. A checkpoint can only continue on the examples with which it was saved.
   onProgress?.('data', 0)
-  const expectedExamples = joinsAs ? undefined : savedState?.examples
-  const data = await options.load({ config, worker, expected: expectedExamples, onProgress })
+  const saved = joinsAs ? undefined : savedState
+  const data = await options.load({ config, worker, expected: saved?.examples, onProgress })
+  refuseOtherCopy(config, saved?.datasetCopy, data.datasetCopy)
   const batches = new WorkerBatches(config, worker, data)
 
   // 2. The model and the algorithm's vectors, on the GPU or the CPU.
@@ -111,9 +113,21 @@ async function prepareWorker(
   return {
     trainer,
     facts,
-    dataIdentity: data.identity,
+    dataIdentity: { examples: data.identity, datasetCopy: data.datasetCopy },
     previewExamples: batches.listPreviewExamples(),
   }
+}
+
+/** @throws LabError `dataset` if the worker would continue a checkpoint on other shards */
+function refuseOtherCopy({ dataset }: RunConfig, saved?: DatasetCopy, present?: DatasetCopy): void {
+  if (!saved || !present || saved.orderChecksum === present.orderChecksum) return
+  // A source ends with the data set's credit.
+  const describe = ({ source, orderChecksum }: DatasetCopy) =>
+    `${source.split('; ')[0]}, order checksum ${orderChecksum}`
+  throw new LabError(
+    'dataset',
+    `the checkpoint was saved with another copy of ${dataset} (${describe(saved)}) than the one here (${describe(present)}). Their training examples are in another order, so the workers would get other shards. Copy the prepared folder ${dataset} from where the run began, or begin a new run`,
+  )
 }
 
 /** The run's algorithm, wrapped in compression if the run asks for that. */

@@ -17,8 +17,8 @@ import type { WorkerExchange } from './worker-exchange.ts'
 export interface PreparedWorker {
   trainer: Trainer
   facts: TrainingFacts
-  /** With user data: the number and hash of the examples, for checkpoints. */
-  dataIdentity: WorkerState['examples']
+  /** What a checkpoint records of the data, so that it continues only on the same. */
+  dataIdentity: Pick<WorkerState, 'examples' | 'datasetCopy'>
   previewExamples: ReturnType<WorkerBatches['listPreviewExamples']>
 }
 
@@ -61,7 +61,8 @@ export function createWorkerControls(
       const state = await trainer.save(part)
       const isFirstPart = part === undefined || part === 0
       if (savedState?.start && isFirstPart) state.start = savedState.start
-      if (dataIdentity) state.examples = dataIdentity
+      if (dataIdentity.examples) state.examples = dataIdentity.examples
+      if (dataIdentity.datasetCopy) state.datasetCopy = dataIdentity.datasetCopy
       state.heard = exchange.saveGuardState()
       return state
     },

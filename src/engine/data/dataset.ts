@@ -67,12 +67,20 @@ export interface PythonVersion {
 
 /**
  * The same images as Parquet files on Hugging Face. Their rows have another order than the official
- * records.
+ * records; see official-order.ts.
  */
 export interface HuggingFaceVersion {
   repository: string
   train: PublishedFile
   test: PublishedFile
+}
+
+/** How to recognize the official order of the training images. */
+export interface OfficialOrder {
+  /** of each training file's labels, one byte for each image */
+  labelsSha256: string[]
+  /** the `orderChecksum` of a whole copy in this order */
+  checksum: number
 }
 
 /** What is known of a data set that others have published, whatever its files look like. */
@@ -95,6 +103,8 @@ export interface PublishedSet extends ImageFormat {
   archive?: PublishedFile & { hasOthers?: boolean }
   python?: PythonVersion
   huggingFace?: HuggingFaceVersion
+  /** absent if no copies in another order are known */
+  officialOrder?: OfficialOrder
   /** what to download */
   downloads: PublishedFile[]
 }

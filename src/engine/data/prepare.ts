@@ -11,6 +11,7 @@ import {
   type PublishedSet,
   type Records,
 } from './dataset.ts'
+import { findOfficialOrder } from './official-order.ts'
 import { placesByOwner } from './owners.ts'
 import { fileFormatOf } from './sets/index.ts'
 
@@ -92,7 +93,8 @@ export async function prepareImages(
   /** Owners are numbered in the order in which they appear. */
   const numberOf = new Map<number, number>()
   let firstRecord = 0
-  for (const [file, records] of train.entries()) {
+  for (const file of findOfficialOrder(format, train)) {
+    const records = train[file]
     const checkImage = watchForHoles(files.train[file]?.name ?? format.title, options)
     for (let record = 0; record < records.count; record++) {
       const position = nextOfClass[records.labelOf(record)]++

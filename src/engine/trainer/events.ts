@@ -34,6 +34,13 @@ export type PayloadByKind = z.output<typeof byKind>
 // Fields with a default are missing in files that the first releases have written. Fields that are
 // not known here are ignored: newer ones write more.
 
+/**
+ * Which copy of a published data set a worker has read. Copies whose training examples are in
+ * another order give other shards.
+ */
+const datasetCopy = z.object({ source: z.string().max(500), orderChecksum: count })
+export type DatasetCopy = z.output<typeof datasetCopy>
+
 /** One worker finished one gradient step. */
 export const stepEvent = z.object({
   type: z.literal('step'),
@@ -73,6 +80,8 @@ export const stepEvent = z.object({
   framingBytes: count,
   /** the kinds add up to `payloadBytes` */
   payloadByKind: byKind,
+  /** only in the first step, so that a warning about the copy need not wait for the end */
+  datasetCopy: datasetCopy.optional(),
   /** time since the run started on this worker */
   seconds: measured,
 })
@@ -226,13 +235,6 @@ export type RefusedEvent = z.output<typeof refusedEvent>
 const waitedFor = z.object({ rank: count, ms: measured })
 export type WaitedFor = z.output<typeof waitedFor>
 
-/**
- * Which copy of a published data set a worker has read. Copies whose training examples are in
- * another order give other shards.
- */
-const datasetCopy = z.object({ source: z.string().max(500), orderChecksum: count })
-export type DatasetCopy = z.output<typeof datasetCopy>
-
 /** This worker has finished the run. */
 const finishedEvent = z.object({
   type: z.literal('finished'),
@@ -299,7 +301,8 @@ export function readMetricEvent(value: unknown): MetricEvent | null {
   return result.success ? result.data : null
 }
 
-const stepFieldCount = Object.keys(stepEvent.shape).length
+/** A first step with its `datasetCopy` is left to the schema. */
+const stepFieldCount = Object.keys(stepEvent.omit({ datasetCopy: true }).shape).length
 const stepNumbers = Object.entries(stepEvent.shape).flatMap(([name, field]) =>
   field.safeParse(0).success
     ? [

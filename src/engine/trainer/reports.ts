@@ -36,7 +36,7 @@ export class MetricReporter {
     step: number,
     { exchangeMs, writeMs, decodeMs, sendMs, waitMs }: RoundRunner['times'],
   ): (loss: number, stepMs: number) => void {
-    const { worker, config, batches, communicator, onEvent } = this.options
+    const { worker, config, batches, datasetCopy, communicator, onEvent } = this.options
     // A worker that has trained on alone has used more batches than the run has steps.
     const taken = Math.max(step + 1, dpSgdOf(config) ? (batches.taken ?? 0) : 0)
     const { waitedFor } = communicator.roundTimes()
@@ -60,6 +60,7 @@ export class MetricReporter {
         waitedForMs: waitedFor === null ? null : (this.counters.waitedForMs().get(waitedFor) ?? 0),
         ...this.readSentBytes(),
         payloadByKind: this.counters.sent().byKind,
+        ...(step === 0 && datasetCopy && { datasetCopy }),
         seconds: this.counters.seconds(),
       })
   }

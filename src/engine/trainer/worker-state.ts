@@ -6,6 +6,7 @@ import type { BatchPosition } from '../data/batches.ts'
 import type { Totals } from './counters.ts'
 import type { EvaluatedModels } from './drift.ts'
 import type { Evaluator } from './evaluation.ts'
+import type { DatasetCopy } from './events.ts'
 import type { PersonalState, PersonalTensors } from './personal-tensors.ts'
 import type { Sketcher } from './sketcher.ts'
 
@@ -68,6 +69,8 @@ export interface WorkerState {
    * release 0.2.0
    */
   examples?: { count: number; fingerprint: string }
+  /** with a published data set: which copy this worker had; absent in files up to release 0.4.0 */
+  datasetCopy?: DatasetCopy
   /**
    * What it has learned about the others' messages: how large they usually are, and how often it
    * has refused them. Absent: nothing.

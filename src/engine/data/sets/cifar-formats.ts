@@ -103,6 +103,16 @@ export const cifarFormats: Record<CifarName, CifarFormat> = {
     folders: ['cifar-10-batches-bin'],
     archive: archives.cifar10,
     downloads: [archives.cifar10],
+    officialOrder: {
+      labelsSha256: [
+        'd829dbdf32167c9d7b3687cee66d92d80d46c441308b5aca0d11e8b69e27dac9',
+        '5d18f7371ed35ea9ade77952fe958b0660a45cd6c8b8a8970030f21612cfd7e3',
+        '32cf77b0ee2e790b1c4384d2d82e42dc1571b87e67f6da8f444b2725b2973f65',
+        'd2815e3f8f656272864920fc0edde56b04ec9cf81bf397c0dd3069f4aea51aeb',
+        '2ddf3ab27d5d04409c94ce7b56849c243129c10de1058ae0bfe14c77e934800c',
+      ],
+      checksum: 956_833_716,
+    },
     huggingFace: {
       repository: 'uoft-cs/cifar10',
       train: {

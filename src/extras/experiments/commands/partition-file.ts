@@ -6,12 +6,16 @@
 import { existsSync } from 'node:fs'
 import path from 'node:path'
 import { ensureDataset } from '../../../cli/datasets/prepare-dataset.ts'
-import { MODEL_FILE } from '../../../cli/runs/results.ts'
+import { MODEL_FILE, summaryIn } from '../../../cli/runs/results.ts'
 import { progressLine } from '../../../cli/system/progress.ts'
 import { readModel, readTextFile } from '../../../cli/system/read-files.ts'
+import { identifyCopy } from '../../../cluster/index.ts'
 import {
   ConfigError,
+  type Dataset,
+  describeUnofficialOrder,
   indicesOfPartition,
+  logIgnored,
   nounsOf,
   parseJsonText,
   partitionOf,
@@ -47,11 +51,11 @@ export async function partitionJson(run: string, place: Place): Promise<string> 
   const config = readPastConfig(stored)
   const shards = userDataOf(config)
     ? await ofOwnImages(config, file, place)
-    : await ofDataset(config, place)
+    : await ofDataset(config, run, place)
   return `{\n${shards.map((indices, rank) => `  "${rank}": ${JSON.stringify(indices)}`).join(',\n')}\n}\n`
 }
 
-async function ofDataset(config: RunConfig, place: Place): Promise<number[][]> {
+async function ofDataset(config: RunConfig, run: string, place: Place): Promise<number[][]> {
   refuseOwners(place)
   if ((place.dataset ?? config.dataset) !== config.dataset)
     throw refusal(
@@ -65,7 +69,23 @@ async function ofDataset(config: RunConfig, place: Place): Promise<number[][]> {
       : await ensureDataset(config.dataset, {
           onProgress: ({ stage, fraction }) => progress.update(stage, fraction),
         })
+  for (const warning of await listOrderWarnings(dataset, run))
+    process.stderr.write(`warning: ${warning}\n`)
   return indicesOfPartition(dataset, await partitionOf(dataset, config))
+}
+
+/** The indices count in the order of the copy that is here now. */
+export async function listOrderWarnings(dataset: Dataset, run: string): Promise<string[]> {
+  const { name, title } = dataset.manifest
+  const { orderChecksum } = await identifyCopy(dataset)
+  const summary = await summaryIn(run).catch(logIgnored('storage', 'reading a summary'))
+  const ofRun = summary?.datasetCopy?.orderChecksum ?? orderChecksum
+  const warnings = [
+    describeUnofficialOrder(name, orderChecksum),
+    ofRun !== orderChecksum &&
+      `The run has read a copy of ${title} in another order (order checksum ${ofRun}, here ${orderChecksum}), so these are not the shards on which it has trained.`,
+  ]
+  return warnings.flatMap((warning) => warning || [])
 }
 
 async function ofOwnImages(config: RunConfig, file: string, place: Place): Promise<number[][]> {
