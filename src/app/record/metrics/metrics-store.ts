@@ -14,7 +14,7 @@ import {
 } from '../../../engine/index.ts'
 import { ColumnTable } from './column-table.ts'
 
-type StepNumbers = Omit<StepEvent, 'type' | 'rank' | 'payloadByKind'>
+type StepNumbers = Omit<StepEvent, 'type' | 'rank' | 'payloadByKind' | 'datasetCopy'>
 type EvaluationNumbers = Omit<EvaluationEvent, 'type' | 'rank' | keyof ClassAccuracies>
 export type StepColumn = keyof StepNumbers | PayloadKind
 export type EvaluationColumn = keyof EvaluationNumbers
@@ -71,6 +71,8 @@ export class WorkerMetrics {
   byClass: ClassAccuracies[] = []
   sketches: SketchEvent[] = []
   finished: FinishedEvent | null = null
+  /** what its first step has said */
+  datasetCopy: StepEvent['datasetCopy']
   /** `performance.now()` when its last step arrived */
   heardAtMs = Number.NEGATIVE_INFINITY
 
@@ -102,6 +104,7 @@ export class WorkerMetrics {
       rank: this.rank,
       ...withNulls<StepNumbers>(fields),
       payloadByKind: { model, momentum, tracker, gradient, residual, state },
+      ...(fields.step === 1 && this.datasetCopy && { datasetCopy: this.datasetCopy }),
     }
   }
 
@@ -328,6 +331,7 @@ export class MetricsStore {
     const row = worker.steps.length
     this.arrivals.push({ kind: STEP, rank: event.rank, row })
     worker.steps.push(event, event.payloadByKind)
+    worker.datasetCopy ??= event.datasetCopy
     worker.heardAtMs = performance.now()
     this.stepCount++
     if (this.isLeft(event.step)) this.means.add(worker.steps, row)

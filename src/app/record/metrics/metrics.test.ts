@@ -27,6 +27,12 @@ describe('ColumnTable', () => {
   })
 })
 
+it('a store gives the copy of the data set back with the first step', () => {
+  const datasetCopy = { source: 'a local copy', orderChecksum: 7 }
+  const events = [stepEvent(0, 1, { datasetCopy }), stepEvent(0, 2)]
+  expect([...storeOf(events).events()]).toEqual(events)
+})
+
 describe('largestTriangles', () => {
   it('keeps short lines whole, and never more than the limit, in order, with both ends', () => {
     fc.assert(
