@@ -1,3 +1,4 @@
+import { logIgnored } from '../engine/index.ts'
 import type { RunEvent } from './tabswarm.d.ts'
 
 /**
@@ -34,7 +35,7 @@ export function runOf<Result>(
 
   async function* events(): AsyncGenerator<RunEvent> {
     // The loop throws what goes wrong, so nobody has to await the result as well.
-    result.catch(() => {})
+    result.catch(logIgnored('run', 'the run'))
     const loop = { events: [] as RunEvent[], wake() {} }
     loops.add(loop)
     try {

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { type ImagesChoice, imagesOf, userDataOf } from '../../engine/index.ts'
+import { type ImagesChoice, imagesOf, logIgnored, userDataOf } from '../../engine/index.ts'
 import type { DatasetStatuses } from '../../library/index.ts'
 
 const POLL_MS = 1_000
@@ -60,7 +60,9 @@ export function followDatasets(base: URL, report: (statuses: DatasetStatuses) =>
      * has been reported.
      */
     async request(name: string): Promise<boolean> {
-      await fetch(`${url}/${name}`, { method: 'POST' }).catch(() => {})
+      await fetch(`${url}/${name}`, { method: 'POST' }).catch(
+        logIgnored('data', 'asking the server for a data set'),
+      )
       return ask()
     },
     stop() {

@@ -1,3 +1,5 @@
+import { logIgnored } from '../../engine/index.ts'
+
 /** A reloaded page waits this long for the old page to release its locks. */
 const RELOAD_MS = 1_000
 const RETRY_MS = 50
@@ -70,7 +72,9 @@ export function shareRun(run: string): () => void {
   const left = new Promise<void>((resolve) => {
     leave = resolve
   })
-  void usableLocks().then((locks) => locks?.request(lockOf(run), () => left).catch(() => {}))
+  void usableLocks().then((locks) =>
+    locks?.request(lockOf(run), () => left).catch(logIgnored('page', 'holding the lock of a run')),
+  )
   return leave
 }
 

@@ -1,5 +1,6 @@
 import { useEffect, useMemo, useState } from 'react'
 import type { WorkerEvent } from '../../cluster/index.ts'
+import { logIgnored } from '../../engine/index.ts'
 import { isActive } from '../base/state.ts'
 import { useActions } from '../lab/actions-context.ts'
 import { useInsight } from '../lab/predictions/insight-store.ts'
@@ -55,10 +56,7 @@ export function useLiveRace(alpha: number): LiveRace {
       setAlone([])
       const started = actions.start(createRaceConfig(alpha, true), true)
       // A refusal is already on the screen.
-      started.then(
-        () => setBegun(raceAlone(alpha, setAlone)),
-        () => {},
-      )
+      started.then(() => setBegun(raceAlone(alpha, setAlone)), logIgnored('run', 'starting a run'))
     },
     stop() {
       begun?.abort()

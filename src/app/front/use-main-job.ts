@@ -1,7 +1,7 @@
 /* What the start page's button would train, and its wait for the data. */
 
 import { useEffect, useMemo, useState } from 'react'
-import { backbone } from '../../engine/index.ts'
+import { backbone, logIgnored } from '../../engine/index.ts'
 import { plannedIn, type RunLength } from '../../library/index.ts'
 import { useActions } from '../lab/actions-context.ts'
 import { hasCifar } from '../lab/lessons/edition.ts'
@@ -68,7 +68,7 @@ export function useMainJob() {
     setRequest({ kind: 'none' })
     showChartsFor(drafts[choice.length], canHaveCifar ? [] : [words.noCifar])
     // A refusal is already on the screen.
-    actions.trainTogether(isAlone).catch(() => {})
+    actions.trainTogether(isAlone).catch(logIgnored('run', 'starting a run'))
   }, [
     request,
     canHaveCifar,

@@ -1,3 +1,4 @@
+import { logIgnored } from '../../engine/index.ts'
 import { addToLog } from './store.ts'
 
 type Task = () => Promise<void> | void
@@ -14,5 +15,5 @@ export async function logAndRethrow(task: Task): Promise<void> {
 
 /** Starts the task without waiting for it. Its error appears only in the page's log. */
 export function logErrors(task: Task): void {
-  logAndRethrow(task).catch(() => {})
+  logAndRethrow(task).catch(logIgnored('page', 'an action'))
 }

@@ -5,7 +5,7 @@
  */
 
 import { fetchBackbone } from '../../cluster/index.ts'
-import { addDebugChannels, messageOf } from '../../engine/index.ts'
+import { addDebugChannels, logIgnored, messageOf } from '../../engine/index.ts'
 import { libraryIn } from '../../library/api/library.ts'
 
 let workerUrl: Promise<string> | null = null
@@ -40,7 +40,8 @@ export const { simulate, join, loadModel } = libraryIn({
     starting.catch((error: unknown) =>
       onBroken(`The training worker could not be loaded: ${messageOf(error)}`),
     )
-    const use = (what: (worker: Worker) => void) => void starting.then(what, () => {})
+    const use = (what: (worker: Worker) => void) =>
+      void starting.then(what, logIgnored('run', 'starting the training worker'))
     return {
       post: (command, transfer = []) => use((worker) => worker.postMessage(command, transfer)),
       close: () => use((worker) => worker.terminate()),

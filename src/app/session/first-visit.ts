@@ -1,4 +1,4 @@
-import { userDataOf } from '../../engine/index.ts'
+import { logIgnored, userDataOf } from '../../engine/index.ts'
 import { isActive, isLockedByOtherTab } from '../base/state.ts'
 import { browserStorage, keepsData, tabStorage } from '../base/storage.ts'
 import { leaveStartPage, showScreen, showView } from '../lab/page-actions.ts'
@@ -146,7 +146,7 @@ function showAgain(last: ArchivedRun, alone: boolean): void {
         if (alone) hideFromCompany()
       },
       // The list of runs says what cannot be read.
-      () => {},
+      logIgnored('storage', 'listing stored runs'),
     ),
   )
 }

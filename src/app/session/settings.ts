@@ -1,4 +1,5 @@
 import { readSettingsResponse } from '../../cluster/index.ts'
+import { logIgnored } from '../../engine/index.ts'
 import { type LabSettings, SETTINGS_FILE } from '../../p2p/index.ts'
 import { addToLog } from '../lab/store.ts'
 
@@ -20,8 +21,9 @@ export async function loadSettings(page: URL): Promise<LabSettings> {
     )
     if (problem) addToLog('error', problem)
     return settings
-  } catch {
+  } catch (error) {
     // No server answers, for example because the page is a local file.
+    logIgnored('page', 'reading the server’s settings')(error)
     return {}
   }
 }

@@ -25,6 +25,7 @@ import './columns.css'
 import { Button } from '@mantine/core'
 import { fromEvent } from 'file-selector'
 import { lazy, Suspense, useEffect, useState } from 'react'
+import { logIgnored } from '../../engine/index.ts'
 
 const Front = lazy(() => import('../front/Front.tsx'))
 
@@ -233,7 +234,9 @@ function useFileDrop({ prepareFiles, openRun }: LabActions): boolean {
     const take = async (event: DragEvent) => {
       // With everything in a dropped folder.
       const files = (await fromEvent(event)).filter((file) => file instanceof File)
-      await openFiles(files, { openRun }, (others) => prepareFiles(others).catch(() => {}))
+      await openFiles(files, { openRun }, (others) =>
+        prepareFiles(others).catch(logIgnored('data', 'preparing dropped files')),
+      )
     }
     window.addEventListener('dragover', over, { signal })
     window.addEventListener('dragleave', leave, { signal })

@@ -21,6 +21,7 @@ import './footer.css'
 import { useDisclosure } from '@mantine/hooks'
 import { DownloadIcon, NetworkIcon, TextAlignStartIcon } from 'lucide-react'
 import { useEffect, useState } from 'react'
+import { logIgnored } from '../../engine/index.ts'
 
 /** What is happening and what to try next, with buttons for the log and the export. */
 export function Footer() {
@@ -81,7 +82,7 @@ function TogetherButton() {
       variant="light"
       leftSection={<NetworkIcon />}
       title={runTexts.together.help}
-      onClick={() => void trainTogether().catch(() => {})}
+      onClick={() => void trainTogether().catch(logIgnored('run', 'starting a run'))}
     >
       {runTexts.together.label(tabs)}
     </Button>
@@ -176,7 +177,7 @@ function Exports({ run }: { run: ShownRun }) {
       <Menu.Item
         disabled={!saveable}
         title={saveable ? undefined : unsaveable}
-        onClick={() => void saveRun().catch(() => {})}
+        onClick={() => void saveRun().catch(logIgnored('storage', 'saving a checkpoint'))}
       >
         {save}
       </Menu.Item>

@@ -1,4 +1,4 @@
-import { cifarFilesAmong } from '../../engine/index.ts'
+import { cifarFilesAmong, logIgnored } from '../../engine/index.ts'
 import type { LabActions } from '../lab/action-types.ts'
 import type { FileType } from '../lab/extras.ts'
 import { importRun, isCheckpoint, isMetricsFile } from '../lab/past-runs/run-files.ts'
@@ -21,7 +21,7 @@ export async function openFiles(
     {
       priority: 70,
       takes: ([file]) => isCheckpoint(file),
-      open: ([file]) => openRun(file).catch(() => {}),
+      open: ([file]) => openRun(file).catch(logIgnored('storage', 'opening a checkpoint')),
     },
     // The folder of CIFAR-10 has a readme.html, which other types would take.
     { priority: 50, takes: (all) => cifarFilesAmong(all).length > 1, open: otherwise },

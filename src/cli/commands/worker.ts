@@ -1,6 +1,7 @@
 import { availableParallelism, hostname } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Command, Option } from 'commander'
+import { logIgnored } from '../../engine/index.ts'
 import { renewIceServers } from '../../p2p/index.ts'
 import { type Extras, firstOf } from '../extras.ts'
 import { parseWholeFrom1 } from '../flags/flag-values.ts'
@@ -101,7 +102,7 @@ async function work(extras: Extras, flags: WorkerFlags): Promise<void> {
           `no tab of this room can be reached from here, and its only relay, ${invitation.lostRelays[0]}, works in browsers only. Add one over UDP to the lab (--ice turn:user:password@host:port), or join with a browser.`,
         ),
       )
-    await sleep(LOOK_EVERY_MS, undefined, { signal: over }).catch(() => {})
+    await sleep(LOOK_EVERY_MS, undefined, { signal: over }).catch(logIgnored('system', 'waiting'))
   }
   log.update()
   await leave(workers)

@@ -3,6 +3,7 @@ import path from 'node:path'
 import { renameWithRetries } from '../../../setup/files.mjs'
 import { isAlive } from '../../../setup/lock.mjs'
 import {
+  logIgnored,
   PART_BYTES,
   type PreparedDataset,
   preparedFileNames,
@@ -46,7 +47,9 @@ export async function storePrepared(
     signal?.throwIfAborted()
     // Another process may be reading the data set that is there: it must not be without one while
     // the old files are deleted.
-    await renameWithRetries(target, replaced).catch(() => {})
+    await renameWithRetries(target, replaced).catch(
+      logIgnored('data', 'moving an earlier copy aside'),
+    )
     await renameWithRetries(temporary, target)
     await rm(replaced, { recursive: true, force: true })
   } catch (error) {

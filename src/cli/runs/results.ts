@@ -35,6 +35,7 @@ import {
   type EvaluationEvent,
   type Insight,
   isPersonalized,
+  logIgnored,
   type MetricEvent,
   messageOf,
   type Provenance,
@@ -352,7 +353,7 @@ export async function writeWhole(
   content: string | Uint8Array | AsyncIterable<string | Uint8Array>,
 ): Promise<void> {
   await writeFile(`${file}.new`, content, { flush: true }).catch(async (error) => {
-    await rm(`${file}.new`).catch(() => {})
+    await rm(`${file}.new`).catch(logIgnored('storage', 'deleting a half-written file'))
     throw error
   })
   await renameWithRetries(`${file}.new`, file)
@@ -482,7 +483,9 @@ export async function recordRun<Ended extends RecordedRun>(
   } catch (error) {
     if (results) {
       // This fails on a full disk, where the last complete summary stays.
-      await results.end(results.summary.now('failed')).catch(() => {})
+      await results
+        .end(results.summary.now('failed'))
+        .catch(logIgnored('storage', 'writing the summary of a failed run'))
       progress.done(`failed; what there was until then is in ${results.path}`)
     }
     throw error

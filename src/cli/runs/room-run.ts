@@ -13,6 +13,7 @@ import {
 } from '../../cluster/index.ts'
 import {
   type BackendChoice,
+  logIgnored,
   type MetricEvent,
   messageOf,
   type RunConfig,
@@ -118,7 +119,7 @@ export async function runInRoom(
     const [next, order] = await steer(steering, run.phase, listener.signal.aborted, save)
     steering = next
     // The run may have ended since the last look.
-    if (order) await room.steer(order).catch(() => {})
+    if (order) await room.steer(order).catch(logIgnored('run', 'steering the run'))
   }
 }
 

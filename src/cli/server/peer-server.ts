@@ -4,6 +4,7 @@ import type { Express } from 'express'
 import { ExpressPeerServer } from 'peer'
 import { WebSocket, WebSocketServer } from 'ws'
 import { z } from 'zod'
+import { logIgnored } from '../../engine/index.ts'
 
 /** Where tabs find the signaling server: `new Peer(id, { host, port, path: PEER_PATH })`. */
 export const PEER_PATH = '/peer'
@@ -73,7 +74,7 @@ export function mountPeerServer(
     },
   })
   // The tab reconnects by itself. Without a listener, the error would end this process.
-  peerServer.on('error', () => {})
+  peerServer.on('error', logIgnored('room', 'a signaling connection'))
   peerServer.on('connection', (client) => ids.add(client.getId()))
   peerServer.on('disconnect', (client) => ids.delete(client.getId()))
   const endTimers = withEndableTimers(() => app.use(PEER_PATH, peerServer))

@@ -1,4 +1,5 @@
 import { spawn } from 'node:child_process'
+import { logIgnored } from '../../engine/index.ts'
 
 /**
  * Opens a URL in the browser, if there is a display. Failures are ignored, because the URL is
@@ -11,7 +12,7 @@ export function openBrowser(
   const command = browserCommand(platform, env)
   if (!command) return
   const child = spawn(command[0], [...command.slice(1), url], { stdio: 'ignore', detached: true })
-  child.on('error', () => {})
+  child.on('error', logIgnored('system', 'opening the browser'))
   child.unref()
 }
 

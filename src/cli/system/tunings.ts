@@ -3,7 +3,7 @@ import { mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
-import { TURN_PATIENCE_MS, type TuningStore } from '../../engine/index.ts'
+import { logIgnored, TURN_PATIENCE_MS, type TuningStore } from '../../engine/index.ts'
 import { tuningsFolder } from './paths.ts'
 
 const fileOf = (key: string) =>
@@ -22,7 +22,8 @@ async function takeTurn(): Promise<() => void> {
   for (; ; await sleep(100))
     try {
       await writeFile(turn, '', { flag: 'wx' })
-      return () => void rm(turn, { force: true }).catch(() => {})
+      return () =>
+        void rm(turn, { force: true }).catch(logIgnored('backend', 'ending a turn of autotuning'))
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error
       const taken = await stat(turn).catch(() => null)
@@ -52,6 +53,6 @@ export const tuningsOfTabs = {
     if (found.length > 0)
       await put('tabs', {
         tunings: { ...(await this.read()), ...Object.fromEntries(found) },
-      }).catch(() => {})
+      }).catch(logIgnored('backend', 'storing tunings'))
   },
 }

@@ -7,7 +7,13 @@ import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Browser, BrowserContext, Page } from 'playwright'
 import type { RunSummary, SavedWorkers } from '../../cluster/index.ts'
-import { type Examples, hasClients, type RunConfig, storedConfig } from '../../engine/index.ts'
+import {
+  type Examples,
+  hasClients,
+  logIgnored,
+  type RunConfig,
+  storedConfig,
+} from '../../engine/index.ts'
 import { type OwnRoom, type RoomListener, runInRoom } from '../runs/room-run.ts'
 import { type LabServer, startServer } from '../server/server.ts'
 import { tuningsOfTabs } from '../system/tunings.ts'
@@ -182,7 +188,7 @@ export class TabCluster {
     // The context is gone already if the browser is.
     this.closing ??= this.context
       .close()
-      .catch(() => {})
+      .catch(logIgnored('system', 'closing the browser'))
       .then(() => this.server?.close())
     return this.closing
   }

@@ -2,6 +2,7 @@
 
 import * as webrtc from 'node-datachannel/polyfill'
 import { WebSocket } from 'ws'
+import { logIgnored } from '../../engine/index.ts'
 
 const { default: _, ...classes } = webrtc
 
@@ -60,7 +61,7 @@ class PagePeerConnection extends webrtc.RTCPeerConnection {
 class PageWebSocket extends WebSocket {
   constructor(url: string | URL, protocols?: string | string[]) {
     super(url, protocols)
-    this.on('error', () => {})
+    this.on('error', logIgnored('room', 'a signaling connection'))
   }
 }
 

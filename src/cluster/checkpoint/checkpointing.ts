@@ -3,6 +3,7 @@
  * in where a checkpoint goes.
  */
 
+import { logIgnored } from '../../engine/index.ts'
 import type { SimulatedWorkerState, Simulation } from '../simulation/types.ts'
 
 /** As in WholeRunOptions. Training continues once the last worker has been taken. */
@@ -134,7 +135,7 @@ export class Checkpointing implements Controls {
    */
   private async checkpoint(): Promise<number> {
     const workers = this.simulation.save()
-    const first = await workers.next().catch(() => null)
+    const first = await workers.next().catch(logIgnored('storage', 'saving a worker', null))
     await this.saved
     const startMs = performance.now()
     if (!first) return startMs

@@ -4,7 +4,7 @@
  * way, a state is a checkpoint with one worker.
  */
 
-import { type MetricEvent, type RunConfigInput, sum } from '../../engine/index.ts'
+import { logIgnored, type MetricEvent, type RunConfigInput, sum } from '../../engine/index.ts'
 import { MAX_MESSAGE_BYTES, type PeerId, type Room } from '../../p2p/index.ts'
 import { joinedBytes, packWorker, readCheckpoint } from '../checkpoint/checkpoint.ts'
 import type { SimulatedWorkerState } from '../simulation/types.ts'
@@ -82,7 +82,8 @@ export class CheckpointRelay {
     } finally {
       this.arrived.clear()
       this.coordinator.setSaving({ isSaving: false })
-      if (until === null) await this.coordinator.resume().catch(() => {})
+      if (until === null)
+        await this.coordinator.resume().catch(logIgnored('run', 'resuming after a checkpoint'))
     }
   }
 

@@ -14,6 +14,7 @@
  */
 
 import type { MetricEvent, RunConfigInput } from '../../engine/index.ts'
+import { logIgnored } from '../../engine/index.ts'
 import type { PeerId, Room, TabStorage } from '../../p2p/index.ts'
 import type { SimulatedWorkerState } from '../simulation/types.ts'
 import type { WorkerEvent } from '../tab/protocol.ts'
@@ -322,7 +323,9 @@ export class RunCoordinator implements Run {
       case 'saved': {
         const states = event.run === this.state.run?.id ? event.workers : null
         // If the state cannot be sent, the host reports that it is missing.
-        this.checkpoints.onOwnState(states?.[0] ?? null).catch(() => {})
+        this.checkpoints
+          .onOwnState(states?.[0] ?? null)
+          .catch(logIgnored('storage', 'sending a worker’s state'))
         break
       }
       case 'progress':

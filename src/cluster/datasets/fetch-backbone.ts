@@ -6,7 +6,14 @@
 import { sha256 } from '@noble/hashes/sha2.js'
 import { bytesToHex } from '@noble/hashes/utils.js'
 import { type IDBPDatabase, openDB } from 'idb'
-import { backbone, LabError, messageOf, packBackbone, sleep } from '../../engine/index.ts'
+import {
+  backbone,
+  LabError,
+  logIgnored,
+  messageOf,
+  packBackbone,
+  sleep,
+} from '../../engine/index.ts'
 import type { DataAccess } from '../worker/data-loader.ts'
 import { readRetryHints, TransientError, withBackoff } from './backoff.ts'
 import { browserDatasets } from './fetch-dataset.ts'
@@ -66,7 +73,10 @@ function inStorage(use: (files: IDBPDatabase) => Promise<unknown>): Promise<unkn
     })
     return use(files).finally(() => files.close())
   }
-  return Promise.race([attempt().catch(() => {}), sleep(STORAGE_WAIT_MS)])
+  return Promise.race([
+    attempt().catch(logIgnored('storage', 'using the cache of the backbone')),
+    sleep(STORAGE_WAIT_MS),
+  ])
 }
 
 async function download(url: string, onBytes?: OnBytes): Promise<Uint8Array> {

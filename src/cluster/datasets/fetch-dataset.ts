@@ -3,6 +3,7 @@
 import {
   type Dataset,
   LabError,
+  logIgnored,
   type OpenDataset,
   parseManifest,
   preparedDataset,
@@ -73,7 +74,7 @@ class RemoteFiles {
     if (this.hasRanges) {
       if (count === bytes) return fetchWhole(url, bytes, 'no-store')
       const asking = this.requestRange(url, start, count)
-      this.firstRange ??= asking.catch(() => {})
+      this.firstRange ??= asking.catch(logIgnored('data', 'the first range request'))
       const response = await asking
       if (response) {
         checkContentRange(url, response.headers.get('Content-Range'), start, count, bytes)
@@ -95,7 +96,7 @@ class RemoteFiles {
     if (response.status === 206 && !response.headers.has('Content-Encoding')) return response
     if (![200, 206, 416].includes(response.status)) return refuse(url, response, start, count)
     this.hasRanges = false
-    await response.body?.cancel().catch(() => {})
+    await response.body?.cancel().catch(logIgnored('data', 'canceling a response'))
     return null
   }
 
@@ -177,7 +178,7 @@ async function request(url: string, init?: RequestInit): Promise<Response> {
   })
   const hints = readRetryHints(response)
   if (!hints) return response
-  await response.body?.cancel().catch(() => {})
+  await response.body?.cancel().catch(logIgnored('data', 'canceling a response'))
   throw new TransientError(
     'dataset',
     `${url}: HTTP ${response.status} ${response.statusText}; try again in a few minutes.`,

@@ -8,6 +8,7 @@ import {
   type DatasetManifest,
   fileFormatOf,
   LabError,
+  logIgnored,
   type PreparedDataset,
   type PublishedSet,
   parseManifest,
@@ -197,8 +198,9 @@ export async function listOpfsDatasets(): Promise<string[]> {
     const root = await datasetsFolder({ create: false })
     for await (const name of root.keys())
       if (await openOpfsDataset(name).catch(() => null)) names.push(name)
-  } catch {
+  } catch (error) {
     // There is no OPFS, or nothing in it yet.
+    logIgnored('data', 'listing stored data sets')(error)
   }
   return names
 }

@@ -6,6 +6,7 @@
 import {
   type Backend,
   type Insight,
+  logIgnored,
   type MetricEvent,
   messageOf,
   sustainedStepMs,
@@ -212,7 +213,7 @@ export class RoomJob extends TrainingJob<Extract<WorkerCommand, { type: 'prepare
     if (!storeCheckpointPart || !this.worker || this.worker.steps !== this.stepToStore) return
     this.stepToStore = null
     // If the GPU is lost, the next step notices that, and recovers.
-    const state = await this.worker.save().catch(() => null)
+    const state = await this.worker.save().catch(logIgnored('storage', 'saving a worker', null))
     if (!state) return
     const { run, config, worker } = this.command
     storeCheckpointPart({ run, worker, workerCount: config.workers, state }).then(

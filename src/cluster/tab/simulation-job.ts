@@ -1,6 +1,7 @@
 /* A run whose workers are all simulated in this tab. */
 
 import type { Backend } from '../../engine/index.ts'
+import { logIgnored } from '../../engine/index.ts'
 import { type Machine, type Placement, placeSimulation } from '../simulation/placement.ts'
 import { saveAllWorkers } from '../simulation/simulation.ts'
 import type { WorkerCommand } from './protocol.ts'
@@ -90,6 +91,8 @@ export class SimulationJob extends TrainingJob<Extract<WorkerCommand, { type: 's
   private async openCheckpointStore(): Promise<CheckpointFileStore | null> {
     const { platform } = this.resources
     if (!this.command.storing || !platform.openCheckpointStore) return null
-    return platform.openCheckpointStore().catch(() => null)
+    return platform
+      .openCheckpointStore()
+      .catch(logIgnored('storage', 'opening the store of checkpoints', null))
   }
 }

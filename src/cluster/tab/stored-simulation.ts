@@ -4,7 +4,7 @@
  * itself.
  */
 
-import { messageOf, type RunConfig } from '../../engine/index.ts'
+import { logIgnored, messageOf, type RunConfig } from '../../engine/index.ts'
 import { checkpointPieces } from '../checkpoint/checkpoint.ts'
 import type { CheckpointStore } from '../checkpoint/checkpoint-store.ts'
 import { Checkpointing } from '../checkpoint/checkpointing.ts'
@@ -63,7 +63,10 @@ export class StoredSimulation extends Checkpointing {
    */
   override async run(): Promise<boolean> {
     const hasFinished = await super.run()
-    if (!hasFinished) await this.checkpoints.delete(this.about.run).catch(() => {})
+    if (!hasFinished)
+      await this.checkpoints
+        .delete(this.about.run)
+        .catch(logIgnored('storage', 'deleting checkpoints'))
     return hasFinished
   }
 

@@ -8,6 +8,7 @@ import {
   type BackendChoice,
   type Insight,
   LabError,
+  logIgnored,
   type MetricEvent,
   messageOf,
   type RunConfig,
@@ -105,7 +106,11 @@ export abstract class TrainingJob<Command extends JobCommand = JobCommand> {
 
   /** Tells the page `saved`, with null in place of the states if they cannot be read. */
   async sendStates(part?: number): Promise<void> {
-    const workers = this.training && (await this.training.saveWorkers(part).catch(() => null))
+    const workers =
+      this.training &&
+      (await this.training
+        .saveWorkers(part)
+        .catch(logIgnored('storage', 'saving the workers', null)))
     // Whoever saves in parts is short of memory, so these buffers are moved and not copied.
     const transfer = part === undefined ? [] : workers?.flatMap(listTransferables)
     this.page.post({ type: 'saved', run: this.command.run, workers }, transfer)

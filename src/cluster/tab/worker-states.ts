@@ -1,4 +1,5 @@
 import type { WorkerState } from '../../engine/index.ts'
+import { logIgnored } from '../../engine/index.ts'
 
 /** Largest part of the training time that may be spent on saving. */
 const MAX_SHARE_OF_TIME = 0.01
@@ -51,7 +52,10 @@ export class WorkerStates {
   /** Returns the stored state of this worker; null if there is none. */
   async find(run: string, worker: number): Promise<WorkerState | null> {
     const store = await this.store
-    return (await store.get(`${run}/${worker}`).catch(() => undefined))?.state ?? null
+    return (
+      (await store.get(`${run}/${worker}`).catch(logIgnored('storage', 'reading a worker’s state')))
+        ?.state ?? null
+    )
   }
 
   /** Called between two rounds. Saves the state if enough time has passed since the last time. */
@@ -61,7 +65,7 @@ export class WorkerStates {
     const store = await this.store
     const stored = { savedAt: Date.now(), state: await save() }
     // The state has been copied, so training need not wait for the disk.
-    store.put(`${run}/${worker}`, stored).catch(() => {})
+    store.put(`${run}/${worker}`, stored).catch(logIgnored('storage', 'storing a worker’s state'))
     this.savedAtMs = performance.now()
     this.tookMs = this.savedAtMs - start
   }
@@ -72,6 +76,6 @@ export class WorkerStates {
     await Promise.all([
       store.delete(`${run}/${worker}`),
       store.forgetBefore(Date.now() - RETENTION_MS),
-    ]).catch(() => {})
+    ]).catch(logIgnored('storage', 'deleting workers’ states'))
   }
 }

@@ -12,6 +12,7 @@ import {
   chooseBackend,
   type Insight,
   LabError,
+  logIgnored,
   type MetricEvent,
   openHelper,
   type RunConfig,
@@ -130,7 +131,7 @@ function functionsOf(dataAccess: DataAccess, selecting?: SelectorOptions) {
      */
     async save(which: 'first' | 'next') {
       if (which === 'first') saving = simulation.save()
-      const next = await saving.next().catch(() => null)
+      const next = await saving.next().catch(logIgnored('storage', 'saving a worker', null))
       await reports.delivered()
       return next?.value ?? null
     },

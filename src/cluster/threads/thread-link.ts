@@ -1,7 +1,7 @@
 /* This side of a further thread, in which `serveThread` exposes functions with Comlink. */
 
 import { type Remote, wrap } from 'comlink'
-import { type Backend, LabError, type ThreadPort } from '../../engine/index.ts'
+import { type Backend, LabError, logIgnored, type ThreadPort } from '../../engine/index.ts'
 import type { ThreadFailure, ThreadFunctions } from './serve-thread.ts'
 import type { SimulationThread, StartThread } from './types.ts'
 
@@ -71,6 +71,6 @@ export function startBatchHelpers(
         if (ready) shareBatches?.(ready)
       })
       // Without this thread, training only takes longer.
-      .catch(() => {})
+      .catch(logIgnored('run', 'starting a helper thread'))
   return { end }
 }

@@ -2,6 +2,7 @@
 
 import { proxy, type Remote, transfer } from 'comlink'
 import type { BackendChoice } from '../../engine/index.ts'
+import { logIgnored } from '../../engine/index.ts'
 import { mergedCounts, refuseMissingClass } from '../datasets/dataset-loader.ts'
 import { readSavedWorker } from '../simulation/simulation.ts'
 import type {
@@ -105,7 +106,9 @@ class WorkersInThreads implements Simulation {
 
   runUntil(step: number | null): void {
     // An error in a thread is reported by `run`.
-    this.limited = this.limited.then(() => this.limit(step)).catch(() => {})
+    this.limited = this.limited
+      .then(() => this.limit(step))
+      .catch(logIgnored('run', 'limiting the threads’ steps'))
   }
 
   async *save(): AsyncGenerator<SimulatedWorkerState, void> {
@@ -177,7 +180,7 @@ class WorkersInThreads implements Simulation {
       if (saved) return saved
       throw new Error(`worker ${rank} was not saved`)
     })
-    this.restored = worker.catch(() => {})
+    this.restored = worker.catch(logIgnored('run', 'restoring a worker'))
     return worker
   }
 
@@ -205,7 +208,8 @@ class WorkersInThreads implements Simulation {
 
   /** An error in a thread is reported by `run`. */
   private tellAll(tell: (remote: Remote<ThreadFunctions>) => Promise<void>): void {
-    for (const thread of this.threads) thread.call(tell).catch(() => {})
+    for (const thread of this.threads)
+      thread.call(tell).catch(logIgnored('run', 'calling a thread'))
   }
 }
 

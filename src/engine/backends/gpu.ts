@@ -1,3 +1,4 @@
+import { logIgnored } from '../base/debug-log.ts'
 import { LabError, messageOf } from '../base/errors.ts'
 import { inBrowser } from '../base/runtime.ts'
 import { Deadline } from './deadline.ts'
@@ -44,7 +45,9 @@ export async function requestAdapter(): Promise<GPUAdapter | null> {
     (await gpu?.requestAdapter(wish)) ??
     (await gpu?.requestAdapter({ ...wish, featureLevel: 'compatibility' })) ??
     null
-  return new Deadline(ADAPTER_PATIENCE_MS).watch('looking for an adapter', ask()).catch(() => null)
+  return new Deadline(ADAPTER_PATIENCE_MS)
+    .watch('looking for an adapter', ask())
+    .catch(logIgnored('backend', 'looking for a GPU adapter', null))
 }
 
 /** Whether shaders can use 16-bit floats here. */

@@ -1,3 +1,4 @@
+import { logIgnored } from '../base/debug-log.ts'
 import type { Batch } from '../data/stored-images.ts'
 import type { Mode, Model } from '../models/types.ts'
 import { compilePlan, type NetworkPlan, RESULTS } from '../plan/compile.ts'
@@ -56,10 +57,7 @@ export class Plans<C extends DevicePlan> {
     if (--own.users > 0) return
     this.models.delete(model)
     for (const plan of own.plans.values())
-      plan.then(
-        ({ destroy }) => destroy(),
-        () => {},
-      )
+      plan.then(({ destroy }) => destroy(), logIgnored('backend', 'compiling a plan'))
   }
 
   /** Returns the device memory of all plans. */

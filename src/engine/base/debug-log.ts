@@ -23,14 +23,20 @@ const MAX_CAUSES = 5
 /**
  * Returns a handler for an error that changes nothing, or that is reported in another way.
  * @param action what has failed, as in "deleting a checkpoint"
+ * @param fallback what the handler returns
  */
-export function logIgnored(channel: DebugChannel, action: string): (error: unknown) => undefined {
+export function logIgnored<Fallback = undefined>(
+  channel: DebugChannel,
+  action: string,
+  fallback?: Fallback,
+): (error: unknown) => NoInfer<Fallback> {
   return (error) => {
     const log = createDebug(`tabswarm:${channel}`)
-    if (!log.enabled) return
     // One plain text stays readable where a page's console is saved or forwarded.
     log.useColors = false
-    log(`${action} failed: ${hideSecrets(describeError(error))}`.replaceAll('%', '%%'))
+    if (log.enabled)
+      log(`${action} failed: ${hideSecrets(describeError(error))}`.replaceAll('%', '%%'))
+    return fallback as Fallback
   }
 }
 

@@ -14,6 +14,7 @@ import { RELAPSE_MS } from '../backends/gpu.ts'
 import { openBackend } from '../backends/index.ts'
 import type { Backend, BackendChoice } from '../backends/types.ts'
 import { defaultKernels, type Kernels, kernelsText } from '../backends/wgsl/tiles.ts'
+import { logIgnored } from '../base/debug-log.ts'
 import { LabError } from '../base/errors.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
 import { autotune } from './autotune.ts'
@@ -249,7 +250,7 @@ export class BackendSelector {
 
   private async remember(key: string, tuning: Tuning): Promise<void> {
     this.known.set(key, tuning)
-    await this.options.tunings?.put(key, tuning).catch(() => {})
+    await this.options.tunings?.put(key, tuning).catch(logIgnored('backend', 'storing a tuning'))
   }
 
   private async remembered(key: string): Promise<Tuning | null> {

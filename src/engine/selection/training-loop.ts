@@ -1,4 +1,5 @@
 import type { Backend, SelfTest } from '../backends/types.ts'
+import { logIgnored } from '../base/debug-log.ts'
 import { yieldToMessages } from '../base/yield.ts'
 import type { Batch } from '../data/stored-images.ts'
 import { commonParameters } from '../models/initialize.ts'
@@ -58,7 +59,7 @@ export async function labLoop(
         await begin()
         losses.push(runner.loss())
         // If the device is lost, only the first of them is awaited.
-        losses[step].catch(() => {})
+        losses[step].catch(logIgnored('backend', 'reading a loss'))
         if (runner.stepsAhead > 0) await yieldToMessages()
         await losses[step - runner.stepsAhead]
       }

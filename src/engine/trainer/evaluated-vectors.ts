@@ -4,6 +4,7 @@
  */
 
 import type { Algorithm } from '../algorithms/types.ts'
+import { logIgnored } from '../base/debug-log.ts'
 import { LARGE_MODEL_SIZE } from '../base/memory.ts'
 import { lengthOf, relativeTo, squaredDistance, squaredNorm } from '../base/sums.ts'
 import type { Vector } from '../base/vector.ts'
@@ -145,9 +146,6 @@ export function borrowVector<T>(
       vector.dispose()
     }
   })
-  lastBorrowings.set(
-    test,
-    done.catch(() => {}),
-  )
+  lastBorrowings.set(test, done.catch(logIgnored('run', 'an evaluation')))
   return done
 }

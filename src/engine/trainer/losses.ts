@@ -1,5 +1,7 @@
 /* A GPU reports the loss of a step late, so training goes on meanwhile. */
 
+import { logIgnored } from '../base/debug-log.ts'
+
 /** A gradient step whose loss is not reported yet, because a GPU may still be computing it. */
 interface UnreportedStep {
   /** null for a step in which the worker was idle */
@@ -66,7 +68,7 @@ export class PendingLosses {
     this.last ??= this.source.readLoss()
     // If the device is lost, nobody may be waiting for this promise, and its rejection must not
     // count as unhandled.
-    this.last.catch(() => {})
+    this.last.catch(logIgnored('backend', 'reading a loss'))
     return this.last
   }
 

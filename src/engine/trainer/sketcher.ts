@@ -6,6 +6,7 @@
 import type { Algorithm, StepContext } from '../algorithms/types.ts'
 import { directionOf, type Mark, marks, watchedStep } from '../algorithms/watch.ts'
 import type { Backend } from '../backends/types.ts'
+import { logIgnored } from '../base/debug-log.ts'
 import type { Memory } from '../base/memory.ts'
 import { randomStream } from '../base/random.ts'
 import { SKETCH_SIZE } from '../base/sketch.ts'
@@ -96,10 +97,12 @@ export class Sketcher {
     )
     // If the device is lost, the trainer hears of it from the loss.
     this.unread = () =>
-      buffer.read().then(
-        (values) => this.recordSketches(step, values, context.learningRate),
-        () => {},
-      )
+      buffer
+        .read()
+        .then(
+          (values) => this.recordSketches(step, values, context.learningRate),
+          logIgnored('backend', 'reading sketches'),
+        )
   }
 
   /** Resolves when the sketches of all steps so far are reported. */

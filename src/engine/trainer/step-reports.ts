@@ -4,6 +4,7 @@
  */
 
 import type { StepContext } from '../algorithms/types.ts'
+import { logIgnored } from '../base/debug-log.ts'
 import type { TrainerParts } from './trainer-parts.ts'
 
 interface FinishedStep {
@@ -46,7 +47,7 @@ export async function flushStepReports({ losses, device }: TrainerParts): Promis
 export function beginSnapshot({ device, losses }: TrainerParts, step: number): () => Promise<void> {
   const reading = device.readSnapshot()
   // If the device is lost, nobody may be waiting for it.
-  reading.catch(() => {})
+  reading.catch(logIgnored('backend', 'reading a snapshot'))
   return async () => {
     const snapshot = await reading
     losses.checkModel(step, snapshot.parameters, snapshot.state)

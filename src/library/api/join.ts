@@ -15,6 +15,7 @@ import {
   computePrivacyBudget,
   type EvaluationEvent,
   isPersonalized,
+  logIgnored,
   type MetricEvent,
   MIN_EXAMPLES,
   type ResolveOptions,
@@ -214,7 +215,7 @@ class ProgramInRoom implements tabswarm.Room {
       try {
         return await this.modelAfter(before, tell, signal, notes)
       } catch (error) {
-        if (signal.aborted) await coordinator.stop().catch(() => {})
+        if (signal.aborted) await coordinator.stop().catch(logIgnored('run', 'stopping the run'))
         throw error
       }
     }, signal)

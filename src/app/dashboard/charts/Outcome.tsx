@@ -7,7 +7,13 @@ import { Button, Group } from '@mantine/core'
 import { PlayIcon } from 'lucide-react'
 import { useMemo } from 'react'
 import type { RunResult } from '../../../cluster/index.ts'
-import { findPartnerKind, isPersonalized, type RunConfig, taskOf } from '../../../engine/index.ts'
+import {
+  findPartnerKind,
+  isPersonalized,
+  logIgnored,
+  type RunConfig,
+  taskOf,
+} from '../../../engine/index.ts'
 import { type Draft, without } from '../../../library/index.ts'
 import { formatPercent } from '../../base/format.ts'
 import { isLockedByOtherTab, type ShownRun } from '../../base/state.ts'
@@ -113,7 +119,7 @@ function NextRuns({ run }: { run: ShownRun }) {
     // In a room, the number of workers is the number of tabs.
     setDraft(simulated ? draft : without(draft, 'workers'))
     // A refusal is already on the screen.
-    trainTogether(simulated).catch(() => {})
+    trainTogether(simulated).catch(logIgnored('run', 'starting a run'))
   }
   if (nextRuns.length === 0) return null
   return (

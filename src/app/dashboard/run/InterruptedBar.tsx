@@ -1,5 +1,6 @@
 import { Button, Tooltip } from '@mantine/core'
 import { useLayoutEffect, useRef } from 'react'
+import { logIgnored } from '../../../engine/index.ts'
 import { isActive } from '../../base/state.ts'
 import { atStep } from '../../base/texts/labels.ts'
 import type { InterruptedRun } from '../../lab/action-types.ts'
@@ -59,7 +60,7 @@ function Offer({ interrupted }: { interrupted: InterruptedRun }) {
         <Button
           size="compact-xs"
           variant={wasInTabs ? 'default' : undefined}
-          onClick={() => void continueRun(interrupted).catch(() => {})}
+          onClick={() => void continueRun(interrupted).catch(logIgnored('run', 'continuing a run'))}
         >
           {wasInTabs ? texts.continueSimulated : texts.continue}
         </Button>

@@ -1,4 +1,5 @@
 import { useMemo } from 'react'
+import { logIgnored } from '../../../engine/index.ts'
 import { isActive, isLockedByOtherTab } from '../../base/state.ts'
 import { headerTexts } from '../../base/texts/header.ts'
 import { pageTexts } from '../../base/texts/page.ts'
@@ -27,7 +28,8 @@ export function useStart(): StartControl {
   if (refusal) return { allowed: false, start: null, hint: refusal }
   if (!config) return { allowed: true, start: null, hint: headerTexts.controls.invalidHint }
   // If the host refuses, the action has already shown its reason.
-  const start = () => void actions.start(config, simulated).catch(() => {})
+  const start = () =>
+    void actions.start(config, simulated).catch(logIgnored('run', 'starting a run'))
   return { allowed: true, start: isRunActive ? null : start, hint: '' }
 }
 

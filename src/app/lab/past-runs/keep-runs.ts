@@ -1,3 +1,4 @@
+import { logIgnored } from '../../../engine/index.ts'
 import { isEmbedded } from '../../base/embedded.ts'
 import { isActive, type ShownRun } from '../../base/state.ts'
 import { askToKeep } from '../../base/storage.ts'
@@ -30,7 +31,9 @@ export async function storeRunUnderWay(id: string, step: number): Promise<void> 
   const { run, metrics, room } = useLab.getState()
   if (run?.id !== id || !isActive(run)) return
   const record = { ...keptRunOf(run, metrics, room, Date.now()), wasUnderWay: true }
-  lastWrite = lastWrite.then(() => storeRun(record, metrics, findInsight(id))).catch(() => {})
+  lastWrite = lastWrite
+    .then(() => storeRun(record, metrics, findInsight(id)))
+    .catch(logIgnored('storage', 'storing a run under way'))
 }
 
 /** The checkpoints of a run go when its metrics and its model are stored in their place. */
@@ -70,14 +73,18 @@ export function storeRunsAutomatically(): () => void {
     if (!active) unstoredRun = parts
     lastWrite = lastWrite
       .then(() => storeRun(...parts))
-      .catch(() => {})
+      .catch(logIgnored('storage', 'storing a run'))
       .then(() => {
         if (unstoredRun === parts) unstoredRun = null
       })
-    if (!active) replaceCheckpoints(run, parts[0]).catch(() => {})
+    if (!active)
+      replaceCheckpoints(run, parts[0]).catch(
+        logIgnored('storage', 'replacing checkpoints by the stored run'),
+      )
     // A question in the middle of a run would only disturb. The next run does not wait for its
     // answer.
-    if (!active) lastWrite.then(askToKeep).catch(() => {})
+    if (!active)
+      lastWrite.then(askToKeep).catch(logIgnored('storage', 'asking for persistent storage'))
   }
   const leave = () => {
     if (unstoredRun) stashRun(unstoredRun[0], unstoredRun[1])

@@ -1,4 +1,5 @@
 import { create } from 'zustand'
+import { logIgnored } from '../../../engine/index.ts'
 import { answered } from '../../base/database.ts'
 import { isEmbedded } from '../../base/embedded.ts'
 import { runsUnderWay } from '../../base/locks.ts'
@@ -44,7 +45,7 @@ function getArchive(): Promise<RunArchive> {
   if (isEmbedded) opened ??= Promise.resolve(memoryArchive())
   opened ??= openArchive().then(
     async (archive) => {
-      await archiveStashedRun(archive).catch(() => {})
+      await archiveStashedRun(archive).catch(logIgnored('storage', 'archiving a stashed run'))
       return orInMemory(archive, warnNotStored)
     },
     (error: unknown) => {
@@ -75,7 +76,7 @@ async function warnNotStored(
 /** Reads the list again, because other tabs of this browser add to it as well. */
 export async function refreshStoredRuns(): Promise<void> {
   const { list } = await getArchive()
-  refreshRunsWithModel().catch(() => {})
+  refreshRunsWithModel().catch(logIgnored('storage', 'listing stored models'))
   // Runs are stored while they train, but until they end, they have no place in this
   // list.
   const isUnderWay = await runsUnderWay()
@@ -87,7 +88,7 @@ export async function refreshStoredRuns(): Promise<void> {
 
 /** All stored runs, newest first. If the browser does not answer in time, those that are known. */
 export async function loadStoredRuns(): Promise<readonly ArchivedRun[]> {
-  await answered(refreshStoredRuns()).catch(() => {})
+  await answered(refreshStoredRuns()).catch(logIgnored('storage', 'listing stored runs'))
   return useKeptRuns.getState().runs ?? []
 }
 
@@ -151,7 +152,7 @@ export async function renameRun(id: string, name: string): Promise<void> {
 /** Deletes a run for good, with the checkpoints that could not continue without it. */
 export async function removeRun(id: string): Promise<void> {
   await (await getArchive()).remove(id)
-  if (!isEmbedded) await deleteCheckpoints(id).catch(() => {})
+  if (!isEmbedded) await deleteCheckpoints(id).catch(logIgnored('storage', 'deleting checkpoints'))
 }
 
 /** Deletes a run. Its metrics and model can be restored until the next one is deleted. */

@@ -11,6 +11,7 @@ import {
   readRoomPlan,
   type Tab,
 } from '../../../cluster/index.ts'
+import { logIgnored } from '../../../engine/index.ts'
 import { shareRun, takeLock, takenLocks, usableLocks } from '../../base/locks.ts'
 import { addToLog } from '../store.ts'
 import { refreshOffer } from './interrupted.ts'
@@ -41,7 +42,8 @@ export function watchRoomCheckpoints({ room, coordinator }: Tab): void {
 
   /** @param status null if this tab has lost the room, where the run may go on */
   async function endRun(status: RunStatus | null, leave: () => void): Promise<void> {
-    if (status && (await wasGivenUp(status))) await deleteCheckpoints(status.run).catch(() => {})
+    if (status && (await wasGivenUp(status)))
+      await deleteCheckpoints(status.run).catch(logIgnored('storage', 'deleting checkpoints'))
     leave()
     await waitUntilRunsStored()
     refreshOffer()

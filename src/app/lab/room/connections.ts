@@ -1,3 +1,4 @@
+import { logIgnored } from '../../../engine/index.ts'
 import type { PeerId, Room } from '../../../p2p/index.ts'
 import type { OwnAddresses } from '../../base/reach.ts'
 import type { PeerView } from '../../base/state.ts'
@@ -71,7 +72,7 @@ export function keepConnections(room: Room, iceServers: RTCIceServer[]): void {
       const keep = (current: OwnAddresses) => {
         addresses = current
       }
-      findOwnAddresses(iceServers).then(keep, () => {})
+      findOwnAddresses(iceServers).then(keep, logIgnored('room', 'finding this tab’s addresses'))
     }
     if (!asksWhy && nowMs - measuredAtMs < MEASURE_RARELY_MS) return
     measuredAtMs = nowMs

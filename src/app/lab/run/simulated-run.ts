@@ -5,7 +5,7 @@ import {
   type SimulatedWorkerState,
   type WorkerCommand,
 } from '../../../cluster/index.ts'
-import { isOnGpu, type MetricEvent, type RunConfig } from '../../../engine/index.ts'
+import { isOnGpu, logIgnored, type MetricEvent, type RunConfig } from '../../../engine/index.ts'
 import { takeRun } from '../../base/locks.ts'
 import { isActive } from '../../base/state.ts'
 import { simulatedWorkers } from '../../record/cluster-view.ts'
@@ -159,7 +159,8 @@ export class SimulatedRun implements SimulationControls {
   stop(): void {
     this.page.worker.post({ type: 'stop' })
     // The training thread deletes the checkpoints of a stopped run only once it has begun.
-    if (this.state?.phase === 'preparing') void deleteCheckpoints(this.state.id).catch(() => {})
+    if (this.state?.phase === 'preparing')
+      void deleteCheckpoints(this.state.id).catch(logIgnored('storage', 'deleting checkpoints'))
     this.updateState({
       phase: 'stopped',
       simulation: { backend: null, ...this.state?.simulation, preparing: null },

@@ -2,6 +2,7 @@
 
 import { type DBSchema, openDB } from 'idb'
 import { type CheckpointFileStore, isReplaced, openCheckpoint } from '../../../cluster/index.ts'
+import { logIgnored } from '../../../engine/index.ts'
 import { answered, completed, reopened } from '../../base/database.ts'
 import { storageProblem } from '../../base/storage.ts'
 
@@ -57,7 +58,9 @@ export const simulationCheckpoints: CheckpointFileStore = {
       }
       await stored(putFile({ ...file, complete: true }))
     } catch (error) {
-      await answered(remove(run, step)).catch(() => {})
+      await answered(remove(run, step)).catch(
+        logIgnored('storage', 'deleting an incomplete checkpoint'),
+      )
       throw new Error(await storageProblem(error, bytes), { cause: error })
     }
   },

@@ -5,7 +5,13 @@ import {
   readMetricHeader,
   readMetricLine,
 } from '../../../cluster/index.ts'
-import { quoteValue, TextError, textStream, yieldToMessages } from '../../../engine/index.ts'
+import {
+  logIgnored,
+  quoteValue,
+  TextError,
+  textStream,
+  yieldToMessages,
+} from '../../../engine/index.ts'
 import { MetricsStore } from '../metrics/metrics-store.ts'
 import type { Watch } from './opening.ts'
 
@@ -194,7 +200,7 @@ async function* linesOf(
   } finally {
     // If reading stops early, the rest of the file is not needed. If the stream has failed,
     // canceling fails as well, which does not matter.
-    reader.cancel().catch(() => {})
+    reader.cancel().catch(logIgnored('page', 'closing a metrics file'))
   }
 }
 

@@ -4,6 +4,7 @@
  */
 
 import { type Remote, transfer, wrap } from 'comlink'
+import { logIgnored } from '../../base/debug-log.ts'
 import type { Batch } from '../../data/stored-images.ts'
 import type { Model } from '../../models/types.ts'
 import { type BatchPart, partOf } from '../parts.ts'
@@ -179,7 +180,7 @@ export async function helperFunctions(backend: BackendName): Promise<HelperFunct
   let last: Promise<unknown> = Promise.resolve()
   function inTurn<Found>(compute: () => Found | Promise<Found>): Promise<Found> {
     const found = last.then(compute)
-    last = found.catch(() => {})
+    last = found.catch(logIgnored('backend', 'a measurement'))
     return found
   }
   return {

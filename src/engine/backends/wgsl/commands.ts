@@ -5,6 +5,7 @@
  * are created once and reused.
  */
 
+import { logIgnored } from '../../base/debug-log.ts'
 import { LabError } from '../../base/errors.ts'
 import { sleep, yieldToMessages } from '../../base/yield.ts'
 
@@ -257,7 +258,9 @@ export class Commands {
    * none.
    */
   nextResult(): Promise<unknown> | null {
-    return this.expected.size > 0 ? Promise.race(this.expected).catch(() => {}) : null
+    return this.expected.size > 0
+      ? Promise.race(this.expected).catch(logIgnored('backend', 'waiting for the GPU'))
+      : null
   }
 
   submit(): void {

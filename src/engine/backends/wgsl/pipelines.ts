@@ -1,3 +1,4 @@
+import { logIgnored } from '../../base/debug-log.ts'
 import { LabError, messageOf } from '../../base/errors.ts'
 import { Deadline } from '../deadline.ts'
 import { type Kernel, shaderOf } from './kernel.ts'
@@ -56,7 +57,7 @@ export class Pipelines {
       layout: device.createPipelineLayout({ bindGroupLayouts: [layout] }),
       compute: { module, entryPoint: 'main' },
     }
-    device.popErrorScope().catch(() => {})
+    device.popErrorScope().catch(logIgnored('backend', 'closing an error scope'))
     try {
       return { pipeline: await device.createComputePipelineAsync(description), layout }
     } catch (cause) {

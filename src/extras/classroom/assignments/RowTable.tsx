@@ -6,6 +6,7 @@ import type { LessonPosition } from '../../../app/api/lessons.ts'
 import { mayLead } from '../../../app/api/lessons.ts'
 import { HeadedTable } from '../../../app/api/tables.ts'
 import { Card } from '../../../app/api/widgets.ts'
+import { logIgnored } from '../../../engine/index.ts'
 import { outcomeOf, type Results } from './results.ts'
 import { keyOf, type Row, sentIn, settingsAmong } from './rows.ts'
 import { runMissingRows, runRow, stopRows, useRowsUnderWay } from './run-rows.ts'
@@ -110,7 +111,9 @@ export function RowState({ row, results, button, label }: StateProps) {
       aria-label={label}
       title={active ? words.busy : undefined}
       disabled={active}
-      onClick={() => void runRow(row, actions).catch(() => {})}
+      onClick={() =>
+        void runRow(row, actions).catch(logIgnored('run', 'running a row of an assignment'))
+      }
     >
       {button}
     </Button>

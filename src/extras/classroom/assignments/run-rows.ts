@@ -4,6 +4,7 @@ import type { LabActions } from '../../../app/api/lab.ts'
 import { loadStoredRuns, useKeptRuns, useLab, waitForState } from '../../../app/api/lab.ts'
 import type { Lesson } from '../../../app/api/lessons.ts'
 import { chooseTrial } from '../../../app/api/lessons.ts'
+import { logIgnored } from '../../../engine/index.ts'
 import { type Row, rowsOf, runOf } from './rows.ts'
 
 interface RowsUnderWay {
@@ -64,8 +65,9 @@ export async function runMissingRows(
       if ((await endOfRun()) === 'stopped') return
       useRowsUnderWay.setState({ row: null })
     }
-  } catch {
+  } catch (error) {
     // The reason is in the log.
+    logIgnored('run', 'running an assignment')(error)
   } finally {
     useRowsUnderWay.setState(idle)
     // The lesson's buttons are about the form, in which the last row would be left.

@@ -7,7 +7,7 @@ import { builtLabFolder } from '../../../cli/system/paths.ts'
 import { readModel } from '../../../cli/system/read-files.ts'
 import { makeReady } from '../../../cli/system/set-up.ts'
 import { writeSafetensors } from '../../../cluster/index.ts'
-import { ConfigError, usesBackbone, valuesWhere } from '../../../engine/index.ts'
+import { ConfigError, logIgnored, usesBackbone, valuesWhere } from '../../../engine/index.ts'
 import { writeOnnx } from '../../models/export/onnx.ts'
 import { peftFiles } from '../../models/export/peft.ts'
 import { torchFiles } from '../../models/export/torch.ts'
@@ -115,7 +115,9 @@ async function writeInto(
   files: Record<string, string | Uint8Array>,
 ): Promise<void> {
   // If this fails, so does the writing, which says why.
-  await mkdir(folder, { recursive: true }).catch(() => {})
+  await mkdir(folder, { recursive: true }).catch(
+    logIgnored('system', 'creating the folder of an export'),
+  )
   for (const [name, content] of Object.entries(files))
     await write(flag, path.join(folder, name), content)
 }

@@ -4,6 +4,7 @@
 
 import { type Cores, type StartThread, ThreadLink } from '../../../cluster/index.ts'
 import type { ImageShape } from '../../../engine/index.ts'
+import { logIgnored } from '../../../engine/index.ts'
 import type { Embed } from './embed.ts'
 import type { Embedders } from './embeddings.ts'
 
@@ -31,7 +32,7 @@ export function embedInThreads(
     all: threads.map((thread) => {
       const opening = thread.call((remote) => remote.openBackbone(packed))
       // With few images, a thread may never be asked.
-      opening.catch(() => {})
+      opening.catch(logIgnored('data', 'opening the backbone'))
       return (images, shape) =>
         opening.then(() => thread.call((remote) => remote.embed(images, shape)))
     }),

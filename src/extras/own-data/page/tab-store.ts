@@ -11,6 +11,7 @@ import {
 } from '../../../app/api/base.ts'
 import { addToLog } from '../../../app/api/lab.ts'
 import { estimateBytes } from '../../../cluster/index.ts'
+import { logIgnored } from '../../../engine/index.ts'
 
 const TAB_KEY = 'tabswarm-pictures'
 /** What a closed tab has stored is deleted after this time, when another tab opens. */
@@ -127,7 +128,9 @@ export const storeNames = {
  */
 export async function hasStoredData(): Promise<boolean> {
   const kept = await Promise.all(
-    Object.values(storeNames).map((name) => new TabStore(name, '').get().catch(() => undefined)),
+    Object.values(storeNames).map((name) =>
+      new TabStore(name, '').get().catch(logIgnored('storage', 'looking for stored data')),
+    ),
   )
   return kept.some((value) => value !== undefined)
 }

@@ -19,6 +19,7 @@ import {
 } from '../../../cluster/index.ts'
 import {
   isWorthValidating,
+  logIgnored,
   MIN_SECURE_AGGREGATION_WORKERS,
   messageOf,
   modalities,
@@ -334,7 +335,7 @@ export class TableSums {
       return sumsFrom(values, members.length)
     })
     // Only the tab that asks waits for them.
-    sums.catch(() => {})
+    sums.catch(logIgnored('data', 'adding up the tables’ statistics'))
     const missing = () => [
       ...partners.filter((partner) => !room.reaches([partner])),
       ...exchange.waitingFor(),

@@ -6,6 +6,7 @@ import { chartTexts } from '../texts.ts'
 import { setZoom, useSharedAxes } from './shared-axis.ts'
 import './line-chart.css'
 import { lazy, memo, Suspense, useEffect } from 'react'
+import { logIgnored } from '../../../../engine/index.ts'
 import { Card } from '../../../base/widgets/Card.tsx'
 import type { ChartLine, ChartProps, EarlierLine } from './props.ts'
 
@@ -57,7 +58,7 @@ export const LineChartCard = memo(function LineChartCard({
 }: ChartProps) {
   // A run that begins later should find it even if the server is gone by then. A failure is shown
   // where the chart would be.
-  useEffect(() => void loadDrawing().catch(() => {}), [])
+  useEffect(() => void loadDrawing().catch(logIgnored('page', 'loading the charts')), [])
   const filled = rows.some((row) => lines.some(({ key }) => row[key] !== undefined))
   const drawn = filled || earlier.some(({ points }) => points.length > 0)
   const hasFreeze = drawn && freezes !== undefined && freezes.length > 0

@@ -3,6 +3,7 @@ import { readFile, rm, stat, utimes, writeFile } from 'node:fs/promises'
 import { hostname } from 'node:os'
 import path from 'node:path'
 import { setTimeout } from 'node:timers/promises'
+import { logIgnored } from '../../../../engine/index.ts'
 import { copyEmptyDatabase, forgetEmptyDatabase } from './empty-database.ts'
 
 /**
@@ -95,7 +96,10 @@ async function holdAlone(file: string): Promise<() => Promise<void>> {
     await rm(file, { force: true })
   }
   const timer = setInterval(
-    () => void utimes(file, new Date(), new Date()).catch(() => {}),
+    () =>
+      void utimes(file, new Date(), new Date()).catch(
+        logIgnored('sweep', 'renewing the database’s lock'),
+      ),
     TOUCH_MS,
   )
   timer.unref()
@@ -139,7 +143,7 @@ export async function openServer(url: string): Promise<Database> {
     keepAlive: true,
   })
   // These are errors of idle connections. The next query opens a new one.
-  pool.on('error', () => {})
+  pool.on('error', logIgnored('sweep', 'an idle database connection'))
   const queryOf =
     (client: Pick<typeof pool, 'query'>): Query =>
     async (text, values) => {

@@ -8,6 +8,7 @@ import { existsSync } from 'node:fs'
 import { cp, mkdir, rm } from 'node:fs/promises'
 import { renameWithRetries } from '../../../../../setup/files.mjs'
 import { emptyDatabaseFolder } from '../../../../cli/system/paths.ts'
+import { logIgnored } from '../../../../engine/index.ts'
 
 /**
  * Fills a new folder with an empty database. If that fails, the folder is not created, and PGlite
@@ -26,7 +27,9 @@ export async function copyEmptyDatabase(folder: string): Promise<void> {
  * of PostgreSQL.
  */
 export async function forgetEmptyDatabase(): Promise<void> {
-  await rm(emptyDatabaseFolder, { recursive: true, force: true }).catch(() => {})
+  await rm(emptyDatabaseFolder, { recursive: true, force: true }).catch(
+    logIgnored('sweep', 'deleting the empty database'),
+  )
 }
 
 async function initializeDatabase(folder: string): Promise<void> {
@@ -49,6 +52,8 @@ async function tryToCreateFolder(
     await fill(temporary)
     await renameWithRetries(temporary, folder)
   } catch {
-    await rm(temporary, { recursive: true, force: true }).catch(() => {})
+    await rm(temporary, { recursive: true, force: true }).catch(
+      logIgnored('sweep', 'deleting a temporary database'),
+    )
   }
 }

@@ -2,7 +2,12 @@ import { randomUUID } from 'node:crypto'
 import { hostname } from 'node:os'
 import { setTimeout } from 'node:timers/promises'
 import type PgBoss from 'pg-boss'
-import { type RunConfig, readPastConfig, storedConfig } from '../../../../engine/index.ts'
+import {
+  logIgnored,
+  type RunConfig,
+  readPastConfig,
+  storedConfig,
+} from '../../../../engine/index.ts'
 import type { Database, Query } from './database.ts'
 
 export interface Job {
@@ -107,7 +112,7 @@ export class SweepQueue {
       supervise: false,
       schedule: false,
     })
-    boss.on('error', () => {})
+    boss.on('error', logIgnored('sweep', 'the job queue'))
     await boss.start()
     await boss.createQueue(QUEUE)
     await database.query(tables)

@@ -10,7 +10,7 @@ import {
 } from '../../../../cli/runs/results.ts'
 import { labStart, projectFolder } from '../../../../cli/system/paths.ts'
 import { averagedCurve } from '../../../../cluster/index.ts'
-import { sum } from '../../../../engine/index.ts'
+import { logIgnored, sum } from '../../../../engine/index.ts'
 import { notebookOfSweep } from '../../figures/notebook.ts'
 import type { SweepPlan } from '../../sweep/plan.ts'
 import type { CurvePoint, SweepSummary } from '../../sweep/sweep-summary.ts'
@@ -98,7 +98,7 @@ class Collector {
       if (isOver || signal.aborted) break
       const pauseMs = Math.min(Math.max(SAVE_MS, this.writingMs / WRITING_SHARE), MAX_SAVE_MS)
       if (performance.now() - this.writtenMs >= pauseMs) await this.write(summary)
-      await setTimeout(LOOK_MS, null, { signal }).catch(() => {})
+      await setTimeout(LOOK_MS, null, { signal }).catch(logIgnored('sweep', 'waiting'))
     }
     await this.write(summary)
     return summary

@@ -23,6 +23,7 @@ import {
   isImported,
   isOnGpu,
   LabError,
+  logIgnored,
   type MetricEvent,
   maxPlayers,
   messageOf,
@@ -166,7 +167,9 @@ async function renewRegularly(
       new Map([...running].map(([key, { progress }]) => [key, progress])),
     )
     for (const key of lost) running.get(key)?.lose()
-    await setTimeout(Math.min(RENEW_MS, queue.leaseMs / 4), null, { signal }).catch(() => {})
+    await setTimeout(Math.min(RENEW_MS, queue.leaseMs / 4), null, { signal }).catch(
+      logIgnored('sweep', 'waiting'),
+    )
   }
 }
 

@@ -19,7 +19,7 @@ import {
 } from '../../../../app/api/lab.ts'
 import { freeTabs, hasDiverged } from '../../../../app/api/records.ts'
 import { RunRefused } from '../../../../cluster/index.ts'
-import { messageOf, sleep } from '../../../../engine/index.ts'
+import { logIgnored, messageOf, sleep } from '../../../../engine/index.ts'
 import { keyOf, type PlannedRun, type SweepPlan } from '../../sweep/plan.ts'
 import { possibleChoices, wantedRuns } from '../../sweep/tuning.ts'
 import { planOfText, tabsOf } from './definition.ts'
@@ -111,7 +111,8 @@ async function train(
   signal: AbortSignal,
 ): Promise<boolean> {
   const before = useLab.getState().run?.id
-  if (isSimulated) await findInterrupted().catch(() => {})
+  if (isSimulated)
+    await findInterrupted().catch(logIgnored('storage', 'finding an interrupted run'))
   const { interrupted } = useInterrupted.getState()
   if (isSimulated && interrupted && keyOf(interrupted.run.config) === key) {
     await actions.continueRun(interrupted)

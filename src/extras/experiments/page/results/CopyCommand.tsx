@@ -4,6 +4,7 @@ import { useEffect, useState } from 'react'
 import { CopyButton } from '../../../../app/api/widgets.ts'
 import { readSettingsResponse } from '../../../../cluster/index.ts'
 import type { RunConfig } from '../../../../engine/index.ts'
+import { logIgnored } from '../../../../engine/index.ts'
 import { commandOf, repetitionOf } from '../../../../library/index.ts'
 import { SETTINGS_FILE } from '../../../../p2p/index.ts'
 import type { Method } from '../../figures/methods.ts'
@@ -67,7 +68,7 @@ export function useLabCommand(): string | undefined {
       .then(readSettingsResponse)
       .then(({ settings }) => settings.command)
       // Without a server, the page belongs to a checkout.
-      .catch(() => undefined)
+      .catch(logIgnored('page', 'reading the server’s settings'))
     void asked.then(setCommand)
   }, [])
   return command

@@ -1,6 +1,6 @@
 import { Progress } from '@mantine/core'
 import { requestDataset, useLab } from '../../../../app/api/lab.ts'
-import { asSentence, backbone } from '../../../../engine/index.ts'
+import { asSentence, backbone, logIgnored } from '../../../../engine/index.ts'
 import { openPhotos, usePhotos } from './embeddings.ts'
 import { teachTexts } from './texts.ts'
 
@@ -30,7 +30,11 @@ export function PhotoNote() {
     <details className="dim">
       <summary>{words.missing}</summary>
       {asSentence(network.reason)}{' '}
-      <button type="button" className="plain" onClick={() => void tryAgain().catch(() => {})}>
+      <button
+        type="button"
+        className="plain"
+        onClick={() => void tryAgain().catch(logIgnored('data', 'loading the backbone'))}
+      >
         {words.again}
       </button>
     </details>

@@ -6,6 +6,7 @@ import { useShallow } from 'zustand/react/shallow'
 import { isLockedByOtherTab } from '../../../../app/api/base.ts'
 import { useLab } from '../../../../app/api/lab.ts'
 import { Picture, typedKey } from '../../../../app/api/widgets.ts'
+import { logIgnored } from '../../../../engine/index.ts'
 import { shapeOf } from '../../images/own-images.ts'
 import type { TaughtClass } from '../../room/taught-classes.ts'
 import { useDataActions } from '../actions.ts'
@@ -140,7 +141,7 @@ function ClassName({ taught: { key, name }, locked }: { taught: TaughtClass; loc
   const [typed, setTyped] = useState<string | null>(null)
   const rename = () => {
     if (typed !== null && typed.trim() !== name && typed.trim() !== '')
-      nameClass(key, typed).catch(() => {})
+      nameClass(key, typed).catch(logIgnored('data', 'renaming a class'))
     setTyped(null)
   }
   return (

@@ -4,6 +4,7 @@ import { useEffect, useRef, useState } from 'react'
 import { useDropzone } from 'react-dropzone'
 import { isActive, isLockedByOtherTab } from '../../../../app/api/base.ts'
 import { addToLog, showScreen, useLab } from '../../../../app/api/lab.ts'
+import { logIgnored } from '../../../../engine/index.ts'
 import { keyFor } from '../../room/taught-classes.ts'
 import { useDataActions } from '../actions.ts'
 import { tableTexts } from '../tables/texts.ts'
@@ -98,7 +99,7 @@ function FirstClasses() {
             key={names[0]}
             size="md"
             variant="light"
-            onClick={() => void add(names).catch(() => {})}
+            onClick={() => void add(names).catch(logIgnored('data', 'adding classes'))}
           >
             {names.join(' · ')}
           </Button>
@@ -125,7 +126,7 @@ function AddClass() {
       onSubmit={(event) => {
         event.preventDefault()
         // A refusal appears as a notice. The name stays in the field, so that it can be changed.
-        add().catch(() => {})
+        add().catch(logIgnored('data', 'adding a class'))
       }}
     >
       <TextInput
@@ -179,10 +180,11 @@ function FolderZone() {
     }
   }
   useEffect(() => {
-    if (waitingFiles.length > 0) void take(waitingFiles.splice(0)).catch(() => {})
+    if (waitingFiles.length > 0)
+      void take(waitingFiles.splice(0)).catch(logIgnored('data', 'adding images'))
   })
   const dropzone = useDropzone({
-    onDropAccepted: (files) => void take(files).catch(() => {}),
+    onDropAccepted: (files) => void take(files).catch(logIgnored('data', 'adding images')),
     disabled: progress !== null,
   })
   return (

@@ -1,7 +1,7 @@
 import { isActive } from '../../../../app/api/base.ts'
 import { type LabState, useLab } from '../../../../app/api/lab.ts'
 import type { About } from '../../../../cluster/index.ts'
-import { backbone } from '../../../../engine/index.ts'
+import { backbone, logIgnored } from '../../../../engine/index.ts'
 import { openPhotos, rowOf, rows, usePhotos } from './embeddings.ts'
 import { friendsIn } from './friends.ts'
 import { useOwnPictures } from './own-images.ts'
@@ -21,11 +21,12 @@ export function keepLooking(): void {
     const isTeaching =
       mayUsePhotos(room) && (waiting.length > 0 || (screen === 'teach' && room.classes.length > 1))
     // The state of the network says what has failed.
-    if (isTeaching && network.phase === 'unasked') return openPhotos().then(look, () => {})
+    if (isTeaching && network.phase === 'unasked')
+      return openPhotos().then(look, logIgnored('data', 'loading the backbone'))
     // A run needs the CPU more.
     if (isLooking || network.phase !== 'ready' || waiting.length === 0 || isActive(run)) return
     isLooking = true
-    await rowOf(waiting[0]).catch(() => {})
+    await rowOf(waiting[0]).catch(logIgnored('data', 'embedding an image'))
     isLooking = false
     void look()
   }

@@ -13,6 +13,7 @@ import {
 import { inThread } from '../../../../app/api/threads.ts'
 import { imagesLearned, type RunCoordinator, type Tab } from '../../../../cluster/index.ts'
 import {
+  logIgnored,
   messageOf,
   parseRunConfig,
   type RunConfig,
@@ -59,7 +60,7 @@ export async function keepTeaching(tab: Tab, solo: SimulationControls): Promise<
     }
   })
 
-  const kept = await keptPictures().catch(() => undefined)
+  const kept = await keptPictures().catch(logIgnored('storage', 'reading stored images'))
   for (const { bytes, row, owner } of kept?.pictures ?? []) {
     if (row) rows.set(bytes, row)
     if (owner) ownerOf.set(bytes, owner)
@@ -145,7 +146,7 @@ export async function keepTeaching(tab: Tab, solo: SimulationControls): Promise<
             largePicturesSeconds: imagesLearned(large) * speed.secondsPerImage,
           }),
         // A device that cannot train on its CPU says nothing about its speed.
-        () => {},
+        logIgnored('backend', 'measuring the CPU’s speed'),
       )
     }
     // When somebody begins to teach, the other tabs of the room open “Teach it together” too.
@@ -194,7 +195,8 @@ function showSolo(solo: SimulationControls): void {
 
 /** Restores the classes of a room whose only tab was reloaded. */
 function bringBack(coordinator: RunCoordinator, { classes }: KeptPictures): void {
-  for (const { key, name } of classes) nameClass(coordinator, key, name).catch(() => {})
+  for (const { key, name } of classes)
+    nameClass(coordinator, key, name).catch(logIgnored('data', 'restoring a class'))
 }
 
 /**

@@ -1,7 +1,7 @@
 import { useEffect, useState } from 'react'
 import { isLockedByOtherTab } from '../../../../app/api/base.ts'
 import { useLab } from '../../../../app/api/lab.ts'
-import { isPretrained, type TrainedModel } from '../../../../engine/index.ts'
+import { isPretrained, logIgnored, type TrainedModel } from '../../../../engine/index.ts'
 import { useDataActions } from '../actions.ts'
 import { mayUsePhotos, photosSaid } from './embedding.ts'
 import { usePhotos } from './embeddings.ts'
@@ -40,7 +40,7 @@ export function useNextRun(onStart: () => void) {
       ? actions.startFrom(opened.trained, config)
       : actions.start(config, friendsIn(room).length > 0)
     // A refusal appears as a notice.
-    started.then(forgetOpened, () => {})
+    started.then(forgetOpened, logIgnored('run', 'starting a run'))
   }
   // Training waits for the images that tabs are still embedding, and then begins by itself.
   const [isWaiting, setWaiting] = useState(false)

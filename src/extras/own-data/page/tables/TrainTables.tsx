@@ -3,6 +3,7 @@ import { PlayIcon, SquareIcon } from 'lucide-react'
 import { useState } from 'react'
 import { isActive, isLockedByOtherTab } from '../../../../app/api/base.ts'
 import { useActions, useLab } from '../../../../app/api/lab.ts'
+import { logIgnored } from '../../../../engine/index.ts'
 import { useDataActions } from '../actions.ts'
 import { teachTexts } from '../images/texts.ts'
 import { useLearned } from './learning.ts'
@@ -26,7 +27,10 @@ export function TrainTables() {
   const active: boolean = isActive(run)
   // A refusal appears as a notice.
   const { learnFromTables } = useDataActions()
-  const start = () => void learnFromTables({ model: model || undefined, isPrivate }).catch(() => {})
+  const start = () =>
+    void learnFromTables({ model: model || undefined, isPrivate }).catch(
+      logIgnored('run', 'starting a run'),
+    )
   const hiding = isSimulated
     ? words.simulated
     : isMasked

@@ -4,7 +4,7 @@ import { create } from 'zustand'
 import { isActive } from '../../../../app/api/base.ts'
 import { addToLog, buildShownModel, useInsight, useLab } from '../../../../app/api/lab.ts'
 import type { Tab } from '../../../../cluster/index.ts'
-import { messageOf, sum } from '../../../../engine/index.ts'
+import { logIgnored, messageOf, sum } from '../../../../engine/index.ts'
 import { modelRelayOf } from '../../room/model-relay.ts'
 import type { TableFindings } from '../../tables/alone-and-together.ts'
 import { isTableModel, type TableModel } from '../../tables/findings.ts'
@@ -78,7 +78,7 @@ async function keepSource(): Promise<void> {
     // back in its place.
     storing = storing.then(store).catch(() => tabStore.put(null))
   })
-  const kept = await tabStore.get().catch(() => undefined)
+  const kept = await tabStore.get().catch(logIgnored('storage', 'reading a stored table'))
   const { source, progress } = useOwnTable.getState()
   if (kept && !source && progress === null)
     await readSource({

@@ -9,6 +9,7 @@ import {
   useLab,
 } from '../../../../app/api/lab.ts'
 import type { Tab } from '../../../../cluster/index.ts'
+import { logIgnored } from '../../../../engine/index.ts'
 import { modelRelayOf } from '../../room/model-relay.ts'
 import { storeNames, TabStore } from '../tab-store.ts'
 import { mayBeTakenAlong } from '../taken-along.ts'
@@ -56,7 +57,7 @@ export function keepOwnTexts(tab: Tab): void {
   tabStore.get().then(
     (kept) => kept && useOwnTexts.setState((own) => joinedTexts(kept, own)),
     // The user hears of it when texts cannot be stored.
-    () => {},
+    logIgnored('storage', 'reading stored texts'),
   )
   useLab.subscribe((state, before) => {
     if (collects(state) !== collects(before)) tell()
