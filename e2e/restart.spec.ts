@@ -61,7 +61,9 @@ async function waitForCheckpoint({ page }: Tab, afterStep: number): Promise<numb
     const states = (await entriesIn(page, 'tabswarm-checkpoints', 'states')) as { steps: number }[]
     const runs = (await entriesIn(page, 'tabswarm-runs', 'runs')) as KeptRun[]
     const runId = await page.evaluate(() => window.lab.state().run?.id)
-    const coveredStep = runs.find(({ id }) => id === runId)?.coverage?.step ?? 0
+    const coveredStep = Math.min(
+      ...(runs.find(({ id }) => id === runId)?.coverage?.lastSteps ?? [0]),
+    )
     const parts = states.map(({ steps: step }, worker) => ({ step, worker }))
     return Math.max(0, ...listWholeSteps(parts, 2).filter((step) => step <= coveredStep))
   }

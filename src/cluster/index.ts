@@ -45,7 +45,6 @@ export {
   type WorkerOfRun,
 } from './coordinator/run.ts'
 export {
-  hasAlwaysHadOriginalWorkers,
   hasOriginalWorkers,
   listTrainingTabs,
   sortByAssignment,

@@ -22,7 +22,7 @@ import { setCores } from '../lab/page-actions.ts'
 import { listenForContinuations } from '../lab/past-runs/continue-in-tabs.ts'
 import { watchInterrupted } from '../lab/past-runs/interrupted.ts'
 import { storeRunsAutomatically, storeRunUnderWay } from '../lab/past-runs/keep-runs.ts'
-import { watchRoomCheckpoints } from '../lab/past-runs/room-checkpoints.ts'
+import { releaseIntactLock, watchRoomCheckpoints } from '../lab/past-runs/room-checkpoints.ts'
 import { pastRunTexts } from '../lab/past-runs/texts.ts'
 import { addInsight } from '../lab/predictions/insight-store.ts'
 import { keepConnections } from '../lab/room/connections.ts'
@@ -196,6 +196,7 @@ function startWorker(tabOf: () => Tab): PageWorker {
     onEvent: (event) => takeEvent(event, tabOf()),
     onDeath(message, replaced) {
       addToLog(replaced ? 'warning' : 'error', message)
+      releaseIntactLock()
       const { coordinator } = tabOf()
       const run = coordinator.getState().run?.id
       if (replaced) coordinator.onWorkerReplaced()

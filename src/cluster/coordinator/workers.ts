@@ -98,7 +98,3 @@ export const hasOriginalWorkers = ({
   workers,
 }: Pick<RunStatus, 'config' | 'roster' | 'workers'>): boolean =>
   roster.members.length === config.workers && workers.length === config.workers
-
-/** False for good once a worker has left the run, even if it has returned. */
-export const hasAlwaysHadOriginalWorkers = (status: RunStatus): boolean =>
-  hasOriginalWorkers(status) && status.workers.every(({ sent }) => sent === undefined)

@@ -7,6 +7,7 @@ import { create } from 'zustand'
 import { isIdle, usableLocks } from '../../base/locks.ts'
 import { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import type { KeptRun } from '../../record/past-runs/kept-run.ts'
+import { findCoveredStep } from '../../record/past-runs/put-run.ts'
 import type { InterruptedRun } from '../action-types.ts'
 import { useLab } from '../store.ts'
 import { commonCheckpoints } from '../threads/common-checkpoint-store.ts'
@@ -81,9 +82,10 @@ function hasJustEnded(id: string): boolean {
  * The metrics are stored a moment after the workers. If they have not reached the newest
  * checkpoint, the one before avoids a gap in the curves.
  */
-function chooseStep(wholeSteps: number[], { coverage, figures }: KeptRun): number | null {
+function chooseStep(wholeSteps: number[], { config, coverage, figures }: KeptRun): number | null {
   if (wholeSteps.length === 0) return null
-  const coveredSteps = wholeSteps.filter((step) => step <= (coverage?.step ?? figures.steps))
+  const coveredStep = coverage ? findCoveredStep(coverage.lastSteps, config) : figures.steps
+  const coveredSteps = wholeSteps.filter((step) => step <= coveredStep)
   return Math.max(...(coveredSteps.length > 0 ? coveredSteps : wholeSteps))
 }
 

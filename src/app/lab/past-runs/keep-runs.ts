@@ -3,7 +3,7 @@ import { isEmbedded } from '../../base/embedded.ts'
 import { isActive, type ShownRun } from '../../base/state.ts'
 import { askToKeep } from '../../base/storage.ts'
 import { type KeptRun, keptRunOf } from '../../record/past-runs/kept-run.ts'
-import { findCoveredStep } from '../../record/past-runs/put-run.ts'
+import { findCoveredStep, listLastSteps } from '../../record/past-runs/put-run.ts'
 import { findInsight, useInsight } from '../predictions/insight-store.ts'
 import { type LabState, useLab, waitForState } from '../store.ts'
 import { refreshStoredRuns, storeRun, wasStorageRefused } from './kept-runs.ts'
@@ -24,7 +24,7 @@ export const waitUntilRunsStored = (): Promise<void> => lastWrite
  */
 export async function storeRunUnderWay(id: string, step: number): Promise<void> {
   const hasAllMetrics = ({ run, metrics }: LabState) =>
-    run?.id !== id || findCoveredStep(metrics, run.config) >= step
+    run?.id !== id || findCoveredStep(listLastSteps(metrics), run.config) >= step
   const patience = new AbortController()
   setTimeout(() => patience.abort(), LATE_METRICS_MS)
   await waitForState(hasAllMetrics, patience.signal)

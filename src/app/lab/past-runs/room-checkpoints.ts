@@ -4,7 +4,6 @@
 
 import {
   explainNoCheckpoints,
-  hasAlwaysHadOriginalWorkers,
   hasOriginalWorkers,
   isActive,
   type RunStatus,
@@ -19,8 +18,18 @@ import { waitUntilRunsStored } from './keep-runs.ts'
 import { deleteCheckpoints } from './retention.ts'
 import { pastRunTexts } from './texts.ts'
 
-/** A crashed tab loses its lock at once, long before the room notices that it is gone. */
-const getTabLockName = (id: string) => `tabswarm-tab ${id}`
+/**
+ * Each worker's tab holds this lock from the start of a run for as long as its worker is intact. A
+ * crashed tab loses it at once, long before the room notices that it is gone.
+ */
+const getIntactLockName = (run: string, tab: string) => `tabswarm-intact ${run} ${tab}`
+let intactLock: Promise<(() => void) | null> | null = null
+
+/** Called when this tab's worker has crashed or was removed from its run. */
+export function releaseIntactLock(): void {
+  void intactLock?.then((release) => release?.())
+  intactLock = null
+}
 
 /**
  * Stop gives a run up, unless it has lost a worker: then the user may want to go back to the
@@ -29,16 +38,14 @@ const getTabLockName = (id: string) => `tabswarm-tab ${id}`
  */
 async function wasGivenUp(status: RunStatus): Promise<boolean> {
   const hasOwnCheckpoint = status.checkpointAt !== undefined
-  if (status.phase !== 'stopped' || !hasOwnCheckpoint || !hasAlwaysHadOriginalWorkers(status))
-    return false
+  if (status.phase !== 'stopped' || !hasOwnCheckpoint || !hasOriginalWorkers(status)) return false
   if (!(await usableLocks())) return true
   const lockNames = await takenLocks()
-  return status.roster.members.every((id) => lockNames.has(getTabLockName(id)))
+  return status.roster.members.every((id) => lockNames.has(getIntactLockName(status.run, id)))
 }
 
 export function watchRoomCheckpoints({ room, coordinator }: Tab): void {
   let current: { id: string; leave(): void; lastReason: string | null } | null = null
-  void takeLock(getTabLockName(room.selfId))
 
   /** @param status null if this tab has lost the room, where the run may go on */
   async function endRun(status: RunStatus | null, leave: () => void): Promise<void> {
@@ -66,7 +73,12 @@ export function watchRoomCheckpoints({ room, coordinator }: Tab): void {
       current = null
     }
     if (!status || activeId === null) return
-    current ??= { id: activeId, leave: shareRun(activeId), lastReason: null }
+    if (!current) {
+      current = { id: activeId, leave: shareRun(activeId), lastReason: null }
+      releaseIntactLock()
+      intactLock = takeLock(getIntactLockName(activeId, room.selfId))
+    }
+    if (!status.roster.members.includes(room.selfId)) releaseIntactLock()
     const areAllPresent = status.roster.members.every((id) => coordinator.getState().tabs.has(id))
     if (status.phase === 'preparing' || !areAllPresent) return
     const reason = explainIfNotStored(status)

@@ -91,10 +91,10 @@ export interface KeptRun extends Pick<ShownRun, 'notes'> {
   parameters: number | null
   figures: RunFigures
   /**
-   * how many events are stored, and the last step of which they have all workers; absent in runs
+   * how many events are stored, and the last step of each worker among them; absent in runs
    * that earlier versions have stored
    */
-  coverage?: { step: number; eventCount: number }
+  coverage?: { lastSteps: number[]; eventCount: number }
 }
 
 /**

@@ -12,10 +12,15 @@ import type { RunArchive } from './archive.ts'
 import { figuresOf, headerOf, type KeptRun } from './kept-run.ts'
 import { packMetrics, readMetrics } from './metrics-file.ts'
 
+/** The last step that each worker has reported, by rank. */
+export function listLastSteps(metrics: MetricsStore): number[] {
+  const length = Math.max(-1, ...metrics.workers.keys()) + 1
+  return Array.from({ length }, (_, rank) => metrics.workers.get(rank)?.step ?? 0)
+}
+
 /** The last step that all workers with which the run began have reported. */
-export function findCoveredStep(metrics: MetricsStore, { workers }: RunConfig): number {
-  const steps = Array.from({ length: workers }, (_, rank) => metrics.workers.get(rank)?.step ?? 0)
-  return Math.min(...steps)
+export function findCoveredStep(lastSteps: number[], { workers }: RunConfig): number {
+  return lastSteps.length < workers ? 0 : Math.min(...lastSteps.slice(0, workers))
 }
 
 /** Adds a run to the archive, or brings its record up to date. */
@@ -35,17 +40,19 @@ export function putRun(
       record.figures = figuresOf(metrics)
     }
     // More events may arrive while these are packed.
-    const step = findCoveredStep(metrics, run.config)
+    const lastSteps = listLastSteps(metrics)
     const file = await packMetrics(headerOf(record), metrics)
-    record.coverage = { step, eventCount: metrics.eventCount }
+    record.coverage = { lastSteps, eventCount: metrics.eventCount }
     await archive.put(record, { metrics: file, insight })
   })
 }
 
 /** Reading a long run takes a while, so a page that has seen all of it does without. */
 function mayLackEvents(metrics: MetricsStore, { coverage }: KeptRun): boolean {
-  const hasGaps = metrics.ranked().some(({ steps, step }) => steps.length < step)
-  return hasGaps || !coverage || metrics.eventCount < coverage.eventCount
+  if (!coverage || metrics.eventCount < coverage.eventCount) return true
+  const ownSteps = listLastSteps(metrics)
+  const isBehind = coverage.lastSteps.some((step, rank) => step > (ownSteps[rank] ?? 0))
+  return isBehind || metrics.ranked().some(({ steps, step }) => steps.length < step)
 }
 
 /** A damaged file has nothing that could be kept. */

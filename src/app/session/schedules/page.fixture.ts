@@ -11,7 +11,7 @@ import {
 } from '../../lab/past-runs/continue-in-tabs.ts'
 import { useInterrupted, watchInterrupted } from '../../lab/past-runs/interrupted.ts'
 import { storeRunsAutomatically, storeRunUnderWay } from '../../lab/past-runs/keep-runs.ts'
-import { watchRoomCheckpoints } from '../../lab/past-runs/room-checkpoints.ts'
+import { releaseIntactLock, watchRoomCheckpoints } from '../../lab/past-runs/room-checkpoints.ts'
 import { syncRoomToStore } from '../../lab/room/room-on-screen.ts'
 import { syncRunToStore } from '../../lab/run/run-on-screen.ts'
 import { SimulatedRun } from '../../lab/run/simulated-run.ts'
@@ -33,6 +33,10 @@ export function startPage({ room, coordinator }: Pick<Tab, 'room' | 'coordinator
     getScreen: useLab.getState,
     getOffer: () => useInterrupted.getState().interrupted,
     requestContinuation,
+    onThreadReplaced(): void {
+      releaseIntactLock()
+      coordinator.onWorkerReplaced()
+    },
     async storeState(checkpoint: WorkerCheckpoint): Promise<void> {
       const { isWhole } = await storeCheckpointPart(checkpoint)
       if (isWhole) await storeRunUnderWay(checkpoint.run, checkpoint.state.steps)

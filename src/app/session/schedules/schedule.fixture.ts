@@ -99,11 +99,11 @@ export class Schedule {
       this.open(this.world.enter())
     },
     replaceThread: (page) => {
-      this.hasLostWorker = true
-      page.coordinator.onWorkerReplaced()
+      this.hasLostWorker ||= page.state.participates
+      this.openPages.get(page)?.onThreadReplaced()
     },
     failWorker: (page) => {
-      this.hasLostWorker = true
+      this.hasLostWorker ||= page.state.participates
       page.coordinator.onWorkerEvent({ type: 'failed', run: page.run, message: 'out of memory' })
     },
     stopAndContinue: async (page) => {

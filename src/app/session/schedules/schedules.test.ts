@@ -12,7 +12,7 @@ import { Schedule } from './schedule.fixture.ts'
 
 const SCHEDULES = Number(process.env.TABSWARM_SCHEDULES ?? 100)
 /** These rare schedules have each found a fault, so they always run. */
-const RARE_SEEDS: number[] = []
+const RARE_SEEDS = [263, 663, 709]
 const FAULTS_PER_SCHEDULE = 4
 const MORE_THAN_30_DAYS_MS = 31 * 24 * 3_600_000
 
