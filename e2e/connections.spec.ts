@@ -1,5 +1,7 @@
+import { networkInterfaces } from 'node:os'
 import { chromium } from '@playwright/test'
 import { chromiumFlags, findChromium } from '../setup/chromium.mjs'
+import { openTabs as openLinkedTabs } from '../src/cli/tabs/pages.ts'
 import { expect, Tab, test } from './lab-fixture.ts'
 
 const question = 'Why can’t we connect?'
@@ -31,9 +33,15 @@ const cutOff = [
 
 test('browsers that are cut off from the room are told what would help', async ({
   openTabs,
+  context,
   server,
 }) => {
   await openTabs(1, '', 0)
+  // Without a network, the browser gathers no addresses. That cause is named without being asked.
+  const offline = await context.newPage()
+  await offline.addInitScript(loseAddresses)
+  await offline.addInitScript(() => Object.defineProperty(navigator, 'onLine', { value: false }))
+  await offline.goto(`${server.url}?simulated=false`)
   await Promise.all(
     cutOff.map(async ({ what, inPage, flags, says }) => {
       const browser = await chromium.launch({
@@ -53,4 +61,31 @@ test('browsers that are cut off from the room are told what would help', async (
       }
     }),
   )
+  await expect(offline.getByRole('alert').getByText(/^This device is in no network/)).toBeVisible()
+})
+
+test('tabs of a browser with its own settings meet, although their mDNS names cannot be resolved @core', async ({
+  server,
+}) => {
+  const hasNetwork = Object.values(networkInterfaces())
+    .flat()
+    .some((address) => address?.family === 'IPv4' && !address.internal)
+  const browser = await chromium.launch({
+    executablePath: findChromium() ?? undefined,
+    args: [
+      // This has the effect of blocked multicast.
+      '--host-resolver-rules=MAP *.local ~NOTFOUND',
+      ...(hasNetwork ? [] : ['--allow-loopback-in-peer-connection']),
+    ],
+  })
+  try {
+    const context = await browser.newContext()
+    const address = `${server.url}?simulated=false`
+    const [page] = await openLinkedTabs(context, address, { count: 2, drawn: 0 })
+    const [link] = await new Tab(page).links()
+    // A host candidate would mean that the names were resolved after all, or not used.
+    expect(link.measured?.way?.remote).toMatch(/^(srflx|prflx)$/)
+  } finally {
+    await browser.close()
+  }
 })

@@ -33,6 +33,8 @@ it.each<[string, Partial<DeviceFacts>]>([
   ['reachable', { localNetworkDenied: true }],
   ['offline', { server: 'lost', addresses: nowhere }],
   ['offline', { online: false, hasRelay: false, addresses: nowhere }],
+  // This is known before anybody asks for the addresses.
+  ['offline', { online: false, addresses: null, reason: reasons.noWay }],
   ['hides-addresses', { hasRelay: false, addresses: nowhere }],
   ['hides-addresses', { hasRelay: false, addresses: nowhere, reason: reasons.noWay }],
   // A server outside sees the address of the router, which may not forward connections to this

@@ -81,6 +81,7 @@ export function findingOf(device: DeviceFacts, peer?: PeerFacts): Finding {
   if (reason === reasons.olderThere) return 'older-there'
   if (reason === reasons.otherSecret) return 'other-secret'
   if (hasNone && (server !== 'connected' || !online)) return 'offline'
+  if (!online && reason === reasons.noWay) return 'offline'
   if (localNetworkDenied && server !== 'connected') return 'local-network-denied'
   if (server === 'lost' || reason === reasons.noServer) return 'no-server'
   if (peer && reason === null) return 'trying'

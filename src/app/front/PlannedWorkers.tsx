@@ -2,7 +2,9 @@ import { Button, Group } from '@mantine/core'
 import { FolderPlusIcon } from 'lucide-react'
 import { findMainClasses } from '../../engine/index.ts'
 import { classNamesOf } from '../base/datasets.ts'
+import { findingOf } from '../base/reach.ts'
 import { workerColor } from '../base/theme.ts'
+import { reachTexts } from '../dashboard/room/reach-words.ts'
 import { WindowButton } from '../dashboard/room/WindowButton.tsx'
 import { WorkerName } from '../dashboard/room/WorkerName.tsx'
 import { useSamples } from '../dashboard/shards/Samples.tsx'
@@ -71,6 +73,7 @@ export function PlannedWorkers({ job }: { job: MainJobState }) {
         })}
       </ul>
       {config.workers > ranks.length && <p>{words.moreTabs(config.workers - ranks.length)}</p>}
+      <OfflineNote />
       {canReachOthers && (
         <Group gap={12} justify="space-between" wrap="nowrap">
           <p className="dim">{isAlone ? words.alone : words.shards}</p>
@@ -88,6 +91,19 @@ export function PlannedWorkers({ job }: { job: MainJobState }) {
         </Group>
       )}
     </>
+  )
+}
+
+/** Without it, a second tab would only look as if it were alone. */
+function OfflineNote() {
+  const isOffline = useLab(({ reach }) => findingOf(reach.device) === 'offline')
+  const { says, do: advice } = reachTexts.findings.offline
+  return (
+    isOffline && (
+      <p className="problem" role="alert">
+        {says} {advice}
+      </p>
+    )
   )
 }
 

@@ -13,6 +13,7 @@ import { DatasetBoard } from './dataset-board.ts'
 import { framedBy } from './headers.ts'
 import { manualRoute } from './manual.ts'
 import { mountPeerServer } from './peer-server.ts'
+import { createSettingsRoute } from './settings-route.ts'
 import { visitorRoutes } from './visitors.ts'
 
 export interface LabApp {
@@ -81,10 +82,8 @@ export function createLabApp(
   )
   const closePeerServer = mountPeerServer(app, server, (request) => refusalOf(request, allow))
   // Takes precedence over the file of this name in the build, which is for static hosts.
-  app.get(
-    `/${SETTINGS_FILE}`,
-    (request, response) => void response.set('Cache-Control', 'no-store').json(settings(request)),
-  )
+  const settingsRoute = createSettingsRoute(settings)
+  app.use(settingsRoute.router)
   app.use(visitorRoutes())
   if (routes) app.use(routes)
   app.use(datasetRoutes(datasets, board))
@@ -118,9 +117,9 @@ export function createLabApp(
   return {
     app,
     board,
-    close() {
+    async close() {
       closePeerServer()
-      return board.close()
+      await Promise.all([board.close(), settingsRoute.close()])
     },
   }
 }

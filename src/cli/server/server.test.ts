@@ -283,7 +283,11 @@ describe('https beside http', () => {
     try {
       const { port } = both
       expect(both.url).toBe(`https://127.0.0.1:${port}/`)
-      const settings = { ice, address: `https://192.0.2.7:${port}/`, secret: 's' }
+      const settings = {
+        ice: [...ice, expect.stringMatching(/^stun:127\.0\.0\.1:/)],
+        address: `https://192.0.2.7:${port}/`,
+        secret: 's',
+      }
       expect(JSON.parse(await secureGet('/tabswarm.json', port, certificate.cert))).toEqual(
         settings,
       )

@@ -39,6 +39,13 @@ it('takes what the address leaves out from the lab, over http where a certificat
   expect(sentences).toEqual([expect.stringContaining('Continuing over http')])
 })
 
+it('uses the lab’s own STUN server only if there is no other', async () => {
+  const plain = await startServer()
+  const { iceServers } = await read(plain.url).finally(plain.close)
+  expect(iceServers).toEqual([{ urls: expect.stringMatching(/^stun:127\.0\.0\.1:/) }])
+  expect((await read(lab.url)).iceServers).toEqual([{ urls: 'stun:stun.example:3478' }])
+})
+
 it('prefers what the address says', async () => {
   const link = `http://127.0.0.1:${lab.port}/?peer=peers.example:9000&ice=stun:other.example:1#room=a&secret=b`
   expect(await read(link)).toMatchObject({

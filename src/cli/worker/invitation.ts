@@ -2,7 +2,7 @@ import { isIP } from 'node:net'
 import { readSettingsResponse } from '../../cluster/index.ts'
 import { ConfigError } from '../../engine/index.ts'
 import { type JoinedRoom, LINK_EXPECTED, roomAt } from '../../library/index.ts'
-import { type LabSettings, mendedLink, SETTINGS_FILE } from '../../p2p/index.ts'
+import { type LabSettings, LOOPBACK, mendedLink, SETTINGS_FILE } from '../../p2p/index.ts'
 
 const RETRY_MS = 5_000
 const ANSWER_LIMIT_MS = 15_000
@@ -58,7 +58,14 @@ export function usableServers(
       : 'STUN servers without encryption (stun:)'
     tell(`${addressOf(server)} is left out: workers without a browser can only use ${advice}.`)
   }
-  return { iceServers, lostRelays: relays.length > 0 ? [] : leftOut.filter(isRelay).map(addressOf) }
+  // libdatachannel asks only one STUN server, chosen at random. The lab's own must not take the
+  // place of one that makes this worker reachable from other networks.
+  const stunServers = iceServers.filter((server) => !isRelay(server))
+  const remoteStunServers = stunServers.filter((server) => !LOOPBACK.test(hostOf(server) ?? ''))
+  return {
+    iceServers: remoteStunServers.length > 0 ? [...remoteStunServers, ...relays] : iceServers,
+    lostRelays: relays.length > 0 ? [] : leftOut.filter(isRelay).map(addressOf),
+  }
 }
 
 /**

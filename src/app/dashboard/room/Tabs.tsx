@@ -26,9 +26,8 @@ export function RoomProblem() {
   const message = useLab(({ room, reach }) => {
     const finding = findingOf(reach.device)
     const { says, do: todo } = reachTexts.findings[finding]
-    return finding === 'local-network-denied' || finding === 'keeps-apart'
-      ? `${says} ${todo}`
-      : room.message
+    const isCauseKnown = ['offline', 'local-network-denied', 'keeps-apart'].includes(finding)
+    return isCauseKnown ? `${says} ${todo}` : room.message
   })
   if (!message) return null
   return (

@@ -1,5 +1,5 @@
 import { logIgnored } from '../../../engine/index.ts'
-import type { PeerId, Room } from '../../../p2p/index.ts'
+import { LOOPBACK, type PeerId, type Room } from '../../../p2p/index.ts'
 import type { OwnAddresses } from '../../base/reach.ts'
 import type { PeerView } from '../../base/state.ts'
 import { useLab } from '../store.ts'
@@ -97,7 +97,9 @@ async function findOwnAddresses(iceServers: RTCIceServer[]): Promise<OwnAddresse
     connection.addEventListener('icecandidate', ({ candidate }) => {
       if (!candidate) return resolve()
       if (candidate.type === 'host') addresses.own = true
-      if (candidate.type === 'srflx') addresses.outside = true
+      // The lab's own STUN server sees a loopback address, which only serves this computer.
+      if (candidate.type === 'srflx' && !LOOPBACK.test(candidate.address ?? ''))
+        addresses.outside = true
       if (candidate.type === 'relay') addresses.relay = true
     })
   })

@@ -1,0 +1,38 @@
+/* Answers a page's request for tabswarm.json, which says how it reaches other tabs. */
+
+import type { IncomingMessage } from 'node:http'
+import { type Request, Router } from 'express'
+import { messageOf } from '../../engine/index.ts'
+import { type LabSettings, LOOPBACK, SETTINGS_FILE } from '../../p2p/index.ts'
+import { type StunResponder, startStunResponder } from './stun-responder.ts'
+
+/**
+ * Pages of this computer also get the lab's own STUN server. It starts at their first request, so a
+ * lab that does not listen on a loopback address has none.
+ */
+export function createSettingsRoute(findSettings: (request: IncomingMessage) => LabSettings) {
+  let starting: Promise<StunResponder | null> | undefined
+  const router = Router().get(`/${SETTINGS_FILE}`, async (request, response) => {
+    const settings = findSettings(request)
+    response.set('Cache-Control', 'no-store')
+    if (!isFromThisComputer(request)) return void response.json(settings)
+    starting ??= startStunResponder().catch(warnOfMissingStun)
+    const stun = await starting
+    response.json(stun ? { ...settings, ice: [...(settings.ice ?? []), stun.url] } : settings)
+  })
+  return { router, close: async () => (await starting)?.close() }
+}
+
+/** A reverse proxy connects from this computer too, but for pages that are elsewhere. */
+function isFromThisComputer({ socket, hostname, headers }: Request): boolean {
+  const isForwarded = 'x-forwarded-for' in headers || 'forwarded' in headers
+  const isOverLoopback = /^(::1$|(::ffff:)?127\.)/.test(socket.localAddress ?? '')
+  return isOverLoopback && LOOPBACK.test(hostname) && !isForwarded
+}
+
+function warnOfMissingStun(error: unknown): null {
+  console.error(
+    `warning: the lab cannot open a UDP port for its STUN server (${messageOf(error)}). Tabs of this computer will only meet if the browser may use the local network.`,
+  )
+  return null
+}
