@@ -7,8 +7,10 @@ import { findChromium, gpuFlags } from '../setup/chromium.mjs'
 import { startServer } from '../src/cli/server/server.ts'
 import { launchChromium } from '../src/cli/system/chromium.ts'
 import { launch, launchOptions, openCluster } from '../src/cli/tabs/open-cluster.ts'
+import { openTabs } from '../src/cli/tabs/pages.ts'
 import { ConfigError } from '../src/engine/index.ts'
 import { root, runLab } from './command-line.ts'
+import { Tab } from './lab-fixture.ts'
 
 const tiny = {
   steps: 10,
@@ -101,6 +103,30 @@ test('a cluster trains again and again, also after a run was refused or left, an
   expect(browser.contexts()).toHaveLength(contexts)
   expect(await isServed(cluster.url)).toBe(false)
   await expect(cluster.train(tiny)).rejects.toThrow('the cluster has been closed')
+})
+
+test('a script’s summary has the tab that has joined its run, as the page’s summary does', async ({
+  browser,
+}) => {
+  const cluster = await openCluster(browser, { tabs: 2 })
+  try {
+    const first = new Tab(cluster.pages[0])
+    await first.slowDown(2_000)
+    const run = cluster.train({ ...tiny, steps: 100, evaluateEvery: 50 })
+    await first.waitForStep(1)
+    const beside = cluster.pages
+    await openTabs(first.page.context(), cluster.url, { count: 1, drawn: 0, beside })
+    await expect.poll(async () => (await first.state()).run?.workers).toBe(3)
+    await first.slowDown(0)
+    const { summary } = await run
+    expect(summary.workers).toMatchObject(Array(3).fill({ backend: 'simd', steps: 100 }))
+    expect(summary.workers[2].sentBytes.payload).toBeGreaterThan(0)
+    const ofPage = await first.summary()
+    expect(summary.workers).toEqual(ofPage?.workers)
+    expect(summary.sentBytes).toEqual(ofPage?.sentBytes)
+  } finally {
+    await cluster.close()
+  }
 })
 
 test('a cluster uses a lab that is running, and leaves it running', async ({ browser }) => {

@@ -96,6 +96,12 @@ describe('the summary', () => {
     expect(summary).not.toHaveProperty('relativeUnicastCost')
   })
 
+  it('counts a worker that has joined, even if its backend is unknown', () => {
+    const joined = summarize(facts, 'finished', [...events, finishedEvent(2, 2, { sentBytes })])
+    expect(joined.workers).toMatchObject([{}, {}, { rank: 2, backend: 'unknown', sentBytes }])
+    expect(joined.sentBytes.payload).toBe(3000)
+  })
+
   it('says null for what there is none of yet', () => {
     expect(summarize({ ...facts, backends: [null] }, 'stopped', [])).toMatchObject({
       steps: 0,
@@ -212,6 +218,17 @@ describe('results on disk', () => {
       [],
     ])
     expect([...(await readFile(path.join(results.folder, 'dashboard.png')))]).toEqual([1, 2])
+  })
+
+  it('have columns in workers.csv for a worker that has joined', async () => {
+    const running = new RunningSummary(facts)
+    const { folder } = await record(async ({ onBegin, onEvent }) => {
+      onBegin(running)
+      for (const event of [...events, evaluation(2, 2, 0.4)]) onEvent(event)
+      return { summary: running.now('finished') }
+    })
+    const table = (await readFile(path.join(folder, 'workers.csv'), 'utf8')).split('\r\n')
+    expect(table.map((row) => row.split(',')[7])).toEqual(['accuracy 2', '', '0.4', undefined])
   })
 
   it('are there while the run goes on, and say that it has not ended', async () => {

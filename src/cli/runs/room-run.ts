@@ -183,6 +183,8 @@ function followerOf(
       summary = new RunningSummary({ run: id, config, backends, simulated: false })
       listener.onBegin?.(summary)
     }
+    // Workers may join during the run.
+    if (summary) summary.facts.backends = backends
     unread.push(events)
     for (const event of summary ? unread.splice(0).flat() : []) {
       summary?.add(event)

@@ -196,8 +196,13 @@ export function summarize(
   status: RunSummary['status'],
   events: readonly MetricEvent[],
 ): RunSummary {
-  const ofRank = backends.map((_, rank) => events.filter((event) => event.rank === rank))
-  const workers = backends.map((backend, rank) => {
+  // A worker that has joined later may be known only by its events.
+  const workerCount = events.reduce((count, { rank }) => Math.max(count, rank + 1), backends.length)
+  const ofRank = Array.from({ length: workerCount }, (_, rank) =>
+    events.filter((event) => event.rank === rank),
+  )
+  const workers = ofRank.map((_, rank) => {
+    const backend = backends[rank]
     const last = ofRank[rank].findLast((event) => event.type === 'step')
     const evaluation = ofRank[rank].findLast((event) => event.type === 'evaluation')
     const finished = ofRank[rank].findLast((event) => event.type === 'finished')
@@ -268,7 +273,7 @@ export function summarize(
     refused: refusals(events),
     sentBytes,
     // Gossip takes a global average when workers come or go, which does not give it a server.
-    ...relativeCosts(hasClients(config) || isGossipOnly ? [] : finished, backends.length),
+    ...relativeCosts(hasClients(config) || isGossipOnly ? [] : finished, workerCount),
     epsilon: budget?.epsilon ?? null,
     ...(budget && { privacy: { rho: budget.rho, isPublic: budget.isPublic } }),
     wallSeconds: events.reduce(

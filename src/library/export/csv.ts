@@ -166,13 +166,19 @@ export function workerTable(
   results: Iterable<WorkerEvaluation>,
 ): Table {
   const common = hasClients(config) ? ofClients : ofAll
-  const ranks = Array.from({ length: config.workers }, (_, rank) => rank)
+  const evaluations = evaluationsByStep(results)
+  // Workers may have joined during the run.
+  const workerCount = evaluations.reduce(
+    (most, { length }) => Math.max(most, length),
+    config.workers,
+  )
+  const ranks = Array.from({ length: workerCount }, (_, rank) => rank)
   const each = hasClients(config)
     ? []
     : ofWorkers.flatMap((name) => ranks.map((rank) => ({ name, rank })))
   return [
     ['step', 'epoch', ...common, ...each.map(({ name, rank }) => `${name} ${rank}`)],
-    ...evaluationsByStep(results).map((workers) => {
+    ...evaluations.map((workers) => {
       const [any] = workers.filter(Boolean)
       return [
         any.step,

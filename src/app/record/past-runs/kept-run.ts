@@ -31,7 +31,6 @@ import { shortLabel } from '../../base/texts/labels.ts'
 import { chartTexts } from '../charts/texts.ts'
 import { latestResult } from '../metrics/latest.ts'
 import type { MetricsStore } from '../metrics/metrics-store.ts'
-import { countWorkers } from './metrics-file.ts'
 
 /** How a run ended. */
 export type RunEnd = 'finished' | 'stopped' | 'failed'
@@ -203,8 +202,13 @@ export function importedRun(
   metrics: MetricsStore,
   writtenAtMs: number,
 ): KeptRun {
-  const length = countWorkers({ config, facts })
-  const workers = Array.from({ length }, (_, rank) => metrics.workers.get(rank))
+  // Workers may have joined during the run.
+  const workerCount = Math.max(
+    config.workers,
+    facts?.names.length ?? 0,
+    ...metrics.ranked().map(({ rank }) => rank + 1),
+  )
+  const workers = Array.from({ length: workerCount }, (_, rank) => metrics.workers.get(rank))
   const finished = workers.filter((worker) => worker?.finished)
   return {
     id: run,

@@ -64,6 +64,16 @@ it('reads the file of a run that the command line wrote, without the facts', asy
   })
 })
 
+it('reads the file of a room’s run with the worker that has joined it', async () => {
+  const header = metricHeader({ run: 'r3', simulated: false, config })
+  const ofThree = [0, 1, 2].flatMap((rank) => [stepEvent(rank, 9), finishedEvent(rank, 9)])
+  const { metrics } = await readMetrics(new Blob([metricLines(header, ofThree)]))
+  expect(importedRun(header, metrics, 0)).toMatchObject({
+    end: 'finished',
+    seats: [{}, {}, { name: 'Worker 2' }],
+  })
+})
+
 it('leaves out a last line that was cut off, and says so', async () => {
   const text = metricLines(metricHeader({ run: 'r', simulated: true, config }), events.slice(0, 3))
   for (const [end, complete, cutOff] of [
@@ -90,6 +100,10 @@ it.each([
   [
     metricLines(metricHeader({ run: 'r', simulated: true, config }), [stepEvent(2, 1)]),
     'line 2: rank: got 2; allowed: 0 to 1',
+  ],
+  [
+    metricLines(metricHeader({ run: 'r', simulated: false, config }), [stepEvent(128, 1)]),
+    'line 2: rank: got 128; allowed: 0 to 127',
   ],
   [
     metricLines(metricHeader({ run: 'r', simulated: true, config }), [

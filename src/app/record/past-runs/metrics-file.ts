@@ -7,6 +7,7 @@ import {
 } from '../../../cluster/index.ts'
 import {
   logIgnored,
+  MAX_WORKERS,
   quoteValue,
   TextError,
   textStream,
@@ -68,10 +69,6 @@ export async function unpackResults(packed: Uint8Array<ArrayBuffer>): Promise<Me
   return metrics
 }
 
-/** Tabs may have joined a run as further workers, which its settings do not count. */
-export const countWorkers = ({ config, facts }: Pick<MetricHeader, 'config' | 'facts'>): number =>
-  Math.max(config.workers, facts?.names.length ?? 0)
-
 /** The header begins with a brace, after the byte-order mark that some editors write. */
 const BEGIN_BYTES = 4
 
@@ -105,10 +102,7 @@ export async function readMetrics(
       if (!header) header = readMetricHeader(line)
       else if (line !== '' && !cutOff) {
         const event = readMetricLine(line, number)
-        if (event.rank >= countWorkers(header))
-          throw new MetricsFileError(
-            `line ${number}: rank: got ${event.rank}; allowed: 0 to ${countWorkers(header) - 1}, the workers of its header`,
-          )
+        checkRank(event.rank, header, number)
         metrics.add(event)
       }
       if (number > MAX_EVENTS)
@@ -124,6 +118,16 @@ export async function readMetrics(
   if (metrics.isEmpty)
     throw new MetricsFileError('got a header and no events; expected the metrics of a run')
   return { header, metrics, cutOff }
+}
+
+/** In a room, workers may join after the header has been written. */
+function checkRank(rank: number, { simulated, config }: MetricHeader, lineNumber: number): void {
+  const workerLimit = simulated ? config.workers : MAX_WORKERS
+  if (rank < workerLimit) return
+  const whose = simulated ? 'the workers of its header' : 'the workers that a room can have'
+  throw new MetricsFileError(
+    `line ${lineNumber}: rank: got ${rank}; allowed: 0 to ${workerLimit - 1}, ${whose}`,
+  )
 }
 
 function isJson(text: string): boolean {
