@@ -129,10 +129,14 @@ test('the start page waits for CIFAR-10, asks before it trains anything else, an
   await page.close()
 })
 
-test('a finished run shows its accuracy, and one click trains a control in the same tabs beside its curve', async ({
+test('a finished run shows its accuracy, and one click trains a control of it, with as many workers, beside its curve', async ({
   openTabs,
 }) => {
-  const [tab] = await openTabs(2, '?recipe=demo&model=cnn-tiny&steps=3&ownModelTests=50&v=8', 1)
+  const [tab, second] = await openTabs(
+    2,
+    '?recipe=demo&model=cnn-tiny&steps=3&ownModelTests=50&v=8',
+    1,
+  )
   const { page } = tab
   const train = async (name: string) => {
     await tab.showsNextRun(() => button(page, name).click())
@@ -152,11 +156,29 @@ test('a finished run shows its accuracy, and one click trains a control in the s
     simulated: false,
     config: { steps: 3, algorithm: { id: 'd-psgd' } },
   })
+  await expect(page.getByText(/^These start from “GT-Muon, /)).toBeVisible()
+  await expect(button(page, 'The same without tracking')).toHaveCount(0)
+
+  await second.page.close({ runBeforeUnload: true })
+  await expect(page.getByText(/Controls simulate the run’s 2 workers/)).toBeVisible()
   expect(await train('The same on IID shards')).toMatchObject({
-    simulated: false,
-    config: { steps: 3, partition: 'iid' },
+    simulated: true,
+    config: { steps: 3, workers: 2, partition: 'iid', algorithm: { id: 'gt-muon' } },
   })
   await expect(page.locator('.earlier-runs li')).toHaveCount(2)
+
+  // The first run, as “Runs” has kept it, in a page whose form knows nothing of it.
+  await page.goto(`${new URL(page.url()).origin}/?simulated=true`)
+  await page.getByRole('tab', { name: 'Runs' }).click()
+  await page
+    .getByRole('button', { name: /^Replay/ })
+    .last()
+    .click()
+  await expect(page.getByRole('group', { name: 'Train next' }).getByRole('button')).toHaveText([
+    'The full run',
+    'The same on IID shards',
+    'The same without tracking',
+  ])
 })
 
 test('a page whose scripts are not found says what to do', async ({ page, server }) => {

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { chosenOf, optimizerOf, type RunConfig } from '../../engine/index.ts'
 import { plannedIn } from '../../library/index.ts'
 import { checkRun } from '../lab/run/check-run.ts'
-import { suggestNextRuns } from '../lab/run/next-runs.ts'
+import { findOriginalRun, suggestNextRuns } from '../lab/run/next-runs.ts'
 import { leaderboardFor } from '../record/charts/leaderboard.ts'
 import { draftMainJob, findMeasuredRun, type MainJobChoice } from './main-job-runs.ts'
 import { mainJobTexts } from './texts.ts'
@@ -41,9 +41,10 @@ describe.each(choices)('$recipe with $algorithm on $dataset', (choice) => {
         algorithm: { id: choice.algorithm },
         workers,
       })
-      const [full, iid, untracked] = suggestNextRuns(short, draftMainJob(choice).recipe).map(
-        ({ draft }) => plannedIn(draft),
-      )
+      const [full, iid, untracked] = suggestNextRuns(short).map(({ draft }) => plannedIn(draft))
+      const original = { id: 'original', config: short, end: 'finished' as const }
+      for (const config of untracked ? [iid, untracked] : [iid])
+        expect(findOriginalRun({ id: 'control', config }, [original])).toBe(original)
       expect(full).toEqual(configOf({ ...choice, length: 'full' }, workers))
       const ofDirichletDraw = ['alpha', 'drawVersion']
       expect(listDifferences(short, iid).filter((path) => !ofDirichletDraw.includes(path))).toEqual(

@@ -8,8 +8,8 @@ import { hasCifar } from '../lab/lessons/edition.ts'
 import { showChartsFor } from '../lab/page-actions.ts'
 import { withWorkers } from '../lab/run/check-run.ts'
 import { requestDataset } from '../lab/run/data-sets.ts'
+import { listAvailableTabs } from '../lab/run/own-tabs.ts'
 import { useLab } from '../lab/store.ts'
-import { freeTabs } from '../record/cluster-view.ts'
 import { draftMainJob, type MainJobChoice } from './main-job-runs.ts'
 import { mainJobTexts as words } from './texts.ts'
 
@@ -47,10 +47,7 @@ export function useMainJob() {
     }),
     [choice],
   )
-  // A race in a tab of this browser gives way.
-  const tabs = room.tabs.filter(
-    (tab) => freeTabs(room).includes(tab) || (tab.busy && (tab.self || tab.browser === 'this')),
-  )
+  const tabs = listAvailableTabs(room)
   const isAlone = tabs.length <= 1
 
   const backboneStatus = choice.recipe === 'cifar10-lora' ? datasets[backbone.folder] : undefined

@@ -3,34 +3,21 @@
  * what to train next.
  */
 
-import { Button, Group } from '@mantine/core'
-import { PlayIcon } from 'lucide-react'
 import { useMemo } from 'react'
 import type { RunResult } from '../../../cluster/index.ts'
-import {
-  findPartnerKind,
-  isPersonalized,
-  logIgnored,
-  type RunConfig,
-  taskOf,
-} from '../../../engine/index.ts'
-import { type Draft, without } from '../../../library/index.ts'
+import { findPartnerKind, isPersonalized, type RunConfig, taskOf } from '../../../engine/index.ts'
 import { formatPercent } from '../../base/format.ts'
 import { isLockedByOtherTab, type ShownRun } from '../../base/state.ts'
 import { atStep } from '../../base/texts/labels.ts'
-import { useActions } from '../../lab/actions-context.ts'
-import { setDraft } from '../../lab/page-actions.ts'
 import { useKeptRuns } from '../../lab/past-runs/kept-runs.ts'
 import { getShownOutcome } from '../../lab/past-runs/replay.ts'
 import { useLiveMetrics } from '../../lab/run/live-metrics.ts'
-import { suggestNextRuns } from '../../lab/run/next-runs.ts'
 import { getPartitionChoice, usePlannedShards } from '../../lab/run/planned-shards.ts'
-import { runTexts } from '../../lab/run/texts.ts'
 import { useLab } from '../../lab/store.ts'
-import { freeTabs } from '../../record/cluster-view.ts'
 import { conclusion } from '../../record/conclusion.ts'
 import { latestResult } from '../../record/metrics/latest.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
+import { NextRuns } from './NextRuns.tsx'
 
 export function Outcome() {
   const run = useLab((state) => state.run)
@@ -38,11 +25,15 @@ export function Outcome() {
   const mayChooseNext = useLab(
     ({ lesson, room, isQueueRunning }) => !lesson && !isQueueRunning && !isLockedByOtherTab(room),
   )
+  const isFinished = useLab((state) => getShownOutcome(state) === 'finished')
+  // The example and the start page's recordings are not among the user's runs.
+  const isKept = useKeptRuns(({ runs }) => runs?.some(({ id }) => id === run?.id))
+  const hasNextRuns = mayChooseNext && isFinished && (run?.phase !== 'replay' || isKept)
   return (
     <div className="outcome">
       {run && taskOf(run.config) === 'classification' && <Accuracy run={run} />}
       <Conclusion />
-      {run?.phase === 'finished' && mayChooseNext && <NextRuns run={run} />}
+      {run && hasNextRuns && <NextRuns run={run} />}
     </div>
   )
 }
@@ -106,35 +97,5 @@ export function Conclusion() {
     <p className="conclusion" role="status">
       {text}
     </p>
-  )
-}
-
-/** Each button starts a run. The finished one stays on the plots, as every earlier run does. */
-function NextRuns({ run }: { run: ShownRun }) {
-  const { trainTogether } = useActions()
-  const recipe = useLab(({ draft }) => draft.recipe)
-  const nextRuns = useMemo(() => suggestNextRuns(run.config, recipe), [run.config, recipe])
-  const start = (draft: Draft) => {
-    const simulated = run.simulation !== null || freeTabs(useLab.getState().room).length <= 1
-    // In a room, the number of workers is the number of tabs.
-    setDraft(simulated ? draft : without(draft, 'workers'))
-    // A refusal is already on the screen.
-    trainTogether(simulated).catch(logIgnored('run', 'starting a run'))
-  }
-  if (nextRuns.length === 0) return null
-  return (
-    <Group role="group" className="next-runs" gap="2px 8px" aria-label={runTexts.next.label}>
-      {nextRuns.map(({ kind, draft }) => (
-        <Button
-          key={kind}
-          size="compact-xs"
-          variant="light"
-          leftSection={<PlayIcon size={12} />}
-          onClick={() => start(draft)}
-        >
-          {runTexts.next[kind]}
-        </Button>
-      ))}
-    </Group>
   )
 }

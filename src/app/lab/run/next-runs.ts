@@ -1,42 +1,113 @@
 /*
  * What is worth training after a run: the same at full length, and two controls that each differ
- * from it in one thing.
+ * from it in one thing. All follow from the run's settings, so every page that shows it offers the
+ * same, whatever its form says.
  */
 
 import {
   beforeMeasuring,
   hasClients,
+  isSameConfig,
   optimizerOf,
+  type RecipeName,
   type RunConfig,
+  recipeNames,
   userDataOf,
 } from '../../../engine/index.ts'
-import { checkDraft, type Draft, draftFor, plannedIn, withLength } from '../../../library/index.ts'
+import {
+  checkDraft,
+  type Draft,
+  draftFor,
+  draftOf,
+  plannedIn,
+  withLength,
+} from '../../../library/index.ts'
+import type { KeptRun } from '../../record/past-runs/kept-run.ts'
 
 export interface NextRun {
   kind: 'full' | 'iid' | 'withoutTracking'
   draft: Draft
 }
 
-/**
- * @param recipe that of the form, if it has one. A run's settings do not say from which recipe they
- * came.
- */
-export function suggestNextRuns(finished: RunConfig, recipe?: Draft[string]): NextRun[] {
-  if (userDataOf(finished) || hasClients(finished) || finished.parent) return []
-  const config = beforeMeasuring(finished)
-  const draftWith = (changes: object) =>
-    draftFor({ ...config, ...changes }, undefined, recipe ? { recipe } : {})
-  const same = draftWith({})
-  const runs: NextRun[] = []
+interface Control {
+  kind: Exclude<NextRun['kind'], 'full'>
+  settings: object
+}
 
+/** @param shown the run on screen, which is not suggested again if it is one of the controls */
+export function suggestNextRuns(original: RunConfig, shown = original): NextRun[] {
+  if (!canRepeat(original)) return []
+  const same = draftWithRecipe(beforeMeasuring(original))
+  const recipe = same.recipe ? { recipe: same.recipe } : {}
+  const runs: NextRun[] = listControls(original)
+    .filter((control) => !isControl(shown, control))
+    .map(({ kind, settings }) => ({ kind, draft: draftFor(settings, undefined, recipe) }))
   const full = withLength(same, 'full')
-  if (same.recipe && plannedIn(full).steps > config.steps) runs.push({ kind: 'full', draft: full })
-  if (config.workers > 1 && config.partition !== 'iid')
-    runs.push({ kind: 'iid', draft: { ...same, partition: 'iid' } })
-  const untracked = removeTracking(config)
-  if (config.workers > 1 && untracked)
-    runs.push({ kind: 'withoutTracking', draft: draftWith(untracked) })
+  if (same.recipe && plannedIn(full).steps > original.steps)
+    runs.unshift({ kind: 'full', draft: full })
   return runs.filter(({ draft }) => checkDraft(draft).config !== null)
+}
+
+/**
+ * The last earlier run of which this one is a control; undefined if there is none. A control of a
+ * control would differ from that original in two things.
+ * @param kept newest first
+ */
+export function findOriginalRun<Kept extends Pick<KeptRun, 'id' | 'config' | 'end'>>(
+  { id, config }: Pick<KeptRun, 'id' | 'config'>,
+  kept: readonly Kept[],
+): Kept | undefined {
+  const earlier = kept.slice(kept.findIndex((run) => run.id === id) + 1)
+  // Resolving a control takes milliseconds, and there may be hundreds of runs.
+  const isSimilar = (other: RunConfig) =>
+    (['model', 'workers', 'steps', 'seed', 'learningRate'] as const).every(
+      (field) => other[field] === config[field],
+    )
+  return earlier.find(
+    (run) =>
+      run.end === 'finished' &&
+      isSimilar(run.config) &&
+      listControls(run.config).some((control) => isControl(config, control)),
+  )
+}
+
+const canRepeat = (config: RunConfig) =>
+  !userDataOf(config) && !hasClients(config) && !config.parent
+
+const isControl = (config: RunConfig, { settings }: Control) =>
+  isSameConfig(beforeMeasuring(config), plannedIn(draftOf(settings)))
+
+function listControls(original: RunConfig): Control[] {
+  if (original.workers === 1 || !canRepeat(original)) return []
+  const config = beforeMeasuring(original)
+  const controls: Control[] = []
+  if (config.partition !== 'iid')
+    controls.push({ kind: 'iid', settings: { ...config, partition: 'iid' } })
+  const untracked = removeTracking(config)
+  if (untracked) controls.push({ kind: 'withoutTracking', settings: { ...config, ...untracked } })
+  return controls
+}
+
+/** A run's settings do not say from which recipe they came, so this takes one that saves choices. */
+function draftWithRecipe(config: RunConfig): Draft {
+  const draft = draftFor(config)
+  if (draft.recipe) return draft
+  // `draftFor` only tries the recipes for the run's model, but a recipe can be run with any.
+  const recipe = findClosestRecipe(config)
+  const withRecipe = recipe === 'usual' ? draft : draftFor(config, undefined, { recipe })
+  return Object.keys(withRecipe).length < Object.keys(draft).length ? withRecipe : draft
+}
+
+/** The recipe that gives the most of these settings to a run of their model, algorithm and length. */
+function findClosestRecipe(config: RunConfig): RecipeName {
+  const { model, algorithm, workers, epochs, steps } = config
+  const given = draftOf({ model, algorithm, workers, ...(epochs > 0 ? { epochs } : { steps }) })
+  const wanted = Object.entries(draftOf(config))
+  const matchCounts = recipeNames.map((recipe) => {
+    const planned = draftOf(plannedIn({ ...given, recipe }))
+    return wanted.filter(([path, value]) => planned[path] === value).length
+  })
+  return recipeNames[matchCounts.indexOf(Math.max(...matchCounts))]
 }
 
 /**

@@ -5,6 +5,7 @@
  */
 
 import { isActive, isLockedByOtherTab, type ShownRoom } from '../../base/state.ts'
+import { freeTabs } from '../../record/cluster-view.ts'
 import { type LabState, useLab, waitForState } from '../store.ts'
 import { isRace } from './race.ts'
 import type { SimulatedRun } from './simulated-run.ts'
@@ -17,6 +18,14 @@ const STOP_LIMIT_MS = 60_000
 /** The other tabs of this browser in the room. */
 export const listSiblingTabs = (room: ShownRoom) =>
   room.tabs.filter(({ self, browser }) => !self && browser === 'this')
+
+/** The tabs that a run could have: the free ones, and those of this browser that would give way. */
+export function listAvailableTabs(room: ShownRoom) {
+  const free = freeTabs(room)
+  return room.tabs.filter(
+    (tab) => free.includes(tab) || (tab.busy && (tab.self || tab.browser === 'this')),
+  )
+}
 
 /**
  * Whether a simulation, under way or planned, keeps tabs of this browser from training together.

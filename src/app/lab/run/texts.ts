@@ -70,6 +70,9 @@ export const runTexts = {
     full: 'The full run',
     iid: 'The same on IID shards',
     withoutTracking: 'The same without tracking',
+    ofOriginal: (name: string) => `These start from “${name}”.`,
+    simulatedControls: (workers: number, tabs: number) =>
+      `Controls simulate the run’s ${workers} workers, because the room now has ${tabs} ${tabs === 1 ? 'tab' : 'tabs'}.`,
   },
   tryAgain: 'Try again',
   serverIsAway: 'The lab’s server does not answer. Is it still running?',
