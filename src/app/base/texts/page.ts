@@ -96,7 +96,7 @@ export const pageTexts = {
   stoodStill: (duration: string, lost: string) =>
     `This tab was hidden, and the browser stopped it for ${duration} to save energy. ${lost} To keep a run going, leave its tab in sight, or open a second tab.`,
   slowHiddenTabs: (slowdown: number) =>
-    `Hidden tabs compute ${slowdown.toFixed(1)} times as long as this one, and every round waits for them. Drag each into a small window of its own, side by side; the run goes on. Next time, add workers with the window button beside “Another tab”.`,
+    `Hidden tabs compute ${slowdown.toFixed(1)} times as long as this one, and every round waits for them. A covered window counts as hidden too. Drag each tab into a small window of its own, and make this window narrow enough to leave them in sight; the run goes on.`,
   nothingLost: 'The run goes on where it was.',
   goneOn: 'The others went on without it meanwhile.',
   hiddenWarning:

@@ -86,6 +86,8 @@ export const swarmTexts = {
     tab: 'Another tab',
     window: 'Small window',
     windowHint: 'Small window: a worker that stays in sight. Some computers slow hidden tabs down',
+    windowCovered:
+      'This window will cover the small one at your next click, and browsers treat a covered window as a hidden tab. Make this window narrower, so that a part of each small one stays in sight.',
     device: 'Phone or laptop',
     onlyHere: (host: string) =>
       `${host} only works on this computer. Phones and other computers cannot reach it.`,
