@@ -31,6 +31,8 @@ export default defineConfig({
   publicDir: false,
   // The lab also works below a path, as on a static host.
   base: './',
+  // The address of `npm start`, because browsers store runs separately for each name.
+  server: { host: '127.0.0.1' },
   worker: {
     format: 'es',
     plugins: () => [unsharedEntries(), zodWithoutEval()],

@@ -98,3 +98,40 @@ test('a worker more: another tab of this room, or simulated ones here; a phone o
   await add.getByRole('button', { name: 'Another tab' }).click()
   await expect(first.page.getByText(/^Start: 3 workers,/)).toBeVisible()
 })
+
+test('each name of this computer leads to the runs that the browser keeps for the other', async ({
+  context,
+  server,
+}) => {
+  const address = `localhost:${server.port}`
+  const old = await join(context, `http://${address}/?simulated=true`, 1)
+  await old.start({ ...quickRun, workers: 1, steps: 2 }, { simulated: true })
+  await old.page.getByRole('tab', { name: 'Runs' }).click()
+  await expect(old.page.getByRole('button', { name: /^Replay/ })).toBeVisible()
+  await expect(old.page.getByRole('link', { name: new URL(server.url).host })).toBeVisible()
+
+  await old.page.goto(`${server.url}?simulated=true`)
+  await old.page.getByRole('tab', { name: 'Runs' }).click()
+  await expect(old.page.getByText(/^No runs yet/)).toBeVisible()
+  const opened = context.waitForEvent('page')
+  await old.page.getByRole('link', { name: address }).click()
+  const other = await opened
+  await other.getByRole('tab', { name: 'Runs' }).click()
+  await expect(other.getByRole('button', { name: /^Replay/ })).toBeVisible()
+})
+
+test('a window that would cover the small one asks to be narrowed', async ({ openTabs }) => {
+  const [{ page }] = await openTabs(1)
+  const openSmallWindow = async (shareOfScreen: number) => {
+    await page.evaluate((share) => {
+      const outerWidth = share * screen.availWidth
+      Object.assign(window, { screenX: 0, outerWidth, open: () => null })
+    }, shareOfScreen)
+    await page.getByRole('button', { name: /small window/i }).click()
+  }
+  const advice = page.getByRole('alert').getByText(/Make this window narrower/)
+  await openSmallWindow(0.8)
+  await expect(advice).toHaveCount(0)
+  await openSmallWindow(1)
+  await expect(advice).toBeVisible()
+})

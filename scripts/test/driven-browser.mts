@@ -18,7 +18,7 @@ export interface DrivenBrowser {
 
 /**
  * Sends a command by its name in WebDriver, and resolves with its result.
- * @example command('Navigate', { url: 'http://localhost:5173' })
+ * @example command('Navigate', { url: 'http://127.0.0.1:5173' })
  */
 export type SendCommand = (
   name: 'Navigate' | 'ExecuteAsyncScript',

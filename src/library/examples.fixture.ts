@@ -5,7 +5,7 @@ const page = readFileSync(new URL('../../docs/guides/library.md', import.meta.ur
 /** The examples of docs/guides/library.md in a language, for a lab at this address. */
 export const examplesIn = (language: 'js' | 'html', lab: string): string[] =>
   [...page.matchAll(/```(\w+)\n(.*?)```/gs)].flatMap(([, own, code]) =>
-    own === language ? [code.replaceAll('http://localhost:5173/', lab)] : [],
+    own === language ? [code.replaceAll('http://127.0.0.1:5173/', lab)] : [],
   )
 
 /** What the scripts print, in their order. */

@@ -62,6 +62,6 @@ export function labAddress(lab: string | URL): URL {
   throw wrong(
     'lab',
     lab,
-    'the http or https address of a running lab, such as http://localhost:5173/',
+    'the http or https address of a running lab, such as http://127.0.0.1:5173/',
   )
 }

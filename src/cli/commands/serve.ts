@@ -108,7 +108,7 @@ async function serve(options: ServeOptions): Promise<void> {
     throw error
   })
   // On this computer http is a secure context too, and browsers do not warn about the certificate.
-  const here = network && isOpen(network.host) ? `http://localhost:${server.port}/` : server.url
+  const here = network && isOpen(network.host) ? `http://127.0.0.1:${server.port}/` : server.url
   if (network) {
     const { addresses, certificate } = network
     const urls = [...new Set([address ?? addresses[0], ...addresses])].map(server.urlAt)

@@ -102,10 +102,10 @@ it('announces the address with a code, and how each browser accepts the certific
     isNew: true,
   }
   const urls = ['https://192.168.1.5:5173/', 'https://172.17.0.1:5173/']
-  const shown = announcement({ urls, here: 'http://localhost:5173/', certificate, colors: false })
+  const shown = announcement({ urls, here: 'http://127.0.0.1:5173/', certificate, colors: false })
   for (const part of [
     ...urls,
-    'http://localhost:5173/',
+    'http://127.0.0.1:5173/',
     '▄▄▄▄▄',
     'Firefox',
     'http://192.168.1.5:5173/',

@@ -14,6 +14,7 @@ import {
   useKeptRuns,
 } from '../../lab/past-runs/kept-runs.ts'
 import { pastRunTexts } from '../../lab/past-runs/texts.ts'
+import { OtherAddress } from './OtherAddress.tsx'
 import { RunRow } from './RunRow.tsx'
 
 /** Runs that are listed at a time. */
@@ -94,6 +95,7 @@ export function Runs({ onOpen }: Opening) {
             {pastRunTexts.keptRuns.more(runs.length - count)}
           </Button>
         )}
+        <OtherAddress />
       </Card>
     </Stack>
   )

@@ -19,6 +19,7 @@ export const pastRunTexts = {
     opening: (name: string) => `Opening ${name}…`,
     cancel: 'Cancel',
     empty: 'No runs yet. Every run that ends on this page is kept here.',
+    otherAddress: 'Is a run or model missing? The browser keeps separate ones for this lab at',
     refused: (why: string) =>
       `Runs are lost when you close this page; export those you want to keep. They cannot be stored: ${why}.`,
     forgotten:
