@@ -2,6 +2,7 @@ import { execFile } from 'node:child_process'
 import { once } from 'node:events'
 import { promisify } from 'node:util'
 import { expect, it, onTestFinished, vi } from 'vitest'
+import { startStunResponder } from '../server/stun-responder.ts'
 import { providePageGlobals } from './page-globals.ts'
 
 const LIMIT_MS = 60_000
@@ -33,7 +34,12 @@ it('lets a program end whose channel has never opened', { tags: 'long' }, async 
 
 it('tells its addresses only when it has the answer, and then connects', async () => {
   onTestFinished(providePageGlobals())
-  const [dialer, dialed] = [new RTCPeerConnection(), new RTCPeerConnection()]
+  // Without any network, the only address is the one that a STUN server on this computer sees.
+  const stun = await startStunResponder()
+  onTestFinished(stun.close)
+  const [dialer, dialed] = [0, 1].map(
+    () => new RTCPeerConnection({ iceServers: [{ urls: stun.url }] }),
+  )
   onTestFinished(() => [dialer, dialed].forEach((connection) => connection.close()))
   const told = vi.fn(({ candidate }: RTCPeerConnectionIceEvent) =>
     dialed.addIceCandidate(candidate),
