@@ -1,4 +1,3 @@
-import { networkInterfaces } from 'node:os'
 import { chromium } from '@playwright/test'
 import { chromiumFlags, findChromium } from '../setup/chromium.mjs'
 import { openTabs as openLinkedTabs } from '../src/cli/tabs/pages.ts'
@@ -37,7 +36,7 @@ test('browsers that are cut off from the room are told what would help', async (
   server,
 }) => {
   await openTabs(1, '', 0)
-  // Without a network, the browser gathers no addresses. That cause is named without being asked.
+  // Without a network, a browser may gather no addresses. That cause is named without being asked.
   const offline = await context.newPage()
   await offline.addInitScript(loseAddresses)
   await offline.addInitScript(() => Object.defineProperty(navigator, 'onLine', { value: false }))
@@ -67,16 +66,10 @@ test('browsers that are cut off from the room are told what would help', async (
 test('tabs of a browser with its own settings meet, although their mDNS names cannot be resolved @core', async ({
   server,
 }) => {
-  const hasNetwork = Object.values(networkInterfaces())
-    .flat()
-    .some((address) => address?.family === 'IPv4' && !address.internal)
   const browser = await chromium.launch({
     executablePath: findChromium() ?? undefined,
-    args: [
-      // This has the effect of blocked multicast.
-      '--host-resolver-rules=MAP *.local ~NOTFOUND',
-      ...(hasNetwork ? [] : ['--allow-loopback-in-peer-connection']),
-    ],
+    // This has the effect of blocked multicast.
+    args: ['--host-resolver-rules=MAP *.local ~NOTFOUND'],
   })
   try {
     const context = await browser.newContext()

@@ -43,8 +43,8 @@ const commonFlags = [
   // SwiftShader turns the zeros of a workgroup's memory into an instruction for each float, and
   // compiles these for seconds. A loop writes them, too.
   '--disable-dawn-features=use_vulkan_zero_initialize_workgroup_memory_extension',
-  // Without any network, Chromium would gather no ICE candidates at all. With this flag, it gets
-  // one from the lab's STUN server.
+  // Without any network, a page's first connections may never gather ICE candidates, because an
+  // empty list of interfaces is not announced (FilteringNetworkManager). With this, it is not empty.
   '--allow-loopback-in-peer-connection',
   '--disable-quic',
   '--no-first-run',

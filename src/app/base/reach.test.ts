@@ -1,7 +1,13 @@
 import { expect, it } from 'vitest'
 import { reasons, type Way } from '../../p2p/index.ts'
 import { reachTexts } from '../dashboard/room/reach-words.ts'
-import { type DeviceFacts, findingOf, type OwnAddresses, type PeerFacts } from './reach.ts'
+import {
+  type DeviceFacts,
+  findingOf,
+  isKeptOutOffline,
+  type OwnAddresses,
+  type PeerFacts,
+} from './reach.ts'
 
 const addresses: OwnAddresses = { own: true, outside: true, relay: true, refused: false }
 const well: DeviceFacts = {
@@ -66,6 +72,12 @@ it.each<[string, Partial<DeviceFacts>]>([
   ['no-answer', { reason: reasons.noAnswer }],
 ])('finds what keeps this device out: %s', (finding, facts) => {
   expect(findingOf({ ...well, ...facts })).toBe(finding)
+})
+
+it('complains of a missing network only if this tab cannot join', () => {
+  const offline = { ...well, online: false, addresses: nowhere }
+  expect(isKeptOutOffline(offline)).toBe(false)
+  expect(isKeptOutOffline({ ...offline, reason: reasons.noWay })).toBe(true)
 })
 
 it('says of each tab how it is reached, or why not', () => {

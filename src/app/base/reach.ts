@@ -101,5 +101,9 @@ export function findingOf(device: DeviceFacts, peer?: PeerFacts): Finding {
   return addresses.outside || addresses.relay ? 'reachable' : 'own-network-only'
 }
 
+/** Tabs of one browser may meet without a network, so its lack only matters if they do not. */
+export const isKeptOutOffline = (device: DeviceFacts): boolean =>
+  device.reason !== null && findingOf(device) === 'offline'
+
 export const isRelayed = ({ local, remote }: Way): boolean =>
   local === 'relay' || remote === 'relay'

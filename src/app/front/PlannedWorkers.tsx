@@ -2,7 +2,7 @@ import { Button, Group } from '@mantine/core'
 import { FolderPlusIcon } from 'lucide-react'
 import { findMainClasses } from '../../engine/index.ts'
 import { classNamesOf } from '../base/datasets.ts'
-import { findingOf } from '../base/reach.ts'
+import { isKeptOutOffline } from '../base/reach.ts'
 import { workerColor } from '../base/theme.ts'
 import { reachTexts } from '../dashboard/room/reach-words.ts'
 import { WindowButton } from '../dashboard/room/WindowButton.tsx'
@@ -96,7 +96,7 @@ export function PlannedWorkers({ job }: { job: MainJobState }) {
 
 /** Without it, a second tab would only look as if it were alone. */
 function OfflineNote() {
-  const isOffline = useLab(({ reach }) => findingOf(reach.device) === 'offline')
+  const isOffline = useLab(({ reach }) => isKeptOutOffline(reach.device))
   const { says, do: advice } = reachTexts.findings.offline
   return (
     isOffline && (

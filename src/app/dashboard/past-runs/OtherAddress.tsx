@@ -1,3 +1,4 @@
+import { Box } from '@mantine/core'
 import { pastRunTexts } from '../../lab/past-runs/texts.ts'
 import { useLab } from '../../lab/store.ts'
 
@@ -17,12 +18,12 @@ export function OtherAddress() {
   const other = new URL(location.pathname, location.href)
   other.hostname = otherName
   return (
-    <p className="dim small">
+    <Box component="p" className="dim small" mt={8}>
       {pastRunTexts.keptRuns.otherAddress}{' '}
       <a href={other.href} target="_blank" rel="noreferrer">
         {other.host}
       </a>
       .
-    </p>
+    </Box>
   )
 }

@@ -1,6 +1,6 @@
 import type { SimulationState } from '../../../cluster/index.ts'
 import { isOnGpu } from '../../../engine/index.ts'
-import { findingOf } from '../../base/reach.ts'
+import { findingOf, isKeptOutOffline } from '../../base/reach.ts'
 import { isLockedByOtherTab, type ShownRun } from '../../base/state.ts'
 import { stageText } from '../../base/texts/header.ts'
 import { pageTexts } from '../../base/texts/page.ts'
@@ -26,7 +26,10 @@ export function RoomProblem() {
   const message = useLab(({ room, reach }) => {
     const finding = findingOf(reach.device)
     const { says, do: todo } = reachTexts.findings[finding]
-    const isCauseKnown = ['offline', 'local-network-denied', 'keeps-apart'].includes(finding)
+    const isCauseKnown =
+      finding === 'local-network-denied' ||
+      finding === 'keeps-apart' ||
+      isKeptOutOffline(reach.device)
     return isCauseKnown ? `${says} ${todo}` : room.message
   })
   if (!message) return null

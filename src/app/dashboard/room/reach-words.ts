@@ -48,7 +48,7 @@ export const reachTexts = {
     },
     offline: {
       says: 'This device is in no network.',
-      do: 'Without one, the browser does not even connect its own tabs. Join any Wi-Fi or plug in a cable; it needs no internet. Until then, you can simulate workers in one tab.',
+      do: 'Without one, some browsers do not even connect their own tabs. Join any Wi-Fi or plug in a cable; it needs no internet. Until then, you can simulate workers in one tab.',
     },
     'no-server': {
       says: 'This tab cannot reach the computer that runs the lab.',
