@@ -120,8 +120,8 @@ test('a script’s summary has the tab that has joined its run, as the page’s 
     await first.slowDown(0)
     const { summary } = await run
     expect(summary.workers).toMatchObject(Array(3).fill({ backend: 'simd', steps: 100 }))
-    expect(summary.workers[2].sentBytes.payload).toBeGreaterThan(0)
     const ofPage = await first.summary()
+    expect(ofPage?.workers[2].sentBytes.payload).toBeGreaterThan(0)
     expect(summary.workers).toEqual(ofPage?.workers)
     expect(summary.sentBytes).toEqual(ofPage?.sentBytes)
   } finally {
