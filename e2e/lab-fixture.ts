@@ -47,6 +47,12 @@ interface LabFixtures {
   openTabs(count: number, query?: string, watched?: number): Promise<Tab[]>
 }
 
+/** Mantine fills a button unless it has another variant. The skip button is off the screen. */
+export const findPrimaryButtons = (page: Page) =>
+  page.locator(
+    '.mantine-Button-root:is([data-variant=filled], :not([data-variant])):not(.skip-button):enabled:visible',
+  )
+
 /** A page of the lab and its automation. */
 export class Tab {
   readonly problems: string[] = []

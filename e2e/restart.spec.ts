@@ -10,7 +10,7 @@ import { TabCluster } from '../src/cli/tabs/tab-cluster.ts'
 import { listWholeSteps } from '../src/cluster/index.ts'
 import { CONFIG_VERSION, type RunConfigInput, resolve } from '../src/engine/index.ts'
 import { inNode } from './in-node.ts'
-import { entriesIn, expect, Tab, test } from './lab-fixture.ts'
+import { entriesIn, expect, findPrimaryButtons, Tab, test } from './lab-fixture.ts'
 
 const block = [{ op: 'conv', out: 8, stride: 2 }, { op: 'batch-norm' }, { op: 'relu' }]
 /**
@@ -82,17 +82,22 @@ test('a run survives two kills of its browser with the same hash, and its model 
   const firstStep = await waitForCheckpoint(firstHost, 0)
   await killBrowser()
 
-  const [host, other] = await openBrowser(server.url, 2)
+  const [host] = await openBrowser(server.url, 1)
   await host.slowDown(500)
-  await expect(findOffer(other)).toContainText(`Continue from step ${firstStep} of 300?`)
-  await findOffer(other).getByRole('button', { name: 'Continue', exact: true }).click()
+  await expect(findOffer(host)).toContainText(`Continue from step ${firstStep} of 300?`)
+  await expect(findPrimaryButtons(host.page)).toHaveText(['Open 1 more tab and continue'])
+  const opened = context.waitForEvent('page')
+  await findPrimaryButtons(host.page).click()
+  const other = new Tab(await opened)
   const secondStep = await waitForCheckpoint(host, firstStep)
   await expect.poll(() => entriesIn(host.page, 'tabswarm-runs', 'runs')).toHaveLength(1)
   expect((await other.state()).run).toMatchObject({ simulated: false, workers: 2 })
   expect(await other.metrics()).toContainEqual(expect.objectContaining({ type: 'step', step: 1 }))
   await killBrowser()
 
-  const [alone] = await openBrowser(server.url, 1)
+  const [hidden, alone] = await openBrowser(server.url, 2)
+  await expect(findPrimaryButtons(alone.page)).toHaveText(['Continue'])
+  await hidden.page.close()
   await expect(findOffer(alone)).toContainText(
     `step ${secondStep} of 300? It needs 2 tabs, and this room has 1.`,
   )

@@ -80,7 +80,7 @@ function Bar({ replay }: { replay: Replay }) {
             {pastRunTexts.replay.settings}
           </Button>
         </Tooltip>
-        <Button size="compact-xs" onClick={leave}>
+        <Button size="compact-xs" variant="default" onClick={leave}>
           {pastRunTexts.replay.leave}
         </Button>
       </div>

@@ -7,6 +7,7 @@ import { pageTexts } from '../../base/texts/page.ts'
 import { useActions } from '../../lab/actions-context.ts'
 import { followsLesson } from '../../lab/lessons/position.ts'
 import { useLab } from '../../lab/store.ts'
+import { useNextStep } from './use-next-step.ts'
 import { useStart } from './use-start.ts'
 
 const texts = headerTexts.controls
@@ -22,6 +23,7 @@ export function Controls() {
   const { allowed: hasPermission, start, hint: startHint } = useStart()
   const canControlRun = hasPermission && isRunActive
   const pauseControl = usePauseControl()
+  const nextStep = useNextStep()
   const { startButton, pauseButton, toolbar } = useSteadyFocus(isRunActive)
 
   return (
@@ -35,6 +37,7 @@ export function Controls() {
       <Tooltip label={startHint} disabled={!startHint}>
         <Button
           ref={startButton}
+          variant={nextStep === 'start' ? 'filled' : 'default'}
           leftSection={<PlayIcon />}
           disabled={!start}
           onClick={() => start?.()}
@@ -45,7 +48,7 @@ export function Controls() {
       <Tooltip label={texts.pausingHint} disabled={!pauseControl.isPending}>
         <Button
           ref={pauseButton}
-          variant="default"
+          variant={nextStep === 'resume' ? 'filled' : 'default'}
           leftSection={isPaused ? <PlayIcon /> : <PauseIcon />}
           disabled={!canControlRun}
           {...createClickProps(pauseControl.onClick)}

@@ -6,11 +6,13 @@ import { atStep } from '../../base/texts/labels.ts'
 import type { InterruptedRun } from '../../lab/action-types.ts'
 import { useActions } from '../../lab/actions-context.ts'
 import { logErrors } from '../../lab/log-errors.ts'
-import { requestContinuation } from '../../lab/past-runs/continue-in-tabs.ts'
+import { openTabsAndContinue, requestContinuation } from '../../lab/past-runs/continue-in-tabs.ts'
 import { discardInterrupted, useInterrupted } from '../../lab/past-runs/interrupted.ts'
 import { pastRunTexts } from '../../lab/past-runs/texts.ts'
+import { canReachOthers } from '../../lab/room/room-on-screen.ts'
 import { addToLog, useLab } from '../../lab/store.ts'
 import { freeTabs } from '../../record/cluster-view.ts'
+import { useNextStep } from './use-next-step.ts'
 
 /**
  * Offers to continue a run that ended with its page. The element is always there, because screen
@@ -27,7 +29,11 @@ function Offer({ interrupted }: { interrupted: InterruptedRun }) {
   const { run, step, wasInTabs } = interrupted
   const texts = pastRunTexts.interrupted
   const tabCount = useLab(({ room }) => freeTabs(room).length)
-  const canContinueInTabs = wasInTabs && tabCount === run.config.workers
+  const isInRoom = useLab(({ room }) => canReachOthers && room.phase === 'open')
+  const missingTabs = run.config.workers - tabCount
+  const canContinueInTabs = wasInTabs && missingTabs === 0
+  const canOpenTabs = wasInTabs && missingTabs > 0 && isInRoom
+  const primary = useNextStep() === 'continue' ? 'filled' : 'default'
   const bar = useRef<HTMLElement>(null)
   // The button that was pressed goes away, and the focus would go with it.
   useLayoutEffect(() => {
@@ -46,20 +52,31 @@ function Offer({ interrupted }: { interrupted: InterruptedRun }) {
       <p className="replay-title">
         {texts.text(run.name, atStep(run.config, step), run.config.steps)}
         {wasInTabs && !canContinueInTabs && ` ${texts.needsTabs(run.config.workers, tabCount)}`}
+        {canOpenTabs && missingTabs > 1 && ` ${texts.oneTabPerClick}`}
       </p>
       <div className="replay-buttons">
         {canContinueInTabs && (
           <Button
             size="compact-xs"
+            variant={primary}
             onClick={() => logErrors(() => requestContinuation(interrupted))}
           >
             {texts.continue}
           </Button>
         )}
+        {canOpenTabs && (
+          <Button
+            size="compact-xs"
+            variant={primary}
+            onClick={() => logErrors(() => openTabsAndContinue(interrupted, missingTabs))}
+          >
+            {texts.openTabs(missingTabs)}
+          </Button>
+        )}
         {/* A refusal is in the log. */}
         <Button
           size="compact-xs"
-          variant={wasInTabs ? 'default' : undefined}
+          variant={canContinueInTabs || canOpenTabs ? 'default' : primary}
           onClick={() => void continueRun(interrupted).catch(logIgnored('run', 'continuing a run'))}
         >
           {wasInTabs ? texts.continueSimulated : texts.continue}

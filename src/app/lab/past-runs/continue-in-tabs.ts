@@ -1,15 +1,18 @@
 /*
  * Continues a run from its common checkpoint. Only the host can start saved workers, so the tabs of
- * this browser pass the request on to it.
+ * this browser pass the request on to it. It waits for tabs that are still opening.
  */
 
 import { checkpointPieces, estimateBytes, RunRefused } from '../../../cluster/index.ts'
 import { messageOf } from '../../../engine/index.ts'
 import { takeRun } from '../../base/locks.ts'
+import { isActive } from '../../base/state.ts'
 import { atStep } from '../../base/texts/labels.ts'
+import { freeTabs } from '../../record/cluster-view.ts'
 import { figuresOf } from '../../record/past-runs/kept-run.ts'
 import type { InterruptedRun, LabActions } from '../action-types.ts'
-import { addToLog, useLab } from '../store.ts'
+import { openDashboardTab } from '../room/open-tab.ts'
+import { addToLog, type LabState, useLab, waitForState } from '../store.ts'
 import { simulationCheckpoints } from '../threads/checkpoint-store.ts'
 import { commonCheckpoints, moveCommonCheckpoint } from '../threads/common-checkpoint-store.ts'
 import { truncateMetrics, useInterrupted } from './interrupted.ts'
@@ -23,6 +26,8 @@ import {
 import { pastRunTexts } from './texts.ts'
 
 const CHANNEL = 'tabswarm-continue'
+/** A tab that opens later than this after a request may be meant for something else. */
+const WAIT_FOR_TABS_MS = 120_000
 
 type Message =
   | { type: 'request'; hostId: string; interrupted: InterruptedRun }
@@ -43,7 +48,28 @@ export function requestContinuation(interrupted: InterruptedRun): void {
   broadcast({ type: 'request', hostId: host.id, interrupted })
 }
 
+/**
+ * Most browsers open only one tab for each click, unless the user allows pop-ups, and a page cannot
+ * tell which ones they have blocked. The tab that does open offers the rest.
+ */
+export function openTabsAndContinue(interrupted: InterruptedRun, missingTabs: number): void {
+  requestContinuation(interrupted)
+  for (let opened = 0; opened < missingTabs; opened++) openDashboardTab()
+}
+
 export function listenForContinuations(actions: LabActions): void {
+  let latestRequest = new AbortController()
+  const continueWhenComplete = async (interrupted: InterruptedRun) => {
+    latestRequest.abort()
+    const request = new AbortController()
+    latestRequest = request
+    const timer = setTimeout(() => request.abort(), WAIT_FOR_TABS_MS)
+    const isComplete = (state: LabState) => hasReadyTabs(state, interrupted.run.config.workers)
+    await waitForState((state) => isComplete(state) || isActive(state.run), request.signal)
+    clearTimeout(timer)
+    if (request.signal.aborted || isActive(useLab.getState().run)) return
+    await continueAsHost(interrupted, actions)
+  }
   new BroadcastChannel(CHANNEL).onmessage = ({ data: message }: MessageEvent<Message>) => {
     if (message.type === 'refused') addToLog('warning', message.reason)
     if (message.type === 'continued') {
@@ -51,10 +77,15 @@ export function listenForContinuations(actions: LabActions): void {
       addToLog('info', message.notice)
     }
     if (message.type === 'request' && message.hostId === actions.tab.room.selfId)
-      continueAsHost(message.interrupted, actions).catch((error) =>
+      continueWhenComplete(message.interrupted).catch((error) =>
         broadcast({ type: 'refused', reason: messageOf(error) }),
       )
   }
+}
+
+function hasReadyTabs({ room }: LabState, count: number): boolean {
+  const tabs = freeTabs(room)
+  return tabs.length === count && tabs.every(({ link, backend }) => link === 'open' && backend)
 }
 
 export async function continueAsHost(

@@ -73,6 +73,9 @@ export const pastRunTexts = {
     continueSimulated: 'Continue simulated',
     needsTabs: (needed: number, open: number) =>
       `It needs ${needed} ${needed === 1 ? 'tab' : 'tabs'}, and this room has ${open}.`,
+    openTabs: (missing: number) =>
+      `Open ${missing} more ${missing === 1 ? 'tab' : 'tabs'} and continue`,
+    oneTabPerClick: 'If the browser opens only one, press the button there again.',
     hostIsElsewhere:
       'The host of this room is in another browser, which does not have this run. Continue it simulated, or leave the room.',
     workersDiffer: (count: number) =>
