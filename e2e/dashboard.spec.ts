@@ -29,18 +29,39 @@ async function shared(page: Page, item: RegExp): Promise<string> {
   return download.path()
 }
 
-test('one click leads from the first screen with two tabs to ResNet20 on CIFAR-10', async ({
+test('two tabs show the same start page, whose slider deals CIFAR-10 in both, and one click trains ResNet20 on these shards', async ({
   browser,
   server,
 }) => {
   test.skip(!hasCifar, 'CIFAR-10 is neither prepared nor at hand')
   expect((await runLab('datasets', 'cifar10')).code).toBe(0)
   const context = await browser.newContext()
-  const tabs = [new Tab(await context.newPage()), new Tab(await context.newPage())]
-  for (const { page } of tabs) await page.goto(server.url)
+  const first = new Tab(await context.newPage())
+  await first.page.goto(server.url)
+  const slider = (page: Page) => page.getByRole('slider', { name: /^Dirichlet α/ })
+  const gmc = (page: Page) => page.getByRole('radio', { name: /^GMC / })
+  await expect(gmc(first.page)).toHaveAccessibleName(/^GMC \d+ % \d+ MB/)
+  await slider(first.page).press('Home')
+  const opened = context.waitForEvent('page')
+  await button(first.page, 'Another tab').click()
+  const tabs = [first, new Tab(await opened)]
   const { page } = tabs[1]
   const door = page.getByRole('region', { name: 'ResNet20 on CIFAR-10 in your tabs' })
-  await expect(door.getByRole('listitem')).toHaveCount(2)
+  await expect(door.getByRole('listitem')).toHaveText([/and 7 more$/, /and 7 more$/])
+  await expect(slider(page)).toHaveAttribute('aria-valuetext', '100')
+  await expect(gmc(page)).toHaveAccessibleName(/^GMC – \d+ MB/)
+  await expect(door).not.toContainText('%')
+  await expect(door).toContainText(/over WebRTC.*This tab computes on the CPU, because/)
+
+  const listImages = (page: Page) =>
+    page
+      .locator('.planned-images img')
+      .evaluateAll((images) => images.map((image) => image.getAttribute('src')))
+  await expect.poll(() => listImages(page)).toHaveLength(6)
+  const evenImages = await listImages(page)
+  await slider(page).press('End')
+  await expect.poll(() => listImages(page)).not.toEqual(evenImages)
+  await expect.poll(() => listImages(first.page)).toEqual(await listImages(page))
   await expect(door.getByRole('radio', { name: /^Full: about \d+ (minutes|hours)/ })).toBeAttached()
   expect(await violations(page)).toEqual([])
   const clicks = await countClicks(page)
@@ -53,7 +74,7 @@ test('one click leads from the first screen with two tabs to ResNet20 on CIFAR-1
       dataset: 'cifar10',
       model: 'resnet20-bn',
       workers: 2,
-      alpha: 0.1,
+      alpha: 0.01,
       compressUpdates: true,
     },
   })

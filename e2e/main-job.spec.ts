@@ -94,9 +94,11 @@ test('a tab that opens during the race trains with the first one after one click
   const context = await browser.newContext()
   const first = new Tab(await context.newPage())
   await first.page.goto(server.url)
+  await first.page.getByRole('button', { name: /^A toy example/ }).click()
   await first.page.getByRole('button', { name: 'Start' }).click()
   await first.waitForStep(1)
   await first.call('pause')
+  await first.page.keyboard.press('Escape')
 
   const second = new Tab(await context.newPage())
   await second.page.goto(server.url)

@@ -13,8 +13,6 @@ import { sleep } from '../../src/engine/index.ts'
 import { openLab } from '../harness.mts'
 
 const TABS = 4
-/** The toy example on the first screen has ended by then. */
-const TOY_EXAMPLE_MS = 20_000
 const STEPS_A_FRAME = 8
 const figure = (name: string) => path.join(projectFolder, 'docs/figures', name)
 // Pages that were opened before it is prepared would keep saying that it is missing.
@@ -69,6 +67,5 @@ for (let tab = 0; tab < TABS; tab++) await (await visitor.newPage()).goto(lab.se
 const [firstScreen] = visitor.pages()
 await firstScreen.getByRole('button', { name: `Train in ${TABS} tabs` }).waitFor()
 await firstScreen.getByText(/^Full: about/).waitFor()
-await sleep(TOY_EXAMPLE_MS)
 await firstScreen.screenshot({ path: path.join(projectFolder, 'docs/first-screen.png') })
 await lab.end()

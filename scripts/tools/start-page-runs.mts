@@ -1,5 +1,5 @@
 /*
- * The measured runs of what the start page offers: the accuracies that it announces, and their
+ * The measured runs of what the start page offers: the figures that it announces, and their
  * tables in the README and the manual. headlines.mts writes them. In the raw data, a run's name is
  * its recipe, algorithm, length and data set.
  */
@@ -52,7 +52,8 @@ export function measuredRuns(): string {
   const means = [...distinct.values()].map(({ name, workers }) => {
     const seeds = offered.filter((run) => run.name === name && run.workers === workers)
     const accuracy = meanOf(seeds.map((run) => Number(run.accuracy)))
-    return { name, workers: Number(workers), accuracy: Number(accuracy.toFixed(4)) }
+    const uploadBytes = Math.round(meanOf(seeds.map((run) => Number(run.mostBytes))))
+    return { name, workers: Number(workers), accuracy: Number(accuracy.toFixed(4)), uploadBytes }
   })
   return `${JSON.stringify(means, null, 2)}\n`
 }

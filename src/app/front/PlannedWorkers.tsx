@@ -7,12 +7,13 @@ import { workerColor } from '../base/theme.ts'
 import { reachTexts } from '../dashboard/room/reach-words.ts'
 import { WindowButton } from '../dashboard/room/WindowButton.tsx'
 import { WorkerName } from '../dashboard/room/WorkerName.tsx'
+import { AlphaSlider } from '../dashboard/shards/AlphaSlider.tsx'
 import { useSamples } from '../dashboard/shards/Samples.tsx'
+import { openStartPageTab } from '../lab/room/open-tab.ts'
 import { canReachOthers } from '../lab/room/room-on-screen.ts'
 import { swarmTexts } from '../lab/room/texts.ts'
 import { getPartitionChoice, usePlannedShards } from '../lab/run/planned-shards.ts'
 import { useLab } from '../lab/store.ts'
-import { writeUrl } from '../lab/url-state.ts'
 import { mainJobTexts as words } from './texts.ts'
 import type { MainJobState } from './use-main-job.ts'
 
@@ -20,14 +21,17 @@ import type { MainJobState } from './use-main-job.ts'
 const MAX_SHOWN_WORKERS = 8
 const IMAGES_PER_WORKER = 3
 
-/** The workers of the start page's run, each with some images and the class counts of its shard. */
+/**
+ * The workers of the start page's run, each with some images and the class counts of its shard, and
+ * the slider that deals these anew.
+ */
 export function PlannedWorkers({ job }: { job: MainJobState }) {
-  const { tabs, isAlone, draft } = job
+  const { tabs, isAlone } = job
   const config = getPartitionChoice(job.configAt(job.choice.length))
   const isReady = useLab(
     ({ datasets }) => config.dataset === 'shapes10' || datasets[config.dataset]?.state === 'ready',
   )
-  const { shards } = usePlannedShards(isReady ? config : null)
+  const { shards, problem } = usePlannedShards(isReady ? config : null)
   const samples = useSamples(
     { config, run: null },
     isReady && config.workers <= MAX_SHOWN_WORKERS,
@@ -38,14 +42,6 @@ export function PlannedWorkers({ job }: { job: MainJobState }) {
     { length: Math.min(config.workers, MAX_SHOWN_WORKERS) },
     (_, rank) => rank,
   )
-  const openWorker = (features: string) => {
-    const { name: room, secret } = useLab.getState().room
-    window.open(
-      writeUrl(new URL(location.href), { draft, simulated: false, lesson: null, room, secret }),
-      '_blank',
-      features,
-    )
-  }
   return (
     <>
       <ul className="planned-workers" aria-label={isAlone ? words.simulatedWorkers : words.tabs}>
@@ -65,14 +61,24 @@ export function PlannedWorkers({ job }: { job: MainJobState }) {
                 ))}
               </span>
               <ClassBars counts={counts} color={workerColor(rank)} />
-              <span className="dim small cut" title={mainClasses.join(', ')}>
-                {mainClasses.join(', ')}
+              <span className="planned-classes dim small" title={mainClasses.join(', ')}>
+                {words.classes(mainClasses)}
               </span>
             </li>
           )
         })}
       </ul>
       {config.workers > ranks.length && <p>{words.moreTabs(config.workers - ranks.length)}</p>}
+      <AlphaSlider
+        alpha={job.choice.alpha}
+        describe={words.alpha}
+        onSlide={(alpha) => job.choose({ alpha })}
+      />
+      {problem && (
+        <p className="problem" role="alert">
+          {problem}
+        </p>
+      )}
       <OfflineNote />
       {canReachOthers && (
         <Group gap={12} justify="space-between" wrap="nowrap">
@@ -82,11 +88,11 @@ export function PlannedWorkers({ job }: { job: MainJobState }) {
               size="compact-sm"
               variant="light"
               leftSection={<FolderPlusIcon />}
-              onClick={() => openWorker('noopener')}
+              onClick={() => openStartPageTab('noopener')}
             >
               {swarmTexts.add.tab}
             </Button>
-            <WindowButton open={openWorker} />
+            <WindowButton open={openStartPageTab} />
           </Group>
         </Group>
       )}

@@ -12,6 +12,7 @@ import { type Asked, askedPictures, useDealt, voiceOf } from './dealt.ts'
 import { useLiveRace, useRecording } from './live-race.ts'
 import { Swarm } from './Swarm.tsx'
 import { front as words } from './texts.ts'
+import './toy.css'
 
 const { steps } = createRaceConfig(1, true)
 
@@ -25,7 +26,7 @@ function positionAtFirst(): number {
  * A tiny model on drawn shapes, learned alone and together: a recording to watch, and a race to
  * start.
  */
-export function ToyRace() {
+export default function ToyRace() {
   const [position, setPosition] = useState(positionAtFirst)
   const alpha = ALPHAS[position]
   const dealt = useDealt(alpha)
@@ -64,9 +65,9 @@ export function ToyRace() {
           <span>{words.uneven}</span>
         </p>
         <Button
-          size={isEmbedded ? 'lg' : 'sm'}
+          size="lg"
           fullWidth
-          variant={isEmbedded && !live.isActive ? 'filled' : 'default'}
+          variant={live.isActive ? 'default' : 'filled'}
           leftSection={live.isActive ? <SquareIcon /> : <PlayIcon />}
           onClick={live.isActive ? live.stop : live.start}
         >

@@ -4,7 +4,12 @@ import { plannedIn } from '../../library/index.ts'
 import { checkRun } from '../lab/run/check-run.ts'
 import { findOriginalRun, suggestNextRuns } from '../lab/run/next-runs.ts'
 import { leaderboardFor } from '../record/charts/leaderboard.ts'
-import { draftMainJob, findMeasuredRun, type MainJobChoice } from './main-job-runs.ts'
+import {
+  draftMainJob,
+  findMeasuredRun,
+  type MainJobChoice,
+  MEASURED_ALPHA,
+} from './main-job-runs.ts'
 import { mainJobTexts } from './texts.ts'
 
 const first: MainJobChoice = {
@@ -12,6 +17,7 @@ const first: MainJobChoice = {
   algorithm: 'gt-muon',
   length: 'short',
   dataset: 'cifar10',
+  alpha: MEASURED_ALPHA,
 }
 const choices = Object.keys(mainJobTexts.models).flatMap((recipe) =>
   Object.keys(mainJobTexts.algorithms).flatMap((algorithm) =>
@@ -65,6 +71,15 @@ describe.each(choices)('$recipe with $algorithm on $dataset', (choice) => {
   )
 })
 
+it('changes nothing but α with the slider, whose first place is the α of every recipe', () => {
+  for (const choice of choices.filter(({ algorithm }) => algorithm === first.algorithm)) {
+    expect(draftMainJob(choice)).not.toHaveProperty('alpha')
+    const moved = configOf({ ...choice, alpha: 2.5 })
+    expect(moved.alpha).toBe(2.5)
+    expect(listDifferences(configOf(choice), moved)).toEqual(['alpha'])
+  }
+})
+
 it('offers no full run after the full run', () => {
   expect(suggestNextRuns(configOf({ ...first, length: 'full' })).map(({ kind }) => kind)).toEqual([
     'iid',
@@ -79,6 +94,7 @@ it('has the demo as its short run without CIFAR', () => {
 it('announces an accuracy only where one was measured, and says with how many workers', () => {
   expect(findMeasuredRun({ ...first, length: 'full' }, 7)?.workers).toBe(7)
   expect(findMeasuredRun(first, 3)?.workers).toBe(4)
+  expect(findMeasuredRun({ ...first, alpha: 1 }, 4)).toBeUndefined()
   expect(findMeasuredRun({ ...first, recipe: 'cifar10-lora', algorithm: 'gmc' }, 4)).toBeUndefined()
 })
 

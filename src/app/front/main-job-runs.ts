@@ -15,10 +15,14 @@ export interface MainJobChoice {
   algorithm: keyof typeof mainJobTexts.algorithms
   length: RunLength
   dataset: 'cifar10' | 'shapes10'
+  /** the Dirichlet parameter of the shards */
+  alpha: number
 }
 
 /** The recipes are tuned for so many, and all measurements include this number. */
-const DEFAULT_WORKERS = 4
+export const DEFAULT_WORKERS = 4
+/** All recipes of the start page have this α, and were measured only with it. */
+export const MEASURED_ALPHA = plannedIn({ recipe: 'cifar10-resnet20' }).alpha
 
 const withoutCifar: Record<MainJobChoice['recipe'], Draft> = {
   'cifar10-resnet20': { recipe: 'demo' },
@@ -26,10 +30,14 @@ const withoutCifar: Record<MainJobChoice['recipe'], Draft> = {
   'cifar10-lora': { recipe: 'cifar10-lora', dataset: 'shapes10' },
 }
 
-export function draftMainJob({ recipe, algorithm, length, dataset }: MainJobChoice): Draft {
+export function draftMainJob({ recipe, algorithm, length, dataset, alpha }: MainJobChoice): Draft {
   const base: Draft = dataset === 'cifar10' ? { recipe } : withoutCifar[recipe]
-  const draft: Draft =
-    plannedIn(base).algorithm.id === algorithm ? base : { ...base, 'algorithm.id': algorithm }
+  const planned = plannedIn(base)
+  const draft: Draft = {
+    ...base,
+    ...(algorithm !== planned.algorithm.id && { 'algorithm.id': algorithm }),
+    ...(alpha !== planned.alpha && { alpha: String(alpha) }),
+  }
   // There are few shapes, so a tenth of the epochs that were chosen for CIFAR-10 would be over
   // before anything is learned.
   if (draft.dataset === 'shapes10' && length === 'short')
@@ -42,9 +50,10 @@ export function draftMainJob({ recipe, algorithm, length, dataset }: MainJobChoi
  * takes them from the raw data.
  */
 export function findMeasuredRun(
-  { recipe, algorithm, length, dataset }: MainJobChoice,
+  { recipe, algorithm, length, dataset, alpha }: MainJobChoice,
   workers: number,
 ) {
+  if (alpha !== MEASURED_ALPHA) return undefined
   const runs = measuredRuns.filter(
     ({ name }) => name === `${recipe} ${algorithm} ${length} ${dataset}`,
   )

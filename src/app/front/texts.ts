@@ -1,3 +1,10 @@
+import { formatCount } from '../base/format.ts'
+
+/** More would not fit under a shard. */
+const MAX_NAMED_CLASSES = 3
+
+const formatWholePercent = (fraction: number) => `${Math.round(100 * fraction)} %`
+
 /** Two shapes of Shapes-10 are named in the plural. */
 const isMany = (thing: string) => thing === 'rows' || thing === 'columns'
 
@@ -37,6 +44,15 @@ export const mainJobTexts = {
     gmc: 'Sparse updates with global momentum',
     'gmc-plus': 'GMC with detached error feedback',
   },
+  accuracy: 'accuracy',
+  upload: 'upload',
+  percent: formatWholePercent,
+  megabytes: (bytes: number) => `${formatCount(bytes / 1e6)} MB`,
+  notMeasured: 'not measured',
+  measuredWith: (length: string, workers: number, alpha: number) =>
+    `Measured in the ${length} run with ${workers} workers at α = ${alpha}. The upload is per worker.`,
+  measuredAtOtherAlpha: (length: string, workers: number, alpha: number) =>
+    `Accuracy was measured only at α = ${alpha}. The upload is that of one of ${workers} workers in the ${length} run.`,
   paper: 'Paper',
   relatedPaper: 'Related paper',
   recording: 'Watch a recording',
@@ -44,15 +60,24 @@ export const mainJobTexts = {
     `${model} on ${hasCifar ? 'CIFAR-10' : 'the built-in images'} in your tabs`,
   lengths: { short: 'Short', full: 'Full' },
   expected: (accuracy: number, otherWorkers: number | null) =>
-    `about ${Math.round(100 * accuracy)} % accuracy${otherWorkers === null ? '' : ` with ${otherWorkers} workers`}`,
+    `about ${formatWholePercent(accuracy)} accuracy${otherWorkers === null ? '' : ` with ${otherWorkers} workers`}`,
+  unknownAccuracy: 'accuracy not measured',
+  timing: (length: string) => `${length}: timing this device…`,
   train: (tabs: number, workers: number) =>
     tabs > 1 ? `Train in ${tabs} tabs` : `Train ${workers} workers here`,
   waiting: 'Waiting for the data. Cancel',
   tabs: 'Tabs that will train',
   simulatedWorkers: 'Simulated workers that will train',
   simulatedWorker: (rank: number) => `Worker ${rank}`,
-  shards: 'Each tab gets a shard with mostly a few classes (non-IID data).',
-  alone: 'This tab is alone, so it simulates the workers. Open more, and each is a worker.',
+  classes: (names: string[]) => {
+    const named = names.slice(0, MAX_NAMED_CLASSES).join(', ')
+    const others = names.length - MAX_NAMED_CLASSES
+    return others > 0 ? `${named} and ${others} more` : named
+  },
+  alpha: (alpha: string) => `Dirichlet α = ${alpha}`,
+  shards: 'Each tab keeps its images, and sends model updates over WebRTC.',
+  alone:
+    'This tab is alone, so it simulates the workers. Open more tabs, and they train together over WebRTC.',
   moreTabs: (count: number) => `and ${count} more`,
   withoutWaiting: 'Use the built-in images instead',
   backToCifar: 'Use CIFAR-10',
@@ -64,6 +89,16 @@ export const mainJobTexts = {
     `Getting ${title}: ${Math.floor(100 * fraction)} %`,
   noCifar: 'CIFAR-10 is not available here, so the model learns drawn shapes instead.',
   noBackbone: (why: string) => `LoRA needs the pretrained model, which is not available: ${why}`,
-  device: (isOnGpu: boolean) =>
-    `Times are for this device’s ${isOnGpu ? 'GPU, with WebGPU' : 'CPU'}.`,
+}
+
+const onCpu = (reason: string) => `This tab computes on the CPU, because ${reason}.`
+
+export const deviceTexts = {
+  gpu: (adapter: string) => `This tab computes with WebGPU on ${adapter}.`,
+  ruledOut: (adapter: string) => onCpu(`WebGPU on ${adapter} was ruled out for this model`),
+  software: onCpu('this browser’s WebGPU runs only in software'),
+  insecure: onCpu('WebGPU needs https or localhost'),
+  noAdapter: onCpu('WebGPU finds no GPU here'),
+  noWebGpu: onCpu('this browser has no WebGPU'),
+  advice: 'How to use the GPU',
 }

@@ -10,15 +10,9 @@ import { withWorkers } from '../lab/run/check-run.ts'
 import { requestDataset } from '../lab/run/data-sets.ts'
 import { listAvailableTabs } from '../lab/run/own-tabs.ts'
 import { useLab } from '../lab/store.ts'
-import { draftMainJob, type MainJobChoice } from './main-job-runs.ts'
+import { draftMainJob, type MainJobChoice, MEASURED_ALPHA } from './main-job-runs.ts'
+import { changeSharedChoice, followSharedChoice, useSharedChoice } from './shared-choice.ts'
 import { mainJobTexts as words } from './texts.ts'
-
-const firstChoice: MainJobChoice = {
-  recipe: 'cifar10-resnet20',
-  algorithm: 'gt-muon',
-  length: 'short',
-  dataset: 'cifar10',
-}
 
 /** A press of the button holds only for the data set that the page named at that moment. */
 type StartRequest =
@@ -32,7 +26,8 @@ export function useMainJob() {
   const actions = useActions()
   const room = useLab((state) => state.room)
   const datasets = useLab((state) => state.datasets)
-  const [wanted, setWanted] = useState(firstChoice)
+  const wanted = useSharedChoice()
+  useEffect(followSharedChoice, [])
   const [request, setRequest] = useState<StartRequest>({ kind: 'none' })
 
   const canHaveCifar = useLab(hasCifar) || datasets.cifar10?.state === 'preparing'
@@ -59,6 +54,7 @@ export function useMainJob() {
   useEffect(() => {
     if (request.kind !== 'waiting') return
     if (request.dataset === 'cifar10' && !canHaveCifar) return setRequest({ kind: 'cifar-failed' })
+    if (request.dataset !== choice.dataset) return setRequest({ kind: 'none' })
     if (backboneState === 'unavailable') return setRequest({ kind: 'none' })
     if (backboneState === 'on-demand') return void requestDataset(backbone.folder)
     if (isDownloading || isConnecting) return
@@ -78,10 +74,9 @@ export function useMainJob() {
     actions,
   ])
 
-  const cancel = () => setRequest({ kind: 'none' })
+  const start = () => setRequest({ kind: 'waiting', dataset: choice.dataset })
   return {
     choice,
-    draft: drafts[choice.length],
     configAt: (length: RunLength) =>
       plannedIn(withWorkers(drafts[length], isAlone ? null : tabs.length)),
     tabs,
@@ -90,11 +85,18 @@ export function useMainJob() {
     backboneStatus,
     isWaitingForData: request.kind === 'waiting' && isDownloading,
     hasCifarFailed: request.kind === 'cifar-failed',
-    choose(changes: Partial<MainJobChoice>) {
-      if (changes.dataset) cancel()
-      setWanted({ ...wanted, ...changes })
+    choose: changeSharedChoice,
+    start,
+    /** Starts the run that the recording of this algorithm shows. */
+    startRecorded(algorithm: MainJobChoice['algorithm']) {
+      changeSharedChoice({
+        recipe: 'cifar10-resnet20',
+        algorithm,
+        length: 'full',
+        alpha: MEASURED_ALPHA,
+      })
+      start()
     },
-    start: () => setRequest({ kind: 'waiting', dataset: choice.dataset }),
-    cancel,
+    cancel: () => setRequest({ kind: 'none' }),
   }
 }

@@ -38,10 +38,6 @@ export default function Papers() {
 function TrackingRecording() {
   const job = useMainJob()
   const isTraining = useLab(({ run }) => isActive(run))
-  const startFullRun = () => {
-    job.choose({ algorithm: 'gt-dsum', length: 'full' })
-    job.start()
-  }
   return (
     <div className="paper-button">
       <RecordingButton
@@ -49,7 +45,7 @@ function TrackingRecording() {
         algorithm="gt-dsum"
         size="md"
         variant="filled"
-        onRun={isTraining ? undefined : startFullRun}
+        onRun={isTraining ? undefined : () => job.startRecorded('gt-dsum')}
       />
       <p className="dim" role="status">
         {job.isWaitingForData ? words.waitingForData : words.recording}

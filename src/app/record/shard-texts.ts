@@ -26,7 +26,7 @@ export const shardTexts = {
   alpha: (alpha: string) => `α = ${alpha}`,
   skewed: 'non-IID',
   even: 'IID',
-  slider: 'Dirichlet α of the next run: left is strong label skew, right is nearly IID',
+  slider: 'Dirichlet α of the next run: left is nearly IID, right is strong label skew',
   cell: (name: string, count: number, worker: string) =>
     `${name}: ${formatCount(count)} images at ${worker}`,
   accuracyCell: (percent: string, whose: string) => `Test accuracy of ${whose}: ${percent}`,

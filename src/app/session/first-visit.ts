@@ -4,6 +4,7 @@ import { browserStorage, keepsData, tabStorage } from '../base/storage.ts'
 import { leaveStartPage, showScreen, showView } from '../lab/page-actions.ts'
 import { loadRecording, loadStoredRuns, useKeptRuns } from '../lab/past-runs/kept-runs.ts'
 import { leaveReplay, openReplay } from '../lab/past-runs/replay.ts'
+import { namesStartPage } from '../lab/room/open-tab.ts'
 import {
   isInitialDraft,
   setInitialSettings,
@@ -43,7 +44,11 @@ export const simulatesForScripts = ({
  * them, and shows the last one later unless something has begun by then.
  */
 export async function greet(address: URL): Promise<void> {
+  if (namesStartPage(address)) showScreen('front')
   showLinkedPaper(address)
+  useLab.subscribe(({ screen, room }) => {
+    if (screen === 'front' && isLockedByOtherTab(room)) leaveStartPage()
+  })
   const trained = browserStorage.getItem(TRAINED_KEY) !== null
   if (!trained)
     useLab.subscribe(({ run }, before) => {
@@ -84,7 +89,6 @@ export async function greet(address: URL): Promise<void> {
   // A browser that stores nothing would show the first screen at each visit.
   if (keepsData() && !namesPaper(address)) showScreen('front')
   const stop = useLab.subscribe(({ screen, room }) => {
-    if (screen === 'front' && isLockedByOtherTab(room)) leaveStartPage()
     if (screen === 'front' || screen === 'papers') return
     stop()
     if (room.tabs.length > 1) return

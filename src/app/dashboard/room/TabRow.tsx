@@ -1,8 +1,7 @@
-import { ActionIcon, Group, Progress, TextInput, UnstyledButton } from '@mantine/core'
+import { ActionIcon, Group, Progress, TextInput } from '@mantine/core'
 import { PencilIcon } from 'lucide-react'
-import { memo, useId, useState } from 'react'
+import { memo, useState } from 'react'
 import {
-  type BackendChoice,
   hasClients,
   imagesPerStep,
   isAttacker,
@@ -16,11 +15,9 @@ import { isActive, type ShownRun } from '../../base/state.ts'
 import { stageText } from '../../base/texts/header.ts'
 import { atStep } from '../../base/texts/labels.ts'
 import { workerColor } from '../../base/theme.ts'
-import { webGpuAdvice } from '../../base/webgpu-advice.ts'
 import { typedKey } from '../../base/widgets/typed-key.ts'
 import { useActions } from '../../lab/actions-context.ts'
 import { showConnectionHelp } from '../../lab/page-actions.ts'
-import { createInvitation } from '../../lab/room/invitation.ts'
 import { swarmTexts } from '../../lab/room/texts.ts'
 import { useRateText } from '../../lab/run/live-metrics.ts'
 import { describeParticipant } from '../../lab/status.ts'
@@ -29,6 +26,7 @@ import type { Participant } from '../../record/cluster-view.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { stepTimes } from '../../record/metrics/step-times.ts'
 import { BackendLine } from './BackendLine.tsx'
+import { GpuAdvice } from './GpuAdvice.tsx'
 import { reachTexts } from './reach-words.ts'
 import { TabLines, TabName, Tags } from './TabLines.tsx'
 
@@ -218,58 +216,5 @@ function ReachTag({ peer }: { peer: string }) {
     >
       {reachTexts.tag[kind]}
     </button>
-  )
-}
-
-/** Explains on demand why this tab does not train on the GPU, and what the user can switch on. */
-const GpuAdvice = memo(function GpuAdvice({ backend }: { backend: BackendChoice }) {
-  const [open, setOpen] = useState(false)
-  const id = useId()
-  const { userAgent, maxTouchPoints } = navigator
-  const advice = webGpuAdvice({
-    backend,
-    secure: isSecureContext,
-    offered: 'gpu' in navigator,
-    userAgent,
-    maxTouchPoints,
-  })
-  if (!advice) return null
-  return (
-    <div className="gpu-advice small">
-      <UnstyledButton
-        className="more"
-        aria-expanded={open}
-        aria-controls={id}
-        onClick={() => setOpen(!open)}
-      >
-        {swarmTexts.gpu.why}
-      </UnstyledButton>
-      <div id={id} hidden={!open}>
-        <p>
-          {advice.offers} {swarmTexts.gpu.meanwhile}
-        </p>
-        <ul>
-          {advice.needsHttps && <ByHttps />}
-          {advice.steps.map((step) => (
-            <li key={step}>{step}</li>
-          ))}
-        </ul>
-      </div>
-    </div>
-  )
-})
-
-/** The https address of this lab, or how to get one. */
-function ByHttps() {
-  const { address, command } = useLab((state) => state.meeting)
-  const invitation = createInvitation(new URL(location.href), address)
-  return invitation?.secure ? (
-    <li>
-      {swarmTexts.gpu.open} <a href={invitation.url.href}>{invitation.url.origin}</a>
-    </li>
-  ) : (
-    <li>
-      {swarmTexts.gpu.serveHttps} <code>{command ?? 'node scripts/start.mjs'} --lan</code>
-    </li>
   )
 }

@@ -67,8 +67,9 @@ export function useSamples(
         // The table says what is missing, and does without images.
         () => isCurrent && setSamples(none),
       )
-    // Built-in images are drawn, which takes less time than anybody notices.
-    const timer = setTimeout(fetchSamples, partition.dataset === 'shapes10' ? 0 : SETTLED_MS)
+    // Built-in images are drawn, and a few for each worker are fetched, while a slider still moves.
+    const isQuick = partition.dataset === 'shapes10' || total !== undefined
+    const timer = setTimeout(fetchSamples, isQuick ? 0 : SETTLED_MS)
     return () => {
       isCurrent = false
       clearTimeout(timer)

@@ -1,7 +1,7 @@
 import { hasClients, isText, taskOf } from '../../../engine/index.ts'
 import { plannedIn } from '../../../library/index.ts'
 import { classNamesOf } from '../../base/datasets.ts'
-import { formatCount, formatNumber, formatPercent } from '../../base/format.ts'
+import { formatCount, formatPercent } from '../../base/format.ts'
 import { atStep, shortLabel } from '../../base/texts/labels.ts'
 import { pageTexts } from '../../base/texts/page.ts'
 import { Card } from '../../base/widgets/Card.tsx'
@@ -16,11 +16,11 @@ import { latestByClass } from '../../record/metrics/latest.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { passageTexts, shardTextsOf, shardTexts as words } from '../../record/shard-texts.ts'
 import { WorkerName } from '../room/WorkerName.tsx'
+import { AlphaSlider } from './AlphaSlider.tsx'
 import { ClientShards } from './ClientShards.tsx'
 import { Samples, useSamples } from './Samples.tsx'
 import { type Deal, useDeal } from './use-deal.ts'
 import './shards.css'
-import { Slider } from '@mantine/core'
 import { useEffect, useState } from 'react'
 
 /** With more classes than this, there is no room for images. */
@@ -205,33 +205,6 @@ function ShardTable({ deal, shards, classes, latest }: ShardTableProps) {
 }
 
 const percent = (fraction: number) => String(Math.round(100 * fraction))
-
-/** Limits of the slider, as powers of ten. */
-const [LEAST, MOST] = [-2, 2]
-const alphaAt = (power: number) => Number((10 ** -power).toPrecision(2))
-
-/**
- * A slider for the Dirichlet parameter, with more label skew to the right, as on the first screen.
- */
-function AlphaSlider({ alpha, onSlide }: { alpha: number; onSlide(alpha: number): void }) {
-  return (
-    <div className="alpha-slider">
-      <span className="number">{words.alpha(formatNumber(alpha))}</span>
-      <span className="dim">{words.even}</span>
-      <Slider
-        min={LEAST}
-        max={MOST}
-        step={0.1}
-        scale={alphaAt}
-        value={Math.min(MOST, Math.max(LEAST, -Math.log10(alpha)))}
-        onChange={(power) => onSlide(alphaAt(power))}
-        thumbLabel={words.slider}
-        thumbValueText={formatNumber(alpha)}
-      />
-      <span className="dim">{words.skewed}</span>
-    </div>
-  )
-}
 
 /** Most authors that are named of a worker. */
 const MAX_NAMED = 4

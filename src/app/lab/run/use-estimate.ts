@@ -63,6 +63,8 @@ export function useEstimate(config: RunConfig, isSimulated: boolean, waitsForUse
   }
 }
 
+export type Estimate = ReturnType<typeof useEstimate>
+
 /** `unknown`: it cannot be measured, or not now. */
 type Pace = DevicePace | 'measuring' | 'unknown'
 

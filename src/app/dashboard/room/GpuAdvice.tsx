@@ -1,0 +1,66 @@
+import { UnstyledButton } from '@mantine/core'
+import { memo, useId, useState } from 'react'
+import type { BackendChoice } from '../../../engine/index.ts'
+import { webGpuAdvice } from '../../base/webgpu-advice.ts'
+import { createInvitation } from '../../lab/room/invitation.ts'
+import { swarmTexts } from '../../lab/room/texts.ts'
+import { useLab } from '../../lab/store.ts'
+import './cluster.css'
+
+interface Props {
+  backend: BackendChoice
+  label?: string
+}
+
+/** Explains on demand why this tab does not train on the GPU, and what the user can switch on. */
+export const GpuAdvice = memo(function GpuAdvice({ backend, label = swarmTexts.gpu.why }: Props) {
+  const [open, setOpen] = useState(false)
+  const id = useId()
+  const { userAgent, maxTouchPoints } = navigator
+  const advice = webGpuAdvice({
+    backend,
+    secure: isSecureContext,
+    offered: 'gpu' in navigator,
+    userAgent,
+    maxTouchPoints,
+  })
+  if (!advice) return null
+  return (
+    <div className="gpu-advice small">
+      <UnstyledButton
+        className="more"
+        aria-expanded={open}
+        aria-controls={id}
+        onClick={() => setOpen(!open)}
+      >
+        {label}
+      </UnstyledButton>
+      <div id={id} hidden={!open}>
+        <p>
+          {advice.offers} {swarmTexts.gpu.meanwhile}
+        </p>
+        <ul>
+          {advice.needsHttps && <ByHttps />}
+          {advice.steps.map((step) => (
+            <li key={step}>{step}</li>
+          ))}
+        </ul>
+      </div>
+    </div>
+  )
+})
+
+/** The https address of this lab, or how to get one. */
+function ByHttps() {
+  const { address, command } = useLab((state) => state.meeting)
+  const invitation = createInvitation(new URL(location.href), address)
+  return invitation?.secure ? (
+    <li>
+      {swarmTexts.gpu.open} <a href={invitation.url.href}>{invitation.url.origin}</a>
+    </li>
+  ) : (
+    <li>
+      {swarmTexts.gpu.serveHttps} <code>{command ?? 'node scripts/start.mjs'} --lan</code>
+    </li>
+  )
+}
