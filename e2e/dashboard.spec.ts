@@ -3,7 +3,7 @@ import type { Page } from '@playwright/test'
 import { unzipSync } from 'fflate'
 import { violations } from './axe.ts'
 import { hasCifar, runLab } from './command-line.ts'
-import { expect, quickRun, Tab, test } from './lab-fixture.ts'
+import { expect, findPrimaryButtons, quickRun, Tab, test } from './lab-fixture.ts'
 
 test.use({ viewport: { width: 1440, height: 900 } })
 
@@ -164,6 +164,7 @@ test('a finished run shows its accuracy, and one click trains a control of it, w
     await tab.waitForPhase('finished')
     return tab.summary()
   }
+  await expect(findPrimaryButtons(page)).toHaveText(['Start'])
   const first = await train('Start')
   await expect(page.locator('.outcome-accuracy strong')).toHaveText(
     `${(100 * Number(first?.accuracy?.averaged)).toFixed(1)} %`,
@@ -172,7 +173,7 @@ test('a finished run shows its accuracy, and one click trains a control of it, w
     page.getByRole('img', { name: /% of them right/ }),
     'five images of a class are too few',
   ).toHaveCount(0)
-  await expect(button(page, 'The full run')).toBeVisible()
+  await expect(findPrimaryButtons(page)).toHaveText(['The full run'])
   expect(await train('The same without tracking')).toMatchObject({
     simulated: false,
     config: { steps: 3, algorithm: { id: 'd-psgd' } },

@@ -12,6 +12,7 @@ import { findOriginalRun, type NextRun, suggestNextRuns } from '../../lab/run/ne
 import { listAvailableTabs } from '../../lab/run/own-tabs.ts'
 import { runTexts } from '../../lab/run/texts.ts'
 import { useLab } from '../../lab/store.ts'
+import { useAnnounceSuggestion, useNextStep } from '../run/use-next-step.ts'
 
 /** Each button starts a run. The finished one stays on the plots, as every earlier run does. */
 export function NextRuns({ run }: { run: ShownRun }) {
@@ -21,6 +22,8 @@ export function NextRuns({ run }: { run: ShownRun }) {
   const original = useMemo(() => findOriginalRun(run, kept ?? []), [run, kept])
   const config = original?.config ?? run.config
   const nextRuns = useMemo(() => suggestNextRuns(config, run.config), [config, run.config])
+  useAnnounceSuggestion(nextRuns.length > 0)
+  const primaryRun = useNextStep() === 'suggested-run' ? nextRuns[0] : null
   if (nextRuns.length === 0) return null
 
   const wasSimulated = original?.simulated ?? run.simulation !== null
@@ -45,7 +48,7 @@ export function NextRuns({ run }: { run: ShownRun }) {
         <Button
           key={next.kind}
           size="compact-xs"
-          variant="light"
+          variant={next === primaryRun ? 'filled' : 'light'}
           leftSection={<PlayIcon size={12} />}
           onClick={() => start(next)}
         >

@@ -1,17 +1,32 @@
+import { useLayoutEffect } from 'react'
+import { create } from 'zustand'
 import { isActive } from '../../base/state.ts'
 import { useInterrupted } from '../../lab/past-runs/interrupted.ts'
 import { useLab } from '../../lab/store.ts'
 
 /** `lesson`: the lesson's panel has the primary button. `wait`: a run trains, and nothing is asked. */
-type NextStep = 'resume' | 'wait' | 'lesson' | 'continue' | 'start'
+type NextStep = 'resume' | 'wait' | 'lesson' | 'continue' | 'suggested-run' | 'start'
+
+const useSuggestion = create(() => ({ isShown: false }))
 
 /** What the user is expected to do next. Only the button for that is drawn as primary. */
 export function useNextStep(): NextStep {
   const hasInterruptedRun = useInterrupted(({ interrupted }) => interrupted !== null)
-  return useLab(({ run, lesson }) => {
+  const isSuggestionShown = useSuggestion(({ isShown }) => isShown)
+  return useLab(({ run, lesson, changedDuring }) => {
     if (run?.phase === 'paused') return 'resume'
     if (isActive(run)) return 'wait'
     if (lesson) return 'lesson'
-    return hasInterruptedRun ? 'continue' : 'start'
+    if (hasInterruptedRun) return 'continue'
+    // Until the form changes, Start would only repeat the run on screen.
+    return isSuggestionShown && changedDuring !== run?.id ? 'suggested-run' : 'start'
   })
+}
+
+/** Tells `useNextStep` that the calling component has a button for a suggested run. */
+export function useAnnounceSuggestion(isShown: boolean): void {
+  useLayoutEffect(() => {
+    useSuggestion.setState({ isShown })
+    return () => useSuggestion.setState({ isShown: false })
+  }, [isShown])
 }
