@@ -229,10 +229,10 @@ test('the main settings and the main view are in sight; plots share zoom and cur
     await expect(page.locator('input').and(page.getByLabel(name, { exact: true }))).toBeInViewport({
       ratio: 1,
     })
-  const [accuracy, bytes] = [/^Test accuracy/, /^Bytes sent/].map((name) =>
+  const [accuracy, bytes] = [/^Test accuracy/, /^Communication/].map((name) =>
     page.getByRole('slider', { name }),
   )
-  for (const name of ['Test accuracy', 'Accuracy against MB', 'Swarm', 'Where they pull'])
+  for (const name of ['Test accuracy', 'Communication', 'Swarm', 'Where they pull'])
     await expect(page.getByRole('region', { name, exact: true })).toBeInViewport({ ratio: 1 })
   await expect(page.locator('.conclusion')).not.toBeEmpty()
   const { x = 0, y = 0, width = 0, height = 0 } = (await accuracy.boundingBox()) ?? {}

@@ -1,6 +1,8 @@
 // What several tabs of one room do together: they meet, train, and pay for it in bytes.
+
 import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
+import { formatBytes } from '../src/app/base/format.ts'
 import type { AutomationLink } from '../src/cluster/tab/automation.ts'
 import { type PayloadByKind, payloadKinds, type RunConfigInput } from '../src/engine/index.ts'
 import { totalBytes } from '../src/p2p/index.ts'
@@ -99,6 +101,25 @@ test('tabs train together, every dashboard shows all workers, and tells the byte
   await expect(
     page.getByText('models 711.8 kB, momentum 711.8 kB, trackers 711.8 kB, headers '),
   ).toBeVisible()
+  const { framing = 0, control = 0 } = summaries[0]?.sentBytes ?? {}
+  await expect(
+    page.getByRole('list', { name: 'Sent per worker so far' }).getByRole('listitem'),
+  ).toHaveText([
+    ...['models', 'momentum', 'trackers'].map((kind) => `${kind} ${formatBytes(each / 3)}`),
+    `header overhead ${formatBytes(Math.round(framing / 3))}`,
+    `control overhead ${formatBytes(Math.round(control / 3))}`,
+    'no compression',
+  ])
+  await expect(page.getByRole('list', { name: 'Time and upload rate per worker' })).toHaveText(
+    /One step .+ ms computing .+ % coding .+ % waiting .+ %upload [\d.]+ [kM]B\/s/,
+  )
+  // The links show what the channels have counted, and that is what the browser has counted.
+  const [{ sent, received }] = paidFor
+  const onLink = formatBytes(sent.payload + received.payload)
+  await expect(page.locator('.link-label')).toHaveText([onLink, onLink])
+  await expect
+    .poll(async () => Math.max(...(await first.links()).flatMap(differences)))
+    .toBeLessThan(0.001)
   await page.getByRole('button', { name: 'Details' }).press('Enter')
   await page.getByText('Bytes between this tab and the others').press('Enter')
   for (const way of ['to', 'from']) {
@@ -106,7 +127,7 @@ test('tabs train together, every dashboard shows all workers, and tells the byte
     await expect(cells.first()).toHaveText('1.6 MB')
   }
   // A link in the drawing shows its bytes when it is focused with the keyboard.
-  const link = /^You and Tab 2: .* sent, .* received$/
+  const link = `You and Tab 2: ${formatBytes(sent.payload)} sent, ${formatBytes(received.payload)} received`
   await page.getByRole('img', { name: link }).focus()
   await expect(page.getByRole('region', { name: 'Swarm' }).getByText(link)).toBeVisible()
 

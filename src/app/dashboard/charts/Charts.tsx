@@ -34,9 +34,12 @@ import './charts.css'
 import { Group, Stack } from '@mantine/core'
 import { useMemo } from 'react'
 
+/** A run has only some of these. A lesson that names no charts has accuracy and its price. */
+const mainCharts = ['accuracy', 'testBits', 'personalized', 'bytes']
+
 /**
- * The charts and the latest numbers, over a common x axis. Accuracy and its price come first, or
- * what a lesson speaks of, above the swarm. Each earlier run adds one line to the lines of the
+ * The charts and the latest numbers, over a common x axis. Accuracy and communication come first,
+ * or what a lesson speaks of, above the swarm. Each earlier run adds one line to the lines of the
  * current run.
  * @param only the names of the only charts to show, where there is little room
  */
@@ -51,12 +54,12 @@ export function Charts({ only }: { only?: readonly string[] }) {
   const isPersonal = useLab(({ run, earlier }) =>
     [run, ...earlier].some((one) => one && isPersonalized(one.config)),
   )
-  const watched = useLab(({ lesson }) => (lesson ? getLessonStep(lesson).charts : undefined))
+  const watched = useLab(({ lesson }) => (lesson ? getLessonStep(lesson).charts : mainCharts))
   const charts = useMemo(() => {
     const all = chartsFor(task, hasMany, isPersonal && !hasMany)
-    const first = (only ?? watched ?? []).flatMap((name) =>
-      namedChartsFor(task, hasMany).filter((chart) => chart.name === name),
-    )
+    const names = only ?? watched ?? []
+    const offered = names === mainCharts ? all : namedChartsFor(task, hasMany)
+    const first = names.flatMap((name) => offered.filter((chart) => chart.name === name))
     return only && first.length > 0 ? first : [...new Set([...first, ...all])]
   }, [task, hasMany, isPersonal, watched, only])
   const id = useLab(({ run }) => run?.id)

@@ -6,6 +6,7 @@ import { pastRunTexts } from '../../lab/past-runs/texts.ts'
 import { countSimulatedWorkers } from '../../lab/run/check-run.ts'
 import { useLiveMetrics, useStaleSeconds } from '../../lab/run/live-metrics.ts'
 import { type LabState, useLab } from '../../lab/store.ts'
+import { bytes } from '../../record/charts/bytes.ts'
 import { type Chart, drawnAs, listFreezeMarks, workerLines } from '../../record/charts/chart.ts'
 import { LineChartCard } from '../../record/charts/drawing/LineChartCard.tsx'
 import type { ChartLine, EarlierLine } from '../../record/charts/drawing/props.ts'
@@ -15,11 +16,13 @@ import { workersOf } from '../../record/cluster-view.ts'
 import { departuresOf } from '../../record/departures.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { curveOf, type NamedRun } from '../../record/past-runs/earlier-runs.ts'
+import { CommunicationFacts } from './CommunicationFacts.tsx'
 
 const revisions = {
   steps: ({ stepCount }: MetricsStore) => stepCount,
   evaluations: ({ evaluationCount }: MetricsStore) => evaluationCount,
   sketches: ({ sketchCount, evaluationCount }: MetricsStore) => sketchCount + evaluationCount,
+  events: ({ takenCount }: MetricsStore) => takenCount,
 }
 
 const none: NamedRun[] = []
@@ -44,10 +47,14 @@ export const LiveChart = memo(function LiveChart({ chart, workers, earlier = non
     counted,
   )
   const { metrics, revision } = useLiveMetrics(revisions[chart.follows])
+  const run = useLab((state) => state.run)
+  const config = run?.config
+  const parameters = run?.parameters ?? null
+  const workerCount = run?.workers.length ?? 0
   // biome-ignore lint/correctness/useExhaustiveDependencies: the metrics change in place, and the revision says when
   const rows = useMemo(
-    () => chart.rows(metrics, axis, smoothing),
-    [chart, metrics, axis, smoothing, revision],
+    () => chart.rows(metrics, axis, smoothing, config && { config, parameters, workerCount }),
+    [chart, metrics, axis, smoothing, revision, config, parameters, workerCount],
   )
   const lines = useMemo(() => chart.lines(workers), [chart, workers])
   const compared = useMemo(
@@ -55,8 +62,6 @@ export const LiveChart = memo(function LiveChart({ chart, workers, earlier = non
       earlier.map((run): EarlierLine => ({ ...run, points: curveOf(run, chart, axis, smoothing) })),
     [earlier, chart, axis, smoothing],
   )
-  const run = useLab((state) => state.run)
-  const config = run?.config
   const xEnd =
     run?.phase === 'stopped' || run?.phase === 'failed' || (axis !== 'steps' && axis !== 'epochs')
       ? undefined
@@ -77,6 +82,8 @@ export const LiveChart = memo(function LiveChart({ chart, workers, earlier = non
   const references = useMemo(() => config && chart.referencesFor?.(config), [chart, config])
   const empty = useLab((state) => whyEmpty(chart, state))
   const stale = useStaleSeconds() !== null
+  const last = rows.at(-1)
+  const facts = chart === bytes && run && last && <CommunicationFacts {...{ run, metrics, last }} />
   return (
     <LineChartCard
       {...chart}
@@ -92,6 +99,7 @@ export const LiveChart = memo(function LiveChart({ chart, workers, earlier = non
       counted={counted}
       empty={!run && intro ? `${intro} ${empty}` : empty}
       stale={stale}
+      footer={facts}
     />
   )
 })

@@ -1,4 +1,7 @@
-/* Draws workers on their topology. Messages run along a link while bytes cross it. */
+/*
+ * Draws workers on their topology. A link's width and label show its bytes, and messages run along
+ * it while bytes cross it.
+ */
 
 import { useElementSize } from '@mantine/hooks'
 import { type ReactNode, useEffect, useMemo, useRef, useState } from 'react'
@@ -23,7 +26,9 @@ import {
   roundAfter,
 } from '../../record/cluster-view.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
+import { countLinkBytes } from '../../record/metrics/traffic.ts'
 import { type GraphPoint, nodePositions } from './layout.ts'
+import { computeLinkWidth, LABEL, placeLinkLabels } from './link-marks.ts'
 import type { TileSize } from './Tile.tsx'
 
 /** The tiles are made for this area. The drawing is scaled to have it, whatever its shape. */
@@ -36,6 +41,8 @@ const DASH_STEP = 7
  * them.
  */
 const MAX_FOCUSED = 16
+/** So many links are also thinner, or they would cover each other. */
+const MANY_LINKS_SCALE = 0.4
 
 interface Props {
   config: RunConfig
@@ -66,10 +73,25 @@ export function Graph({ config, run, workers, tiles, size, label, caption }: Pro
   const present = presentRound(graph, workers, run, metrics)
   const { ranks: active, beat } = useActivity(metrics, revision)
   const [pointed, setPointed] = useState<string | null>(null)
-  const links = edges.map(([i, j]) => describeLink(workers, i, j, ownLinks, run, metrics))
+  const hasSteps = run !== null && metrics.maxStep > 0
+  // biome-ignore lint/correctness/useExhaustiveDependencies: the metrics change in place, and the revision says when
+  const sent = useMemo(
+    () => (hasSteps ? countLinkBytes({ ...run, workerCount: workers.length }, metrics) : null),
+    [hasSteps, run, workers.length, metrics, revision],
+  )
+  const links = edges.map(([i, j]) => describeLink(workers, [i, j], ownLinks, run, metrics, sent))
+  const isMany = links.length > MAX_FOCUSED
+  const busiestBytes = links.reduce((most, { bytes }) => Math.max(most, bytes), 0)
+  const labelPlaces = sent && !isMany ? placeLinkLabels(edges, positions, size) : []
+  const isLabeled = !isMany && !labelPlaces.includes(null)
+  const aboutBytes = !sent
+    ? swarmTexts.linkBytes.unknown
+    : isLabeled
+      ? ''
+      : swarmTexts.linkBytes.busiest(formatBytes(busiestBytes))
   return (
     <>
-      <div ref={ref} className="swarm-graph" data-many={links.length > MAX_FOCUSED || undefined}>
+      <div ref={ref} className="swarm-graph" data-many={isMany || undefined}>
         {/* biome-ignore lint/a11y/useSemanticElements: a fieldset cannot be drawn on */}
         <svg
           viewBox={`0 0 ${width} ${height}`}
@@ -87,11 +109,16 @@ export function Graph({ config, run, workers, tiles, size, label, caption }: Pro
                 present?.links.has(link.key) !== false
               }
               isFaint={present?.links.has(link.key) === false}
-              canFocus={links.length <= MAX_FOCUSED}
+              width={computeLinkWidth(link.bytes, busiestBytes) * (isMany ? MANY_LINKS_SCALE : 1)}
+              canFocus={!isMany}
               dashOffset={-DASH_STEP * (beat % 3)}
               onPoint={setPointed}
             />
           ))}
+          {labelPlaces.map(
+            (place, i) =>
+              place && <LinkLabel key={links[i].key} {...place} bytes={links[i].bytes} />,
+          )}
           {positions.map(({ x, y }, rank) => (
             <g key={workers[rank].id} transform={`translate(${x} ${y})`}>
               {tiles[rank]}
@@ -102,7 +129,7 @@ export function Graph({ config, run, workers, tiles, size, label, caption }: Pro
       <p className="takeaway">
         {problem ??
           links.find(({ key }) => key === pointed)?.text ??
-          `${hint(config, workers, present)} ${caption}`}
+          `${hint(config, workers, present)} ${caption} ${hasSteps && links.length > 0 ? aboutBytes : ''}`}
       </p>
     </>
   )
@@ -153,6 +180,7 @@ interface LinkProps {
   isActive: boolean
   /** it belongs to another round than the latest one */
   isFaint: boolean
+  width: number
   canFocus: boolean
   dashOffset: number
   /**
@@ -168,6 +196,7 @@ function Link({
   to,
   isActive,
   isFaint,
+  width,
   canFocus,
   dashOffset,
   onPoint,
@@ -178,6 +207,7 @@ function Link({
       className="link"
       data-faint={isFaint}
       data-direct={direct}
+      strokeWidth={width}
       tabIndex={canFocus ? 0 : -1}
       role="img"
       aria-label={text}
@@ -191,6 +221,17 @@ function Link({
       {isActive && (
         <LinkLine from={from} to={to} className="link-messages" dashOffset={dashOffset} />
       )}
+    </g>
+  )
+}
+
+/** Screen readers get the amount from the link itself. */
+function LinkLabel({ x, y, bytes }: GraphPoint & { bytes: number }) {
+  return (
+    // biome-ignore lint/a11y/noAriaHiddenOnFocusable: a group of a drawing takes no focus
+    <g className="link-label" transform={`translate(${x} ${y})`} aria-hidden="true">
+      <rect x={-LABEL.width / 2} y={-LABEL.height / 2} {...LABEL} rx={LABEL.height / 2} />
+      <text>{formatBytes(bytes)}</text>
     </g>
   )
 }
@@ -269,45 +310,40 @@ interface DescribedLink {
   key: string
   ranks: [number, number]
   text: string
+  /** of vectors in this run, in both directions together; 0 if they are unknown */
+  bytes: number
   /** through message ports within one browser, without WebRTC */
   direct: boolean
 }
 
+/** @param sent bytes of this run by sender and receiver, if they are known */
 function describeLink(
   workers: Participant[],
-  i: number,
-  j: number,
-  links: LinkBytes[],
+  ranks: [number, number],
+  ownLinks: LinkBytes[],
   run: ShownRun | null,
   metrics: MetricsStore,
+  sent: number[][] | null,
 ): DescribedLink {
+  // This tab's own worker is named first.
+  const [i, j] = workers[ranks[1]].tab?.self ? ranks.toReversed() : ranks
   const [a, b] = [workers[i], workers[j]]
-  const key = linkKey(i, j)
+  const isHere = ({ id, tab }: Participant) =>
+    tab?.self || ownLinks.some((link) => link.peer === id && link.near)
+  const direct = Boolean(!a.simulated && run?.config.links === 'direct' && isHere(a) && isHere(b))
+  const link = { key: linkKey(...ranks), ranks, direct, bytes: sent ? sent[i][j] + sent[j][i] : 0 }
+  const way = direct ? ` (${swarmTexts.ways.direct})` : ''
+  const pair = `${a.tab?.self ? 'You' : a.name} and ${b.name}${way}`
+  const describeBytes = (out: number, back: number) =>
+    `${pair}: ${formatBytes(out)} sent, ${formatBytes(back)} received`
+  if (sent) return { ...link, text: describeBytes(sent[i][j], sent[j][i]) }
   if (a.simulated) {
-    const sent = [i, j].map((rank) =>
+    const [first, second] = [i, j].map((rank) =>
       formatBytes((run && metrics.workers.get(rank)?.sentBytes) ?? 0),
     )
-    return {
-      key,
-      ranks: [i, j],
-      text: `${a.name} has sent ${sent[0]} in all, ${b.name} ${sent[1]}`,
-      direct: false,
-    }
+    return { ...link, text: `${a.name} has sent ${first} in all, ${b.name} ${second}` }
   }
-  const isHere = ({ id, tab }: Participant) =>
-    tab?.self || links.some((link) => link.peer === id && link.near)
-  const direct = run?.config.links === 'direct' && isHere(a) && isHere(b)
-  const way = direct ? ` (${swarmTexts.ways.direct})` : ''
-  const self = a.tab?.self ? a : b.tab?.self ? b : null
-  const other = self === a ? b : a
-  const counted = self && links.find((link) => link.peer === other.id)
-  if (!counted)
-    return {
-      key,
-      ranks: [i, j],
-      text: `${a.name} and ${b.name}${way}: counted in their own tabs`,
-      direct,
-    }
-  const bytes = `${formatBytes(totalBytes(counted.sent))} sent, ${formatBytes(totalBytes(counted.received))} received`
-  return { key, ranks: [i, j], text: `You and ${other.name}${way}: ${bytes}`, direct }
+  const counted = a.tab?.self && ownLinks.find(({ peer }) => peer === b.id)
+  if (!counted) return { ...link, text: `${pair}: counted in their own tabs` }
+  return { ...link, text: describeBytes(totalBytes(counted.sent), totalBytes(counted.received)) }
 }

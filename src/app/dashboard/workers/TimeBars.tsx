@@ -21,6 +21,7 @@ import {
 import { emptyText } from '../charts/LiveChart.tsx'
 import { WorkerName } from '../room/WorkerName.tsx'
 import { workerTexts as words } from './texts.ts'
+import './time-parts.css'
 
 /** Number of recent steps that are averaged. */
 const WINDOW = 20

@@ -7,7 +7,7 @@ export const swarmTexts = {
   watching: 'watching',
   busy: 'busy',
   title: 'Swarm',
-  help: 'The workers, and who exchanges with whom. Each has some of its images, a bar for each class, and how well its model names the chosen class. That figure comes from few test images, so it jumps. Point at a link to see its bytes. “Details” lists every tab with its speed and backend.',
+  help: 'The workers, and who exchanges with whom. Each has some of its images, a bar for each class, and how well its model names the chosen class. That figure comes from few test images, so it jumps. A link’s width and label show the vectors that have crossed it in this run: each worker’s measured upload, divided among its receivers. Point at a link to see each direction. “Details” lists every tab with its speed and backend.',
   chosenClass: 'Class to follow',
   legend: (name: string) => `Bars are a worker’s classes, with “${name}” in red.`,
   figures: (name: string) => `Bold numbers are its accuracy on “${name}”, in percent.`,
@@ -24,6 +24,10 @@ export const swarmTexts = {
   } as Record<string, string>,
   noExchange: 'no communication',
   noExchangeHint: 'Each worker learns only from its own shard.',
+  linkBytes: {
+    busiest: (bytes: string) => `The widest link has carried ${bytes}.`,
+    unknown: 'This run’s records do not tell the bytes of each link.',
+  },
   changingHint: 'Each round uses only some of these links.',
   roundHint: (round: number) =>
     `Round ${formatCount(round)}. The faint links are used in other rounds.`,

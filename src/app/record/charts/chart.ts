@@ -8,6 +8,7 @@ import type { ShownRun } from '../../base/state.ts'
 import { workerColor } from '../../base/theme.ts'
 import type { MetricsStore } from '../metrics/metrics-store.ts'
 import type { Smoothing } from '../metrics/smoothing.ts'
+import type { RunShape } from '../metrics/traffic.ts'
 import type { ChartLine, ChartProps, FreezeMark } from './drawing/props.ts'
 import { type ChartRow, workerKey, type XAxis, xOfStep } from './rows.ts'
 import { chartTexts } from './texts.ts'
@@ -41,7 +42,8 @@ export interface Chart
    * all have the same model, do not have it
    */
   aboutWorkers?: true
-  rows(metrics: MetricsStore, axis: XAxis, smoothing: Smoothing): ChartRow[]
+  /** @param run absent for an earlier run, of which only the line of `summary` is kept */
+  rows(metrics: MetricsStore, axis: XAxis, smoothing: Smoothing, run?: RunShape): ChartRow[]
   lines(workers: ChartLine[]): ChartLine[]
   referencesFor?(config: RunConfig): ChartProps['references']
   /**
@@ -54,7 +56,7 @@ export interface Chart
   /** the x axis whatever the user chooses */
   axis?: XAxis
   /** what makes it worth drawing again */
-  follows: 'steps' | 'evaluations' | 'sketches'
+  follows: 'steps' | 'evaluations' | 'sketches' | 'events'
   /** it marks where BatchNorm freezes */
   marksFreeze?: true
   /** its lines can be smoothed */

@@ -38,8 +38,8 @@ export const workerKey = (rank: number) => `w${rank}`
 export const rawKey = (key: string) => `raw ${key}`
 
 /**
- * Keys of the worst and the best run in the row of their mean, or of the ends of a confidence
- * interval.
+ * Keys of the worst and the best run in the row of their mean, of the ends of a confidence
+ * interval, or of the edges of a layer.
  */
 export const lowKey = (key: string) => `low ${key}`
 export const highKey = (key: string) => `high ${key}`
@@ -75,6 +75,16 @@ export const sketchRows = (metrics: MetricsStore, axis: XAxis): ChartRow[] =>
     sketchedDistance,
   }))
 
+/** The steps that are drawn: those that keep the shape of the mean loss. */
+export function listDrawnSteps(metrics: MetricsStore): number[] {
+  const means = metrics.stepMeans()
+  const steps: number[] = []
+  for (let row = 0; row < means.length; row++) if (means.count(row) > 0) steps.push(row + 1)
+  const losses = steps.map((step) => means.mean(step - 1, 'loss'))
+  const chosen = largestTriangles(steps, losses, pointsPerLine(metrics.workers.size))
+  return chosen.map((index) => steps[index])
+}
+
 /**
  * What each worker reports at each step, and the mean over the workers as `mean`. Smoothed rows
  * also contain the measured values.
@@ -85,24 +95,15 @@ export function stepRows(
   smoothing: Smoothing,
   { columns, factor = 1 }: StepValue,
 ): ChartRow[] {
-  const means = metrics.stepMeans()
-  const filled: number[] = []
-  for (let row = 0; row < means.length; row++) if (means.count(row) > 0) filled.push(row)
   const workers = metrics.ranked()
   const valueAt = ({ steps }: WorkerMetrics, row: number) =>
     factor * columns.reduce((sum, column) => sum + steps.at(row, column), 0)
-  const chosen = largestTriangles(
-    filled.map((row) => row + 1),
-    filled.map((row) => means.mean(row, 'loss')),
-    pointsPerLine(workers.length),
-  )
-  const rows = chosen.map((index) => {
-    const row = filled[index]
-    return rowOf(xOfStep(metrics, axis, row + 1), row + 1, workers, (worker) => {
-      const workerRow = worker.steps.find('step', row + 1)
+  const rows = listDrawnSteps(metrics).map((step) =>
+    rowOf(xOfStep(metrics, axis, step), step, workers, (worker) => {
+      const workerRow = worker.steps.find('step', step)
       return workerRow < 0 ? undefined : valueAt(worker, workerRow)
-    })
-  })
+    }),
+  )
   if (smoothing === 'off') return rows
   const window = smoothingWindows.steps[smoothing]
   const keys = workers.map((worker) => {

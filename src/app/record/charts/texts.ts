@@ -88,6 +88,25 @@ export const chartTexts = {
     state: 'running statistics',
     framingBytes: 'headers',
   } satisfies Record<PayloadKind | 'framingBytes', string>,
+  communication: {
+    overhead: { framingBytes: 'header overhead', control: 'control overhead' },
+    training: 'all without control',
+    uncompressed: 'uncompressed',
+    amounts: 'Sent per worker so far',
+    controlUnknown: 'control overhead: counted at the finish',
+    notCompressed: 'no compression',
+    uncompressedUnknown: 'uncompressed: unknown for this run',
+    cost: 'Time and upload rate per worker',
+    step: (counted: StepOrRound, isSimulated: boolean) =>
+      isSimulated ? `Simulated ${counted}` : `One ${counted}`,
+    timeParts: {
+      compute: 'computing',
+      encode: 'coding',
+      wait: 'waiting',
+      exchange: 'coding and waiting (not recorded apart)',
+    },
+    rate: 'upload',
+  },
   /** how good the models are at the last evaluation */
   results: {
     classification: {

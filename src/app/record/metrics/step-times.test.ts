@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { stepEvent } from '../../../cluster/results/events.fixture.ts'
+import { parseRunConfig } from '../../../engine/index.ts'
 import { MetricsStore } from './metrics-store.ts'
-import { stepTimes, waitsOf } from './step-times.ts'
+import { measureStepCost, stepTimes, waitsOf } from './step-times.ts'
 import { storeOf } from './store.fixture.ts'
 
 const withSteps = (
@@ -63,4 +64,33 @@ it('sums up who waited for whom, from the last figure for each', () => {
 it('says nothing of runs without such figures, or without waiting', () => {
   expect(waitsOf(storeOf([waited(0, 1, null, null)]))).toEqual([])
   expect(waitsOf(storeOf([waited(0, 1, 1, 0)]))).toEqual([])
+})
+
+describe('measureStepCost', () => {
+  const config = parseRunConfig({ algorithm: { id: 'd-sum', localSteps: 8 } })
+  const listSteps = (length: number) => Array.from({ length }, (_, i) => i + 1)
+
+  it('takes whole rounds of the last steps, of the workers that are still there', () => {
+    const events = listSteps(50).map((step) =>
+      stepEvent(0, step, { computeMs: step < 20 ? 100 : 5, payloadBytes: 8e6 * (step >> 3) }),
+    )
+    const ofLostWorker = stepEvent(1, 1, { computeMs: 900 })
+    expect(measureStepCost(storeOf([ofLostWorker, ...events]), config)).toEqual({
+      parts: [
+        { part: 'compute', ms: 5 },
+        { part: 'encode', ms: 0.5 },
+        { part: 'wait', ms: expect.closeTo(0.5) },
+      ],
+      totalMs: 6,
+      bytesPerSecond: 2e6,
+    })
+  })
+
+  it('does not divide the exchange of an old recording', () => {
+    const old = stepEvent(0, 1, { encodeMs: Number.NaN, sendMs: Number.NaN, waitMs: Number.NaN })
+    expect(measureStepCost(storeOf([old]), config)?.parts).toEqual([
+      { part: 'compute', ms: 5 },
+      { part: 'exchange', ms: 1 },
+    ])
+  })
 })

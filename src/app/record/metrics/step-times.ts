@@ -1,4 +1,10 @@
-import { sum, type WaitedFor } from '../../../engine/index.ts'
+import {
+  meanOf,
+  type RunConfig,
+  stepsPerRound,
+  sum,
+  type WaitedFor,
+} from '../../../engine/index.ts'
 import type { MetricsStore, WorkerMetrics } from './metrics-store.ts'
 
 /**
@@ -41,6 +47,54 @@ export function stepTimes({ steps }: WorkerMetrics, window: number): StepTimes |
     totalMs: compute + exchange,
     steps: count,
   }
+}
+
+/** What a step costs, as the mean over the workers. */
+export interface StepCost {
+  /** sending counts as waiting, because the worker waits for the transport to take its frames */
+  parts: { part: Exclude<TimePart, 'send'>; ms: number }[]
+  totalMs: number
+  /** by the clock, without control messages; null while no time has passed */
+  bytesPerSecond: number | null
+}
+
+const MIN_COST_STEPS = 20
+
+/** Over the last steps, or over the whole run once it has finished. Null before the first step. */
+export function measureStepCost(metrics: MetricsStore, config: RunConfig): StepCost | null {
+  const started = metrics.ranked().filter(({ steps }) => steps.length > 0)
+  const isFinished = started.some(({ finished }) => finished !== null)
+  // Whole rounds, or the figures would jump with every exchange.
+  const roundLength = stepsPerRound(config)
+  const window = isFinished
+    ? Number.POSITIVE_INFINITY
+    : roundLength * Math.ceil(MIN_COST_STEPS / roundLength)
+  // The last steps of a worker that has left are no longer recent.
+  const workers = started.filter(({ step }) => metrics.maxStep - step < window)
+  const times = workers.flatMap((worker) => stepTimes(worker, window) ?? [])
+  const totalMs = meanOf(times.map((one) => one.totalMs))
+  if (!(totalMs > 0)) return null
+  const average = (part: TimePart) => meanOf(times.map(({ parts }) => parts[part]))
+  const exchangeParts: StepCost['parts'] =
+    average('exchange') > 0
+      ? [{ part: 'exchange', ms: totalMs - average('compute') }]
+      : [
+          { part: 'encode', ms: average('encode') },
+          { part: 'wait', ms: average('send') + average('wait') },
+        ]
+  const bytesPerSecond = meanOf(workers.map((worker) => measureUploadRate(worker, window)))
+  return {
+    parts: [{ part: 'compute', ms: average('compute') }, ...exchangeParts],
+    totalMs,
+    bytesPerSecond: Number.isFinite(bytesPerSecond) ? bytesPerSecond : null,
+  }
+}
+
+function measureUploadRate({ steps }: WorkerMetrics, window: number): number {
+  const rowBefore = steps.length - 1 - window
+  const readIncrease = (column: 'payloadBytes' | 'framingBytes' | 'seconds') =>
+    steps.last(column) - (rowBefore < 0 ? 0 : steps.at(rowBefore, column))
+  return (readIncrease('payloadBytes') + readIncrease('framingBytes')) / readIncrease('seconds')
 }
 
 /** How long a worker has waited, and how long others have waited for it. */

@@ -17,7 +17,7 @@ interface Shown {
 
 /** The charts of a run, drawn as on the screen. Empty charts are left out. */
 export function chartPicturesOf(
-  { seats, config }: KeptRun,
+  { seats, config, parameters }: KeptRun,
   metrics: MetricsStore,
   { earlier, ...chosen }: Shown,
 ): ChartPicture[] {
@@ -31,7 +31,11 @@ export function chartPicturesOf(
         xUnit,
         references: chart.referencesFor?.(config),
         freezes: listFreezeMarks(chart, config, metrics, axis),
-        rows: chart.rows(metrics, axis, smoothing),
+        rows: chart.rows(metrics, axis, smoothing, {
+          config,
+          parameters,
+          workerCount: seats.length,
+        }),
         lines: chart.lines(workers),
         earlier: earlier.map((run) => ({ ...run, points: curveOf(run, chart, axis, smoothing) })),
       }

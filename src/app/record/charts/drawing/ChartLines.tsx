@@ -24,9 +24,11 @@ export function ChartLines({ rows, lines, frame }: Props) {
     rows.some((row) => row[rawKey(key)] !== undefined),
   )
   const pointsOf = (key: string) => rows.map((row) => frame.point(row.x, row[key]))
-  const points = lines.map(({ key, ofSeeds, sparse }) =>
-    ofSeeds || sparse ? pointsOf(key).filter((point) => point !== null) : pointsOf(key),
-  )
+  const points = lines.map(({ key, ofSeeds, sparse, mayLeavePlot }) => {
+    if (!ofSeeds && !sparse && !mayLeavePlot) return pointsOf(key)
+    const known = pointsOf(key).filter((point) => point !== null)
+    return mayLeavePlot ? cutAtTop(known, frame) : known
+  })
   const bandOf = (key: string) =>
     [...pointsOf(highKey(key)), ...pointsOf(lowKey(key)).reverse()].filter(
       (point) => point !== null,
@@ -62,6 +64,15 @@ export function ChartLines({ rows, lines, frame }: Props) {
       )}
     </g>
   )
+}
+
+/** The part of a line from the origin that rises up to the top of the plot. */
+function cutAtTop(points: ChartPoint[], frame: ChartFrame): ChartPoint[] {
+  const line: ChartPoint[] = [[frame.placeOf(0), frame.height], ...points]
+  const firstAbove = line.findIndex(([, y]) => y < 0)
+  if (firstAbove < 0) return points
+  const [[fromX, fromY], [toX, toY]] = line.slice(firstAbove - 1)
+  return [...line.slice(0, firstAbove), [fromX + ((toX - fromX) * fromY) / (fromY - toY), 0]]
 }
 
 /** Workers have marks here and there along their lines, at a different offset for each worker. */

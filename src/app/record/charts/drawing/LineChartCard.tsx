@@ -1,6 +1,6 @@
 import { ActionIcon } from '@mantine/core'
 import { MaximizeIcon } from 'lucide-react'
-import { useState } from 'react'
+import { type ReactNode, useState } from 'react'
 import { Dialog } from '../../../base/widgets/Dialog.tsx'
 import { chartTexts } from '../texts.ts'
 import { setZoom, useSharedAxes } from './shared-axis.ts'
@@ -31,6 +31,11 @@ const Plot = lazy(async () => ({ default: (await loadDrawing()).ReadablePlot }))
 
 const none: EarlierLine[] = []
 
+interface Props extends ChartProps {
+  /** stands below the plot, and takes the place of its legend */
+  footer?: ReactNode
+}
+
 /**
  * A chart with thin, marked lines for the workers and bold lines for the figures over all workers.
  * The tooltip shows exact values.
@@ -55,7 +60,8 @@ export const LineChartCard = memo(function LineChartCard({
   fromZero,
   empty,
   stale,
-}: ChartProps) {
+  footer,
+}: Props) {
   // A run that begins later should find it even if the server is gone by then. A failure is shown
   // where the chart would be.
   useEffect(() => void loadDrawing().catch(logIgnored('page', 'loading the charts')), [])
@@ -94,7 +100,8 @@ export const LineChartCard = memo(function LineChartCard({
     </button>
   )
   // The title already names a single line, and the legend of the workers is below the charts.
-  const named = filled && lines.length > 1 ? lines.filter(({ rank }) => rank === null) : []
+  const listed = footer ? [] : lines
+  const named = filled && listed.length > 1 ? listed.filter(({ rank }) => rank === null) : []
   const legend = drawn && (
     <span className="plot-tools">
       <LineLegend lines={named} />
@@ -122,6 +129,7 @@ export const LineChartCard = memo(function LineChartCard({
       className={stale ? 'chart stale' : 'chart'}
     >
       {plot}
+      {footer}
       {/* The plot against bytes stands beside one that has this sentence. */}
       {hasFreeze && !logX && <p className="dim small">{chartTexts.freeze.sentence}</p>}
       {!filled && <p className={drawn ? 'empty beside-earlier' : 'empty'}>{empty}</p>}
@@ -135,13 +143,14 @@ export const LineChartCard = memo(function LineChartCard({
         <span className="plot-tools">
           <LineLegend
             lines={[
-              ...(lines.length > MAX_NAMED ? named : lines),
+              ...(lines.length > MAX_NAMED ? named : listed),
               ...earlier.map(({ id, name, look }) => ({ ...look, key: id, name, width: 2 })),
             ]}
           />
           {zoomOut}
         </span>
         {plot || <p className="empty">{empty}</p>}
+        {footer}
       </Dialog>
     </Card>
   )

@@ -6,6 +6,7 @@ import { FreezeMarks } from './FreezeMarks.tsx'
 import type { ChartFrame } from './frame.ts'
 import type { ChartProps, EarlierLine } from './props.ts'
 import { ReferencePoints } from './ReferencePoints.tsx'
+import { StackedLayers } from './StackedLayers.tsx'
 import type { Zoom } from './shared-axis.ts'
 
 interface Props
@@ -60,8 +61,9 @@ export const Plot = ({
       }
     >
       <FreezeMarks freezes={freezes} frame={frame} />
+      <StackedLayers rows={rows} layers={lines.filter(({ isLayer }) => isLayer)} frame={frame} />
       <EarlierLines earlier={earlier} frame={frame} />
-      <ChartLines rows={rows} lines={lines} frame={frame} />
+      <ChartLines rows={rows} lines={lines.filter(({ isLayer }) => !isLayer)} frame={frame} />
       {incidents.map(({ x, text }, i) => {
         const [at, line] = [frame.placeOf(x), incidents.length - i]
         return (

@@ -1,7 +1,7 @@
 import { useElementSize } from '@mantine/hooks'
 import { type KeyboardEvent, type PointerEvent, useState } from 'react'
 import { formatNumber } from '../../../base/format.ts'
-import type { ChartRow } from '../rows.ts'
+import { type ChartRow, highKey } from '../rows.ts'
 import { chartTexts } from '../texts.ts'
 import { EDGE, lineArea } from './Axes.tsx'
 import { type ChartPlace, ChartTooltip, valuesText } from './ChartTooltip.tsx'
@@ -174,8 +174,8 @@ function ValuesAt({
   return (
     <>
       <line x1={x} x2={x} y2={frame.height} stroke="var(--axis)" />
-      {lines.map(({ key, color }) => {
-        const point = frame.point(place.x, place[key])
+      {lines.map(({ key, color, isLayer }) => {
+        const point = frame.point(place.x, place[isLayer ? highKey(key) : key])
         return point && <circle key={key} cx={point[0]} cy={point[1]} r={2.5} fill={color} />
       })}
     </>

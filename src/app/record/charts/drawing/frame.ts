@@ -43,6 +43,9 @@ export interface ChartFrame {
 /** Share of the height that a log axis reserves at its bottom for values of 0. */
 const ZERO_FOOT = 1 / 7
 
+/** A line that may leave the plot stretches the axis to at most this multiple of the others. */
+const MAX_HEADROOM = 1.5
+
 export function frameOf(
   {
     rows,
@@ -159,7 +162,7 @@ function extent(
     if (value < min) min = value
     if (value > max) max = value
   }
-  for (const { key } of lines) {
+  for (const { key } of lines.filter(({ mayLeavePlot }) => !mayLeavePlot)) {
     const keys = [key, rawKey(key), lowKey(key), highKey(key)]
     for (const row of within(
       rows.filter((row) => row[key] !== undefined),
@@ -167,6 +170,9 @@ function extent(
     ))
       for (const one of keys) take(row[one])
   }
+  const ceiling = MAX_HEADROOM * max
+  for (const { key } of lines.filter(({ mayLeavePlot }) => mayLeavePlot))
+    for (const row of within(rows, zoom)) take(Math.min(row[key] ?? Number.NaN, ceiling))
   for (const { points } of earlier)
     for (const { y, raw } of within(points, zoom)) {
       take(y)

@@ -23,6 +23,10 @@ export interface ChartLine {
   ofSeeds?: boolean
   /** its rows may have a confidence interval, which is drawn as a band */
   hasInterval?: boolean
+  /** an area of a stack, whose edges are in the rows too */
+  isLayer?: boolean
+  /** it may be far above the other lines, and then leaves the plot instead of flattening them */
+  mayLeavePlot?: boolean
 }
 
 /** The curve of an earlier run. Its points have their own steps and positions along the x axis. */

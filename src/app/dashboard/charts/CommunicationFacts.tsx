@@ -1,0 +1,80 @@
+/* What stands below the plot of the communication: the amounts so far, and what they cost. */
+
+import { countedIn } from '../../../engine/index.ts'
+import { formatBytes, formatNumber, formatPercent } from '../../base/format.ts'
+import type { ShownRun } from '../../base/state.ts'
+import { bytes } from '../../record/charts/bytes.ts'
+import type { ChartRow } from '../../record/charts/rows.ts'
+import { chartTexts } from '../../record/charts/texts.ts'
+import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
+import { measureStepCost } from '../../record/metrics/step-times.ts'
+import { sendsLessThanFloat32 } from '../../record/metrics/traffic.ts'
+import '../workers/time-parts.css'
+import './communication.css'
+
+const texts = chartTexts.communication
+
+interface Props {
+  run: ShownRun
+  metrics: MetricsStore
+  /** the last row of the plot */
+  last: ChartRow
+}
+
+export function CommunicationFacts({ run, metrics, last }: Props) {
+  const layers = bytes.lines([]).filter(({ key, isLayer }) => isLayer && last[key] !== undefined)
+  return (
+    <div className="communication-facts">
+      <ul aria-label={texts.amounts}>
+        {layers.map(({ key, name, color }) => (
+          <li key={key}>
+            <i style={{ background: color }} /> {name} <b>{bytes.format(last[key] ?? 0)}</b>
+          </li>
+        ))}
+        {last.control === undefined && <li>{texts.controlUnknown}</li>}
+        <Uncompressed run={run} megabytes={last.uncompressed} />
+      </ul>
+      <StepCost run={run} metrics={metrics} />
+    </div>
+  )
+}
+
+function Uncompressed({ run, megabytes }: { run: ShownRun; megabytes: number | undefined }) {
+  if (!sendsLessThanFloat32(run.config)) return <li>{texts.notCompressed}</li>
+  if (megabytes === undefined) return <li>{texts.uncompressedUnknown}</li>
+  return (
+    <li>
+      <i className="dotted" /> {texts.uncompressed} <b>{bytes.format(megabytes)}</b>
+    </li>
+  )
+}
+
+function StepCost({ run, metrics }: Omit<Props, 'last'>) {
+  const cost = measureStepCost(metrics, run.config)
+  if (!cost) return null
+  const { parts, totalMs, bytesPerSecond } = cost
+  return (
+    <ul className="step-cost" aria-label={texts.cost}>
+      <li>
+        {texts.step(countedIn(run.config), run.simulation !== null)}{' '}
+        <b>{formatNumber(totalMs)} ms</b>
+      </li>
+      {parts.map(({ part, ms }) => (
+        <li key={part}>
+          <i className="time-part" data-part={part} /> {texts.timeParts[part]}{' '}
+          <b>{formatPercent(ms / totalMs)}</b>
+        </li>
+      ))}
+      <li className="cost-bar" aria-hidden="true">
+        {parts.map(({ part, ms }) => (
+          <span key={part} className="time-part" data-part={part} style={{ flex: ms / totalMs }} />
+        ))}
+      </li>
+      {bytesPerSecond !== null && (
+        <li>
+          {texts.rate} <b>{formatBytes(Math.round(bytesPerSecond))}/s</b>
+        </li>
+      )}
+    </ul>
+  )
+}
