@@ -101,17 +101,16 @@ test('tabs train together, every dashboard shows all workers, and tells the byte
   await expect(
     page.getByText('models 711.8 kB, momentum 711.8 kB, trackers 711.8 kB, headers '),
   ).toBeVisible()
+  const communication = page.getByRole('region', { name: 'Communication' })
   const { framing = 0, control = 0 } = summaries[0]?.sentBytes ?? {}
-  await expect(
-    page.getByRole('list', { name: 'Sent per worker so far' }).getByRole('listitem'),
-  ).toHaveText([
+  await expect(communication.getByRole('listitem')).toHaveText([
     ...['models', 'momentum', 'trackers'].map((kind) => `${kind} ${formatBytes(each / 3)}`),
     `header overhead ${formatBytes(Math.round(framing / 3))}`,
     `control overhead ${formatBytes(Math.round(control / 3))}`,
     'no compression',
   ])
-  await expect(page.getByRole('list', { name: 'Time and upload rate per worker' })).toHaveText(
-    /One step .+ ms computing .+ % coding .+ % waiting .+ %upload [\d.]+ [kM]B\/s/,
+  await expect(communication).toContainText(
+    /One step .+ msupload [\d.]+ [kM]B\/s computing .+ % coding .+ % waiting .+ %/,
   )
   // The links show what the channels have counted, and that is what the browser has counted.
   const [{ sent, received }] = paidFor

@@ -25,7 +25,7 @@ export function CommunicationFacts({ run, metrics, last }: Props) {
   const layers = bytes.lines([]).filter(({ key, isLayer }) => isLayer && last[key] !== undefined)
   return (
     <div className="communication-facts">
-      <ul aria-label={texts.amounts}>
+      <ul>
         {layers.map(({ key, name, color }) => (
           <li key={key}>
             <i style={{ background: color }} /> {name} <b>{bytes.format(last[key] ?? 0)}</b>
@@ -54,27 +54,36 @@ function StepCost({ run, metrics }: Omit<Props, 'last'>) {
   if (!cost) return null
   const { parts, totalMs, bytesPerSecond } = cost
   return (
-    <ul className="step-cost" aria-label={texts.cost}>
-      <li>
-        {texts.step(countedIn(run.config), run.simulation !== null)}{' '}
-        <b>{formatNumber(totalMs)} ms</b>
-      </li>
-      {parts.map(({ part, ms }) => (
-        <li key={part}>
-          <i className="time-part" data-part={part} /> {texts.timeParts[part]}{' '}
-          <b>{formatPercent(ms / totalMs)}</b>
-        </li>
-      ))}
-      <li className="cost-bar" aria-hidden="true">
+    <div className="step-cost">
+      <p>
+        <span>
+          {texts.step(countedIn(run.config), run.simulation !== null)}{' '}
+          <b>{formatNumber(totalMs)} ms</b>
+        </span>
+        <span className="cost-bar" aria-hidden="true">
+          {parts.map(({ part, ms }) => (
+            <span
+              key={part}
+              className="time-part"
+              data-part={part}
+              style={{ flex: ms / totalMs }}
+            />
+          ))}
+        </span>
+        {bytesPerSecond !== null && (
+          <span>
+            {texts.rate} <b>{formatBytes(Math.round(bytesPerSecond))}/s</b>
+          </span>
+        )}
+      </p>
+      <p>
         {parts.map(({ part, ms }) => (
-          <span key={part} className="time-part" data-part={part} style={{ flex: ms / totalMs }} />
+          <span key={part}>
+            <i className="time-part" data-part={part} /> {texts.timeParts[part]}{' '}
+            <b>{formatPercent(ms / totalMs)}</b>
+          </span>
         ))}
-      </li>
-      {bytesPerSecond !== null && (
-        <li>
-          {texts.rate} <b>{formatBytes(Math.round(bytesPerSecond))}/s</b>
-        </li>
-      )}
-    </ul>
+      </p>
+    </div>
   )
 }

@@ -92,11 +92,9 @@ export const chartTexts = {
     overhead: { framingBytes: 'header overhead', control: 'control overhead' },
     training: 'all without control',
     uncompressed: 'uncompressed',
-    amounts: 'Sent per worker so far',
     controlUnknown: 'control overhead: counted at the finish',
     notCompressed: 'no compression',
     uncompressedUnknown: 'uncompressed: unknown for this run',
-    cost: 'Time and upload rate per worker',
     step: (counted: StepOrRound, isSimulated: boolean) =>
       isSimulated ? `Simulated ${counted}` : `One ${counted}`,
     timeParts: {
