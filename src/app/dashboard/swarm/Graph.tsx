@@ -33,6 +33,8 @@ import type { TileSize } from './Tile.tsx'
 
 /** The tiles are made for this area. The drawing is scaled to have it, whatever its shape. */
 const AREA = 560 * 290
+/** Two of the largest tiles fit side by side, with a link's label between them. */
+const MIN_WIDTH = 466
 /** A third of the distance between two messages on a link. */
 const DASH_STEP = 7
 
@@ -61,7 +63,7 @@ export function Graph({ config, run, workers, tiles, size, label, caption }: Pro
   const { edges, problem } = edgesOf(graph, workers)
   const { ref, ...pixels } = useElementSize()
   const width = Math.max(
-    440,
+    MIN_WIDTH,
     Math.min(640, Math.sqrt((AREA * pixels.width) / pixels.height) || 560),
   )
   const height = AREA / width
