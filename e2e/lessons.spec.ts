@@ -1,5 +1,9 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { encodeLesson } from '../src/app/lab/lessons/code.ts'
+import { allLessons, cifarEditions } from '../src/app/lab/lessons/library/index.ts'
+import { isAssignment, type LessonStep } from '../src/app/lab/lessons/schema.ts'
+import { swarmTexts } from '../src/app/lab/room/texts.ts'
+import { namedChartsFor } from '../src/app/record/charts/index.ts'
 import { CONFIG_VERSION } from '../src/engine/index.ts'
 import { hasCifar, runLab } from './command-line.ts'
 import { expect, quickRun, Tab, test } from './lab-fixture.ts'
@@ -257,3 +261,74 @@ test('three tabs share the runs of an assignment, and what one of them hands in 
   ])
   await expect(check.getByText(/Eve, “α = 100”: accuracy 99.9 % instead of/)).toBeVisible()
 })
+
+/** The titles of the panels that steps name. */
+const panelTitles = new Map([
+  ...[
+    ...namedChartsFor('classification'),
+    ...namedChartsFor('classification', true),
+    ...namedChartsFor('language-modeling'),
+  ].map(({ name, title }): [string, string | RegExp] => [name, title]),
+  ['swarm', swarmTexts.title],
+  ['pull', 'Where they pull'],
+  ['shards', /^Who has|^Per-class accuracy|clients/i],
+  ['numbers', 'Latest numbers'],
+  ['tabs', 'Tabs'],
+])
+
+/** Lists the elements that the window or an ancestor cuts off, or that something else covers. */
+const listOutOfSight = (elements: Element[]) =>
+  elements
+    .filter((element) => {
+      const { left, right, top, bottom } = element.getBoundingClientRect()
+      const shows = (y: number) =>
+        element.contains(document.elementFromPoint((left + right) / 2, y))
+      return left < 0 || right > innerWidth || !shows(top + 2) || !shows(bottom - 2)
+    })
+    .map((element) => element.ariaLabel ?? element.textContent?.slice(0, 40))
+
+async function expectStepInSight(tab: Tab, step: LessonStep, place: string): Promise<void> {
+  const panel = panelOf(tab)
+  const panels = tab.page.locator('.step-grid > section')
+  await expect(panel.getByRole('heading', { level: 3 })).toContainText(step.title)
+  await expect(panels, place).toHaveCount(step.panels?.length ?? 0)
+  for (const [i, name] of step.panels?.entries() ?? [])
+    await expect(panels.nth(i), place).toHaveAccessibleName(panelTitles.get(name) ?? name)
+  const text = panel.locator(':scope > p[dir], .watch')
+  const buttons = panel.locator('.trials button, .lesson-steps button')
+  const needed = text.or(buttons).or(panels)
+  await expect(buttons.filter({ hasText: 'Start this run' })).toHaveCount(1)
+  expect.soft(await needed.evaluateAll(listOutOfSight), place).toEqual([])
+}
+
+for (const [width, height, minLinePx] of [
+  [1280, 720, 21],
+  [1920, 1080, 32],
+])
+  test(`at ${width}x${height}, every step of every lesson shows its text, its buttons and its panels without scrolling`, async ({
+    openTabs,
+  }) => {
+    const [tab] = await openTabs(1, '?lesson=what-gossip-averaging-does&step=1')
+    const { page } = tab
+    await page.setViewportSize({ width, height })
+    const linePx = await panelOf(tab)
+      .locator('.watch')
+      .evaluate(
+        (text) => Number.parseFloat(getComputedStyle(text).lineHeight) * text.currentCSSZoom,
+      )
+    expect(linePx).toBeGreaterThanOrEqual(minLinePx)
+    for (const lesson of [...allLessons(), ...cifarEditions()])
+      for (const [i, step] of lesson.steps.entries()) {
+        // An assignment is done at a desk, and its view is the table of its runs.
+        expect(step.panels !== undefined).toBe(!isAssignment(lesson))
+        // As with the browser's Back button, the page follows its address without loading anew.
+        await page.evaluate(
+          (query) => {
+            history.pushState(null, '', query)
+            dispatchEvent(new PopStateEvent('popstate'))
+          },
+          `?lesson=${lesson.id}&step=${i + 1}`,
+        )
+        await expectStepInSight(tab, step, `${lesson.id}, step ${i + 1}`)
+      }
+  })

@@ -22,8 +22,9 @@ export const useDarkScreen = create<{ mayGoDark: 'no' | 'until tapped' | 'yes' }
   mayGoDark: 'no',
 }))
 
+export const ONE_AREA_QUERY = '(max-width: 767px)'
+
 /**
  * Whether the screen is as narrow as a phone's, which shows one area of the dashboard at a time.
  */
-export const isOneArea = (): boolean =>
-  globalThis.matchMedia?.('(max-width: 767px)').matches ?? false
+export const isOneArea = (): boolean => globalThis.matchMedia?.(ONE_AREA_QUERY).matches ?? false

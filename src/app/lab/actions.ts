@@ -6,6 +6,7 @@
 import type { Run, Tab } from '../../cluster/index.ts'
 import { parseRunConfig, type RunConfigInput, usesBackbone } from '../../engine/index.ts'
 import type { LabActions, Launch } from './action-types.ts'
+import { isAssignment } from './lessons/schema.ts'
 import { logAndRethrow, logErrors } from './log-errors.ts'
 import { setSimulated } from './page-actions.ts'
 import { continueFromFile, continueInterrupted } from './past-runs/continue-run.ts'
@@ -44,7 +45,13 @@ export function createActions(
     } = await applyExtras(request)
     // The pretrained backbone may still be downloading.
     if (usesBackbone(config)) await waitForBackbone()
-    if (simulated) return simulation.start(parseRunConfig(config), savedWorkers, userExamples)
+    // A lesson's curves begin at step 0. Its settings stay as its links and stored runs have them.
+    const { lesson } = useLab.getState()
+    const evaluatesAtStart = lesson !== null && !isAssignment(lesson.lesson)
+    if (simulated)
+      return simulation.start(parseRunConfig(config), savedWorkers, userExamples, {
+        evaluatesAtStart,
+      })
     // An extra may have its own request to the host, such as one that announces imported weights.
     if (startInRoom) return startInRoom()
     return tab.coordinator.start(config, savedWorkers, request.earlierEvents)

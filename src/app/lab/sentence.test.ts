@@ -10,11 +10,16 @@ import { describeSituation, summarizeNextRun } from './sentence.ts'
 const room = (count: number) =>
   roomWith(Array.from({ length: count }, (_, rank) => memberOf(String(rank + 1), rank)))
 const run = (phase: ShownPhase, message = '') => runWith(['1', '2'], phase, { message })
-const evaluated = (averagedAccuracy: number, accuracies: number[], consensusDistance = 1) => {
+const evaluated = (
+  averagedAccuracy: number,
+  accuracies: number[],
+  consensusDistance = 1,
+  step = 10,
+) => {
   const metrics = new MetricsStore()
   accuracies.forEach((accuracy, rank) => {
     metrics.add(
-      evaluationEvent(rank, 10, {
+      evaluationEvent(rank, step, {
         accuracy,
         averagedAccuracy,
         consensusDistance,
@@ -293,4 +298,20 @@ it('says how well the models of text write', () => {
   }
   expect(at(5)).toMatch(/still babble: their test loss is 5\.00 bits per character/)
   expect(at(2.5)).toMatch(/write words/)
+})
+
+it('calls models equal only if the topology makes them so, and not before the first step', () => {
+  const describeOn = (topology: 'ring' | 'complete', step: number) =>
+    describeSituation({
+      room: room(4),
+      run: runWith(['1', '2', '3', '4'], 'running', {
+        config: parseRunConfig({ workers: 4, topology, algorithm: { id: 'd-sum' } }),
+      }),
+      metrics: evaluated(0.1, [0.1, 0.1, 0.1, 0.1], 0, step),
+      draft: {},
+      simulated: false,
+    })
+  expect(describeOn('ring', 0)).toMatch(/^Each worker trains on its own/)
+  expect(describeOn('ring', 10)).not.toMatch(/all models are equal/)
+  expect(describeOn('complete', 10)).toMatch(/all models are equal/)
 })

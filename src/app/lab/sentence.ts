@@ -13,7 +13,7 @@ import { formatBits, formatBytes, formatCount, formatPercent, isolated } from '.
 import { isActive, isLockedByOtherTab, type ShownRun } from '../base/state.ts'
 import { fieldLabel, shortLabel, stepsText } from '../base/texts/labels.ts'
 import { pageTexts } from '../base/texts/page.ts'
-import { fewNames, freeTabs } from '../record/cluster-view.ts'
+import { averagesWithAll, fewNames, freeTabs } from '../record/cluster-view.ts'
 import { chanceAmong, ownTests } from '../record/conclusion.ts'
 import { isAgreement, latestResult } from '../record/metrics/latest.ts'
 import type { MetricsStore } from '../record/metrics/metrics-store.ts'
@@ -157,12 +157,13 @@ function describeProgress(
     return `In each round, ${formatCount(config.clientsPerRound)} of ${formatCount(config.clients)} clients learn from their own ${nounsOf(config.dataset).data}. Then their updates are aggregated into the global model.`
   if (workers.length === 1)
     return `One worker is training alone, so no bytes are sent.${givesTips ? ` ${suggestMoreWorkers(simulation)} and start again to see gossip.` : ''}`
-  if (!result)
+  // At step 0, all have the same untrained model, about which there is nothing to say.
+  if (!result || result.step === 0)
     return `Each worker trains on its own ${nounsOf(config.dataset).data} and ${exchanging[partners]}.`
   const task = taskOf(config)
   if (task === 'language-modeling') return describeTextProgress(result)
   if (task === 'regression')
-    return `After an upload of ${formatBytes(result.sentBytes)} per worker, R² is ${formatPercent((result.regression?.r2 ?? result.accuracy).mean)} on average. ${describeDistance(result)}.`
+    return `After an upload of ${formatBytes(result.sentBytes)} per worker, R² is ${formatPercent((result.regression?.r2 ?? result.accuracy).mean)} on average. ${describeDistance(result, config)}.`
   const { mean, worst, averaged } = result.accuracy
   const chance = chanceAmong(mean, result.tested?.fewest ?? ownTests(config))
   if (
@@ -174,9 +175,9 @@ function describeProgress(
   if (config.partition === 'dirichlet' && mean - worst > Math.max(0.08, chance))
     return `The worst worker is ${formatPercent(mean - worst)} below the mean. “${shardTexts.accuracyTitle}” shows which classes it misses.`
   if (partners === 'nobody')
-    return `Without sending a byte, the workers reach ${formatPercent(mean)} test accuracy on average. ${describeDistance(result)}.`
+    return `Without sending a byte, the workers reach ${formatPercent(mean)} test accuracy on average. ${describeDistance(result, config)}.`
   const latest = result.averagedStep === result.step ? (averaged ?? mean) : mean
-  return `After an upload of ${formatBytes(result.sentBytes)} per worker, test accuracy is ${formatPercent(latest)}. ${describeDistance(result)}.`
+  return `After an upload of ${formatBytes(result.sentBytes)} per worker, test accuracy is ${formatPercent(latest)}. ${describeDistance(result, config)}.`
 }
 
 /**
@@ -194,10 +195,12 @@ function describeTextProgress({ loss }: RunResult): string {
 const suggestMoreWorkers = (simulation: ShownRun['simulation']) =>
   simulation ? 'Choose more workers' : 'Open another tab'
 
-const describeDistance = ({ consensusDistance }: RunResult) =>
-  consensusDistance !== null && isAgreement(consensusDistance)
+function describeDistance({ consensusDistance }: RunResult, config: RunConfig): string {
+  const areEqual = consensusDistance !== null && isAgreement(consensusDistance)
+  return areEqual && averagesWithAll(config)
     ? 'After each round all models are equal, because every worker averages with every other'
     : 'The consensus distance shows how far apart the models are'
+}
 
 /**
  * The conclusion above the charts says what the run has shown, so this is only about what to do

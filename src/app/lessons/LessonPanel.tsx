@@ -1,4 +1,3 @@
-import trackingRound from '../../../docs/figures/tracking-round.svg?no-inline'
 import { isEmbedded } from '../base/embedded.ts'
 import { isActive, isLockedByOtherTab } from '../base/state.ts'
 import { useStart } from '../dashboard/run/use-start.ts'
@@ -21,6 +20,7 @@ import {
   chooseTrial,
   enterStep,
   findChosenTrial,
+  getShownPanels,
   isSimulated,
   leaveLesson,
 } from '../lab/lessons/visit.ts'
@@ -31,10 +31,11 @@ import { useLab } from '../lab/store.ts'
 import { writeUrl } from '../lab/url-state.ts'
 import { goToShown } from './follow-class.ts'
 import { LESSONS_BUTTON } from './LessonMenu.tsx'
+import { TrackingDiagram } from './TrackingDiagram.tsx'
 import './lessons.css'
 import { Button, Group, Progress, Stack } from '@mantine/core'
 import { CheckIcon, FolderPlusIcon, PlayIcon } from 'lucide-react'
-import { type RefObject, useEffect, useMemo, useRef } from 'react'
+import { type ReactNode, type RefObject, useEffect, useMemo, useRef } from 'react'
 
 /**
  * The lesson beside the charts: what to read, what to try, and what to watch. Whoever has left the
@@ -73,25 +74,26 @@ function OpenLesson({
   const { lesson, step: index } = place
   const step = getLessonStep(place)
   const count = lesson.steps.length
+  const hasPanels = useLab((state) => !isEmbedded && getShownPanels(state) !== null)
   const isIdle = useLab(({ run }) => !isActive(run))
   const isDone = isIdle && progress.tried[chosen] === true && progress.next === null
   return (
     <section className="card lesson" aria-label={lessonTexts.lessons.lesson}>
       <header>
-        <span className="caption">{lessonTexts.lessons.lesson}</span>
+        <h2 dir="auto">{lesson.title}</h2>
         {!isEmbedded && (
           <button type="button" className="plain" onClick={leaveLesson}>
             {lessonTexts.lessons.leave}
           </button>
         )}
       </header>
-      <h2 dir="auto">{lesson.title}</h2>
-      {index === 0 && (
-        <p className="dim small">{lessonTexts.lessons.about(lesson.audience, minutesOf(lesson))}</p>
-      )}
-      <ForAll place={place} />
       <Stack gap={4} className="small">
-        <span className="dim">{lessonTexts.lessons.step(index + 1, count)}</span>
+        <Group className="dim" justify="space-between" gap={8}>
+          <span>{lessonTexts.lessons.step(index + 1, count)}</span>
+          {index === 0 && (
+            <span>{lessonTexts.lessons.about(lesson.audience, minutesOf(lesson))}</span>
+          )}
+        </Group>
         <Progress size={4} value={(100 * (index + 1)) / count} aria-hidden="true" />
       </Stack>
       {/* The heading gets the focus when the step changes, so a screen reader reads the number of the step with the title. */}
@@ -99,13 +101,16 @@ function OpenLesson({
         <span className="visually-hidden">{lessonTexts.lessons.step(index + 1, count)}: </span>
         <bdi>{step.title}</bdi>
       </h3>
-      {progress.missing && <Missing place={place} variant={progress.missing} />}
       {step.text.map((paragraph) => (
         <p key={paragraph} dir="auto">
           {paragraph}
         </p>
       ))}
-      {step.diagram && <img src={trackingRound} alt={lessonTexts.lessons.trackingRound} />}
+      {step.watch && (
+        <p className="note watch">
+          <strong>{lessonTexts.lessons.watch}:</strong> {step.watch}
+        </p>
+      )}
       {step.links.map(({ label, page }) => (
         <a key={page} href={page} target="_blank" rel="noopener">
           {label}
@@ -113,26 +118,29 @@ function OpenLesson({
       ))}
       {step.tabs && <OpenTab />}
       <Trials place={place} chosen={chosen} tried={progress.tried} />
-      {step.watch && (
-        <p className="note">
-          <strong>{lessonTexts.lessons.watch}:</strong> {step.watch}
-        </p>
-      )}
-      {!follows && <StartButton place={place} chosen={chosen} progress={progress} />}
+      {progress.missing && <Missing place={place} variant={progress.missing} />}
+      <ForAll place={place} />
       {step.seen && (
-        <details key={index}>
+        <details key={index} onToggle={({ currentTarget }) => reveal(currentTarget)}>
           <summary>{lessonTexts.lessons.seen}</summary>
           <p>{step.seen}</p>
         </details>
       )}
+      {step.diagram && !hasPanels && <TrackingDiagram />}
       <Slot name="lessonStep" given={{ place }} />
       {index === count - 1 && lesson.conclusion && (
         <LessonConclusion text={lesson.conclusion} progress={progress} />
       )}
-      {!follows && <StepNavigation place={place} isDone={isDone} />}
+      {!follows && (
+        <StepNavigation place={place} isDone={isDone}>
+          <StartButton place={place} chosen={chosen} progress={progress} />
+        </StepNavigation>
+      )}
     </section>
   )
 }
+
+const reveal = (element: HTMLElement | null) => element?.scrollIntoView({ block: 'nearest' })
 
 function useProgress(place: LessonPosition): LessonProgress {
   const run = useLab((state) => state.run)
@@ -179,7 +187,7 @@ function Missing({
     chooseTrial(there, trial)
   }
   return (
-    <p className="note warn">
+    <p className="note warn small">
       {lessonTexts.lessons.missing(label)}{' '}
       <button type="button" className="plain" onClick={go}>
         {lessonTexts.lessons.toMissing(step + 1)}
@@ -201,9 +209,18 @@ function LessonConclusion({
 }) {
   const { conclusion, conclusionAnyway, missing: runFirst } = lessonTexts.lessons
   const first = missing ?? next
+  const isRunning = useLab(({ run }) => isActive(run))
+  const isReady = !first && !isRunning
+  const note = useRef<HTMLDivElement>(null)
+  // It lies below the step's text, which has been read by the end of the last run.
+  const wasRunning = useRef(false)
+  useEffect(() => {
+    if (isReady && wasRunning.current && !isEmbedded) reveal(note.current)
+    wasRunning.current = isRunning
+  }, [isReady, isRunning])
   if (!first)
     return (
-      <div className="note">
+      <div ref={note} className="note">
         <strong>{conclusion}</strong>
         <p dir="auto">{text}</p>
       </div>
@@ -220,8 +237,19 @@ function LessonConclusion({
   )
 }
 
-/** @param isDone all runs of the step have been run, so that going on is the main thing to do */
-function StepNavigation({ place, isDone }: { place: LessonPosition; isDone: boolean }) {
+/**
+ * Previous and Next, with the step's own button between them.
+ * @param isDone all runs of the step have been run, so that going on is the main thing to do
+ */
+function StepNavigation({
+  place,
+  isDone,
+  children,
+}: {
+  place: LessonPosition
+  isDone: boolean
+  children: ReactNode
+}) {
   const { step: index } = place
   const variant = isDone ? 'filled' : 'light'
   const count = place.lesson.steps.length
@@ -229,7 +257,9 @@ function StepNavigation({ place, isDone }: { place: LessonPosition; isDone: bool
     <Group
       className="lesson-steps"
       component="nav"
-      justify="space-between"
+      gap={6}
+      align="end"
+      wrap="nowrap"
       aria-label={lessonTexts.lessons.step(index + 1, count)}
     >
       <Button
@@ -239,6 +269,7 @@ function StepNavigation({ place, isDone }: { place: LessonPosition; isDone: bool
       >
         {lessonTexts.lessons.previous}
       </Button>
+      {children}
       {index < count - 1 ? (
         <Button variant={variant} onClick={() => enterStep({ ...place, step: index + 1 })}>
           {lessonTexts.lessons.next}
@@ -268,7 +299,9 @@ function useHeadingFocus(place: LessonPosition | null) {
     shown.current = place
     if (!place) document.querySelector<HTMLElement>(`.${LESSONS_BUTTON}`)?.focus()
     heading.current?.focus()
-    heading.current?.closest('section')?.scrollIntoView({ block: 'nearest' })
+    heading.current?.closest('section')?.scrollIntoView({ block: isEmbedded ? 'nearest' : 'start' })
+    // On a phone, the student's own shard stands above the lesson, and stays in sight.
+    if (followsLesson(useLab.getState())) heading.current?.closest('main')?.scrollTo({ top: 0 })
   }, [place])
   return heading
 }
@@ -288,7 +321,7 @@ function Trials({
   return (
     <>
       {trials.length > 0 && (
-        <Stack className="trials" gap={5} role="group" aria-label={lessonTexts.lessons.trials}>
+        <Group className="trials" gap={5} role="group" aria-label={lessonTexts.lessons.trials}>
           {trials.map(({ label }, i) => (
             <button
               key={label}
@@ -306,7 +339,7 @@ function Trials({
               )}
             </button>
           ))}
-        </Stack>
+        </Group>
       )}
       <p className="dim" role="status">
         {chosen < 0 && !active && lessonTexts.lessons.otherSettings}
@@ -344,7 +377,7 @@ function StartButton({
       >
         {active ? lessonTexts.lessons.running : lessonTexts.lessons.start}
       </Button>
-      {!active && hint && <p className="dim">{hint}</p>}
+      {!active && hint && <p className="dim small">{hint}</p>}
     </Stack>
   )
 }
@@ -397,7 +430,7 @@ function ForAll({ place }: { place: LessonPosition }) {
     tabs !== workers &&
     (leads && tabs < workers ? words.fewTabs(tabs, workers) : words.otherFigures(tabs, workers))
   return (
-    <p className="note good" role={leads ? 'status' : undefined}>
+    <p className="note good small" role={leads ? 'status' : undefined}>
       {leads ? words.leads(tabs) : words.follows}{' '}
       {leads && (
         <button type="button" className="plain" onClick={() => changePlan({ lesson: null })}>

@@ -2,6 +2,7 @@ import type { WorkerOfRun } from '../../cluster/index.ts'
 import {
   everyLink,
   exchangeGraph,
+  findPartnerKind,
   type GossipRound,
   graphOf,
   isText,
@@ -179,6 +180,14 @@ export function isComplete(graph: NonNullable<ExchangeGraph>, workers: Participa
   return (
     length > 1 && everyLink(graph, length).every((neighbors) => neighbors.length === length - 1)
   )
+}
+
+/** Whether every worker averages with every other, by the run's algorithm and topology. */
+export function averagesWithAll(config: RunConfig): boolean {
+  const partners = findPartnerKind(config)
+  const graph = exchangeGraph(config)
+  if (partners !== 'neighbors' || graph === null) return partners === 'everybody'
+  return everyLink(graph, config.workers).every(({ length }) => length === config.workers - 1)
 }
 
 /**

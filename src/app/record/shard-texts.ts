@@ -35,6 +35,10 @@ export const shardTexts = {
   own: {
     title: (name: string) => `Your part: ${name}`,
     help: 'The images that your worker learns from, and the test accuracy on each class: that of your local model, and that of the averaged model of all workers.',
+    shard: 'Your shard',
+    size: (name: string, examples: string) => `${name} · ${examples} examples`,
+    accuracy: 'test accuracy of your model',
+    untested: 'Your model has not been tested yet.',
     counts: 'your images',
     local: 'your model',
     averaged: 'averaged model',

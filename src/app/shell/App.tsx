@@ -1,7 +1,7 @@
-import { useWindowEvent } from '@mantine/hooks'
+import { useMediaQuery, useWindowEvent } from '@mantine/hooks'
 import { flushSync } from 'react-dom'
-import { isOneArea } from '../base/phone.ts'
-import { isActive } from '../base/state.ts'
+import { isOneArea, ONE_AREA_QUERY } from '../base/phone.ts'
+import { isActive, isLockedByOtherTab } from '../base/state.ts'
 import { headerTexts } from '../base/texts/header.ts'
 import { pageTexts } from '../base/texts/page.ts'
 import { Look } from '../base/widgets/Look.tsx'
@@ -10,11 +10,13 @@ import { RemovedDialog } from '../dashboard/room/RemovedDialog.tsx'
 import { RunForm } from '../dashboard/run/RunForm.tsx'
 import type { LabActions } from '../lab/action-types.ts'
 import { ActionsProvider } from '../lab/actions-context.ts'
+import { followsLesson } from '../lab/lessons/position.ts'
 import { lessonTexts } from '../lab/lessons/texts.ts'
 import { openSearch, revealViews, showArea, showScreen } from '../lab/page-actions.ts'
 import { Slot } from '../lab/Slot.tsx'
 import { addToLog, hasOwnData, listExtraScreens, useLab } from '../lab/store.ts'
 import { LessonPanel } from '../lessons/LessonPanel.tsx'
+import { shardTexts } from '../record/shard-texts.ts'
 import { DashboardPart } from './DashboardPart.tsx'
 import { Footer } from './Footer.tsx'
 import { Header } from './Header.tsx'
@@ -32,6 +34,8 @@ const Front = lazy(() => import('../front/Front.tsx'))
 const Papers = lazy(() => import('../papers/Papers.tsx'))
 
 const FoundElsewhere = lazy(() => import('./FoundElsewhere.tsx'))
+
+const OwnShard = lazy(() => import('../dashboard/shards/OwnShard.tsx'))
 
 const areas = ['run', 'views'] as const
 type Area = (typeof areas)[number]
@@ -58,11 +62,13 @@ function Screen({ actions }: { actions: LabActions }) {
   const ofExtra = useLab((state) => listExtraScreens(state).find(({ name }) => name === screen))
   const isDashboard = screen === 'dashboard'
   const searches = useLab(({ search }) => search !== null)
+  const follows = useLab(followsLesson)
   useSearchKeys()
   return (
     <div
       className="app"
       data-area={area}
+      data-follows={follows || undefined}
       data-searches={searches}
       data-dropping={dropping || undefined}
     >
@@ -146,6 +152,8 @@ const toDashboard = { label: headerTexts.toDashboard, go: () => showScreen('dash
 /** The form and the views. On a phone, buttons choose one of them. */
 function Dashboard({ area, onArea }: { area: Area; onArea(area: Area): void }) {
   const search = useLab((state) => state.search?.trim())
+  const isStudent = useLab(({ room }) => isLockedByOtherTab(room))
+  const isNarrow = useMediaQuery(ONE_AREA_QUERY)
   return (
     <>
       <nav className="area-tabs" aria-label={pageTexts.regions.areas}>
@@ -161,6 +169,13 @@ function Dashboard({ area, onArea }: { area: Area; onArea(area: Area): void }) {
         ))}
       </nav>
       <main>
+        {isStudent && isNarrow && (
+          <DashboardPart name={shardTexts.own.shard}>
+            <Suspense>
+              <OwnShard />
+            </Suspense>
+          </DashboardPart>
+        )}
         <div className="column run-column">
           <DashboardPart name={lessonTexts.lessons.lesson}>
             <Slot name="aboveForm" />

@@ -7,6 +7,7 @@ import { Predictions } from '../dashboard/predictions/Predictions.tsx'
 import { InterruptedBar } from '../dashboard/run/InterruptedBar.tsx'
 import { useActions } from '../lab/actions-context.ts'
 import type { ExtraView } from '../lab/extras.ts'
+import { getShownPanels } from '../lab/lessons/visit.ts'
 import { showView } from '../lab/page-actions.ts'
 import { importRun } from '../lab/past-runs/run-files.ts'
 import { pastRunTexts } from '../lab/past-runs/texts.ts'
@@ -19,6 +20,8 @@ import { Tabs } from '@mantine/core'
 import { lazy, Suspense, useLayoutEffect, useRef } from 'react'
 import { useShallow } from 'zustand/react/shallow'
 
+const StepPanels = lazy(() => import('../lessons/StepPanels.tsx'))
+
 /**
  * The results on the dashboard: the views and the tabs that choose one of them. Only the chosen
  * view is mounted, so that the others cost nothing.
@@ -28,6 +31,7 @@ export function Views() {
   const chosen = useLab((state) => state.view)
   const view = shown.some(({ name }) => name === chosen) ? chosen : 'charts'
   const step = useLab(({ lesson, run }) => lesson && `${lesson.step} ${run?.id}`)
+  const panels = useLab(getShownPanels)
   const root = useRef<HTMLDivElement>(null)
   // Recordings are opened from far down a list, but the new view should start at its top, and so
   // should each run of a lesson.
@@ -59,7 +63,11 @@ export function Views() {
         <Tabs.Panel key={name} value={name}>
           <DashboardPart name={label} way={name === 'charts' ? undefined : toCharts}>
             <Suspense fallback={<p className="empty">{pageTexts.views.loading}</p>}>
-              <Content />
+              {panels ? (
+                <StepPanels names={panels}>{name !== 'charts' && <Content />}</StepPanels>
+              ) : (
+                <Content />
+              )}
             </Suspense>
           </DashboardPart>
         </Tabs.Panel>

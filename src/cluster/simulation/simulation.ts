@@ -135,6 +135,7 @@ class WorkersHere implements LocalSimulation {
       from,
       transport: this.network.transport(self),
       repeatable: true,
+      evaluatesAtStart: this.options.evaluatesAtStart,
       load: data.load,
       backend: links ? onClock(backend, clock) : inStep(backend, this.ranks.length),
       // Simulated time follows from the real frames.

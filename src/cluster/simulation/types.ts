@@ -40,6 +40,8 @@ export interface SimulationOptions extends Pick<DataRun, 'brought'> {
   /** Properties of the simulated links between the workers. By default no time is simulated. */
   links?: LinkModel
   saved?: SavedWorkers
+  /** Also evaluate the untrained model, which changes nothing that is trained. */
+  evaluatesAtStart?: boolean
   /**
    * The port to the thread that has the worker, by rank; null for workers in this thread. By
    * default all are in this thread.

@@ -61,6 +61,7 @@ export type WorkerCommand =
       brought?: Examples[]
       /** Store the run now and then while it trains. */
       storing?: boolean
+      evaluatesAtStart?: boolean
     }
   /** Train: all workers are ready. */
   | { type: 'go' }

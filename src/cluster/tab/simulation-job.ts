@@ -44,7 +44,7 @@ export class SimulationJob extends TrainingJob<Extract<WorkerCommand, { type: 's
 
   private async prepareSimulation(placement: Placement): Promise<JobTraining> {
     const { page } = this
-    const { run, config, saved: statesOrStep, brought } = this.command
+    const { run, config, saved: statesOrStep, brought, evaluatesAtStart } = this.command
     const options = this.createCommonOptions()
     const store = await this.openCheckpointStore()
     const saved =
@@ -57,7 +57,13 @@ export class SimulationJob extends TrainingJob<Extract<WorkerCommand, { type: 's
       const isOnlyForCheckpoint = checkpointing !== null && !checkpointing.isPaused
       if (!isOnlyForCheckpoint) options.onPaused(step)
     }
-    const simulation = await placement.create({ ...options, onPaused, saved, brought })
+    const simulation = await placement.create({
+      ...options,
+      onPaused,
+      saved,
+      brought,
+      evaluatesAtStart,
+    })
     if (store)
       checkpointing = new StoredSimulation(simulation, { run, config }, store, {
         onStored: (step) => page.post({ type: 'stored', run, step }),

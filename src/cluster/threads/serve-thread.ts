@@ -34,7 +34,7 @@ const BATCH_MS = 100
 
 /** The workers that a thread is to prepare. */
 export interface ThreadOrder
-  extends Pick<SimulationOptions, 'run' | 'config' | 'links' | 'brought'> {
+  extends Pick<SimulationOptions, 'run' | 'config' | 'links' | 'brought' | 'evaluatesAtStart'> {
   choice: BackendChoice
   /** Whether the thread asks for the state of each of its workers. */
   restored: boolean

@@ -155,7 +155,7 @@ class WorkersInThreads implements Simulation {
   }
 
   private orderPreparation(): Promise<TrainingFacts>[] {
-    const { run, config, choice, links, saved, brought } = this.options
+    const { run, config, choice, links, saved, brought, evaluatesAtStart } = this.options
     const channels = channelsBetween(this.threads.length)
     return this.threads.map((thread, i) => {
       const order: ThreadOrder = {
@@ -163,6 +163,7 @@ class WorkersInThreads implements Simulation {
         config,
         choice,
         links,
+        evaluatesAtStart,
         restored: saved !== undefined,
         brought: brought?.map((examples, rank) => (this.threadOf[rank] === i ? examples : null)),
         ports: this.threadOf.map((other) => channels[i][other]),

@@ -41,6 +41,7 @@ export interface RunWorkerOptions {
    * nobody can predict it.
    */
   repeatable?: boolean
+  evaluatesAtStart?: boolean
   load: DataLoader
   backend: Backend
   /** Set if all workers of the run have this backend, so that a GPU can combine their vectors. */

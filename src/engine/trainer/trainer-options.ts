@@ -35,6 +35,9 @@ export interface TrainerOptions {
   device: DeviceObjects
   communicator: Communicator
 
+  /** Also evaluate the untrained model. All workers of a run must agree on this. */
+  evaluatesAtStart?: boolean
+
   batches: Batches
   /** Begins the batches of local fine-tuning; absent if the run has none. */
   fineTuningBatches?(): Batches

@@ -54,8 +54,9 @@ export class Trainer {
     const { step } = progress
     // Fits the whitening layer before the first step, and calibrates BatchNorm before it freezes.
     await modelState.beforeStep(step, () => contexts.finishPendingMix())
-    // The charts begin with the untrained model, which is tested on a few images.
-    if (step === 0 && hasQuickEvaluations(config)) await evaluateWorker(this.parts)
+    // The charts begin with the untrained model.
+    if (step === 0 && (this.options.evaluatesAtStart || hasQuickEvaluations(config)))
+      await evaluateWorker(this.parts)
     await this.trainStep(step)
     const isEvaluationDue = findNextEvaluation(config, step) === progress.step
     // To test the averaged model, all must send theirs. `limitsTraffic` skips that if it costs too

@@ -72,6 +72,7 @@ export const pageTexts = {
     occupied: 'doing something else',
     busy: 'running its own simulated workers',
   },
+  shortStatus: { lost: 'gone', waiting: 'waiting' },
   waitingFor: (name: string) => `waiting for ${name}`,
   empty: {
     topology: 'Connecting to the room.',

@@ -1,14 +1,11 @@
 import { useEffect } from 'react'
-import { hasClients, isPersonalized, nounsOf, type Task, taskOf } from '../../../engine/index.ts'
+import { hasClients, isPersonalized, nounsOf, taskOf } from '../../../engine/index.ts'
 import { axisNames } from '../../base/texts/labels.ts'
 import { pageTexts } from '../../base/texts/page.ts'
 import { Choice } from '../../base/widgets/Choice.tsx'
-import { HelpMark } from '../../base/widgets/HelpMark.tsx'
 import { Part } from '../../base/widgets/Part.tsx'
 import { getLessonStep } from '../../lab/lessons/position.ts'
 import { setAxis, setSmoothing } from '../../lab/page-actions.ts'
-import { endComparison, endComparisons } from '../../lab/past-runs/compare.ts'
-import { useKeptRuns } from '../../lab/past-runs/kept-runs.ts'
 import { swarmTexts } from '../../lab/room/texts.ts'
 import { Slot } from '../../lab/Slot.tsx'
 import { type LabState, useLab } from '../../lab/store.ts'
@@ -20,8 +17,6 @@ import type { XAxis } from '../../record/charts/rows.ts'
 import { chartTexts } from '../../record/charts/texts.ts'
 import { ownRank } from '../../record/cluster-view.ts'
 import { type Smoothing, smoothings } from '../../record/metrics/smoothing.ts'
-import { type NamedRun, namedRuns } from '../../record/past-runs/earlier-runs.ts'
-import { RunSample } from '../../record/past-runs/RunSample.tsx'
 import { PULL_TITLE, PullCard } from '../pull/PullCard.tsx'
 import { WorkerName } from '../room/WorkerName.tsx'
 import { OwnPart } from '../shards/OwnPart.tsx'
@@ -30,8 +25,9 @@ import { Swarm } from '../swarm/Swarm.tsx'
 import { countedOnScreen, LiveChart, useWorkerLines } from './LiveChart.tsx'
 import { Numbers } from './Numbers.tsx'
 import { Conclusion, Outcome } from './Outcome.tsx'
+import { RunLegend, useComparedRuns } from './RunLegend.tsx'
 import './charts.css'
-import { Group, Stack } from '@mantine/core'
+import { Stack } from '@mantine/core'
 import { useMemo } from 'react'
 
 /** A run has only some of these. A lesson that names no charts has accuracy and its price. */
@@ -45,11 +41,8 @@ const mainCharts = ['accuracy', 'testBits', 'personalized', 'bytes']
  */
 export function Charts({ only }: { only?: readonly string[] }) {
   const workers = useWorkerLines()
-  // What has been trained decides about the charts, and the next run only if there is nothing else
-  // to draw.
-  const shown = ({ run, earlier, draft }: LabState) => run?.config ?? earlier[0]?.config ?? draft
-  const task = useLab((state) => taskOf(shown(state)))
-  const earlier = useEarlierRuns(task)
+  const task = useLab((state) => taskOf(getChartedSettings(state)))
+  const compared = useComparedRuns(task)
   const hasMany = useLab(({ run }) => run !== null && hasClients(run.config))
   const isPersonal = useLab(({ run, earlier }) =>
     [run, ...earlier].some((one) => one && isPersonalized(one.config)),
@@ -65,13 +58,13 @@ export function Charts({ only }: { only?: readonly string[] }) {
   const id = useLab(({ run }) => run?.id)
   // biome-ignore lint/correctness/useExhaustiveDependencies: a zoom belongs to its run
   useEffect(() => resetAxes, [id])
-  const intro = useLab((state) => chartTexts.intro(nounsOf(shown(state).dataset)))
+  const intro = useLab((state) => chartTexts.intro(nounsOf(getChartedSettings(state).dataset)))
   const drawn = charts.map((chart, i) => (
     <LiveChart
       key={chart.name}
       chart={chart}
       workers={workers}
-      earlier={earlier}
+      earlier={compared.earlier}
       intro={i === 0 && !only ? intro : undefined}
     />
   ))
@@ -79,7 +72,7 @@ export function Charts({ only }: { only?: readonly string[] }) {
     return (
       <Stack className="charts" gap={10}>
         <div className="chart-grid">{drawn.slice(0, 2)}</div>
-        <EarlierRuns runs={earlier} />
+        <RunLegend {...compared} />
         <ChartBar workers={workers} />
         <Conclusion />
       </Stack>
@@ -89,7 +82,7 @@ export function Charts({ only }: { only?: readonly string[] }) {
       <div className="main-view">
         <Outcome />
         <div className="chart-grid">{drawn.slice(0, 2)}</div>
-        <EarlierRuns runs={earlier} />
+        <RunLegend {...compared} />
         <div className="chart-grid">
           <Part name={swarmTexts.title}>
             <Swarm />
@@ -110,6 +103,13 @@ export function Charts({ only }: { only?: readonly string[] }) {
     </Stack>
   )
 }
+
+/**
+ * What has been trained decides about the charts, and the next run only if there is nothing else to
+ * draw.
+ */
+export const getChartedSettings = ({ run, earlier, draft }: LabState) =>
+  run?.config ?? earlier[0]?.config ?? draft
 
 function SmoothingControl() {
   const smoothing = useLab((state) => state.smoothing)
@@ -133,7 +133,7 @@ function SmoothingControl() {
 /** With more workers than this, the legend shortens their names. */
 const MAX_NAMED = 6
 
-function ChartBar({ workers }: { workers: ChartLine[] }) {
+export function ChartBar({ workers }: { workers: ChartLine[] }) {
   const axis = useLab((state) => state.xAxis)
   const own = useLab(ownRank)
   const counted = useLab(countedOnScreen)
@@ -165,54 +165,5 @@ function ChartBar({ workers }: { workers: ChartLine[] }) {
         onChange={setAxis}
       />
     </div>
-  )
-}
-
-/** The earlier runs that have the same charts. */
-function useEarlierRuns(task: Task): NamedRun[] {
-  const earlier = useLab((state) => state.earlier)
-  const id = useLab((state) => state.run?.id)
-  const config = useLab((state) => state.run?.config)
-  const kept = useKeptRuns(({ runs }) => runs)
-  return useMemo(
-    () => namedRuns(earlier, id !== undefined && config ? { id, config } : null, task, kept),
-    [earlier, id, config, task, kept],
-  )
-}
-
-/** Legend for the lines of earlier runs. */
-function EarlierRuns({ runs }: { runs: NamedRun[] }) {
-  if (runs.length === 0) return null
-  return (
-    <section className="earlier-runs" aria-label={chartTexts.runs.earlier}>
-      <Group component="span" className="dim" gap={0} wrap="nowrap">
-        {chartTexts.runs.earlier}
-        <HelpMark label={chartTexts.runs.earlier} help={chartTexts.runs.help} />
-      </Group>
-      <ul>
-        {runs.map(({ id, name, look }) => (
-          <li key={id}>
-            <RunSample look={look} />
-            <span dir="auto">{name}</span>
-            <button
-              type="button"
-              className="plain"
-              aria-label={chartTexts.runs.remove(`${look.letter}: ${name}`)}
-              onClick={() => endComparison(id)}
-            >
-              ×
-            </button>
-          </li>
-        ))}
-      </ul>
-      <button
-        type="button"
-        className="plain"
-        title={chartTexts.runs.clearHint}
-        onClick={endComparisons}
-      >
-        {chartTexts.runs.clear}
-      </button>
-    </section>
   )
 }

@@ -93,8 +93,8 @@ function factsOf(run: ShownRun, metrics: MetricsStore): Fact[] {
   )
   if (missed.length > 0 && step === run.config.steps)
     facts.push({ name: 'Never found', value: [named(missed)] })
-  // Workers that play clients all have the same model.
-  if (result && !many)
+  // Workers that play clients all have the same model, and so do all before the first step.
+  if (step > 0 && !many)
     facts.push(
       { name: names.mean, value: resultOf('mean') },
       {

@@ -3,7 +3,7 @@ import type { Exportable } from '../../lab/extras.ts'
 import { useKeptRuns } from '../../lab/past-runs/kept-runs.ts'
 import { useLab } from '../../lab/store.ts'
 import { chartPicturesOf } from '../../record/past-runs/chart-images.ts'
-import { namedRuns } from '../../record/past-runs/earlier-runs.ts'
+import { nameComparedRuns } from '../../record/past-runs/earlier-runs.ts'
 
 /**
  * Scripts find the CSV with settings and the report of a run by this name, so it must stay as it
@@ -23,7 +23,7 @@ export function picturesAsShown({ run, metrics }: Exportable) {
     smoothing,
     earlier:
       onScreen?.id === run.id
-        ? namedRuns(earlier, run, taskOf(run.config), useKeptRuns.getState().runs)
+        ? nameComparedRuns(earlier, run, taskOf(run.config), useKeptRuns.getState().runs).earlier
         : [],
   })
 }

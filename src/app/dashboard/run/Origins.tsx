@@ -30,9 +30,10 @@ export function FieldOrigin({ field }: { field: FieldSpec }) {
   const draft = useLab(nextDraft)
   const beneath = useMemo(() => (path in draft ? without(draft, path) : draft), [draft, path])
   const origin = resolvedDraft(beneath).origins[path]
-  if (!origin || (beneath === draft && origin === 'schema')) return null
-  if (beneath === draft) return <p className="origin dim">{runTexts.origins[origin]}</p>
   const value = fieldValue(beneath, field)
+  const isChanged = value !== fieldValue(draft, field)
+  if (!origin || (!isChanged && origin === 'schema')) return null
+  if (!isChanged) return <p className="origin dim">{runTexts.origins[origin]}</p>
   const labelOf = path === 'algorithm.id' ? methodOf : optionLabel
   const text = typeof value === 'boolean' ? (value ? 'on' : 'off') : shortened(labelOf(value, path))
   const goBack = ({ currentTarget }: MouseEvent) => {

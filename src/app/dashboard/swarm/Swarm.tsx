@@ -13,12 +13,12 @@ import {
   isAttacker,
   isOnGpu,
   type RunConfig,
-  sum,
   taskOf,
 } from '../../../engine/index.ts'
 import { plannedIn } from '../../../library/index.ts'
 import { classNamesOf } from '../../base/datasets.ts'
 import { optionLabel } from '../../base/texts/labels.ts'
+import { pageTexts } from '../../base/texts/page.ts'
 import { Card } from '../../base/widgets/Card.tsx'
 import { swarmTexts } from '../../lab/room/texts.ts'
 import { countSimulatedWorkers, nextDraft } from '../../lab/run/check-run.ts'
@@ -35,6 +35,7 @@ import { useSamples } from '../shards/Samples.tsx'
 import { useDeal } from '../shards/use-deal.ts'
 import { Graph } from './Graph.tsx'
 import { Tile, tileFor } from './Tile.tsx'
+import { chooseClass, useShownClass } from './use-shown-class.ts'
 
 export function Swarm() {
   const room = useLab((state) => state.room)
@@ -49,8 +50,7 @@ export function Swarm() {
   useLab((state) => state.nowMs)
   const shards = (taskOf(config) === 'classification' && !hasClients(config) && deal.shards) || []
   const classes = shards.length > 0 ? classNamesOf(config, shards[0].length) : []
-  const [chosen, setChosen] = useState('')
-  const label = classes.includes(chosen) ? classes.indexOf(chosen) : mostUneven(shards)
+  const label = useShownClass(classes, shards, run !== null)
   const size = tileFor(workers.length)
   const samples = useSamples(deal, classes.length > 0 && size.images > 0, size.images)
   const [isDetailed, setIsDetailed] = useState(false)
@@ -75,6 +75,9 @@ export function Swarm() {
         isSelf={worker.tab?.self}
         isLost={worker.lost}
         status={tone || worker.coming ? text : usual}
+        shortStatus={
+          tone ? pageTexts.shortStatus[tone] : worker.coming ? pageTexts.status.coming : usual
+        }
         counts={shards[rank]}
         images={samples[rank]}
         className={classes[label]}
@@ -102,7 +105,7 @@ export function Swarm() {
               className="small-select"
               aria-label={swarmTexts.chosenClass}
               value={classes[label]}
-              onChange={(event) => setChosen(event.currentTarget.value)}
+              onChange={(event) => chooseClass(event.currentTarget.value)}
             >
               {classes.map((name) => (
                 <option key={name} value={name}>
@@ -132,17 +135,6 @@ export function Swarm() {
       <Tabs isDetailed={isDetailed} />
     </Card>
   )
-}
-
-/**
- * The class of which a single worker has the largest share, so that the others can learn it only by
- * gossip.
- */
-function mostUneven(shards: number[][]): number {
-  const shares = (shards[0] ?? [])
-    .map((_, label) => shards.map((own) => own[label]))
-    .map((counts) => Math.max(...counts) / sum(counts) || 0)
-  return shares.lastIndexOf(Math.max(...shares))
 }
 
 function exchangeLabel(config: RunConfig): string {

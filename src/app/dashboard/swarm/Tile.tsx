@@ -25,6 +25,8 @@ interface Props {
   isSelf?: boolean
   isLost: boolean
   status?: string | null
+  /** a word or two, for which there is room beside the name */
+  shortStatus?: string | null
   /** its examples of each class, and links to some of their images */
   counts?: number[]
   images?: string[][]
@@ -48,6 +50,7 @@ export const Tile = memo(function Tile({
   isSelf,
   isLost,
   status,
+  shortStatus,
   counts = [],
   images = [],
   label,
@@ -109,12 +112,8 @@ export const Tile = memo(function Tile({
       )}
       {isLarge && (
         <g textAnchor="end" fontSize={12} transform={`translate(${width - edge} 0)`}>
-          <text y={head - 5}>{cut(status ?? '', 12)}</text>
-          {className && (
-            <text y={height - edge - 16}>
-              {percent ? `on ${cut(className, 8)}` : `${cut(className, 10)}:`}
-            </text>
-          )}
+          <text y={head - 5}>{shortStatus}</text>
+          {className && <text y={height - edge - 16}>{cut(className, 11)}</text>}
           {className && <text y={height - edge - 1}>{has}</text>}
         </g>
       )}

@@ -58,6 +58,10 @@ const fieldNames = Object.keys(configFields.shape) as (keyof RunConfig)[]
 export const controlNames = ['where', ...fieldNames] as const
 export type ControlName = (typeof controlNames)[number]
 
+/** The panels of a step that are not charts. */
+export const cardNames = ['swarm', 'pull', 'shards', 'numbers', 'tabs'] as const
+export type CardName = (typeof cardNames)[number]
+
 const trialSchema = z.strictObject({
   /** text of the button, which says what it does: "Make the data non-IID" */
   label: text(60),
@@ -86,6 +90,11 @@ const stepSchema = z.strictObject({
   axis: z.enum(xAxes).optional(),
   /** names of the charts that come first, because the step speaks of them */
   charts: z.array(text(40)).max(2).optional(),
+  /**
+   * all that the step shows beside its text: names of charts, or of `cardNames`. The first gets the
+   * most room. A step without them shows the whole dashboard
+   */
+  panels: listOf(text(40), 3, 'panels').optional(),
   /** settings that all trials of the step share, in addition to those of the lesson */
   config: configPart.default({}),
   /**

@@ -12,6 +12,7 @@ export const lessonTexts = {
     trials: 'Set the lab to',
     tried: 'tried',
     watch: 'Watch',
+    tabs: 'Tabs',
     start: 'Start this run',
     running: 'Running…',
     otherSettings: 'The form no longer matches any of these buttons. Start uses the form.',

@@ -73,3 +73,14 @@ export const shownControls = ({
   allControls,
 }: Pick<LabState, 'lesson' | 'allControls'>): readonly ControlName[] | null =>
   allControls ? null : (lesson?.lesson.controls ?? null)
+
+/** The panels that the lesson's step leaves in sight in its view; null for the whole view. */
+export function getShownPanels({
+  lesson,
+  allControls,
+  view,
+}: Pick<LabState, 'lesson' | 'allControls' | 'view'>): readonly string[] | null {
+  if (!lesson || allControls) return null
+  const step = getLessonStep(lesson)
+  return step.view === view ? (step.panels ?? null) : null
+}

@@ -64,9 +64,10 @@ export class SimulatedRun implements SimulationControls {
     config: RunConfig,
     saved?: SimulatedWorkerState[],
     brought?: SimulateCommand['brought'],
+    { evaluatesAtStart }: Pick<SimulateCommand, 'evaluatesAtStart'> = {},
   ): void {
     const id = bytesToHex(randomBytes(16))
-    this.begin(id, config, { config, saved, brought })
+    this.begin(id, config, { config, saved, brought, evaluatesAtStart })
     // Nobody else knows this run, so the lock is free.
     void takeRun(id).then((release) => {
       if (this.active && this.state?.id === id) this.release = release
@@ -98,7 +99,7 @@ export class SimulatedRun implements SimulationControls {
   private begin(
     id: string,
     config: RunConfig,
-    order: Pick<SimulateCommand, 'config' | 'saved' | 'brought'>,
+    order: Pick<SimulateCommand, 'config' | 'saved' | 'brought' | 'evaluatesAtStart'>,
   ): void {
     if (this.active) throw new RunRefused('A run is under way. Stop it first.')
     this.page.setBusy?.(true)

@@ -1,6 +1,7 @@
 import { findPartnerKind } from '../../../engine/index.ts'
 import { formatNumber, formatPlace } from '../../base/format.ts'
-import { isAgreement } from '../metrics/latest.ts'
+import { averagesWithAll } from '../cluster-view.ts'
+import { isAgreement, latestResult } from '../metrics/latest.ts'
 import type { Chart } from './chart.ts'
 import { type ChartRow, sharedRows, sketchRows } from './rows.ts'
 
@@ -55,9 +56,10 @@ export const consensus: Chart = {
   summary: 'distance',
   whyEmpty: ({ workers, config }, metrics) => {
     if (workers.length === 1) return 'A single worker has no one to differ from'
-    if (metrics.evaluationCount === 0) return null
+    if (!latestResult(metrics)?.step) return null
     if (metrics.ranked().every(({ evaluations }) => evaluations.lastWith('consensusDistance') < 0))
       return 'Measured once training has sent enough to afford it, and at the end'
+    if (!averagesWithAll(config)) return 'The models are equal so far.'
     return findPartnerKind(config) === 'neighbors'
       ? 'All models are equal after each round, because every worker is a neighbor of every other. With four workers on a ring they differ.'
       : 'All models are equal after each round, because this algorithm averages over all workers.'

@@ -163,6 +163,10 @@ export function resultRows(
   const rowAt = (step: number): ChartRow => {
     const row = evaluationRow(metrics, axis, own, step, factor)
     const common = averaged && shared(metrics, step, averaged)
+    // Before the first step, every worker has the averaged model. Their results differ only because
+    // each is tested on a few examples of its own.
+    if (step === 0 && common !== undefined)
+      for (const key of [...lines, 'mean']) row[key] = common * factor
     const examples = averaged === 'averagedAccuracy' && shared(metrics, step, 'averagedExamples')
     if (examples && common !== undefined)
       [row[lowKey('averaged')], row[highKey('averaged')]] = wilsonInterval(

@@ -56,6 +56,7 @@ export const chartTexts = {
   lines: { mean: 'mean', worst: 'worst', averaged: 'avg. model' },
   runs: {
     earlier: 'Earlier runs',
+    current: (name: string) => `This run: ${name}`,
     workersChanged: 'a worker came or left',
     help: 'One line for each earlier run and for each run that you compare under Runs, up to six: the accuracy of the averaged model, and means over workers. Each run is named after what was different, and its letter marks its lines.',
     full: 'You can compare up to six runs. Remove one first.',

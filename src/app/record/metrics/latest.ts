@@ -49,13 +49,13 @@ export interface LatestByClass {
   averaged: number[] | null
 }
 
-/** Null before the first evaluation. */
+/** Null before the first evaluation of a trained model. */
 export function latestByClass(metrics: MetricsStore): LatestByClass | null {
   const evaluated = metrics.ranked().filter(({ evaluations }) => evaluations.length > 0)
   const step = Math.max(...evaluated.map(({ evaluations }) => evaluations.last('step')))
   const latest = evaluated.filter(({ evaluations }) => evaluations.last('step') === step)
   const last = latest.map(({ rank, byClass }) => ({ rank, ...byClass[byClass.length - 1] }))
-  if (last.length === 0) return null
+  if (last.length === 0 || step === 0) return null
   return {
     step,
     workers: last.map(({ rank, classAccuracy }) => ({ rank, accuracies: classAccuracy })),
@@ -68,14 +68,14 @@ export const MIN_CLASS_SUPPORT = 15
 
 /**
  * The latest accuracy of a worker's local model on one class. Undefined if it rests on too few
- * images.
+ * images, or if the model is untrained.
  */
 export function findClassAccuracy(
   worker: WorkerMetrics | undefined,
   label: number,
 ): number | undefined {
   const latest = worker?.byClass.at(-1)
-  if (!worker || !latest) return undefined
+  if (!worker || !latest || worker.evaluations.last('step') === 0) return undefined
   // `classSupport` counts the test images of the averaged model, of which a local model gets only a
   // part.
   const support = latest.classSupport ?? latest.classAccuracy.map(() => 1)

@@ -165,6 +165,8 @@ const phrases = new Set([
   'speedRatio',
 ])
 
+const shardKinds: Record<string, string> = { iid: 'IID', dirichlet: 'non-IID' }
+
 /**
  * Begins a sentence with a difference: "With Dirichlet α 0.1 instead of 100", "Without crop and
  * flip"
@@ -186,6 +188,8 @@ export function changeText(
   )
   if (Object.hasOwn(counted, path))
     return `With ${formatCount(Number(value))} ${counted[path][value === '1' ? 0 : 1]} instead of ${formatCount(Number(other))}`
+  if (path === 'partition' && value in shardKinds && other in shardKinds)
+    return `With ${shardKinds[value]} instead of ${shardKinds[other]} shards`
   if (phrases.has(path)) return `With “${fieldLabel(path)}” set to ${now} instead of ${before}`
   if (path === 'algorithm.id' || path === 'model' || path === 'privacy.id') {
     if (value === 'none') return `Without ${before}`

@@ -138,16 +138,23 @@ export interface NamedRun extends Pick<EarlierRun, 'id' | 'look' | 'curves'> {
   name: string
 }
 
+export interface ComparedRuns {
+  /** by letter, without the run on screen */
+  earlier: NamedRun[]
+  /** what sets the run on screen apart from them; undefined without one */
+  currentName?: string
+}
+
 /**
- * The compared runs by letter, without the run on screen. Charts of text and of images have
+ * Names the runs that the charts compare. Charts of text and of images have
  * different units, so only one kind is shown at a time.
  */
-export function namedRuns(
+export function nameComparedRuns(
   earlier: readonly EarlierRun[],
   run: Identified | null,
   task: Task,
   kept: readonly KeptRun[] | null,
-): NamedRun[] {
+): ComparedRuns {
   const drawn = earlier
     .filter(({ id, config }) => id !== run?.id && taskOf(config) === task)
     .sort(byLetter)
@@ -157,5 +164,8 @@ export function namedRuns(
       ...one,
     })),
   )
-  return drawn.map(({ id, look, curves }, i) => ({ id, look, curves, name: names[i] }))
+  return {
+    earlier: drawn.map(({ id, look, curves }, i) => ({ id, look, curves, name: names[i] })),
+    currentName: names[drawn.length],
+  }
 }

@@ -108,12 +108,13 @@ function Lesson() {
   const Content = useViews().find(({ name }) => name === view)?.Content
   if (!place) return null
   if (isRefused) return <p className="note">{words.needsLab(place.lesson.title)}</p>
+  const { panels, charts } = getLessonStep(place)
   return (
     <div className="embedded-lesson">
       <LessonPanel />
       <Stack gap={10}>
         <Suspense>{view !== 'charts' && Content && <Content />}</Suspense>
-        <Charts only={getLessonStep(place).charts ?? usualCharts} />
+        <Charts only={panels ?? charts ?? usualCharts} />
         <details>
           <summary>{words.more}</summary>
           <Shards />

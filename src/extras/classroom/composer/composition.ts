@@ -45,7 +45,9 @@ export interface ComposedStep {
   /** at least one; the step begins with the first */
   runs: ComposedRun[]
   /** what the composer does not show of the lesson from which this one was made */
-  others?: Partial<Pick<LessonStep, 'seen' | 'diagram' | 'axis' | 'charts' | 'tabs' | 'links'>>
+  others?: Partial<
+    Pick<LessonStep, 'seen' | 'diagram' | 'axis' | 'charts' | 'panels' | 'tabs' | 'links'>
+  >
 }
 
 /** A lesson that a teacher is writing. */
@@ -148,6 +150,7 @@ export const compositionOf = (lesson: Lesson): Composition => ({
       ...(seen && { seen }),
       ...(axis && { axis }),
       ...(charts && { charts }),
+      ...(step.panels && { panels: step.panels }),
       ...(tabs && { tabs }),
       ...(links.length > 0 && { links }),
     }
@@ -194,6 +197,8 @@ const FIRST_WITH_QUESTIONS = 4
 const FIRST_WITH_AUDIENCE = 5
 /** The same for the view “Compare”, and for diagrams. */
 const FIRST_WITH_COMPARE = 7
+/** The same for the panels of a step. */
+const FIRST_WITH_PANELS = 10
 
 /** Turns the composition into a lesson, which `parseLesson` must still check. */
 export function lessonOf({
@@ -210,6 +215,7 @@ export function lessonOf({
   // be updated.
   const version = Math.max(
     isAssignment ? FIRST_WITH_QUESTIONS : 0,
+    steps.some(({ others }) => others?.panels) ? FIRST_WITH_PANELS : 0,
     steps.some(({ view, others }) => view === 'compare' || others?.diagram)
       ? FIRST_WITH_COMPARE
       : 0,

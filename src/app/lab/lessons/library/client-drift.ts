@@ -32,6 +32,7 @@ export const clientDrift: LessonInput = {
       text: [
         'The workers have very different shards (α = 0.1), and each is linked to all the others. All models are averaged after every gradient step, which is the same as one worker with a batch as large as all of theirs together.',
       ],
+      panels: ['averaged', 'bytes'],
       watch: 'how many megabytes each worker sends.',
       seen: 'About 90 % after 144 steps, for 13 MB sent by each worker. The learning rate is high, so chance matters a lot: with five seeds we got 88 to 96 %.',
       axis: 'steps',
@@ -41,8 +42,9 @@ export const clientDrift: LessonInput = {
       text: [
         'Now each worker takes K steps on its own before the models are averaged, which takes 1/K of the bytes. During these steps, its own pictures pull it in their direction. This is client drift: the mean of the four results is not where the workers would have gone together.',
       ],
+      panels: ['averaged', 'price'],
       watch:
-        'accuracy against steps. Then switch the horizontal axis to MB: per byte, the result looks different.',
+        'accuracy against steps. Then accuracy against MB: per byte, the result looks different.',
       seen: 'After 144 steps, 53 to 65 % with K = 8 and 44 to 61 % with K = 24, instead of 90 %. But these runs only sent 1.7 and 0.6 MB instead of 13. After 2.2 MB, the run that averages at every step was still below 30 %.',
       trials: [
         { label: 'K = 8 local steps', config: dSum(8) },
@@ -51,10 +53,10 @@ export const clientDrift: LessonInput = {
     },
     {
       title: 'Look inside a round',
-      charts: ['accuracy', 'consensus'],
       text: [
         'This is the same run with K = 24, but evaluated every 8 steps instead of only after averaging. Between two averages, each worker forgets what it cannot see in its own shard.',
       ],
+      panels: ['accuracy', 'consensus'],
       watch:
         'the zigzag: while workers are alone, the thin lines fall and the consensus distance grows. Every 24 steps they come together again.',
       seen: 'During the last round the workers fall from between 42 and 53 % to about 30 %, and then averaging lifts them to between 44 and 61 %. The mean of their models, which no worker has in between, stays much better than they are. The consensus distance grows within each round. The gaps in its line are where it is zero, which a logarithmic axis cannot show.',
@@ -66,6 +68,7 @@ export const clientDrift: LessonInput = {
       text: [
         'The same K = 24, but with nearly even shards. All workers now pull in nearly the same direction, so working alone does less harm.',
       ],
+      panels: ['averaged'],
       watch: 'the averaged model, compared with the lettered line of the previous run.',
       seen: '75 to 86 % instead of 44 to 61 %, for the same 0.6 MB. Averaging after every step is still better, at 90 %, because even with similar data, random mini-batches make workers drift a little.',
       trials: [
@@ -75,13 +78,13 @@ export const clientDrift: LessonInput = {
     {
       title: 'Which way does each worker go?',
       text: [
-        'The Workers view, which is now open, shows drift as a number. It compares the direction in which a worker’s model has moved since the last evaluation with that of the mean model: 1 means the same direction, 0 an unrelated one.',
+        'Drift can be measured as the angle between the directions that two workers take: 0° is the same way, 90° is unrelated, and more is opposed.',
         'Both runs are evaluated every 12 steps: in the middle of each round, and right after averaging.',
       ],
+      panels: ['angles', 'pull'],
       watch:
-        'the drift chart, which has one line for each worker. Compare very different shards with nearly even ones.',
+        'the bold arrows, and the angle between them: the blue line in the chart. Compare very different shards with nearly even ones.',
       seen: 'With very different shards, the number is about 0.4 on average: much of what a worker does alone is not what the others do. With nearly even shards, it is about 0.7.',
-      view: 'workers',
       axis: 'steps',
       trials: [
         { label: 'Very different shards', config: { ...dSum(24), evaluateEvery: 12 } },

@@ -34,6 +34,7 @@ export const compression: LessonInput = {
       text: [
         'The workers have very different shards (α = 0.1). At every step, each one sends its whole gradient of 7,706 numbers, and all take the same step with the mean. This is distributed momentum SGD (DMSGD).',
       ],
+      panels: ['averaged', 'bytes'],
       watch: 'the accuracy, and the megabytes per worker.',
       seen: '98 to 100 % in five tries with different seeds, with 28 MB sent by each worker: 31 kB to each of three others at every step.',
       axis: 'steps',
@@ -44,6 +45,7 @@ export const compression: LessonInput = {
         'Top-k sends only the largest entries: here 1 %, or 77 numbers and their positions. The rest is not thrown away. It stays in a residual e, which is added to the next gradient. This is error feedback.',
         'GMC compresses e + g + β q, where q is the last step that all workers took together. So its momentum is global: it belongs to the shared model.',
       ],
+      panels: ['averaged', 'price'],
       watch:
         'the accuracy, compared with the lettered line of DMSGD: first against steps, then against MB.',
       seen: '96 to 99 %, for only 0.4 MB per worker. On an axis that goes up to 28 MB, the line sits at the very left edge.',
@@ -57,9 +59,10 @@ export const compression: LessonInput = {
     {
       title: 'Whose momentum?',
       text: [
-        'In deep gradient compression (DGC), each worker has its own momentum, u_i ← β u_i + g_i. It adds these up over time and sends the largest entries of the sum. With different shards, each momentum points in its own direction.',
+        'In deep gradient compression (DGC), each worker has its own momentum, uᵢ ← β uᵢ + gᵢ. It adds these up over time and sends the largest entries of the sum. With different shards, each momentum points in its own direction.',
         'With momentum factor masking, a worker resets the momentum of the entries that it has just sent.',
       ],
+      panels: ['averaged'],
       watch:
         'both runs with local momentum, compared with GMC. They have the same data and bytes, and each has the learning rate that was best for it on held-out images.',
       seen: 'DGC reaches 88 to 96 %, and with masking 84 to 93 %. With all five seeds, GMC is ahead of DGC, by 1 to 8 points. This lesson has the seed in the middle.',
@@ -77,6 +80,7 @@ export const compression: LessonInput = {
         'The best learning rate of DGC is an eighth of that of GMC. A typical entry waits for many steps before it is sent. Meanwhile, local momentum builds up to ten times the sum of its gradients. Then all of it arrives at once, although the other workers may have moved on.',
         'Give DGC the learning rate of GMC, and then also similar shards, so that all momenta point in roughly the same direction.',
       ],
+      panels: ['averaged'],
       watch: 'DGC, compared with its own earlier line and with GMC.',
       seen: 'With this lesson’s seed, DGC falls from 93 to 30 %, and nearly even shards bring it back to 86 %. So it is the combination of large steps and different shards that local momentum cannot bear.',
       trials: [
@@ -104,6 +108,7 @@ export const compression: LessonInput = {
           },
         },
       ],
+      panels: ['averaged', 'price'],
       watch: 'how far the model gets with less than half of the bytes.',
       seen: 'In two dimensions with k = 1, GMC settles 0.05 from the optimum, DGC 0.47, and DGC with masking 0.22. Back here, GMC with 19 entries per step reaches 70 to 90 %, for 0.15 MB per worker.',
     },

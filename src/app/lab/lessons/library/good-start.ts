@@ -32,6 +32,7 @@ export const goodStart: LessonInput = {
         'Eight workers on a ring have 50 photos of CIFAR-10 each, most of them of two or three classes. They train a tiny network from random weights, and average with their neighbors after every step.',
         'Perhaps they just have too few photos? The second run has all 50,000.',
       ],
+      panels: ['averaged'],
       watch: 'the averaged model. Guessing gets 10 % right.',
       seen: 'With 400 photos and with 50,000, the averaged model reaches 25 to 35 %, and the workers about 20 %. Each worker has sent 9.2 MB. So many photos would need far more steps.',
       axis: 'megabytes',
@@ -42,11 +43,11 @@ export const goodStart: LessonInput = {
     },
     {
       title: 'With a good start',
-      charts: ['price'],
       text: [
         'DINOv2 is a network that Meta AI has trained on millions of photos, without any labels, and published under the Apache License 2.0. Each worker lets it turn its photos into 384 numbers each. The workers train only one layer on these numbers.',
         'Looking at the photos takes about a minute, once. The network itself is never trained here, and never sent between workers.',
       ],
+      panels: ['averaged', 'price'],
       watch: 'the first evaluation, after ten steps. How many megabytes has it taken?',
       seen: 'After ten steps and 0.3 MB per worker, the averaged model is above 70 %. With the same 400 photos, it and every worker end at about 85 %, for 4.6 MB.',
       axis: 'megabytes',
@@ -54,10 +55,10 @@ export const goodStart: LessonInput = {
     },
     {
       title: 'How little talk is enough?',
-      charts: ['price'],
       text: [
         'With 15 local steps, the workers talk only ten times. In the second run they never do. The averaged model then shows what a single average at the end would give.',
       ],
+      panels: ['accuracy', 'price'],
       watch: 'the workers’ local models (thin lines), and their average (thick blue line).',
       seen: 'Ten rounds give an averaged model of about 80 % for 0.3 MB. Workers that never talk stay at about 30 %, because each knows only its own classes. Yet the average of their models reaches 65 %.',
       axis: 'steps',

@@ -24,11 +24,11 @@ export const gossip: LessonInput = {
   steps: [
     {
       title: 'No communication',
-      charts: ['consensus'],
       text: [
         'The workers start with the same model. Each has its own pictures and learns only from them: x ← x − η g.',
         'The consensus distance shows how far the models are from their mean, on average.',
       ],
+      panels: ['consensus'],
       watch: 'the consensus distance: does it ever stop growing?',
       seen: 'It reaches 0.4 after three steps and 0.8 after thirty. The first, large gradients pull the models apart, and nothing brings them back together. No bytes are sent.',
       axis: 'steps',
@@ -36,11 +36,11 @@ export const gossip: LessonInput = {
     },
     {
       title: 'Gossip on a ring',
-      charts: ['consensus'],
       text: [
-        'Now, after every step, each worker averages its model with its two neighbors’ models: x_i ← Σ_j W_ij x_j. W is the mixing matrix. Its rows and columns each sum to one, so the mean of all models does not change.',
+        'Now, after every step, each worker averages its model with its two neighbors’ models: xᵢ ← Σⱼ Wᵢⱼ xⱼ. W is the mixing matrix. Its rows and columns each sum to one, so the mean of all models does not change.',
         'No worker ever sees all the models, and yet they stay close together.',
       ],
+      panels: ['consensus'],
       watch:
         'the consensus distance, compared with the lettered line of the previous run. Learning pulls the models apart; gossip pulls them together.',
       seen: 'It stays at about 0.2, a quarter of where the run without gossip ends. At that distance, learning and gossip balance each other.',
@@ -48,11 +48,11 @@ export const gossip: LessonInput = {
     },
     {
       title: 'More links',
-      charts: ['consensus'],
       text: [
         'A single number says how fast gossip brings models together: the spectral gap, shown under “Latest numbers” below the charts. It is 1 minus the second-largest absolute eigenvalue of W. Each round of gossip shrinks disagreement at least by the factor 1 − gap.',
         'On a torus, every worker has four neighbors; on a complete graph, all the others.',
       ],
+      panels: ['consensus', 'numbers'],
       watch: 'where the curve levels off, and the spectral gap under “Latest numbers”.',
       seen: 'On the torus, the spectral gap is 0.4 instead of 0.089 on the ring, and the consensus distance about 0.1 instead of 0.2. On the complete graph the gap is 1, and all models are equal after each round. Its curve disappears because a logarithmic axis cannot show zero. Accuracy is still low: thirty steps are enough for consensus, but not for learning.',
       config: {},
@@ -63,11 +63,11 @@ export const gossip: LessonInput = {
     },
     {
       title: 'Links cost bytes',
-      charts: ['consensus', 'bytes'],
       text: [
         'Every link carries a whole model in every round. The chart of bytes shows the bill: two models per step on the ring, four on the torus, eleven on the complete graph.',
         'An exponential graph links each worker to those 1, 2, 4 and 8 places further on. Are its links worth the bytes?',
       ],
+      panels: ['consensus', 'bytes'],
       watch: 'both the bytes and the consensus distance, compared with earlier runs.',
       seen: 'It sends as much as the torus, 3.7 MB per worker, and has the same spectral gap of 0.4 and the same consensus distance of about 0.1. The ring took 1.8 MB, the complete graph 10 MB. With twelve workers the torus is just as good; with more workers, its gap shrinks faster.',
       trials: [{ label: 'Try the exponential graph', config: { topology: 'exponential' } }],

@@ -30,10 +30,10 @@ export const gradientTracking: LessonInput = {
   steps: [
     {
       title: 'Drift without a tracker',
-      charts: ['consensus'],
       text: [
         'The workers form a ring, have very different shards (α = 0.1), and take local steps between rounds. With D-SUM, each worker’s gradient points toward the optimum of its own shard.',
       ],
+      panels: ['pull', 'consensus', 'accuracy'],
       watch:
         '“Where they pull”: the arrows fan out. Also the consensus distance, and how far the thin lines are below the thick blue one.',
       seen: 'With five different seeds, the averaged model ends at 87 to 93 %, and the workers at 79 to 86 % on average. The consensus distance ends at about 0.13.',
@@ -42,11 +42,11 @@ export const gradientTracking: LessonInput = {
     {
       title: 'Add a gradient tracker',
       diagram: 'tracking',
-      charts: ['consensus'],
       text: [
-        'GT-DSUM gives each worker a correction c_i, and steps along g_i + c_i. In each round, neighbors average their corrected gradients, and each adds to c_i what that has changed. So c_i learns how the neighbors’ gradients differ from the worker’s own.',
+        'GT-DSUM gives each worker a correction cᵢ, and steps along gᵢ + cᵢ. In each round, neighbors average their corrected gradients, and each adds to cᵢ what that has changed. So cᵢ learns how the neighbors’ gradients differ from the worker’s own.',
         'The corrections always add up to zero, so they favor no one: the mean of the models moves as it would without them.',
       ],
+      panels: ['consensus', 'accuracy'],
       watch:
         'the consensus distance, compared with the lettered line of D-SUM, and how close the mean of the workers (bold, black or white) gets to the averaged model (thick, blue).',
       seen: 'The workers come within 3 points of the averaged model. Without the tracker, they are 3 to 11 points behind it. The averaged model itself ends at 81 to 93 %, sometimes ahead of D-SUM and sometimes behind. The consensus distance ends lower, at 0.04 to 0.09.',
@@ -58,10 +58,10 @@ export const gradientTracking: LessonInput = {
         'Each worker has two arrows: the dashed one is its own gradient, and the bold one the direction that it takes. Tracking cannot make the gradients agree, but it turns the directions toward their mean.',
         'Start the same run again, or look at the previous one if it is still on screen.',
       ],
+      panels: ['angles', 'pull'],
       watch:
-        'the bold arrows, and the angle between them: the blue line in the first chart, against the lettered line of D-SUM.',
+        'the bold arrows, and the angle between them: the blue line in the chart, against the lettered line of D-SUM.',
       seen: 'With the lesson’s seed, the gradients stay about 105° apart, while the directions come within about 45°. Those of D-SUM stay at about 100°.',
-      charts: ['angles', 'accuracy'],
       links: [
         { label: 'Try it in the playground (new tab)', page: 'quadratic.html?show=tracking' },
       ],
@@ -69,10 +69,10 @@ export const gradientTracking: LessonInput = {
     },
     {
       title: 'What it costs',
-      charts: ['price', 'bytes'],
       text: [
         'GT-DSUM sends two vectors where D-SUM sends one: the model and the tracker. For the same bytes, D-SUM can communicate twice as often.',
       ],
+      panels: ['price', 'bytes'],
       watch: 'the chart of accuracy against MB. Which method is the better deal here?',
       seen: 'For the same 4 MB per worker, the averaged model reaches 88 to 95 % with D-SUM and K = 3, and 81 to 93 % with GT-DSUM. Neither algorithm always has the better workers. In the long run, full tracking removes the bias of uneven shards; in such a short run, communicating more often helps as much.',
       axis: 'megabytes',
@@ -80,10 +80,10 @@ export const gradientTracking: LessonInput = {
     },
     {
       title: 'Tracking in a small dose',
-      charts: ['averaged', 'accuracy'],
       text: [
         'QGT-DSUM needs no tracker from its neighbors. It measures how gossip has moved its model, adds that movement to its momentum (quasi-global momentum), and a twentieth of it to a correction that slowly decays. With the same K, it sends exactly as much as the previous run.',
       ],
+      panels: ['averaged', 'accuracy'],
       watch: 'the averaged model and the mean of the workers, compared with the previous run.',
       seen: '89 to 96 %, the best run of this lesson with every seed, for the same 4 MB. The workers are within a point of the averaged model, and the consensus distance is about a third of that before.',
       axis: 'steps',

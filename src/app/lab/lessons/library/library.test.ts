@@ -5,7 +5,14 @@ import { describe, expect, it } from 'vitest'
 import { parseRunConfig, scores, type Task } from '../../../../engine/index.ts'
 import { compositionOf, lessonOf } from '../../../../extras/classroom/composer/composition.ts'
 import { namedChartsFor } from '../../../record/charts/index.ts'
-import { isAssignment, type Lesson, listTrialConfigs, minutesOf, parseLesson } from '../schema.ts'
+import {
+  cardNames,
+  isAssignment,
+  type Lesson,
+  listTrialConfigs,
+  minutesOf,
+  parseLesson,
+} from '../schema.ts'
 import { allLessons, cifarEditions, editionOf, findLesson, storyLesson } from './index.ts'
 
 it('has nineteen lessons, each with an address of its own', () => {
@@ -80,13 +87,14 @@ describe.each([...allLessons(), ...cifarEditions()])('$id', (lesson) => {
 })
 
 it.each(allLessons())(
-  '$id says for whom it is, and puts only charts first that there are',
+  '$id says for whom it is, and names only panels that there are',
   ({ audience, steps }) => {
     expect(audience).toBeDefined()
     const names = (Object.keys(scores) as Task[]).flatMap((task) =>
       namedChartsFor(task).map(({ name }) => name),
     )
-    expect(names).toEqual(expect.arrayContaining(steps.flatMap(({ charts = [] }) => charts)))
+    const panels = steps.flatMap(({ panels = [] }) => panels)
+    expect([...names, 'clients', ...cardNames]).toEqual(expect.arrayContaining(panels))
   },
 )
 

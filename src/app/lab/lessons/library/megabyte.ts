@@ -38,10 +38,10 @@ export const megabyte: LessonInput = {
   steps: [
     {
       title: 'The full price',
-      charts: ['price'],
       text: [
         'The workers form a ring and have moderately different shards (α = 1). With D-SUM, each sends its whole model, 31 kB, to two neighbors after every step.',
       ],
+      panels: ['price'],
       watch: 'the chart of accuracy against MB. How many megabytes did it take to reach 50 %?',
       seen: 'The averaged model reaches more than 95 % for 12 MB per worker. The first 50 % took 2 to 3 MB.',
       axis: 'megabytes',
@@ -51,8 +51,9 @@ export const megabyte: LessonInput = {
       text: [
         'Ten local steps between rounds take a tenth of the bytes. 16-bit numbers instead of 32-bit ones take half the bytes, but are rounded.',
       ],
+      panels: ['price', 'averaged'],
       watch:
-        'all curves against megabytes. The further left a line is, the less it costs. Switch the axis to steps to see the other side.',
+        'all curves against megabytes. The further left a line is, the less it costs. The chart against steps shows the other side.',
       seen: 'With ten local steps, the averaged model reaches about 95 % for 1.2 MB. At that point, the first run was at 20 to 40 %. 16-bit values are as good as 32-bit ones at half the price, 6 MB.',
       axis: 'megabytes',
       trials: [
@@ -65,6 +66,7 @@ export const megabyte: LessonInput = {
       text: [
         'GMC sends the largest 1 % of the entries to everyone and keeps the rest for later. CHOCO-SGD stays on the ring, and sends neighbors a compressed version of what has changed in the model.',
       ],
+      panels: ['price'],
       watch: 'where each curve is at 0.2 MB.',
       seen: 'GMC reaches about 95 % for 0.27 MB per worker, about a fiftieth of the full price. CHOCO-SGD has no momentum and mixes cautiously (γ = 0.1). For 0.18 MB, its averaged model reaches 70 to 80 %, and its workers 50 to 60 %.',
       axis: 'megabytes',
@@ -79,6 +81,7 @@ export const megabyte: LessonInput = {
         'The leaderboard’s best entry combines two savings. Sparsification keeps the largest 10 % of a gradient, and quantization keeps only their signs. A server averages these messages, and compresses its answer in the same way.',
         'Its algorithm, D-Muon, takes larger and better steps than momentum SGD, so each round buys more. On CIFAR-10, choose “Few bytes” as the recipe to see it beside the leaderboard’s entries.',
       ],
+      panels: ['price'],
       watch: 'where this curve ends, compared with GMC and with the first run.',
       seen: 'D-Muon reaches about 99 % for 0.33 MB per worker, less than a thirtieth of the full price.',
       axis: 'megabytes',

@@ -27,20 +27,20 @@ export const momentum: LessonInput = {
   steps: [
     {
       title: 'Plain SGD with small steps',
-      charts: ['loss'],
       text: [
         'The workers have nearly even shards, and average their models after every step. With β = 0 there is no momentum: x ← x − η g, with a small η of 0.02.',
       ],
+      panels: ['loss', 'averaged'],
       watch: 'the loss. How long does it stay near 2.3, the value for guessing?',
       seen: 'The loss is still 2.2 to 2.3 after the first third of the run. At the end, the model gets 39 to 55 % of the test pictures right, with five different seeds.',
       axis: 'steps',
     },
     {
       title: 'Add momentum',
-      charts: ['accuracy', 'angles'],
       text: [
         'Heavy ball momentum remembers earlier gradients: m ← β m + g, x ← x − η m. With β = 0.9, a gradient keeps acting for about ten steps, so steps in a steady direction grow up to ten times as large.',
       ],
+      panels: ['averaged', 'pull'],
       watch:
         'the accuracy, compared with the lettered line of plain SGD. Under “Where they pull”, a bold arrow no longer lies on its dashed one: it remembers earlier gradients.',
       seen: '76 to 89 % instead of 39 to 55 %, for the same number of steps and bytes.',
@@ -51,10 +51,10 @@ export const momentum: LessonInput = {
     },
     {
       title: 'Look ahead: Nesterov',
-      charts: ['accuracy', 'loss'],
       text: [
         'D-SUM covers a whole family of methods: x ← x − η [ s g + (1 − s (1 − β)) m ]. With s = 0, this is heavy ball. With s = 1, it is Nesterov momentum, which gives the newest gradient a little more weight.',
       ],
+      panels: ['averaged', 'loss'],
       watch: 'both curves. Is one steadier than the other?',
       seen: 'Nesterov ends at 89 to 96 %, heavy ball at 76 to 89 %. It was ahead with all five seeds that we tried.',
       trials: [{ label: 'Nesterov: s = 1', config: dSum(0.9, 1) }],
@@ -64,6 +64,7 @@ export const momentum: LessonInput = {
       text: [
         'With s = 5, half of each step comes from the newest gradient. With s = 1 / (1 − β) = 10, m has no effect: this is plain SGD again, but with a step size of 10 η = 0.2.',
       ],
+      panels: ['averaged'],
       watch:
         'how much of the gain came from memory, and how much from larger steps. Compare s = 10 with the first run.',
       seen: 's = 10 ends at 40 to 75 %, always behind heavy ball, and sometimes no better than small steps. So larger steps alone do not help. Memory smooths out the noise of mini-batches, and that makes larger steps possible. s = 5 is in between and depends on chance: it ended at 92 % with one seed and at 67 % with another.',

@@ -31,6 +31,7 @@ export const nonIid: LessonInput = {
         'The workers share 3,000 pictures of ten shapes. The Dirichlet parameter α says how evenly: with α = 100, every worker has nearly the same number of pictures of each class.',
         'Each worker trains for four steps on its own, then averages with its two neighbors.',
       ],
+      panels: ['accuracy', 'swarm'],
       watch:
         'the bars in the swarm: every worker has some of each class. The thin lines, one for each worker, rise together.',
       seen: 'After 96 steps, the averaged model reaches 89 to 95 % with five different seeds, and the workers about 2 points less.',
@@ -41,8 +42,9 @@ export const nonIid: LessonInput = {
       text: [
         'IID stands for “independent and identically distributed”. With a smaller α, each worker gets many pictures of some classes and hardly any of others. The pictures are the same as before, but divided differently.',
       ],
+      panels: ['accuracy', 'swarm', 'pull'],
       watch:
-        'the swarm: which classes each worker has, and how well it names one that it lacks. Beside it, the arrows point apart. In the chart, see how far the thin lines are from the thick blue line of the averaged model.',
+        'the swarm: which classes each worker has, and how well it names one that it lacks. Below it, the arrows point apart. In the chart, see how far the thin lines are from the thick blue line of the averaged model.',
       seen: 'With α = 1, the averaged model still reaches 80 to 92 %, and the workers 74 to 86 % on average. With α = 0.1, the averaged model reaches 55 to 78 %, the workers 46 to 63 % on average, and the worst one less than 50 %. At the end of each run, the averaged model is better than the workers’ local models.',
       trials: [
         { label: 'Make the data non-IID: α = 1', config: { alpha: 1 } },
@@ -54,6 +56,7 @@ export const nonIid: LessonInput = {
       text: [
         'A worker that has never seen a triangle cannot recognize one. It can only learn about triangles from others. With one local step instead of four, the workers average four times as often, for four times the bytes.',
       ],
+      panels: ['averaged'],
       watch:
         'the averaged model (thick blue line), compared with the lettered line of the previous run.',
       seen: 'On the ring, the averaged model reaches 81 to 84 % instead of 55 to 78 %, for 5.9 MB instead of 1.5 MB per worker. The workers themselves lag behind at 57 to 71 %. When everyone is linked, all of them reach about 95 %, for 15 MB.',

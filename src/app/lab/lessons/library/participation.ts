@@ -29,6 +29,7 @@ export const participation: LessonInput = {
       text: [
         'Eight phones hold different pictures. In federated learning (FedAvg), each round works like this: every phone gets the common model, trains it for five steps on its own pictures, and sends it back. The mean of what comes back is the next common model.',
       ],
+      panels: ['averaged'],
       watch: 'the test accuracy, which is the same for all phones after each round.',
       seen: 'After 30 rounds, the common model reaches 73 to 80 %. Each phone has sent it 30 times.',
       axis: 'steps',
@@ -39,6 +40,7 @@ export const participation: LessonInput = {
         'Most phones are in somebody’s hand, or have no power. Now only a share of them takes part in each round, chosen at random. The others rest, and later get the newest model.',
         'Each round is cheaper. But the common model now follows those who happened to be there, and forgets what the others know.',
       ],
+      panels: ['averaged', 'shards'],
       watch:
         'how restless the curve becomes, and which shapes the model can name after each round.',
       seen: 'With half of the phones, the model reaches about 65 % instead of 73 to 80 %. With a single phone in each round, it jumps between what one phone after the other knows, and ends between 30 and 40 %.',
@@ -52,6 +54,7 @@ export const participation: LessonInput = {
       text: [
         'FedAvgM gives the server a momentum: it goes on in the direction of the last rounds, instead of following only those who are here now. Phones notice nothing of it, and send as much as before.',
       ],
+      panels: ['averaged'],
       watch: 'the new curve beside the one with half of the phones.',
       seen: 'With half of the phones, the model reaches 70 to 86 %: as much as FedAvg with all of them.',
       trials: [

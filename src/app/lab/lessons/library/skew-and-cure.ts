@@ -38,9 +38,9 @@ export const skewAndCure: LessonInput = {
         'The workers sit in a ring. Each learns from its own pictures, and after every step averages its model with those of its two neighbors. This is called gossip.',
         'First, every worker has about as many pictures of each of the ten classes. Such data is called IID.',
       ],
+      panels: ['averaged', 'swarm'],
       watch: 'the thick blue line: how many new pictures the average of all models names right.',
       seen: '96 to 97 % in five tries with different seeds. This lesson has the seed whose result lies in the middle, and each run has the learning rate that suits it best.',
-      charts: ['averaged', 'price'],
       axis: 'steps',
     },
     {
@@ -48,10 +48,10 @@ export const skewAndCure: LessonInput = {
       text: [
         'The same pictures are dealt again, so that each worker has mostly two or three classes. This is called label skew, a kind of non-IID data. Each worker now pulls the model toward its own classes. Guess first: what will that cost?',
       ],
+      panels: ['averaged', 'swarm', 'pull'],
       watch:
-        'the thick blue line against line A of the first run. In the swarm, each worker has only a few tall bars. Its dashed arrow shows where these classes pull it.',
+        'the thick blue line against line A of the first run. In the swarm, each worker has only a few tall bars. Under “Where they pull”, its dashed arrow shows where these classes pull it.',
       seen: '89 to 96 %, which is 1 to 8 points less than before, and mostly 2. The worst worker’s local model is further behind, at 84 to 88 %.',
-      charts: ['averaged', 'price'],
       axis: 'steps',
       config: { alpha: 0.1 },
     },
@@ -60,10 +60,10 @@ export const skewAndCure: LessonInput = {
       text: [
         'The pictures stay uneven, and nobody sends more. But each worker now remembers which way its neighbors moved it, and keeps going that way. This is called quasi-global momentum. With a little gradient tracking, which corrects the pull of its own pictures, it is the algorithm QG-GUTm.',
       ],
+      panels: ['averaged', 'swarm'],
       watch:
         'all three runs in one chart: even (A), uneven (B) and cured (thick, blue). In the swarm, choose a class that a worker names without having a picture of it.',
       seen: 'About 97 %: as good as with even pictures, for the same 9 MB per worker. The worst worker has 93 to 98 %.',
-      charts: ['averaged', 'price'],
       axis: 'steps',
       config: { alpha: 0.1, algorithm: { id: 'qg-gutm' }, learningRate: 0.02 },
     },

@@ -43,6 +43,7 @@ export const thousandPhones: LessonInput = {
         'A thousand phones have ten pictures each. In every round, ten phones get the common model, go through their pictures twice, and send it back. The mean of what comes back is the next common model.',
         'After 60 rounds, about 450 phones have taken part, most of them once. More than half have never been asked.',
       ],
+      panels: ['averaged', 'clients'],
       watch:
         'the test accuracy, and “Accuracy of the clients”: how well the model serves phones, whether they were asked or not.',
       seen: 'With three seeds we got 76, 79 and 82 %. Half of the phones have at most 80 % of their own pictures named right.',
@@ -53,6 +54,7 @@ export const thousandPhones: LessonInput = {
       text: [
         'Nobody photographs everything. Now most phones have pictures of only two or three shapes, so what one learns, the next may forget. “What the clients have” shows it.',
       ],
+      panels: ['clients', 'shards'],
       watch: 'the gap between the lines of the clients.',
       seen: '49 to 56 % instead of about 80 %. A tenth of the phones have at most one or two of their ten pictures named right.',
       axis: 'steps',
@@ -63,6 +65,7 @@ export const thousandPhones: LessonInput = {
       text: [
         'There are three ways to get more out of 60 rounds. Phones can work longer before they answer. More of them can take part, which costs as many times the bytes. Or the server remembers where it was going: with momentum (FedAvgM), ten phones no longer pull the model all to themselves.',
       ],
+      panels: ['averaged', 'numbers'],
       watch: 'which of the three is best for what it costs.',
       seen: 'Ten epochs instead of two: 81 to 85 %. Fifty phones in each round, for five times the bytes: 70 to 80 %. Momentum on the server: 84 to 89 %, without asking anything more of anybody.',
       axis: 'steps',
@@ -78,6 +81,7 @@ export const thousandPhones: LessonInput = {
       text: [
         'It sounds fair: in each round, 50 phones say how wrong the model is on their pictures, and the ten with the highest loss learn. What do you expect?',
       ],
+      panels: ['averaged'],
       watch: 'the test accuracy, compared with ten phones drawn by chance.',
       seen: '27 to 36 % instead of 49 to 56 %. Those who are served worst often have the same shape, the one that the last round forgot. So the model runs after one shape and forgets the next.',
       axis: 'steps',

@@ -30,6 +30,7 @@ export const writing: LessonInput = {
         'Every worker has a shelf with the speeches of seven or eight presidents. It learns to predict the next piece of a word. With that it can write: it draws a piece, adds it to the text, and predicts again.',
         'Here nobody exchanges anything. How wrong a model is can be counted in bits for each character: 4.1 for guessing, and 3.6 for knowing only how frequent each piece is.',
       ],
+      panels: ['testBits'],
       watch: 'what the models write after each evaluation, and how the bits fall.',
       seen: 'After 600 steps, every worker is wrong by 2.6 to 2.7 bits a character, whichever presidents it has. It writes syllables and short words.',
       view: 'predictions',
@@ -41,6 +42,7 @@ export const writing: LessonInput = {
         'Now all workers average their models after every single step, so they share one model that learns from all shelves at once.',
         'The model has 388,416 numbers, which are 1.6 MB. Everyone sends it to five others, 200 times.',
       ],
+      panels: ['testBits', 'priceInBits'],
       watch:
         'the bits for the test texts, compared with the lettered line of the previous run: first against steps, then against MB.',
       seen: 'After 200 steps, everyone’s model is wrong by 2.7 bits, as each worker alone after 600. But each of them has sent 1,550 MB.',
@@ -53,10 +55,10 @@ export const writing: LessonInput = {
     },
     {
       title: 'Talk rarely',
-      charts: ['priceInBits'],
       text: [
         'Large models can be trained over the internet if each place works alone for many steps. DiLoCo then moves on in the direction of the mean, with a momentum. SparseLoCo moves in the direction of what others send, and sends of each change only whether it goes up or down: one bit instead of 32. What that leaves out is added to the next message.',
       ],
+      panels: ['priceInBits'],
       watch:
         'the test texts against MB. Then open Writing, and let the model go on with a sentence of yours.',
       seen: 'After 600 steps, both reach 2.4 bits a character, and write words such as “Government”. Each worker has sent 233 MB with DiLoCo, and 15 MB with SparseLoCo.',

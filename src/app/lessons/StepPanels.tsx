@@ -1,0 +1,89 @@
+import { type ComponentType, type ReactNode, useEffect } from 'react'
+import { hasClients, taskOf } from '../../engine/index.ts'
+import { plannedIn } from '../../library/index.ts'
+import { Card } from '../base/widgets/Card.tsx'
+import { ChartBar, getChartedSettings } from '../dashboard/charts/Charts.tsx'
+import { LiveChart, useWorkerLines } from '../dashboard/charts/LiveChart.tsx'
+import { Numbers } from '../dashboard/charts/Numbers.tsx'
+import { Outcome } from '../dashboard/charts/Outcome.tsx'
+import { RunLegend, useComparedRuns } from '../dashboard/charts/RunLegend.tsx'
+import { PullCard } from '../dashboard/pull/PullCard.tsx'
+import { Tabs } from '../dashboard/room/Tabs.tsx'
+import { OwnPart } from '../dashboard/shards/OwnPart.tsx'
+import { Shards } from '../dashboard/shards/Shards.tsx'
+import { Swarm } from '../dashboard/swarm/Swarm.tsx'
+import { followsLesson, getLessonStep } from '../lab/lessons/position.ts'
+import type { CardName } from '../lab/lessons/schema.ts'
+import { lessonTexts } from '../lab/lessons/texts.ts'
+import { useLab } from '../lab/store.ts'
+import { resetAxes } from '../record/charts/drawing/shared-axis.ts'
+import { namedChartsFor } from '../record/charts/index.ts'
+import { TrackingDiagram } from './TrackingDiagram.tsx'
+import './step-panels.css'
+
+const cards = new Map<string, ComponentType>(
+  Object.entries({
+    swarm: Swarm,
+    pull: PullCard,
+    shards: Shards,
+    numbers: Numbers,
+    tabs: TabList,
+  } satisfies Record<CardName, ComponentType>),
+)
+
+/**
+ * What a lesson's step says to watch, fitted into the window.
+ * @param children the step's view, if that is another one than the charts
+ */
+export default function StepPanels({
+  names,
+  children,
+}: {
+  names: readonly string[]
+  children: ReactNode
+}) {
+  const workers = useWorkerLines()
+  const task = useLab((state) => taskOf(getChartedSettings(state)))
+  const hasMany = useLab(({ run, draft }) => hasClients(run?.config ?? plannedIn(draft)))
+  const hasDiagram = useLab(({ lesson }) => lesson && getLessonStep(lesson).diagram)
+  const follows = useLab(followsLesson)
+  const compared = useComparedRuns(task)
+  const runId = useLab(({ run }) => run?.id)
+  // biome-ignore lint/correctness/useExhaustiveDependencies: a zoom belongs to its run
+  useEffect(() => resetAxes, [runId])
+  const charts = namedChartsFor(task, hasMany)
+  const panels = names.map((name) => {
+    const Panel = cards.get(name)
+    if (Panel) return <Panel key={name} />
+    const chart = charts.find((chart) => chart.name === name)
+    return (
+      chart && <LiveChart key={name} chart={chart} workers={workers} earlier={compared.earlier} />
+    )
+  })
+  const hasWorkerLines = charts.some(
+    (chart) => names.includes(chart.name) && chart.lines(workers).some(({ rank }) => rank !== null),
+  )
+  return (
+    <>
+      <div className="step-panels">
+        <Outcome />
+        <div className="step-grid">
+          {children && <div className="step-view">{children}</div>}
+          {hasDiagram && <TrackingDiagram />}
+          {panels}
+        </div>
+        <RunLegend {...compared} />
+        <ChartBar workers={hasWorkerLines ? workers : []} />
+      </div>
+      {follows && <OwnPart />}
+    </>
+  )
+}
+
+function TabList() {
+  return (
+    <Card title={lessonTexts.lessons.tabs}>
+      <Tabs isDetailed />
+    </Card>
+  )
+}
