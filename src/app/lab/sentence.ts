@@ -6,6 +6,7 @@ import {
   hasClients,
   modalityOf,
   nounsOf,
+  type RunConfig,
   taskOf,
 } from '../../engine/index.ts'
 import { fieldAdvice } from '../../library/index.ts'

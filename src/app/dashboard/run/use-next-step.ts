@@ -14,12 +14,13 @@ export function useNextStep(): NextStep {
   const hasInterruptedRun = useInterrupted(({ interrupted }) => interrupted !== null)
   const isSuggestionShown = useSuggestion(({ isShown }) => isShown)
   return useLab(({ run, lesson, changedDuring }) => {
+    const hasFormChanged = changedDuring === run?.id
     if (run?.phase === 'paused') return 'resume'
     if (isActive(run)) return 'wait'
     if (lesson) return 'lesson'
     if (hasInterruptedRun) return 'continue'
     // Until the form changes, Start would only repeat the run on screen.
-    return isSuggestionShown && changedDuring !== run?.id ? 'suggested-run' : 'start'
+    return isSuggestionShown && !hasFormChanged ? 'suggested-run' : 'start'
   })
 }
 
