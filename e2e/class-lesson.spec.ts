@@ -70,6 +70,15 @@ test('a teacher leads a whole class through a lesson: everybody sees the text, t
     'averaged model',
   ])
   await expect(own.getByRole('columnheader')).toHaveCount(11)
+  expect(await pupil.metrics()).toContainEqual(
+    expect.objectContaining({ type: 'evaluation', step: 0 }),
+  )
+
+  await third.page.setViewportSize({ width: 390, height: 844 })
+  const shard = third.page.getByRole('region', { name: 'Your shard' })
+  await expect(shard).toContainText(/[\d.]+ %test accuracy of your model/)
+  await expect(shard).toBeInViewport({ ratio: 1 })
+  await third.page.setViewportSize({ width: 1280, height: 720 })
 
   await lessonOf(teacher).getByRole('button', { name: 'Stop showing it' }).click()
   await expect(lessonOf(third)).toHaveCount(0)

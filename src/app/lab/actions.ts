@@ -54,7 +54,8 @@ export function createActions(
       })
     // An extra may have its own request to the host, such as one that announces imported weights.
     if (startInRoom) return startInRoom()
-    return tab.coordinator.start(config, savedWorkers, request.earlierEvents)
+    if (savedWorkers) return tab.coordinator.start(config, savedWorkers, request.earlierEvents)
+    return tab.coordinator.askHost({ type: 'start', config, evaluatesAtStart })
   }
 
   /**

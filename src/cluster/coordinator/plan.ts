@@ -71,6 +71,8 @@ const runStatus = z
      * itself.
      */
     weightsFrom: peerId.optional(),
+    /** The workers also evaluate the untrained model. */
+    evaluatesAtStart: z.boolean().optional(),
     /** The computer of each worker, while they measure their speed for `batchSizes`. */
     computers: z.array(z.string().max(80)).max(MAX_TABS).optional(),
     /** All workers pause before this gradient step, counted from 0. */
@@ -208,7 +210,12 @@ const report = z.object({
 
 /** What a tab can ask its host for. The host refuses what it does not know. */
 const ask = z.discriminatedUnion('type', [
-  z.object({ type: z.literal('start'), config: z.unknown(), hasWeights: z.boolean().optional() }),
+  z.object({
+    type: z.literal('start'),
+    config: z.unknown(),
+    hasWeights: z.boolean().optional(),
+    evaluatesAtStart: z.boolean().optional(),
+  }),
   ...(['pause', 'resume', 'stepRound', 'stop'] as const).map((type) =>
     z.object({ type: z.literal(type) }),
   ),

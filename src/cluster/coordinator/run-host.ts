@@ -127,12 +127,13 @@ export class RunHost {
   }
 
   private handleRunRequest(requesterId: PeerId, request: RunRequest): Refusal {
-    if (request.type === 'start')
-      return this.startRun(
-        request.config,
-        { type: request.hasWeights ? 'importedWeights' : 'seed' },
-        requesterId,
-      )
+    if (request.type === 'start') {
+      const { config, hasWeights, evaluatesAtStart } = request
+      const origin: RunOrigin = hasWeights
+        ? { type: 'importedWeights' }
+        : { type: 'seed', evaluatesAtStart }
+      return this.startRun(config, origin, requesterId)
+    }
     if (request.type === 'stop')
       return this.dispatch({ type: 'stop', requesterName: findTabName(this.room, requesterId) })
     return this.dispatch({ type: request.type, observation: this.observer.observe() })

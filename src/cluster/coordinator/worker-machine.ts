@@ -208,6 +208,7 @@ function prepare(
   }
   // The host lists the workers' computers when it wants their speeds, to choose batch sizes.
   if (status.computers) order.measures = true
+  if (status.evaluatesAtStart) order.evaluatesAtStart = true
   const state: StateInRun = {
     name: 'preparing',
     status,

@@ -36,6 +36,7 @@ export type WorkerCommand =
       restored: boolean
       /** The answer says how long a gradient step takes. */
       measures?: boolean
+      evaluatesAtStart?: boolean
       sentBefore?: TrainerOptions['sentBefore']
       /** The number of the run's workers on this computer, including this one. */
       localTabs: number

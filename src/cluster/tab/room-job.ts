@@ -152,6 +152,7 @@ export class RoomJob extends TrainingJob<Extract<WorkerCommand, { type: 'prepare
       onEvent: (event) => this.onMetric(event),
       onInsight: (insight) => this.sendInsight(insight),
       sentBefore: this.command.sentBefore,
+      evaluatesAtStart: this.command.evaluatesAtStart,
       onRoundEnd: async (save) => {
         await this.storeCheckpointIfDue()
         await resources.storedStates.saveIfDue(run, worker, save)

@@ -30,13 +30,12 @@ import './charts.css'
 import { Stack } from '@mantine/core'
 import { useMemo } from 'react'
 
-/** A run has only some of these. A lesson that names no charts has accuracy and its price. */
-const mainCharts = ['accuracy', 'testBits', 'personalized', 'bytes']
+/** Accuracy and communication. A run has only some of these. */
+const mainCharts = ['accuracy', 'personalized', 'testBits', 'bytes']
 
 /**
  * The charts and the latest numbers, over a common x axis. Accuracy and communication come first,
- * or what a lesson speaks of, above the swarm. Each earlier run adds one line to the lines of the
- * current run.
+ * or what a lesson speaks of, above the swarm. Each earlier run adds one line.
  * @param only the names of the only charts to show, where there is little room
  */
 export function Charts({ only }: { only?: readonly string[] }) {
@@ -47,14 +46,15 @@ export function Charts({ only }: { only?: readonly string[] }) {
   const isPersonal = useLab(({ run, earlier }) =>
     [run, ...earlier].some((one) => one && isPersonalized(one.config)),
   )
-  const watched = useLab(({ lesson }) => (lesson ? getLessonStep(lesson).charts : mainCharts))
+  const step = useLab(({ lesson }) => lesson && getLessonStep(lesson))
   const charts = useMemo(() => {
     const all = chartsFor(task, hasMany, isPersonal && !hasMany)
-    const names = only ?? watched ?? []
-    const offered = names === mainCharts ? all : namedChartsFor(task, hasMany)
-    const first = names.flatMap((name) => offered.filter((chart) => chart.name === name))
+    const named = namedChartsFor(task, hasMany)
+    const watched = step && (step.panels ?? step.charts ?? [])
+    const wanted = (only ?? watched)?.flatMap((name) => named.filter((one) => one.name === name))
+    const first = wanted ?? all.filter(({ name }) => mainCharts.includes(name))
     return only && first.length > 0 ? first : [...new Set([...first, ...all])]
-  }, [task, hasMany, isPersonal, watched, only])
+  }, [task, hasMany, isPersonal, step, only])
   const id = useLab(({ run }) => run?.id)
   // biome-ignore lint/correctness/useExhaustiveDependencies: a zoom belongs to its run
   useEffect(() => resetAxes, [id])

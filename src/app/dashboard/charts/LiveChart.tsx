@@ -56,11 +56,16 @@ export const LiveChart = memo(function LiveChart({ chart, workers, earlier = non
     () => chart.rows(metrics, axis, smoothing, config && { config, parameters, workerCount }),
     [chart, metrics, axis, smoothing, revision, config, parameters, workerCount],
   )
-  const lines = useMemo(() => chart.lines(workers), [chart, workers])
   const compared = useMemo(
     () =>
       earlier.map((run): EarlierLine => ({ ...run, points: curveOf(run, chart, axis, smoothing) })),
     [earlier, chart, axis, smoothing],
+  )
+  // A lesson's text may speak of the workers' lines.
+  const isInLesson = useLab(({ lesson }) => lesson !== null)
+  const lines = useMemo(
+    () => listCurrentLines(chart, workers, isInLesson ? [] : compared),
+    [chart, workers, isInLesson, compared],
   )
   const xEnd =
     run?.phase === 'stopped' || run?.phase === 'failed' || (axis !== 'steps' && axis !== 'epochs')
@@ -103,6 +108,14 @@ export const LiveChart = memo(function LiveChart({ chart, workers, earlier = non
     />
   )
 })
+
+/** Beside the averaged models of earlier runs, the run on screen also has only that line. */
+function listCurrentLines(chart: Chart, workers: ChartLine[], earlier: EarlierLine[]): ChartLine[] {
+  const lines = chart.lines(workers)
+  const averaged = lines.find(({ key }) => key === 'averaged')
+  const hasRival = earlier.some(({ points }) => points.length > 1)
+  return averaged && hasRival ? [averaged] : lines
+}
 
 /** What the run on screen counts, or else the last one that is still drawn. */
 export const countedOnScreen = ({ run, earlier }: Pick<LabState, 'run' | 'earlier'>) =>

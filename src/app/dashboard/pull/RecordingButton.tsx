@@ -26,6 +26,7 @@ export function RecordingButton({ label, algorithm = 'gt-muon', onRun, ...look }
   return (
     <>
       <Button
+        className="recording-button"
         size="compact-xs"
         variant="subtle"
         {...look}

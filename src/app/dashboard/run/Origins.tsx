@@ -36,14 +36,15 @@ export function FieldOrigin({ field }: { field: FieldSpec }) {
   if (!isChanged) return <p className="origin dim">{runTexts.origins[origin]}</p>
   const labelOf = path === 'algorithm.id' ? methodOf : optionLabel
   const text = typeof value === 'boolean' ? (value ? 'on' : 'off') : shortened(labelOf(value, path))
+  const source = `${fieldLabel(path)}: ${text}, ${runTexts.origins[origin]}`
   const goBack = ({ currentTarget }: MouseEvent) => {
     // The button vanishes, and must not take the focus with it.
     currentTarget.closest('.field')?.querySelector<HTMLElement>('input, textarea')?.focus()
     resetField(path)
   }
   return (
-    <button type="button" className="origin plain" title={fieldLabel(path)} onClick={goBack}>
-      {runTexts.backTo(text)}, {runTexts.origins[origin]}
+    <button type="button" className="origin plain" title={source} onClick={goBack}>
+      {runTexts.backTo(text)}
     </button>
   )
 }

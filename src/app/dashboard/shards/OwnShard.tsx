@@ -7,7 +7,7 @@ import { useLiveMetrics } from '../../lab/run/live-metrics.ts'
 import { useLab } from '../../lab/store.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { shardTexts } from '../../record/shard-texts.ts'
-import { useOwnSamples, useSamples } from './Samples.tsx'
+import { useSamples } from './Samples.tsx'
 import { useDeal } from './use-deal.ts'
 import './own-shard.css'
 
@@ -23,12 +23,11 @@ export default function OwnShard() {
   // Outside a lesson, only the host knows the settings of the next run.
   const isKnown = useLab(followsLesson) || run !== null
   const { metrics } = useLiveMetrics(countEvaluations)
-  const planned = useSamples(deal, isKnown && !run)
-  const trained = useOwnSamples(run?.id, config)
+  const samples = useSamples(deal, isKnown)
   if (!isKnown || own === null || !config || !shards?.[own]) return null
   if (taskOf(config) !== 'classification' || hasClients(config)) return null
   const counts = shards[own]
-  const images = (run ? trained : planned)[own]
+  const images = samples[own]
   const classNames = classNamesOf(config, counts.length)
   const labels = [...counts.keys()].filter((label) => counts[label] > 0)
   const mainLabels = labels.sort((a, b) => counts[b] - counts[a]).slice(0, MAX_CLASSES)

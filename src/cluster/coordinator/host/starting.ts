@@ -15,7 +15,7 @@ import { requestSpeedMeasurement } from './stragglers.ts'
 
 /** Where the workers of a new run get their first state. */
 export type RunOrigin =
-  | { type: 'seed' }
+  | { type: 'seed'; evaluatesAtStart?: boolean }
   | { type: 'checkpoint'; workerCount: number }
   /** The tab that asks for the run has them, and sends them to the others. */
   | { type: 'importedWeights' }
@@ -72,6 +72,7 @@ export function createRun(request: StartRequest): { status: RunStatus } | Refusa
     facts: null,
   }
   if (origin.type === 'importedWeights') status.weightsFrom = requesterId
+  if (origin.type === 'seed' && origin.evaluatesAtStart) status.evaluatesAtStart = true
   return { status: requestSpeedMeasurement(status, tabs) }
 }
 

@@ -7,7 +7,7 @@ const trials = [
   { label: 'Shared, then fine-tuned', config: { fineTuneSteps: 30 } },
   { label: 'Everyone alone', config: { algorithm: { id: 'local' } } },
 ]
-const common = { trials, charts: ['personalized', 'accuracy'], axis: 'steps' as const }
+const common = { trials, panels: ['personalized', 'accuracy'], axis: 'steps' as const }
 
 export const personalization: LessonInput = {
   id: 'shared-personal-or-alone',
@@ -48,7 +48,6 @@ export const personalization: LessonInput = {
         'A worker mostly cares about pictures like its own. How many of those its model names right is its personalized accuracy.',
         'Personalization lets the models differ. A worker can keep the last layer to itself (FedPer), or the normalization layers (FedBN), or take a few steps alone at the end (fine-tuning). First, each has 100 pictures of all classes.',
       ],
-      panels: ['personalized', 'accuracy'],
       watch: 'the personalized accuracy at the end of each run.',
       seen: 'In the mean of three seeds, the shared model has 89 %, and FedBN and fine-tuning 88 %. A personal head learns from 100 pictures only, and gets 58 %. Alone: 51 %.',
       config: { alpha: 100 },
@@ -59,7 +58,6 @@ export const personalization: LessonInput = {
       text: [
         'Now each worker has its own mix of classes (label skew), and sees its pictures at its own angle (feature skew).',
       ],
-      panels: ['personalized', 'accuracy'],
       watch:
         'both charts: what a personal model gains on pictures like its own, and what it loses on all pictures.',
       seen: 'Fine-tuning wins with 78 %, ahead of FedPer (73 %), FedBN (72 %), training alone (69 %) and the shared model (65 %). On all pictures, the shared model stays the best.',
@@ -71,7 +69,6 @@ export const personalization: LessonInput = {
       text: [
         'Each worker has only three classes, still at its own angle, and five times as many pictures. Does it need the others?',
       ],
-      panels: ['personalized', 'accuracy'],
       watch: 'whether anything beats training alone, which sends nothing.',
       seen: 'Alone, workers reach 93 to 94 %. That beats the shared model (78 %) and FedBN (89 %), and equals fine-tuning. Only FedPer is ahead, by 3 points.',
       config: { partition: 'classes', classesPerWorker: 3, shift: 'rotation', trainImages: 4000 },
