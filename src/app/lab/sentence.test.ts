@@ -191,7 +191,7 @@ it('says what is special about this tab or this cluster', () => {
   expect(
     describeSituation({
       room: room(2),
-      run: run('running'),
+      run: { ...run('running'), config: parseRunConfig({ workers: 2 }) },
       metrics: equal,
       draft: {},
       simulated: false,

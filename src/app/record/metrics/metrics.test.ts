@@ -266,8 +266,8 @@ describe('rows of charts', () => {
     expect(
       bytes.rows(storeOf([stepEvent(0, 1), stepEvent(0, 2)]), 'megabytes', 'off'),
     ).toMatchObject([
-      { x: 1, w0: 1 },
-      { x: 2, w0: 2 },
+      { x: 1, mean: 1 },
+      { x: 2, mean: 2 },
     ])
   })
 
