@@ -2,8 +2,6 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { encodeLesson } from '../src/app/lab/lessons/code.ts'
 import { allLessons, cifarEditions } from '../src/app/lab/lessons/library/index.ts'
 import { isAssignment, type LessonStep } from '../src/app/lab/lessons/schema.ts'
-import { swarmTexts } from '../src/app/lab/room/texts.ts'
-import { namedChartsFor } from '../src/app/record/charts/index.ts'
 import { CONFIG_VERSION } from '../src/engine/index.ts'
 import { hasCifar, runLab } from './command-line.ts'
 import { expect, quickRun, Tab, test } from './lab-fixture.ts'
@@ -263,18 +261,24 @@ test('three tabs share the runs of an assignment, and what one of them hands in 
 })
 
 /** The titles of the panels that steps name. */
-const panelTitles = new Map([
-  ...[
-    ...namedChartsFor('classification'),
-    ...namedChartsFor('classification', true),
-    ...namedChartsFor('language-modeling'),
-  ].map(({ name, title }): [string, string | RegExp] => [name, title]),
-  ['swarm', swarmTexts.title],
-  ['pull', 'Where they pull'],
-  ['shards', /^Who has|^Per-class accuracy|clients/i],
-  ['numbers', 'Latest numbers'],
-  ['tabs', 'Tabs'],
-])
+const panelTitles: Record<string, RegExp> = {
+  accuracy: /^Test accuracy/,
+  averaged: /^Accuracy of each run/,
+  personalized: /^Personalized accuracy/,
+  testBits: /^Test texts/,
+  price: /against MB/,
+  priceInBits: /against MB/,
+  clients: /^Accuracy of the clients/,
+  loss: /^Training loss/,
+  consensus: /^Consensus distance/,
+  angles: /^Gradient dissimilarity/,
+  bytes: /^Communication/,
+  swarm: /^Swarm/,
+  pull: /^Where they pull/,
+  shards: /^Who has|^Per-class accuracy|^What the clients have/,
+  numbers: /^Latest numbers/,
+  tabs: /^Tabs/,
+}
 
 /** Lists the elements that the window or an ancestor cuts off, or that something else covers. */
 const listOutOfSight = (elements: Element[]) =>
@@ -293,7 +297,7 @@ async function expectStepInSight(tab: Tab, step: LessonStep, place: string): Pro
   await expect(panel.getByRole('heading', { level: 3 })).toContainText(step.title)
   await expect(panels, place).toHaveCount(step.panels?.length ?? 0)
   for (const [i, name] of step.panels?.entries() ?? [])
-    await expect(panels.nth(i), place).toHaveAccessibleName(panelTitles.get(name) ?? name)
+    await expect(panels.nth(i), place).toHaveAccessibleName(panelTitles[name])
   const text = panel.locator(':scope > p[dir], .watch')
   const buttons = panel.locator('.trials button, .lesson-steps button')
   const needed = text.or(buttons).or(panels)
