@@ -61,6 +61,7 @@ export { browserDatasets } from './datasets/fetch-dataset.ts'
 export { listOpfsDatasets, type OpfsProgress, prepareInOpfs } from './datasets/opfs-dataset.ts'
 export {
   computingSeconds,
+  estimateLastEvaluation,
   exchangeSecondsPerStep,
   imagesLearned,
   secondsLeft,

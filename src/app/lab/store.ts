@@ -1,6 +1,6 @@
 /* The page's zustand store, and its log. page-state.ts describes the fields. */
 
-import { create, type StateCreator } from 'zustand'
+import { createStore, type StateCreator, useStore } from 'zustand'
 import { noFaults, type RoomExtra } from '../../cluster/index.ts'
 import type { LogEntry, Notice, ShownRoom, ShownTab } from '../base/state.ts'
 import { MetricsStore } from '../record/metrics/metrics-store.ts'
@@ -110,7 +110,31 @@ const initialState = (): LabState => ({
   nowMs: Date.now(),
 })
 
-export const useLab = create<LabState>()(isolateListeners(initialState))
+const store = createStore<LabState>()(isolateListeners(initialState))
+
+/**
+ * The store as components see it. A hidden page is not rendered for each step of a run, because that
+ * would take the CPU from training. It catches up when it is seen, or when the run's phase changes.
+ */
+const storeForRendering = {
+  ...store,
+  subscribe(render: (state: LabState, before: LabState) => void) {
+    const renderNow = () => render(store.getState(), store.getState())
+    const unsubscribe = store.subscribe((state, before) => {
+      const isTraining = state.run?.phase === 'running' && before.run?.phase === 'running'
+      if (!isTraining || !document.hidden) render(state, before)
+    })
+    document.addEventListener('visibilitychange', renderNow)
+    return () => {
+      unsubscribe()
+      document.removeEventListener('visibilitychange', renderNow)
+    }
+  },
+}
+
+const useSelection = <T>(select: (state: LabState) => T): T => useStore(storeForRendering, select)
+
+export const useLab = Object.assign(useSelection, store)
 
 useLab.subscribe(({ draft, run }, before) => {
   if (draft !== before.draft && run?.id === before.run?.id)

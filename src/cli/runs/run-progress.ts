@@ -1,4 +1,5 @@
 import {
+  estimateLastEvaluation,
   findLimit,
   limitText,
   PaceMeter,
@@ -21,7 +22,7 @@ import { formatDuration, type ProgressLine, progressLine } from '../system/progr
 
 const LOG_EVERY_MS = 30_000
 /** A long step or evaluation sends no events, so the line is also drawn by the clock. */
-const REDRAW_MS = 5_000
+const REDRAW_MS = 1_000
 
 /** Shows the progress of a run on the terminal, from its metric events. */
 export class RunProgress {
@@ -32,6 +33,7 @@ export class RunProgress {
   private redrawing: NodeJS.Timeout | undefined
   /** training time at the latest step, including that before a resumption */
   private seconds = 0
+  private lastStepAtMs = performance.now()
   private readonly steps = new Map<number, number>()
   /** the clients that each worker plays in a long round */
   private readonly clients = new Map<number, LearningClients>()
@@ -60,6 +62,7 @@ export class RunProgress {
     if (event.type === 'step') {
       this.steps.set(event.rank, event.step)
       this.seconds = event.seconds
+      this.lastStepAtMs = performance.now()
       // Workers that add noise to their gradients do not report their loss, which would reveal
       // something about their images.
       this.loss = Number.isFinite(event.loss) ? `, ${this.lossText(event.loss)}` : ''
@@ -86,6 +89,8 @@ export class RunProgress {
     // A resumed run does not begin at 0.
     const slowest = this.steps.size < this.config.workers ? reported - 1 : reported
     const { steps, clientsPerRound } = this.config
+    const waitedSeconds = (performance.now() - this.lastStepAtMs) / 1_000
+    if (slowest === steps && waitedSeconds >= 1) return this.drawLastEvaluation(waitedSeconds)
     const round = countTrainedClients(slowest, this.clients.values())
     const clients = round ? `, ${round.learned} of ${clientsPerRound} clients` : ''
     const place = `${countedIn(this.config)} ${slowest} of ${steps}${clients}`
@@ -96,6 +101,12 @@ export class RunProgress {
       (slowest + (round?.withParts ?? 0) / clientsPerRound) / steps,
       `${place}${time}${this.loss}${this.accuracy}`,
     )
+  }
+
+  private drawLastEvaluation(waitedSeconds: number): void {
+    const progress = estimateLastEvaluation(this.config, this.seconds, waitedSeconds)
+    const time = progress.secondsLeft ? `${formatDuration(progress.secondsLeft)} left` : undefined
+    this.line.update('testing the trained models', progress.fraction, time)
   }
 
   private get isScoredByLoss(): boolean {

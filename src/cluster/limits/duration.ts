@@ -96,6 +96,29 @@ export function secondsLeft(config: RunConfig, step: number, seconds: number): n
   return (seconds / upTo(step)) * (upTo(config.steps) - upTo(step) + last)
 }
 
+export interface EvaluationProgress {
+  fraction: number
+  /** null once it has taken longer than expected */
+  secondsLeft: number | null
+}
+
+/**
+ * How far the evaluation after the last step has come. It reports nothing until it ends, so this
+ * follows from the pace of training.
+ */
+export function estimateLastEvaluation(
+  config: RunConfig,
+  trainedSeconds: number,
+  waitedSeconds: number,
+): EvaluationProgress {
+  const expectedSeconds = secondsLeft(config, config.steps, trainedSeconds) ?? 0
+  if (waitedSeconds >= expectedSeconds) return { fraction: 0.99, secondsLeft: null }
+  return {
+    fraction: Math.min(0.99, waitedSeconds / expectedSeconds),
+    secondsLeft: expectedSeconds - waitedSeconds,
+  }
+}
+
 /** The seconds that all workers together compute, on one core or on the GPU. */
 export function computingSeconds(
   config: RunConfig,

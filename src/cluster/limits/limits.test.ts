@@ -11,7 +11,7 @@ import {
 } from '../../engine/index.ts'
 import { stepEvent } from '../results/events.fixture.ts'
 import { simulate } from '../simulation/simulation.ts'
-import { exchangeSecondsPerStep, wireCost } from './duration.ts'
+import { estimateLastEvaluation, exchangeSecondsPerStep, wireCost } from './duration.ts'
 import { findLimit, type Limit, limitText, type WorkerPace } from './limits.ts'
 import { PaceMeter } from './pace-meter.ts'
 import { secondsPerStep } from './rehearsal.ts'
@@ -238,4 +238,13 @@ it('says before a run what the wire will cost, unless that is little or cannot b
     { algorithm: { id: 'gmc' } },
   ])
     expect(await costOf(other)).toBeNull()
+})
+
+it('counts down through the last evaluation, and names no time once that is overdue', () => {
+  // 3,000 tests cost as much as learning from 1,000 images, which took 60 seconds.
+  const config = parseRunConfig({ workers: 2, steps: 50, batchSize: 10, testImages: 1_000 })
+  const after = (seconds: number) => estimateLastEvaluation(config, 60, seconds)
+  expect(after(15).fraction).toBeCloseTo(0.25)
+  expect(after(15).secondsLeft).toBeCloseTo(45)
+  expect(after(61)).toEqual({ fraction: 0.99, secondsLeft: null })
 })

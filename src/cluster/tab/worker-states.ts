@@ -1,9 +1,11 @@
 import type { WorkerState } from '../../engine/index.ts'
-import { logIgnored } from '../../engine/index.ts'
+import { logIgnored, sum } from '../../engine/index.ts'
 
 /** Largest part of the training time that may be spent on saving. */
 const MAX_SHARE_OF_TIME = 0.01
 const MIN_PAUSE_MS = 5_000
+/** The browser also takes time to write a state. So a large one is stored only twice a minute. */
+const LARGE_STATE = { bytes: 2 ** 22, pauseMs: 30_000 }
 /** States are deleted after this time if nobody continues their run. */
 const RETENTION_MS = 3 * 24 * 3_600_000
 
@@ -42,8 +44,7 @@ function createMemoryStore(): StateStore {
  */
 export class WorkerStates {
   private readonly store: Promise<StateStore>
-  private savedAtMs = Number.NEGATIVE_INFINITY
-  private tookMs = 0
+  private dueAtMs = Number.NEGATIVE_INFINITY
 
   constructor(open: () => Promise<StateStore>) {
     this.store = open().catch(createMemoryStore)
@@ -61,13 +62,15 @@ export class WorkerStates {
   /** Called between two rounds. Saves the state if enough time has passed since the last time. */
   async saveIfDue(run: string, worker: number, save: () => Promise<WorkerState>): Promise<void> {
     const start = performance.now()
-    if (start - this.savedAtMs < Math.max(MIN_PAUSE_MS, this.tookMs / MAX_SHARE_OF_TIME)) return
+    if (start < this.dueAtMs) return
     const store = await this.store
     const stored = { savedAt: Date.now(), state: await save() }
     // The state has been copied, so training need not wait for the disk.
     store.put(`${run}/${worker}`, stored).catch(logIgnored('storage', 'storing a worker’s state'))
-    this.savedAtMs = performance.now()
-    this.tookMs = this.savedAtMs - start
+    const end = performance.now()
+    const bytes = sum(listTransferables(stored.state).map(({ byteLength }) => byteLength))
+    const minPauseMs = bytes < LARGE_STATE.bytes ? MIN_PAUSE_MS : LARGE_STATE.pauseMs
+    this.dueAtMs = end + Math.max(minPauseMs, (end - start) / MAX_SHARE_OF_TIME)
   }
 
   /** Called when the run is over. Deletes its state, and old ones to which nobody came back. */

@@ -41,6 +41,13 @@ export interface EvaluationResult {
   lossSum: number
 }
 
+/**
+ * A forward pass in evaluation mode that stops before BatchNorm layers. Each call goes on to the
+ * layer whose running mean begins at this offset of the state, and resolves with that layer's input.
+ * Layers must come in the order of `fuse`.
+ */
+export type PausedPass = (meanOffset: number) => Promise<Float32Array>
+
 /** Computes loss and gradient of one model on one backend. */
 export interface ModelRunner {
   readonly model: Model
@@ -83,6 +90,8 @@ export interface ModelRunner {
    * row-major. Does not change the state.
    */
   logits(at: Vector, batch: Batch, mode: Mode): Promise<Float32Array>
+  /** Absent if the engine cannot keep a pass's values while it computes something else. */
+  beginPass?(at: Vector, batch: Batch): PausedPass
   /**
    * Prepares for training with such batches: compiles, and tests itself. Resolves with the result
    * of the test, or null if no test is needed.

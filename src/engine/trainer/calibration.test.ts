@@ -3,8 +3,9 @@ import { chooseBackend } from '../backends/choose.ts'
 import { openBackend } from '../backends/index.ts'
 import { randomStream } from '../base/random.ts'
 import { buildModel } from '../models/index.ts'
-import { initialParameters } from '../models/initialize.ts'
-import { calibrate } from './calibration.ts'
+import { initialParameters, initialState } from '../models/initialize.ts'
+import type { Model } from '../models/types.ts'
+import { type CalibrationParts, calibrate } from './calibration.ts'
 
 it.each([
   ['resnet20-bn', 'simd', 2],
@@ -57,5 +58,35 @@ it.each([
     expect(
       Math.hypot(...together.map((value, k) => value - calibrated[k])) / Math.hypot(...together),
     ).toBeLessThan(1e-4)
+  },
+)
+
+it.each([
+  ['resnet20-bn', 'int16'],
+  ['fast-bn', 'simd'],
+] as const)(
+  '%s on %s: paused passes give bitwise the statistics of passes that start from the pixels',
+  async (name, on) => {
+    const backend = await openBackend(await chooseBackend(on))
+    const model = buildModel(name, { imageShape: [32, 32, 3], classes: 10 })
+    const random = randomStream(1, 'rehearsal')
+    const examples = {
+      images: Uint8Array.from({ length: 18 * 3_072 }, () => random.integer(256)),
+      labels: new Uint8Array(18),
+    }
+    const table = Float32Array.from({ length: 3 * 256 }, (_, k) => (k % 256) / 64 - 2)
+    const measure = async (backend: CalibrationParts['backend']) => {
+      const runner = backend.runner(model)
+      const at = runner.space.zeros()
+      at.write(initialParameters(model, 1))
+      await calibrate({ backend, runner, table, examples, average: async () => {} }, at)
+      return runner.state?.read()
+    }
+    const withoutPausing = {
+      runner: (model: Model) => ({ ...backend.runner(model), beginPass: undefined }),
+    }
+    const statistics = await measure(backend)
+    expect(statistics).not.toEqual(initialState(model))
+    expect(statistics).toEqual(await measure(withoutPausing))
   },
 )

@@ -5,11 +5,14 @@
  * share only two means for each channel. The result is that of one batch with the images of all.
  */
 
+import { evaluatedParts, partOf } from '../backends/parts.ts'
 import type { Backend, ModelRunner } from '../backends/types.ts'
 import type { Vector } from '../base/vector.ts'
 import { yieldToMessages } from '../base/yield.ts'
 import type { Examples } from '../data/shard.ts'
+import type { Batch } from '../data/stored-images.ts'
 import type { Model } from '../models/types.ts'
+import { fuse } from '../plan/fuse.ts'
 
 export interface CalibrationParts {
   backend: Pick<Backend, 'runner'>
@@ -23,6 +26,8 @@ export interface CalibrationParts {
 }
 
 const IMAGES_AT_ONCE = 16
+/** What a worker's paused passes may hold together. Further images start again for every layer. */
+const MAX_PAUSED_BYTES = 32 * 2 ** 20
 
 /**
  * Replaces the runner's statistics by those of the model with these parameters. All workers must
@@ -32,71 +37,102 @@ export async function calibrate(parts: CalibrationParts, at: Vector): Promise<vo
   const { model, state } = parts.runner
   if (!state) return
   const values = await state.read()
-  for (const { layer, inputs } of model.nodes) {
-    if (layer.op !== 'batch-norm' || layer.follow === 0) continue
-    const channels = layer.mean.size
-    const moments = await measureMoments(
-      truncateModel(model, inputs[0]),
-      at,
-      values,
-      channels,
-      parts,
-    )
-    if (layer.mean.group !== 'personal') await parts.average(moments)
-    for (let c = 0; c < channels; c++) {
-      values[layer.mean.offset + c] = moments[c]
-      values[layer.variance.offset + c] = Math.max(
-        0,
-        moments[channels + c] - moments[c] * moments[c],
+  const batches = splitIntoBatches(parts)
+  const pausing = parts.backend.runner(model)
+  try {
+    const pausedCount = pausing.beginPass ? countPausableBatches(model) : 0
+    const passes = batches
+      .slice(0, pausedCount)
+      .flatMap((batch) => pausing.beginPass?.(at, batch) ?? [])
+    for (const { node, inputs } of fuse(model)) {
+      const { layer } = node
+      if (layer.op !== 'batch-norm' || layer.follow === 0) continue
+      const moments = new ChannelMoments(layer.mean.size)
+      pausing.state?.write(values)
+      for (const continueTo of passes) {
+        await yieldToMessages()
+        moments.add(await continueTo(layer.mean.offset))
+      }
+      const prefix = truncateModel(model, inputs[0])
+      await addOutputs(
+        moments,
+        parts.backend,
+        { model: prefix, at, values },
+        batches.slice(pausedCount),
       )
+
+      const means = moments.computeMeans()
+      if (layer.mean.group !== 'personal') await parts.average(means)
+      const channels = layer.mean.size
+      for (let c = 0; c < channels; c++) {
+        values[layer.mean.offset + c] = means[c]
+        values[layer.variance.offset + c] = Math.max(0, means[channels + c] - means[c] * means[c])
+      }
     }
+  } finally {
+    pausing.dispose()
   }
   state.write(values)
 }
 
-/** Returns the mean of each channel of a model's output, followed by the mean squares. */
-async function measureMoments(
-  model: Model,
-  at: Vector,
-  state: Float32Array,
-  channels: number,
-  parts: CalibrationParts,
-): Promise<Float32Array> {
-  const { images, labels } = parts.examples
-  const valuesPerImage = images.length / labels.length
-  const sums = new Float64Array(2 * channels)
-  let count = 0
-  const runner = parts.backend.runner(model)
+function splitIntoBatches({ runner, examples, table }: CalibrationParts): Batch[] {
+  const { images, labels } = examples
+  const all = { images: { bytes: images, crops: new Int8Array(3 * labels.length), table }, labels }
+  return evaluatedParts(labels.length, IMAGES_AT_ONCE).map((part) =>
+    partOf(runner.model, all, part),
+  )
+}
+
+/** A paused pass holds about two values: a layer's input, and a residual. */
+function countPausableBatches({ nodes }: Model): number {
+  const sizes = nodes.map(({ shape }) => shape.reduce((size, length) => size * length, 1))
+  const bytesPerBatch = 2 * 4 * IMAGES_AT_ONCE * Math.max(...sizes)
+  return Math.floor(MAX_PAUSED_BYTES / bytesPerBatch)
+}
+
+/** Computes a model from the pixels on, and adds its outputs to the moments. */
+async function addOutputs(
+  moments: ChannelMoments,
+  backend: CalibrationParts['backend'],
+  { model, at, values }: { model: Model; at: Vector; values: Float32Array },
+  batches: Batch[],
+): Promise<void> {
+  if (batches.length === 0) return
+  const runner = backend.runner(model)
   try {
-    runner.state?.write(state)
-    for (let first = 0; first < labels.length; first += IMAGES_AT_ONCE) {
+    runner.state?.write(values)
+    for (const batch of batches) {
       await yieldToMessages()
-      const end = Math.min(first + IMAGES_AT_ONCE, labels.length)
-      const stored = {
-        bytes: images.subarray(first * valuesPerImage, end * valuesPerImage),
-        crops: new Int8Array(3 * (end - first)),
-        table: parts.table,
-      }
-      const output = await runner.logits(
-        at,
-        { images: stored, labels: labels.subarray(first, end) },
-        'evaluation',
-      )
-      addMoments(sums, output, channels)
-      count += output.length / channels
+      moments.add(await runner.logits(at, batch, 'evaluation'))
     }
   } finally {
     runner.dispose()
   }
-  return Float32Array.from(sums, (sum) => sum / count)
 }
 
-function addMoments(sums: Float64Array, values: Float32Array, channels: number): void {
-  for (let at = 0; at < values.length; at += channels)
-    for (let c = 0; c < channels; c++) {
-      sums[c] += values[at + c]
-      sums[channels + c] += values[at + c] * values[at + c]
-    }
+class ChannelMoments {
+  private readonly sums: Float64Array
+  private count = 0
+
+  constructor(private readonly channels: number) {
+    this.sums = new Float64Array(2 * channels)
+  }
+
+  /** @param values with the channel as their last axis */
+  add(values: Float32Array): void {
+    const { sums, channels } = this
+    for (let at = 0; at < values.length; at += channels)
+      for (let c = 0; c < channels; c++) {
+        sums[c] += values[at + c]
+        sums[channels + c] += values[at + c] * values[at + c]
+      }
+    this.count += values.length / channels
+  }
+
+  /** Returns the mean of each channel, followed by the mean squares. */
+  computeMeans(): Float32Array {
+    return Float32Array.from(this.sums, (sum) => sum / this.count)
+  }
 }
 
 const prefixes = new WeakMap<Model, Model[]>()

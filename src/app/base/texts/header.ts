@@ -49,6 +49,7 @@ export const headerTexts = {
     failed: 'Failed',
     replay: 'Recording',
   } satisfies Record<ShownPhase, string>,
+  evaluating: 'Testing',
   /** what a tab does before training, by the stage it reports */
   stages: {
     checkpoint: 'receiving the checkpoint',

@@ -53,7 +53,7 @@ function Length({ config, isSimulated }: { config: RunConfig; isSimulated: boole
 }
 
 function Duration({ config, isSimulated }: { config: RunConfig; isSimulated: boolean }) {
-  const { pace, secondsOf, hasOtherDevices } = useEstimate(
+  const { pace, secondsOf, isPacedByWebRtc, hasOtherDevices } = useEstimate(
     config,
     isSimulated,
     config.model === 'cnn-tiny',
@@ -63,11 +63,12 @@ function Duration({ config, isSimulated }: { config: RunConfig; isSimulated: boo
       ? words.takes(secondsOf(config, pace), pace.speed.isOnGpu, hasOtherDevices)
       : pace === 'measuring' && words.measuring
   const cost = typeof pace === 'object' && wireCost(config, pace.exchangeSecondsPerStep)
+  const offersDirectLinks = typeof pace === 'object' && !cost && isPacedByWebRtc(pace)
   const line = useRef<HTMLDivElement>(null)
-  const compress = () => {
+  const accept = (field: string, value: string) => {
     // The button vanishes, and must not take the focus with it.
     line.current?.focus()
-    setField('valueBits', '2')
+    setField(field, value)
   }
   return (
     <div ref={line} tabIndex={-1} className="wide" aria-live="polite">
@@ -75,8 +76,16 @@ function Duration({ config, isSimulated }: { config: RunConfig; isSimulated: boo
       {cost && (
         <p className="note warn">
           {cost}{' '}
-          <button type="button" className="plain" onClick={compress}>
+          <button type="button" className="plain" onClick={() => accept('valueBits', '2')}>
             {words.compress}
+          </button>
+        </p>
+      )}
+      {offersDirectLinks && (
+        <p className="note">
+          {words.pacedByWebRtc}{' '}
+          <button type="button" className="plain" onClick={() => accept('links', 'direct')}>
+            {words.useDirectLinks}
           </button>
         </p>
       )}

@@ -1,5 +1,5 @@
 import { Progress } from '@mantine/core'
-import { secondsLeft } from '../../../cluster/index.ts'
+import { estimateLastEvaluation, secondsLeft } from '../../../cluster/index.ts'
 import { countTrainedClients } from '../../../engine/index.ts'
 import { formatCount, formatDuration } from '../../base/format.ts'
 import type { ShownRun } from '../../base/state.ts'
@@ -10,14 +10,15 @@ import { useInsight } from '../../lab/predictions/insight-store.ts'
 import { useLiveMetrics, useStaleSeconds } from '../../lab/run/live-metrics.ts'
 import { runTexts } from '../../lab/run/texts.ts'
 import { summarizeNextRun } from '../../lab/sentence.ts'
-import { useLab } from '../../lab/store.ts'
+import { type LabState, useLab } from '../../lab/store.ts'
 import { PhoneNote } from './PhoneNote.tsx'
 
 /** Phase, steps and time of the run. */
 export function RunProgress() {
   const run = useLab((state) => state.run)
   const { metrics } = useLiveMetrics()
-  const staleSeconds = useStaleSeconds()
+  const silentSeconds = useStaleSeconds()
+  const evaluatedSeconds = useLab(countEvaluatedSeconds)
   const next = useLab(summarizeNextRun)
   const clients = useInsight(({ run: of, clients }) => (of === run?.id ? clients : none))
   const example = useLab(({ replay }) => replay?.example)
@@ -34,7 +35,17 @@ export function RunProgress() {
   const step = metrics.maxStep
   const { steps } = run.config
   const round = roundUnderWay(run, clients, step)
-  const left = run.phase === 'running' ? secondsLeft(run.config, step, metrics.seconds) : null
+  const evaluation =
+    evaluatedSeconds === null
+      ? null
+      : estimateLastEvaluation(run.config, metrics.seconds, evaluatedSeconds)
+  const leftToTrain =
+    run.phase === 'running' ? secondsLeft(run.config, step, metrics.seconds) : null
+  const left = evaluation ? evaluation.secondsLeft : leftToTrain
+  // The last evaluation is silent until it ends.
+  const staleSeconds = evaluation?.secondsLeft ? null : silentSeconds
+  const phaseText = evaluation ? headerTexts.evaluating : headerTexts.runPhase[run.phase]
+  const trainedFraction = (step + (round ? round.withParts / round.of : 0)) / steps
   const receiving = received < 1 ? { stage: 'weights', fraction: received } : null
   const preparing =
     run.phase === 'preparing' ? (run.simulation ? run.simulation.preparing : receiving) : null
@@ -56,23 +67,25 @@ export function RunProgress() {
     <div className="progress" data-phase={run.phase}>
       <div className="progress-text">
         <span className="phase" data-phase={staleSeconds === null ? run.phase : 'stale'}>
-          {staleSeconds === null
-            ? headerTexts.runPhase[run.phase]
-            : `No news for ${staleSeconds} s`}
+          {staleSeconds === null ? phaseText : `No news for ${staleSeconds} s`}
         </span>
         <span className="number">{facts.join(' · ')}</span>
       </div>
       <Progress
         size={5}
-        value={
-          100 * (preparing?.fraction ?? (step + (round ? round.withParts / round.of : 0)) / steps)
-        }
+        value={100 * (preparing?.fraction ?? evaluation?.fraction ?? trainedFraction)}
         color={preparing ? 'gray' : barColor(run)}
         aria-label={facts.join(', ')}
       />
       <PhoneNote />
     </div>
   )
+}
+
+/** The whole seconds since the last step of a run that has not finished yet; otherwise null. */
+function countEvaluatedSeconds({ run, metrics, nowMs, lastNewsMs }: LabState): number | null {
+  if (run?.phase !== 'running' || metrics.maxStep < run.config.steps) return null
+  return Math.max(0, Math.floor((nowMs - lastNewsMs) / 1_000))
 }
 
 type Clients = ReturnType<typeof useInsight.getState>['clients']

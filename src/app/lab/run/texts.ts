@@ -47,6 +47,9 @@ export const runTexts = {
       `A short run shows that the model learns: a tenth of a recipe’s length, one epoch of CIFAR for ResNets, ViTs and the fast CNNs, and otherwise 200 steps. A full run goes ${epochs} times through the training images. For any other length, set the epochs under “Advanced”, or the steps`,
     left: (seconds: number) => `${roughly(seconds)} left`,
     compress: 'Send 2 bits per value',
+    pacedByWebRtc:
+      'WebRTC takes longer here than the gradients. Tabs of one browser can bypass it, with the same results. Their times then say nothing about a network.',
+    useDirectLinks: 'Use direct links',
     measuring: 'Measuring how long this run takes here…',
     takes: (seconds: number, isOnGpu: boolean, hasOtherDevices: boolean) =>
       `This run takes ${roughly(seconds)} on this device’s ${isOnGpu ? 'GPU' : 'CPU'}${hasOtherDevices ? ', if the other devices and the network keep up' : ''}.`,

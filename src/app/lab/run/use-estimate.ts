@@ -49,6 +49,10 @@ export function useEstimate(config: RunConfig, isSimulated: boolean, waitsForUse
   return {
     pace: usePace(config, workers, cores, { waitsForUse }),
     hasOtherDevices: here < config.workers,
+    /** Whether all tabs are in this browser, and would exchange for longer than they compute. */
+    isPacedByWebRtc: ({ speed, threads, exchangeSecondsPerStep }: DevicePace): boolean =>
+      here === config.workers &&
+      config.steps * exchangeSecondsPerStep > computingSeconds(config, speed) / threads,
     /** @param run the same with any length */
     secondsOf(run: RunConfig, pace: DevicePace): number {
       const seconds = computed(run, pace)

@@ -2,8 +2,11 @@ import type { Batch } from '../../data/stored-images.ts'
 import { initialState } from '../../models/initialize.ts'
 import type { Mode, Model } from '../../models/types.ts'
 import { RESULTS } from '../../plan/compile.ts'
-import { EVALUATED_TOGETHER } from '../parts.ts'
+import type { Region } from '../../plan/operations.ts'
+import { findStop } from '../../plan/stops.ts'
+import { roundUpToPlanSize } from '../parts.ts'
 import { countOf, type Plans, seedsFor } from '../plans.ts'
+import type { PausedPass } from '../types.ts'
 import type { PlanInMemory } from './compiled.ts'
 import type { Heap } from './heap.ts'
 import { type LayerHelper, SharedLayers } from './shared-layers.ts'
@@ -61,9 +64,30 @@ export class PartComputer {
     return this.heap.floats(compiled.layout.of(logits), logits.size).slice()
   }
 
+  /** Other passes use the same plan, so this one copies its values aside at each stop. */
+  beginPass(at: SimdVector, part: Batch): PausedPass {
+    let nextIndex = 0
+    let saved = new Map<Region, Float32Array>()
+    return async (meanOffset) => {
+      const compiled = await this.plans.get(this.model, countOf(this.model, part), 'logits', {
+        mode: 'evaluation',
+      })
+      const view = (region: Region) => this.heap.floats(compiled.layout.of(region), region.size)
+      const stop = findStop(compiled.plan, meanOffset)
+      const { steps, places } = this.load(compiled, at, part, 0)
+      for (const [region, values] of saved) view(region).set(values)
+      const due = new Set(compiled.steps.slice(nextIndex, stop.index))
+      for (const step of steps) if (due.has(step)) step.run(places)
+      nextIndex = stop.index
+      saved = new Map(stop.live.map((region) => [region, view(region).slice()]))
+      return saved.get(stop.input) as Float32Array
+    }
+  }
+
   /** Evaluates at most EVALUATED_TOGETHER images. @returns the plan's results */
   async evaluate(at: SimdVector, part: Batch): Promise<Float32Array<ArrayBuffer>> {
-    const compiled = await this.plans.get(this.model, EVALUATED_TOGETHER, 'evaluation')
+    const size = roundUpToPlanSize(countOf(this.model, part))
+    const compiled = await this.plans.get(this.model, size, 'evaluation')
     this.run(compiled, at, part)
     return this.resultsIn(compiled, part.labels.length)
   }

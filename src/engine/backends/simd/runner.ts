@@ -91,6 +91,8 @@ export function simdRunner(
         ? test('logits', at as SimdVector, batch)
         : computer.logits(at as SimdVector, batch, mode),
 
+    beginPass: (at, batch) => computer.beginPass(at as SimdVector, batch),
+
     async prepare(batch) {
       const sizes = new Set(learnedParts(model, batch).map(({ count }) => count))
       await Promise.all([...sizes].map((size) => plans.get(model, size, 'gradient')))

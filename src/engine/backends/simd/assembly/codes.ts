@@ -115,9 +115,11 @@ function roundToLevels(values: usize, size: i32, bits: i32, header: usize, codes
 export function dequantize(v: usize, count: i32, bits: i32, headers: usize, codes: usize): void {
   // These move each of four codes to the top of its lane.
   const shifts = i32x4(1 << (32 - bits), 1 << (32 - 2 * bits), 1 << (32 - 3 * bits), 1 << (32 - 4 * bits))
-  const steps = f64x2.splat(largestCode(bits))
+  const steps: f64 = largestCode(bits)
   for (let first = 0; first < count; first += GROUP) {
-    const scale = f64x2.splat(load<f32>(headers))
+    // This rounds to the same float32 as scale * code / steps: with an odd divisor, that quotient
+    // is either a float32, or far from the middle between two of them.
+    const unit = f64x2.splat(<f64>load<f32>(headers) / steps)
     const low = i32x4.splat((<i32>load<u16>(headers)) << 16)
     const high = bits === 2 ? i32x4.splat((<i32>load<u16>(headers, 2)) << 16) : low
     for (let k = first; k < min(count, first + GROUP); k += 4) {
@@ -129,8 +131,8 @@ export function dequantize(v: usize, count: i32, bits: i32, headers: usize, code
         continue
       }
       const whole = bits === 16 ? v128.load16x4_s(at) : i32x4.shr_s(top, 32 - bits)
-      const lower = f64x2.div(f64x2.mul(scale, f64x2.convert_low_i32x4_s(whole)), steps)
-      const upper = f64x2.div(f64x2.mul(scale, f64x2.convert_low_i32x4_s(upperHalf(whole))), steps)
+      const lower = f64x2.mul(unit, f64x2.convert_low_i32x4_s(whole))
+      const upper = f64x2.mul(unit, f64x2.convert_low_i32x4_s(upperHalf(whole)))
       v128.store(v + 4 * <usize>k, asFloats(lower, upper))
     }
     headers += bits === 1 ? 2 : 4
