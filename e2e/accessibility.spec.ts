@@ -101,7 +101,7 @@ test('axe finds nothing serious on the dashboard: before a run, in every view, i
     await page.getByRole('navigation').getByRole('button', { name: area }).click()
     await expectNothingSerious(`phone: ${area}`)
   }
-  await page.getByRole('navigation').getByRole('button', { name: 'Run' }).click()
+  await page.getByRole('navigation').getByRole('button', { name: 'Run', exact: true }).click()
   await page
     .getByRole('region', { name: 'Lesson', exact: true })
     .getByRole('button', { name: 'Leave lesson' })

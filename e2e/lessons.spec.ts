@@ -91,6 +91,10 @@ test('the story of label skew ends with three curves, and with workers that name
   await expect(
     tab.page.getByRole('region', { name: 'Earlier runs' }).getByRole('listitem'),
   ).toHaveCount(2)
+  await tab.page.setViewportSize({ width: 1280, height: 720 })
+  const lastStep = allLessons().find(({ id }) => id === 'label-skew-and-its-cure-2')?.steps[2]
+  await expectStepInSight(tab, lastStep as LessonStep, 'after three runs')
+  await tab.page.getByRole('button', { name: 'Show all controls' }).click()
   await expect(tab.page.getByRole('region', { name: 'Per-class accuracy' })).toBeVisible()
 })
 
