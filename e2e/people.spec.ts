@@ -115,7 +115,7 @@ test('pupils get into a class however they type its code, and wait; the code sta
   await expect(invitation).toHaveCount(0)
   await press(teacher, 'Show code')
   await expect(invitation).toContainText(code)
-  for (const name of ['Test accuracy', 'Accuracy against MB']) {
+  for (const name of ['Test accuracy', 'Swarm']) {
     await teacher.setViewportSize({ width: 1280, height: 800 })
     await expect(teacher.getByRole('region', { name, exact: true })).toBeInViewport({ ratio: 1 })
   }

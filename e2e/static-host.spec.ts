@@ -100,12 +100,12 @@ test('on a host that only hands out files one can simulate, take a lesson, meet,
     await page.goto(`${host.url}?lesson=what-gossip-averaging-does&ice=${ice}`)
     await expect.poll(() => tab.memberCount()).toBe(1)
     expect(await page.evaluate(() => crossOriginIsolated)).toBe(false)
+    await page.getByRole('button', { name: 'Show all controls' }).click()
     await expect(
       page.getByText('Tabs find each other through the PeerServer at 127.0.0.1'),
     ).toBeVisible()
 
     const lesson = page.getByRole('region', { name: 'Lesson', exact: true })
-    await page.getByRole('button', { name: 'Show all controls' }).click()
     await page.getByRole('textbox', { name: 'Steps per worker' }).fill('6')
     await lesson.getByRole('button', { name: 'Start this run' }).click()
     await expect.poll(async () => (await tab.summary())?.config.steps).toBe(6)
