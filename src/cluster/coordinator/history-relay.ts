@@ -127,10 +127,16 @@ export class HistoryRelay {
 /** Returns the events as tables, which contain the names of the fields only once. */
 export function splitHistory(run: string, events: MetricEvent[]): HistoryPart[] {
   const parts: HistoryPart[] = []
-  for (const type of new Set(events.map((event) => event.type))) {
-    const ofType = events.filter((event) => event.type === type)
-    const fields = Object.keys(ofType[0])
-    const rows = ofType.map((event) =>
+  // Events of one type differ in their optional fields.
+  const tables = new Map<string, MetricEvent[]>()
+  for (const event of events) {
+    const header = listFields(event).join()
+    if (!tables.has(header)) tables.set(header, [])
+    tables.get(header)?.push(event)
+  }
+  for (const alike of tables.values()) {
+    const fields = listFields(alike[0])
+    const rows = alike.map((event) =>
       fields.map((field) => roundNumbers(event[field as keyof MetricEvent])),
     )
     for (const some of inParts(rows, PART))
@@ -138,6 +144,9 @@ export function splitHistory(run: string, events: MetricEvent[]): HistoryPart[] 
   }
   return [...parts, { type: 'history', run, fields: [], rows: [], last: true }]
 }
+
+const listFields = (event: MetricEvent): string[] =>
+  Object.entries(event).flatMap(([field, value]) => (value === undefined ? [] : [field]))
 
 const roundNumbers = (value: unknown): unknown =>
   JSON.parse(

@@ -58,6 +58,15 @@ it('sends evaluations of many classes in messages of the same size', () => {
   expect(Math.max(...parts.map((part) => JSON.stringify(part).length))).toBeLessThan(60_000)
 })
 
+it('sends a field that only the first step has', () => {
+  const datasetCopy = { source: 'a local copy', orderChecksum: 7 }
+  const events = [stepEvent(0, 1, { datasetCopy }), stepEvent(0, 2)]
+  const received = splitHistory('a-run', events).flatMap(({ fields, rows }) =>
+    rows.map((row) => Object.fromEntries(fields.map((field, i) => [field, row[i]]))),
+  )
+  expect(received).toStrictEqual(events)
+})
+
 it('a tab that comes into a run hears what was measured before, a part at a time', async () => {
   const [first, second] = await world.running(2)
   first.train(15)
