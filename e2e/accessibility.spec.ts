@@ -98,7 +98,7 @@ test('axe finds nothing serious on the dashboard: before a run, in every view, i
     expect.soft(box?.y, `${name} is at the top of a phone`).toBeLessThan(60 * row)
   }
   for (const area of ['Run', 'Views']) {
-    await page.getByRole('navigation').getByRole('button', { name: area }).click()
+    await page.getByRole('navigation').getByRole('button', { name: area, exact: true }).click()
     await expectNothingSerious(`phone: ${area}`)
   }
   await page.getByRole('navigation').getByRole('button', { name: 'Run', exact: true }).click()

@@ -1,6 +1,7 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { encodeLesson } from '../src/app/lab/lessons/code.ts'
 import { allLessons, cifarEditions } from '../src/app/lab/lessons/library/index.ts'
+import { skewAndCure } from '../src/app/lab/lessons/library/skew-and-cure.ts'
 import { isAssignment, type LessonStep } from '../src/app/lab/lessons/schema.ts'
 import { CONFIG_VERSION } from '../src/engine/index.ts'
 import { hasCifar, runLab } from './command-line.ts'
@@ -85,15 +86,14 @@ test('the story of label skew ends with three curves, and with workers that name
     const { config, accuracy } = await runToTheEnd(tab)
     expect(config.dataset, 'a link with a step keeps its data set').toBe('shapes10')
     accuracies.push(accuracy?.averaged ?? 0)
+    // After the last run, the lesson scrolls to its conclusion.
+    if (step < 3) await expectStepInSight(tab, skewAndCure.steps[step - 1], `after run ${step}`)
   }
   // Even, skewed and cured, as docs/results/sweeps/lesson-label-skew-16.json has them for this seed.
   expect(accuracies).toEqual([0.958, 0.936, 0.966])
   await expect(
     tab.page.getByRole('region', { name: 'Earlier runs' }).getByRole('listitem'),
   ).toHaveCount(2)
-  await tab.page.setViewportSize({ width: 1280, height: 720 })
-  const lastStep = allLessons().find(({ id }) => id === 'label-skew-and-its-cure-2')?.steps[2]
-  await expectStepInSight(tab, lastStep as LessonStep, 'after three runs')
   await tab.page.getByRole('button', { name: 'Show all controls' }).click()
   await expect(tab.page.getByRole('region', { name: 'Per-class accuracy' })).toBeVisible()
 })
@@ -295,7 +295,11 @@ const listOutOfSight = (elements: Element[]) =>
     })
     .map((element) => element.ariaLabel ?? element.textContent?.slice(0, 40))
 
-async function expectStepInSight(tab: Tab, step: LessonStep, place: string): Promise<void> {
+async function expectStepInSight(
+  tab: Tab,
+  step: Pick<LessonStep, 'title' | 'panels'>,
+  place: string,
+): Promise<void> {
   const panel = panelOf(tab)
   const panels = tab.page.locator('.step-grid > section')
   await expect(panel.getByRole('heading', { level: 3 })).toContainText(step.title)

@@ -5,6 +5,8 @@
  *     await store.delete(run).catch(logIgnored('storage', 'deleting a checkpoint'))
  */
 
+/// <reference path="./debug.d.ts" />
+
 import createDebug from 'debug'
 
 /** docs/guides/troubleshooting.md says what each channel is for. */
