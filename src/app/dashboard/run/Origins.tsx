@@ -13,13 +13,18 @@ import {
   versionIn,
   without,
 } from '../../../library/index.ts'
-import { fieldLabel, optionLabel } from '../../base/texts/labels.ts'
+import { fieldLabel, optionLabel, shortLabel } from '../../base/texts/labels.ts'
 import { listTrialDrafts } from '../../lab/lessons/position.ts'
 import { resetField } from '../../lab/page-actions.ts'
 import { countTabWorkers, nextDraft } from '../../lab/run/check-run.ts'
 import { runTexts } from '../../lab/run/texts.ts'
 import { useLab } from '../../lab/store.ts'
 import { methodOf } from '../../record/past-runs/kept-run.ts'
+
+const shorterLabels: Record<string, typeof optionLabel> = {
+  'algorithm.id': methodOf,
+  dataset: shortLabel,
+}
 
 /**
  * Stands below a field, unless that has its plain default. For a choice, it is the way back to the
@@ -34,7 +39,7 @@ export function FieldOrigin({ field }: { field: FieldSpec }) {
   const isChanged = value !== fieldValue(draft, field)
   if (!origin || (!isChanged && origin === 'schema')) return null
   if (!isChanged) return <p className="origin dim">{runTexts.origins[origin]}</p>
-  const labelOf = path === 'algorithm.id' ? methodOf : optionLabel
+  const labelOf = shorterLabels[path] ?? optionLabel
   const text = typeof value === 'boolean' ? (value ? 'on' : 'off') : shortened(labelOf(value, path))
   const source = `${fieldLabel(path)}: ${text}, ${runTexts.origins[origin]}`
   const goBack = ({ currentTarget }: MouseEvent) => {

@@ -59,7 +59,7 @@ export const bytes: Chart = {
   aboutWorkers: true,
   title: 'Communication',
   unit: 'megabytes sent per worker',
-  help: 'What a worker has sent so far, as the mean over all workers. Headers and control messages are overhead. Control messages carry evaluations, metrics and membership; they are counted when the run finishes, and top the column at its end. The dotted line is the payload if every message were a whole float32 vector. The bar below divides the time of the last steps, or of the whole run once it has finished.',
+  help: 'What a worker has sent, as the mean over all workers. The dotted line is the same without compression. Control messages are counted when the run ends, and top the last column.',
   format: (megabytes) => formatBytes(Math.round(megabytes * MEGABYTE)),
   formatTick: formatNumber,
   fromZero: true,
