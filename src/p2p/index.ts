@@ -11,7 +11,12 @@ export {
   type SwitchboardLink,
 } from './connection/direct-links.ts'
 export { ICE_EXPECTED, parseIceServer, renewIceServers } from './connection/ice.ts'
-export { type LabSettings, readSettings, SETTINGS_FILE } from './connection/lab-settings.ts'
+export {
+  type LabSettings,
+  LOCAL_STUN_HEADER,
+  readSettings,
+  SETTINGS_FILE,
+} from './connection/lab-settings.ts'
 export { LOOPBACK, mendedLink, withoutTail } from './connection/mended-link.ts'
 export {
   ANNOUNCE_EVERY_MS,

@@ -6,7 +6,7 @@ import compressedStatic from 'express-static-gzip'
 import { FORMER_ASSETS, placeFor } from '../../../setup/places.mjs'
 import { NOT_YET, PROGRESS_HEADER } from '../../cluster/index.ts'
 import { backbone, speeches } from '../../engine/index.ts'
-import { type LabSettings, SETTINGS_FILE } from '../../p2p/index.ts'
+import { type LabSettings, LOCAL_STUN_HEADER, SETTINGS_FILE } from '../../p2p/index.ts'
 import { BACKBONE } from '../datasets/backbone.ts'
 import { isPackage, ownDatasetsFolder } from '../system/paths.ts'
 import { DatasetBoard } from './dataset-board.ts'
@@ -74,7 +74,7 @@ export function createLabApp(
         response.set({
           'Access-Control-Allow-Origin': origin,
           'Access-Control-Allow-Headers': 'Range',
-          'Access-Control-Expose-Headers': `Content-Range, ${PROGRESS_HEADER}`,
+          'Access-Control-Expose-Headers': `Content-Range, ${PROGRESS_HEADER}, ${LOCAL_STUN_HEADER}`,
         })
       if (method === 'OPTIONS') response.sendStatus(204)
       else next()

@@ -284,7 +284,7 @@ describe('https beside http', () => {
       const { port } = both
       expect(both.url).toBe(`https://127.0.0.1:${port}/`)
       const settings = {
-        ice: [...ice, expect.stringMatching(/^stun:127\.0\.0\.1:/)],
+        ice,
         address: `https://192.0.2.7:${port}/`,
         secret: 's',
       }

@@ -3,7 +3,7 @@
 import type { IncomingMessage } from 'node:http'
 import { type Request, Router } from 'express'
 import { messageOf } from '../../engine/index.ts'
-import { type LabSettings, LOOPBACK, SETTINGS_FILE } from '../../p2p/index.ts'
+import { type LabSettings, LOCAL_STUN_HEADER, LOOPBACK, SETTINGS_FILE } from '../../p2p/index.ts'
 import { type StunResponder, startStunResponder } from './stun-responder.ts'
 
 /**
@@ -15,10 +15,12 @@ export function createSettingsRoute(findSettings: (request: IncomingMessage) => 
   const router = Router().get(`/${SETTINGS_FILE}`, async (request, response) => {
     const settings = findSettings(request)
     response.set('Cache-Control', 'no-store')
-    if (!isFromThisComputer(request)) return void response.json(settings)
-    starting ??= startStunResponder().catch(warnOfMissingStun)
-    const stun = await starting
-    response.json(stun ? { ...settings, ice: [...(settings.ice ?? []), stun.url] } : settings)
+    if (isFromThisComputer(request)) {
+      starting ??= startStunResponder().catch(warnOfMissingStun)
+      const stun = await starting
+      if (stun) response.set(LOCAL_STUN_HEADER, stun.url)
+    }
+    response.json(settings)
   })
   return { router, close: async () => (await starting)?.close() }
 }

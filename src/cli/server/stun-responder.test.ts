@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { get } from 'node:http'
 import { json } from 'node:stream/consumers'
 import { expect, it } from 'vitest'
-import type { LabSettings } from '../../p2p/index.ts'
+import { readSettingsResponse } from '../../cluster/index.ts'
 import { startServer } from './server.ts'
 import { answerBindingRequest } from './stun-responder.ts'
 
@@ -33,7 +33,9 @@ it('is named to pages of this computer only, after the servers of --ice, and end
   const lab = await startServer({ ice, allow: ['lab.example'] })
   const readIce = async (headers = {}) => {
     const [response] = await once(get(`${lab.url}tabswarm.json`, { headers }), 'response')
-    return ((await json(response)) as LabSettings).ice ?? []
+    expect(await json(response), 'the file has only what was configured').toMatchObject({ ice })
+    const answer = new Response(JSON.stringify({ ice }), { headers: response.headers })
+    return (await readSettingsResponse(answer)).settings.ice ?? []
   }
   const client = createSocket('udp4')
   let port: number

@@ -1,5 +1,5 @@
 import { decodeText, parseJsonText, TextError } from '../../engine/index.ts'
-import { readSettings, SETTINGS_FILE } from '../../p2p/index.ts'
+import { LOCAL_STUN_HEADER, readSettings, SETTINGS_FILE } from '../../p2p/index.ts'
 
 /**
  * Reads a web server's answer to the request for tabswarm.json, which people write with any editor.
@@ -13,7 +13,10 @@ export async function readSettingsResponse(
     return { settings: {}, problem: null }
   const bytes = new Uint8Array(await response.arrayBuffer())
   try {
-    return readSettings(parseJsonText(decodeText(bytes)))
+    const { settings, problem } = readSettings(parseJsonText(decodeText(bytes)))
+    const localStun = response.headers.get(LOCAL_STUN_HEADER)
+    if (localStun) settings.ice = [...(settings.ice ?? []), localStun]
+    return { settings, problem }
   } catch (error) {
     if (!(error instanceof TextError)) throw error
     return {

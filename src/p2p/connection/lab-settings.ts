@@ -7,6 +7,12 @@ import { ICE_EXPECTED, parseIceServer } from './ice.ts'
  */
 export const SETTINGS_FILE = 'tabswarm.json'
 
+/**
+ * A header of the response with that file, in which the lab names its own STUN server. That is no
+ * setting: its port changes with every start, and earlier releases refuse a file with unknown keys.
+ */
+export const LOCAL_STUN_HEADER = 'Tabswarm-Local-Stun'
+
 export const PEER_EXPECTED = 'host, host:port or host:port/path'
 const PEER_PATTERN =
   /^(?<host>[A-Za-z0-9.-]+|\[[0-9a-fA-F:]+\])(?::(?<port>\d{1,5}))?(?<path>\/[A-Za-z0-9/_.-]*)?$/
