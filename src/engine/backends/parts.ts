@@ -32,13 +32,11 @@ const MAX_PARTS = 16
  * images, a model tests much worse than it trains.
  */
 const MAX_NORMALIZED = 128
-/** Number of images that the CPU evaluates at once. */
-export const EVALUATED_TOGETHER = 16
-
 /**
- * In evaluation, examples do not affect each other, so the plan for the next power of two will do.
+ * Number of images that are evaluated at once. A plan always computes this many, so with a larger
+ * number, small test sets would waste time.
  */
-export const roundUpToPlanSize = (count: number) => 1 << (32 - Math.clz32(count - 1))
+export const EVALUATED_TOGETHER = 16
 
 /** Fewer images have no reliable statistics. */
 const MIN_NORMALIZED = 16

@@ -4,7 +4,7 @@ import type { Mode, Model } from '../../models/types.ts'
 import { RESULTS } from '../../plan/compile.ts'
 import type { Region } from '../../plan/operations.ts'
 import { findStop } from '../../plan/stops.ts'
-import { roundUpToPlanSize } from '../parts.ts'
+import { EVALUATED_TOGETHER } from '../parts.ts'
 import { countOf, type Plans, seedsFor } from '../plans.ts'
 import type { PausedPass } from '../types.ts'
 import type { PlanInMemory } from './compiled.ts'
@@ -86,8 +86,7 @@ export class PartComputer {
 
   /** Evaluates at most EVALUATED_TOGETHER images. @returns the plan's results */
   async evaluate(at: SimdVector, part: Batch): Promise<Float32Array<ArrayBuffer>> {
-    const size = roundUpToPlanSize(countOf(this.model, part))
-    const compiled = await this.plans.get(this.model, size, 'evaluation')
+    const compiled = await this.plans.get(this.model, EVALUATED_TOGETHER, 'evaluation')
     this.run(compiled, at, part)
     return this.resultsIn(compiled, part.labels.length)
   }

@@ -7,7 +7,7 @@ import { initialState } from '../../models/initialize.ts'
 import type { Mode, Model } from '../../models/types.ts'
 import type { Purpose } from '../../plan/writer.ts'
 import { InParts } from '../in-parts.ts'
-import { normalizedTogether, roundUpToPlanSize } from '../parts.ts'
+import { normalizedTogether } from '../parts.ts'
 import { countOf, type Plans, resultsOf } from '../plans.ts'
 import type { ModelRunner, SelfTest } from '../types.ts'
 import type { Commands, Reading } from './commands.ts'
@@ -126,7 +126,7 @@ export function wgslRunner(
     evaluationBatch,
 
     async evaluate(at, batch) {
-      const compiled = await planFor(roundUpToPlanSize(countOf(model, batch)), 'evaluation')
+      const compiled = await planFor(evaluatedAtOnce(countOf(model, batch)), 'evaluation')
       record(compiled, at, batch)
       return resultsOf(new Float32Array(await resultsLater(commands, compiled, batch).read()))
     },
@@ -145,7 +145,7 @@ export function wgslRunner(
       ]
       if (frozenMode) needed.push({ purpose: 'gradient', size: learned, mode: frozenMode })
       if (evaluated > 0) {
-        const size = roundUpToPlanSize(Math.min(evaluated, evaluationBatch))
+        const size = evaluatedAtOnce(Math.min(evaluated, evaluationBatch))
         needed.push({ purpose: 'evaluation', size })
       }
       let done = 0
@@ -181,6 +181,11 @@ function fittingIntoBinding({ nodes }: Model): number {
   )
   return 1 << (31 - Math.clz32(Math.max(1, BINDING_BYTES / largest)))
 }
+
+/**
+ * In evaluation, examples do not affect each other, so the plan for the next power of two will do.
+ */
+const evaluatedAtOnce = (count: number) => 1 << (32 - Math.clz32(count - 1))
 
 async function meanLoss(readings: Promise<ArrayBuffer>[]): Promise<number> {
   const parts = (await Promise.all(readings)).map((results) => resultsOf(new Float32Array(results)))
