@@ -10,8 +10,7 @@ import { readEvents } from './metrics-relay.ts'
 import { type RunMessage, readRoomPlan } from './plan.ts'
 
 /**
- * Training continues in the meantime, so each flush sends only one small part to each of a few
- * tabs.
+ * Training continues in the meantime, so each flush sends only this much to each of a few tabs.
  */
 const PART = { maxItems: 250, maxBytes: 50_000 }
 const READERS_AT_ONCE = 4
@@ -57,6 +56,7 @@ export class HistoryRelay {
       run && missed
         ? { run, from: null, heardAtMs: Number.NEGATIVE_INFINITY, asks: 0, events: [] }
         : null
+    this.requestIfDue()
   }
 
   add(events: MetricEvent[]): void {
@@ -76,8 +76,7 @@ export class HistoryRelay {
   flush(): void {
     this.requestIfDue()
     for (const [id, parts] of [...this.parts].slice(0, READERS_AT_ONCE)) {
-      const part = parts.shift()
-      if (part) this.room.send(id, part)
+      for (const part of takeNextParts(parts)) this.room.send(id, part)
       if (parts.length === 0) this.parts.delete(id)
     }
   }
@@ -122,6 +121,16 @@ export class HistoryRelay {
     this.addEarlier(request.events)
     return true
   }
+}
+
+/** Removes and returns the next part, and as many more as fit into the size of one. */
+function takeNextParts(parts: HistoryPart[]): HistoryPart[] {
+  let bytes = 0
+  const end = parts.findIndex((part) => {
+    bytes += JSON.stringify(part).length
+    return bytes > PART.maxBytes
+  })
+  return parts.splice(0, end < 0 ? parts.length : Math.max(1, end))
 }
 
 /** Returns the events as tables, which contain the names of the fields only once. */
