@@ -8,7 +8,12 @@ import { projectFolder } from '../../src/cli/system/paths.ts'
 import { recordsPage } from '../../src/extras/experiments/commands/records.ts'
 import { gmcCurves, gmcTable } from './gmc-table.mts'
 import { algorithmTable, bytesFigure } from './main-models.mts'
-import { gmcExperiments, speedupsByWorkers, umpExperiments } from './paper-experiments.mts'
+import {
+  gmcExperiments,
+  speedupsByInterval,
+  speedupsByWorkers,
+  umpExperiments,
+} from './paper-experiments.mts'
 import {
   drawExperiments,
   drawSpeedups,
@@ -49,6 +54,7 @@ export const resultFiles = (): Record<string, string> => ({
   'docs/results.md': withTables('docs/results.md', [
     `**${verdicts['pr-sgd']}**`,
     tabulateSpeedups(speedupsByWorkers, 'workers'),
+    tabulateSpeedups(speedupsByInterval, 'period'),
     `**${verdicts.ump}**`,
     tabulateDifferences(umpExperiments),
     trackingTable(),
