@@ -66,9 +66,11 @@ export function listExperiments(experiments: Record<string, EvaluatedExperiment>
   return Object.values(experiments)
     .filter(({ compared }) => compared.length > 0)
     .map(({ title, compared }) => {
-      const seeds = Math.min(...compared.map((one) => one.seeds))
+      const counts = compared.map(({ seeds }) => seeds)
+      const [fewest, most] = [Math.min(...counts), Math.max(...counts)]
+      const seeds = fewest === most ? `${most}` : `${fewest} to ${most}`
       return {
-        title: `${title}, ${seeds} ${seeds === 1 ? 'seed' : 'seeds'}`,
+        title: `${title}, ${seeds} ${most === 1 ? 'seed' : 'seeds'}`,
         differences: compared.flatMap((one) => toDifference(one) ?? []),
       }
     })
