@@ -17,12 +17,12 @@ import {
   checkDraft,
   commandOf,
   type Draft,
-  draftOf,
   type FieldSpec,
   isAsked,
   type PastRun,
   repetitionOf,
   runFields,
+  toDraft,
 } from '../library/index.ts'
 import { addConfigFlags, resolveFlags } from './flags/config-flags.ts'
 
@@ -112,7 +112,7 @@ const copied = (config: RunConfig, ...backends: ({ name: 'wgsl' | 'simd' } | nul
 
 /** The settings that matter in a simulation, where `auto` takes `simd`. */
 function effective(config: RunConfig): Draft {
-  const draft = draftOf({ ...config, backend: config.backend === 'simd' ? 'auto' : config.backend })
+  const draft = toDraft({ ...config, backend: config.backend === 'simd' ? 'auto' : config.backend })
   return Object.fromEntries(Object.entries(draft).filter(([path]) => isAsked(path, draft, true)))
 }
 

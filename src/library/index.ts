@@ -3,6 +3,7 @@
  * 'tabswarm'` on it.
  */
 
+export { createArgumentError } from './argument-error.ts'
 export {
   csvOf,
   eventTable,
@@ -37,13 +38,13 @@ export {
   checkDraft,
   chosenIn,
   type Draft,
-  draftFor,
-  draftOf,
   fieldValue,
+  findMinimalDraft,
   isAsked,
-  plannedIn,
-  resolvedDraft,
-  versionIn,
+  readDraftVersion,
+  resolveDraft,
+  resolveDraftConfig,
+  toDraft,
   without,
 } from './form/draft.ts'
 export {
@@ -83,4 +84,3 @@ export {
   withNumber,
 } from './rules/lines.ts'
 export { runOf, unlessAborted } from './run.ts'
-export { wrong } from './wrong.ts'

@@ -6,7 +6,7 @@ import {
   readRoomPlace,
   type SignalingServer,
 } from '../p2p/index.ts'
-import { wrong } from './wrong.ts'
+import { createArgumentError } from './argument-error.ts'
 
 /** The room that a link leads to, and how to reach it. */
 export interface JoinedRoom {
@@ -59,7 +59,7 @@ export function roomAt(page: URL, settings: LabSettings, field: string): JoinedR
 export function labAddress(lab: string | URL): URL {
   const address = URL.canParse(lab) ? new URL(lab) : null
   if (address?.protocol === 'http:' || address?.protocol === 'https:') return address
-  throw wrong(
+  throw createArgumentError(
     'lab',
     lab,
     'the http or https address of a running lab, such as http://127.0.0.1:5173/',

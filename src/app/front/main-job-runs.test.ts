@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { chosenOf, optimizerOf, type RunConfig } from '../../engine/index.ts'
-import { plannedIn } from '../../library/index.ts'
+import { resolveDraftConfig } from '../../library/index.ts'
 import { checkRun } from '../lab/run/check-run.ts'
 import { findOriginalRun, suggestNextRuns } from '../lab/run/next-runs.ts'
 import { leaderboardFor } from '../record/charts/leaderboard.ts'
@@ -47,7 +47,9 @@ describe.each(choices)('$recipe with $algorithm on $dataset', (choice) => {
         algorithm: { id: choice.algorithm },
         workers,
       })
-      const [full, iid, untracked] = suggestNextRuns(short).map(({ draft }) => plannedIn(draft))
+      const [full, iid, untracked] = suggestNextRuns(short).map(({ draft }) =>
+        resolveDraftConfig(draft),
+      )
       const original = { id: 'original', config: short, end: 'finished' as const }
       for (const config of untracked ? [iid, untracked] : [iid])
         expect(findOriginalRun({ id: 'control', config }, [original])).toBe(original)

@@ -3,8 +3,8 @@
 import {
   type Draft,
   lengthsOf,
-  plannedIn,
   type RunLength,
+  resolveDraftConfig,
   withLength,
 } from '../../library/index.ts'
 import measuredRuns from './measured-runs.json'
@@ -22,7 +22,7 @@ export interface MainJobChoice {
 /** The recipes are tuned for so many, and all measurements include this number. */
 export const DEFAULT_WORKERS = 4
 /** All recipes of the start page have this α, and were measured only with it. */
-export const MEASURED_ALPHA = plannedIn({ recipe: 'cifar10-resnet20' }).alpha
+export const MEASURED_ALPHA = resolveDraftConfig({ recipe: 'cifar10-resnet20' }).alpha
 
 const withoutCifar: Record<MainJobChoice['recipe'], Draft> = {
   'cifar10-resnet20': { recipe: 'demo' },
@@ -32,7 +32,7 @@ const withoutCifar: Record<MainJobChoice['recipe'], Draft> = {
 
 export function draftMainJob({ recipe, algorithm, length, dataset, alpha }: MainJobChoice): Draft {
   const base: Draft = dataset === 'cifar10' ? { recipe } : withoutCifar[recipe]
-  const planned = plannedIn(base)
+  const planned = resolveDraftConfig(base)
   const draft: Draft = {
     ...base,
     ...(algorithm !== planned.algorithm.id && { 'algorithm.id': algorithm }),

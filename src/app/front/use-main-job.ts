@@ -2,7 +2,7 @@
 
 import { useEffect, useMemo, useState } from 'react'
 import { backbone, logIgnored } from '../../engine/index.ts'
-import { plannedIn, type RunLength } from '../../library/index.ts'
+import { type RunLength, resolveDraftConfig } from '../../library/index.ts'
 import { useActions } from '../lab/actions-context.ts'
 import { hasCifar } from '../lab/lessons/edition.ts'
 import { showChartsFor } from '../lab/page-actions.ts'
@@ -78,7 +78,7 @@ export function useMainJob() {
   return {
     choice,
     configAt: (length: RunLength) =>
-      plannedIn(withWorkers(drafts[length], isAlone ? null : tabs.length)),
+      resolveDraftConfig(withWorkers(drafts[length], isAlone ? null : tabs.length)),
     tabs,
     isAlone,
     canHaveCifar,

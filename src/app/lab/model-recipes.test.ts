@@ -11,10 +11,10 @@ import {
   changed,
   checkDraft,
   type Draft,
-  draftFor,
-  draftOf,
+  findMinimalDraft,
   lengthIn,
-  plannedIn,
+  resolveDraftConfig,
+  toDraft,
   withLength,
 } from '../../library/index.ts'
 import { parseUrl, writeUrl } from './url-state.ts'
@@ -38,7 +38,11 @@ it.each(['vit', 'resnet20-gn', 'cnn-niid'])(
   'choosing %s gives the run that the library gives, whatever the form showed before',
   (model) => {
     const wanted = onCifar({ model })
-    const earlier = [{}, draftFor(parseRunConfig({})), draftFor(onCifar({ model: 'resnet56-bn' }))]
+    const earlier = [
+      {},
+      findMinimalDraft(parseRunConfig({})),
+      findMinimalDraft(onCifar({ model: 'resnet56-bn' })),
+    ]
     for (const draft of earlier) {
       expect(configOf(clicked(draft, ['dataset', 'cifar10'], ['model', model]))).toEqual(wanted)
       expect(configOf(clicked(draft, ['model', model], ['dataset', 'cifar10']))).toEqual(wanted)
@@ -48,7 +52,7 @@ it.each(['vit', 'resnet20-gn', 'cnn-niid'])(
 
 it('the rate of a stored run of the fast recipe does not pass to the ViT', () => {
   const stored = configOf({ dataset: 'cifar10', recipe: 'fast' }) as RunConfig
-  expect(configOf(clicked(draftFor(stored), ['model', 'vit']))?.learningRate).toBe(
+  expect(configOf(clicked(findMinimalDraft(stored), ['model', 'vit']))?.learningRate).toBe(
     onCifar({ model: 'vit' }).learningRate,
   )
 })
@@ -69,18 +73,15 @@ it('what somebody has typed stays, and the rest follows model and algorithm', ()
 it('a run is short or full, also after another model is chosen', () => {
   const short = { dataset: 'cifar10', model: 'vit' }
   const full = changed(withLength({ ...short, steps: '7' }, 'full'), 'model', 'resnet20-bn')
-  expect([short, full, { ...short, steps: '7' }, draftFor(onCifar(short))].map(lengthIn)).toEqual([
-    'short',
-    'full',
-    null,
-    'short',
-  ])
+  expect(
+    [short, full, { ...short, steps: '7' }, findMinimalDraft(onCifar(short))].map(lengthIn),
+  ).toEqual(['short', 'full', null, 'short'])
   expect(configOf(full)).toEqual(onCifar({ model: 'resnet20-bn', epochs: 10 }))
   expect(configOf(withLength(full, 'short'))).toEqual(onCifar({ model: 'resnet20-bn' }))
 })
 
 it('a link leaves the recipe out, and one of an earlier version keeps the plain defaults', () => {
-  expect(linkTo(draftFor(onCifar({ model: 'vit' }))).search).toBe(
+  expect(linkTo(findMinimalDraft(onCifar({ model: 'vit' }))).search).toBe(
     '?dataset=cifar10&model=vit&simulated=true&v=9',
   )
   for (const version of ['', '&v=3', '&v=5']) {
@@ -116,7 +117,7 @@ it('the form, its link and the library agree on every run', { tags: 'long' }, ()
   fc.assert(
     fc.property(someSettings, (settings) => {
       const { config } = resolveStored(settings)
-      for (const draft of [draftOf(config), draftFor(config)]) {
+      for (const draft of [toDraft(config), findMinimalDraft(config)]) {
         expect(configOf(draft)).toEqual(config)
         expect(configOf(parseUrl(linkTo(draft)).draft)).toEqual(config)
       }
@@ -147,7 +148,7 @@ it('a named recipe is a full run, and a tenth of it a short one', () => {
   const full = { recipe: 'cifar10-vit' }
   const short = withLength(full, 'short')
   expect([full, short].map(lengthIn)).toEqual(['full', 'short'])
-  expect(plannedIn(short).epochs).toBe(plannedIn(full).epochs / 10)
+  expect(resolveDraftConfig(short).epochs).toBe(resolveDraftConfig(full).epochs / 10)
 })
 
 it('a link says that it counts as version 1, and what it ignores stays ignored', () => {

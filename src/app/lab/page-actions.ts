@@ -6,7 +6,7 @@
 
 import type { StoreApi } from 'zustand'
 import { type AlgorithmConfig, beforeMeasuring } from '../../engine/index.ts'
-import { changed, type Draft, draftFor, without } from '../../library/index.ts'
+import { changed, type Draft, findMinimalDraft, without } from '../../library/index.ts'
 import type { PaperId } from '../base/papers.ts'
 import { isOneArea } from '../base/phone.ts'
 import type { ViewName } from '../base/state.ts'
@@ -60,7 +60,9 @@ export function copySettingsToForm({
 }: Pick<KeptRun, 'config' | 'simulated'>): void {
   // In a room, the number of workers is the number of tabs.
   set({
-    draft: simulated ? draftFor(config) : without(draftFor(beforeMeasuring(config)), 'workers'),
+    draft: simulated
+      ? findMinimalDraft(config)
+      : without(findMinimalDraft(beforeMeasuring(config)), 'workers'),
     simulated,
     settingsNotes: [],
   })

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { metricHeader } from '../../cluster/index.ts'
 import { parseRunConfig, type RunConfig } from '../../engine/index.ts'
-import { checkDraft, draftOf, plannedIn, toCsv } from '../../library/index.ts'
+import { checkDraft, resolveDraftConfig, toCsv, toDraft } from '../../library/index.ts'
 import { readRun } from '../record/past-runs/archive.ts'
 import { importedRun, replayedRun } from '../record/past-runs/kept-run.ts'
 import { readMetrics } from '../record/past-runs/metrics-file.ts'
@@ -64,7 +64,7 @@ describe('the page opens what releases have stored', () => {
     const lesson = decodeLesson(stored('41407ff/lesson.txt').toString().trim())
     expect(lesson).toMatchObject({ version: 1, title: 'Two workers' })
     const [, tracking] = listTrialDrafts({ lesson, step: 1, code: null })
-    expect(draftOf(plannedIn(tracking))).toMatchObject({
+    expect(toDraft(resolveDraftConfig(tracking))).toMatchObject({
       evaluateBetweenRounds: false,
       model: 'cnn-tiny',
       alpha: '0.1',

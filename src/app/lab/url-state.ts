@@ -27,13 +27,13 @@ import {
   activeFields,
   chosenIn,
   type Draft,
-  draftOf,
   fieldAt,
   isFileContent,
   isTooLongToQuote,
-  plannedIn,
   recipeField,
-  resolvedDraft,
+  resolveDraft,
+  resolveDraftConfig,
+  toDraft,
   without,
 } from '../../library/index.ts'
 import {
@@ -225,7 +225,7 @@ function pinEarlierDefaults(fields: Draft, linkedRun: Resolved, version: number)
     linkedRun.values,
     (path) => scaledToday.includes(path) && !scaledThen.includes(path),
   )
-  return { ...draftOf({ ...changedDefaults, ...formerlyFixed }), ...fields }
+  return { ...toDraft({ ...changedDefaults, ...formerlyFixed }), ...fields }
 }
 
 /** The settings that a version derives from the number of workers. */
@@ -286,7 +286,7 @@ export function writeUrl(
   // The graph of an imported model is longer than servers allow, and useless without its weights.
   // Whoever opens the link is asked for the file.
   const valueAt = (path: string) =>
-    path === 'layers' && isImported(plannedIn(draft))
+    path === 'layers' && isImported(resolveDraftConfig(draft))
       ? withoutSteps(String(draft.layers))
       : draft[path]
   const settings = paths
@@ -295,7 +295,7 @@ export function writeUrl(
   if (simulated !== (lesson?.lesson.simulated ?? false)) settings.push(['simulated', simulated])
   for (const [name, value] of settings) url.searchParams.set(name, String(value))
   if (settings.length > 0)
-    url.searchParams.set(VERSION, String(versionOfChoices(resolvedDraft(draft))))
+    url.searchParams.set(VERSION, String(versionOfChoices(resolveDraft(draft))))
   for (const name of connectionParameters)
     for (const value of base.searchParams.getAll(name)) url.searchParams.append(name, value)
   // A secret alone means the lobby.

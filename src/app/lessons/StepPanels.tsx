@@ -1,6 +1,6 @@
 import { type ComponentType, type ReactNode, useEffect } from 'react'
 import { hasClients, taskOf } from '../../engine/index.ts'
-import { plannedIn } from '../../library/index.ts'
+import { resolveDraftConfig } from '../../library/index.ts'
 import { Card } from '../base/widgets/Card.tsx'
 import { ChartBar, getChartedSettings } from '../dashboard/charts/Charts.tsx'
 import { LiveChart, useWorkerLines } from '../dashboard/charts/LiveChart.tsx'
@@ -44,7 +44,7 @@ export default function StepPanels({
 }) {
   const workers = useWorkerLines()
   const task = useLab((state) => taskOf(getChartedSettings(state)))
-  const hasMany = useLab(({ run, draft }) => hasClients(run?.config ?? plannedIn(draft)))
+  const hasMany = useLab(({ run, draft }) => hasClients(run?.config ?? resolveDraftConfig(draft)))
   const hasDiagram = useLab(({ lesson }) => lesson && getLessonStep(lesson).diagram)
   const follows = useLab(followsLesson)
   const compared = useComparedRuns(task)

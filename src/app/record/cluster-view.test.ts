@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { stepEvent } from '../../cluster/results/events.fixture.ts'
 import { parseRunConfig, type RunConfig, type RunConfigInput } from '../../engine/index.ts'
-import { plannedIn } from '../../library/index.ts'
+import { resolveDraftConfig } from '../../library/index.ts'
 import { memberOf, roomWith, runWith, without } from '../base/state.fixture.ts'
 import type { ShownRun } from '../base/state.ts'
 import {
@@ -144,7 +144,7 @@ describe('isNextRunDifferent', () => {
 
 describe('plannedIn', () => {
   it('reads what the form says of the exchange, whatever else is wrong in it', () => {
-    const { algorithm, topology } = plannedIn({
+    const { algorithm, topology } = resolveDraftConfig({
       'algorithm.id': 'd-psgd',
       topology: 'chain',
       steps: 'many',
@@ -153,11 +153,11 @@ describe('plannedIn', () => {
   })
 
   it('reads it of an algorithm for one worker, too', () => {
-    expect(plannedIn({ 'algorithm.id': 'centralized' }).algorithm.id).toBe('centralized')
+    expect(resolveDraftConfig({ 'algorithm.id': 'centralized' }).algorithm.id).toBe('centralized')
   })
 
   it('is the default while that is not valid itself', () => {
-    expect(plannedIn({ topology: 'moebius' })).toEqual(parseRunConfig({}))
+    expect(resolveDraftConfig({ topology: 'moebius' })).toEqual(parseRunConfig({}))
   })
 })
 

@@ -36,7 +36,6 @@ import {
   asFlag,
   chosenIn,
   type Draft,
-  draftOf,
   fieldAt,
   fileSettings,
   flagOf,
@@ -46,6 +45,7 @@ import {
   numberNote,
   recipeField,
   runFields,
+  toDraft,
   usageOf,
   withNumbers,
 } from '../../library/index.ts'
@@ -207,7 +207,7 @@ export async function refuseChanges(
   options: Record<string, unknown>,
   config: RunConfig,
 ): Promise<void> {
-  const saved = draftOf({
+  const saved = toDraft({
     ...config,
     secureAggregation: hasSecureAggregation(config),
     differentialPrivacy: differentialPrivacyOf(config) !== null,
@@ -332,7 +332,7 @@ export async function givenSettings(flags: Record<string, unknown>, resumed?: Ru
     frontEndBehaviorOf(file.version).findsGivenSplit &&
     file.origins[path] === 'schema'
   const given: Record<string, unknown> = {
-    ...(file && draftOf(valuesWhere(file.values, (path) => !isLeftToData(path)))),
+    ...(file && toDraft(valuesWhere(file.values, (path) => !isLeftToData(path)))),
     ...(origins.workers === 'implied' && { workers: values.workers }),
     ...flags,
     ...ofFiles,

@@ -17,7 +17,7 @@ import {
   scores,
   taskOf,
 } from '../../engine/index.ts'
-import { draftOf, flagOf } from '../../library/index.ts'
+import { flagOf, toDraft } from '../../library/index.ts'
 import { formatDuration, type ProgressLine, progressLine } from '../system/progress.ts'
 
 const LOG_EVERY_MS = 30_000
@@ -129,9 +129,9 @@ export class RunProgress {
 export async function limitLine(run: RunPace): Promise<string> {
   const limit = await findLimit(run)
   if (!limit) return ''
-  const before = draftOf(run.config)
+  const before = toDraft(run.config)
   const changed = limit.advice
-    ? Object.entries(draftOf(limit.advice.config)).filter(([path, value]) => value !== before[path])
+    ? Object.entries(toDraft(limit.advice.config)).filter(([path, value]) => value !== before[path])
     : []
   const flags = changed.map(([path, value]) => `${flagOf({ path })} ${value}`).join(' ')
   return `${limitText(limit, (rank) => `worker ${rank}`)}${flags && ` (${flags})`}\n`

@@ -22,7 +22,7 @@ import {
   textsOf,
   userDataOf,
 } from '../../engine/index.ts'
-import { draftOf, flagOf, resolvedDraft } from '../../library/index.ts'
+import { flagOf, resolveDraft, toDraft } from '../../library/index.ts'
 import { type DealtData, type Earlier, type Extras, type FoundData, firstOf } from '../extras.ts'
 import { refuseChanges, resolveFlags } from '../flags/config-flags.ts'
 import { progressLine } from '../system/progress.ts'
@@ -120,8 +120,8 @@ function listEffectiveSettings({
   config,
   origins,
 }: Omit<RunSettings, 'notes'>): [path: string, value: string | boolean][] {
-  const draft = draftOf(config)
-  const { unused } = resolvedDraft(draft)
+  const draft = toDraft(config)
+  const { unused } = resolveDraft(draft)
   return Object.entries(draft).filter(([path, value]) => {
     if (origins[path] === 'user' || path === 'steps') return true
     const isOff = OFF_VALUES.includes(String(value)) || String(settings[path]?.off) === value

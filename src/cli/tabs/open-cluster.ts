@@ -13,7 +13,7 @@ import {
   type Values,
 } from '../../engine/index.ts'
 import { warnAbout, withNotes, withSettings } from '../../library/api/settings.ts'
-import { labAddress, runOf, unlessAborted, wrong } from '../../library/index.ts'
+import { createArgumentError, labAddress, runOf, unlessAborted } from '../../library/index.ts'
 import type * as promised from '../../library/playwright.d.ts'
 import type { RunEvent, Settings } from '../../library/tabswarm.d.ts'
 import { ensureBackbone } from '../datasets/backbone.ts'
@@ -31,7 +31,8 @@ export { ConfigError } from '../../engine/index.ts'
 export const launchOptions: typeof promised.launchOptions = (choice = {}) => {
   checkOptions(choice, ['headed', 'softwareGpu'])
   for (const [name, value] of Object.entries(choice))
-    if (value !== undefined && typeof value !== 'boolean') throw wrong(name, value, 'true, false')
+    if (value !== undefined && typeof value !== 'boolean')
+      throw createArgumentError(name, value, 'true, false')
   return launchOptionsFor(choice)
 }
 
@@ -104,9 +105,9 @@ export const openCluster: typeof promised.openCluster = async (browser, options 
 /** @throws ConfigError */
 function forTabs(given: Values, tabs: number): Values {
   if (given.workers !== undefined && given.workers !== tabs)
-    throw wrong('workers', given.workers, `${tabs}, one for each tab`)
+    throw createArgumentError('workers', given.workers, `${tabs}, one for each tab`)
   if (userDataOf(given))
-    throw wrong(
+    throw createArgumentError(
       'dataset',
       given.dataset,
       'a built-in or published data set, such as shapes10 or cifar10',
@@ -128,22 +129,26 @@ async function prepareData(
 function checkBrowser(browser: Browser): void {
   const allowed = 'an open browser of Playwright, as from await launch()'
   if (typeof browser?.newContext !== 'function')
-    throw wrong('browser', browser instanceof Promise ? 'a promise' : browser, allowed)
-  if (!browser.isConnected()) throw wrong('browser', 'a closed browser', allowed)
+    throw createArgumentError(
+      'browser',
+      browser instanceof Promise ? 'a promise' : browser,
+      allowed,
+    )
+  if (!browser.isConnected()) throw createArgumentError('browser', 'a closed browser', allowed)
 }
 
 function checkOptions(options: object, names: string[]): void {
   const allowed = `an object with ${names.join(', ')}`
   if (typeof options !== 'object' || options === null || Array.isArray(options))
-    throw wrong('options', options, allowed)
+    throw createArgumentError('options', options, allowed)
   for (const [name, value] of Object.entries(options)) {
-    if (!names.includes(name)) throw wrong('options', name, names.join(', '))
+    if (!names.includes(name)) throw createArgumentError('options', name, names.join(', '))
     if (name === 'signal' && value !== undefined && !(value instanceof AbortSignal))
-      throw wrong(name, value, 'an AbortSignal')
+      throw createArgumentError(name, value, 'an AbortSignal')
   }
 }
 
 function checkCount(field: string, value: number, max: number): void {
   if (!Number.isInteger(value) || value < 1 || value > max)
-    throw wrong(field, value, `whole numbers from 1 to ${max}`)
+    throw createArgumentError(field, value, `whole numbers from 1 to ${max}`)
 }

@@ -36,11 +36,11 @@ import { tableSumsOf } from '../../extras/own-data/room/table-sums.ts'
 import { columnChoiceSchema } from '../../extras/own-data/tables/fit.ts'
 import { roomExtras } from '../../extras/room.ts'
 import { MAX_TABS, mendedLink, type Schema, SETTINGS_FILE } from '../../p2p/index.ts'
+import { createArgumentError } from '../argument-error.ts'
 import { HeadlessWorker } from '../headless-worker.ts'
 import { type JoinedRoom, roomAt } from '../room-link.ts'
 import { runOf, unlessAborted } from '../run.ts'
 import type * as tabswarm from '../tabswarm.d.ts'
-import { wrong } from '../wrong.ts'
 import type { Environment, StartedWorker } from './environment.ts'
 import { modelFrom, outcomeOf } from './model.ts'
 import { defaultsOf, warnAbout, withNotes, withSettings } from './settings.ts'
@@ -57,7 +57,7 @@ export async function joinIn(
   options: JoinOptions = {},
 ): Promise<tabswarm.Room> {
   const { name = '', signal } = options
-  if (typeof name !== 'string') throw wrong('name', name, 'text')
+  if (typeof name !== 'string') throw createArgumentError('name', name, 'text')
   const data =
     options.data === undefined
       ? null
@@ -84,9 +84,9 @@ async function findRoom(
   const text = String(place ?? '').trim()
   const isLink = /^https?:/i.test(text)
   if (text === '' || (isLink && !URL.canParse(text)))
-    throw wrong('room', place, 'a link from “Copy link”, or the code of a room')
+    throw createArgumentError('room', place, 'a link from “Copy link”, or the code of a room')
   if (!isLink && !URL.canParse(String(lab)))
-    throw wrong(
+    throw createArgumentError(
       'lab',
       lab ?? undefined,
       'the address of the lab in which this code was made. A link needs none',
@@ -185,7 +185,7 @@ class ProgramInRoom implements tabswarm.Room {
 
   async waitFor(count: number, { signal }: { signal?: AbortSignal } = {}): Promise<void> {
     if (!Number.isInteger(count) || count < 1 || count > MAX_TABS)
-      throw wrong('tabs', count, `1 to ${MAX_TABS}`)
+      throw createArgumentError('tabs', count, `1 to ${MAX_TABS}`)
     await this.until(() => this.bringing().length >= count, signal)
   }
 
@@ -237,7 +237,11 @@ class ProgramInRoom implements tabswarm.Room {
     const { data } = this
     const { coordinator } = this.tab
     if (given.workers !== undefined)
-      throw wrong('workers', given.workers, 'none; the tabs of the room are its workers')
+      throw createArgumentError(
+        'workers',
+        given.workers,
+        'none; the tabs of the room are its workers',
+      )
     if (!data || given.dataset !== undefined)
       return withNotes({ ...given, workers: this.tabs.length }, options)
     if (data.modality !== 'tabular') {
@@ -310,9 +314,17 @@ class ProgramInRoom implements tabswarm.Room {
 
   channel: tabswarm.Room['channel'] = (name, schema) => {
     if (typeof schema !== 'function' && !schema?.['~standard'])
-      throw wrong('schema', schema, 'a schema of zod, Valibot or ArkType, or a function')
+      throw createArgumentError(
+        'schema',
+        schema,
+        'a schema of zod, Valibot or ArkType, or a function',
+      )
     if (String(name).startsWith('tabswarm:'))
-      throw wrong('name', name, 'names that do not begin with tabswarm:, which are the lab’s own')
+      throw createArgumentError(
+        'name',
+        name,
+        'names that do not begin with tabswarm:, which are the lab’s own',
+      )
     return this.tab.room.channel(name, schema as Schema<never>)
   }
 

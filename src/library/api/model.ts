@@ -27,8 +27,8 @@ import { answersFor, isTableModel, type TableModel } from '../../extras/own-data
 import { wishesFor } from '../../extras/own-data/tables/read/wishes.ts'
 import { byNameIn } from '../../extras/own-data/tables/table.ts'
 import { continueText } from '../../extras/own-data/text/continue-text.ts'
+import { createArgumentError } from '../argument-error.ts'
 import type { Model } from '../tabswarm.d.ts'
-import { wrong } from '../wrong.ts'
 import type { Environment } from './environment.ts'
 import { warnAbout } from './settings.ts'
 
@@ -91,9 +91,9 @@ export const modelFrom = (trained: TrainedModel, environment: Environment): Mode
     return withNotes(classOf(trained, probabilities), cropNotes([pixels]))
   },
   async write(beginning = '', { length = 200, ...options } = {}) {
-    if (typeof beginning !== 'string') throw wrong('beginning', beginning, 'a string')
+    if (typeof beginning !== 'string') throw createArgumentError('beginning', beginning, 'a string')
     if (!Number.isInteger(length) || length < 1 || length > MAX_WRITTEN)
-      throw wrong('length', length, `1 to ${MAX_WRITTEN} characters`)
+      throw createArgumentError('length', length, `1 to ${MAX_WRITTEN} characters`)
     const written: string[] = []
     for await (const character of continueText(trained, beginning, options))
       if (written.push(character) >= length) break
@@ -116,7 +116,7 @@ const warnings = new WeakMap<TableModel, Set<string>>()
 async function predictRow(trained: TableModel, input: unknown): ReturnType<Model['predict']> {
   const length = trained.given?.rowLength
   if (length && isList(input) && input.length !== length)
-    throw wrong(
+    throw createArgumentError(
       'input.length',
       input.length,
       `${length}, as in training; NaN or null is a missing cell`,
@@ -126,7 +126,7 @@ async function predictRow(trained: TableModel, input: unknown): ReturnType<Model
   const find = byNameIn(columns)
   // A column that the model does not use is no mistake, but a row with none of its columns is.
   if (!row.columns.some(({ name }) => find(name)))
-    throw wrong(
+    throw createArgumentError(
       'input',
       input,
       `a row with the columns ${shortened(columns.map(({ name }) => name).join(', '))}`,
@@ -136,7 +136,7 @@ async function predictRow(trained: TableModel, input: unknown): ReturnType<Model
     const isUnread = 'values' in column && Number.isNaN(column.values[0])
     const wanted = find(name)?.kind
     if (wanted && wanted !== 'category' && kind !== 'text' && (kind !== wanted || isUnread))
-      throw wrong(
+      throw createArgumentError(
         `input[${JSON.stringify(name)}]`,
         (input as Record<string, unknown>)[name],
         `a ${wanted}`,
@@ -176,7 +176,11 @@ function classOf({ classNames, given }: TrainedModel, all: Float32Array | number
 /** @throws ConfigError */
 export function readModelFile(file: unknown): TrainedModel {
   if (!(file instanceof ArrayBuffer || file instanceof Uint8Array))
-    throw wrong('file', file, 'the bytes of a file, as a Uint8Array or an ArrayBuffer')
+    throw createArgumentError(
+      'file',
+      file,
+      'the bytes of a file, as a Uint8Array or an ArrayBuffer',
+    )
   try {
     return readSafetensors(file instanceof ArrayBuffer ? new Uint8Array(file) : file)
   } catch (error) {

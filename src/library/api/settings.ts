@@ -17,8 +17,8 @@ import {
   type Values,
 } from '../../engine/index.ts'
 import type { Imported } from '../../extras/models/import/index.ts'
+import { createArgumentError } from '../argument-error.ts'
 import type { Settings } from '../tabswarm.d.ts'
-import { wrong } from '../wrong.ts'
 
 /**
  * Lets `plan` make a run of a program's settings. With a PyTorch model, `saved` are the workers
@@ -65,12 +65,13 @@ export async function withSettings<Plan extends { config: RunConfig; notes: read
 
 async function importedBy(settings?: Settings): Promise<Imported | undefined> {
   const { model, normalization, layers }: Record<string, unknown> = settings ?? {}
-  if (isOnnxFile(model)) throw wrong('model', model, 'the bytes of that file, as a Uint8Array')
+  if (isOnnxFile(model))
+    throw createArgumentError('model', model, 'the bytes of that file, as a Uint8Array')
   if (!(model instanceof Uint8Array || model instanceof ArrayBuffer)) return undefined
   if (layers !== undefined)
-    throw wrong('layers', layers, 'none beside an ONNX file, which has its own')
+    throw createArgumentError('layers', layers, 'none beside an ONNX file, which has its own')
   if (normalization !== undefined && typeof normalization !== 'string')
-    throw wrong('normalization', normalization, 'a string')
+    throw createArgumentError('normalization', normalization, 'a string')
   const { importOnnx } = await import('../../extras/models/import/index.ts')
   return importOnnx(new Uint8Array(model), { name: 'model.onnx', normalization }).catch(
     (error: unknown) => {
@@ -83,10 +84,10 @@ async function importedBy(settings?: Settings): Promise<Imported | undefined> {
 
 function writtenOut(settings: Settings = {}): Values {
   if (typeof settings !== 'object' || settings === null || Array.isArray(settings))
-    throw wrong('settings', settings, 'an object')
+    throw createArgumentError('settings', settings, 'an object')
   const { rule, defaults: _, ...all }: Record<string, unknown> = settings
   if (rule !== undefined && all.algorithm !== undefined)
-    throw wrong('rule', rule, 'either a rule or an algorithm')
+    throw createArgumentError('rule', rule, 'either a rule or an algorithm')
   if (rule !== undefined) all.algorithm = { id: 'own-rule', rule }
   return chosenOf(
     Array.isArray(all.model)
@@ -98,7 +99,7 @@ function writtenOut(settings: Settings = {}): Values {
 /** The version whose defaults apply to what the settings leave out. @throws ConfigError */
 export function defaultsOf({ defaults = CONFIG_VERSION }: Settings = {}): number {
   if (!isVersion(defaults) || defaults < 1)
-    throw wrong('defaults', defaults, `1 to ${CONFIG_VERSION}`)
+    throw createArgumentError('defaults', defaults, `1 to ${CONFIG_VERSION}`)
   return defaults
 }
 

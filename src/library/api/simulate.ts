@@ -24,10 +24,10 @@ import { type Sampler, sampleOf } from '../../extras/own-data/pipeline/statistic
 import { tableSource } from '../../extras/own-data/pipeline/table-source.ts'
 import { fitTables } from '../../extras/own-data/tables/fit.ts'
 import { outlineOf } from '../../extras/own-data/tables/outline.ts'
+import { createArgumentError } from '../argument-error.ts'
 import { labAddress } from '../room-link.ts'
 import { runOf, unlessAborted } from '../run.ts'
 import type { Data, Run, Settings, TextData } from '../tabswarm.d.ts'
-import { wrong } from '../wrong.ts'
 import type { Environment, StartedWorker } from './environment.ts'
 import { modelFrom, outcomeOf } from './model.ts'
 import { warnAbout, withNotes, withSettings } from './settings.ts'
@@ -56,7 +56,11 @@ export function simulateIn(
       planned(given, data, { ...options, isSimulated: true }),
     )
     if (lab !== undefined && !environment.lab)
-      throw wrong('lab', lab, 'none outside of a page; Node downloads its own data sets')
+      throw createArgumentError(
+        'lab',
+        lab,
+        'none outside of a page; Node downloads its own data sets',
+      )
     const source = lab === undefined ? environment.lab : labAddress(lab)
     const datasetsUrl = source ? new URL('datasets/', source).href : ''
     warnAbout(notes)
@@ -118,7 +122,7 @@ export function simulateIn(
 async function planned(given: Values, data: Options['data'], options: ResolveOptions) {
   if (data === undefined) {
     if (userDataOf(given))
-      throw wrong('dataset', given.dataset, 'a data set; your own goes into `data`')
+      throw createArgumentError('dataset', given.dataset, 'a data set; your own goes into `data`')
     return {
       ...withNotes(given, options),
       shards: undefined,
@@ -127,20 +131,24 @@ async function planned(given: Values, data: Options['data'], options: ResolveOpt
     }
   }
   if (given.dataset !== undefined)
-    throw wrong('dataset', given.dataset, 'none beside data of your own')
+    throw createArgumentError('dataset', given.dataset, 'none beside data of your own')
   const areOwned = Array.isArray(data)
   const fieldOf = (i: number) => (areOwned ? `data[${i}]` : 'data')
   const all = [data]
     .flat()
     .map((one, i) => ownData(one, fieldOf(i), readsAsIn5(given, options.version)))
   if (new Set(all.map(({ modality }) => modality)).size !== 1)
-    throw wrong(
+    throw createArgumentError(
       'data',
       `${all.length} parts`,
       'at least one part, and either images, rows or text in all',
     )
   if (areOwned && (given.workers ?? all.length) !== all.length)
-    throw wrong('workers', given.workers, `${all.length}, one for each part of the data`)
+    throw createArgumentError(
+      'workers',
+      given.workers,
+      `${all.length}, one for each part of the data`,
+    )
   const source = sourceOf(all, areOwned)
   const prepared = await prepare(
     source,

@@ -17,10 +17,10 @@ import {
 import {
   chosenIn,
   type Draft,
-  draftFor,
-  draftOf,
+  findMinimalDraft,
   isAsked,
-  resolvedDraft,
+  resolveDraft,
+  toDraft,
   without,
 } from './draft.ts'
 import { flagOf } from './fields.ts'
@@ -70,7 +70,7 @@ export function repetitionOf(run: PastRun, { evaluations = false } = {}): Repeti
   const draft = settingsOf(run, evaluations)
   const words = Object.entries(
     tableFlagsFor(run.config, draft) ??
-      withOnnxFile(draftFor(chosenIn(draft), { frontEnd: 'flags' }), run),
+      withOnnxFile(findMinimalDraft(chosenIn(draft), { frontEnd: 'flags' }), run),
   ).flatMap(([path, value]) => {
     const flag = flagOf({ path })
     if (value === true) return [flag]
@@ -105,7 +105,7 @@ export function sweepOf(run: PastRun): string {
   const draft = settingsOf(run, true)
   const { seed: _, ...base } =
     tableFlagsFor(run.config, draft) ??
-    withOnnxFile(draftFor(chosenIn(draft), { frontEnd: 'sweep' }), run)
+    withOnnxFile(findMinimalDraft(chosenIn(draft), { frontEnd: 'sweep' }), run)
   const { seed } = run.config
   return sweepText(base, {
     seed: seed > 2 ? [seed - 2, seed - 1, seed] : [seed, seed + 1, seed + 2],
@@ -139,7 +139,7 @@ export function sweepText(
 }
 
 function settingsOf(run: PastRun, evaluations: boolean): Draft {
-  const all = draftOf({ ...run.config, backend: backendOf(run) })
+  const all = toDraft({ ...run.config, backend: backendOf(run) })
   // What the page does not ask for changes nothing, except with own data, where it may decide how a
   // folder is divided.
   const isOwn = userDataOf(run.config) !== undefined
@@ -190,7 +190,7 @@ function backendOf({
 
 /** Why the command alone does not give the same model; the reason with the largest effect. */
 function noteOn({ config, seats = [], backends = [], from }: PastRun, draft: Draft): string | null {
-  const [refusal] = resolvedDraft(draft).issues
+  const [refusal] = resolveDraft(draft).issues
   if (refusal) {
     const { field, message } = refusal
     return `The lab refuses such runs today. ${flagOf({ path: field })}: ${issueText(field, message)}`
@@ -254,7 +254,7 @@ function tableFlagsFor(
     predict: label.kind === 'category' ? 'class' : 'number',
     columns: joinNames(columns.map(({ name }) => name)),
     ...(codes.length > 0 && { types: joinNames(codes.map(({ name }) => `${name}=category`)) }),
-    ...draftFor(
+    ...findMinimalDraft(
       chosenIn(without(draft, 'table', ...(draft.backend === 'auto' ? ['backend'] : []))),
       { frontEnd: 'flags', data },
       kept,

@@ -46,32 +46,35 @@ export interface CheckedDraft {
  */
 export const chosenIn = ({ defaults, ...fields }: Draft): Values =>
   Object.fromEntries(
-    Object.entries(fields).map(([path, typed]) => [path, valueIn(fieldAt.get(path), typed)]),
+    Object.entries(fields).map(([path, input]) => [
+      path,
+      parseFieldValue(fieldAt.get(path), input),
+    ]),
   )
 
-/** Undefined for today's version. */
-export const versionIn = ({ defaults }: Draft): number | undefined =>
+/** Returns the version of the defaults that a draft pins, or undefined for today's. */
+export const readDraftVersion = ({ defaults }: Draft): number | undefined =>
   defaults === undefined ? undefined : Number(defaults)
 
-function valueIn(field: FieldSpec | undefined, typed: string | boolean): unknown {
-  if (field?.kind === 'number' && typeof typed === 'string')
-    return readNumber(typed, field).value ?? typed
+function parseFieldValue(field: FieldSpec | undefined, input: string | boolean): unknown {
+  if (field?.kind === 'number' && typeof input === 'string')
+    return readNumber(input, field).value ?? input
   if (field?.kind === 'choice' && field.isNumeric)
-    return field.options.includes(String(typed)) ? Number(typed) : typed
-  return field?.kind === 'names' ? splitNames(String(typed)).filter((name) => name !== '') : typed
+    return field.options.includes(String(input)) ? Number(input) : input
+  return field?.kind === 'names' ? splitNames(String(input)).filter((name) => name !== '') : input
 }
 
-const typedOf = (value: unknown) =>
+const formatFieldValue = (value: unknown) =>
   Array.isArray(value) ? joinNames(value) : typeof value === 'boolean' ? value : String(value)
 
 /** Writes settings as text, every one of them. */
-export const draftOf = (settings: object): Draft =>
+export const toDraft = (settings: object): Draft =>
   Object.fromEntries(
-    Object.entries(chosenOf(settings)).map(([path, value]) => [path, typedOf(value)]),
+    Object.entries(chosenOf(settings)).map(([path, value]) => [path, formatFieldValue(value)]),
   )
 
 /** The fewest choices that mean these settings, with the name of a recipe if that saves any. */
-export function draftFor(
+export function findMinimalDraft(
   settings: object,
   options: ResolveOptions = { frontEnd: 'form' },
   kept: Values = {},
@@ -81,28 +84,34 @@ export function draftFor(
   const fitting = candidates.filter(
     (name) => (namedRecipes[name].choices as Values).model === wanted.model,
   )
-  const ways = [kept, ...fitting.map((recipe) => ({ recipe, ...kept }))].map((start) =>
+  const candidateChoices = [kept, ...fitting.map((recipe) => ({ recipe, ...kept }))].map((start) =>
     choicesFor(wanted, options, start),
   )
-  return draftOf(
-    ways.reduce((best, one) => (Object.keys(one).length < Object.keys(best).length ? one : best)),
+  return toDraft(
+    candidateChoices.reduce((best, choices) =>
+      Object.keys(choices).length < Object.keys(best).length ? choices : best,
+    ),
   )
 }
 
-const known = new WeakMap<Draft, Resolved>()
+const resolvedByDraft = new WeakMap<Draft, Resolved>()
 
-/** What a draft means, as far as it is valid. Every field asks for it, so it is remembered. */
-export function resolvedDraft(draft: Draft): Resolved {
+/**
+ * Resolves a draft as far as it is valid. The result is cached, because every field of the form
+ * asks for it.
+ */
+export function resolveDraft(draft: Draft): Resolved {
   const resolved =
-    known.get(draft) ?? tryResolve(chosenIn(draft), { frontEnd: 'form', version: versionIn(draft) })
-  known.set(draft, resolved)
+    resolvedByDraft.get(draft) ??
+    tryResolve(chosenIn(draft), { frontEnd: 'form', version: readDraftVersion(draft) })
+  resolvedByDraft.set(draft, resolved)
   return resolved
 }
 
-export const plannedIn = (draft: Draft): RunConfig => resolvedDraft(draft).config
+export const resolveDraftConfig = (draft: Draft): RunConfig => resolveDraft(draft).config
 
 export function checkDraft(draft: Draft): CheckedDraft {
-  const { config, issues } = resolvedDraft(draft)
+  const { config, issues } = resolveDraft(draft)
   return {
     config: issues.length > 0 ? null : config,
     issues: Object.fromEntries(issues.map(({ field, message }) => [field, message])),
@@ -111,7 +120,7 @@ export function checkDraft(draft: Draft): CheckedDraft {
 
 /** The fields whose values a run keeps. The models are those for its data. */
 export function activeFields(draft: Draft, also: readonly string[] = []): FieldSpec[] {
-  const resolved = resolvedDraft(draft)
+  const resolved = resolveDraft(draft)
   return runFields
     .flatMap((field) =>
       field.kind === 'variant'
@@ -141,7 +150,7 @@ const ofDivision = ['heldOutImages', 'partition', 'alpha', 'classesPerWorker', '
  * simulated workers have no links.
  */
 export function isAsked(path: string, draft: Draft, simulated: boolean): boolean {
-  const { config, values, unused } = resolvedDraft(draft)
+  const { config, values, unused } = resolveDraft(draft)
   if (
     path === 'table' ||
     path === (simulated ? 'links' : 'workers') ||
@@ -166,12 +175,12 @@ export function isAsked(path: string, draft: Draft, simulated: boolean): boolean
 export const askedFields = (draft: Draft, simulated: boolean): FieldSpec[] =>
   activeFields(
     draft,
-    findAlgorithm(plannedIn(draft).algorithm)?.compressible ? ['valueBits'] : [],
+    findAlgorithm(resolveDraftConfig(draft).algorithm)?.compressible ? ['valueBits'] : [],
   ).filter(({ path }) => isAsked(path, draft, simulated))
 
 /** What the field shows: the text that was typed, or else the value that the run gets. */
 export const fieldValue = (draft: Draft, { path, initial }: FieldSpec): string | boolean =>
-  draft[path] ?? typedOf(resolvedDraft(draft).values[path] ?? initial)
+  draft[path] ?? formatFieldValue(resolveDraft(draft).values[path] ?? initial)
 
 export const without = (draft: Draft, ...paths: string[]): Draft =>
   valuesWhere(draft, (path) => !paths.includes(path))
@@ -188,7 +197,7 @@ export function changed(draft: Draft, path: string, value: string | boolean): Dr
     userDataOf({ dataset: String(value) })
   const next = { ...(losesIndices ? without(draft, 'partition', 'indices') : draft), [path]: value }
   if (path === 'recipe') {
-    const { origins } = resolvedDraft({ recipe: value })
+    const { origins } = resolveDraft({ recipe: value })
     const hasLength = [origins.steps, origins.epochs].includes('recipe')
     const others = without(
       draft,
@@ -204,7 +213,10 @@ export function changed(draft: Draft, path: string, value: string | boolean): Dr
   }
   if (path === 'valueBits' && draft.compressUpdates === false)
     return without(next, 'compressUpdates')
-  if (!['dataset', 'startFrom'].includes(path) || canLearn(plannedIn(next).model, plannedIn(next)))
+  if (
+    !['dataset', 'startFrom'].includes(path) ||
+    canLearn(resolveDraftConfig(next).model, resolveDraftConfig(next))
+  )
     return next
   return { ...without(next, 'model', 'recipe', 'defaults', 'startFrom'), [path]: value }
 }

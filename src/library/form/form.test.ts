@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import { describeRange, parseRunConfig } from '../../engine/index.ts'
-import { activeFields, changed, checkDraft, type Draft, draftOf, isAsked } from './draft.ts'
+import { activeFields, changed, checkDraft, type Draft, isAsked, toDraft } from './draft.ts'
 import { allFields, fieldsOf, runFields } from './fields.ts'
 
 describe('fieldsOf', () => {
@@ -201,7 +201,7 @@ describe('drafts', () => {
       weightDecay: 1e-4,
       augment: false,
     })
-    expect(checkDraft(draftOf(config)).config).toEqual(config)
+    expect(checkDraft(toDraft(config)).config).toEqual(config)
   })
 
   it('never throw, whatever is typed', { tags: 'long' }, () => {

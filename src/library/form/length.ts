@@ -3,7 +3,7 @@
  * itself, and everything else a short one.
  */
 
-import { chosenIn, type Draft, draftOf, resolvedDraft, without } from './draft.ts'
+import { chosenIn, type Draft, resolveDraft, toDraft, without } from './draft.ts'
 
 export type RunLength = 'short' | 'full'
 
@@ -16,7 +16,7 @@ const FULL_EPOCHS = 10
 export function lengthsOf(
   draft: Draft,
 ): Partial<Record<RunLength, number>> & { fullEpochs: number } {
-  const { origins, config } = resolvedDraft(without(draft, 'steps', 'epochs'))
+  const { origins, config } = resolveDraft(without(draft, 'steps', 'epochs'))
   return origins.epochs === 'recipe'
     ? { short: config.epochs / 10, fullEpochs: config.epochs }
     : { full: FULL_EPOCHS, fullEpochs: FULL_EPOCHS }
@@ -24,7 +24,7 @@ export function lengthsOf(
 
 export const withLength = (draft: Draft, length: RunLength): Draft => ({
   ...without(draft, 'steps', 'epochs'),
-  ...draftOf({ epochs: lengthsOf(draft)[length] }),
+  ...toDraft({ epochs: lengthsOf(draft)[length] }),
 })
 
 /** Null for a length that somebody has typed. */

@@ -7,7 +7,7 @@ import {
   publishedFilesOf,
   usesBackbone,
 } from '../../../engine/index.ts'
-import { plannedIn } from '../../../library/index.ts'
+import { resolveDraftConfig } from '../../../library/index.ts'
 import { requestDataset } from '../../lab/run/data-sets.ts'
 import { runTexts } from '../../lab/run/texts.ts'
 import { useLab } from '../../lab/store.ts'
@@ -18,8 +18,8 @@ import { useLab } from '../../lab/store.ts'
  */
 export function Datasets() {
   const datasets = useLab((state) => state.datasets)
-  const chosen = useLab((state) => plannedIn(state.draft).dataset)
-  const needsBackbone = useLab((state) => usesBackbone(plannedIn(state.draft)))
+  const chosen = useLab((state) => resolveDraftConfig(state.draft).dataset)
+  const needsBackbone = useLab((state) => usesBackbone(resolveDraftConfig(state.draft)))
   const isOnDemand = datasets[chosen]?.state === 'on-demand'
   useEffect(() => {
     if (isOnDemand) void requestDataset(chosen)

@@ -17,7 +17,12 @@ import {
   type RunConfig,
   settings,
 } from '../../../engine/index.ts'
-import { type FieldSpec, fieldAdvice, fieldNote, plannedIn } from '../../../library/index.ts'
+import {
+  type FieldSpec,
+  fieldAdvice,
+  fieldNote,
+  resolveDraftConfig,
+} from '../../../library/index.ts'
 import { fieldLabel, fieldUnit, optionLabel, shortLabel } from '../../base/texts/labels.ts'
 import { HelpMark } from '../../base/widgets/HelpMark.tsx'
 import { LazySelect } from '../../base/widgets/LazySelect.tsx'
@@ -55,7 +60,7 @@ export const FieldInput = memo(function FieldInput({ field, value, issue }: Prop
   const dataset = useLab(({ draft }) => draft.dataset)
   const counted = useLab(({ draft }) => countedIn({ clients: Number(draft.clients) }))
   const sparsifier = useLab(({ draft }) =>
-    path === 'valueBits' ? sparsifierIn(plannedIn(draft)) : '',
+    path === 'valueBits' ? sparsifierIn(resolveDraftConfig(draft)) : '',
   )
   const { help } = field
   const label = fieldLabel(path)

@@ -9,8 +9,8 @@ import {
   chosenIn,
   type FieldSpec,
   fieldValue,
-  resolvedDraft,
-  versionIn,
+  readDraftVersion,
+  resolveDraft,
   without,
 } from '../../../library/index.ts'
 import { fieldLabel, optionLabel, shortLabel } from '../../base/texts/labels.ts'
@@ -34,7 +34,7 @@ export function FieldOrigin({ field }: { field: FieldSpec }) {
   const { path } = field
   const draft = useLab(nextDraft)
   const beneath = useMemo(() => (path in draft ? without(draft, path) : draft), [draft, path])
-  const origin = resolvedDraft(beneath).origins[path]
+  const origin = resolveDraft(beneath).origins[path]
   const value = fieldValue(beneath, field)
   const isChanged = value !== fieldValue(draft, field)
   if (!origin || (!isChanged && origin === 'schema')) return null
@@ -64,7 +64,7 @@ export function SettingsNotes() {
   const notes = useMemo(() => {
     const { notes } = tryResolve(chosenIn(draft), {
       frontEnd: 'form',
-      version: versionIn(draft),
+      version: readDraftVersion(draft),
       isSimulated,
       nameOf: (path) => `“${fieldLabel(path)}”`,
     })

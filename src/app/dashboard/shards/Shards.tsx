@@ -1,5 +1,5 @@
 import { hasClients, isText, taskOf } from '../../../engine/index.ts'
-import { plannedIn } from '../../../library/index.ts'
+import { resolveDraftConfig } from '../../../library/index.ts'
 import { classNamesOf } from '../../base/datasets.ts'
 import { formatCount, formatPercent } from '../../base/format.ts'
 import { atStep, shortLabel } from '../../base/texts/labels.ts'
@@ -36,7 +36,7 @@ const evaluationsOf = ({ evaluationCount }: MetricsStore) => evaluationCount
  */
 export function Shards() {
   const deal = useDeal()
-  const drafted = useLab(({ draft }) => plannedIn(draft).dataset)
+  const drafted = useLab(({ draft }) => resolveDraftConfig(draft).dataset)
   return (
     <Slot name="shards" given={{ deal, dataset: deal.config?.dataset ?? drafted }}>
       <ShardsCard deal={deal} drafted={drafted} />
@@ -56,7 +56,7 @@ function ShardsCard({
   drafted,
 }: {
   deal: Deal
-  drafted: ReturnType<typeof plannedIn>['dataset']
+  drafted: ReturnType<typeof resolveDraftConfig>['dataset']
 }) {
   const { metrics } = useLiveMetrics(evaluationsOf)
   const [choice, setChoice] = useState<keyof typeof words.choices>('accuracies')

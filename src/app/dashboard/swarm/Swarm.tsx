@@ -15,7 +15,7 @@ import {
   type RunConfig,
   taskOf,
 } from '../../../engine/index.ts'
-import { plannedIn } from '../../../library/index.ts'
+import { resolveDraftConfig } from '../../../library/index.ts'
 import { classNamesOf } from '../../base/datasets.ts'
 import { optionLabel } from '../../base/texts/labels.ts'
 import { pageTexts } from '../../base/texts/page.ts'
@@ -39,7 +39,7 @@ import { chooseClass, useShownClass } from './use-shown-class.ts'
 
 export function Swarm() {
   const room = useLab((state) => state.room)
-  const next = plannedIn(useLab(nextDraft))
+  const next = resolveDraftConfig(useLab(nextDraft))
   const planned = useLab(countSimulatedWorkers)
   const deal = useDeal()
   const run = isNextRunDifferent(room, deal.run, next, planned) ? null : deal.run

@@ -8,7 +8,7 @@ import {
   type TopologyName,
   topologyNames,
 } from '../../../engine/index.ts'
-import { plannedIn } from '../../../library/index.ts'
+import { resolveDraftConfig } from '../../../library/index.ts'
 import { formatNumber } from '../../base/format.ts'
 import { workerColor } from '../../base/theme.ts'
 import { Card } from '../../base/widgets/Card.tsx'
@@ -38,7 +38,7 @@ export function OwnRule({ text }: { text: string }) {
  */
 function TrialCard({ text }: { text: string }) {
   const changedFrom = useLab((state) => state.changedFrom)
-  const chosen = useLab((state) => plannedIn(state.draft).topology)
+  const chosen = useLab((state) => resolveDraftConfig(state.draft).topology)
   const topology: TopologyName = topologyNames.find((name) => name === chosen) ?? 'ring'
   const other = useMemo(() => changedFrom ?? parseRunConfig({}).algorithm, [changedFrom])
   const [own, before] = [

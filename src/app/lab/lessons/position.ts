@@ -1,5 +1,5 @@
 import type { ShownLesson } from '../../../cluster/index.ts'
-import { type Draft, draftFor } from '../../../library/index.ts'
+import { type Draft, findMinimalDraft } from '../../../library/index.ts'
 import { isHost, isLockedByOtherTab } from '../../base/state.ts'
 import type { LabState } from '../store.ts'
 import { decodeLesson } from './code.ts'
@@ -12,7 +12,7 @@ export const getLessonStep = ({ lesson, step }: LessonPosition): LessonStep => l
 /** The form's contents for each trial of the step. The step begins with the first. */
 export function listTrialDrafts(position: LessonPosition): Draft[] {
   return listTrialConfigs(position.lesson, getLessonStep(position)).map((config) =>
-    draftFor(config),
+    findMinimalDraft(config),
   )
 }
 

@@ -15,7 +15,7 @@ import {
   resolveStored,
   textsOf,
 } from '../../../engine/index.ts'
-import { draftFor } from '../../../library/index.ts'
+import { findMinimalDraft } from '../../../library/index.ts'
 import { download, fileNameOf } from '../../base/download.ts'
 import { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { headerOf, importedRun, keptRunOf, runTitle } from '../../record/past-runs/kept-run.ts'
@@ -126,7 +126,7 @@ export function openSettings(name: string, json: unknown): boolean {
   leaveStartPage()
   changeWithUndo(
     useLab,
-    { draft: draftFor(config), simulated: true, settingsNotes: textsOf(notes) },
+    { draft: findMinimalDraft(config), simulated: true, settingsNotes: textsOf(notes) },
     pastRunTexts.keptRuns.tookSettings(name),
   )
   return true

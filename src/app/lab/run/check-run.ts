@@ -1,5 +1,10 @@
 import { hasClients, imagesPerWorker, nounsOf } from '../../../engine/index.ts'
-import { type CheckedDraft, checkDraft, type Draft, plannedIn } from '../../../library/index.ts'
+import {
+  type CheckedDraft,
+  checkDraft,
+  type Draft,
+  resolveDraftConfig,
+} from '../../../library/index.ts'
 import { freeTabs } from '../../record/cluster-view.ts'
 import type { LabState } from '../store.ts'
 import { runTexts } from './texts.ts'
@@ -63,4 +68,4 @@ export const countSimulatedWorkers = ({
   draft,
   simulated,
 }: Pick<LabState, 'draft' | 'simulated'>): number | null =>
-  simulated ? plannedIn(draft).workers : null
+  simulated ? resolveDraftConfig(draft).workers : null

@@ -10,7 +10,7 @@ import {
   messageOf,
   missingIdxFiles,
 } from '../../../engine/index.ts'
-import { type DatasetStatus, plannedIn } from '../../../library/index.ts'
+import { type DatasetStatus, resolveDraftConfig } from '../../../library/index.ts'
 import { followDatasets } from '../../base/datasets.ts'
 import { addToLog, useLab } from '../store.ts'
 import { inThread } from '../threads/job-thread.ts'
@@ -123,7 +123,7 @@ async function prepareIdxFiles(set: string, files: readonly File[]): Promise<voi
 
 async function prepare(files: readonly File[]): Promise<void> {
   let known: OpfsProgress['format'] | null = null
-  const chosen = plannedIn(useLab.getState().draft).dataset
+  const chosen = resolveDraftConfig(useLab.getState().draft).dataset
   const show = ({ format, stage, fraction }: OpfsProgress) => {
     known = format
     setLocalStatus(format.name, {

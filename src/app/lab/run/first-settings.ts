@@ -1,5 +1,5 @@
 import type { RunConfig } from '../../../engine/index.ts'
-import { type Draft, draftFor } from '../../../library/index.ts'
+import { type Draft, findMinimalDraft } from '../../../library/index.ts'
 import { isActive, type ShownRun } from '../../base/state.ts'
 import { leaveReplay } from '../past-runs/replay.ts'
 import { canReachOthers } from '../room/room-on-screen.ts'
@@ -22,7 +22,7 @@ export const isInitialDraft = (draft: Draft): boolean => draft === initialDraft
 /** Begins with the settings of an earlier run. */
 export function setInitialSettings(config: RunConfig): void {
   initialDraft = {
-    ...draftFor(config),
+    ...findMinimalDraft(config),
     workers: config.workers > 1 ? String(config.workers) : WORKERS,
   }
 }

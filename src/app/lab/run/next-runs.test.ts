@@ -1,23 +1,23 @@
 import { expect, it } from 'vitest'
 import type { RunConfig } from '../../../engine/index.ts'
-import { type Draft, plannedIn, withLength } from '../../../library/index.ts'
+import { type Draft, resolveDraftConfig, withLength } from '../../../library/index.ts'
 import { findOriginalRun, suggestNextRuns } from './next-runs.ts'
 
 const draft: Draft = { recipe: 'cifar10-resnet20', model: 'cnn-tiny', workers: '3', steps: '60' }
-const short = plannedIn(draft)
+const short = resolveDraftConfig(draft)
 const planNextRuns = (original: RunConfig, shown?: RunConfig) =>
   Object.fromEntries(
-    suggestNextRuns(original, shown).map(({ kind, draft }) => [kind, plannedIn(draft)]),
+    suggestNextRuns(original, shown).map(({ kind, draft }) => [kind, resolveDraftConfig(draft)]),
   )
 const { full, iid, withoutTracking } = planNextRuns(short)
 const finishedRun = (id: string, config: RunConfig) => ({ id, config, end: 'finished' as const })
 
 it('finds the full run from the settings alone, also for another model than the recipe’s', () => {
-  expect(full).toEqual(plannedIn(withLength(draft, 'full')))
+  expect(full).toEqual(resolveDraftConfig(withLength(draft, 'full')))
 })
 
 it('offers no full run after a run without a recipe', () => {
-  expect(Object.keys(planNextRuns(plannedIn({ dataset: 'cifar10' })))).toEqual(['iid'])
+  expect(Object.keys(planNextRuns(resolveDraftConfig({ dataset: 'cifar10' })))).toEqual(['iid'])
 })
 
 it('offers the original’s other control after a control', () => {

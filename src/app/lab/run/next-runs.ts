@@ -17,9 +17,9 @@ import {
 import {
   checkDraft,
   type Draft,
-  draftFor,
-  draftOf,
-  plannedIn,
+  findMinimalDraft,
+  resolveDraftConfig,
+  toDraft,
   withLength,
 } from '../../../library/index.ts'
 import type { KeptRun } from '../../record/past-runs/kept-run.ts'
@@ -41,9 +41,9 @@ export function suggestNextRuns(original: RunConfig, shown = original): NextRun[
   const recipe = same.recipe ? { recipe: same.recipe } : {}
   const runs: NextRun[] = listControls(original)
     .filter((control) => !isControl(shown, control))
-    .map(({ kind, settings }) => ({ kind, draft: draftFor(settings, undefined, recipe) }))
+    .map(({ kind, settings }) => ({ kind, draft: findMinimalDraft(settings, undefined, recipe) }))
   const full = withLength(same, 'full')
-  if (same.recipe && plannedIn(full).steps > original.steps)
+  if (same.recipe && resolveDraftConfig(full).steps > original.steps)
     runs.unshift({ kind: 'full', draft: full })
   return runs.filter(({ draft }) => checkDraft(draft).config !== null)
 }
@@ -75,7 +75,7 @@ const canRepeat = (config: RunConfig) =>
   !userDataOf(config) && !hasClients(config) && !config.parent
 
 const isControl = (config: RunConfig, { settings }: Control) =>
-  isSameConfig(beforeMeasuring(config), plannedIn(draftOf(settings)))
+  isSameConfig(beforeMeasuring(config), resolveDraftConfig(toDraft(settings)))
 
 function listControls(original: RunConfig): Control[] {
   if (original.workers === 1 || !canRepeat(original)) return []
@@ -90,21 +90,21 @@ function listControls(original: RunConfig): Control[] {
 
 /** A run's settings do not say from which recipe they came, so this takes one that saves choices. */
 function draftWithRecipe(config: RunConfig): Draft {
-  const draft = draftFor(config)
+  const draft = findMinimalDraft(config)
   if (draft.recipe) return draft
-  // `draftFor` only tries the recipes for the run's model, but a recipe can be run with any.
+  // `findMinimalDraft` only tries the recipes for the run's model, but a recipe can be run with any.
   const recipe = findClosestRecipe(config)
-  const withRecipe = recipe === 'usual' ? draft : draftFor(config, undefined, { recipe })
+  const withRecipe = recipe === 'usual' ? draft : findMinimalDraft(config, undefined, { recipe })
   return Object.keys(withRecipe).length < Object.keys(draft).length ? withRecipe : draft
 }
 
 /** The recipe that gives the most of these settings to a run of their model, algorithm and length. */
 function findClosestRecipe(config: RunConfig): RecipeName {
   const { model, algorithm, workers, epochs, steps } = config
-  const given = draftOf({ model, algorithm, workers, ...(epochs > 0 ? { epochs } : { steps }) })
-  const wanted = Object.entries(draftOf(config))
+  const given = toDraft({ model, algorithm, workers, ...(epochs > 0 ? { epochs } : { steps }) })
+  const wanted = Object.entries(toDraft(config))
   const matchCounts = recipeNames.map((recipe) => {
-    const planned = draftOf(plannedIn({ ...given, recipe }))
+    const planned = toDraft(resolveDraftConfig({ ...given, recipe }))
     return wanted.filter(([path, value]) => planned[path] === value).length
   })
   return recipeNames[matchCounts.indexOf(Math.max(...matchCounts))]

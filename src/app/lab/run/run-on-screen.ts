@@ -13,7 +13,7 @@ import {
   type RunConfig,
   textsOf,
 } from '../../../engine/index.ts'
-import { draftFor, draftOf, resolvedDraft, without } from '../../../library/index.ts'
+import { findMinimalDraft, resolveDraft, toDraft, without } from '../../../library/index.ts'
 import { isActive, type ShownRun } from '../../base/state.ts'
 import { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { compareWithNext } from '../past-runs/compare.ts'
@@ -160,18 +160,18 @@ function showInForm({ config, simulation }: ShownRun): string[] {
   const simulated = simulation !== null
   const typed = checkRun(draft, simulated ? null : config.workers).config
   const isTyped = typed !== null && isSameConfig(typed, config)
-  const workers = draftOf({ workers: simulated ? config.workers : draft.workers })
+  const workers = toDraft({ workers: simulated ? config.workers : draft.workers })
   const asked = simulated ? config : beforeMeasuring(config)
   useLab.setState({
     simulated,
-    draft: isTyped ? draft : { ...without(draftFor(asked), 'workers'), ...workers },
+    draft: isTyped ? draft : { ...without(findMinimalDraft(asked), 'workers'), ...workers },
   })
   return [
     ...new Set([
       ...settingsNotes,
       ...(isTyped
         ? textsOf(
-            resolvedDraft(config.workers > 1 ? withWorkers(draft, config.workers) : draft).notes,
+            resolveDraft(config.workers > 1 ? withWorkers(draft, config.workers) : draft).notes,
           )
         : []),
     ]),

@@ -8,15 +8,15 @@ import {
 import {
   activeFields,
   type Draft,
-  draftFor,
-  draftOf,
   fieldValue,
+  findMinimalDraft,
   isAsked,
   isFileContent,
   nameOfRule,
   ruleApart,
   ruleInOneLine,
   ruleLabel,
+  toDraft,
 } from '../../../library/index.ts'
 import { formatCount } from '../../base/format.ts'
 import { fieldLabel, optionLabel } from '../../base/texts/labels.ts'
@@ -61,7 +61,7 @@ function chosenIn(config: RunConfig): Chosen[] {
   const before = known.get(config)
   if (before) return before
   const many = hasClients(config)
-  const draft = { ...draftOf(config), ...(many && { rounds: String(config.steps) }) }
+  const draft = { ...toDraft(config), ...(many && { rounds: String(config.steps) }) }
   const chosen = activeFields(draft)
     .filter(({ path }) => !many || path !== 'steps')
     .map((field) => ({
@@ -75,7 +75,7 @@ function chosenIn(config: RunConfig): Chosen[] {
 
 /** Names a run by its differences from another one: "Dirichlet α 100, Topology ring". */
 export function differenceText(config: RunConfig, other: RunConfig): string {
-  const others = draftOf(other)
+  const others = toDraft(other)
   const parts = chosenIn(config).flatMap(({ path, value, usual }) => {
     // If the other algorithm lacks a hyperparameter, it is mentioned only if it differs from its
     // default.
@@ -113,7 +113,7 @@ const ofMachines = new Set(['backend', 'links'])
  * the two uses.
  */
 export function onlyDifference(config: RunConfig, other: RunConfig): OnlyDifference | null {
-  const drafts = [draftOf(config), draftOf(other)]
+  const drafts = [toDraft(config), toDraft(other)]
   const others = new Map(chosenIn(other).map((field) => [field.path, field]))
   // A run whose length is given in epochs has a number of steps too, so all runs can be compared by
   // their steps.
@@ -272,7 +272,7 @@ const choices = new WeakMap<RunConfig, Draft>()
  */
 const isChosenIn = (configs: readonly RunConfig[], path: string) =>
   configs.some((config) => {
-    const draft = choices.get(config) ?? draftFor(config)
+    const draft = choices.get(config) ?? findMinimalDraft(config)
     choices.set(config, draft)
     return path in draft
   })

@@ -35,7 +35,7 @@ import {
 import { differenceText } from '../../../app/api/records.ts'
 import { CopyButton } from '../../../app/api/widgets.ts'
 import { parseRunConfig } from '../../../engine/index.ts'
-import { draftFor } from '../../../library/index.ts'
+import { findMinimalDraft } from '../../../library/index.ts'
 import { composedIssue } from './composed-field.ts'
 import {
   type ComposedRun,
@@ -228,7 +228,7 @@ function StepEditor({ step, index }: { step: ComposedStep; index: number }) {
               type="button"
               className="plain"
               aria-label={t.ofButton(t.toForm, i + 1)}
-              onClick={() => setDraft(draftFor(config))}
+              onClick={() => setDraft(findMinimalDraft(config))}
             >
               {t.toForm}
             </button>

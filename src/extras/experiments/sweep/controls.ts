@@ -4,14 +4,14 @@
  */
 
 import { optimizerOf, ownIndicesOf, type RunConfig } from '../../../engine/index.ts'
-import { type Draft, draftOf } from '../../../library/index.ts'
+import { type Draft, toDraft } from '../../../library/index.ts'
 
 /**
  * Local optimizer, schedule, frozen BatchNorm, batch size and workers stay, even if the algorithm
  * or its graph has brought them.
  */
 const alone = (id: string, config: RunConfig): Draft =>
-  draftOf({
+  toDraft({
     algorithm: { id },
     schedule: config.schedule,
     ...(config.freezeBatchNorm > 0 && { freezeBatchNorm: config.freezeBatchNorm }),
@@ -25,7 +25,7 @@ const alone = (id: string, config: RunConfig): Draft =>
 export const controls = {
   // Workers and training set stay, even if the user's own indices have brought them.
   iid: ({ indices, workers, trainImages }) =>
-    draftOf({ partition: 'iid', ...(indices && { workers, trainImages }) }),
+    toDraft({ partition: 'iid', ...(indices && { workers, trainImages }) }),
   // As many examples in a step as all workers had together.
   centralized: (config) => ({
     ...alone('centralized', config),

@@ -23,7 +23,7 @@ import {
   tryResolve,
   valuesWhere,
 } from '../../../engine/index.ts'
-import { chosenIn, type Draft, draftOf, issueText, without } from '../../../library/index.ts'
+import { chosenIn, type Draft, issueText, toDraft, without } from '../../../library/index.ts'
 import { controls } from './controls.ts'
 import { growingBeyond } from './growing-grid.ts'
 import { ruleSettings, withRuleNumbers } from './rule-numbers.ts'
@@ -353,7 +353,7 @@ const heldOutOf = ({ trainImages, heldOutImages }: RunConfig) =>
 function settingsAt({ config, values, chosen }: Resolved, varied: string[]): Settings {
   const paths = varied.map((path) => (isPrivacySwitch(path) ? 'privacy.id' : path))
   const draft = {
-    ...draftOf(valuesWhere({ ...chosen, ...values }, (path) => paths.includes(path))),
+    ...toDraft(valuesWhere({ ...chosen, ...values }, (path) => paths.includes(path))),
     ...ruleSettings(config, paths),
   }
   return Object.fromEntries(

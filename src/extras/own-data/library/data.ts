@@ -22,7 +22,7 @@ import {
   readsAsIn5,
   shortened,
 } from '../../../engine/index.ts'
-import { wrong } from '../../../library/index.ts'
+import { createArgumentError } from '../../../library/index.ts'
 import type { Data, TextData } from '../../../library/tabswarm.d.ts'
 import { cropNotes, imageFor, type Pixels } from '../pipeline/scale.ts'
 import { encodeTable } from '../tables/encode.ts'
@@ -45,7 +45,8 @@ export type OwnData = { notes: string[]; given?: AsGiven } & (
 /** @param field names the data in errors. @throws ConfigError */
 export function ownData(data: Data | TextData, field: string, isLegacy = false): OwnData {
   if (data instanceof Object && 'text' in data && !('inputs' in data)) {
-    if (typeof data.text !== 'string') throw wrong(`${field}.text`, data.text, 'a string')
+    if (typeof data.text !== 'string')
+      throw createArgumentError(`${field}.text`, data.text, 'a string')
     return {
       modality: 'text',
       passages: passagesIn(data.text.replace(/\r\n?/g, '\n').trim()),
@@ -54,9 +55,13 @@ export function ownData(data: Data | TextData, field: string, isLegacy = false):
   }
   const { inputs, labels, column = 'label', isNumber } = (data ?? {}) as Data
   if (!Array.isArray(inputs) || inputs.length === 0)
-    throw wrong(`${field}.inputs`, inputs, 'an array of images or of rows')
+    throw createArgumentError(`${field}.inputs`, inputs, 'an array of images or of rows')
   if (labels?.length !== inputs.length)
-    throw wrong(`${field}.labels.length`, labels?.length, `${inputs.length}, one for each input`)
+    throw createArgumentError(
+      `${field}.labels.length`,
+      labels?.length,
+      `${inputs.length}, one for each input`,
+    )
   const all = Array.from(labels)
   const type = (['boolean', 'number'] as const).find((type) =>
     all.every((label) => label == null || typeof label === type),
@@ -68,7 +73,7 @@ export function ownData(data: Data | TextData, field: string, isLegacy = false):
     const names = all.map((label) => String(label ?? '').trim())
     const bad = names.findIndex(({ length }) => length === 0 || length > MAX_CLASS_NAME_LENGTH)
     if (bad >= 0)
-      throw wrong(
+      throw createArgumentError(
         `${field}.labels[${bad}]`,
         all[bad],
         `the name of a class, of up to ${MAX_CLASS_NAME_LENGTH} characters`,
@@ -81,9 +86,13 @@ export function ownData(data: Data | TextData, field: string, isLegacy = false):
   const [find, names] = [byNameIn(table.columns), table.columns.map(({ name }) => shortName(name))]
   const unknown = wishes.types?.find(({ name }) => !find(name))
   if (unknown)
-    throw wrong(`${field}.types`, unknown.name, `the columns ${shortened(names.join(', '))}`)
+    throw createArgumentError(
+      `${field}.types`,
+      unknown.name,
+      `the columns ${shortened(names.join(', '))}`,
+    )
   if (typeof column !== 'string' || shortName(column) === '' || find(column))
-    throw wrong(`${field}.column`, column, 'a name that no column of the inputs has')
+    throw createArgumentError(`${field}.column`, column, 'a name that no column of the inputs has')
   const {
     columns: [label],
     notes,
@@ -147,24 +156,29 @@ function targetOf(
 
 function wishesIn({ types = {}, missing = [], notMissing = [] }: Data, field: string): Wishes {
   for (const [name, list] of Object.entries({ missing, notMissing }))
-    if (!Array.isArray(list)) throw wrong(`${field}.${name}`, list, 'an array')
+    if (!Array.isArray(list)) throw createArgumentError(`${field}.${name}`, list, 'an array')
   if (!(types instanceof Object))
-    throw wrong(`${field}.types`, types, "an object such as { district: 'category' }")
+    throw createArgumentError(`${field}.types`, types, "an object such as { district: 'category' }")
   const pairs = Object.entries(types).map(([name, type]) => ({ name, type }))
   const bad = pairs.find(({ type }) => !columnTypes.includes(type))
   if (bad)
-    throw wrong(`${field}.types[${JSON.stringify(bad.name)}]`, bad.type, columnTypes.join(', '))
+    throw createArgumentError(
+      `${field}.types[${JSON.stringify(bad.name)}]`,
+      bad.type,
+      columnTypes.join(', '),
+    )
   return { types: pairs, missing: missing.map(String), notMissing: notMissing.map(String) }
 }
 
 export function checkedPicture(input: unknown, field: string): Pixels {
-  if (!isPicture(input)) throw wrong(field, input, 'an image: { width, height, data }')
+  if (!isPicture(input))
+    throw createArgumentError(field, input, 'an image: { width, height, data }')
   const { width, height, data } = input
   for (const [name, size] of Object.entries({ width, height }))
     if (!Number.isInteger(size) || size < 1)
-      throw wrong(`${field}.${name}`, size, 'a whole number of pixels')
+      throw createArgumentError(`${field}.${name}`, size, 'a whole number of pixels')
   if (data.BYTES_PER_ELEMENT !== 1 || ![3, 4].includes(data.length / (width * height)))
-    throw wrong(
+    throw createArgumentError(
       `${field}.data.byteLength`,
       data.byteLength,
       `${3 * width * height} or ${4 * width * height}, with a byte for red, green, blue and perhaps opacity`,

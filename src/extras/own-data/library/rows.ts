@@ -4,7 +4,7 @@
  */
 
 import { MAX_COLUMNS, named } from '../../../engine/index.ts'
-import { wrong } from '../../../library/index.ts'
+import { createArgumentError } from '../../../library/index.ts'
 import type { Pixels } from '../pipeline/scale.ts'
 import { meansMissing } from '../tables/read/cells.ts'
 import { emptyColumn, finishColumns, typeOf, type Wishes } from '../tables/read/wishes.ts'
@@ -36,20 +36,25 @@ export function tableOfRows(
   fieldOf: (row: number) => string,
   wishes: Wishes,
 ): Table {
-  if (rows.length > MAX_ROWS) throw wrong(fieldOf(MAX_ROWS), 'one row more', `${MAX_ROWS} rows`)
+  if (rows.length > MAX_ROWS)
+    throw createArgumentError(fieldOf(MAX_ROWS), 'one row more', `${MAX_ROWS} rows`)
   const names = new Set<string>()
   for (const [row, cells] of rows.entries()) {
     if (typeof cells !== 'object' || cells === null || isPicture(cells))
-      throw wrong(fieldOf(row), cells, 'a row: an array of numbers, or an object of cells')
+      throw createArgumentError(
+        fieldOf(row),
+        cells,
+        'a row: an array of numbers, or an object of cells',
+      )
     if (!wishes.isLegacy && isList(cells) && isList(rows[0]) && cells.length !== rows[0].length)
-      throw wrong(
+      throw createArgumentError(
         `${fieldOf(row)}.length`,
         cells.length,
         `${rows[0].length}, as in the first row; NaN or null is a missing cell`,
       )
     for (const name of Object.keys(cells)) names.add(name)
     if (names.size >= MAX_COLUMNS || names.size * rows.length > MAX_CELLS)
-      throw wrong(
+      throw createArgumentError(
         fieldOf(row),
         `${names.size} columns`,
         `${MAX_COLUMNS} columns with the label, and ${MAX_CELLS} cells in all`,
@@ -110,13 +115,13 @@ export function asInFile(
   fieldOf: (row: number) => string,
   wishes: Wishes,
 ) {
-  if (shortName(name) === '') throw wrong(fieldOf(0), name, 'a column with a name')
+  if (shortName(name) === '') throw createArgumentError(fieldOf(0), name, 'a column with a name')
   const column = emptyColumn(name, { ...wishes, keep: [name] })
   for (const [row, cell] of cells.entries()) {
     if (isMissing(cell)) continue
     const kind = kindOf(cell)
     if (!kind || (kind !== 'category' && !Number.isFinite(Number(cell))))
-      throw wrong(
+      throw createArgumentError(
         fieldOf(row),
         cell,
         'a finite number, a string, a boolean or a Date; null if it is missing',
@@ -153,7 +158,7 @@ export function columnOf(
   cells: readonly unknown[],
   fieldOf: (row: number) => string,
 ): Column {
-  if (shortName(name) === '') throw wrong(fieldOf(0), name, 'a column with a name')
+  if (shortName(name) === '') throw createArgumentError(fieldOf(0), name, 'a column with a name')
   const first = cells.find((cell) => !isMissing(cell))
   if (first === undefined) return { name, kind: 'text' }
   const kind = kindOf(first)
@@ -163,7 +168,7 @@ export function columnOf(
       (!kind || kindOf(cell) !== kind || Math.abs(Number(cell)) === Number.POSITIVE_INFINITY),
   )
   if (!kind || bad >= 0)
-    throw wrong(
+    throw createArgumentError(
       fieldOf(bad),
       cells[bad],
       'finite numbers, words or dates, but only one of these in a column; null if it is missing',

@@ -1,10 +1,10 @@
 import { type RunConfig, stepsPerRound } from '../../../../engine/index.ts'
 import {
   activeFields,
-  draftOf,
   fieldValue,
   markdownTable,
   scriptDefault,
+  toDraft,
 } from '../../../../library/index.ts'
 import { svgOf } from '../../figures/drawing.ts'
 import { drawFigure, figureWidths, MAX_LINES } from '../../figures/figure.ts'
@@ -303,7 +303,7 @@ function chosenText(
 
 /** The settings that all runs share, except those with their default value. */
 function commonText(configs: readonly RunConfig[], varied: readonly string[]): string {
-  const drafts = configs.map(draftOf)
+  const drafts = configs.map(toDraft)
   return activeFields(drafts[0])
     .map((field) => ({
       field,

@@ -8,7 +8,7 @@ import { checkRun, countTabWorkers, useActions, useLab } from '../../../../app/a
 import { fieldText, runTitle } from '../../../../app/api/records.ts'
 import { Card, Choice } from '../../../../app/api/widgets.ts'
 import { type RunConfig, userDataOf } from '../../../../engine/index.ts'
-import { draftOf } from '../../../../library/index.ts'
+import { toDraft } from '../../../../library/index.ts'
 import { type ControlId, controlIds } from '../../sweep/controls.ts'
 import { countRuns, expectedRuns } from '../../sweep/tuning.ts'
 import { offeredValues, planOfText, sweepTextOf, variableFields } from './definition.ts'
@@ -52,7 +52,7 @@ function Variations({ config }: { config: RunConfig }) {
 
   const [showsAll, setShowsAll] = useState(false)
 
-  const own = String(draftOf(config)[field.path])
+  const own = String(toDraft(config)[field.path])
   // Another value in the form has other values around it, and a tick must never be out of sight.
   const tickKey = `${field.path} ${own}`
   const ticked = ticks[tickKey] ?? [own]

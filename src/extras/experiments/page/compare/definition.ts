@@ -12,11 +12,11 @@ import {
 } from '../../../../engine/index.ts'
 import {
   askedFields,
-  draftFor,
-  draftOf,
   type FieldSpec,
-  resolvedDraft,
+  findMinimalDraft,
+  resolveDraft,
   sweepText,
+  toDraft,
   withOnnxFile,
   without,
 } from '../../../../library/index.ts'
@@ -52,16 +52,16 @@ export function sweepTextOf(
       ? { ...config, evaluateAveraged: 'always' }
       : config
   const all = without(
-    draftFor(drawn, { frontEnd: 'sweep' }),
+    findMinimalDraft(drawn, { frontEnd: 'sweep' }),
     'seed',
     ...({ steps: ['epochs'], epochs: ['steps'] }[path] ?? []),
   )
   // A control repeats the run's own value, even if that is a default or is not ticked.
   const base = {
     ...all,
-    ...(controls.length > 0 && path !== 'epochs' && { [path]: draftOf(config)[path] }),
+    ...(controls.length > 0 && path !== 'epochs' && { [path]: toDraft(config)[path] }),
   }
-  const resolved = values.map((value) => resolvedDraft({ ...base, [path]: value }))
+  const resolved = values.map((value) => resolveDraft({ ...base, [path]: value }))
   const idle = Object.keys(base).filter(
     (other) =>
       /\.(?!id$)/.test(other) &&
@@ -113,7 +113,7 @@ export const tabsOf = ({ rows }: SweepPlan): number => rows[0].choices[0].trial.
 /** The settings that can be varied, the usual ones first. */
 export function variableFields(config: RunConfig, simulated: boolean): FieldSpec[] {
   const order = ({ path }: FieldSpec) => (path === 'algorithm.id' ? 0 : isBasicField(path) ? 1 : 2)
-  return askedFields(draftOf(config), simulated)
+  return askedFields(toDraft(config), simulated)
     .filter(
       ({ path, kind }) =>
         !['seed', 'links', isImported(config) && 'model'].includes(path) &&
@@ -129,7 +129,7 @@ export function offeredValues(field: FieldSpec, config: RunConfig): string[] {
   if ('options' in field)
     return field.options.filter((dataset) => field.path !== 'dataset' || !userDataOf({ dataset }))
   if (field.kind !== 'number') return ['false', 'true']
-  const own = Number(draftOf(config)[field.path])
+  const own = Number(toDraft(config)[field.path])
   const around = [0.25, 0.5, 2, 4].map((factor) => factor * (own || (field.integer ? 4 : 0.2)))
   const others = (field.path === 'alpha' ? [0.05, 0.1, 0.5, 1, 100] : around).filter(
     (value) => readAllowed(String(value), field).value !== null,

@@ -1,6 +1,7 @@
 import { ConfigError, quoteValue } from '../engine/index.ts'
 
-export const wrong = (field: string, value: unknown, allowed: string): ConfigError =>
+/** Returns the error for a bad argument, which names the field, its value and what is allowed. */
+export const createArgumentError = (field: string, value: unknown, allowed: string): ConfigError =>
   new ConfigError([
     {
       field,
