@@ -1,2 +1,2 @@
-// Programs may import this path, which releases have had.
+// This file only forwards, so that a path of an earlier release keeps working.
 export * from '../setup/places.mjs'

@@ -1,2 +1,2 @@
-// The released address of this script.
+// This file only forwards, so that a path of an earlier release keeps working.
 import './bench/wire.mts'

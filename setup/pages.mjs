@@ -96,12 +96,7 @@ function hashPageSources() {
     /^src.(cli|extras.[\w-]+.commands)\b/.test(path.relative(projectFolder, file))
   const pages = readdirSync(projectFolder).filter((name) => name.endsWith('.html'))
   const copied = ['tabswarm.json', 'examples/article.html', 'examples/article.js']
-  const tools = [
-    'vite.config.ts',
-    'scripts/bundle-library.mts',
-    'package-lock.json',
-    'src/cli/server/headers.ts',
-  ]
+  const tools = ['vite.config.ts', 'package-lock.json', 'src/cli/server/headers.ts']
   const others = [...pages, ...copied, ...tools].map((file) => inProject(file))
   return hashOf([
     ...listSources().filter((file) => !isForCommands(file)),

@@ -7,10 +7,10 @@ import { hashOf, inProject, readStamp, remove, renameWithRetries, stampFile } fr
 import { withLock } from './lock.mjs'
 import { runProgram, runStep } from './steps.mjs'
 
-const SCRIPT = 'scripts/prepare-speeches.mts'
+const SCRIPT = 'scripts/speeches/prepare.mts'
 const SOURCES = [
   SCRIPT,
-  'scripts/speeches.mts',
+  'scripts/speeches/read-archive.mts',
   'src/engine/data/passages.ts',
   'src/engine/data/vocabulary.ts',
 ]

@@ -12,8 +12,15 @@ import type { Browser, Page } from 'playwright'
 import { ensureDataset } from '../../src/cli/datasets/prepare-dataset.ts'
 import { DASHBOARD, hide, linkedTabs, stateOf } from '../../src/cli/tabs/pages.ts'
 import type { RunConfigInput } from '../../src/engine/index.ts'
-import { beginProfile, beginTable, browserSeconds, openLab, readFlags, until } from '../harness.mts'
-import type { ClassPart, PartState } from './class-member.mts'
+import {
+  beginProfile,
+  beginTable,
+  browserSeconds,
+  openLab,
+  readFlags,
+  until,
+} from '../support/harness.mts'
+import type { ClassPart, PartState } from './support/class-member.mts'
 
 /**
  * `browser-tabs`: how many are real ones; `processes`: of Node, for all others; `idle`: seconds for
@@ -105,9 +112,13 @@ async function train(size: number): Promise<string[]> {
       }
       const profile = flags.profile ? ['--cpu-prof', '--cpu-prof-dir', flags.profile] : []
       parts.push(
-        fork(fileURLToPath(new URL('class-member.mts', import.meta.url)), [JSON.stringify(part)], {
-          execArgv: ['--import', 'tsx', ...profile],
-        }),
+        fork(
+          fileURLToPath(new URL('support/class-member.mts', import.meta.url)),
+          [JSON.stringify(part)],
+          {
+            execArgv: ['--import', 'tsx', ...profile],
+          },
+        ),
       )
     }
     while (pages.length < Math.min(size, browserTabs)) await open()

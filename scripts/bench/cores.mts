@@ -2,7 +2,7 @@
 // Chromium. With --workers 1, it measures a tab that trains alone:
 //   npx tsx scripts/bench/cores.mts [--workers 8] [--model cnn] [--batch-size 16] [--steps 250] [--turns 3]
 import type { RunConfigInput } from '../../src/engine/index.ts'
-import { openLab, readFlags } from '../harness.mts'
+import { openLab, readFlags } from '../support/harness.mts'
 
 const [flags] = readFlags({ workers: 8, model: 'cnn', 'batch-size': 16, steps: 250, turns: 3 })
 const config = {

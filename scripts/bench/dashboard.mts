@@ -15,7 +15,7 @@ import {
   metricEvent,
   parseRunConfig,
 } from '../../src/engine/index.ts'
-import { openLab, readFlags } from '../harness.mts'
+import { openLab, readFlags } from '../support/harness.mts'
 
 const [{ workers, steps, seconds, smoothing }] = readFlags({
   workers: 32,

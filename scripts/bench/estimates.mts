@@ -2,7 +2,7 @@
 // result. All run in one fresh profile, in this order.
 //   npx tsx scripts/bench/estimates.mts [--tabs 1] [--short] [--model ResNet20]
 
-import { beginTable, openLab, readFlags } from '../harness.mts'
+import { beginTable, openLab, readFlags } from '../support/harness.mts'
 
 const [{ tabs, short, model }] = readFlags({ tabs: 1, short: false, model: 'ResNet20' })
 const { server, browser, end } = await openLab()

@@ -11,8 +11,8 @@ import {
   estimateVectorKernel,
   gpus,
 } from '../../src/extras/measure/bench/gpu-estimate.ts'
-import { beginTable, machine, openLab, readFlags } from '../harness.mts'
-import { pretendGpu } from './pretend-gpu.mjs'
+import { beginTable, machine, openLab, readFlags } from '../support/harness.mts'
+import { pretendGpu } from './support/pretend-gpu.mjs'
 
 const [{ tabs, steps, gpu: name, recipe }, variants] = readFlags({
   tabs: 4,

@@ -21,7 +21,7 @@ import {
 } from '../../src/engine/index.ts'
 import { modelsWithRecipe } from '../../src/engine/settings/recipes/model.ts'
 import { importOnnx } from '../../src/extras/models/import/index.ts'
-import { machine, readFlags } from '../harness.mts'
+import { machine, readFlags } from '../support/harness.mts'
 
 const [flags] = readFlags({
   python: 'python3',

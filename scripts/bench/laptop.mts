@@ -12,7 +12,14 @@ import path from 'node:path'
 import { chromium, type Page } from 'playwright'
 import { findChromium } from '../../setup/chromium.mjs'
 import { waitForLinks } from '../../src/cli/tabs/pages.ts'
-import { beginTable, browserSeconds, machine, readFlags, serveLab, until } from '../harness.mts'
+import {
+  beginTable,
+  browserSeconds,
+  machine,
+  readFlags,
+  serveLab,
+  until,
+} from '../support/harness.mts'
 
 const TABS = 4
 const CHECKPOINT_INTERVAL_SECONDS = 30

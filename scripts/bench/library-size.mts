@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs'
 import { gzipSync } from 'node:zlib'
 import { build } from 'esbuild'
-import { libraryFiles } from '../bundle-library.mts'
+import { libraryFiles } from '../vite/bundle-library.mts'
 
 /** Bundles what a program keeps of these imports. */
 async function bundleOf(contents: string): Promise<Uint8Array> {

@@ -20,8 +20,8 @@ import { promisify } from 'node:util'
 import { labScript } from '../../src/cli/system/paths.ts'
 import { parseRunConfig, type RunConfigInput, storedConfig } from '../../src/engine/index.ts'
 import { csvOf } from '../../src/library/index.ts'
-import { beginTable, machine, readFlags } from '../harness.mts'
-import { writeTask } from '../tools/pytorch-task.mts'
+import { beginTable, machine, readFlags } from '../support/harness.mts'
+import { writeTask } from '../support/pytorch-task.mts'
 
 const common = {
   dataset: 'cifar10',

@@ -5,7 +5,7 @@
 // without saying goodbye.
 import { Room } from '../../src/p2p/index.ts'
 import { FakeNetwork, type FakePage } from '../../src/p2p/room/signaling.fixture.ts'
-import { beginTable, ownSeconds, readFlags, until } from '../harness.mts'
+import { beginTable, ownSeconds, readFlags, until } from '../support/harness.mts'
 
 const [, sizes] = readFlags({})
 const kilobytes = () => {

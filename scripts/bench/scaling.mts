@@ -24,15 +24,15 @@ import {
 } from '../../src/engine/index.ts'
 import { addMessage } from '../../src/p2p/exchange/combine.ts'
 import { decodeFrame, encodeFrame, type RoundFrame } from '../../src/p2p/wire/frame.ts'
-import { joinRoom, linksOf, ownSeconds, readFlags, until } from '../harness.mts'
-import { roundCost } from './round-cost.ts'
+import { joinRoom, linksOf, ownSeconds, readFlags, until } from '../support/harness.mts'
+import { roundCost } from './support/round-cost.ts'
 import {
   COSTS_FILE,
   type MachineTimes,
   type PeersMeasured,
   scalingTexts,
   withSection,
-} from './scaling-page.mts'
+} from './support/scaling-page.mts'
 
 const BATCH = 32
 const TRIES = 5

@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { runScript } from '../../setup/index.mjs'
 import { labScript } from '../../src/cli/system/paths.ts'
-import { beginTable, readFlags } from '../harness.mts'
+import { beginTable, readFlags } from '../support/harness.mts'
 import { checkNeeds, closeNetwork, run } from '../test/two-networks.mts'
 
 const SMALL = '--batch-size 4 --train-images 600'

@@ -11,7 +11,7 @@ import { launchChromium, launchOptionsFor } from '../../src/cli/system/chromium.
 import { secondsPerStep } from '../../src/cluster/limits/rehearsal.ts'
 import { batchSizesBySpeed, measureRunSpeed, resolve, sleep } from '../../src/engine/index.ts'
 import { batchSizeOf } from '../../src/engine/settings/batch-sizes.ts'
-import { beginTable, machine, readFlags, until } from '../harness.mts'
+import { beginTable, machine, readFlags, until } from '../support/harness.mts'
 
 const [{ steps }] = readFlags({ steps: 12 })
 const WARMUP = 2

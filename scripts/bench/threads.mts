@@ -5,7 +5,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { openCluster } from '../../src/cli/tabs/open-cluster.ts'
 import { sum } from '../../src/engine/index.ts'
-import { beginTable, openLab, readFlags } from '../harness.mts'
+import { beginTable, openLab, readFlags } from '../support/harness.mts'
 
 const [{ tabs, steps, view }, [settings = '{}']] = readFlags({ tabs: 4, steps: 40, view: 'Charts' })
 const WARMUP = 8

@@ -4,7 +4,7 @@
 
 import { DASHBOARD, openTabs } from '../../src/cli/tabs/pages.ts'
 import type { RunConfigInput, StepEvent } from '../../src/engine/index.ts'
-import { browserSeconds, openLab, readFlags } from '../harness.mts'
+import { browserSeconds, openLab, readFlags } from '../support/harness.mts'
 
 const [{ tabs, model, steps, turns }] = readFlags({ tabs: 4, model: 'cnn', steps: 40, turns: 3 })
 if (!(tabs >= 3)) throw new Error(`--tabs: got ${tabs}; a ring needs at least 3`)

@@ -17,7 +17,7 @@ import {
 import { chromiumFlags } from '../../setup/chromium.mjs'
 import { setUp } from '../../setup/index.mjs'
 import { messageOf } from '../../src/engine/index.ts'
-import { beginTable, machine, readFlags, until } from '../harness.mts'
+import { beginTable, machine, readFlags, until } from '../support/harness.mts'
 
 const PUPILS = 8
 const [{ times, latency }] = readFlags({ times: 20, latency: 200 })

@@ -7,7 +7,7 @@ import type { Tab } from '../../e2e/lab-fixture.ts'
 import { setUp } from '../../setup/index.mjs'
 import { launchChromium } from '../../src/cli/system/chromium.ts'
 import { medianOf, parseRunConfig } from '../../src/engine/index.ts'
-import { beginTable, readFlags } from '../harness.mts'
+import { beginTable, readFlags } from '../support/harness.mts'
 import { missingFor } from './two-networks.mts'
 
 /** `limit`: seconds to recover in */

@@ -10,9 +10,9 @@ import { parseRunConfig } from '../../src/engine/index.ts'
 import { sweepsIn } from '../../src/extras/experiments/commands/report/files.ts'
 import { reportOf } from '../../src/extras/experiments/commands/report/page.ts'
 import { headingsOf, movedPages, movedSections, proseOf } from '../manual/pages.mts'
+import { rowsOf, storedSweep } from '../tools/headlines/main-models.mts'
+import { findMedianSeed } from '../tools/headlines/paper-races.mts'
 import { resultFiles } from '../tools/headlines.mts'
-import { rowsOf, storedSweep } from '../tools/main-models.mts'
-import { findMedianSeed } from '../tools/paper-races.mts'
 
 const root = path.resolve(import.meta.dirname, '../..')
 const read = (file) => readFileSync(path.join(root, file), 'utf8')
@@ -27,7 +27,7 @@ const pages = [
   ...readdirSync(root).filter((name) => name.endsWith('.md')),
   ...manual,
   ...extras,
-  'public/datasets/README.md',
+  ...['public/datasets', 'records', 'scripts', 'toolsets'].map((folder) => `${folder}/README.md`),
 ]
 const isDead = ({ file, anchor }) =>
   !existsSync(path.join(root, file)) ||
@@ -126,6 +126,14 @@ it.each([
     expect(config.seed).toBe(seed)
     expect(tuned).toContainEqual(pickTraining(config))
   }
+})
+
+it('the README of scripts gives the purpose of every benchmark and tool', () => {
+  const readme = read('scripts/README.md')
+  const scripts = ['bench', 'tools'].flatMap((folder) =>
+    readdirSync(path.join(root, 'scripts', folder)).filter((name) => name.includes('.')),
+  )
+  expect(scripts.filter((name) => !readme.includes(`\`${name}\``))).toEqual([])
 })
 
 it('the source names only pages that exist', () => {

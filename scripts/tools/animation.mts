@@ -10,7 +10,7 @@ import { ensureDataset } from '../../src/cli/datasets/prepare-dataset.ts'
 import { projectFolder } from '../../src/cli/system/paths.ts'
 import { openCluster } from '../../src/cli/tabs/open-cluster.ts'
 import { sleep } from '../../src/engine/index.ts'
-import { openLab } from '../harness.mts'
+import { openLab } from '../support/harness.mts'
 
 const TABS = 4
 const STEPS_A_FRAME = 8

@@ -19,7 +19,7 @@ import { registersOfStep } from '../../src/extras/measure/bench/registers.ts'
 import { registerTable } from '../../src/extras/measure/bench/tables.ts'
 import { readOnnx } from '../../src/extras/models/commands/read-onnx.ts'
 import { errorsAgainstPytorch } from '../../src/extras/models/import/cases.fixture.ts'
-import { beginTable, machine, readFlags } from '../harness.mts'
+import { beginTable, machine, readFlags } from '../support/harness.mts'
 
 const [{ backend: name, spills, 'self-test': batches }, [folder]] = readFlags({
   backend: 'simd',

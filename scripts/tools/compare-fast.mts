@@ -13,7 +13,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
-import { beginTable } from '../harness.mts'
+import { beginTable } from '../support/harness.mts'
 import { type Curve, curveIn, drawCurves } from './curves.mts'
 
 const inProject = (file: string) => fileURLToPath(new URL(`../../${file}`, import.meta.url))

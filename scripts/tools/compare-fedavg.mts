@@ -4,7 +4,7 @@ import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { createSimulation } from '../../src/cluster/simulation/simulation.ts'
 import { BatchStream, chooseBackend, openBackend, parseRunConfig } from '../../src/engine/index.ts'
-import { openDataset, writeTask, writeValues } from './pytorch-task.mts'
+import { openDataset, writeTask, writeValues } from '../support/pytorch-task.mts'
 
 const config = parseRunConfig({
   algorithm: { id: 'fedavg', localSteps: 10 },

@@ -7,7 +7,7 @@ import path from 'node:path'
 import type { Page } from 'playwright'
 import { allLessons } from '../../src/app/lab/lessons/library/index.ts'
 import { sweepUnderWay } from '../../src/extras/experiments/page/sweep/sweep.fixture.ts'
-import { openLab, readFlags } from '../harness.mts'
+import { openLab, readFlags } from '../support/harness.mts'
 
 const sizes = [
   { width: 1440, height: 900 },

@@ -16,8 +16,8 @@ import {
   openBackend,
   parseRunConfig,
 } from '../../src/engine/index.ts'
-import { beginTable, readFlags } from '../harness.mts'
-import { openDataset } from './pytorch-task.mts'
+import { beginTable, readFlags } from '../support/harness.mts'
+import { openDataset } from '../support/pytorch-task.mts'
 
 const LOCAL_STEPS = 4
 const STEPS = 800

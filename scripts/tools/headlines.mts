@@ -6,14 +6,14 @@ import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { projectFolder } from '../../src/cli/system/paths.ts'
 import { recordsPage } from '../../src/extras/experiments/commands/records.ts'
-import { gmcCurves, gmcTable } from './gmc-table.mts'
-import { algorithmTable, bytesFigure } from './main-models.mts'
+import { gmcCurves, gmcTable } from './headlines/gmc-table.mts'
+import { algorithmTable, bytesFigure } from './headlines/main-models.mts'
 import {
   gmcExperiments,
   speedupsByInterval,
   speedupsByWorkers,
   umpExperiments,
-} from './paper-experiments.mts'
+} from './headlines/paper-experiments.mts'
 import {
   drawExperiments,
   drawSpeedups,
@@ -22,10 +22,15 @@ import {
   tabulateGmcMethods,
   tabulateSpeedups,
   tabulateVerdicts,
-} from './paper-pages.mts'
-import { verdicts } from './paper-verdicts.mts'
-import { headlineTable, measuredRuns, modelsTable, startPageTable } from './start-page-runs.mts'
-import { trackingTable } from './tracking-table.mts'
+} from './headlines/paper-pages.mts'
+import { verdicts } from './headlines/paper-verdicts.mts'
+import {
+  headlineTable,
+  measuredRuns,
+  modelsTable,
+  startPageTable,
+} from './headlines/start-page-runs.mts'
+import { trackingTable } from './headlines/tracking-table.mts'
 import { seedsTable, workersFigure, workersTable } from './workers.mts'
 
 const read = (file: string) => readFileSync(path.join(projectFolder, file), 'utf8')

@@ -10,7 +10,7 @@ import {
   parseRunConfig,
   type RunConfig,
 } from '../../src/engine/index.ts'
-import { beginTable } from '../harness.mts'
+import { beginTable } from '../support/harness.mts'
 
 const lesson = findLesson('shared-personal-or-alone')
 if (!lesson) throw new Error('the lesson is missing')

@@ -3,7 +3,7 @@
 
 import { ensureDataset } from '../../src/cli/datasets/prepare-dataset.ts'
 import { effectiveClasses, meanOf, parseRunConfig, partitionOf } from '../../src/engine/index.ts'
-import { beginTable, readFlags } from '../harness.mts'
+import { beginTable, readFlags } from '../support/harness.mts'
 
 const SEED_COUNT = 10
 const [{ workers, from }] = readFlags({ workers: 4, from: 201 })

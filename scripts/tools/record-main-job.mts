@@ -18,7 +18,7 @@ import { labScript, projectFolder } from '../../src/cli/system/paths.ts'
 import { readMetricHeader, readMetricLine, sketchedStepsIn } from '../../src/cluster/index.ts'
 import { findFreezeStep } from '../../src/engine/index.ts'
 import { commandOf, repetitionOf } from '../../src/library/index.ts'
-import { readFlags } from '../harness.mts'
+import { readFlags } from '../support/harness.mts'
 
 const FILE = path.join(projectFolder, 'src/app/dashboard/pull/recorded-main-job.json')
 

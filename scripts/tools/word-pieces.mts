@@ -1,7 +1,7 @@
 // Chooses the pieces of words in src/engine/data/vocabulary.ts. Prints them. npx tsx
 // scripts/tools/word-pieces.mts ARCHIVE
 import { PIECES } from '../../src/engine/data/vocabulary.ts'
-import { speechesIn } from '../speeches.mts'
+import { readSpeeches } from '../speeches/read-archive.mts'
 
 /** A word with the space before it, as the parts that it consists of so far. */
 interface Word {
@@ -9,7 +9,7 @@ interface Word {
   count: number
 }
 
-const { texts } = await speechesIn(process.argv[2])
+const { texts } = await readSpeeches(process.argv[2])
 const counts = new Map<string, number>()
 for (const [word] of texts.join('').matchAll(/ ?[a-zA-Z]+/g))
   counts.set(word, (counts.get(word) ?? 0) + 1)

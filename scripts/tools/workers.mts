@@ -12,7 +12,7 @@ import { meanOf, readPastConfig } from '../../src/engine/index.ts'
 import { svgOf } from '../../src/extras/experiments/figures/drawing.ts'
 import { drawFigure } from '../../src/extras/experiments/figures/figure.ts'
 import { commandOf, csvOf, markdownTable, repetitionOf } from '../../src/library/index.ts'
-import { megabytes, percent } from './main-models.mts'
+import { megabytes, percent } from './headlines/main-models.mts'
 
 const file = path.join(projectFolder, 'docs/results/workers.csv')
 export const readRuns = (from = file): Record<string, string>[] =>

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs'
 import type { Plugin } from 'vite'
-import { libraryFiles } from '../bundle-library.mts'
+import { libraryFiles } from './bundle-library.mts'
 
 export function library(): Plugin {
   let files: ReturnType<typeof libraryFiles> | undefined

@@ -1,7 +1,7 @@
 import { type MessagePort as NodePort, Worker } from 'node:worker_threads'
 import type { SimulationThread } from '../../cluster/index.ts'
 
-const entry = new URL('../../../scripts/simulation-thread.mjs', import.meta.url)
+const entry = new URL('../../../scripts/threads/simulation-thread.mjs', import.meta.url)
 
 /** Starts a thread of Node that runs simulation-thread.ts. */
 export function startThread(onBroken: (error: Error) => void): SimulationThread {

@@ -1,7 +1,7 @@
 import { type MessagePort as NodePort, Worker } from 'node:worker_threads'
 import type { RunConfig } from '../../engine/index.ts'
 
-const entry = new URL('../../../scripts/training-thread.mjs', import.meta.url)
+const entry = new URL('../../../scripts/threads/training-thread.mjs', import.meta.url)
 
 /** The data with which a thread starts. */
 export interface TrainingThreadStart {

@@ -2,7 +2,6 @@ import { afterEach, beforeAll, expect, it, vi } from 'vitest'
 import {
   type Backend,
   chooseBackend,
-  type EvaluationEvent,
   type MetricEvent,
   openBackend,
   parseRunConfig,
@@ -13,12 +12,6 @@ import { uniformFrom } from '../../p2p/wire/messages.fixture.ts'
 import { datasetLoader } from '../datasets/dataset-loader.ts'
 import { injectDelay } from '../tab/fault-injection.ts'
 import { createRunWorker } from '../worker/run-worker.ts'
-
-/**
- * Number of seeds for the figures in docs/benchmarks.md, which `TABSWARM_STRAGGLERS=2 npx vitest
- * run simulation/bounded-staleness` measures.
- */
-const SEEDS = Number(process.env.TABSWARM_STRAGGLERS ?? 0)
 
 const STEP_MS = 100
 /** Each worker has its own random steps that take longer. */
@@ -31,11 +24,11 @@ beforeAll(async () => {
 afterEach(() => void vi.useRealTimers())
 
 /**
- * Runs on a clock that counts only these delays, and returns how long it took and what was learned.
+ * Runs on a clock that counts only these delays, and returns its duration and final hashes.
  */
 async function runWithHiccups(
   input: RunConfigInput,
-): Promise<{ seconds: number; evaluation: EvaluationEvent; finals: Set<string> }> {
+): Promise<{ seconds: number; finals: Set<string> }> {
   const config = parseRunConfig({
     backend: 'simd',
     evaluateEvery: 0,
@@ -76,11 +69,8 @@ async function runWithHiccups(
   const seconds = (performance.now() - start) / 1000
   vi.useRealTimers()
   for (const member of members) member.dispose()
-  const evaluation = events.find((event) => event.type === 'evaluation')
-  if (!evaluation) throw new Error('no evaluation')
   return {
     seconds,
-    evaluation,
     finals: new Set(
       events.flatMap((event) => (event.type === 'finished' ? [event.parametersSha256] : [])),
     ),
@@ -106,37 +96,4 @@ it('stale vectors let a run go on while now and then one worker is slow', {
   expect(exact.seconds).toBeGreaterThan(12)
   expect(late.seconds).toBeLessThan(0.8 * exact.seconds)
   for (const { finals } of [exact, late]) expect(finals.size).toBe(1)
-})
-
-const table: [id: string, maxStaleRounds: number, steps: number][] = [
-  ['d-sum', 0, 99],
-  ['d-sum', 0, 150],
-  ['d-sum', 4, 150],
-]
-
-it.runIf(SEEDS > 0)('what that gains', { timeout: 3_600_000 }, async () => {
-  for (const [id, maxStaleRounds, steps] of table) {
-    const results: Awaited<ReturnType<typeof runWithHiccups>>[] = []
-    for (let seed = 1; seed <= SEEDS; seed++)
-      results.push(
-        await runWithHiccups({
-          workers: 6,
-          steps,
-          trainImages: 3_000,
-          testImages: 300,
-          batchSize: 8,
-          seed,
-          maxStaleRounds,
-          algorithm: { id },
-        }),
-      )
-    const mean = (of: (result: (typeof results)[number]) => number) =>
-      (results.reduce((sum, result) => sum + of(result), 0) / SEEDS).toFixed(1)
-    const seconds = mean((result) => result.seconds)
-    const averaged = mean(({ evaluation }) => 100 * (evaluation.averagedAccuracy ?? Number.NaN))
-    const local = mean(({ evaluation }) => 100 * evaluation.accuracy)
-    console.log(
-      `| ${id} | ${maxStaleRounds} | ${steps} | ${seconds} s | ${averaged} % | ${local} % |`,
-    )
-  }
 })

@@ -3,7 +3,7 @@ import { textFormat } from './passages.ts'
 
 /**
  * State of the Union addresses from 1790 to 2021. A checkout prepares them on first use, with
- * scripts/prepare-speeches.mts, and the packed lab has them. Its classes are the presidents.
+ * scripts/speeches/prepare.mts, and the packed lab has them. Its classes are the presidents.
  */
 export const speeches: ImageFormat & {
   name: 'speeches'

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { roundCost } from '../../../scripts/bench/round-cost.ts'
+import { roundCost } from '../../../scripts/bench/support/round-cost.ts'
 import { graphOf, mixingMatrix, topologyNames } from '../../engine/index.ts'
 import { totalBytes } from '../wire/ledger.ts'
 import type { LinkModel } from './simulated-time.ts'

@@ -148,7 +148,9 @@ export function compile(
   const node = nodeCompilingFor(vendor)
   if (!node) return null
   const [program, ...flags] = node.command
-  const script = fileURLToPath(new URL('../../../../scripts/compile-step.mjs', import.meta.url))
+  const script = fileURLToPath(
+    new URL('../../../../scripts/threads/compile-step.mjs', import.meta.url),
+  )
   const { status, stderr } = spawnSync(
     program,
     [...flags, script, backend, model, String(batch), String(workers), tiles],

@@ -2,18 +2,18 @@
 
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
-import { projectFolder } from '../../src/cli/system/paths.ts'
-import { meanOf } from '../../src/engine/index.ts'
-import { svgOf } from '../../src/extras/experiments/figures/drawing.ts'
-import { drawFigure, figureWidths } from '../../src/extras/experiments/figures/figure.ts'
+import { projectFolder } from '../../../src/cli/system/paths.ts'
+import { meanOf } from '../../../src/engine/index.ts'
+import { svgOf } from '../../../src/extras/experiments/figures/drawing.ts'
+import { drawFigure, figureWidths } from '../../../src/extras/experiments/figures/figure.ts'
 import {
   figureOf,
   methodsOf,
   nameOf,
   type Settings,
-} from '../../src/extras/experiments/figures/methods.ts'
-import { readSweepSummary } from '../../src/extras/experiments/sweep/sweep-summary.ts'
-import { markdownTable } from '../../src/library/index.ts'
+} from '../../../src/extras/experiments/figures/methods.ts'
+import { readSweepSummary } from '../../../src/extras/experiments/sweep/sweep-summary.ts'
+import { markdownTable } from '../../../src/library/index.ts'
 
 export const storedSweep = (name: string) =>
   readSweepSummary(readFileSync(path.join(projectFolder, `docs/results/${name}.json`), 'utf8'))

@@ -4,11 +4,11 @@
  * its recipe, algorithm, length and data set.
  */
 
-import { mainJobTexts } from '../../src/app/front/texts.ts'
-import { meanOf } from '../../src/engine/index.ts'
-import { markdownTable } from '../../src/library/index.ts'
+import { mainJobTexts } from '../../../src/app/front/texts.ts'
+import { meanOf } from '../../../src/engine/index.ts'
+import { markdownTable } from '../../../src/library/index.ts'
+import { readRuns } from '../workers.mts'
 import { megabytes, percent, percentWithSeeds } from './main-models.mts'
-import { readRuns } from './workers.mts'
 
 const RECIPE = 'cifar10-resnet20'
 const DEFAULT_WORKERS = '4'

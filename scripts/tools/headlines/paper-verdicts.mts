@@ -3,11 +3,11 @@
  * follow from the intervals, so that no sentence can outlive its data.
  */
 
-import type { PaperId } from '../../src/app/base/papers.ts'
-import { formatDifference } from '../../src/app/papers/texts.ts'
-import { startPageSeeds } from '../../src/extras/experiments/commands/paper/claim.ts'
-import { formatSpeedup } from '../../src/extras/experiments/commands/paper/text.ts'
-import type { Compared } from '../../src/extras/experiments/commands/paper/verdict.ts'
+import type { PaperId } from '../../../src/app/base/papers.ts'
+import { formatDifference } from '../../../src/app/papers/texts.ts'
+import { startPageSeeds } from '../../../src/extras/experiments/commands/paper/claim.ts'
+import { formatSpeedup } from '../../../src/extras/experiments/commands/paper/text.ts'
+import type { Compared } from '../../../src/extras/experiments/commands/paper/verdict.ts'
 import {
   type EvaluatedExperiment,
   gmcExperiments,

@@ -1,4 +1,4 @@
 // A thread of `lab simulate`.
-import { load } from './run-lab.mjs'
+import { load } from '../run-lab.mjs'
 
 await load('thread')

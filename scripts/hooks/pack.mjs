@@ -6,9 +6,9 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { cp } from 'node:fs/promises'
 import path from 'node:path'
-import { remove } from '../setup/files.mjs'
-import { filesIn, projectFolder, runScript, setUp } from '../setup/index.mjs'
-import { bundleLab } from './run-lab.mjs'
+import { remove } from '../../setup/files.mjs'
+import { filesIn, projectFolder, runScript, setUp } from '../../setup/index.mjs'
+import { bundleLab } from '../run-lab.mjs'
 
 const FONT = 'KaTeX_SansSerif-Regular.ttf'
 const lib = path.join(projectFolder, 'lib')

@@ -1,13 +1,13 @@
 /* Predicts the time and the bytes of a round, even for a thousand workers on a slow network. */
 
-import { averageArrays } from '../../src/p2p/exchange/average.ts'
-import { gather } from '../../src/p2p/exchange/gather.ts'
-import { Guard } from '../../src/p2p/exchange/guard.ts'
-import { addressToEach, type Phase, type Round } from '../../src/p2p/exchange/round.ts'
-import type { LinkModel } from '../../src/p2p/index.ts'
-import { type Arrival, SimulatedPeer } from '../../src/p2p/memory/simulated-time.ts'
-import { framingBytes } from '../../src/p2p/wire/chunks.ts'
-import { type FrameArray, frameLength } from '../../src/p2p/wire/frame.ts'
+import { averageArrays } from '../../../src/p2p/exchange/average.ts'
+import { gather } from '../../../src/p2p/exchange/gather.ts'
+import { Guard } from '../../../src/p2p/exchange/guard.ts'
+import { addressToEach, type Phase, type Round } from '../../../src/p2p/exchange/round.ts'
+import type { LinkModel } from '../../../src/p2p/index.ts'
+import { type Arrival, SimulatedPeer } from '../../../src/p2p/memory/simulated-time.ts'
+import { framingBytes } from '../../../src/p2p/wire/chunks.ts'
+import { type FrameArray, frameLength } from '../../../src/p2p/wire/frame.ts'
 
 /**
  * How vectors travel in a round: to each worker's neighbors, or as in one of the ways to average.

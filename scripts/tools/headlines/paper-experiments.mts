@@ -5,21 +5,21 @@
 
 import { existsSync } from 'node:fs'
 import path from 'node:path'
-import type { Difference, Experiment, SpeedupSeries } from '../../src/app/papers/findings.ts'
-import { projectFolder } from '../../src/cli/system/paths.ts'
-import type { Claim, Scale } from '../../src/extras/experiments/commands/paper/claim.ts'
-import { gmcResnet20 } from '../../src/extras/experiments/commands/paper/claims/gmc-resnet20.ts'
-import { gmcTables } from '../../src/extras/experiments/commands/paper/claims/gmc-tables.ts'
-import { mainModels } from '../../src/extras/experiments/commands/paper/claims/main-models.ts'
-import { prSgd } from '../../src/extras/experiments/commands/paper/claims/pr-sgd.ts'
-import { ump } from '../../src/extras/experiments/commands/paper/claims/ump.ts'
-import type { MeasuredSpeedup } from '../../src/extras/experiments/commands/paper/speedup.ts'
-import { publishedPoints } from '../../src/extras/experiments/commands/paper/text.ts'
+import type { Difference, Experiment, SpeedupSeries } from '../../../src/app/papers/findings.ts'
+import { projectFolder } from '../../../src/cli/system/paths.ts'
+import type { Claim, Scale } from '../../../src/extras/experiments/commands/paper/claim.ts'
+import { gmcResnet20 } from '../../../src/extras/experiments/commands/paper/claims/gmc-resnet20.ts'
+import { gmcTables } from '../../../src/extras/experiments/commands/paper/claims/gmc-tables.ts'
+import { mainModels } from '../../../src/extras/experiments/commands/paper/claims/main-models.ts'
+import { prSgd } from '../../../src/extras/experiments/commands/paper/claims/pr-sgd.ts'
+import { ump } from '../../../src/extras/experiments/commands/paper/claims/ump.ts'
+import type { MeasuredSpeedup } from '../../../src/extras/experiments/commands/paper/speedup.ts'
+import { publishedPoints } from '../../../src/extras/experiments/commands/paper/text.ts'
 import {
   type Compared,
   evaluateClaim,
-} from '../../src/extras/experiments/commands/paper/verdict.ts'
-import type { SweepSummary } from '../../src/extras/experiments/sweep/sweep-summary.ts'
+} from '../../../src/extras/experiments/commands/paper/verdict.ts'
+import type { SweepSummary } from '../../../src/extras/experiments/sweep/sweep-summary.ts'
 import { storedSweep } from './main-models.mts'
 
 export function readResults(claim: Claim, scale: Scale): Pick<SweepSummary, 'table' | 'runs'> {

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { parseTarGzip } from 'nanotar'
-import { speeches } from '../src/engine/index.ts'
+import { speeches } from '../../src/engine/index.ts'
 
 interface Speech {
   year: number
@@ -18,7 +18,7 @@ const INTEGRITY =
  * @returns the texts of each author in `speeches.classNames`, with a speech on each line, and the
  * name and version of the package
  */
-export async function speechesIn(archive: string): Promise<{ texts: string[]; source: string }> {
+export async function readSpeeches(archive: string): Promise<{ texts: string[]; source: string }> {
   const packed = readFileSync(archive)
   const found = `sha512-${createHash('sha512').update(packed).digest('base64')}`
   if (found !== INTEGRITY) throw new Error(`${archive}: got ${found}, expected ${INTEGRITY}`)

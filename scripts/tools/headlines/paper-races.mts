@@ -3,20 +3,20 @@
  * learning rate, and all have the seed with the median effect.
  */
 
-import type { Race, RacesByDataset } from '../../src/app/papers/findings.ts'
-import { findStepsToLoss } from '../../src/cluster/index.ts'
-import { parseRunConfig, type RunConfig, storedConfig } from '../../src/engine/index.ts'
-import type { Scale, WantedSettings } from '../../src/extras/experiments/commands/paper/claim.ts'
+import type { Race, RacesByDataset } from '../../../src/app/papers/findings.ts'
+import { findStepsToLoss } from '../../../src/cluster/index.ts'
+import { parseRunConfig, type RunConfig, storedConfig } from '../../../src/engine/index.ts'
+import type { Scale, WantedSettings } from '../../../src/extras/experiments/commands/paper/claim.ts'
 import {
   gmcMethods,
   gmcTables,
-} from '../../src/extras/experiments/commands/paper/claims/gmc-tables.ts'
-import { prSgd } from '../../src/extras/experiments/commands/paper/claims/pr-sgd.ts'
-import { evaluateClaim } from '../../src/extras/experiments/commands/paper/verdict.ts'
-import { methodsOf } from '../../src/extras/experiments/figures/methods.ts'
-import { isRow } from '../../src/extras/experiments/sweep/rows.ts'
-import type { SweepSummary } from '../../src/extras/experiments/sweep/sweep-summary.ts'
-import type { RunRecord } from '../../src/extras/experiments/sweep/tuning.ts'
+} from '../../../src/extras/experiments/commands/paper/claims/gmc-tables.ts'
+import { prSgd } from '../../../src/extras/experiments/commands/paper/claims/pr-sgd.ts'
+import { evaluateClaim } from '../../../src/extras/experiments/commands/paper/verdict.ts'
+import { methodsOf } from '../../../src/extras/experiments/figures/methods.ts'
+import { isRow } from '../../../src/extras/experiments/sweep/rows.ts'
+import type { SweepSummary } from '../../../src/extras/experiments/sweep/sweep-summary.ts'
+import type { RunRecord } from '../../../src/extras/experiments/sweep/tuning.ts'
 import { storedSweep } from './main-models.mts'
 import { readResults } from './paper-experiments.mts'
 

@@ -1,7 +1,7 @@
 // Runs workers without a browser, in the same way as `lab worker`. class.mts starts this program,
 // and asks it for measurements.
 import { RTCDataChannel } from 'node-datachannel/polyfill'
-import { joinRoom, linksOf, ownSeconds } from '../harness.mts'
+import { joinRoom, linksOf, ownSeconds } from '../../support/harness.mts'
 
 /** The argument with which this process is started. */
 export interface ClassPart {

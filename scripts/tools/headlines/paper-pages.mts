@@ -1,19 +1,19 @@
 /* What the page “Papers”, the README and the manual show of the papers. headlines.mts writes it. */
 
-import { paperIds, papers } from '../../src/app/base/papers.ts'
-import type { Findings, SpeedupSeries } from '../../src/app/papers/findings.ts'
-import { formatDifference, formatSigned, formatSpeedup } from '../../src/app/papers/texts.ts'
-import { meanOf } from '../../src/engine/index.ts'
+import { paperIds, papers } from '../../../src/app/base/papers.ts'
+import type { Findings, SpeedupSeries } from '../../../src/app/papers/findings.ts'
+import { formatDifference, formatSigned, formatSpeedup } from '../../../src/app/papers/texts.ts'
+import { meanOf } from '../../../src/engine/index.ts'
 import {
   gmcMethods,
   gmcTables,
-} from '../../src/extras/experiments/commands/paper/claims/gmc-tables.ts'
-import { drawDifferences } from '../../src/extras/experiments/commands/report/drawings.ts'
-import { svgOf } from '../../src/extras/experiments/figures/drawing.ts'
-import { drawFigure, figureWidths } from '../../src/extras/experiments/figures/figure.ts'
-import { isRow } from '../../src/extras/experiments/sweep/rows.ts'
-import { estimateText } from '../../src/extras/experiments/sweep/table.ts'
-import { markdownTable } from '../../src/library/index.ts'
+} from '../../../src/extras/experiments/commands/paper/claims/gmc-tables.ts'
+import { drawDifferences } from '../../../src/extras/experiments/commands/report/drawings.ts'
+import { svgOf } from '../../../src/extras/experiments/figures/drawing.ts'
+import { drawFigure, figureWidths } from '../../../src/extras/experiments/figures/figure.ts'
+import { isRow } from '../../../src/extras/experiments/sweep/rows.ts'
+import { estimateText } from '../../../src/extras/experiments/sweep/table.ts'
+import { markdownTable } from '../../../src/library/index.ts'
 import {
   type EvaluatedExperiment,
   gmcExperiments,

@@ -1,10 +1,10 @@
 /* The manual's table and curves of GMC against DGC. headlines.mts writes them. */
 
-import { effectiveClasses, meanOf, partition, type RunConfig } from '../../src/engine/index.ts'
-import { svgOf } from '../../src/extras/experiments/figures/drawing.ts'
-import { drawFigure, figureWidths } from '../../src/extras/experiments/figures/figure.ts'
-import { figureOf, methodsOf } from '../../src/extras/experiments/figures/methods.ts'
-import { markdownTable } from '../../src/library/index.ts'
+import { effectiveClasses, meanOf, partition, type RunConfig } from '../../../src/engine/index.ts'
+import { svgOf } from '../../../src/extras/experiments/figures/drawing.ts'
+import { drawFigure, figureWidths } from '../../../src/extras/experiments/figures/figure.ts'
+import { figureOf, methodsOf } from '../../../src/extras/experiments/figures/methods.ts'
+import { markdownTable } from '../../../src/library/index.ts'
 import { storedSweep } from './main-models.mts'
 
 const named = (sweep: string) =>

@@ -1,7 +1,7 @@
 /* The manual's table of GT-DSUM with and without gradient tracking. headlines.mts writes it. */
 
-import { methodsOf } from '../../src/extras/experiments/figures/methods.ts'
-import { markdownTable } from '../../src/library/index.ts'
+import { methodsOf } from '../../../src/extras/experiments/figures/methods.ts'
+import { markdownTable } from '../../../src/library/index.ts'
 import { accuracyOf, storedSweep } from './main-models.mts'
 
 export function trackingTable(): string {

@@ -5,13 +5,13 @@ import { writeFile } from 'node:fs/promises'
 import { cpus, loadavg } from 'node:os'
 import { parseArgs } from 'node:util'
 import type { Browser, Page } from 'playwright'
-import { setUp } from '../setup/index.mjs'
-import { startServer } from '../src/cli/server/server.ts'
-import { launchChromium } from '../src/cli/system/chromium.ts'
-import { readInvitation } from '../src/cli/worker/invitation.ts'
-import { sleep, sum } from '../src/engine/index.ts'
-import { roomExtras } from '../src/extras/room.ts'
-import type { HeadlessWorker } from '../src/library/index.ts'
+import { setUp } from '../../setup/index.mjs'
+import { startServer } from '../../src/cli/server/server.ts'
+import { launchChromium } from '../../src/cli/system/chromium.ts'
+import { readInvitation } from '../../src/cli/worker/invitation.ts'
+import { sleep, sum } from '../../src/engine/index.ts'
+import { roomExtras } from '../../src/extras/room.ts'
+import type { HeadlessWorker } from '../../src/library/index.ts'
 
 /** Nothing that a script waits for takes longer. */
 const LIMIT_MINUTES = 15
@@ -93,7 +93,7 @@ export async function joinRoom(
   cores: number,
 ): Promise<HeadlessWorker[]> {
   // Loaded here, because it brings WebRTC as a native library, which most scripts do not need.
-  const { startWorkers } = await import('../src/cli/worker/start-workers.ts')
+  const { startWorkers } = await import('../../src/cli/worker/start-workers.ts')
   const invitation = await readInvitation(
     link,
     console.error,

@@ -14,11 +14,11 @@ import {
   shapes10,
   type TopologyName,
   topologyNames,
-} from '../../src/engine/index.ts'
-import { periodOf } from '../../src/engine/topology/graphs.ts'
-import { csvOf, markdownTable } from '../../src/library/index.ts'
-import { type LinkModel, MAX_TABS } from '../../src/p2p/index.ts'
-import type { FrameArray } from '../../src/p2p/wire/frame.ts'
+} from '../../../src/engine/index.ts'
+import { periodOf } from '../../../src/engine/topology/graphs.ts'
+import { csvOf, markdownTable } from '../../../src/library/index.ts'
+import { type LinkModel, MAX_TABS } from '../../../src/p2p/index.ts'
+import type { FrameArray } from '../../../src/p2p/wire/frame.ts'
 import { type RoundCost, type RoundWay, roundCost } from './round-cost.ts'
 
 /** Times of a single core. */

@@ -1,4 +1,4 @@
 // A thread of `lab worker`.
-import { load } from './run-lab.mjs'
+import { load } from '../run-lab.mjs'
 
 await load('training-thread')
