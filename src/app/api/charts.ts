@@ -1,8 +1,8 @@
 /* For extras: the line charts, and the arrows that show how workers disagree. */
 
-export { accuracy } from '../record/charts/accuracy.ts'
-export { linePath } from '../record/charts/drawing/frame.ts'
-export { LineChartCard, loadDrawing } from '../record/charts/drawing/LineChartCard.tsx'
+export { accuracyChart } from '../record/charts/accuracy.ts'
+export { toPathData } from '../record/charts/drawing/frame.ts'
+export { LineChartCard, loadChartDrawing } from '../record/charts/drawing/LineChartCard.tsx'
 export type { ChartLine, FreezeMark } from '../record/charts/drawing/props.ts'
 export { resetAxes } from '../record/charts/drawing/shared-axis.ts'
 export { type ChartRow, highKey, lowKey } from '../record/charts/rows.ts'

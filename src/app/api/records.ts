@@ -8,7 +8,7 @@ export {
   showsText,
   waitingFor,
 } from '../record/cluster-view.ts'
-export { latestByClass, latestResult } from '../record/metrics/latest.ts'
+export { findLatestClassAccuracies, findLatestResult } from '../record/metrics/latest.ts'
 export { MetricsStore, WorkerMetrics } from '../record/metrics/metrics-store.ts'
 export type { ArchivedRun } from '../record/past-runs/archive.ts'
 export {

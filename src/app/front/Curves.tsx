@@ -1,6 +1,6 @@
 import { formatPercent } from '../base/format.ts'
 import type { Moment, Race } from '../lab/run/race.ts'
-import { linePath } from '../record/charts/drawing/frame.ts'
+import { toPathData } from '../record/charts/drawing/frame.ts'
 import { front as words } from './texts.ts'
 
 const [WIDTH, HEIGHT] = [300, 130]
@@ -23,7 +23,7 @@ export function Curves({ alone, together, steps }: Props) {
   ].flatMap(({ name, moments }) => {
     const last = moments.at(-1)
     return last
-      ? [{ name, path: linePath(moments.map(point)), end: point(last), accuracy: last.accuracy }]
+      ? [{ name, path: toPathData(moments.map(point)), end: point(last), accuracy: last.accuracy }]
       : []
   })
   const areClose = lines.length === 2 && lines[1].end[1] - lines[0].end[1] < LINE_HEIGHT

@@ -94,7 +94,7 @@ function raceAlone(alpha: number, onMoments: (moments: Moment[]) => void): Abort
 
 /** The evaluations that all workers have finished. */
 export function momentsOf(metrics: MetricsStore, insight?: RecordedInsight): Moment[] {
-  const tables = metrics.ranked().map(({ evaluations }) => evaluations)
+  const tables = metrics.listWorkers().map(({ evaluations }) => evaluations)
   const count = Math.min(...tables.map(({ length }) => length))
   if (!Number.isFinite(count)) return []
   return Array.from({ length: count }, (_, row) => {

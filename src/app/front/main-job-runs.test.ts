@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
-import { chosenOf, optimizerOf, type RunConfig } from '../../engine/index.ts'
+import { optimizerOf, parseChoices, type RunConfig } from '../../engine/index.ts'
 import { resolveDraftConfig } from '../../library/index.ts'
 import { checkRun } from '../lab/run/check-run.ts'
 import { findOriginalRun, suggestNextRuns } from '../lab/run/next-runs.ts'
-import { leaderboardFor } from '../record/charts/leaderboard.ts'
+import { listLeaderboardPoints } from '../record/charts/leaderboard.ts'
 import {
   draftMainJob,
   findMeasuredRun,
@@ -30,8 +30,8 @@ const configOf = (choice: MainJobChoice, workers = 4) =>
   checkRun(draftMainJob(choice), workers).config as RunConfig
 
 function listDifferences(before: RunConfig, after: RunConfig): string[] {
-  const earlier = chosenOf(before)
-  return Object.entries(chosenOf(after)).flatMap(([path, value]) =>
+  const earlier = parseChoices(before)
+  return Object.entries(parseChoices(after)).flatMap(([path, value]) =>
     String(earlier[path]) === String(value) ? [] : path,
   )
 }
@@ -102,11 +102,11 @@ it('announces an accuracy only where one was measured, and says with how many wo
 
 it('shows the leaderboard only beside runs of its task', () => {
   const ofTask = configOf(first, 16)
-  expect(leaderboardFor(ofTask).length).toBeGreaterThan(5)
+  expect(listLeaderboardPoints(ofTask).length).toBeGreaterThan(5)
   for (const other of [
     configOf(first),
     { ...ofTask, alpha: 1 },
     configOf({ ...first, recipe: 'cifar10-lora' }, 16),
   ])
-    expect(leaderboardFor(other)).toEqual([])
+    expect(listLeaderboardPoints(other)).toEqual([])
 })

@@ -1,8 +1,8 @@
 import type { RunResult } from '../../cluster/index.ts'
 import {
   bitsPerCharacter,
-  countedIn,
   findPartnerKind,
+  getProgressUnit,
   hasClients,
   modalityOf,
   nounsOf,
@@ -16,7 +16,7 @@ import { fieldLabel, shortLabel, stepsText } from '../base/texts/labels.ts'
 import { pageTexts } from '../base/texts/page.ts'
 import { averagesWithAll, fewNames, freeTabs } from '../record/cluster-view.ts'
 import { chanceAmong, ownTests } from '../record/conclusion.ts'
-import { isAgreement, latestResult } from '../record/metrics/latest.ts'
+import { findLatestResult, isExactConsensus } from '../record/metrics/latest.ts'
 import type { MetricsStore } from '../record/metrics/metrics-store.ts'
 import { shardTexts } from '../record/shard-texts.ts'
 import { pastRunTexts } from './past-runs/texts.ts'
@@ -75,7 +75,7 @@ export function describeSituation({
     case 'running':
       return describeProgress(run, metrics, givesTips)
     case 'paused':
-      return `All workers have stopped at the same ${countedIn(run.config)}. Step trains one more round; Resume continues.`
+      return `All workers have stopped at the same ${getProgressUnit(run.config)}. Step trains one more round; Resume continues.`
     case 'finished':
       return givesTips ? suggestNextAction(run, freeTabs(room).length) : 'The run has finished.'
     case 'stopped':
@@ -149,9 +149,9 @@ function describeProgress(
   metrics: MetricsStore,
   givesTips: boolean,
 ): string {
-  const result = latestResult(metrics)
+  const result = findLatestResult(metrics)
   const partners = findPartnerKind(config)
-  const refused = workers.flatMap(({ name }, rank) => (metrics.refusalOf(rank) ? [name] : []))
+  const refused = workers.flatMap(({ name }, rank) => (metrics.findLastRefusal(rank) ? [name] : []))
   if (refused.length > 0)
     return `${fewNames(refused)} ${refused.length === 1 ? 'sends' : 'send'} impossible numbers. The other workers ignore them and keep training.`
   if (hasClients(config))
@@ -197,7 +197,7 @@ const suggestMoreWorkers = (simulation: ShownRun['simulation']) =>
   simulation ? 'Choose more workers' : 'Open another tab'
 
 function describeDistance({ consensusDistance }: RunResult, config: RunConfig): string {
-  const areEqual = consensusDistance !== null && isAgreement(consensusDistance)
+  const areEqual = consensusDistance !== null && isExactConsensus(consensusDistance)
   return areEqual && averagesWithAll(config)
     ? 'After each round all models are equal, because every worker averages with every other'
     : 'The consensus distance shows how far apart the models are'

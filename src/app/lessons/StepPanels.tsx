@@ -17,7 +17,7 @@ import type { CardName } from '../lab/lessons/schema.ts'
 import { lessonTexts } from '../lab/lessons/texts.ts'
 import { useLab } from '../lab/store.ts'
 import { resetAxes } from '../record/charts/drawing/shared-axis.ts'
-import { namedChartsFor } from '../record/charts/index.ts'
+import { listEmbeddableCharts } from '../record/charts/index.ts'
 import { TrackingDiagram } from './TrackingDiagram.tsx'
 import './step-panels.css'
 
@@ -51,7 +51,7 @@ export default function StepPanels({
   const runId = useLab(({ run }) => run?.id)
   // biome-ignore lint/correctness/useExhaustiveDependencies: a zoom belongs to its run
   useEffect(() => resetAxes, [runId])
-  const charts = namedChartsFor(task, hasMany)
+  const charts = listEmbeddableCharts(task, hasMany)
   const panels = names.map((name) => {
     const Panel = cards.get(name)
     if (Panel) return <Panel key={name} />
@@ -61,7 +61,8 @@ export default function StepPanels({
     )
   })
   const hasWorkerLines = charts.some(
-    (chart) => names.includes(chart.name) && chart.lines(workers).some(({ rank }) => rank !== null),
+    (chart) =>
+      names.includes(chart.name) && chart.listLines(workers).some(({ rank }) => rank !== null),
   )
   return (
     <>

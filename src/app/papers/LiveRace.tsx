@@ -7,7 +7,7 @@ import { messageOf } from '../../engine/index.ts'
 import { workerColor } from '../base/theme.ts'
 import { hasCifar } from '../lab/lessons/edition.ts'
 import { useLab } from '../lab/store.ts'
-import { accuracy } from '../record/charts/accuracy.ts'
+import { accuracyChart } from '../record/charts/accuracy.ts'
 import { LineChartCard } from '../record/charts/drawing/LineChartCard.tsx'
 import type { ChartLine } from '../record/charts/drawing/props.ts'
 import type { Race, RacesByDataset } from './findings.ts'
@@ -113,13 +113,13 @@ function RaceChart({ race, curves }: { race: Race; curves: RaceCurves }) {
   )
   return (
     <LineChartCard
-      {...(hasTarget ? lossChart : { ...accuracy, help: words.accuracyHelp, fromZero: false })}
+      {...(hasTarget ? lossChart : { ...accuracyChart, help: words.accuracyHelp, fromZero: false })}
       rows={listRaceRows(race, curves)}
       lines={hasTarget ? [...lines, targetLine] : lines}
       xUnit={words.steps}
       xEnd={hasTarget ? undefined : race.runs[0].config.steps}
-      empty={words.preparing}
-      stale={false}
+      emptyText={words.preparing}
+      isStale={false}
     />
   )
 }

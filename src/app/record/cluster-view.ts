@@ -1,7 +1,7 @@
 import type { WorkerOfRun } from '../../cluster/index.ts'
 import {
   everyLink,
-  exchangeGraph,
+  findExchangeGraph,
   findPartnerKind,
   type GossipRound,
   graphOf,
@@ -118,7 +118,7 @@ export const workersOf = (...of: Parameters<typeof participants>): Participant[]
   participants(...of).filter(({ rank }) => rank !== null)
 
 /** Which workers exchange with each other; null if none do. */
-export type ExchangeGraph = ReturnType<typeof exchangeGraph>
+export type ExchangeGraph = ReturnType<typeof findExchangeGraph>
 
 /**
  * Whether a run with this configuration would have other workers or other links than the run on
@@ -132,7 +132,7 @@ export function isNextRunDifferent(
 ): boolean {
   const active: boolean = isActive(run)
   if (!run || active || run.phase === 'replay') return false
-  if (exchangeGraph(next) !== exchangeGraph(run.config)) return true
+  if (findExchangeGraph(next) !== findExchangeGraph(run.config)) return true
   if (run.simulation || planned !== null) return !run.simulation || planned !== run.workers.length
   const free = freeTabs(room)
   return (
@@ -185,7 +185,7 @@ export function isComplete(graph: NonNullable<ExchangeGraph>, workers: Participa
 /** Whether every worker averages with every other, by the run's algorithm and topology. */
 export function averagesWithAll(config: RunConfig): boolean {
   const partners = findPartnerKind(config)
-  const graph = exchangeGraph(config)
+  const graph = findExchangeGraph(config)
   if (partners !== 'neighbors' || graph === null) return partners === 'everybody'
   return everyLink(graph, config.workers).every(({ length }) => length === config.workers - 1)
 }
@@ -207,11 +207,12 @@ export function waitingFor(
   nowMs: number = performance.now(),
 ): Participant | null {
   const worker = metrics.workers.get(rank)
-  if (run.phase !== 'running' || !worker || nowMs - worker.heardAtMs < WAITING_AFTER_MS) return null
+  if (run.phase !== 'running' || !worker || nowMs - worker.lastStepAtMs < WAITING_AFTER_MS)
+    return null
   const { step } = worker
   const roundLength = stepsPerRound(run.config)
   if (step === 0 || step % roundLength !== 0) return null
-  const neighbors = neighborsOf(rank, exchangeGraph(run.config), workers, roundAfter(run, step))
+  const neighbors = neighborsOf(rank, findExchangeGraph(run.config), workers, roundAfter(run, step))
   const behind = neighbors
     .map((neighbor) => ({ neighbor, step: metrics.workers.get(neighbor.rank ?? -1)?.step ?? 0 }))
     .filter((candidate) => candidate.step < step)

@@ -8,7 +8,7 @@ import {
   type RunConfigInput,
 } from '../../engine/index.ts'
 import { conclusion, type EarlierResult, type EndedRun } from './conclusion.ts'
-import { storeOf } from './metrics/store.fixture.ts'
+import { createMetricsStore } from './metrics/store.fixture.ts'
 import { figuresOf } from './past-runs/kept-run.ts'
 
 interface Numbers {
@@ -53,7 +53,7 @@ function ended(input: RunConfigInput, numbers: Numbers, more: Partial<EndedRun> 
     message: '',
     workers,
     shards: null,
-    metrics: storeOf(events),
+    metrics: createMetricsStore(events),
     ...more,
   }
 }
@@ -254,7 +254,7 @@ it('says what a run without a good result has shown', () => {
   expect(conclusion({ ...rounds, config: { ...rounds.config, clients: 30 } }, [])).toMatch(
     /^Stopped after 200 of 200 rounds. At round 200, /,
   )
-  expect(conclusion({ ...ended({}, four(0.4)), metrics: storeOf([]) }, [])).toBeNull()
+  expect(conclusion({ ...ended({}, four(0.4)), metrics: createMetricsStore([]) }, [])).toBeNull()
 })
 
 it('speaks of clients, and not of the workers who play them', () => {
@@ -277,7 +277,10 @@ it('speaks of clients, and not of the workers who play them', () => {
       evaluationEvent(0, 20, results),
       finishedEvent(0, 20, { serverScalars: { up: megabytes * 250_000, down: 0 } }),
     ]
-    return { ...ended({ ...input, ...more }, { own: [accuracy] }), metrics: storeOf(events) }
+    return {
+      ...ended({ ...input, ...more }, { own: [accuracy] }),
+      metrics: createMetricsStore(events),
+    }
   }
   const first = run({}, 0.7, 4)
   expect(conclusion(first, [])).toBe(
@@ -355,7 +358,7 @@ it('speaks of bits a character where the models learn text', () => {
     payloadBytes: number,
   ): EndedRun => ({
     ...ended(input, { own: [0.4, 0.4] }),
-    metrics: storeOf(
+    metrics: createMetricsStore(
       losses.map((loss, rank) =>
         evaluationEvent(rank, 100, {
           loss: loss * Math.LN2,

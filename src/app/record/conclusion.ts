@@ -21,7 +21,7 @@ import { classNamesOf } from '../base/datasets.ts'
 import { formatBits, formatBytes, formatCount, formatNumber, isolated } from '../base/format.ts'
 import { atStep, stepsText } from '../base/texts/labels.ts'
 import { fewNames } from './cluster-view.ts'
-import { isAgreement, latestByClass, latestResult } from './metrics/latest.ts'
+import { findLatestClassAccuracies, findLatestResult, isExactConsensus } from './metrics/latest.ts'
 import type { MetricsStore } from './metrics/metrics-store.ts'
 import { changeText, onlyDifference } from './past-runs/difference.ts'
 import { figuresOf, type KeptRun, type RunEnd, type RunFigures } from './past-runs/kept-run.ts'
@@ -53,7 +53,7 @@ export type EarlierResult = Pick<KeptRun, 'id' | 'config' | 'end' | 'seats' | 'f
 export function conclusion(run: EndedRun, earlier: readonly EarlierResult[]): string | null {
   const { config, end, metrics } = run
   if (end === 'failed') return divergence(run, earlier)
-  const evaluation = latestResult(metrics)
+  const evaluation = findLatestResult(metrics)
   if (!evaluation) return null
   const task = taskOf(config)
   if (end === 'stopped') {
@@ -126,7 +126,7 @@ function result(
   { config, metrics }: EndedRun,
   { accuracy: { mean, worst, averaged }, sentBytes }: RunResult,
 ): string {
-  const guessing = 1 / (latestByClass(metrics)?.workers[0].accuracies.length || 1)
+  const guessing = 1 / (findLatestClassAccuracies(metrics)?.workers[0].accuracies.length || 1)
   const best = Math.max(mean, averaged ?? 0)
   if (best < guessing + chanceAmong(guessing, testedImages(config)))
     return `Hardly anything has been learned yet: test accuracy is ${percent(best)}, and guessing gives ${percent(guessing)}.`
@@ -335,14 +335,14 @@ function explanation(run: EndedRun, evaluation: RunResult, isCompared: boolean):
   const { config, workers, metrics } = run
   if (hasClients(config)) return privacyLoss(run) ?? served(evaluation)
   if (workers.length === 1) return null
-  const refused = workers.flatMap(({ name }, rank) => (metrics.refusalOf(rank) ? [name] : []))
+  const refused = workers.flatMap(({ name }, rank) => (metrics.findLastRefusal(rank) ? [name] : []))
   if (refused.length > 0)
     return `${fewNames(refused)} sent impossible numbers, which the others ignored.`
   const loss = privacyLoss(run)
   if (loss) return loss
   const { consensusDistance } = evaluation
   const areEqual =
-    haveCommonModel(config) && consensusDistance !== null && isAgreement(consensusDistance)
+    haveCommonModel(config) && consensusDistance !== null && isExactConsensus(consensusDistance)
   return (
     missingClass(run) ??
     gap(run, evaluation) ??
@@ -374,7 +374,7 @@ const MIN_TESTS_OF_CLASS = 50
 
 /** A worker can learn a class of which it has no images only from the others. Did it? */
 function missingClass({ config, workers, shards, metrics }: EndedRun): string | null {
-  const latest = latestByClass(metrics)
+  const latest = findLatestClassAccuracies(metrics)
   if (!shards || !latest) return null
   const names = classNamesOf(config, shards[0]?.length ?? 0)
   const gone = names.find((_, label) =>

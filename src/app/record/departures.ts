@@ -15,7 +15,7 @@ export function departuresOf(
   metrics: MetricsStore,
 ): { step: number; text: string }[] {
   const gone = metrics
-    .ranked()
+    .listWorkers()
     .filter(({ rank, step }) => workers[rank]?.lost && step > 0 && step < config.steps)
   const counts = (taskOf(config) === 'classification' && !hasClients(config) && shards) || []
   const classes = counts.length > 0 ? classNamesOf(config, counts[0].length) : []

@@ -4,10 +4,10 @@
  * fast the others could be.
  */
 
-import { batchSizeOf } from '../../engine/index.ts'
+import { getWorkerBatchSize } from '../../engine/index.ts'
 import type { ShownRun, ShownTab } from '../base/state.ts'
 import type { MetricsStore } from './metrics/metrics-store.ts'
-import { stepTimes } from './metrics/step-times.ts'
+import { averageStepTimes } from './metrics/step-times.ts'
 
 const COMPARED_STEPS = 20
 /** Tabs that compete for the same cores differ by less. */
@@ -27,12 +27,13 @@ export function findHiddenSlowdown(
   const backend = tabs.find(({ self }) => self)?.backend?.name
   const hiddenMs: number[] = []
   const visibleMs: number[] = []
-  for (const worker of metrics.ranked()) {
+  for (const worker of metrics.listWorkers()) {
     const tab = tabs.find(({ id }) => id === workers[worker.rank]?.id)
     const isComparable = (tab?.self || tab?.browser === 'this') && tab.backend?.name === backend
-    const times = stepTimes(worker, COMPARED_STEPS)
-    if (!isComparable || times?.steps !== COMPARED_STEPS) continue
-    const fullBatchMs = (times.parts.compute * config.batchSize) / batchSizeOf(config, worker.rank)
+    const times = averageStepTimes(worker, COMPARED_STEPS)
+    if (!isComparable || times?.stepCount !== COMPARED_STEPS) continue
+    const fullBatchMs =
+      (times.parts.compute * config.batchSize) / getWorkerBatchSize(config, worker.rank)
     if (tab.hidden) hiddenMs.push(fullBatchMs)
     else visibleMs.push(fullBatchMs)
   }

@@ -3,7 +3,7 @@ import { expect, it, vi } from 'vitest'
 import { stepEvent } from '../../cluster/results/events.fixture.ts'
 import { openReplay } from '../lab/past-runs/replay.ts'
 import { useLab } from '../lab/store.ts'
-import { storeOf } from '../record/metrics/store.fixture.ts'
+import { createMetricsStore } from '../record/metrics/store.fixture.ts'
 import { finishedRun } from '../record/past-runs/finished-run.fixture.ts'
 import { keptRunOf } from '../record/past-runs/kept-run.ts'
 import { DashboardPart } from './DashboardPart.tsx'
@@ -31,7 +31,7 @@ it('a part that cannot show a recording says so, leaves the others alone, and co
   )
   await expect.poll(page).toContain('no run')
 
-  const metrics = storeOf([stepEvent(0, 1)])
+  const metrics = createMetricsStore([stepEvent(0, 1)])
   const broken = keptRunOf(finishedRun('broken'), metrics, { tabs: [] }, 0)
   openReplay(broken, metrics, null)
   await expect.poll(page).toContain('“Workers” cannot be shown.')

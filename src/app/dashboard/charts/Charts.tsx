@@ -9,10 +9,10 @@ import { setAxis, setSmoothing } from '../../lab/page-actions.ts'
 import { swarmTexts } from '../../lab/room/texts.ts'
 import { Slot } from '../../lab/Slot.tsx'
 import { type LabState, useLab } from '../../lab/store.ts'
-import { axisFor } from '../../record/charts/chart.ts'
+import { resolveXAxis } from '../../record/charts/chart.ts'
 import type { ChartLine } from '../../record/charts/drawing/props.ts'
 import { resetAxes } from '../../record/charts/drawing/shared-axis.ts'
-import { chartsFor, namedChartsFor } from '../../record/charts/index.ts'
+import { listCharts, listEmbeddableCharts } from '../../record/charts/index.ts'
 import type { XAxis } from '../../record/charts/rows.ts'
 import { chartTexts } from '../../record/charts/texts.ts'
 import { ownRank } from '../../record/cluster-view.ts'
@@ -48,8 +48,8 @@ export function Charts({ only }: { only?: readonly string[] }) {
   )
   const step = useLab(({ lesson }) => lesson && getLessonStep(lesson))
   const charts = useMemo(() => {
-    const all = chartsFor(task, hasMany, isPersonal && !hasMany)
-    const named = namedChartsFor(task, hasMany)
+    const all = listCharts(task, hasMany, isPersonal && !hasMany)
+    const named = listEmbeddableCharts(task, hasMany)
     const watched = step && (step.panels ?? step.charts ?? [])
     const wanted = (only ?? watched)?.flatMap((name) => named.filter((one) => one.name === name))
     const first = wanted ?? all.filter(({ name }) => mainCharts.includes(name))
@@ -156,12 +156,11 @@ export function ChartBar({ workers }: { workers: ChartLine[] }) {
       <Choice
         label={pageTexts.regions.xAxis}
         options={
-          Object.fromEntries(all.filter(([name]) => axisFor(name, counted) === name)) as Record<
-            XAxis,
-            string
-          >
+          Object.fromEntries(
+            all.filter(([name]) => resolveXAxis(name, counted) === name),
+          ) as Record<XAxis, string>
         }
-        value={axisFor(axis, counted)}
+        value={resolveXAxis(axis, counted)}
         onChange={setAxis}
       />
     </div>

@@ -1,9 +1,9 @@
 /* What stands below the plot of the communication: the amounts so far, and what they cost. */
 
-import { countedIn } from '../../../engine/index.ts'
+import { getProgressUnit } from '../../../engine/index.ts'
 import { formatBytes, formatNumber, formatPercent } from '../../base/format.ts'
 import type { ShownRun } from '../../base/state.ts'
-import { bytes } from '../../record/charts/bytes.ts'
+import { communicationChart } from '../../record/charts/bytes.ts'
 import type { ChartRow } from '../../record/charts/rows.ts'
 import { chartTexts } from '../../record/charts/texts.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
@@ -22,13 +22,16 @@ interface Props {
 }
 
 export function CommunicationFacts({ run, metrics, last }: Props) {
-  const layers = bytes.lines([]).filter(({ key, isLayer }) => isLayer && last[key] !== undefined)
+  const layers = communicationChart
+    .listLines([])
+    .filter(({ key, isLayer }) => isLayer && last[key] !== undefined)
   return (
     <div className="communication-facts">
       <ul>
         {layers.map(({ key, name, color }) => (
           <li key={key}>
-            <i style={{ background: color }} /> {name} <b>{bytes.format(last[key] ?? 0)}</b>
+            <i style={{ background: color }} /> {name}{' '}
+            <b>{communicationChart.format(last[key] ?? 0)}</b>
           </li>
         ))}
         {last.control === undefined && <li>{texts.controlUnknown}</li>}
@@ -44,7 +47,7 @@ function Uncompressed({ run, megabytes }: { run: ShownRun; megabytes: number | u
   if (megabytes === undefined) return <li>{texts.uncompressedUnknown}</li>
   return (
     <li>
-      <i className="dotted" /> {texts.uncompressed} <b>{bytes.format(megabytes)}</b>
+      <i className="dotted" /> {texts.uncompressed} <b>{communicationChart.format(megabytes)}</b>
     </li>
   )
 }
@@ -57,7 +60,7 @@ function StepCost({ run, metrics }: Omit<Props, 'last'>) {
     <div className="step-cost">
       <p>
         <span>
-          {texts.step(countedIn(run.config), run.simulation !== null)}{' '}
+          {texts.step(getProgressUnit(run.config), run.simulation !== null)}{' '}
           <b>{formatNumber(totalMs)} ms</b>
         </span>
         <span className="cost-bar" aria-hidden="true">

@@ -1,16 +1,21 @@
 import { memo, useMemo } from 'react'
-import { countedIn, findNextEvaluation } from '../../../engine/index.ts'
+import { findNextEvaluation, getProgressUnit } from '../../../engine/index.ts'
 import { isActive, isLockedByOtherTab, type ShownRun } from '../../base/state.ts'
 import { atStep } from '../../base/texts/labels.ts'
 import { pastRunTexts } from '../../lab/past-runs/texts.ts'
 import { countSimulatedWorkers } from '../../lab/run/check-run.ts'
 import { useLiveMetrics, useStaleSeconds } from '../../lab/run/live-metrics.ts'
 import { type LabState, useLab } from '../../lab/store.ts'
-import { bytes } from '../../record/charts/bytes.ts'
-import { type Chart, drawnAs, listFreezeMarks, workerLines } from '../../record/charts/chart.ts'
+import { communicationChart } from '../../record/charts/bytes.ts'
+import {
+  type Chart,
+  createWorkerLines,
+  listFreezeMarks,
+  resolveChartOptions,
+} from '../../record/charts/chart.ts'
 import { LineChartCard } from '../../record/charts/drawing/LineChartCard.tsx'
 import type { ChartLine, EarlierLine } from '../../record/charts/drawing/props.ts'
-import { xOfStep } from '../../record/charts/rows.ts'
+import { locateStep } from '../../record/charts/rows.ts'
 import { chartTexts } from '../../record/charts/texts.ts'
 import { workersOf } from '../../record/cluster-view.ts'
 import { departuresOf } from '../../record/departures.ts'
@@ -22,7 +27,7 @@ const revisions = {
   steps: ({ stepCount }: MetricsStore) => stepCount,
   evaluations: ({ evaluationCount }: MetricsStore) => evaluationCount,
   sketches: ({ sketchCount, evaluationCount }: MetricsStore) => sketchCount + evaluationCount,
-  events: ({ takenCount }: MetricsStore) => takenCount,
+  events: ({ receivedEventCount: takenCount }: MetricsStore) => takenCount,
 }
 
 const none: NamedRun[] = []
@@ -41,19 +46,19 @@ export const LiveChart = memo(function LiveChart({ chart, workers, earlier = non
   const xAxis = useLab((state) => state.xAxis)
   const chosen = useLab((state) => state.smoothing)
   const counted = useLab(countedOnScreen)
-  const { axis, smoothing, unit, xUnit } = drawnAs(
+  const { axis, smoothing, unit, xUnit } = resolveChartOptions(
     chart,
     { axis: xAxis, smoothing: chosen },
     counted,
   )
-  const { metrics, revision } = useLiveMetrics(revisions[chart.follows])
+  const { metrics, revision } = useLiveMetrics(revisions[chart.redrawsOn])
   const run = useLab((state) => state.run)
   const config = run?.config
   const parameters = run?.parameters ?? null
   const workerCount = run?.workers.length ?? 0
   // biome-ignore lint/correctness/useExhaustiveDependencies: the metrics change in place, and the revision says when
   const rows = useMemo(
-    () => chart.rows(metrics, axis, smoothing, config && { config, parameters, workerCount }),
+    () => chart.buildRows(metrics, axis, smoothing, config && { config, parameters, workerCount }),
     [chart, metrics, axis, smoothing, revision, config, parameters, workerCount],
   )
   const compared = useMemo(
@@ -74,7 +79,7 @@ export const LiveChart = memo(function LiveChart({ chart, workers, earlier = non
   const incidents = useMemo(
     () =>
       (run ? departuresOf(run, metrics) : []).map(({ step, text }) => ({
-        x: xOfStep(metrics, axis, step),
+        x: locateStep(metrics, axis, step),
         text,
       })),
     [run, metrics, axis],
@@ -84,11 +89,13 @@ export const LiveChart = memo(function LiveChart({ chart, workers, earlier = non
     () => config && listFreezeMarks(chart, config, metrics, axis),
     [chart, config, metrics, axis, revision],
   )
-  const references = useMemo(() => config && chart.referencesFor?.(config), [chart, config])
+  const references = useMemo(() => config && chart.listReferences?.(config), [chart, config])
   const empty = useLab((state) => whyEmpty(chart, state))
   const stale = useStaleSeconds() !== null
   const last = rows.at(-1)
-  const facts = chart === bytes && run && last && <CommunicationFacts {...{ run, metrics, last }} />
+  const facts = chart === communicationChart && run && last && (
+    <CommunicationFacts {...{ run, metrics, last }} />
+  )
   return (
     <LineChartCard
       {...chart}
@@ -99,11 +106,11 @@ export const LiveChart = memo(function LiveChart({ chart, workers, earlier = non
       freezes={freezes}
       references={references}
       lines={lines}
-      earlier={compared}
+      earlierLines={compared}
       xUnit={xUnit}
-      counted={counted}
-      empty={!run && intro ? `${intro} ${empty}` : empty}
-      stale={stale}
+      stepOrRound={counted}
+      emptyText={!run && intro ? `${intro} ${empty}` : empty}
+      isStale={stale}
       footer={facts}
     />
   )
@@ -111,7 +118,7 @@ export const LiveChart = memo(function LiveChart({ chart, workers, earlier = non
 
 /** Beside the averaged models of earlier runs, the run on screen also has only that line. */
 function listCurrentLines(chart: Chart, workers: ChartLine[], earlier: EarlierLine[]): ChartLine[] {
-  const lines = chart.lines(workers)
+  const lines = chart.listLines(workers)
   const averaged = lines.find(({ key }) => key === 'averaged')
   const hasRival = earlier.some(({ points }) => points.length > 1)
   return averaged && hasRival ? [averaged] : lines
@@ -119,23 +126,23 @@ function listCurrentLines(chart: Chart, workers: ChartLine[], earlier: EarlierLi
 
 /** What the run on screen counts, or else the last one that is still drawn. */
 export const countedOnScreen = ({ run, earlier }: Pick<LabState, 'run' | 'earlier'>) =>
-  countedIn((run ?? earlier[0])?.config ?? { clients: 0 })
+  getProgressUnit((run ?? earlier[0])?.config ?? { clients: 0 })
 
 /** Why there is nothing to see yet. Before the first run, a chart says what it will show. */
 function whyEmpty(chart: Chart, state: LabState): string {
   const { run, metrics } = state
   if (!run) return chart.help
   const awaited =
-    chart.follows === 'evaluations' && isActive(run)
+    chart.redrawsOn === 'evaluations' && isActive(run)
       ? evaluationText(run, metrics)
       : emptyText(state)
-  return chart.whyEmpty?.(run, metrics) ?? awaited
+  return chart.explainEmpty?.(run, metrics) ?? awaited
 }
 
 function evaluationText({ phase, config }: ShownRun, { maxStep }: MetricsStore): string {
-  if (phase === 'preparing') return chartTexts.emptyPreparing(countedIn(config))
+  if (phase === 'preparing') return chartTexts.emptyPreparing(getProgressUnit(config))
   const step = findNextEvaluation(config, maxStep)
-  return step === null ? chartTexts.emptyAtEnd : chartTexts.emptyEvaluation(atStep(config, step))
+  return step === null ? chartTexts.emptyUntilEnd : chartTexts.emptyEvaluation(atStep(config, step))
 }
 
 /** Why there is nothing to draw of the run on screen, or who can start one. */
@@ -145,18 +152,18 @@ export function emptyText({
   simulated,
 }: Pick<LabState, 'run' | 'room' | 'simulated'>): string {
   if (!run)
-    return !simulated && isLockedByOtherTab(room) ? chartTexts.emptySteered : chartTexts.empty
+    return !simulated && isLockedByOtherTab(room) ? chartTexts.emptyInLockedRoom : chartTexts.empty
   switch (run.phase) {
     case 'preparing':
     case 'running':
     case 'paused':
-      return chartTexts.emptyPreparing(countedIn(run.config))
+      return chartTexts.emptyPreparing(getProgressUnit(run.config))
     case 'replay':
       return pastRunTexts.replay.notYet
     case 'finished':
     case 'stopped':
     case 'failed':
-      return chartTexts.emptyOver
+      return chartTexts.emptyAfterEnd
     default:
       return run.phase satisfies never
   }
@@ -170,5 +177,5 @@ export function useWorkerLines(): ChartLine[] {
   const key = workersOf(room, run, planned)
     .map(({ name }) => name)
     .join('\n')
-  return useMemo(() => (key === '' ? [] : workerLines(key.split('\n'))), [key])
+  return useMemo(() => (key === '' ? [] : createWorkerLines(key.split('\n'))), [key])
 }

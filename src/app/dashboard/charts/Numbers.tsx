@@ -18,8 +18,8 @@ import { atStep } from '../../base/texts/labels.ts'
 import { Card } from '../../base/widgets/Card.tsx'
 import { useLiveMetrics } from '../../lab/run/live-metrics.ts'
 import { useLab } from '../../lab/store.ts'
-import { chartTexts, spectralGapName } from '../../record/charts/texts.ts'
-import { isAgreement, latestResult } from '../../record/metrics/latest.ts'
+import { chartTexts, getSpectralGapLabel } from '../../record/charts/texts.ts'
+import { findLatestResult, isExactConsensus } from '../../record/metrics/latest.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { figuresOf, moreMetrics, resultText } from '../../record/past-runs/kept-run.ts'
 import { emptyText } from './LiveChart.tsx'
@@ -71,7 +71,7 @@ interface Fact {
 }
 
 function factsOf(run: ShownRun, metrics: MetricsStore): Fact[] {
-  const result = latestResult(metrics)
+  const result = findLatestResult(metrics)
   const facts: Fact[] = []
   const { step = 0, averagedStep = null, consensusDistance = null } = result ?? {}
   const earlier =
@@ -106,8 +106,8 @@ function factsOf(run: ShownRun, metrics: MetricsStore): Fact[] {
   if (consensusDistance !== null && metrics.workers.size > 1 && !many)
     facts.push({
       name: 'Consensus distance',
-      value: isAgreement(consensusDistance)
-        ? chartTexts.agreement
+      value: isExactConsensus(consensusDistance)
+        ? chartTexts.exactConsensus
         : `${formatNumber(consensusDistance)}${earlier}`,
     })
   const budget = computePrivacyBudget(run.config, run.simulation !== null, metrics.lastEvents())
@@ -122,7 +122,7 @@ function factsOf(run: ShownRun, metrics: MetricsStore): Fact[] {
     ...partsOf(metrics),
     {
       name: 'Sent by all',
-      value: formatBytes(sum(metrics.ranked().map(({ sentBytes }) => sentBytes))),
+      value: formatBytes(sum(metrics.listWorkers().map(({ sentBytes }) => sentBytes))),
     },
   )
   if (many && figures.serverBytes)
@@ -131,16 +131,19 @@ function factsOf(run: ShownRun, metrics: MetricsStore): Fact[] {
     facts.push({ name: 'Model parameters', value: formatCount(run.parameters) })
   const gap = findPartnerKind(run.config) === 'neighbors' ? computeSpectralGap(run.config) : null
   if (gap !== null)
-    facts.push({ name: capitalized(spectralGapName(run)), value: formatNumber(gap) })
+    facts.push({ name: capitalized(getSpectralGapLabel(run)), value: formatNumber(gap) })
   return facts
 }
 
 /** What the sent bytes of a worker consist of. */
 function partsOf(metrics: MetricsStore): Fact[] {
-  const workers = metrics.ranked()
+  const workers = metrics.listWorkers()
   const columns = [...payloadKinds, 'framingBytes'] as const
   const parts = columns
-    .map((column) => ({ column, bytes: meanOf(workers.map((worker) => worker.sentOf(column))) }))
+    .map((column) => ({
+      column,
+      bytes: meanOf(workers.map((worker) => worker.getSentBytes(column))),
+    }))
     .filter(({ bytes }) => bytes > 0)
     .map(({ column, bytes }) => `${chartTexts.sentParts[column]} ${formatBytes(bytes)}`)
   return parts.length > 0 ? [{ name: chartTexts.ofThis, value: parts }] : []

@@ -15,7 +15,7 @@ import { useLiveMetrics } from '../../lab/run/live-metrics.ts'
 import { getPartitionChoice, usePlannedShards } from '../../lab/run/planned-shards.ts'
 import { useLab } from '../../lab/store.ts'
 import { conclusion } from '../../record/conclusion.ts'
-import { latestResult } from '../../record/metrics/latest.ts'
+import { findLatestResult } from '../../record/metrics/latest.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { NextRuns } from './NextRuns.tsx'
 
@@ -40,7 +40,7 @@ export function Outcome() {
 
 function Accuracy({ run: { config } }: { run: ShownRun }) {
   const { metrics } = useLiveMetrics(evaluationsOf)
-  const headline = chooseHeadline(config, latestResult(metrics))
+  const headline = chooseHeadline(config, findLatestResult(metrics))
   return (
     <p className="outcome-accuracy">
       <strong className="number">{headline ? formatPercent(headline.accuracy) : '– %'}</strong>

@@ -8,8 +8,8 @@ import type { LabActions } from '../../lab/action-types.ts'
 import { ActionsProvider } from '../../lab/actions-context.ts'
 import { setDraft } from '../../lab/page-actions.ts'
 import { useLab } from '../../lab/store.ts'
-import { accuracy, testBits } from '../../record/charts/accuracy.ts'
-import { storeOf } from '../../record/metrics/store.fixture.ts'
+import { accuracyChart, testBitsChart } from '../../record/charts/accuracy.ts'
+import { createMetricsStore } from '../../record/metrics/store.fixture.ts'
 import { withChosen } from '../../record/past-runs/earlier-runs.ts'
 import { finishedRun } from '../../record/past-runs/finished-run.fixture.ts'
 import { Charts } from './Charts.tsx'
@@ -25,17 +25,17 @@ it('has the charts of what has been trained, whatever the next run will learn fr
       </ActionsProvider>
     </MantineProvider>,
   )
-  await expect.poll(firstTitle).toContain(accuracy.title)
+  await expect.poll(firstTitle).toContain(accuracyChart.title)
   setDraft({ dataset: 'speeches' })
-  await expect.poll(firstTitle).toContain(testBits.title)
+  await expect.poll(firstTitle).toContain(testBitsChart.title)
   useLab.setState({
     run: runWith(['a', 'b'], 'finished'),
-    metrics: storeOf([evaluationEvent(0, 10), evaluationEvent(1, 10)]),
+    metrics: createMetricsStore([evaluationEvent(0, 10), evaluationEvent(1, 10)]),
   })
-  await expect.poll(firstTitle).toContain(accuracy.title)
+  await expect.poll(firstTitle).toContain(accuracyChart.title)
   const text = finishedRun('text', parseRunConfig({ dataset: 'speeches' }))
   useLab.setState({ run: null, earlier: withChosen([], text, useLab.getState().metrics) })
   setDraft({ dataset: 'mnist' })
-  await expect.poll(firstTitle).toContain(testBits.title)
+  await expect.poll(firstTitle).toContain(testBitsChart.title)
   root.unmount()
 })

@@ -15,7 +15,7 @@ import { CopyButton } from '../../base/widgets/CopyButton.tsx'
 import type { Exportable, RunExports, SlotProps } from '../../lab/extras.ts'
 import { Slot } from '../../lab/Slot.tsx'
 import { addToLog, useLab } from '../../lab/store.ts'
-import { chartsFor } from '../../record/charts/index.ts'
+import { listCharts } from '../../record/charts/index.ts'
 import type { KeptRun } from '../../record/past-runs/kept-run.ts'
 import { SheetForms } from './SheetForms.tsx'
 import { exportTexts } from './texts.ts'
@@ -36,7 +36,7 @@ interface ExportItemsProps {
 export function ExportItems({ find, load, model = null, owner, children }: ExportItemsProps) {
   const [{ config }] = useState(find)
   const [showsMore, setShowsMore] = useState(false)
-  const titles = chartsFor(taskOf(config), hasClients(config), isPersonalized(config)).map(
+  const titles = listCharts(taskOf(config), hasClients(config), isPersonalized(config)).map(
     ({ title }) => title,
   )
   const save: RunExports['save'] = async (write) => {

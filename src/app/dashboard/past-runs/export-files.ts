@@ -2,12 +2,12 @@
 
 import { strToU8, zipSync } from 'fflate'
 import { metricLines, writeSafetensors } from '../../../cluster/index.ts'
-import { storedConfig, type TrainedModel } from '../../../engine/index.ts'
+import { type TrainedModel, toStoredConfig } from '../../../engine/index.ts'
 import { eventTable, forSpreadsheets, toCsv, traceOf, workerTable } from '../../../library/index.ts'
 import { download } from '../../base/download.ts'
 import type { Exportable } from '../../lab/extras.ts'
-import type { DrawnFile } from '../../record/charts/drawing/chart-file.tsx'
-import { loadDrawing } from '../../record/charts/drawing/LineChartCard.tsx'
+import type { SvgFile } from '../../record/charts/drawing/chart-file.tsx'
+import { loadChartDrawing } from '../../record/charts/drawing/LineChartCard.tsx'
 import { headerOf } from '../../record/past-runs/kept-run.ts'
 import { saveTensorBoard } from '../../record/past-runs/tensorboard.ts'
 import { lastingNameOf, picturesAsShown } from './as-shown.ts'
@@ -25,7 +25,7 @@ export async function saveAll(
 ): Promise<void> {
   const events = metrics.sortedEvents()
   const parts = {
-    'config.json': JSON.stringify(storedConfig(run.config), null, 2),
+    'config.json': JSON.stringify(toStoredConfig(run.config), null, 2),
     'metrics.jsonl': metricLines(headerOf(run), events),
     'table.csv': forSpreadsheets(eventTable(events), useSheetForm.getState().form),
     'figure.svg': (await drawn({ run, metrics }, null)).svg,
@@ -89,12 +89,12 @@ export async function savePng(
 const suffixOf = (title: string | null) => (title === null ? '' : ` ${title}`)
 
 /** Draws one chart, or all of them if `title` is null. @throws Error if there is nothing to draw */
-async function drawn(exported: Exportable, title: string | null): Promise<DrawnFile> {
+async function drawn(exported: Exportable, title: string | null): Promise<SvgFile> {
   const pictures = picturesAsShown(exported)
   const chosen = title === null ? pictures : pictures.filter((picture) => picture.title === title)
   if (chosen.length === 0) throw new Error(exportTexts.empty)
-  const { drawnFile } = await loadDrawing()
-  return drawnFile(chosen, title === null ? exported.run.name : undefined)
+  const { renderChartsToSvg } = await loadChartDrawing()
+  return renderChartsToSvg(chosen, title === null ? exported.run.name : undefined)
 }
 
 /** Pixels per unit of the drawing, for sharp pictures on paper and dense screens. */
@@ -104,7 +104,7 @@ const SCALE = 2
  * Draws an SVG as PNG. The SVG must not refer to other files. Rejects if the browser cannot draw
  * it.
  */
-async function pngOf({ svg, width, height }: DrawnFile): Promise<Blob> {
+async function pngOf({ svg, width, height }: SvgFile): Promise<Blob> {
   const url = URL.createObjectURL(new Blob([svg], { type: 'image/svg+xml' }))
   try {
     const image = new Image()

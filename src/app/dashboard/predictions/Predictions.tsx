@@ -1,4 +1,10 @@
-import { countedIn, hasClients, shownImagesOf, taskOf, userDataOf } from '../../../engine/index.ts'
+import {
+  getProgressUnit,
+  hasClients,
+  shownImagesOf,
+  taskOf,
+  userDataOf,
+} from '../../../engine/index.ts'
 import { classNamesOf } from '../../base/datasets.ts'
 import { isActive, type ShownRun } from '../../base/state.ts'
 import { atStep } from '../../base/texts/labels.ts'
@@ -118,6 +124,6 @@ const MAX_CLASSES = 256
 
 function emptyText(run: ShownRun | null): string {
   if (!run) return words.empty
-  if (run.phase === 'preparing') return chartTexts.emptyPreparing(countedIn(run.config))
-  return isActive(run) ? words.emptyWatching : chartTexts.emptyOver
+  if (run.phase === 'preparing') return chartTexts.emptyPreparing(getProgressUnit(run.config))
+  return isActive(run) ? words.emptyWatching : chartTexts.emptyAfterEnd
 }

@@ -7,8 +7,8 @@ import { Card } from '../../base/widgets/Card.tsx'
 import { showChartsFor } from '../../lab/page-actions.ts'
 import { useLiveMetrics } from '../../lab/run/live-metrics.ts'
 import { useLab } from '../../lab/store.ts'
-import { angles } from '../../record/charts/angles.ts'
-import { sketchedStepsOf } from '../../record/metrics/latest.ts'
+import { gradientAnglesChart } from '../../record/charts/angles.ts'
+import { listCompleteSketchedSteps } from '../../record/metrics/latest.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { Pull } from '../../record/pull/Pull.tsx'
 import { pullFrameOf } from '../../record/pull/plane.ts'
@@ -26,10 +26,12 @@ const takeMainJob = () => showChartsFor({ recipe: 'cifar10-resnet20' }, [])
 export function PullCard() {
   const run = useLab((state) => state.run)
   const empty = useLab((state) =>
-    state.run ? (angles.whyEmpty?.(state.run, state.metrics) ?? emptyText(state)) : INTRO,
+    state.run
+      ? (gradientAnglesChart.explainEmpty?.(state.run, state.metrics) ?? emptyText(state))
+      : INTRO,
   )
   const mayStart = useLab(({ run, room }) => !isActive(run) && !isLockedByOtherTab(room))
-  const steps = sketchedStepsOf(useLiveMetrics(sketchesOf).metrics)
+  const steps = listCompleteSketchedSteps(useLiveMetrics(sketchesOf).metrics)
   const last = run && steps.at(-1)
   return (
     <Card

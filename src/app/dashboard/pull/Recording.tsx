@@ -10,9 +10,9 @@ import { PauseIcon, PlayIcon } from 'lucide-react'
 import { useEffect, useState } from 'react'
 import { formatPercent } from '../../base/format.ts'
 import { Card } from '../../base/widgets/Card.tsx'
-import { accuracy } from '../../record/charts/accuracy.ts'
+import { accuracyChart } from '../../record/charts/accuracy.ts'
 import { LineChartCard } from '../../record/charts/drawing/LineChartCard.tsx'
-import { price } from '../../record/charts/price.ts'
+import { accuracyByUploadChart } from '../../record/charts/upload-cost.ts'
 import { Pull } from '../../record/pull/Pull.tsx'
 import { cutRunAt, listAccuracyRows, locateFreeze, RECORDED_EPOCHS } from './playback.ts'
 import file from './recorded-main-job.json'
@@ -109,25 +109,25 @@ export default function Recording({ algorithm, onRun }: Props) {
           )
         })}
         <LineChartCard
-          {...accuracy}
+          {...accuracyChart}
           help="Of the averaged model. All but the last evaluation use a sample of the test images."
           rows={listAccuracyRows(played, 'epochs')}
           lines={lines}
           freezes={listFreezes('epochs')}
           xUnit="epochs of the recording"
           xEnd={RECORDED_EPOCHS}
-          empty=""
-          stale={false}
+          emptyText=""
+          isStale={false}
         />
         <LineChartCard
-          {...price}
+          {...accuracyByUploadChart}
           rows={listAccuracyRows(played, 'megabytes')}
           lines={lines}
           freezes={listFreezes('megabytes')}
           xUnit="MB uploaded per worker"
           xEnd={Math.max(...allEvaluations.map(({ megabytes }) => megabytes))}
-          empty=""
-          stale={false}
+          emptyText=""
+          isStale={false}
         />
       </div>
       <p className="dim">

@@ -4,7 +4,7 @@ import type { LinkBytes, ShownRun, ShownTab } from '../../base/state.ts'
 import { swarmTexts } from '../../lab/room/texts.ts'
 import { useLab } from '../../lab/store.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
-import { stepTimes } from '../../record/metrics/step-times.ts'
+import { averageStepTimes } from '../../record/metrics/step-times.ts'
 
 /**
  * Bytes to and from every other tab, even without a link in the topology: global averages and
@@ -108,9 +108,10 @@ function waySentence(
   // The worker that waits least is the slowest one. The others wait longer only for it to compute,
   // which direct links would not change.
   const waits = metrics
-    .ranked()
+    .listWorkers()
     .map(
-      (worker) => stepTimes(worker, WINDOW)?.parts ?? { send: 0, wait: Number.POSITIVE_INFINITY },
+      (worker) =>
+        averageStepTimes(worker, WINDOW)?.parts ?? { send: 0, wait: Number.POSITIVE_INFINITY },
     )
   const leastMs = Math.min(...waits.map(({ send, wait }) => send + wait))
   return Number.isFinite(leastMs) && leastMs >= WORTH_SAVING_MS

@@ -2,8 +2,8 @@ import { ActionIcon, Group, Progress, TextInput } from '@mantine/core'
 import { PencilIcon } from 'lucide-react'
 import { memo, useState } from 'react'
 import {
+  countImagesPerStep,
   hasClients,
-  imagesPerStep,
   isAttacker,
   type RunConfig,
   sum,
@@ -24,7 +24,7 @@ import { describeParticipant } from '../../lab/status.ts'
 import { useLab } from '../../lab/store.ts'
 import type { Participant } from '../../record/cluster-view.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
-import { stepTimes } from '../../record/metrics/step-times.ts'
+import { averageStepTimes } from '../../record/metrics/step-times.ts'
 import { BackendLine } from './BackendLine.tsx'
 import { GpuAdvice } from './GpuAdvice.tsx'
 import { reachTexts } from './reach-words.ts'
@@ -48,11 +48,13 @@ export function TabRow({ participant, run, metrics, waiting, detailed }: RowProp
   const worker = rank === null || !run ? undefined : metrics.workers.get(rank)
   const cores = useLab((state) => (isActive(run) ? state.coresInUse : null))
   const status = describeParticipant(participant, run, waiting)
-  const refusal = rank === null || !run ? undefined : metrics.refusalOf(rank)
+  const refusal = rank === null || !run ? undefined : metrics.findLastRefusal(rank)
   const rate =
-    worker && run && !lost ? worker.imagesPerSecond(imagesPerStep(run.config, worker.rank)) : null
+    worker && run && !lost
+      ? worker.measureImagesPerSecond(countImagesPerStep(run.config, worker.rank))
+      : null
   // Simulated workers take turns, which is no waiting.
-  const times = worker && !simulated && !lost ? stepTimes(worker, RECENT_STEPS) : null
+  const times = worker && !simulated && !lost ? averageStepTimes(worker, RECENT_STEPS) : null
   const pace = [
     rate && rateText(rate),
     times?.totalMs && swarmTexts.waits(times.parts.wait / times.totalMs),

@@ -57,7 +57,7 @@ export function Tabs({ isDetailed }: { isDetailed: boolean }) {
   const workers = all.filter(({ rank }) => rank !== null)
   const unusual = all
     .filter(({ rank, tab }) =>
-      rank === null || tab?.busy ? room.tabs.length > 1 : metrics.refusalOf(rank),
+      rank === null || tab?.busy ? room.tabs.length > 1 : metrics.findLastRefusal(rank),
     )
     .slice(0, MAX_UNASKED)
   return (

@@ -6,7 +6,7 @@ import { type Column, HeatTable, MAX_NUMBERED } from '../../base/widgets/HeatTab
 import { useLiveMetrics } from '../../lab/run/live-metrics.ts'
 import { getPartitionChoice } from '../../lab/run/planned-shards.ts'
 import { useLab } from '../../lab/store.ts'
-import { latestByClass } from '../../record/metrics/latest.ts'
+import { findLatestClassAccuracies } from '../../record/metrics/latest.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { shardTexts } from '../../record/shard-texts.ts'
 import { Samples, useOwnSamples } from './Samples.tsx'
@@ -30,7 +30,7 @@ export function OwnPart() {
   const rank = shown ? shown.workers.findIndex(({ id }) => id === self) : -1
   const shard = shown?.shards?.[rank]
   if (!shown || !shard) return null
-  const latest = latestByClass(metrics)
+  const latest = findLatestClassAccuracies(metrics)
   const rows = [
     {
       name: words.counts,

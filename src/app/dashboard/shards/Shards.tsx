@@ -12,7 +12,7 @@ import { type PlannedPartition, sampleTexts } from '../../lab/run/planned-shards
 import { Slot } from '../../lab/Slot.tsx'
 import { useLab } from '../../lab/store.ts'
 import { shortName, showsText } from '../../record/cluster-view.ts'
-import { latestByClass } from '../../record/metrics/latest.ts'
+import { findLatestClassAccuracies } from '../../record/metrics/latest.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { passageTexts, shardTextsOf, shardTexts as words } from '../../record/shard-texts.ts'
 import { WorkerName } from '../room/WorkerName.tsx'
@@ -101,7 +101,8 @@ function ShardsCard({
     )
   // What each worker can predict of an author or of the step of a number says little, so there is
   // no choice for these.
-  const latest = run && taskOf(config) === 'classification' ? latestByClass(metrics) : null
+  const latest =
+    run && taskOf(config) === 'classification' ? findLatestClassAccuracies(metrics) : null
   const evaluation = choice === 'accuracies' ? latest : null
   const classes = classNamesOf(config, shards[0].length)
   const facts = evaluation
@@ -149,7 +150,7 @@ interface ShardTableProps {
   shards: number[][]
   classes: string[]
   /** null to show the number of images */
-  latest: ReturnType<typeof latestByClass>
+  latest: ReturnType<typeof findLatestClassAccuracies>
 }
 
 function ShardTable({ deal, shards, classes, latest }: ShardTableProps) {

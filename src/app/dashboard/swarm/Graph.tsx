@@ -6,7 +6,7 @@
 import { useElementSize } from '@mantine/hooks'
 import { type ReactNode, useEffect, useMemo, useRef, useState } from 'react'
 import {
-  exchangeGraph,
+  findExchangeGraph,
   findPartnerKind,
   isChanging,
   type RunConfig,
@@ -59,7 +59,7 @@ interface Props {
 
 export function Graph({ config, run, workers, tiles, size, label, caption }: Props) {
   const ownLinks = useLab((state) => state.links)
-  const graph = exchangeGraph(config)
+  const graph = findExchangeGraph(config)
   const { edges, problem } = edgesOf(graph, workers)
   const { ref, ...pixels } = useElementSize()
   const width = Math.max(
@@ -162,7 +162,7 @@ function presentRound(
 const linkKey = (i: number, j: number) => `${i} ${j}`
 
 function hint(config: RunConfig, workers: Participant[], present: PresentRound | null): string {
-  const graph = exchangeGraph(config)
+  const graph = findExchangeGraph(config)
   if (workers.length === 0) return pageTexts.empty.topology
   if (graph === null) return swarmTexts.noExchangeHint
   if (workers.length === 1)
@@ -285,7 +285,7 @@ function useActivity(metrics: MetricsStore, revision: number): Activity {
       previous.current = { metrics, bytes: new Map(), sentAtMs: new Map() }
     const { bytes, sentAtMs } = previous.current
     let flows = 0
-    for (const { rank, sentBytes } of metrics.ranked()) {
+    for (const { rank, sentBytes } of metrics.listWorkers()) {
       if (sentBytes > (bytes.get(rank) ?? 0)) {
         sentAtMs.set(rank, nowMs)
         flows = 1

@@ -55,9 +55,9 @@ function TrialCard({ text }: { text: string }) {
       lines={lines}
       format={formatNumber}
       formatTick={(value) => value.toExponential(0)}
-      log
-      empty={updateRuleTexts.trialEmpty}
-      stale={'problems' in ruleOf(text)}
+      logY
+      emptyText={updateRuleTexts.trialEmpty}
+      isStale={'problems' in ruleOf(text)}
     />
   )
 }

@@ -343,7 +343,7 @@ function Symbols({ config, values, rateOfRun }: SymbolsProps) {
 /** The learning rate of the run's last step; null before the first one. */
 function useLearningRate(): number | null {
   const { metrics } = useLiveMetrics(stepsOf)
-  const steps = metrics.ranked().find(({ steps }) => steps.length > 0)?.steps
+  const steps = metrics.listWorkers().find(({ steps }) => steps.length > 0)?.steps
   return steps?.last('learningRate') ?? null
 }
 

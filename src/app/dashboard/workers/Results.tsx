@@ -2,7 +2,7 @@ import { Button, Group } from '@mantine/core'
 import { type ReactNode, useState } from 'react'
 import {
   bitsPerCharacter,
-  countedIn,
+  getProgressUnit,
   hasClients,
   scores,
   type Task,
@@ -20,7 +20,7 @@ import { useLiveMetrics } from '../../lab/run/live-metrics.ts'
 import { useLab } from '../../lab/store.ts'
 import { chartTexts } from '../../record/charts/texts.ts'
 import { ownRank } from '../../record/cluster-view.ts'
-import { evaluatedSteps } from '../../record/metrics/latest.ts'
+import { listEvaluatedSteps } from '../../record/metrics/latest.ts'
 import type { EvaluationColumn, MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { useSheetForm } from '../past-runs/SheetForms.tsx'
 import { WorkerName } from '../room/WorkerName.tsx'
@@ -56,7 +56,7 @@ function measureOf(result: Result, task: Task): Measure {
   if (result !== 'loss') return { unit, factor: 1, format: formatNumber }
   return scores[task].field === 'loss'
     ? {
-        unit: chartTexts.ofText.unit,
+        unit: chartTexts.languageModel.unit,
         factor: bitsPerCharacter(1),
         format: formatBits,
         averaged: 'averagedLoss',
@@ -83,15 +83,15 @@ export function Results() {
   if (run && hasClients(run.config)) return null
   if (!run || metrics.evaluationCount === 0)
     return <Card title={words.title} help={words.help} empty={workerTexts.invariantsEmpty} />
-  const counted = countedIn(run.config)
+  const counted = getProgressUnit(run.config)
   const task = taskOf(run.config)
   const results = resultsIn(metrics, run)
   const result = results.includes(wish) ? wish : results[0]
   const measure = measureOf(result, task)
   const columns = workerColumns(metrics, run, result, measure, own)
-  const all = Math.max(...metrics.ranked().map(({ evaluations }) => evaluations.length))
+  const all = Math.max(...metrics.listWorkers().map(({ evaluations }) => evaluations.length))
   const most = Math.min(MAX_ROWS, Math.max(MIN_ROWS, Math.floor(MAX_CELLS / columns.length)))
-  const steps = evaluatedSteps(metrics.ranked(), most).reverse()
+  const steps = listEvaluatedSteps(metrics.listWorkers(), most).reverse()
   const valuesOf = ({ at }: Column) => steps.map((step) => measure.factor * at(step))
   const values = columns.map(valuesOf)
   const shade = shadesOf(values.flat().filter(Number.isFinite))
@@ -99,7 +99,7 @@ export function Results() {
     forPasting(
       [
         [counted, ...columns.map(({ name }) => name)],
-        ...evaluatedSteps(metrics.ranked()).map((step) => [
+        ...listEvaluatedSteps(metrics.listWorkers()).map((step) => [
           step,
           ...columns.map(({ at }) => Number((measure.factor * at(step)).toPrecision(6))),
         ]),
@@ -172,7 +172,7 @@ const textOf = (value: number, { format }: Measure) =>
 function resultsIn(metrics: MetricsStore, { config, workers }: ShownRun): Result[] {
   const measured = (Object.keys(words.choices) as Result[]).filter(
     (result) =>
-      metrics.ranked().some(({ evaluations }) => evaluations.lastWith(result) >= 0) &&
+      metrics.listWorkers().some(({ evaluations }) => evaluations.findLastRowWith(result) >= 0) &&
       (result !== 'distanceToMean' || workers.length > 1),
   )
   return scores[taskOf(config)].field === 'loss' || measured.includes('r2')
@@ -225,7 +225,7 @@ function workerColumns(
   const head = <abbr title={words.averaged}>{words.averagedShort}</abbr>
   // Every worker reports the same for it, unless it was lost.
   const [first] = metrics
-    .ranked()
+    .listWorkers()
     .sort((a, b) => b.evaluations.last('step') - a.evaluations.last('step'))
   return [
     { key: 'averaged', name: words.averaged, head, at: valueAt(metrics, first.rank, averaged) },
@@ -236,6 +236,6 @@ function workerColumns(
 const valueAt =
   (metrics: MetricsStore, rank: number, column: EvaluationColumn) => (step: number) => {
     const evaluations = metrics.workers.get(rank)?.evaluations
-    const row = evaluations?.find('step', step) ?? -1
+    const row = evaluations?.findRow('step', step) ?? -1
     return row < 0 || !evaluations ? Number.NaN : evaluations.at(row, column)
   }

@@ -1,7 +1,7 @@
 import { Group, Tooltip } from '@mantine/core'
 import { useEffect, useState } from 'react'
 import { limitText, type RunPace } from '../../../cluster/index.ts'
-import { countedIn, imagesPerStep } from '../../../engine/index.ts'
+import { countImagesPerStep, getProgressUnit } from '../../../engine/index.ts'
 import { formatNumber, formatPercent } from '../../base/format.ts'
 import type { ShownRun } from '../../base/state.ts'
 import { pageTexts } from '../../base/texts/page.ts'
@@ -12,11 +12,11 @@ import { inThread } from '../../lab/threads/job-thread.ts'
 import { ownRank } from '../../record/cluster-view.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import {
+  averageStepTimes,
+  readWaitedMsByRank,
   type StepTimes,
-  stepTimes,
   type TimePart,
   timeParts,
-  waitedFor,
 } from '../../record/metrics/step-times.ts'
 import { emptyText } from '../charts/LiveChart.tsx'
 import { WorkerName } from '../room/WorkerName.tsx'
@@ -43,14 +43,14 @@ export function TimeBars() {
   const rows: TimeRow[] = run
     ? run.workers.flatMap(({ name }, rank) => {
         const worker = metrics.workers.get(rank)
-        const times = worker && stepTimes(worker, WINDOW)
+        const times = worker && averageStepTimes(worker, WINDOW)
         return times
           ? [
               {
                 rank,
                 name,
                 times,
-                rate: worker.imagesPerSecond(imagesPerStep(run.config, worker.rank)),
+                rate: worker.measureImagesPerSecond(countImagesPerStep(run.config, worker.rank)),
               },
             ]
           : []
@@ -67,8 +67,8 @@ export function TimeBars() {
       unit={
         run && rows.length > 0
           ? words.timesUnit(
-              Math.max(...rows.map(({ times }) => times.steps)),
-              countedIn(run.config),
+              Math.max(...rows.map(({ times }) => times.stepCount)),
+              getProgressUnit(run.config),
             )
           : undefined
       }
@@ -176,7 +176,7 @@ function LimitNote() {
   const run = useLab((state) => state.run)
   const { metrics } = useLiveMetrics()
   const [text, setText] = useState('')
-  const done = Math.min(...metrics.ranked().map(({ step }) => step))
+  const done = Math.min(...metrics.listWorkers().map(({ step }) => step))
   const doublings = done < FIRST_STEPS ? 0 : Math.floor(Math.log2(done))
   // biome-ignore lint/correctness/useExhaustiveDependencies: the limit is not updated at every step
   useEffect(() => {
@@ -198,11 +198,11 @@ function paceOf(run: ShownRun, metrics: MetricsStore): RunPace {
     ({ id, lost }) => !lost && room.tabs.every((tab) => !tab.self || tab.id !== id),
   )
   const isOneBrowser = others.every(({ id }) => links.some(({ peer, near }) => peer === id && near))
-  const workers = metrics.ranked().flatMap((worker) => {
-    const times = run.workers[worker.rank]?.lost ? null : stepTimes(worker, WINDOW)
+  const workers = metrics.listWorkers().flatMap((worker) => {
+    const times = run.workers[worker.rank]?.lost ? null : averageStepTimes(worker, WINDOW)
     if (!times) return []
     const { compute, encode, send, wait, exchange } = times.parts
-    const waits = [...waitedFor(worker)].map(([rank, ms]) => ({ rank, ms }))
+    const waits = [...readWaitedMsByRank(worker)].map(([rank, ms]) => ({ rank, ms }))
     return [
       {
         rank: worker.rank,

@@ -8,13 +8,13 @@ import { Card } from '../../base/widgets/Card.tsx'
 import { HeadedTable } from '../../base/widgets/HeadedTable.tsx'
 import { useLiveMetrics } from '../../lab/run/live-metrics.ts'
 import { useLab } from '../../lab/store.ts'
-import { angles } from '../../record/charts/angles.ts'
-import { consensus } from '../../record/charts/consensus.ts'
+import { gradientAnglesChart } from '../../record/charts/angles.ts'
+import { consensusChart } from '../../record/charts/consensus.ts'
 import { chartTexts } from '../../record/charts/texts.ts'
 import { ownRank } from '../../record/cluster-view.ts'
-import { isAgreement } from '../../record/metrics/latest.ts'
+import { isExactConsensus } from '../../record/metrics/latest.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
-import { type Waits as WaitsOf, waitsOf } from '../../record/metrics/step-times.ts'
+import { listWaitingTimes, type WaitingTimes as WaitsOf } from '../../record/metrics/step-times.ts'
 import { LiveChart, useWorkerLines } from '../charts/LiveChart.tsx'
 import { predictionTexts } from '../predictions/texts.ts'
 import { WorkerName } from '../room/WorkerName.tsx'
@@ -33,7 +33,7 @@ export default function Workers() {
       <Results />
       <TimeBars />
       <Waits />
-      {!many && <LiveChart chart={angles} workers={lines} />}
+      {!many && <LiveChart chart={gradientAnglesChart} workers={lines} />}
       {!many && <Invariants />}
     </div>
   )
@@ -47,7 +47,7 @@ function Waits() {
   const run = useLab((state) => state.run)
   const own = useLab(ownRank)
   const { metrics } = useLiveMetrics()
-  const waits = run && !run.simulation ? waitsOf(metrics) : []
+  const waits = run && !run.simulation ? listWaitingTimes(metrics) : []
   if (!run || waits.length === 0) return null
   const nameOf = (rank: number) => run.workers[rank]?.name ?? pageTexts.worker(rank)
   return (
@@ -66,7 +66,7 @@ function Waits() {
               {formatDuration(worker.waitedMs / 1000)}
               <MostlyFor waits={worker} nameOf={nameOf} />
             </td>
-            <td>{formatDuration(worker.keptOthersMs / 1000)}</td>
+            <td>{formatDuration(worker.delayedOthersMs / 1000)}</td>
           </tr>
         ))}
       </HeadedTable>
@@ -75,7 +75,7 @@ function Waits() {
 }
 
 function MostlyFor({
-  waits: { mostlyFor, waitedMs },
+  waits: { longestWait: mostlyFor, waitedMs },
   nameOf,
 }: {
   waits: WaitsOf
@@ -105,9 +105,9 @@ function Invariants() {
   const { metrics } = useLiveMetrics(evaluationsOf)
   // Every worker reports the same two numbers when the averaged model is evaluated.
   const evaluations = metrics
-    .ranked()
-    .find(({ evaluations }) => evaluations.lastWith('consensusDistance') >= 0)?.evaluations
-  const last = evaluations?.row(evaluations.lastWith('consensusDistance'))
+    .listWorkers()
+    .find(({ evaluations }) => evaluations.findLastRowWith('consensusDistance') >= 0)?.evaluations
+  const last = evaluations?.row(evaluations.findLastRowWith('consensusDistance'))
   const { consensusDistance: distance, trackerError } = last ?? {
     consensusDistance: Number.NaN,
     trackerError: Number.NaN,
@@ -128,11 +128,12 @@ function Invariants() {
       ) : (
         <dl>
           <Invariant
-            name={consensus.title}
-            value={isAgreement(distance) ? chartTexts.agreement : formatNumber(distance)}
+            name={consensusChart.title}
+            value={isExactConsensus(distance) ? chartTexts.exactConsensus : formatNumber(distance)}
             meaning={words.consensusMeans}
             broken={
-              findAlgorithm(run.config.algorithm)?.commonModel === true && !isAgreement(distance)
+              findAlgorithm(run.config.algorithm)?.commonModel === true &&
+              !isExactConsensus(distance)
             }
           />
           <Invariant

@@ -1,7 +1,7 @@
 import { beforeEach, expect, it } from 'vitest'
 import { evaluationEvent } from '../../../cluster/results/events.fixture.ts'
 import { CONFIG_VERSION } from '../../../engine/index.ts'
-import { storeOf } from '../../record/metrics/store.fixture.ts'
+import { createMetricsStore } from '../../record/metrics/store.fixture.ts'
 import { finishedRun } from '../../record/past-runs/finished-run.fixture.ts'
 import { compareWithNext } from '../past-runs/compare.ts'
 import { useLab } from '../store.ts'
@@ -58,7 +58,7 @@ it('puts the lab in the state of the step, and leaves it there', () => {
 })
 
 it('compares only runs that began since it was opened', () => {
-  const metrics = storeOf([evaluationEvent(0, 10, {})])
+  const metrics = createMetricsStore([evaluationEvent(0, 10, {})])
   compareWithNext(finishedRun('older'), metrics)
   useLab.setState({ run: finishedRun('old') })
   openLesson(lesson)

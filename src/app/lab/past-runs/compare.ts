@@ -54,7 +54,7 @@ export function compareWithNext(run: Pick<ShownRun, 'id' | 'config'>, metrics: M
   const now = withPrevious(earlier, run, metrics)
   useLab.setState({ earlier: now })
   const left = earlier.find((other) => !now.includes(other))
-  if (left) addToLog('info', chartTexts.runs.madeRoom(left.look.letter, runTitle(left.config)))
+  if (left) addToLog('info', chartTexts.runs.evicted(left.look.letter, runTitle(left.config)))
   else if (now === earlier && metrics.evaluationCount > 0 && now.every(({ id }) => id !== run.id))
-    addToLog('warning', chartTexts.runs.noRoom(runTitle(run.config)))
+    addToLog('warning', chartTexts.runs.notAdded(runTitle(run.config)))
 }

@@ -61,7 +61,7 @@ export function storeRunsAutomatically(): () => void {
     const insight = findInsight(run.id)
     const version = JSON.stringify([
       run.id,
-      active ? run.simulation?.storedStep : [metrics.takenCount, insight?.texts?.length],
+      active ? run.simulation?.storedStep : [metrics.receivedEventCount, insight?.texts?.length],
     ])
     if (version === storedVersion) return
     storedVersion = version

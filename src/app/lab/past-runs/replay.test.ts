@@ -2,7 +2,7 @@ import { beforeEach, expect, it } from 'vitest'
 import { finishedEvent, stepEvent } from '../../../cluster/results/events.fixture.ts'
 import { parseRunConfig } from '../../../engine/index.ts'
 import type { ShownPhase, ShownRun } from '../../base/state.ts'
-import { storeOf } from '../../record/metrics/store.fixture.ts'
+import { createMetricsStore } from '../../record/metrics/store.fixture.ts'
 import { keptRunOf } from '../../record/past-runs/kept-run.ts'
 import { useLab } from '../store.ts'
 import { leaveReplay, openReplay, playReplay, seekReplay, watchReplay } from './replay.ts'
@@ -17,9 +17,12 @@ const runOf = (id: string, phase: ShownPhase): ShownRun => ({
   message: '',
   simulation: null,
 })
-const recorded = storeOf([...[1, 2, 3, 4].map((step) => stepEvent(0, step)), finishedEvent(0, 4)])
+const recorded = createMetricsStore([
+  ...[1, 2, 3, 4].map((step) => stepEvent(0, step)),
+  finishedEvent(0, 4),
+])
 const kept = (id: string) => keptRunOf(runOf(id, 'finished'), recorded, { tabs: [] }, 0)
-const own = { run: runOf('own', 'finished'), metrics: storeOf([stepEvent(0, 9)]) }
+const own = { run: runOf('own', 'finished'), metrics: createMetricsStore([stepEvent(0, 9)]) }
 
 beforeEach(() => useLab.setState({ ...useLab.getInitialState(), ...own }))
 
@@ -66,7 +69,7 @@ it('plays from the beginning when it is at its end, and stops there', () => {
 })
 
 it('is watched from the beginning, as fast as it takes to see the end soon', () => {
-  const long = storeOf([stepEvent(0, 1), stepEvent(0, 2, { seconds: 100 })])
+  const long = createMetricsStore([stepEvent(0, 1), stepEvent(0, 2, { seconds: 100 })])
   watchReplay(kept('one'), recorded, null)
   expect(useLab.getState().replay).toMatchObject({ playing: true, seconds: 0, speed: 1 })
   watchReplay(kept('two'), long, null)

@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { metricLines } from '../../../cluster/index.ts'
 import { finishedEvent, stepEvent } from '../../../cluster/results/events.fixture.ts'
-import { parseRunConfig, storedConfig } from '../../../engine/index.ts'
-import { storeOf } from '../../record/metrics/store.fixture.ts'
+import { parseRunConfig, toStoredConfig } from '../../../engine/index.ts'
+import { createMetricsStore } from '../../record/metrics/store.fixture.ts'
 import { finishedRun } from '../../record/past-runs/finished-run.fixture.ts'
 import { headerOf, keptRunOf } from '../../record/past-runs/kept-run.ts'
 import { useOpening } from '../../record/past-runs/opening.ts'
@@ -19,7 +19,7 @@ const events = [...steps, finishedEvent(0, 2_000)]
 
 /** A recorded run of one worker, as a file. */
 function recording(id: string, broken = ''): File {
-  const run = keptRunOf(finishedRun(id), storeOf(events), { tabs: [] }, 0)
+  const run = keptRunOf(finishedRun(id), createMetricsStore(events), { tabs: [] }, 0)
   return new File([metricLines(headerOf(run), events), broken], `${id}.jsonl`)
 }
 const onScreen = () => useLab.getState().run?.id
@@ -57,7 +57,7 @@ it('says of another kind of file what to choose instead', async () => {
 })
 
 it('takes the settings of a run from its config.json and its summary.json, and nothing from other files', () => {
-  const config = storedConfig(
+  const config = toStoredConfig(
     parseRunConfig({ workers: 3, alpha: 0.2, algorithm: { id: 'gt-dsum' } }),
   )
   for (const json of [config, { schema: 'tabswarm/summary/1', config }]) {

@@ -32,7 +32,7 @@ interface Snapshot {
 }
 
 /** The default revision, which changes with every event. */
-const countAllEvents = (metrics: MetricsStore) => metrics.takenCount
+const countAllEvents = (metrics: MetricsStore) => metrics.receivedEventCount
 
 /** The metrics of the run for one panel, which is drawn again when its revision has changed. */
 export function useLiveMetrics(
@@ -146,7 +146,7 @@ function findSlowestStepMs(metrics: MetricsStore): number {
   return Math.max(
     0,
     ...metrics
-      .ranked()
+      .listWorkers()
       .map(({ steps }) =>
         steps.length > 0 ? steps.last('computeMs') + steps.last('exchangeMs') : 0,
       ),

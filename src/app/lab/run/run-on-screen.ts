@@ -5,13 +5,13 @@ import {
   watchForWarnings,
 } from '../../../cluster/index.ts'
 import {
-  beforeMeasuring,
   isSameConfig,
+  listNoteTexts,
   type MetricEvent,
   modalityOf,
   type RefusedEvent,
   type RunConfig,
-  textsOf,
+  resetMeasuredBatchSizes,
 } from '../../../engine/index.ts'
 import { findMinimalDraft, resolveDraft, toDraft, without } from '../../../library/index.ts'
 import { isActive, type ShownRun } from '../../base/state.ts'
@@ -161,7 +161,7 @@ function showInForm({ config, simulation }: ShownRun): string[] {
   const typed = checkRun(draft, simulated ? null : config.workers).config
   const isTyped = typed !== null && isSameConfig(typed, config)
   const workers = toDraft({ workers: simulated ? config.workers : draft.workers })
-  const asked = simulated ? config : beforeMeasuring(config)
+  const asked = simulated ? config : resetMeasuredBatchSizes(config)
   useLab.setState({
     simulated,
     draft: isTyped ? draft : { ...without(findMinimalDraft(asked), 'workers'), ...workers },
@@ -170,7 +170,7 @@ function showInForm({ config, simulation }: ShownRun): string[] {
     ...new Set([
       ...settingsNotes,
       ...(isTyped
-        ? textsOf(
+        ? listNoteTexts(
             resolveDraft(config.workers > 1 ? withWorkers(draft, config.workers) : draft).notes,
           )
         : []),
@@ -191,7 +191,7 @@ export function addMetrics(events: readonly MetricEvent[]): void {
   const { replay } = useLab.getState()
   const { metrics: own, run } = replay?.before ?? useLab.getState()
   for (const event of events) {
-    if (event.type === 'refused' && own.refusalOf(event.sender)?.reason !== event.reason)
+    if (event.type === 'refused' && own.findLastRefusal(event.sender)?.reason !== event.reason)
       logRefusal(event)
     own.add(event)
     for (const warning of run ? getWarningWatcher(own, run.config)(event) : [])
@@ -210,10 +210,10 @@ function addHistory(events: MetricEvent[]): void {
       ? {
           replay: {
             ...replay,
-            before: { ...replay.before, metrics: replay.before.metrics.withEarlier(events) },
+            before: { ...replay.before, metrics: replay.before.metrics.mergeEarlierEvents(events) },
           },
         }
-      : { metrics: metrics.withEarlier(events), metricsVersion: metricsVersion + 1 },
+      : { metrics: metrics.mergeEarlierEvents(events), metricsVersion: metricsVersion + 1 },
   )
 }
 

@@ -1,19 +1,22 @@
 import { whyNoSketches } from '../../../engine/index.ts'
 import type { Chart } from './chart.ts'
-import { sketchRows } from './rows.ts'
+import { buildSketchRows } from './rows.ts'
 
-/** Gradient dissimilarity before and after the algorithm's correction. */
-export const angles: Chart = {
+/**
+ * Gradient dissimilarity before and after the algorithm's correction. The angles are estimated from
+ * sketches, which are small random projections of the workers' vectors.
+ */
+export const gradientAnglesChart: Chart = {
   name: 'angles',
-  aboutWorkers: true,
+  comparesWorkers: true,
   title: 'Gradient dissimilarity',
   unit: 'angle',
   help: 'The angle between two workers’ gradients, and between the directions that their algorithm makes of them, over ten steps. 0° is the same way, 90° is unrelated, and more is opposed. Earlier runs show their directions.',
   format: (value) => `${value.toFixed(0)}°`,
   fromZero: true,
-  follows: 'sketches',
-  rows: sketchRows,
-  lines: () => [
+  redrawsOn: 'sketches',
+  buildRows: buildSketchRows,
+  listLines: () => [
     {
       key: 'gradientAngle',
       name: 'gradients',
@@ -24,8 +27,8 @@ export const angles: Chart = {
     },
     { key: 'directionAngle', name: 'directions', rank: null, color: 'var(--accent)', width: 3 },
   ],
-  summary: 'directionAngle',
-  whyEmpty: ({ config }, { maxStep, sketchCount }) =>
+  summaryKey: 'directionAngle',
+  explainEmpty: ({ config }, { maxStep, sketchCount }) =>
     whyNoSketches(config) ??
     (maxStep >= config.steps && sketchCount === 0
       ? 'This run has no sketches. Earlier releases and the backends of TensorFlow.js make none.'

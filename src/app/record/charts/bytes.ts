@@ -1,25 +1,33 @@
 /*
- * What a worker has sent, as the mean over all workers: stacked by what the messages hold, beside
- * what they would have taken without compression.
+ * The chart of the cumulative upload, as the mean over all workers. It is stacked by the contents
+ * of the messages, and a dotted line shows the upload without compression.
  */
 
 import { meanOf, payloadKinds, sum } from '../../../engine/index.ts'
 import { formatBytes, formatNumber } from '../../base/format.ts'
 import type { MetricsStore, WorkerMetrics } from '../metrics/metrics-store.ts'
-import { countUncompressedBytes, type RunShape, sendsLessThanFloat32 } from '../metrics/traffic.ts'
+import {
+  countUncompressedBytes,
+  sendsLessThanFloat32,
+  type TrafficContext,
+} from '../metrics/traffic.ts'
 import type { Chart } from './chart.ts'
 import type { ChartLine } from './drawing/props.ts'
-import { type ChartRow, highKey, listDrawnSteps, lowKey, type XAxis, xOfStep } from './rows.ts'
+import { type ChartRow, highKey, listDrawnSteps, locateStep, lowKey, type XAxis } from './rows.ts'
 import { chartTexts } from './texts.ts'
 
 const MEGABYTE = 1e6
 
-/** What runs count at every step. They count control messages only at their end. */
+/**
+ * The parts of the upload that workers report at every step. Control messages are counted only at
+ * the end of a run.
+ */
 const stepParts = [...payloadKinds, 'framingBytes'] as const
-const parts = [...stepParts, 'control'] as const
-type Part = (typeof parts)[number]
+const uploadParts = [...stepParts, 'control'] as const
+type UploadPart = (typeof uploadParts)[number]
+type Layer = [part: UploadPart, bytes: number]
 
-const colors: Record<Part, string> = {
+const partColors: Record<UploadPart, string> = {
   model: 'var(--worker-0)',
   momentum: 'var(--worker-2)',
   tracker: 'var(--worker-1)',
@@ -31,14 +39,14 @@ const colors: Record<Part, string> = {
 }
 
 const texts = chartTexts.communication
-const names: Record<Part, string> = { ...chartTexts.sentParts, ...texts.overhead }
+const partNames: Record<UploadPart, string> = { ...chartTexts.sentParts, ...texts.overhead }
 
 const lines: ChartLine[] = [
-  ...parts.map((part) => ({
+  ...uploadParts.map((part) => ({
     key: part,
-    name: names[part],
+    name: partNames[part],
     rank: null,
-    color: colors[part],
+    color: partColors[part],
     width: 8,
     isLayer: true,
   })),
@@ -54,47 +62,50 @@ const lines: ChartLine[] = [
   },
 ]
 
-export const bytes: Chart = {
+export const communicationChart: Chart = {
   name: 'bytes',
-  aboutWorkers: true,
+  comparesWorkers: true,
   title: 'Communication',
   unit: 'megabytes sent per worker',
   help: 'What a worker has sent, as the mean over all workers. The dotted line is the same without compression. Control messages are counted when the run ends, and top the last column.',
   format: (megabytes) => formatBytes(Math.round(megabytes * MEGABYTE)),
   formatTick: formatNumber,
   fromZero: true,
-  follows: 'events',
-  rows: (metrics, axis, _smoothing, run) => listStackedRows(metrics, axis, run),
-  lines: () => lines,
-  summary: 'mean',
+  redrawsOn: 'events',
+  buildRows: (metrics, axis, _smoothing, run) => buildStackedRows(metrics, axis, run),
+  listLines: () => lines,
+  summaryKey: 'mean',
 }
 
-function listStackedRows(metrics: MetricsStore, axis: XAxis, run?: RunShape): ChartRow[] {
-  const workers = metrics.ranked()
-  const uncompressed =
+function buildStackedRows(metrics: MetricsStore, axis: XAxis, run?: TrafficContext): ChartRow[] {
+  const workers = metrics.listWorkers()
+  const uncompressedBytesByRank =
     run && sendsLessThanFloat32(run.config) ? countUncompressedBytes(run, metrics) : null
-  const sentParts = stepParts.filter((part) => workers.some((worker) => worker.sentOf(part) > 0))
+  const sentParts = stepParts.filter((part) =>
+    workers.some((worker) => worker.getSentBytes(part) > 0),
+  )
   const controlBytes = findControlBytes(metrics)
   const drawnSteps = listDrawnSteps(metrics)
-  // A worker that lags or has left counts with what it had sent by then, as in the summary.
+  // For each worker, the last row of its steps up to the step being drawn. A worker that lags or
+  // has left thus counts with what it had sent by then, as in the run's summary.
   const lastRows = workers.map(() => -1)
-  const average = (read: (worker: WorkerMetrics, row: number) => number) =>
-    meanOf(workers.map((worker, i) => (lastRows[i] < 0 ? 0 : read(worker, lastRows[i]))))
+  const averageOverWorkers = (readBytes: (worker: WorkerMetrics, row: number) => number) =>
+    meanOf(workers.map((worker, i) => (lastRows[i] < 0 ? 0 : readBytes(worker, lastRows[i]))))
 
   return drawnSteps.map((step) => {
     for (const [i, { steps }] of workers.entries())
       while (lastRows[i] + 1 < steps.length && steps.at(lastRows[i] + 1, 'step') <= step)
         lastRows[i]++
-    const layers = sentParts.map((part): [Part, number] => [
-      part,
-      average(({ steps }, row) => steps.at(row, part)),
-    ])
+    const layers = sentParts.map(
+      (part): Layer => [part, averageOverWorkers(({ steps }, row) => steps.at(row, part))],
+    )
     const trainingBytes = sum(layers.map(([, layerBytes]) => layerBytes))
     if (controlBytes !== null && step === drawnSteps.at(-1)) layers.push(['control', controlBytes])
     const uncompressedBytes =
-      uncompressed && average(({ rank }, row) => uncompressed.get(rank)?.[row] ?? 0)
+      uncompressedBytesByRank &&
+      averageOverWorkers(({ rank }, row) => uncompressedBytesByRank.get(rank)?.[row] ?? 0)
     return {
-      x: xOfStep(metrics, axis, step),
+      x: locateStep(metrics, axis, step),
       step,
       mean: trainingBytes / MEGABYTE,
       ...stackLayers(layers),
@@ -103,22 +114,24 @@ function listStackedRows(metrics: MetricsStore, axis: XAxis, run?: RunShape): Ch
   })
 }
 
-/** Gives each layer its megabytes, and its lower and upper edge. */
-function stackLayers(layers: [Part, number][]): Record<string, number> {
+/**
+ * Returns the fields of a chart row for stacked layers: each layer's megabytes and its two edges.
+ */
+function stackLayers(layers: Layer[]): Record<string, number> {
   const stack: Record<string, number> = {}
-  let below = 0
+  let lowerEdge = 0
   for (const [part, layerBytes] of layers) {
     stack[part] = layerBytes / MEGABYTE
-    stack[lowKey(part)] = below
-    below += stack[part]
-    stack[highKey(part)] = below
+    stack[lowKey(part)] = lowerEdge
+    lowerEdge += stack[part]
+    stack[highKey(part)] = lowerEdge
   }
   return stack
 }
 
-/** The mean over all workers; null until one has finished. */
+/** Returns the mean bytes of control messages per worker, or null until a worker has finished. */
 function findControlBytes(metrics: MetricsStore): number | null {
-  const workers = metrics.ranked()
+  const workers = metrics.listWorkers()
   if (workers.every(({ finished }) => finished === null)) return null
   return meanOf(workers.map(({ finished }) => finished?.sentBytes.control ?? 0))
 }

@@ -1,3 +1,7 @@
+/*
+ * Defines what a chart of a run consists of, and the lines and options that several charts share.
+ */
+
 import {
   findFreezeStep,
   type RunConfig,
@@ -8,126 +12,139 @@ import type { ShownRun } from '../../base/state.ts'
 import { workerColor } from '../../base/theme.ts'
 import type { MetricsStore } from '../metrics/metrics-store.ts'
 import type { Smoothing } from '../metrics/smoothing.ts'
-import type { RunShape } from '../metrics/traffic.ts'
+import type { TrafficContext } from '../metrics/traffic.ts'
 import type { ChartLine, ChartProps, FreezeMark } from './drawing/props.ts'
-import { type ChartRow, workerKey, type XAxis, xOfStep } from './rows.ts'
+import { type ChartRow, locateStep, workerKey, type XAxis } from './rows.ts'
 import { chartTexts } from './texts.ts'
 
 /**
- * A chart of a run. Each chart has a file beside this one, which says everything about it;
- * `index.ts` lists them. The screen, exported pictures, reports and comparisons with earlier runs
- * read it from there. A chart of the learning rate, for example, would be:
+ * The definition of a chart of a run. Each chart has a file beside this one, and `index.ts` lists
+ * them. The dashboard, exported images, reports and comparisons with earlier runs all use that
+ * list. A chart of the learning rate, for example, would be:
  *
- *     export const learningRate: Chart = {
+ *     export const learningRateChart: Chart = {
  *       name: 'learning-rate',
  *       title: 'Learning rate',
  *       help: 'How far each worker follows its gradient.',
  *       format: formatNumber,
- *       follows: 'steps',
- *       rows: (metrics, axis, smoothing) => stepRows(metrics, axis, smoothing, { columns: ['learningRate'] }),
- *       lines: (workers) => workers,
- *       summary: 'mean',
+ *       redrawsOn: 'steps',
+ *       buildRows: (metrics, axis, smoothing) =>
+ *         buildStepRows(metrics, axis, smoothing, { columns: ['learningRate'] }),
+ *       listLines: (createWorkerLines) => createWorkerLines,
+ *       summaryKey: 'mean',
  *     }
  */
 export interface Chart
   extends Pick<
     ChartProps,
-    'title' | 'unit' | 'help' | 'format' | 'formatTick' | 'log' | 'logX' | 'fromZero'
+    'title' | 'unit' | 'help' | 'format' | 'formatTick' | 'logY' | 'logX' | 'fromZero'
   > {
   name: string
-  /** the runs that have it; absent: all */
-  of?: Task | 'clients'
   /**
-   * it is about single workers, or what they send to each other. Runs with clients, whose workers
-   * all have the same model, do not have it
+   * The task whose runs have this chart, or 'clients' for cross-device runs. If absent, all runs
+   * have it.
    */
-  aboutWorkers?: true
-  /** @param run absent for an earlier run, of which only the line of `summary` is kept */
-  rows(metrics: MetricsStore, axis: XAxis, smoothing: Smoothing, run?: RunShape): ChartRow[]
-  lines(workers: ChartLine[]): ChartLine[]
-  referencesFor?(config: RunConfig): ChartProps['references']
+  appliesTo?: Task | 'clients'
   /**
-   * the line that stands for a whole run when a later one is compared with it; absent: the line of
-   * `summaryOf`
+   * The chart compares workers, or shows what they send to each other. Cross-device runs do not
+   * have it, because their workers only simulate clients and all hold the same model.
    */
-  summary?: string
-  /** the name of the chart that keeps this line */
-  summaryOf?: string
-  /** the x axis whatever the user chooses */
-  axis?: XAxis
-  /** what makes it worth drawing again */
-  follows: 'steps' | 'evaluations' | 'sketches' | 'events'
-  /** it marks where BatchNorm freezes */
-  marksFreeze?: true
-  /** its lines can be smoothed */
-  noisy?: boolean
+  comparesWorkers?: true
+  /** @param run absent for an earlier run, of which only the line `summaryKey` is kept */
+  buildRows(
+    metrics: MetricsStore,
+    axis: XAxis,
+    smoothing: Smoothing,
+    run?: TrafficContext,
+  ): ChartRow[]
+  /** Lists the lines to draw, given one line for each worker. */
+  listLines(workers: ChartLine[]): ChartLine[]
+  /** Lists published results to mark in the chart for comparison. */
+  listReferences?(config: RunConfig): ChartProps['references']
   /**
-   * why this run has nothing to show here, or not yet; null: for the same reason as the other
-   * charts
+   * The key of the line that represents the whole run when a later run is compared with it. If
+   * absent, that line is taken from the chart `summaryChartName`.
    */
-  whyEmpty?(run: ShownRun, metrics: MetricsStore): string | null
+  summaryKey?: string
+  /** the name of another chart whose summary line this chart reuses */
+  summaryChartName?: string
+  /** the x axis of this chart, regardless of the user's choice */
+  fixedAxis?: XAxis
+  /** the kind of new metric events after which the chart is redrawn */
+  redrawsOn: 'steps' | 'evaluations' | 'sketches' | 'events'
+  /** The chart marks the step from which BatchNorm uses fixed statistics. */
+  marksBatchNormFreeze?: true
+  canSmooth?: boolean
+  /**
+   * Says why this run has no data for the chart. Returns null if the general message for empty
+   * charts applies.
+   */
+  explainEmpty?(run: ShownRun, metrics: MetricsStore): string | null
 }
 
 /**
- * With clients, only the total that they would send is known, not how much it was after each round.
+ * Returns the x axis to use for the user's choice. Cross-device runs, which count rounds, fall back
+ * from megabytes to rounds, because only the total upload of their clients is known.
  */
-export const axisFor = (chosen: XAxis, counted: StepOrRound): XAxis =>
-  counted === 'round' && chosen === 'megabytes' ? 'steps' : chosen
+export const resolveXAxis = (chosenAxis: XAxis, stepOrRound: StepOrRound): XAxis =>
+  stepOrRound === 'round' && chosenAxis === 'megabytes' ? 'steps' : chosenAxis
 
 /**
- * How a chart is drawn if the user has chosen this axis and smoothing: in the dashboard and in
- * exported pictures.
- * @param counted in its run
+ * Applies the user's choice of axis and smoothing to a chart, and returns the labels of its units.
+ * @param stepOrRound whether the run counts steps or rounds
  */
-export function drawnAs(
+export function resolveChartOptions(
   chart: Chart,
-  chosen: { axis: XAxis; smoothing: Smoothing },
-  counted: StepOrRound,
+  userChoice: { axis: XAxis; smoothing: Smoothing },
+  stepOrRound: StepOrRound,
 ) {
-  const axis = chart.axis ?? axisFor(chosen.axis, counted)
-  const smoothing = chart.noisy ? chosen.smoothing : 'off'
-  const units = [
-    ...(chart.unit ? [chart.unit] : []),
-    ...(smoothing === 'off' ? [] : [chartTexts.smoothing[smoothing]]),
-  ]
-  const xUnit = axis === 'steps' ? `${counted}s` : chartTexts.xAxisUnits[axis]
-  return { axis, smoothing, unit: units.join(', ') || undefined, xUnit, counted }
+  const axis = chart.fixedAxis ?? resolveXAxis(userChoice.axis, stepOrRound)
+  const smoothing = chart.canSmooth ? userChoice.smoothing : 'off'
+  const units: string[] = []
+  if (chart.unit) units.push(chart.unit)
+  if (smoothing !== 'off') units.push(chartTexts.smoothing[smoothing])
+  const xUnit = axis === 'steps' ? `${stepOrRound}s` : chartTexts.xAxisUnits[axis]
+  return { axis, smoothing, unit: units.join(', ') || undefined, xUnit, stepOrRound }
 }
 
-/** On other axes than steps, the place of the freeze is known once the run has got there. */
+/**
+ * Returns the position at which BatchNorm freezes, if the chart marks it. On other axes than steps,
+ * that position is known only once the run has reached it.
+ */
 export function listFreezeMarks(
   chart: Chart,
   config: RunConfig,
   metrics: MetricsStore,
   axis: XAxis,
 ): FreezeMark[] {
-  const step = chart.marksFreeze ? findFreezeStep(config) : null
+  const step = chart.marksBatchNormFreeze ? findFreezeStep(config) : null
   if (step === null) return []
   if (axis === 'steps') return [{ x: step }]
-  return metrics.maxStep >= step ? [{ x: xOfStep(metrics, axis, step) }] : []
+  return metrics.maxStep >= step ? [{ x: locateStep(metrics, axis, step) }] : []
 }
 
-const { lines } = chartTexts
+const { lines: lineNames } = chartTexts
 
-export const mean: ChartLine = {
+export const meanLine: ChartLine = {
   key: 'mean',
-  name: lines.mean,
+  name: lineNames.mean,
   rank: null,
   color: 'var(--mean)',
   width: 2,
 }
-const worst: ChartLine = {
+const worstLine: ChartLine = {
   key: 'worst',
-  name: lines.worst,
+  name: lineNames.worst,
   rank: null,
   color: 'var(--mean)',
   width: 1.5,
   dash: '1.5 3',
 }
-// Without dashes, which belong to earlier runs. Several of those are blue, too.
-const averaged: ChartLine = {
+// The line of the averaged model is solid. Dashes are what distinguishes the lines of earlier runs,
+// several of which are blue as well.
+const averagedModelLine: ChartLine = {
   key: 'averaged',
-  name: lines.averaged,
+  name: lineNames.averaged,
   rank: null,
   color: 'var(--accent)',
   width: 3,
@@ -135,12 +152,14 @@ const averaged: ChartLine = {
   hasInterval: true,
 }
 
-/** The lines over all workers in charts of test results. A single worker has none. */
-export const overall = (workers: readonly ChartLine[]): ChartLine[] =>
-  workers.length > 1 ? [worst, mean, averaged] : []
+/** Returns the lines of the worst, mean and averaged model. A run with one worker has none. */
+export const listAggregateLines = (workers: readonly ChartLine[]): ChartLine[] =>
+  workers.length > 1 ? [worstLine, meanLine, averagedModelLine] : []
 
-/** The lines of the workers, by rank. */
-export const workerLines = (names: readonly string[]): ChartLine[] =>
+/**
+ * Creates a line for each worker from the workers' names, which are in the order of their ranks.
+ */
+export const createWorkerLines = (names: readonly string[]): ChartLine[] =>
   names.map((name, rank) => ({
     key: workerKey(rank),
     name,

@@ -1,41 +1,52 @@
+/*
+ * The chart of the consensus distance: the root mean square distance of the local models from their
+ * mean. It is measured exactly at evaluations, and estimated between them from sketches, which are
+ * small random projections of the models.
+ */
+
 import { findPartnerKind } from '../../../engine/index.ts'
 import { formatNumber, formatPlace } from '../../base/format.ts'
 import { averagesWithAll } from '../cluster-view.ts'
-import { isAgreement, latestResult } from '../metrics/latest.ts'
+import { findLatestResult, isExactConsensus } from '../metrics/latest.ts'
 import type { Chart } from './chart.ts'
-import { type ChartRow, sharedRows, sketchRows } from './rows.ts'
+import { buildSharedValueRows, buildSketchRows, type ChartRow } from './rows.ts'
 
-/** How far the models are from each other. */
-export const consensus: Chart = {
+export const consensusChart: Chart = {
   name: 'consensus',
-  aboutWorkers: true,
+  comparesWorkers: true,
   title: 'Consensus distance',
   unit: 'log axis',
   help: 'How far the workers’ models are from their mean. Different data pull them apart; gossip brings them back together. It is exact at evaluations, which usually follow a round, and estimated from sketches before rounds.',
   format: formatNumber,
   formatTick: (value) =>
     (value > 0 && value < 1e-3) || value >= 1e4 ? value.toExponential() : formatPlace(value),
-  log: true,
-  follows: 'sketches',
-  rows: (metrics, axis) => {
-    // 0 where the models differ only by rounding. If they always do, there is nothing to draw.
-    const byStep = new Map<number, ChartRow>()
-    for (const { x, step, sketchedDistance = 0 } of sketchRows(metrics, axis))
-      if (!isAgreement(sketchedDistance)) byStep.set(step, { x, step, sketchedDistance })
-    const evaluated = sharedRows(metrics, axis, 'consensusDistance', 'distance').filter(
-      ({ step }) => step > 0,
-    )
-    const differ = byStep.size > 0 || evaluated.some(({ distance }) => !isAgreement(distance))
-    for (const { x, step, distance } of evaluated)
-      byStep.set(step, {
-        ...byStep.get(step),
+  logY: true,
+  redrawsOn: 'sketches',
+  buildRows: (metrics, axis) => {
+    const rowsByStep = new Map<number, ChartRow>()
+    for (const { x, step, sketchedDistance = 0 } of buildSketchRows(metrics, axis))
+      if (!isExactConsensus(sketchedDistance)) rowsByStep.set(step, { x, step, sketchedDistance })
+    const evaluationRows = buildSharedValueRows(
+      metrics,
+      axis,
+      'consensusDistance',
+      'distance',
+    ).filter(({ step }) => step > 0)
+    const doModelsDiffer =
+      rowsByStep.size > 0 || evaluationRows.some(({ distance }) => !isExactConsensus(distance))
+    for (const { x, step, distance } of evaluationRows) {
+      // A distance that is only rounding error is drawn as 0. If all are, nothing is drawn.
+      const drawnDistance = isExactConsensus(distance) ? 0 : distance
+      rowsByStep.set(step, {
+        ...rowsByStep.get(step),
         x,
         step,
-        distance: differ ? (isAgreement(distance) ? 0 : distance) : undefined,
+        distance: doModelsDiffer ? drawnDistance : undefined,
       })
-    return [...byStep.values()].sort((a, b) => a.step - b.step)
+    }
+    return [...rowsByStep.values()].sort((a, b) => a.step - b.step)
   },
-  lines: () => [
+  listLines: () => [
     {
       key: 'sketchedDistance',
       name: 'before a round',
@@ -53,11 +64,15 @@ export const consensus: Chart = {
       sparse: true,
     },
   ],
-  summary: 'distance',
-  whyEmpty: ({ workers, config }, metrics) => {
+  summaryKey: 'distance',
+  explainEmpty: ({ workers, config }, metrics) => {
     if (workers.length === 1) return 'A single worker has no one to differ from'
-    if (!latestResult(metrics)?.step) return null
-    if (metrics.ranked().every(({ evaluations }) => evaluations.lastWith('consensusDistance') < 0))
+    if (!findLatestResult(metrics)?.step) return null
+    if (
+      metrics
+        .listWorkers()
+        .every(({ evaluations }) => evaluations.findLastRowWith('consensusDistance') < 0)
+    )
       return 'Measured once training has sent enough to afford it, and at the end'
     if (!averagesWithAll(config)) return 'The models are equal so far.'
     return findPartnerKind(config) === 'neighbors'

@@ -1,43 +1,56 @@
 import type { Task } from '../../../engine/index.ts'
-import { accuracy, averagedAccuracy, personalizedAccuracy, rSquared, testBits } from './accuracy.ts'
-import { angles } from './angles.ts'
-import { bytes } from './bytes.ts'
+import {
+  accuracyChart,
+  averagedAccuracyChart,
+  personalizedAccuracyChart,
+  rSquaredChart,
+  testBitsChart,
+} from './accuracy.ts'
+import { gradientAnglesChart } from './angles.ts'
+import { communicationChart } from './bytes.ts'
 import type { Chart } from './chart.ts'
-import { clients } from './clients.ts'
-import { consensus } from './consensus.ts'
-import { loss, squaredError, trainingBits } from './loss.ts'
-import { price, priceInBits, priceInRSquared } from './price.ts'
+import { clientAccuracyChart } from './clients.ts'
+import { consensusChart } from './consensus.ts'
+import { squaredErrorChart, trainingBitsChart, trainingLossChart } from './loss.ts'
+import { accuracyByUploadChart, bitsByUploadChart, rSquaredByUploadChart } from './upload-cost.ts'
 
 /** The charts of the dashboard, in their order. Reports, exports and comparisons have the same. */
 const charts: readonly Chart[] = [
-  accuracy,
-  personalizedAccuracy,
-  rSquared,
-  testBits,
-  price,
-  priceInRSquared,
-  priceInBits,
-  clients,
-  loss,
-  squaredError,
-  trainingBits,
-  consensus,
-  angles,
-  bytes,
+  accuracyChart,
+  personalizedAccuracyChart,
+  rSquaredChart,
+  testBitsChart,
+  accuracyByUploadChart,
+  rSquaredByUploadChart,
+  bitsByUploadChart,
+  clientAccuracyChart,
+  trainingLossChart,
+  squaredErrorChart,
+  trainingBitsChart,
+  consensusChart,
+  gradientAnglesChart,
+  communicationChart,
 ]
 
-/** The charts of a task, of runs with many clients, and of those with personalization. */
-export const chartsFor = (task: Task, hasMany = false, isPersonal = false): readonly Chart[] =>
-  charts
-    .filter((chart) => isPersonal || chart !== personalizedAccuracy)
-    .filter(
-      ({ of, aboutWorkers }) =>
-        !(aboutWorkers && hasMany) &&
-        (of === undefined || (of === 'clients' ? hasMany : of === task)),
-    )
+/**
+ * Lists the charts of a run.
+ * @param isCrossDevice whether the run samples from many clients
+ * @param isPersonalized whether to include the chart of personalized accuracy
+ */
+export const listCharts = (
+  task: Task,
+  isCrossDevice = false,
+  isPersonalized = false,
+): readonly Chart[] =>
+  charts.filter((chart) => {
+    if (chart === personalizedAccuracyChart && !isPersonalized) return false
+    if (chart.comparesWorkers && isCrossDevice) return false
+    if (chart.appliesTo === 'clients') return isCrossDevice
+    return chart.appliesTo === undefined || chart.appliesTo === task
+  })
 
-/** The charts that a lesson or an embedded page can ask for by name. */
-export const namedChartsFor = (task: Task, hasMany = false): readonly Chart[] => [
-  ...chartsFor(task, hasMany, !hasMany),
-  ...(task === averagedAccuracy.of ? [averagedAccuracy] : []),
+/** Lists the charts that a lesson or an embedded page can ask for by name. */
+export const listEmbeddableCharts = (task: Task, isCrossDevice = false): readonly Chart[] => [
+  ...listCharts(task, isCrossDevice, !isCrossDevice),
+  ...(task === averagedAccuracyChart.appliesTo ? [averagedAccuracyChart] : []),
 ]

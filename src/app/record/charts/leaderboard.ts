@@ -4,8 +4,8 @@ import { findAlgorithm, type RunConfig, usesBackbone } from '../../../engine/ind
 import type { ReferencePoint } from './drawing/props.ts'
 
 /**
- * These settings make the leaderboard's task. Bytes and accuracy of another one cannot be compared
- * with its entries.
+ * The settings that define the leaderboard's task. A run that differs in one of them cannot be
+ * compared with the entries.
  */
 const TASK_FIELDS = [
   'dataset',
@@ -17,29 +17,29 @@ const TASK_FIELDS = [
   'startFrom',
 ] as const
 
-type Entry = Pick<RunConfig, 'algorithm' | (typeof TASK_FIELDS)[number]>
-const configs = import.meta.glob<Entry>('../../../../records/*.json', {
+type EntryConfig = Pick<RunConfig, 'algorithm' | (typeof TASK_FIELDS)[number]>
+const configsByFile = import.meta.glob<EntryConfig>('../../../../records/*.json', {
   eager: true,
   import: 'config',
 })
-const results = import.meta.glob<{ bytes: number; accuracy: number }>(
+const resultsByFile = import.meta.glob<{ bytes: number; accuracy: number }>(
   '../../../../records/*.json',
   { eager: true, import: 'result' },
 )
 
 /**
- * The entries that have the task of a run, fewest bytes first. Like the chart, they count the bytes
- * of one worker.
+ * Returns the entries with the same task as a run, fewest bytes first. As in the chart, `x` is the
+ * megabytes sent by one worker, and `y` is the accuracy in percent.
  */
-export const leaderboardFor = (run: RunConfig): ReferencePoint[] =>
-  Object.entries(configs)
+export const listLeaderboardPoints = (run: RunConfig): ReferencePoint[] =>
+  Object.entries(configsByFile)
     .filter(
       ([, entry]) =>
         TASK_FIELDS.every((field) => entry[field] === run[field]) && !usesBackbone(run),
     )
     .map(([file, { algorithm, workers }]) => ({
       name: findAlgorithm(algorithm)?.title ?? algorithm.id,
-      x: results[file].bytes / workers / 1e6,
-      y: 100 * results[file].accuracy,
+      x: resultsByFile[file].bytes / workers / 1e6,
+      y: 100 * resultsByFile[file].accuracy,
     }))
     .sort((a, b) => a.x - b.x)

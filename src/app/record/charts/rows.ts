@@ -1,29 +1,33 @@
+/*
+ * Turns the metrics of a run into the rows that charts draw. A row holds the values of all lines at
+ * one position of the x axis. Long runs are downsampled, and lines can be smoothed.
+ */
+
 import { wilsonInterval } from '../../../cluster/index.ts'
 import { meanOf } from '../../../engine/index.ts'
-import { largestTriangles } from '../metrics/downsample.ts'
-import { evaluatedSteps, sketchedStepsOf } from '../metrics/latest.ts'
+import { downsampleLine } from '../metrics/downsample.ts'
+import { listCompleteSketchedSteps, listEvaluatedSteps } from '../metrics/latest.ts'
 import type {
   EvaluationColumn,
   MetricsStore,
   StepColumn,
   WorkerMetrics,
 } from '../metrics/metrics-store.ts'
-import { type Smoothing, smoothedAt, smoothingWindows } from '../metrics/smoothing.ts'
+import { computeMovingAverage, type Smoothing, smoothingWindows } from '../metrics/smoothing.ts'
 
 /** The choices for the x axis of the charts. */
 export const xAxes = ['steps', 'epochs', 'megabytes', 'seconds'] as const
 export type XAxis = (typeof xAxes)[number]
 
-/** Most points of one line: about one per pixel of a chart. */
-export const MAX_POINTS = 320
+/** The maximum number of points of one line: about one per pixel of a chart. */
+export const MAX_POINTS_PER_LINE = 320
 /**
- * Most points of all lines of a chart together. More would block the page for too long while it
- * draws.
+ * The maximum for all lines of a chart together. Drawing more would block the page for too long.
  */
-const MAX_POINTS_TOGETHER = 4_000
+const MAX_POINTS_PER_CHART = 4_000
 
-const pointsPerLine = (lines: number) =>
-  Math.min(MAX_POINTS, Math.floor(MAX_POINTS_TOGETHER / Math.max(1, lines)))
+const limitPointsPerLine = (lineCount: number) =>
+  Math.min(MAX_POINTS_PER_LINE, Math.floor(MAX_POINTS_PER_CHART / Math.max(1, lineCount)))
 
 /**
  * All lines at one position of the x axis: `step`, `x` (mean over the workers), `w0`, `w1`, ... and
@@ -34,27 +38,27 @@ export type ChartRow = { x: number; step: number } & Record<string, number | und
 
 export const workerKey = (rank: number) => `w${rank}`
 
-/** Key of the measured value in the row of a smoothed one. */
+/** Returns the key under which a row keeps the raw value of a smoothed line. */
 export const rawKey = (key: string) => `raw ${key}`
 
 /**
- * Keys of the worst and the best run in the row of their mean, of the ends of a confidence
- * interval, or of the edges of a layer.
+ * `lowKey` and `highKey` return the keys of the two edges of a band around a line: the worst and
+ * best seed, the ends of a confidence interval, or the edges of a stacked layer.
  */
 export const lowKey = (key: string) => `low ${key}`
 export const highKey = (key: string) => `high ${key}`
 
-/** What the workers report at each step: the sum of these columns, times `factor`. */
-interface StepValue {
+/** Selects a value of each step: the sum of these columns, times `factor`. */
+interface StepValueSource {
   columns: readonly StepColumn[]
   factor?: number
 }
 
 /**
- * Where a step lies on an axis. One that this page has not kept lies where the last one before it
- * does.
+ * Returns the position of a step on an x axis. A step that this page has not stored gets the
+ * position of the last stored step before it.
  */
-export function xOfStep(metrics: MetricsStore, axis: XAxis, step: number): number {
+export function locateStep(metrics: MetricsStore, axis: XAxis, step: number): number {
   if (axis === 'steps') return step
   const means = metrics.stepMeans()
   let row = Math.min(step, means.length) - 1
@@ -65,53 +69,58 @@ export function xOfStep(metrics: MetricsStore, axis: XAxis, step: number): numbe
     : means.mean(row, axis === 'epochs' ? 'epoch' : 'seconds')
 }
 
-/** How far the workers disagree, by their sketches. */
-export const sketchRows = (metrics: MetricsStore, axis: XAxis): ChartRow[] =>
-  sketchedStepsOf(metrics).map(({ step, gradientAngle, directionAngle, sketchedDistance }) => ({
-    x: xOfStep(metrics, axis, step),
-    step,
-    gradientAngle: gradientAngle ?? undefined,
-    directionAngle: directionAngle ?? undefined,
-    sketchedDistance,
-  }))
+/**
+ * Builds rows with the angles and distances between workers, as estimated from their sketches
+ * (small random projections of their vectors).
+ */
+export const buildSketchRows = (metrics: MetricsStore, axis: XAxis): ChartRow[] =>
+  listCompleteSketchedSteps(metrics).map(
+    ({ step, gradientAngle, directionAngle, sketchedDistance }) => ({
+      x: locateStep(metrics, axis, step),
+      step,
+      gradientAngle: gradientAngle ?? undefined,
+      directionAngle: directionAngle ?? undefined,
+      sketchedDistance,
+    }),
+  )
 
-/** The steps that are drawn: those that keep the shape of the mean loss. */
+/** Chooses the steps to draw, by downsampling the curve of the mean loss. */
 export function listDrawnSteps(metrics: MetricsStore): number[] {
   const means = metrics.stepMeans()
   const steps: number[] = []
   for (let row = 0; row < means.length; row++) if (means.count(row) > 0) steps.push(row + 1)
   const losses = steps.map((step) => means.mean(step - 1, 'loss'))
-  const chosen = largestTriangles(steps, losses, pointsPerLine(metrics.workers.size))
-  return chosen.map((index) => steps[index])
+  const keptIndices = downsampleLine(steps, losses, limitPointsPerLine(metrics.workers.size))
+  return keptIndices.map((index) => steps[index])
 }
 
 /**
- * What each worker reports at each step, and the mean over the workers as `mean`. Smoothed rows
- * also contain the measured values.
+ * Builds rows with a value that each worker reports at each step, and its `mean` over the workers.
+ * Smoothed rows also contain the raw values.
  */
-export function stepRows(
+export function buildStepRows(
   metrics: MetricsStore,
   axis: XAxis,
   smoothing: Smoothing,
-  { columns, factor = 1 }: StepValue,
+  { columns, factor = 1 }: StepValueSource,
 ): ChartRow[] {
-  const workers = metrics.ranked()
-  const valueAt = ({ steps }: WorkerMetrics, row: number) =>
+  const workers = metrics.listWorkers()
+  const readValue = ({ steps }: WorkerMetrics, row: number) =>
     factor * columns.reduce((sum, column) => sum + steps.at(row, column), 0)
   const rows = listDrawnSteps(metrics).map((step) =>
-    rowOf(xOfStep(metrics, axis, step), step, workers, (worker) => {
-      const workerRow = worker.steps.find('step', step)
-      return workerRow < 0 ? undefined : valueAt(worker, workerRow)
+    buildRow(locateStep(metrics, axis, step), step, workers, (worker) => {
+      const workerRow = worker.steps.findRow('step', step)
+      return workerRow < 0 ? undefined : readValue(worker, workerRow)
     }),
   )
   if (smoothing === 'off') return rows
-  const window = smoothingWindows.steps[smoothing]
+  const windowSize = smoothingWindows.steps[smoothing]
   const keys = workers.map((worker) => {
     const key = workerKey(worker.rank)
     const values = Float64Array.from({ length: worker.steps.length }, (_, row) =>
-      valueAt(worker, row),
+      readValue(worker, row),
     )
-    smoothLine(rows, key, values, ({ step }) => worker.steps.find('step', step), window)
+    smoothLine(rows, key, values, ({ step }) => worker.steps.findRow('step', step), windowSize)
     return key
   })
   for (const row of rows) {
@@ -123,133 +132,146 @@ export function stepRows(
 }
 
 /**
- * Smooths one line of the rows, using all its `values`, also those between the rows.
- * @param placeOf index of a row's value in `values`
+ * Smooths one line in place, using all its `values`, including those that downsampling has dropped.
+ * @param findValueIndex returns the index of a row's value in `values`
  */
 function smoothLine(
   rows: ChartRow[],
   key: string,
   values: ArrayLike<number>,
-  placeOf: (row: ChartRow) => number,
-  window: number,
+  findValueIndex: (row: ChartRow) => number,
+  windowSize: number,
 ): void {
-  const own = rows.filter((row) => row[key] !== undefined)
-  const smoothed = smoothedAt(values, own.map(placeOf), window)
-  own.forEach((row, i) => {
+  const rowsWithValue = rows.filter((row) => row[key] !== undefined)
+  const smoothedValues = computeMovingAverage(values, rowsWithValue.map(findValueIndex), windowSize)
+  rowsWithValue.forEach((row, i) => {
     row[rawKey(key)] = row[key]
-    row[key] = smoothed[i]
+    row[key] = smoothedValues[i]
   })
 }
 
-/** The results of an evaluation that a chart shows. */
-interface Result {
-  own: EvaluationColumn
-  averaged?: EvaluationColumn
+/** Selects the results of an evaluation that a chart shows. */
+interface ResultSource {
+  /** the column with the result of each worker's local model */
+  localColumn: EvaluationColumn
+  /** the column with the result of the averaged model */
+  averagedColumn?: EvaluationColumn
+  /** converts the values to the chart's unit */
   factor: number
-  worst(values: number[]): number
+  pickWorst(values: number[]): number
 }
 
 /**
- * Test results of each worker, as `mean` and `worst` over the workers, and of the `averaged` model.
- * Smoothed rows also contain the measured values.
+ * Builds rows with the test result of each worker, their `mean` and `worst`, and the result of the
+ * `averaged` model. Smoothed rows also contain the raw values.
  */
-export function resultRows(
+export function buildResultRows(
   metrics: MetricsStore,
   axis: XAxis,
   smoothing: Smoothing,
-  { own, averaged, factor, worst }: Result,
+  { localColumn, averagedColumn, factor, pickWorst }: ResultSource,
 ): ChartRow[] {
-  const lines = metrics.ranked().map(({ rank }) => workerKey(rank))
-  const rowAt = (step: number): ChartRow => {
-    const row = evaluationRow(metrics, axis, own, step, factor)
-    const common = averaged && shared(metrics, step, averaged)
+  const workerKeys = metrics.listWorkers().map(({ rank }) => workerKey(rank))
+  const buildRowAt = (step: number): ChartRow => {
+    const row = buildEvaluationRow(metrics, axis, localColumn, step, factor)
+    const averagedResult = averagedColumn && readSharedValue(metrics, step, averagedColumn)
     // Before the first step, every worker has the averaged model. Their results differ only because
     // each is tested on a few examples of its own.
-    if (step === 0 && common !== undefined)
-      for (const key of [...lines, 'mean']) row[key] = common * factor
-    const examples = averaged === 'averagedAccuracy' && shared(metrics, step, 'averagedExamples')
-    if (examples && common !== undefined)
-      [row[lowKey('averaged')], row[highKey('averaged')]] = wilsonInterval(
-        common * examples,
-        examples,
-      ).map((end) => end * factor)
+    if (step === 0 && averagedResult !== undefined)
+      for (const key of [...workerKeys, 'mean']) row[key] = averagedResult * factor
+    const testedExamples =
+      averagedColumn === 'averagedAccuracy' && readSharedValue(metrics, step, 'averagedExamples')
+    if (testedExamples && averagedResult !== undefined) {
+      const [low, high] = wilsonInterval(averagedResult * testedExamples, testedExamples)
+      row[lowKey('averaged')] = low * factor
+      row[highKey('averaged')] = high * factor
+    }
     return {
       ...row,
-      worst: worst(lines.flatMap((key) => row[key] ?? [])),
-      averaged: common === undefined ? undefined : common * factor,
+      worst: pickWorst(workerKeys.flatMap((key) => row[key] ?? [])),
+      averaged: averagedResult === undefined ? undefined : averagedResult * factor,
     }
   }
-  const rows = drawnSteps(metrics, own).map(rowAt)
+  const rows = listDrawnEvaluationSteps(metrics, localColumn).map(buildRowAt)
   if (smoothing === 'off') return rows
-  const all = evaluatedSteps(metrics.ranked()).map(rowAt)
-  const placeOfStep = new Map(all.map(({ step }, place) => [step, place]))
-  for (const key of [...lines, 'mean', 'worst', 'averaged']) {
-    const values = all.map((row) => row[key] ?? Number.NaN)
+  const allRows = listEvaluatedSteps(metrics.listWorkers()).map(buildRowAt)
+  const indexByStep = new Map(allRows.map(({ step }, index) => [step, index]))
+  for (const key of [...workerKeys, 'mean', 'worst', 'averaged']) {
+    const values = allRows.map((row) => row[key] ?? Number.NaN)
     smoothLine(
       rows,
       key,
       values,
-      ({ step }) => placeOfStep.get(step) ?? Number.NaN,
+      ({ step }) => indexByStep.get(step) ?? Number.NaN,
       smoothingWindows.evaluations[smoothing],
     )
   }
   return rows
 }
 
-/** What each worker reports at each evaluation. Where it was not measured, there is no value. */
-const evaluationRows = (metrics: MetricsStore, axis: XAxis, column: EvaluationColumn): ChartRow[] =>
-  drawnSteps(metrics, column).map((step) => evaluationRow(metrics, axis, column, step))
+/** Builds a row for each drawn evaluation. Values that were not measured are absent. */
+const buildEvaluationRows = (
+  metrics: MetricsStore,
+  axis: XAxis,
+  column: EvaluationColumn,
+): ChartRow[] =>
+  listDrawnEvaluationSteps(metrics, column).map((step) =>
+    buildEvaluationRow(metrics, axis, column, step),
+  )
 
 /**
- * A number that all workers report alike, as `key`. Evaluations that have not measured it are left
- * out.
+ * Builds rows with a value that is the same for all workers, stored under `key`. Evaluations that
+ * have not measured it are left out.
  */
-export const sharedRows = <Key extends string>(
+export const buildSharedValueRows = <Key extends string>(
   metrics: MetricsStore,
   axis: XAxis,
   column: EvaluationColumn,
   key: Key,
 ) =>
-  evaluationRows(metrics, axis, 'accuracy').flatMap(({ x, step }) => {
-    const value = shared(metrics, step, column)
+  buildEvaluationRows(metrics, axis, 'accuracy').flatMap(({ x, step }) => {
+    const value = readSharedValue(metrics, step, column)
     return value === undefined
       ? []
       : [{ x, step, [key]: value } as Record<'x' | 'step' | Key, number>]
   })
 
-/** What the workers report at the evaluation after this step. */
-function evaluationRow(
+/** Builds the row of the evaluation after this step. */
+function buildEvaluationRow(
   metrics: MetricsStore,
   axis: XAxis,
   column: EvaluationColumn,
   step: number,
   factor = 1,
 ): ChartRow {
-  const workers = metrics.ranked().filter(({ evaluations }) => evaluations.find('step', step) >= 0)
-  const places = workers.map((worker) =>
-    xOfEvaluation(worker, worker.evaluations.find('step', step), axis),
+  const workers = metrics
+    .listWorkers()
+    .filter(({ evaluations }) => evaluations.findRow('step', step) >= 0)
+  const xPositions = workers.map((worker) =>
+    locateEvaluation(worker, worker.evaluations.findRow('step', step), axis),
   )
-  return rowOf(
-    meanOf(places),
+  return buildRow(
+    meanOf(xPositions),
     step,
     workers,
-    ({ evaluations }) => evaluations.at(evaluations.find('step', step), column) * factor,
+    ({ evaluations }) => evaluations.at(evaluations.findRow('step', step), column) * factor,
   )
 }
 
 /**
- * The evaluations that are drawn, which are the same for every x axis: the mean over the workers
- * keeps its shape.
+ * Chooses the evaluations to draw, by downsampling the mean of `column` over the workers. The
+ * choice is the same for every x axis.
  */
-function drawnSteps(metrics: MetricsStore, column: EvaluationColumn): number[] {
+function listDrawnEvaluationSteps(metrics: MetricsStore, column: EvaluationColumn): number[] {
   const workers = [...metrics.workers.values()]
-  const steps = evaluatedSteps(workers)
-  const most = pointsPerLine(workers.length)
-  if (steps.length <= most) return steps
+  const steps = listEvaluatedSteps(workers)
+  const maxPoints = limitPointsPerLine(workers.length)
+  if (steps.length <= maxPoints) return steps
   const means = steps.map((step) => {
-    let [sum, count] = [0, 0]
+    let sum = 0
+    let count = 0
     for (const { evaluations } of workers) {
-      const row = evaluations.find('step', step)
+      const row = evaluations.findRow('step', step)
       const value = row < 0 ? Number.NaN : evaluations.at(row, column)
       if (!Number.isFinite(value)) continue
       sum += value
@@ -257,19 +279,19 @@ function drawnSteps(metrics: MetricsStore, column: EvaluationColumn): number[] {
     }
     return sum / count
   })
-  return largestTriangles(steps, means, most).map((index) => steps[index])
+  return downsampleLine(steps, means, maxPoints).map((index) => steps[index])
 }
 
-function rowOf(
+function buildRow(
   x: number,
   step: number,
   workers: WorkerMetrics[],
-  value: (worker: WorkerMetrics) => number | undefined,
+  readWorkerValue: (worker: WorkerMetrics) => number | undefined,
 ): ChartRow {
   const row: ChartRow = { x, step }
   const values: number[] = []
   for (const worker of workers) {
-    const y = value(worker)
+    const y = readWorkerValue(worker)
     if (y === undefined || !Number.isFinite(y)) continue
     row[workerKey(worker.rank)] = y
     values.push(y)
@@ -278,7 +300,7 @@ function rowOf(
   return row
 }
 
-function xOfEvaluation({ evaluations }: WorkerMetrics, row: number, axis: XAxis): number {
+function locateEvaluation({ evaluations }: WorkerMetrics, row: number, axis: XAxis): number {
   switch (axis) {
     case 'steps':
       return evaluations.at(row, 'step')
@@ -295,15 +317,19 @@ function xOfEvaluation({ evaluations }: WorkerMetrics, row: number, axis: XAxis)
 }
 
 /**
- * A number that is the same for every worker, from the first that has reported it; undefined if it
- * was not measured.
+ * Reads a value that is the same for all workers, from the first one that has this evaluation.
+ * Returns undefined if the value was not measured.
  */
-function shared(metrics: MetricsStore, step: number, column: EvaluationColumn): number | undefined {
+function readSharedValue(
+  metrics: MetricsStore,
+  step: number,
+  column: EvaluationColumn,
+): number | undefined {
   for (const { evaluations } of metrics.workers.values()) {
-    const row = evaluations.find('step', step)
-    if (row >= 0) return known(evaluations.at(row, column))
+    const row = evaluations.findRow('step', step)
+    if (row >= 0) return undefinedIfNaN(evaluations.at(row, column))
   }
   return undefined
 }
 
-const known = (value: number) => (Number.isNaN(value) ? undefined : value)
+const undefinedIfNaN = (value: number) => (Number.isNaN(value) ? undefined : value)

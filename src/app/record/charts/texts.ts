@@ -1,3 +1,7 @@
+/*
+ * The texts that users see in and around the charts of a run.
+ */
+
 import {
   isChanging,
   type Nouns,
@@ -11,13 +15,13 @@ import type { XAxis } from './rows.ts'
 export const chartTexts = {
   numbers: 'Latest numbers',
   empty: 'No data yet: press Start',
-  emptySteered: 'Your teacher will start the run',
+  emptyInLockedRoom: 'Your teacher will start the run',
   intro: ({ data }: Nouns) =>
     `Every worker trains the same network on its own ${data}, and then they average what they have learned.`,
   emptyPreparing: (counted: StepOrRound) => `Getting ready. Data appears with the first ${counted}`,
-  emptyEvaluation: (at: string) => `Next evaluation after ${at}`,
-  emptyOver: 'This run ended before there was any data',
-  emptyAtEnd: 'Evaluated once, at the end of the run',
+  emptyEvaluation: (stepText: string) => `Next evaluation after ${stepText}`,
+  emptyAfterEnd: 'This run ended before there was any data',
+  emptyUntilEnd: 'Evaluated once, at the end of the run',
   readValues: (chart: string) =>
     `${chart}: use the arrow keys to read the values, plus to zoom in, and minus to see all`,
   freeze: {
@@ -27,11 +31,11 @@ export const chartTexts = {
   },
   zoomHelp: 'Drag over the plot to zoom.',
   zoomOut: 'Reset zoom',
-  fill: (chart: string) => `Fill the window with “${chart}”`,
+  fillWindow: (chart: string) => `Fill the window with “${chart}”`,
   sentByClients: 'Clients would send',
   numbersHelp: 'From the last evaluation. The averaged model is the mean of all workers’ models.',
-  /** instead of the above in runs that learn from text */
-  ofText: {
+  /** units for runs that train a language model */
+  languageModel: {
     unit: 'bits a character',
     bits: (bits: string) => `${bits} bits`,
   },
@@ -61,9 +65,9 @@ export const chartTexts = {
     help: 'One line for each earlier run and for each run that you compare under Runs, up to six: the accuracy of the averaged model, and means over workers. Each run is named after what was different, and its letter marks its lines.',
     full: 'You can compare up to six runs. Remove one first.',
     fullFor: (name: string) => `You can compare up to six runs. Remove one to add “${name}”.`,
-    madeRoom: (letter: string, name: string) =>
+    evicted: (letter: string, name: string) =>
       `You can compare up to six runs, so “${name}” (line ${letter}) made room for the previous one.`,
-    noRoom: (name: string) =>
+    notAdded: (name: string) =>
       `“${name}” is not in the charts, because you are already comparing six runs. Remove one under Runs to add it.`,
     remove: (name: string) => `Remove “${name}” from the charts`,
     clear: 'Clear',
@@ -73,13 +77,13 @@ export const chartTexts = {
     switch: { true: 'on', false: 'off' },
   },
   epsilon: (unit: string) => `Privacy loss per ${unit} (ε)`,
-  agreement: '0, within rounding',
+  exactConsensus: '0, within rounding',
   spectralGap: 'spectral gap',
-  /** of links that change from round to round */
+  /** replaces the spectral gap for a time-varying topology */
   meanGap: 'mean gap',
-  /** of a run that has lost workers since */
+  /** for a run that has lost workers since its gap was computed */
   atStart: (gap: string) => `${gap} at the start`,
-  /** what each worker has sent, by what the vectors hold */
+  /** the names of the kinds of bytes that a worker sends */
   sentParts: {
     model: 'models',
     momentum: 'momentum',
@@ -106,7 +110,7 @@ export const chartTexts = {
     },
     rate: 'upload',
   },
-  /** how good the models are at the last evaluation */
+  /** the labels of the results of the last evaluation */
   results: {
     classification: {
       averaged: 'Accuracy of averaged model',
@@ -127,8 +131,11 @@ export const chartTexts = {
   ofThis: 'of this',
 } as const
 
-/** The gap is computed once, for those who began. */
-export function spectralGapName({ config, workers }: Pick<ShownRun, 'config' | 'workers'>): string {
+/** Returns the label of a run's spectral gap, which is computed once, for the initial workers. */
+export function getSpectralGapLabel({
+  config,
+  workers,
+}: Pick<ShownRun, 'config' | 'workers'>): string {
   const name = isChanging(config.topology) ? chartTexts.meanGap : chartTexts.spectralGap
   return workers.some(({ lost }) => lost) ? chartTexts.atStart(name) : name
 }

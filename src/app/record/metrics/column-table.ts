@@ -1,3 +1,10 @@
+/*
+ * The storage behind the metrics of a run. A long run has hundreds of thousands of steps, which
+ * take far less memory as columns of numbers than as one object for each step.
+ */
+
+type PartialRow<Name extends string> = Partial<Record<Name, number | null>>
+
 /** A table of numbers, stored by column in typed arrays that double when they are full. */
 export class ColumnTable<Name extends string> {
   private columns: Record<Name, Float64Array>
@@ -10,16 +17,20 @@ export class ColumnTable<Name extends string> {
     ) as Record<Name, Float64Array>
   }
 
-  /** Appends a row. Null becomes NaN, because JSON turns numbers that are not finite into null. */
-  push<Part extends Name = never>(
-    row: Record<Exclude<Name, Part>, number | null>,
-    rest?: Record<Part, number | null>,
+  /**
+   * Appends a row, whose values may be split between two objects. Null is stored as NaN, because
+   * JSON turns numbers that are not finite into null.
+   */
+  push<RestName extends Name = never>(
+    row: Record<Exclude<Name, RestName>, number | null>,
+    restOfRow?: Record<RestName, number | null>,
   ): void {
     if (this.length === this.capacity) this.grow()
-    // Joining both parts into one object first would take most of the time.
-    const [first, second = first] = [row, rest] as Partial<Record<Name, number | null>>[]
+    // Merging the two objects first would take most of the time of this method.
+    const values = row as PartialRow<Name>
+    const moreValues = (restOfRow ?? row) as PartialRow<Name>
     for (const name of this.names)
-      this.columns[name][this.length] = first[name] ?? second[name] ?? Number.NaN
+      this.columns[name][this.length] = values[name] ?? moreValues[name] ?? Number.NaN
     this.length++
   }
 
@@ -27,7 +38,10 @@ export class ColumnTable<Name extends string> {
     return this.columns[name][row]
   }
 
-  /** The values of a column. Use them at once: when the table grows, it moves to other arrays. */
+  /**
+   * Returns a view of a column. Use it at once, because the table moves to new arrays when it
+   * grows.
+   */
   column(name: Name): Float64Array {
     return this.columns[name].subarray(0, this.length)
   }
@@ -36,17 +50,17 @@ export class ColumnTable<Name extends string> {
     this.columns[name][row] = value
   }
 
-  increase(row: number, name: Name, by: number): void {
-    this.columns[name][row] += by ?? Number.NaN
+  increase(row: number, name: Name, amount: number): void {
+    this.columns[name][row] += amount ?? Number.NaN
   }
 
-  /** The last value of a column; NaN in an empty table. */
+  /** Returns the last value of a column, or NaN if the table is empty. */
   last(name: Name): number {
     return this.length === 0 ? Number.NaN : this.columns[name][this.length - 1]
   }
 
-  /** Index of the last row that has a value in this column; -1 if none has. */
-  lastWith(name: Name): number {
+  /** Returns the index of the last row that is not NaN in this column, or -1 if there is none. */
+  findLastRowWith(name: Name): number {
     return this.column(name).findLastIndex((value) => !Number.isNaN(value))
   }
 
@@ -57,8 +71,10 @@ export class ColumnTable<Name extends string> {
     return row
   }
 
-  /** Index of the row that has `value` in an ascending column; -1 if there is none. */
-  find(name: Name, value: number): number {
+  /**
+   * Returns the index of the row that has `value` in an ascending column, or -1 if there is none.
+   */
+  findRow(name: Name, value: number): number {
     const column = this.columns[name]
     let low = 0
     let high = this.length - 1
@@ -71,8 +87,8 @@ export class ColumnTable<Name extends string> {
     return -1
   }
 
-  /** Removes all rows but these, which must be ascending. */
-  keep(rows: readonly number[]): void {
+  /** Removes all rows except those with these indices, which must be ascending. */
+  keepRows(rows: readonly number[]): void {
     for (const name of this.names) {
       const column = this.columns[name]
       for (let i = 0; i < rows.length; i++) column[i] = column[rows[i]]
@@ -81,37 +97,37 @@ export class ColumnTable<Name extends string> {
   }
 
   /** Copies the first rows into a new table. */
-  first(rows: number): ColumnTable<Name> {
-    return this.copied(rows, (to, from) => to.set(from.subarray(0, rows)))
+  copyFirstRows(rowCount: number): ColumnTable<Name> {
+    return this.createCopy(rowCount, (target, source) => target.set(source.subarray(0, rowCount)))
   }
 
-  /** Copies these rows into a new table. */
-  picked(rows: Uint32Array): ColumnTable<Name> {
-    return this.copied(rows.length, (to, from) => {
-      for (let i = 0; i < rows.length; i++) to[i] = from[rows[i]]
+  /** Copies the rows with these indices into a new table. */
+  copyRows(rows: Uint32Array): ColumnTable<Name> {
+    return this.createCopy(rows.length, (target, source) => {
+      for (let i = 0; i < rows.length; i++) target[i] = source[rows[i]]
     })
   }
 
-  private copied(
-    rows: number,
-    copy: (to: Float64Array, from: Float64Array) => void,
+  private createCopy(
+    rowCount: number,
+    copyColumn: (target: Float64Array, source: Float64Array) => void,
   ): ColumnTable<Name> {
-    const part = new ColumnTable(this.names)
-    part.length = rows
-    while (part.capacity < rows) part.capacity *= 2
+    const table = new ColumnTable(this.names)
+    table.length = rowCount
+    while (table.capacity < rowCount) table.capacity *= 2
     for (const name of this.names) {
-      part.columns[name] = new Float64Array(part.capacity)
-      copy(part.columns[name], this.columns[name])
+      table.columns[name] = new Float64Array(table.capacity)
+      copyColumn(table.columns[name], this.columns[name])
     }
-    return part
+    return table
   }
 
   private grow(): void {
     this.capacity *= 2
     for (const name of this.names) {
-      const wider = new Float64Array(this.capacity)
-      wider.set(this.columns[name])
-      this.columns[name] = wider
+      const grownColumn = new Float64Array(this.capacity)
+      grownColumn.set(this.columns[name])
+      this.columns[name] = grownColumn
     }
   }
 }

@@ -1,32 +1,39 @@
+/*
+ * Downsamples a line for drawing, with the algorithm Largest-Triangle-Three-Buckets (LTTB). From
+ * each bucket of points, it keeps the one that forms the largest triangle with the point kept
+ * before it and the mean of the next bucket. Source: Steinarsson, Downsampling Time Series for
+ * Visual Representation (2013), section 4.2.
+ */
+
 /**
  * Chooses the points to draw so that a line keeps its shape. Returns the ascending indices of at
- * most `limit` points, including the first and the last.
- * The method is “largest triangle three buckets”: from each bucket, it takes the point that forms
- * the largest triangle with the point chosen before it and the mean of the next bucket. Source:
- * Steinarsson, Downsampling Time Series for Visual Representation (2013), section 4.2.
+ * most `maxPoints` points, including the first and the last.
  */
-export function largestTriangles(
+export function downsampleLine(
   x: ArrayLike<number>,
   y: ArrayLike<number>,
-  limit: number,
+  maxPoints: number,
 ): number[] {
   const count = x.length
-  if (count <= limit) return Array.from({ length: count }, (_, i) => i)
-  if (limit < 3) return count === 0 ? [] : [0, count - 1].slice(0, limit)
-  const kept = [0]
-  const width = (count - 2) / (limit - 2)
-  const bucketStart = (bucket: number) => Math.min(count - 1, 1 + Math.floor(bucket * width))
-  for (let bucket = 0; bucket < limit - 2; bucket++) {
-    const start = bucketStart(bucket)
-    const end = bucketStart(bucket + 1)
-    const next = meanPoint(x, y, end, Math.max(end + 1, bucketStart(bucket + 2)))
-    kept.push(farthest(x, y, start, end, kept[kept.length - 1], next))
+  if (count <= maxPoints) return Array.from({ length: count }, (_, i) => i)
+  if (maxPoints < 3) return count === 0 ? [] : [0, count - 1].slice(0, maxPoints)
+  const keptIndices = [0]
+  const bucketSize = (count - 2) / (maxPoints - 2)
+  const findBucketStart = (bucket: number) =>
+    Math.min(count - 1, 1 + Math.floor(bucket * bucketSize))
+  for (let bucket = 0; bucket < maxPoints - 2; bucket++) {
+    const start = findBucketStart(bucket)
+    const end = findBucketStart(bucket + 1)
+    const nextMean = computeMeanPoint(x, y, end, Math.max(end + 1, findBucketStart(bucket + 2)))
+    keptIndices.push(
+      findLargestTriangle(x, y, start, end, keptIndices[keptIndices.length - 1], nextMean),
+    )
   }
-  kept.push(count - 1)
-  return kept
+  keptIndices.push(count - 1)
+  return keptIndices
 }
 
-function meanPoint(
+function computeMeanPoint(
   x: ArrayLike<number>,
   y: ArrayLike<number>,
   start: number,
@@ -36,33 +43,38 @@ function meanPoint(
   let sumY = 0
   for (let i = start; i < end; i++) {
     sumX += x[i]
-    sumY += finite(y[i])
+    sumY += zeroIfNotFinite(y[i])
   }
   return { x: sumX / (end - start), y: sumY / (end - start) }
 }
 
-function farthest(
+/**
+ * Returns the index from `start` to `end` (exclusive) whose point forms the largest triangle with
+ * the two given points.
+ */
+function findLargestTriangle(
   x: ArrayLike<number>,
   y: ArrayLike<number>,
   start: number,
   end: number,
-  before: number,
-  next: { x: number; y: number },
+  previousIndex: number,
+  nextMean: { x: number; y: number },
 ): number {
-  let best = start
+  let bestIndex = start
   let bestArea = -1
   for (let i = start; i < end; i++) {
     const area = Math.abs(
-      (x[before] - next.x) * (finite(y[i]) - finite(y[before])) -
-        (x[before] - x[i]) * (next.y - finite(y[before])),
+      (x[previousIndex] - nextMean.x) *
+        (zeroIfNotFinite(y[i]) - zeroIfNotFinite(y[previousIndex])) -
+        (x[previousIndex] - x[i]) * (nextMean.y - zeroIfNotFinite(y[previousIndex])),
     )
     if (area > bestArea) {
       bestArea = area
-      best = i
+      bestIndex = i
     }
   }
-  return best
+  return bestIndex
 }
 
-/** Gaps and overflows count as zero when points are chosen. They are still drawn as gaps. */
-const finite = (value: number) => (Number.isFinite(value) ? value : 0)
+/** Replaces NaN and infinity by zero, for choosing points only. They are still drawn as gaps. */
+const zeroIfNotFinite = (value: number) => (Number.isFinite(value) ? value : 0)

@@ -1,3 +1,8 @@
+/*
+ * Reads the most recent results of a run from its metrics: overall, by class, and from sketches. A
+ * sketch is a small random projection of a worker's model, gradient and update direction.
+ */
+
 import {
   type RunResult,
   runResult,
@@ -7,95 +12,110 @@ import {
 import { sum } from '../../../engine/index.ts'
 import type { MetricsStore, WorkerMetrics } from './metrics-store.ts'
 
-/** The result of a run so far; null before the first evaluation. */
-export function latestResult(metrics: MetricsStore): RunResult | null {
-  const evaluated = metrics.ranked().filter(({ evaluations }) => evaluations.length > 0)
-  const last = evaluated.map((worker) => worker.evaluationEventAt(worker.evaluations.length - 1))
-  const step = Math.max(...last.map((evaluation) => evaluation.step))
-  const worker = evaluated.find(({ evaluations }) => evaluations.last('step') === step)
-  const tested = worker?.evaluations.lastWith('averagedAccuracy') ?? -1
-  return runResult(last, tested < 0 ? undefined : worker?.evaluationEventAt(tested))
+/** Returns the result of the latest evaluation, or null before the first one. */
+export function findLatestResult(metrics: MetricsStore): RunResult | null {
+  const evaluatedWorkers = metrics.listWorkers().filter(({ evaluations }) => evaluations.length > 0)
+  const lastEvaluations = evaluatedWorkers.map((leadingWorker) =>
+    leadingWorker.evaluationEventAt(leadingWorker.evaluations.length - 1),
+  )
+  const step = Math.max(...lastEvaluations.map((evaluation) => evaluation.step))
+  const leadingWorker = evaluatedWorkers.find(
+    ({ evaluations }) => evaluations.last('step') === step,
+  )
+  const averagedModelRow = leadingWorker?.evaluations.findLastRowWith('averagedAccuracy') ?? -1
+  return runResult(
+    lastEvaluations,
+    averagedModelRow < 0 ? undefined : leadingWorker?.evaluationEventAt(averagedModelRow),
+  )
 }
 
 /**
- * Exact averaging leaves differences of about 1e-6 in single precision. Training never makes
- * differences this small.
+ * An all-reduce in float32 leaves differences of about 1e-6 between the models. Training never
+ * causes differences this small.
  */
-const ROUNDING = 1e-5
+const ROUNDING_TOLERANCE = 1e-5
 
-/** Whether models with this consensus distance are equal except for rounding. */
-export const isAgreement = (consensusDistance: number) => consensusDistance < ROUNDING
+/** Returns whether models with this consensus distance are equal except for rounding. */
+export const isExactConsensus = (consensusDistance: number) =>
+  consensusDistance < ROUNDING_TOLERANCE
 
 /**
- * The steps after which any of these workers was evaluated, ascending.
- * @param most only the last ones
+ * Returns the steps after which any of these workers was evaluated, in ascending order.
+ * @param maxCount limits the result to the last steps
  */
-export function evaluatedSteps(
+export function listEvaluatedSteps(
   workers: readonly WorkerMetrics[],
-  most = Number.POSITIVE_INFINITY,
+  maxCount = Number.POSITIVE_INFINITY,
 ): number[] {
   const steps = new Set<number>()
   for (const { evaluations } of workers)
-    for (const step of evaluations.column('step').slice(-most)) steps.add(step)
-  return [...steps].sort((a, b) => a - b).slice(-most)
+    for (const step of evaluations.column('step').slice(-maxCount)) steps.add(step)
+  return [...steps].sort((a, b) => a - b).slice(-maxCount)
 }
 
-/** Accuracies by class at the latest evaluation. */
-export interface LatestByClass {
+/** The per-class accuracies at the latest evaluation. */
+export interface LatestClassAccuracies {
   step: number
-  /** the workers that have reported it, by rank */
+  /** the workers that have reported this evaluation, sorted by rank */
   workers: { rank: number; accuracies: number[] }[]
-  /** null when the averaged model was not evaluated */
+  /** the accuracies of the averaged model; null if it was not evaluated */
   averaged: number[] | null
 }
 
-/** Null before the first evaluation of a trained model. */
-export function latestByClass(metrics: MetricsStore): LatestByClass | null {
-  const evaluated = metrics.ranked().filter(({ evaluations }) => evaluations.length > 0)
-  const step = Math.max(...evaluated.map(({ evaluations }) => evaluations.last('step')))
-  const latest = evaluated.filter(({ evaluations }) => evaluations.last('step') === step)
-  const last = latest.map(({ rank, byClass }) => ({ rank, ...byClass[byClass.length - 1] }))
-  if (last.length === 0 || step === 0) return null
+/**
+ * Returns null until a trained model has been evaluated. The evaluation at step 0 does not count.
+ */
+export function findLatestClassAccuracies(metrics: MetricsStore): LatestClassAccuracies | null {
+  const evaluatedWorkers = metrics.listWorkers().filter(({ evaluations }) => evaluations.length > 0)
+  const step = Math.max(...evaluatedWorkers.map(({ evaluations }) => evaluations.last('step')))
+  const reportingWorkers = evaluatedWorkers.filter(
+    ({ evaluations }) => evaluations.last('step') === step,
+  )
+  const reports = reportingWorkers.map(({ rank, classAccuracies: byClass }) => ({
+    rank,
+    ...byClass[byClass.length - 1],
+  }))
+  if (reports.length === 0 || step === 0) return null
   return {
     step,
-    workers: last.map(({ rank, classAccuracy }) => ({ rank, accuracies: classAccuracy })),
-    averaged: last[0].averagedClassAccuracy,
+    workers: reports.map(({ rank, classAccuracy }) => ({ rank, accuracies: classAccuracy })),
+    averaged: reports[0].averagedClassAccuracy,
   }
 }
 
-/** With fewer test images of a class, an accuracy on it is mostly chance. */
+/** With fewer test images of a class, the accuracy on that class is mostly noise. */
 export const MIN_CLASS_SUPPORT = 15
 
 /**
- * The latest accuracy of a worker's local model on one class. Undefined if it rests on too few
- * images, or if the model is untrained.
+ * Returns the latest accuracy of a worker's local model on one class. Returns undefined if too few
+ * images of the class were tested, or if the model is untrained.
  */
 export function findClassAccuracy(
   worker: WorkerMetrics | undefined,
   label: number,
 ): number | undefined {
-  const latest = worker?.byClass.at(-1)
-  if (!worker || !latest || worker.evaluations.last('step') === 0) return undefined
+  const report = worker?.classAccuracies.at(-1)
+  if (!worker || !report || worker.evaluations.last('step') === 0) return undefined
   // `classSupport` counts the test images of the averaged model, of which a local model gets only a
   // part.
-  const support = latest.classSupport ?? latest.classAccuracy.map(() => 1)
+  const support = report.classSupport ?? report.classAccuracy.map(() => 1)
   const examples = worker.evaluationEventAt(worker.evaluations.length - 1).examples
   // Older recordings do not say how many images were tested.
-  const isEnough = examples
+  const hasEnoughExamples = examples
     ? examples * support[label] >= MIN_CLASS_SUPPORT * sum(support)
     : support[label] > 0
-  return isEnough ? latest.classAccuracy[label] : undefined
+  return hasEnoughExamples ? report.classAccuracy[label] : undefined
 }
 
-/** The steps with sketches, without the last ones while some of their sketches may still come. */
-export function sketchedStepsOf(metrics: MetricsStore): SketchedStep[] {
-  const steps = sketchedStepsIn(metrics.ranked().flatMap(({ sketches }) => sketches))
-  return steps.slice(
-    0,
-    1 +
-      steps.findLastIndex(
-        ({ workers }, i) =>
-          workers.length >= (steps[i - 1]?.workers.length ?? metrics.workers.size),
-      ),
-  )
+/**
+ * Returns the steps that have sketches. Trailing steps with fewer workers than the step before them
+ * are left out, because their other sketches may still arrive.
+ */
+export function listCompleteSketchedSteps(metrics: MetricsStore): SketchedStep[] {
+  const steps = sketchedStepsIn(metrics.listWorkers().flatMap(({ sketches }) => sketches))
+  const lastCompleteIndex = steps.findLastIndex(({ workers }, i) => {
+    const expectedWorkerCount = steps[i - 1]?.workers.length ?? metrics.workers.size
+    return workers.length >= expectedWorkerCount
+  })
+  return steps.slice(0, lastCompleteIndex + 1)
 }

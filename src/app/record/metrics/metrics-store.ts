@@ -1,3 +1,9 @@
+/*
+ * Holds the metric events that the workers of one run report, for charts, replays and exports.
+ * Steps and evaluations are stored as numeric columns, and turned back into events on demand. To
+ * bound memory, a long run is "thinned": most of its old steps are dropped.
+ */
+
 import type { SketchEvent } from '../../../cluster/index.ts'
 import {
   type EvaluationEvent,
@@ -19,11 +25,11 @@ type EvaluationNumbers = Omit<EvaluationEvent, 'type' | 'rank' | keyof ClassAccu
 export type StepColumn = keyof StepNumbers | PayloadKind
 export type EvaluationColumn = keyof EvaluationNumbers
 
-const stepColumns = [...numbersOf<StepColumn>(stepEvent), ...payloadKinds]
-const evaluationColumns = numbersOf<EvaluationColumn>(evaluationEvent)
+const stepColumns = [...listNumericFields<StepColumn>(stepEvent), ...payloadKinds]
+const evaluationColumns = listNumericFields<EvaluationColumn>(evaluationEvent)
 
-/** The numeric fields of an event, which a table can store. */
-function numbersOf<Column extends string>({
+/** Lists the numeric fields of an event's schema, which a table can store. */
+function listNumericFields<Column extends string>({
   shape,
 }: typeof stepEvent | typeof evaluationEvent): Column[] {
   const names = Object.entries(shape).flatMap(([name, field]) =>
@@ -33,15 +39,20 @@ function numbersOf<Column extends string>({
 }
 
 /** Fields that may be null in an event. Tables store NaN instead. */
-const nullable = Object.entries({ ...stepEvent.shape, ...evaluationEvent.shape }).flatMap(
+const nullableFields = Object.entries({ ...stepEvent.shape, ...evaluationEvent.shape }).flatMap(
   ([name, field]) => (field.safeParse(null).data === null ? [name] : []),
 )
 
-/** Events come from other tabs, so only these limits may decide how large an array gets. */
+/**
+ * Events come from other tabs and are not trusted. These limits bound the arrays that they fill.
+ */
 const MAX_RANK = 1_023
-const MAX_STEP = 1_000_000
+const MAX_STEP_NUMBER = 1_000_000
 const MAX_NOTES = 10_000
-/** of each worker. A run that is made longer has more than 150 */
+/**
+ * The limit for each worker. A worker normally reports at most 150 sketches, but more if its run is
+ * extended.
+ */
 const MAX_SKETCHES = 1_000
 
 /**
@@ -49,15 +60,19 @@ const MAX_SKETCHES = 1_000
  * that, it keeps only every second, fourth and so on of the old steps, the same ones for all
  * workers. Evaluations are never removed.
  */
-export const MAX_STEPS = 200_000
+export const MAX_STORED_STEPS = 200_000
 /**
  * The newest events are never thinned, because `lab run` fetches them from a page four times a
  * second.
  */
-const NEWEST = MAX_STEPS / 4
+const PROTECTED_EVENT_COUNT = MAX_STORED_STEPS / 4
 
-/** Kinds of events in `arrivals`. */
-const [STEP, EVALUATION, NOTE, FINISHED, SKETCH] = [0, 1, 2, 3, 4]
+/** The values of the column `kind` in `MetricsStore.arrivals`. */
+const STEP = 0
+const EVALUATION = 1
+const NOTE = 2
+const FINISHED = 3
+const SKETCH = 4
 
 /** Accuracy on the test images of each class. */
 export type ClassAccuracies = Pick<
@@ -68,13 +83,13 @@ export type ClassAccuracies = Pick<
 /** Everything one worker has reported in this run. */
 export class WorkerMetrics {
   /** one entry per evaluation */
-  byClass: ClassAccuracies[] = []
+  classAccuracies: ClassAccuracies[] = []
   sketches: SketchEvent[] = []
   finished: FinishedEvent | null = null
-  /** what its first step has said */
+  /** which copy of the data set the worker trains on, as reported with its first step */
   datasetCopy: StepEvent['datasetCopy']
   /** `performance.now()` when its last step arrived */
-  heardAtMs = Number.NEGATIVE_INFINITY
+  lastStepAtMs = Number.NEGATIVE_INFINITY
 
   constructor(
     readonly rank: number,
@@ -87,13 +102,13 @@ export class WorkerMetrics {
     return this.steps.length === 0 ? 0 : this.steps.last('step')
   }
 
-  /** Bytes that it has sent for training so far: payload and framing. */
+  /** The bytes that the worker has sent for training so far: payload and framing. */
   get sentBytes(): number {
-    return this.sentOf('payloadBytes') + this.sentOf('framingBytes')
+    return this.getSentBytes('payloadBytes') + this.getSentBytes('framingBytes')
   }
 
-  /** Bytes that it has sent of one kind of vector, or as payload or framing in total. */
-  sentOf(column: PayloadKind | 'payloadBytes' | 'framingBytes'): number {
+  /** Returns the bytes sent so far of one kind of vector, or of all payload or framing. */
+  getSentBytes(column: PayloadKind | 'payloadBytes' | 'framingBytes'): number {
     return this.steps.length === 0 ? 0 : this.steps.last(column)
   }
 
@@ -102,7 +117,7 @@ export class WorkerMetrics {
     return {
       type: 'step',
       rank: this.rank,
-      ...withNulls<StepNumbers>(fields),
+      ...restoreNulls<StepNumbers>(fields),
       payloadByKind: { model, momentum, tracker, gradient, residual, state },
       ...(fields.step === 1 && this.datasetCopy && { datasetCopy: this.datasetCopy }),
     }
@@ -112,19 +127,19 @@ export class WorkerMetrics {
     return {
       type: 'evaluation',
       rank: this.rank,
-      ...withNulls<EvaluationNumbers>(this.evaluations.row(row)),
-      ...this.byClass[row],
+      ...restoreNulls<EvaluationNumbers>(this.evaluations.row(row)),
+      ...this.classAccuracies[row],
     }
   }
 
-  /** Images per second over the last steps, by the clock; null before there are two steps. */
-  imagesPerSecond(imagesPerStep: number, window = 30): number | null {
-    const last = this.steps.length - 1
-    if (last < 1) return null
-    const first = Math.max(0, last - window)
-    const seconds = this.steps.at(last, 'seconds') - this.steps.at(first, 'seconds')
-    const steps = this.steps.at(last, 'step') - this.steps.at(first, 'step')
-    return seconds > 0 ? (steps * imagesPerStep) / seconds : null
+  /** Returns the wall-clock throughput over the last steps, or null before there are two steps. */
+  measureImagesPerSecond(imagesPerStep: number, windowSteps = 30): number | null {
+    const lastRow = this.steps.length - 1
+    if (lastRow < 1) return null
+    const firstRow = Math.max(0, lastRow - windowSteps)
+    const seconds = this.steps.at(lastRow, 'seconds') - this.steps.at(firstRow, 'seconds')
+    const stepCount = this.steps.at(lastRow, 'step') - this.steps.at(firstRow, 'step')
+    return seconds > 0 ? (stepCount * imagesPerStep) / seconds : null
   }
 }
 
@@ -138,21 +153,25 @@ export class WorkerMetrics {
  */
 export class MetricsStore {
   readonly workers = new Map<number, WorkerMetrics>()
-  /** events that are neither steps nor evaluations, such as lost workers and refused messages */
+  /** changes of the roster (`view`), and messages that a worker has refused */
   readonly notes: (ViewEvent | RefusedEvent)[] = []
-  /** Number of steps received. What shows only steps needs no redraw while this stays the same. */
+  /** The number of steps received. A view of the steps needs no redraw while it stays the same. */
   stepCount = 0
   evaluationCount = 0
   sketchCount = 0
-  /** the order in which events arrived, without the events themselves */
+  /**
+   * One row for each event, in the order of arrival. `row` is the event's index in the table or
+   * list that holds it.
+   */
   private arrivals = new ColumnTable<'kind' | 'rank' | 'row'>(['kind', 'rank', 'row'])
   /** means over the workers that have reported a step; the row index is step - 1 */
   private means = new StepMeans()
-  private heldSteps = 0
+  /** number of steps that are stored now, over all workers */
+  private storedStepCount = 0
   /** number of events removed by thinning */
-  private thinned = 0
+  private thinnedEventCount = 0
   /** Before this step, only multiples of `stride` are left. */
-  private wholeFrom = 0
+  private firstUnthinnedStep = 0
   private stride = 1
 
   /** Adds an event of any worker. Ignores events that it already has, and impossible ones. */
@@ -170,8 +189,7 @@ export class MetricsStore {
         break
       case 'view':
       case 'refused':
-        if (this.notes.length >= MAX_NOTES || this.notes.some((note) => isSame(note, event))) return
-        this.arrivals.push({ kind: NOTE, rank: event.rank, row: this.notes.push(event) - 1 })
+        this.addNote(event)
         break
       case 'finished':
         this.addFinished(event)
@@ -181,15 +199,15 @@ export class MetricsStore {
     }
   }
 
-  /** The last time that any worker refused what `sender` had sent. */
-  refusalOf(sender: number): RefusedEvent | undefined {
+  /** Returns the last event in which any worker refused a message from the rank `sender`. */
+  findLastRefusal(sender: number): RefusedEvent | undefined {
     return this.notes
       .filter((note) => note.type === 'refused')
       .findLast((refusal) => refusal.sender === sender)
   }
 
-  /** The workers by rank. */
-  ranked(): WorkerMetrics[] {
+  /** Returns the workers, sorted by rank. */
+  listWorkers(): WorkerMetrics[] {
     return [...this.workers.values()].sort((a, b) => a.rank - b.rank)
   }
 
@@ -209,17 +227,14 @@ export class MetricsStore {
 
   /** Largest number of seconds that any worker has reported. */
   get seconds(): number {
-    return Math.max(
-      0,
-      ...[...this.workers.values()].map((worker) =>
-        Math.max(
-          ...[worker.steps, worker.evaluations].map((t) => (t.length ? t.last('seconds') : 0)),
-        ),
-      ),
-    )
+    const tables = [...this.workers.values()].flatMap((worker) => [
+      worker.steps,
+      worker.evaluations,
+    ])
+    return Math.max(0, ...tables.map((table) => (table.length ? table.last('seconds') : 0)))
   }
 
-  /** Means over the workers for each step that any of them has reported, by step. */
+  /** Returns the means over the workers for each step that any of them has reported. */
   stepMeans(): StepMeans {
     return this.means
   }
@@ -230,16 +245,19 @@ export class MetricsStore {
   }
 
   /** Number of events received so far, including those removed by thinning. */
-  get takenCount(): number {
-    return this.thinned + this.arrivals.length
+  get receivedEventCount(): number {
+    return this.thinnedEventCount + this.arrivals.length
   }
 
-  /** The events that arrived after the first `taken` ones, except those removed by thinning. */
-  eventsAfter(taken: number): MetricEvent[] {
-    return this.events(taken - this.thinned)
+  /**
+   * Returns the events that arrived after the first `skippedCount`, except those removed by
+   * thinning.
+   */
+  eventsAfter(skippedCount: number): MetricEvent[] {
+    return this.events(skippedCount - this.thinnedEventCount)
   }
 
-  /** The events from index `from` up to `to` (exclusive), in the order in which they arrived. */
+  /** Returns the events from index `from` up to `to` (exclusive), in the order of arrival. */
   events(from = 0, to = this.arrivals.length): MetricEvent[] {
     const events: MetricEvent[] = []
     for (let i = Math.max(0, Math.trunc(from)); i < Math.min(to, this.arrivals.length); i++)
@@ -247,9 +265,9 @@ export class MetricsStore {
     return events
   }
 
-  /** The last event of each type and worker, which is all that a summary needs. */
+  /** Returns the last event of each type and worker, which is all that a summary needs. */
   lastEvents(): MetricEvent[] {
-    return this.ranked().flatMap((worker) => [
+    return this.listWorkers().flatMap((worker) => [
       ...(worker.steps.length > 0 ? [worker.stepEventAt(worker.steps.length - 1)] : []),
       ...(worker.evaluations.length > 0
         ? [worker.evaluationEventAt(worker.evaluations.length - 1)]
@@ -264,136 +282,158 @@ export class MetricsStore {
    * events of each kind and worker: then whole columns can be copied, which is many times faster
    * than copying single events.
    */
-  first(indices: Uint32Array): MetricsStore {
-    const part = new MetricsStore()
-    const [steps, evaluations, sketches] = [0, 1, 2].map(() => new Map<number, number>())
-    const finished: FinishedEvent[] = []
-    part.arrivals = this.arrivals.picked(indices)
-    const [kinds, ranks, rows] = (['kind', 'rank', 'row'] as const).map((name) =>
-      part.arrivals.column(name),
-    )
+  copyPrefix(indices: Uint32Array): MetricsStore {
+    const prefix = new MetricsStore()
+    // How many events of each kind to copy, keyed by rank.
+    const stepCounts = new Map<number, number>()
+    const evaluationCounts = new Map<number, number>()
+    const sketchCounts = new Map<number, number>()
+    const finishedEvents: FinishedEvent[] = []
+    prefix.arrivals = this.arrivals.copyRows(indices)
+    const kinds = prefix.arrivals.column('kind')
+    const ranks = prefix.arrivals.column('rank')
+    const rows = prefix.arrivals.column('row')
     for (let i = 0; i < indices.length; i++) {
-      if (kinds[i] === STEP) steps.set(ranks[i], rows[i] + 1)
-      else if (kinds[i] === EVALUATION) evaluations.set(ranks[i], rows[i] + 1)
-      else if (kinds[i] === SKETCH) sketches.set(ranks[i], rows[i] + 1)
-      else if (kinds[i] === NOTE) rows[i] = part.notes.push(this.notes[rows[i]]) - 1
-      else finished.push(this.eventAt(indices[i]) as FinishedEvent)
+      if (kinds[i] === STEP) stepCounts.set(ranks[i], rows[i] + 1)
+      else if (kinds[i] === EVALUATION) evaluationCounts.set(ranks[i], rows[i] + 1)
+      else if (kinds[i] === SKETCH) sketchCounts.set(ranks[i], rows[i] + 1)
+      else if (kinds[i] === NOTE) rows[i] = prefix.notes.push(this.notes[rows[i]]) - 1
+      else finishedEvents.push(this.eventAt(indices[i]) as FinishedEvent)
     }
-    for (const rank of new Set([
-      ...steps.keys(),
-      ...evaluations.keys(),
-      ...sketches.keys(),
-      ...finished.map((event) => event.rank),
-    ])) {
-      const whole = this.worker(rank)
+    const copiedRanks = new Set([
+      ...stepCounts.keys(),
+      ...evaluationCounts.keys(),
+      ...sketchCounts.keys(),
+      ...finishedEvents.map((event) => event.rank),
+    ])
+    for (const rank of copiedRanks) {
+      const sourceWorker = this.getOrCreateWorker(rank)
       const worker = new WorkerMetrics(
         rank,
-        whole.steps.first(steps.get(rank) ?? 0),
-        whole.evaluations.first(evaluations.get(rank) ?? 0),
+        sourceWorker.steps.copyFirstRows(stepCounts.get(rank) ?? 0),
+        sourceWorker.evaluations.copyFirstRows(evaluationCounts.get(rank) ?? 0),
       )
-      worker.byClass = whole.byClass.slice(0, worker.evaluations.length)
-      worker.finished = finished.find((event) => event.rank === rank) ?? null
-      worker.sketches = whole.sketches.slice(0, sketches.get(rank) ?? 0)
-      part.sketchCount += worker.sketches.length
-      part.workers.set(rank, worker)
-      part.stepCount += worker.steps.length
-      part.evaluationCount += worker.evaluations.length
+      worker.classAccuracies = sourceWorker.classAccuracies.slice(0, worker.evaluations.length)
+      worker.finished = finishedEvents.find((event) => event.rank === rank) ?? null
+      worker.sketches = sourceWorker.sketches.slice(0, sketchCounts.get(rank) ?? 0)
+      prefix.sketchCount += worker.sketches.length
+      prefix.workers.set(rank, worker)
+      prefix.stepCount += worker.steps.length
+      prefix.evaluationCount += worker.evaluations.length
     }
-    part.heldSteps = part.stepCount
-    part.wholeFrom = this.wholeFrom
-    part.stride = this.stride
-    part.sumUp()
-    return part
+    prefix.storedStepCount = prefix.stepCount
+    prefix.firstUnthinnedStep = this.firstUnthinnedStep
+    prefix.stride = this.stride
+    prefix.recomputeMeans()
+    return prefix
   }
 
-  /** What all workers have reported at their evaluations. */
   evaluationEvents(): EvaluationEvent[] {
-    return this.ranked().flatMap((worker) =>
+    return this.listWorkers().flatMap((worker) =>
       Array.from({ length: worker.evaluations.length }, (_, row) => worker.evaluationEventAt(row)),
     )
   }
 
-  /** All events by step, then by rank, as exports need them. */
+  /** Returns all events, sorted by step and then by rank, as exports need them. */
   sortedEvents(): MetricEvent[] {
     return sortEvents(this.events())
   }
 
-  /** Returns a store that also has these earlier events of the run. */
-  withEarlier(events: MetricEvent[]): MetricsStore {
-    const whole = new MetricsStore()
-    for (const event of sortEvents([...events, ...this.events()])) whole.add(event)
-    return whole
+  /** Returns a new store with the events of this one and the given earlier events of the run. */
+  mergeEarlierEvents(events: MetricEvent[]): MetricsStore {
+    const mergedStore = new MetricsStore()
+    for (const event of sortEvents([...events, ...this.events()])) mergedStore.add(event)
+    return mergedStore
   }
 
   private addStep(event: StepEvent): void {
-    const worker = this.worker(event.rank)
-    if (!isStep(event.step) || event.step < 1 || event.step <= worker.step) return
+    const worker = this.getOrCreateWorker(event.rank)
+    if (!isValidStep(event.step) || event.step < 1 || event.step <= worker.step) return
     const row = worker.steps.length
     this.arrivals.push({ kind: STEP, rank: event.rank, row })
     worker.steps.push(event, event.payloadByKind)
     worker.datasetCopy ??= event.datasetCopy
-    worker.heardAtMs = performance.now()
+    worker.lastStepAtMs = performance.now()
     this.stepCount++
-    if (this.isLeft(event.step)) this.means.add(worker.steps, row)
-    if (++this.heldSteps > MAX_STEPS) this.thin()
+    if (this.isKeptByThinning(event.step)) this.means.add(worker.steps, row)
+    if (++this.storedStepCount > MAX_STORED_STEPS) this.thinOldSteps()
   }
 
   /**
-   * Whether thinning leaves this step. The answer is the same for all workers, because their mean
-   * would jump otherwise.
+   * Returns whether thinning keeps this step. The answer is the same for all workers, because their
+   * mean would otherwise jump.
    */
-  private isLeft(step: number): boolean {
-    return step >= this.wholeFrom || step % this.stride === 0
+  private isKeptByThinning(step: number): boolean {
+    return step >= this.firstUnthinnedStep || step % this.stride === 0
   }
 
   /** Removes at least a quarter of the steps. */
-  private thin(): void {
+  private thinOldSteps(): void {
     const { arrivals } = this
-    const newest = arrivals.length - NEWEST
+    const firstProtectedIndex = arrivals.length - PROTECTED_EVENT_COUNT
     const stepAt = (index: number) =>
-      this.worker(this.rankAt(index)).steps.at(arrivals.at(index, 'row'), 'step')
+      this.getOrCreateWorker(this.rankAt(index)).steps.at(arrivals.at(index, 'row'), 'step')
+    // The step number of each arrival, or NaN for other kinds of events.
     const steps = Array.from({ length: arrivals.length }, (_, i) =>
       arrivals.at(i, 'kind') === STEP ? stepAt(i) : Number.NaN,
     )
-    this.wholeFrom = Math.max(this.wholeFrom, this.maxStep - Math.floor(NEWEST / this.workers.size))
-    const old = steps.filter((step, i) => i < newest && step < this.wholeFrom)
-    while (old.filter((step) => step % this.stride === 0).length > MAX_STEPS / 4) this.stride *= 2
+    this.firstUnthinnedStep = Math.max(
+      this.firstUnthinnedStep,
+      this.maxStep - Math.floor(PROTECTED_EVENT_COUNT / this.workers.size),
+    )
+    const oldSteps = steps.filter(
+      (step, i) => i < firstProtectedIndex && step < this.firstUnthinnedStep,
+    )
+    while (oldSteps.filter((step) => step % this.stride === 0).length > MAX_STORED_STEPS / 4)
+      this.stride *= 2
 
     // The last step of a lost worker stays, because it shows how far the worker came.
-    const isLast = (i: number) =>
-      arrivals.at(i, 'row') === this.worker(this.rankAt(i)).steps.length - 1
-    const left: number[] = []
-    const rows = new Map([...this.workers.keys()].map((rank): [number, number[]] => [rank, []]))
+    const isLastStepOfWorker = (i: number) =>
+      arrivals.at(i, 'row') === this.getOrCreateWorker(this.rankAt(i)).steps.length - 1
+    const keptIndices: number[] = []
+    const keptRowsByRank = new Map(
+      [...this.workers.keys()].map((rank): [number, number[]] => [rank, []]),
+    )
     steps.forEach((step, i) => {
-      if (i < newest && !Number.isNaN(step) && !this.isLeft(step) && !isLast(i)) return
-      left.push(i)
+      if (
+        i < firstProtectedIndex &&
+        !Number.isNaN(step) &&
+        !this.isKeptByThinning(step) &&
+        !isLastStepOfWorker(i)
+      )
+        return
+      keptIndices.push(i)
       if (!Number.isNaN(step)) {
-        const own = rows.get(this.rankAt(i)) as number[]
-        own.push(arrivals.at(i, 'row'))
-        arrivals.set(i, 'row', own.length - 1)
+        const keptRows = keptRowsByRank.get(this.rankAt(i)) as number[]
+        keptRows.push(arrivals.at(i, 'row'))
+        arrivals.set(i, 'row', keptRows.length - 1)
       }
     })
-    for (const [rank, own] of rows) this.worker(rank).steps.keep(own)
-    this.thinned += arrivals.length - left.length
-    this.heldSteps -= arrivals.length - left.length
-    arrivals.keep(left)
-    this.sumUp()
+    for (const [rank, keptRows] of keptRowsByRank)
+      this.getOrCreateWorker(rank).steps.keepRows(keptRows)
+    this.thinnedEventCount += arrivals.length - keptIndices.length
+    this.storedStepCount -= arrivals.length - keptIndices.length
+    arrivals.keepRows(keptIndices)
+    this.recomputeMeans()
   }
 
-  private sumUp(): void {
+  private recomputeMeans(): void {
     this.means = new StepMeans()
     for (const { steps } of this.workers.values())
       for (let row = 0; row < steps.length; row++)
-        if (this.isLeft(steps.at(row, 'step'))) this.means.add(steps, row)
+        if (this.isKeptByThinning(steps.at(row, 'step'))) this.means.add(steps, row)
   }
 
   private addEvaluation(event: EvaluationEvent): void {
-    const { evaluations, byClass } = this.worker(event.rank)
-    if (!isStep(event.step) || (evaluations.length > 0 && event.step <= evaluations.last('step')))
+    const { evaluations, classAccuracies } = this.getOrCreateWorker(event.rank)
+    if (
+      !isValidStep(event.step) ||
+      (evaluations.length > 0 && event.step <= evaluations.last('step'))
+    )
       return
     this.arrivals.push({ kind: EVALUATION, rank: event.rank, row: evaluations.length })
     evaluations.push(event)
-    byClass.push({
+    classAccuracies.push({
       classAccuracy: event.classAccuracy,
       averagedClassAccuracy: event.averagedClassAccuracy,
       classSupport: event.classSupport,
@@ -402,9 +442,9 @@ export class MetricsStore {
   }
 
   private addSketch(event: SketchEvent): void {
-    const { sketches } = this.worker(event.rank)
+    const { sketches } = this.getOrCreateWorker(event.rank)
     if (
-      !isStep(event.step) ||
+      !isValidStep(event.step) ||
       event.step <= (sketches.at(-1)?.step ?? 0) ||
       sketches.length >= MAX_SKETCHES
     )
@@ -413,21 +453,27 @@ export class MetricsStore {
     this.sketchCount++
   }
 
+  private addNote(event: ViewEvent | RefusedEvent): void {
+    if (this.notes.length >= MAX_NOTES || this.notes.some((note) => isSameNote(note, event))) return
+    this.arrivals.push({ kind: NOTE, rank: event.rank, row: this.notes.length })
+    this.notes.push(event)
+  }
+
   private addFinished(event: FinishedEvent): void {
-    const worker = this.worker(event.rank)
+    const worker = this.getOrCreateWorker(event.rank)
     if (worker.finished) return
     this.arrivals.push({ kind: FINISHED, rank: event.rank, row: 0 })
     worker.finished = event
   }
 
   /**
-   * Time of an event in seconds since the start of the run; NaN for kinds of events without a time.
+   * Returns the time of an event in seconds since the start of the run, or NaN if it has none.
    * @param index position in the order of arrival
    */
   secondsAt(index: number): number {
     const kind = this.arrivals.at(index, 'kind')
     if (kind !== STEP && kind !== EVALUATION) return Number.NaN
-    const { steps, evaluations } = this.worker(this.rankAt(index))
+    const { steps, evaluations } = this.getOrCreateWorker(this.rankAt(index))
     return (kind === STEP ? steps : evaluations).at(this.arrivals.at(index, 'row'), 'seconds')
   }
 
@@ -435,26 +481,26 @@ export class MetricsStore {
     return this.arrivals.at(index, 'rank')
   }
 
-  /** The event at this position in the order of arrival. */
+  /** Returns the event at this position in the order of arrival. */
   eventAt(index: number): MetricEvent {
     const { kind, rank, row } = this.arrivals.row(index)
-    const worker = this.worker(rank)
+    const worker = this.getOrCreateWorker(rank)
     if (kind === STEP) return worker.stepEventAt(row)
     if (kind === EVALUATION) return worker.evaluationEventAt(row)
     if (kind === SKETCH) return worker.sketches[row]
     return kind === NOTE ? this.notes[row] : (worker.finished as FinishedEvent)
   }
 
-  private worker(rank: number): WorkerMetrics {
-    const known = this.workers.get(rank)
-    if (known) return known
+  private getOrCreateWorker(rank: number): WorkerMetrics {
+    const existingWorker = this.workers.get(rank)
+    if (existingWorker) return existingWorker
     const worker = new WorkerMetrics(rank)
     this.workers.set(rank, worker)
     return worker
   }
 }
 
-function isSame(a: ViewEvent | RefusedEvent, b: ViewEvent | RefusedEvent): boolean {
+function isSameNote(a: ViewEvent | RefusedEvent, b: ViewEvent | RefusedEvent): boolean {
   if (a.rank !== b.rank) return false
   if (a.type === 'view') return b.type === 'view' && a.view === b.view
   return (
@@ -463,48 +509,50 @@ function isSame(a: ViewEvent | RefusedEvent, b: ViewEvent | RefusedEvent): boole
 }
 
 /** Restores the nulls that a table has stored as NaN. */
-function withNulls<Numbers>(row: Record<keyof Numbers, number>): Numbers {
+function restoreNulls<Numbers>(row: Record<keyof Numbers, number>): Numbers {
   const numbers: Record<string, number | null> = row
-  for (const name of nullable) if (Number.isNaN(numbers[name])) numbers[name] = null
+  for (const name of nullableFields) if (Number.isNaN(numbers[name])) numbers[name] = null
   return numbers as Numbers
 }
 
-const isStep = (step: number) => Number.isInteger(step) && step >= 0 && step <= MAX_STEP
+const isValidStep = (step: number) => Number.isInteger(step) && step >= 0 && step <= MAX_STEP_NUMBER
 
-const summed = ['count', 'loss', 'epoch', 'bytes', 'seconds'] as const
-type Summed = (typeof summed)[number]
+const summedColumns = ['count', 'loss', 'epoch', 'bytes', 'seconds'] as const
+type SummedColumn = (typeof summedColumns)[number]
 
 /** Means over the workers for each step, from running sums. */
 export class StepMeans {
-  private sums = new ColumnTable<Summed>(summed)
+  private sums = new ColumnTable<SummedColumn>(summedColumns)
 
   get length(): number {
     return this.sums.length
   }
 
   /** Adds a row of a worker's steps. */
-  add(steps: ColumnTable<StepColumn>, from: number): void {
-    const row = steps.at(from, 'step') - 1
+  add(steps: ColumnTable<StepColumn>, sourceRow: number): void {
+    const row = steps.at(sourceRow, 'step') - 1
     while (this.sums.length <= row)
       this.sums.push({ count: 0, loss: 0, epoch: 0, bytes: 0, seconds: 0 })
     this.sums.increase(row, 'count', 1)
-    this.sums.increase(row, 'loss', steps.at(from, 'loss'))
-    this.sums.increase(row, 'epoch', steps.at(from, 'epoch'))
+    this.sums.increase(row, 'loss', steps.at(sourceRow, 'loss'))
+    this.sums.increase(row, 'epoch', steps.at(sourceRow, 'epoch'))
     this.sums.increase(
       row,
       'bytes',
-      steps.at(from, 'payloadBytes') + steps.at(from, 'framingBytes'),
+      steps.at(sourceRow, 'payloadBytes') + steps.at(sourceRow, 'framingBytes'),
     )
-    this.sums.increase(row, 'seconds', steps.at(from, 'seconds'))
+    this.sums.increase(row, 'seconds', steps.at(sourceRow, 'seconds'))
   }
 
-  /** Number of workers that have reported this row. */
+  /** Returns the number of workers that have reported the step `row + 1`. */
   count(row: number): number {
     return this.sums.at(row, 'count')
   }
 
-  /** Mean over the workers that have reported this row; NaN without any. */
-  mean(row: number, name: Exclude<Summed, 'count'>): number {
+  /**
+   * Returns the mean over the workers that have reported the step `row + 1`, or NaN if none has.
+   */
+  mean(row: number, name: Exclude<SummedColumn, 'count'>): number {
     return this.sums.at(row, name) / this.sums.at(row, 'count')
   }
 }

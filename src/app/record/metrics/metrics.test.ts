@@ -6,42 +6,42 @@ import {
   stepEvent,
 } from '../../../cluster/results/events.fixture.ts'
 import type { MetricEvent, StepEvent } from '../../../engine/index.ts'
-import { accuracy, testBits } from '../charts/accuracy.ts'
-import { bytes } from '../charts/bytes.ts'
-import { consensus } from '../charts/consensus.ts'
-import { loss } from '../charts/loss.ts'
-import { MAX_POINTS } from '../charts/rows.ts'
+import { accuracyChart, testBitsChart } from '../charts/accuracy.ts'
+import { communicationChart } from '../charts/bytes.ts'
+import { consensusChart } from '../charts/consensus.ts'
+import { trainingLossChart } from '../charts/loss.ts'
+import { MAX_POINTS_PER_LINE } from '../charts/rows.ts'
 import { ColumnTable } from './column-table.ts'
-import { largestTriangles } from './downsample.ts'
-import { latestByClass, latestResult } from './latest.ts'
-import { MAX_STEPS, MetricsStore } from './metrics-store.ts'
-import { storeOf } from './store.fixture.ts'
+import { downsampleLine } from './downsample.ts'
+import { findLatestClassAccuracies, findLatestResult } from './latest.ts'
+import { MAX_STORED_STEPS, MetricsStore } from './metrics-store.ts'
+import { createMetricsStore } from './store.fixture.ts'
 
 describe('ColumnTable', () => {
-  it('grows, finds rows of an ascending column, and gives them back', () => {
+  it('grows, finds rows in an ascending column, and returns them', () => {
     const table = new ColumnTable<'a' | 'b'>(['a', 'b'])
     for (let i = 0; i < 1_000; i++) table.push({ a: 2 * i, b: -i })
-    expect(table.find('a', 998)).toBe(499)
-    expect(table.find('a', 999)).toBe(-1)
+    expect(table.findRow('a', 998)).toBe(499)
+    expect(table.findRow('a', 999)).toBe(-1)
     expect(table.row(999)).toEqual({ a: 1_998, b: -999 })
   })
 })
 
-it('a store gives the copy of the data set back with the first step', () => {
+it('a store returns the copy of the data set with the event of the first step', () => {
   const datasetCopy = { source: 'a local copy', orderChecksum: 7 }
   const events = [stepEvent(0, 1, { datasetCopy }), stepEvent(0, 2)]
-  expect([...storeOf(events).events()]).toEqual(events)
+  expect([...createMetricsStore(events).events()]).toEqual(events)
 })
 
-describe('largestTriangles', () => {
-  it('keeps short lines whole, and never more than the limit, in order, with both ends', () => {
+describe('downsampleLine', () => {
+  it('keeps all points of a short line, and otherwise at most the limit, in order and with both ends', () => {
     fc.assert(
       fc.property(
         fc.array(fc.double(), { minLength: 1, maxLength: 900 }),
         fc.integer({ min: 3, max: 500 }),
         (y, limit) => {
           const x = y.map((_, i) => i)
-          const kept = largestTriangles(x, y, limit)
+          const kept = downsampleLine(x, y, limit)
           expect(kept.length).toBe(Math.min(limit, y.length))
           expect(kept[0]).toBe(0)
           expect(kept.at(-1)).toBe(y.length - 1)
@@ -54,7 +54,7 @@ describe('largestTriangles', () => {
   it('keeps a lone spike', () => {
     const y = Array.from({ length: 5_000 }, (_, i) => (i === 3_217 ? 100 : 0))
     expect(
-      largestTriangles(
+      downsampleLine(
         y.map((_, i) => i),
         y,
         300,
@@ -64,7 +64,7 @@ describe('largestTriangles', () => {
 })
 
 describe('MetricsStore', () => {
-  it('gives every event back as it arrived, and sorted by step and rank', () => {
+  it('returns every event in the order of arrival, or sorted by step and rank', () => {
     const ofRank = (rank: number): MetricEvent[] => [
       stepEvent(rank, 1),
       { type: 'view', rank, step: 1, view: 1, members: 2, message: 'Tab 3 is gone' },
@@ -73,7 +73,7 @@ describe('MetricsStore', () => {
       finishedEvent(rank, 2),
     ]
     const arrived = [...ofRank(1), ...ofRank(0)]
-    const store = storeOf([...arrived, ...arrived])
+    const store = createMetricsStore([...arrived, ...arrived])
     expect(store.eventCount).toBe(10)
     expect(store.events()).toEqual(arrived)
     expect(store.events(8)).toEqual(arrived.slice(8))
@@ -81,25 +81,23 @@ describe('MetricsStore', () => {
     expect(store.sortedEvents()).toEqual(zero.flatMap((event, i) => [event, one[i]]))
   })
 
-  it('takes what was measured before this page came', () => {
+  it('merges the events from before this page joined', () => {
     const steps = (from: number, to: number) =>
       Array.from({ length: to - from }, (_, i) => [
         stepEvent(0, from + i),
         stepEvent(1, from + i),
       ]).flat()
-    const whole = storeOf([...steps(20, 30), evaluationEvent(0, 25)]).withEarlier([
-      ...steps(1, 22),
-      evaluationEvent(0, 10),
-      finishedEvent(1, 21),
-    ])
+    const whole = createMetricsStore([...steps(20, 30), evaluationEvent(0, 25)]).mergeEarlierEvents(
+      [...steps(1, 22), evaluationEvent(0, 10), finishedEvent(1, 21)],
+    )
     expect(whole.workers.get(1)?.steps.length).toBe(29)
     expect(whole.workers.get(0)?.evaluations.length).toBe(2)
     expect(whole.stepMeans().mean(0, 'loss')).toBe(2.5)
     expect(whole.workers.get(1)?.finished?.steps).toBe(21)
   })
 
-  it('ignores repetitions and numbers that no worker can have', () => {
-    const store = storeOf([
+  it('ignores duplicate events, and impossible ranks and steps', () => {
+    const store = createMetricsStore([
       stepEvent(0, 1),
       stepEvent(0, 1),
       stepEvent(-1, 1),
@@ -111,7 +109,7 @@ describe('MetricsStore', () => {
     expect(store.events()).toEqual([stepEvent(0, 1)])
   })
 
-  it('holds a long run thinned, the same steps of all workers, and tells every event to a script that asks in time', {
+  it('thins a long run to the same steps for all workers, and loses no event for a script that polls in time', {
     tags: 'long',
   }, () => {
     const [store, ranks, steps] = [new MetricsStore(), [0, 1, 2, 3], 80_000]
@@ -130,72 +128,79 @@ describe('MetricsStore', () => {
           lastSteps[event.rank]++
     }
     expect(lastSteps).toEqual([...ranks.map(() => steps), 1])
-    expect(store.takenCount).toBe(1 + 4 * (steps + 4))
-    expect(store.eventCount).toBeLessThanOrEqual(MAX_STEPS + 17)
+    expect(store.receivedEventCount).toBe(1 + 4 * (steps + 4))
+    expect(store.eventCount).toBeLessThanOrEqual(MAX_STORED_STEPS + 17)
 
-    const [one, ...others] = store.ranked()
+    const [one, ...others] = store.listWorkers()
     expect(others.pop()?.step).toBe(1)
     expect(one.evaluations.column('step')).toEqual(Float64Array.of(20_000, 40_000, 60_000, 80_000))
     for (const { steps } of others) expect(steps.column('step')).toEqual(one.steps.column('step'))
-    expect(one.steps.length).toBeGreaterThan(MAX_STEPS / 16)
+    expect(one.steps.length).toBeGreaterThan(MAX_STORED_STEPS / 16)
     expect(
       store.events().filter((event) => event.type === 'step' && event.rank === 2),
     ).toHaveLength(one.steps.length)
-    for (const row of loss.rows(store, 'steps', 'off'))
+    for (const row of trainingLossChart.buildRows(store, 'steps', 'off'))
       expect(row).toMatchObject({ w0: 2, w1: 3, w2: 4, w3: 5, mean: 3.5 })
   })
 
-  it('means loss, epochs, bytes and seconds over the workers that reported a step', () => {
-    const means = storeOf([stepEvent(0, 1), stepEvent(1, 1), stepEvent(0, 2)]).stepMeans()
+  it('averages loss, epochs, bytes and seconds over the workers that reported a step', () => {
+    const means = createMetricsStore([
+      stepEvent(0, 1),
+      stepEvent(1, 1),
+      stepEvent(0, 2),
+    ]).stepMeans()
     expect(means.count(0)).toBe(2)
     expect(means.mean(0, 'loss')).toBe(2.5)
     expect(means.mean(1, 'loss')).toBe(2)
     expect(means.mean(1, 'bytes')).toBe(2e6)
   })
 
-  it('knows what a worker has sent so far, by kind', () => {
-    const worker = storeOf([stepEvent(0, 1), stepEvent(0, 4, { framingBytes: 8 })]).workers.get(0)
+  it('returns the bytes that a worker has sent so far, by kind', () => {
+    const worker = createMetricsStore([
+      stepEvent(0, 1),
+      stepEvent(0, 4, { framingBytes: 8 }),
+    ]).workers.get(0)
     expect(worker?.sentBytes).toBe(4e6 + 8)
     expect(
       (['model', 'momentum', 'tracker', 'framingBytes'] as const).map((part) =>
-        worker?.sentOf(part),
+        worker?.getSentBytes(part),
       ),
     ).toEqual([3e6, 1e6, 0, 8])
     expect(
-      storeOf([evaluationEvent(0, 1)])
+      createMetricsStore([evaluationEvent(0, 1)])
         .workers.get(0)
-        ?.sentOf('model'),
+        ?.getSentBytes('model'),
     ).toBe(0)
   })
 
   it('measures speed over the last steps', () => {
-    const store = storeOf([stepEvent(0, 1), stepEvent(0, 2), stepEvent(0, 3)])
-    expect(store.workers.get(0)?.imagesPerSecond(32)).toBe(64)
+    const store = createMetricsStore([stepEvent(0, 1), stepEvent(0, 2), stepEvent(0, 3)])
+    expect(store.workers.get(0)?.measureImagesPerSecond(32)).toBe(64)
     expect(
-      storeOf([stepEvent(0, 1)])
+      createMetricsStore([stepEvent(0, 1)])
         .workers.get(0)
-        ?.imagesPerSecond(32),
+        ?.measureImagesPerSecond(32),
     ).toBeNull()
   })
 
-  it('takes the null that JSON makes of NaN as NaN', () => {
-    const store = storeOf([
+  it('stores null, which JSON makes of NaN, as NaN', () => {
+    const store = createMetricsStore([
       JSON.parse(JSON.stringify(stepEvent(0, 1, { loss: Number.NaN }))) as StepEvent,
     ])
     expect(store.workers.get(0)?.steps.at(0, 'loss')).toBeNaN()
-    expect(loss.rows(store, 'steps', 'off')).toEqual([{ x: 1, step: 1 }])
+    expect(trainingLossChart.buildRows(store, 'steps', 'off')).toEqual([{ x: 1, step: 1 }])
   })
 })
 
-describe('latestByClass', () => {
-  it('is of the workers that took part in the last evaluation', () => {
-    const store = storeOf([
+describe('findLatestClassAccuracies', () => {
+  it('includes only the workers that took part in the last evaluation', () => {
+    const store = createMetricsStore([
       evaluationEvent(0, 10, { classAccuracy: [0.5, 0.5] }),
       evaluationEvent(1, 10),
       evaluationEvent(0, 20, { classAccuracy: [0.9, 0.1], averagedClassAccuracy: [0.6, 0.7] }),
       evaluationEvent(2, 20, { classAccuracy: [0.2, 0.8], averagedClassAccuracy: [0.6, 0.7] }),
     ])
-    expect(latestByClass(store)).toEqual({
+    expect(findLatestClassAccuracies(store)).toEqual({
       step: 20,
       workers: [
         { rank: 0, accuracies: [0.9, 0.1] },
@@ -203,20 +208,20 @@ describe('latestByClass', () => {
       ],
       averaged: [0.6, 0.7],
     })
-    expect(latestByClass(storeOf([stepEvent(0, 1)]))).toBeNull()
+    expect(findLatestClassAccuracies(createMetricsStore([stepEvent(0, 1)]))).toBeNull()
   })
 })
 
-describe('latestResult', () => {
-  it('is of those who took part in the last one', () => {
-    const store = storeOf([
+describe('findLatestResult', () => {
+  it('covers only the workers that took part in the last evaluation', () => {
+    const store = createMetricsStore([
       evaluationEvent(0, 10),
       evaluationEvent(1, 10),
       evaluationEvent(2, 10),
       evaluationEvent(1, 20),
       evaluationEvent(2, 20),
     ])
-    const latest = latestResult(store)
+    const latest = findLatestResult(store)
     expect(latest).toMatchObject({
       step: 20,
       averagedStep: 20,
@@ -225,46 +230,56 @@ describe('latestResult', () => {
       sentBytes: 20e6,
     })
     expect(latest?.accuracy.mean).toBeCloseTo(0.35)
-    expect(latestResult(storeOf([stepEvent(0, 1)]))).toBeNull()
+    expect(findLatestResult(createMetricsStore([stepEvent(0, 1)]))).toBeNull()
   })
 
-  it('says how the averaged model was when it was evaluated last, and the charts leave out what was not measured', () => {
+  it('reports the last evaluation of the averaged model, and charts omit the values that were not measured', () => {
     const without = {
       averagedAccuracy: null,
       averagedLoss: null,
       averagedClassAccuracy: null,
       consensusDistance: null,
     }
-    const store = storeOf([evaluationEvent(0, 10), evaluationEvent(0, 20, without)])
+    const store = createMetricsStore([evaluationEvent(0, 10), evaluationEvent(0, 20, without)])
     expect(store.events().at(-1)).toEqual(evaluationEvent(0, 20, without))
-    expect(latestResult(store)).toMatchObject({
+    expect(findLatestResult(store)).toMatchObject({
       step: 20,
       averagedStep: 10,
       accuracy: { mean: 0.5, averaged: 0.6 },
     })
-    expect(accuracy.rows(store, 'steps', 'off').map(({ averaged }) => averaged)).toEqual([
+    expect(accuracyChart.buildRows(store, 'steps', 'off').map(({ averaged }) => averaged)).toEqual([
       60,
       undefined,
     ])
-    expect(consensus.rows(store, 'steps', 'off').map(({ step }) => step)).toEqual([10])
+    expect(consensusChart.buildRows(store, 'steps', 'off').map(({ step }) => step)).toEqual([10])
   })
 })
 
 describe('rows of charts', () => {
-  it('have one line per worker, the mean, and gaps where a worker has not been', () => {
-    const store = storeOf([stepEvent(0, 1), stepEvent(1, 1), stepEvent(0, 2)])
-    expect(loss.rows(store, 'steps', 'off')).toEqual([
+  it('have a line for each worker and the mean, with gaps for steps that a worker has not reported', () => {
+    const store = createMetricsStore([stepEvent(0, 1), stepEvent(1, 1), stepEvent(0, 2)])
+    expect(trainingLossChart.buildRows(store, 'steps', 'off')).toEqual([
       { x: 1, step: 1, w0: 2, w1: 3, mean: 2.5 },
       { x: 2, step: 2, w0: 2, mean: 2 },
     ])
-    expect(loss.rows(store, 'epochs', 'off').map((row) => row.x)).toEqual([0.1, 0.2])
-    expect(loss.rows(store, 'megabytes', 'off').map((row) => row.x)).toEqual([1, 2])
-    expect(loss.rows(store, 'seconds', 'off').map((row) => row.x)).toEqual([0.5, 1])
+    expect(trainingLossChart.buildRows(store, 'epochs', 'off').map((row) => row.x)).toEqual([
+      0.1, 0.2,
+    ])
+    expect(trainingLossChart.buildRows(store, 'megabytes', 'off').map((row) => row.x)).toEqual([
+      1, 2,
+    ])
+    expect(trainingLossChart.buildRows(store, 'seconds', 'off').map((row) => row.x)).toEqual([
+      0.5, 1,
+    ])
   })
 
   it('draw bytes against steps when the axis is bytes', () => {
     expect(
-      bytes.rows(storeOf([stepEvent(0, 1), stepEvent(0, 2)]), 'megabytes', 'off'),
+      communicationChart.buildRows(
+        createMetricsStore([stepEvent(0, 1), stepEvent(0, 2)]),
+        'megabytes',
+        'off',
+      ),
     ).toMatchObject([
       { x: 1, mean: 1 },
       { x: 2, mean: 2 },
@@ -272,12 +287,12 @@ describe('rows of charts', () => {
   })
 
   it('give the losses of text in bits, of which the worst is the highest', () => {
-    const store = storeOf(
+    const store = createMetricsStore(
       [0, 1].map((rank) =>
         evaluationEvent(rank, 10, { loss: (2 + rank) * Math.LN2, averagedLoss: Math.LN2 }),
       ),
     )
-    const [{ w0, w1, mean, worst, averaged }] = testBits.rows(store, 'steps', 'off')
+    const [{ w0, w1, mean, worst, averaged }] = testBitsChart.buildRows(store, 'steps', 'off')
     for (const [value, bits] of [
       [w0, 2],
       [w1, 3],
@@ -289,25 +304,33 @@ describe('rows of charts', () => {
   })
 
   it('give accuracy in percent with mean, worst and the averaged model', () => {
-    const store = storeOf([evaluationEvent(0, 10), evaluationEvent(1, 10)])
-    expect(accuracy.rows(store, 'megabytes', 'off')).toEqual([
+    const store = createMetricsStore([evaluationEvent(0, 10), evaluationEvent(1, 10)])
+    expect(accuracyChart.buildRows(store, 'megabytes', 'off')).toEqual([
       { x: 10, step: 10, w0: 50, w1: 40, mean: 45, worst: 40, averaged: 60 },
     ])
   })
 
   it('leave a distance of zero off the log axis', () => {
-    const store = storeOf([evaluationEvent(0, 1, { consensusDistance: 0 }), evaluationEvent(0, 2)])
-    expect(consensus.rows(store, 'steps', 'off').map((row) => row.distance)).toEqual([0, 0.25])
+    const store = createMetricsStore([
+      evaluationEvent(0, 1, { consensusDistance: 0 }),
+      evaluationEvent(0, 2),
+    ])
+    expect(consensusChart.buildRows(store, 'steps', 'off').map((row) => row.distance)).toEqual([
+      0, 0.25,
+    ])
   })
 
-  it('are never more than a line may have', () => {
+  it('never exceed the maximum number of points of a line', () => {
     const events = Array.from({ length: 3_000 }, (_, i) => [
       stepEvent(0, i + 1),
       evaluationEvent(0, i + 1),
     ]).flat()
-    const store = storeOf(events)
-    for (const rows of [loss.rows(store, 'steps', 'off'), accuracy.rows(store, 'seconds', 'off')])
-      expect(rows.length).toBe(MAX_POINTS)
-    expect(MAX_POINTS).toBeLessThanOrEqual(500)
+    const store = createMetricsStore(events)
+    for (const rows of [
+      trainingLossChart.buildRows(store, 'steps', 'off'),
+      accuracyChart.buildRows(store, 'seconds', 'off'),
+    ])
+      expect(rows.length).toBe(MAX_POINTS_PER_LINE)
+    expect(MAX_POINTS_PER_LINE).toBeLessThanOrEqual(500)
   })
 })

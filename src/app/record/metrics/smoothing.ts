@@ -12,28 +12,29 @@ export const smoothingWindows = {
 } satisfies Record<string, Record<Smoothing, number>>
 
 /**
- * Exponential moving average of a line at some of its positions, corrected for the few values at
- * the beginning (Kingma and Ba, Adam, 2015, section 3). The share of the past in each value is 1 -
- * 1 / `window`. Values that are not finite are returned unchanged and do not influence others.
- * @param places ascending indices into `values`
+ * Computes the exponential moving average of `values` with the decay 1 - 1 / `windowSize`, and
+ * returns it at the given indices. It has the bias correction of Adam (Kingma and Ba, 2015, section
+ * 3). Values that are not finite are returned unchanged and do not influence others.
+ * @param indices ascending indices into `values`
  */
-export function smoothedAt(
+export function computeMovingAverage(
   values: ArrayLike<number>,
-  places: readonly number[],
-  window: number,
+  indices: readonly number[],
+  windowSize: number,
 ): number[] {
-  const weight = 1 - 1 / window
-  const smoothed: number[] = []
+  const decay = 1 - 1 / windowSize
+  const smoothedValues: number[] = []
   let average = 0
-  let missing = 1
-  for (let i = 0; i < values.length && smoothed.length < places.length; i++) {
+  let decayPower = 1
+  for (let i = 0; i < values.length && smoothedValues.length < indices.length; i++) {
     const value = values[i]
-    const counts = Number.isFinite(value)
-    if (counts) {
-      average = weight * average + (1 - weight) * value
-      missing *= weight
+    const isFiniteValue = Number.isFinite(value)
+    if (isFiniteValue) {
+      average = decay * average + (1 - decay) * value
+      decayPower *= decay
     }
-    if (i === places[smoothed.length]) smoothed.push(counts ? average / (1 - missing) : value)
+    if (i === indices[smoothedValues.length])
+      smoothedValues.push(isFiniteValue ? average / (1 - decayPower) : value)
   }
-  return smoothed
+  return smoothedValues
 }

@@ -1,3 +1,8 @@
+/*
+ * Breaks down where the time of a training step goes: computing, encoding messages, sending them,
+ * and waiting for other workers.
+ */
+
 import {
   meanOf,
   type RunConfig,
@@ -8,8 +13,8 @@ import {
 import type { MetricsStore, WorkerMetrics } from './metrics-store.ts'
 
 /**
- * The parts of a step's time. Old recordings do not say what their exchange consists of, so
- * `exchange` holds all of it there.
+ * The parts of a step's time. Old recordings do not split the exchange into `encode`, `send` and
+ * `wait`. For them, `exchange` holds the total; otherwise it is 0.
  */
 export const timeParts = ['compute', 'encode', 'send', 'wait', 'exchange'] as const
 export type TimePart = (typeof timeParts)[number]
@@ -19,125 +24,128 @@ export interface StepTimes {
   parts: Record<TimePart, number>
   totalMs: number
   /** number of steps in the mean */
-  steps: number
+  stepCount: number
 }
 
-/** Null before the first step. */
-export function stepTimes({ steps }: WorkerMetrics, window: number): StepTimes | null {
-  const first = Math.max(0, steps.length - window)
-  const count = steps.length - first
+/** Returns the mean times of a worker's last `windowSteps` steps, or null before its first step. */
+export function averageStepTimes({ steps }: WorkerMetrics, windowSteps: number): StepTimes | null {
+  const firstRow = Math.max(0, steps.length - windowSteps)
+  const count = steps.length - firstRow
   if (count === 0) return null
-  const mean = (column: 'computeMs' | 'exchangeMs' | 'encodeMs' | 'sendMs' | 'waitMs') => {
+  const averageColumn = (column: 'computeMs' | 'exchangeMs' | 'encodeMs' | 'sendMs' | 'waitMs') => {
     let sum = 0
-    for (let row = first; row < steps.length; row++) sum += steps.at(row, column)
+    for (let row = firstRow; row < steps.length; row++) sum += steps.at(row, column)
     return sum / count
   }
-  const [compute, exchange, encode, send, wait] = [
-    mean('computeMs'),
-    mean('exchangeMs'),
-    mean('encodeMs'),
-    mean('sendMs'),
-    mean('waitMs'),
-  ]
-  const known = Number.isFinite(encode + send + wait)
+  const compute = averageColumn('computeMs')
+  const exchange = averageColumn('exchangeMs')
+  const encode = averageColumn('encodeMs')
+  const send = averageColumn('sendMs')
+  const wait = averageColumn('waitMs')
+  const isExchangeSplit = Number.isFinite(encode + send + wait)
   return {
-    parts: known
+    parts: isExchangeSplit
       ? { compute, encode, send, wait, exchange: 0 }
       : { compute, encode: 0, send: 0, wait: 0, exchange },
     totalMs: compute + exchange,
-    steps: count,
+    stepCount: count,
   }
 }
 
-/** What a step costs, as the mean over the workers. */
+/** The time and upload rate of a step, as the mean over the workers. */
 export interface StepCost {
-  /** sending counts as waiting, because the worker waits for the transport to take its frames */
+  /** Sending counts as waiting, because the worker waits for the transport to accept its frames. */
   parts: { part: Exclude<TimePart, 'send'>; ms: number }[]
   totalMs: number
-  /** by the clock, without control messages; null while no time has passed */
+  /** per second of wall-clock time, without control messages; null while no time has passed */
   bytesPerSecond: number | null
 }
 
+/** The cost of a step is averaged over at least this many steps. */
 const MIN_COST_STEPS = 20
 
-/** Over the last steps, or over the whole run once it has finished. Null before the first step. */
+/**
+ * Measures the cost of a step over the last steps, or over the whole run once it has finished.
+ * Returns null before the first step.
+ */
 export function measureStepCost(metrics: MetricsStore, config: RunConfig): StepCost | null {
-  const started = metrics.ranked().filter(({ steps }) => steps.length > 0)
-  const isFinished = started.some(({ finished }) => finished !== null)
-  // Whole rounds, or the figures would jump with every exchange.
-  const roundLength = stepsPerRound(config)
-  const window = isFinished
+  const startedWorkers = metrics.listWorkers().filter(({ steps }) => steps.length > 0)
+  const isFinished = startedWorkers.some(({ finished }) => finished !== null)
+  // The window covers whole rounds, because the numbers would otherwise jump with every exchange.
+  const stepsInRound = stepsPerRound(config)
+  const windowSteps = isFinished
     ? Number.POSITIVE_INFINITY
-    : roundLength * Math.ceil(MIN_COST_STEPS / roundLength)
+    : stepsInRound * Math.ceil(MIN_COST_STEPS / stepsInRound)
   // The last steps of a worker that has left are no longer recent.
-  const workers = started.filter(({ step }) => metrics.maxStep - step < window)
-  const times = workers.flatMap((worker) => stepTimes(worker, window) ?? [])
-  const totalMs = meanOf(times.map((one) => one.totalMs))
+  const workers = startedWorkers.filter(({ step }) => metrics.maxStep - step < windowSteps)
+  const times = workers.flatMap((worker) => averageStepTimes(worker, windowSteps) ?? [])
+  const totalMs = meanOf(times.map((workerTimes) => workerTimes.totalMs))
   if (!(totalMs > 0)) return null
-  const average = (part: TimePart) => meanOf(times.map(({ parts }) => parts[part]))
+  const averagePart = (part: TimePart) => meanOf(times.map(({ parts }) => parts[part]))
   const exchangeParts: StepCost['parts'] =
-    average('exchange') > 0
-      ? [{ part: 'exchange', ms: totalMs - average('compute') }]
+    averagePart('exchange') > 0
+      ? [{ part: 'exchange', ms: totalMs - averagePart('compute') }]
       : [
-          { part: 'encode', ms: average('encode') },
-          { part: 'wait', ms: average('send') + average('wait') },
+          { part: 'encode', ms: averagePart('encode') },
+          { part: 'wait', ms: averagePart('send') + averagePart('wait') },
         ]
-  const bytesPerSecond = meanOf(workers.map((worker) => measureUploadRate(worker, window)))
+  const bytesPerSecond = meanOf(workers.map((worker) => measureUploadRate(worker, windowSteps)))
   return {
-    parts: [{ part: 'compute', ms: average('compute') }, ...exchangeParts],
+    parts: [{ part: 'compute', ms: averagePart('compute') }, ...exchangeParts],
     totalMs,
     bytesPerSecond: Number.isFinite(bytesPerSecond) ? bytesPerSecond : null,
   }
 }
 
-function measureUploadRate({ steps }: WorkerMetrics, window: number): number {
-  const rowBefore = steps.length - 1 - window
+function measureUploadRate({ steps }: WorkerMetrics, windowSteps: number): number {
+  const rowBefore = steps.length - 1 - windowSteps
   const readIncrease = (column: 'payloadBytes' | 'framingBytes' | 'seconds') =>
     steps.last(column) - (rowBefore < 0 ? 0 : steps.at(rowBefore, column))
   return (readIncrease('payloadBytes') + readIncrease('framingBytes')) / readIncrease('seconds')
 }
 
 /** How long a worker has waited, and how long others have waited for it. */
-export interface Waits {
+export interface WaitingTimes {
   rank: number
   /** total time that it has waited for others */
   waitedMs: number
   /** the worker for which it has waited longest; null if it has not waited */
-  mostlyFor: WaitedFor | null
+  longestWait: WaitedFor | null
   /** total time that others have waited for it */
-  keptOthersMs: number
+  delayedOthersMs: number
 }
 
 /**
- * The waits of all workers, by rank; empty if there were none, or if the run has not recorded them.
+ * Returns the waiting times of all workers, sorted by rank. The list is empty if nobody has waited,
+ * or if the run has not recorded waiting times.
  */
-export function waitsOf(metrics: MetricsStore): Waits[] {
+export function listWaitingTimes(metrics: MetricsStore): WaitingTimes[] {
   const workers = metrics
-    .ranked()
-    .map((worker) => ({ rank: worker.rank, waited: waitedFor(worker) }))
-  const waits = workers.map(({ rank, waited }) => {
-    const [mostlyFor = null] = [...waited]
+    .listWorkers()
+    .map((worker) => ({ rank: worker.rank, waitedMsByRank: readWaitedMsByRank(worker) }))
+  const waits = workers.map(({ rank, waitedMsByRank }) => {
+    const [longestWait = null] = [...waitedMsByRank]
       .map(([rank, ms]) => ({ rank, ms }))
       .sort((a, b) => b.ms - a.ms)
     return {
       rank,
-      waitedMs: sum([...waited.values()]),
-      mostlyFor: mostlyFor && mostlyFor.ms > 0 ? mostlyFor : null,
-      keptOthersMs: sum(workers.map((other) => other.waited.get(rank) ?? 0)),
+      waitedMs: sum([...waitedMsByRank.values()]),
+      longestWait: longestWait && longestWait.ms > 0 ? longestWait : null,
+      delayedOthersMs: sum(workers.map((otherWorker) => otherWorker.waitedMsByRank.get(rank) ?? 0)),
     }
   })
   return waits.some(({ waitedMs }) => waitedMs > 0) ? waits : []
 }
 
 /**
- * Milliseconds that a worker has waited since the start, by the rank of the worker that it waited
- * for.
+ * Returns how many milliseconds a worker has waited since the start, keyed by the rank of the
+ * worker that it waited for. Each step reports the running total for one such rank.
  */
-export function waitedFor({ steps }: WorkerMetrics): Map<number, number> {
-  const waited = new Map<number, number>()
+export function readWaitedMsByRank({ steps }: WorkerMetrics): Map<number, number> {
+  const waitedMsByRank = new Map<number, number>()
   for (let row = 0; row < steps.length; row++) {
-    const other = steps.at(row, 'waitedFor')
-    if (!Number.isNaN(other)) waited.set(other, steps.at(row, 'waitedForMs'))
+    const awaitedRank = steps.at(row, 'waitedFor')
+    if (!Number.isNaN(awaitedRank)) waitedMsByRank.set(awaitedRank, steps.at(row, 'waitedForMs'))
   }
-  return waited
+  return waitedMsByRank
 }

@@ -12,9 +12,9 @@ import {
 } from '../../../engine/index.ts'
 import * as memory from '../../../p2p/memory/memory-network.ts'
 import { countByKind } from '../../../p2p/wire/frame-count.ts'
-import { bytes } from '../charts/bytes.ts'
+import { communicationChart } from '../charts/bytes.ts'
 import { highKey } from '../charts/rows.ts'
-import { storeOf } from './store.fixture.ts'
+import { createMetricsStore } from './store.fixture.ts'
 import { countLinkBytes } from './traffic.ts'
 
 let backend: Backend
@@ -28,10 +28,11 @@ const small = { workers: 4, trainImages: 80, testImages: 10, steps: 6, batchSize
 async function train(settings: RunConfigInput) {
   const config = parseRunConfig({ ...small, ...settings })
   const { summary, events } = await withEvents(simulate, { run: 'test', config, backend })
-  const metrics = storeOf(events)
-  const parameters = metrics.ranked()[0].finished?.parameters ?? null
+  const metrics = createMetricsStore(events)
+  const parameters = metrics.listWorkers()[0].finished?.parameters ?? null
   const run = { config, parameters, workerCount: config.workers }
-  const readLastRow = (store = metrics) => bytes.rows(store, 'steps', 'off', run).at(-1)
+  const readLastRow = (store = metrics) =>
+    communicationChart.buildRows(store, 'steps', 'off', run).at(-1)
   const toTotalBytes = (megabytes = Number.NaN) => Math.round(megabytes * 1e6 * config.workers)
   return { summary, events, metrics, run, readLastRow, toTotalBytes }
 }
@@ -77,15 +78,15 @@ it.each<RunConfigInput>([
   expect(countLinkBytes(run, metrics)).toEqual(crossed)
 })
 
-it('gives links no bytes where workers forward for others, or steps of a time-varying topology are missing', async () => {
+it('returns no link bytes if workers forward for others, or if steps of a time-varying topology are missing', async () => {
   const forwarding = await train({ algorithm: { id: 'dmsgd' }, workers: 9, steps: 1 })
   expect(countLinkBytes(forwarding.run, forwarding.metrics)).toBeNull()
   const { run, events } = await train({ algorithm: dSum, topology: 'one-peer-exponential' })
-  const late = storeOf(events.filter((event) => event.type === 'step' && event.step > 3))
+  const late = createMetricsStore(events.filter((event) => event.type === 'step' && event.step > 3))
   expect(countLinkBytes(run, late)).toBeNull()
 })
 
-it('stacks what the summary counts, and control messages only once the run has finished', async () => {
+it('stacks the same bytes as the summary, and adds control messages once the run has finished', async () => {
   const { summary, events, readLastRow, toTotalBytes } = await train({
     algorithm: { id: 'gt-dsum', localSteps: 2 },
   })
@@ -101,7 +102,7 @@ it('stacks what the summary counts, and control messages only once the run has f
     payload + framing + control,
   ])
   expect(last).not.toHaveProperty('uncompressed')
-  const running = storeOf(events.filter(({ type }) => type !== 'finished'))
+  const running = createMetricsStore(events.filter(({ type }) => type !== 'finished'))
   expect(readLastRow(running)).not.toHaveProperty('control')
 })
 
@@ -115,11 +116,16 @@ it.each<[RunConfigInput, RunConfigInput]>([
     { algorithm: { id: 'dmsgd' }, aggregation: 'ring', float16: true },
     { algorithm: { id: 'dmsgd' }, aggregation: 'ring' },
   ],
-])('gives as uncompressed what the run without compression sends: %j', async (settings, plain) => {
-  const { summary, events, readLastRow, toTotalBytes } = await train(settings)
-  const { payload } = (await train(plain)).summary.sentBytes
-  expect(summary.sentBytes.payload).toBeLessThan(payload)
-  expect(toTotalBytes(readLastRow()?.uncompressed)).toBe(payload)
-  const late = storeOf(events.filter((event) => event.type === 'step' && event.step > 3))
-  expect(toTotalBytes(readLastRow(late)?.uncompressed)).toBe(payload)
-})
+])(
+  'computes as uncompressed bytes what the same run sends without compression: %j',
+  async (settings, plain) => {
+    const { summary, events, readLastRow, toTotalBytes } = await train(settings)
+    const { payload } = (await train(plain)).summary.sentBytes
+    expect(summary.sentBytes.payload).toBeLessThan(payload)
+    expect(toTotalBytes(readLastRow()?.uncompressed)).toBe(payload)
+    const late = createMetricsStore(
+      events.filter((event) => event.type === 'step' && event.step > 3),
+    )
+    expect(toTotalBytes(readLastRow(late)?.uncompressed)).toBe(payload)
+  },
+)

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { finishedEvent, stepEvent } from '../../../cluster/results/events.fixture.ts'
 import { archiveStashedRun, stashRun } from '../../lab/past-runs/left-run.ts'
-import { storeOf } from '../metrics/store.fixture.ts'
+import { createMetricsStore } from '../metrics/store.fixture.ts'
 import { beyondLimits, memoryArchive, orInMemory } from './archive.ts'
 import { archivedRun } from './finished-run.fixture.ts'
 import { readMetrics } from './metrics-file.ts'
@@ -51,7 +51,7 @@ it('gets the end of a run from a page that closed before it was stored, once', a
     { ...archivedRun('a', 1), end: 'stopped', name: 'my run' },
     { metrics: new Uint8Array(1), insight: null },
   )
-  const metrics = storeOf([stepEvent(0, 160), finishedEvent(0, 160)])
+  const metrics = createMetricsStore([stepEvent(0, 160), finishedEvent(0, 160)])
   stashRun(archivedRun('a', 2), metrics)
   await archiveStashedRun(archive)
   expect(await archive.list()).toMatchObject([

@@ -1,7 +1,7 @@
-import { countedIn, hasClients, isPersonalized, taskOf } from '../../../engine/index.ts'
-import { drawnAs, listFreezeMarks, workerLines } from '../charts/chart.ts'
-import type { ChartPicture } from '../charts/drawing/chart-file.tsx'
-import { chartsFor } from '../charts/index.ts'
+import { getProgressUnit, hasClients, isPersonalized, taskOf } from '../../../engine/index.ts'
+import { createWorkerLines, listFreezeMarks, resolveChartOptions } from '../charts/chart.ts'
+import type { ExportedChart } from '../charts/drawing/chart-file.tsx'
+import { listCharts } from '../charts/index.ts'
 import type { XAxis } from '../charts/rows.ts'
 import type { MetricsStore } from '../metrics/metrics-store.ts'
 import type { Smoothing } from '../metrics/smoothing.ts'
@@ -20,24 +20,31 @@ export function chartPicturesOf(
   { seats, config, parameters }: KeptRun,
   metrics: MetricsStore,
   { earlier, ...chosen }: Shown,
-): ChartPicture[] {
-  const workers = workerLines(seats.map(({ name }) => name))
-  const pictures = chartsFor(taskOf(config), hasClients(config), isPersonalized(config)).map(
-    (chart): ChartPicture => {
-      const { axis, smoothing, unit, xUnit } = drawnAs(chart, chosen, countedIn(config))
+): ExportedChart[] {
+  const workers = createWorkerLines(seats.map(({ name }) => name))
+  const pictures = listCharts(taskOf(config), hasClients(config), isPersonalized(config)).map(
+    (chart): ExportedChart => {
+      const { axis, smoothing, unit, xUnit } = resolveChartOptions(
+        chart,
+        chosen,
+        getProgressUnit(config),
+      )
       return {
         ...chart,
         unit,
         xUnit,
-        references: chart.referencesFor?.(config),
+        references: chart.listReferences?.(config),
         freezes: listFreezeMarks(chart, config, metrics, axis),
-        rows: chart.rows(metrics, axis, smoothing, {
+        rows: chart.buildRows(metrics, axis, smoothing, {
           config,
           parameters,
           workerCount: seats.length,
         }),
-        lines: chart.lines(workers),
-        earlier: earlier.map((run) => ({ ...run, points: curveOf(run, chart, axis, smoothing) })),
+        lines: chart.listLines(workers),
+        earlierLines: earlier.map((run) => ({
+          ...run,
+          points: curveOf(run, chart, axis, smoothing),
+        })),
       }
     },
   )

@@ -1,17 +1,19 @@
 import { expect, it } from 'vitest'
 import { evaluationEvent, stepEvent } from '../../../cluster/results/events.fixture.ts'
 import { parseRunConfig } from '../../../engine/index.ts'
-import { accuracy, testBits } from '../charts/accuracy.ts'
-import { consensus } from '../charts/consensus.ts'
-import { loss } from '../charts/loss.ts'
+import { accuracyChart, testBitsChart } from '../charts/accuracy.ts'
+import { consensusChart } from '../charts/consensus.ts'
+import { trainingLossChart } from '../charts/loss.ts'
 import { type ChartRow, rawKey, type XAxis, xAxes } from '../charts/rows.ts'
 import { MetricsStore } from '../metrics/metrics-store.ts'
-import { storeOf } from '../metrics/store.fixture.ts'
+import { createMetricsStore } from '../metrics/store.fixture.ts'
 import { curveOf, type EarlierRun, withChosen, withPrevious } from './earlier-runs.ts'
 import { finishedRun } from './finished-run.fixture.ts'
 
 const evaluated = () =>
-  storeOf([evaluationEvent(0, 10, { consensusDistance: 0.1, payloadBytes: 0, seconds: 1 })])
+  createMetricsStore([
+    evaluationEvent(0, 10, { consensusDistance: 0.1, payloadBytes: 0, seconds: 1 }),
+  ])
 
 const ids = (earlier: readonly EarlierRun[]) => earlier.map(({ id }) => id).join('')
 
@@ -49,26 +51,26 @@ it('has a run once, even if a double click chooses it twice', () => {
 
 it('keeps the line of each chart that stands for the whole run, over every axis', () => {
   const [run] = withPrevious([], finishedRun('a'), evaluated())
-  const accuracyOver = (axis: XAxis) => curveOf(run, accuracy, axis, 'off')
+  const accuracyOver = (axis: XAxis) => curveOf(run, accuracyChart, axis, 'off')
   expect(xAxes.map(accuracyOver)).toEqual([
     [{ x: 10, y: 60 }],
     [{ x: 1, y: 60 }],
     [{ x: 0, y: 60 }],
     [{ x: 1, y: 60 }],
   ])
-  expect(curveOf(run, consensus, 'steps', 'off')).toEqual([{ x: 10, y: 0.1 }])
-  expect(curveOf(run, loss, 'steps', 'off')).toEqual([])
+  expect(curveOf(run, consensusChart, 'steps', 'off')).toEqual([{ x: 10, y: 0.1 }])
+  expect(curveOf(run, trainingLossChart, 'steps', 'off')).toEqual([])
   const [text] = withPrevious(
     [],
     finishedRun('b', parseRunConfig({ dataset: 'speeches' })),
     evaluated(),
   )
-  expect(curveOf(text, testBits, 'steps', 'off')).toHaveLength(1)
-  expect(curveOf(text, consensus, 'steps', 'off')).toEqual([{ x: 10, y: 0.1 }])
+  expect(curveOf(text, testBitsChart, 'steps', 'off')).toHaveLength(1)
+  expect(curveOf(text, consensusChart, 'steps', 'off')).toEqual([{ x: 10, y: 0.1 }])
 })
 
 it('keeps what was measured beside the smoothed line, which is that of the run on screen', () => {
-  const metrics = storeOf(
+  const metrics = createMetricsStore(
     Array.from({ length: 500 }, (_, i) => [
       stepEvent(0, i + 1, { loss: i % 2, seconds: i * i }),
       evaluationEvent(0, i + 1, { averagedAccuracy: (i % 3) / 4, seconds: i * i }),
@@ -77,11 +79,11 @@ it('keeps what was measured beside the smoothed line, which is that of the run o
   const [run] = withPrevious([], finishedRun('a'), metrics)
   const drawn = (rows: ChartRow[], key: string) =>
     rows.map((row) => ({ x: row.x, y: row[key], raw: row[rawKey(key)] }))
-  expect(curveOf(run, loss, 'seconds', 'strong')).toEqual(
-    drawn(loss.rows(metrics, 'seconds', 'strong'), 'mean'),
+  expect(curveOf(run, trainingLossChart, 'seconds', 'strong')).toEqual(
+    drawn(trainingLossChart.buildRows(metrics, 'seconds', 'strong'), 'mean'),
   )
-  expect(curveOf(run, accuracy, 'seconds', 'moderate')).toEqual(
-    drawn(accuracy.rows(metrics, 'seconds', 'moderate'), 'averaged'),
+  expect(curveOf(run, accuracyChart, 'seconds', 'moderate')).toEqual(
+    drawn(accuracyChart.buildRows(metrics, 'seconds', 'moderate'), 'averaged'),
   )
 })
 

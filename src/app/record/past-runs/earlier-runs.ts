@@ -1,7 +1,8 @@
 import { hasClients, type RunConfig, type Task, taskOf } from '../../../engine/index.ts'
 import type { ShownRun } from '../../base/state.ts'
 import type { Chart } from '../charts/chart.ts'
-import { chartsFor } from '../charts/index.ts'
+import type { CurvePoint } from '../charts/drawing/props.ts'
+import { listCharts } from '../charts/index.ts'
 import { type XAxis, xAxes } from '../charts/rows.ts'
 import { chartTexts } from '../charts/texts.ts'
 import type { MetricsStore } from '../metrics/metrics-store.ts'
@@ -16,21 +17,14 @@ interface KeptPoint {
   y: Record<Smoothing, number>
 }
 
-/** A point as it is drawn. `raw` is the measured value if `y` is smoothed. */
-export interface CurvePoint {
-  x: number
-  y: number
-  raw?: number
-}
-
 /** The line that represents a run in one chart. */
 export const curveOf = (
   { curves }: Pick<EarlierRun, 'curves'>,
-  { name, summaryOf = name }: Pick<Chart, 'name' | 'summaryOf'>,
+  { name, summaryChartName = name }: Pick<Chart, 'name' | 'summaryChartName'>,
   axis: XAxis,
   smoothing: Smoothing,
 ): CurvePoint[] =>
-  (curves.get(summaryOf) ?? []).map(({ x, y }) => ({
+  (curves.get(summaryChartName) ?? []).map(({ x, y }) => ({
     x: x[axis],
     y: y[smoothing],
     ...(smoothing !== 'off' && { raw: y.off }),
@@ -108,8 +102,8 @@ const earlierRun = (
 })
 
 function curvesOf(metrics: MetricsStore, config: RunConfig): EarlierRun['curves'] {
-  const curves = chartsFor(taskOf(config), hasClients(config), !hasClients(config)).flatMap(
-    ({ name, rows: rowsOf, summary: key }): [string, KeptPoint[]][] => {
+  const curves = listCharts(taskOf(config), hasClients(config), !hasClients(config)).flatMap(
+    ({ name, buildRows: rowsOf, summaryKey: key }): [string, KeptPoint[]][] => {
       if (key === undefined) return []
       const overAxis = mapOf(xAxes, (axis) => rowsOf(metrics, axis, 'off'))
       const smoothed = mapOf(smoothings, (smoothing) => rowsOf(metrics, 'steps', smoothing))

@@ -29,7 +29,7 @@ import { formatBits, formatNumber, formatPercent } from '../../base/format.ts'
 import type { ShownRoom, ShownRun } from '../../base/state.ts'
 import { shortLabel } from '../../base/texts/labels.ts'
 import { chartTexts } from '../charts/texts.ts'
-import { latestResult } from '../metrics/latest.ts'
+import { findLatestResult } from '../metrics/latest.ts'
 import type { MetricsStore } from '../metrics/metrics-store.ts'
 
 /** How a run ended. */
@@ -133,15 +133,17 @@ export function methodOf(algorithm: string | AlgorithmConfig): string {
 }
 
 export function figuresOf(metrics: MetricsStore): RunFigures {
-  const result = latestResult(metrics)
-  const serverBytes = serverBytesOf(metrics.ranked().flatMap(({ finished }) => finished ?? []))
+  const result = findLatestResult(metrics)
+  const serverBytes = serverBytesOf(metrics.listWorkers().flatMap(({ finished }) => finished ?? []))
   return {
     steps: metrics.maxStep,
     seconds: metrics.seconds,
     accuracy: result?.accuracy ?? null,
     loss: result?.loss ?? null,
     ...(result?.regression && { regression: result.regression }),
-    sentBytes: metrics.isEmpty ? 0 : meanOf(metrics.ranked().map(({ sentBytes }) => sentBytes)),
+    sentBytes: metrics.isEmpty
+      ? 0
+      : meanOf(metrics.listWorkers().map(({ sentBytes }) => sentBytes)),
     ...(metrics.workersChanged && { workersChanged: true }),
     ...(serverBytes && { serverBytes }),
   }
@@ -167,7 +169,7 @@ export function resultText(
   const { field, factor, unit } = scores[taskOf({ dataset })]
   const reached = (figures.regression?.r2 ?? figures[field])?.[which]
   if (reached == null) return null
-  return unit ? formatPercent(reached) : chartTexts.ofText.bits(formatBits(factor * reached))
+  return unit ? formatPercent(reached) : chartTexts.languageModel.bits(formatBits(factor * reached))
 }
 
 /** The record that would be stored for the run on screen now. */
@@ -206,7 +208,7 @@ export function importedRun(
   const workerCount = Math.max(
     config.workers,
     facts?.names.length ?? 0,
-    ...metrics.ranked().map(({ rank }) => rank + 1),
+    ...metrics.listWorkers().map(({ rank }) => rank + 1),
   )
   const workers = Array.from({ length: workerCount }, (_, rank) => metrics.workers.get(rank))
   const finished = workers.filter((worker) => worker?.finished)

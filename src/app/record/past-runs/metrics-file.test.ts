@@ -6,7 +6,7 @@ import {
   stepEvent,
 } from '../../../cluster/results/events.fixture.ts'
 import { type MetricEvent, parseRunConfig } from '../../../engine/index.ts'
-import { storeOf } from '../metrics/store.fixture.ts'
+import { createMetricsStore } from '../metrics/store.fixture.ts'
 import { headerOf, importedRun, keptRunOf } from './kept-run.ts'
 import { packMetrics, readMetrics, unpackResults } from './metrics-file.ts'
 
@@ -35,13 +35,13 @@ const run = keptRunOf(
     message: '',
     simulation: null,
   },
-  storeOf(events),
+  createMetricsStore(events),
   { tabs: [] },
   1_000,
 )
 
 it('gives back what was packed: header, facts and every event in the order in which it came', async () => {
-  const packed = await packMetrics(headerOf(run), storeOf(events))
+  const packed = await packMetrics(headerOf(run), createMetricsStore(events))
   const { header, metrics } = await readMetrics(new Blob([packed]))
   expect(header).toEqual({ ...headerOf(run), config: run.config })
   expect(metrics.events()).toEqual(events)
@@ -141,7 +141,7 @@ it.each([
 })
 
 it('says where a file is damaged', async () => {
-  const packed = await packMetrics(headerOf(run), storeOf(events))
+  const packed = await packMetrics(headerOf(run), createMetricsStore(events))
   await expect(readMetrics(new Blob([packed.subarray(0, packed.length / 2)]))).rejects.toThrow(
     /^the file cannot be read beyond line \d{3} \(.+\)$/,
   )
@@ -189,7 +189,7 @@ it('names the field of a configuration that this version does not have', async (
 })
 
 it('gives a table of results the same last events and evaluations, without all other steps', async () => {
-  const packed = await packMetrics(headerOf(run), storeOf(events))
+  const packed = await packMetrics(headerOf(run), createMetricsStore(events))
   const [whole, brief] = [
     (await readMetrics(new Blob([packed]))).metrics,
     await unpackResults(packed),

@@ -16,7 +16,7 @@ const createSteps = (...steps: number[]) => steps.map((step) => stepEvent(0, ste
 async function storeFromPages(...pages: [KeptRun, MetricEvent[]][]) {
   const archive = memoryArchive()
   for (const [record, events] of pages)
-    await putRun(archive, record, new MetricsStore().withEarlier(events), null)
+    await putRun(archive, record, new MetricsStore().mergeEarlierEvents(events), null)
   const files = await archive.files('a')
   const { metrics } = await readMetrics(new Blob(files ? [files.metrics] : []))
   const [record] = await archive.list()

@@ -36,7 +36,7 @@ export function putRun(
     let metrics = ownMetrics
     // A simulation has only one page, which drops steps on purpose when it repeats them.
     if (before && !run.simulated && mayLackEvents(ownMetrics, before)) {
-      metrics = ownMetrics.withEarlier(await loadEvents(archive, run.id))
+      metrics = ownMetrics.mergeEarlierEvents(await loadEvents(archive, run.id))
       record.figures = figuresOf(metrics)
     }
     // More events may arrive while these are packed.
@@ -52,7 +52,7 @@ function mayLackEvents(metrics: MetricsStore, { coverage }: KeptRun): boolean {
   if (!coverage || metrics.eventCount < coverage.eventCount) return true
   const ownSteps = listLastSteps(metrics)
   const isBehind = coverage.lastSteps.some((step, rank) => step > (ownSteps[rank] ?? 0))
-  return isBehind || metrics.ranked().some(({ steps, step }) => steps.length < step)
+  return isBehind || metrics.listWorkers().some(({ steps, step }) => steps.length < step)
 }
 
 /** A damaged file has nothing that could be kept. */

@@ -7,7 +7,7 @@ import {
 } from '../../../cluster/results/events.fixture.ts'
 import type { MetricEvent } from '../../../engine/index.ts'
 import type { MetricsStore } from '../metrics/metrics-store.ts'
-import { storeOf } from '../metrics/store.fixture.ts'
+import { createMetricsStore } from '../metrics/store.fixture.ts'
 import { Recording, ReplayCursor } from './recording.ts'
 
 /**
@@ -35,7 +35,7 @@ function sumsOf(metrics: MetricsStore) {
       means.mean(row, 'loss'),
       means.mean(row, 'bytes'),
     ]),
-    workers: metrics.ranked().map(({ rank, step, byClass, finished }) => ({
+    workers: metrics.listWorkers().map(({ rank, step, classAccuracies: byClass, finished }) => ({
       rank,
       step,
       evaluations: byClass.length,
@@ -45,7 +45,7 @@ function sumsOf(metrics: MetricsStore) {
 }
 
 it('shows at any time exactly what had been told by then, wherever it was before', () => {
-  const whole = storeOf(events)
+  const whole = createMetricsStore(events)
   fc.assert(
     fc.property(
       fc.array(fc.double({ min: -1, max: 7, noNaN: true }), { minLength: 1, maxLength: 8 }),
@@ -59,14 +59,14 @@ it('shows at any time exactly what had been told by then, wherever it was before
           (event) => (event.type === 'finished' ? 5 + event.rank / 2 : timeOf(event)) <= until,
         )
         expect(namesIn(cursor)).toEqual(expected.map(nameOf).sort())
-        expect(sumsOf(cursor.metrics)).toEqual(sumsOf(storeOf(expected)))
+        expect(sumsOf(cursor.metrics)).toEqual(sumsOf(createMetricsStore(expected)))
       },
     ),
   )
 })
 
 it('begins as the whole run, fills the same metrics forwards, and never touches the recorded ones', () => {
-  const whole = storeOf(events)
+  const whole = createMetricsStore(events)
   const cursor = new ReplayCursor(new Recording(whole))
   expect(cursor.metrics).toBe(whole)
   cursor.seek(1)
@@ -81,6 +81,6 @@ it('begins as the whole run, fills the same metrics forwards, and never touches 
 })
 
 it('lasts until the last event', () => {
-  expect(new Recording(storeOf(events)).duration).toBe(5.5)
-  expect(new Recording(storeOf([])).duration).toBe(0)
+  expect(new Recording(createMetricsStore(events)).duration).toBe(5.5)
+  expect(new Recording(createMetricsStore([])).duration).toBe(0)
 })

@@ -85,7 +85,7 @@ export class ReplayCursor {
     const count = countUpTo(times, seconds)
     const ahead = count - this.shown
     if (this.metrics === whole || ahead < 0 || ahead > FEW)
-      this.metrics = whole.first(order.subarray(0, count))
+      this.metrics = whole.copyPrefix(order.subarray(0, count))
     else
       for (const index of order.subarray(this.shown, count)) this.metrics.add(whole.eventAt(index))
     this.shown = count

@@ -8,7 +8,7 @@ import type { Disagreement } from '../../../cluster/index.ts'
 import { formatNumber } from '../../base/format.ts'
 import { workerColor } from '../../base/theme.ts'
 import { Marks } from '../../base/widgets/Marker.tsx'
-import { isAgreement } from '../metrics/latest.ts'
+import { isExactConsensus } from '../metrics/latest.ts'
 import { type DrawnPull, type PlanePoint, type PullFrame, scaled } from './plane.ts'
 
 type Kind = 'gradient' | 'direction'
@@ -76,7 +76,7 @@ export function PullFigures({ gradientAngle, directionAngle, sketchedDistance }:
       <div>
         <dt>Distance from the mean model</dt>
         <dd>
-          {isAgreement(sketchedDistance)
+          {isExactConsensus(sketchedDistance)
             ? 0
             : formatNumber(Number(sketchedDistance.toPrecision(2)))}
         </dd>
@@ -91,7 +91,9 @@ const RADIUS = 66
 export function Pull({ frame, largest }: { frame: PullFrame; largest: number }) {
   // The area follows the distance, so that the workers can still be told apart when the learning
   // rate has fallen.
-  const radius = isAgreement(largest) ? 0 : RADIUS * Math.sqrt(frame.sketchedDistance / largest)
+  const radius = isExactConsensus(largest)
+    ? 0
+    : RADIUS * Math.sqrt(frame.sketchedDistance / largest)
   const length = frame.workers.length > 8 ? 38 : 52
   const workers = frame.workers.map(({ rank, at, gradient, direction }) => ({
     rank,

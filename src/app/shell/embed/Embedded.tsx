@@ -23,7 +23,7 @@ import { getLessonStep } from '../../lab/lessons/position.ts'
 import { isAssignment } from '../../lab/lessons/schema.ts'
 import { type LabState, useLab } from '../../lab/store.ts'
 import { LessonPanel } from '../../lessons/LessonPanel.tsx'
-import { chartsFor } from '../../record/charts/index.ts'
+import { listCharts } from '../../record/charts/index.ts'
 import { Notices } from '../Notices.tsx'
 import { useViews } from '../Views.tsx'
 import { tellHeight, tellResults } from './messages.ts'
@@ -74,7 +74,7 @@ const watch = (element: HTMLDivElement) => tellHeight(element)
 function askedChart(): { chart: string[] | null; problems: ConfigIssue[] } {
   const name = readPageQuery().get('embed')
   const { draft } = useLab.getState()
-  const names = chartsFor(taskOf(draft), Number(draft.clients) > 0).map((chart) => chart.name)
+  const names = listCharts(taskOf(draft), Number(draft.clients) > 0).map((chart) => chart.name)
   if (name && names.includes(name)) return { chart: [name], problems: [] }
   if (name)
     return {

@@ -9,7 +9,7 @@ import {
   hasClients,
   type RunConfig,
   readPastConfig,
-  storedConfig,
+  toStoredConfig,
 } from '../../../engine/index.ts'
 import type { Method } from '../../experiments/figures/methods.ts'
 import { type Row, runOf } from './rows.ts'
@@ -63,7 +63,7 @@ type StoredResult = z.input<typeof resultSchema>
 
 export const toStore = (result: RowResult): StoredResult => ({
   ...result,
-  config: storedConfig(result.config),
+  config: toStoredConfig(result.config),
 })
 
 /** @throws ConfigError for settings that no release has written */
@@ -102,7 +102,7 @@ async function summed(run: ArchivedRun): Promise<RowResult> {
     config: run.config,
     backends: run.backends.flatMap((backend) => backend?.name ?? []),
     parametersSha256:
-      metrics.ranked().find(({ finished }) => finished)?.finished?.parametersSha256 ?? null,
+      metrics.listWorkers().find(({ finished }) => finished)?.finished?.parametersSha256 ?? null,
     ...(hasDiverged(run) && { diverged: true }),
     steps,
     seconds,

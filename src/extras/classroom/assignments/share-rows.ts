@@ -103,7 +103,7 @@ async function share(send: (file: Uint8Array) => void): Promise<void> {
  * sent. Table and curves need no other.
  */
 export function withLastSteps(metrics: MetricsStore): MetricsStore {
-  const last = new Map(metrics.ranked().map(({ rank, steps }) => [rank, steps.last('step')]))
+  const last = new Map(metrics.listWorkers().map(({ rank, steps }) => [rank, steps.last('step')]))
   const short = new MetricsStore()
   for (const event of metrics.sortedEvents())
     if (event.type !== 'step' || event.step === last.get(event.rank)) short.add(event)

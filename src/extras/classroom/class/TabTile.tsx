@@ -1,6 +1,6 @@
 import { Progress } from '@mantine/core'
 import { atStep, formatBits, formatNumber, formatPercent } from '../../../app/api/base.ts'
-import { chartTexts, linePath } from '../../../app/api/charts.ts'
+import { chartTexts, toPathData } from '../../../app/api/charts.ts'
 import { TabLines, Tags } from '../../../app/api/dashboard.ts'
 import { swarmTexts, useLab, useRateText } from '../../../app/api/lab.ts'
 import type { WorkerMetrics } from '../../../app/api/records.ts'
@@ -112,7 +112,7 @@ function resultText(result: ClassTile['result'], dense: boolean): string {
   if (result === null) return dense ? '' : classTexts.notEvaluated
   if ('bits' in result)
     return dense
-      ? chartTexts.ofText.bits(formatBits(result.bits))
+      ? chartTexts.languageModel.bits(formatBits(result.bits))
       : writingTexts.bits(formatBits(result.bits))
   if ('r2' in result) return `R² ${formatPercent(result.r2)}`
   return dense ? formatPercent(result.accuracy) : classTexts.right(formatPercent(result.accuracy))
@@ -203,7 +203,7 @@ function Sparkline({ values, name, color }: { values: number[]; name: string; co
       aria-label={label}
     >
       <title>{label}</title>
-      <path d={linePath(points)} style={{ stroke: color }} />
+      <path d={toPathData(points)} style={{ stroke: color }} />
     </svg>
   )
 }

@@ -161,7 +161,7 @@ describe('the curve of a loss', () => {
   const curveOf = (losses: number[]) => {
     const metrics = new MetricsStore()
     losses.forEach((loss, i) => metrics.add(step(0, i + 1, loss)))
-    return lossCurve(metrics.ranked()[0])
+    return lossCurve(metrics.listWorkers()[0])
   }
 
   it('has a point for each of a few steps, without those that are not finite', () => {

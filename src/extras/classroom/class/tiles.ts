@@ -12,7 +12,7 @@ import type { Assignment } from '../../../cluster/index.ts'
 import {
   type BackendChoice,
   bitsPerCharacter,
-  imagesPerStep,
+  countImagesPerStep,
   isOnGpu,
   taskOf,
 } from '../../../engine/index.ts'
@@ -100,7 +100,7 @@ export function tilesOf(
           : null,
       imagesPerSecond:
         worker && run?.phase === 'running' && !lost
-          ? worker.imagesPerSecond(imagesPerStep(run.config, worker.rank))
+          ? worker.measureImagesPerSecond(countImagesPerStep(run.config, worker.rank))
           : null,
       result: run && worker && worker.evaluations.length > 0 ? resultOf(run, worker) : null,
       shard: rank === null ? null : (run?.shards?.[rank] ?? null),
@@ -112,7 +112,9 @@ export function tilesOf(
 const resultOf = ({ config }: ShownRun, { evaluations }: WorkerMetrics): ClassTile['result'] =>
   ({
     classification: { accuracy: evaluations.last('accuracy') },
-    regression: { r2: evaluations.last(evaluations.lastWith('r2') >= 0 ? 'r2' : 'accuracy') },
+    regression: {
+      r2: evaluations.last(evaluations.findLastRowWith('r2') >= 0 ? 'r2' : 'accuracy'),
+    },
     'language-modeling': { bits: bitsPerCharacter(evaluations.last('loss')) },
   })[taskOf(config)]
 

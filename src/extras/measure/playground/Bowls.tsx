@@ -1,10 +1,10 @@
 import type { KeyboardEvent, PointerEvent } from 'react'
 import {
-  linePath,
   type PlanePoint,
   PullArrows,
   PullFigures,
   scaled,
+  toPathData,
 } from '../../../app/api/charts.ts'
 import { Card, workerColor } from '../../../app/api/widgets.ts'
 import { measureDisagreement } from '../../../cluster/index.ts'
@@ -51,8 +51,8 @@ export function Bowls({ bowls, played: { title, steps, paths, distance }, step, 
       >
         {[...paths.entries()].map(([rank, path]) => (
           <g key={rank} className="bowls-path" stroke={workerColor(rank)}>
-            <path d={linePath(path.map(placeOf))} opacity={0.3} />
-            <path d={linePath(path.slice(0, 2 * step).map(placeOf))} />
+            <path d={toPathData(path.map(placeOf))} opacity={0.3} />
+            <path d={toPathData(path.slice(0, 2 * step).map(placeOf))} />
           </g>
         ))}
         <PullArrows

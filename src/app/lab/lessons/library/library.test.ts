@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { parseRunConfig, scores, type Task } from '../../../../engine/index.ts'
 import { compositionOf, lessonOf } from '../../../../extras/classroom/composer/composition.ts'
-import { namedChartsFor } from '../../../record/charts/index.ts'
+import { listEmbeddableCharts } from '../../../record/charts/index.ts'
 import {
   cardNames,
   isAssignment,
@@ -91,7 +91,7 @@ it.each(allLessons())(
   ({ audience, steps }) => {
     expect(audience).toBeDefined()
     const names = (Object.keys(scores) as Task[]).flatMap((task) =>
-      namedChartsFor(task).map(({ name }) => name),
+      listEmbeddableCharts(task).map(({ name }) => name),
     )
     const panels = steps.flatMap(({ panels = [] }) => panels)
     expect([...names, 'clients', ...cardNames]).toEqual(expect.arrayContaining(panels))

@@ -1,81 +1,85 @@
+/*
+ * The axes and the grid of a chart. They are the only parts that Recharts draws.
+ */
+
 import { memo, type ReactNode } from 'react'
 import { CartesianGrid, Label, LineChart, XAxis, YAxis } from 'recharts'
 import type { ChartAxis } from './frame.ts'
 
 /** Space for the axes around the lines, in pixels. */
-export const EDGE = { left: 46, top: 6, right: 22, bottom: 34 }
-const margin = { ...EDGE, left: 0, bottom: 0 }
+export const AXIS_MARGIN_PX = { left: 46, top: 6, right: 22, bottom: 34 }
+const rechartsMargin = { ...AXIS_MARGIN_PX, left: 0, bottom: 0 }
 
 /**
- * The size that the axes leave for the lines. Null in a hidden column, where a chart has no size
- * and is not drawn.
+ * Returns the size of the area between the axes. Returns null if there is no room, as in a hidden
+ * column of the page, where a chart has no size and is not drawn.
  */
-export function lineArea(chart: {
+export function computePlotArea(chart: {
   width: number
   height: number
 }): { width: number; height: number } | null {
-  const [width, height] = [
-    chart.width - EDGE.left - EDGE.right,
-    chart.height - EDGE.top - EDGE.bottom,
-  ]
+  const width = chart.width - AXIS_MARGIN_PX.left - AXIS_MARGIN_PX.right
+  const height = chart.height - AXIS_MARGIN_PX.top - AXIS_MARGIN_PX.bottom
   return width > 0 && height > 0 ? { width, height } : null
 }
 
-interface YProps {
+interface YAxisProps {
   y: ChartAxis
   formatY(value: number): string
   xUnit: string
 }
 
-interface Props extends YProps {
+interface Props extends YAxisProps {
   width: number
   height: number
   x: ChartAxis
   formatX(value: number): string
-  /** drawn between the axes, from the upper left corner of `lineArea` */
+  /** drawn between the axes, with the origin at the upper left corner of that area */
   children: ReactNode
 }
 
 /**
- * A chart of Recharts with axes and a grid, around lines of our own: its lines for 32 workers would
- * keep the page busy for tenths of a second.
+ * Draws axes and a grid around its children. We draw the lines ourselves, because those of Recharts
+ * would block the page for tenths of a second with 32 workers.
  */
-export const Axes = ({ width, height, x, formatX, children, ...rest }: Props) => (
-  <LineChart width={width} height={height} margin={margin} accessibilityLayer={false}>
-    <YAxisAndGrid {...rest} />
+export const Axes = ({ width, height, x, formatX, children, ...yAxisProps }: Props) => (
+  <LineChart width={width} height={height} margin={rechartsMargin} accessibilityLayer={false}>
+    <YAxisAndGrid {...yAxisProps} />
     <XAxis
-      {...propsOf(x)}
+      {...toRechartsAxisProps(x)}
       dataKey="x"
       tickFormatter={formatX}
-      height={EDGE.bottom}
+      height={AXIS_MARGIN_PX.bottom}
       axisLine={{ stroke: 'var(--axis)' }}
     />
-    <g transform={`translate(${EDGE.left} ${EDGE.top})`}>{children}</g>
+    <g transform={`translate(${AXIS_MARGIN_PX.left} ${AXIS_MARGIN_PX.top})`}>{children}</g>
   </LineChart>
 )
 
 /**
- * These rarely change during a run. Without the comparison, Recharts would render them again at
- * each update, because the list of ticks is new.
+ * The y axis and the grid rarely change during a run. They are compared by value, because each
+ * update brings a new array of ticks, and Recharts would render them again.
  */
 const YAxisAndGrid = memo(
-  ({ y, formatY, xUnit }: YProps) => (
+  ({ y, formatY, xUnit }: YAxisProps) => (
     <>
       <CartesianGrid vertical={false} stroke="var(--grid)" />
       <YAxis
-        {...propsOf(y)}
+        {...toRechartsAxisProps(y)}
         tickFormatter={(tick) => formatY(tick === y.zeroAt ? 0 : tick)}
-        width={EDGE.left}
+        width={AXIS_MARGIN_PX.left}
         axisLine={false}
       />
       <Label value={xUnit} position="bottom" offset={21} fill="var(--dim)" />
     </>
   ),
-  (a, b) =>
-    a.formatY === b.formatY && a.xUnit === b.xUnit && JSON.stringify(a.y) === JSON.stringify(b.y),
+  (previous, next) =>
+    previous.formatY === next.formatY &&
+    previous.xUnit === next.xUnit &&
+    JSON.stringify(previous.y) === JSON.stringify(next.y),
 )
 
-const propsOf = ({ domain, ticks, log }: ChartAxis) =>
+const toRechartsAxisProps = ({ domain, ticks, log }: ChartAxis) =>
   ({
     type: 'number',
     scale: log ? 'log' : 'linear',
@@ -85,6 +89,6 @@ const propsOf = ({ domain, ticks, log }: ChartAxis) =>
     niceTicks: 'none',
     interval: 0,
     tickLine: false,
-    // With a width, Recharts would measure the words of each number, to break lines.
+    // If the labels had a width, Recharts would measure their text in order to wrap it.
     tick: { width: undefined, fill: 'var(--dim)' },
   }) as const

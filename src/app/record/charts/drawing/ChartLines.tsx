@@ -1,14 +1,19 @@
+/*
+ * Draws the lines of a chart as SVG paths: those of the run on screen, and those of earlier runs
+ * that it is compared with. A "raw" line shows the measured values behind a smoothed one.
+ */
+
 import { Marks } from '../../../base/widgets/Marker.tsx'
 import { type ChartRow, highKey, lowKey, rawKey } from '../rows.ts'
-import { type ChartFrame, type ChartPoint, linePath } from './frame.ts'
+import { type ChartFrame, type ChartPoint, toPathData } from './frame.ts'
 import {
   BAND_OPACITY,
-  isLettered,
-  isMarked,
-  LETTER_PX,
-  MARK_SCALE,
-  RAW_OPACITY,
-  rawLinesOf,
+  createLetterFilter,
+  createMarkerFilter,
+  LINE_MARKER_SCALE,
+  listRawLines,
+  RAW_LINE_OPACITY,
+  RUN_LETTER_SIZE_PX,
 } from './marks.ts'
 import type { ChartLine, EarlierLine } from './props.ts'
 
@@ -18,41 +23,47 @@ interface Props {
   frame: ChartFrame
 }
 
-/** All lines of a chart, one path each, with the marks of the workers. */
+/** Draws each line as one path, together with its band, its raw values and its markers. */
 export function ChartLines({ rows, lines, frame }: Props) {
-  const raw = rawLinesOf(lines).filter(({ key }) =>
+  const rawLines = listRawLines(lines).filter(({ key }) =>
     rows.some((row) => row[rawKey(key)] !== undefined),
   )
-  const pointsOf = (key: string) => rows.map((row) => frame.point(row.x, row[key]))
-  const points = lines.map(({ key, ofSeeds, sparse, mayLeavePlot }) => {
-    if (!ofSeeds && !sparse && !mayLeavePlot) return pointsOf(key)
-    const known = pointsOf(key).filter((point) => point !== null)
-    return mayLeavePlot ? cutAtTop(known, frame) : known
+  const listPoints = (key: string) => rows.map((row) => frame.toPixels(row.x, row[key]))
+  const pointsByLine = lines.map(({ key, hasSeedBand, sparse, mayLeavePlot }) => {
+    if (!hasSeedBand && !sparse && !mayLeavePlot) return listPoints(key)
+    // These lines connect the values that they have, instead of showing gaps.
+    const definedPoints = listPoints(key).filter((point) => point !== null)
+    return mayLeavePlot ? cutAtTop(definedPoints, frame) : definedPoints
   })
-  const bandOf = (key: string) =>
-    [...pointsOf(highKey(key)), ...pointsOf(lowKey(key)).reverse()].filter(
+  const listBandOutline = (key: string) =>
+    [...listPoints(highKey(key)), ...listPoints(lowKey(key)).reverse()].filter(
       (point) => point !== null,
     )
   return (
     <g className="chart-lines" fill="none" strokeLinejoin="round">
       {lines.map(
-        ({ key, color, ofSeeds, hasInterval }) =>
-          (ofSeeds || hasInterval) && (
-            <path key={key} d={linePath(bandOf(key))} fill={color} fillOpacity={BAND_OPACITY} />
+        ({ key, color, hasSeedBand, hasInterval }) =>
+          (hasSeedBand || hasInterval) && (
+            <path
+              key={key}
+              d={toPathData(listBandOutline(key))}
+              fill={color}
+              fillOpacity={BAND_OPACITY}
+            />
           ),
       )}
-      {raw.map(({ key, color }) => (
+      {rawLines.map(({ key, color }) => (
         <path
           key={key}
-          d={linePath(rows.map((row) => frame.point(row.x, row[rawKey(key)])))}
+          d={toPathData(rows.map((row) => frame.toPixels(row.x, row[rawKey(key)])))}
           stroke={color}
-          strokeOpacity={RAW_OPACITY}
+          strokeOpacity={RAW_LINE_OPACITY}
         />
       ))}
       {lines.map(({ key, color, width, dash, faint }, i) => (
         <path
           key={key}
-          d={linePath(points[i])}
+          d={toPathData(pointsByLine[i])}
           stroke={color}
           strokeWidth={width}
           strokeDasharray={dash}
@@ -60,69 +71,78 @@ export function ChartLines({ rows, lines, frame }: Props) {
         />
       ))}
       {lines.map((line, i) =>
-        line.rank === null ? single(line, points[i]) : marks(line.rank, line.color, points[i]),
+        line.rank === null
+          ? drawLonePoint(line, pointsByLine[i])
+          : drawMarkers(line.rank, line.color, pointsByLine[i]),
       )}
     </g>
   )
 }
 
-/** The part of a line from the origin that rises up to the top of the plot. */
+/**
+ * Cuts a rising line where it crosses the top of the plot. A line that is cut is drawn from the
+ * origin, because even its first point may lie above the plot.
+ */
 function cutAtTop(points: ChartPoint[], frame: ChartFrame): ChartPoint[] {
-  const line: ChartPoint[] = [[frame.placeOf(0), frame.height], ...points]
-  const firstAbove = line.findIndex(([, y]) => y < 0)
-  if (firstAbove < 0) return points
-  const [[fromX, fromY], [toX, toY]] = line.slice(firstAbove - 1)
-  return [...line.slice(0, firstAbove), [fromX + ((toX - fromX) * fromY) / (fromY - toY), 0]]
+  const line: ChartPoint[] = [[frame.xToPixel(0), frame.height], ...points]
+  const firstIndexAbove = line.findIndex(([, y]) => y < 0)
+  if (firstIndexAbove < 0) return points
+  const [fromX, fromY] = line[firstIndexAbove - 1]
+  const [toX, toY] = line[firstIndexAbove]
+  const crossingX = fromX + ((toX - fromX) * fromY) / (fromY - toY)
+  return [...line.slice(0, firstIndexAbove), [crossingX, 0]]
 }
 
-/** Workers have marks here and there along their lines, at a different offset for each worker. */
-function marks(rank: number, color: string, points: (ChartPoint | null)[]) {
-  const marked = isMarked(points.length, rank)
-  const places = points.filter((point, i): point is ChartPoint => point !== null && marked(i))
+/** Draws a few markers along a worker's line, at a different offset for each worker. */
+function drawMarkers(rank: number, color: string, points: (ChartPoint | null)[]) {
+  const hasMarker = createMarkerFilter(points.length, rank)
+  const markerPoints = points.filter(
+    (point, i): point is ChartPoint => point !== null && hasMarker(i),
+  )
   return (
-    <Marks key={`marks of ${rank}`} rank={rank} color={color} points={places} scale={MARK_SCALE} />
+    <Marks
+      key={`marks of ${rank}`}
+      rank={rank}
+      color={color}
+      points={markerPoints}
+      scale={LINE_MARKER_SCALE}
+    />
   )
 }
 
-/**
- * A line over all workers that has a single value shows it as a dot, because one point draws no
- * line.
- */
-function single({ key, color }: ChartLine, points: (ChartPoint | null)[]) {
+/** Draws a dot if a line has only one value, because a path with one point is invisible. */
+function drawLonePoint({ key, color }: ChartLine, points: (ChartPoint | null)[]) {
   const [first, second] = points.filter((point) => point !== null)
   return first && !second && <circle key={key} cx={first[0]} cy={first[1]} r={3} fill={color} />
 }
 
-/**
- * The lines of compared runs, with the run's letter here and there. Behind a smoothed line, a faint
- * one shows the measured values.
- */
+/** Draws the lines of earlier runs, each with the run's letter at a few points. */
 export function EarlierLines({
-  earlier,
+  earlierLines,
   frame,
 }: {
-  earlier: readonly EarlierLine[]
+  earlierLines: readonly EarlierLine[]
   frame: ChartFrame
 }) {
   return (
     <g className="chart-lines" fill="none" strokeLinejoin="round">
-      {earlier.map(({ id, look, points }) => {
-        const line = points.map(({ x, y }) => frame.point(x, y))
-        const lettered = isLettered(line.length, look)
-        const letters = line.filter(
-          (point, i): point is ChartPoint => point !== null && lettered(i),
+      {earlierLines.map(({ id, look, points }) => {
+        const line = points.map(({ x, y }) => frame.toPixels(x, y))
+        const hasLetter = createLetterFilter(line.length, look)
+        const letterPoints = line.filter(
+          (point, i): point is ChartPoint => point !== null && hasLetter(i),
         )
         return (
           <g key={id}>
             {points.some(({ raw }) => raw !== undefined) && (
               <path
-                d={linePath(points.map(({ x, raw }) => frame.point(x, raw)))}
+                d={toPathData(points.map(({ x, raw }) => frame.toPixels(x, raw)))}
                 stroke={look.color}
-                strokeOpacity={RAW_OPACITY}
+                strokeOpacity={RAW_LINE_OPACITY}
               />
             )}
             <path
-              d={linePath(line)}
+              d={toPathData(line)}
               stroke={look.color}
               strokeWidth={1.75}
               strokeDasharray={look.dash}
@@ -130,12 +150,12 @@ export function EarlierLines({
             {/* A single text element with a position for each letter. */}
             <text
               className="run-letter"
-              x={letters.map(([x]) => x).join(' ')}
-              y={letters.map(([, y]) => y).join(' ')}
-              fontSize={LETTER_PX}
+              x={letterPoints.map(([x]) => x).join(' ')}
+              y={letterPoints.map(([, y]) => y).join(' ')}
+              fontSize={RUN_LETTER_SIZE_PX}
               fill={look.color}
             >
-              {look.letter.repeat(letters.length)}
+              {look.letter.repeat(letterPoints.length)}
             </text>
           </g>
         )

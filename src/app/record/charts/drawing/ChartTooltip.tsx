@@ -1,48 +1,48 @@
+/*
+ * Shows the exact values of all lines at one position of a chart's x axis, as a tooltip and as text
+ * for screen readers.
+ */
+
 import type { StepOrRound } from '../../../../engine/index.ts'
 import { formatNumber } from '../../../base/format.ts'
 import { Marker } from '../../../base/widgets/Marker.tsx'
-import type { CurvePoint } from '../../past-runs/earlier-runs.ts'
 import { RunSample } from '../../past-runs/RunSample.tsx'
 import { type ChartRow, highKey, lowKey, rawKey } from '../rows.ts'
 import { chartTexts } from '../texts.ts'
-import type { ChartLine, EarlierLine } from './props.ts'
+import type { ChartLine, CurvePoint, EarlierLine } from './props.ts'
 
 /**
- * A position whose values can be read. Beyond the end of the run, only earlier runs have values,
- * and the position has no step.
+ * A position on the x axis, with the values of the lines there. Beyond the end of the run on
+ * screen, only earlier runs have values, and the position has no step.
  */
-export type ChartPlace = Partial<ChartRow> & { x: number }
+export type ChartPosition = Partial<ChartRow> & { x: number }
 
 interface Props {
-  place: ChartPlace
+  position: ChartPosition
   lines: ChartLine[]
-  earlier: readonly EarlierLine[]
+  earlierLines: readonly EarlierLine[]
   xUnit: string
-  counted: StepOrRound
+  stepOrRound: StepOrRound
   format: (value: number) => string
 }
 
-/** Most workers in one tooltip. A longer list would not fit into the chart. */
-const MAX_WORKERS = 8
+/** A longer list of workers would not fit into the chart. */
+const MAX_LISTED_WORKERS = 8
 
-/** The exact values at one position. An earlier run shows its last value up to there. */
-export function ChartTooltip({ place, lines, earlier, xUnit, counted, format }: Props) {
-  const shown = lines.filter(({ key }) => place[key] !== undefined)
-  const workers = shown.filter(({ rank }) => rank !== null)
-  const listed = [...shown.filter(({ rank }) => rank === null), ...workers.slice(0, MAX_WORKERS)]
+/** Lists the values at one position. An earlier run shows its last value up to that position. */
+export function ChartTooltip({ position, lines, earlierLines, xUnit, stepOrRound, format }: Props) {
+  const linesWithValue = lines.filter(({ key }) => position[key] !== undefined)
+  const workerLines = linesWithValue.filter(({ rank }) => rank !== null)
+  const listedLines = [
+    ...linesWithValue.filter(({ rank }) => rank === null),
+    ...workerLines.slice(0, MAX_LISTED_WORKERS),
+  ]
   return (
     <>
-      <strong>
-        {[
-          ...(place.step === undefined ? [] : [`${counted} ${place.step}`]),
-          ...(xUnit === `${counted}s` && place.step !== undefined
-            ? []
-            : [`${formatNumber(place.x)} ${xUnit}`]),
-        ].join(' · ')}
-      </strong>
+      <strong>{describePosition(position, xUnit, stepOrRound)}</strong>
       <table>
         <tbody>
-          {listed.map(({ key, name, rank, color, width, dash, ofSeeds }) => (
+          {listedLines.map(({ key, name, rank, color, width, dash, hasSeedBand }) => (
             <tr key={key}>
               <td>
                 {rank === null ? (
@@ -63,67 +63,77 @@ export function ChartTooltip({ place, lines, earlier, xUnit, counted, format }: 
               </td>
               <td dir="auto">{name}</td>
               <td className="number">
-                {format(place[key] ?? Number.NaN)}
-                {ofSeeds && (
-                  <span className="dim">{` (${format(place[lowKey(key)] ?? Number.NaN)} to ${format(place[highKey(key)] ?? Number.NaN)})`}</span>
+                {format(position[key] ?? Number.NaN)}
+                {hasSeedBand && (
+                  <span className="dim">{` (${format(position[lowKey(key)] ?? Number.NaN)} to ${format(position[highKey(key)] ?? Number.NaN)})`}</span>
                 )}
-                {place[rawKey(key)] !== undefined && (
-                  <Raw text={format(place[rawKey(key)] ?? Number.NaN)} />
+                {position[rawKey(key)] !== undefined && (
+                  <RawValue text={format(position[rawKey(key)] ?? Number.NaN)} />
                 )}
               </td>
             </tr>
           ))}
-          {earlier.flatMap(({ id, name, look, points }) => {
-            const point = lastBefore(points, place.x)
-            return point === undefined
-              ? []
-              : [
-                  <tr key={id}>
-                    <td>
-                      <RunSample look={look} />
-                    </td>
-                    <td className="tooltip-run cut" dir="auto">
-                      {name}
-                    </td>
-                    <td className="number">
-                      {format(point.y)}
-                      {point.raw !== undefined && <Raw text={format(point.raw)} />}
-                    </td>
-                  </tr>,
-                ]
+          {earlierLines.flatMap(({ id, name, look, points }) => {
+            const point = findLastPointUpTo(points, position.x)
+            if (point === undefined) return []
+            return (
+              <tr key={id}>
+                <td>
+                  <RunSample look={look} />
+                </td>
+                <td className="tooltip-run cut" dir="auto">
+                  {name}
+                </td>
+                <td className="number">
+                  {format(point.y)}
+                  {point.raw !== undefined && <RawValue text={format(point.raw)} />}
+                </td>
+              </tr>
+            )
           })}
         </tbody>
       </table>
-      {workers.length > MAX_WORKERS && (
-        <div className="dim">and {workers.length - MAX_WORKERS} more</div>
+      {workerLines.length > MAX_LISTED_WORKERS && (
+        <div className="dim">and {workerLines.length - MAX_LISTED_WORKERS} more</div>
       )}
     </>
   )
 }
 
-const Raw = ({ text }: { text: string }) => (
+/** Returns the tooltip's heading, such as "step 120 · 3.5 epochs". */
+function describePosition(
+  { x, step }: ChartPosition,
+  xUnit: string,
+  stepOrRound: StepOrRound,
+): string {
+  const xText = `${formatNumber(x)} ${xUnit}`
+  if (step === undefined) return xText
+  const stepText = `${stepOrRound} ${step}`
+  const isStepAxis = xUnit === `${stepOrRound}s`
+  return isStepAxis ? stepText : `${stepText} · ${xText}`
+}
+
+/** The measured value beside a smoothed one. */
+const RawValue = ({ text }: { text: string }) => (
   <span className="dim">{` (${chartTexts.smoothing.raw} ${text})`}</span>
 )
 
-/** The last point of an earlier run up to a position. */
-const lastBefore = (points: readonly CurvePoint[], place: number) =>
-  points.findLast(({ x }) => x <= place)
+const findLastPointUpTo = (points: readonly CurvePoint[], maxX: number) =>
+  points.findLast(({ x }) => x <= maxX)
 
-/** The same values as one sentence, for people who hear them. */
-export function valuesText(
-  place: ChartPlace,
+/** Returns the values of the tooltip as one sentence, for screen readers. */
+export function describeValues(
+  position: ChartPosition,
   lines: Props['lines'],
-  earlier: Props['earlier'],
+  earlierLines: readonly EarlierLine[],
   format: Props['format'],
 ): string {
-  const own = lines.flatMap(({ key, name }) =>
-    place[key] === undefined ? [] : [`${name} ${format(place[key])}`],
+  const currentValues = lines.flatMap(({ key, name }) =>
+    position[key] === undefined ? [] : [`${name} ${format(position[key])}`],
   )
-  return [
-    ...own,
-    ...earlier.flatMap(({ name, points }) => {
-      const point = lastBefore(points, place.x)
-      return point ? [`${name} ${format(point.y)}`] : []
-    }),
-  ].join(', ')
+  const earlierValues = earlierLines.flatMap(({ name, points }) => {
+    const point = findLastPointUpTo(points, position.x)
+    return point ? [`${name} ${format(point.y)}`] : []
+  })
+  return [...currentValues, ...earlierValues].join(', ')
 }

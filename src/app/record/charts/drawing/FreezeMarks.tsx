@@ -3,8 +3,9 @@ import type { ChartFrame } from './frame.ts'
 import type { FreezeMark } from './props.ts'
 
 /**
- * A dotted line where BatchNorm freezes, because accuracy can jump there. Runs that freeze at the
- * same place share one line, and only the last line is labeled.
+ * Draws a dotted line at the step from which BatchNorm uses fixed statistics, because accuracy can
+ * jump there. Runs that freeze at the same position share one line, and only the last line is
+ * labeled.
  */
 export function FreezeMarks({
   freezes,
@@ -13,20 +14,20 @@ export function FreezeMarks({
   freezes: readonly FreezeMark[]
   frame: ChartFrame
 }) {
-  const marks = freezes.map(({ x, color }) => ({ at: Math.round(frame.placeOf(x)), color }))
-  const places = [...new Set(marks.map(({ at }) => at))]
-    .filter((at) => at >= 0 && at <= frame.width)
+  const marks = freezes.map(({ x, color }) => ({ xPx: Math.round(frame.xToPixel(x)), color }))
+  const positionsPx = [...new Set(marks.map((mark) => mark.xPx))]
+    .filter((xPx) => xPx >= 0 && xPx <= frame.width)
     .sort((a, b) => a - b)
-  return places.map((at) => {
-    const here = marks.filter((mark) => mark.at === at)
-    const color = (here.length === 1 && here[0].color) || 'var(--dim)'
-    const isLabelLeft = at > frame.width / 2
+  return positionsPx.map((xPx) => {
+    const marksHere = marks.filter((mark) => mark.xPx === xPx)
+    const color = (marksHere.length === 1 && marksHere[0].color) || 'var(--dim)'
+    const isLabelLeft = xPx > frame.width / 2
     return (
-      <g key={at} className="freeze">
-        <path d={`M${at} 0V${frame.height}`} stroke={color} strokeDasharray="2 3" />
-        {at === places.at(-1) && (
+      <g key={xPx} className="freeze">
+        <path d={`M${xPx} 0V${frame.height}`} stroke={color} strokeDasharray="2 3" />
+        {xPx === positionsPx.at(-1) && (
           <text
-            x={at}
+            x={xPx}
             dx={isLabelLeft ? -4 : 4}
             y={frame.height - 5}
             textAnchor={isLabelLeft ? 'end' : 'start'}

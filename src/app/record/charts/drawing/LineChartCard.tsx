@@ -1,3 +1,8 @@
+/*
+ * A line chart in a card, with its title, legend, zoom button and full-screen dialog. The plot
+ * itself needs Recharts, and is loaded lazily.
+ */
+
 import { ActionIcon } from '@mantine/core'
 import { MaximizeIcon } from 'lucide-react'
 import { type ReactNode, useState } from 'react'
@@ -11,108 +16,111 @@ import { Card } from '../../../base/widgets/Card.tsx'
 import type { ChartLine, ChartProps, EarlierLine } from './props.ts'
 
 /**
- * Resolves after the first paint of anything but the background. A browser that reports none waits
- * for 3 seconds instead.
+ * Resolves after the first contentful paint, or after 3 seconds in a browser that does not report
+ * it.
  */
-const firstPaint = new Promise<void>((painted) => {
-  const look = (list: PerformanceObserverEntryList) =>
-    list.getEntriesByName('first-contentful-paint').length > 0 && painted()
-  new PerformanceObserver(look).observe({ type: 'paint', buffered: true })
-  setTimeout(painted, 3_000)
+const firstPaint = new Promise<void>((resolve) => {
+  const checkEntries = (entries: PerformanceObserverEntryList) => {
+    if (entries.getEntriesByName('first-contentful-paint').length > 0) resolve()
+  }
+  new PerformanceObserver(checkEntries).observe({ type: 'paint', buffered: true })
+  setTimeout(resolve, 3_000)
 })
 
 /**
- * Recharts is the largest package of the page, and what is on screen without it should not wait for
- * it.
+ * Loads the code that draws charts. It waits for the first paint, because Recharts is the largest
+ * package of the page and should not delay the rest.
  */
-export const loadDrawing = () => firstPaint.then(() => import('./index.ts'))
+export const loadChartDrawing = () => firstPaint.then(() => import('./index.ts'))
 
-const Plot = lazy(async () => ({ default: (await loadDrawing()).ReadablePlot }))
+const Plot = lazy(async () => ({ default: (await loadChartDrawing()).InteractivePlot }))
 
-const none: EarlierLine[] = []
+const NO_EARLIER_LINES: EarlierLine[] = []
 
 interface Props extends ChartProps {
-  /** stands below the plot, and takes the place of its legend */
+  /** shown below the plot, instead of the legend */
   footer?: ReactNode
 }
 
 /**
- * A chart with thin, marked lines for the workers and bold lines for the figures over all workers.
- * The tooltip shows exact values.
+ * Workers have thin lines with markers, and aggregates over all workers have bold lines. The
+ * tooltip shows exact values.
  */
 export const LineChartCard = memo(function LineChartCard({
   title,
   unit,
   help,
   xUnit,
-  counted,
+  stepOrRound,
   rows,
   lines,
-  earlier = none,
+  earlierLines = NO_EARLIER_LINES,
   format,
   formatTick = format,
-  log,
+  logY,
   logX,
   xEnd,
   incidents,
   freezes,
   references,
   fromZero,
-  empty,
-  stale,
+  emptyText,
+  isStale,
   footer,
 }: Props) {
-  // A run that begins later should find it even if the server is gone by then. A failure is shown
-  // where the chart would be.
-  useEffect(() => void loadDrawing().catch(logIgnored('page', 'loading the charts')), [])
-  const filled = rows.some((row) => lines.some(({ key }) => row[key] !== undefined))
-  const drawn = filled || earlier.some(({ points }) => points.length > 0)
-  const hasFreeze = drawn && freezes !== undefined && freezes.length > 0
+  // Preload the drawing code, so that a later run has it even if the server is gone by then. A
+  // failure is shown later, in place of the chart.
+  useEffect(() => void loadChartDrawing().catch(logIgnored('page', 'loading the charts')), [])
+  const hasCurrentData = rows.some((row) => lines.some(({ key }) => row[key] !== undefined))
+  const hasAnyData = hasCurrentData || earlierLines.some(({ points }) => points.length > 0)
+  const hasFreeze = hasAnyData && freezes !== undefined && freezes.length > 0
   const zoom = useSharedAxes(({ zooms }) => zooms[xUnit])
-  const [fillsWindow, setFillsWindow] = useState(false)
-  const plot = drawn && (
+  const [isFullScreen, setIsFullScreen] = useState(false)
+  const plot = hasAnyData && (
     <Suspense fallback={<div className="plot" />}>
       <Plot
-        {...{
-          title,
-          xUnit,
-          counted,
-          rows,
-          lines,
-          earlier,
-          format,
-          formatTick,
-          log,
-          logX,
-          xEnd,
-          incidents,
-          freezes,
-          references,
-          fromZero,
-          zoom,
-        }}
+        title={title}
+        xUnit={xUnit}
+        stepOrRound={stepOrRound}
+        rows={rows}
+        lines={lines}
+        earlierLines={earlierLines}
+        format={format}
+        formatTick={formatTick}
+        logY={logY}
+        logX={logX}
+        xEnd={xEnd}
+        incidents={incidents}
+        freezes={freezes}
+        references={references}
+        fromZero={fromZero}
+        zoom={zoom}
       />
     </Suspense>
   )
-  const zoomOut = zoom && (
+  const zoomOutButton = zoom && (
     <button type="button" className="plain small" onClick={() => setZoom(xUnit)}>
       {chartTexts.zoomOut}
     </button>
   )
-  // The title already names a single line, and the legend of the workers is below the charts.
-  const listed = footer ? [] : lines
-  const named = filled && listed.length > 1 ? listed.filter(({ rank }) => rank === null) : []
-  const legend = drawn && (
+  // The legend lists only aggregate lines, because the workers have their own legend below the
+  // charts. A single line needs no legend, because the title names it.
+  const legendCandidates = footer ? [] : lines
+  const legendLines =
+    hasCurrentData && legendCandidates.length > 1
+      ? legendCandidates.filter(({ rank }) => rank === null)
+      : []
+  const legend = hasAnyData && (
     <span className="plot-tools">
-      <LineLegend lines={named} />
-      {zoomOut}
+      <LineLegend lines={legendLines} />
+      {zoomOutButton}
       <ActionIcon
         variant="subtle"
         color="gray"
         size="sm"
-        aria-label={chartTexts.fill(title)}
-        title={chartTexts.fill(title)}
-        onClick={() => setFillsWindow(true)}
+        aria-label={chartTexts.fillWindow(title)}
+        title={chartTexts.fillWindow(title)}
+        onClick={() => setIsFullScreen(true)}
       >
         <MaximizeIcon size={14} />
       </ActionIcon>
@@ -126,16 +134,20 @@ export const LineChartCard = memo(function LineChartCard({
         .filter(Boolean)
         .join(' ')}
       legend={legend}
-      className={stale ? 'chart stale' : 'chart'}
+      className={isStale ? 'chart stale' : 'chart'}
     >
       {plot}
       {footer}
-      {/* The plot against bytes stands beside one that has this sentence. */}
+      {/*
+       * The chart against bytes, which has a log x axis, stands beside one that has this sentence.
+       */}
       {hasFreeze && !logX && <p className="dim small">{chartTexts.freeze.sentence}</p>}
-      {!filled && <p className={drawn ? 'empty beside-earlier' : 'empty'}>{empty}</p>}
+      {!hasCurrentData && (
+        <p className={hasAnyData ? 'empty beside-earlier' : 'empty'}>{emptyText}</p>
+      )}
       <Dialog
-        opened={fillsWindow}
-        onClose={() => setFillsWindow(false)}
+        opened={isFullScreen}
+        onClose={() => setIsFullScreen(false)}
         title={unit ? `${title} (${unit})` : title}
         fullScreen
         className="full-plot"
@@ -143,21 +155,23 @@ export const LineChartCard = memo(function LineChartCard({
         <span className="plot-tools">
           <LineLegend
             lines={[
-              ...(lines.length > MAX_NAMED ? named : listed),
-              ...earlier.map(({ id, name, look }) => ({ ...look, key: id, name, width: 2 })),
+              ...(lines.length > MAX_LEGEND_LINES ? legendLines : legendCandidates),
+              ...earlierLines.map(({ id, name, look }) => ({ ...look, key: id, name, width: 2 })),
             ]}
           />
-          {zoomOut}
+          {zoomOutButton}
         </span>
-        {plot || <p className="empty">{empty}</p>}
+        {plot || <p className="empty">{emptyText}</p>}
         {footer}
       </Dialog>
     </Card>
   )
 })
 
-/** A longer legend would take the room of the plot. */
-const MAX_NAMED = 16
+/**
+ * With more lines than this, the full-screen legend omits the workers, to leave room for the plot.
+ */
+const MAX_LEGEND_LINES = 16
 
 function LineLegend({ lines }: { lines: Omit<ChartLine, 'rank'>[] }) {
   return (

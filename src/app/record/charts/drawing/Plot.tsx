@@ -1,3 +1,7 @@
+/*
+ * Composes the layers of a plot inside its axes. The screen and exported SVG files both use it.
+ */
+
 import type { ReactNode } from 'react'
 import { formatPlace } from '../../../base/format.ts'
 import { Axes } from './Axes.tsx'
@@ -17,17 +21,16 @@ interface Props
   width: number
   height: number
   frame: ChartFrame
-  earlier: readonly EarlierLine[]
+  earlierLines: readonly EarlierLine[]
   formatTick: ChartProps['format']
   /** drawn in front of the lines */
   children?: ReactNode
   zoom?: Zoom
 }
 
-const MAX_LABELED = 3
-const LETTER_PX = 7
+const MAX_LABELED_INCIDENTS = 3
+const CHARACTER_WIDTH_PX = 7
 
-/** Axes and lines of a chart, on the screen and in files. */
 export const Plot = ({
   width,
   height,
@@ -36,7 +39,7 @@ export const Plot = ({
   formatTick,
   rows,
   lines,
-  earlier,
+  earlierLines,
   format,
   references = [],
   incidents = [],
@@ -62,24 +65,9 @@ export const Plot = ({
     >
       <FreezeMarks freezes={freezes} frame={frame} />
       <StackedLayers rows={rows} layers={lines.filter(({ isLayer }) => isLayer)} frame={frame} />
-      <EarlierLines earlier={earlier} frame={frame} />
+      <EarlierLines earlierLines={earlierLines} frame={frame} />
       <ChartLines rows={rows} lines={lines.filter(({ isLayer }) => !isLayer)} frame={frame} />
-      {incidents.map(({ x, text }, i) => {
-        const [at, line] = [frame.placeOf(x), incidents.length - i]
-        return (
-          <g key={text} className="incident">
-            <path d={`M${at} 0V${frame.height}`} stroke="var(--bad)" strokeDasharray="4 3" />
-            {line <= MAX_LABELED && (
-              <text
-                x={Math.max(2, Math.min(at + 4, frame.width - LETTER_PX * text.length))}
-                y={frame.height + 9 - 15 * line}
-              >
-                {text}
-              </text>
-            )}
-          </g>
-        )
-      })}
+      <IncidentMarks incidents={incidents} frame={frame} />
     </g>
     {children}
     <ReferencePoints
@@ -90,3 +78,31 @@ export const Plot = ({
     />
   </Axes>
 )
+
+/** Draws a dashed line for each incident, such as a worker that left, and labels the last few. */
+function IncidentMarks({
+  incidents,
+  frame,
+}: {
+  incidents: NonNullable<ChartProps['incidents']>
+  frame: ChartFrame
+}) {
+  return incidents.map(({ x, text }, i) => {
+    const xPx = frame.xToPixel(x)
+    // The labels are stacked, with the last incident in row 1 at the bottom.
+    const labelRow = incidents.length - i
+    return (
+      <g key={text} className="incident">
+        <path d={`M${xPx} 0V${frame.height}`} stroke="var(--bad)" strokeDasharray="4 3" />
+        {labelRow <= MAX_LABELED_INCIDENTS && (
+          <text
+            x={Math.max(2, Math.min(xPx + 4, frame.width - CHARACTER_WIDTH_PX * text.length))}
+            y={frame.height + 9 - 15 * labelRow}
+          >
+            {text}
+          </text>
+        )}
+      </g>
+    )
+  })
+}

@@ -10,15 +10,19 @@ interface Props extends Pick<ChartProps, 'xUnit' | 'format'> {
 }
 
 /**
- * A diamond for each entry of the leaderboard, with one label below the last. Pointing at a diamond
- * names it.
+ * Draws a diamond for each leaderboard entry, with one label below the last. Hovering over a
+ * diamond shows its name.
  */
 export function ReferencePoints({ points, frame, xUnit, format }: Props) {
   return points.map(({ name, x, y }, i) => {
-    const at = frame.point(x, y)
+    const center = frame.toPixels(x, y)
     return (
-      at && (
-        <g key={`${x} ${y}`} className="reference-point" transform={`translate(${at[0]} ${at[1]})`}>
+      center && (
+        <g
+          key={`${x} ${y}`}
+          className="reference-point"
+          transform={`translate(${center[0]} ${center[1]})`}
+        >
           <title>{`${LABEL}: ${name}, ${format(y)} for ${formatNumber(x)} ${xUnit}`}</title>
           <path d="M0 -5L5 0L0 5L-5 0Z" fill="var(--dim)" stroke="var(--card)" />
           {i === points.length - 1 && (

@@ -4,29 +4,29 @@ import '../../../base/styles/styles.css'
 import './line-chart.css'
 import { expect, it } from 'vitest'
 import { runLooks } from '../../past-runs/looks.ts'
-import { mean, workerLines } from '../chart.ts'
+import { createWorkerLines, meanLine } from '../chart.ts'
 import { rawKey } from '../rows.ts'
-import { type ChartPicture, drawnFile } from './chart-file.tsx'
-import { RAW_OPACITY } from './marks.ts'
+import { type ExportedChart, renderChartsToSvg } from './chart-file.tsx'
+import { RAW_LINE_OPACITY } from './marks.ts'
 
 const EVIL = `</text><img src=x onerror="alert('1')"> & var(--card)`
-const picture: ChartPicture = {
+const picture: ExportedChart = {
   title: 'T',
   xUnit: 'steps',
   rows: [],
   lines: [],
-  earlier: [],
+  earlierLines: [],
   format: String,
 }
 
 const parsed = (svg: string) =>
   new DOMParser().parseFromString(svg, 'image/svg+xml').documentElement
 
-it('is a file of its own, in light colors on a dark page, and text stays text', () => {
+it('exports a standalone SVG in light colors from a dark page, and escapes its texts', () => {
   document.documentElement.dataset.mantineColorScheme = 'dark'
-  const lines = workerLines([EVIL, ...Array.from({ length: 9 }, (_, i) => `W${i}`)])
+  const lines = createWorkerLines([EVIL, ...Array.from({ length: 9 }, (_, i) => `W${i}`)])
   const rows = [1, 2, 3].map((x) => ({ x, step: x, w0: x, w8: 2 * x }))
-  const { svg, width, height } = drawnFile(
+  const { svg, width, height } = renderChartsToSvg(
     [
       { ...picture, rows, lines },
       { ...picture, title: 'U', rows, lines },
@@ -56,7 +56,7 @@ it('is a file of its own, in light colors on a dark page, and text stays text', 
 
 it('draws a line with its gaps, inside the axes', () => {
   const rows = [1, 2, 3, 4, 5].map((x) => ({ x, step: x, mean: x === 3 ? undefined : x }))
-  const file = parsed(drawnFile([{ ...picture, rows, lines: [mean] }]).svg)
+  const file = parsed(renderChartsToSvg([{ ...picture, rows, lines: [meanLine] }]).svg)
   const line = [...file.querySelectorAll('path')].find(
     (path) => path.getAttribute('d')?.match(/[ML]/g)?.join('') === 'MLML',
   )
@@ -75,18 +75,23 @@ it('names each of six compared runs by a letter, on its line and in the legend',
     look,
     points: [1, 2, 3].map((x) => ({ x, y: i + x, raw: i })),
   }))
-  const texts = [...parsed(drawnFile([{ ...picture, earlier }]).svg).querySelectorAll('text')].map(
-    ({ textContent }) => textContent,
-  )
+  const texts = [
+    ...parsed(renderChartsToSvg([{ ...picture, earlierLines: earlier }]).svg).querySelectorAll(
+      'text',
+    ),
+  ].map(({ textContent }) => textContent)
   for (const { name, look } of earlier)
     expect(texts).toEqual(
       expect.arrayContaining([`${look.letter}: ${name}`, look.letter.repeat(3)]),
     )
 })
 
-it('draws what was measured behind a smoothed line: of many workers only behind those over all of them', () => {
+it('draws raw values behind smoothed lines, and with many workers only behind the aggregate lines', () => {
   const rawPaths = (workers: number) => {
-    const lines = [...workerLines(Array.from({ length: workers }, (_, rank) => `W${rank}`)), mean]
+    const lines = [
+      ...createWorkerLines(Array.from({ length: workers }, (_, rank) => `W${rank}`)),
+      meanLine,
+    ]
     const values = (x: number) =>
       lines.flatMap(
         ({ key }) =>
@@ -97,8 +102,9 @@ it('draws what was measured behind a smoothed line: of many workers only behind 
       )
     const rows = [1, 2].map((x) => ({ x, step: x, ...Object.fromEntries(values(x)) }))
     return (
-      drawnFile([{ ...picture, rows, lines }]).svg.split(`stroke-opacity="${RAW_OPACITY}"`).length -
-      1
+      renderChartsToSvg([{ ...picture, rows, lines }]).svg.split(
+        `stroke-opacity="${RAW_LINE_OPACITY}"`,
+      ).length - 1
     )
   }
   expect([1, 8, 9, 32].map(rawPaths)).toEqual([2, 9, 1, 1])

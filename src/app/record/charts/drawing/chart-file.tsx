@@ -1,18 +1,19 @@
 import { flushSync } from 'react-dom'
 import { createRoot } from 'react-dom/client'
 import { Marks } from '../../../base/widgets/Marker.tsx'
-import { lineArea } from './Axes.tsx'
-import { frameOf } from './frame.ts'
+import { computePlotArea } from './Axes.tsx'
+import { computeFrame } from './frame.ts'
 import { Plot } from './Plot.tsx'
 import type { ChartProps, EarlierLine } from './props.ts'
 
 /*
- * Charts as SVG files. They are drawn by the same components as on screen, on a sheet outside of
- * the screen: in light colors, whatever the page has, and with a legend of their own. Then every
- * element gets the styles that it has there, because the file has no style sheets.
+ * Exports charts as a standalone SVG file. The components of the screen draw them into an
+ * off-screen element, always in light colors and with a legend of their own. The computed styles
+ * are then written into the elements as attributes, because the file has no style sheets.
  */
 
-export type ChartPicture = Pick<
+/** What is needed to draw one chart into a file. */
+export type ExportedChart = Pick<
   ChartProps,
   | 'title'
   | 'unit'
@@ -21,51 +22,53 @@ export type ChartPicture = Pick<
   | 'lines'
   | 'format'
   | 'formatTick'
-  | 'log'
+  | 'logY'
   | 'logX'
   | 'references'
   | 'freezes'
   | 'fromZero'
 > & {
-  earlier: EarlierLine[]
+  earlierLines: EarlierLine[]
 }
 
-export interface DrawnFile {
+export interface SvgFile {
   svg: string
   /** in pixels */
   width: number
   height: number
 }
 
-const WIDTH = 560
-const PLOT = { width: WIDTH, height: 240 }
-const AREA = lineArea(PLOT) as { width: number; height: number }
+/** The width of one chart. All lengths in this file are in pixels. */
+const CHART_WIDTH = 560
+const PLOT_SIZE = { width: CHART_WIDTH, height: 240 }
+const PLOT_AREA = computePlotArea(PLOT_SIZE) as { width: number; height: number }
 const GAP = 16
-const COLUMNS = 2
+const MAX_COLUMNS = 2
 const TITLE_HEIGHT = 24
-const LEGEND_LINE = 15
-/** Mean width of a letter, from which the lines of the legend are broken. */
-const LETTER = 6.2
-/** Most workers in a legend. The others are drawn without a name. */
-const MAX_NAMED = 16
+const LEGEND_LINE_HEIGHT = 15
+/** The text of a legend entry begins here, after a sample of its line. */
+const LEGEND_TEXT_X = 26
+const LEGEND_ENTRY_GAP = 12
+/** The mean width of a character, for estimating where the legend must wrap. */
+const CHARACTER_WIDTH = 6.2
+/** Further workers are drawn without an entry in the legend. */
+const MAX_LEGEND_WORKERS = 16
 const MAX_NAME_LENGTH = 60
 
-/** Draws charts, two side by side, below a heading if there is one. */
-export function drawnFile(pictures: readonly ChartPicture[], heading?: string): DrawnFile {
-  const legends = pictures.map(legendOf)
+/** Draws charts into one SVG, two side by side, below an optional heading. */
+export function renderChartsToSvg(charts: readonly ExportedChart[], heading?: string): SvgFile {
+  const legends = charts.map(layOutLegend)
   const plotTop = TITLE_HEIGHT + Math.max(...legends.map(({ height }) => height))
   const top = GAP + (heading === undefined ? 0 : 2 * GAP)
-  const columns = Math.min(COLUMNS, pictures.length)
-  const step = { x: WIDTH + GAP, y: plotTop + PLOT.height + GAP }
-  const [width, height] = [
-    GAP + columns * step.x,
-    top + Math.ceil(pictures.length / columns) * step.y,
-  ]
+  const columns = Math.min(MAX_COLUMNS, charts.length)
+  const cellSize = { x: CHART_WIDTH + GAP, y: plotTop + PLOT_SIZE.height + GAP }
+  const width = GAP + columns * cellSize.x
+  const height = top + Math.ceil(charts.length / columns) * cellSize.y
 
-  const host = document.createElement('div')
-  host.className = 'chart-sheet light-colors plot'
-  document.body.append(host)
-  const root = createRoot(host)
+  const container = document.createElement('div')
+  container.className = 'chart-sheet light-colors plot'
+  document.body.append(container)
+  const root = createRoot(container)
   try {
     flushSync(() =>
       root.render(
@@ -77,17 +80,17 @@ export function drawnFile(pictures: readonly ChartPicture[], heading?: string): 
             height={height}
             viewBox={`0 0 ${width} ${height}`}
           >
-            <title>{heading ?? pictures[0].title}</title>
+            <title>{heading ?? charts[0].title}</title>
             <rect width={width} height={height} fill="var(--card)" />
             {heading !== undefined && (
               <text className="chart-heading" x={GAP} y={28}>
                 {heading}
               </text>
             )}
-            {pictures.map(({ title, unit }, i) => (
+            {charts.map(({ title, unit }, i) => (
               <g
                 key={title}
-                transform={`translate(${GAP + (i % columns) * step.x} ${top + Math.floor(i / columns) * step.y})`}
+                transform={`translate(${GAP + (i % columns) * cellSize.x} ${top + Math.floor(i / columns) * cellSize.y})`}
               >
                 <text className="chart-title" y={12}>
                   {title}
@@ -97,76 +100,81 @@ export function drawnFile(pictures: readonly ChartPicture[], heading?: string): 
               </g>
             ))}
           </svg>
-          {pictures.map((picture) => (
+          {charts.map((chart) => (
             <Plot
-              key={picture.title}
-              {...picture}
-              {...PLOT}
-              frame={frameOf(picture, AREA)}
-              formatTick={picture.formatTick ?? picture.format}
+              key={chart.title}
+              {...chart}
+              {...PLOT_SIZE}
+              frame={computeFrame(chart, PLOT_AREA)}
+              formatTick={chart.formatTick ?? chart.format}
             />
           ))}
         </>,
       ),
     )
-    const sheet = host.querySelector('.sheet') as SVGSVGElement
-    const places = sheet.querySelectorAll(':scope > g')
-    for (const [i, plot] of host.querySelectorAll('.recharts-surface').entries()) {
+    // Recharts renders each plot as an SVG of its own, which is moved into its cell of the sheet.
+    const sheet = container.querySelector('.sheet') as SVGSVGElement
+    const cells = sheet.querySelectorAll(':scope > g')
+    for (const [i, plot] of container.querySelectorAll('.recharts-surface').entries()) {
       plot.setAttribute('y', String(plotTop))
-      places[i].append(plot)
+      cells[i].append(plot)
     }
-    writeStyles(sheet)
+    inlineStyles(sheet)
     return { svg: new XMLSerializer().serializeToString(sheet), width, height }
   } finally {
     root.unmount()
-    host.remove()
+    container.remove()
   }
 }
 
-/** The legend of a chart, in as many lines as it needs. */
-function legendOf({ rows, lines, earlier }: ChartPicture) {
-  const shown = lines.filter(
+/** Lays out the legend of a chart, wrapped into as many lines as it needs. */
+function layOutLegend({ rows, lines, earlierLines }: ExportedChart) {
+  const linesWithData = lines.filter(
     ({ key, rank }) =>
-      rows.some((row) => row[key] !== undefined) && (rank === null || rank < MAX_NAMED),
+      rows.some((row) => row[key] !== undefined) && (rank === null || rank < MAX_LEGEND_WORKERS),
   )
   const entries = [
-    ...shown,
-    ...earlier.map(({ name, look }) => ({
+    ...linesWithData,
+    ...earlierLines.map(({ name, look }) => ({
       ...look,
       name: `${look.letter}: ${name}`,
       rank: null,
       width: 1.75,
     })),
   ]
-  let [x, line] = [0, 0]
-  const drawn = entries.map(({ name, rank, color, width, dash }, i) => {
-    const short = name.length > MAX_NAME_LENGTH ? `${name.slice(0, MAX_NAME_LENGTH)}…` : name
-    const space = 26 + short.length * LETTER + 12
-    if (x > 0 && x + space > WIDTH) {
+  let x = 0
+  let legendRow = 0
+  const entryElements = entries.map(({ name, rank, color, width, dash }, i) => {
+    const shortName = name.length > MAX_NAME_LENGTH ? `${name.slice(0, MAX_NAME_LENGTH)}…` : name
+    const entryWidth = LEGEND_TEXT_X + shortName.length * CHARACTER_WIDTH + LEGEND_ENTRY_GAP
+    if (x > 0 && x + entryWidth > CHART_WIDTH) {
       x = 0
-      line++
+      legendRow++
     }
-    const at = `translate(${x} ${TITLE_HEIGHT + 4 + line * LEGEND_LINE})`
-    x += space
+    const transform = `translate(${x} ${TITLE_HEIGHT + 4 + legendRow * LEGEND_LINE_HEIGHT})`
+    x += entryWidth
     return (
       // biome-ignore lint/suspicious/noArrayIndexKey: names may be equal, and the legend is drawn once
-      <g key={i} transform={at}>
+      <g key={i} transform={transform}>
         {rank === null ? (
           <line x2={20} stroke={color} strokeWidth={width} strokeDasharray={dash} />
         ) : (
           <Marks rank={rank} points={[[10, 0]]} scale={0.72} />
         )}
-        <text x={26} y={4}>
-          {short}
+        <text x={LEGEND_TEXT_X} y={4}>
+          {shortName}
         </text>
       </g>
     )
   })
-  return { entries: drawn, height: entries.length === 0 ? 0 : (line + 1) * LEGEND_LINE }
+  return {
+    entries: entryElements,
+    height: entries.length === 0 ? 0 : (legendRow + 1) * LEGEND_LINE_HEIGHT,
+  }
 }
 
-/** What style sheets say about charts. Parts of a part have all of these from it. */
-const inherited = [
+/** The CSS properties that the style sheets set on charts. SVG elements inherit all of them. */
+const inheritedProperties = [
   'fill',
   'fill-opacity',
   'stroke',
@@ -181,40 +189,44 @@ const inherited = [
   'text-anchor',
   'dominant-baseline',
 ]
-const ofPage = ['class', 'style', 'role', 'tabindex', 'aria-hidden']
+/** Attributes that have a meaning only on the page. */
+const pageOnlyAttributes = ['class', 'style', 'role', 'tabindex', 'aria-hidden']
 
 /**
- * Writes into an element what its style on the page adds to that of the element around it,
- * `around`.
+ * Writes the computed styles of an element and its descendants into attributes, except those that
+ * they inherit anyway.
  */
-function writeStyles(element: Element, around: Readonly<Record<string, string>> = {}): void {
-  const computed = getComputedStyle(element)
-  const own = Object.fromEntries(inherited.map((name) => [name, computed.getPropertyValue(name)]))
-  for (const child of element.children) writeStyles(child, own)
+function inlineStyles(element: Element, parentStyles: Readonly<Record<string, string>> = {}): void {
+  const computedStyle = getComputedStyle(element)
+  const ownStyles = Object.fromEntries(
+    inheritedProperties.map((name) => [name, computedStyle.getPropertyValue(name)]),
+  )
+  for (const child of element.children) inlineStyles(child, ownStyles)
   // Chromium leaves an empty `style` unless it was read before.
-  for (const name of ofPage) if (element.getAttribute(name) !== null) element.removeAttribute(name)
-  for (const [name, value] of Object.entries(own)) {
-    if (value === around[name]) element.removeAttribute(name)
+  for (const name of pageOnlyAttributes)
+    if (element.getAttribute(name) !== null) element.removeAttribute(name)
+  for (const [name, value] of Object.entries(ownStyles)) {
+    if (value === parentStyles[name]) element.removeAttribute(name)
     else
-      element.setAttribute(name, name === 'fill' || name === 'stroke' ? plainColor(value) : value)
+      element.setAttribute(name, name === 'fill' || name === 'stroke' ? toRgbColor(value) : value)
   }
 }
 
-const plainColors = new Map<string, string>()
+const rgbColorCache = new Map<string, string>()
 
 /**
- * The color as other programs know it. Mixed colors are computed as `oklab(...)`, which few of them
- * can read.
+ * Converts a color to `rgb(...)`. Mixed colors are computed as `oklab(...)`, which few other
+ * programs can read.
  */
-function plainColor(color: string): string {
+function toRgbColor(color: string): string {
   if (/^(none|rgba?\(.*|transparent)$/.test(color)) return color
-  const known = plainColors.get(color)
-  if (known) return known
+  const cachedColor = rgbColorCache.get(color)
+  if (cachedColor) return cachedColor
   const canvas = new OffscreenCanvas(1, 1).getContext('2d') as OffscreenCanvasRenderingContext2D
   canvas.fillStyle = color
   canvas.fillRect(0, 0, 1, 1)
   const [red, green, blue] = canvas.getImageData(0, 0, 1, 1).data
-  const plain = `rgb(${red}, ${green}, ${blue})`
-  plainColors.set(color, plain)
-  return plain
+  const rgbColor = `rgb(${red}, ${green}, ${blue})`
+  rgbColorCache.set(color, rgbColor)
+  return rgbColor
 }

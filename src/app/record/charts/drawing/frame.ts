@@ -1,114 +1,120 @@
+/*
+ * Computes the "frame" of a chart: the ranges and ticks of its axes, and the mapping from values to
+ * pixels. The screen and exported files both use it.
+ */
+
 import { type AxisTicks, niceTicks, placeOn } from '../../../../library/index.ts'
 import { roundPixels } from '../../../base/format.ts'
 import { type ChartRow, highKey, lowKey, rawKey } from '../rows.ts'
 import type { ChartProps, EarlierLine } from './props.ts'
 import type { Zoom } from './shared-axis.ts'
 
+/** A point in pixels, from the upper left corner of the area between the axes. */
 export type ChartPoint = readonly [x: number, y: number]
 
-export type FrameOf = Pick<
+export type FrameInput = Pick<
   ChartProps,
-  'rows' | 'lines' | 'log' | 'logX' | 'xEnd' | 'references' | 'fromZero'
+  'rows' | 'lines' | 'logY' | 'logX' | 'xEnd' | 'references' | 'fromZero'
 > & {
-  earlier: readonly EarlierLine[]
+  earlierLines: readonly EarlierLine[]
   zoom?: Zoom
 }
 
 export interface ChartAxis extends AxisTicks {
   log: boolean
   /**
-   * A log axis cannot show 0. If it must, this number far below all others has the place and the
-   * label of 0.
+   * A log axis cannot show 0. If there are such values, they are drawn at this number below all
+   * others, and its tick is labeled 0.
    */
   zeroAt?: number
 }
 
-/**
- * The axes of a chart, on the screen and in exported pictures, and the place of each value in
- * pixels.
- */
+/** The size and the axes of a plot, with conversions between values and pixels. */
 export interface ChartFrame {
   width: number
   height: number
   x: ChartAxis
   y: ChartAxis
-  /** the distance of a place on the x axis from its left end */
-  placeOf(place: number): number
-  /** the place at this share of the width */
-  placeAt(share: number): number
-  /** Null if there is no value, or if the axis cannot show it. */
-  point(place: number, value: number | undefined): ChartPoint | null
+  /** Converts an x value to its distance from the left end of the axis. */
+  xToPixel(xValue: number): number
+  /** Returns the x value at this fraction of the width. */
+  fractionToX(fraction: number): number
+  /** Returns null if there is no value, or if the axis cannot show it. */
+  toPixels(xValue: number, value: number | undefined): ChartPoint | null
 }
 
-/** Share of the height that a log axis reserves at its bottom for values of 0. */
-const ZERO_FOOT = 1 / 7
+/** The fraction of its height that a log axis reserves at its bottom for values of 0. */
+const ZERO_BAND_FRACTION = 1 / 7
 
 /** A line that may leave the plot stretches the axis to at most this multiple of the others. */
 const MAX_HEADROOM = 1.5
 
-export function frameOf(
+export function computeFrame(
   {
     rows,
     lines,
-    earlier,
-    log = false,
+    earlierLines,
+    logY = false,
     logX = false,
     xEnd = 0,
     references = [],
     fromZero,
     zoom,
-  }: FrameOf,
+  }: FrameInput,
   { width, height }: { width: number; height: number },
 ): ChartFrame {
-  const { hasZero, ...values } = extent(
+  const { hasZero, ...yRange } = findYRange(
     rows,
     lines,
-    [...earlier, { points: references }],
-    log,
+    [...earlierLines, { points: references }],
+    logY,
     zoom,
   )
   const {
     domain: [low, high],
     ticks,
-  } = niceTicks(values, {
-    log,
+  } = niceTicks(yRange, {
+    log: logY,
     count: fromZero ? 5 : 4,
     fromZero,
-    isZoomed: zoom && values.max > values.min,
+    isZoomed: zoom && yRange.max > yRange.min,
   })
-  const foot = hasZero ? low * (low / high) ** (ZERO_FOOT / (1 - ZERO_FOOT)) : low
-  const x = zoom
-    ? zoomedAxis(zoom, logX)
-    : xAxisOf([rows, references, [{ x: xEnd }], ...earlier.map(({ points }) => points)], logX)
-  const [start, end] = x.domain
-  // What has sent nothing lies at the left end of a log axis.
-  const placeOf = (place: number) =>
-    x.log
-      ? width * placeOn(x.domain, true, place || start)
-      : (width * (place - start)) / (end - start)
+  const yMin = hasZero ? low * (low / high) ** (ZERO_BAND_FRACTION / (1 - ZERO_BAND_FRACTION)) : low
+  const xAxis = zoom
+    ? buildZoomedAxis(zoom, logX)
+    : buildXAxis(
+        [rows, references, [{ x: xEnd }], ...earlierLines.map(({ points }) => points)],
+        logX,
+      )
+  const [start, end] = xAxis.domain
+  // An x of 0, as before any bytes are sent, lies at the left end of a log axis.
+  const xToPixel = (xValue: number) =>
+    xAxis.log
+      ? width * placeOn(xAxis.domain, true, xValue || start)
+      : (width * (xValue - start)) / (end - start)
   return {
     width,
     height,
-    placeOf,
-    placeAt: (share) => (x.log ? start * (end / start) ** share : start + share * (end - start)),
-    x,
+    xToPixel,
+    fractionToX: (fraction) =>
+      xAxis.log ? start * (end / start) ** fraction : start + fraction * (end - start),
+    x: xAxis,
     y: {
-      domain: [foot, high],
-      ticks: hasZero ? [foot, ...ticks] : ticks,
-      log,
-      zeroAt: hasZero ? foot : undefined,
+      domain: [yMin, high],
+      ticks: hasZero ? [yMin, ...ticks] : ticks,
+      log: logY,
+      zeroAt: hasZero ? yMin : undefined,
     },
-    point: (place, value) => {
-      const at =
-        value === undefined
-          ? Number.NaN
-          : height * (1 - placeOn([foot, high], log, log ? Math.max(value, foot) : value))
-      return Number.isFinite(at) ? [placeOf(place), at] : null
+    toPixels: (xValue, value) => {
+      if (value === undefined) return null
+      const clampedValue = logY ? Math.max(value, yMin) : value
+      const yPx = height * (1 - placeOn([yMin, high], logY, clampedValue))
+      return Number.isFinite(yPx) ? [xToPixel(xValue), yPx] : null
     },
   }
 }
 
-function zoomedAxis([min, max]: Zoom, isLog: boolean): ChartAxis {
+function buildZoomedAxis([min, max]: Zoom, isLog: boolean): ChartAxis {
   const log = isLog && min > 0
   const { ticks } = niceTicks(
     { min, max },
@@ -118,44 +124,44 @@ function zoomedAxis([min, max]: Zoom, isLog: boolean): ChartAxis {
 }
 
 /**
- * The points of a line within a zoom, and the next one on each side, toward which it leaves the
- * plot.
+ * Returns the points of a line within a zoom range, and one more on each side, so that the line
+ * continues to the edges of the plot.
  */
-const within = <Point extends { x: number }>(line: readonly Point[], zoom?: Zoom) =>
+const clipToZoom = <Point extends { x: number }>(line: readonly Point[], zoom?: Zoom) =>
   zoom
     ? line.filter(
         ({ x }, i) => (line[i + 1]?.x ?? x) >= zoom[0] && (line[i - 1]?.x ?? x) <= zoom[1],
       )
     : line
 
-/** @param lines each ascending */
-function xAxisOf(lines: readonly (readonly { x: number }[])[], log: boolean): ChartAxis {
-  const last = Math.max(0, ...lines.map((line) => line.at(-1)?.x ?? 0))
-  if (log && last > 0) {
-    const first = Math.min(...lines.map((line) => line.find(({ x }) => x > 0)?.x ?? last))
-    return { ...niceTicks({ min: first, max: last }, { log, count: 5 }), log }
+/** Builds an x axis that covers all lines, each of which must be ascending in x. */
+function buildXAxis(lines: readonly (readonly { x: number }[])[], log: boolean): ChartAxis {
+  const maxX = Math.max(0, ...lines.map((line) => line.at(-1)?.x ?? 0))
+  if (log && maxX > 0) {
+    const minPositiveX = Math.min(...lines.map((line) => line.find(({ x }) => x > 0)?.x ?? maxX))
+    return { ...niceTicks({ min: minPositiveX, max: maxX }, { log, count: 5 }), log }
   }
-  const { ticks } = niceTicks({ min: 0, max: last }, { log: false, count: 5 })
-  return { domain: [0, last || 1], ticks: ticks.filter((tick) => tick <= last), log: false }
+  const { ticks } = niceTicks({ min: 0, max: maxX }, { log: false, count: 5 })
+  return { domain: [0, maxX || 1], ticks: ticks.filter((tick) => tick <= maxX), log: false }
 }
 
 /**
- * The range of all values. `hasZero`: some values are 0 or less, which a log axis can show only at
- * its bottom.
+ * Finds the range of all y values. `hasZero` is set if a log axis has values of 0 or less, which it
+ * can show only at its bottom.
  */
-function extent(
+function findYRange(
   rows: ChartRow[],
-  lines: FrameOf['lines'],
-  earlier: readonly { points: readonly { x: number; y: number; raw?: number }[] }[],
-  log: boolean,
+  lines: ChartProps['lines'],
+  otherCurves: readonly { points: readonly { x: number; y: number; raw?: number }[] }[],
+  logY: boolean,
   zoom?: Zoom,
 ) {
   let hasZero = false
   let min = Number.POSITIVE_INFINITY
   let max = Number.NEGATIVE_INFINITY
-  const take = (value: number | undefined) => {
+  const includeValue = (value: number | undefined) => {
     if (value === undefined || !Number.isFinite(value)) return
-    if (log && value <= 0) {
+    if (logY && value <= 0) {
       hasZero = true
       return
     }
@@ -164,25 +170,24 @@ function extent(
   }
   for (const { key } of lines.filter(({ mayLeavePlot }) => !mayLeavePlot)) {
     const keys = [key, rawKey(key), lowKey(key), highKey(key)]
-    for (const row of within(
-      rows.filter((row) => row[key] !== undefined),
-      zoom,
-    ))
-      for (const one of keys) take(row[one])
+    const rowsWithValue = rows.filter((row) => row[key] !== undefined)
+    for (const row of clipToZoom(rowsWithValue, zoom))
+      for (const valueKey of keys) includeValue(row[valueKey])
   }
   const ceiling = MAX_HEADROOM * max
   for (const { key } of lines.filter(({ mayLeavePlot }) => mayLeavePlot))
-    for (const row of within(rows, zoom)) take(Math.min(row[key] ?? Number.NaN, ceiling))
-  for (const { points } of earlier)
-    for (const { y, raw } of within(points, zoom)) {
-      take(y)
-      take(raw)
+    for (const row of clipToZoom(rows, zoom))
+      includeValue(Math.min(row[key] ?? Number.NaN, ceiling))
+  for (const { points } of otherCurves)
+    for (const { y, raw } of clipToZoom(points, zoom)) {
+      includeValue(y)
+      includeValue(raw)
     }
   return { min, max, hasZero }
 }
 
-/** SVG path data of a line over points in pixels; null is a gap. */
-export function linePath(points: readonly (readonly [x: number, y: number] | null)[]): string {
+/** Returns the SVG path data of a line through points in pixels. Null makes a gap. */
+export function toPathData(points: readonly (readonly [x: number, y: number] | null)[]): string {
   let data = ''
   let command = 'M'
   for (const point of points) {

@@ -1,3 +1,3 @@
-/** Everything that needs Recharts, the largest package of the page. `loadDrawing` loads it. */
+/** Everything that needs Recharts, the largest package of the page. `loadChartDrawing` loads it. */
 export * from './chart-file.tsx'
-export * from './ReadablePlot.tsx'
+export * from './InteractivePlot.tsx'

@@ -1,9 +1,13 @@
+/*
+ * The types that describe what a line chart shows, on the screen and in exported files.
+ */
+
 import type { StepOrRound } from '../../../../engine/index.ts'
-import type { CurvePoint } from '../../past-runs/earlier-runs.ts'
+
 import type { RunLook } from '../../past-runs/looks.ts'
 import type { ChartRow } from '../rows.ts'
 
-/** The line of a worker, or one over all workers. */
+/** The line of a worker, or an aggregate over all workers. `key` names its value in each row. */
 export interface ChartLine {
   key: string
   name: string
@@ -17,16 +21,23 @@ export interface ChartLine {
   /** only some rows have a value for it; the line connects these */
   sparse?: boolean
   /**
-   * the mean of several runs, in front of a band from the worst to the best; other lines may have
-   * values at other steps
+   * The line is the mean over several seeds, and is drawn in front of a band from the worst to the
+   * best. Other lines may have values at other steps.
    */
-  ofSeeds?: boolean
+  hasSeedBand?: boolean
   /** its rows may have a confidence interval, which is drawn as a band */
   hasInterval?: boolean
-  /** an area of a stack, whose edges are in the rows too */
+  /** It is a layer of a stacked area chart. The rows also hold its lower and upper edge. */
   isLayer?: boolean
-  /** it may be far above the other lines, and then leaves the plot instead of flattening them */
+  /** It may be far above the other lines. It then leaves the plot instead of flattening them. */
   mayLeavePlot?: boolean
+}
+
+/** A point as it is drawn. If `y` is smoothed, `raw` is the measured value. */
+export interface CurvePoint {
+  x: number
+  y: number
+  raw?: number
 }
 
 /** The curve of an earlier run. Its points have their own steps and positions along the x axis. */
@@ -44,13 +55,13 @@ export interface ReferencePoint {
   y: number
 }
 
+/** The position on the x axis from which BatchNorm uses fixed statistics. */
 export interface FreezeMark {
   x: number
-  /** that of its run's line, in a chart of several runs */
+  /** the color of its run's line, in a chart of several runs */
   color?: string
 }
 
-/** What a chart shows and how, on the screen and in exported pictures. */
 export interface ChartProps {
   title: string
   /** unit of the values, shown after the title */
@@ -58,18 +69,18 @@ export interface ChartProps {
   /** what the chart shows, for people who see such a chart for the first time */
   help: string
   xUnit: string
-  /** what the places on the x axis are, whatever it shows; default: steps */
-  counted?: StepOrRound
+  /** whether the `step` of a row counts steps (the default) or rounds, whatever the x axis shows */
+  stepOrRound?: StepOrRound
   rows: ChartRow[]
   lines: ChartLine[]
-  earlier?: EarlierLine[]
+  earlierLines?: EarlierLine[]
   format: (value: number) => string
   formatTick?: (value: number) => string
-  log?: boolean
+  logY?: boolean
   logX?: boolean
   /** the x axis reaches at least this far */
   xEnd?: number
-  /** what has happened at places on the x axis, ascending */
+  /** events to mark, such as a worker that left, in ascending order of x */
   incidents?: readonly { x: number; text: string }[]
   /** where BatchNorm freezes in the runs that are drawn */
   freezes?: readonly FreezeMark[]
@@ -77,7 +88,7 @@ export interface ChartProps {
   /** the y axis begins at zero */
   fromZero?: boolean
   /** text that says what will appear here, while the chart is empty */
-  empty: string
-  /** lines are drawn faintly, because no news has come for a while */
-  stale: boolean
+  emptyText: string
+  /** No metrics have arrived for a while, so the lines are drawn faintly. */
+  isStale: boolean
 }

@@ -7,7 +7,7 @@ export type Zoom = readonly [from: number, to: number]
 interface SharedAxes {
   /** by the unit of the axis */
   zooms: Readonly<Record<string, Zoom | undefined>>
-  /** A position and not an index, because rows come and go under a resting pointer. */
+  /** An x value and not a row index, because rows come and go while the pointer rests. */
   cursor: { xUnit: string; x: number } | null
 }
 

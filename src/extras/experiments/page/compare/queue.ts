@@ -126,7 +126,7 @@ async function train(
   if (isActive(run)) actions.stop()
   if (isFinished)
     await waitForState(
-      ({ metrics }) => metrics.ranked().every(({ finished }) => finished),
+      ({ metrics }) => metrics.listWorkers().every(({ finished }) => finished),
       AbortSignal.timeout(LATE_METRICS_MS),
     )
   return isFinished

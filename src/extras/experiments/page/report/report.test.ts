@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { chartsFor } from '../../../../app/record/charts/index.ts'
-import { storeOf } from '../../../../app/record/metrics/store.fixture.ts'
+import { listCharts } from '../../../../app/record/charts/index.ts'
+import { createMetricsStore } from '../../../../app/record/metrics/store.fixture.ts'
 import { chartPicturesOf } from '../../../../app/record/past-runs/chart-images.ts'
 import { headerOf, type KeptRun, keptRunOf } from '../../../../app/record/past-runs/kept-run.ts'
 import { metricLines } from '../../../../cluster/index.ts'
@@ -22,7 +22,7 @@ const events: MetricEvent[] = [1, 2, 3].flatMap((step) => [
   evaluationEvent(0, step),
   evaluationEvent(1, step),
 ])
-const metrics = storeOf(events)
+const metrics = createMetricsStore(events)
 const run: KeptRun = {
   ...keptRunOf(
     {
@@ -66,7 +66,7 @@ it('stands alone: it names no other file', () => {
 
 it('has every chart, the settings that were changed, the classes, the shards and all metrics', () => {
   for (const { title } of pictures) expect(html).toContain(`>${title}`)
-  expect(pictures).toHaveLength(chartsFor('classification').length)
+  expect(pictures).toHaveLength(listCharts('classification').length)
   const changed = html.slice(html.indexOf('Changed settings'), html.indexOf('Charts</h2>'))
   expect(changed).toContain('<td>chain</td><td class="dim">ring</td>')
   expect(changed).not.toContain('Batch size')

@@ -13,9 +13,9 @@ import { chartTexts } from '../../../../app/api/charts.ts'
 import type { MetricsStore } from '../../../../app/api/records.ts'
 import {
   epsilonText,
+  findLatestClassAccuracies,
   headerOf,
   type KeptRun,
-  latestByClass,
   methodOf,
   moreMetrics,
   resultText,
@@ -149,7 +149,7 @@ function resultOf(
 }
 
 function classSection(config: RunConfig, metrics: MetricsStore, seats: KeptRun['seats']): string {
-  const latest = latestByClass(metrics)
+  const latest = findLatestClassAccuracies(metrics)
   if (!latest || latest.workers[0].accuracies.length === 0 || taskOf(config) !== 'classification')
     return ''
   const { step, workers, averaged } = latest

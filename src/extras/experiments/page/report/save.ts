@@ -1,5 +1,5 @@
 import { download } from '../../../../app/api/base.ts'
-import { loadDrawing } from '../../../../app/api/charts.ts'
+import { loadChartDrawing } from '../../../../app/api/charts.ts'
 import { lastingNameOf, picturesAsShown } from '../../../../app/api/dashboard.ts'
 import type { Exportable } from '../../../../app/api/lab.ts'
 import { useLab } from '../../../../app/api/lab.ts'
@@ -8,7 +8,7 @@ import { notebookOfRun } from '../../figures/notebook.ts'
 import { reportHtml } from './report.ts'
 export function saveNotebook({ run, metrics }: Exportable, name: string): void {
   const parametersSha256 =
-    metrics.ranked().find(({ finished }) => finished)?.finished?.parametersSha256 ?? null
+    metrics.listWorkers().find(({ finished }) => finished)?.finished?.parametersSha256 ?? null
   const notebook = notebookOfRun(
     { ...run, method: methodOf(run.config.algorithm), parametersSha256 },
     { title: run.name, start: useLab.getState().meeting.command },
@@ -18,10 +18,10 @@ export function saveNotebook({ run, metrics }: Exportable, name: string): void {
 
 export async function saveReport(exported: Exportable): Promise<void> {
   const { run, metrics } = exported
-  const { drawnFile } = await loadDrawing()
+  const { renderChartsToSvg } = await loadChartDrawing()
   const charts = picturesAsShown(exported).map((picture) => ({
     title: picture.title,
-    svg: drawnFile([picture]).svg,
+    svg: renderChartsToSvg([picture]).svg,
   }))
   download(
     `${lastingNameOf(run)}.html`,

@@ -1,7 +1,7 @@
 import { Group } from '@mantine/core'
 import { useEffect, useState } from 'react'
 import { axisNames, pageTexts } from '../../../../app/api/base.ts'
-import { accuracy, chartTexts, LineChartCard, resetAxes } from '../../../../app/api/charts.ts'
+import { accuracyChart, chartTexts, LineChartCard, resetAxes } from '../../../../app/api/charts.ts'
 import { Choice, Marker } from '../../../../app/api/widgets.ts'
 import { axisLabelOf, countedByAll } from '../../figures/methods.ts'
 import { chartOf, MAX_DRAWN, type PlottedCurve } from './curves.ts'
@@ -28,14 +28,14 @@ export function SweepPlots({
   const drawn = curves.slice(0, MAX_DRAWN)
   const methods = drawn.map(({ method }) => method)
   const counted = countedByAll(methods)
-  const { format, formatTick } = accuracy
+  const { format, formatTick } = accuracyChart
   const common = {
     unit: texts.firstRows(drawn.length, curves.length),
-    counted,
+    stepOrRound: counted,
     format,
     formatTick,
-    empty: texts.empty,
-    stale: false,
+    emptyText: texts.empty,
+    isStale: false,
   }
   return (
     <>

@@ -74,7 +74,7 @@ export function chartOf(
       rank,
       color,
       width: 1.75,
-      ofSeeds: true,
+      hasSeedBand: true,
     }))
   const freezes = curves.flatMap((curve) => findFreezeMark(curve, axis) ?? [])
   return { rows: [...rows.values()].sort((a, b) => a.x - b.x), lines, freezes }

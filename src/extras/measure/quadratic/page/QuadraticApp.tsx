@@ -124,9 +124,9 @@ const DistanceCard = memo(function DistanceCard(props: Props) {
       lines={lines}
       format={formatNumber}
       formatTick={powerTick}
-      log
-      empty={texts.computing}
-      stale={false}
+      logY
+      emptyText={texts.computing}
+      isStale={false}
     />
   )
 }, isSame)

@@ -4,7 +4,7 @@ import { useEffect, useRef } from 'react'
 import { formatPercent, isActive } from '../../../../app/api/base.ts'
 import { PhoneNote } from '../../../../app/api/dashboard.ts'
 import { useActions, useLab } from '../../../../app/api/lab.ts'
-import { latestResult } from '../../../../app/api/records.ts'
+import { findLatestResult } from '../../../../app/api/records.ts'
 import { PhotoNote } from './BackboneNote.tsx'
 import { mayUsePhotos } from './embedding.ts'
 import { usePhotos } from './embeddings.ts'
@@ -111,7 +111,7 @@ function FineTuning({ next }: { next: NextRun }) {
   const mayGain = useLab(
     ({ run, room, metrics }) =>
       run?.config.startFrom === 'photos' &&
-      isWorthFineTuning(picturesIn(room), latestResult(metrics)?.accuracy.averaged ?? 1),
+      isWorthFineTuning(picturesIn(room), findLatestResult(metrics)?.accuracy.averaged ?? 1),
   )
   if (!mayGain || !next.backbone.isAvailable || next.opened || !next.canStart) return null
   return (
@@ -173,7 +173,7 @@ function ToTrial() {
 function Outcome() {
   const metrics = useLab((state) => state.metrics)
   useLab((state) => state.metricsVersion)
-  const averaged = latestResult(metrics)?.accuracy.averaged ?? null
+  const averaged = findLatestResult(metrics)?.accuracy.averaged ?? null
   return averaged !== null && <p>{words.outcome(formatPercent(averaged))}</p>
 }
 

@@ -2,7 +2,7 @@ import { Group, Progress, Stack } from '@mantine/core'
 import { useEffect, useRef } from 'react'
 import { formatCount, formatPercent } from '../../../../app/api/base.ts'
 import { showScreen, useLab } from '../../../../app/api/lab.ts'
-import { epsilonText, latestResult, moreMetrics } from '../../../../app/api/records.ts'
+import { epsilonText, findLatestResult, moreMetrics } from '../../../../app/api/records.ts'
 import { Card } from '../../../../app/api/widgets.ts'
 import { classNotes } from '../../../../cluster/index.ts'
 import { imagesOf, predictsNumber } from '../../../../engine/index.ts'
@@ -74,7 +74,7 @@ function Metrics() {
   const metrics = useLab((state) => state.metrics)
   useLab((state) => state.metricsVersion)
   const isSimulated = useLab(({ run }) => Boolean(run?.simulation))
-  const result = config && latestResult(metrics)
+  const result = config && findLatestResult(metrics)
   if (!result) return null
   const { classNames } = imagesOf(config)
   const recalls = classNames.length > MAX_RECALLS ? [] : (result.classification?.recall ?? [])

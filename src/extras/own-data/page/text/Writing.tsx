@@ -8,8 +8,8 @@ import { Card, Marker } from '../../../../app/api/widgets.ts'
 import {
   bitsPerCharacter,
   canaryOf,
-  countedIn,
   type Exposure,
+  getProgressUnit,
   isText,
 } from '../../../../engine/index.ts'
 import { writingTexts as words } from './texts.ts'
@@ -48,7 +48,7 @@ export default function Writing() {
     )
   const latest = Math.max(
     ...metrics
-      .ranked()
+      .listWorkers()
       .map(({ evaluations }) => (evaluations.length > 0 ? evaluations.last('step') : 0)),
   )
   const isWatching =
@@ -94,8 +94,8 @@ export default function Writing() {
 }
 
 function emptyText(run: ShownRun): string {
-  if (run.phase === 'preparing') return chartTexts.emptyPreparing(countedIn(run.config))
-  return run.phase === 'replay' || isActive(run) ? words.notYet : chartTexts.emptyOver
+  if (run.phase === 'preparing') return chartTexts.emptyPreparing(getProgressUnit(run.config))
+  return run.phase === 'replay' || isActive(run) ? words.notYet : chartTexts.emptyAfterEnd
 }
 
 interface SampleProps {
@@ -109,7 +109,7 @@ interface SampleProps {
  */
 function Sample({ sample: { step, rank, own, averaged, exposure }, run, metrics }: SampleProps) {
   const evaluations = metrics.workers.get(rank)?.evaluations
-  const row = evaluations?.find('step', step) ?? -1
+  const row = evaluations?.findRow('step', step) ?? -1
   const bits = (column: 'loss' | 'averagedLoss') => {
     const loss = row < 0 ? Number.NaN : (evaluations?.at(row, column) ?? Number.NaN)
     return (
