@@ -44,7 +44,7 @@ for (const size of sizes.length > 0 ? sizes.map(Number) : [4, 8, 16, 40, 200, 1_
 
   const joined = await measure(() => {
     for (let i = 0; i < size; i++) {
-      const page = network.page()
+      const page = network.addPage()
       const room = new Room({ room: 'bench', secret: '', signaling: page, maxTabs: size })
       tabs.push({ room, page, tick: setInterval(() => room.tick(), 1_000) })
     }

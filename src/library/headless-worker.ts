@@ -1,6 +1,11 @@
 import { type RoomExtra, Tab, type WorkerCommand, type WorkerEvent } from '../cluster/index.ts'
 import type { Insight, LearningClients } from '../engine/index.ts'
-import { ANNOUNCE_EVERY_MS, announce, peerjsSignaling, type TabStorage } from '../p2p/index.ts'
+import {
+  ANNOUNCE_EVERY_MS,
+  announce,
+  createPeerjsSignaling,
+  type TabStorage,
+} from '../p2p/index.ts'
 import type { JoinedRoom } from './room-link.ts'
 
 /**
@@ -41,8 +46,9 @@ export class HeadlessWorker {
     const { room, secret, server, iceServers, datasetsUrl } = invitation
     // Only browsers limit how many connections a page can open in its life, so elsewhere signaling
     // never wears out.
-    const peerjs = peerjsSignaling(server, iceServers)
-    const signaling = typeof document === 'undefined' ? { ...peerjs, isWorn: false } : peerjs
+    const peerjs = createPeerjsSignaling(server, iceServers)
+    const signaling =
+      typeof document === 'undefined' ? { ...peerjs, isNearConnectionLimit: false } : peerjs
     this.tab = new Tab(
       { room, secret, name, signaling, storage, maxDialing },
       { post, datasetsUrl },

@@ -29,7 +29,7 @@ RTCDataChannel.prototype.send = function (data: ArrayBuffer) {
 }
 
 const workers = await joinRoom(link, count, 1)
-for (const { tab } of workers) tab.room.onOffense((sentence) => console.error(sentence))
+for (const { tab } of workers) tab.room.onViolation((sentence) => console.error(sentence))
 
 process.on('message', () => {
   const state: PartState = { members: workers.map(linksOf), ...sent, cpuMs: 1_000 * ownSeconds() }

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { reasons, type Way } from '../../p2p/index.ts'
+import { type IceRoute, UNREACHABLE_REASONS } from '../../p2p/index.ts'
 import { reachTexts } from '../dashboard/room/reach-words.ts'
 import {
   type DeviceFacts,
@@ -22,7 +22,7 @@ const well: DeviceFacts = {
 }
 const addressesWith = (change: Partial<OwnAddresses>) => ({ ...addresses, ...change })
 const nowhere = addressesWith({ own: false, outside: false, relay: false })
-const way: Way = { local: 'host', remote: 'host', protocol: 'udp', roundTripMs: 1 }
+const way: IceRoute = { local: 'host', remote: 'host', protocol: 'udp', roundTripMs: 1 }
 const unreached = (reason: string): PeerFacts => ({ reason, way: null })
 
 it('finds nothing wrong with a device that others can reach', () => {
@@ -40,9 +40,9 @@ it.each<[string, Partial<DeviceFacts>]>([
   ['offline', { server: 'lost', addresses: nowhere }],
   ['offline', { online: false, hasRelay: false, addresses: nowhere }],
   // This is known before anybody asks for the addresses.
-  ['offline', { online: false, addresses: null, reason: reasons.noWay }],
+  ['offline', { online: false, addresses: null, reason: UNREACHABLE_REASONS.noRoute }],
   ['hides-addresses', { hasRelay: false, addresses: nowhere }],
-  ['hides-addresses', { hasRelay: false, addresses: nowhere, reason: reasons.noWay }],
+  ['hides-addresses', { hasRelay: false, addresses: nowhere, reason: UNREACHABLE_REASONS.noRoute }],
   // A server outside sees the address of the router, which may not forward connections to this
   // device.
   [
@@ -50,7 +50,7 @@ it.each<[string, Partial<DeviceFacts>]>([
     {
       hasRelay: false,
       addresses: addressesWith({ own: false, relay: false }),
-      reason: reasons.noWay,
+      reason: UNREACHABLE_REASONS.noRoute,
     },
   ],
   [
@@ -61,15 +61,19 @@ it.each<[string, Partial<DeviceFacts>]>([
   ['relay-out-of-reach', { addresses: addressesWith({ relay: false }) }],
   ['alone', { others: 0 }],
   ['only-here', { onlyHere: true }],
-  ['older-here', { reason: reasons.olderHere }],
-  ['older-there', { reason: reasons.olderThere }],
-  ['other-secret', { reason: reasons.otherSecret }],
+  ['older-here', { reason: UNREACHABLE_REASONS.selfIsOutdated }],
+  ['older-there', { reason: UNREACHABLE_REASONS.peerIsOutdated }],
+  ['other-secret', { reason: UNREACHABLE_REASONS.wrongSecret }],
   [
     'needs-relay',
-    { reason: reasons.noWay, hasRelay: false, addresses: addressesWith({ relay: false }) },
+    {
+      reason: UNREACHABLE_REASONS.noRoute,
+      hasRelay: false,
+      addresses: addressesWith({ relay: false }),
+    },
   ],
-  ['blocked', { reason: reasons.noWay }],
-  ['no-answer', { reason: reasons.noAnswer }],
+  ['blocked', { reason: UNREACHABLE_REASONS.noRoute }],
+  ['no-answer', { reason: UNREACHABLE_REASONS.noAnswer }],
 ])('finds what keeps this device out: %s', (finding, facts) => {
   expect(findingOf({ ...well, ...facts })).toBe(finding)
 })
@@ -77,7 +81,7 @@ it.each<[string, Partial<DeviceFacts>]>([
 it('complains of a missing network only if this tab cannot join', () => {
   const offline = { ...well, online: false, addresses: nowhere }
   expect(isKeptOutOffline(offline)).toBe(false)
-  expect(isKeptOutOffline({ ...offline, reason: reasons.noWay })).toBe(true)
+  expect(isKeptOutOffline({ ...offline, reason: UNREACHABLE_REASONS.noRoute })).toBe(true)
 })
 
 it('says of each tab how it is reached, or why not', () => {
@@ -86,22 +90,22 @@ it('says of each tab how it is reached, or why not', () => {
   for (const side of ['local', 'remote'])
     expect(findingOf(well, { reason: null, way: { ...way, [side]: 'relay' } })).toBe('relayed')
   expect(findingOf(well, { reason: null, way: null })).toBe('trying')
-  expect(findingOf(well, unreached(reasons.noAnswer))).toBe('no-answer')
+  expect(findingOf(well, unreached(UNREACHABLE_REASONS.noAnswer))).toBe('no-answer')
   expect(findingOf(well, unreached('it shows no sign of life'))).toBe('no-answer')
-  expect(findingOf(well, unreached(reasons.noWay))).toBe('blocked')
-  expect(findingOf(well, unreached(reasons.olderThere))).toBe('older-there')
+  expect(findingOf(well, unreached(UNREACHABLE_REASONS.noRoute))).toBe('blocked')
+  expect(findingOf(well, unreached(UNREACHABLE_REASONS.peerIsOutdated))).toBe('older-there')
 })
 
 it('blames the relay only for what it is needed for', () => {
   const refused = { ...well, addresses: addressesWith({ relay: false, refused: true }) }
-  expect(findingOf(refused, unreached(reasons.noWay))).toBe('relay-refused')
-  expect(findingOf(refused, unreached(reasons.noAnswer))).toBe('no-answer')
+  expect(findingOf(refused, unreached(UNREACHABLE_REASONS.noRoute))).toBe('relay-refused')
+  expect(findingOf(refused, unreached(UNREACHABLE_REASONS.noAnswer))).toBe('no-answer')
   expect(findingOf(refused, { reason: null, way })).toBe('direct')
   const without = { ...well, hasRelay: false, addresses: addressesWith({ relay: false }) }
-  expect(findingOf({ ...without, addresses: nowhere }, unreached(reasons.noWay))).toBe(
-    'hides-addresses',
-  )
-  expect(findingOf(without, unreached(reasons.noWay))).toBe('needs-relay')
+  expect(
+    findingOf({ ...without, addresses: nowhere }, unreached(UNREACHABLE_REASONS.noRoute)),
+  ).toBe('hides-addresses')
+  expect(findingOf(without, unreached(UNREACHABLE_REASONS.noRoute))).toBe('needs-relay')
 })
 
 it('speaks to people who have never heard of any of this', () => {

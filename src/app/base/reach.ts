@@ -1,4 +1,4 @@
-import { reasons, type Way } from '../../p2p/index.ts'
+import { type IceRoute, UNREACHABLE_REASONS } from '../../p2p/index.ts'
 
 /** The kinds of addresses at which others may reach this device. */
 export interface OwnAddresses {
@@ -37,7 +37,7 @@ export interface PeerFacts {
   /** why there is no channel; null if there is one, or none was tried yet */
   reason: string | null
   /** null without a channel */
-  way: Way | null
+  way: IceRoute | null
 }
 
 /**
@@ -77,21 +77,26 @@ export function findingOf(device: DeviceFacts, peer?: PeerFacts): Finding {
   if (server === 'no WebRTC') return 'keeps-apart'
   const reason = peer ? peer.reason : device.reason
   const hasNone = addresses !== null && !addresses.own && !addresses.outside && !addresses.relay
-  if (reason === reasons.olderHere) return 'older-here'
-  if (reason === reasons.olderThere) return 'older-there'
-  if (reason === reasons.otherSecret) return 'other-secret'
+  if (reason === UNREACHABLE_REASONS.selfIsOutdated) return 'older-here'
+  if (reason === UNREACHABLE_REASONS.peerIsOutdated) return 'older-there'
+  if (reason === UNREACHABLE_REASONS.wrongSecret) return 'other-secret'
   if (hasNone && (server !== 'connected' || !online)) return 'offline'
-  if (!online && reason === reasons.noWay) return 'offline'
+  if (!online && reason === UNREACHABLE_REASONS.noRoute) return 'offline'
   if (localNetworkDenied && server !== 'connected') return 'local-network-denied'
-  if (server === 'lost' || reason === reasons.noServer) return 'no-server'
+  if (server === 'lost' || reason === UNREACHABLE_REASONS.noServer) return 'no-server'
   if (peer && reason === null) return 'trying'
   // Connections that work without a relay do not need one.
-  if (hasRelay && addresses && !addresses.relay && (reason === reasons.noWay || !peer))
+  if (
+    hasRelay &&
+    addresses &&
+    !addresses.relay &&
+    (reason === UNREACHABLE_REASONS.noRoute || !peer)
+  )
     return addresses.refused ? 'relay-refused' : 'relay-out-of-reach'
-  if (reason === reasons.noWay && hasRelay) return 'blocked'
+  if (reason === UNREACHABLE_REASONS.noRoute && hasRelay) return 'blocked'
   // In a network, a browser always has a local address, but extensions and policies can forbid it
   // to reveal that.
-  if (reason === reasons.noWay)
+  if (reason === UNREACHABLE_REASONS.noRoute)
     return addresses && !addresses.own ? 'hides-addresses' : 'needs-relay'
   if (reason !== null) return 'no-answer'
   if (server === 'connecting' || !addresses) return 'checking'
@@ -105,5 +110,5 @@ export function findingOf(device: DeviceFacts, peer?: PeerFacts): Finding {
 export const isKeptOutOffline = (device: DeviceFacts): boolean =>
   device.reason !== null && findingOf(device) === 'offline'
 
-export const isRelayed = ({ local, remote }: Way): boolean =>
+export const isRelayed = ({ local, remote }: IceRoute): boolean =>
   local === 'relay' || remote === 'relay'

@@ -8,7 +8,7 @@ import {
   unpackWorker,
   writeSafetensors,
 } from '../../cluster/index.ts'
-import { type BackendChoice, resolveScripted, sleep, textsOf } from '../../engine/index.ts'
+import { type BackendChoice, listNoteTexts, resolveScripted, sleep } from '../../engine/index.ts'
 import { isActive, type ShownRun } from '../base/state.ts'
 import type { Session } from '../lab/extras.ts'
 import { leaveStartPage } from '../lab/page-actions.ts'
@@ -50,7 +50,7 @@ export function automationOf({ actions, tab }: Session): LabAutomation {
       const chosen = scripted ? scripted.config : form.config
       if (!chosen)
         throw new Error(`the form of this tab is not valid: ${JSON.stringify(form.issues)}`)
-      if (scripted) useLab.setState({ settingsNotes: textsOf(scripted.notes) })
+      if (scripted) useLab.setState({ settingsNotes: listNoteTexts(scripted.notes) })
       await actions.start(chosen, simulated)
       // Scripts expect the dashboard.
       leaveStartPage()
@@ -127,7 +127,7 @@ export function automationOf({ actions, tab }: Session): LabAutomation {
       )
     },
     async links() {
-      const links = await tab.room.measuredLinks()
+      const links = await tab.room.measureLinks()
       const direct = new Map(tab.directLinks.map(({ peer, counts }) => [peer, counts]))
       return links.map(({ peer, counts, measured }) => ({
         peer,

@@ -1,12 +1,12 @@
 import { type RoomExtra, Tab, type WorkerEvent } from '../../cluster/index.ts'
 import {
-  aloneSignaling,
   connectionOf,
+  createPeerjsSignaling,
   DEFAULT_ROOM,
   isRoomOccupied,
   isSomebodysHome,
   mendedLink,
-  peerjsSignaling,
+  offlineSignaling,
   type Room,
   renewIceServers,
 } from '../../p2p/index.ts'
@@ -122,7 +122,7 @@ export function startEmbeddedSession(inRoom: readonly RoomExtra[]): Session {
     room: DEFAULT_ROOM,
     secret: '',
     name: '',
-    signaling: aloneSignaling,
+    signaling: offlineSignaling,
     storage: tabStorage,
   }
   const tab = new Tab(
@@ -174,8 +174,8 @@ async function findRoom(address: URL) {
     secret: secret || ofServer,
     name: tabStorage.getItem(NAME_KEY) ?? '',
     signaling: canReachOthers
-      ? peerjsSignaling({ ...server, key: 'peerjs' }, iceServers)
-      : aloneSignaling,
+      ? createPeerjsSignaling({ ...server, key: 'peerjs' }, iceServers)
+      : offlineSignaling,
     storage: tabStorage,
   }
   const isAnnounced = canReachOthers && ofServer !== '' && secret === '' && isSomebodysHome(name)
@@ -250,7 +250,7 @@ function openSwitchboard(): MessagePort | null {
 
 /** Tells the room when this page is hidden and when it closes. */
 function followPage(room: Room): void {
-  const sayHidden = () => room.say({ hidden: document.hidden })
+  const sayHidden = () => room.updateOwnTab({ hidden: document.hidden })
   sayHidden()
   document.addEventListener('visibilitychange', sayHidden)
   window.addEventListener('pagehide', () => room.leave())

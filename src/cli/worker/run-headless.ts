@@ -100,7 +100,7 @@ async function meet(
     if (host && here.length === workers.length) {
       const nameOf = (id: string) => `Worker ${here.findIndex((member) => member.id === id)}`
       if (here.every(({ id, name }) => name === nameOf(id))) return host
-      for (const { tab } of workers) tab.room.say({ name: nameOf(tab.room.selfId) })
+      for (const { tab } of workers) tab.room.updateOwnTab({ name: nameOf(tab.room.selfId) })
     }
     if (performance.now() > deadlineMs)
       throw new HeadlessRunError(

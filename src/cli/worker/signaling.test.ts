@@ -3,7 +3,7 @@
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { peerjsSignaling } from '../../p2p/index.ts'
+import { createPeerjsSignaling } from '../../p2p/index.ts'
 import { type LabServer, startServer } from '../server/server.ts'
 import { providePageGlobals } from './page-globals.ts'
 
@@ -41,7 +41,7 @@ afterEach(async () => {
 function tab(id: string, port = (router.address() as AddressInfo).port) {
   const states: string[] = []
   const callers: string[] = []
-  const signaling = peerjsSignaling(
+  const signaling = createPeerjsSignaling(
     { host: '127.0.0.1', port, path: '/peer', secure: false, key: 'peerjs' },
     [],
   )

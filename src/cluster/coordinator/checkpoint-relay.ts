@@ -35,7 +35,7 @@ export class CheckpointRelay {
     private readonly room: Room,
     private readonly coordinator: RunCoordinator,
   ) {
-    room.receive('worker', {
+    room.setReceiver('worker', {
       allowedBytes: (from) => (this.isAwaited(from) ? MAX_MESSAGE_BYTES : 0),
       onArrival: (from, message) => void this.receiveState(from, message),
       onProgress: (from, fraction) =>

@@ -24,7 +24,7 @@ function withWorker(page: Page): Page {
   const { room, coordinator } = page
   let exchange: Exchange | null = null
   let receive = (_from: PeerId, _message: ArrayBuffer) => {}
-  room.receive('frame', {
+  room.setReceiver('frame', {
     allowedBytes: (from) => (coordinator.isWorker(from) ? MAX_MESSAGE_BYTES : 0),
     onArrival: (from, message) => receive(from, message),
   })
@@ -93,7 +93,7 @@ it.each(SEEDS)(
       expect(room.getState()).toMatchObject({
         hostId: again.id,
         locked: true,
-        standsIn: false,
+        isInterimHost: false,
         errors: [],
       })
       expect(state.phase).toBe('finished')

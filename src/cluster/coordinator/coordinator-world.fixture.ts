@@ -6,8 +6,8 @@
 import { afterEach, beforeEach, vi } from 'vitest'
 import type { MetricEvent, RunConfigInput } from '../../engine/index.ts'
 import type { Room } from '../../p2p/index.ts'
-import { RoomWorld as Rooms, run } from '../../p2p/room/room-world.fixture.ts'
-import { type FakeNetwork, slowNetwork } from '../../p2p/room/signaling.fixture.ts'
+import { advanceTime, RoomWorld as Rooms } from '../../p2p/room/room-world.fixture.ts'
+import { createSlowNetwork, type FakeNetwork } from '../../p2p/room/signaling.fixture.ts'
 import { finishedEvent, stepEvent } from '../results/events.fixture.ts'
 import { RunCoordinator } from './coordinator.ts'
 import type { RoomExtra } from './room-extras.ts'
@@ -154,14 +154,14 @@ class CoordinatorWorld {
     this.rooms.end()
   }
 
-  settle = (ms = 400) => run(ms)
+  settle = (ms = 400) => advanceTime(ms)
 
   /** Adds pages one after the other. */
   async join(count: number): Promise<Page[]> {
     const joined: Page[] = []
     for (let i = 0; i < count; i++) {
       joined.push(new Page(this.rooms, undefined, this.extras))
-      await run(300)
+      await advanceTime(300)
     }
     this.pages.push(...joined)
     return joined
@@ -173,10 +173,10 @@ class CoordinatorWorld {
   async slowRoom(count: number, seed: number): Promise<Page[]> {
     this.end()
     vi.clearAllTimers()
-    this.begin(slowNetwork(seed))
+    this.begin(createSlowNetwork(seed))
     await this.comeLate()
     for (let i = 1; i < count; i++) this.enter()
-    await run(5_000)
+    await advanceTime(5_000)
     return [...this.pages]
   }
 

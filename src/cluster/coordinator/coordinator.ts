@@ -85,7 +85,7 @@ export class RunCoordinator implements Run {
     this.plan = this.fields.readPlan({ phase: 'joining', plan: null })
     this.about = { ...this.fields.initialAbout, before: this.worker.readFormerIdentity() }
     // While the owner of a locked room is away, another tab stands in as host, with fewer rights.
-    room.setStandInPlanFilter(this.fields.restrictStandInPlan)
+    room.setInterimPlanFilter(this.fields.restrictStandInPlan)
     room.setActiveRunFinder(findActiveRun)
     this.requests = new PendingRequests(room)
     this.metrics = new MetricsRelay(room, sentBytes)
@@ -195,7 +195,7 @@ export class RunCoordinator implements Run {
    * On the host: changes who trains in the next run, or another part of the plan beside the run.
    */
   changePlan(changes: Partial<Omit<RoomPlan, 'run'>>): void {
-    if (this.room.getState().standsIn)
+    if (this.room.getState().isInterimHost)
       throw new RunRefused('Only the host can decide this for all tabs.')
     this.host.changePlan(changes)
   }
@@ -209,7 +209,7 @@ export class RunCoordinator implements Run {
 
   /** A tab that only stands in for the absent owner of a locked room does not have these rights. */
   private get hasHostRights(): boolean {
-    return this.room.isHost && !this.room.getState().standsIn
+    return this.room.isHost && !this.room.getState().isInterimHost
   }
 
   // --- checkpoints ---
@@ -269,10 +269,10 @@ export class RunCoordinator implements Run {
 
   // --- what this tab publishes about itself ---
 
-  /** The room passes what a tab `say`s about itself to the host, and from there to all tabs. */
+  /** The room passes what a tab `updateOwnTab`s about itself to the host, and from there to all tabs. */
   updateAbout(changes: Partial<About>): void {
     this.about = { ...this.about, ...changes }
-    this.room.say({ about: this.about })
+    this.room.updateOwnTab({ about: this.about })
   }
 
   /** Reserves the training thread for a simulation, or frees it. New runs leave out a busy tab. */

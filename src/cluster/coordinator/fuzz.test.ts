@@ -6,7 +6,7 @@ import type { Forger } from '../../p2p/room/room-world.fixture.ts'
 import { uniformFrom } from '../../p2p/wire/messages.fixture.ts'
 import { facts, freshWorld, phases } from './coordinator-world.fixture.ts'
 
-type Message = Parameters<Forger['say']>[1]
+type Message = Parameters<Forger['send']>[1]
 
 /** `TABSWARM_FUZZ=1000000 npx vitest run fuzz` sends a million messages, in about two minutes. */
 const MESSAGES = Number(process.env.TABSWARM_FUZZ ?? 20_000)
@@ -120,11 +120,11 @@ it(`survives ${MESSAGES} messages and frames from forgers`, {
   const before = heap()
   let sent = 0
   for (let round = 0; sent < MESSAGES; round++) {
-    const forger = await world.rooms.forger(`tab-forger-${round}`)
+    const forger = await world.rooms.addForger(`tab-forger-${round}`)
     const target: Room = pick(rooms)
     if (uniform() < 0.7) await forger.join(host.room)
     const session = await forger.dial(target)
-    const known = templates(forger.own.id)
+    const known = templates(forger.registration.id)
     for (let i = 0; i < PER_FORGER && session.isOpen && sent < MESSAGES; i++, sent++) {
       const kind = uniform()
       if (kind < 0.6)

@@ -5,7 +5,7 @@
  */
 
 import { type MetricEvent, sortEvents } from '../../engine/index.ts'
-import { inParts, type PeerId, type Room } from '../../p2p/index.ts'
+import { type PeerId, type Room, splitIntoMessageBatches } from '../../p2p/index.ts'
 import { readEvents } from './metrics-relay.ts'
 import { type RunMessage, readRoomPlan } from './plan.ts'
 
@@ -148,7 +148,7 @@ export function splitHistory(run: string, events: MetricEvent[]): HistoryPart[] 
     const rows = alike.map((event) =>
       fields.map((field) => roundNumbers(event[field as keyof MetricEvent])),
     )
-    for (const some of inParts(rows, PART))
+    for (const some of splitIntoMessageBatches(rows, PART))
       parts.push({ type: 'history', run, fields, rows: some, last: false })
   }
   return [...parts, { type: 'history', run, fields: [], rows: [], last: true }]

@@ -8,7 +8,7 @@ import { evaluationEvent, stepEvent } from '../results/events.fixture.ts'
 import { config, facts, freshWorld, type Page, phases } from './coordinator-world.fixture.ts'
 import { initialAbout, readRoomPlan } from './plan.ts'
 
-type Message = Parameters<Forger['say']>[1]
+type Message = Parameters<Forger['send']>[1]
 
 const world = freshWorld()
 
@@ -25,7 +25,7 @@ interface Attack {
 }
 
 const documentOf = (forger: Forger, host: Room) =>
-  forger.heard.get(host.selfId)?.findLast((message) => message.type === 'document')
+  forger.receivedMessages.get(host.selfId)?.findLast((message) => message.type === 'document')
 
 const tab = { name: 'Mallory', hidden: false, about: null }
 const plan = (host: Page) => host.room.getState().plan as { run: { message: string } }
@@ -142,11 +142,11 @@ const attacks: Attack[] = [
 async function scene(place: Place): Promise<{ pages: Page[]; forger: Forger }> {
   const pages = await world.join(3)
   const [host] = pages
-  const forger = await world.rooms.forger()
+  const forger = await world.rooms.addForger()
   if (place !== 'a stranger') await forger.join(host.room)
   if (place === 'a watcher')
-    host.coordinator.changePlan({ assignment: { order: [], sitOut: [forger.own.id] } })
-  if (place === 'one who was removed') host.room.dismiss(forger.own.id)
+    host.coordinator.changePlan({ assignment: { order: [], sitOut: [forger.registration.id] } })
+  if (place === 'one who was removed') host.room.dismiss(forger.registration.id)
   await world.settle()
   await world.start(host)
   if (place === 'a worker') {
@@ -162,7 +162,7 @@ async function scene(place: Place): Promise<{ pages: Page[]; forger: Forger }> {
       stalled: null,
       since: 1,
     }
-    await forger.say(host.room, { type: 'tab', tab, report })
+    await forger.send(host.room, { type: 'tab', tab, report })
     // Its partners wait for a channel to it.
     for (const page of pages.slice(1)) await forger.dial(page.room)
   }
@@ -182,7 +182,7 @@ describe.each<Place>(['a stranger', 'a watcher', 'a worker', 'one who was remove
         if (place !== 'a stranger' && place !== 'one who was removed')
           expect(documentOf(forger, host.room)).toBeDefined()
         const target = to === 'host' ? host : third
-        await forger.say(target.room, message(host, second, forger.own.id))
+        await forger.send(target.room, message(host, second, forger.registration.id))
         await world.settle(15_000)
 
         const offenses = world.rooms.offenses[pages.indexOf(target)]
@@ -199,7 +199,7 @@ describe.each<Place>(['a stranger', 'a watcher', 'a worker', 'one who was remove
         await host.coordinator.stop()
         await world.settle()
         expect(phases(pages)).toEqual(['stopped', 'stopped', 'stopped'])
-        host.coordinator.changePlan({ assignment: { order: [], sitOut: [forger.own.id] } })
+        host.coordinator.changePlan({ assignment: { order: [], sitOut: [forger.registration.id] } })
         await world.start(host)
         expect(phases(pages)).toEqual(['preparing', 'preparing', 'preparing'])
         forger.leave()
@@ -211,8 +211,8 @@ describe.each<Place>(['a stranger', 'a watcher', 'a worker', 'one who was remove
 it('a page with a newer version of the lab stays, and what only that version knows is ignored', async () => {
   const { pages, forger } = await scene('a worker')
   const [host] = pages
-  const say = (body: unknown) => forger.say(host.room, { type: 'app', body })
-  const rank = host.state.workers.findIndex(({ id }) => id === forger.own.id)
+  const say = (body: unknown) => forger.send(host.room, { type: 'app', body })
+  const rank = host.state.workers.findIndex(({ id }) => id === forger.registration.id)
   const newer = [
     { ...stepEvent(rank, 1), batteryLevel: 0.5 },
     { type: 'battery', rank, step: 1, level: 0.5 },
@@ -227,7 +227,7 @@ it('a page with a newer version of the lab stays, and what only that version kno
   })
   await say({ type: 'wave', to: 'all' })
   await say({ type: 'ask', id: 1, ask: { type: 'fastForward', steps: 5 } })
-  await forger.say(host.room, {
+  await forger.send(host.room, {
     type: 'tab',
     tab: { ...tab, about: { ...initialAbout, mood: 'good' } },
     report: null,
@@ -235,13 +235,13 @@ it('a page with a newer version of the lab stays, and what only that version kno
   await world.settle()
   expect(world.rooms.offenses[0]).toEqual([])
   expect(host.heard).toEqual([`step ${rank}`])
-  const answer = forger.heard
+  const answer = forger.receivedMessages
     .get(host.id)
     ?.findLast((message) => message.type === 'app' && 'error' in (message.body as object))
   expect(answer).toMatchObject({
     body: { type: 'answer', id: 1, error: expect.stringMatching(/^The host has an older version/) },
   })
-  expect(host.state.tabs.get(forger.own.id)).toEqual(initialAbout)
+  expect(host.state.tabs.get(forger.registration.id)).toEqual(initialAbout)
 
   await say({ type: 'ask', id: 2, ask: { kind: 'start' } })
   expect(world.rooms.offenses[0]).toEqual([
@@ -263,7 +263,7 @@ it('a worker that reports a pause beyond the end is left behind', async () => {
     stalled: null,
     since: 1,
   }
-  await forger.say(pages[0].room, { type: 'tab', tab, report })
+  await forger.send(pages[0].room, { type: 'tab', tab, report })
   await world.settle()
   expect(pages[0].state).toMatchObject({
     phase: 'running',
@@ -377,7 +377,7 @@ describe('a changed worker on a slow network', () => {
     const [standIn, other] = pages[1].room.isHost ? [pages[1], pages[2]] : [pages[2], pages[1]]
     expect(other.state).toMatchObject({ phase: 'running', roster: { number: 2 } })
     const plan = readRoomPlan(standIn.room.getState())
-    standIn.room.decide({
+    standIn.room.setPlan({
       ...plan,
       lesson: { id: 'mischief', code: null, step: 0, trial: 0 },
       run: { ...plan.run, run: 'another-run' },

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { expectTogether } from '../../p2p/room/room-world.fixture.ts'
+import { expectOneRoom } from '../../p2p/room/room-world.fixture.ts'
 import { freshWorld, type Page } from './coordinator-world.fixture.ts'
 
 const world = freshWorld()
@@ -29,7 +29,7 @@ it.each([
     const { survivor, reloaded, run } = await foundSecondRoom(tabCount, slowMs)
     await world.settle(slowMs + 10_000)
     const pages = [survivor, ...reloaded]
-    expectTogether(
+    expectOneRoom(
       listRooms(pages),
       listRooms(pages).find(({ isHost }) => isHost),
     )
@@ -59,8 +59,8 @@ it('two rooms with different runs stay apart, say so, and merge when one run has
 it('a locked room does not give way to a tab that claims to have a run', async () => {
   const [teacher, pupil] = await world.join(2)
   teacher.room.setLocked(true)
-  const forger = await world.rooms.forger()
-  await forger.say(teacher.room, {
+  const forger = await world.rooms.addForger()
+  await forger.send(teacher.room, {
     type: 'join',
     tab: { name: 'Mallory', hidden: false, about: null },
     report: null,
@@ -72,6 +72,6 @@ it('a locked room does not give way to a tab that claims to have a run', async (
     run: 'invented-run',
   })
   await world.settle(5_000)
-  expect(forger.heard.get(teacher.id)).toEqual([{ type: 'apart' }])
-  expectTogether(listRooms([teacher, pupil]))
+  expect(forger.receivedMessages.get(teacher.id)).toEqual([{ type: 'apart' }])
+  expectOneRoom(listRooms([teacher, pupil]))
 })

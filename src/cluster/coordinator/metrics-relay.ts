@@ -12,7 +12,7 @@ import {
   readMetricEvent,
   type StepEvent,
 } from '../../engine/index.ts'
-import { inParts, isNewTo, type PeerId, type Room } from '../../p2p/index.ts'
+import { hasUnknownType, type PeerId, type Room, splitIntoMessageBatches } from '../../p2p/index.ts'
 import { type RunMessage, type RunStatus, readRoomPlan } from './plan.ts'
 import type { KnownSentBytes } from './sent-so-far.ts'
 import { findWorkerNumber } from './workers.ts'
@@ -133,7 +133,7 @@ export class MetricsRelay {
     const { run } = readRoomPlan(state)
     // After a change of host, the events wait for the channel to the new one. It accepts only those
     // of this page's own worker.
-    if (!run || !state.hostId || !this.room.reaches([state.hostId])) return
+    if (!run || !state.hostId || !this.room.isConnectedTo([state.hostId])) return
     const ownWorker = findWorkerNumber(run, state.selfId)
     const events = this.outbox
       .splice(0)
@@ -213,7 +213,7 @@ export function readEvents(
   { workers, config }: RunStatus,
   sent: readonly unknown[],
 ): MetricEvent[] | null {
-  const known = sent.filter((event) => !isNewTo(metricEvent, event))
+  const known = sent.filter((event) => !hasUnknownType(metricEvent, event))
   const events = known.map(readMetricEvent).filter((event) => event !== null)
   if (
     events.length < known.length ||
@@ -239,7 +239,7 @@ export function readEvents(
  * An evaluation has two numbers for each class, so it is not enough to limit the number of events.
  */
 const splitIntoMessages = (run: string, events: MetricEvent[]): RunMessage[] =>
-  inParts(events, { maxItems: EVENTS_PER_MESSAGE }).map((part) => ({
+  splitIntoMessageBatches(events, { maxItems: EVENTS_PER_MESSAGE }).map((part) => ({
     type: 'metrics',
     run,
     events: part,

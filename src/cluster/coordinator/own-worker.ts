@@ -53,7 +53,7 @@ export class OwnWorker {
   followPlan(status: RunStatus | null, { isBusy }: { isBusy: boolean }): void {
     this.status = status
     // Opens WebRTC channels to these tabs.
-    this.room.meet(this.listNeededPeers())
+    this.room.setPartners(this.listNeededPeers())
     if (status) this.storeIdentity(status)
     this.dispatch({ type: 'planChanged', status, isBusy })
   }
@@ -75,7 +75,7 @@ export class OwnWorker {
     })
     this.state = state
     for (const order of orders) this.postOrder(this.addSentBytes(order))
-    if (this.state.report !== previousReport) this.room.say({ report: this.state.report })
+    if (this.state.report !== previousReport) this.room.updateOwnTab({ report: this.state.report })
   }
 
   /** A thread that joins a run under way counts on from what its worker has sent before. */
@@ -108,6 +108,6 @@ export class OwnWorker {
     if (!status) return false
     const isMember = status.roster.members.includes(room.selfId)
     const roster = isMember ? status.roster : predictRoster(status)
-    return room.reaches(listPartners(status.config, roster, room.selfId))
+    return room.isConnectedTo(listPartners(status.config, roster, room.selfId))
   }
 }

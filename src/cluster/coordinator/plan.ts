@@ -7,7 +7,7 @@
 
 import { z } from 'zod'
 import { backendNames, measured, parseRunConfig, userDataOf } from '../../engine/index.ts'
-import { isNewTo, MAX_TABS, type RoomState } from '../../p2p/index.ts'
+import { hasUnknownType, MAX_TABS, type RoomState } from '../../p2p/index.ts'
 import { sentSoFar } from './sent-so-far.ts'
 
 const peerId = z.string().min(1).max(80)
@@ -315,9 +315,9 @@ export function parseFormerIdentity(json: string | null | undefined): About['bef
 }
 
 function createKindReader<T>(
-  schema: z.ZodType<T> & Parameters<typeof isNewTo>[0],
+  schema: z.ZodType<T> & Parameters<typeof hasUnknownType>[0],
 ): (value: unknown) => T | 'new' | null {
-  return (value) => schema.safeParse(value).data ?? (isNewTo(schema, value) ? 'new' : null)
+  return (value) => schema.safeParse(value).data ?? (hasUnknownType(schema, value) ? 'new' : null)
 }
 
 /**

@@ -84,7 +84,7 @@ export class RunHost {
 
   /** @throws RoomError on a tab that is not the host */
   changePlan(changes: Partial<RoomPlan>): void {
-    this.room.decide({ ...this.fields.readPlan(this.room.getState()), ...changes })
+    this.room.setPlan({ ...this.fields.readPlan(this.room.getState()), ...changes })
   }
 
   private get state(): HostState {
@@ -118,7 +118,7 @@ export class RunHost {
    * as host and keeps the run going, but does not get its rights.
    */
   private checkLock(requesterId: PeerId, action: string): Refusal {
-    const { locked, standsIn, hostId } = this.room.getState()
+    const { locked, isInterimHost: standsIn, hostId } = this.room.getState()
     if (!locked) return null
     if (standsIn)
       return `The room is locked: only whoever locked it, and is away for a moment, can ${action}.`

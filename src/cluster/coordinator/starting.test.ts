@@ -176,7 +176,7 @@ describe('starting', () => {
     for (const page of world.pages) page.ready()
     await world.settle(2_000)
     expect(phases(world.pages)).toEqual(['preparing', 'preparing', 'preparing', 'preparing'])
-    world.rooms.network.mend()
+    world.rooms.network.undoCuts()
     await world.settle(10_000)
     expect(phases([a, b, c, d])).toEqual(['running', 'running', 'running', 'running'])
   })

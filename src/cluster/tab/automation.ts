@@ -5,7 +5,7 @@ import type {
   RunConfig,
   RunConfigInput,
 } from '../../engine/index.ts'
-import type { ByteCount, LinkCounts, Measurement, PayloadByKind } from '../../p2p/index.ts'
+import type { ByteCount, ChannelMeasurement, LinkCounts, PayloadByKind } from '../../p2p/index.ts'
 import type { RunSummary } from '../results/summary.ts'
 import type { Faults } from './fault-injection.ts'
 
@@ -57,7 +57,7 @@ export interface AutomationLink {
    * All bytes according to the browser's own statistics (RTCPeerConnection.getStats), to check the
    * counts above, and the route that they take. Null if the browser has none.
    */
-  measured: Measurement | null
+  measured: ChannelMeasurement | null
   /**
    * Bytes sent directly between the two workers within this browser, past the channel. Null if they
    * never had such a link.

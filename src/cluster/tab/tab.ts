@@ -64,7 +64,7 @@ export class Tab {
     )
     const isOnServerMachine = datasetsUrl === '' || LOOPBACK.test(new URL(datasetsUrl).hostname)
     if (isOnServerMachine) this.coordinator.updateAbout({ isLocal: true })
-    this.room.receive('frame', {
+    this.room.setReceiver('frame', {
       allowedBytes: (from) => (this.coordinator.isWorker(from) ? MAX_MESSAGE_BYTES : 0),
       onArrival: (from, message) => post({ type: 'frame', from, message }, [message]),
       // The round could never end without this frame.
@@ -130,7 +130,7 @@ export class Tab {
   }
 
   links(): TabLink[] {
-    return this.room.links().map(({ peer, counts }) => {
+    return this.room.listLinks().map(({ peer, counts }) => {
       const direct = this.directLinks.find((link) => link.peer === peer)
       if (!direct) return { peer, counts, near: false }
       addBytes(counts.sent, direct.counts.sent)

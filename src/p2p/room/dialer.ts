@@ -1,70 +1,81 @@
-/* Which channels a tab wants, to its host and its partners, and who could not be reached. */
+/*
+ * Decides to which tabs this page opens channels, and records why some could not be reached. A page
+ * needs a channel to its host and to its partners, the tabs with which it exchanges data in a run.
+ */
 
 import type { PeerId } from '../wire/types.ts'
+import {
+  ConnectionFailures,
+  NEWCOMER_ERRORS,
+  UNREACHABLE_REASONS,
+  type UnreachablePeer,
+} from './connectivity.ts'
 import type { Links } from './links.ts'
 import type { Membership } from './membership.ts'
-import { Failures, reasons, STRANGERS, type Unreached } from './reach.ts'
 import type { PeerSession } from './session.ts'
 
 export class Dialer {
-  /** Tabs with which this page exchanges data in a run. */
   private partners: readonly PeerId[] = []
-  /** True if channels to all tabs are wanted, not only to the partners. */
-  private reachesOut = false
-  private readonly failures = new Failures()
+  /** True while the connectivity check wants channels to all tabs, not only to the partners. */
+  private isDialingAllTabs = false
+  private readonly failures = new ConnectionFailures()
 
-  /** @param errors the room's sentences for the user, by what they are about */
+  /** @param errors the room's error messages for the user, by topic or by the id of a peer */
   constructor(
     private readonly selfId: PeerId,
-    private readonly channels: Links,
+    private readonly links: Links,
     private readonly membership: Membership,
     private readonly errors: Map<string, string>,
   ) {}
 
   /**
-   * Returns whether an error has gone with a former partner, which may have left the room
-   * meanwhile.
+   * Replaces the partners. Returns whether this has removed an error message about a former
+   * partner, which may have left the room meanwhile.
    */
-  meet(partners: readonly PeerId[]): boolean {
-    const forgotten = this.partners.filter((id) => !partners.includes(id) && this.errors.delete(id))
+  setPartners(partners: readonly PeerId[]): boolean {
+    let hasRemovedError = false
+    for (const id of this.partners)
+      if (!partners.includes(id) && this.errors.delete(id)) hasRemovedError = true
     this.partners = partners
-    return forgotten.length > 0
+    return hasRemovedError
   }
 
-  reachOut(on: boolean): void {
-    this.reachesOut = on
-    const { host, hosts } = this.membership
-    const needed = [...hosts, ...this.partners]
-    if (!on && !host)
-      for (const { peer } of this.channels.open)
-        if (!needed.includes(peer)) this.channels.close(peer)
-    this.connect()
+  /** Starts dialing all tabs, or stops that and closes the channels that nothing else needs. */
+  setDialingAllTabs(isEnabled: boolean): void {
+    this.isDialingAllTabs = isEnabled
+    const { host, hostsToDial: hosts } = this.membership
+    const neededPeers = [...hosts, ...this.partners]
+    if (!isEnabled && !host)
+      for (const { peer } of this.links.openSessions)
+        if (!neededPeers.includes(peer)) this.links.close(peer)
+    this.dialNeededPeers()
   }
 
-  onUp(session: PeerSession): void {
+  onChannelOpen(session: PeerSession): void {
     this.errors.delete(session.peer)
     this.failures.delete(session.peer)
-    this.membership.onUp(session)
+    this.membership.onChannelOpen(session)
   }
 
-  onDown(session: PeerSession, reason: string): void {
+  onChannelLost(session: PeerSession, reason: string): void {
     const { peer } = session
     this.failures.add(peer, reason)
-    this.membership.onDown(session, reason)
+    this.membership.onChannelLost(session, reason)
     const tab = this.membership.document.tabs[peer]
-    if (tab && this.partners.includes(peer) && !this.channels.has(peer))
+    if (tab && this.partners.includes(peer) && !this.links.has(peer))
       this.errors.set(peer, `${tab.name} cannot be reached: ${reason}. Trying again.`)
   }
 
-  unreached(rendezvous: PeerId): Unreached[] {
-    const joined = this.membership.phase === 'joined'
-    return this.failures.recent().flatMap(({ peer, reason, times }): Unreached[] => {
-      if (!joined) return [{ peer: null, reason }]
-      if (this.membership.document.tabs[peer])
-        return this.channels.has(peer) ? [] : [{ peer, reason }]
+  /** Lists the recent connection failures that are worth showing to the user. */
+  listUnreachablePeers(rendezvousId: PeerId): UnreachablePeer[] {
+    const hasJoined = this.membership.phase === 'joined'
+    return this.failures.listRecent().flatMap(({ peer, reason, count }): UnreachablePeer[] => {
+      if (!hasJoined) return [{ peer: null, reason }]
+      if (this.membership.document.tabs[peer]) return this.links.has(peer) ? [] : [{ peer, reason }]
       // A single failure may come from a page that was closed while it was joining.
-      const isShut = reason === reasons.noWay ? times > 1 : reason in STRANGERS
-      return peer !== rendezvous && isShut ? [{ peer, reason }] : []
+      const cannotJoin =
+        reason === UNREACHABLE_REASONS.noRoute ? count > 1 : reason in NEWCOMER_ERRORS
+      return peer !== rendezvousId && cannotJoin ? [{ peer, reason }] : []
     })
   }
 
@@ -72,34 +83,32 @@ export class Dialer {
    * Opens missing channels. Tabs dial their host. Of two partners, the one with the smaller id
    * dials.
    */
-  connect(): void {
-    const { phase, host, hosts } = this.membership
+  dialNeededPeers(): void {
+    const { phase, hostsToDial: hosts } = this.membership
     if (phase !== 'joined') return
+    const peers = [...hosts, ...this.listPartnersToDial()]
+    this.links.dialMissing(peers.filter((id) => id !== this.selfId))
+  }
+
+  private listPartnersToDial(): PeerId[] {
     const { tabs } = this.membership.document
-    const partners = this.reachesOut
-      ? Object.keys(tabs)
-      : host
-        ? []
-        : this.partners.filter((id) => tabs[id] && this.selfId < id)
-    this.channels.want([...hosts, ...partners].filter((id) => id !== this.selfId))
+    if (this.isDialingAllTabs) return Object.keys(tabs)
+    if (this.membership.host) return []
+    return this.partners.filter((id) => tabs[id] && this.selfId < id)
   }
 
   /**
-   * Tabs that cannot join appear in no list, so nobody would notice them without this sentence.
-   * Returns whether it has changed.
+   * Sets or clears the error message about a newcomer that cannot join. Such a tab appears in no
+   * list, so nobody would notice it otherwise. Returns whether the message has changed.
    */
-  noticeStrangers(rendezvous: PeerId): boolean {
-    const { phase } = this.membership
-    const stranger =
-      phase === 'joined'
-        ? this.unreached(rendezvous).find(
-            ({ peer }) => peer !== null && !this.membership.document.tabs[peer],
-          )
-        : undefined
-    const sentence = stranger && STRANGERS[stranger.reason]
-    if (sentence === this.errors.get('strangers')) return false
-    if (sentence) this.errors.set('strangers', sentence)
-    else this.errors.delete('strangers')
+  updateNewcomerError(rendezvousId: PeerId): boolean {
+    const { phase, document } = this.membership
+    const failures = phase === 'joined' ? this.listUnreachablePeers(rendezvousId) : []
+    const newcomer = failures.find(({ peer }) => peer !== null && !document.tabs[peer])
+    const message = newcomer && NEWCOMER_ERRORS[newcomer.reason]
+    if (message === this.errors.get('newcomer')) return false
+    if (message) this.errors.set('newcomer', message)
+    else this.errors.delete('newcomer')
     return true
   }
 }

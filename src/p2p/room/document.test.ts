@@ -1,11 +1,11 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import {
-  changesOf,
-  founded,
+  applyDocumentDiff,
+  createRoomDocument,
+  diffDocuments,
   type RoomDocument,
-  withChanges,
-  withDismissed,
+  withDismissedTab,
   withoutTab,
   withTab,
 } from './document.ts'
@@ -16,12 +16,12 @@ const tab = { name: '', hidden: false, about: null }
 const steps: ((document: RoomDocument, id: string, text: string) => RoomDocument)[] = [
   (document, id, name) => withTab(document, id, { ...tab, name }),
   withoutTab,
-  withDismissed,
+  withDismissedTab,
   (document, id) => ({ ...document, locked: id === 'tab-0' }),
   (document, id, text) => ({ ...document, plan: { [text]: id } }),
 ]
 
-it('is the same at a tab that has heard of the changes only, in the same order', () => {
+it('stays equal to the host’s, in the same order, at a tab that receives only the diffs', () => {
   const step = fc.tuple(
     fc.constantFrom(...steps),
     fc.nat(5).map((n) => `tab-${n}`),
@@ -29,17 +29,20 @@ it('is the same at a tab that has heard of the changes only, in the same order',
   )
   fc.assert(
     fc.property(fc.array(fc.array(step, { maxLength: 6 })), (turns) => {
-      let [host, other] = [founded('tab-host', tab, null), founded('tab-host', tab, null)]
+      let [host, other] = [
+        createRoomDocument('tab-host', tab, null),
+        createRoomDocument('tab-host', tab, null),
+      ]
       for (const turn of turns) {
         const next = turn.reduce((document, [change, id, text]) => change(document, id, text), {
           ...host,
           number: host.number + 1,
         })
-        const changes = changesOf(host, next)
+        const changes = diffDocuments(host, next)
         if (!changes) continue
         host = next
         const heard = decodeMessage(encodeMessage({ type: 'changes', changes }))
-        other = (heard?.type === 'changes' && withChanges(other, heard.changes)) || other
+        other = (heard?.type === 'changes' && applyDocumentDiff(other, heard.changes)) || other
         expect(JSON.stringify(Object.entries(other.tabs))).toBe(
           JSON.stringify(Object.entries(host.tabs)),
         )
@@ -49,12 +52,12 @@ it('is the same at a tab that has heard of the changes only, in the same order',
   )
 })
 
-it('changes only as its host can have changed it', () => {
-  const document = withTab(founded('tab-host', tab, null), 'tab-a', tab)
-  expect(changesOf(document, { ...document, number: 1, plan: null })).toBeNull()
-  expect(withChanges(document, { number: 1, gone: ['tab-a'], tabs: {} })?.tabs).toEqual({
+it('rejects diffs that the host cannot have sent', () => {
+  const document = withTab(createRoomDocument('tab-host', tab, null), 'tab-a', tab)
+  expect(diffDocuments(document, { ...document, number: 1, plan: null })).toBeNull()
+  expect(applyDocumentDiff(document, { number: 1, gone: ['tab-a'], tabs: {} })?.tabs).toEqual({
     'tab-host': document.tabs['tab-host'],
   })
-  expect(withChanges(document, { number: 2, gone: ['tab-a'], tabs: {} })).toBeNull()
-  expect(withChanges(document, { number: 1, gone: ['tab-host'], tabs: {} })).toBeNull()
+  expect(applyDocumentDiff(document, { number: 2, gone: ['tab-a'], tabs: {} })).toBeNull()
+  expect(applyDocumentDiff(document, { number: 1, gone: ['tab-host'], tabs: {} })).toBeNull()
 })

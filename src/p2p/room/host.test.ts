@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import type { TabStorage } from './identity.ts'
 import type { Room } from './room.ts'
-import { expectTogether, RoomWorld, run, storageOf } from './room-world.fixture.ts'
+import { advanceTime, createTabStorage, expectOneRoom, RoomWorld } from './room-world.fixture.ts'
 import { FakeNetwork } from './signaling.fixture.ts'
 
 let world: RoomWorld
@@ -16,19 +16,19 @@ afterEach(() => {
 
 async function together(count: number, first?: TabStorage): Promise<Room[]> {
   world = new RoomWorld()
-  const rooms = await world.together(count, first)
-  expectTogether(rooms)
+  const rooms = await world.joinMany(count, first)
+  expectOneRoom(rooms)
   return rooms
 }
 
 describe('handing over', () => {
-  it('makes another member host: it has the rights and the rendezvous id, and nobody changes places', async () => {
+  it('gives the new host the rights and the rendezvous id, and keeps the order of tabs', async () => {
     const [first, second, third] = await together(3)
     first.setLocked(true)
     first.handOver(third.selfId)
     expect(first.getState().hostId).toBe(third.selfId)
-    await run(100)
-    expectTogether(world.rooms, third)
+    await advanceTime(100)
+    expectOneRoom(world.rooms, third)
     expect(world.losses.flat()).toEqual([])
     expect(second.getState().tabs.map(({ name, host }) => `${name} ${host}`)).toEqual([
       'Tab 1 false',
@@ -40,19 +40,19 @@ describe('handing over', () => {
       'Only the host can lock or unlock the room: ask it to.',
     )
     third.setLocked(false)
-    third.say({ name: 'Ada' })
+    third.updateOwnTab({ name: 'Ada' })
     const late = world.join()
-    await run(2_000)
-    expectTogether([first, second, third, late], third)
+    await advanceTime(2_000)
+    expectOneRoom([first, second, third, late], third)
     expect(late.getState().locked).toBe(false)
     third.dismiss(late.selfId)
     third.handOver(first.selfId)
-    await run(100)
-    expectTogether([first, second, third])
+    await advanceTime(100)
+    expectOneRoom([first, second, third])
     expect(late.getState().dismissed).toBe(true)
   })
 
-  it('is for the host only, and to another member that is linked', async () => {
+  it('is allowed only for the host, and only to another connected tab', async () => {
     const [first, second, third] = await together(3)
     expect(() => second.handOver(third.selfId)).toThrow(
       'Only the host can make another tab host: ask it to.',
@@ -62,39 +62,39 @@ describe('handing over', () => {
       'There is no other tab nobody in the room to be its host.',
     )
     world.vanish(2)
-    await run(10_000)
+    await advanceTime(10_000)
     expect(() => first.handOver(third.selfId)).toThrow(
       'Tab 3 is still connecting. Wait a moment, then make it host.',
     )
   })
 
-  it('falls back to the first by admission when the new host goes, at once or later, with a word or without', async () => {
+  it('falls back to the oldest tab when the new host goes, at once or later, with or without a goodbye', async () => {
     for (const go of ['leave', 'close', 'vanish'] as const)
       for (const waitMs of [0, 1, 500]) {
         const [first, second, third, fourth] = await together(4)
         first.handOver(third.selfId)
-        await run(waitMs)
+        await advanceTime(waitMs)
         if (go === 'leave') third.leave()
         else world[go](2)
-        await run(12_000)
+        await advanceTime(12_000)
         world.network.expire()
-        await run(12_000)
-        expectTogether([first, second, fourth])
+        await advanceTime(12_000)
+        expectOneRoom([first, second, fourth])
         const late = world.join()
-        await run(3_000)
-        expectTogether([first, second, fourth, late])
+        await advanceTime(3_000)
+        expectOneRoom([first, second, fourth, late])
         world.end()
-        await run(1_000)
+        await advanceTime(1_000)
       }
   })
 
-  it('holds when the one before goes at once', async () => {
+  it('succeeds when the former host leaves at once', async () => {
     const [first, second, third] = await together(3)
     first.handOver(third.selfId)
-    await run(5)
+    await advanceTime(5)
     first.leave()
-    await run(3_000)
-    expectTogether([second, third], third)
+    await advanceTime(3_000)
+    expectOneRoom([second, third], third)
   })
 
   it('ends in one room with one host, whoever comes, goes and hands over, however slow the network is', {
@@ -121,7 +121,7 @@ describe('handing over', () => {
       let turn = 0
       world = new RoomWorld(new FakeNetwork(() => delays[turn++ % delays.length]))
       let present = [world.join(), world.join(), world.join()]
-      await run(3_000)
+      await advanceTime(3_000)
       for (const { type, who, waitMs } of steps) {
         const room = present[who % present.length]
         if (type === 'join' && present.length < 8) present.push(world.join())
@@ -136,14 +136,14 @@ describe('handing over', () => {
           else world.close(world.rooms.indexOf(room))
           present = present.filter((other) => other !== room)
         }
-        await run(waitMs)
+        await advanceTime(waitMs)
       }
-      await run(60_000)
+      await advanceTime(60_000)
       const { hostId } = present[0].getState()
       const host = present.find(({ selfId }) => selfId === hostId)
-      expectTogether(present, host)
+      expectOneRoom(present, host)
       world.end()
-      await run(1_000)
+      await advanceTime(1_000)
     }
     // Between two hosts, a newcomer finds nobody at the rendezvous id. It founds a room of its own,
     // and is then sent from one host to the next.
@@ -166,32 +166,32 @@ describe('handing over', () => {
   })
 })
 
-describe('a host that is loaded anew', () => {
+describe('a host that reloads', () => {
   it('gets its role back, in the room as it left it', async () => {
-    const storage = storageOf()
+    const storage = createTabStorage()
     const [first, second, third] = await together(3, storage)
     first.setLocked(true)
-    await run(100)
+    await advanceTime(100)
     for (let reload = 0; reload < 3; reload++) {
       world.rooms[world.rooms.length - 1 - (reload === 0 ? 2 : 0)].leave()
-      await run(500)
-      expectTogether([second, third])
+      await advanceTime(500)
+      expectOneRoom([second, third])
       const again = world.join({ storage })
-      await run(2_000)
-      expectTogether([second, third, again], again)
+      await advanceTime(2_000)
+      expectOneRoom([second, third, again], again)
       expect(again.getState().locked).toBe(true)
     }
   })
 
   it('leaves a locked room in which nobody has its rights, unless it stays away', async () => {
-    const storage = storageOf()
+    const storage = createTabStorage()
     const [first, second, third] = await together(3, storage)
     first.setLocked(true)
-    await run(100)
+    await advanceTime(100)
     first.leave()
-    await run(500)
-    expectTogether([second, third])
-    expect(second.getState().standsIn).toBe(true)
+    await advanceTime(500)
+    expectOneRoom([second, third])
+    expect(second.getState().isInterimHost).toBe(true)
     expect(() => second.setLocked(false)).toThrow(
       'Only the tab that has locked the room can lock or unlock the room.',
     )
@@ -202,73 +202,73 @@ describe('a host that is loaded anew', () => {
       'Only the tab that has locked the room can make another tab host',
     )
     const again = world.join({ storage })
-    await run(2_000)
+    await advanceTime(2_000)
     again.leave()
-    await run(1_000)
+    await advanceTime(1_000)
     second.leave()
-    await run(200_000)
-    expect(third.getState()).toMatchObject({ locked: true, standsIn: true })
-    await run(200_000)
-    expect(third.getState()).toMatchObject({ locked: true, standsIn: false })
+    await advanceTime(200_000)
+    expect(third.getState()).toMatchObject({ locked: true, isInterimHost: true })
+    await advanceTime(200_000)
+    expect(third.getState()).toMatchObject({ locked: true, isInterimHost: false })
     third.setLocked(false)
     expect(third.getState().locked).toBe(false)
   })
 
-  it('gets it back also when it is faster than the loss is noticed', async () => {
-    const storage = storageOf()
+  it('gets its role back also if it returns before its loss is noticed', async () => {
+    const storage = createTabStorage()
     const [, second, third] = await together(3, storage)
     world.rooms[0].setLocked(true)
-    await run(100)
+    await advanceTime(100)
     world.vanish(0)
     world.network.expire()
     const again = world.join({ storage })
-    await run(40_000)
-    expectTogether([second, third, again], again)
+    await advanceTime(40_000)
+    expectOneRoom([second, third, again], again)
     expect(again.getState().locked).toBe(true)
   })
 
-  it('does not get it back once it has handed it over; the one that has it does', async () => {
-    const [one, other] = [storageOf(), storageOf()]
+  it('does not get its role back after handing it over, but the new host does', async () => {
+    const [one, other] = [createTabStorage(), createTabStorage()]
     const [first, second] = await together(2, one)
     const third = world.join({ storage: other })
-    await run(500)
+    await advanceTime(500)
     first.handOver(third.selfId)
-    await run(500)
+    await advanceTime(500)
     first.leave()
     const firstAgain = world.join({ storage: one })
-    await run(2_000)
-    expectTogether([second, third, firstAgain], third)
+    await advanceTime(2_000)
+    expectOneRoom([second, third, firstAgain], third)
     third.leave()
-    await run(500)
-    expectTogether([second, firstAgain])
+    await advanceTime(500)
+    expectOneRoom([second, firstAgain])
     const thirdAgain = world.join({ storage: other })
-    await run(2_000)
-    expectTogether([second, firstAgain, thirdAgain], thirdAgain)
+    await advanceTime(2_000)
+    expectOneRoom([second, firstAgain, thirdAgain], thirdAgain)
   })
 
-  it('does not lose it to a copy of its tab, which has the same secret', async () => {
-    const storage = storageOf()
+  it('does not lose its role to a duplicate of its tab, which has the same secret', async () => {
+    const storage = createTabStorage()
     const [first, second] = await together(2, storage)
     const copy = world.join({ storage })
-    await run(2_000)
-    expectTogether([first, second, copy])
+    await advanceTime(2_000)
+    expectOneRoom([first, second, copy])
     const { messagesSent } = world.network
-    await run(10_000)
+    await advanceTime(10_000)
     expect(world.network.messagesSent).toBe(messagesSent)
   })
 
-  it('is believed for its secret only, which is worth nothing a second time', async () => {
-    const storage = storageOf()
+  it('needs its secret to get the role back, and the secret works only once', async () => {
+    const storage = createTabStorage()
     const spied: string[] = []
     const isClaim = (key: string) => key.startsWith('tabswarm-host')
     const spy = (key: string, value: string) => void (isClaim(key) && spied.push(value))
     const stolen = (key: string) => (isClaim(key) ? spied[0] : null)
     const [first, second, third] = await together(3, { getItem: storage.getItem, setItem: spy })
     first.leave()
-    await run(500)
+    await advanceTime(500)
     const tab = { name: 'Eve', hidden: false, about: null }
-    const forger = await world.forger()
-    await forger.say(second, {
+    const forger = await world.addForger()
+    await forger.send(second, {
       type: 'join',
       tab,
       report: null,
@@ -280,110 +280,115 @@ describe('a host that is loaded anew', () => {
     })
     expect(second.isHost).toBe(true)
     forger.leave()
-    await run(10_000)
+    await advanceTime(10_000)
     const again = world.join({ storage: { getItem: stolen, setItem: spy } })
-    await run(2_000)
-    expectTogether([second, third, again], again)
+    await advanceTime(2_000)
+    expectOneRoom([second, third, again], again)
     expect(new Set(spied).size).toBe(2)
     // The second page learned the first secret while it was host.
     again.leave()
-    await run(500)
+    await advanceTime(500)
     const thief = world.join({ storage: { getItem: stolen, setItem: () => {} } })
-    await run(2_000)
-    expectTogether([second, third, thief])
+    await advanceTime(2_000)
+    expectOneRoom([second, third, thief])
   })
 })
 
 const namesIn = (room: Room) => room.getState().tabs.map(({ name }) => name)
 
-describe('a tab that is loaded anew keeps its name', () => {
+describe('a tab that reloads keeps its name', () => {
   it('whatever the others are called, and whoever is host', async () => {
     world = new RoomWorld()
-    const storages = [storageOf(), storageOf(), storageOf(), storageOf()]
+    const storages = [
+      createTabStorage(),
+      createTabStorage(),
+      createTabStorage(),
+      createTabStorage(),
+    ]
     for (const storage of storages) {
       world.join({ storage })
-      await run(300)
+      await advanceTime(300)
     }
     const [first, second, third, fourth] = world.rooms
     third.leave()
     fourth.leave()
-    await run(500)
+    await advanceTime(500)
     const again = world.join({ storage: storages[3] })
-    await run(1_000)
+    await advanceTime(1_000)
     expect(namesIn(second)).toEqual(['Tab 1', 'Tab 2', 'Tab 4'])
     first.leave()
-    await run(500)
+    await advanceTime(500)
     world.join({ storage: storages[0] })
-    await run(2_000)
+    await advanceTime(2_000)
     expect(namesIn(again).sort()).toEqual(['Tab 1', 'Tab 2', 'Tab 4'])
     // In another room, the tab is a newcomer.
     const elsewhere = world.join({ storage: storages[3], room: 'elsewhere' })
-    await run(2_000)
+    await advanceTime(2_000)
     expect(namesIn(elsewhere)).toEqual(['Tab 1'])
   })
 
   it('also when nobody else was there', async () => {
-    const storage = storageOf()
+    const storage = createTabStorage()
     const [first] = await together(1)
     const second = world.join({ storage })
-    await run(500)
+    await advanceTime(500)
     for (const room of [first, second]) room.leave()
-    await run(500)
+    await advanceTime(500)
     const again = world.join({ storage })
-    await run(1_000)
+    await advanceTime(1_000)
     expect(namesIn(again)).toEqual(['Tab 2'])
   })
 
-  it('as soon as the page that was lost without a goodbye is struck off', async () => {
+  it('as soon as its crashed page is removed from the room', async () => {
     const [first] = await together(2)
-    const storage = storageOf()
+    const storage = createTabStorage()
     world.join({ storage })
-    await run(500)
+    await advanceTime(500)
     world.vanish(2)
     world.join({ storage })
-    await run(1_000)
+    await advanceTime(1_000)
     expect(namesIn(first)).toEqual(['Tab 1', 'Tab 2', 'Tab 3', 'Tab 4'])
-    await run(6_000)
+    await advanceTime(6_000)
     expect(namesIn(first)).toEqual(['Tab 1', 'Tab 2', 'Tab 3'])
   })
 
-  it('but not the one that a copy of it has', async () => {
+  it('but a duplicated tab does not get the name of the original', async () => {
     const [first] = await together(1)
-    const storage = storageOf()
+    const storage = createTabStorage()
     const original = world.join({ storage })
-    await run(500)
+    await advanceTime(500)
     world.join({ storage })
-    await run(10_000)
+    await advanceTime(10_000)
     expect(namesIn(first)).toEqual(['Tab 1', 'Tab 2', 'Tab 3'])
     original.leave()
-    await run(1_000)
+    await advanceTime(1_000)
     expect(namesIn(first)).toEqual(['Tab 1', 'Tab 3'])
   })
 })
 
-describe('a tab whose page was lost without a goodbye, and is loaded anew', () => {
-  it('is struck off under its old id soon, though its channels seem to be open', async () => {
+describe('a tab that crashes and reloads', () => {
+  it('is soon removed under its old id, though its channels seem to be open', async () => {
     const [first, second] = await together(2)
-    const storage = storageOf()
+    const storage = createTabStorage()
     world.join({ storage })
-    await run(500)
+    await advanceTime(500)
     world.vanish(2)
     const again = world.join({ storage })
-    await run(7_000)
-    expectTogether([first, second, again])
+    await advanceTime(7_000)
+    expectOneRoom([first, second, again])
     expect(world.losses[0]).toEqual(['Tab 3 is gone: its connection is lost.'])
   })
 
-  it('costs a tab that was copied, and is there still, no more than a channel', async () => {
+  it('only has to reconnect if it was merely duplicated', async () => {
     const [first, second] = await together(2)
-    const storage = storageOf()
+    const storage = createTabStorage()
     const original = world.join({ storage })
-    await run(500)
+    await advanceTime(500)
     const copy = world.join({ storage })
-    await run(3_000)
-    expectTogether([first, second, original, copy])
-    await run(10_000)
-    expectTogether([first, second, original, copy])
+    await advanceTime(3_000)
+    expectOneRoom([first, second, original, copy])
+    await advanceTime(10_000)
+    expectOneRoom([first, second, original, copy])
     expect(world.losses.flat()).toEqual([])
   })
 })

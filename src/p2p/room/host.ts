@@ -1,102 +1,103 @@
 /*
- * What a page does while it is host of its room: it owns the room's document, admits tabs, removes
- * those that are gone, and tells all tabs what has changed.
+ * What a page does while it is the host of its room: it owns the room's document (document.ts),
+ * admits tabs, removes those that are gone, and broadcasts the changes. A host that takes over a
+ * locked room is only an interim host until the tab that locked it, the owner, is back (lock.ts).
  */
 
 import type { PeerId } from '../wire/types.ts'
 import {
-  changesOf,
+  diffDocuments,
   type RoomDocument,
   type RoomTab,
-  withDismissed,
+  withDismissedTab,
   withHost,
   withoutTab,
   withTab,
 } from './document.ts'
-import { hashOf, idOf } from './identity.ts'
+import { derivePeerId, hashSecret } from './identity.ts'
 import type { Links } from './links.ts'
-import { ABSENCE_S, type HostClaim } from './lock.ts'
+import { type HostClaim, MAX_OWNER_ABSENCE_S } from './lock.ts'
 import { decideMerge, type FindActiveRun } from './merging.ts'
 import { encodeMessage, type RoomMessage } from './messages.ts'
 import type { PeerSession } from './session.ts'
 
 /**
- * Seconds in which a tab that has lost its channel may open another. Here and in the other files,
- * only seconds count in which this page was awake.
+ * The time in which a tab that has lost its channel may open another. Timeouts are counted in
+ * ticks, so the time during which this page was suspended does not count.
  */
-const PATIENCE_S = 5
-/** Seconds after a change of host in which all tabs must find the new one. */
-const MOVING_S = 15
+const RECONNECT_TIMEOUT_S = 5
+/** The extra time that tabs get after a change of host to connect to the new one. */
+const HOST_CHANGE_GRACE_S = 15
 /**
- * Shortest time between two messages about changes. It grows with the room, because all tabs
- * receive them.
+ * The minimum interval between two diffs. It grows with the room, because all tabs receive them.
  */
-const TELL_EVERY_MS = 50
-const TELL_EVERY_MS_PER_TAB = 2
+const MIN_SEND_INTERVAL_MS = 50
+const SEND_INTERVAL_PER_TAB_MS = 2
 
-export const DISMISSED = 'The host has removed this tab from the room.'
+export const DISMISSED_MESSAGE = 'The host has removed this tab from the room.'
 
 export interface HostOptions {
-  self: PeerId
+  selfId: PeerId
   links: Links
   claim: HostClaim
   maxTabs: number
-  passOf(id: PeerId): string
+  /** Returns the token with which this host can later recall that tab (see recall.ts). */
+  derivePass(id: PeerId): string
   findActiveRun: FindActiveRun
   /** Called when the document has changed. */
   onChange(): void
   /** Called with the reason before a tab is removed. */
-  onLoss(id: PeerId, reason: string): void
+  onTabLost(id: PeerId, reason: string): void
   /** Called with this host's last document, which names another host. */
   onHandOver(document: RoomDocument): void
   /** Called when all tabs of this room must join the host of another room with its name. */
-  onGiveWay(host: PeerId): void
+  onMergeInto(host: PeerId): void
 }
 
 export class Host {
   private currentDocument: RoomDocument
-  /**
-   * The document as last sent to the others. `informed` contains the channels that have received
-   * it.
-   */
+  /** The document as it was last sent, which is the base of the next diff. */
   private sentDocument: RoomDocument
-  private readonly informed = new WeakSet<PeerSession>()
+  /** The sessions that have received the whole document, and need only diffs from now on. */
+  private readonly syncedSessions = new WeakSet<PeerSession>()
   private sentAtMs = Number.NEGATIVE_INFINITY
-  private willSend = false
-  private isOver = false
+  private isSendScheduled = false
+  private hasEnded = false
   /**
-   * New pages of tabs that may be gone, by the tab's old id. Each has proved who it was. `name` is
-   * what it is called until the old page is certainly gone.
+   * Reloaded tabs by their old id, while that id is still in the room. `id` is the new id, and
+   * `name` the provisional name that the tab has until the old id is removed.
    */
-  private readonly successors = new Map<PeerId, { id: PeerId; name: string }>()
-  /** When each tab without a channel lost it. */
+  private readonly reloadedTabs = new Map<PeerId, { id: PeerId; name: string }>()
+  /** For each tab without a channel, the value of `uptimeS` from which its timeout runs. */
   private readonly awaySinceS = new Map<PeerId, number>()
-  private awakeS = 0
-  /** This page has taken over a room that another tab had locked. */
-  private readonly hasFoundLocked: boolean
+  /** The number of ticks, one per second, since this page became host. */
+  private uptimeS = 0
+  /** True if this page has taken over a room that another tab had locked. */
+  private readonly hasInheritedLock: boolean
 
   /**
    * @param document names this page as host
-   * @param unreachable tabs that are known to be gone
+   * @param unreachableIds tabs that are known to be gone
    */
   constructor(
     document: RoomDocument,
-    /** What each tab tells only its host. */
+    /** The latest report of each tab: application data that it sends only to its host. */
     readonly reports: Map<PeerId, unknown>,
-    unreachable: ReadonlySet<PeerId>,
+    unreachableIds: ReadonlySet<PeerId>,
     private readonly options: HostOptions,
   ) {
-    const { self, links, claim } = options
+    const { selfId, links, claim } = options
     this.sentDocument = document
-    this.hasFoundLocked = document.locked && document.claim !== '' && !claim.isOwn(document.claim)
+    this.hasInheritedLock = document.locked && document.claim !== '' && !claim.isOwn(document.claim)
     const tabs = { ...document.tabs }
     for (const id of Object.keys(tabs)) {
-      const away = id !== self && !links.has(id)
-      tabs[id] = { ...tabs[id], away }
-      if (away) this.awaySinceS.set(id, unreachable.has(id) ? 0 : MOVING_S)
+      const isAway = id !== selfId && !links.has(id)
+      tabs[id] = { ...tabs[id], away: isAway }
+      if (isAway) this.awaySinceS.set(id, unreachableIds.has(id) ? 0 : HOST_CHANGE_GRACE_S)
     }
-    const stakes = document.claim === '' || claim.isOwn(document.claim)
-    this.currentDocument = { ...document, tabs, ...(stakes && claim.stake(document)) }
+    // Another tab's claim stays in the document, so that this tab can get its role back.
+    const mayRenewClaim = document.claim === '' || claim.isOwn(document.claim)
+    this.currentDocument = { ...document, tabs, ...(mayRenewClaim && claim.renew(document)) }
     // The document must be the first message of a host.
     this.sendChanges()
   }
@@ -109,176 +110,199 @@ export class Host {
    * True while this page only keeps a locked room going, until the tab that locked it is back.
    * Otherwise, whoever is next in line could change everything while a teacher's page reloads.
    */
-  get standsIn(): boolean {
-    return this.hasFoundLocked && this.awakeS < ABSENCE_S
+  get isInterim(): boolean {
+    return this.hasInheritedLock && this.uptimeS < MAX_OWNER_ABSENCE_S
   }
 
   /** Number of tabs to which this page has a channel, including itself. */
-  get present(): number {
-    const { self, links } = this.options
-    return Object.keys(this.currentDocument.tabs).filter((id) => id === self || links.has(id))
+  get connectedTabCount(): number {
+    const { selfId, links } = this.options
+    return Object.keys(this.currentDocument.tabs).filter((id) => id === selfId || links.has(id))
       .length
   }
 
-  get activeRun(): string | undefined {
+  get activeRunId(): string | undefined {
     return this.options.findActiveRun(this.currentDocument.plan)
   }
 
   /** Called when another tab has become host. This one sends nothing more. */
   end(): void {
-    this.isOver = true
+    this.hasEnded = true
   }
 
   /**
-   * Makes another tab host. This is the last message of this one. Unless the role is that tab's
-   * own, it only stands in.
+   * Makes another tab host, with this host's last message. Unless `grantsOwnership` is true, the
+   * claim stays as it is, so that in a locked room the new host is only an interim host.
    */
-  handOver(to: PeerId, isItsOwn = !this.standsIn): void {
+  handOver(newHostId: PeerId, grantsOwnership = !this.isInterim): void {
     const document = this.currentDocument
     this.currentDocument = {
-      ...withHost(document, to),
-      ...(isItsOwn && this.options.claim.giveUp(document)),
+      ...withHost(document, newHostId),
+      ...(grantsOwnership && this.options.claim.revoke(document)),
     }
     this.sendChanges(true)
     this.options.onHandOver(this.currentDocument)
   }
 
   /** Changes the document here at once, and soon on all tabs. */
-  change(changes: Partial<RoomDocument>): void {
+  changeDocument(changes: Partial<RoomDocument>): void {
     this.currentDocument = { ...this.currentDocument, ...changes }
     this.options.onChange()
-    if (this.willSend) return
-    this.willSend = true
-    const tell = () => {
-      this.willSend = false
-      if (!this.isOver) this.sendChanges()
+    if (this.isSendScheduled) return
+    this.isSendScheduled = true
+    const sendPending = () => {
+      this.isSendScheduled = false
+      if (!this.hasEnded) this.sendChanges()
     }
     // A hidden page's timers are slow, so changes are sent without one if possible.
-    const everyMs = Math.max(
-      TELL_EVERY_MS,
-      TELL_EVERY_MS_PER_TAB * Object.keys(this.currentDocument.tabs).length,
+    const intervalMs = Math.max(
+      MIN_SEND_INTERVAL_MS,
+      SEND_INTERVAL_PER_TAB_MS * Object.keys(this.currentDocument.tabs).length,
     )
-    const waitMs = this.sentAtMs + everyMs - performance.now()
-    if (waitMs <= 0) queueMicrotask(tell)
-    else setTimeout(tell, waitMs)
+    const waitMs = this.sentAtMs + intervalMs - performance.now()
+    if (waitMs <= 0) queueMicrotask(sendPending)
+    else setTimeout(sendPending, waitMs)
   }
 
   /**
-   * Sends the changes to all tabs. Tabs that have not heard from this host yet receive the whole
-   * document.
+   * Sends the pending diff to all tabs. Tabs that have not heard from this host yet receive the
+   * whole document.
    */
-  sendChanges(all = false): void {
-    const next = { ...this.currentDocument, number: this.currentDocument.number + 1 }
-    const changes = changesOf(this.sentDocument, next)
-    if (changes) this.currentDocument = next
+  sendChanges(sendsWholeDocument = false): void {
+    const nextDocument = { ...this.currentDocument, number: this.currentDocument.number + 1 }
+    const changes = diffDocuments(this.sentDocument, nextDocument)
+    if (changes) this.currentDocument = nextDocument
     const document = this.currentDocument
     this.sentDocument = document
     this.sentAtMs = performance.now()
-    let part: ArrayBuffer | null = null
-    for (const session of this.options.links.open) {
+    let encodedDiff: ArrayBuffer | null = null
+    for (const session of this.options.links.openSessions) {
       if (!document.tabs[session.peer]) continue
-      if (all || !this.informed.has(session)) {
-        this.informed.add(session)
-        session.send({ type: 'document', document, pass: this.options.passOf(session.peer) })
+      if (sendsWholeDocument || !this.syncedSessions.has(session)) {
+        this.syncedSessions.add(session)
+        session.send({ type: 'document', document, pass: this.options.derivePass(session.peer) })
       } else if (changes) {
-        part ??= encodeMessage({ type: 'changes', changes })
-        session.sendEncoded(part)
+        encodedDiff ??= encodeMessage({ type: 'changes', changes })
+        session.sendEncoded(encodedDiff)
       }
     }
   }
 
-  /** Takes what a tab says about itself. */
-  update(id: PeerId, tab: RoomTab, report: unknown, called?: string): void {
+  /** Adds a tab to the document or updates its entry, and stores its report. */
+  updateTab(id: PeerId, tab: RoomTab, report: unknown, formerName?: string): void {
     this.reports.set(id, report)
-    this.change(withTab(this.currentDocument, id, tab, called))
+    this.changeDocument(withTab(this.currentDocument, id, tab, formerName))
   }
 
   /**
-   * Handles a request to become a member. It may come from a newcomer, a tab that lost its channel,
-   * or the host of another room with this name.
+   * Handles a join request. It may come from a newcomer, from a tab that lost its channel, or from
+   * the host of another room with this name. Its fields are explained in messages.ts.
    */
   admit(session: PeerSession, request: Extract<RoomMessage, { type: 'join' }>): void {
-    const { tab, report, tabs, claim, former, called, lockedBy } = request
-    const { self, maxTabs, onGiveWay, claim: own } = this.options
+    const {
+      tab,
+      report,
+      tabs: tabCount,
+      claim: claimSecret,
+      former: formerSecret,
+      called: formerName,
+      lockedBy,
+    } = request
+    const { selfId, maxTabs, onMergeInto, claim: ownClaim } = this.options
     const { peer } = session
     const document = this.currentDocument
     if (document.dismissed.includes(peer))
-      return session.send({ type: 'removed', reason: DISMISSED, final: true })
-    const ownRoom = { document, run: this.activeRun, tabCount: this.present, ageS: this.awakeS }
+      return session.send({ type: 'removed', reason: DISMISSED_MESSAGE, final: true })
+    const ownRoom = {
+      document,
+      runId: this.activeRunId,
+      tabCount: this.connectedTabCount,
+      ageS: this.uptimeS,
+    }
     const outcome = decideMerge(ownRoom, request)
-    if (outcome === 'give way') return onGiveWay(peer)
+    if (outcome === 'give way') return onMergeInto(peer)
     if (outcome === 'stay apart') return session.send({ type: 'apart' })
-    // The visitor must first tell its own tabs, and then comes as a newcomer.
-    if (tabs > 1 || lockedBy !== undefined) return session.send({ type: 'moved', to: self })
+    // The host of another room must first redirect its own tabs, and then joins as a newcomer.
+    if (tabCount > 1 || lockedBy !== undefined) return session.send({ type: 'moved', to: selfId })
     if (!document.tabs[peer] && Object.keys(document.tabs).length >= maxTabs)
       return session.send({
         type: 'removed',
         reason: `The room is full (${maxTabs} tabs).`,
         final: false,
       })
-    if (former !== null) this.doubt(idOf(former))
+    const formerId = formerSecret === null ? null : derivePeerId(formerSecret)
+    if (formerId !== null) this.disconnectFormerId(formerId)
     this.awaySinceS.delete(peer)
-    this.informed.delete(session)
-    this.update(peer, tab, report, called)
-    // A copied tab still exists and keeps its name.
-    this.successors.delete(peer)
-    const { tabs: now } = this.currentDocument
-    if (former !== null && now[idOf(former)] && tab.name === '')
-      this.successors.set(idOf(former), { id: peer, name: now[peer].name })
-    // A tab that was host before its reload gets the role back. A copy of this very tab has the
-    // secret too, and must not get it.
-    if (claim !== null && hashOf(claim) === document.claim && !own.isOwn(document.claim))
-      this.handOver(peer, true)
+    this.syncedSessions.delete(session)
+    this.updateTab(peer, tab, report, formerName)
+    // If this id was taken for a reloaded page, its tab was only duplicated, and keeps its name.
+    this.reloadedTabs.delete(peer)
+    const { tabs } = this.currentDocument
+    if (formerId !== null && tabs[formerId] && tab.name === '')
+      this.reloadedTabs.set(formerId, { id: peer, name: tabs[peer].name })
+    // A tab that was host before its reload gets the role back. A duplicate of the host's own tab
+    // has the secret too, and must not get it.
+    const knowsSecret = claimSecret !== null && hashSecret(claimSecret) === document.claim
+    if (knowsSecret && !ownClaim.isOwn(document.claim)) this.handOver(peer, true)
   }
 
   /**
-   * Called when somebody proves that it was this tab until its page was lost. The channel is
-   * closed. Only a copied tab, which still exists, will open another.
+   * Closes the channel to an id after a newcomer has proved that it had this id before a reload. If
+   * the tab was only duplicated, the original still exists and will open another channel.
    */
-  private doubt(id: PeerId): void {
-    const { self, links } = this.options
-    if (id === self || !this.currentDocument.tabs[id]) return
+  private disconnectFormerId(id: PeerId): void {
+    const { selfId, links } = this.options
+    if (id === selfId || !this.currentDocument.tabs[id]) return
     links.close(id)
-    this.onAway(id)
+    this.markAway(id)
   }
 
   /** Called when the channel to a tab is lost. */
-  onAway(id: PeerId): void {
+  markAway(id: PeerId): void {
     const { tabs } = this.currentDocument
     if (tabs[id].away) return
-    this.awaySinceS.set(id, this.awakeS)
-    this.change({ tabs: { ...tabs, [id]: { ...tabs[id], away: true } } })
+    this.awaySinceS.set(id, this.uptimeS)
+    this.changeDocument({ tabs: { ...tabs, [id]: { ...tabs[id], away: true } } })
   }
 
-  /** Removes a tab. With `final`, it may not join again. */
-  remove(id: PeerId, reason: string, final = false): void {
-    const { links, onLoss } = this.options
+  /** Removes a tab. With `isFinal`, it may not join again. */
+  removeTab(id: PeerId, reason: string, isFinal = false): void {
+    const { links, onTabLost } = this.options
     this.awaySinceS.delete(id)
     this.reports.delete(id)
-    links.get(id)?.send({ type: 'removed', reason: final ? DISMISSED : reason, final })
-    onLoss(id, reason)
+    links
+      .get(id)
+      ?.send({ type: 'removed', reason: isFinal ? DISMISSED_MESSAGE : reason, final: isFinal })
+    onTabLost(id, reason)
     const { name } = this.currentDocument.tabs[id]
-    this.change(
-      final ? withDismissed(this.currentDocument, id) : withoutTab(this.currentDocument, id),
+    this.changeDocument(
+      isFinal ? withDismissedTab(this.currentDocument, id) : withoutTab(this.currentDocument, id),
     )
     this.inheritName(id, name)
   }
 
-  /** Passes on the name of a page that was lost without a goodbye. */
+  /**
+   * Gives the name of a removed id to the reloaded page of the same tab, unless that was renamed.
+   */
   private inheritName(id: PeerId, name: string): void {
     const { tabs } = this.currentDocument
-    const successor = this.successors.get(id)
-    this.successors.delete(id)
-    if (!successor || tabs[successor.id]?.name !== successor.name || successor.name === name) return
-    this.change({ tabs: { ...tabs, [successor.id]: { ...tabs[successor.id], name } } })
+    const reloadedTab = this.reloadedTabs.get(id)
+    this.reloadedTabs.delete(id)
+    if (
+      !reloadedTab ||
+      tabs[reloadedTab.id]?.name !== reloadedTab.name ||
+      reloadedTab.name === name
+    )
+      return
+    this.changeDocument({ tabs: { ...tabs, [reloadedTab.id]: { ...tabs[reloadedTab.id], name } } })
   }
 
   /** Must be called every second. */
   tick(): void {
-    this.awakeS++
-    if (this.hasFoundLocked && this.awakeS === ABSENCE_S) this.options.onChange()
+    this.uptimeS++
+    if (this.hasInheritedLock && this.uptimeS === MAX_OWNER_ABSENCE_S) this.options.onChange()
     for (const [id, sinceS] of this.awaySinceS)
-      if (this.awakeS - sinceS >= PATIENCE_S)
-        this.remove(id, `${this.currentDocument.tabs[id].name} is gone: its connection is lost.`)
+      if (this.uptimeS - sinceS >= RECONNECT_TIMEOUT_S)
+        this.removeTab(id, `${this.currentDocument.tabs[id].name} is gone: its connection is lost.`)
   }
 }

@@ -3,10 +3,10 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { Link } from '../wire/link.ts'
 import { ROOM_PROTOCOL } from './messages.ts'
 import { Room } from './room.ts'
-import { expectTogether, ids, RoomWorld, run } from './room-world.fixture.ts'
-import { roomKey } from './session.ts'
+import { deriveRoomKey } from './room-key.ts'
+import { advanceTime, expectOneRoom, listTabIds, RoomWorld } from './room-world.fixture.ts'
 import { FakeNetwork } from './signaling.fixture.ts'
-import { aloneSignaling, type Connection } from './signaling.ts'
+import { type Connection, offlineSignaling } from './signaling.ts'
 
 let world: RoomWorld
 beforeEach(() => {
@@ -22,7 +22,7 @@ describe('joining', () => {
     world = new RoomWorld()
     const room = world.join()
     expect(room.getState()).toMatchObject({ phase: 'joining', hostId: null })
-    await run(100)
+    await advanceTime(100)
     expect(room.getState()).toMatchObject({
       phase: 'joined',
       hostId: room.selfId,
@@ -48,16 +48,16 @@ describe('joining', () => {
     world = new RoomWorld()
     for (const name of ['', 'Ada', '']) {
       world.join({ name })
-      await run(500)
+      await advanceTime(500)
     }
-    expectTogether(world.rooms)
+    expectOneRoom(world.rooms)
     const { tabs } = world.rooms[2].getState()
     expect(tabs.map(({ name, rank, self, host }) => ({ name, rank, self, host }))).toEqual([
       { name: 'Tab 1', rank: 0, self: false, host: true },
       { name: 'Ada', rank: 1, self: false, host: false },
       { name: 'Tab 2', rank: 2, self: true, host: false },
     ])
-    expect(ids(world.rooms[0].getState())).toEqual(world.rooms.map((room) => room.selfId))
+    expect(listTabIds(world.rooms[0].getState())).toEqual(world.rooms.map((room) => room.selfId))
   })
 
   it('brings 1 to 8 pages together, however they come and however slow the network is', async () => {
@@ -69,11 +69,11 @@ describe('joining', () => {
           let turn = 0
           world = new RoomWorld(new FakeNetwork(() => delaysMs[turn++ % delaysMs.length]))
           for (const ms of arrivalsMs) setTimeout(() => world.join(), ms)
-          await run(20_000)
-          expectTogether(world.rooms)
+          await advanceTime(20_000)
+          expectOneRoom(world.rooms)
           expect(world.losses.flat()).toEqual([])
           world.end()
-          await run(1_000)
+          await advanceTime(1_000)
         },
       ),
       { numRuns: 30, endOnFailure: true },
@@ -84,9 +84,9 @@ describe('joining', () => {
     world = new RoomWorld()
     world.join({ secret: 'one' })
     world.join({ secret: 'two' })
-    await run(2_000)
-    expectTogether([world.rooms[0]])
-    expectTogether([world.rooms[1]])
+    await advanceTime(2_000)
+    expectOneRoom([world.rooms[0]])
+    expectOneRoom([world.rooms[1]])
   })
 
   describe('with another version of the lab', () => {
@@ -103,7 +103,7 @@ describe('joining', () => {
         onData: () => {},
         onClose: () => {},
       })
-    const { rendezvous } = roomKey('lobby', 'secret')
+    const { rendezvousId: rendezvous } = deriveRoomKey('lobby', 'secret')
 
     it.each([
       [
@@ -117,17 +117,17 @@ describe('joining', () => {
     ])('the room says which page to reload: protocol %i', async (protocol, sentence) => {
       world = new RoomWorld()
       const host = world.join()
-      await run(500)
+      await advanceTime(500)
       greets(protocol)(
         world.network
-          .page()
+          .addPage()
           .register('tab-other', { onState: () => {}, onConnection: () => {} })
           .dial(rendezvous),
       )
-      await run(3_000)
+      await advanceTime(3_000)
       expect(host.getState().errors).toEqual([sentence])
-      await run(61_000)
-      expectTogether([host])
+      await advanceTime(61_000)
+      expectOneRoom([host])
     })
 
     it.each([
@@ -136,31 +136,31 @@ describe('joining', () => {
         ROOM_PROTOCOL + 1,
         'this page has an older version of the lab than the other one: reload it',
       ],
-    ])('so does the newcomer: protocol %i', async (protocol, reason) => {
+    ])('the newcomer says which page to reload: protocol %i', async (protocol, reason) => {
       world = new RoomWorld()
       world.network
-        .page()
+        .addPage()
         .register(rendezvous, { onState: () => {}, onConnection: greets(protocol) })
-      await run(500)
+      await advanceTime(500)
       const newcomer = world.join()
-      await run(3_000)
+      await advanceTime(3_000)
       expect(newcomer.getState().errors).toEqual([
         `This room cannot be joined: ${reason}. Trying again.`,
       ])
-      expect(newcomer.unreached()).toEqual([{ peer: null, reason }])
+      expect(newcomer.listUnreachablePeers()).toEqual([{ peer: null, reason }])
     })
   })
 
-  it('joins as soon as a lost signaling server is there', async () => {
+  it('joins as soon as the signaling server is back', async () => {
     world = new RoomWorld()
     world.network.serverDown = true
     const room = world.join()
-    await run(3_000)
+    await advanceTime(3_000)
     expect(room.getState()).toMatchObject({ phase: 'joining', signaling: 'lost' })
     expect(room.getState().errors[0]).toMatch(/signaling server is out of reach/)
     world.network.serverDown = false
-    await run(10_000)
-    expectTogether([room])
+    await advanceTime(10_000)
+    expectOneRoom([room])
   })
 
   it('leaves when its signal is aborted', async () => {
@@ -169,45 +169,45 @@ describe('joining', () => {
     const room = new Room({
       room: 'lobby',
       secret: 's',
-      signaling: world.network.page(),
+      signaling: world.network.addPage(),
       signal: abort.signal,
     })
-    await run(100)
+    await advanceTime(100)
     abort.abort()
     expect(room.getState()).toMatchObject({ phase: 'left', hostId: null })
   })
 })
 
-describe('a name with other capitals', () => {
+describe('a room name in another letter case', () => {
   beforeEach(() => {
     world = new RoomWorld()
   })
 
   it('leads to the same room, whoever is host by then', async () => {
     const first = world.join({ room: 'Class-7' })
-    await run(2_000)
+    await advanceTime(2_000)
     const second = world.join({ room: 'class-7' })
-    await run(4_000)
-    expectTogether([first, second], first)
+    await advanceTime(4_000)
+    expectOneRoom([first, second], first)
     first.leave()
-    await run(40_000)
+    await advanceTime(40_000)
     const third = world.join({ room: 'CLASS-7' })
-    await run(4_000)
-    expectTogether([second, third], second)
+    await advanceTime(4_000)
+    expectOneRoom([second, third], second)
   })
 
   it('leads to the same room if the first two tabs are slow to tick', async () => {
     const first = [world.join({ room: 'class-7' })]
     const slow = [vi.spyOn(first[0], 'tick').mockReturnValue()]
-    await run(200)
+    await advanceTime(200)
     first.push(world.join({ room: 'class-7' }))
     slow.push(vi.spyOn(first[1], 'tick').mockReturnValue())
-    await run(500)
+    await advanceTime(500)
     const third = world.join({ room: 'Class-7' })
-    await run(2_000)
+    await advanceTime(2_000)
     for (const spy of slow) spy.mockRestore()
-    await run(4_000)
-    expectTogether([...first, third], first[0])
+    await advanceTime(4_000)
+    expectOneRoom([...first, third], first[0])
   })
 
   it.each([
@@ -215,41 +215,41 @@ describe('a name with other capitals', () => {
     { broken: 100, asked: 12, tabs: 1 },
   ])('is asked for $asked times if $broken connections break', async ({ broken, asked, tabs }) => {
     world.join({ room: 'class-7' })
-    await run(2_000)
-    const page = world.network.page()
+    await advanceTime(2_000)
+    const page = world.network.addPage()
     const { register } = page
     let asks = 0
     page.register = (id, handlers) =>
-      (id.startsWith('tabswarm-asks') && ++asks <= broken ? aloneSignaling.register : register)(
+      (id.startsWith('tabswarm-asks') && ++asks <= broken ? offlineSignaling.register : register)(
         id,
         handlers,
       )
     const other = world.join({ room: 'Class-7', signaling: page })
-    await run(4_000)
+    await advanceTime(4_000)
     expect([asks, other.getState().tabs.length]).toEqual([asked, tabs])
   })
 
-  it('does not part tabs that write it alike, also if their release distinguishes letter case', async () => {
+  it('keeps tabs with the same spelling together, also if their release distinguishes letter case', async () => {
     // Such a tab takes only the ids of its own spelling.
-    const page = world.network.page()
+    const page = world.network.addPage()
     const { register } = page
     page.register = (id, handlers) =>
       register(id.startsWith('tabswarm-sign') ? `none-${id}` : id, handlers)
     const older = world.join({ room: 'Class-7', signaling: page })
-    await run(2_000)
+    await advanceTime(2_000)
     const newer = world.join({ room: 'Class-7' })
-    await run(2_000)
-    expectTogether([older, newer], older)
+    await advanceTime(2_000)
+    expectOneRoom([older, newer], older)
     const other = world.join({ room: 'class-7' })
-    await run(4_000)
-    expectTogether([older, newer, other], older)
+    await advanceTime(4_000)
+    expectOneRoom([older, newer, other], older)
   })
 
   it('is another room with another secret', async () => {
     const first = world.join({ room: 'Class-7' })
-    await run(2_000)
+    await advanceTime(2_000)
     const other = world.join({ room: 'class-7', secret: 'other' })
-    await run(4_000)
-    expect([first, other].map((room) => ids(room.getState()).length)).toEqual([1, 1])
+    await advanceTime(4_000)
+    expect([first, other].map((room) => listTabIds(room.getState()).length)).toEqual([1, 1])
   })
 })

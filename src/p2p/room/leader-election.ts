@@ -1,141 +1,149 @@
 /*
- * Leader election. When the host is gone, the first remaining tab in order of admission is next. It
- * takes over when it has lost the host itself and at least half of the tabs linked to it report the
- * same. Tabs follow only the one that they have asked, never one that declares itself host.
+ * Leader election. When the host is gone, its successor is the first remaining tab in order of
+ * admission. The successor takes over when it has lost the host itself and at least half of the
+ * tabs linked to it report the same. Tabs follow only the successor that they have asked, never a
+ * tab that declares itself host. All times are counted in ticks, one per second.
  */
 
 import type { PeerId } from '../wire/types.ts'
 import type { RoomDocument } from './document.ts'
 import type { Links } from './links.ts'
 
-/** Seconds, while this page is awake, in which a lost channel to the host may come back. */
-const PATIENCE_S = 3
-const LOST_S = 30
-/** Seconds after which a next in line that does not answer is passed over. */
-const HEIR_S = 10
+/** The time in which a lost channel to the host may come back. */
+const HOST_RECONNECT_TIMEOUT_S = 3
+/** After this time without any host, the page joins the room again as a newcomer. */
+const ELECTION_TIMEOUT_S = 30
+/** A successor that does not answer for this long is skipped. */
+const SUCCESSOR_TIMEOUT_S = 10
 /**
- * Seconds in which a new host's messages may arrive before those of the previous one that name it.
+ * The time by which a new host's messages may overtake the previous host's message that names it.
  */
-const EARLY_S = 10
+const IMPOSTOR_GRACE_S = 10
 
 /** What a tab does next when it has no channel to its host. */
-export type NextStep = 'wait' | 'take over' | 'come anew' | { follow: PeerId }
+export type ElectionStep = 'wait' | 'take over' | 'rejoin' | { follow: PeerId }
 
 export class LeaderElection {
   /** When the channel to the host was lost, and whether the host said goodbye. */
-  private lost: { sinceS: number; left: boolean } | null = null
+  private hostLoss: { sinceS: number; hasSaidGoodbye: boolean } | null = null
   /** Tabs that regard this page as the next host. */
   private followers = new Set<PeerId>()
-  /** Reports that these tabs have sent to it. */
-  readonly reports = new Map<PeerId, unknown>()
-  /** Tabs that speak as host while this page follows another one, and since when. */
-  private suspects = new Map<PeerId, number>()
+  /** The reports that came with the followers' join requests, for when this page becomes host. */
+  readonly followerReports = new Map<PeerId, unknown>()
+  /** Tabs that send a host's messages while this page follows another host, and since when. */
+  private suspectedSinceS = new Map<PeerId, number>()
   /**
-   * Former hosts, and tabs that this page has asked to be its host. What they have said may still
-   * be on its way.
+   * Former hosts, and tabs that this page has asked to be its host. They never become suspects,
+   * because their messages may still be in flight.
    */
-  readonly excused = new Set<PeerId>()
-  /** The next in line while the host is lost, and when it last showed a sign of life. */
-  private awaited: { id: PeerId; sinceS: number } | null = null
+  readonly exemptFromSuspicion = new Set<PeerId>()
+  /** The successor while the host is lost, and when it last showed a sign of life. */
+  private awaitedSuccessor: { id: PeerId; sinceS: number } | null = null
   /** Tabs whose channel has ended or did not open. */
-  readonly unreachable = new Set<PeerId>()
-  private awakeS = 0
+  readonly unreachableIds = new Set<PeerId>()
+  private uptimeS = 0
 
   constructor(
-    private readonly self: PeerId,
-    private readonly links: Pick<Links, 'has' | 'open' | 'answers'>,
+    private readonly selfId: PeerId,
+    private readonly links: Pick<Links, 'has' | 'openSessions' | 'isResponding'>,
   ) {}
 
-  get hostIsLost(): boolean {
-    return this.lost !== null
+  get isHostLost(): boolean {
+    return this.hostLoss !== null
   }
 
-  get hostHasLeft(): boolean {
-    return this.lost?.left ?? false
+  get hasHostLeft(): boolean {
+    return this.hostLoss?.hasSaidGoodbye ?? false
   }
 
   /** Called when the host has said goodbye. */
-  onGoodbye(): void {
-    this.lost = { sinceS: this.awakeS, left: true }
-    this.awaited = null
+  onHostGoodbye(): void {
+    this.hostLoss = { sinceS: this.uptimeS, hasSaidGoodbye: true }
+    this.awaitedSuccessor = null
   }
 
   /** Called when this page follows another host, or the channel to the same one is back. */
-  onHost(before: PeerId | null, now: PeerId): void {
-    if (before !== null && before !== now) {
-      this.excused.add(before)
-      this.suspects.clear()
+  onHostConfirmed(previousHostId: PeerId | null, hostId: PeerId): void {
+    if (previousHostId !== null && previousHostId !== hostId) {
+      this.exemptFromSuspicion.add(previousHostId)
+      this.suspectedSinceS.clear()
     }
-    this.suspects.delete(now)
-    if (this.links.has(now) || now === this.self) this.lost = null
+    this.suspectedSinceS.delete(hostId)
+    if (this.links.has(hostId) || hostId === this.selfId) this.hostLoss = null
   }
 
   addFollower(id: PeerId, report: unknown): void {
     this.followers.add(id)
-    this.reports.set(id, report)
+    this.followerReports.set(id, report)
   }
 
-  onUp(id: PeerId): void {
-    this.unreachable.delete(id)
+  markReachable(id: PeerId): void {
+    this.unreachableIds.delete(id)
   }
 
-  onDown(id: PeerId): void {
+  markUnreachable(id: PeerId): void {
     this.followers.delete(id)
-    this.unreachable.add(id)
+    this.unreachableIds.add(id)
   }
 
-  /** Returns the first tab besides the host that is not known to be gone. */
-  heir({ tabs, host }: RoomDocument): PeerId {
-    for (const id in tabs) if (id !== host && !this.unreachable.has(id)) return id
-    return this.self
+  /** Returns the first tab, other than the host, that is not known to be gone. */
+  findSuccessor({ tabs, host }: RoomDocument): PeerId {
+    for (const id in tabs) if (id !== host && !this.unreachableIds.has(id)) return id
+    return this.selfId
   }
 
-  /** Must be called every second, and when the host has said goodbye. */
-  next(document: RoomDocument): NextStep {
+  /** Decides what this page does next. Call it every second, and when the host has said goodbye. */
+  decideNextStep(document: RoomDocument): ElectionStep {
     if (this.links.has(document.host)) {
       this.followers.clear()
       return 'wait'
     }
-    // Without a host, nobody can tell who has a right to speak for the room.
-    this.suspects.clear()
-    if (!this.lost) this.awaited = null
-    this.lost ??= { sinceS: this.awakeS, left: false }
-    const { sinceS, left } = this.lost
-    if (!left && this.awakeS - sinceS < PATIENCE_S) return 'wait'
-    if (this.awakeS - sinceS > LOST_S) return 'come anew'
-    this.passOver(this.heir(document))
-    const heir = this.heir(document)
-    if (heir !== this.self) return { follow: heir }
-    const linked = this.links.open.filter(({ peer }) => document.tabs[peer])
-    const agree = linked.filter(({ peer }) => this.followers.has(peer))
-    return left || 2 * agree.length >= linked.length ? 'take over' : 'wait'
+    // Without a host, nobody can tell which tab may send a host's messages.
+    this.suspectedSinceS.clear()
+    if (!this.hostLoss) this.awaitedSuccessor = null
+    this.hostLoss ??= { sinceS: this.uptimeS, hasSaidGoodbye: false }
+    const { sinceS, hasSaidGoodbye } = this.hostLoss
+    if (!hasSaidGoodbye && this.uptimeS - sinceS < HOST_RECONNECT_TIMEOUT_S) return 'wait'
+    if (this.uptimeS - sinceS > ELECTION_TIMEOUT_S) return 'rejoin'
+    this.skipSilentSuccessor(this.findSuccessor(document))
+    const successorId = this.findSuccessor(document)
+    if (successorId !== this.selfId) return { follow: successorId }
+    const linkedTabs = this.links.openSessions.filter(({ peer }) => document.tabs[peer])
+    const agreeingTabs = linkedTabs.filter(({ peer }) => this.followers.has(peer))
+    return hasSaidGoodbye || 2 * agreeingTabs.length >= linkedTabs.length ? 'take over' : 'wait'
   }
 
   /**
-   * A page that has vanished is still known to the signaling server, and dialing it would fail only
-   * after a minute.
+   * Marks the successor as unreachable if it stays silent. A page that has vanished is still known
+   * to the signaling server, so dialing it would fail only after a minute.
    */
-  private passOver(heir: PeerId): void {
-    if (heir !== this.awaited?.id || heir === this.self || this.links.answers(heir))
-      this.awaited = { id: heir, sinceS: this.awakeS }
-    else if (this.awakeS - this.awaited.sinceS >= HEIR_S) this.unreachable.add(heir)
+  private skipSilentSuccessor(successorId: PeerId): void {
+    if (
+      successorId !== this.awaitedSuccessor?.id ||
+      successorId === this.selfId ||
+      this.links.isResponding(successorId)
+    )
+      this.awaitedSuccessor = { id: successorId, sinceS: this.uptimeS }
+    else if (this.uptimeS - this.awaitedSuccessor.sinceS >= SUCCESSOR_TIMEOUT_S)
+      this.unreachableIds.add(successorId)
   }
 
   /**
-   * Notes a tab that speaks as host. It may have just become host, or have been host until now, so
-   * it is ignored at first and judged later.
+   * Records that another tab than the host has sent a host's message. It may have just become host,
+   * so it counts as an impostor only if that is not confirmed in time.
    */
-  suspect(from: PeerId): void {
-    if (!this.excused.has(from) && !this.suspects.has(from)) this.suspects.set(from, this.awakeS)
+  addSuspect(senderId: PeerId): void {
+    if (!this.exemptFromSuspicion.has(senderId) && !this.suspectedSinceS.has(senderId))
+      this.suspectedSinceS.set(senderId, this.uptimeS)
   }
 
   /** Must be called every second. Returns the tabs that have pretended to be host. */
   tick(): PeerId[] {
-    this.awakeS++
-    const pretenders = [...this.suspects]
-      .filter(([, sinceS]) => this.awakeS - sinceS >= EARLY_S)
+    this.uptimeS++
+    const impostors = [...this.suspectedSinceS]
+      .filter(([, sinceS]) => this.uptimeS - sinceS >= IMPOSTOR_GRACE_S)
       .map(([id]) => id)
-    for (const id of pretenders) this.suspects.delete(id)
-    return pretenders
+    for (const id of impostors) this.suspectedSinceS.delete(id)
+    return impostors
   }
 }

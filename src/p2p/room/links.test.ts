@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { Links } from './links.ts'
-import { roomKey } from './session.ts'
+import { deriveRoomKey } from './room-key.ts'
 import { FakeNetwork } from './signaling.fixture.ts'
 
-const { key } = roomKey('lobby', 'secret')
+const { key } = deriveRoomKey('lobby', 'secret')
 
 beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())
@@ -20,23 +20,23 @@ it('two pages that dial each other at once lose nothing that they send meanwhile
       ['tab-b', 'tab-a'],
     ].map(([self, peer]) => {
       const links = new Links({
-        signaling: network.page(),
-        self,
+        signaling: network.addPage(),
+        selfId: self,
         key,
         maxOpening: 8,
         maxDialing: 3,
-        onSignaling: () => {},
-        onUp: () => {},
-        onDown: () => {},
+        onSignalingState: () => {},
+        onChannelOpen: () => {},
+        onChannelLost: () => {},
         onMessage: () => {},
         admit: () => ({}),
         onData: (_, _kind, frame) => got[peer].push(frame.byteLength),
-        onOffense: () => {},
+        onViolation: () => {},
       })
       return { links, self, peer }
     })
     await vi.advanceTimersByTimeAsync(100)
-    for (const { links, peer } of pages) links.want([peer])
+    for (const { links, peer } of pages) links.dialMissing([peer])
     for (let bytes = 1; bytes < 400; bytes++) {
       for (const { links, self, peer } of pages) {
         if (!links.has(peer)) continue

@@ -1,136 +1,141 @@
 /*
- * A locked room belongs to the tab that has locked it, also while that tab reloads and another one
- * stands in as host.
+ * A locked room belongs to the tab that has locked it, its owner. While the owner reloads, another
+ * tab is interim host, without the owner's rights.
  *
  * The room's document contains the owner's claim: the hash of a secret that only its tab knows.
- * With the secret, the tab gets the role of host back. Whenever a claim is replaced, its secret is
- * published in the document. Until they see it there, all tabs keep what the owner has decided,
- * whatever another host says.
+ * With the secret, the tab gets the role of host back. A claim is revoked by publishing its secret
+ * in the document's field `givenUp`. Until they see it there, all tabs keep what the owner has
+ * decided, whatever another host says.
  */
 
 import type { PeerId } from '../wire/types.ts'
-import { isSame, MAX_GIVEN_UP, type RoomDocument } from './document.ts'
-import { hashOf, type TabStorage } from './identity.ts'
-import { randomHex } from './session.ts'
+import { isSameJson, MAX_REVOKED_CLAIMS, type RoomDocument } from './document.ts'
+import { hashSecret, type TabStorage } from './identity.ts'
+import { randomHex } from './room-key.ts'
 
+/** The time in which the owner may come back. After it, the interim host gets all rights. */
+export const MAX_OWNER_ABSENCE_S = 300
 /**
- * Seconds in which the tab that has locked a room may come back. Until then, no other tab may do
- * what only the host may.
+ * The other tabs stop waiting for the owner a little earlier than the interim host, so that they
+ * follow its first decision.
  */
-export const ABSENCE_S = 300
-/**
- * The others stop waiting a little earlier than the stand-in, so that they follow its first
- * decision.
- */
-const KEPT_MS = (ABSENCE_S - 30) * 1_000
+export const WAIT_FOR_OWNER_S = MAX_OWNER_ABSENCE_S - 30
 
-/** Returns the owner's plan with those parts of a stand-in's plan that it may change. */
-export type KeepPlan = (owners: unknown, standIns: unknown) => unknown
+/** Returns the owner's plan, with those parts of the interim host's plan that it may change. */
+export type InterimPlanFilter = (ownerPlan: unknown, interimPlan: unknown) => unknown
 
-/** Whether a document shows that this claim has been replaced by the tab that had it. */
-export const isGivenUp = (claim: string, { givenUp = [] }: RoomDocument): boolean =>
-  givenUp.some((secret) => hashOf(secret) === claim)
+/** Returns whether a document shows that this claim has been revoked by the tab that had it. */
+export const isClaimRevoked = (claim: string, { givenUp = [] }: RoomDocument): boolean =>
+  givenUp.some((secret) => hashSecret(secret) === claim)
 
-/** What a tab remembers of the decisions in a locked room. */
-export class KeptDecisions {
-  keepPlan: KeepPlan = (owners) => owners
+/** Protects the owner's decisions in this tab's copy of the document from an interim host. */
+export class LockGuard {
+  filterPlan: InterimPlanFilter = (ownerPlan) => ownerPlan
   /** The owner's last document; null unless the room is locked. */
-  private kept: RoomDocument | null = null
+  private ownerDocument: RoomDocument | null = null
   /**
-   * When the owner was last there. A page that was asleep must not wait longer for that, so this is
-   * the time of day.
+   * When the owner was last connected. This is wall-clock time and not ticks, so that a page that
+   * was suspended does not wait longer.
    */
-  private seenAtMs = 0
+  private ownerSeenAtMs = 0
 
-  /** Returns what this page believes of a document that this tab has sent. */
-  believe(document: RoomDocument, from: PeerId): RoomDocument {
-    const { kept } = this
+  /**
+   * Returns a received document, with the owner's decisions restored if an interim host sent it.
+   */
+  enforce(document: RoomDocument, senderId: PeerId): RoomDocument {
+    const { ownerDocument } = this
     if (
-      !kept ||
-      from === kept.host ||
-      isGivenUp(kept.claim, document) ||
-      Date.now() - this.seenAtMs > KEPT_MS
+      !ownerDocument ||
+      senderId === ownerDocument.host ||
+      isClaimRevoked(ownerDocument.claim, document) ||
+      Date.now() - this.ownerSeenAtMs > WAIT_FOR_OWNER_S * 1_000
     ) {
-      // A host of an older version has no `givenUp`, and could never show that it is back.
-      this.kept = document.locked && document.claim !== '' && document.givenUp ? document : null
-      this.seenAtMs = Date.now()
+      // A host of an older version sends no `givenUp`, so it could never show that it is back.
+      const hasOwner = document.locked && document.claim !== '' && document.givenUp !== undefined
+      this.ownerDocument = hasOwner ? document : null
+      this.ownerSeenAtMs = Date.now()
       return document
     }
-    const plan = this.keepPlan(kept.plan, document.plan)
+    const plan = this.filterPlan(ownerDocument.plan, document.plan)
     return {
       ...document,
       locked: true,
-      claim: kept.claim,
-      plan: isSame(plan, document.plan) ? document.plan : plan,
+      claim: ownerDocument.claim,
+      plan: isSameJson(plan, document.plan) ? document.plan : plan,
     }
   }
 
-  /** Called when this page is a host with all rights, or the owner has called it back. */
-  forget(): void {
-    this.kept = null
+  /** Called when this page is a host with all rights, or the owner has recalled it (recall.ts). */
+  forgetOwner(): void {
+    this.ownerDocument = null
   }
 
   /** Must be called every second. */
   tick(isLinked: (id: PeerId) => boolean): void {
-    if (this.kept && isLinked(this.kept.host)) this.seenAtMs = Date.now()
+    if (this.ownerDocument && isLinked(this.ownerDocument.host)) this.ownerSeenAtMs = Date.now()
   }
 }
 
 /** The secrets behind this tab's claims. */
 export class HostClaim {
-  private readonly key: string
+  private readonly storageKey: string
   /**
    * The newest is last. A page that founds a room after a reload still needs the one before, if its
    * old room turns up.
    */
   private secrets: string[]
-  private readonly spent = new Set<string>()
+  private readonly revealedClaims = new Set<string>()
 
   /** Without a storage, the secrets are lost with the page. */
   constructor(
     room: string,
     private readonly storage?: TabStorage,
   ) {
-    this.key = `tabswarm-host ${room}`
-    this.secrets = storage?.getItem(this.key)?.match(/[0-9a-f]{32}/g) ?? []
+    this.storageKey = `tabswarm-host ${room}`
+    this.secrets = storage?.getItem(this.storageKey)?.match(/[0-9a-f]{32}/g) ?? []
   }
 
-  /** Returns the changes of the document with which this tab makes a new claim. */
-  stake(document: RoomDocument): Pick<RoomDocument, 'claim' | 'givenUp'> {
-    const { givenUp } = this.giveUp(document)
+  /**
+   * Creates a new secret. Returns the fields of the document that replace the old claim with it.
+   */
+  renew(document: RoomDocument): Pick<RoomDocument, 'claim' | 'givenUp'> {
+    const { givenUp } = this.revoke(document)
     const secret = randomHex(16)
-    this.secrets = [...this.secrets, secret].slice(-MAX_GIVEN_UP)
-    this.storage?.setItem(this.key, this.secrets.join(' '))
-    return { claim: hashOf(secret), givenUp }
+    this.secrets = [...this.secrets, secret].slice(-MAX_REVOKED_CLAIMS)
+    this.storage?.setItem(this.storageKey, this.secrets.join(' '))
+    return { claim: hashSecret(secret), givenUp }
   }
 
-  /** Returns the changes of the document after which nobody has a claim. */
-  giveUp({ givenUp = [] }: RoomDocument): Pick<RoomDocument, 'claim' | 'givenUp'> {
+  /** Returns the fields of the document that revoke all claims of this tab, and leave no claim. */
+  revoke({ givenUp = [] }: RoomDocument): Pick<RoomDocument, 'claim' | 'givenUp'> {
     return {
       claim: '',
       givenUp: [
         ...givenUp.filter((secret) => !this.secrets.includes(secret)),
         ...this.secrets,
-      ].slice(-MAX_GIVEN_UP),
+      ].slice(-MAX_REVOKED_CLAIMS),
     }
   }
 
-  /** Returns the secret for a host whose document has its hash. Works only once. */
-  spend(claim: string): string | null {
-    if (!this.canSpend(claim)) return null
-    this.spent.add(claim)
-    return this.canaryOf(claim)
+  /**
+   * Returns the secret behind a claim, to be sent to the host. Returns null if the claim is not
+   * this tab's, or its secret has been revealed already.
+   */
+  revealSecret(claim: string): string | null {
+    if (!this.canReveal(claim)) return null
+    this.revealedClaims.add(claim)
+    return this.findSecret(claim)
   }
 
-  canSpend(claim: string): boolean {
-    return !this.spent.has(claim) && this.isOwn(claim)
+  canReveal(claim: string): boolean {
+    return !this.revealedClaims.has(claim) && this.isOwn(claim)
   }
 
   isOwn(claim: string): boolean {
-    return this.canaryOf(claim) !== null
+    return this.findSecret(claim) !== null
   }
 
-  private canaryOf(claim: string): string | null {
-    return this.secrets.find((secret) => hashOf(secret) === claim) ?? null
+  private findSecret(claim: string): string | null {
+    return this.secrets.find((secret) => hashSecret(secret) === claim) ?? null
   }
 }

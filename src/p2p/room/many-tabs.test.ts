@@ -1,7 +1,7 @@
 // @module-tag long
 
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { expectTogether, RoomWorld, run } from './room-world.fixture.ts'
+import { advanceTime, expectOneRoom, RoomWorld } from './room-world.fixture.ts'
 
 const TABS = 100
 /**
@@ -23,10 +23,10 @@ it(`${TABS} tabs agree when all come at once, a tenth leaves at once, and their 
   const { rooms, network } = world
   const agree = async (left: typeof rooms, withinMs: number) => {
     const before = network.messagesSent
-    await run(withinMs)
+    await advanceTime(withinMs)
     const hosts = left.filter(({ isHost }) => isHost)
     expect(hosts).toHaveLength(1)
-    expectTogether(left, hosts[0])
+    expectOneRoom(left, hosts[0])
     expect((network.messagesSent - before) / left.length).toBeLessThan(MAX_MESSAGES)
     return hosts[0]
   }

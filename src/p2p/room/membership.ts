@@ -1,115 +1,121 @@
 /*
- * A page's way through its room: it looks for the room, joins, follows the host, and becomes host
- * itself when it is next in line.
+ * This page's membership in its room: it looks for the room, joins, follows the host, and becomes
+ * host itself when it is elected (leader-election.ts).
+ *
+ * The room's document is its replicated state (document.ts). The rendezvous id is the well-known id
+ * that the host holds on the signaling server (rendezvous.ts). While the owner of a locked room
+ * reloads, another tab is interim host (lock.ts), from which the owner can recall its tabs
+ * (recall.ts).
  */
 
 import type { PeerId } from '../wire/types.ts'
 import {
-  founded,
-  isNewer,
+  applyDocumentDiff,
+  createRoomDocument,
+  isNewerDocument,
   type RoomDocument,
   type RoomTab,
-  withChanges,
   withHost,
   withoutTab,
   withTab,
 } from './document.ts'
-import { DISMISSED, Host } from './host.ts'
+import { DISMISSED_MESSAGE, Host } from './host.ts'
 import { LeaderElection } from './leader-election.ts'
 import type { Links } from './links.ts'
-import { type HostClaim, KeptDecisions } from './lock.ts'
+import { type HostClaim, LockGuard } from './lock.ts'
 import type { FindActiveRun } from './merging.ts'
 import type { RoomMessage } from './messages.ts'
-import { Pass, type Recall } from './recall.ts'
+import { RecallPass, type TabRecaller } from './recall.ts'
 import { Rendezvous } from './rendezvous.ts'
 import type { PeerSession } from './session.ts'
 import type { Signaling } from './signaling.ts'
 
-const STAYS_APART =
+const ROOMS_STAY_APART_MESSAGE =
   'Other tabs have opened a second room with this name, where new tabs arrive. The run goes on here, and the two rooms merge when it has ended.'
 
 export interface MembershipOptions {
-  self: PeerId
+  selfId: PeerId
   /** The secret behind the id that this tab had before its page was lost. */
-  former: string | null
+  formerSecret: string | null
   /** The name that this tab had in the room before its page was lost; otherwise empty. */
-  called: string
+  formerName: string
   tab: RoomTab
   signaling: Signaling
   /** The well-known id under which the room is found. */
-  rendezvous: PeerId
+  rendezvousId: PeerId
   links: Links
   claim: HostClaim
-  recall: Recall
+  recall: TabRecaller
   maxTabs: number
-  /** Sentences for the user, by topic. */
+  /** Error messages for the user, by topic. */
   errors: Map<string, string>
   /** Called when the room, or this page's place in it, has changed. */
   onChange(): void
   /** Called on the host when a tab is gone for good. */
-  onLoss(id: PeerId, reason: string): void
+  onTabLost(id: PeerId, reason: string): void
   /** Called for messages from the host, and on the host for those from its tabs. */
-  onMessage(from: PeerId, body: unknown): void
+  onMessage(senderId: PeerId, body: unknown): void
 }
 
 export class Membership {
   phase: 'joining' | 'joined' | 'left' = 'joining'
   /** Null unless this page is host. */
   host: Host | null = null
-  readonly kept = new KeptDecisions()
+  readonly lockGuard = new LockGuard()
   findActiveRun: FindActiveRun = () => undefined
   /**
-   * True if this page has ever been host. Tabs then send to it until they have heard of the next
-   * one.
+   * True if this page has ever been host. Tabs keep sending to it until they hear of the next host.
    */
   private hasHosted = false
-  private readonly pass = new Pass()
+  private readonly recallPass = new RecallPass()
   /**
-   * True if this page has called its tabs back from a stand-in, which may still hold the rendezvous
-   * id.
+   * True if this page has recalled its tabs from an interim host, which may still hold the
+   * rendezvous id.
    */
   private hasRecalled = false
-  private desk: Rendezvous
+  private rendezvous: Rendezvous
   private readonly election: LeaderElection
-  /** Set until a host has received it. */
-  private former: string | null
-  /** What this page says about itself. If the name is empty, the host chooses one. */
-  private tab: RoomTab
+  /** The secret behind this tab's former id; null once a host has received it. */
+  private formerSecret: string | null
+  /** This page's own entry for the document. If the name is empty, the host chooses one. */
+  private ownTab: RoomTab
+  /** Application data that this page sends only to its host. */
   private report: unknown = null
   /** This page's copy of the host's document. Outside of a room it contains only this tab. */
   private documentCopy: RoomDocument
   /** The channel over which this page last asked to become a member. */
-  private joinedThrough: PeerSession | undefined
+  private joinSession: PeerSession | undefined
 
   constructor(private readonly options: MembershipOptions) {
-    const { self, former, tab, rendezvous, links } = options
-    this.former = former
-    this.tab = tab
-    this.documentCopy = alone(self, tab)
-    this.election = new LeaderElection(self, links)
-    this.desk = this.deskAt(rendezvous)
-    this.desk.seek()
+    const { selfId, formerSecret, tab, rendezvousId, links } = options
+    this.formerSecret = formerSecret
+    this.ownTab = tab
+    this.documentCopy = createSoloDocument(selfId, tab)
+    this.election = new LeaderElection(selfId, links)
+    this.rendezvous = this.createRendezvous(rendezvousId)
+    this.rendezvous.acquire()
   }
 
-  private deskAt(id: PeerId): Rendezvous {
+  private createRendezvous(id: PeerId): Rendezvous {
     const { signaling, links } = this.options
-    const desk: Rendezvous = new Rendezvous({
+    const rendezvous: Rendezvous = new Rendezvous({
       signaling,
       id,
       links,
-      wanted: () => desk === this.desk && (this.phase === 'joining' || this.host !== null),
-      onHeld: () => this.onDesk(),
-      ask: (session) => this.joinThrough(session),
-      onFailure: (sentence) => this.onClosedDoor(sentence),
+      isWanted: () =>
+        rendezvous === this.rendezvous && (this.phase === 'joining' || this.host !== null),
+      onHeld: () => this.onRendezvousHeld(),
+      sendJoinRequest: (session) => this.sendJoinRequest(session),
+      onFailure: (message) => this.onJoinFailure(message),
     })
-    return desk
+    return rendezvous
   }
 
   /** Leaves this room and looks for another one. */
   moveToRendezvous(id: PeerId): void {
     this.leaveHost('joining')
-    this.desk = this.deskAt(id)
-    this.desk.seek()
+    this.rendezvous = this.createRendezvous(id)
+    this.rendezvous.acquire()
     this.options.onChange()
   }
 
@@ -117,65 +123,74 @@ export class Membership {
     return this.host?.document ?? this.documentCopy
   }
 
-  /**
-   * Changes what this page says about itself. Only the host receives `report`; all tabs receive the
-   * rest.
-   */
-  say({ report = this.report, ...tab }: Partial<RoomTab> & { report?: unknown }): void {
-    const { self, links, onChange } = this.options
-    this.tab = { ...this.tab, ...tab }
+  /** Changes this page's own entry. Only the host receives `report`; all tabs receive the rest. */
+  updateOwnTab({ report = this.report, ...tab }: Partial<RoomTab> & { report?: unknown }): void {
+    const { selfId, links, onChange } = this.options
+    this.ownTab = { ...this.ownTab, ...tab }
     this.report = report
-    if (this.host) return this.host.update(self, this.tab, report)
-    const host = this.phase === 'joined' ? links.get(this.documentCopy.host) : this.desk.asked
-    host?.send({ type: 'tab', tab: this.tab, report })
+    if (this.host) return this.host.updateTab(selfId, this.ownTab, report)
+    const hostSession =
+      this.phase === 'joined' ? links.get(this.documentCopy.host) : this.rendezvous.askedSession
+    hostSession?.send({ type: 'tab', tab: this.ownTab, report })
     if (this.phase === 'joined') return
-    this.documentCopy = alone(self, this.tab)
+    this.documentCopy = createSoloDocument(selfId, this.ownTab)
     onChange()
   }
 
-  /** The tabs to which this page needs a channel: its host and, if that is lost, the next one. */
-  get hosts(): PeerId[] {
+  /** The tabs to which this page needs a channel: its host and, if that is lost, the successor. */
+  get hostsToDial(): PeerId[] {
     if (this.phase !== 'joined' || this.host) return []
     const { host } = this.documentCopy
-    return this.election.hostIsLost ? [host, this.election.heir(this.documentCopy)] : [host]
+    return this.election.isHostLost
+      ? [host, this.election.findSuccessor(this.documentCopy)]
+      : [host]
   }
 
-  private get ownedRoom(): RoomDocument | null {
-    return this.host && !this.host.standsIn && this.document.locked ? this.document : null
+  /** The document, if this page is the owner of a locked room; otherwise null. */
+  private get ownedDocument(): RoomDocument | null {
+    return this.host && !this.host.isInterim && this.document.locked ? this.document : null
   }
 
-  /** The next tick would do this too, but the page may be reloaded before. */
-  rememberLock(): void {
-    this.options.recall.remember(this.ownedRoom)
+  /**
+   * Stores the locked room now. The next tick would do this too, but the page may be reloaded
+   * first.
+   */
+  storeLockedRoom(): void {
+    this.options.recall.storeRoom(this.ownedDocument)
   }
 
   /** Must be called every second. */
   tick(): void {
     const { links, signaling, recall, errors, onChange } = this.options
-    this.desk.tick()
-    this.kept.tick((id) => links.has(id))
-    this.pass.tick(this.document.host)
-    recall.tick(this.ownedRoom)
-    links.want(recall.called)
+    this.rendezvous.tick()
+    this.lockGuard.tick((id) => links.has(id))
+    this.recallPass.tick(this.document.host)
+    recall.tick(this.ownedDocument)
+    links.dialMissing(recall.tabsToRecall)
     for (const id of this.election.tick()) links.ban(id, 'it has tried to speak for the host')
     if (this.phase !== 'joined') return
-    links.closeStrangers((id) => this.document.tabs[id] !== undefined)
-    if (!signaling.isWorn && errors.delete('worn')) onChange()
-    if (!this.host) return this.followHost()
+    links.closeNonMembers((id) => this.document.tabs[id] !== undefined)
+    if (!signaling.isNearConnectionLimit && errors.delete('connectionLimit')) onChange()
+    if (!this.host) return this.advanceElection()
     this.host.tick()
-    if (!signaling.isWorn) return
+    if (signaling.isNearConnectionLimit) this.resignAtConnectionLimit(this.host)
+  }
+
+  /** Hands the role to another tab, because a host needs a connection for every newcomer. */
+  private resignAtConnectionLimit(host: Host): void {
+    const { links, errors, onChange } = this.options
     errors.set(
-      'worn',
+      'connectionLimit',
       'This tab has nearly as many connections in memory as browsers allow: reload it when it suits you.',
     )
-    const next = Object.keys(this.document.tabs).find((id) => links.has(id))
-    if (next) this.host.handOver(next)
+    const successorId = Object.keys(this.document.tabs).find((id) => links.has(id))
+    if (successorId) host.handOver(successorId)
     else onChange()
   }
 
   leave(): void {
     const { links, onChange } = this.options
-    for (const session of links.open) session.send({ type: 'bye' })
+    for (const session of links.openSessions) session.send({ type: 'bye' })
     this.leaveHost('left')
     links.end()
     onChange()
@@ -183,56 +198,57 @@ export class Membership {
 
   // --- joining ---
 
-  /** Called when this page holds the rendezvous id, where newcomers ask. */
-  private onDesk(): void {
-    const { self, called, errors, onChange } = this.options
-    errors.delete('desk')
+  /**
+   * Founds the room if this page is still joining: the rendezvous id was free, so nobody is there.
+   */
+  private onRendezvousHeld(): void {
+    const { selfId, formerName, errors, onChange } = this.options
+    errors.delete('join')
     if (this.phase === 'joining')
-      this.beHost(founded(self, { ...this.tab, name: this.tab.name || called }, null))
+      this.becomeHost(
+        createRoomDocument(selfId, { ...this.ownTab, name: this.ownTab.name || formerName }, null),
+      )
     else onChange()
   }
 
   /** Reports why this tab cannot join, unless it has joined in another way in the meantime. */
-  private onClosedDoor(sentence: string): void {
+  private onJoinFailure(message: string): void {
     const { errors, onChange } = this.options
-    if (this.phase !== 'joining' && (!this.host || this.desk.held)) return
-    errors.set('desk', sentence)
+    if (this.phase !== 'joining' && (!this.host || this.rendezvous.isHeld)) return
+    errors.set('join', message)
     onChange()
   }
 
-  /** Asks the tab at the other end to become its host. */
-  private joinThrough(session: PeerSession | undefined): void {
-    this.joinedThrough = session
+  /** Asks the tab at the other end to admit this page. The fields are explained in messages.ts. */
+  private sendJoinRequest(session: PeerSession | undefined): void {
+    this.joinSession = session
     if (!session) return
-    this.election.excused.add(session.peer)
+    this.election.exemptFromSuspicion.add(session.peer)
     const { term, claim, locked } = this.document
     session.send({
       type: 'join',
-      tab: this.tab,
+      tab: this.ownTab,
       report: this.report,
       term,
-      tabs: this.host?.present ?? 1,
-      claim: this.host ? null : this.options.claim.spend(claim),
-      former: this.former,
-      called: this.options.called,
+      tabs: this.host?.connectedTabCount ?? 1,
+      claim: this.host ? null : this.options.claim.revealSecret(claim),
+      former: this.formerSecret,
+      called: this.options.formerName,
       lockedBy: this.host && locked ? claim : undefined,
-      run: this.host?.activeRun,
+      run: this.host?.activeRunId,
     })
   }
 
-  /**
-   * Leaves the current host, and joins another one or looks for one. Keeps only what this page says
-   * about itself.
-   */
-  private async goTo(host: PeerId | null): Promise<void> {
+  /** Leaves the current host, and joins the given one. With null, it looks for the room anew. */
+  private async switchHost(host: PeerId | null): Promise<void> {
     this.leaveHost('joining')
     this.options.onChange()
-    if (host) await this.desk.askAt(host)
+    if (host) await this.rendezvous.requestJoin(host)
     // The tab that was asked may have named another host, which is being asked now.
-    if (this.phase === 'joining' && !this.desk.asked) this.desk.seek()
+    if (this.phase === 'joining' && !this.rendezvous.askedSession) this.rendezvous.acquire()
   }
 
-  private become(
+  private setState(
     phase: Membership['phase'],
     document: RoomDocument,
     host: Host | null = null,
@@ -244,194 +260,213 @@ export class Membership {
   }
 
   private leaveHost(phase: 'joining' | 'left'): void {
-    const { self } = this.options
-    this.become(phase, alone(self, this.tab))
-    this.election.onHost(null, self)
-    this.desk.release()
-    this.desk.settle()
+    const { selfId } = this.options
+    this.setState(phase, createSoloDocument(selfId, this.ownTab))
+    this.election.onHostConfirmed(null, selfId)
+    this.rendezvous.release()
+    this.rendezvous.settle()
   }
 
-  /** Called when two rooms with the same name have met. This one joins the other's host. */
-  private moveTo(host: PeerId): void {
-    for (const session of this.options.links.open)
+  /** Merges this room into another one with the same name: redirects all tabs, and follows them. */
+  private mergeInto(host: PeerId): void {
+    for (const session of this.options.links.openSessions)
       if (this.document.tabs[session.peer]) session.send({ type: 'moved', to: host })
-    void this.goTo(host)
+    void this.switchHost(host)
   }
 
-  /** Called when this page has lost the room. It closes all channels and joins as a newcomer. */
-  private comeAnew(reason: string): void {
+  /**
+   * Closes all channels and joins as a newcomer, after this page has lost its place in the room.
+   */
+  private rejoin(reason: string): void {
     this.options.errors.set('removed', reason)
     this.options.links.closeAll()
-    void this.goTo(null)
+    void this.switchHost(null)
   }
 
-  // --- with a host ---
+  // --- following a host, and becoming host ---
 
-  /** Accepts the document of another host. */
-  private follow(heard: RoomDocument, from: PeerId): void {
-    const { self, links, claim, errors, onChange } = this.options
-    if (!heard.tabs[self])
-      return this.comeAnew('The host has dropped this tab from the room. Joining again.')
-    const document = this.kept.believe(heard, from)
-    this.pass.onDocument(heard, from)
-    const before = this.phase === 'joined' ? this.document.host : null
-    errors.delete('desk')
+  /** Adopts a document that a host has sent, or with which this page has handed over its role. */
+  private adoptDocument(receivedDocument: RoomDocument, senderId: PeerId): void {
+    const { selfId, links, claim, errors, onChange } = this.options
+    if (!receivedDocument.tabs[selfId])
+      return this.rejoin('The host has dropped this tab from the room. Joining again.')
+    const document = this.lockGuard.enforce(receivedDocument, senderId)
+    this.recallPass.onDocument(receivedDocument, senderId)
+    const previousHostId = this.phase === 'joined' ? this.document.host : null
+    errors.delete('join')
     errors.delete('removed')
-    this.desk.settle()
-    this.election.onHost(before, document.host)
-    this.former = null
-    if (document.host === self) return this.beHost(document)
-    this.become('joined', document)
-    this.desk.release()
-    const through = links.get(document.host)
+    this.rendezvous.settle()
+    this.election.onHostConfirmed(previousHostId, document.host)
+    this.formerSecret = null
+    if (document.host === selfId) return this.becomeHost(document)
+    this.setState('joined', document)
+    this.rendezvous.release()
+    const hostSession = links.get(document.host)
     // A page that has just learned of another host must join there. A page that was host before its
     // reload must claim the role.
-    if (this.joinedThrough !== through || claim.canSpend(document.claim)) this.joinThrough(through)
+    if (this.joinSession !== hostSession || claim.canReveal(document.claim))
+      this.sendJoinRequest(hostSession)
     onChange()
   }
 
-  private beHost(found: RoomDocument): void {
-    const { self, links, claim, maxTabs, onChange, onLoss } = this.options
-    // What this page has said last may not have reached the former host.
-    const document = withTab(found, self, this.tab)
-    const { reports, unreachable } = this.election
-    this.election.onHost(null, self)
-    const host = new Host(document, new Map([...reports, [self, this.report]]), unreachable, {
-      self,
-      links,
-      claim,
-      maxTabs,
-      onChange,
-      onLoss,
-      passOf: (id) => this.options.recall.passOf(id),
-      onHandOver: (document) => this.follow(document, self),
-      findActiveRun: (plan) => this.findActiveRun(plan),
-      onGiveWay: (host) => this.moveTo(host),
-    })
+  private becomeHost(inheritedDocument: RoomDocument): void {
+    const { selfId, links, claim, maxTabs, onChange, onTabLost } = this.options
+    // This page's latest changes to its own entry may not have reached the former host.
+    const document = withTab(inheritedDocument, selfId, this.ownTab)
+    const { followerReports, unreachableIds } = this.election
+    this.election.onHostConfirmed(null, selfId)
+    const host = new Host(
+      document,
+      new Map([...followerReports, [selfId, this.report]]),
+      unreachableIds,
+      {
+        selfId,
+        links,
+        claim,
+        maxTabs,
+        onChange,
+        onTabLost,
+        derivePass: (id) => this.options.recall.derivePass(id),
+        onHandOver: (document) => this.adoptDocument(document, selfId),
+        findActiveRun: (plan) => this.findActiveRun(plan),
+        onMergeInto: (host) => this.mergeInto(host),
+      },
+    )
     this.hasHosted = true
-    if (!host.standsIn) this.kept.forget()
-    this.become('joined', document, host)
-    this.desk.seek()
+    if (!host.isInterim) this.lockGuard.forgetOwner()
+    this.setState('joined', document, host)
+    this.rendezvous.acquire()
     onChange()
   }
 
-  private followHost(): void {
-    const step = this.election.next(this.documentCopy)
+  private advanceElection(): void {
+    const step = this.election.decideNextStep(this.documentCopy)
     if (step === 'take over') this.takeOver()
-    else if (step === 'come anew') this.comeAnew('The host cannot be reached. Joining again.')
-    else if (typeof step === 'object') this.joinThrough(this.options.links.get(step.follow))
+    else if (step === 'rejoin') this.rejoin('The host cannot be reached. Joining again.')
+    else if (typeof step === 'object') this.sendJoinRequest(this.options.links.get(step.follow))
   }
 
   private takeOver(): void {
     const { host, tabs } = this.documentCopy
-    const reason = `${tabs[host].name} is gone: ${this.election.hostHasLeft ? 'it left the room' : 'its connection is lost'}.`
-    this.election.onHost(host, this.options.self)
-    this.options.onLoss(host, reason)
-    this.beHost(withoutTab(withHost(this.documentCopy, this.options.self), host))
+    const cause = this.election.hasHostLeft ? 'it left the room' : 'its connection is lost'
+    const reason = `${tabs[host].name} is gone: ${cause}.`
+    this.election.onHostConfirmed(host, this.options.selfId)
+    this.options.onTabLost(host, reason)
+    this.becomeHost(withoutTab(withHost(this.documentCopy, this.options.selfId), host))
   }
 
-  // --- what the others do ---
+  // --- events of the channels ---
 
-  onUp(session: PeerSession): void {
+  onChannelOpen(session: PeerSession): void {
     const { peer } = session
-    this.election.onUp(peer)
-    this.desk.onUp(session)
+    this.election.markReachable(peer)
+    this.rendezvous.onChannelOpen(session)
     if (this.phase !== 'joined' || this.host) return
     if (peer === this.documentCopy.host) {
-      this.election.onHost(peer, peer)
-      this.joinThrough(session)
-    } else if (this.election.hostIsLost) this.followHost()
+      this.election.onHostConfirmed(peer, peer)
+      this.sendJoinRequest(session)
+    } else if (this.election.isHostLost) this.advanceElection()
   }
 
-  onDown(session: PeerSession, reason: string): void {
+  onChannelLost(session: PeerSession, reason: string): void {
     const { peer } = session
-    this.desk.onDown(session, reason)
+    this.rendezvous.onChannelLost(session, reason)
     if (this.phase !== 'joined' || !this.document.tabs[peer] || this.options.links.has(peer)) return
-    this.election.onDown(peer)
-    this.host?.onAway(peer)
+    this.election.markUnreachable(peer)
+    this.host?.markAway(peer)
   }
 
   onMessage(session: PeerSession, message: RoomMessage): void {
     const { peer } = session
-    if (message.type === 'bye') this.onBye(peer)
-    else if (message.type === 'join') this.onJoin(session, message)
+    if (message.type === 'bye') this.onGoodbye(peer)
+    else if (message.type === 'join') this.onJoinRequest(session, message)
     else if (message.type === 'recall') this.onRecall(session, message.proof)
     else if (message.type === 'recalled') this.onRecalled(peer)
-    else if (this.isHost(session)) this.obey(session, message)
-    else if (this.phase !== 'joined') return
-    else if (message.type === 'tab' || (this.hasHosted && message.type === 'app')) {
-      // A tab that is not in this host's room may have been in it until now.
+    else if (this.isFromHost(session)) this.onHostMessage(session, message)
+    else if (this.phase === 'joined') this.onMemberMessage(peer, message)
+  }
+
+  /** Handles a message from a tab that is not this page's host. */
+  private onMemberMessage(peer: PeerId, message: RoomMessage): void {
+    if (message.type === 'tab' || (this.hasHosted && message.type === 'app')) {
+      // This is no violation: the sender may not know yet that the host or the members have
+      // changed.
       if (!this.host?.document.tabs[peer]) return
-      if (message.type === 'tab') this.host.update(peer, message.tab, message.report)
+      if (message.type === 'tab') this.host.updateTab(peer, message.tab, message.report)
       else this.options.onMessage(peer, message.body)
-    } else this.election.suspect(peer)
+    } else this.election.addSuspect(peer)
   }
 
   /**
-   * Returns whether this page obeys messages from this channel. If its host is lost, it obeys the
-   * tab that it has asked instead.
+   * Returns whether this page accepts a host's messages from this session. While it joins, or its
+   * host is lost, it accepts them from the tab that it has asked to admit it.
    */
-  private isHost(session: PeerSession): boolean {
-    if (session === this.desk.asked) return !(this.host && this.hasRecalled)
+  private isFromHost(session: PeerSession): boolean {
+    if (session === this.rendezvous.askedSession) return !(this.host && this.hasRecalled)
     if (this.phase !== 'joined' || this.host) return false
     return (
       session.peer === this.documentCopy.host ||
-      (this.election.hostIsLost && session === this.joinedThrough)
+      (this.election.isHostLost && session === this.joinSession)
     )
   }
 
-  private obey(session: PeerSession, message: RoomMessage): void {
-    const follows = this.phase === 'joined' && !this.host
+  private onHostMessage(session: PeerSession, message: RoomMessage): void {
+    const isFollower = this.phase === 'joined' && !this.host
     switch (message.type) {
       case 'document':
-        if (message.pass) this.pass.offer(message.pass, session.peer)
-        if (session === this.desk.asked || !isNewer(this.documentCopy, message.document))
-          this.follow(message.document, session.peer)
+        if (message.pass) this.recallPass.offer(message.pass, session.peer)
+        if (
+          session === this.rendezvous.askedSession ||
+          !isNewerDocument(this.documentCopy, message.document)
+        )
+          this.adoptDocument(message.document, session.peer)
         break
       case 'changes': {
         // These come from a new host whose document arrived too early and was ignored. It sends the
         // document again when this page joins.
-        if (!follows || session.peer !== this.documentCopy.host) break
-        const document = withChanges(this.documentCopy, message.changes)
-        if (document) this.follow(document, session.peer)
-        else this.comeAnew('The host has said something that makes no sense. Joining again.')
+        if (!isFollower || session.peer !== this.documentCopy.host) break
+        const document = applyDocumentDiff(this.documentCopy, message.changes)
+        if (document) this.adoptDocument(document, session.peer)
+        else this.rejoin('The host has said something that makes no sense. Joining again.')
         break
       }
       case 'removed':
         this.onRemoved(message)
         break
       case 'moved':
-        if (message.to === this.options.self) break
-        if (this.host) this.moveTo(message.to)
-        else void this.goTo(message.to)
+        if (message.to === this.options.selfId) break
+        if (this.host) this.mergeInto(message.to)
+        else void this.switchHost(message.to)
         break
       case 'apart':
         if (!this.host) break
-        this.desk.postpone()
-        this.onClosedDoor(STAYS_APART)
+        this.rendezvous.postpone()
+        this.onJoinFailure(ROOMS_STAY_APART_MESSAGE)
         break
       case 'app':
-        if (follows) this.options.onMessage(session.peer, message.body)
+        if (isFollower) this.options.onMessage(session.peer, message.body)
         break
     }
   }
 
-  private onJoin(session: PeerSession, message: Extract<RoomMessage, { type: 'join' }>): void {
+  private onJoinRequest(
+    session: PeerSession,
+    message: Extract<RoomMessage, { type: 'join' }>,
+  ): void {
     const { host, tabs, term } = this.document
-    if (session === this.desk.asked) this.desk.settle()
+    if (session === this.rendezvous.askedSession) this.rendezvous.settle()
     if (this.host) {
-      this.options.recall.onJoin(session.peer)
+      this.options.recall.markReturned(session.peer)
       return this.host.admit(session, message)
     }
-    // Only a host can decide which room gives way. The visitor will ask again.
+    // Only a host can decide how two rooms merge. The other room's host will ask again.
     if (message.run !== undefined) return session.send({ type: 'apart' })
     if (this.phase !== 'joined') {
-      // This page has just given up its room. A newcomer that was on its way here comes along.
-      const { asked } = this.desk
+      // This page has just given up its room, so it redirects a newcomer to the host that it asks.
+      const { askedSession } = this.rendezvous
       const isNewcomer = message.tabs === 1 && message.lockedBy === undefined
-      return asked?.isOpen && isNewcomer
-        ? session.send({ type: 'moved', to: asked.peer })
-        : undefined
+      if (askedSession?.isOpen && isNewcomer) session.send({ type: 'moved', to: askedSession.peer })
+      return
     }
     if (!tabs[session.peer]) return session.send({ type: 'moved', to: host })
     this.election.addFollower(session.peer, message.report)
@@ -439,64 +474,66 @@ export class Membership {
     if (message.term < term) session.send({ type: 'document', document: this.document })
   }
 
+  /** Leaves the interim host for the room's owner, once the owner has called often enough. */
   private onRecall(session: PeerSession, proof: string): void {
-    if (!this.pass.heeds(proof, session.peer, this.document.host)) return
-    this.kept.forget()
+    if (!this.recallPass.acceptRecall(proof, session.peer, this.document.host)) return
+    this.lockGuard.forgetOwner()
     session.send({ type: 'recalled' })
-    if (this.host) this.moveTo(session.peer)
-    else void this.goTo(session.peer)
+    if (this.host) this.mergeInto(session.peer)
+    else void this.switchHost(session.peer)
   }
 
   /**
-   * Becomes host of the room that this tab owned before its reload, unless it has been handed back.
+   * Handles a tab's consent to a recall: becomes host of the room that this tab owned before its
+   * reload, unless the room has been handed back meanwhile.
    */
   private onRecalled(peer: PeerId): void {
-    const { self, recall } = this.options
-    const { before } = recall
-    if (!before || !recall.called.includes(peer)) return
+    const { selfId, recall } = this.options
+    const { formerDocument } = recall
+    if (!formerDocument || !recall.tabsToRecall.includes(peer)) return
     this.hasRecalled = true
     if (this.host && this.document.term > 0) return
-    const room = withTab(
-      withoutTab(before, before.host),
-      self,
-      this.tab,
-      before.tabs[before.host].name,
+    const restoredDocument = withTab(
+      withoutTab(formerDocument, formerDocument.host),
+      selfId,
+      this.ownTab,
+      formerDocument.tabs[formerDocument.host].name,
     )
-    this.desk.settle()
-    this.beHost({
-      ...withHost(room, self),
-      plan: this.kept.keepPlan(before.plan, this.document.plan),
+    this.rendezvous.settle()
+    this.becomeHost({
+      ...withHost(restoredDocument, selfId),
+      plan: this.lockGuard.filterPlan(formerDocument.plan, this.document.plan),
     })
   }
 
-  private onRemoved({ reason, final }: Extract<RoomMessage, { type: 'removed' }>): void {
+  private onRemoved({ reason, final: isFinal }: Extract<RoomMessage, { type: 'removed' }>): void {
     const { errors } = this.options
-    if (final) {
+    if (isFinal) {
       errors.clear()
-      errors.set('dismissed', DISMISSED)
+      errors.set('dismissed', DISMISSED_MESSAGE)
       this.leave()
-    } else if (this.phase === 'joined') this.comeAnew(reason)
+    } else if (this.phase === 'joined') this.rejoin(reason)
     else {
-      this.desk.settle()
-      this.onClosedDoor(`The host of this room lets nobody in: ${reason}`)
+      this.rendezvous.settle()
+      this.onJoinFailure(`The host of this room lets nobody in: ${reason}`)
     }
   }
 
-  private onBye(peer: PeerId): void {
+  private onGoodbye(peer: PeerId): void {
     this.options.links.close(peer)
     const tab = this.document.tabs[peer]
     if (this.phase !== 'joined' || !tab) return
-    if (this.host) this.host.remove(peer, `${tab.name} is gone: it left the room.`)
+    if (this.host) this.host.removeTab(peer, `${tab.name} is gone: it left the room.`)
     else if (peer === this.documentCopy.host) {
-      // Its id is free on the signaling server now, and anybody could take it.
-      this.options.links.shut(peer)
-      this.election.onGoodbye()
-      this.followHost()
+      // The host's id is free on the signaling server now, and anybody could take it.
+      this.options.links.block(peer)
+      this.election.onHostGoodbye()
+      this.advanceElection()
       this.options.onChange()
-    } else this.election.onDown(peer)
+    } else this.election.markUnreachable(peer)
   }
 }
 
 /** Returns the document for a page that is in no room. */
-const alone = (self: PeerId, tab: RoomTab) =>
-  founded(self, { ...tab, name: tab.name || 'This tab' }, null)
+const createSoloDocument = (selfId: PeerId, tab: RoomTab) =>
+  createRoomDocument(selfId, { ...tab, name: tab.name || 'This tab' }, null)

@@ -1,10 +1,16 @@
 /*
- * Everything that tabs say to each other about their room. What arrives is checked here first,
- * because anybody may send anything.
+ * The control messages that tabs exchange about their room, and their JSON encoding. Everything
+ * that arrives is validated here first, because anybody may send anything. All keys are wire names.
  */
 
 import { z } from 'zod'
-import { changesSchema, documentSchema, MAX_NAME_LENGTH, peerId, tabSchema } from './document.ts'
+import {
+  documentDiffSchema,
+  documentSchema,
+  MAX_NAME_LENGTH,
+  peerIdSchema,
+  tabSchema,
+} from './document.ts'
 
 /** Must be increased whenever two versions would misunderstand each other. */
 export const ROOM_PROTOCOL = 29
@@ -13,15 +19,15 @@ export const MAX_MESSAGE_TEXT_BYTES = 512 * 1024
 /** Largest size of a message from a peer that has not yet proved that it knows the secret. */
 export const MAX_HELLO_BYTES = 1024
 
-const mac = z.string().regex(/^[0-9a-f]{64}$/)
-const sentence = z.string().max(300)
+const macSchema = z.string().regex(/^[0-9a-f]{64}$/)
+const reasonSchema = z.string().max(300)
 
 /*
  * Pages of other versions may be in the room as long as they have the same protocol. So fields that
  * a page does not know are ignored, and so are messages of kinds that it does not know. Wrong
  * values of known fields are refused.
  */
-const roomMessage = z.discriminatedUnion('type', [
+const roomMessageSchema = z.discriminatedUnion('type', [
   /**
    * Sent by both sides as soon as a channel opens. Nothing else is read before a valid proof. Every
    * version must keep these four fields and add none: tabs with protocol 10 or earlier reject any
@@ -30,22 +36,25 @@ const roomMessage = z.discriminatedUnion('type', [
   z.strictObject({
     type: z.literal('hello'),
     protocol: z.int(),
-    id: peerId,
+    id: peerIdSchema,
     nonce: z.string().regex(/^[0-9a-f]{32}$/),
   }),
   /**
-   * `bound` also covers the certificates of the channel, so that nobody can sit between the two
-   * tabs.
+   * Proves knowledge of the room's secret. `bound` is a MAC that also covers the channel's
+   * certificates (channel binding), which rules out a man in the middle.
    */
-  z.strictObject({ type: z.literal('proof'), mac, bound: mac }),
+  z.strictObject({ type: z.literal('proof'), mac: macSchema, bound: macSchema }),
 
   // From a tab to its host.
   /**
-   * Asks to become one of the host's tabs. `term` is that of the document that the tab knows, and
-   * `tabs` the number of tabs that it brings along, including itself. `claim` is the secret of a
-   * former host. `former` is the secret behind the id that the tab had before its page was lost,
-   * and `called` its name then, or empty. A host whose own room is locked names the claim in its
-   * document as `lockedBy`, and one whose room has a run under way names its id as `run`.
+   * Asks the host for admission.
+   * - `term`: the election term of the sender's document.
+   * - `tabs`: the number of tabs that the sender brings along, including itself.
+   * - `claim`: the secret with which a reloaded host gets its role back (lock.ts).
+   * - `former`: the secret behind the id that the tab had before its reload.
+   * - `called`: the name that it had then, or empty.
+   * - `lockedBy`: from the host of another, locked room: the claim in its document.
+   * - `run`: from the host of another room: the id of its run under way.
    */
   z.object({
     type: z.literal('join'),
@@ -60,43 +69,42 @@ const roomMessage = z.discriminatedUnion('type', [
     run: z.string().max(64).optional(),
   }),
   /**
-   * What the tab says about itself now. All tabs receive `tab`, but only the host receives
-   * `report`.
+   * Updates the sender's own entry. All tabs receive `tab`, but only the host receives `report`.
    */
   z.object({ type: z.literal('tab'), tab: tabSchema, report: z.unknown() }),
 
   // From the host.
   /**
-   * `pass` is for this tab alone: the host will prove to know it if it has to call the tab back
-   * (recall.ts).
+   * The whole document. `pass` is a secret token for the receiver alone, with which the host
+   * authenticates itself if it has to recall the tab (recall.ts).
    */
-  z.object({ type: z.literal('document'), document: documentSchema, pass: mac.optional() }),
-  z.object({ type: z.literal('changes'), changes: changesSchema }),
+  z.object({ type: z.literal('document'), document: documentSchema, pass: macSchema.optional() }),
+  z.object({ type: z.literal('changes'), changes: documentDiffSchema }),
   /** With `final`, the tab may not join again. */
-  z.object({ type: z.literal('removed'), reason: sentence, final: z.boolean() }),
+  z.object({ type: z.literal('removed'), reason: reasonSchema, final: z.boolean() }),
   /** The sender is not, or is no longer, the host of the room. The host is `to`. */
-  z.object({ type: z.literal('moved'), to: peerId }),
+  z.object({ type: z.literal('moved'), to: peerIdSchema }),
   /** To a host with a run: the two rooms cannot merge now (merging.ts). */
   z.object({ type: z.literal('apart') }),
 
   // Between a tab and its host, either way.
-  /** Messages of the layers above, which check `body`. */
+  /** An application message, whose receiver must validate `body`. */
   z.object({ type: z.literal('app'), body: z.unknown() }),
 
   // Between any two.
   /**
-   * The owner of a locked room is back, and its stand-in keeps the role. A tab that comes along
-   * answers `recalled`, and joins it.
+   * The owner of a locked room is back, but the interim host keeps the role. A tab that agrees to
+   * return answers `recalled`, and joins the owner.
    */
-  z.object({ type: z.literal('recall'), proof: mac }),
+  z.object({ type: z.literal('recall'), proof: macSchema }),
   z.object({ type: z.literal('recalled') }),
   z.object({ type: z.literal('bye') }),
 ])
 
-export type RoomMessage = z.output<typeof roomMessage>
+export type RoomMessage = z.output<typeof roomMessageSchema>
 
 /** The fields of a hello that can be read before its version is known. */
-const anyHello = z.looseObject({ type: z.literal('hello'), protocol: z.int() })
+const anyHelloSchema = z.looseObject({ type: z.literal('hello'), protocol: z.int() })
 
 /** Throws RangeError if the message is larger than its receivers accept. */
 export function encodeMessage(message: RoomMessage): ArrayBuffer {
@@ -112,13 +120,14 @@ export function encodeMessage(message: RoomMessage): ArrayBuffer {
  * Returns the message, or null for anything else. Never throws, because peers may send anything.
  */
 export const decodeMessage = (data: ArrayBuffer): RoomMessage | null =>
-  roomMessage.safeParse(jsonOf(data)).data ?? null
+  roomMessageSchema.safeParse(parseJson(data)).data ?? null
 
-/** Whether this is a message of a kind that only other versions know. */
-export const isOfNewKind = (data: ArrayBuffer): boolean => isNewTo(roomMessage, jsonOf(data))
+/** Returns whether this is a control message of a type that only other versions know. */
+export const isUnknownRoomMessage = (data: ArrayBuffer): boolean =>
+  hasUnknownType(roomMessageSchema, parseJson(data))
 
-/** Whether the kind of a message, its `type`, is a name that is not in this list of kinds. */
-export function isNewTo(
+/** Returns whether a message's `type` is a string that this discriminated union does not list. */
+export function hasUnknownType(
   { options }: { options: readonly { shape: { type: z.ZodLiteral<string> } }[] },
   message: unknown,
 ): boolean {
@@ -128,43 +137,40 @@ export function isNewTo(
 }
 
 /**
- * Divides a list into parts that fit into a message each, with room for what is around them. By
- * default, messages are as large as they may be without holding up others for long.
+ * Splits a list into batches that each fit into a message, with room for the envelope. The default
+ * size is as large as it can be without holding up other messages for long.
  */
-export function inParts<T>(
+export function splitIntoMessageBatches<T>(
   items: readonly T[],
-  { maxItems, maxBytes = MAX_MESSAGE_TEXT_BYTES / 4 }: PartLimits,
+  { maxItems, maxBytes = MAX_MESSAGE_TEXT_BYTES / 4 }: BatchLimits,
 ): T[][] {
-  const parts: T[][] = []
-  let bytes = 0
+  const batches: T[][] = []
+  let batchBytes = 0
   for (const item of items) {
-    const more = new TextEncoder().encode(JSON.stringify(item)).length + 1
-    if (
-      parts.length === 0 ||
-      parts[parts.length - 1].length === maxItems ||
-      bytes + more > maxBytes
-    ) {
-      parts.push([])
-      bytes = 0
+    const itemBytes = new TextEncoder().encode(JSON.stringify(item)).length + 1
+    const lastBatch = batches.at(-1)
+    if (!lastBatch || lastBatch.length === maxItems || batchBytes + itemBytes > maxBytes) {
+      batches.push([])
+      batchBytes = 0
     }
-    parts[parts.length - 1].push(item)
-    bytes += more
+    batches[batches.length - 1].push(item)
+    batchBytes += itemBytes
   }
-  return parts
+  return batches
 }
 
-interface PartLimits {
+interface BatchLimits {
   maxItems: number
-  /** size of the items' JSON. A single item may be larger. */
+  /** The size of the items' JSON. A single item may be larger. */
   maxBytes?: number
 }
 
 /** Returns the protocol of a hello of any version; null for anything else. */
-export const protocolOf = (data: ArrayBuffer): number | null =>
-  anyHello.safeParse(jsonOf(data)).data?.protocol ?? null
+export const readHelloProtocol = (data: ArrayBuffer): number | null =>
+  anyHelloSchema.safeParse(parseJson(data)).data?.protocol ?? null
 
-/** Returns undefined if the data is too long or no JSON. */
-function jsonOf(data: ArrayBuffer): unknown {
+/** Returns undefined if the data is too long or is not JSON. */
+function parseJson(data: ArrayBuffer): unknown {
   if (data.byteLength > MAX_MESSAGE_TEXT_BYTES) return
   try {
     return JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(data))

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { z } from 'zod'
 import type { Room } from './room.ts'
-import { RoomWorld, run } from './room-world.fixture.ts'
+import { advanceTime, RoomWorld } from './room-world.fixture.ts'
 
 let world: RoomWorld
 beforeEach(() => {
@@ -17,7 +17,7 @@ async function join(count: number): Promise<Room[]> {
   const rooms: Room[] = []
   for (let i = 0; i < count; i++) {
     rooms.push(world.join())
-    await run(300)
+    await advanceTime(300)
   }
   return rooms
 }
@@ -37,10 +37,10 @@ it('brings values to all others or to one, in order and with their sender, throu
   ada.send('to all')
   ada.send('to Cem', rooms[2].selfId)
   rooms[0].channel('other', z.string()).send('elsewhere')
-  await run(500)
+  await advanceTime(500)
   cem.stop()
   ben.send('later')
-  await run(500)
+  await advanceTime(500)
   const [a, b] = rooms.map(({ selfId }) => selfId)
   expect([ada.heard, ben.heard, cem.heard]).toEqual([
     [['later', b]],
@@ -52,13 +52,13 @@ it('brings values to all others or to one, in order and with their sender, throu
   ])
 })
 
-it('lets only through what a schema or a function takes, and blames no host for the rest', async () => {
+it('delivers only values that pass the schema or function, and does not ban the host for others', async () => {
   const [host, ada, ben] = await join(3)
   const heard: unknown[] = []
   ben.channel('chat', z.string()).listen((text) => heard.push(text))
   ben.channel('chat', (value) => z.number().parse(value) + 1).listen((number) => heard.push(number))
   for (const value of [1, null, 'two']) ada.channel('chat', z.unknown()).send(value)
-  await run(500)
+  await advanceTime(500)
   expect(heard.sort()).toEqual([2, 'two'])
   areAllIn(host, 3)
 })
@@ -70,7 +70,7 @@ it('passes on nothing in the name of another tab', async () => {
     type: 'channels',
     items: [{ name: 'chat', value: 'I am the teacher', from: host.selfId }],
   })
-  await run(500)
+  await advanceTime(500)
   expect(heard).toEqual([])
 })
 
@@ -81,14 +81,14 @@ it('carries 30 values a second from each of 12 tabs without anybody being cut of
   const chats = rooms.map(chatIn)
   for (let i = 0; i < 450; i++) {
     for (const { send } of chats) send(String(i))
-    await run(33)
+    await advanceTime(33)
   }
-  await run(500)
+  await advanceTime(500)
   expect(chats.map(({ heard }) => heard.length)).toEqual(chats.map(() => 11 * 450))
   areAllIn(rooms[0], 12)
 })
 
-it('refuses too much at the sender, and cuts off a changed page that sends it anyway', async () => {
+it('enforces the limits at the sender, and bans a modified page that exceeds them', async () => {
   const [host, ada] = await join(2)
   const { send } = chatIn(ada)
   const long = 'x'.repeat(450_000)
@@ -99,13 +99,13 @@ it('refuses too much at the sender, and cuts off a changed page that sends it an
   expect(() => [1, 2, 3, 4, 5].forEach(() => send(long))).toThrow(
     'chat: a tab may send 250000 bytes a second',
   )
-  await run(500)
+  await advanceTime(500)
   areAllIn(host, 2)
   for (let i = 0; i < 6; i++)
     ada.send(host.selfId, {
       type: 'channels',
       items: [{ name: 'chat', value: long, from: ada.selfId }],
     })
-  await run(500)
+  await advanceTime(500)
   areAllIn(host, 1)
 })

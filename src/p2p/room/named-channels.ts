@@ -1,7 +1,7 @@
 /*
- * Adds kinds of messages without changing the room, for the layers above and for programs that use
- * the library. Each kind has a name and a schema. Everything goes through the host, which also
- * passes on the kinds that it does not know.
+ * Named channels add kinds of messages without changing the room's protocol, for other parts of the
+ * lab and for programs that use the library. Each channel has a name and a schema. Everything is
+ * relayed by the host, also for channels that it does not know.
  *
  *     const chat = room.channel('chat', z.string().max(200))
  *     chat.listen((text, from) => console.log(from, text))
@@ -10,27 +10,40 @@
 
 import { z } from 'zod'
 import type { PeerId } from '../wire/types.ts'
-import { peerId } from './document.ts'
-import { inParts } from './messages.ts'
-import { Ration } from './ration.ts'
-import type { Room } from './room.ts'
+import { peerIdSchema } from './document.ts'
+import { splitIntoMessageBatches } from './messages.ts'
+import { RateLimiter } from './rate-limiter.ts'
+import type { RoomState } from './room-state.ts'
+
+/** The part of `Room` through which named channels send and receive. */
+interface RoomMessaging {
+  readonly selfId: PeerId
+  readonly isHost: boolean
+  getState(): RoomState
+  send(to: PeerId, body: unknown): void
+  onMessage(handler: (from: PeerId, body: unknown) => void): void
+  onLoss(handler: (id: PeerId) => void): void
+  banPeer(peer: PeerId, violation: string): void
+}
 
 /** The part of standardschema.dev that is needed. Schemas of zod, Valibot and ArkType have it. */
 interface StandardSchema<Value> {
-  '~standard': { validate(value: unknown): Checked<Value> | Promise<Checked<Value>> }
+  '~standard': {
+    validate(value: unknown): ValidationResult<Value> | Promise<ValidationResult<Value>>
+  }
 }
-type Checked<Value> =
+type ValidationResult<Value> =
   | { value: Value; issues?: undefined }
   | { issues: readonly { message: string }[] }
 
-/** Checks what arrives. A function returns the value, or throws. */
+/** Validates incoming values. A plain function returns the value, or throws. */
 export type Schema<Value> = StandardSchema<Value> | ((value: unknown) => Value)
 
 /**
- * Asked on the host before a value is passed on. If it says no or throws, the sender is
+ * Runs on the host before a value is relayed. If it resolves with false or rejects, the sender is
  * disconnected.
  */
-export type Admit<Value> = (value: Value) => Promise<boolean>
+export type RelayCheck<Value> = (value: Value) => Promise<boolean>
 
 export interface Channel<Value> {
   /**
@@ -39,73 +52,79 @@ export interface Channel<Value> {
    * @throws RangeError if it is too large, or if this tab has sent too much
    */
   send(value: Value, to?: PeerId): void
-  /** Returns a function that stops it. What does not fit the schema never arrives. */
+  /** Returns a function that removes the listener. Values that fail the schema are dropped. */
   listen(listener: (value: Value, from: PeerId) => void): () => void
 }
 
-/** As JSON. With what is around it, this fits into a message. */
-export const MAX_CHANNEL_BYTES = 480_000
-/** For all channels of a tab together. */
-const BYTES = { perSecond: 250_000, atOnce: 2_000_000 }
-/** The least that a value counts, because each is work for every tab. */
-const MIN_BYTES = 2_500
+/** The largest size of a value's JSON. With its envelope, this fits into a control message. */
+export const MAX_CHANNEL_VALUE_BYTES = 480_000
+/** The rate limit in bytes, for all channels of a tab together. */
+const BYTE_LIMITS = { perSecond: 250_000, burst: 2_000_000 }
+/** A smaller value still counts this much against the limit, because each is work for every tab. */
+const MIN_CHARGED_BYTES = 2_500
 /**
- * Values are gathered for this long, so that the host does not flood the others when many tabs
- * send.
+ * Values are batched for this long, so that the host does not flood the others when many tabs send.
  */
-const GATHER_MS = 60
+const BATCH_DELAY_MS = 60
+const MAX_ITEMS_PER_MESSAGE = 1_000
 
-const NAME = /^[\w.:-]{1,40}$/
-const item = z.object({
-  name: z.string().regex(NAME),
+const CHANNEL_NAME_PATTERN = /^[\w.:-]{1,40}$/
+const itemSchema = z.object({
+  name: z.string().regex(CHANNEL_NAME_PATTERN),
   value: z.unknown(),
-  from: peerId,
-  to: peerId.optional(),
+  from: peerIdSchema,
+  to: peerIdSchema.optional(),
 })
-const message = z.object({ type: z.literal('channels'), items: z.array(item).max(1_000) })
-type Item = z.output<typeof item>
+const messageSchema = z.object({
+  type: z.literal('channels'),
+  items: z.array(itemSchema).max(MAX_ITEMS_PER_MESSAGE),
+})
+type ChannelItem = z.output<typeof itemSchema>
 
-const bytesOf = (value: unknown) =>
-  Math.max(MIN_BYTES, new TextEncoder().encode(JSON.stringify(value)).length)
+const countChargedBytes = (value: unknown) =>
+  Math.max(MIN_CHARGED_BYTES, new TextEncoder().encode(JSON.stringify(value)).length)
 
 export class NamedChannels {
-  private readonly listeners = new Set<(item: Item) => void>()
-  private waiting: Item[] = []
-  private readonly own = new Ration(BYTES)
+  private readonly listeners = new Set<(item: ChannelItem) => void>()
+  private outbox: ChannelItem[] = []
+  private readonly ownRateLimiter = new RateLimiter(BYTE_LIMITS)
   /**
-   * On the host. Tabs get twice their ration, because what a slow link has held up arrives at once.
+   * The host's rate limiter for each tab. It allows twice the sender's limit, because what a slow
+   * link has held up arrives at once.
    */
-  private readonly rations = new Map<PeerId, Ration>()
-  /** On the host, for the channels that have an `Admit`. */
-  private readonly guards = new Map<string, (item: Item) => void>()
+  private readonly rateLimiters = new Map<PeerId, RateLimiter>()
+  /** The host's checks by channel name, for the channels that were opened with a `RelayCheck`. */
+  private readonly relayChecks = new Map<string, (item: ChannelItem) => void>()
 
-  constructor(private readonly room: Room) {
+  constructor(private readonly room: RoomMessaging) {
     room.onMessage((from, body) => this.receive(from, body))
-    room.onLoss((id) => this.rations.delete(id))
+    room.onLoss((id) => this.rateLimiters.delete(id))
   }
 
-  /** @throws RangeError for a wrong name */
-  open<Value>(name: string, schema: Schema<Value>, admit?: Admit<Value>): Channel<Value> {
-    if (typeof name !== 'string' || !NAME.test(name))
+  /** @throws RangeError for an invalid name */
+  open<Value>(name: string, schema: Schema<Value>, mayRelay?: RelayCheck<Value>): Channel<Value> {
+    if (typeof name !== 'string' || !CHANNEL_NAME_PATTERN.test(name))
       throw new RangeError(
         `name: got ${JSON.stringify(name)?.slice(0, 60)}; allowed: up to 40 letters, digits and . : - _`,
       )
-    if (admit) this.guard(name, schema, admit)
+    if (mayRelay) this.addRelayCheck(name, schema, mayRelay)
     return {
       send: (value, to) => {
-        const bytes = bytesOf(value)
-        if (bytes > MAX_CHANNEL_BYTES)
-          throw new RangeError(`value: got ${bytes} bytes of JSON; allowed: ${MAX_CHANNEL_BYTES}`)
-        if (to !== undefined && !peerId.safeParse(to).success)
+        const bytes = countChargedBytes(value)
+        if (bytes > MAX_CHANNEL_VALUE_BYTES)
+          throw new RangeError(
+            `value: got ${bytes} bytes of JSON; allowed: ${MAX_CHANNEL_VALUE_BYTES}`,
+          )
+        if (to !== undefined && !peerIdSchema.safeParse(to).success)
           throw new RangeError(
             `to: got ${JSON.stringify(to)?.slice(0, 60)}; allowed: the id of a tab`,
           )
-        if (!this.own.take(bytes))
+        if (!this.ownRateLimiter.tryTake(bytes))
           throw new RangeError(
-            `${name}: a tab may send ${BYTES.perSecond} bytes a second, and ${BYTES.perSecond / MIN_BYTES} values; wait a moment`,
+            `${name}: a tab may send ${BYTE_LIMITS.perSecond} bytes a second, and ${BYTE_LIMITS.perSecond / MIN_CHARGED_BYTES} values; wait a moment`,
           )
-        // A copy, because the caller may change the value before it is sent.
-        this.pass({
+        // The value is copied, because the caller may change it before it is sent.
+        this.enqueue({
           name,
           value: JSON.parse(JSON.stringify(value ?? null)),
           from: this.room.selfId,
@@ -113,20 +132,20 @@ export class NamedChannels {
         })
       },
       listen: (listener) => {
-        // Schemas may take their time, and the order must stay.
-        let last = Promise.resolve()
-        const take = (item: Item) => {
+        // Validation may be asynchronous, so the values are chained to keep their order.
+        let previousItemDone = Promise.resolve()
+        const onItem = (item: ChannelItem) => {
           if (item.name !== name) return
-          const checking = checked(schema, item.value)
-          const before = last
-          last = Promise.all([checking, before]).then(([result]) => {
-            // What the listener throws is its own bug, and must not end the channel.
+          const validation = validate(schema, item.value)
+          previousItemDone = Promise.all([validation, previousItemDone]).then(([result]) => {
+            // The listener runs outside of the chain, so that an exception in it does not end the
+            // channel.
             if (!result.issues)
-              queueMicrotask(() => this.listeners.has(take) && listener(result.value, item.from))
+              queueMicrotask(() => this.listeners.has(onItem) && listener(result.value, item.from))
           })
         }
-        this.listeners.add(take)
-        return () => void this.listeners.delete(take)
+        this.listeners.add(onItem)
+        return () => void this.listeners.delete(onItem)
       },
     }
   }
@@ -134,70 +153,80 @@ export class NamedChannels {
   private receive(sender: PeerId, body: unknown): void {
     if ((body as { type?: unknown } | null)?.type !== 'channels') return
     const { room } = this
-    const { data } = message.safeParse(body)
+    const { data } = messageSchema.safeParse(body)
     if (!data) return room.banPeer(sender, 'it sent a message for a channel that makes no sense')
     if (!room.isHost) return data.items.forEach((item) => this.deliver(item))
-    const ration =
-      this.rations.get(sender) ??
-      new Ration({ perSecond: 2 * BYTES.perSecond, atOnce: 2 * BYTES.atOnce })
-    this.rations.set(sender, ration)
-    // A tab that was host a moment ago may still pass on what others have sent.
+    const rateLimiter =
+      this.rateLimiters.get(sender) ??
+      new RateLimiter({ perSecond: 2 * BYTE_LIMITS.perSecond, burst: 2 * BYTE_LIMITS.burst })
+    this.rateLimiters.set(sender, rateLimiter)
+    // Items in the name of other tabs are skipped and not punished, because a tab that was host a
+    // moment ago may still relay them.
     for (const item of data.items.filter(({ from }) => from === sender)) {
-      const bytes = bytesOf(item.value)
-      if (bytes > MAX_CHANNEL_BYTES || !ration.take(bytes))
+      const bytes = countChargedBytes(item.value)
+      if (bytes > MAX_CHANNEL_VALUE_BYTES || !rateLimiter.tryTake(bytes))
         return room.banPeer(sender, 'it sent too much through a channel')
-      const guard = this.guards.get(item.name)
-      if (guard) guard(item)
-      else this.accept(item)
+      const checkAndRelay = this.relayChecks.get(item.name)
+      if (checkAndRelay) checkAndRelay(item)
+      else this.deliverAndRelay(item)
     }
   }
 
-  private guard<Value>(name: string, schema: Schema<Value>, admit: Admit<Value>): void {
-    // One after the other, to keep the order.
-    let last = Promise.resolve()
-    this.guards.set(name, (item) => {
-      last = last.then(async () => {
-        const result = await checked(schema, item.value)
-        if (!result.issues && (await admit(result.value).catch(() => false))) this.accept(item)
+  private addRelayCheck<Value>(
+    name: string,
+    schema: Schema<Value>,
+    mayRelay: RelayCheck<Value>,
+  ): void {
+    // Items are checked one after the other, to keep their order.
+    let previousItemDone = Promise.resolve()
+    this.relayChecks.set(name, (item) => {
+      previousItemDone = previousItemDone.then(async () => {
+        const result = await validate(schema, item.value)
+        if (!result.issues && (await mayRelay(result.value).catch(() => false)))
+          this.deliverAndRelay(item)
         else this.room.banPeer(item.from, `it sent a message for ${name} that makes no sense`)
       })
     })
   }
 
-  private accept(item: Item): void {
+  private deliverAndRelay(item: ChannelItem): void {
     this.deliver(item)
-    this.pass(item)
+    this.enqueue(item)
   }
 
-  private deliver(item: Item): void {
-    if (isFor(item, this.room.selfId)) for (const listener of this.listeners) listener(item)
+  private deliver(item: ChannelItem): void {
+    if (isAddressedTo(item, this.room.selfId)) for (const listener of this.listeners) listener(item)
   }
 
-  private pass(item: Item): void {
-    if (this.waiting.push(item) === 1) setTimeout(() => this.flush(), GATHER_MS)
+  private enqueue(item: ChannelItem): void {
+    if (this.outbox.push(item) === 1) setTimeout(() => this.flush(), BATCH_DELAY_MS)
   }
 
   private flush(): void {
-    const { room, waiting } = this
-    this.waiting = []
+    const { room, outbox } = this
+    this.outbox = []
     const { hostId, tabs } = room.getState()
-    const send = (to: PeerId, all: Item[]) => {
-      for (const items of inParts(all, { maxItems: 1_000 }))
-        room.send(to, { type: 'channels', items } satisfies z.input<typeof message>)
+    const send = (to: PeerId, allItems: ChannelItem[]) => {
+      for (const items of splitIntoMessageBatches(allItems, { maxItems: MAX_ITEMS_PER_MESSAGE }))
+        room.send(to, { type: 'channels', items } satisfies z.input<typeof messageSchema>)
     }
     if (room.isHost)
       for (const { id } of tabs)
         send(
           id,
-          waiting.filter((item) => isFor(item, id)),
+          outbox.filter((item) => isAddressedTo(item, id)),
         )
-    else if (hostId) send(hostId, waiting)
+    else if (hostId) send(hostId, outbox)
   }
 }
 
-const isFor = ({ from, to }: Item, id: PeerId) => id !== from && (to ?? id) === id
+/** Returns whether an item is addressed to this tab. Without `to`, it is for all but its sender. */
+const isAddressedTo = ({ from, to }: ChannelItem, id: PeerId) => id !== from && (to ?? id) === id
 
-async function checked<Value>(schema: Schema<Value>, value: unknown): Promise<Checked<Value>> {
+async function validate<Value>(
+  schema: Schema<Value>,
+  value: unknown,
+): Promise<ValidationResult<Value>> {
   try {
     return '~standard' in schema
       ? await schema['~standard'].validate(value)

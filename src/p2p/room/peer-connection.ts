@@ -1,30 +1,39 @@
-/* One connection of PeerJS, from dialing until it closes or its other side falls silent. */
+/*
+ * Wraps one WebRTC data connection of PeerJS, from dialing until it closes or its peer falls
+ * silent.
+ */
 
 import type { DataConnection } from 'peerjs'
 import type { PeerId } from '../wire/types.ts'
-import { reasons, wayIn } from './reach.ts'
-import type { Certificates, Connection, ConnectionHandlers, Measurement } from './signaling.ts'
+import { readIceRoute, UNREACHABLE_REASONS } from './connectivity.ts'
+import type {
+  Certificates,
+  ChannelMeasurement,
+  Connection,
+  ConnectionHandlers,
+} from './signaling.ts'
 
 /**
- * Browsers themselves check several times in 10 s whether the other one is alive, on a thread that
- * training does not block. So a busy tab is never mistaken for a dead one, and tabs need no
- * heartbeats. When the browser reports that the other one is silent, it gets this much more time.
+ * How long ICE may stay `disconnected` before the connection ends. Browsers check several times in
+ * 10 s whether the other side is alive, on a thread that training does not block. So a busy tab is
+ * never mistaken for a dead one, and tabs need no heartbeats.
  */
-const NO_LIFE_MS = 8_000
-/** A tab sends only its hello before it has heard from the other side. */
-const MAX_EARLY = 1
+const DISCONNECTED_TIMEOUT_MS = 8_000
+/** Only one message, the hello, can arrive before `onOpen`: a tab then waits for the other side. */
+const MAX_EARLY_MESSAGES = 1
 
 export class PeerConnection implements Connection {
   private handlers: ConnectionHandlers | null = null
   private dataConnection: DataConnection | null = null
-  private ended = false
+  private hasEnded = false
   /** Messages that wait for `onOpen`; null after it. */
-  private early: ArrayBuffer[] | null = []
-  private noLife: ReturnType<typeof setTimeout> | undefined
+  private earlyMessages: ArrayBuffer[] | null = []
+  private disconnectedTimer: ReturnType<typeof setTimeout> | undefined
 
   constructor(
     readonly peer: PeerId,
-    readonly onDone: () => void,
+    /** Called when the connection has opened or closed, and so is no longer being dialed. */
+    readonly onDialSettled: () => void,
   ) {}
 
   listen(handlers: ConnectionHandlers): void {
@@ -33,8 +42,8 @@ export class PeerConnection implements Connection {
 
   get certificates(): Certificates | null {
     const connection = this.dataConnection?.peerConnection
-    const own = fingerprintOf(connection?.localDescription)
-    const theirs = fingerprintOf(connection?.remoteDescription)
+    const own = readFingerprint(connection?.localDescription)
+    const theirs = readFingerprint(connection?.remoteDescription)
     return own && theirs ? { own, theirs } : null
   }
 
@@ -44,22 +53,24 @@ export class PeerConnection implements Connection {
   }
 
   attach(dataConnection: DataConnection): void {
-    if (this.ended) return dataConnection.close()
+    if (this.hasEnded) return dataConnection.close()
     this.dataConnection = dataConnection
     const { peerConnection } = dataConnection
     // PeerJS does not notice when two browsers reach each other but cannot agree on their
     // encryption.
     peerConnection.addEventListener('connectionstatechange', () => {
-      if (/failed|closed/.test(peerConnection.connectionState)) this.end(reasons.noWay)
+      if (/failed|closed/.test(peerConnection.connectionState))
+        this.end(UNREACHABLE_REASONS.noRoute)
     })
     peerConnection.addEventListener('signalingstatechange', () => this.openIfReady(dataConnection))
     dataConnection.on('open', () => this.openIfReady(dataConnection))
     dataConnection.on('data', (data) => {
-      if (!this.early) this.handlers?.onData(data as ArrayBuffer)
-      else if (this.early.length < MAX_EARLY) this.early.push(data as ArrayBuffer)
+      if (!this.earlyMessages) this.handlers?.onData(data as ArrayBuffer)
+      else if (this.earlyMessages.length < MAX_EARLY_MESSAGES)
+        this.earlyMessages.push(data as ArrayBuffer)
     })
     dataConnection.on('close', () => this.end('its channel closed'))
-    dataConnection.on('error', () => this.end(reasons.noWay))
+    dataConnection.on('error', () => this.end(UNREACHABLE_REASONS.noRoute))
   }
 
   /**
@@ -68,51 +79,53 @@ export class PeerConnection implements Connection {
    * the first message before it opens the channel.
    */
   private openIfReady({ open, peerConnection, dataChannel }: DataConnection): void {
-    const { early } = this
-    if (this.ended || !early || !open || !this.isAnswered) return
-    this.early = null
-    this.onDone()
-    this.watchLife(peerConnection)
+    const { earlyMessages } = this
+    if (this.hasEnded || !earlyMessages || !open || !this.isAnswered) return
+    this.earlyMessages = null
+    this.onDialSettled()
+    this.watchIceState(peerConnection)
     this.handlers?.onOpen(dataChannel)
-    for (const data of early) this.handlers?.onData(data)
+    for (const data of earlyMessages) this.handlers?.onData(data)
   }
 
-  async measure(): Promise<Measurement | null> {
-    if (this.ended || !this.dataConnection) return null
+  async measure(): Promise<ChannelMeasurement | null> {
+    if (this.hasEnded || !this.dataConnection) return null
     const { peerConnection, dataChannel } = this.dataConnection
     const report = await peerConnection.getStats()
     for (const stats of report.values())
       if (stats.type === 'data-channel' && stats.dataChannelIdentifier === dataChannel.id)
-        return { sent: stats.bytesSent, received: stats.bytesReceived, way: wayIn(report) }
+        return { sent: stats.bytesSent, received: stats.bytesReceived, way: readIceRoute(report) }
     return null
   }
 
-  private watchLife(connection: RTCPeerConnection): void {
+  private watchIceState(connection: RTCPeerConnection): void {
     connection.addEventListener('iceconnectionstatechange', () => {
-      clearTimeout(this.noLife)
+      clearTimeout(this.disconnectedTimer)
       if (connection.iceConnectionState === 'disconnected')
-        this.noLife = setTimeout(() => this.end('it shows no sign of life'), NO_LIFE_MS)
+        this.disconnectedTimer = setTimeout(
+          () => this.end('it shows no sign of life'),
+          DISCONNECTED_TIMEOUT_MS,
+        )
     })
   }
 
   end(reason: string): void {
-    if (this.ended) return
+    if (this.hasEnded) return
     this.close()
     this.handlers?.onClose(reason)
   }
 
   close(): void {
-    if (this.ended) return
-    this.ended = true
-    clearTimeout(this.noLife)
-    this.onDone()
+    if (this.hasEnded) return
+    this.hasEnded = true
+    clearTimeout(this.disconnectedTimer)
+    this.onDialSettled()
     this.dataConnection?.close()
   }
 }
 
 /** Returns the fingerprint of the certificate that one side of a connection has announced. */
-const fingerprintOf = (description?: RTCSessionDescription | null): string =>
-  /^a=fingerprint:(.+)$/m
-    .exec(description?.sdp ?? '')?.[1]
-    .trim()
-    .toUpperCase() ?? ''
+function readFingerprint(description?: RTCSessionDescription | null): string {
+  const match = /^a=fingerprint:(.+)$/m.exec(description?.sdp ?? '')
+  return match ? match[1].trim().toUpperCase() : ''
+}

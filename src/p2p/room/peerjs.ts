@@ -1,13 +1,14 @@
 /*
- * Before two browsers can talk directly, a server must introduce them. This uses a PeerJS server
- * for that, and survives its failures.
+ * Implements the interfaces of signaling.ts with PeerJS. Before two browsers can connect over
+ * WebRTC, a signaling server must introduce them. This file keeps a page registered with that
+ * server, and reconnects after its failures.
  */
 
 import type { DataConnection, Peer, PeerOptions } from 'peerjs'
 import type { PeerId } from '../wire/types.ts'
+import { UNREACHABLE_REASONS } from './connectivity.ts'
 import { PeerConnection } from './peer-connection.ts'
-import { reasons } from './reach.ts'
-import { randomHex } from './session.ts'
+import { randomHex } from './room-key.ts'
 import type {
   Connection,
   Registration,
@@ -22,73 +23,77 @@ const HEARTBEAT_EVERY_S = 15
 const FIRST_RETRY_MS = 500
 const MAX_RETRY_MS = 4_000
 /**
- * A page that has heard nothing for this long sends itself a message through the server. There are
- * two reasons. PeerServer says `OPEN` to an id only once, so a page whose first socket is still
- * registered hears nothing on its second one. And if a page's network has changed, its socket looks
- * open for minutes.
+ * A page that has received nothing for this long sends itself a probe through the server. There are
+ * two reasons. PeerServer sends `OPEN` to an id only once, so a page whose first socket is still
+ * registered receives nothing on its second one. And if a page's network has changed, its socket
+ * looks open for minutes.
  */
-const QUIET_S = 4
+const PROBE_AFTER_S = 4
 /** After this time without any message, the socket is replaced. */
-const DEAF_S = 10
+const RECONNECT_AFTER_S = 10
 /**
- * The public PeerJS broker reportedly closes a socket whose candidate does not look like a real
- * one.
+ * The probe is a made-up ICE candidate. It must look real, because the public PeerJS server
+ * reportedly closes the socket otherwise.
  */
-const PROBE = {
+const PROBE_PAYLOAD = {
   type: 'data',
   connectionId: 'dc_probe',
   candidate: { candidate: 'candidate:0 1 udp 1 0.0.0.0 9 typ host', sdpMid: '0', sdpMLineIndex: 0 },
 }
 
 /**
- * Signaling and channels through PeerJS, which is loaded with the first registration.
- * @param iceServers read again for each connection, because passwords of relays expire
+ * Creates the signaling for a page. PeerJS itself is loaded with the first registration.
+ * @param iceServers read again for each connection, because the passwords of TURN relays expire
  */
-export function peerjsSignaling(server: SignalingServer, iceServers: RTCIceServer[]): Signaling {
+export function createPeerjsSignaling(
+  server: SignalingServer,
+  iceServers: RTCIceServer[],
+): Signaling {
   const options: PeerOptions = { ...server, config: { iceServers }, debug: 0 }
-  const uncollected = new UncollectedConnections()
+  const connectionCounter = new UncollectedConnections()
   return {
     register: (id, handlers) =>
-      new PeerRegistration(id, { ...options, token: randomHex(16) }, handlers, uncollected),
-    get isWorn() {
-      return uncollected.areTooMany
+      new PeerRegistration(id, { ...options, token: randomHex(16) }, handlers, connectionCounter),
+    get isNearConnectionLimit() {
+      return connectionCounter.isNearLimit
     },
   }
 }
 
 /** PeerJS is a CommonJS module in Node, where all exports are in the default one. */
-async function loadPeer(): Promise<typeof Peer> {
+async function loadPeerClass(): Promise<typeof Peer> {
   const module = await import('peerjs')
   return module.Peer ?? (module.default as unknown as typeof module).Peer
 }
 
 class PeerRegistration implements Registration {
   private peer: Peer | null = null
-  private closed = false
+  private isReleased = false
   private state: SignalingState | null = null
-  private retries = 0
-  private seconds = 0
+  private retryCount = 0
+  private uptimeS = 0
   /** Seconds since the last message from the server, or since a socket to it was opened. */
-  private quietS = 0
+  private silenceS = 0
   private retryTimer: ReturnType<typeof setTimeout> | undefined
-  private waiting: PeerConnection[] = []
-  private dialing = new Set<PeerConnection>()
+  /** Connections that were dialed before the server's first answer. */
+  private queuedConnections: PeerConnection[] = []
+  private dialingConnections = new Set<PeerConnection>()
 
   constructor(
     readonly id: PeerId,
     readonly options: PeerOptions,
     readonly handlers: RegistrationHandlers,
-    readonly uncollected: UncollectedConnections,
+    readonly connectionCounter: UncollectedConnections,
   ) {
-    this.create()
+    this.createPeer()
   }
 
   dial(to: PeerId): Connection {
-    const connection = new PeerConnection(to, () => this.dialing.delete(connection))
-    this.dialing.add(connection)
+    const connection = new PeerConnection(to, () => this.dialingConnections.delete(connection))
+    this.dialingConnections.add(connection)
     if (this.state === 'connected') this.connect(connection)
-    else if (this.state === null) this.waiting.push(connection)
-    else queueMicrotask(() => connection.end(reasons.noServer))
+    else if (this.state === null) this.queuedConnections.push(connection)
+    else queueMicrotask(() => connection.end(UNREACHABLE_REASONS.noServer))
     return connection
   }
 
@@ -96,54 +101,62 @@ class PeerRegistration implements Registration {
     const peer = this.peer
     if (!peer || peer.disconnected) return
     // PeerJS sends this message too, but its timer is throttled in hidden pages.
-    if (++this.seconds % HEARTBEAT_EVERY_S === 0) peer.socket.send({ type: 'HEARTBEAT' })
-    // PeerJS keeps each echo for a connection that never comes. Asking for them discards them.
-    peer._getMessages(PROBE.connectionId)
-    this.quietS++
-    if (this.quietS > DEAF_S) peer.disconnect()
-    else if (this.quietS > QUIET_S || this.state !== 'connected')
-      peer.socket.send({ type: 'CANDIDATE', dst: this.id, payload: PROBE })
+    this.uptimeS++
+    if (this.uptimeS % HEARTBEAT_EVERY_S === 0) peer.socket.send({ type: 'HEARTBEAT' })
+    // PeerJS stores each returned probe for a connection that never comes. Reading them discards
+    // them.
+    peer._getMessages(PROBE_PAYLOAD.connectionId)
+    this.silenceS++
+    if (this.silenceS > RECONNECT_AFTER_S) peer.disconnect()
+    else if (this.silenceS > PROBE_AFTER_S || this.state !== 'connected')
+      peer.socket.send({ type: 'CANDIDATE', dst: this.id, payload: PROBE_PAYLOAD })
   }
 
   release(): void {
-    this.closed = true
+    this.isReleased = true
     clearTimeout(this.retryTimer)
     // Unlike `destroy`, this keeps the connections.
     this.peer?.disconnect()
     this.peer = null
   }
 
-  private create(): void {
-    loadPeer().then(
-      (Peer) => this.closed || this.listen(new Peer(this.id, this.options)),
-      () => this.lost('lost'),
+  private createPeer(): void {
+    loadPeerClass().then(
+      (Peer) => {
+        if (!this.isReleased) this.listen(new Peer(this.id, this.options))
+      },
+      () => this.onRegistrationLost('lost'),
     )
   }
 
   private listen(peer: Peer): void {
     this.peer = peer
-    this.quietS = 0
+    this.silenceS = 0
     // PeerJS handles each message first. If it was a refusal, PeerJS has disconnected by now.
-    peer.socket.on('message', () => peer.disconnected || this.heard())
+    peer.socket.on('message', () => {
+      if (!peer.disconnected) this.onServerMessage()
+    })
     peer.on('connection', (connection) => this.accept(connection))
-    peer.on('disconnected', () => this.lost('lost'))
+    peer.on('disconnected', () => this.onRegistrationLost('lost'))
     peer.on('error', (error) => {
-      if (error.type === 'unavailable-id') this.lost('taken')
+      if (error.type === 'unavailable-id') this.onRegistrationLost('taken')
       else if (error.type === 'peer-unavailable') {
-        for (const dialing of [...this.dialing])
-          if (error.message.endsWith(dialing.peer)) dialing.end(reasons.unknown)
+        for (const connection of [...this.dialingConnections])
+          if (error.message.endsWith(connection.peer))
+            connection.end(UNREACHABLE_REASONS.unknownPeer)
       }
     })
   }
 
   private connect(connection: PeerConnection): void {
-    // `raw` leaves chunks and back-pressure to the link. `reliable` also means ordered in PeerJS.
+    // With `raw`, chunking and back-pressure are left to wire/link.ts. In PeerJS, `reliable` also
+    // means ordered.
     const dataConnection = this.peer?.connect(connection.peer, {
       serialization: 'raw',
       reliable: true,
     })
-    if (!dataConnection) return connection.end(reasons.noServer)
-    this.uncollected.add(dataConnection.peerConnection)
+    if (!dataConnection) return connection.end(UNREACHABLE_REASONS.noServer)
+    this.connectionCounter.add(dataConnection.peerConnection)
     connection.attach(dataConnection)
   }
 
@@ -152,7 +165,7 @@ class PeerRegistration implements Registration {
     // checked.
     if (dataConnection.serialization !== 'raw' || !dataConnection.reliable)
       return dataConnection.close()
-    this.uncollected.add(dataConnection.peerConnection)
+    this.connectionCounter.add(dataConnection.peerConnection)
     const connection = new PeerConnection(dataConnection.peer, () => {})
     connection.attach(dataConnection)
     this.handlers.onConnection(connection)
@@ -162,39 +175,42 @@ class PeerRegistration implements Registration {
    * The server sends messages only to pages that are registered, so any message shows that this one
    * is.
    */
-  private heard(): void {
-    this.quietS = 0
+  private onServerMessage(): void {
+    this.silenceS = 0
     if (this.state === 'connected') return
-    this.retries = 0
-    this.tell('connected')
-    for (const connection of this.waiting.splice(0)) this.connect(connection)
+    this.retryCount = 0
+    this.reportState('connected')
+    for (const connection of this.queuedConnections.splice(0)) this.connect(connection)
   }
 
-  private lost(state: 'lost' | 'taken'): void {
-    if (this.closed) return
+  private onRegistrationLost(state: 'lost' | 'taken'): void {
+    if (this.isReleased) return
     clearTimeout(this.retryTimer)
-    const delayMs =
-      Math.min(MAX_RETRY_MS, FIRST_RETRY_MS * 2 ** this.retries++) * (0.5 + Math.random())
+    const backoffMs = Math.min(MAX_RETRY_MS, FIRST_RETRY_MS * 2 ** this.retryCount)
+    const delayMs = backoffMs * (0.5 + Math.random())
+    this.retryCount++
     this.retryTimer = setTimeout(() => this.retry(), delayMs)
-    this.tell(state)
-    for (const connection of this.waiting.splice(0)) connection.end(reasons.noServer)
-    // What was sent last may have got lost with the socket, and nobody would answer it. Those who
-    // dialed can try again at once.
-    for (const connection of [...this.dialing])
-      if (!connection.isAnswered) connection.end(reasons.noServer)
+    this.reportState(state)
+    for (const connection of this.queuedConnections.splice(0))
+      connection.end(UNREACHABLE_REASONS.noServer)
+    // An unanswered offer may have been lost with the socket. Ending its connection lets the caller
+    // dial again at once.
+    for (const connection of [...this.dialingConnections])
+      if (!connection.isAnswered) connection.end(UNREACHABLE_REASONS.noServer)
   }
 
   private retry(): void {
     // A peer that never got its id cannot reconnect, and has no channels to lose.
-    if (!this.peer || this.peer.destroyed) return this.create()
+    if (!this.peer || this.peer.destroyed) return this.createPeer()
     if (!this.peer.disconnected) return
-    this.quietS = 0
+    this.silenceS = 0
     this.peer.reconnect()
   }
 
-  private tell(state: SignalingState): void {
+  private reportState(state: SignalingState): void {
     // PeerJS also reports `disconnected` for an id that is taken.
-    if (this.closed || state === this.state || (this.state === 'taken' && state === 'lost')) return
+    if (this.isReleased || state === this.state || (this.state === 'taken' && state === 'lost'))
+      return
     this.state = state
     this.handlers.onState(state)
   }

@@ -1,145 +1,179 @@
 /*
- * How the owner of a locked room gets its tabs back from a stand-in that keeps the role of host.
+ * How the owner of a locked room (the tab that locked it) gets its tabs back after a reload, if the
+ * interim host refuses to hand the role back.
  *
- * The claim of lock.ts cannot do that: it goes through the stand-in, which may ignore it, and then
- * knows its secret. So the owner gives each tab a pass of its own, and remembers the room. After a
- * reload, it dials the tabs that do not come back, and proves to each that it knows its pass.
+ * The claim of lock.ts cannot do that: it goes through the interim host, which may ignore it, and
+ * then knows its secret. So the owner gives each tab a secret token of its own, a pass, and stores
+ * the room. After a reload, it dials the tabs that do not come back, and proves to each that it
+ * knows its pass.
  */
 
 import { z } from 'zod'
 import type { PeerId } from '../wire/types.ts'
 import { documentSchema, type RoomDocument } from './document.ts'
-import { hashOf, type TabStorage } from './identity.ts'
+import { hashSecret, type TabStorage } from './identity.ts'
 import type { Links } from './links.ts'
-import { ABSENCE_S } from './lock.ts'
-import { randomHex } from './session.ts'
+import { WAIT_FOR_OWNER_S } from './lock.ts'
+import { randomHex } from './room-key.ts'
 
-/** The seconds after a reload in which the owner calls its tabs, once a second. */
-const CALLING_S = { from: 10, to: 120 }
+/** The period after a reload in which the owner sends recall messages, once a second. */
+const RECALL_PERIOD_S = { from: 10, to: 120 }
 /**
- * A tab lets this many calls pass, because an honest stand-in hands the room back without
- * interrupting its run.
+ * A tab ignores this many recall messages, because an honest interim host hands the room back
+ * without interrupting its run.
  */
-const IGNORED_CALLS = 15
+const IGNORED_RECALLS = 15
 
-/** Unlike the secrets behind a tab’s id and claim, this one is never sent. */
+/**
+ * The passes are derived from this secret. Unlike those behind a tab's id and claim, it is never
+ * sent.
+ */
 const PAGE_SECRET = randomHex(16)
 
-const storedSchema = z.object({ secret: z.string(), document: documentSchema })
+const storedRoomSchema = z.object({ secret: z.string(), document: documentSchema })
 
-/** It names the caller, so it is of no use to whoever overhears it. */
-const proofOf = (pass: string, caller: PeerId) => hashOf(`${pass} ${caller}`)
+/**
+ * Returns the proof of knowing a pass. It includes the caller's id, so no other tab can replay it.
+ */
+const computeRecallProof = (pass: string, caller: PeerId) => hashSecret(`${pass} ${caller}`)
 
-/** The owner's side. */
-export class Recall {
+/** The owner's side: it stores the locked room, and recalls its tabs after a reload. */
+export class TabRecaller {
   /** The locked room that this tab owned before its reload. */
-  readonly before: RoomDocument | null
-  private readonly key: string
+  readonly formerDocument: RoomDocument | null
+  private readonly storageKey: string
   private readonly secret: string
-  private readonly missing: Set<PeerId>
-  private stored: RoomDocument | null = null
-  private awakeS = 0
+  /** The tabs of the former room that have not joined this page yet. */
+  private readonly missingTabIds: Set<PeerId>
+  private storedDocument: RoomDocument | null = null
+  private uptimeS = 0
 
   constructor(
-    private readonly self: PeerId,
+    private readonly selfId: PeerId,
     private readonly links: Links,
     room: string,
     private readonly storage?: TabStorage,
   ) {
-    this.key = `tabswarm-owned ${room}`
-    const stored = readStored(storage?.getItem(this.key))
-    this.secret = stored?.secret ?? hashOf(`${PAGE_SECRET} ${self}`)
-    this.before = stored?.document ?? null
-    this.missing = new Set(
-      Object.keys(this.before?.tabs ?? {}).filter((id) => id !== this.before?.host),
-    )
+    this.storageKey = `tabswarm-owned ${room}`
+    const storedRoom = parseStoredRoom(storage?.getItem(this.storageKey))
+    this.secret = storedRoom?.secret ?? hashSecret(`${PAGE_SECRET} ${selfId}`)
+    this.formerDocument = storedRoom?.document ?? null
+    const formerTabIds = Object.keys(this.formerDocument?.tabs ?? {})
+    this.missingTabIds = new Set(formerTabIds.filter((id) => id !== this.formerDocument?.host))
   }
 
   /**
-   * The tabs that this page calls now. A copy of the owner's tab has its storage too, and calls
-   * nobody.
+   * The tabs that this page recalls now. A duplicate of the owner's tab has the same storage, but
+   * it is linked to the original, and so recalls nobody.
    */
-  get called(): PeerId[] {
-    return this.before && this.awakeS >= CALLING_S.from && !this.links.has(this.before.host)
-      ? [...this.missing]
-      : []
+  get tabsToRecall(): PeerId[] {
+    if (!this.formerDocument || this.uptimeS < RECALL_PERIOD_S.from) return []
+    return this.links.has(this.formerDocument.host) ? [] : [...this.missingTabIds]
   }
 
   /** Called when a tab has joined this page as its host. */
-  onJoin(id: PeerId): void {
-    this.missing.delete(id)
+  markReturned(id: PeerId): void {
+    this.missingTabIds.delete(id)
   }
 
   /**
    * Must be called every second, with the document of the locked room that this page owns, if there
    * is one.
    */
-  tick(owned: RoomDocument | null): void {
-    if (++this.awakeS > CALLING_S.to) this.missing.clear()
-    for (const id of this.called)
-      this.links.get(id)?.send({ type: 'recall', proof: proofOf(this.passOf(id), this.self) })
-    this.remember(owned)
+  tick(ownedDocument: RoomDocument | null): void {
+    this.uptimeS++
+    if (this.uptimeS > RECALL_PERIOD_S.to) this.missingTabIds.clear()
+    for (const id of this.tabsToRecall)
+      this.links
+        .get(id)
+        ?.send({ type: 'recall', proof: computeRecallProof(this.derivePass(id), this.selfId) })
+    this.storeRoom(ownedDocument)
   }
 
   /** Stores the locked room that this page owns, for the time after a reload. */
-  remember(owned: RoomDocument | null): void {
-    if (owned === this.stored) return
-    this.stored = owned
+  storeRoom(ownedDocument: RoomDocument | null): void {
+    if (ownedDocument === this.storedDocument) return
+    this.storedDocument = ownedDocument
     this.storage?.setItem(
-      this.key,
-      owned ? JSON.stringify({ secret: this.secret, document: owned }) : '',
+      this.storageKey,
+      ownedDocument ? JSON.stringify({ secret: this.secret, document: ownedDocument }) : '',
     )
   }
 
-  passOf(id: PeerId): string {
-    return hashOf(`${this.secret} ${id}`)
+  derivePass(id: PeerId): string {
+    return hashSecret(`${this.secret} ${id}`)
   }
 }
 
-function readStored(text: string | null | undefined): z.output<typeof storedSchema> | undefined {
+function parseStoredRoom(
+  text: string | null | undefined,
+): z.output<typeof storedRoomSchema> | undefined {
   try {
-    return storedSchema.parse(JSON.parse(text ?? ''))
+    return storedRoomSchema.parse(JSON.parse(text ?? ''))
   } catch {
     return undefined
   }
 }
 
-/** The side of every other tab. */
-export class Pass {
-  private held: { pass: string; owner: PeerId; absentS: number; calls: number } | null = null
-  private offered: { pass: string; host: PeerId } | null = null
+/**
+ * The side of every other tab: it keeps the owner's pass, and checks recall messages against it.
+ */
+export class RecallPass {
+  private ownerPass: {
+    pass: string
+    owner: PeerId
+    ownerAbsentS: number
+    recallCount: number
+  } | null = null
+  private offeredPass: { pass: string; host: PeerId } | null = null
 
-  /** Every host sends a pass with its first document. It counts once the room is locked. */
+  /**
+   * Records the pass that every host sends with its first document. It takes effect once that host
+   * locks the room.
+   */
   offer(pass: string, host: PeerId): void {
-    this.offered = { pass, host }
+    this.offeredPass = { pass, host }
   }
 
   /**
-   * A pass ends when its owner unlocks the room or hands it over. Until then, no stand-in can
-   * replace it.
+   * Accepts the offered pass if its host has locked the room. Drops a pass when its owner unlocks
+   * the room or hands it over. Until then, no interim host can replace it.
    */
-  onDocument({ locked, host }: RoomDocument, from: PeerId): void {
-    const { held, offered } = this
-    if (!locked || host !== from) {
-      if (from === held?.owner) this.held = null
-    } else if (offered?.host === from && (!held || held.pass === offered.pass))
-      this.held = { pass: offered.pass, owner: from, absentS: 0, calls: 0 }
+  onDocument({ locked, host }: RoomDocument, senderId: PeerId): void {
+    const { ownerPass, offeredPass } = this
+    if (!locked || host !== senderId) {
+      const isFromOwner = senderId === ownerPass?.owner
+      if (isFromOwner) this.ownerPass = null
+      return
+    }
+    if (offeredPass?.host === senderId && (!ownerPass || ownerPass.pass === offeredPass.pass))
+      this.ownerPass = { pass: offeredPass.pass, owner: senderId, ownerAbsentS: 0, recallCount: 0 }
   }
 
-  /** Counts a call, and returns whether this page must now leave its host for the caller. */
-  heeds(proof: string, caller: PeerId, host: PeerId): boolean {
-    const { held } = this
-    if (!held || host === held.owner || host === caller || proof !== proofOf(held.pass, caller))
+  /**
+   * Counts a valid recall message. Returns whether this page must now leave its host for the
+   * caller.
+   */
+  acceptRecall(proof: string, caller: PeerId, host: PeerId): boolean {
+    const { ownerPass } = this
+    if (
+      !ownerPass ||
+      host === ownerPass.owner ||
+      host === caller ||
+      proof !== computeRecallProof(ownerPass.pass, caller)
+    )
       return false
-    held.absentS = 0
-    if (++held.calls <= IGNORED_CALLS) return false
-    held.calls = 0
+    ownerPass.ownerAbsentS = 0
+    ownerPass.recallCount++
+    if (ownerPass.recallCount <= IGNORED_RECALLS) return false
+    ownerPass.recallCount = 0
     return true
   }
 
-  /** Must be called every second. A pass ends just before a stand-in gets all rights. */
+  /** Must be called every second. A pass expires just before the interim host gets all rights. */
   tick(host: PeerId): void {
-    if (this.held && host !== this.held.owner && ++this.held.absentS > ABSENCE_S - 30)
-      this.held = null
+    if (!this.ownerPass || host === this.ownerPass.owner) return
+    this.ownerPass.ownerAbsentS++
+    if (this.ownerPass.ownerAbsentS > WAIT_FOR_OWNER_S) this.ownerPass = null
   }
 }

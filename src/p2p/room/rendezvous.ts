@@ -7,66 +7,72 @@
 
 import type { PeerId } from '../wire/types.ts'
 import type { Links } from './links.ts'
-import { type PeerSession, roomKey, signpostOf } from './session.ts'
+import { deriveCaseInsensitiveId, deriveRoomKey } from './room-key.ts'
+import type { PeerSession } from './session.ts'
 import type { Registration, Signaling } from './signaling.ts'
 
-const CLAIM_TIMEOUT_MS = 5_000
+/** The time in which the signaling server must answer a registration. */
+const REGISTER_TIMEOUT_MS = 5_000
 const FIRST_BACKOFF_MS = 200
 const MAX_BACKOFF_MS = 4_000
-/** Every visit takes one of the page's limited connections, and a run may last for hours. */
-const POSTPONED_MS = 15_000
 /**
- * Time to open a channel to the tab at the rendezvous id, and again for its answer: the host of a
- * large room collects newcomers before it tells them.
+ * The pause after `postpone`. It is long because every attempt uses up one of the page's limited
+ * connections, and the run that prevents a merge of two rooms may last for hours.
  */
-const ASK_TIMEOUT_MS = 10_000
+const POSTPONED_RETRY_MS = 15_000
+/**
+ * The time to open a channel to the holder of the rendezvous id, and again for its answer: the host
+ * of a large room batches its answers to newcomers.
+ */
+const JOIN_REQUEST_TIMEOUT_MS = 10_000
 
 export interface RendezvousOptions {
   signaling: Signaling
   id: PeerId
   links: Links
   /** Returns whether this page is still looking for the rendezvous id. */
-  wanted(): boolean
+  isWanted(): boolean
   /** Called when this page holds the rendezvous id, where newcomers will find it. */
   onHeld(): void
-  /** Asks over this open channel to be admitted. */
-  ask(session: PeerSession): void
+  /** Sends a join request over this open channel. */
+  sendJoinRequest(session: PeerSession): void
   /** Called with the reason why this page is not admitted. It will try again. */
-  onFailure(sentence: string): void
+  onFailure(message: string): void
 }
 
 export class Rendezvous {
   private registration: Registration | null = null
-  private seeking = false
+  private isAcquiring = false
   private isPostponed = false
-  private asking: {
+  /** The join request that has not been answered yet. `settle` resolves `settled`. */
+  private pendingRequest: {
     session: PeerSession
     settled: Promise<void>
     settle(): void
-    wait(): void
+    restartTimeout(): void
   } | null = null
 
   constructor(private readonly options: RendezvousOptions) {}
 
-  get held(): boolean {
+  get isHeld(): boolean {
     return this.registration !== null
   }
 
-  /** The tab that this page has asked to be admitted and that has not answered yet. */
-  get asked(): PeerSession | null {
-    return this.asking?.session ?? null
+  /** The session of the join request that has not been answered yet. */
+  get askedSession(): PeerSession | null {
+    return this.pendingRequest?.session ?? null
   }
 
   /** Tries to get the rendezvous id until it is held or no longer wanted. */
-  seek(): void {
-    if (this.seeking || this.held) return
-    this.seeking = true
-    void this.seekUntilHeld().finally(() => {
-      this.seeking = false
+  acquire(): void {
+    if (this.isAcquiring || this.isHeld) return
+    this.isAcquiring = true
+    void this.retryUntilHeld().finally(() => {
+      this.isAcquiring = false
     })
   }
 
-  /** Gives up the rendezvous id. It can be sought again. */
+  /** Gives up the rendezvous id. It can be acquired again. */
   release(): void {
     this.registration?.release()
     this.registration = null
@@ -78,40 +84,45 @@ export class Rendezvous {
   }
 
   /**
-   * Asks the holder of this id to be admitted. Resolves when it has answered, or when nothing more
-   * can be expected.
+   * Asks the holder of this id to admit this page. Resolves when it has answered, the channel has
+   * failed, or the time is up.
    */
-  askAt(id: PeerId): Promise<void> {
-    if (this.asking) return this.asking.settled
-    const { links, ask, onFailure } = this.options
-    const linked = links.get(id)
+  requestJoin(id: PeerId): Promise<void> {
+    if (this.pendingRequest) return this.pendingRequest.settled
+    const { links, sendJoinRequest, onFailure } = this.options
+    const openSession = links.get(id)
     let deadline: ReturnType<typeof setTimeout>
     let settle = () => {}
     const settled = new Promise<void>((resolve) => {
       settle = () => {
         clearTimeout(deadline)
-        this.asking = null
+        this.pendingRequest = null
         resolve()
       }
     })
-    const wait = () => {
+    const restartTimeout = () => {
       clearTimeout(deadline)
       deadline = setTimeout(() => {
-        // The end of the channel is reported to `onDown`, which settles this too.
-        if (this.asked?.isCutOff) return this.asked.giveUp()
+        // Giving up ends the channel, and `onChannelLost` then settles the request.
+        if (this.askedSession?.isAnsweredButBlocked) return this.askedSession.giveUp()
         settle()
-        onFailure(SILENT_RENDEZVOUS)
-      }, ASK_TIMEOUT_MS)
+        onFailure(SILENT_HOST_MESSAGE)
+      }, JOIN_REQUEST_TIMEOUT_MS)
     }
-    this.asking = { session: linked ?? links.visit(id), settled, settle, wait }
-    wait()
-    if (linked) ask(linked)
+    this.pendingRequest = {
+      session: openSession ?? links.dialAlias(id),
+      settled,
+      settle,
+      restartTimeout,
+    }
+    restartTimeout()
+    if (openSession) sendJoinRequest(openSession)
     return settled
   }
 
   /** Called when the tab that was asked has answered, or is no longer needed. */
   settle(): void {
-    this.asking?.settle()
+    this.pendingRequest?.settle()
   }
 
   /** Called when the tab that was asked cannot admit this page now, but later. */
@@ -120,42 +131,42 @@ export class Rendezvous {
     this.settle()
   }
 
-  onUp(session: PeerSession): void {
-    if (session !== this.asked) return
-    this.asking?.wait()
-    this.options.ask(session)
+  onChannelOpen(session: PeerSession): void {
+    if (session !== this.askedSession) return
+    this.pendingRequest?.restartTimeout()
+    this.options.sendJoinRequest(session)
   }
 
-  onDown(session: PeerSession, reason: string): void {
-    if (session !== this.asked) return
+  onChannelLost(session: PeerSession, reason: string): void {
+    if (session !== this.askedSession) return
     this.settle()
     this.options.onFailure(`This room cannot be joined: ${reason}. Trying again.`)
   }
 
-  private async seekUntilHeld(): Promise<void> {
-    const { wanted, onHeld, id } = this.options
-    for (let attempt = 0; wanted(); attempt++) {
-      const claim = await this.claim()
-      if (claim === 'held') {
-        if (!wanted()) return this.release()
+  private async retryUntilHeld(): Promise<void> {
+    const { isWanted, onHeld, id } = this.options
+    for (let attempt = 0; isWanted(); attempt++) {
+      const outcome = await this.tryRegister()
+      if (outcome === 'held') {
+        if (!isWanted()) return this.release()
         return onHeld()
       }
-      if (claim === 'taken' && wanted()) await this.askAt(id)
-      if (!wanted()) return
+      if (outcome === 'taken' && isWanted()) await this.requestJoin(id)
+      if (!isWanted()) return
       const backoffMs = Math.min(MAX_BACKOFF_MS, FIRST_BACKOFF_MS * 2 ** attempt)
-      const pauseMs = this.isPostponed ? POSTPONED_MS : backoffMs
+      const pauseMs = this.isPostponed ? POSTPONED_RETRY_MS : backoffMs
       this.isPostponed = false
       // The pause is random, so that two equally fast pages do not stay in step.
       await sleep(pauseMs * (0.5 + Math.random()))
     }
   }
 
-  private claim(): Promise<'held' | 'taken' | 'unreachable'> {
+  private tryRegister(): Promise<'held' | 'taken' | 'unreachable'> {
     const { signaling, id, links } = this.options
     return new Promise((resolve) => {
-      let settled = false
+      let isSettled = false
       const settle = (outcome: 'held' | 'taken' | 'unreachable') => {
-        settled = true
+        isSettled = true
         clearTimeout(deadline)
         if (outcome === 'held') this.registration = registration
         else registration.release()
@@ -163,26 +174,26 @@ export class Rendezvous {
       }
       const registration = signaling.register(id, {
         onState: (state) => {
-          if (!settled && state !== 'lost') settle(state === 'connected' ? 'held' : 'taken')
+          if (!isSettled && state !== 'lost') settle(state === 'connected' ? 'held' : 'taken')
           else if (state === 'taken' && this.registration === registration) {
             // Another page has taken the id while the signaling server was out of reach.
             this.release()
-            this.seek()
+            this.acquire()
           }
         },
-        onConnection: (connection) => links.receive(connection),
+        onConnection: (connection) => links.accept(connection),
       })
       const deadline = setTimeout(() => {
-        if (!settled) settle('unreachable')
-      }, CLAIM_TIMEOUT_MS)
+        if (!isSettled) settle('unreachable')
+      }, REGISTER_TIMEOUT_MS)
     })
   }
 }
 
 /**
- * Whether anybody is in a room, which this page does not enter for that. Resolves with null if the
+ * Resolves with whether anybody is in a room, without joining it. Resolves with null if the
  * signaling server does not answer.
- * @param room in any letter case
+ * @param room the room's name, in any letter case
  */
 export async function isRoomOccupied(
   signaling: Signaling,
@@ -191,24 +202,29 @@ export async function isRoomOccupied(
 ): Promise<boolean | null> {
   const isTaken = (id: PeerId) =>
     new Promise<boolean | null>((resolve) => {
-      const settle = (taken: boolean | null) => {
+      const settle = (result: boolean | null) => {
         clearTimeout(deadline)
         registration.release()
-        resolve(taken)
+        resolve(result)
       }
       const registration = signaling.register(id, {
-        onState: (state) => state !== 'lost' && settle(state === 'taken'),
+        onState: (state) => {
+          if (state !== 'lost') settle(state === 'taken')
+        },
         // Somebody else looks for the room at this moment.
         onConnection: (connection) => connection.close(),
       })
-      const deadline = setTimeout(() => settle(null), CLAIM_TIMEOUT_MS)
+      const deadline = setTimeout(() => settle(null), REGISTER_TIMEOUT_MS)
     })
-  // The signpost stands for all spellings of the name, but appears a moment after the rendezvous
-  // id.
-  return (await isTaken(roomKey(room, secret).rendezvous)) || isTaken(signpostOf(room, secret))
+  // The case-insensitive id (name-spelling.ts) covers all spellings of the name, but is registered
+  // a moment after the rendezvous id.
+  return (
+    (await isTaken(deriveRoomKey(room, secret).rendezvousId)) ||
+    isTaken(deriveCaseInsensitiveId(room, secret))
+  )
 }
 
-const SILENT_RENDEZVOUS =
+const SILENT_HOST_MESSAGE =
   'The host of this room does not answer. Nobody new can join until the signaling server has noticed the loss of its host; trying again.'
 
 const sleep = (ms: number) => new Promise<void>((resolve) => setTimeout(resolve, ms))

@@ -1,3 +1,8 @@
+/*
+ * The snapshot of a room that the rest of the lab reads, derived from the room's replicated
+ * document.
+ */
+
 import type { PeerId } from '../wire/types.ts'
 import type { Membership } from './membership.ts'
 
@@ -5,15 +10,17 @@ import type { Membership } from './membership.ts'
 export interface TabInRoom {
   id: PeerId
   name: string
-  /** Place in the order of admission. */
+  /** The tab's index in the order of admission. */
   rank: number
+  /** True for this page's own tab. */
   self: boolean
+  /** True for the room's host. */
   host: boolean
   /** `connecting` means that the host has lost the channel to this tab and waits for it. */
   link: 'connecting' | 'open'
   /** True if the tab's page is in the background. */
   hidden: boolean
-  /** What the tab says about itself to the layers above. */
+  /** Application data that the tab publishes about itself. */
   about: unknown
 }
 
@@ -33,27 +40,27 @@ export interface RoomState {
   /** True if only the host may start runs. */
   locked: boolean
   /**
-   * True if this page is host only until the tab is back that has locked the room. It may then do
-   * no more than the others.
+   * True if this page is an interim host: it keeps the room going until the tab that has locked it
+   * is back, and has no more rights than the other tabs.
    */
-  standsIn: boolean
-  /** Decisions of the host for the layers above. */
+  isInterimHost: boolean
+  /** Application data that the host decides, such as the state of the training run. */
   plan: unknown
   /** Without the signaling server, nobody new can join. Open links stay. */
   signaling: 'connecting' | 'connected' | 'lost'
-  /** Whole sentences for the user. They disappear when they are no longer true. */
+  /** Error messages for the user. They disappear when they are no longer true. */
   errors: string[]
 }
 
-/** The part of the state that follows from the room's document. */
-export function stateOf(
+/** Builds the part of the state that follows from the room's document. */
+export function buildRoomState(
   membership: Membership,
   selfId: PeerId,
   errors: ReadonlyMap<string, string>,
 ): Omit<RoomState, 'signaling'> {
   const { phase, document } = membership
   const { host, formerHost, tabs, locked, plan } = document
-  const joined = phase === 'joined'
+  const hasJoined = phase === 'joined'
   return {
     phase,
     dismissed: errors.has('dismissed'),
@@ -63,15 +70,15 @@ export function stateOf(
       name,
       rank,
       self: id === selfId,
-      host: joined && id === host,
+      host: hasJoined && id === host,
       link: away ? 'connecting' : 'open',
       hidden,
       about,
     })),
-    hostId: joined ? host : null,
-    formerHostId: joined ? formerHost : null,
+    hostId: hasJoined ? host : null,
+    formerHostId: hasJoined ? formerHost : null,
     locked,
-    standsIn: membership.host?.standsIn ?? false,
+    isInterimHost: membership.host?.isInterim ?? false,
     plan,
     errors: [...errors.values()],
   }

@@ -4,12 +4,13 @@ import type { TabStorage } from './identity.ts'
 import type { RoomMessage } from './messages.ts'
 
 import { Room, type RoomOptions } from './room.ts'
+import { deriveRoomKey } from './room-key.ts'
 import type { RoomState } from './room-state.ts'
-import { PeerSession, roomKey } from './session.ts'
+import { PeerSession } from './session.ts'
 import { FakeNetwork, type FakePage } from './signaling.fixture.ts'
 import type { Registration } from './signaling.ts'
 
-/** Pages in a room, each with the tick of its worker. */
+/** A test harness of pages in one room, on a fake network. Each page is ticked every second. */
 export class RoomWorld {
   readonly rooms: Room[] = []
   readonly pages: FakePage[] = []
@@ -24,11 +25,11 @@ export class RoomWorld {
   ) {}
 
   join(options: Partial<RoomOptions> = {}): Room {
-    const page = this.network.page()
+    const page = this.network.addPage()
     const room = new Room({ room: 'lobby', secret: this.secret, signaling: page, ...options })
     const [losses, offenses]: string[][] = [[], []]
     room.onLoss((_, reason) => losses.push(reason))
-    room.onOffense((sentence) => offenses.push(sentence))
+    room.onViolation((sentence) => offenses.push(sentence))
     this.rooms.push(room)
     this.pages.push(page)
     this.losses.push(losses)
@@ -38,12 +39,12 @@ export class RoomWorld {
   }
 
   /**
-   * Adds pages one after the other and returns all rooms. `first` is the storage of the first page.
+   * Adds pages one after the other and returns all rooms. `firstStorage` is the storage of the first page.
    */
-  async together(count: number, first?: TabStorage): Promise<Room[]> {
+  async joinMany(count: number, firstStorage?: TabStorage): Promise<Room[]> {
     for (let i = 0; i < count; i++) {
-      this.join(i === 0 ? { storage: first } : {})
-      await run(300)
+      this.join(i === 0 ? { storage: firstStorage } : {})
+      await advanceTime(300)
     }
     return this.rooms
   }
@@ -54,10 +55,12 @@ export class RoomWorld {
   }
 
   /** Adds a peer that knows the secret and can send any message. */
-  async forger(id = 'tab-forger'): Promise<Forger> {
-    const own = this.network.page().register(id, { onState: () => {}, onConnection: () => {} })
-    await run(10)
-    return new Forger(own, roomKey('lobby', this.secret).key)
+  async addForger(id = 'tab-forger'): Promise<Forger> {
+    const registration = this.network
+      .addPage()
+      .register(id, { onState: () => {}, onConnection: () => {} })
+    await advanceTime(10)
+    return new Forger(registration, deriveRoomKey('lobby', this.secret).key)
   }
 
   vanish(index: number): void {
@@ -88,47 +91,47 @@ export class RoomWorld {
 /** A program that speaks the protocol but does not follow its rules. */
 export class Forger {
   /** Messages received from each tab over the latest channel. */
-  readonly heard = new Map<PeerId, RoomMessage[]>()
+  readonly receivedMessages = new Map<PeerId, RoomMessage[]>()
   private readonly sessions = new Map<PeerId, PeerSession>()
 
   constructor(
-    readonly own: Registration,
+    readonly registration: Registration,
     readonly key: Uint8Array,
   ) {}
 
   async dial(to: Room): Promise<PeerSession> {
-    const known = this.sessions.get(to.selfId)
-    if (known?.isOpen) return known
-    const heard: RoomMessage[] = []
-    this.heard.set(to.selfId, heard)
-    const session = new PeerSession(this.own.dial(to.selfId), {
-      self: this.own.id,
+    const existingSession = this.sessions.get(to.selfId)
+    if (existingSession?.isOpen) return existingSession
+    const receivedMessages: RoomMessage[] = []
+    this.receivedMessages.set(to.selfId, receivedMessages)
+    const session = new PeerSession(this.registration.dial(to.selfId), {
+      selfId: this.registration.id,
       key: this.key,
-      expected: to.selfId,
-      outgoing: true,
+      expectedPeer: to.selfId,
+      isOutgoing: true,
       handlers: {
         onOpen: () => {},
-        onMessage: (_, message) => heard.push(message),
+        onMessage: (_, message) => receivedMessages.push(message),
         admit: () => null,
         onData: () => {},
         onEnd: () => {},
       },
     })
     this.sessions.set(to.selfId, session)
-    await run(50)
+    await advanceTime(50)
     return session
   }
 
-  async say(to: Room, ...messages: RoomMessage[]): Promise<void> {
+  async send(to: Room, ...messages: RoomMessage[]): Promise<void> {
     const session = await this.dial(to)
     for (const message of messages) session.send(message)
-    await run(100)
+    await advanceTime(100)
   }
 
   /** Joins the room as an honest tab would. */
   join(host: Room): Promise<void> {
     const tab = { name: 'Mallory', hidden: false, about: null }
-    return this.say(host, {
+    return this.send(host, {
       type: 'join',
       tab,
       report: null,
@@ -142,28 +145,28 @@ export class Forger {
 
   leave(): void {
     for (const session of this.sessions.values()) session.close()
-    this.own.release()
+    this.registration.release()
   }
 }
 
 /** Returns a storage that a tab keeps over reloads. */
-export function storageOf(): TabStorage {
-  const kept = new Map<string, string>()
+export function createTabStorage(): TabStorage {
+  const items = new Map<string, string>()
   return {
-    getItem: (key) => kept.get(key) ?? null,
-    setItem: (key, value) => void kept.set(key, value),
+    getItem: (key) => items.get(key) ?? null,
+    setItem: (key, value) => void items.set(key, value),
   }
 }
 
-export const run = (ms: number) => vi.advanceTimersByTimeAsync(ms)
-export const ids = (state: RoomState) => state.tabs.map((member) => member.id)
+export const advanceTime = (ms: number) => vi.advanceTimersByTimeAsync(ms)
+export const listTabIds = (state: RoomState) => state.tabs.map((member) => member.id)
 
 /**
  * Expects that all pages have the same tabs in order of admission and the same host, by default the
  * first tab, and are linked to it.
  */
-export function expectTogether(rooms: Room[], host?: Room): void {
-  const lists = rooms.map((room) => ids(room.getState()))
+export function expectOneRoom(rooms: Room[], host?: Room): void {
+  const lists = rooms.map((room) => listTabIds(room.getState()))
   for (const list of lists) expect(list).toEqual(lists[0])
   expect([...lists[0]].sort()).toEqual(rooms.map((room) => room.selfId).sort())
   for (const room of rooms) {
@@ -172,6 +175,7 @@ export function expectTogether(rooms: Room[], host?: Room): void {
     expect(state.hostId).toBe(host?.selfId ?? lists[0][0])
     expect(state.tabs.every((member) => member.link === 'open')).toBe(true)
     expect(state.errors).toEqual([])
-    if (state.hostId !== room.selfId) expect(room.reaches([state.hostId as string])).toBe(true)
+    if (state.hostId !== room.selfId)
+      expect(room.isConnectedTo([state.hostId as string])).toBe(true)
   }
 }

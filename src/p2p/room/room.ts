@@ -1,53 +1,56 @@
 /*
- * A room is a few tabs that know the same name and the same secret. No server keeps it.
+ * A room is a group of tabs that know the same name and the same secret. No server keeps it. The
+ * class `Room` is this page's interface to it.
  *
- * The first tab that looks for a name finds nobody there, and becomes the host. Whoever comes later
- * finds the host and asks to come in. Each side proves to the other that it knows the secret. Then
- * the host adds the newcomer to its list.
+ * The first tab that looks for a name finds nobody there, and becomes the host. A later tab finds
+ * the host and asks to join. Each side proves to the other that it knows the secret.
  *
- * That list is the room: who is there, in the order in which they came, and what the host has
- * decided, for example about training. Only the host writes it. All others have a copy, and accept
- * changes from the host alone. What a tab says about itself, such as its name, it tells the host,
- * which tells everybody.
+ * The room's state is its document (document.ts): the tabs in order of admission, and the host's
+ * plan, which is application data such as the state of a training run. Only the host writes it. All
+ * other tabs keep a copy, and send changes to their own entry, such as their name, to the host.
  *
- * So every tab is connected to the host. Tabs that train together are connected to each other as
- * well, because they exchange far more than the host could pass on.
+ * So every tab is connected to the host. Tabs that train together (partners) are connected to each
+ * other as well, because they exchange far more than the host could relay.
  *
- * A tab that closes says goodbye, and the host takes it off the list. A tab that vanishes without a
- * word has a few seconds to come back.
- *
- * When the host itself goes, the tab that has been there longest takes its place. All tabs know
- * from their copies which one that is, and the new host knows everything that it needs, so a
- * training run just goes on. If the host has only reloaded its page, it proves who it was, and is
- * host again.
+ * A tab that closes says goodbye, and the host removes it. A tab that vanishes has a few seconds to
+ * come back. When the host itself goes, the tab that has been there longest takes over from its
+ * copy of the document, so a training run just goes on. If the host has only reloaded its page, it
+ * proves its former identity, and is host again.
  */
 
 import type { DataKind } from '../wire/chunks.ts'
 import { type LinkCounts, zeroLinkCounts } from '../wire/ledger.ts'
 import type { PeerId } from '../wire/types.ts'
+import { SIGNALING_LOST_MESSAGE, type UnreachablePeer } from './connectivity.ts'
 import { Dialer } from './dialer.ts'
-import { legible, MAX_NAME_LENGTH, MAX_TABS, type RoomDocument, type RoomTab } from './document.ts'
+import {
+  MAX_NAME_LENGTH,
+  MAX_TABS,
+  type RoomDocument,
+  type RoomTab,
+  sanitizeName,
+} from './document.ts'
 import type { Host } from './host.ts'
-import { newIdentity, type TabStorage } from './identity.ts'
-import { Links, MAX_DIALING } from './links.ts'
-import { HostClaim, type KeepPlan } from './lock.ts'
+import { createIdentity, type TabStorage } from './identity.ts'
+import { DEFAULT_MAX_DIALING, Links } from './links.ts'
+import { HostClaim, type InterimPlanFilter } from './lock.ts'
 import { Membership } from './membership.ts'
 import type { FindActiveRun } from './merging.ts'
 import { encodeMessage } from './messages.ts'
-import { type Admit, type Channel, NamedChannels, type Schema } from './named-channels.ts'
-import { SIGNALING_LOST, type Unreached } from './reach.ts'
-import { Recall } from './recall.ts'
-import { type RoomState, stateOf } from './room-state.ts'
-import { type PeerSession, type RoomKey, roomKey } from './session.ts'
-import type { Measurement, Signaling, SignalingState } from './signaling.ts'
-import { Signpost } from './signpost.ts'
-import { type Receiver, Transfers } from './transfers.ts'
+import { SpellingResolver } from './name-spelling.ts'
+import { type Channel, NamedChannels, type RelayCheck, type Schema } from './named-channels.ts'
+import { TabRecaller } from './recall.ts'
+import { deriveRoomKey, type RoomKey } from './room-key.ts'
+import { buildRoomState, type RoomState } from './room-state.ts'
+import type { PeerSession } from './session.ts'
+import type { ChannelMeasurement, Signaling, SignalingState } from './signaling.ts'
+import { type TransferReceiver, Transfers } from './transfers.ts'
 
 /**
- * While the page is busy, ticks wait and then come all at once. They count as one, so that a page
- * that was asleep blames nobody.
+ * While the page is busy, ticks queue up and then come all at once. They count as one, so that a
+ * page that was suspended does not time out its peers.
  */
-const MIN_TICK_MS = 500
+const MIN_TICK_INTERVAL_MS = 500
 
 export interface RoomOptions {
   room: string
@@ -82,7 +85,7 @@ export interface RoomLink {
  * none.
  */
 export interface MeasuredLink extends RoomLink {
-  measured: Measurement | null
+  measured: ChannelMeasurement | null
 }
 
 /** Thrown when this page uses the room in a way that is not allowed. */
@@ -92,12 +95,13 @@ export class RoomError extends Error {
 
 export class Room {
   readonly selfId: PeerId
-  private readonly channels: Links
+  private readonly links: Links
   private readonly membership: Membership
-  private rendezvous: PeerId
-  private readonly signpost: Signpost
+  private rendezvousId: PeerId
+  /** Finds the room if its tabs write its name in another letter case. */
+  private readonly spellingResolver: SpellingResolver
   private readonly dialer: Dialer
-  private signaling: RoomState['signaling'] = 'connecting'
+  private signalingState: RoomState['signaling'] = 'connecting'
   private readonly errors = new Map<string, string>()
   private tickedAtMs = Number.NEGATIVE_INFINITY
   /** Null if nobody has asked for a snapshot since the last change. */
@@ -108,11 +112,11 @@ export class Room {
     state: new Set<(state: RoomState) => void>(),
     message: new Set<(from: PeerId, body: unknown) => void>(),
     loss: new Set<(id: PeerId, reason: string) => void>(),
-    offense: new Set<(sentence: string) => void>(),
+    violation: new Set<(message: string) => void>(),
   }
 
-  private readonly transfers = new Transfers((peer, what) => this.banPeer(peer, what))
-  private readonly named = new NamedChannels(this)
+  private readonly transfers = new Transfers((peer, violation) => this.banPeer(peer, violation))
+  private readonly namedChannels = new NamedChannels(this)
 
   constructor({
     room,
@@ -122,71 +126,72 @@ export class Room {
     storage,
     signal,
     maxTabs = MAX_TABS,
-    maxDialing = MAX_DIALING,
+    maxDialing = DEFAULT_MAX_DIALING,
   }: RoomOptions) {
-    const { id, former } = newIdentity(storage)
+    const { id, formerSecret } = createIdentity(storage)
     this.selfId = id
-    const { key, rendezvous } = roomKey(room, secret)
-    this.rendezvous = rendezvous
-    this.nameStore = { storage, key: `tabswarm-called ${rendezvous}` }
-    this.channels = new Links({
+    const { key, rendezvousId } = deriveRoomKey(room, secret)
+    this.rendezvousId = rendezvousId
+    this.nameStore = { storage, key: `tabswarm-called ${rendezvousId}` }
+    this.links = new Links({
       signaling,
-      self: this.selfId,
+      selfId: this.selfId,
       key,
       maxOpening: maxTabs,
       maxDialing,
-      onSignaling: (state) => this.onSignaling(state),
-      onUp: (session) => {
-        this.dialer.onUp(session)
-        this.changed()
+      onSignalingState: (state) => this.onSignalingState(state),
+      onChannelOpen: (session) => {
+        this.dialer.onChannelOpen(session)
+        this.publishState()
       },
-      onDown: (session, reason) => {
-        this.dialer.onDown(session, reason)
-        this.changed()
+      onChannelLost: (session, reason) => {
+        this.dialer.onChannelLost(session, reason)
+        this.publishState()
       },
       onMessage: (session, message) => this.membership.onMessage(session, message),
       admit: ({ peer }, kind, bytes) =>
         this.document.tabs[peer] ? this.transfers.admit(peer, kind, bytes) : null,
-      onData: ({ peer }, kind, message) =>
-        this.document.tabs[peer] && this.transfers.deliver(peer, kind, message),
-      onOffense: (peer, what) => this.reportOffense(peer, what),
+      onData: ({ peer }, kind, message) => {
+        if (this.document.tabs[peer]) this.transfers.deliver(peer, kind, message)
+      },
+      onViolation: (peer, violation) => this.reportViolation(peer, violation),
     })
     this.membership = new Membership({
-      self: this.selfId,
-      former,
-      called: tidy(storage?.getItem(this.nameStore.key) ?? ''),
-      tab: { name: tidy(name), hidden: false, about: null },
+      selfId: this.selfId,
+      formerSecret,
+      formerName: normalizeName(storage?.getItem(this.nameStore.key) ?? ''),
+      tab: { name: normalizeName(name), hidden: false, about: null },
       signaling,
-      rendezvous,
-      links: this.channels,
-      claim: new HostClaim(rendezvous, storage),
-      recall: new Recall(id, this.channels, rendezvous, storage),
+      rendezvousId,
+      links: this.links,
+      claim: new HostClaim(rendezvousId, storage),
+      recall: new TabRecaller(id, this.links, rendezvousId, storage),
       maxTabs,
       errors: this.errors,
       onChange: () => {
-        this.signpost.onChange()
-        this.changed()
+        this.spellingResolver.onChange()
+        this.publishState()
       },
-      onLoss: (id, reason) => this.listeners.loss.forEach((listener) => listener(id, reason)),
+      onTabLost: (id, reason) => this.listeners.loss.forEach((listener) => listener(id, reason)),
       onMessage: (from, body) => this.listeners.message.forEach((listener) => listener(from, body)),
     })
-    this.dialer = new Dialer(id, this.channels, this.membership, this.errors)
-    this.signpost = new Signpost({
+    this.dialer = new Dialer(id, this.links, this.membership, this.errors)
+    this.spellingResolver = new SpellingResolver({
       signaling,
       room,
       secret,
-      // The host may be of a release that has no signposts.
-      isKeeper: () =>
+      // The two oldest tabs try too, because the host may run a release without this feature.
+      shouldHoldId: () =>
         this.membership.phase === 'joined' &&
         (this.isHost || Object.keys(this.document.tabs).indexOf(this.selfId) < 2),
       isAlone: () => this.isHost && Object.keys(this.document.tabs).length === 1,
-      onSpelling: (room) => this.moveTo(roomKey(room, secret)),
+      onOtherSpelling: (room) => this.switchRoom(deriveRoomKey(room, secret)),
     })
     signal?.addEventListener('abort', () => this.leave(), { once: true })
     if (signal?.aborted) this.leave()
   }
 
-  // --- what this page sees and says ---
+  // --- state and messages ---
 
   get isHost(): boolean {
     return this.membership.host !== null
@@ -194,22 +199,21 @@ export class Room {
 
   getState = (): RoomState => {
     this.state ??= {
-      ...stateOf(this.membership, this.selfId, this.errors),
-      signaling: this.signaling,
+      ...buildRoomState(this.membership, this.selfId, this.errors),
+      signaling: this.signalingState,
     }
     return this.state
   }
 
-  /** Calls the listener after every change. Returns a function that stops this. */
+  /** Calls the listener after every change. Returns a function that unsubscribes it. */
   subscribe = (listener: (state: RoomState) => void): (() => void) =>
-    added(this.listeners.state, listener)
+    addListener(this.listeners.state, listener)
 
-  /**
-   * Changes what this page says about itself. Only the host receives `report`; all tabs receive the
-   * rest.
-   */
-  say(news: Partial<RoomTab> & { report?: unknown }): void {
-    this.membership.say(news.name === undefined ? news : { ...news, name: tidy(news.name) })
+  /** Changes this page's own entry. Only the host receives `report`; all tabs receive the rest. */
+  updateOwnTab(changes: Partial<RoomTab> & { report?: unknown }): void {
+    this.membership.updateOwnTab(
+      changes.name === undefined ? changes : { ...changes, name: normalizeName(changes.name) },
+    )
   }
 
   /**
@@ -217,13 +221,13 @@ export class Room {
    * RangeError if the message is too large.
    */
   send(to: PeerId, body: unknown): void {
-    this.channels.get(to)?.send({ type: 'app', body })
+    this.links.get(to)?.send({ type: 'app', body })
   }
 
   /** Sends JSON from the host to all other tabs. Throws RangeError if the message is too large. */
   broadcast(body: unknown): void {
     const message = encodeMessage({ type: 'app', body })
-    for (const session of this.channels.open)
+    for (const session of this.links.openSessions)
       if (this.document.tabs[session.peer]) session.sendEncoded(message)
   }
 
@@ -232,81 +236,84 @@ export class Room {
    * and elsewhere from the host.
    */
   onMessage(handler: (from: PeerId, body: unknown) => void): () => void {
-    return added(this.listeners.message, handler)
+    return addListener(this.listeners.message, handler)
   }
 
   /**
    * Opens a named channel, through which any tab can send to any other.
-   * @throws RangeError for a wrong name
+   * @throws RangeError for an invalid name
    */
-  channel<Value>(name: string, schema: Schema<Value>, admit?: Admit<Value>): Channel<Value> {
-    return this.named.open(name, schema, admit)
+  channel<Value>(name: string, schema: Schema<Value>, admit?: RelayCheck<Value>): Channel<Value> {
+    return this.namedChannels.open(name, schema, admit)
   }
 
   /**
-   * Sets which parts of the plan a tab may change that only stands in as host. By default, none.
+   * Sets which parts of the plan an interim host may change while the tab that has locked the room
+   * is away. By default, it may change none.
    */
-  setStandInPlanFilter(keepPlan: KeepPlan): void {
-    this.membership.kept.keepPlan = keepPlan
+  setInterimPlanFilter(filterPlan: InterimPlanFilter): void {
+    this.membership.lockGuard.filterPlan = filterPlan
   }
 
-  /** Sets how a plan shows a run under way. When two rooms meet, the one with a run prevails. */
+  /**
+   * Sets how to find the active run in a plan. When two rooms merge, the one with a run prevails.
+   */
   setActiveRunFinder(findActiveRun: FindActiveRun): void {
     this.membership.findActiveRun = findActiveRun
   }
 
   /**
-   * Must be called every second from a worker's timer, because a page's own timers are throttled
-   * when it is hidden.
+   * Must be called every second from a Web Worker's timer, because a page's own timers are
+   * throttled when it is hidden.
    */
   tick(): void {
     const nowMs = performance.now()
-    if (this.membership.phase === 'left' || nowMs - this.tickedAtMs < MIN_TICK_MS) return
+    if (this.membership.phase === 'left' || nowMs - this.tickedAtMs < MIN_TICK_INTERVAL_MS) return
     this.tickedAtMs = nowMs
-    this.channels.tick()
+    this.links.tick()
     this.membership.tick()
-    this.signpost.tick()
-    if (this.dialer.noticeStrangers(this.rendezvous)) this.changed()
-    this.dialer.connect()
+    this.spellingResolver.tick()
+    if (this.dialer.updateNewcomerError(this.rendezvousId)) this.publishState()
+    this.dialer.dialNeededPeers()
   }
 
   /** Says goodbye, so that the others need not wait. The room cannot be used afterwards. */
   leave(): void {
-    this.signpost.release()
+    this.spellingResolver.release()
     if (this.membership.phase !== 'left') this.membership.leave()
   }
 
-  /** Joins the tabs that write this room's name in another way. */
-  private moveTo({ key, rendezvous }: RoomKey): void {
-    this.rendezvous = rendezvous
-    this.channels.moveTo(key)
-    this.membership.moveToRendezvous(rendezvous)
+  /** Leaves for the room whose tabs write this name in another letter case. */
+  private switchRoom({ key, rendezvousId }: RoomKey): void {
+    this.rendezvousId = rendezvousId
+    this.links.switchKey(key)
+    this.membership.moveToRendezvous(rendezvousId)
   }
 
   // --- the partners in a run ---
 
   /** Opens channels to these tabs and keeps them open. */
-  meet(partners: readonly PeerId[]): void {
-    if (this.dialer.meet(partners)) this.state = null
-    this.dialer.connect()
+  setPartners(partners: readonly PeerId[]): void {
+    if (this.dialer.setPartners(partners)) this.state = null
+    this.dialer.dialNeededPeers()
   }
 
   /** Returns whether there is a channel to each of these tabs. This page itself is ignored. */
-  reaches(peers: readonly PeerId[]): boolean {
-    return peers.every((peer) => peer === this.selfId || this.channels.has(peer))
+  isConnectedTo(peers: readonly PeerId[]): boolean {
+    return peers.every((peer) => peer === this.selfId || this.links.has(peer))
   }
 
-  /** Sends a message and takes ownership of its buffer. A peer that is gone is no error. */
+  /** Sends a binary message and takes ownership of its buffer. A peer that is gone is no error. */
   sendData(to: PeerId, kind: DataKind, message: ArrayBuffer): void {
-    // A tab admits only what the host's decisions entitle to, so these must arrive first. Frames
-    // come long after them.
+    // A tab accepts only transfers that the plan authorizes, so pending changes of the plan must
+    // arrive first. Training frames are sent long after the plan that authorizes them.
     if (kind !== 'frame') this.membership.host?.sendChanges()
-    this.channels.get(to)?.sendData(kind, message)
+    this.links.get(to)?.sendData(kind, message)
   }
 
-  /** Sets who takes the messages of this kind. Without a receiver, they are skipped. */
-  receive(kind: DataKind, receiver: Receiver): void {
-    this.transfers.receive(kind, receiver)
+  /** Sets the receiver of binary messages of this kind. Without a receiver, they are skipped. */
+  setReceiver(kind: DataKind, receiver: TransferReceiver): void {
+    this.transfers.setReceiver(kind, receiver)
   }
 
   /** The announced size of all large messages that are on their way to this tab. */
@@ -314,67 +321,73 @@ export class Room {
     return this.transfers.unfinishedBytes
   }
 
-  /** Disconnects a peer that has sent something that no tab of this version sends. */
-  banPeer(peer: PeerId, what: string): void {
-    this.channels.ban(peer, what)
+  /**
+   * Disconnects a peer that has violated the protocol. `violation` is part of a sentence for users.
+   */
+  banPeer(peer: PeerId, violation: string): void {
+    this.links.ban(peer, violation)
   }
 
   /**
-   * The handler receives a sentence when a peer has been disconnected for misbehaving, once for
-   * each peer.
+   * The handler receives a message for the user when a peer has been disconnected for violating the
+   * protocol, once for each peer.
    */
-  onOffense(handler: (sentence: string) => void): () => void {
-    return added(this.listeners.offense, handler)
+  onViolation(handler: (message: string) => void): () => void {
+    return addListener(this.listeners.violation, handler)
   }
 
-  links(): RoomLink[] {
-    return this.channels.open.map(linkOf)
+  listLinks(): RoomLink[] {
+    return this.links.openSessions.map(toRoomLink)
   }
 
   /**
    * Returns the open links with the bytes that the browser itself has counted on their channels.
    */
-  measuredLinks(): Promise<MeasuredLink[]> {
+  measureLinks(): Promise<MeasuredLink[]> {
     return Promise.all(
-      this.channels.open.map(async (session) => ({
-        ...linkOf(session),
+      this.links.openSessions.map(async (session) => ({
+        ...toRoomLink(session),
         measured: await session.measure(),
       })),
     )
   }
 
   /**
-   * Tries to open channels to all tabs, to find out which can be reached. With false, closes those
+   * With true, dials all tabs to find out which can be reached. With false, closes the channels
    * that nothing else needs.
    */
-  reachOut(on: boolean): void {
-    this.dialer.reachOut(on)
+  setDialingAllTabs(isEnabled: boolean): void {
+    this.dialer.setDialingAllTabs(isEnabled)
   }
 
   /**
-   * Returns who could not be reached in the last minute, and why: tabs of this room, some that want
-   * to join, and whoever would let this page in.
+   * Lists who could not be reached in the last minute, and why: tabs of this room, newcomers that
+   * cannot join, and the host that this page tries to join.
    */
-  unreached(): Unreached[] {
-    return this.dialer.unreached(this.rendezvous)
+  listUnreachablePeers(): UnreachablePeer[] {
+    return this.dialer.listUnreachablePeers(this.rendezvousId)
   }
 
   // --- what only the host may do; each of these throws RoomError on other pages ---
 
-  /** Changes the host's decisions for the layers above. */
-  decide(plan: unknown): void {
-    this.asHost('decide what the room does').change({ plan })
+  /** Replaces the plan, the application data that the host publishes to all tabs. */
+  setPlan(plan: unknown): void {
+    this.requireHost('decide what the room does').changeDocument({ plan })
   }
 
   setLocked(locked: boolean): void {
-    this.asLeader('lock or unlock the room').change({ locked })
-    this.membership.rememberLock()
+    this.requireFullHost('lock or unlock the room').changeDocument({ locked })
+    this.membership.storeLockedRoom()
   }
 
   /** Removes a tab for good: all tabs see its loss, and its page may not join again. */
   dismiss(id: PeerId): void {
-    const host = this.asLeader('remove a tab from the room')
-    host.remove(id, `${this.otherTab(id, 'remove').name} is gone: the host has removed it.`, true)
+    const host = this.requireFullHost('remove a tab from the room')
+    host.removeTab(
+      id,
+      `${this.requireOtherTab(id, 'remove').name} is gone: the host has removed it.`,
+      true,
+    )
   }
 
   /**
@@ -382,8 +395,8 @@ export class Room {
    * the role back.
    */
   handOver(id: PeerId): void {
-    const host = this.asLeader('make another tab host')
-    const { name, away } = this.otherTab(id, 'be its host')
+    const host = this.requireFullHost('make another tab host')
+    const { name, away } = this.requireOtherTab(id, 'be its host')
     if (away) throw new RoomError(`${name} is still connecting. Wait a moment, then make it host.`)
     host.handOver(id)
   }
@@ -398,44 +411,45 @@ export class Room {
    * removed. The reason is a sentence.
    */
   onLoss(handler: (id: PeerId, reason: string) => void): () => void {
-    return added(this.listeners.loss, handler)
+    return addListener(this.listeners.loss, handler)
   }
 
-  private asHost(what: string): Host {
-    if (!this.membership.host) throw new RoomError(`Only the host can ${what}: ask it to.`)
+  private requireHost(action: string): Host {
+    if (!this.membership.host) throw new RoomError(`Only the host can ${action}: ask it to.`)
     return this.membership.host
   }
 
-  private asLeader(what: string): Host {
-    const host = this.asHost(what)
-    if (host.standsIn)
+  /** Like `requireHost`, and also refuses an interim host. */
+  private requireFullHost(action: string): Host {
+    const host = this.requireHost(action)
+    if (host.isInterim)
       throw new RoomError(
-        `Only the tab that has locked the room can ${what}. It is away for a moment.`,
+        `Only the tab that has locked the room can ${action}. It is away for a moment.`,
       )
     return host
   }
 
-  private otherTab(id: PeerId, to: string): RoomDocument['tabs'][string] {
+  private requireOtherTab(id: PeerId, purpose: string): RoomDocument['tabs'][string] {
     const tab = this.document.tabs[id]
     if (!tab || id === this.selfId)
-      throw new RoomError(`There is no other tab ${id} in the room to ${to}.`)
+      throw new RoomError(`There is no other tab ${id} in the room to ${purpose}.`)
     return tab
   }
 
   // --- channels ---
 
-  private reportOffense(peer: PeerId, what: string): void {
+  private reportViolation(peer: PeerId, violation: string): void {
     const tab = this.document.tabs[peer]
     const name = tab?.name ?? 'Somebody outside of the room'
-    this.listeners.offense.forEach((listener) => listener(`${name} was cut off: ${what}.`))
-    if (tab) this.membership.host?.remove(peer, `${name} is gone: ${what}.`, true)
+    this.listeners.violation.forEach((listener) => listener(`${name} was cut off: ${violation}.`))
+    if (tab) this.membership.host?.removeTab(peer, `${name} is gone: ${violation}.`, true)
   }
 
-  private onSignaling(state: SignalingState): void {
-    this.signaling = state === 'connected' ? 'connected' : 'lost'
+  private onSignalingState(state: SignalingState): void {
+    this.signalingState = state === 'connected' ? 'connected' : 'lost'
     if (state === 'connected') this.errors.delete('signaling')
-    else this.errors.set('signaling', SIGNALING_LOST)
-    this.changed()
+    else this.errors.set('signaling', SIGNALING_LOST_MESSAGE)
+    this.publishState()
   }
 
   // --- the snapshot ---
@@ -444,14 +458,14 @@ export class Room {
     return this.membership.document
   }
 
-  private changed(): void {
+  private publishState(): void {
     this.state = null
-    this.keepName()
+    this.storeName()
     this.listeners.state.forEach((listener) => listener(this.getState()))
-    this.dialer.connect()
+    this.dialer.dialNeededPeers()
   }
 
-  private keepName(): void {
+  private storeName(): void {
     const { storage, key } = this.nameStore
     const { phase, document } = this.membership
     const { name } = document.tabs[this.selfId]
@@ -459,15 +473,15 @@ export class Room {
   }
 }
 
-const tidy = (name: string) => legible(name).slice(0, MAX_NAME_LENGTH)
+const normalizeName = (name: string) => sanitizeName(name).slice(0, MAX_NAME_LENGTH)
 
-const linkOf = ({ peer, counts }: PeerSession): RoomLink => ({
+const toRoomLink = ({ peer, counts }: PeerSession): RoomLink => ({
   peer,
   counts: structuredClone(counts ?? zeroLinkCounts()),
 })
 
 /** Adds a listener to a set. Returns a function that removes it. */
-function added<T>(set: Set<T>, item: T): () => void {
-  set.add(item)
-  return () => set.delete(item)
+function addListener<T>(listeners: Set<T>, listener: T): () => void {
+  listeners.add(listener)
+  return () => listeners.delete(listener)
 }

@@ -1,15 +1,16 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { Link, type LinkChannel } from '../wire/link.ts'
+import { UNREACHABLE_REASONS } from './connectivity.ts'
 import { decodeMessage, encodeMessage, ROOM_PROTOCOL, type RoomMessage } from './messages.ts'
-import { reasons } from './reach.ts'
-import { PeerSession, proofOf, roomKey } from './session.ts'
+import { computeHandshakeProof, deriveRoomKey } from './room-key.ts'
+import { PeerSession } from './session.ts'
 import { FakeNetwork } from './signaling.fixture.ts'
 import type { Certificates, Connection } from './signaling.ts'
 
 const run = (ms: number) => vi.advanceTimersByTimeAsync(ms)
 const json = (value: unknown) =>
   new TextEncoder().encode(JSON.stringify(value)).buffer as ArrayBuffer
-const { key } = roomKey('lobby', 'secret')
+const { key } = deriveRoomKey('lobby', 'secret')
 
 beforeEach(() => {
   vi.useFakeTimers()
@@ -31,10 +32,10 @@ async function listener(certificates: Certificates | null = null) {
   ) => {
     if (certificates) Object.defineProperty(connection, 'certificates', { value: certificates })
     return new PeerSession(connection, {
-      self,
+      selfId: self,
       key: ownKey,
-      expected: connection.peer,
-      outgoing,
+      expectedPeer: connection.peer,
+      isOutgoing: outgoing,
       handlers: {
         onOpen: ({ peer }) => own.push(`open ${peer}`),
         onMessage: (_, message) => own.push(`message ${JSON.stringify(message)}`),
@@ -44,13 +45,13 @@ async function listener(certificates: Certificates | null = null) {
       },
     })
   }
-  network.page().register('tab-a', {
+  network.addPage().register('tab-a', {
     onState: () => {},
     onConnection: (connection) => {
       sessionOf(connection, 'tab-a', false, key, log)
     },
   })
-  const own = network.page().register('tab-b', { onState: () => {}, onConnection: () => {} })
+  const own = network.addPage().register('tab-b', { onState: () => {}, onConnection: () => {} })
   await run(10)
   const dial = () => own.dial('tab-a')
   return { log, dial, prove: (withKey = key) => sessionOf(dial(), 'tab-b', true, withKey) }
@@ -85,7 +86,7 @@ const hello = (id: string): RoomMessage => ({
 /** Returns the proof of somebody who knows the secret. */
 function proofFor(prover: string, theirHello: unknown): RoomMessage {
   const { nonce } = theirHello as { nonce: string }
-  const mac = proofOf(key, {
+  const mac = computeHandshakeProof(key, {
     prover,
     proverNonce,
     verifierNonce: nonce,
@@ -109,13 +110,13 @@ describe('a session', () => {
 
   it('refuses a peer with a wrong secret', async () => {
     const a = await listener()
-    const b = a.prove(roomKey('lobby', 'guess').key)
+    const b = a.prove(deriveRoomKey('lobby', 'guess').key)
     await run(50)
     expect(a.log).toEqual(['end it does not know the secret of this room'])
     expect(b.isOpen).toBe(false)
   })
 
-  it('refuses a channel that ends at somebody in between, who passes everything on', async () => {
+  it('refuses a channel that a man in the middle relays', async () => {
     const a = await listener({ own: 'SHA-256 AA', theirs: 'SHA-256 CC' })
     a.prove()
     await run(50)
@@ -208,7 +209,7 @@ describe('a session', () => {
       await run(10)
       sendRaw(Uint8Array.from(atob(recorded), (letter) => letter.charCodeAt(0)).buffer)
       await run(1_010)
-      expect(a.log).toEqual([`end ${reasons.olderThere}`])
+      expect(a.log).toEqual([`end ${UNREACHABLE_REASONS.peerIsOutdated}`])
       // Tabs with those versions accept no hello with other fields.
       expect(messages[0]).toEqual({
         type: 'hello',
@@ -219,7 +220,7 @@ describe('a session', () => {
     },
   )
 
-  it('reads the hello of a version to come, whatever else that says', async () => {
+  it('reads the protocol of a future version’s hello, whatever else it contains', async () => {
     const a = await listener()
     const { link } = bare(a.dial())
     await run(10)
@@ -229,7 +230,7 @@ describe('a session', () => {
     )
     link().send('control', json({ something: 'new' }))
     await run(1_010)
-    expect(a.log).toEqual([`end ${reasons.olderHere}`])
+    expect(a.log).toEqual([`end ${UNREACHABLE_REASONS.selfIsOutdated}`])
   })
 
   it('ends when nothing comes', async () => {
@@ -301,11 +302,14 @@ describe('a session', () => {
 
 describe('a room key', () => {
   it('depends on name and secret, unambiguously', () => {
-    const desks = [roomKey('a', 'b'), roomKey('ab', ''), roomKey('', 'ab'), roomKey('a', 'c')].map(
-      (each) => each.rendezvous,
-    )
+    const desks = [
+      deriveRoomKey('a', 'b'),
+      deriveRoomKey('ab', ''),
+      deriveRoomKey('', 'ab'),
+      deriveRoomKey('a', 'c'),
+    ].map((each) => each.rendezvousId)
     expect(new Set(desks).size).toBe(4)
-    expect(roomKey('a', 'b').rendezvous).toBe(desks[0])
+    expect(deriveRoomKey('a', 'b').rendezvousId).toBe(desks[0])
     expect(desks[0]).toMatch(/^tabswarm-desk-[0-9a-f]{32}$/)
   })
 })

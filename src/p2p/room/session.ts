@@ -1,29 +1,27 @@
 /*
- * One channel to one other tab. Both sides say hello and prove that they know the room's secret,
- * without telling it. Nothing is passed on before. The sender of a message is known from its
- * channel, and the number of messages is limited.
+ * An authenticated channel to one other tab. In the handshake, each side sends a hello with a
+ * nonce, and then an HMAC that proves that it knows the room's secret. Nothing is passed on before
+ * that. Afterwards, the sender of a message is known from its session, and its rate is limited.
  */
 
-import { hmac } from '@noble/hashes/hmac.js'
-import { sha256 } from '@noble/hashes/sha2.js'
-import { bytesToHex, randomBytes, utf8ToBytes } from '@noble/hashes/utils.js'
 import type { Arrival, DataKind, TrafficKind } from '../wire/chunks.ts'
 import type { LinkCounts } from '../wire/ledger.ts'
 import { Link, type LinkChannel } from '../wire/link.ts'
 import type { PeerId } from '../wire/types.ts'
+import { UNREACHABLE_REASONS } from './connectivity.ts'
 import {
   decodeMessage,
   encodeMessage,
-  isOfNewKind,
+  isUnknownRoomMessage,
   MAX_HELLO_BYTES,
   MAX_MESSAGE_TEXT_BYTES,
-  protocolOf,
   ROOM_PROTOCOL,
   type RoomMessage,
+  readHelloProtocol,
 } from './messages.ts'
-import { Ration } from './ration.ts'
-import { reasons } from './reach.ts'
-import type { Certificates, Connection, Measurement } from './signaling.ts'
+import { RateLimiter } from './rate-limiter.ts'
+import { computeHandshakeProof, randomHex } from './room-key.ts'
+import type { ChannelMeasurement, Connection } from './signaling.ts'
 
 /** Time from dialing to a verified proof. A busy machine needs this long. */
 const OPENING_TIMEOUT_MS = 60_000
@@ -31,65 +29,65 @@ const OPENING_TIMEOUT_MS = 60_000
  * A channel between two versions closes after this time, so that this page's hello can arrive and
  * both sides can say which one is older.
  */
-const FAREWELL_MS = 1_000
+const VERSION_MISMATCH_CLOSE_MS = 1_000
 /**
- * Number of messages accepted per second, and at once after a silence. This is far more than a tab
- * sends, and far less than would slow this one down.
+ * The rate limit for control messages. It is far more than a tab sends, and far less than would
+ * slow this one down.
  */
-const MESSAGES = { perSecond: 50, atOnce: 300 }
-const FRAMES = { perSecond: 2_000, atOnce: 10_000 }
-/** Limits for the pieces in which the channel carries long messages, of 64 KiB each. */
-const CHUNKS = { perSecond: 5_000, atOnce: 50_000 }
+const CONTROL_MESSAGE_LIMITS = { perSecond: 50, burst: 300 }
+const DATA_MESSAGE_LIMITS = { perSecond: 2_000, burst: 10_000 }
+/** The rate limit for chunks, the pieces of 64 KiB in which the channel carries long messages. */
+const CHUNK_LIMITS = { perSecond: 5_000, burst: 50_000 }
 
 export interface SessionHandlers {
   /** Called when both sides have proved that they know the secret. */
   onOpen(session: PeerSession): void
   onMessage(session: PeerSession, message: RoomMessage): void
-  /** Asked when a message of data begins, as in ReassemblerOptions. */
+  /** Decides whether to receive a binary message whose first chunk has arrived. Null skips it. */
   admit(session: PeerSession, kind: DataKind, bytes: number): Arrival | null
   onData(session: PeerSession, kind: DataKind, message: ArrayBuffer): void
   /**
-   * Not called after `close`. The reason is part of a sentence. `offense` is true if the other side
-   * has done what no tab of this version does.
+   * Not called after `close`. The reason is part of a sentence. `isViolation` is true if the other
+   * side has violated the protocol.
    */
-  onEnd(session: PeerSession, reason: string, offense: boolean): void
+  onEnd(session: PeerSession, reason: string, isViolation: boolean): void
 }
 
 export interface SessionOptions {
-  self: PeerId
+  selfId: PeerId
   key: Uint8Array
   /** The peer at the other end; null at the rendezvous id, whose holder will say who it is. */
-  expected: PeerId | null
-  outgoing: boolean
+  expectedPeer: PeerId | null
+  isOutgoing: boolean
   handlers: SessionHandlers
 }
 
 export class PeerSession {
-  /** Until it is proved, this is what the signaling server says. */
+  /** The id of the other tab. Until the handshake is complete, it is not verified. */
   peer: PeerId
-  readonly outgoing: boolean
+  readonly isOutgoing: boolean
   openedAtMs = Number.POSITIVE_INFINITY
   private state: 'opening' | 'open' | 'ended' = 'opening'
   private link: Link | null = null
   private readonly nonce = randomHex(16)
-  private theirNonce: string | null = null
+  private peerNonce: string | null = null
   private isOtherVersion = false
   private readonly deadline: ReturnType<typeof setTimeout>
-  private readonly messages = new Ration(MESSAGES)
-  private readonly frames = new Ration(FRAMES)
-  private readonly chunks = new Ration(CHUNKS)
+  private readonly controlLimiter = new RateLimiter(CONTROL_MESSAGE_LIMITS)
+  private readonly dataLimiter = new RateLimiter(DATA_MESSAGE_LIMITS)
+  private readonly chunkLimiter = new RateLimiter(CHUNK_LIMITS)
 
   constructor(
     private readonly connection: Connection,
     private readonly options: SessionOptions,
   ) {
-    this.peer = options.expected ?? connection.peer
-    this.outgoing = options.outgoing
+    this.peer = options.expectedPeer ?? connection.peer
+    this.isOutgoing = options.isOutgoing
     this.deadline = setTimeout(() => this.giveUp(), OPENING_TIMEOUT_MS)
     connection.listen({
-      onOpen: (channel) => this.start(channel),
+      onOpen: (channel) => this.startHandshake(channel),
       onData: (data) => {
-        if (this.chunks.take()) this.link?.receive(data)
+        if (this.chunkLimiter.tryTake()) this.link?.receive(data)
         else this.end('it flooded this tab with data', true)
       },
       onClose: (reason) => this.end(reason),
@@ -105,7 +103,7 @@ export class PeerSession {
   }
 
   /** Returns the browser's measurements of this channel. */
-  measure(): Promise<Measurement | null> {
+  measure(): Promise<ChannelMeasurement | null> {
     return this.connection.measure()
   }
 
@@ -125,7 +123,7 @@ export class PeerSession {
   }
 
   /** Gives up an incoming message that has stopped halfway. Must be called at intervals. */
-  expire(): void {
+  expireStalledMessage(): void {
     this.link?.expire()
   }
 
@@ -137,14 +135,20 @@ export class PeerSession {
     return this.connection.isAnswered
   }
 
-  /** True if the other side has answered, but no packet has arrived yet. */
-  get isCutOff(): boolean {
+  /**
+   * True if the other side has answered through the signaling server, but the channel has not
+   * opened.
+   */
+  get isAnsweredButBlocked(): boolean {
     return this.state === 'opening' && this.link === null && this.isAnswered
   }
 
-  /** Ends the session with a reason, unless it is open by now. */
+  /** Ends the session as timed out, unless it is open by now. */
   giveUp(): void {
-    if (this.state === 'opening') this.end(this.isCutOff ? reasons.noWay : reasons.noAnswer)
+    if (this.state === 'opening')
+      this.end(
+        this.isAnsweredButBlocked ? UNREACHABLE_REASONS.noRoute : UNREACHABLE_REASONS.noAnswer,
+      )
   }
 
   /** Ends the session from this side, without calling `onEnd`. */
@@ -156,13 +160,13 @@ export class PeerSession {
     this.connection.close()
   }
 
-  private end(reason: string, offense = false): void {
+  private end(reason: string, isViolation = false): void {
     if (this.state === 'ended') return
     this.close()
-    this.options.handlers.onEnd(this, reason, offense)
+    this.options.handlers.onEnd(this, reason, isViolation)
   }
 
-  private start(channel: LinkChannel): void {
+  private startHandshake(channel: LinkChannel): void {
     if (this.state !== 'opening' || this.link) return
     this.link = new Link(channel, {
       maxMessageBytes: () => (this.state === 'open' ? undefined : MAX_HELLO_BYTES),
@@ -173,34 +177,40 @@ export class PeerSession {
       admit: (kind, bytes) => this.admit(kind, bytes),
       onError: (error) => this.end(error.message),
     })
-    this.say({ type: 'hello', protocol: ROOM_PROTOCOL, id: this.options.self, nonce: this.nonce })
+    this.sendHandshake({
+      type: 'hello',
+      protocol: ROOM_PROTOCOL,
+      id: this.options.selfId,
+      nonce: this.nonce,
+    })
   }
 
-  private say(message: RoomMessage): void {
+  private sendHandshake(message: RoomMessage): void {
     this.link?.send('control', encodeMessage(message))
   }
 
   private admit(kind: TrafficKind, bytes: number): Arrival | null {
+    // An empty `Arrival` accepts the message without following its progress.
     if (kind === 'control' && bytes <= MAX_MESSAGE_TEXT_BYTES) return {}
     if (kind === 'control') this.end('it sent a message that makes no sense', true)
     else if (this.state !== 'open')
       this.end('it sent data before proving that it knows the secret of the room')
-    else if (!this.frames.take()) this.end('it flooded this tab with data', true)
+    else if (!this.dataLimiter.tryTake()) this.end('it flooded this tab with data', true)
     else return this.options.handlers.admit(this, kind, bytes)
     return null
   }
 
   private onControl(data: ArrayBuffer): void {
     if (this.state === 'ended') return
-    if (!this.messages.take()) return this.end('it flooded this tab with messages', true)
+    if (!this.controlLimiter.tryTake()) return this.end('it flooded this tab with messages', true)
     if (this.isOtherVersion) return
-    const protocol = this.theirNonce === null ? protocolOf(data) : null
+    const protocol = this.peerNonce === null ? readHelloProtocol(data) : null
     if (protocol !== null && protocol !== ROOM_PROTOCOL) return this.onOtherVersion(protocol)
     const message = decodeMessage(data)
     if (this.state === 'opening') {
       if (message) this.onHandshake(message)
       else this.end('it sent something else than a hello')
-    } else if (!message && isOfNewKind(data)) return
+    } else if (!message && isUnknownRoomMessage(data)) return
     else if (!message || message.type === 'hello' || message.type === 'proof')
       this.end('it sent a message that makes no sense', true)
     else this.options.handlers.onMessage(this, message)
@@ -209,29 +219,34 @@ export class PeerSession {
   private onOtherVersion(protocol: number): void {
     this.isOtherVersion = true
     setTimeout(
-      () => this.end(protocol < ROOM_PROTOCOL ? reasons.olderThere : reasons.olderHere),
-      FAREWELL_MS,
+      () =>
+        this.end(
+          protocol < ROOM_PROTOCOL
+            ? UNREACHABLE_REASONS.peerIsOutdated
+            : UNREACHABLE_REASONS.selfIsOutdated,
+        ),
+      VERSION_MISMATCH_CLOSE_MS,
     )
   }
 
   private onHandshake(message: RoomMessage): void {
-    const { self, expected } = this.options
-    if (message.type === 'hello' && this.theirNonce === null) {
-      if (expected !== null && message.id !== expected)
+    const { selfId, expectedPeer } = this.options
+    if (message.type === 'hello' && this.peerNonce === null) {
+      if (expectedPeer !== null && message.id !== expectedPeer)
         return this.end('it says that it is somebody else')
       this.peer = message.id
-      this.theirNonce = message.nonce
-      const statement = { prover: self, proverNonce: this.nonce, verifierNonce: message.nonce }
-      this.say({ type: 'proof', ...this.proofs(statement, ({ own, theirs }) => [own, theirs]) })
-    } else if (message.type === 'proof' && this.theirNonce !== null) {
+      this.peerNonce = message.nonce
+      const statement = { prover: selfId, proverNonce: this.nonce, verifierNonce: message.nonce }
+      this.sendHandshake({ type: 'proof', ...this.computeProofs(statement, 'self') })
+    } else if (message.type === 'proof' && this.peerNonce !== null) {
       const statement = {
         prover: this.peer,
-        proverNonce: this.theirNonce,
+        proverNonce: this.peerNonce,
         verifierNonce: this.nonce,
       }
-      const expectedProofs = this.proofs(statement, ({ own, theirs }) => [theirs, own])
-      if (this.peer === self || message.mac !== expectedProofs.mac)
-        return this.end(reasons.otherSecret)
+      const expectedProofs = this.computeProofs(statement, 'peer')
+      if (this.peer === selfId || message.mac !== expectedProofs.mac)
+        return this.end(UNREACHABLE_REASONS.wrongSecret)
       if (message.bound !== expectedProofs.bound)
         return this.end(
           'somebody sits between the two tabs, where the signaling server could read along: use another server',
@@ -244,83 +259,24 @@ export class PeerSession {
   }
 
   /**
-   * Returns one proof with the channel's certificates and one without. A peer that knows the secret
-   * but sees other certificates is not at the other end of this channel.
+   * Returns one proof without the channel's certificates (`mac`) and one with them (`bound`). If
+   * only the second differs, a man in the middle relays the channel.
    */
-  private proofs(
+  private computeProofs(
     statement: { prover: PeerId; proverNonce: string; verifierNonce: string },
-    order: (certificates: Certificates) => [prover: string, verifier: string],
+    proverSide: 'self' | 'peer',
   ): { mac: string; bound: string } {
     const { key } = this.options
-    const [proverCertificate, verifierCertificate] = order(
-      this.connection.certificates ?? { own: '', theirs: '' },
-    )
+    const { own, theirs } = this.connection.certificates ?? { own: '', theirs: '' }
+    const proverCertificate = proverSide === 'self' ? own : theirs
+    const verifierCertificate = proverSide === 'self' ? theirs : own
     return {
-      mac: proofOf(key, { ...statement, proverCertificate: '', verifierCertificate: '' }),
-      bound: proofOf(key, { ...statement, proverCertificate, verifierCertificate }),
+      mac: computeHandshakeProof(key, {
+        ...statement,
+        proverCertificate: '',
+        verifierCertificate: '',
+      }),
+      bound: computeHandshakeProof(key, { ...statement, proverCertificate, verifierCertificate }),
     }
   }
-}
-
-// WebCrypto is not used because it is asynchronous, and missing on plain http, with which a lab on
-// a local network may be opened.
-
-/** Derived from a room's name and secret. The signaling server sees only `rendezvous`. */
-export interface RoomKey {
-  /** The well-known id under which the room's host is found. */
-  rendezvous: PeerId
-  /** Proves membership and never leaves the page. */
-  key: Uint8Array
-}
-
-export function roomKey(room: string, secret: string): RoomKey {
-  const digest = (purpose: string) =>
-    sha256(utf8ToBytes(JSON.stringify(['tabswarm', purpose, room, secret])))
-  return {
-    rendezvous: `tabswarm-desk-${bytesToHex(digest('rendezvous id')).slice(0, 32)}`,
-    key: digest('key'),
-  }
-}
-
-/** A room's name without its letter case. */
-export const foldedRoom = (room: string): string => room.toLowerCase()
-
-/** The id under which the spelling of a room's name can be asked for. */
-export function signpostOf(room: string, secret: string): PeerId {
-  const digest = sha256(
-    utf8ToBytes(JSON.stringify(['tabswarm', 'signpost', foldedRoom(room), secret])),
-  )
-  return `tabswarm-sign-${bytesToHex(digest).slice(0, 32)}`
-}
-
-/** Returns `bytes` random bytes in hex. */
-export const randomHex = (bytes: number): string => bytesToHex(randomBytes(bytes))
-
-/**
- * What a prover states: its id, both nonces, and the certificates that it sees at both ends of the
- * channel.
- */
-export interface Statement {
-  prover: PeerId
-  proverNonce: string
-  verifierNonce: string
-  /** Empty if the statement contains no certificates. */
-  proverCertificate: string
-  verifierCertificate: string
-}
-
-/**
- * Returns the HMAC-SHA256 of the statement in hex. The statement begins with the prover's id, so a
- * proof cannot be sent back to its maker.
- */
-export function proofOf(key: Uint8Array, s: Statement): string {
-  const text = JSON.stringify([
-    'tabswarm hello 2',
-    s.prover,
-    s.proverNonce,
-    s.verifierNonce,
-    s.proverCertificate,
-    s.verifierCertificate,
-  ])
-  return bytesToHex(hmac(sha256, key, utf8ToBytes(text)))
 }

@@ -4,22 +4,22 @@ import { onTestFinished, vi } from 'vitest'
 import type { LinkChannel } from '../wire/link.ts'
 import { uniformFrom } from '../wire/messages.fixture.ts'
 import type { PeerId } from '../wire/types.ts'
-import { reasons } from './reach.ts'
+import { UNREACHABLE_REASONS } from './connectivity.ts'
 import type {
   ChannelBytes,
+  ChannelMeasurement,
   Connection,
   ConnectionHandlers,
-  Measurement,
   Registration,
   RegistrationHandlers,
   Signaling,
 } from './signaling.ts'
 
 /** Time after which a browser reports that a peer shows no sign of life. */
-const NO_LIFE_MS = 8_000
+const SILENCE_TIMEOUT_MS = 8_000
 
 export interface FakePage extends Signaling {
-  isWorn: boolean
+  isNearConnectionLimit: boolean
   close(): void
   vanish(): void
   /** Ends `vanish`. */
@@ -34,7 +34,7 @@ export interface FakePage extends Signaling {
  */
 export class FakeNetwork {
   private ids = new Map<PeerId, FakeRegistration>()
-  private pairs: [PeerId, PeerId][] = []
+  private cutPairs: [PeerId, PeerId][] = []
   serverDown = false
   messagesSent = 0
 
@@ -44,12 +44,12 @@ export class FakeNetwork {
    * Returns what one page uses. `close` closes its channels and ids without a goodbye. `vanish`
    * does not even close them.
    */
-  page(): FakePage {
+  addPage(): FakePage {
     const registrations: FakeRegistration[] = []
     const page = { silent: false }
     let heldUntilMs = 0
     return {
-      isWorn: false,
+      isNearConnectionLimit: false,
       register: (id, handlers) => {
         const registration = new FakeRegistration(this, id, handlers, page)
         registrations.push(registration)
@@ -65,8 +65,8 @@ export class FakeNetwork {
         setTimeout(() => {
           if (page.silent)
             for (const { connections } of registrations)
-              for (const connection of connections) connection.fade()
-        }, NO_LIFE_MS)
+              for (const connection of connections) connection.timeOut()
+        }, SILENCE_TIMEOUT_MS)
       },
       appear: () => {
         page.silent = false
@@ -93,36 +93,36 @@ export class FakeNetwork {
 
   /** Keeps these two pages from reaching each other: new channels fail. */
   cut(a: PeerId, b: PeerId): void {
-    this.pairs.push([a, b])
+    this.cutPairs.push([a, b])
   }
 
   /** Breaks the channels between these two pages. New ones can be opened. */
   sever(a: PeerId, b: PeerId): void {
     for (const connection of [...(this.ids.get(a)?.connections ?? [])])
-      if (connection.peer === b) connection.fade()
+      if (connection.peer === b) connection.timeOut()
   }
 
   /** Undoes all cuts. */
-  mend(): void {
-    this.pairs = []
+  undoCuts(): void {
+    this.cutPairs = []
   }
 
   isCut(a: PeerId, b: PeerId): boolean {
-    return this.pairs.some(([x, y]) => (x === a && y === b) || (x === b && y === a))
+    return this.cutPairs.some(([x, y]) => (x === a && y === b) || (x === b && y === a))
   }
 
   later(action: () => void): void {
     setTimeout(action, this.delayMs())
   }
 
-  take(registration: FakeRegistration): boolean {
+  takeId(registration: FakeRegistration): boolean {
     const holder = this.ids.get(registration.id)
     if (holder && holder !== registration) return false
     this.ids.set(registration.id, registration)
     return true
   }
 
-  give(registration: FakeRegistration): void {
+  releaseId(registration: FakeRegistration): void {
     if (this.ids.get(registration.id) === registration) this.ids.delete(registration.id)
   }
 
@@ -135,7 +135,7 @@ export class FakeNetwork {
  * Returns a network on which everything takes 200 to 500 ms, like a school's crowded one. The seed
  * also decides the tabs' ids and pauses.
  */
-export function slowNetwork(seed: number): FakeNetwork {
+export function createSlowNetwork(seed: number): FakeNetwork {
   const uniform = uniformFrom(seed)
   const spies = [
     vi.spyOn(Math, 'random').mockImplementation(uniform),
@@ -162,7 +162,11 @@ class FakeRegistration implements Registration {
 
   claim(): void {
     if (this.closed || this.page.silent) return
-    const state = this.network.serverDown ? 'lost' : this.network.take(this) ? 'connected' : 'taken'
+    const state = this.network.serverDown
+      ? 'lost'
+      : this.network.takeId(this)
+        ? 'connected'
+        : 'taken'
     if (state !== 'connected') setTimeout(() => this.claim(), 500)
     if (state === this.lastState) return
     this.lastState = state
@@ -170,7 +174,7 @@ class FakeRegistration implements Registration {
   }
 
   drop(): void {
-    this.network.give(this)
+    this.network.releaseId(this)
     this.lastState = 'lost'
     this.handlers.onState('lost')
     setTimeout(() => this.claim(), 500)
@@ -186,8 +190,8 @@ class FakeRegistration implements Registration {
       if (!this.network.isCut(this.id, to)) here.pair(there)
       target.handlers.onConnection(there)
       if (this.network.isCut(this.id, to)) {
-        here.end(reasons.noWay)
-        there.end(reasons.noWay)
+        here.end(UNREACHABLE_REASONS.noRoute)
+        there.end(UNREACHABLE_REASONS.noRoute)
         return
       }
       this.network.later(() => {
@@ -202,7 +206,7 @@ class FakeRegistration implements Registration {
 
   release(): void {
     this.closed = true
-    this.network.give(this)
+    this.network.releaseId(this)
   }
 }
 
@@ -234,7 +238,7 @@ class FakeConnection implements Connection {
     return this.other !== null
   }
 
-  async measure(): Promise<Measurement> {
+  async measure(): Promise<ChannelMeasurement> {
     return { ...this.bytes, way: null }
   }
 
@@ -277,7 +281,7 @@ class FakeConnection implements Connection {
   }
 
   /** Called when a page is gone without a goodbye. Both ends notice it after a while. */
-  fade(): void {
+  timeOut(): void {
     const other = this.other
     this.end('it shows no sign of life')
     other?.end('it shows no sign of life')

@@ -1,6 +1,11 @@
+/*
+ * The interfaces through which a room uses a signaling server and WebRTC channels. peerjs.ts
+ * implements them. They are small, so that the whole logic of a room can be tested in memory.
+ */
+
 import type { LinkChannel } from '../wire/link.ts'
 import type { PeerId } from '../wire/types.ts'
-import { reasons, type Way } from './reach.ts'
+import { type IceRoute, UNREACHABLE_REASONS } from './connectivity.ts'
 
 /** Address of the signaling server. */
 export interface SignalingServer {
@@ -12,36 +17,37 @@ export interface SignalingServer {
 }
 
 /**
- * The part of PeerJS that a room needs. It is small, so that the whole logic can be tested in
- * memory in Node. `connected`: reachable under the id. `lost`: the server is out of reach; it is
- * tried again until `release`. `taken`: somebody else holds the id.
+ * The state of an id's registration.
+ * - `connected`: this page is reachable under the id.
+ * - `lost`: the server is out of reach; the registration is retried until `release`.
+ * - `taken`: somebody else holds the id.
  */
 export type SignalingState = 'connected' | 'lost' | 'taken'
 
 export interface Signaling {
   /**
-   * Takes an id on the server, and tries until it is released. Handlers are never called during
-   * this call.
+   * Registers an id on the server, and retries until it is released. Handlers are never called
+   * during this call.
    */
   register(id: PeerId, handlers: RegistrationHandlers): Registration
   /** True if this page has nearly as many connections in memory as its browser allows. */
-  readonly isWorn: boolean
+  readonly isNearConnectionLimit: boolean
 }
 
-/** For pages that cannot reach others: each is alone in its room, and host there. */
-export const aloneSignaling: Signaling = {
-  isWorn: false,
+/** Signaling for a page that cannot reach others: it is alone in its room, and host there. */
+export const offlineSignaling: Signaling = {
+  isNearConnectionLimit: false,
   register(id, { onState }) {
     queueMicrotask(() => onState('connected'))
-    return { id, dial: unreachable, tick() {}, release() {} }
+    return { id, dial: createFailingConnection, tick() {}, release() {} }
   },
 }
 
-const unreachable = (peer: PeerId): Connection => ({
+const createFailingConnection = (peer: PeerId): Connection => ({
   peer,
   certificates: null,
   isAnswered: false,
-  listen: ({ onClose }) => queueMicrotask(() => onClose(reasons.noWay)),
+  listen: ({ onClose }) => queueMicrotask(() => onClose(UNREACHABLE_REASONS.noRoute)),
   measure: async () => null,
   close() {},
 })
@@ -75,9 +81,9 @@ export interface ChannelBytes {
 }
 
 /** The browser's measurements of a channel. */
-export interface Measurement extends ChannelBytes {
-  /** Null if the browser reports none. */
-  way: Way | null
+export interface ChannelMeasurement extends ChannelBytes {
+  /** The route of the packets; null if the browser reports none. */
+  way: IceRoute | null
 }
 
 /** Fingerprints of the certificates with which a channel is encrypted. */
@@ -100,10 +106,10 @@ export interface Connection {
   /** Must be called once, in the same turn in which the connection was received. */
   listen(handlers: ConnectionHandlers): void
   /**
-   * Returns the bytes that the browser itself has counted on the channel, to check the ledger. Null
-   * if it has no counts, for example before the channel is open.
+   * Returns the bytes that the browser itself has counted on the channel, to check the lab's own
+   * counts. Null if it has none, for example before the channel is open.
    */
-  measure(): Promise<Measurement | null>
+  measure(): Promise<ChannelMeasurement | null>
   /** Can be called repeatedly. Does not call `onClose`. */
   close(): void
 }

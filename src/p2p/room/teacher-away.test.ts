@@ -5,11 +5,11 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import type { RoomDocument } from './document.ts'
 import type { Host } from './host.ts'
-import { hashOf, type TabStorage } from './identity.ts'
+import { hashSecret, type TabStorage } from './identity.ts'
 import type { Membership } from './membership.ts'
 import type { Room } from './room.ts'
-import { expectTogether, RoomWorld, run, storageOf } from './room-world.fixture.ts'
-import { slowNetwork } from './signaling.fixture.ts'
+import { advanceTime, createTabStorage, expectOneRoom, RoomWorld } from './room-world.fixture.ts'
+import { createSlowNetwork } from './signaling.fixture.ts'
 
 let world: RoomWorld
 let storage: TabStorage
@@ -29,17 +29,17 @@ const plan = { lesson: 'Momentum' }
  * the world.
  */
 async function pupilsOf(count: number, seed: number): Promise<Room[]> {
-  world = new RoomWorld(slowNetwork(seed))
-  storage = storageOf()
+  world = new RoomWorld(createSlowNetwork(seed))
+  storage = createTabStorage()
   const teacher = world.join({ storage })
   for (let i = 0; i < count; i++) {
-    await run(2_000)
+    await advanceTime(2_000)
     world.join()
   }
-  await run(4_000)
+  await advanceTime(4_000)
   teacher.setLocked(true)
-  teacher.decide(plan)
-  await run(1_000)
+  teacher.setPlan(plan)
+  await advanceTime(1_000)
   return world.rooms.slice(1)
 }
 
@@ -52,19 +52,19 @@ function expectKept(rooms: Room[]): void {
 }
 
 describe.each(SEEDS)('honest tabs (seed %i)', (seed) => {
-  it('are not cut off for what is on its way to the stand-in when the teacher is back', async () => {
+  it('are not banned for messages in flight to the interim host when the teacher returns', async () => {
     const pupils = await pupilsOf(3, seed)
     const talking = setInterval(
       () => pupils.forEach((room) => room.send(room.getState().hostId ?? '', 'metrics')),
       250,
     )
     world.rooms[0].leave()
-    await run(2_000)
+    await advanceTime(2_000)
     const again = world.join({ storage })
-    await run(20_000)
+    await advanceTime(20_000)
     clearInterval(talking)
     expect(world.offenses.flat()).toEqual([])
-    expectTogether([...pupils, again], again)
+    expectOneRoom([...pupils, again], again)
   })
 
   it.each([1, 3])(
@@ -74,12 +74,12 @@ describe.each(SEEDS)('honest tabs (seed %i)', (seed) => {
         const pupils = await pupilsOf(count, seed)
         world.close(0)
         const first = world.join(teacherIsFirst ? { storage } : {})
-        await run(600)
+        await advanceTime(600)
         if (teacherIsFirst) first.setLocked(true)
         const second = world.join(teacherIsFirst ? {} : { storage })
-        await run(30_000)
+        await advanceTime(30_000)
         const again = teacherIsFirst ? first : second
-        expectTogether([...pupils, first, second], again)
+        expectOneRoom([...pupils, first, second], again)
         expectKept([...pupils, first, second])
         world.end()
       }
@@ -91,7 +91,7 @@ describe.each(SEEDS)('honest tabs (seed %i)', (seed) => {
     async (how) => {
       const [, ...others] = await pupilsOf(4, seed)
       for (const index of [0, 1]) how === 'leave' ? world.rooms[index].leave() : world[how](index)
-      await run(28_000)
+      await advanceTime(28_000)
       for (const room of others) expect(room.getState().hostId).toBe(others[0].selfId)
       expectKept(others)
       expect(world.offenses.flat()).toEqual([])
@@ -101,27 +101,27 @@ describe.each(SEEDS)('honest tabs (seed %i)', (seed) => {
   it('follow the teacher again after a reload, and the tab that the teacher makes host', async () => {
     const pupils = await pupilsOf(3, seed)
     world.rooms[0].leave()
-    await run(3_000)
+    await advanceTime(3_000)
     const again = world.join({ storage })
-    await run(12_000)
-    again.decide({ lesson: 'Tracking' })
-    await run(1_000)
+    await advanceTime(12_000)
+    again.setPlan({ lesson: 'Tracking' })
+    await advanceTime(1_000)
     for (const room of pupils) expect(room.getState().plan).toEqual({ lesson: 'Tracking' })
     again.handOver(pupils[2].selfId)
-    await run(5_000)
+    await advanceTime(5_000)
     pupils[2].setLocked(false)
-    await run(1_000)
+    await advanceTime(1_000)
     for (const room of [again, ...pupils]) expect(room.getState().locked).toBe(false)
   })
 })
 
-describe.each(SEEDS)('a changed page (seed %i)', (seed) => {
+describe.each(SEEDS)('a modified page (seed %i)', (seed) => {
   const seized = { locked: false, claim: 'f'.repeat(64), plan: { lesson: 'Mischief' } }
 
   it('is not followed if it is not next in line', async () => {
     const [next, other, changed] = await pupilsOf(3, seed)
-    changed.reachOut(true)
-    await run(4_000)
+    changed.setDialingAllTabs(true)
+    await advanceTime(4_000)
     const before = insideOf(changed).document
     const document: RoomDocument = {
       ...before,
@@ -130,27 +130,27 @@ describe.each(SEEDS)('a changed page (seed %i)', (seed) => {
       host: changed.selfId,
     }
     world.close(0)
-    await run(600)
-    for (const session of Reflect.get(changed, 'channels').open)
+    await advanceTime(600)
+    for (const session of Reflect.get(changed, 'links').openSessions)
       session.send({ type: 'document', document })
-    await run(8_000)
+    await advanceTime(8_000)
     for (const room of [next, other]) expect(room.getState().hostId).toBe(next.selfId)
     expectKept([next, other])
   })
 
-  it('that stands in changes neither the lock, nor the plan, nor who gets the room back', async () => {
+  it('cannot change the lock, the plan or the owner as interim host', async () => {
     const [changed, ...others] = await pupilsOf(3, seed)
     world.rooms[0].leave()
-    await run(5_000)
-    insideOf(changed).host?.change(seized)
-    await run(1_000)
+    await advanceTime(5_000)
+    insideOf(changed).host?.changeDocument(seized)
+    await advanceTime(1_000)
     expectKept(others)
     changed.leave()
-    await run(5_000)
-    expect(others[0].getState().standsIn).toBe(true)
+    await advanceTime(5_000)
+    expect(others[0].getState().isInterimHost).toBe(true)
     const again = world.join({ storage })
-    await run(12_000)
-    expectTogether([...others, again], again)
+    await advanceTime(12_000)
+    expectOneRoom([...others, again], again)
     expectKept([...others, again])
   })
 })
@@ -164,7 +164,7 @@ describe.each(SEEDS)('the returning teacher gets the pupils back (seed %i)', (se
       vi.spyOn(host, 'admit').mockImplementation((session, join) => {
         admit(session, { ...join, claim: null })
         if (join.claim)
-          host.change({
+          host.changeDocument({
             claim: 'f'.repeat(64),
             givenUp: [join.claim],
             plan: { lesson: 'Mischief' },
@@ -173,81 +173,83 @@ describe.each(SEEDS)('the returning teacher gets the pupils back (seed %i)', (se
     },
   }
 
-  it.each(Object.keys(refusals))('from a stand-in that %s', { tags: 'long' }, async (how) => {
+  it.each(Object.keys(refusals))('from an interim host that %s', { tags: 'long' }, async (how) => {
     const [changed, ...others] = await pupilsOf(4, seed)
-    await run(2_000)
+    await advanceTime(2_000)
     world.rooms[0].leave()
-    await run(8_000)
+    await advanceTime(8_000)
     Reflect.set(insideOf(changed), 'onRecall', () => {})
     refusals[how](insideOf(changed).host ?? expect.fail('the next in line stands in'))
-    for (const session of Reflect.get(changed, 'channels').open)
+    for (const session of Reflect.get(changed, 'links').openSessions)
       session.send({ type: 'document', document: insideOf(changed).document, pass: 'a'.repeat(64) })
     const again = world.join({ storage })
     for (const waitMs of [45_000, 400_000]) {
-      await run(waitMs)
+      await advanceTime(waitMs)
       for (const room of [again, ...others])
-        expect(room.getState()).toMatchObject({ hostId: again.selfId, standsIn: false })
+        expect(room.getState()).toMatchObject({ hostId: again.selfId, isInterimHost: false })
       expectKept([again, ...others])
     }
-    again.decide({ lesson: 'Tracking' })
-    await run(1_000)
+    again.setPlan({ lesson: 'Tracking' })
+    await advanceTime(1_000)
     for (const room of others) expect(room.getState().plan).toEqual({ lesson: 'Tracking' })
   })
 
-  it('and no pupil can call them with its own pass', async () => {
+  it('and no pupil can recall them with its own pass', async () => {
     const [standIn, other, changed] = await pupilsOf(3, seed)
-    await run(2_000)
+    await advanceTime(2_000)
     world.rooms[0].leave()
-    changed.reachOut(true)
-    await run(8_000)
-    const proof = hashOf(`${Reflect.get(insideOf(changed), 'pass').held.pass} ${changed.selfId}`)
+    changed.setDialingAllTabs(true)
+    await advanceTime(8_000)
+    const proof = hashSecret(
+      `${Reflect.get(insideOf(changed), 'recallPass').ownerPass.pass} ${changed.selfId}`,
+    )
     for (let i = 0; i < 40; i++) {
-      for (const session of Reflect.get(changed, 'channels').open)
+      for (const session of Reflect.get(changed, 'links').openSessions)
         session.send({ type: 'recall', proof })
-      await run(1_000)
+      await advanceTime(1_000)
       for (const room of [standIn, other]) expect(room.getState().hostId).toBe(standIn.selfId)
     }
   })
 
   it('but not with a copy of its tab, nor after handing the room over', async () => {
     const pupils = await pupilsOf(3, seed)
-    await run(2_000)
+    await advanceTime(2_000)
     const [teacher] = world.rooms
     const copy = world.join({ storage: { ...storage, setItem: () => {} } })
-    await run(40_000)
-    expectTogether([teacher, ...pupils, copy], teacher)
+    await advanceTime(40_000)
+    expectOneRoom([teacher, ...pupils, copy], teacher)
     teacher.handOver(pupils[1].selfId)
-    await run(2_000)
+    await advanceTime(2_000)
     teacher.leave()
-    await run(60_000)
-    expectTogether([...pupils, copy], pupils[1])
+    await advanceTime(60_000)
+    expectOneRoom([...pupils, copy], pupils[1])
   })
 })
 
-it('a stand-in with too many connections passes on no more rights than it has', async () => {
+it('an interim host with too many connections passes on no more rights than it has', async () => {
   const [first, second] = await pupilsOf(2, 1)
   world.rooms[0].leave()
-  await run(5_000)
-  world.pages[1].isWorn = true
-  await run(3_000)
-  expect(second.getState()).toMatchObject({ hostId: second.selfId, standsIn: true })
+  await advanceTime(5_000)
+  world.pages[1].isNearConnectionLimit = true
+  await advanceTime(3_000)
+  expect(second.getState()).toMatchObject({ hostId: second.selfId, isInterimHost: true })
   expect(first.getState().hostId).toBe(second.selfId)
 })
 
-it('all follow the stand-in once the teacher has stayed away for five minutes', async () => {
+it('all follow the interim host once the teacher has stayed away for five minutes', async () => {
   const [first, second] = await pupilsOf(2, 1)
   world.rooms[0].leave()
-  await run(301_000)
+  await advanceTime(301_000)
   first.setLocked(false)
-  await run(1_000)
+  await advanceTime(1_000)
   expect(second.getState().locked).toBe(false)
 })
 
 it('stores a lock at once, because the page may be reloaded before its next tick', async () => {
   world = new RoomWorld()
-  storage = storageOf()
+  storage = createTabStorage()
   const teacher = world.join({ storage })
-  await run(2_000)
+  await advanceTime(2_000)
   const setItem = vi.spyOn(storage, 'setItem')
   teacher.setLocked(true)
   expect(setItem).toHaveBeenCalledWith(

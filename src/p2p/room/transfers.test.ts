@@ -6,7 +6,7 @@ import { MAX_UNFINISHED_BYTES, Transfers } from './transfers.ts'
 function receiving(allowedBytes: (from: string) => number) {
   const [banPeer, onArrival, onProgress, onRefused] = [vi.fn(), vi.fn(), vi.fn(), vi.fn()]
   const transfers = new Transfers(banPeer)
-  transfers.receive('worker', { allowedBytes, onArrival, onProgress, onRefused })
+  transfers.setReceiver('worker', { allowedBytes, onArrival, onProgress, onRefused })
   return { transfers, banPeer, onArrival, onProgress, onRefused }
 }
 
@@ -25,7 +25,7 @@ it('reports progress, and counts a message as unfinished until its last chunk', 
   )
 })
 
-it('skips what nobody expects, and accuses only a tab that announces more than it may send', () => {
+it('skips unexpected messages, and bans only a tab that announces more than it may send', () => {
   const { transfers, banPeer } = receiving((from) => (from === 'entitled' ? 100 : 0))
   expect([
     transfers.admit('stranger', 'worker', 1),
@@ -50,7 +50,7 @@ it('limits the unfinished bytes of all senders together', () => {
   expect(transfers.admit('tab 8', 'worker', MAX_MESSAGE_BYTES)).not.toBeNull()
 })
 
-it('drops a message whose sender has lost its entitlement on the way', () => {
+it('drops a message whose sender has lost its permission in the meantime', () => {
   let allowed = 8
   const { transfers, onArrival } = receiving(() => allowed)
   transfers.deliver('a', 'worker', new ArrayBuffer(8))

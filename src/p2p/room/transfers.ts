@@ -1,9 +1,12 @@
 /*
- * How large things move between tabs: frames, checkpoints, weights, models. The first chunk of a
- * message announces its kind and size, and the receiver of that kind decides at once whether its
- * sender is entitled. What nobody expects is skipped, and takes no memory.
+ * Controls which large binary messages this tab accepts: frames, checkpoints, weights, models. The
+ * first chunk of a message announces its kind and size, and the receiver of that kind decides at
+ * once whether the sender may send it. What nobody expects is skipped, and takes no memory.
  *
- *     room.receive('worker', { allowedBytes: (from) => (isAwaited(from) ? MAX_MESSAGE_BYTES : 0), onArrival: (from, bytes) => read(bytes) })
+ *     room.setReceiver('worker', {
+ *       allowedBytes: (from) => (isAwaited(from) ? MAX_MESSAGE_BYTES : 0),
+ *       onArrival: (from, bytes) => read(bytes),
+ *     })
  *     room.sendData(host, 'worker', bytes)
  */
 
@@ -12,44 +15,44 @@ import { MAX_MESSAGE_BYTES } from '../wire/frame-layout.ts'
 import type { PeerId } from '../wire/types.ts'
 
 /**
- * For all unfinished messages to this tab together. In an average, up to eight workers send to each
- * other at once.
+ * The limit for all unfinished messages to this tab together. In an all-reduce, up to eight workers
+ * send to each other at once.
  */
 export const MAX_UNFINISHED_BYTES = 8 * MAX_MESSAGE_BYTES
 
-export interface Receiver {
-  /** The largest message that this tab may send now; 0 if it is not entitled to any. */
+export interface TransferReceiver {
+  /** Returns the size of the largest message that the peer may send now; 0 if it may send none. */
   allowedBytes(from: PeerId): number
   onArrival(from: PeerId, message: ArrayBuffer): void
   onProgress?(from: PeerId, fraction: number): void
   /**
-   * Called if the message of an entitled tab is skipped because too many bytes are under way. The
-   * reason is part of a sentence.
+   * Called if an allowed message is skipped because too many bytes are under way. The reason is
+   * part of a sentence.
    */
   onRefused?(from: PeerId, reason: string): void
 }
 
 export class Transfers {
-  private readonly receivers = new Map<DataKind, Receiver>()
+  private readonly receivers = new Map<DataKind, TransferReceiver>()
   /** The announced sizes of all messages that have begun and not ended. */
   unfinishedBytes = 0
 
-  /** @param banPeer disconnects a tab that has done what no tab of this version does */
-  constructor(private readonly banPeer: (peer: PeerId, what: string) => void) {}
+  /** @param banPeer disconnects a tab that has violated the protocol */
+  constructor(private readonly banPeer: (peer: PeerId, violation: string) => void) {}
 
-  receive(kind: DataKind, receiver: Receiver): void {
+  setReceiver(kind: DataKind, receiver: TransferReceiver): void {
     this.receivers.set(kind, receiver)
   }
 
   /** Called when a message begins. Returns null if it is to be skipped. */
   admit(from: PeerId, kind: DataKind, bytes: number): Arrival | null {
     const receiver = this.receivers.get(kind)
-    const allowed = receiver?.allowedBytes(from) ?? 0
-    // This is no offense: the sender may have heard of a change of the room earlier or later than
+    const allowedBytes = receiver?.allowedBytes(from) ?? 0
+    // This is no violation: the sender may have heard of a change of the room earlier or later than
     // this tab.
-    if (!receiver || allowed === 0) return null
-    if (bytes > allowed) {
-      this.banPeer(from, `it announced ${bytes} bytes, where ${allowed} are allowed`)
+    if (!receiver || allowedBytes === 0) return null
+    if (bytes > allowedBytes) {
+      this.banPeer(from, `it announced ${bytes} bytes, where ${allowedBytes} are allowed`)
       return null
     }
     if (this.unfinishedBytes + bytes > MAX_UNFINISHED_BYTES) {
@@ -61,7 +64,7 @@ export class Transfers {
     }
     this.unfinishedBytes += bytes
     return {
-      onProgress: (received) => receiver.onProgress?.(from, received / bytes),
+      onProgress: (receivedBytes) => receiver.onProgress?.(from, receivedBytes / bytes),
       onEnd: () => {
         this.unfinishedBytes -= bytes
       },
@@ -70,7 +73,7 @@ export class Transfers {
 
   deliver(from: PeerId, kind: DataKind, message: ArrayBuffer): void {
     const receiver = this.receivers.get(kind)
-    // The entitlement may have ended while the message was under way.
+    // The permission may have ended while the message was under way.
     if (receiver?.allowedBytes(from)) receiver.onArrival(from, message)
   }
 }

@@ -13,10 +13,10 @@ it('counts connections until they are collected', async () => {
   const kept = Array.from({ length: 50 }, () => ({}) as RTCPeerConnection)
   for (const connection of kept) connections.add(connection)
   for (let i = 0; i < 350; i++) connections.add({} as RTCPeerConnection)
-  expect(connections.areTooMany).toBe(true)
+  expect(connections.isNearLimit).toBe(true)
   await vi.waitFor(() => {
     collectGarbage()
     expect(connections.count).toBe(kept.length)
   }, 300_000)
-  expect(connections.areTooMany).toBe(false)
+  expect(connections.isNearLimit).toBe(false)
 })

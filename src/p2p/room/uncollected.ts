@@ -3,12 +3,15 @@
  * counts closed ones until they are collected as garbage, and those of other tabs in the same
  * process.
  */
-const MAX_UNCOLLECTED = 400
-/** A page that creates little garbage may keep closed connections for hours. */
-const COLLECT_EVERY = 100
+const MAX_UNCOLLECTED_CONNECTIONS = 400
 /**
- * Nobody writes to this buffer, so it takes no real memory, but it counts as garbage. Two buffers
- * of 64 MiB made Chromium 156 collect.
+ * A garbage collection is provoked whenever the count reaches a multiple of this. A page that
+ * creates little garbage may otherwise keep closed connections for hours.
+ */
+const COLLECT_EVERY_CONNECTIONS = 100
+/**
+ * The size of the buffer that provokes a garbage collection. Nobody writes to it, so it takes no
+ * real memory. Two buffers of 64 MiB made Chromium 156 collect.
  */
 const GARBAGE_BYTES = 2 ** 27
 
@@ -21,16 +24,17 @@ export class UncollectedConnections {
 
   add(connection: RTCPeerConnection): void {
     this.registry.register(connection, null)
-    if (++this.count % COLLECT_EVERY === 0) makeGarbage()
+    this.count++
+    if (this.count % COLLECT_EVERY_CONNECTIONS === 0) provokeGarbageCollection()
   }
 
   /** True if the browser will soon refuse more connections. */
-  get areTooMany(): boolean {
-    return this.count >= MAX_UNCOLLECTED
+  get isNearLimit(): boolean {
+    return this.count >= MAX_UNCOLLECTED_CONNECTIONS
   }
 }
 
-function makeGarbage(): void {
+function provokeGarbageCollection(): void {
   try {
     new ArrayBuffer(GARBAGE_BYTES)
   } catch {

@@ -32,14 +32,14 @@ export function keepConnections(room: Room, iceServers: RTCIceServer[]): void {
   }
 
   const measure = async () => {
-    const linked = await room.measuredLinks()
+    const linked = await room.measureLinks()
     const peers: PeerView[] = linked.map(({ peer, measured }) => ({
       peer,
       reason: null,
       way: measured?.way ?? null,
       bytesPerSecond: measured ? rateOf(peer, measured.sent + measured.received) : 0,
     }))
-    const failed = room.unreached()
+    const failed = room.listUnreachablePeers()
     for (const { peer, reason } of failed)
       if (peer !== null) peers.push({ peer, reason, way: null, bytesPerSecond: 0 })
     const { signaling, phase, tabs } = room.getState()
@@ -78,7 +78,9 @@ export function keepConnections(room: Room, iceServers: RTCIceServer[]): void {
     measuredAtMs = nowMs
     void measure()
   }, MEASURE_EVERY_MS)
-  useLab.subscribe(({ asksWhy }, before) => asksWhy !== before.asksWhy && room.reachOut(asksWhy))
+  useLab.subscribe(
+    ({ asksWhy }, before) => asksWhy !== before.asksWhy && room.setDialingAllTabs(asksWhy),
+  )
 }
 
 const LIMIT_MS = 10_000

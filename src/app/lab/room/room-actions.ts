@@ -16,7 +16,7 @@ export function createRoomActions({ room, coordinator }: Tab): RoomActions {
       if (wantedName === '') return
       const name = makeNameUnique(wantedName)
       tabStorage.setItem(NAME_KEY, name)
-      room.say({ name })
+      room.updateOwnTab({ name })
     },
     setLocked: (locked) =>
       logErrors(() => {

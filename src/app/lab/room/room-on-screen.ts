@@ -26,7 +26,7 @@ export function syncRoomToStore(
     show()
   })
   room.subscribe(show)
-  room.onOffense((sentence) => addToLog('warning', sentence))
+  room.onViolation((sentence) => addToLog('warning', sentence))
   show()
 }
 

@@ -26,7 +26,7 @@ export function buildRoomView(
       ...about,
       ...tab,
       // Whoever stands in for the teacher has no more rights than the others.
-      host: tab.host && !(tab.self && room.standsIn),
+      host: tab.host && !(tab.self && room.isInterimHost),
       browser: browser === null ? null : whichBrowser,
       isOccupied: keepsTo !== null && !tab.self,
       preparing: run?.phase === 'preparing' || coming.has(tab.id) ? preparing : null,

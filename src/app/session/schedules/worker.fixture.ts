@@ -15,7 +15,7 @@ export function addWorker(page: Page, storeState: (steps: number) => void): () =
   let checkpointStep: number | null = null
   let bytesBefore = 0
   let receive = (_from: PeerId, _frame: ArrayBuffer) => {}
-  room.receive('frame', {
+  room.setReceiver('frame', {
     allowedBytes: (from) => (coordinator.isWorker(from) ? MAX_MESSAGE_BYTES : 0),
     onArrival: (from, frame) => receive(from, frame),
   })

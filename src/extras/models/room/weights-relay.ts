@@ -64,7 +64,7 @@ export class WeightsRelay {
     private readonly room: Room,
     private readonly coordinator: RunCoordinator,
   ) {
-    room.receive('weights', {
+    room.setReceiver('weights', {
       allowedBytes: (from) => (from === this.transfer?.source ? 4 + PIECE_BYTES : 0),
       onArrival: (from, piece) => this.receive(from, piece),
     })

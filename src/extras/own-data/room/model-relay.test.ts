@@ -132,7 +132,7 @@ it('hands out no model once the next run has begun, and then that of the next ru
 it('gives the model to a page of an older version, which does not ask for it', async () => {
   const [host, older] = await world.slowRoom(2, 1)
   const files: ArrayBuffer[] = []
-  older.room.receive('model', {
+  older.room.setReceiver('model', {
     allowedBytes: () => Number.POSITIVE_INFINITY,
     onArrival: (_, file) => files.push(file),
   })

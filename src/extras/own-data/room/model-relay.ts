@@ -27,7 +27,7 @@ export class ModelRelay {
     private readonly room: Room,
     private readonly coordinator: RunCoordinator,
   ) {
-    room.receive('model', {
+    room.setReceiver('model', {
       allowedBytes: (from) => (this.isAwaited(from) ? MAX_MESSAGE_BYTES : 0),
       onArrival: (from, file) => this.receive(from, file),
     })
@@ -121,7 +121,7 @@ export class ModelRelay {
     const mayServe = (id: PeerId) => room.isHost || (id === hostId && this.source(run) === selfId)
     for (const { id } of tabs) {
       // What is on its way is lost with its channel.
-      if (id === selfId || !mayServe(id) || !room.reaches([id])) this.served.delete(id)
+      if (id === selfId || !mayServe(id) || !room.isConnectedTo([id])) this.served.delete(id)
       else if (lacks(id) && !this.served.has(id)) {
         this.served.add(id)
         room.sendData(id, 'model', file.slice(0))

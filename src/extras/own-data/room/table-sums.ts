@@ -18,6 +18,7 @@ import {
   readRoomPlan,
 } from '../../../cluster/index.ts'
 import {
+  buildTableRecipe,
   isWorthValidating,
   logIgnored,
   MIN_SECURE_AGGREGATION_WORKERS,
@@ -28,7 +29,6 @@ import {
   RosterChanged,
   readLayout,
   type TableLayout,
-  tableRecipe,
 } from '../../../engine/index.ts'
 import {
   Exchange,
@@ -108,7 +108,7 @@ export class TableSums {
     private readonly room: Room,
     private readonly coordinator: RunCoordinator,
   ) {
-    room.receive('sums', {
+    room.setReceiver('sums', {
       // A frame may arrive before its question, so any tab may send a short one.
       allowedBytes: (from) =>
         this.summing?.members.includes(from) ? MAX_MESSAGE_BYTES : EARLY.bytes,
@@ -245,7 +245,7 @@ export class TableSums {
   }
 
   private mayAsk(id: PeerId): boolean {
-    const { locked, standsIn, hostId } = this.room.getState()
+    const { locked, isInterimHost: standsIn, hostId } = this.room.getState()
     return !locked || (id === hostId && !standsIn)
   }
 
@@ -276,7 +276,7 @@ export class TableSums {
       this.summing.close()
       this.summing = null
       // A run has chosen its own partners by now.
-      if (!hasRun && !asked) this.room.meet([])
+      if (!hasRun && !asked) this.room.setPartners([])
     }
     if (asker && asked && !this.summing) {
       const question = this.question(asker)
@@ -307,8 +307,8 @@ export class TableSums {
     // drops those that it has had.
     const goOn = () => {
       for (const [partner, outbox] of outboxes) {
-        if (!room.reaches([partner])) outbox.sent = 0
-        while (room.reaches([partner]) && outbox.sent < outbox.frames.length)
+        if (!room.isConnectedTo([partner])) outbox.sent = 0
+        while (room.isConnectedTo([partner]) && outbox.sent < outbox.frames.length)
           room.sendData(partner, 'sums', outbox.frames[outbox.sent++])
       }
     }
@@ -337,14 +337,14 @@ export class TableSums {
     // Only the tab that asks waits for them.
     sums.catch(logIgnored('data', 'adding up the tables’ statistics'))
     const missing = () => [
-      ...partners.filter((partner) => !room.reaches([partner])),
+      ...partners.filter((partner) => !room.isConnectedTo([partner])),
       ...exchange.waitingFor(),
     ]
     this.summing = { id, members, receive, goOn, missing, sums, close: () => exchange.close() }
     for (const [from, frames] of this.early)
       for (const frame of frames) this.summing.receive?.(from, frame)
     this.early.clear()
-    room.meet(partners)
+    room.setPartners(partners)
   }
 
   private receive(from: PeerId, frame: ArrayBuffer): void {
@@ -373,7 +373,7 @@ async function validated(
     return noValidation()
   return validationSums(
     encodeTable(own, layout),
-    parseRunConfig({ ...tableRecipe(layout, 1), seed }),
+    parseRunConfig({ ...buildTableRecipe(layout, 1), seed }),
     rank,
   )
 }

@@ -6,7 +6,7 @@ import {
   RunRefused,
 } from '../../../cluster/index.ts'
 import { foldedName, MAX_CLASS_NAME_LENGTH } from '../../../engine/index.ts'
-import { legible } from '../../../p2p/index.ts'
+import { sanitizeName } from '../../../p2p/index.ts'
 
 /** The largest number of classes that a room can be taught, each with a card on the screen. */
 export const MAX_TAUGHT = 64
@@ -32,7 +32,7 @@ export type PictureCounts = z.output<typeof pictureCountsSchema>
 
 /** Returns the reason why a class cannot have this name; null if it can. */
 export function nameProblem(typed: string): string | null {
-  const { length } = legible(typed)
+  const { length } = sanitizeName(typed)
   if (length === 0) return 'A class needs a name.'
   return length > MAX_CLASS_NAME_LENGTH
     ? `The name of a class has at most ${MAX_CLASS_NAME_LENGTH} characters; this one has ${length}. Choose a shorter one.`
@@ -50,7 +50,7 @@ export function withClass(
 ): TaughtClass[] | string {
   const problem = nameProblem(typed)
   if (problem) return problem
-  const name = legible(typed)
+  const name = sanitizeName(typed)
   const alike = classes.find(
     (other) => other.key !== key && foldedName(other.name) === foldedName(name),
   )
