@@ -6,14 +6,14 @@ import { pictureOf } from '../src/app/base/pen.ts'
 import { trainedIn } from '../src/cluster/index.ts'
 import {
   buildModel,
+  buildTableRecipe,
   buildTrainedModel,
-  imagesOf,
   initialParameters,
   initialState,
   parseRunConfig,
+  resolveInputFormat,
   shapes10,
   speeches,
-  tableRecipe,
 } from '../src/engine/index.ts'
 import { classify } from '../src/extras/own-data/inference/classify.ts'
 import { writePage } from '../src/extras/own-data/inference/write-page.ts'
@@ -167,10 +167,10 @@ test('the same page with the model of a table has a form, which gives the answer
    */
   const tryWith = async (label: string) => {
     const { layout } = agreeHere([table], { label, ignored: ['hospital'] })
-    const config = parseRunConfig(tableRecipe(layout, 1))
+    const config = parseRunConfig(buildTableRecipe(layout, 1))
     const trained = trainedIn(
       config,
-      initialParameters(buildTrainedModel({ ...config, ...imagesOf(config) }), 1),
+      initialParameters(buildTrainedModel({ ...config, ...resolveInputFormat(config) }), 1),
     ) as TableModel
     const file = info.outputPath(`${label}.html`)
     await writeFile(file, writePage(await readFile('dist/classifier.html', 'utf8'), trained))

@@ -1,5 +1,5 @@
 import type { Page } from '@playwright/test'
-import { gzipped, idxFiles } from '../src/engine/data/sets/idx.fixture.ts'
+import { buildIdxFiles, gzipBytes } from '../src/engine/data/sets/idx.fixture.ts'
 import { idxFormats } from '../src/engine/data/sets/index.ts'
 import { expect, quickRun, test } from './lab-fixture.ts'
 
@@ -11,11 +11,11 @@ test('files of Fashion-MNIST that are dropped on the page, one after the other, 
   await expect(
     page.getByText('To use it in this browser, drop train-images-idx3-ubyte,'),
   ).toBeVisible()
-  const files = Object.values(idxFiles(idxFormats['fashion-mnist'])).flat()
+  const files = Object.values(buildIdxFiles(idxFormats['fashion-mnist'])).flat()
   const packed = await Promise.all(
     files.map(async ({ name, bytes }) => ({
       name: `${name}.gz`,
-      base64: Buffer.from(await gzipped(bytes)).toString('base64'),
+      base64: Buffer.from(await gzipBytes(bytes)).toString('base64'),
     })),
   )
   await drop(page, packed.slice(0, 3))

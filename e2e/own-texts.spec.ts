@@ -1,6 +1,6 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import type { Page } from '@playwright/test'
-import { tokensOf } from '../src/engine/index.ts'
+import { tokenize } from '../src/engine/index.ts'
 import { entriesIn, expect, type Tab, test } from './lab-fixture.ts'
 import { countSent, recordSent } from './sent-bytes.ts'
 
@@ -18,7 +18,7 @@ const [diary, letters] = [storyOf('Ada', 60), storyOf('Ben', 150)]
  * two lines would send one of them.
  */
 function piecesOf(text: string): string[] {
-  const whole = [Buffer.from(text), Buffer.from(tokensOf(text))]
+  const whole = [Buffer.from(text), Buffer.from(tokenize(text))]
   return whole.flatMap((bytes) =>
     Array.from({ length: Math.floor(bytes.length / 16) }, (_, i) =>
       bytes.subarray(i * 16, (i + 1) * 16).toString('latin1'),

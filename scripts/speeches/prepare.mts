@@ -4,15 +4,15 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { gzipSync } from 'node:zlib'
-import type { Blocks } from '../../src/engine/data/blocks.ts'
+import type { BlockLayout } from '../../src/engine/data/dataset.ts'
 import type { PreparedFileName } from '../../src/engine/data/prepare.ts'
 import {
   type DatasetManifest,
   PASSAGE_BYTES,
-  passagesIn,
   randomStream,
   shuffle,
   speeches,
+  splitIntoPassages,
 } from '../../src/engine/index.ts'
 import { readSpeeches } from './read-archive.mts'
 
@@ -30,7 +30,7 @@ const BLOCK_PASSAGES = 256
 const [archive, folder] = process.argv.slice(2)
 const { texts, source } = await readSpeeches(archive)
 const passagesOf = texts.map((text) => {
-  const passages = passagesIn(text)
+  const passages = splitIntoPassages(text)
   return Array.from({ length: passages.length / PASSAGE_BYTES }, (_, i) =>
     passages.subarray(i * PASSAGE_BYTES, (i + 1) * PASSAGE_BYTES),
   )
@@ -64,7 +64,7 @@ const files: Record<
   'test.bin': Buffer.concat(testOrder.map(({ passage }) => passage)),
   'test-labels.bin': Uint8Array.from(testOrder, ({ author }) => author),
 }
-const blocks: Record<string, Blocks> = {}
+const blocks: Record<string, BlockLayout> = {}
 mkdirSync(folder, { recursive: true })
 for (const [name, bytes] of Object.entries(files)) {
   const blockBytes = BLOCK_PASSAGES * PASSAGE_BYTES

@@ -2,7 +2,12 @@
 //   npx tsx scripts/tools/rank-seeds.mts --workers 7 [--from 201]
 
 import { ensureDataset } from '../../src/cli/datasets/prepare-dataset.ts'
-import { effectiveClasses, meanOf, parseRunConfig, partitionOf } from '../../src/engine/index.ts'
+import {
+  computeEffectiveClasses,
+  getRunPartition,
+  meanOf,
+  parseRunConfig,
+} from '../../src/engine/index.ts'
 import { beginTable, readFlags } from '../support/harness.mts'
 
 const SEED_COUNT = 10
@@ -12,8 +17,8 @@ const dataset = await ensureDataset('cifar10')
 const ranking: { seed: number; classes: number }[] = []
 for (let seed = from; seed < from + SEED_COUNT; seed++) {
   const config = parseRunConfig({ recipe: 'cifar10-resnet20', workers, seed })
-  const { counts } = await partitionOf(dataset, config)
-  ranking.push({ seed, classes: meanOf(counts.map(effectiveClasses)) })
+  const { counts } = await getRunPartition(dataset, config)
+  ranking.push({ seed, classes: meanOf(counts.map(computeEffectiveClasses)) })
 }
 ranking.sort((a, b) => a.classes - b.classes)
 

@@ -1,6 +1,6 @@
 // Chooses the pieces of words in src/engine/data/vocabulary.ts. Prints them. npx tsx
 // scripts/tools/word-pieces.mts ARCHIVE
-import { PIECES } from '../../src/engine/data/vocabulary.ts'
+import { WORD_PIECE_COUNT } from '../../src/engine/data/vocabulary.ts'
 import { readSpeeches } from '../speeches/read-archive.mts'
 
 /** A word with the space before it, as the parts that it consists of so far. */
@@ -14,7 +14,7 @@ const counts = new Map<string, number>()
 for (const [word] of texts.join('').matchAll(/ ?[a-zA-Z]+/g))
   counts.set(word, (counts.get(word) ?? 0) + 1)
 const words: Word[] = Array.from(counts, ([word, count]) => ({ parts: [...word], count }))
-const pieces = Array.from({ length: PIECES }, () => {
+const pieces = Array.from({ length: WORD_PIECE_COUNT }, () => {
   const pairs = new Map<string, number>()
   for (const { parts, count } of words)
     for (let i = 1; i < parts.length; i++) {

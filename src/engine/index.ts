@@ -88,93 +88,113 @@ export { exactTopK } from './compression/top-k.ts'
 export type { Compressor } from './compression/types.ts'
 export { backbone } from './data/backbone.ts'
 export { BatchStream } from './data/batches.ts'
-export { clientsInMemory, openClients } from './data/clients.ts'
+export { createInMemoryClients, openClients } from './data/clients.ts'
 export {
+  countImageBytes,
   type Dataset,
   type DatasetManifest,
   type HuggingFaceVersion,
   type ImageShape,
-  imageBytes,
   type NamedBytes,
   type OfficialFiles,
   type OpenDataset,
+  ownImageSizes,
+  type PublishedDataset,
   type PublishedFile,
-  type PublishedSet,
   type PythonVersion,
-  pictureSizes,
 } from './data/dataset.ts'
-export { formatOfLayout, type ImagesChoice, imagesOf, shownImagesOf } from './data/images-of-run.ts'
 export {
-  binsOf,
-  isWorthValidating,
-  type LaidOutColumn,
+  type InputSettings,
+  resolveInputFormat,
+  resolveRawDataFormat,
+  toTableInputFormat,
+} from './data/input-format.ts'
+export {
+  type ColumnLayout,
+  countColumnFeatures,
+  countTableFeatures,
+  getTargetBins,
+  isRegressionLayout,
   MAX_COLUMNS,
-  MAX_INPUTS,
-  numberSteps,
-  placesOf,
-  predictsNumber,
-  readLayout,
+  MAX_FEATURES,
+  parseTableLayout,
+  shouldCrossValidate,
+  steppedTargetValues,
   type TableLayout,
-  widthOf,
 } from './data/layout.ts'
 export {
-  imagesSchema,
+  imageFormatSchema,
+  listStoredFiles,
   PART_BYTES,
   parseManifest,
   type StoredFile,
-  storedFiles,
 } from './data/manifest.ts'
 export { describeUnofficialOrder } from './data/official-order.ts'
 export {
-  importedInputOf,
+  findImportedInputShape,
+  IMAGE_STATISTICS_SYNTAX,
   MAX_IMAGE_SIZE,
   MIN_IMAGE_SIZE,
-  ownFormatOf,
-  readStatistics,
-  STATISTICS_FORM,
-  settingsForFormat,
+  parseImageStatistics,
+  resolveOwnImageFormat,
+  toOwnImageSettings,
 } from './data/own-format.ts'
-export { MAX_INDICES_FILE_LENGTH, ownIndicesOf, readIndices } from './data/own-indices.ts'
+export { getOwnIndices, MAX_INDICES_FILE_LENGTH, parseOwnIndices } from './data/own-indices.ts'
 export { partitionByOwner } from './data/owners.ts'
-export { effectiveClasses, findMainClasses, type Partition, partition } from './data/partition.ts'
-export { nextTokenBatch, PASSAGE_BYTES, passagesIn, passageWriter } from './data/passages.ts'
+export {
+  computeEffectiveClasses,
+  drawPartition,
+  findMainClasses,
+  type Partition,
+} from './data/partition.ts'
+export {
+  buildNextTokenBatch,
+  createPassageSplitter,
+  PASSAGE_BYTES,
+  splitIntoPassages,
+} from './data/passages.ts'
 export { type PreparedDataset, preparedFileNames, prepareImages } from './data/prepare.ts'
-export { preparedDataset } from './data/prepared-dataset.ts'
-export { type Provenance, readProvenance, splitOf } from './data/provenance.ts'
-export { resized } from './data/resized.ts'
-export { rowByte, rowFormat, rowValue } from './data/rows.ts'
-export { cifarFilesAmong, cifarFormats } from './data/sets/cifar-formats.ts'
+export { openPreparedDataset } from './data/prepared-dataset.ts'
+export { type Provenance, parseProvenance, pickSplitSettings } from './data/provenance.ts'
+export { resizeBicubic } from './data/resize.ts'
+export { createRowFormat, dequantizeFeature, quantizeFeature } from './data/rows.ts'
+export { cifarFormats, selectCifarFiles } from './data/sets/cifar-formats.ts'
 export {
   datasetFormats,
-  type FormatName,
-  fileFormatOf,
-  formatNames,
-  idxFileName,
-  idxFormatOfFile,
-  isFormatName,
-  missingIdxFiles,
-  publishedFilesOf,
-  recognize,
+  getFileFormat,
+  isPublishedDatasetName,
+  listMissingIdxFiles,
+  listPublishedFiles,
+  type PublishedDatasetName,
+  publishedDatasetNames,
+  recognizeDatasetFiles,
+  recognizeIdxFile,
+  toOfficialIdxName,
 } from './data/sets/index.ts'
-export { matVariables } from './data/sets/mat.ts'
+export { readMatVariables } from './data/sets/mat.ts'
 export { readPickle } from './data/sets/pickle.ts'
-export { arrayGlobals, pickledArray } from './data/sets/pickled-array.ts'
+export { numpyArrayGlobals, parsePickledArray } from './data/sets/pickled-array.ts'
 export { shapes10 } from './data/shapes10.ts'
 export {
-  classCountsOf,
+  countExamplesByClass,
   type Examples,
-  examplesAt,
-  indicesOfPartition,
+  listPartitionRecords,
   loadEvaluationSet,
   loadShard,
   loadShardSample,
   loadTestSplit,
+  selectExamples,
 } from './data/shard.ts'
-export { shifted } from './data/shift.ts'
+export { applyFeatureShift } from './data/shift.ts'
 export { speeches } from './data/speeches.ts'
-export { type Batch, byteTable, normalize, type StoredImages } from './data/stored-images.ts'
-export { textOf, tokenReader, tokensOf } from './data/vocabulary.ts'
-export { type PieceReader, unpackZip, type ZippedFile } from './data/zip.ts'
+export {
+  type Batch,
+  buildNormalizationTable,
+  normalizeImages,
+  type StoredImages,
+} from './data/stored-images.ts'
+export { createDetokenizer, detokenize, tokenize } from './data/vocabulary.ts'
+export { type RangeReadable, unpackZip, type ZippedFile } from './data/zip.ts'
 export { missingClass } from './modalities/images.ts'
 export {
   dealtImages,
@@ -271,91 +291,103 @@ export {
 } from './selection/training-loop.ts'
 export { TURN_PATIENCE_MS, type TuningStore } from './selection/tuning-store.ts'
 export { sustainedStepMs, workloadOf } from './selection/workload.ts'
-export { batchSizeOf, batchSizesBySpeed, beforeMeasuring } from './settings/batch-sizes.ts'
-export { choicesFor, differences, isSameConfig } from './settings/choices.ts'
 export {
-  camelName,
-  choosableNames,
-  chosenOf,
-  isChoosable,
-  pathOfName,
-  type Values,
-  valuesWhere,
-  writtenName,
-} from './settings/chosen.ts'
-export { ConfigError, type ConfigIssue, schemaIssue } from './settings/errors.ts'
+  chooseBatchSizesBySpeed,
+  getWorkerBatchSize,
+  resetMeasuredBatchSizes,
+} from './settings/batch-sizes.ts'
+export { ConfigError, type ConfigIssue, toConfigIssue } from './settings/errors.ts'
 export {
-  countedIn,
+  countImagesPerStep,
+  countRoundsPerEpoch,
+  getMaxWorkersForClients,
+  getProgressUnit,
   hasClients,
-  imagesPerStep,
-  maxPlayers,
-  roundsPerEpoch,
   type StepOrRound,
 } from './settings/fields/clients.ts'
 export { MAX_WORKERS } from './settings/fields/communication.ts'
 export { isPersonalized, loraSettings } from './settings/fields/fine-tuning.ts'
 export {
-  configFields,
   type RunConfig,
   type RunConfigInput,
-  settings,
+  runConfigSchema,
+  settingDefinitions,
 } from './settings/fields/index.ts'
-export { canLearn, modelsFor, plainModelOf } from './settings/fields/model.ts'
-export { groupNames } from './settings/fields/setting.ts'
-export { calibratedByEach, imagesPerWorker } from './settings/fields/training.ts'
-export { type DataFacts, type Origin, scriptDefaults } from './settings/layers.ts'
-export { partitionOf } from './settings/partition-of.ts'
-export { UNMASKED } from './settings/recipes/data.ts'
-export { epochOf, SET_ASIDE } from './settings/recipes/epoch.ts'
+export { buildBaseModel, canModelLearnFrom, listModelsForData } from './settings/fields/model.ts'
+export { settingGroupNames } from './settings/fields/setting.ts'
 export {
-  forSlowNetworks,
+  countCalibrationImagesPerWorker,
+  countImagesPerWorker,
+} from './settings/fields/training.ts'
+export type { SettingOrigin } from './settings/layers.ts'
+export { findDifferingPaths, findMinimalChoices, isSameConfig } from './settings/minimal-choices.ts'
+export {
+  choosableSettingNames,
+  filterValues,
+  isChoosablePath,
+  parseChoices,
+  type SettingValues,
+  toCamelCaseName,
+  toDocumentedName,
+  toSettingPath,
+} from './settings/paths.ts'
+export { NO_SECURE_AGGREGATION_NOTE } from './settings/recipes/data.ts'
+export { countEpochExamples, USER_DATA_TEST_SHARE } from './settings/recipes/epoch.ts'
+export {
   namedRecipes,
   type RecipeName,
   recipeNames,
+  slowNetworkSettings,
 } from './settings/recipes/named.ts'
-export { DEFAULT_EPSILON, tableRecipe } from './settings/recipes/tables.ts'
+export { buildTableRecipe, DEFAULT_EPSILON } from './settings/recipes/tables.ts'
+export { scriptDefaults } from './settings/recipes/versions.ts'
 export {
-  isKept,
+  isSettingKept,
+  listNoteTexts,
   parseRunConfig,
-  type Resolved,
-  type ResolveOptions,
-  resolve,
-  textsOf,
-  tryResolve,
+  resolveConfig,
+  tryResolveConfig,
 } from './settings/resolve.ts'
 export {
-  compressedAlgorithmOf,
-  evaluationCount,
-  exchangeGraph,
+  countEvaluations,
+  findExchangeGraph,
   findNextEvaluation,
   findRoundEnd,
+  getAlgorithmWithCompression,
   getQuickEvaluationSizes,
-  isCompressed,
+  usesCompressor,
 } from './settings/rounds.ts'
+export { getRunPartition } from './settings/run-partition.ts'
+export type { ResolvedSettings, ResolveOptions, UserDataFacts } from './settings/types.ts'
 export {
+  applyPrivacySwitch,
+  findStandardName,
   isPrivacySwitch,
   privacySwitches,
-  standardName,
-  standardValue,
-  storedValue,
-  switchedPrivacy,
+  toStandardValue,
+  toStoredValue,
 } from './settings/versions/aliases.ts'
-export { behaviorOf, frontEndBehaviorOf } from './settings/versions/behavior.ts'
+export { getFrontEndBehavior, getRunBehavior } from './settings/versions/behavior.ts'
 export {
-  assumedVersion,
-  type CorrectedDefault,
-  correctedDefaults,
-  identityOf,
+  type ChangedDefault,
+  explainAssumedVersion,
+  findChoicesVersion,
+  findConfigVersion,
+  getRunIdentity,
+  listChangedDefaults,
+  parseVersionedChoices,
   readPastConfig,
   resolveScripted,
   resolveStored,
   type StoredConfig,
-  storedConfig,
-  versionOfChoices,
-  versionOfNew,
-  withVersion,
+  toStoredConfig,
 } from './settings/versions/stored.ts'
-export { CONFIG_VERSION, isComplete, isVersion, readsAsIn5 } from './settings/versions/versions.ts'
+export {
+  CONFIG_VERSION,
+  isCompleteConfig,
+  isConfigVersion,
+  usesLegacyPipeline,
+} from './settings/versions/versions.ts'
 export {
   byName,
   foldedName,

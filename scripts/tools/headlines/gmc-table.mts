@@ -1,6 +1,11 @@
 /* The manual's table and curves of GMC against DGC. headlines.mts writes them. */
 
-import { effectiveClasses, meanOf, partition, type RunConfig } from '../../../src/engine/index.ts'
+import {
+  computeEffectiveClasses,
+  drawPartition,
+  meanOf,
+  type RunConfig,
+} from '../../../src/engine/index.ts'
 import { svgOf } from '../../../src/extras/experiments/figures/drawing.ts'
 import { drawFigure, figureWidths } from '../../../src/extras/experiments/figures/figure.ts'
 import { figureOf, methodsOf } from '../../../src/extras/experiments/figures/methods.ts'
@@ -19,12 +24,12 @@ const percentAsPublished = (fraction?: number | null) =>
 
 /** The stored summaries lack the effective classes, which follow from the seed. */
 function classesOf(config: RunConfig): string {
-  const { counts } = partition({
+  const { counts } = drawPartition({
     ...config,
     scheme: 'dirichlet',
     classCounts: new Array(10).fill(5_000),
   })
-  return meanOf(counts.map(effectiveClasses)).toFixed(1)
+  return meanOf(counts.map(computeEffectiveClasses)).toFixed(1)
 }
 
 export function gmcTable(): string {

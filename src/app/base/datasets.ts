@@ -1,5 +1,10 @@
 import { z } from 'zod'
-import { type ImagesChoice, imagesOf, logIgnored, userDataOf } from '../../engine/index.ts'
+import {
+  type InputSettings,
+  logIgnored,
+  resolveInputFormat,
+  userDataOf,
+} from '../../engine/index.ts'
 import type { DatasetStatuses } from '../../library/index.ts'
 
 const POLL_MS = 1_000
@@ -86,8 +91,8 @@ async function fetchJson(url: URL, signal: AbortSignal): Promise<unknown> {
 }
 
 /** Names of the first `count` classes of a run, by label. */
-export function classNamesOf(config: ImagesChoice, count: number): string[] {
-  const { classNames: names } = imagesOf(config)
+export function classNamesOf(config: InputSettings, count: number): string[] {
+  const { classNames: names } = resolveInputFormat(config)
   if (userDataOf(config)) return names
   return Array.from(
     { length: count },

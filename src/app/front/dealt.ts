@@ -1,12 +1,12 @@
 import { useEffect, useState } from 'react'
 import {
   type Examples,
-  examplesAt,
+  getRunPartition,
   loadEvaluationSet,
   loadShardSample,
-  partitionOf,
   STRIP_IMAGES,
   sampleBalanced,
+  selectExamples,
   shapes10,
 } from '../../engine/index.ts'
 import { bitmapUrl } from '../dashboard/shards/bitmap.ts'
@@ -51,7 +51,7 @@ export function useDealt(alpha: number): Dealt | null {
 }
 
 async function deal(alpha: number): Promise<Dealt> {
-  const partition = await partitionOf(shapes10, createRaceConfig(alpha, true))
+  const partition = await getRunPartition(shapes10, createRaceConfig(alpha, true))
   const own = await Promise.all(
     partition.counts.map(async (counts, worker) => {
       const shown = apportionSamples(counts, SHOWN)
@@ -68,7 +68,7 @@ async function deal(alpha: number): Promise<Dealt> {
 export async function askedPictures(): Promise<Asked[]> {
   const config = createRaceConfig(1, true)
   const test = await loadEvaluationSet(shapes10, config)
-  const { images, labels }: Examples = examplesAt(
+  const { images, labels }: Examples = selectExamples(
     test,
     sampleBalanced(test.labels, STRIP_IMAGES, config.seed),
   )

@@ -1,3 +1,12 @@
+/*
+ * Writes the one or two sentences that sum up a run after it has ended. If an earlier run differs
+ * in exactly one setting, the text compares the two. Otherwise it states the result. A second
+ * sentence may add an observation, such as a class that a worker never saw.
+ *
+ * A "local model" belongs to one worker, and the "averaged model" is the mean of all of them. In a
+ * cross-device run (`hasClients`), the workers only simulate clients that train one global model.
+ */
+
 import { classNotes, type RunResult, type WorkerOfRun } from '../../cluster/index.ts'
 import {
   bitsPerCharacter,
@@ -7,11 +16,11 @@ import {
   hasClients,
   isAttacker,
   isPersonalized,
+  isRegressionLayout,
   nounsOf,
-  predictsNumber,
+  parseTableLayout,
   privacyUnitOf,
   type RunConfig,
-  readLayout,
   stepsPerRound,
   type TableLayout,
   taskOf,
@@ -20,11 +29,16 @@ import {
 import { classNamesOf } from '../base/datasets.ts'
 import { formatBits, formatBytes, formatCount, formatNumber, isolated } from '../base/format.ts'
 import { atStep, stepsText } from '../base/texts/labels.ts'
-import { fewNames } from './cluster-view.ts'
+import { summarizeNames } from './cluster-view.ts'
 import { findLatestClassAccuracies, findLatestResult, isExactConsensus } from './metrics/latest.ts'
 import type { MetricsStore } from './metrics/metrics-store.ts'
-import { changeText, onlyDifference } from './past-runs/difference.ts'
-import { figuresOf, type KeptRun, type RunEnd, type RunFigures } from './past-runs/kept-run.ts'
+import { describeChange, findOnlyDifference } from './past-runs/difference.ts'
+import {
+  computeRunFigures,
+  type RunEnd,
+  type RunFigures,
+  type StoredRun,
+} from './past-runs/stored-run.ts'
 
 /** A run that is over, with all of its metrics. */
 export interface EndedRun {
@@ -40,269 +54,293 @@ export interface EndedRun {
   metrics: MetricsStore
 }
 
-/** What a comparison needs of a run that the browser has kept. */
-export type EarlierResult = Pick<KeptRun, 'id' | 'config' | 'end' | 'seats' | 'figures'>
+/** The parts of a stored run that a comparison needs. */
+export type EarlierResult = Pick<StoredRun, 'id' | 'config' | 'end' | 'seats' | 'figures'>
 
 /**
- * Says what a run has shown: what changed compared with the last run that differs in a single
- * setting, or else its result, and then what explains it. Everything follows from the numbers of
- * these runs. Null if the run has no result, or not yet.
- *
- * @param earlier newest first
+ * Returns the summary of a run, or null if the run has no result yet. Every statement follows from
+ * the numbers of the given runs.
+ * @param earlierRuns newest first
  */
-export function conclusion(run: EndedRun, earlier: readonly EarlierResult[]): string | null {
+export function describeConclusion(
+  run: EndedRun,
+  earlierRuns: readonly EarlierResult[],
+): string | null {
   const { config, end, metrics } = run
-  if (end === 'failed') return divergence(run, earlier)
+  if (end === 'failed') return describeDivergence(run, earlierRuns)
   const evaluation = findLatestResult(metrics)
   if (!evaluation) return null
-  const task = taskOf(config)
-  if (end === 'stopped') {
-    const reached = {
-      classification: onAverage(evaluation.accuracy.mean),
-      regression: `the local models have an R² of ${percent((evaluation.regression?.r2 ?? evaluation.accuracy).mean)} on average`,
-      'language-modeling': `the local models have a test loss of ${bits(evaluation.loss.mean)} bits per character on average`,
-    }[task]
-    return `Stopped after ${formatCount(Math.max(metrics.maxStep, evaluation.step))} of ${stepsText(config, config.steps)}. At ${atStep(config, evaluation.step)}, ${reached}.`
-  }
-  // In a room, the last evaluation of the others can arrive after the run has ended.
+  if (end === 'stopped') return describeStoppedRun(run, evaluation)
+  // In a room, the last evaluation of other tabs can arrive after the run has ended.
   if (evaluation.step < config.steps) return null
-  if (task === 'language-modeling')
-    return [
-      comparisonOfText(run, evaluation, earlier) ?? resultOfText(run, evaluation),
-      privacyLoss(run),
-    ]
-      .filter(Boolean)
-      .join(' ')
-  const layout = readLayout(config.table)
+  if (taskOf(config) === 'language-modeling')
+    return joinSentences([
+      compareTextLoss(run, evaluation, earlierRuns) ?? describeTextLoss(run, evaluation),
+      describePrivacyLoss(run),
+    ])
+  const layout = parseTableLayout(config.table)
   if (layout)
-    return [
-      resultOfTable(run, evaluation, layout),
+    return joinSentences([
+      describeTabularResult(run, evaluation, layout),
       ...classNotes(evaluation.classification, config),
-      privacyLoss(run),
-    ]
-      .filter(Boolean)
-      .join(' ')
-  const { personalizedAccuracy: own, accuracy } = evaluation
-  if (own && isPersonalized(config))
-    return `The personalized models reach ${percent(own.mean)} test accuracy on their workers’ own distributions, and ${percent(accuracy.mean)} on all test images. ${privacyLoss(run) ?? ''}`.trim()
-  const compared = comparison(run, evaluation, earlier)
-  return [compared ?? result(run, evaluation), explanation(run, evaluation, compared !== null)]
-    .filter((part) => part !== null)
-    .join(' ')
+      describePrivacyLoss(run),
+    ])
+  const { personalizedAccuracy, accuracy } = evaluation
+  if (personalizedAccuracy && isPersonalized(config))
+    return `The personalized models reach ${formatWholePercent(personalizedAccuracy.mean)} test accuracy on their workers’ own distributions, and ${formatWholePercent(accuracy.mean)} on all test images. ${describePrivacyLoss(run) ?? ''}`.trim()
+  const comparisonText = compareAccuracy(run, evaluation, earlierRuns)
+  return joinSentences([
+    comparisonText ?? describeAccuracy(run, evaluation),
+    findObservation(run, evaluation, comparisonText !== null),
+  ])
 }
 
-const percent = (fraction: number) => `${Math.round(100 * fraction)} %`
-const onAverage = (mean: number) =>
-  `the local models reach ${percent(mean)} test accuracy on average`
-const withUpload = (bytes: number) => `with an upload of ${formatBytes(bytes)} per worker`
+const joinSentences = (sentences: (string | null)[]) => sentences.filter(Boolean).join(' ')
 
-const testedImages = ({ heldOutImages, testImages }: RunConfig) => heldOutImages || testImages
+function describeStoppedRun({ config, metrics }: EndedRun, evaluation: RunResult): string {
+  const resultClause = {
+    classification: describeMeanAccuracy(evaluation.accuracy.mean),
+    regression: `the local models have an R² of ${formatWholePercent((evaluation.regression?.r2 ?? evaluation.accuracy).mean)} on average`,
+    'language-modeling': `the local models have a test loss of ${formatLossInBits(evaluation.loss.mean)} bits per character on average`,
+  }[taskOf(config)]
+  const lastStep = Math.max(metrics.maxStep, evaluation.step)
+  return `Stopped after ${formatCount(lastStep)} of ${stepsText(config, config.steps)}. At ${atStep(config, evaluation.step)}, ${resultClause}.`
+}
 
-/** A local model may be tested on fewer. */
-export function ownTests(config: RunConfig): number {
-  const all = testedImages(config)
-  const part = config.splitLocalTests ? Math.floor(all / config.workers) : 0
-  return Math.min(all, Math.max(part, config.ownModelTests || all))
+const formatWholePercent = (fraction: number) => `${Math.round(100 * fraction)} %`
+const describeMeanAccuracy = (mean: number) =>
+  `the local models reach ${formatWholePercent(mean)} test accuracy on average`
+const describeUpload = (bytes: number) => `with an upload of ${formatBytes(bytes)} per worker`
+
+const countTestImages = ({ heldOutImages, testImages }: RunConfig) => heldOutImages || testImages
+
+/**
+ * Returns the number of test images of a local model, which may be fewer than the averaged model
+ * has.
+ */
+export function countLocalTestImages(config: RunConfig): number {
+  const testImageCount = countTestImages(config)
+  const splitImageCount = config.splitLocalTests ? Math.floor(testImageCount / config.workers) : 0
+  return Math.min(testImageCount, Math.max(splitImageCount, config.ownModelTests || testImageCount))
 }
 
 /**
- * By how much the accuracies of equally good models differ in 19 of 20 cases, only because each is
- * tested on so many images.
+ * Returns the difference that the accuracies of two equally good models stay below in 95 % of
+ * cases, given the sizes of their test sets. It is two standard errors of the difference.
  */
-export const chanceAmong = (accuracy: number, images: number, others = images) =>
-  2 * Math.sqrt(accuracy * (1 - accuracy) * (1 / images + 1 / others))
+export const computeAccuracyNoise = (
+  accuracy: number,
+  imageCount: number,
+  otherImageCount = imageCount,
+) => 2 * Math.sqrt(accuracy * (1 - accuracy) * (1 / imageCount + 1 / otherImageCount))
 
-/** Whether the workers train one model together, which their averaged model stands for. */
-const haveCommonModel = (config: RunConfig) =>
+/**
+ * Returns whether the workers train one model together, so that the averaged model represents it.
+ */
+const hasCommonModel = (config: RunConfig) =>
   hasClients(config) ||
   (config.workers > 1 && findPartnerKind(config) !== 'nobody' && config.attack === 'none')
 
-const clientBytes = (metrics: MetricsStore) => figuresOf(metrics).serverBytes ?? 0
-const withClientUpload = (metrics: MetricsStore) =>
-  `for which clients would send ${formatBytes(clientBytes(metrics))}`
+const countClientBytes = (metrics: MetricsStore) => computeRunFigures(metrics).serverBytes ?? 0
+const describeClientUpload = (metrics: MetricsStore) =>
+  `for which clients would send ${formatBytes(countClientBytes(metrics))}`
 
-/** What a run has reached, if there is no other one to compare it with. */
-function result(
+/** Describes the accuracy of a run that has no other run to be compared with. */
+function describeAccuracy(
   { config, metrics }: EndedRun,
   { accuracy: { mean, worst, averaged }, sentBytes }: RunResult,
 ): string {
-  const guessing = 1 / (findLatestClassAccuracies(metrics)?.workers[0].accuracies.length || 1)
-  const best = Math.max(mean, averaged ?? 0)
-  if (best < guessing + chanceAmong(guessing, testedImages(config)))
-    return `Hardly anything has been learned yet: test accuracy is ${percent(best)}, and guessing gives ${percent(guessing)}.`
+  const chanceAccuracy = 1 / (findLatestClassAccuracies(metrics)?.workers[0].accuracies.length || 1)
+  const bestAccuracy = Math.max(mean, averaged ?? 0)
+  if (bestAccuracy < chanceAccuracy + computeAccuracyNoise(chanceAccuracy, countTestImages(config)))
+    return `Hardly anything has been learned yet: test accuracy is ${formatWholePercent(bestAccuracy)}, and guessing gives ${formatWholePercent(chanceAccuracy)}.`
   if (hasClients(config))
-    return `The global model reaches ${percent(best)} test accuracy, ${withClientUpload(metrics)}.`
+    return `The global model reaches ${formatWholePercent(bestAccuracy)} test accuracy, ${describeClientUpload(metrics)}.`
   if (metrics.workers.size === 1)
-    return `One worker, which trained alone, reaches ${percent(mean)} test accuracy.`
-  if (haveCommonModel(config) && averaged !== null)
-    return `The averaged model reaches ${percent(averaged)} test accuracy, ${withUpload(sentBytes)}.`
-  const how =
-    findPartnerKind(config) === 'nobody'
-      ? 'Without exchanging anything'
-      : config.attack === 'none'
-        ? 'At the end'
-        : 'Under attack'
-  return `${how}, ${onAverage(mean)}, and the worst of them ${percent(worst)}.`
+    return `One worker, which trained alone, reaches ${formatWholePercent(mean)} test accuracy.`
+  if (hasCommonModel(config) && averaged !== null)
+    return `The averaged model reaches ${formatWholePercent(averaged)} test accuracy, ${describeUpload(sentBytes)}.`
+  let circumstance = 'At the end'
+  if (findPartnerKind(config) === 'nobody') circumstance = 'Without exchanging anything'
+  else if (config.attack !== 'none') circumstance = 'Under attack'
+  return `${circumstance}, ${describeMeanAccuracy(mean)}, and the worst of them ${formatWholePercent(worst)}.`
 }
 
-function resultOfTable(
+function describeTabularResult(
   { config }: EndedRun,
   { accuracy, regression, sentBytes }: RunResult,
   layout: TableLayout,
 ): string {
   const { mean, averaged } = regression?.r2 ?? accuracy
-  const isCommon = haveCommonModel(config) && averaged !== null
-  const [share, label] = [percent(isCommon ? averaged : mean), `“${isolated(layout.label.name)}”`]
-  const who = isCommon
-    ? 'The averaged model'
-    : config.workers > 1
-      ? 'A worker’s local model'
-      : 'The model'
-  const cost = sentBytes > 0 ? `, ${withUpload(sentBytes)}` : ''
-  return predictsNumber(layout)
-    ? `${who} explains ${share} of the variance of ${label} in the test rows (R²)${cost}.`
-    : `${who} predicts ${label} with ${share} test accuracy${cost}.`
+  const usesAveragedModel = hasCommonModel(config) && averaged !== null
+  const scoreText = formatWholePercent(usesAveragedModel ? averaged : mean)
+  const label = `“${isolated(layout.label.name)}”`
+  let subject = 'The model'
+  if (usesAveragedModel) subject = 'The averaged model'
+  else if (config.workers > 1) subject = 'A worker’s local model'
+  const uploadClause = sentBytes > 0 ? `, ${describeUpload(sentBytes)}` : ''
+  return isRegressionLayout(layout)
+    ? `${subject} explains ${scoreText} of the variance of ${label} in the test rows (R²)${uploadClause}.`
+    : `${subject} predicts ${label} with ${scoreText} test accuracy${uploadClause}.`
 }
 
 /**
- * Below this many points, a difference between two single runs may be due to chance, however many
- * images they are tested on.
+ * A difference of fewer percentage points between two single runs may be due to the seed, however
+ * many images they are tested on.
  */
-const FEW_POINTS = 10
+const MIN_CLEAR_DIFFERENCE_POINTS = 10
 
 /**
- * Whether the same workers trained from the beginning to the end. One that leaves takes its
- * pictures with it, and one that comes later adds some.
+ * Returns whether the same workers trained from beginning to end. A worker that leaves or joins
+ * changes the training data.
  */
-const wasSteady = ({ workers }: RunConfig, places: readonly WorkerOfRun[]) =>
-  places.length <= workers && places.every(({ lost }) => !lost)
+const hadStableWorkers = ({ workers }: RunConfig, runWorkers: readonly WorkerOfRun[]) =>
+  runWorkers.length <= workers && runWorkers.every(({ lost }) => !lost)
 
 /**
- * The runs that can be compared with this one. There are none for people's own pictures and texts,
- * which may change between runs.
+ * Lists the runs that can be compared with this one. There are none for the user's own data, which
+ * may change between runs.
  */
-function comparable(
+function listComparableRuns(
   { id, config, workers }: EndedRun,
-  earlier: readonly EarlierResult[],
+  earlierRuns: readonly EarlierResult[],
 ): EarlierResult[] {
-  if (userDataOf(config) || !wasSteady(config, workers)) return []
-  return earlier.filter(
-    (other) => other.id !== id && other.end === 'finished' && wasSteady(other.config, other.seats),
+  if (userDataOf(config) || !hadStableWorkers(config, workers)) return []
+  return earlierRuns.filter(
+    (otherRun) =>
+      otherRun.id !== id &&
+      otherRun.end === 'finished' &&
+      hadStableWorkers(otherRun.config, otherRun.seats),
   )
 }
 
 /**
- * The page shows anyway why a run has failed. This says which setting made training diverge, if
- * that is known.
+ * Names the setting that made training diverge, if a comparable run reveals it. The page shows the
+ * reason for a failure elsewhere.
  */
-function divergence(run: EndedRun, earlier: readonly EarlierResult[]): string | null {
+function describeDivergence(run: EndedRun, earlierRuns: readonly EarlierResult[]): string | null {
   if (!run.message.includes('training diverged')) return null
-  const changes = comparable(run, earlier).flatMap(
-    ({ config }) => onlyDifference(run.config, config) ?? [],
+  const changes = listComparableRuns(run, earlierRuns).flatMap(
+    ({ config }) => findOnlyDifference(run.config, config) ?? [],
   )
   const change = changes.find(({ path }) => path !== 'seed')
-  return change ? `${changeText(change)}, training diverged.` : null
+  return change ? `${describeChange(change)}, training diverged.` : null
 }
 
-/** Compares the run with the last one that differs in a single setting. Null if there is none. */
-function comparison(
+/**
+ * Compares the accuracy with the last run that differs in a single setting. Returns null if there
+ * is none.
+ */
+function compareAccuracy(
   run: EndedRun,
   { accuracy, sentBytes }: RunResult,
-  earlier: readonly EarlierResult[],
+  earlierRuns: readonly EarlierResult[],
 ): string | null {
   const { config } = run
-  const whole = comparable(run, earlier)
-  const other = whole.find(
-    (other) => other.figures.accuracy && onlyDifference(config, other.config),
+  const comparableRuns = listComparableRuns(run, earlierRuns)
+  const otherRun = comparableRuns.find(
+    (otherRun) => otherRun.figures.accuracy && findOnlyDifference(config, otherRun.config),
   )
-  const change = other && onlyDifference(config, other.config)
+  const change = otherRun && findOnlyDifference(config, otherRun.config)
   if (!change) return null
 
-  const areCommon = haveCommonModel(config) && haveCommonModel(other.config)
-  const accuracyOf = ({ accuracy }: Pick<RunFigures, 'accuracy'>) =>
-    (areCommon && accuracy?.averaged) || (accuracy?.mean ?? 0)
-  const testsOf = areCommon ? testedImages : ownTests
-  const now = accuracyOf({ accuracy })
-  const before = accuracyOf(other.figures)
+  const usesAveragedModels = hasCommonModel(config) && hasCommonModel(otherRun.config)
+  const readAccuracy = ({ accuracy }: Pick<RunFigures, 'accuracy'>) =>
+    (usesAveragedModels && accuracy?.averaged) || (accuracy?.mean ?? 0)
+  const countImages = usesAveragedModels ? countTestImages : countLocalTestImages
+  const currentAccuracy = readAccuracy({ accuracy })
+  const earlierAccuracy = readAccuracy(otherRun.figures)
   if (change.path === 'seed')
-    return `With another seed, the same settings give ${percent(now)} instead of ${percent(before)}. Smaller differences between runs mean little.`
+    return `With another seed, the same settings give ${formatWholePercent(currentAccuracy)} instead of ${formatWholePercent(earlierAccuracy)}. Smaller differences between runs mean little.`
 
-  const price = priceText(run, sentBytes, other.figures)
-  const difference = Math.abs(now - before)
-  const ofSeeds = whole.flatMap((one) => [
-    ...(onlyDifference(config, one.config)?.path === 'seed'
-      ? [Math.abs(now - accuracyOf(one.figures))]
-      : []),
-    ...(onlyDifference(other.config, one.config)?.path === 'seed'
-      ? [Math.abs(before - accuracyOf(one.figures))]
-      : []),
-  ])
-  const chance = Math.max(
-    chanceAmong((now + before) / 2, testsOf(config), testsOf(other.config)),
-    ...ofSeeds,
+  const bytesClause = describeBytesRatio(run, sentBytes, otherRun.figures)
+  const difference = Math.abs(currentAccuracy - earlierAccuracy)
+  // Runs that differ from one of the two only in their seed show how much accuracy varies.
+  const listSeedDifferences = (baseConfig: RunConfig, baseAccuracy: number) =>
+    comparableRuns
+      .filter((candidate) => findOnlyDifference(baseConfig, candidate.config)?.path === 'seed')
+      .map((candidate) => Math.abs(baseAccuracy - readAccuracy(candidate.figures)))
+  const seedDifferences = [
+    ...listSeedDifferences(config, currentAccuracy),
+    ...listSeedDifferences(otherRun.config, earlierAccuracy),
+  ]
+  const noiseMargin = Math.max(
+    computeAccuracyNoise(
+      (currentAccuracy + earlierAccuracy) / 2,
+      countImages(config),
+      countImages(otherRun.config),
+    ),
+    ...seedDifferences,
   )
-  const points = Math.abs(Math.round(100 * now) - Math.round(100 * before))
-  if (difference <= chance || points === 0)
-    return `${changeText(change)}, accuracy is about the same${price}: ${percent(now)} and ${percent(before)}. Chance alone can make that difference.`
-  const whose = hasClients(config)
-    ? 'the global model reaches'
-    : areCommon
-      ? 'the averaged model reaches'
-      : 'the local models on average reach'
-  const doubt =
-    points < FEW_POINTS && ofSeeds.length === 0 ? ', though some of that may be chance' : ''
-  return `${changeText(change)}, you ${now < before ? 'lost' : 'gained'} ${points} ${points === 1 ? 'point' : 'points'}${price}: ${whose} ${percent(now)} test accuracy, not ${percent(before)}${doubt}.`
+  const percentagePoints = Math.abs(
+    Math.round(100 * currentAccuracy) - Math.round(100 * earlierAccuracy),
+  )
+  if (difference <= noiseMargin || percentagePoints === 0)
+    return `${describeChange(change)}, accuracy is about the same${bytesClause}: ${formatWholePercent(currentAccuracy)} and ${formatWholePercent(earlierAccuracy)}. Chance alone can make that difference.`
+  let subjectAndVerb = 'the local models on average reach'
+  if (hasClients(config)) subjectAndVerb = 'the global model reaches'
+  else if (usesAveragedModels) subjectAndVerb = 'the averaged model reaches'
+  const caveat =
+    percentagePoints < MIN_CLEAR_DIFFERENCE_POINTS && seedDifferences.length === 0
+      ? ', though some of that may be chance'
+      : ''
+  return `${describeChange(change)}, you ${currentAccuracy < earlierAccuracy ? 'lost' : 'gained'} ${percentagePoints} ${percentagePoints === 1 ? 'point' : 'points'}${bytesClause}: ${subjectAndVerb} ${formatWholePercent(currentAccuracy)} test accuracy, not ${formatWholePercent(earlierAccuracy)}${caveat}.`
 }
 
-const bits = (loss: number) => formatBits(bitsPerCharacter(loss))
+const formatLossInBits = (loss: number) => formatBits(bitsPerCharacter(loss))
 
-/** What a run that learns from text has reached, and how much its workers' local models lack. */
-function resultOfText(
+/** Describes the test loss of a language model, and that of the local models if they are worse. */
+function describeTextLoss(
   { config, workers, metrics }: EndedRun,
   { loss, sentBytes }: RunResult,
 ): string {
   if (hasClients(config))
-    return `The global model has a test loss of ${bits(loss.mean)} bits per character, ${withClientUpload(metrics)}.`
+    return `The global model has a test loss of ${formatLossInBits(loss.mean)} bits per character, ${describeClientUpload(metrics)}.`
   if (workers.length === 1)
-    return `One worker, which trained alone, has a test loss of ${bits(loss.mean)} bits per character.`
-  if (!haveCommonModel(config) || loss.averaged === null)
-    return `The local models have a test loss of ${bits(loss.mean)} bits per character on average, and the worst of them has ${bits(loss.worst)}.`
-  const common = `The averaged model has a test loss of ${bits(loss.averaged)} bits per character, ${withUpload(sentBytes)}`
-  return bitsPerCharacter(loss.mean - loss.averaged) < FEW_BITS
-    ? `${common}.`
-    : `${common}. The local models have ${bits(loss.mean)}.`
+    return `One worker, which trained alone, has a test loss of ${formatLossInBits(loss.mean)} bits per character.`
+  if (!hasCommonModel(config) || loss.averaged === null)
+    return `The local models have a test loss of ${formatLossInBits(loss.mean)} bits per character on average, and the worst of them has ${formatLossInBits(loss.worst)}.`
+  const averagedModelSentence = `The averaged model has a test loss of ${formatLossInBits(loss.averaged)} bits per character, ${describeUpload(sentBytes)}`
+  return bitsPerCharacter(loss.mean - loss.averaged) < SEED_NOISE_BITS
+    ? `${averagedModelSentence}.`
+    : `${averagedModelSentence}. The local models have ${formatLossInBits(loss.mean)}.`
 }
-
-/** Another seed changes a small model of text by up to this many bits a character. */
-const FEW_BITS = 0.03
 
 /**
- * Compares the run with the last one that differs in a single setting, such as one in which
- * everybody trained alone. Null if there is none.
+ * Another seed changes the loss of a small language model by up to this many bits per character.
  */
-function comparisonOfText(
+const SEED_NOISE_BITS = 0.03
+
+/**
+ * Compares the loss of a language model with the last run that differs in a single setting. Returns
+ * null if there is none.
+ */
+function compareTextLoss(
   run: EndedRun,
   { loss, sentBytes }: RunResult,
-  earlier: readonly EarlierResult[],
+  earlierRuns: readonly EarlierResult[],
 ): string | null {
   const { config } = run
-  const other = comparable(run, earlier).find(
-    ({ figures, config: past }) => figures.loss && onlyDifference(config, past),
+  const otherRun = listComparableRuns(run, earlierRuns).find(
+    ({ figures, config: earlierConfig }) =>
+      figures.loss && findOnlyDifference(config, earlierConfig),
   )
-  const change = other && onlyDifference(config, other.config)
-  if (!change || !other.figures.loss) return null
-  const now = (haveCommonModel(config) && loss.averaged) || loss.mean
-  const before =
-    (haveCommonModel(other.config) && other.figures.loss.averaged) || other.figures.loss.mean
-  const price = priceText(run, sentBytes, other.figures)
-  const changed = changeText(change, nounsOf(config.dataset))
-  if (Math.abs(bitsPerCharacter(now - before)) < FEW_BITS)
-    return `${changed}, the models are about as good${price}: ${bits(now)} and ${bits(before)} bits per character.`
-  const whose = haveCommonModel(config) ? 'the averaged model has' : 'the local models have'
-  return `${changed}, ${whose} a test loss of ${bits(now)} bits per character, not ${bits(before)}${price}.`
+  const change = otherRun && findOnlyDifference(config, otherRun.config)
+  if (!change || !otherRun.figures.loss) return null
+  const currentLoss = (hasCommonModel(config) && loss.averaged) || loss.mean
+  const earlierLoss =
+    (hasCommonModel(otherRun.config) && otherRun.figures.loss.averaged) ||
+    otherRun.figures.loss.mean
+  const bytesClause = describeBytesRatio(run, sentBytes, otherRun.figures)
+  const changeClause = describeChange(change, nounsOf(config.dataset))
+  if (Math.abs(bitsPerCharacter(currentLoss - earlierLoss)) < SEED_NOISE_BITS)
+    return `${changeClause}, the models are about as good${bytesClause}: ${formatLossInBits(currentLoss)} and ${formatLossInBits(earlierLoss)} bits per character.`
+  const subjectAndVerb = hasCommonModel(config) ? 'the averaged model has' : 'the local models have'
+  return `${changeClause}, ${subjectAndVerb} a test loss of ${formatLossInBits(currentLoss)} bits per character, not ${formatLossInBits(earlierLoss)}${bytesClause}.`
 }
 
-const shares = new Map([
+/** The words for unit fractions, by denominator. */
+const fractionWords = new Map([
   [2, 'half'],
   [3, 'a third of'],
   [4, 'a quarter of'],
@@ -312,109 +350,142 @@ const shares = new Map([
 ])
 
 /**
- * `, for a tenth of the bytes`; empty if a run sent about as much as the other, or one of them sent
- * nothing.
+ * Returns a clause such as ", for a tenth of the bytes". It is empty if both runs sent about the
+ * same, or if one of them sent nothing.
  */
-function priceText({ config, metrics }: EndedRun, sentBytes: number, other: RunFigures): string {
+function describeBytesRatio(
+  { config, metrics }: EndedRun,
+  sentBytes: number,
+  otherRun: RunFigures,
+): string {
   // With clients, what counts is what they would send to a server, not what the workers send each
   // other.
   const ratio = hasClients(config)
-    ? clientBytes(metrics) / (other.serverBytes ?? 0)
-    : sentBytes / other.sentBytes
-  if (!Number.isFinite(ratio) || ratio === 0 || (ratio > 0.75 && ratio < 1.33)) return ''
-  if (ratio > 1)
-    return `, for ${ratio > 1.95 && ratio < 2.05 ? 'twice' : `${ratio < 10 ? Number(ratio.toFixed(1)) : formatCount(ratio)} times`} the bytes`
-  const parts = Math.round(1 / ratio)
-  // A round share, unless it would be off by more than a tenth.
-  const isRound = parts > 1 && Math.abs(ratio * parts - 1) < 0.1
-  return `, for ${isRound ? (shares.get(parts) ?? `1/${parts} of`) : `${percent(ratio)} of`} the bytes`
+    ? countClientBytes(metrics) / (otherRun.serverBytes ?? 0)
+    : sentBytes / otherRun.sentBytes
+  const isAboutEqual = ratio > 0.75 && ratio < 1.33
+  if (!Number.isFinite(ratio) || ratio === 0 || isAboutEqual) return ''
+  return `, for ${ratio > 1 ? formatMultiple(ratio) : formatFraction(ratio)} the bytes`
 }
 
-/** What else the numbers show, and explains the result. Null if there is nothing special. */
-function explanation(run: EndedRun, evaluation: RunResult, isCompared: boolean): string | null {
+/** Formats a ratio above 1: "twice", "3.5 times". */
+function formatMultiple(ratio: number): string {
+  if (ratio > 1.95 && ratio < 2.05) return 'twice'
+  return `${ratio < 10 ? Number(ratio.toFixed(1)) : formatCount(ratio)} times`
+}
+
+/** Formats a ratio below 1: "half", "1/80 of", or "70 % of" if no unit fraction is within 10 %. */
+function formatFraction(ratio: number): string {
+  const denominator = Math.round(1 / ratio)
+  const isUnitFraction = denominator > 1 && Math.abs(ratio * denominator - 1) < 0.1
+  if (!isUnitFraction) return `${formatWholePercent(ratio)} of`
+  return fractionWords.get(denominator) ?? `1/${denominator} of`
+}
+
+/** Returns the most important observation that explains the result, or null if there is none. */
+function findObservation(run: EndedRun, evaluation: RunResult, isCompared: boolean): string | null {
   const { config, workers, metrics } = run
-  if (hasClients(config)) return privacyLoss(run) ?? served(evaluation)
+  if (hasClients(config)) return describePrivacyLoss(run) ?? describeClientAccuracy(evaluation)
   if (workers.length === 1) return null
-  const refused = workers.flatMap(({ name }, rank) => (metrics.findLastRefusal(rank) ? [name] : []))
-  if (refused.length > 0)
-    return `${fewNames(refused)} sent impossible numbers, which the others ignored.`
-  const loss = privacyLoss(run)
-  if (loss) return loss
+  const refusedNames = workers.flatMap(({ name }, rank) =>
+    metrics.findLastRefusal(rank) ? [name] : [],
+  )
+  if (refusedNames.length > 0)
+    return `${summarizeNames(refusedNames)} sent impossible numbers, which the others ignored.`
+  const privacySentence = describePrivacyLoss(run)
+  if (privacySentence) return privacySentence
   const { consensusDistance } = evaluation
-  const areEqual =
-    haveCommonModel(config) && consensusDistance !== null && isExactConsensus(consensusDistance)
+  const areModelsEqual =
+    hasCommonModel(config) && consensusDistance !== null && isExactConsensus(consensusDistance)
   return (
-    missingClass(run) ??
-    gap(run, evaluation) ??
-    (areEqual && !isCompared ? 'All workers end with the same model.' : null)
+    describeMissingClass(run) ??
+    describeAveragingGain(run, evaluation) ??
+    (areModelsEqual && !isCompared ? 'All workers end with the same model.' : null)
   )
 }
 
-/** How much a run with noise can have revealed; null without noise. */
-function privacyLoss({ config, metrics, simulated = false }: EndedRun): string | null {
-  const one = privacyUnitOf(config)
+/**
+ * States the privacy budget (ε) that a run has spent. Returns null without differential privacy.
+ */
+function describePrivacyLoss({ config, metrics, simulated = false }: EndedRun): string | null {
+  const privacyUnit = privacyUnitOf(config)
   const { epsilon = null, isPublic } =
     computePrivacyBudget(config, simulated, metrics.lastEvents()) ?? {}
   if (epsilon === Number.POSITIVE_INFINITY)
-    return `There was too little noise to limit what the run can have revealed about any one ${one}.`
+    return `There was too little noise to limit what the run can have revealed about any one ${privacyUnit}.`
   return epsilon === null
     ? null
-    : `The run can have revealed at most ε = ${formatNumber(epsilon)} about any one ${one}${describePrivacyCaveats(config, isPublic)}.`
+    : `The run can have revealed at most ε = ${formatNumber(epsilon)} about any one ${privacyUnit}${describePrivacyCaveats(config, isPublic)}.`
 }
 
-/** How well the global model serves the clients. */
-function served({ clientAccuracy }: RunResult): string | null {
-  // Of a model that has learned next to nothing, the result says enough.
+/** Describes how the accuracy of the global model is spread over the clients. */
+function describeClientAccuracy({ clientAccuracy }: RunResult): string | null {
+  // A median of 0 means that the model has learned next to nothing, which the result already says.
   if (!clientAccuracy?.median) return null
-  return `On the clients’ own images, the median accuracy is ${percent(clientAccuracy.median)}, and the 10th percentile is ${percent(clientAccuracy.low)}.`
+  return `On the clients’ own images, the median accuracy is ${formatWholePercent(clientAccuracy.median)}, and the 10th percentile is ${formatWholePercent(clientAccuracy.low)}.`
 }
 
 /** With fewer test images, chance moves the accuracy of one class by more than 14 points. */
-const MIN_TESTS_OF_CLASS = 50
+const MIN_TEST_IMAGES_PER_CLASS = 50
+/** From this accuracy on, a worker counts as having learned a class. */
+const MIN_LEARNED_ACCURACY = 0.5
+/** A smaller gap to the best worker that has the class is not worth mentioning. */
+const MIN_NOTABLE_ACCURACY_GAP = 0.25
 
-/** A worker can learn a class of which it has no images only from the others. Did it? */
-function missingClass({ config, workers, shards, metrics }: EndedRun): string | null {
-  const latest = findLatestClassAccuracies(metrics)
-  if (!shards || !latest) return null
-  const names = classNamesOf(config, shards[0]?.length ?? 0)
-  const gone = names.find((_, label) =>
+/**
+ * Describes a class that was lost with a departed worker, or else how well a worker has learned,
+ * through the others, a class that its shard lacks.
+ */
+function describeMissingClass({ config, workers, shards, metrics }: EndedRun): string | null {
+  const classAccuracies = findLatestClassAccuracies(metrics)
+  if (!shards || !classAccuracies) return null
+  const classNames = classNamesOf(config, shards[0]?.length ?? 0)
+  const lostClassName = classNames.find((_, label) =>
     shards.every((shard, rank) => shard[label] === 0 || workers[rank]?.lost),
   )
-  const taker = workers.findIndex(
-    ({ lost }, rank) => lost && gone !== undefined && shards[rank]?.[names.indexOf(gone)] > 0,
+  const lostOwnerRank = workers.findIndex(
+    ({ lost }, rank) =>
+      lost && lostClassName !== undefined && shards[rank]?.[classNames.indexOf(lostClassName)] > 0,
   )
-  if (taker >= 0)
-    return `${workers[taker].name} left during the run, and nobody else had images of “${gone}”.`
+  if (lostOwnerRank >= 0)
+    return `${workers[lostOwnerRank].name} left during the run, and nobody else had images of “${lostClassName}”.`
 
-  // Workers test their models on what they bring, so their accuracy on a class that they lack is
-  // unknown.
+  // With the user's own data, each worker is tested on its own examples, so its accuracy on a class
+  // that it lacks is unknown.
   if (userDataOf(config)) return null
-  if (ownTests(config) / names.length < MIN_TESTS_OF_CLASS) return null
-  const unseen = latest.workers.flatMap(({ rank, accuracies }) =>
+  if (countLocalTestImages(config) / classNames.length < MIN_TEST_IMAGES_PER_CLASS) return null
+  const unseenClasses = classAccuracies.workers.flatMap(({ rank, accuracies }) =>
     isAttacker(config, rank)
       ? []
       : accuracies.flatMap((accuracy, label) =>
           shards[rank]?.[label] === 0 ? [{ rank, label, accuracy }] : [],
         ),
   )
-  if (unseen.length === 0) return null
-  const least = unseen.reduce((least, one) => (one.accuracy < least.accuracy ? one : least))
-  const seen = latest.workers.flatMap(({ rank, accuracies }) =>
-    shards[rank]?.[least.label] ? [accuracies[least.label]] : [],
+  if (unseenClasses.length === 0) return null
+  const worstUnseen = unseenClasses.reduce((a, b) => (b.accuracy < a.accuracy ? b : a))
+  const ownerAccuracies = classAccuracies.workers.flatMap(({ rank, accuracies }) =>
+    shards[rank]?.[worstUnseen.label] ? [accuracies[worstUnseen.label]] : [],
   )
-  const who = `${workers[least.rank]?.name ?? `Worker ${least.rank}`} never saw an image of “${names[least.label]}”`
-  if (least.accuracy >= 0.5 && findPartnerKind(config) !== 'nobody')
-    return `${who}, and still reaches ${percent(least.accuracy)} accuracy on that class: it learned that from the others.`
-  if (Math.max(...seen) - least.accuracy < 0.25) return null
-  return `${who}, and has ${percent(least.accuracy)} accuracy on that class.`
+  const subject = `${workers[worstUnseen.rank]?.name ?? `Worker ${worstUnseen.rank}`} never saw an image of “${classNames[worstUnseen.label]}”`
+  if (worstUnseen.accuracy >= MIN_LEARNED_ACCURACY && findPartnerKind(config) !== 'nobody')
+    return `${subject}, and still reaches ${formatWholePercent(worstUnseen.accuracy)} accuracy on that class: it learned that from the others.`
+  if (Math.max(...ownerAccuracies) - worstUnseen.accuracy < MIN_NOTABLE_ACCURACY_GAP) return null
+  return `${subject}, and has ${formatWholePercent(worstUnseen.accuracy)} accuracy on that class.`
 }
 
-/** The difference between the averaged model and the workers' own. */
-function gap({ config }: EndedRun, { accuracy: { mean, averaged } }: RunResult): string | null {
-  // Workers test their local models on what they bring, but the averaged model on what all bring.
-  if (averaged === null || !haveCommonModel(config) || userDataOf(config)) return null
-  if (averaged - mean <= chanceAmong(mean, ownTests(config), testedImages(config))) return null
+/** Describes by how much the averaged model beats the local models, if that is more than noise. */
+function describeAveragingGain(
+  { config }: EndedRun,
+  { accuracy: { mean, averaged } }: RunResult,
+): string | null {
+  // With the user's own data, local models and the averaged model have different test sets.
+  if (averaged === null || !hasCommonModel(config) || userDataOf(config)) return null
+  if (
+    averaged - mean <=
+    computeAccuracyNoise(mean, countLocalTestImages(config), countTestImages(config))
+  )
+    return null
   if (config.steps % stepsPerRound(config) !== 0)
-    return `The workers’ local models are at ${percent(mean)}, because the run ended in the middle of a round: they have drifted apart since their last exchange.`
-  return `The workers’ local models are at ${percent(mean)} on average: together they know more than each of them.`
+    return `The workers’ local models are at ${formatWholePercent(mean)}, because the run ended in the middle of a round: they have drifted apart since their last exchange.`
+  return `The workers’ local models are at ${formatWholePercent(mean)} on average: together they know more than each of them.`
 }

@@ -1,4 +1,4 @@
-import { cifarFilesAmong, logIgnored } from '../../engine/index.ts'
+import { logIgnored, selectCifarFiles } from '../../engine/index.ts'
 import type { LabActions } from '../lab/action-types.ts'
 import type { FileType } from '../lab/extras.ts'
 import { importRun, isCheckpoint, isMetricsFile } from '../lab/past-runs/run-files.ts'
@@ -24,7 +24,7 @@ export async function openFiles(
       open: ([file]) => openRun(file).catch(logIgnored('storage', 'opening a checkpoint')),
     },
     // The folder of CIFAR-10 has a readme.html, which other types would take.
-    { priority: 50, takes: (all) => cifarFilesAmong(all).length > 1, open: otherwise },
+    { priority: 50, takes: (all) => selectCifarFiles(all).length > 1, open: otherwise },
     ...state.extras.flatMap(({ fileTypes = [] }) => fileTypes),
   ]
   for (const { takes, open } of types.sort((a, b) => b.priority - a.priority))

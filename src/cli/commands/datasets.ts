@@ -3,10 +3,10 @@ import { Argument, Command } from 'commander'
 import {
   backbone,
   datasetFormats,
-  type FormatName,
-  fileFormatOf,
-  formatNames,
+  getFileFormat,
   LabError,
+  type PublishedDatasetName,
+  publishedDatasetNames,
   speeches,
 } from '../../engine/index.ts'
 import { BACKBONE, ensureBackbone, prepareBackbone } from '../datasets/backbone.ts'
@@ -27,7 +27,7 @@ interface DatasetsOptions {
   force?: boolean
 }
 
-const names = [...formatNames, speeches.name, BACKBONE]
+const names = [...publishedDatasetNames, speeches.name, BACKBONE]
 
 /** `lab datasets NAME`: prepares public/datasets/NAME. */
 export function datasetsCommand(): Command {
@@ -53,7 +53,7 @@ export function datasetsCommand(): Command {
     .option('--force', 'prepare again, even if already done')
     .action(
       (
-        name: FormatName | typeof speeches.name | typeof BACKBONE,
+        name: PublishedDatasetName | typeof speeches.name | typeof BACKBONE,
         options: DatasetsOptions,
         command: Command,
       ) =>
@@ -97,7 +97,7 @@ async function preparePhotos({ from, force, part, skipChecksum }: DatasetsOption
   line.done(`ready (${backbone.credit})`)
 }
 
-async function prepare(name: FormatName, options: DatasetsOptions): Promise<void> {
+async function prepare(name: PublishedDatasetName, options: DatasetsOptions): Promise<void> {
   const format = datasetFormats[name]
   const line = progressLine(format.title)
   const ready = await findFileDataset(datasetsFolder, name)
@@ -111,7 +111,7 @@ async function prepare(name: FormatName, options: DatasetsOptions): Promise<void
   if (options.from && !source)
     throw new LabError(
       'dataset',
-      `${path.resolve(options.from)}: no ${format.title} there; expected ${fileFormatOf(format).expected(format)}.`,
+      `${path.resolve(options.from)}: no ${format.title} there; expected ${getFileFormat(format).describeExpectedFiles(format)}.`,
     )
   const startedAt = performance.now()
   const signal = interruptSignal()

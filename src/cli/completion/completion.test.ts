@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { algorithms, formatNames, modelNames } from '../../engine/index.ts'
+import { algorithms, modelNames, publishedDatasetNames } from '../../engine/index.ts'
 import { commandExtras } from '../../extras/commands.ts'
 import { labProgram } from '../program.ts'
 import { completionScript, shells } from './index.ts'
@@ -75,7 +75,7 @@ describe.skipIf(!isThere('bash'))('in bash', () => {
     ],
     [
       ['datasets', ''],
-      [...formatNames, 'speeches', 'backbone'],
+      [...publishedDatasetNames, 'speeches', 'backbone'],
     ],
     [
       ['completion', ''],

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, describe, expect, it, vi } from 'vitest'
 import { fetchBackbone } from '../../cluster/index.ts'
-import { backbone, messageOf, rowValue } from '../../engine/index.ts'
+import { backbone, dequantizeFeature, messageOf } from '../../engine/index.ts'
 import { type Embed, openBackbone } from '../../extras/own-data/embeddings/embed.ts'
 import { startServer } from '../server/server.ts'
 import { ensureBackbone, hasBackbone, prepareBackbone } from './backbone.ts'
@@ -41,7 +41,8 @@ describe.skipIf(!packed)('the published network', () => {
     expect(row).toHaveLength(expected.length)
     // Each value lies between its byte's neighbors.
     const off = expected.filter(
-      (value, i) => value <= rowValue(row[i] - 1) || value >= rowValue(row[i] + 1),
+      (value, i) =>
+        value <= dequantizeFeature(row[i] - 1) || value >= dequantizeFeature(row[i] + 1),
     )
     expect(off).toEqual([])
   })

@@ -19,7 +19,7 @@ import {
   messageOf,
   type NamedBytes,
   type OfficialFiles,
-  type PublishedSet,
+  type PublishedDataset,
 } from '../../engine/index.ts'
 
 const COLUMNS = ['img', 'label']
@@ -48,7 +48,7 @@ export async function hasOtherColumns(file: string): Promise<boolean> {
  * @throws LabError `dataset`
  */
 export async function readCifarParquet(
-  { trainFiles }: PublishedSet,
+  { trainFiles }: PublishedDataset,
   { train, test }: HuggingFaceVersion,
   folder: string,
   onProgress: (fraction: number) => void,

@@ -17,8 +17,8 @@ import { parquetWriteBuffer } from 'hyparquet-writer'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { skipBackoffPauses } from '../../cluster/datasets/backoff.fixture.ts'
 import { datasetLoader } from '../../cluster/datasets/dataset-loader.ts'
-import { officialArchive, officialFiles } from '../../engine/data/sets/cifar.fixture.ts'
-import { cifarFormats, type PublishedSet, parseRunConfig } from '../../engine/index.ts'
+import { buildOfficialArchive, buildOfficialFiles } from '../../engine/data/sets/cifar.fixture.ts'
+import { cifarFormats, type PublishedDataset, parseRunConfig } from '../../engine/index.ts'
 import { openFileDataset } from './file-dataset.ts'
 import { findLocalSource } from './local-source.ts'
 import { ensureDataset, type PrepareDatasetOptions, prepareDataset } from './prepare-dataset.ts'
@@ -29,8 +29,8 @@ const TRAIN = 'train-00000-of-00001.parquet'
 const TEST = 'test-00000-of-00001.parquet'
 const ARCHIVE = 'cifar-10-binary.tar.gz'
 const small = { ...cifarFormats.cifar10, recordsPerTrainFile: 10, testRecords: 10 }
-const batches = officialFiles(small, 10)
-const archive = await officialArchive(small, batches)
+const batches = buildOfficialFiles(small, 10)
+const archive = await buildOfficialArchive(small, batches)
 
 function writeParquet(files: { bytes: Uint8Array }[], imageColumn = 'img'): Uint8Array {
   const all = Buffer.concat(files.map(({ bytes }) => bytes))
@@ -111,7 +111,7 @@ describe('a download', () => {
   })
   afterEach(() => server.close().closeAllConnections())
 
-  function download(options?: Partial<PrepareDatasetOptions>, known?: Partial<PublishedSet>) {
+  function download(options?: Partial<PrepareDatasetOptions>, known?: Partial<PublishedDataset>) {
     const pin = (fileName: string) => ({
       fileName,
       url: `${host}/${fileName}`,

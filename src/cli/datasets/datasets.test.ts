@@ -22,23 +22,23 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { skipBackoffPauses } from '../../cluster/datasets/backoff.fixture.ts'
 import { identifyCopy, simulate } from '../../cluster/index.ts'
 import {
+  buildOfficialArchive,
+  buildOfficialFiles,
   IMAGE_BYTES,
-  officialArchive,
-  officialFiles,
-  pickled,
+  toPickledFile,
 } from '../../engine/data/sets/cifar.fixture.ts'
-import { gzipped, idxFiles } from '../../engine/data/sets/idx.fixture.ts'
+import { buildIdxFiles, gzipBytes } from '../../engine/data/sets/idx.fixture.ts'
 import type { IdxFormat } from '../../engine/data/sets/idx.ts'
 import { idxFormats } from '../../engine/data/sets/index.ts'
-import { matFile } from '../../engine/data/sets/mat.fixture.ts'
+import { buildMatFile } from '../../engine/data/sets/mat.fixture.ts'
 import {
   chooseBackend,
   cifarFormats,
   describeUnofficialOrder,
+  getRunPartition,
   openBackend,
-  type PublishedSet,
+  type PublishedDataset,
   parseRunConfig,
-  partitionOf,
   prepareImages,
 } from '../../engine/index.ts'
 import { claims } from '../../extras/experiments/commands/paper/index.ts'
@@ -73,13 +73,13 @@ afterEach(async () => {
 async function writeOfficial(name: string, format = cifar10, perFile = 6): Promise<string> {
   const place = path.join(folder, name)
   await mkdir(place, { recursive: true })
-  for (const file of officialFiles(format, perFile))
+  for (const file of buildOfficialFiles(format, perFile))
     await writeFile(path.join(place, file.name), file.bytes)
   return place
 }
 
 /** Searches as if the test's folder were all that there is on this machine. */
-const findUsual = (format: PublishedSet) =>
+const findUsual = (format: PublishedDataset) =>
   findUsualSource(format, {
     project: path.join(folder, 'project'),
     current: path.join(folder, 'current'),
@@ -116,7 +116,7 @@ describe('prepareDataset', () => {
   })
 
   it('reads a set in parts like one that an earlier version has stored whole', async () => {
-    const files = officialFiles(cifar10, 6)
+    const files = buildOfficialFiles(cifar10, 6)
     const prepared = await prepareImages(
       cifar10,
       { train: files.slice(0, 5), test: [files[5]] },
@@ -221,7 +221,7 @@ describe('prepareDataset', () => {
 
   it('checks an archive, unless told not to', async () => {
     const archive = path.join(folder, 'cifar-10-binary.tar.gz')
-    await writeFile(archive, await officialArchive(cifar10, officialFiles(cifar10, 3)))
+    await writeFile(archive, await buildOfficialArchive(cifar10, buildOfficialFiles(cifar10, 3)))
     const source = await findLocalSource(cifar10, folder, true)
     expect(source).toEqual({ kind: 'archive', path: archive, partial: true })
     await expect(prepareDataset(cifar10, { root, source })).rejects.toThrow(
@@ -276,7 +276,9 @@ describe('the Python version of CIFAR', () => {
   async function writePython(name: string, format = cifar10): Promise<string> {
     const place = path.join(folder, name)
     await mkdir(place, { recursive: true })
-    for (const { name, bytes } of officialFiles(format, 6).map((file) => pickled(format, file)))
+    for (const { name, bytes } of buildOfficialFiles(format, 6).map((file) =>
+      toPickledFile(format, file),
+    ))
       await writeFile(path.join(place, name), bytes)
     return place
   }
@@ -369,8 +371,8 @@ describe('data sets in IDX files', () => {
   async function writeIdx(name: string, format: IdxFormat, counts?: typeof few): Promise<string> {
     const place = path.join(folder, name)
     await mkdir(place, { recursive: true })
-    for (const file of Object.values(idxFiles(format, counts)).flat())
-      await writeFile(path.join(place, `${file.name}.gz`), await gzipped(file.bytes))
+    for (const file of Object.values(buildIdxFiles(format, counts)).flat())
+      await writeFile(path.join(place, `${file.name}.gz`), await gzipBytes(file.bytes))
     return place
   }
 
@@ -387,7 +389,7 @@ describe('data sets in IDX files', () => {
     })
     expect(await dataset.trainImages(59_999, 1)).toHaveLength(784)
 
-    for (const { name, bytes } of Object.values(idxFiles(mnist)).flat()) {
+    for (const { name, bytes } of Object.values(buildIdxFiles(mnist)).flat()) {
       await rm(path.join(place, `${name}.gz`))
       await writeFile(path.join(place, name.replace('-idx', '.idx')), bytes)
     }
@@ -421,8 +423,8 @@ describe('data sets in IDX files', () => {
 
   it('downloads all files, and after an interruption only those that are missing', async () => {
     const files = new Map<string, Uint8Array>()
-    for (const { name, bytes } of Object.values(idxFiles(mnist)).flat())
-      files.set(`/${name}.gz`, await gzipped(bytes))
+    for (const { name, bytes } of Object.values(buildIdxFiles(mnist)).flat())
+      files.set(`/${name}.gz`, await gzipBytes(bytes))
     const asked: string[] = []
     let isDown = true
     const server = createServer(({ url = '' }, response) => {
@@ -472,8 +474,8 @@ describe('data sets in IDX files', () => {
       'gzip/emnist-digits-mapping.txt': Buffer.from('0 48'),
     }
     for (const format of [digits, idxFormats['emnist-mnist']])
-      for (const { name, bytes } of Object.values(idxFiles(format, few)).flat())
-        packed[`gzip/${name}.gz`] = await gzipped(bytes)
+      for (const { name, bytes } of Object.values(buildIdxFiles(format, few)).flat())
+        packed[`gzip/${name}.gz`] = await gzipBytes(bytes)
     const zip = path.join(folder, 'gzip.zip')
     await writeFile(zip, zipSync(packed))
     const source = await findLocalSource(digits, folder, true)
@@ -523,7 +525,7 @@ it('repeats the benchmark with the characters of 3,400 people on made-up ones of
   const file = path.join(folder, 'emnist-byclass.mat')
   await writeFile(
     file,
-    await matFile({ dataset: { train: characters(625), test: characters(62) } }),
+    await buildMatFile({ dataset: { train: characters(625), test: characters(62) } }),
   )
   await prepareDataset(byClass, { root, source: await findLocalSource(byClass, file, true) })
   const { base, axes } =
@@ -538,7 +540,7 @@ it('repeats the benchmark with the characters of 3,400 people on made-up ones of
   }
   const config = parseRunConfig({ ...base, ...axes, ...fewer, algorithm: { id: base.algorithm } })
   const dataset = await openFileDataset(root, 'emnist-byclass')
-  const { pieces } = await partitionOf(dataset, { ...config, workers: config.clients })
+  const { pieces } = await getRunPartition(dataset, { ...config, workers: config.clients })
   const sizes = pieces.map((own) => own.reduce((sum, { count }) => sum + count, 0))
   expect(sizes.sort((a, b) => a - b)).toEqual(
     Array.from({ length: 25 }, (_, writer) => 2 * writer + 1),

@@ -4,8 +4,8 @@ import path from 'node:path'
 import {
   type Dataset,
   LabError,
+  openPreparedDataset,
   parseManifest,
-  preparedDataset,
   speeches,
 } from '../../engine/index.ts'
 import { ownDatasetsFolder, shownCommand } from '../system/paths.ts'
@@ -27,7 +27,7 @@ export async function openFileDataset(root: string, name: string): Promise<Datas
     )
   })
   const manifest = parseManifest(json, place, name)
-  const dataset = preparedDataset(manifest, async ({ name, bytes }, start, count) =>
+  const dataset = openPreparedDataset(manifest, async ({ name, bytes }, start, count) =>
     readStretch(path.join(folder, name), start, count, bytes),
   )
   return { ...dataset, isOnDisk: !manifest.blocks }

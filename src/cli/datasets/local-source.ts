@@ -4,10 +4,10 @@ import { openAsBlob } from 'node:fs'
 import { access, constants, readdir, stat } from 'node:fs/promises'
 import path from 'node:path'
 import {
-  fileFormatOf,
+  getFileFormat,
   LabError,
   type OfficialFiles,
-  type PublishedSet,
+  type PublishedDataset,
 } from '../../engine/index.ts'
 
 /** A place on this machine that holds the official files of a data set. */
@@ -32,7 +32,7 @@ export interface LocalSource {
  * @throws LabError `dataset` when `place` does not exist
  */
 export async function findLocalSource(
-  format: PublishedSet,
+  format: PublishedDataset,
   place: string,
   partial = false,
 ): Promise<LocalSource | null> {
@@ -41,7 +41,7 @@ export async function findLocalSource(
   })
   if (info.isFile() && place.endsWith('.parquet'))
     return findParquet(format, path.dirname(place), partial)
-  if (info.isFile() && format.archive && !fileFormatOf(format).officialName(place))
+  if (info.isFile() && format.archive && !getFileFormat(format).findOfficialName(place))
     return { kind: 'archive', path: place, partial }
   if (info.isFile()) return findFolder(format, path.dirname(place), [''], partial)
   return searchFolder(format, place, partial, MAX_DEPTH)
@@ -54,7 +54,7 @@ const MAX_DEPTH = 2
  * archive into a folder of its name.
  */
 async function searchFolder(
-  format: PublishedSet,
+  format: PublishedDataset,
   folder: string,
   partial: boolean,
   depth: number,
@@ -81,7 +81,7 @@ async function searchFolder(
  * Hugging Face
  */
 export async function findParquet(
-  { huggingFace }: PublishedSet,
+  { huggingFace }: PublishedDataset,
   folder: string,
   partial = false,
 ): Promise<LocalSource | null> {
@@ -101,7 +101,7 @@ export async function findParquet(
 const listNames = (folder: string): Promise<string[]> => readdir(folder).catch(() => [])
 
 async function findOfficial(
-  format: PublishedSet,
+  format: PublishedDataset,
   place: string,
   partial: boolean,
 ): Promise<LocalSource | null> {
@@ -123,7 +123,7 @@ async function findOfficial(
 }
 
 async function findFolder(
-  format: PublishedSet,
+  format: PublishedDataset,
   place: string,
   names: string[],
   partial: boolean,
@@ -147,12 +147,12 @@ async function findArchive(
 
 /** Whether what was found belongs to another data set. */
 export async function isOther(
-  format: PublishedSet,
+  format: PublishedDataset,
   { kind, path: place }: LocalSource,
 ): Promise<boolean> {
   if (kind === 'parquet') return false
   const files = kind === 'archive' ? [await fileAt(place)] : await separateFiles(format, place)
-  return fileFormatOf(format).isOther(format, files)
+  return getFileFormat(format).isOtherDataset(format, files)
 }
 
 /** Opens a file without reading it. Messages to the user name its whole path. */
@@ -160,7 +160,7 @@ export const fileAt = async (place: string): Promise<File> =>
   new File([await openAsBlob(place)], place)
 
 /** Opens those official files that are in a folder. */
-const separateFiles = async (format: PublishedSet, folder: string): Promise<File[]> => {
+const separateFiles = async (format: PublishedDataset, folder: string): Promise<File[]> => {
   const places = await Promise.all(
     [...format.trainFiles, ...format.testFiles].map((name) => findFile(format, folder, name)),
   )
@@ -171,7 +171,7 @@ const separateFiles = async (format: PublishedSet, folder: string): Promise<File
  * Recognizes the official folder by its training files, because other versions of the data set have
  * the same `batches.meta.txt`.
  */
-export async function looksOfficial(format: PublishedSet, folder: string): Promise<boolean> {
+export async function looksOfficial(format: PublishedDataset, folder: string): Promise<boolean> {
   if (await isFile(path.join(folder, 'manifest.json'))) return false
   return (await findFile(format, folder, format.trainFiles[0])) !== null
 }
@@ -180,11 +180,11 @@ export async function looksOfficial(format: PublishedSet, folder: string): Promi
  * Finds an official file in a folder. Some may be compressed, and may have been renamed a little.
  */
 async function findFile(
-  format: PublishedSet,
+  format: PublishedDataset,
   folder: string,
   fileName: string,
 ): Promise<string | null> {
-  const { officialName } = fileFormatOf(format)
+  const { findOfficialName: officialName } = getFileFormat(format)
   const names = (await listNames(folder)).filter((name) => officialName(name) === fileName)
   // The official name itself comes first. And `train`, a file of CIFAR-100, is also a common name
   // for a folder.
@@ -205,11 +205,11 @@ const isFile = (file: string) =>
  * @throws LabError `dataset` naming the file that is missing
  */
 export async function readOfficialFolder(
-  format: PublishedSet,
+  format: PublishedDataset,
   folder: string,
   partial: boolean,
 ): Promise<OfficialFiles> {
-  const { mayLackTrainFiles, read } = fileFormatOf(format)
+  const { mayLackTrainFiles, read } = getFileFormat(format)
   const needed =
     partial && mayLackTrainFiles
       ? [format.trainFiles[0], ...format.testFiles]

@@ -3,11 +3,11 @@ import path from 'node:path'
 import { beforeAll, describe, expect, it } from 'vitest'
 import {
   type Dataset,
+  detokenize,
+  getRunPartition,
   loadShard,
   PASSAGE_BYTES,
-  partitionOf,
   speeches,
-  textOf,
 } from '../../engine/index.ts'
 import { datasetsFolder } from '../system/paths.ts'
 import { openFileDataset } from './file-dataset.ts'
@@ -45,7 +45,7 @@ describe.skipIf(!areThere)('the speeches', () => {
 
   it('begin with the first one, and follow each other in passages that share a token', async () => {
     const passages = await dataset.trainImages(0, 3)
-    expect(textOf(passages)).toMatch(
+    expect(detokenize(passages)).toMatch(
       /^Fellow-Citizens of the Senate and House of Representatives: In meeting you again/,
     )
     expect(passages[PASSAGE_BYTES]).toBe(passages[PASSAGE_BYTES - 1])
@@ -58,7 +58,7 @@ describe.skipIf(!areThere)('the speeches', () => {
     // One of each token is enough: what is no ASCII is made of tokens that nothing else needs.
     const tokens = new Set(await dataset.trainImages(0, total))
     expect(tokens.size).toBeGreaterThan(100)
-    expect(/[^\n -~]/.exec(textOf(Uint8Array.from(tokens)))).toBeNull()
+    expect(/[^\n -~]/.exec(detokenize(Uint8Array.from(tokens)))).toBeNull()
   })
 
   it('have test passages of everybody, which are not learned from', { tags: 'long' }, async () => {
@@ -71,7 +71,7 @@ describe.skipIf(!areThere)('the speeches', () => {
   })
 
   it('of one president stay together when they are divided by owner', async () => {
-    const { counts, pieces, shardSize } = await partitionOf(dataset, {
+    const { counts, pieces, shardSize } = await getRunPartition(dataset, {
       ...splits,
       partition: 'owners',
     })
@@ -93,7 +93,7 @@ describe.skipIf(!areThere)('the speeches', () => {
   })
 
   it('have some of everybody in any first part', async () => {
-    const { counts } = await partitionOf(dataset, {
+    const { counts } = await getRunPartition(dataset, {
       ...splits,
       trainImages: 1_000,
       workers: 1,

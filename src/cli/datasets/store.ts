@@ -3,11 +3,11 @@ import path from 'node:path'
 import { renameWithRetries } from '../../../setup/files.mjs'
 import { isAlive } from '../../../setup/lock.mjs'
 import {
+  listStoredFiles,
   logIgnored,
   PART_BYTES,
   type PreparedDataset,
   preparedFileNames,
-  storedFiles,
 } from '../../engine/index.ts'
 
 const TEMPORARY = /^\.(?<name>.+)-preparing-(?<pid>\d+)$/
@@ -34,7 +34,7 @@ export async function storePrepared(
     for (const fileName of preparedFileNames) {
       const content = files[fileName]
       if (!content) continue
-      for (const { name, start, bytes } of storedFiles(manifest, fileName))
+      for (const { name, start, bytes } of listStoredFiles(manifest, fileName))
         await writeFile(path.join(temporary, name), content.subarray(start, start + bytes), {
           signal,
         })

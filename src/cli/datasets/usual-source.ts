@@ -3,7 +3,7 @@
 import { stat } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import path from 'node:path'
-import { LabError, type PublishedSet, type PythonVersion } from '../../engine/index.ts'
+import { LabError, type PublishedDataset, type PythonVersion } from '../../engine/index.ts'
 import { projectFolder, userFolder } from '../system/paths.ts'
 import { meantInput } from '../system/user-paths.ts'
 import {
@@ -26,7 +26,7 @@ export interface Surroundings {
  * beside the project's folder, and where Keras, torchvision and Hugging Face put their downloads.
  */
 export async function findUsualSource(
-  format: PublishedSet,
+  format: PublishedDataset,
   around: Surroundings = { project: projectFolder, current: userFolder, home: homedir() },
 ): Promise<LocalSource | null> {
   const named = process.env.TABSWARM_DATASETS
@@ -55,7 +55,7 @@ export async function findUsualSource(
 }
 
 async function findInHubCache(
-  format: PublishedSet,
+  format: PublishedDataset,
   { home }: Surroundings,
 ): Promise<LocalSource | null> {
   if (!format.huggingFace) return null
@@ -74,7 +74,7 @@ async function findInHubCache(
  * anything.
  */
 async function findPythonCopy(
-  format: PublishedSet,
+  format: PublishedDataset,
   python: PythonVersion,
   { current, home }: Surroundings,
 ): Promise<LocalSource | null> {

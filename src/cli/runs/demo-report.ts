@@ -6,7 +6,7 @@
 import { existsSync } from 'node:fs'
 import path from 'node:path'
 import type { RunSummary } from '../../cluster/index.ts'
-import { imagesOf } from '../../engine/index.ts'
+import { resolveInputFormat } from '../../engine/index.ts'
 import { shownCommand } from '../system/paths.ts'
 import { aligned } from './result-table.ts'
 import { commandFor, SCREENSHOT_FILE } from './results.ts'
@@ -15,7 +15,7 @@ const formatPercent = (fraction?: number | null) =>
   typeof fraction === 'number' ? `${(100 * fraction).toFixed(1)} %` : '-'
 
 export function demoReport(summary: RunSummary, resultsFolder: string): string {
-  const { classNames } = imagesOf(summary.config)
+  const { classNames } = resolveInputFormat(summary.config)
   const figures = aligned([
     [summary.simulated ? 'worker' : 'tab', 'accuracy', 'upload'],
     ...summary.workers.map(({ rank, accuracy, sentBytes }) => [

@@ -6,15 +6,15 @@ import { readSafetensors, trainedIn, workersFrom, writeSafetensors } from '../..
 import { buildRunModel } from '../../cluster/worker/run-model.ts'
 import {
   type BackendName,
-  byteTable,
+  buildBaseModel,
+  buildNormalizationTable,
   chooseBackend,
-  imagesOf,
   type Lora,
   listTensors,
   messageOf,
   openBackend,
   parseRunConfig,
-  plainModelOf,
+  resolveInputFormat,
   sum,
 } from '../../engine/index.ts'
 import { writeOnnx } from '../../extras/models/export/onnx.ts'
@@ -46,7 +46,7 @@ const bytes = Uint8Array.from({ length: 2 * 3_072 }, (_, i) => {
 
 function madeUp(settings: Lora) {
   const config = parseRunConfig({ dataset: 'cifar10', model: 'dinov2-small', ...settings })
-  const plain = plainModelOf(config)
+  const plain = buildBaseModel(config)
   const weights = new Float32Array(plain.size)
   for (const { name, values } of listTensors(plain, weights))
     if (name !== 'head.bias') values.set(values.map((_, k) => wave(k, name)))
@@ -67,7 +67,11 @@ describe.skipIf(!packed)('with the published weights', () => {
     const [x, g] = [runner.space.zeros(), runner.space.zeros()]
     x.write(weights)
     const batch = {
-      images: { bytes, crops: new Int8Array(6), table: byteTable(imagesOf(config)) },
+      images: {
+        bytes,
+        crops: new Int8Array(6),
+        table: buildNormalizationTable(resolveInputFormat(config)),
+      },
       labels: Uint8Array.of(3, 7),
     }
     const found = await runner.logits(x, batch, 'evaluation')

@@ -4,14 +4,14 @@ import { classNotes, type RunSummary, type Scores, testedOn } from '../../cluste
 import {
   bitsPerCharacter,
   buildTrainedModel,
-  countedIn,
   DELTA,
   describePrivacyCaveats,
-  imagesOf,
+  getProgressUnit,
   isPersonalized,
   nounsOf,
   payloadKinds,
   privacyUnitOf,
+  resolveInputFormat,
   scores,
   shortened,
   sum,
@@ -23,7 +23,8 @@ export function resultTable(summary: RunSummary): string {
   const { config, loss, sentBytes, personalizedAccuracy } = summary
   const accuracy = summary.regression?.r2 ?? summary.accuracy
   const score = scores[taskOf(config)]
-  const text = score.field === 'loss' ? buildTrainedModel({ ...config, ...imagesOf(config) }) : null
+  const text =
+    score.field === 'loss' ? buildTrainedModel({ ...config, ...resolveInputFormat(config) }) : null
   const percent = (fraction: number | null) =>
     fraction === null ? '-' : `${(100 * fraction).toFixed(2)} %`
   const megabytes = (bytes: number) => `${(bytes / 1e6).toFixed(2)} MB`
@@ -41,7 +42,7 @@ export function resultTable(summary: RunSummary): string {
       ? '-'
       : (worker.imagesPerSecond * (text?.positions ?? 1)).toFixed(text ? 0 : 1),
   ])
-  const counted = countedIn({ clients: Number(config.clients) })
+  const counted = getProgressUnit({ clients: Number(config.clients) })
   // Workers that play clients all have the same model.
   const ofWorkers = (words: string) => (counted === 'round' ? '' : words)
   const rows = [
@@ -117,7 +118,7 @@ function metricLines({ config, regression, classification }: RunSummary): string
     (averaged ?? mean).toLocaleString('en-US', { maximumSignificantDigits: 4 })
   if (regression) return [`RMSE ${amount(regression.rmse)}, MAE ${amount(regression.mae)}`]
   if (!classification) return []
-  const { classNames } = imagesOf(config)
+  const { classNames } = resolveInputFormat(config)
   const all = classification.recall.flatMap((recall, label) =>
     recall === null ? [] : [{ name: classNames[label], recall }],
   )

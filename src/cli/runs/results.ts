@@ -39,9 +39,9 @@ import {
   type MetricEvent,
   messageOf,
   type Provenance,
+  parseProvenance,
   type RunConfig,
-  readProvenance,
-  storedConfig,
+  toStoredConfig,
 } from '../../engine/index.ts'
 import { csvOf, workerTable } from '../../library/index.ts'
 import type { CommandExtra } from '../extras.ts'
@@ -138,12 +138,12 @@ class ResultsFolder {
     this.canGoOn = Boolean(own)
     if (own) truncateSync(metricsFile, Number(before))
     else {
-      writeFileSync(path.join(this.path, 'config.json'), jsonText(storedConfig(facts.config)), {
+      writeFileSync(path.join(this.path, 'config.json'), jsonText(toStoredConfig(facts.config)), {
         flush: true,
       })
       for (const [name, content] of Object.entries(place.files ?? {}))
         writeFileSync(path.join(this.path, name), content)
-      const parent = readProvenance(facts.config.parent)?.from?.file
+      const parent = parseProvenance(facts.config.parent)?.from?.file
       const header = jsonLine({ ...metricHeader(facts), ...(parent && { from: parent }) })
       // The header of the dashboard's file has more facts, and holds unless the length has changed.
       let isInHeader = !from || Boolean(from.isLonger)

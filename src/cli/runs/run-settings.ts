@@ -6,20 +6,20 @@
 import type { OpenedRun } from '../../cluster/index.ts'
 import {
   ConfigError,
-  chosenOf,
   differentialPrivacyOf,
-  imagesOf,
   isTextModel,
+  listNoteTexts,
   named,
-  type Origin,
+  parseChoices,
   type ResolveOptions,
   type RunConfig,
-  settings,
+  resolveInputFormat,
+  type SettingOrigin,
+  settingDefinitions,
   shortened,
-  standardValue,
-  storedConfig,
   type TrainedModel,
-  textsOf,
+  toStandardValue,
+  toStoredConfig,
   userDataOf,
 } from '../../engine/index.ts'
 import { flagOf, resolveDraft, toDraft } from '../../library/index.ts'
@@ -32,7 +32,7 @@ type Flags = Record<string, unknown>
 
 export interface RunSettings {
   config: RunConfig
-  origins: Record<string, Origin>
+  origins: Record<string, SettingOrigin>
   notes: string[]
   /** the user's data, if --dataset names a place */
   user?: DealtData
@@ -73,7 +73,7 @@ export async function settingsOfRun(
 }
 
 function aboutParent({ model, classNames, provenance }: TrainedModel, config: RunConfig): string[] {
-  const now = imagesOf(config).classNames
+  const now = resolveInputFormat(config).classNames
   const notes = [
     !isTextModel(model) &&
       String(now) !== String(classNames) &&
@@ -90,7 +90,7 @@ function aboutParent({ model, classNames, provenance }: TrainedModel, config: Ru
 
 async function begun(flags: Flags, options: ResolveOptions): Promise<RunSettings> {
   const { config, origins, notes } = await resolveFlags(flags, options)
-  return { config, origins, notes: textsOf(notes) }
+  return { config, origins, notes: listNoteTexts(notes) }
 }
 
 async function resumed(flags: Flags, saved: OpenedRun, files?: FoundData): Promise<RunSettings> {
@@ -103,7 +103,7 @@ async function resumed(flags: Flags, saved: OpenedRun, files?: FoundData): Promi
     ? continued(saved.config, longer, saved.steps)
     : { config: saved.config, notes: [] }
   const origins = Object.fromEntries(
-    Object.keys(chosenOf(config)).map((path) => [path, 'file' as const]),
+    Object.keys(parseChoices(config)).map((path) => [path, 'file' as const]),
   )
   const dealt = await files?.resume(config)
   return { config, origins, notes: [...(dealt?.notes ?? []), ...notes], user: dealt?.user }
@@ -124,7 +124,8 @@ function listEffectiveSettings({
   const { unused } = resolveDraft(draft)
   return Object.entries(draft).filter(([path, value]) => {
     if (origins[path] === 'user' || path === 'steps') return true
-    const isOff = OFF_VALUES.includes(String(value)) || String(settings[path]?.off) === value
+    const isOff =
+      OFF_VALUES.includes(String(value)) || String(settingDefinitions[path]?.offValue) === value
     return !unused.has(path) && !(isOff && origins[path] === 'schema')
   })
 }
@@ -133,7 +134,7 @@ export function printDryRun({ config, origins, notes }: RunSettings, asJson = fa
   const row = (name: string, value: unknown, origin: string) =>
     `${name.padEnd(32)}${shortened(String(value)).replace(/\s+/g, ' ').padEnd(22)}  ${origin}`
   const rows = listEffectiveSettings({ config, origins }).map(([path, value]) =>
-    row(flagOf({ path }), standardValue(path, value), origins[path]),
+    row(flagOf({ path }), toStandardValue(path, value), origins[path]),
   )
   const leftOut = 'Settings that are off or have no effect here are left out; --json has all.'
   const table = [
@@ -142,6 +143,6 @@ export function printDryRun({ config, origins, notes }: RunSettings, asJson = fa
     ...[...notes, leftOut].map((note) => `\n${note}`),
   ].join('\n')
   process.stdout.write(
-    `${asJson ? JSON.stringify({ config: storedConfig(config), origins, notes }) : table}\n`,
+    `${asJson ? JSON.stringify({ config: toStoredConfig(config), origins, notes }) : table}\n`,
   )
 }

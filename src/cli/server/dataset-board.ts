@@ -6,9 +6,9 @@
 import {
   backbone,
   datasetFormats,
-  type FormatName,
-  formatNames,
   messageOf,
+  type PublishedDatasetName,
+  publishedDatasetNames,
   speeches,
 } from '../../engine/index.ts'
 import type { DatasetStatus, DatasetStatuses } from '../../library/index.ts'
@@ -36,7 +36,7 @@ const stageTexts: Record<DatasetProgress['stage'], string> = {
 /**
  * What a server can prepare. The backbone lies among the data sets, and pages follow it like one.
  */
-type Preparable = FormatName | typeof speeches.name | typeof BACKBONE
+type Preparable = PublishedDatasetName | typeof speeches.name | typeof BACKBONE
 
 const described = { ...datasetFormats, [speeches.name]: speeches, [BACKBONE]: backbone }
 
@@ -72,7 +72,7 @@ export class DatasetBoard {
   }
 
   async statuses(): Promise<DatasetStatuses> {
-    const names = [speeches.name, ...formatNames, BACKBONE] as const
+    const names = [speeches.name, ...publishedDatasetNames, BACKBONE] as const
     const entries = await Promise.all(
       names.map(async (name) => [name, await this.statusOf(name)] as const),
     )

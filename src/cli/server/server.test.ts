@@ -11,8 +11,8 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { WebSocket } from 'ws'
 import { replaceBuild } from '../../../setup/index.mjs'
 import { openFetchDataset } from '../../cluster/datasets/fetch-dataset.ts'
-import { officialFiles } from '../../engine/data/sets/cifar.fixture.ts'
-import { cifarFormats, textOf } from '../../engine/index.ts'
+import { buildOfficialFiles } from '../../engine/data/sets/cifar.fixture.ts'
+import { cifarFormats, detokenize } from '../../engine/index.ts'
 import type { DatasetStatuses } from '../../library/index.ts'
 import { lanCertificate } from '../lan/certificate.ts'
 import { ownDatasetsFolder } from '../system/paths.ts'
@@ -31,7 +31,7 @@ beforeEach(async () => {
   await writeFile(path.join(folder, 'dist/assets/a-1234.js.br'), brotliCompressSync(script))
   await writeFile(path.join(folder, 'dist/assets/a-1234.js.gz'), gzipSync(script))
   await mkdir(path.join(folder, 'local/cifar-10-batches-bin-part'), { recursive: true })
-  for (const { name, bytes } of officialFiles(cifar10, 20))
+  for (const { name, bytes } of buildOfficialFiles(cifar10, 20))
     await writeFile(path.join(folder, 'local/cifar-10-batches-bin-part', name), bytes)
   vi.stubEnv('TABSWARM_DATASETS', path.join(folder, 'local'))
   lab = await startServer({
@@ -133,7 +133,7 @@ describe('data sets', () => {
     'have the speeches of the lab',
     async () => {
       const speeches = await openFetchDataset(`${lab.url}datasets`, 'speeches')
-      expect(textOf(await speeches.trainImages(0, 1))).toMatch(/^Fellow-Citizens of the Senate/)
+      expect(detokenize(await speeches.trainImages(0, 1))).toMatch(/^Fellow-Citizens of the Senate/)
     },
   )
 

@@ -5,7 +5,7 @@ import { readSafetensors } from '../../cluster/index.ts'
 import {
   decodeText,
   LabError,
-  type PieceReader,
+  type RangeReadable,
   TextError,
   type TrainedModel,
 } from '../../engine/index.ts'
@@ -39,7 +39,7 @@ const MAX_AT_ONCE = 2 ** 30
  * beyond 2 GiB (nodejs/node#52585). The file is opened anew for each piece, because Windows could
  * not replace an open file when a run is saved again.
  */
-export async function openPieces(name: string): Promise<PieceReader> {
+export async function openPieces(name: string): Promise<RangeReadable> {
   const { size } = await stat(name)
   const read = async (start: number, end: number) => {
     const file = await open(name)

@@ -8,12 +8,12 @@ import { z } from 'zod'
 import {
   ConfigError,
   type MetricEvent,
-  type PieceReader,
   parseRunConfig,
+  type RangeReadable,
   type RunConfig,
   readMetricEvent,
   readPastConfig,
-  storedConfig,
+  toStoredConfig,
   yieldToMessages,
 } from '../../engine/index.ts'
 import { crc32, type LinkModel } from '../../p2p/index.ts'
@@ -164,7 +164,7 @@ export async function* checkpointPieces(
   addJson(RUN, {
     schema: `${SCHEMA}${VERSION}`,
     ...rest,
-    config: storedConfig(config),
+    config: toStoredConfig(config),
     metricsBytes,
     workers: described,
   })
@@ -190,11 +190,11 @@ export const packWorker = (
     metrics: 0,
   })
 
-export const unpackWorker = async (file: PieceReader): Promise<SimulatedWorkerState> =>
+export const unpackWorker = async (file: RangeReadable): Promise<SimulatedWorkerState> =>
   (await readCheckpoint(file)).workers[0]
 
 /** Reads a checkpoint with all of its workers. @throws CheckpointError */
-export async function readCheckpoint(file: PieceReader): Promise<Checkpoint> {
+export async function readCheckpoint(file: RangeReadable): Promise<Checkpoint> {
   const { worker, steps, ...rest } = await openCheckpoint(file)
   const workers: SimulatedWorkerState[] = []
   for (let rank = 0; rank < rest.config.workers; rank++) workers.push(await worker(rank))
@@ -202,7 +202,7 @@ export async function readCheckpoint(file: PieceReader): Promise<Checkpoint> {
 }
 
 /** Reads a checkpoint, which may come from anybody, without its workers. @throws CheckpointError */
-export async function openCheckpoint(file: PieceReader): Promise<OpenedRun> {
+export async function openCheckpoint(file: RangeReadable): Promise<OpenedRun> {
   const entries = await directoryOf(file)
   const unchecked = async (name: string) => {
     const entry = entries.get(name)
@@ -304,7 +304,7 @@ const NOT_SAVED =
   'is no checkpoint; expected a file of "Save checkpoint", or saved-run.npz in the folder of a run'
 const DAMAGED = 'is damaged, or was cut off; nothing can go on from it'
 
-async function directoryOf(file: PieceReader): ReturnType<typeof readDirectory> {
+async function directoryOf(file: RangeReadable): ReturnType<typeof readDirectory> {
   const [first, second] = new Uint8Array(await file.slice(0, 2).arrayBuffer())
   const isZip = first === 0x50 && second === 0x4b
   return readDirectory(file).catch((cause) =>

@@ -5,7 +5,7 @@
  * https://pkware.cachefly.net/webdocs/casestudies/APPNOTE.TXT
  */
 
-import type { PieceReader } from '../../engine/index.ts'
+import type { RangeReadable } from '../../engine/index.ts'
 import { crc32 } from '../../p2p/index.ts'
 
 const LOCAL_HEADER = 0x04034b50
@@ -173,7 +173,7 @@ function packed(...parts: readonly (Field | Uint8Array)[]): Uint8Array<ArrayBuff
  * Finds the uncompressed entries of a zip file, by name.
  * @throws RangeError if the file is not a complete zip
  */
-export async function readDirectory(file: PieceReader): Promise<Map<string, ZipEntry>> {
+export async function readDirectory(file: RangeReadable): Promise<Map<string, ZipEntry>> {
   const tailStart = Math.max(0, file.size - 22 - MAX_IN_FIELD[2])
   const tail = await viewOf(file, tailStart, file.size)
   let end = tail.byteLength - 22
@@ -221,7 +221,7 @@ export async function readDirectory(file: PieceReader): Promise<Map<string, ZipE
  * @throws RangeError if the file is too short
  */
 export async function readEntry(
-  file: PieceReader,
+  file: RangeReadable,
   { at, size }: ZipEntry,
 ): Promise<Uint8Array<ArrayBuffer>> {
   const header = await viewOf(file, at, at + 30)
@@ -241,7 +241,7 @@ function farOffset(directory: DataView, start: number, length: number): number {
 }
 
 async function viewOf(
-  file: PieceReader,
+  file: RangeReadable,
   start: number,
   end: number,
 ): Promise<DataView<ArrayBuffer>> {

@@ -6,10 +6,10 @@
  */
 
 import {
-  imagesOf,
   type MetricEvent,
   metricEvent,
   readMetricEvent,
+  resolveInputFormat,
   type StepEvent,
 } from '../../engine/index.ts'
 import { hasUnknownType, type PeerId, type Room, splitIntoMessageBatches } from '../../p2p/index.ts'
@@ -222,7 +222,7 @@ export function readEvents(
     return null
   // Classes that the run does not have are cut off, not refused: a host of an older version passes
   // them on in good faith.
-  const classes = imagesOf(config).classNames.length
+  const classes = resolveInputFormat(config).classNames.length
   return events.map((event) =>
     event.type === 'evaluation'
       ? {

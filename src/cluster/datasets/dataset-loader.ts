@@ -4,13 +4,15 @@
  */
 
 import {
-  byteTable,
-  classCountsOf,
+  applyFeatureShift,
+  buildNormalizationTable,
+  countExamplesByClass,
+  countImageBytes,
   type Dataset,
   type DatasetCopy,
   type Examples,
+  getRunPartition,
   hasClients,
-  imageBytes,
   LabError,
   loadEvaluationSet,
   loadShard,
@@ -19,12 +21,10 @@ import {
   modalityOf,
   openClients,
   type Partition,
-  partitionOf,
   type RunConfig,
   SHARD_SAMPLE,
   sampleUniformly,
   shapes10,
-  shifted,
   userDataOf,
   type WorkerData,
 } from '../../engine/index.ts'
@@ -75,7 +75,7 @@ async function shardData(
     {
       imageShape,
       classes,
-      table: byteTable(dataset.manifest),
+      table: buildNormalizationTable(dataset.manifest),
       canFlip,
       shard: await loadShard(dataset, deals[deals.length - 1], rank, onProgress),
       shardSize: deals[0].shardSize,
@@ -99,12 +99,12 @@ export function withFeatureSkew(
   split?: Examples,
 ): WorkerData {
   const { shard, test, classes, imageShape } = data
-  const counts = classCountsOf(shard.labels, classes)
+  const counts = countExamplesByClass(shard.labels, classes)
   if (shift === 'none') return { ...data, local: { counts, split } }
   const skewed = (images: Uint8Array) =>
-    shifted(images, imageShape, shift, { rank: worker % workers, workers })
+    applyFeatureShift(images, imageShape, shift, { rank: worker % workers, workers })
   const labels = test.labels.subarray(0, ownModelTests || undefined)
-  const images = skewed(test.images.subarray(0, labels.length * imageBytes(imageShape)))
+  const images = skewed(test.images.subarray(0, labels.length * countImageBytes(imageShape)))
   return {
     ...data,
     shard: { ...shard, images: skewed(shard.images) },
@@ -123,7 +123,7 @@ async function clientData(
   dataset: Dataset,
   onProgress?: (fraction: number) => void,
 ): Promise<WorkerData> {
-  const partition = await partitionOf(dataset, config)
+  const partition = await getRunPartition(dataset, config)
   const { imageShape, classes, canFlip } = dataset.manifest
   const inMemory = !dataset.isOnDisk || !modalityOf(config).canStayOnDisk
   const clients = await openClients(dataset, partition, { inMemory, onProgress })
@@ -131,17 +131,17 @@ async function clientData(
   return {
     imageShape,
     classes,
-    table: byteTable(dataset.manifest),
+    table: buildNormalizationTable(dataset.manifest),
     canFlip,
     shard: images
       ? { images, labels }
-      : await clients.examplesAt(sampleUniformly(labels, SHARD_SAMPLE, config.seed, worker)),
+      : await clients.readExamples(sampleUniformly(labels, SHARD_SAMPLE, config.seed, worker)),
     clients,
     shardSize: partition.shardSize,
     test: await loadEvaluationSet(dataset, config),
     testIsOwn: false,
     counts: Array.from({ length: Math.max(config.workers, worker + 1) }, () =>
-      classCountsOf(labels, classes),
+      countExamplesByClass(labels, classes),
     ),
     checksum: checksumOfPieces(partition),
   }
@@ -170,7 +170,7 @@ function dealsFor(worker: number, dataset: Dataset, config: RunConfig): Promise<
   const count = 1 + Math.floor(worker / config.workers)
   return Promise.all(
     Array.from({ length: count }, (_, deal) =>
-      partitionOf(dataset, { ...config, seed: config.seed + deal * ANOTHER_DEAL }),
+      getRunPartition(dataset, { ...config, seed: config.seed + deal * ANOTHER_DEAL }),
     ),
   )
 }

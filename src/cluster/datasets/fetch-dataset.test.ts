@@ -2,7 +2,7 @@ import { createServer, type RequestListener, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { gzipSync } from 'node:zlib'
 import { afterEach, expect, it } from 'vitest'
-import { IMAGE_BYTES, officialFiles } from '../../engine/data/sets/cifar.fixture.ts'
+import { buildOfficialFiles, IMAGE_BYTES } from '../../engine/data/sets/cifar.fixture.ts'
 import { cifarFormats, type PreparedDataset, prepareImages } from '../../engine/index.ts'
 import { skipBackoffPauses } from './backoff.fixture.ts'
 import { browserDatasets, openFetchDataset } from './fetch-dataset.ts'
@@ -18,7 +18,7 @@ afterEach(() => {
 })
 
 async function prepared(): Promise<PreparedDataset> {
-  const files = officialFiles(cifar10, 5)
+  const files = buildOfficialFiles(cifar10, 5)
   return prepareImages(
     cifar10,
     { train: files.slice(0, 5), test: [files[5]] },

@@ -5,8 +5,8 @@ import {
   LabError,
   logIgnored,
   type OpenDataset,
+  openPreparedDataset,
   parseManifest,
-  preparedDataset,
   type StoredFile,
 } from '../../engine/index.ts'
 import { readRetryHints, TransientError, withBackoff } from './backoff.ts'
@@ -31,7 +31,7 @@ export async function openFetchDataset(datasetsUrl: string, name: string): Promi
   const files = new RemoteFiles(base)
   // With forty tabs loading at once, one connection usually breaks, and no worker can start before
   // all are ready.
-  return preparedDataset(manifest, (file, start, count) =>
+  return openPreparedDataset(manifest, (file, start, count) =>
     withBackoff(() => files.read(file, start, count)),
   )
 }

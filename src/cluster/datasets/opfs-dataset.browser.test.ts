@@ -2,11 +2,11 @@
 
 import { zipSync } from 'fflate'
 import { afterEach, expect, it, vi } from 'vitest'
-import { IMAGE_BYTES, officialArchive } from '../../engine/data/sets/cifar.fixture.ts'
-import { recordBytesOf } from '../../engine/data/sets/cifar.ts'
-import { gzipped, idxFiles } from '../../engine/data/sets/idx.fixture.ts'
+import { buildOfficialArchive, IMAGE_BYTES } from '../../engine/data/sets/cifar.fixture.ts'
+import { countRecordBytes } from '../../engine/data/sets/cifar.ts'
+import { buildIdxFiles, gzipBytes } from '../../engine/data/sets/idx.fixture.ts'
 import { idxFormats } from '../../engine/data/sets/index.ts'
-import { cifarFormats, missingIdxFiles } from '../../engine/index.ts'
+import { cifarFormats, listMissingIdxFiles } from '../../engine/index.ts'
 import { listOpfsDatasets, openOpfsDataset, prepareInOpfs } from './opfs-dataset.ts'
 
 const { cifar10 } = cifarFormats
@@ -23,13 +23,13 @@ afterEach(async () => {
  */
 async function fullSizeArchive(fileName: string): Promise<File> {
   const files = [...cifar10.trainFiles, ...cifar10.testFiles].map((name, file) => {
-    const bytes = new Uint8Array(cifar10.recordsPerTrainFile * recordBytesOf(cifar10)).fill(50)
+    const bytes = new Uint8Array(cifar10.recordsPerTrainFile * countRecordBytes(cifar10)).fill(50)
     for (let record = 0; record < cifar10.recordsPerTrainFile; record++)
-      bytes[record * recordBytesOf(cifar10)] = (record + file) % 10
+      bytes[record * countRecordBytes(cifar10)] = (record + file) % 10
     bytes[1] = 100 + file
     return { name, bytes }
   })
-  return new File([await officialArchive(cifar10, files)], fileName)
+  return new File([await buildOfficialArchive(cifar10, files)], fileName)
 }
 
 it('prepares an archive dropped on the page and reads it back', async () => {
@@ -58,21 +58,21 @@ it('prepares an archive dropped on the page and reads it back', async () => {
 })
 
 it('prepares the four files of MNIST, compressed or not, and refuses those of another data set', async () => {
-  const official = Object.values(idxFiles(idxFormats.mnist)).flat()
+  const official = Object.values(buildIdxFiles(idxFormats.mnist)).flat()
   const files = await Promise.all(
     official.map(
       async ({ name, bytes }, i) =>
         new File(
-          [i < 2 ? await gzipped(bytes) : new Uint8Array(bytes)],
+          [i < 2 ? await gzipBytes(bytes) : new Uint8Array(bytes)],
           i < 2 ? `${name}.gz` : name,
         ),
     ),
   )
-  expect(missingIdxFiles(files.slice(0, 3))).toEqual(['t10k-labels-idx1-ubyte'])
+  expect(listMissingIdxFiles(files.slice(0, 3))).toEqual(['t10k-labels-idx1-ubyte'])
   await expect(prepareInOpfs(files.slice(1))).rejects.toThrow(
     /^train-images-idx3-ubyte: missing; drop all four/,
   )
-  const [, , , labels] = Object.values(idxFiles(idxFormats['fashion-mnist'])).flat()
+  const [, , , labels] = Object.values(buildIdxFiles(idxFormats['fashion-mnist'])).flat()
   await expect(
     prepareInOpfs([...files.slice(0, 3), new File([new Uint8Array(labels.bytes)], labels.name)]),
   ).rejects.toThrow(
@@ -89,8 +89,8 @@ it('prepares the four files of MNIST, compressed or not, and refuses those of an
 it('prepares the chosen data set from the ZIP file of EMNIST', async () => {
   const format = idxFormats['emnist-mnist']
   const packed: Record<string, Uint8Array> = {}
-  for (const { name, bytes } of Object.values(idxFiles(format)).flat())
-    packed[`gzip/${name}.gz`] = await gzipped(bytes)
+  for (const { name, bytes } of Object.values(buildIdxFiles(format)).flat())
+    packed[`gzip/${name}.gz`] = await gzipBytes(bytes)
   const zip = new File([zipSync(packed, { level: 0 })], 'gzip.zip')
   await expect(prepareInOpfs([zip])).rejects.toThrow(
     'gzip.zip: no emnist-balanced-train-images-idx3-ubyte.gz inside',
@@ -115,7 +115,7 @@ it('refuses what is not official, and leaves nothing behind', async () => {
 })
 
 it('says which file did not fit into a full storage, and leaves nothing half-written, not even what a closed tab has left', async () => {
-  const files = Object.values(idxFiles(idxFormats.mnist))
+  const files = Object.values(buildIdxFiles(idxFormats.mnist))
     .flat()
     .map(({ name, bytes }) => new File([new Uint8Array(bytes)], name))
   const root = await (await navigator.storage.getDirectory()).getDirectoryHandle(

@@ -6,15 +6,15 @@
 import {
   type Dataset,
   type DatasetManifest,
-  fileFormatOf,
+  getFileFormat,
   LabError,
   logIgnored,
+  openPreparedDataset,
   type PreparedDataset,
-  type PublishedSet,
+  type PublishedDataset,
   parseManifest,
-  preparedDataset,
   prepareImages,
-  recognize,
+  recognizeDatasetFiles,
 } from '../../engine/index.ts'
 
 /**
@@ -24,7 +24,7 @@ import {
 const ROOT_FOLDER = 'tabswarm-datasets'
 
 export interface OpfsProgress {
-  format: Pick<PublishedSet, 'name' | 'title'>
+  format: Pick<PublishedDataset, 'name' | 'title'>
   stage: 'check' | 'unpack' | 'convert' | 'store'
   /** progress of all stages together, from 0 to 1 */
   fraction: number
@@ -56,7 +56,7 @@ export async function prepareInOpfs(
   // This comes first, because browsers that store nothing, as on plain http, have no WebCrypto for
   // the checksum either.
   const root = await datasetsFolder({ create: true })
-  const official = await fileFormatOf(format).read(format, files, {
+  const official = await getFileFormat(format).read(format, files, {
     skipChecksum: options.skipChecksum,
     onProgress: (stage, fraction) => report(stage, stage === 'unpack' ? 0.1 + 0.5 * fraction : 0),
   })
@@ -69,14 +69,14 @@ export async function prepareInOpfs(
   return prepared.manifest
 }
 
-async function formatOf(files: readonly File[], chosen?: string): Promise<PublishedSet> {
-  const format = await recognize(files, chosen)
+async function formatOf(files: readonly File[], chosen?: string): Promise<PublishedDataset> {
+  const format = await recognizeDatasetFiles(files, chosen)
   if (!format)
     throw new LabError(
       'dataset',
       `${files[0].name}: not an official archive; drop the archive or folder of CIFAR-10 or CIFAR-100 (binary or Python version), gzip.zip of EMNIST, or the four files of MNIST or Fashion-MNIST. Your own images belong in “Teach it together”.`,
     )
-  const there = files.map(({ name }) => fileFormatOf(format).officialName(name))
+  const there = files.map(({ name }) => getFileFormat(format).findOfficialName(name))
   const missing = there[0]
     ? [...format.trainFiles, ...format.testFiles].filter((name) => !there.includes(name))
     : []
@@ -173,7 +173,7 @@ export async function openOpfsDataset(name: string): Promise<Dataset> {
     )
   }
   const manifest = parseManifest(manifestJson, `${name}/manifest.json in this browser`, name)
-  return preparedDataset(manifest, async ({ name: fileName, bytes }, start, count) => {
+  return openPreparedDataset(manifest, async ({ name: fileName, bytes }, start, count) => {
     try {
       const file = await (await folder.getFileHandle(fileName)).getFile()
       if (file.size !== bytes)

@@ -4,19 +4,19 @@
  */
 
 import {
-  chosenOf,
   countActiveWorkers,
+  countEvaluations,
+  countRoundsPerEpoch,
   dealtImages,
-  evaluationCount,
   findPartnerKind,
   getQuickEvaluationSizes,
   hasClients,
+  parseChoices,
+  parseTableLayout,
   type RunConfig,
   type RunSpeed,
-  readLayout,
-  roundsPerEpoch,
   stepsPerRound,
-  tryResolve,
+  tryResolveConfig,
 } from '../../engine/index.ts'
 import { parametersOf, secondsPerStep } from './rehearsal.ts'
 
@@ -39,7 +39,7 @@ const MAX_REHEARSED = { stepsPerRound: 200, workers: 32 }
  */
 export const imagesLearned = (config: RunConfig): number =>
   hasClients(config)
-    ? (config.steps / roundsPerEpoch(config)) * dealtImages(config)
+    ? (config.steps / countRoundsPerEpoch(config)) * dealtImages(config)
     : (config.steps * countActiveWorkers(config, config.workers) +
         config.fineTuneSteps * config.workers) *
       config.batchSize
@@ -47,14 +47,16 @@ export const imagesLearned = (config: RunConfig): number =>
 /** Every worker tests its local model, and all workers together test the averaged model. */
 function imagesEvaluated(config: RunConfig): number {
   const { workers, heldOutImages, ownModelTests, testViews } = config
-  const layout = readLayout(config.table)
+  const layout = parseTableLayout(config.table)
   // A worker tests on the fifth of its own rows that it has set aside.
   const all = heldOutImages || (layout ? layout.rows / 5 / workers : config.testImages)
   const part = config.splitLocalTests ? all / workers : 0
   const own = Math.min(all, Math.max(part, ownModelTests || all))
   const quick = getQuickEvaluationSizes(config, config.steps / 4)
-  const each = quick && Math.min(all, quick.averaged) + workers * Math.min(own, quick.own)
-  const count = evaluationCount(config)
+  const each =
+    quick &&
+    Math.min(all, quick.averagedModelTests) + workers * Math.min(own, quick.localModelTests)
+  const count = countEvaluations(config)
   return (
     testViews *
     (each
@@ -69,9 +71,9 @@ function imagesEvaluated(config: RunConfig): number {
  */
 function averagedEvaluations(config: RunConfig): number {
   if (config.evaluateAveraged === 'always' || findPartnerKind(config) !== 'neighbors')
-    return evaluationCount(config)
+    return countEvaluations(config)
   const modelsSent = ((2 * config.steps) / stepsPerRound(config)) * (config.valueBits / 32)
-  return Math.min(evaluationCount(config), 1 + Math.floor((0.1 * modelsSent) / config.workers))
+  return Math.min(countEvaluations(config), 1 + Math.floor((0.1 * modelsSent) / config.workers))
 }
 
 /** The first steps also compile. */
@@ -92,7 +94,7 @@ export function secondsLeft(config: RunConfig, step: number, seconds: number): n
     (config.steps * EVALUATING * imagesEvaluated({ ...config, evaluateEvery: 0 })) /
     imagesLearned(config)
   const upTo = (steps: number) =>
-    steps + (config.quickEvaluations ? QUICK_STEPS * evaluationCount({ ...config, steps }) : 0)
+    steps + (config.quickEvaluations ? QUICK_STEPS * countEvaluations({ ...config, steps }) : 0)
   return (seconds / upTo(step)) * (upTo(config.steps) - upTo(step) + last)
 }
 
@@ -160,7 +162,7 @@ export const wantsCompression = (config: RunConfig): boolean =>
   config.links === 'webrtc' &&
   !config.compressUpdates &&
   parametersOf(config) / stepsPerRound(config) > MANY_VALUES_PER_STEP &&
-  tryResolve(chosenOf({ ...config, compressUpdates: true })).issues.length === 0
+  tryResolveConfig(parseChoices({ ...config, compressUpdates: true })).issues.length === 0
 
 /**
  * Says what such a run will spend on the wire; null for others, and for less than a minute.

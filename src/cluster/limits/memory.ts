@@ -6,18 +6,18 @@
 
 import {
   buildTrainedModel,
-  compressedAlgorithmOf,
   compressorsOf,
   findAlgorithm,
+  getAlgorithmWithCompression,
   hasClients,
-  imagesOf,
   isChanging,
-  isCompressed,
   LabError,
   loadNeeds,
   Memory,
   plainVectors,
   type RunConfig,
+  resolveInputFormat,
+  usesCompressor,
 } from '../../engine/index.ts'
 import { listGatherSteps } from '../../p2p/index.ts'
 
@@ -47,7 +47,7 @@ const VECTORS_PER_SUM = 5
 async function memoryNeeds(config: RunConfig, threads: number): Promise<MemoryNeeds> {
   const { workers, batchSize, trainImages, testImages } = config
   const { plannedBytes, MAX_KERNEL_BYTES } = await loadNeeds()
-  const images = imagesOf(config)
+  const images = resolveInputFormat(config)
   const model = buildTrainedModel({ ...config, ...images })
   const vector = 4 * model.size
   const imageBytes = images.imageShape.reduce((product, size) => product * size, 1)
@@ -155,7 +155,7 @@ function vectorsOf(config: RunConfig): { kept: number; evaluated: number } {
   const definition = findAlgorithm(id)
   const algorithm =
     definition &&
-    compressedAlgorithmOf(config).create(hyperparameters, {
+    getAlgorithmWithCompression(config).create(hyperparameters, {
       model: memory.vector('model'),
       memory,
       ...compressorsOf(config, place),
@@ -179,7 +179,7 @@ const averagesOverAll = ({ algorithm, workers }: RunConfig): boolean =>
  */
 function bytesUnderWay(config: RunConfig, vector: number): number {
   const { workers, aggregation, float16 } = config
-  const sent = vector * (isCompressed(config) ? shareSent(config) : float16 ? 0.5 : 1)
+  const sent = vector * (usesCompressor(config) ? shareSent(config) : float16 ? 0.5 : 1)
   const copies =
     aggregation === 'all-gather'
       ? listGatherSteps(workers).reduce((sum, { parts }) => sum + parts, 0)

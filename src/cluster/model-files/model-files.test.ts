@@ -6,7 +6,6 @@ import {
   buildModel,
   chooseBackend,
   cifarFormats,
-  imagesOf,
   initialParameters,
   initialState,
   listTensors,
@@ -14,6 +13,7 @@ import {
   openBackend,
   parseRunConfig,
   randomStream,
+  resolveInputFormat,
   shapes10,
   speeches,
   type TrainedModel,
@@ -111,7 +111,7 @@ describe('a model as safetensors', () => {
       'takes images of 16 x 8 x 1, not 32 x 32 x 3',
     )
     const own = parseRunConfig({ dataset: 'own', classNames: ['a', 'b'], pictureSize: 64 })
-    const large = modelFor({ ...own, ...imagesOf(own) })
+    const large = modelFor({ ...own, ...resolveInputFormat(own) })
     expect(() =>
       workersFrom(trainedIn(own, initialParameters(large, 1)), { ...own, pictureSize: 32 }),
     ).toThrow('takes images of 64 x 64 x 3, not 32 x 32 x 3; take pictureSize 64')

@@ -1,11 +1,11 @@
 import { sha256 } from '@noble/hashes/sha2.js'
 import { bytesToHex } from '@noble/hashes/utils.js'
 import {
+  buildBaseModel,
   copyToLayout,
   hasGroups,
   IMPORT_LIMITS,
-  type ImagesChoice,
-  imagesOf,
+  type InputSettings,
   initialParameters,
   initialState,
   isPretrained,
@@ -16,13 +16,13 @@ import {
   loraOf,
   MODEL,
   type Provenance,
-  plainModelOf,
+  parseProvenance,
   productOf,
   quoteValue,
   type RunConfig,
   readLayerGraph,
-  readProvenance,
   readStartingSnapshot,
+  resolveInputFormat,
   sum,
   type TrainedModel,
   tensorsOfGraph,
@@ -34,7 +34,7 @@ import { extractSharedPart } from '../worker/run-model.ts'
 
 /** Returns the model that a run has trained: the weights, and what is known about the images. */
 export const trainedIn = (
-  config: ImagesChoice &
+  config: InputSettings &
     Pick<RunConfig, 'model'> &
     Partial<Pick<RunConfig, 'whitening' | 'layers'> & Lora>,
   weights: Float32Array,
@@ -44,7 +44,7 @@ export const trainedIn = (
   ...(config.model === 'own-layers' && { layers: config.layers }),
   ...(isPretrained(config.model) && loraOf(config)),
   weights,
-  ...imagesOf(config),
+  ...resolveInputFormat(config),
 })
 
 /**
@@ -61,7 +61,7 @@ export function modelOfRun(
   const privacy = budget ? { rho: budget.rho, isPublic: budget.isPublic } : undefined
   return {
     ...trainedIn(config, weights),
-    provenance: { dataset, heldOutImages, ...ofData, privacy, from: readProvenance(parent)?.from },
+    provenance: { dataset, heldOutImages, ...ofData, privacy, from: parseProvenance(parent)?.from },
   }
 }
 
@@ -86,7 +86,7 @@ export const countOfWeights = (layers: string): number =>
  * @param values as in `ImportedWeights`
  */
 export function importedIn(config: RunConfig, values: Float32Array): TrainedModel {
-  const model = plainModelOf(config)
+  const model = buildBaseModel(config)
   const isWhole = values.length === model.size + model.stateSize
   const start = isWhole
     ? new Float32Array(values.length)
@@ -134,7 +134,7 @@ export function workersFrom(trained: TrainedModel, config: RunConfig): Simulated
         'model',
         `${name}: got ${quoteValue(config[name as keyof Lora])}; allowed: that of the file, ${value}`,
       )
-  const [plain, whole] = [plainModelOf(config), readStartingSnapshot(trained, config)]
+  const [plain, whole] = [buildBaseModel(config), readStartingSnapshot(trained, config)]
   const { parameters, state } = extractSharedPart(config, plain, whole)
   const personal = {
     state: whole.state && copyToLayout(whole.state, plain.state, withGroups(plain, config).state),

@@ -8,9 +8,9 @@ import {
   type AsGiven,
   backbone,
   buildTrainedModel,
-  formatOfLayout,
+  createRowFormat,
   IMPORT_LIMITS,
-  imagesSchema,
+  imageFormatSchema,
   isPretrained,
   joinNames,
   LabError,
@@ -19,12 +19,12 @@ import {
   loraSettings,
   modalityOfModel,
   modelNames,
-  readLayout,
-  readProvenance,
-  rowFormat,
+  parseProvenance,
+  parseTableLayout,
   splitNames,
   type Tensor,
   type TrainedModel,
+  toTableInputFormat,
 } from '../../engine/index.ts'
 import { fromFloat16, toFloat16 } from '../../p2p/index.ts'
 
@@ -41,7 +41,7 @@ const QUOTED_VERSION = '2'
 
 const numbers = z.string().transform((text) => text.split(',').map(Number))
 const namesSchema = z.array(z.string().min(1)).min(1).max(256)
-const embedded = rowFormat(backbone.width)
+const embedded = createRowFormat(backbone.width)
 const rowsFromSchema = z.literal(backbone.name).optional()
 const stored = z.string().transform(Number)
 const loraSchema = z.object({
@@ -63,7 +63,7 @@ const metadataSchema = z
     rowsFrom: rowsFromSchema,
     table: z
       .string()
-      .refine((json) => readLayout(json) !== null)
+      .refine((json) => parseTableLayout(json) !== null)
       .optional(),
     layers: z.string().max(IMPORT_LIMITS.characters).optional(),
     labelType: z.enum(['boolean', 'number']).optional(),
@@ -94,10 +94,10 @@ const metadataSchema = z
         table: z.string().optional(),
         rowsFrom: rowsFromSchema,
       })
-      .and(imagesSchema),
+      .and(imageFormatSchema),
   )
   .transform(({ table, ...others }) =>
-    table ? { ...others, ...formatOfLayout(readLayout(table)) } : others,
+    table ? { ...others, ...toTableInputFormat(parseTableLayout(table)) } : others,
   )
   .refine(
     ({ rowsFrom, kind, imageShape }) =>
@@ -220,7 +220,7 @@ export function readSafetensors(bytes: Uint8Array): TrainedModel {
       `is damaged: its metadata have no valid ${String(lora.error.issues[0].path[0])}`,
     )
   const written = (__metadata__ as { provenance?: string }).provenance
-  const provenance = readProvenance(written)
+  const provenance = parseProvenance(written)
   if (written !== undefined && !provenance)
     throw new LabError('model', 'is damaged: its metadata have no valid provenance')
   const about = { ...metadata.data, ...lora?.data, ...(provenance && { provenance }) }

@@ -5,14 +5,14 @@
 
 import { z } from 'zod'
 import {
-  behaviorOf,
   type EvaluationEvent,
   type FinishedEvent,
-  imagesOf,
+  getRunBehavior,
   meanOf,
   named,
   nounsOf,
   type RunConfig,
+  resolveInputFormat,
   sum,
   userDataOf,
 } from '../../engine/index.ts'
@@ -47,7 +47,13 @@ export interface RunResult {
    * on how many examples the averaged model was tested, and each worker's own at least and at most;
    * null in older files
    */
-  tested: { averaged: number | null; fewest: number; most: number } | null
+  tested: {
+    averaged: number | null
+    fewest: number
+    most: number
+    /** If the local models were tested on a sample: the averaged model's accuracy on that sample. */
+    averagedAccuracyOnSample?: number
+  } | null
   /** when the averaged model was tested, which may have been earlier; null if it never was */
   averagedStep: number | null
   /** at the same step */
@@ -86,6 +92,7 @@ export function runResult(
     .flatMap(({ personalizedAccuracy }) => personalizedAccuracy ?? [])
     .filter(Number.isFinite)
   const counts = last.flatMap(({ examples }) => examples ?? [])
+  const onSamples = last.flatMap(({ averagedAccuracyOnSample }) => averagedAccuracyOnSample ?? [])
   const common = tested ?? last[0]
   const scoresOf = (
     name: 'r2' | 'rmse' | 'mae',
@@ -134,6 +141,9 @@ export function runResult(
             averaged: common.averagedExamples,
             fewest: Math.min(...counts),
             most: Math.max(...counts),
+            ...(onSamples.length === last.length && {
+              averagedAccuracyOnSample: meanOf(onSamples),
+            }),
           }
         : null,
     averagedStep: common.averagedAccuracy === null ? null : common.step,
@@ -156,11 +166,14 @@ export function testedOn(
   )
   const examples = `${config.heldOutImages > 0 ? 'held-out' : 'test'} ${nounsOf(config.dataset).examples}`
   const whose =
-    behaviorOf(config).firstTestsAveraged && !userDataOf(config)
+    getRunBehavior(config).firstTestsAveraged && !userDataOf(config)
       ? 'worker 0'
       : 'whoever tests, which no single file has'
   const isSplit = config.splitLocalTests && most !== averaged
-  const each = isSplit ? 'each, which together are the same ones' : 'each'
+  const onSample = tested?.averagedAccuracyOnSample
+  let each = isSplit ? 'each, which together are the same ones' : 'each'
+  if (onSample !== undefined)
+    each = `each, on which the averaged model reaches ${(100 * onSample).toFixed(1)} %`
   return {
     averaged: averaged
       ? `${averaged} ${examples}${config.personal === 'none' ? '' : `, with the personal tensors of ${whose}`}`
@@ -178,7 +191,7 @@ export function classNotes(
   config: RunConfig,
 ): string[] {
   const { recall = [], support = [] } = classification ?? {}
-  const { classNames } = imagesOf(config)
+  const { classNames } = resolveInputFormat(config)
   const missed = classNames.flatMap((name, label) =>
     recall[label] === 0 ? [`${name} (0 of ${support[label]})`] : [],
   )

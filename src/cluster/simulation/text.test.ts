@@ -9,9 +9,9 @@ import {
   initialParameters,
   isText,
   openBackend,
+  openPreparedDataset,
   PASSAGE_BYTES,
   parseRunConfig,
-  preparedDataset,
   type RunConfigInput,
   shapes10,
   speeches,
@@ -49,7 +49,7 @@ const manifest: DatasetManifest = {
   source: credit,
 }
 const openDataset = async () =>
-  preparedDataset(manifest, async ({ name }, start, count) =>
+  openPreparedDataset(manifest, async ({ name }, start, count) =>
     files[name].subarray(start, start + count),
   )
 

@@ -1,9 +1,9 @@
 /* Made-up weights and examples for any model, with which a device is tested and timed. */
 
 import { randomStream } from '../base/random.ts'
-import { imageBytes } from '../data/dataset.ts'
+import { countImageBytes } from '../data/dataset.ts'
 import { textFormat } from '../data/passages.ts'
-import { type Batch, byteTable } from '../data/stored-images.ts'
+import { type Batch, buildNormalizationTable } from '../data/stored-images.ts'
 import { initialParameters, initialState } from '../models/initialize.ts'
 import type { Model } from '../models/types.ts'
 
@@ -45,9 +45,11 @@ export function trialBatch(
   }
   return {
     images: {
-      bytes: repeated(new Uint8Array(count * imageBytes(imageShape)), () => random.integer(256)),
+      bytes: repeated(new Uint8Array(count * countImageBytes(imageShape)), () =>
+        random.integer(256),
+      ),
       crops: repeated(new Int8Array(count * 3), crop),
-      table: byteTable(isText ? textFormat : colors),
+      table: buildNormalizationTable(isText ? textFormat : colors),
     },
     labels: repeated(new Uint8Array(count * positions), (k) => (seed + k) % classes),
     seeds: repeated(new Uint32Array(count), (k) => seed + k),

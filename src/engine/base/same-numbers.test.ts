@@ -6,9 +6,9 @@ import { expect, it } from 'vitest'
 import { plainVectors } from '../backends/plain/vector.ts'
 import { compressorSchema, compressors, createCompressor } from '../compression/index.ts'
 import { BatchStream } from '../data/batches.ts'
-import { partition } from '../data/partition.ts'
+import { drawPartition } from '../data/partition.ts'
 import { shapes10 } from '../data/shapes10.ts'
-import { byteTable, type StoredImages } from '../data/stored-images.ts'
+import { buildNormalizationTable, type StoredImages } from '../data/stored-images.ts'
 import { buildModel, modelNames } from '../models/index.ts'
 import { initialParameters } from '../models/initialize.ts'
 import { mixingMatrix, topologyNames } from '../topology/graphs.ts'
@@ -32,7 +32,7 @@ async function shapes10Images(): Promise<Uint8Array[]> {
 async function batches() {
   const labels = Uint8Array.from(upTo(60), (i) => i % 10)
   const shard = { images: await shapes10.testImages(60), labels }
-  const stream = new BatchStream(shard, byteTable(shapes10.manifest), {
+  const stream = new BatchStream(shard, buildNormalizationTable(shapes10.manifest), {
     batchSize: 8,
     augment: true,
     seed: 3,
@@ -63,7 +63,7 @@ function shards(alpha: number) {
     scheme: 'dirichlet' as const,
     alpha,
   }
-  return upTo(10).map((seed) => partition({ ...options, seed }))
+  return upTo(10).map((seed) => drawPartition({ ...options, seed }))
 }
 
 function rates() {

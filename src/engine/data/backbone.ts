@@ -4,33 +4,36 @@
  * such as a linear probe. The backbone itself is frozen; models/dinov2.ts has its layers.
  */
 
-import { type ImageFormat, imagenetColors, type PublishedFile } from './dataset.ts'
+import { type ImageFormat, imagenetNormalization, type PublishedFile } from './dataset.ts'
 
 /**
- * The size of the small crops from which DINOv2 learned. With 112 pixels it is slower, and with
- * small photos worse too.
+ * The width and height of the backbone's input, which is the size of the small crops on which
+ * DINOv2 was trained. With 112 pixels it is slower, and on small images less accurate too.
  */
-const SIDE = 98
+const INPUT_SIZE = 98
 
 export const backbone = {
-  /** what models that depend on it call it */
+  /** The name by which a model file refers to the backbone that it needs. */
   name: 'dinov2-small',
-  /** its name among the data sets of a server, and for `lab datasets` */
+  /** The backbone's name among the data sets of a server, and for `lab datasets`. */
   folder: 'photo-network',
   title: 'Pretrained backbone',
   credit: 'DINOv2 by Meta AI (Oquab et al., 2023), Apache License 2.0; weights rounded to 8 bits',
   page: 'https://huggingface.co/facebook/dinov2-small',
   license: 'https://www.apache.org/licenses/LICENSE-2.0',
-  /** number of values in a row */
+  /** The dimension of an embedding. */
   width: 384,
-  input: { imageShape: [SIDE, SIDE, 3], ...imagenetColors } satisfies ImageFormat as ImageFormat,
+  input: {
+    imageShape: [INPUT_SIZE, INPUT_SIZE, 3],
+    ...imagenetNormalization,
+  } satisfies ImageFormat as ImageFormat,
   published: {
     fileName: 'dinov2-small.safetensors',
     url: 'https://huggingface.co/facebook/dinov2-small/resolve/ed25f3a31f01632728cabb09d1542f84ab7b0056/model.safetensors',
     sha256: 'ae1e99fcefd534ed978cdeb8326f08030c96e28b7a81ffcbc98a857c84d14be1',
     bytes: 88_249_960,
   } satisfies PublishedFile,
-  /** What `packBackbone` makes of the published file. `path` begins in the folder of data sets. */
+  /** The published weights, quantized to 8 bits. `path` is relative to the folder of data sets. */
   packed: {
     path: 'photo-network/dinov2-small.bin',
     sha256: '837a8dee47f0347dd0f75ba63f1c253c0d2eb980f47478b0a7701c1eec82a1f8',

@@ -1,13 +1,18 @@
 import { describe, expect, it } from 'vitest'
-import { partitionOf } from '../settings/partition-of.ts'
+import { getRunPartition } from '../settings/run-partition.ts'
 import { BatchStream } from './batches.ts'
 import { PASSAGE_BYTES, textFormat } from './passages.ts'
 import { IMAGE_BYTES } from './sets/cifar.fixture.ts'
 import { shapes10 } from './shapes10.ts'
 import { loadEvaluationSet, loadShard } from './shard.ts'
-import { byteTable, normalize, REFLECTED, type StoredImages } from './stored-images.ts'
+import {
+  buildNormalizationTable,
+  normalizeImages,
+  REFLECT_FLAG,
+  type StoredImages,
+} from './stored-images.ts'
 
-const table = byteTable({ mean: [0.5, 0.25, 0], std: [0.5, 0.25, 1] })
+const table = buildNormalizationTable({ mean: [0.5, 0.25, 0], std: [0.5, 0.25, 1] })
 const shardOf = (count: number) => ({
   images: new Uint8Array(count * IMAGE_BYTES).map((_, i) => (i * 7) % 251),
   labels: Uint8Array.from({ length: count }, (_, i) => i),
@@ -38,14 +43,14 @@ describe('BatchStream', () => {
     expect(taken(10, 4).toSorted()).toEqual([...Array(6).fill(0), ...Array(4).fill(1)])
   })
 
-  it('follows from the seed and the worker’s number', () => {
+  it('is determined by the seed and the worker’s number', () => {
     const first = (change: Partial<typeof options>) => {
       const { images, labels } = new BatchStream(shardOf(64), table, {
         ...options,
         augment: true,
         ...change,
       }).take()
-      return [...labels, ...normalize(images as StoredImages, [32, 32, 3]).subarray(0, 3000)]
+      return [...labels, ...normalizeImages(images as StoredImages, [32, 32, 3]).subarray(0, 3000)]
     }
     expect(first({})).toEqual(first({}))
     expect(first({})).not.toEqual(first({ seed: 2 }))
@@ -94,16 +99,18 @@ describe('BatchStream', () => {
       ])
     }
     const [first, second] = [epoch(stream), epoch(stream)]
-    expect(new Set(first.map(([, , flags]) => flags))).toEqual(new Set([REFLECTED, REFLECTED + 1]))
+    expect(new Set(first.map(([, , flags]) => flags))).toEqual(
+      new Set([REFLECT_FLAG, REFLECT_FLAG + 1]),
+    )
     expect(second.map(([, , flags]) => flags)).toEqual(
-      first.map(([, , flags]) => 2 * REFLECTED + 1 - flags),
+      first.map(([, , flags]) => 2 * REFLECT_FLAG + 1 - flags),
     )
     expect(new Set(first.map(([down]) => down))).toEqual(new Set([-1, 0, 1]))
     other.restore(stream.save())
     expect(epoch(other)).toEqual(epoch(stream))
   })
 
-  it('takes from each passage of text a stretch from a random place, and what follows each byte', () => {
+  it('takes a window at a random offset from each passage of text, with the next tokens as labels', () => {
     // Passages count up, so a byte minus the one before is 1, and passages differ in their first
     // byte.
     const passages = Uint8Array.from(
@@ -111,7 +118,8 @@ describe('BatchStream', () => {
       (_, i) => (i % PASSAGE_BYTES) + 7 * Math.floor(i / PASSAGE_BYTES),
     )
     const shard = { images: passages, labels: new Uint8Array(6) }
-    const stream = () => new BatchStream(shard, byteTable(textFormat), { ...options, context: 64 })
+    const stream = () =>
+      new BatchStream(shard, buildNormalizationTable(textFormat), { ...options, context: 64 })
     const { images, labels } = stream().take()
     const { bytes } = images as StoredImages
     expect([bytes.length, labels.length]).toEqual([4 * 64, 4 * 64])
@@ -141,8 +149,8 @@ describe('shards', () => {
   const testSet = (testImages: number) =>
     loadEvaluationSet(shapes10, { testImages, trainImages: 500, heldOutImages: 0 })
 
-  it('hold the images that the partition says, and only of the first records', async () => {
-    const partition = await partitionOf(shapes10, choice)
+  it('hold the images that the partition assigns, and only from the first records', async () => {
+    const partition = await getRunPartition(shapes10, choice)
     expect(partition.counts.flat().reduce((a, b) => a + b)).toBe(3 * Math.floor(500 / 3))
     const shard = await loadShard(shapes10, partition, 1)
     const counts = new Array(10).fill(0)
@@ -164,7 +172,7 @@ describe('shards', () => {
     expect(other.images).toEqual(first.images.subarray(0, other.images.length))
   })
 
-  it('have none of the images that are held out to evaluate on', async () => {
+  it('exclude the images that are held out for evaluation', async () => {
     const heldOut = await loadEvaluationSet(shapes10, {
       testImages: 20,
       trainImages: 500,
@@ -175,14 +183,14 @@ describe('shards', () => {
     expect(heldOut.images.subarray(12 * IMAGE_BYTES, 13 * IMAGE_BYTES)).toEqual(
       await shapes10.trainImages(2 * 1000 + 48, 1),
     )
-    const partition = await partitionOf(shapes10, { ...choice, heldOutImages: 30 })
+    const partition = await getRunPartition(shapes10, { ...choice, heldOutImages: 30 })
     expect(partition.shardSize).toBe(Math.floor(470 / 3))
     for (const { start, count } of partition.pieces.flat())
       expect(start + count).toBeLessThanOrEqual(47)
   })
 
   it('refuse more images than there are', async () => {
-    await expect(partitionOf(shapes10, { ...choice, trainImages: 20_000 })).rejects.toThrow(
+    await expect(getRunPartition(shapes10, { ...choice, trainImages: 20_000 })).rejects.toThrow(
       /trainImages: got 20000; Shapes-10 here has 10000/,
     )
     await expect(testSet(5_000)).rejects.toThrow(/testImages: got 5000; Shapes-10 here has 2000/)

@@ -1,4 +1,7 @@
-/* Which images a worker sees in each step. */
+/*
+ * Draws a worker's mini-batches from its shard: shuffling, augmentation and seeds for dropout. An
+ * epoch may be set to another length than the shard's; a pass is the time between two shuffles.
+ */
 
 import { LabError } from '../base/errors.ts'
 import {
@@ -8,109 +11,113 @@ import {
   randomStream,
   shuffle,
 } from '../base/random.ts'
-import { recordsIn } from './dataset.ts'
-import { nextTokenBatch, startsIn } from './passages.ts'
+import { getExampleNoun } from './dataset.ts'
+import { buildNextTokenBatch, countWindowStarts } from './passages.ts'
 import type { Examples } from './shard.ts'
-import { type Batch, REFLECTED, type StoredImages } from './stored-images.ts'
-import { charactersIn } from './vocabulary.ts'
+import { type Batch, REFLECT_FLAG, type StoredImages } from './stored-images.ts'
+import { countCharacters } from './vocabulary.ts'
 
-/** Where a worker's batches come from. */
-export interface Batches {
-  /** the next mini-batch, whose buffers the following call uses again */
+/** A source of mini-batches for one worker. */
+export interface BatchSource {
+  /** Returns the next mini-batch. The following call reuses its buffers. */
   take(): Batch
   readonly batchesPerEpoch: number
-  /** after so many batches the examples are shuffled anew; absent: after an epoch */
+  /** The number of batches between two shuffles. If absent, that is one epoch. */
   readonly batchesPerPass?: number
   readonly imagesPerStep: number
-  /** number of characters of a token, on average; 1 for images */
+  /** The mean number of characters in a token; 1 for other data than text. */
   readonly charactersPerLabel: number
-  /** number of batches so far; absent if they follow from the step */
-  readonly taken?: number
-  /** Goes forward to where it is after so many batches. */
-  skipTo?(taken: number): void
-  /** null if batches follow from the seed and the step alone */
+  /** The number of batches drawn so far. Absent if that follows from the step. */
+  readonly takenCount?: number
+  /** Advances to the position after this many batches. */
+  skipTo?(takenCount: number): void
+  /**
+   * Returns the position for a checkpoint; null if batches follow from the seed and the step alone.
+   */
   save(): BatchPosition | null
 }
 
-/** The position of a stream, from which its next batches follow. This is plain data. */
+/** The position of a stream, from which its next batches follow. Checkpoints store these keys. */
 export interface BatchPosition {
+  /** The shuffled indices of the examples in the current pass. */
   order: Uint32Array
+  /** The index of the next batch in this pass. */
   next: number
+  /** The states of the random streams for shuffling and for augmentation. */
   shuffling: RandomState
   augmenting: RandomState | null
-  /** number of epochs that have begun; absent in files of earlier versions */
+  /** The number of passes that have begun. Absent in files of earlier versions. */
   epoch?: number
 }
 
 /**
- * The mini-batches of one worker's shard. Each epoch shuffles them anew and drops the last
+ * The mini-batches of one worker's shard. Each pass shuffles the examples and drops the last
  * incomplete batch. Images are optionally cropped at random and, unless that would change their
- * class, mirrored. Everything follows from the seed and the worker's number.
+ * class, flipped horizontally. Everything follows from the seed and the worker's number.
  *
- * An epoch can be longer or shorter than the shard. The shard is then repeated, and each epoch
- * takes as much of it as it needs.
+ * If an epoch is longer or shorter than the shard, the shard is repeated, and each pass takes as
+ * much of it as it needs.
  *
- * Of a passage of text, a batch has as much as the model reads at a time, from a random place on.
+ * For text, an example is a passage, of which a batch has one context window at a random offset.
  */
-export class BatchStream implements Batches {
+export class BatchStream implements BatchSource {
   readonly batchesPerPass: number
   readonly batchesPerEpoch: number
   readonly imagesPerStep: number
-  /** number of characters of a token, on average over the shard; 1 for images */
   readonly charactersPerLabel: number
   private readonly order: Uint32Array
-  private readonly shuffling: RandomSource
-  private readonly augmenting: RandomSource | null
+  private readonly shuffleRandom: RandomSource
+  private readonly augmentRandom: RandomSource | null
   private readonly images: StoredImages
   private readonly labels: Uint8Array
-  private readonly seeds: Uint32Array
-  private readonly firstSeed: number
+  private readonly dropoutSeeds: Uint32Array
+  private readonly dropoutSeedBase: number
   /**
-   * whether an image is mirrored in odd epochs rather than in even ones; null: every epoch decides
-   * anew
+   * For alternating flips: 1 for each image that is flipped in even passes, 0 for odd passes. Null
+   * if every flip is random.
    */
-  private readonly mirrored: Uint8Array | null
-  private next: number
+  private readonly flipParity: Uint8Array | null
+  private nextBatchIndex: number
   private epoch = 0
 
   /** @throws LabError `batch` when the shard is smaller than one batch */
   constructor(
     private readonly shard: Examples,
-    /** as in `StoredImages` */
+    /** The normalized value of each byte, as in `StoredImages`. */
     table: Float32Array,
     private readonly options: {
       batchSize: number
       /**
-       * the batch of the run, if this worker has a smaller one. It decides how many steps an epoch
-       * has
+       * The run's batch size, if this worker has a smaller one. It decides the steps of an epoch.
        */
-      usualBatchSize?: number
+      nominalBatchSize?: number
       augment: boolean
+      /** The largest shift of a random crop, in pixels. */
       cropBy?: number
       cropFill?: 'black' | 'reflection'
       mirroring?: 'random' | 'alternate' | 'none'
       canFlip?: boolean
       seed: number
       worker: number
-      /** for text: how many tokens the model reads at a time */
+      /** For text: the context length in tokens. */
       context?: number
       /**
-       * the round in which a client goes through its images; its last batch has what is left.
-       * Absent: batches are equal, and what is left waits
+       * Set for a client in cross-device FL: the round in which it trains. A client keeps its last
+       * incomplete batch.
        */
       round?: number
       /**
-       * Goes through the shard itself, however long an epoch is, so that a pass uses no example
-       * twice. The accountant of DP-SGD counts on that.
+       * Makes a pass as long as the shard, however long an epoch is, so that it uses no example
+       * twice. The accountant of DP-SGD relies on that.
        */
       oncePerPass?: boolean
     },
-    /** number of images in an epoch */
-    size = shard.labels.length,
+    /** The number of examples in an epoch. */
+    epochSize = shard.labels.length,
   ) {
     const {
       batchSize,
-      usualBatchSize = batchSize,
+      nominalBatchSize = batchSize,
       augment,
       seed,
       worker,
@@ -118,44 +125,50 @@ export class BatchStream implements Batches {
       round,
       oncePerPass,
     } = options
-    const { length } = shard.labels
+    const shardSize = shard.labels.length
     const isClient = round !== undefined
-    if (usualBatchSize > size && !isClient)
+    if (nominalBatchSize > epochSize && !isClient)
       throw new LabError(
         'batch',
-        `batchSize: got ${usualBatchSize} but each worker holds ${size} ${recordsIn({ kind: context ? 'text' : undefined })}; take a smaller batch, fewer workers or more trainImages`,
+        `batchSize: got ${nominalBatchSize} but each worker holds ${epochSize} ${getExampleNoun({ kind: context ? 'text' : undefined })}; take a smaller batch, fewer workers or more trainImages`,
       )
-    const whole = isClient ? Math.ceil : Math.floor
-    this.batchesPerEpoch = whole(size / usualBatchSize)
-    this.charactersPerLabel = context ? charactersIn(shard.images) / shard.images.length : 1
-    this.batchesPerPass = oncePerPass ? batchesPerPass(length, batchSize) : whole(size / batchSize)
-    this.order = Uint32Array.from(
-      { length: oncePerPass ? length : Math.ceil(size / length) * length },
-      (_, i) => i % length,
-    )
+    const roundBatchCount = isClient ? Math.ceil : Math.floor
+    this.batchesPerEpoch = roundBatchCount(epochSize / nominalBatchSize)
+    this.charactersPerLabel = context ? countCharacters(shard.images) / shard.images.length : 1
+    this.batchesPerPass = oncePerPass
+      ? countBatchesPerPass(shardSize, batchSize)
+      : roundBatchCount(epochSize / batchSize)
+    const orderLength = oncePerPass ? shardSize : Math.ceil(epochSize / shardSize) * shardSize
+    this.order = Uint32Array.from({ length: orderLength }, (_, i) => i % shardSize)
     this.imagesPerStep = batchSize
-    const whose = isClient ? [worker, round] : [worker]
+    const streamKeys = isClient ? [worker, round] : [worker]
     this.epoch = round ?? 0
-    this.shuffling = randomStream(seed, 'batches', ...whose)
-    this.augmenting = augment || context ? randomStream(seed, 'augment', ...whose) : null
-    const mirrors = randomStream(seed, 'mirrors', worker)
-    this.mirrored =
+    this.shuffleRandom = randomStream(seed, 'batches', ...streamKeys)
+    this.augmentRandom = augment || context ? randomStream(seed, 'augment', ...streamKeys) : null
+    const flipRandom = randomStream(seed, 'mirrors', worker)
+    this.flipParity =
       options.mirroring === 'alternate'
-        ? Uint8Array.from({ length }, () => mirrors.integer(2))
+        ? Uint8Array.from({ length: shardSize }, () => flipRandom.integer(2))
         : null
     this.images = {
-      bytes: new Uint8Array((batchSize * shard.images.length) / length),
+      bytes: new Uint8Array((batchSize * shard.images.length) / shardSize),
       crops: new Int8Array(batchSize * 3),
       table,
     }
     this.labels = new Uint8Array(batchSize)
-    this.seeds = new Uint32Array(batchSize)
-    this.firstSeed = randomStream(seed, 'dropout', ...whose).bits()
-    this.next = this.batchesPerPass
+    this.dropoutSeeds = new Uint32Array(batchSize)
+    this.dropoutSeedBase = randomStream(seed, 'dropout', ...streamKeys).bits()
+    this.nextBatchIndex = this.batchesPerPass
   }
 
   save(): BatchPosition {
-    const { order, next, epoch, shuffling, augmenting } = this
+    const {
+      order,
+      nextBatchIndex: next,
+      epoch,
+      shuffleRandom: shuffling,
+      augmentRandom: augmenting,
+    } = this
     return {
       order: order.slice(),
       next,
@@ -176,81 +189,89 @@ export class BatchStream implements Batches {
     )
       return
     this.order.set(order)
-    this.next = next
+    this.nextBatchIndex = next
     this.epoch = epoch
-    this.shuffling.restore(shuffling)
-    if (augmenting) this.augmenting?.restore(augmenting)
+    this.shuffleRandom.restore(shuffling)
+    if (augmenting) this.augmentRandom?.restore(augmenting)
   }
 
-  get taken(): number {
-    return (this.epoch - 1) * this.batchesPerPass + this.next
+  get takenCount(): number {
+    return (this.epoch - 1) * this.batchesPerPass + this.nextBatchIndex
   }
 
-  skipTo(taken: number): void {
-    for (; this.taken < taken; this.next++) this.beginPass()
+  skipTo(takenCount: number): void {
+    for (; this.takenCount < takenCount; this.nextBatchIndex++) this.reshuffleIfExhausted()
   }
 
-  private beginPass(): void {
-    if (this.next < this.batchesPerPass) return
-    shuffle(this.order, this.shuffling)
-    this.next = 0
+  private reshuffleIfExhausted(): void {
+    if (this.nextBatchIndex < this.batchesPerPass) return
+    shuffle(this.order, this.shuffleRandom)
+    this.nextBatchIndex = 0
     this.epoch++
   }
 
-  /** Returns the next mini-batch. The following call uses its buffers again. */
   take(): Batch {
-    this.beginPass()
+    this.reshuffleIfExhausted()
     const { batchSize, context } = this.options
-    const size = this.images.bytes.length / batchSize
-    const count = Math.min(batchSize, this.order.length - this.next * batchSize)
-    const [bytes, labels] = [
-      this.images.bytes.subarray(0, count * size),
-      this.labels.subarray(0, count),
-    ]
-    // Every image of a run gets a number of its own, which is mixed because neighbors must not
-    // choose alike.
-    const seen = this.firstSeed + this.epoch * this.order.length + this.next * batchSize
+    const exampleBytes = this.images.bytes.length / batchSize
+    const count = Math.min(batchSize, this.order.length - this.nextBatchIndex * batchSize)
+    const bytes = this.images.bytes.subarray(0, count * exampleBytes)
+    const labels = this.labels.subarray(0, count)
+    // Every example of a run gets its own dropout seed. The counter is hashed, so that consecutive
+    // examples get unrelated masks.
+    const seedCounter =
+      this.dropoutSeedBase + this.epoch * this.order.length + this.nextBatchIndex * batchSize
     for (let i = 0; i < count; i++) {
-      const from = this.order[this.next * batchSize + i]
-      this.labels[i] = this.shard.labels[from]
-      this.seeds[i] = mixBits(seen + i)
-      bytes.set(this.shard.images.subarray(from * size, (from + 1) * size), i * size)
+      const example = this.order[this.nextBatchIndex * batchSize + i]
+      this.labels[i] = this.shard.labels[example]
+      this.dropoutSeeds[i] = mixBits(seedCounter + i)
+      bytes.set(
+        this.shard.images.subarray(example * exampleBytes, (example + 1) * exampleBytes),
+        i * exampleBytes,
+      )
     }
-    const { augmenting } = this
-    if (context && augmenting) {
-      this.next++
-      const starts = Array.from({ length: count }, () => augmenting.integer(startsIn(context)))
-      return nextTokenBatch(bytes, starts, context)
+    const { augmentRandom } = this
+    if (context && augmentRandom) {
+      this.nextBatchIndex++
+      const starts = Array.from({ length: count }, () =>
+        augmentRandom.integer(countWindowStarts(context)),
+      )
+      return buildNextTokenBatch(bytes, starts, context)
     }
-    if (augmenting) this.crop(augmenting, count)
+    if (augmentRandom) this.drawCrops(augmentRandom, count)
     const { targets } = this.shard
-    const first = batchSize * this.next++
+    const first = batchSize * this.nextBatchIndex
+    this.nextBatchIndex++
     return {
       images: { ...this.images, bytes, crops: this.images.crops.subarray(0, 3 * count) },
       labels,
       ...(targets && {
         targets: Float32Array.from(
           this.order.subarray(first, first + count),
-          (from) => targets[from],
+          (example) => targets[example],
         ),
       }),
-      seeds: this.seeds.subarray(0, count),
+      seeds: this.dropoutSeeds.subarray(0, count),
     }
   }
 
-  private crop(random: RandomSource, count: number): void {
+  /** Draws the shift and the flip of each image in the batch. */
+  private drawCrops(random: RandomSource, count: number): void {
     const { batchSize, canFlip = true, cropBy = 4, cropFill } = this.options
-    const fill = cropFill === 'reflection' ? REFLECTED : 0
+    const fillFlag = cropFill === 'reflection' ? REFLECT_FLAG : 0
     for (let i = 0; i < count; i++) {
       const dy = random.integer(2 * cropBy + 1) - cropBy
       const dx = random.integer(2 * cropBy + 1) - cropBy
-      const image = this.order[this.next * batchSize + i]
-      const mirrored = this.mirrored ? (this.mirrored[image] + this.epoch) % 2 : random.integer(2)
-      this.images.crops.set([dy, dx, (canFlip ? mirrored : 0) + fill], i * 3)
+      const image = this.order[this.nextBatchIndex * batchSize + i]
+      const flip = this.flipParity ? (this.flipParity[image] + this.epoch) % 2 : random.integer(2)
+      this.images.crops.set([dy, dx, (canFlip ? flip : 0) + fillFlag], i * 3)
     }
   }
 }
 
-/** A shard that is smaller than a batch is one batch. */
-export const batchesPerPass = (examples: number, batchSize: number): number =>
-  Math.max(1, Math.floor(examples / batchSize))
+/**
+ * Returns the number of whole batches in a shard. A shard that is smaller than a batch counts as
+ * one.
+ */
+export const countBatchesPerPass = (exampleCount: number, batchSize: number): number =>
+  Math.max(1, Math.floor(exampleCount / batchSize))

@@ -1,13 +1,14 @@
 import { gzipSync } from 'node:zlib'
 import { expect, it } from 'vitest'
-import { type Blocks, readBlocks, storedBytes } from './blocks.ts'
+import { countCompressedBytes, readBlocks } from './blocks.ts'
+import type { BlockLayout } from './dataset.ts'
 
 const BLOCK = 1_024
 const content = Uint8Array.from({ length: 3 * BLOCK + 100 }, (_, i) => (i * i) % 251)
 const packed = Array.from({ length: 4 }, (_, i) =>
   gzipSync(content.subarray(i * BLOCK, (i + 1) * BLOCK)),
 )
-const blocks: Blocks = { blockBytes: BLOCK, stored: packed.map(({ length }) => length) }
+const blocks: BlockLayout = { blockBytes: BLOCK, stored: packed.map(({ length }) => length) }
 const file = Buffer.concat(packed)
 
 function read(start: number, count: number, of: Uint8Array = file) {
@@ -29,14 +30,14 @@ it.each([
   [700, 2 * BLOCK],
   [3 * BLOCK + 99, 1],
   [5, 0],
-])('reads from byte %i on %i bytes', async (start, count) => {
+])('reads from byte %i a range of %i bytes', async (start, count) => {
   expect((await read(start, count)).bytes).toEqual(content.subarray(start, start + count))
 })
 
-it('fetches only the blocks in which the part lies, at once', async () => {
+it('fetches only the blocks that cover the range, in one request', async () => {
   const [first, second, third] = blocks.stored
   expect((await read(BLOCK + 5, BLOCK)).asked).toEqual([[first, second + third]])
-  expect(storedBytes(blocks)).toBe(file.length)
+  expect(countCompressedBytes(blocks)).toBe(file.length)
 })
 
 it('says which file is damaged or too short', async () => {

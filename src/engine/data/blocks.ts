@@ -1,67 +1,63 @@
+/*
+ * Reads byte ranges of a file that consists of separately gzipped blocks. Compression shrinks text
+ * to a third, but a tab could not fetch a range of a file that the server compresses as a whole.
+ * With blocks, it fetches only those that cover its range, which works on any static host.
+ */
+
 import { z } from 'zod'
 import { LabError } from '../base/errors.ts'
 import { sum } from '../base/sums.ts'
+import type { BlockLayout } from './dataset.ts'
 import { decompress } from './decompress.ts'
-
-/*
- * Text takes a third of the bytes when it is compressed, but of a file that a server compresses, a
- * tab could not fetch a part. So such a file consists of blocks that are compressed on their own,
- * and a tab fetches those in which its part lies. This works on any host.
- */
-
-/** A file of compressed blocks. */
-export interface Blocks {
-  /** length of each block when it is unpacked; the last one may be shorter */
-  blockBytes: number
-  /** length of each block as it is stored */
-  stored: number[]
-}
 
 export const blocksSchema = z.object({
   blockBytes: z.int().min(1_024),
   stored: z.array(z.int().min(1)).min(1),
-}) satisfies z.ZodType<Blocks>
+}) satisfies z.ZodType<BlockLayout>
 
-/** Length of the file. */
-export const storedBytes = ({ stored }: Blocks): number => sum(stored)
+/** Returns the length of the compressed file. */
+export const countCompressedBytes = ({ stored: compressedSizes }: BlockLayout): number =>
+  sum(compressedSizes)
 
 /**
- * Reads bytes [start, start + count) of what is in the blocks.
- * @param place name of the file for messages to the user
- * @param readStored reads so many bytes of the file from a position on
+ * Reads bytes [start, start + count) of the uncompressed content.
+ * @param fileName for messages to the user
+ * @param readStored reads a byte range of the compressed file
  * @throws LabError `dataset` if a block is damaged
  */
 export async function readBlocks(
-  { blockBytes, stored }: Blocks,
-  place: string,
+  { blockBytes, stored: compressedSizes }: BlockLayout,
+  fileName: string,
   start: number,
   count: number,
   readStored: (start: number, count: number) => Promise<Uint8Array>,
 ): Promise<Uint8Array> {
   if (count === 0) return new Uint8Array()
-  const first = Math.floor(start / blockBytes)
-  const wanted = stored.slice(first, Math.ceil((start + count) / blockBytes))
-  const packed = await readStored(sum(stored.slice(0, first)), sum(wanted))
-  const unpacked = new Uint8Array(wanted.length * blockBytes)
-  let from = 0
-  let filled = 0
-  for (const bytes of wanted) {
-    const block = packed.slice(from, from + bytes)
-    from += bytes
-    const text = await decompress(place, new Blob([block]).stream(), { length: blockBytes })
-    if (text.length > blockBytes)
+  const firstBlock = Math.floor(start / blockBytes)
+  const neededSizes = compressedSizes.slice(firstBlock, Math.ceil((start + count) / blockBytes))
+  const compressed = await readStored(sum(compressedSizes.slice(0, firstBlock)), sum(neededSizes))
+  const content = new Uint8Array(neededSizes.length * blockBytes)
+  let readOffset = 0
+  let contentBytes = 0
+  for (const blockSize of neededSizes) {
+    const block = compressed.slice(readOffset, readOffset + blockSize)
+    readOffset += blockSize
+    const blockContent = await decompress(fileName, new Blob([block]).stream(), {
+      length: blockBytes,
+    })
+    if (blockContent.length > blockBytes)
       throw new LabError(
         'dataset',
-        `${place}: a block of ${text.length} bytes, expected at most ${blockBytes}.`,
+        `${fileName}: a block of ${blockContent.length} bytes, expected at most ${blockBytes}.`,
       )
-    unpacked.set(text, filled)
-    filled += text.length
+    content.set(blockContent, contentBytes)
+    contentBytes += blockContent.length
   }
-  const before = start - first * blockBytes
-  if (filled < before + count)
+  const skippedBytes = start - firstBlock * blockBytes
+  if (contentBytes < skippedBytes + count)
     throw new LabError(
       'dataset',
-      `${place}: ends at byte ${first * blockBytes + filled}, expected at least ${start + count}.`,
+      `${fileName}: ends at byte ${firstBlock * blockBytes + contentBytes}, expected at least ${start + count}.`,
     )
-  return unpacked.subarray(before, before + count)
+  return content.subarray(skippedBytes, skippedBytes + count)
 }

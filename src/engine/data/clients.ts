@@ -1,83 +1,93 @@
 /*
- * The images of a run's clients. Any worker can play any client, so each can read all of them. They
- * are counted client by client, and a client is a stretch of them.
+ * The data of cross-device federated learning, in which many clients each have a small shard and a
+ * few are sampled in each round. Any worker can simulate any client, so each can read all examples.
+ * These are ordered by client, so that a client's shard is a contiguous range.
  */
 
 import { randomStream, shuffle } from '../base/random.ts'
-import { type Batches, type BatchPosition, BatchStream } from './batches.ts'
+import { type BatchPosition, type BatchSource, BatchStream } from './batches.ts'
 import type { Dataset } from './dataset.ts'
 import type { Partition } from './partition.ts'
 import { readScattered, SCATTERED_GAP } from './scattered.ts'
-import { type Examples, examplesAt, placesOfPieces } from './shard.ts'
+import { type Examples, locatePieces, selectExamples } from './shard.ts'
 import type { Batch } from './stored-images.ts'
-import { charactersIn } from './vocabulary.ts'
+import { countCharacters } from './vocabulary.ts'
 
-/** The images of all clients: those of client c begin at starts[c] and end before starts[c + 1]. */
+/** The examples of all clients. Those of client c are at positions [starts[c], starts[c + 1]). */
 export interface ClientShards {
   starts: Uint32Array
   labels: Uint8Array
-  /** all images; absent if they stay in their file */
+  /** The features of all examples. Absent if they are read from their file on demand. */
   images?: Uint8Array
-  examplesAt(positions: number[]): Promise<Examples>
+  readExamples(positions: number[]): Promise<Examples>
 }
 
-export const clientsInMemory = (all: Examples, starts: Uint32Array): ClientShards => ({
-  ...all,
+export const createInMemoryClients = (examples: Examples, starts: Uint32Array): ClientShards => ({
+  ...examples,
   starts,
-  examplesAt: async (positions) => examplesAt(all, positions),
+  readExamples: async (positions) => selectExamples(examples, positions),
 })
 
-/** Where the images of all clients are in their file. */
-type Dealt = ReturnType<typeof placesOfPieces> & { starts: Uint32Array }
+/** The position of each client's examples in the file that is sorted by class. */
+type ClientFileIndex = ReturnType<typeof locatePieces> & { starts: Uint32Array }
 
-/** The last shards of each partition, because all workers in a thread need the same ones. */
-const opened = new WeakMap<Partition, { inMemory: boolean; shards: Promise<ClientShards> }>()
+/** The shards that were last opened for each partition. All workers in a thread share them. */
+const shardsByPartition = new WeakMap<
+  Partition,
+  { inMemory: boolean; shards: Promise<ClientShards> }
+>()
 
 /**
- * Loads the images of all clients if they are wanted `inMemory`. Otherwise, a client's images are
- * read when it learns.
+ * Opens the shards of all clients. With `inMemory`, all examples are loaded now. Otherwise, a
+ * client's examples are read whenever it trains.
  */
 export function openClients(
   dataset: Dataset,
   partition: Partition,
   { inMemory, onProgress }: { inMemory: boolean; onProgress?: (fraction: number) => void },
 ): Promise<ClientShards> {
-  const known = opened.get(partition)
-  if (known?.inMemory === inMemory) return known.shards
+  const cached = shardsByPartition.get(partition)
+  if (cached?.inMemory === inMemory) return cached.shards
   const { pieces } = partition
-  const { places, labels } = placesOfPieces(dataset, pieces.flat())
+  const { places, labels } = locatePieces(dataset, pieces.flat())
   const starts = new Uint32Array(pieces.length + 1)
-  for (const [client, own] of pieces.entries())
-    starts[client + 1] = own.reduce((sum, { count }) => sum + count, starts[client])
+  for (const [client, clientPieces] of pieces.entries())
+    starts[client + 1] = clientPieces.reduce((sum, { count }) => sum + count, starts[client])
   const shards = inMemory
     ? readScattered(dataset, places, {
         read: dataset.trainImages,
         gap: SCATTERED_GAP,
         onProgress,
-      }).then((images) => clientsInMemory({ images, labels }, starts))
-    : Promise.resolve(clientsInFile(dataset, { places, labels, starts }))
-  opened.set(partition, { inMemory, shards })
-  shards.catch(() => opened.delete(partition))
+      }).then((images) => createInMemoryClients({ images, labels }, starts))
+    : Promise.resolve(createOnDemandClients(dataset, { places, labels, starts }))
+  shardsByPartition.set(partition, { inMemory, shards })
+  shards.catch(() => shardsByPartition.delete(partition))
   return shards
 }
 
-function clientsInFile(dataset: Dataset, { places, labels, starts }: Dealt): ClientShards {
+function createOnDemandClients(
+  dataset: Dataset,
+  { places, labels, starts }: ClientFileIndex,
+): ClientShards {
   return {
     starts,
     labels,
-    async examplesAt(positions) {
-      const inFile = Uint32Array.from(positions, (position) => places[position])
-      const images = await readScattered(dataset, inFile, { read: dataset.trainImages, gap: 0 })
+    async readExamples(positions) {
+      const filePositions = Uint32Array.from(positions, (position) => places[position])
+      const images = await readScattered(dataset, filePositions, {
+        read: dataset.trainImages,
+        gap: 0,
+      })
       return { images, labels: Uint8Array.from(positions, (position) => labels[position]) }
     },
   }
 }
 
 /**
- * The clients that take part in this round (0-based), ascending. All workers draw the same ones
- * from the run's seed.
+ * Samples the clients of a round (0-based), and returns them in ascending order. All workers draw
+ * the same ones from the run's seed.
  */
-export const drawnClients = (
+export const sampleClients = (
   { clients, clientsPerRound, seed }: { clients: number; clientsPerRound: number; seed: number },
   round: number,
 ): number[] =>
@@ -88,14 +98,15 @@ export const drawnClients = (
     .slice(0, clientsPerRound)
     .sort((a, b) => a - b)
 
-/** Who learns in a round, and how much each counts. */
-export interface Turn {
+/** A client that trains in a round. */
+export interface SampledClient {
   client: number
-  /** number of the client's images */
+  /** The number of the client's examples, which is its weight in the average. */
   images: number
 }
 
 export interface ClientOptions {
+  /** Whether `sampleCandidates` prefers clients with more examples. */
   asksClientsBySize: boolean
   clients: number
   clientsPerRound: number
@@ -107,14 +118,16 @@ export interface ClientOptions {
   context?: number
 }
 
-/** Lets a worker learn from the images of one client after the other. */
-export class ClientBatches implements Batches {
-  /** number of rounds after which each client has learned from its images once, on average */
+/** The batches of a worker that simulates one client after the other. */
+export class ClientBatches implements BatchSource {
+  /**
+   * The number of rounds in which every example is used once, on average. A step is a round here.
+   */
   readonly batchesPerEpoch: number
-  /** of all workers together */
+  /** The mean number of examples in a round, over all workers. */
   readonly imagesPerStep: number
   readonly charactersPerLabel: number
-  private current: BatchStream | null = null
+  private currentStream: BatchStream | null = null
 
   constructor(
     private readonly shards: ClientShards,
@@ -125,39 +138,43 @@ export class ClientBatches implements Batches {
     this.batchesPerEpoch = clients / (clientsPerRound * localEpochs)
     this.imagesPerStep = shards.labels.length / this.batchesPerEpoch
     this.charactersPerLabel =
-      context && shards.images ? charactersIn(shards.images) / shards.images.length : 1
+      context && shards.images ? countCharacters(shards.images) / shards.images.length : 1
   }
 
   /**
-   * The clients that learn in this round (0-based), ascending. Those without images have nothing to
-   * learn from.
+   * Returns the clients that train in this round (0-based), without those that have no examples.
    */
-  drawn(round: number): Turn[] {
-    return this.turnsOf(drawnClients(this.options, round))
+  sampleParticipants(round: number): SampledClient[] {
+    return this.listNonEmptyClients(sampleClients(this.options, round))
   }
 
   /**
-   * The clients that are asked for their loss. Those with more images are likelier to be among them
-   * (Cho, Wang and Joshi 2020).
+   * Samples the candidates for loss-based client selection, in proportion to their numbers of
+   * examples (Power-of-Choice; Cho, Wang and Joshi 2020).
    */
-  asked(round: number, count: number): Turn[] {
+  sampleCandidates(round: number, count: number): SampledClient[] {
     const { seed, asksClientsBySize } = this.options
     if (!asksClientsBySize)
-      return this.turnsOf(drawnClients({ ...this.options, clientsPerRound: count }, round))
-    // Whoever owns the next image of all, in random order, is drawn in proportion to what it has.
-    const owners = new Set(shuffle(this.owners(), randomStream(seed, 'candidates', round)))
-    return this.turnsOf([...owners].slice(0, count).sort((a, b) => a - b))
+      return this.listNonEmptyClients(
+        sampleClients({ ...this.options, clientsPerRound: count }, round),
+      )
+    // The first distinct owners of the shuffled examples are a size-weighted sample without
+    // replacement.
+    const owners = new Set(
+      shuffle(this.listExampleOwners(), randomStream(seed, 'candidates', round)),
+    )
+    return this.listNonEmptyClients([...owners].slice(0, count).sort((a, b) => a - b))
   }
 
-  private turnsOf(clients: readonly number[]): Turn[] {
+  private listNonEmptyClients(clients: readonly number[]): SampledClient[] {
     const { starts } = this.shards
     return clients
       .map((client) => ({ client, images: starts[client + 1] - starts[client] }))
       .filter(({ images }) => images > 0)
   }
 
-  /** Whose each image is. */
-  private owners(): Uint32Array {
+  /** Returns the client of each example. */
+  private listExampleOwners(): Uint32Array {
     const { labels, starts } = this.shards
     const owners = new Uint32Array(labels.length)
     for (let client = 0; client + 1 < starts.length; client++)
@@ -165,45 +182,46 @@ export class ClientBatches implements Batches {
     return owners
   }
 
-  /** Goes to the images of a client, and returns its number of batches. */
-  async begin(client: number, round: number): Promise<number> {
-    this.current = new BatchStream(await this.shardOf(client), this.table, {
+  /** Switches to a client's shard. Resolves with the number of batches in its local epochs. */
+  async beginClient(client: number, round: number): Promise<number> {
+    this.currentStream = new BatchStream(await this.loadClientShard(client), this.table, {
       ...this.options,
       worker: client,
       round,
     })
-    return this.options.localEpochs * this.current.batchesPerEpoch
+    return this.options.localEpochs * this.currentStream.batchesPerEpoch
   }
 
-  /** A client's images as they are, in batches of this size. */
-  async *unchanged(client: number, batchSize: number): AsyncGenerator<Batch> {
-    const shard = await this.shardOf(client)
+  /** Yields a client's examples without augmentation, in batches of this size. */
+  async *readUnaugmented(client: number, batchSize: number): AsyncGenerator<Batch> {
+    const shard = await this.loadClientShard(client)
     const stream = new BatchStream(shard, this.table, {
       ...this.options,
       augment: false,
       batchSize,
-      usualBatchSize: batchSize,
+      nominalBatchSize: batchSize,
       worker: client,
       round: 0,
     })
     for (let i = 0; i < stream.batchesPerEpoch; i++) yield stream.take()
   }
 
-  private async shardOf(client: number): Promise<Examples> {
-    const { images, labels, starts, examplesAt } = this.shards
-    const [first, end] = [starts[client], starts[client + 1]]
+  private async loadClientShard(client: number): Promise<Examples> {
+    const { images, labels, starts, readExamples: examplesAt } = this.shards
+    const first = starts[client]
+    const end = starts[client + 1]
     if (!images) return examplesAt(Array.from({ length: end - first }, (_, i) => first + i))
-    // Not a copy, because one client may have most of the images.
-    const size = images.length / labels.length
+    // These are views and not copies, because one client may have most of the examples.
+    const exampleBytes = images.length / labels.length
     return {
-      images: images.subarray(first * size, end * size),
+      images: images.subarray(first * exampleBytes, end * exampleBytes),
       labels: labels.subarray(first, end),
     }
   }
 
   take(): Batch {
-    if (!this.current) throw new Error('no client has begun')
-    return this.current.take()
+    if (!this.currentStream) throw new Error('no client has begun')
+    return this.currentStream.take()
   }
 
   save(): BatchPosition | null {
@@ -211,55 +229,57 @@ export class ClientBatches implements Batches {
   }
 }
 
-/** Images of some clients, on which a model is tested. */
+/** The examples of a few clients, on which a model is evaluated. */
 export interface ClientSample extends Examples {
-  /** whose each image is, counted from 0 among these clients */
+  /** The client of each example, numbered from 0 within this sample. */
   owners: Uint16Array
 }
 
-/** Most images in a sample. */
-const MAX_SAMPLED = 2_000
+/** The most examples in a sample, unless its first client alone has more. */
+const MAX_SAMPLE_SIZE = 2_000
 
-/** Returns all images of some clients, chosen by chance. */
-export async function sampleOfClients(
-  { starts, examplesAt }: ClientShards,
+/** Returns all examples of as many randomly chosen clients as fit into a sample. */
+export async function loadClientSample(
+  { starts, readExamples: examplesAt }: ClientShards,
   seed: number,
 ): Promise<ClientSample> {
   const order = shuffle(
     Array.from({ length: starts.length - 1 }, (_, client) => client),
     randomStream(seed, 'tested clients'),
   )
-  const chosen: number[] = []
+  const positions: number[] = []
   const owners: number[] = []
-  let clients = 0
+  let clientCount = 0
   for (const client of order) {
-    const own = starts[client + 1] - starts[client]
-    if (own === 0 || (clients > 0 && chosen.length + own > MAX_SAMPLED)) continue
-    for (let i = 0; i < own; i++) {
-      chosen.push(starts[client] + i)
-      owners.push(clients)
+    const shardSize = starts[client + 1] - starts[client]
+    if (shardSize === 0 || (clientCount > 0 && positions.length + shardSize > MAX_SAMPLE_SIZE))
+      continue
+    for (let i = 0; i < shardSize; i++) {
+      positions.push(starts[client] + i)
+      owners.push(clientCount)
     }
-    clients++
+    clientCount++
   }
-  return { ...(await examplesAt(chosen)), owners: Uint16Array.from(owners) }
+  return { ...(await examplesAt(positions)), owners: Uint16Array.from(owners) }
 }
 
 /**
- * Returns the clients that a worker plays in a round. If clients keep something between rounds,
- * each always has the same worker; otherwise all workers get about as many images.
+ * Returns the clients that one worker simulates in a round. `keepWorkers` pins each client to one
+ * worker, for clients that keep state between rounds. Otherwise the load is balanced greedily: the
+ * largest remaining client goes to the worker with the fewest examples.
  */
-export function turnsOf(
-  drawn: readonly Turn[],
+export function assignClientsToWorker(
+  participants: readonly SampledClient[],
   { rank, size }: { rank: number; size: number },
   { keepWorkers }: { keepWorkers: boolean },
-): Turn[] {
-  if (keepWorkers) return drawn.filter(({ client }) => client % size === rank)
+): SampledClient[] {
+  if (keepWorkers) return participants.filter(({ client }) => client % size === rank)
   const loads = new Array<number>(size).fill(0)
-  return [...drawn]
+  return [...participants]
     .sort((a, b) => b.images - a.images || a.client - b.client)
     .filter(({ images }) => {
-      const least = loads.indexOf(Math.min(...loads))
-      loads[least] += images
-      return least === rank
+      const leastLoadedRank = loads.indexOf(Math.min(...loads))
+      loads[leastLoadedRank] += images
+      return leastLoadedRank === rank
     })
 }

@@ -1,17 +1,15 @@
 /*
- * What a data set is: images with labels, and a description of their format. Whatever it was made
- * from, everything else sees only this.
+ * The types that describe a data set, from its published files to the prepared form that workers
+ * read. Examples of every modality are stored as images of bytes: a passage of text or a row of a
+ * table is an image of height 1.
  */
 
-import type { Blocks } from './blocks.ts'
-
-/** The number of pixels from top to bottom and from left to right, and the number of channels. */
 export type ImageShape = [height: number, width: number, channels: number]
 
-export const imageBytes = ([height, width, channels]: ImageShape) => height * width * channels
+export const countImageBytes = ([height, width, channels]: ImageShape) => height * width * channels
 
-/** Widths and heights in which a page keeps own pictures. The first is that of CIFAR-10. */
-export const pictureSizes = [32, 64] as const
+/** The side lengths in which a page stores a user's own images. The first is that of CIFAR-10. */
+export const ownImageSizes = [32, 64] as const
 
 /**
  * What models must know about images: their shape, and the mean and standard deviation of each
@@ -19,38 +17,38 @@ export const pictureSizes = [32, 64] as const
  */
 export interface ImageFormat {
   /**
-   * `text`: the records are passages of text, see passages.ts; `rows`: rows of numbers, see
-   * rows.ts; absent: images
+   * `text` for passages of text (passages.ts), `rows` for feature vectors (rows.ts). Absent for
+   * images.
    */
   kind?: 'text' | 'rows'
   imageShape: ImageShape
   mean: number[]
   std: number[]
   /**
-   * false if a mirrored image may no longer belong to its class, as with digits; such images are
-   * never mirrored to learn from
+   * False if a horizontal flip may change an image's class, as with digits. Augmentation then never
+   * flips.
    */
   canFlip?: boolean
 }
 
-/** The normalization with which most pretrained models have learned. */
-export const imagenetColors = { mean: [0.485, 0.456, 0.406], std: [0.229, 0.224, 0.225] }
+/** The normalization with which most pretrained models were trained. */
+export const imagenetNormalization = { mean: [0.485, 0.456, 0.406], std: [0.229, 0.224, 0.225] }
 
 /**
- * Data sets that nobody prepares: each worker brings its own pictures, texts or table, and keeps
+ * The names of the data sets for which each worker brings its own images, texts or table, and keeps
  * them to itself.
  */
 export const ownDatasets = ['own', 'own-texts', 'own-table'] as const
 
-/** What messages to the user call the records of a data set. */
-export const recordsIn = ({ kind }: Pick<ImageFormat, 'kind'>): string =>
+/** Returns the plural noun by which messages to the user call the examples of a data set. */
+export const getExampleNoun = ({ kind }: Pick<ImageFormat, 'kind'>): string =>
   kind === 'text' ? 'passages' : (kind ?? 'images')
 
-/** A file that can be downloaded, with what proves that it came whole. */
+/** A file that can be downloaded, with its checksum and size. */
 export interface PublishedFile {
   fileName: string
   url: string
-  /** other addresses of the same bytes, in the order in which they are tried */
+  /** Other addresses of the same file, in the order in which they are tried. */
   mirrors?: string[]
   sha256: string
   bytes: number
@@ -77,35 +75,38 @@ export interface HuggingFaceVersion {
 
 /** How to recognize the official order of the training images. */
 export interface OfficialOrder {
-  /** of each training file's labels, one byte for each image */
+  /** The hash of each training file's labels, one byte for each image. */
   labelsSha256: string[]
-  /** the `orderChecksum` of a whole copy in this order */
+  /** The `orderChecksum` that a run reports for a complete copy in this order. */
   checksum: number
 }
 
-/** What is known of a data set that others have published, whatever its files look like. */
-export interface PublishedSet extends ImageFormat {
+/** The description of a published data set, independent of its file format. */
+export interface PublishedDataset extends ImageFormat {
   name: string
   title: string
   classNames: string[]
-  /** who made it and how it may be used, for everybody who sees the data set */
+  /** The authors and the license, shown to everybody who sees the data set. */
   credit: string
-  /** the official names of its files */
+  /** The official file names. */
   trainFiles: string[]
   testFiles: string[]
   /**
-   * usual names of the folder that has these files; `-part` after the name marks a part of the data
+   * The usual names of the folder with these files. The suffix `-part` marks a subset of the data.
    */
   folders: string[]
-  /** the name of the official file that also says whose each image is; absent if there is none */
+  /**
+   * The official file that also has each image's owner, such as its writer. Absent if there is
+   * none.
+   */
   ownersFile?: string
-  /** what all files are packed into; `hasOthers` if those of other data sets are in it too */
+  /** The archive with all files. `hasOthers` is true if it contains other data sets too. */
   archive?: PublishedFile & { hasOthers?: boolean }
   python?: PythonVersion
   huggingFace?: HuggingFaceVersion
-  /** absent if no copies in another order are known */
+  /** Absent if no copies in another order are known. */
   officialOrder?: OfficialOrder
-  /** what to download */
+  /** The files to download. */
   downloads: PublishedFile[]
 }
 
@@ -122,13 +123,23 @@ export interface OfficialFiles {
 }
 
 /** Images with their labels, read from official files. */
-export interface Records {
+export interface ImageRecords {
   count: number
-  labelOf(record: number): number
-  /** any number that stands for the person whose image it is; absent if nobody knows */
-  ownerOf?(record: number): number
+  getLabel(record: number): number
+  /**
+   * Returns any number that identifies the image's owner, such as its writer. Absent if unknown.
+   */
+  getOwner?(record: number): number
   /** Writes an image into `target` from `offset` on, in the order height, width, channel. */
   copyImage(record: number, target: Uint8Array, offset: number): void
+}
+
+/** The layout of a file that is stored in separately compressed blocks; see blocks.ts. */
+export interface BlockLayout {
+  /** The uncompressed length of a block. The last one may be shorter. */
+  blockBytes: number
+  /** The compressed length of each block. */
+  stored: number[]
 }
 
 /** The contents of `manifest.json` in a prepared data set. */
@@ -138,17 +149,19 @@ export interface DatasetManifest extends ImageFormat {
   title: string
   classes: number
   classNames: string[]
-  /** number of images of each class in `train.bin`, which is sorted by class */
+  /** The number of images of each class in `train.bin`, which is sorted by class. */
   trainClassCounts: number[]
   testRecords: number
-  /** how many people the training images belong to; absent if nobody knows */
+  /**
+   * The number of people, such as writers, to whom the training images belong. Absent if unknown.
+   */
   owners?: number
-  /** origin of the records, shown to the user */
+  /** The origin of the records, shown to the user. */
   source: string
   /** Longer files are stored in parts of this size. Absent: all files are in one piece. */
   partBytes?: number
-  /** files that are stored in compressed blocks, by name; see blocks.ts */
-  blocks?: Record<string, Blocks>
+  /** The files that are stored in compressed blocks, by name. */
+  blocks?: Record<string, BlockLayout>
 }
 
 /**
@@ -158,22 +171,21 @@ export interface DatasetManifest extends ImageFormat {
  */
 export interface Dataset {
   readonly manifest: DatasetManifest
-  /** whether a few images can be read at any time, about as quickly as from memory */
+  /** True if random access is about as fast as from memory. */
   readonly isOnDisk?: boolean
-  /** original record number of each training image, ascending within each class */
+  /** Reads each training image's index in the official files. They ascend within each class. */
   trainRecords(): Promise<Uint32Array>
-  /** owner of each training image, from 0 to `manifest.owners` - 1; absent if nobody knows */
+  /** Reads each training image's owner, from 0 to `manifest.owners` - 1. Absent if unknown. */
   trainOwners?(): Promise<Uint32Array>
-  /** images [start, start + count) of the class-sorted training file */
+  /** Reads images [start, start + count) of the training file, which is sorted by class. */
   trainImages(start: number, count: number): Promise<Uint8Array>
   /**
-   * Images [start, start + count) of another file, in which those of an owner follow each other;
-   * see placesByOwner. Absent if the owners are unknown, and where single images can be had as
-   * easily as many.
+   * Reads images [start, start + count) of a second training file, which is sorted by owner (see
+   * owners.ts). Absent if the owners are unknown, or if random access is cheap anyway.
    */
   trainImagesByOwner?(start: number, count: number): Promise<Uint8Array>
   testLabels(): Promise<Uint8Array>
-  /** the first `count` test images */
+  /** Reads the first `count` test images. */
   testImages(count: number): Promise<Uint8Array>
 }
 

@@ -1,3 +1,7 @@
+/*
+ * Decompresses gzip and zlib data with a limit on its size, and with errors that a user can act on.
+ */
+
 import { LabError } from '../base/errors.ts'
 import type { NamedBytes } from './dataset.ts'
 
@@ -7,27 +11,27 @@ import type { NamedBytes } from './dataset.ts'
  */
 export const MAX_UNPACKED_BYTES = 640 * 2 ** 20
 
-interface Packed {
-  /** deflate is the format of zlib, as in MATLAB files */
+interface DecompressOptions {
+  /** `deflate` is the format of zlib, as in MATLAB files. */
   format?: 'gzip' | 'deflate'
-  /** called with the number of compressed bytes read so far */
+  /** Called with the number of compressed bytes read so far. */
   onRead?: (readBytes: number) => void
-  /** how long the result will probably be, so that large files are in memory only once */
+  /** The expected length of the result. It is preallocated, so that a large file is not copied. */
   length?: number
 }
 
 /**
- * Unpacks a stream of bytes.
- * @param name how to name it to the user
+ * Decompresses a stream of bytes.
+ * @param name the file's name in messages to the user
  * @throws LabError `dataset` if it is damaged, or larger than any official file
  */
 export async function decompress(
   name: string,
   compressed: ReadableStream<Uint8Array<ArrayBuffer>>,
-  { format = 'gzip', onRead, length }: Packed = {},
+  { format = 'gzip', onRead, length }: DecompressOptions = {},
 ): Promise<Uint8Array> {
   let readBytes = 0
-  const counted = new TransformStream<Uint8Array<ArrayBuffer>, Uint8Array<ArrayBuffer>>({
+  const byteCounter = new TransformStream<Uint8Array<ArrayBuffer>, Uint8Array<ArrayBuffer>>({
     transform(chunk, controller) {
       readBytes += chunk.length
       onRead?.(readBytes)
@@ -35,8 +39,8 @@ export async function decompress(
     },
   })
   try {
-    return await collect(
-      compressed.pipeThrough(counted).pipeThrough(new DecompressionStream(format)),
+    return await readAllChunks(
+      compressed.pipeThrough(byteCounter).pipeThrough(new DecompressionStream(format)),
       length,
     )
   } catch (error) {
@@ -56,10 +60,10 @@ export async function decompress(
  * Unpacks a file if it is compressed with gzip, as published IDX files are.
  * @throws LabError `dataset` if it is damaged
  */
-export async function unpackFile({ name, bytes }: NamedBytes): Promise<NamedBytes> {
+export async function gunzipIfCompressed({ name, bytes }: NamedBytes): Promise<NamedBytes> {
   const isCompressed = bytes[0] === 0x1f && bytes[1] === 0x8b
   if (!isCompressed) return { name, bytes }
-  // gzip ends with the length of what it has packed.
+  // The last four bytes of a gzip file are the uncompressed length.
   const length =
     bytes.length < 4
       ? 0
@@ -76,24 +80,29 @@ export async function unpackFile({ name, bytes }: NamedBytes): Promise<NamedByte
  * Joins the chunks of a stream into one array, which begins at the start of its buffer, because
  * nanotar reads from there.
  */
-async function collect(stream: ReadableStream<Uint8Array>, length = 2 ** 20): Promise<Uint8Array> {
-  let joined = new Uint8Array(Math.min(length, MAX_UNPACKED_BYTES))
-  let total = 0
+async function readAllChunks(
+  stream: ReadableStream<Uint8Array>,
+  initialBytes = 2 ** 20,
+): Promise<Uint8Array> {
+  let buffer = new Uint8Array(Math.min(initialBytes, MAX_UNPACKED_BYTES))
+  let totalBytes = 0
   const reader = stream.getReader()
-  for (let read = await reader.read(); !read.done; read = await reader.read()) {
-    const end = total + read.value.length
+  for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {
+    const end = totalBytes + chunk.value.length
     if (end > MAX_UNPACKED_BYTES)
       throw new LabError(
         'dataset',
         `the archive unpacks to more than ${MAX_UNPACKED_BYTES} bytes: not an official one.`,
       )
-    if (end > joined.length) {
-      const longer = new Uint8Array(Math.min(Math.max(2 * joined.length, end), MAX_UNPACKED_BYTES))
-      longer.set(joined.subarray(0, total))
-      joined = longer
+    if (end > buffer.length) {
+      const grownBuffer = new Uint8Array(
+        Math.min(Math.max(2 * buffer.length, end), MAX_UNPACKED_BYTES),
+      )
+      grownBuffer.set(buffer.subarray(0, totalBytes))
+      buffer = grownBuffer
     }
-    joined.set(read.value, total)
-    total = end
+    buffer.set(chunk.value, totalBytes)
+    totalBytes = end
   }
-  return total === joined.length ? joined : joined.slice(0, total)
+  return totalBytes === buffer.length ? buffer : buffer.slice(0, totalBytes)
 }

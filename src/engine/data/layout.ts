@@ -1,76 +1,82 @@
 /*
- * What the workers of a run have agreed about their tables: which column is predicted from which
- * others, and how cells become the numbers of a row. It is the run's setting `table`, as JSON, and
- * is stored with the model. All of it is about the tables together, and nothing about a single row.
+ * The layout of a table: which column is the label, and how the other columns become features
+ * (standardized numbers and one-hot categories). The workers of a run agree on it. It is the run's
+ * setting `table`, as JSON, and is stored with the model, so its keys must stay. It has only
+ * statistics of all tables together, and nothing about a single row.
  */
 
 import { z } from 'zod'
 import { MAX_CLASS_NAME_LENGTH, MAX_CLASSES } from '../text/class-names.ts'
 
 export const MAX_COLUMNS = 1_000
-/** Most numbers in a row. A column has one, or one for each of its categories. */
-export const MAX_INPUTS = 8_000
+/** The most features that a row may have after encoding. */
+export const MAX_FEATURES = 8_000
 
-const name = z.string().min(1).max(MAX_CLASS_NAME_LENGTH)
+const nameSchema = z.string().min(1).max(MAX_CLASS_NAME_LENGTH)
 
-const scaled = z.object({
-  name,
+const numericColumnSchema = z.object({
+  name: nameSchema,
   kind: z.enum(['number', 'date']),
   mean: z.number(),
   deviation: z.number().positive(),
-  /** whether cells are missing. That may mean something, so a second number says it */
+  /**
+   * Whether cells are missing. If so, the column gets a missing-value indicator as second feature.
+   */
   hasGaps: z.boolean(),
-  /** as its cells name it, such as kg */
-  unit: name.optional(),
+  /** The unit that the cells name, such as kg. */
+  unit: nameSchema.optional(),
 })
 
-const categorical = z
+const categoricalColumnSchema = z
   .object({
-    name,
+    name: nameSchema,
     kind: z.literal('category'),
-    categories: z.array(name).min(2).max(MAX_CLASSES),
-    /** of the rows that have each category */
+    categories: z.array(nameSchema).min(2).max(MAX_CLASSES),
+    /** The fraction of the rows that have each category. */
     shares: z.array(z.number().min(0).max(1)),
   })
   .refine(({ categories, shares }) => categories.length === shares.length)
 
-const column = z.union([scaled, categorical])
+const columnSchema = z.union([numericColumnSchema, categoricalColumnSchema])
 
 const layoutSchema = z
   .object({
     version: z.literal(2).optional(),
     rows: z.int().min(1),
-    label: column,
-    columns: z.array(column).min(1).max(MAX_COLUMNS),
+    label: columnSchema,
+    columns: z.array(columnSchema).min(1).max(MAX_COLUMNS),
   })
-  .refine((layout) => widthOf(layout) <= MAX_INPUTS)
+  .refine((layout) => countTableFeatures(layout) <= MAX_FEATURES)
 
-export type LaidOutColumn = z.output<typeof column>
-/** Without a version it is of version 1, which belongs to `pipelineVersion` 5. */
+export type ColumnLayout = z.output<typeof columnSchema>
+/** A layout without `version` is of version 1, which belongs to `pipelineVersion` 5. */
 export type TableLayout = {
   version?: 2
   rows: number
-  label: LaidOutColumn
-  columns: LaidOutColumn[]
+  label: ColumnLayout
+  columns: ColumnLayout[]
 }
 
-/** Number of places that a column has in a row. */
-export const placesOf = (column: LaidOutColumn): number =>
+/** Returns the number of features into which a column is encoded. */
+export const countColumnFeatures = (column: ColumnLayout): number =>
   column.kind === 'category' ? column.categories.length : 1 + Number(column.hasGaps)
 
-export const widthOf = ({ columns }: Pick<TableLayout, 'columns'>): number =>
-  columns.reduce((width, column) => width + placesOf(column), 0)
+export const countTableFeatures = ({ columns }: Pick<TableLayout, 'columns'>): number =>
+  columns.reduce((width, column) => width + countColumnFeatures(column), 0)
 
-/** Screens ask for the same layout again and again, and it may be long. */
-let last: { json: string; layout: TableLayout | null } = { json: '', layout: null }
+/** The last parsed layout. Screens ask for the same one again and again, and it may be long. */
+let cachedLayout: { json: string; layout: TableLayout | null } = { json: '', layout: null }
 
-/** Reads the setting `table`; null if it is empty or no layout. */
-export function readLayout(json = ''): TableLayout | null {
-  if (json !== last.json) last = { json, layout: layoutSchema.safeParse(parsed(json)).data ?? null }
-  return last.layout
+/** Parses the setting `table`. Returns null if it is empty or invalid. */
+export function parseTableLayout(json = ''): TableLayout | null {
+  if (json !== cachedLayout.json) {
+    const layout = layoutSchema.safeParse(parseJsonOrNull(json)).data ?? null
+    cachedLayout = { json, layout }
+  }
+  return cachedLayout.layout
 }
 
-function parsed(json: string): unknown {
+function parseJsonOrNull(json: string): unknown {
   try {
     return JSON.parse(json)
   } catch {
@@ -79,47 +85,59 @@ function parsed(json: string): unknown {
 }
 
 /**
- * In version 1, a target is rounded to the nearest of these steps, in deviations from its mean, and
- * each step is a class (models/stepped-head.ts).
+ * Version 1 treats regression as classification (models/stepped-head.ts). A target is rounded to
+ * the nearest of these values, in standard deviations from its mean, and each value is a class.
  */
-export const numberSteps: readonly number[] = Array.from({ length: 41 }, (_, i) => (i - 20) / 4)
+export const steppedTargetValues: readonly number[] = Array.from(
+  { length: 41 },
+  (_, i) => (i - 20) / 4,
+)
 
-export const predictsNumber = (layout: TableLayout | null | undefined): boolean =>
+export const isRegressionLayout = (layout: TableLayout | null | undefined): boolean =>
   Boolean(layout) && layout?.label.kind !== 'category'
 
 /**
- * A regression has no classes. To partition its rows and to stratify its test set, each target
- * belongs to the nearest of these, in deviations.
+ * A regression has no classes. To partition its rows and to stratify its test set, each target is
+ * assigned to the nearest of these bin centers, in standard deviations from the mean.
  */
 const targetBins: readonly number[] = Array.from({ length: 9 }, (_, i) => (i - 4) / 2)
 
-export const binsOf = ({ version }: TableLayout): readonly number[] =>
-  version ? targetBins : numberSteps
+export const getTargetBins = ({ version }: TableLayout): readonly number[] =>
+  version ? targetBins : steppedTargetValues
 
-/** What a layout asks of the last layer of a model. */
-export const headOf = (
-  layout: TableLayout | null | undefined,
-): { regression?: true; number?: true } =>
-  predictsNumber(layout) ? (layout?.version ? { regression: true } : { number: true }) : {}
+/**
+ * Returns the options of a model's last layer: `regression` for one linear output, `number` for the
+ * classes with which version 1 predicts a number, and none for a classification.
+ */
+export function getHeadOptions(layout: TableLayout | null | undefined): {
+  regression?: true
+  number?: true
+} {
+  if (!isRegressionLayout(layout)) return {}
+  return layout?.version ? { regression: true } : { number: true }
+}
 
-export function classNamesOf(layout: TableLayout): string[] {
+/** Returns the label's categories, or for a regression the centers of its bins as text. */
+export function listTableClassNames(layout: TableLayout): string[] {
   const { label } = layout
   if (label.kind === 'category') return label.categories
   const { mean, deviation } = label
-  // The fewest digits that tell all steps apart.
+  // Uses the fewest digits that tell all bins apart. 17 digits identify any float64.
   for (let digits = 3; ; digits++) {
-    const names = binsOf(layout).map((step) =>
-      String(Number((mean + step * deviation).toPrecision(digits))),
+    const names = getTargetBins(layout).map((binCenter) =>
+      String(Number((mean + binCenter * deviation).toPrecision(digits))),
     )
     if (new Set(names).size === names.length || digits === 17) return names
   }
 }
 
-/** Fewer rows in all cannot tell the models apart, and wider ones make the MLP slow. */
-const [MIN_VALIDATED_ROWS, MAX_VALIDATED_WIDTH] = [600, 200]
+/** With fewer rows in all, cross-validation cannot tell the models apart. */
+const MIN_VALIDATED_ROWS = 600
+/** With more features, the MLP is too slow to cross-validate. */
+const MAX_VALIDATED_FEATURES = 200
 
-/** Whether cross-validation chooses the model. */
-export const isWorthValidating = (layout: TableLayout): boolean =>
+/** Returns whether the model for this table is chosen by cross-validation. */
+export const shouldCrossValidate = (layout: TableLayout): boolean =>
   layout.version !== undefined &&
   layout.rows >= MIN_VALIDATED_ROWS &&
-  widthOf(layout) <= MAX_VALIDATED_WIDTH
+  countTableFeatures(layout) <= MAX_VALIDATED_FEATURES

@@ -1,26 +1,28 @@
 /*
- * The description that lies beside the files of a prepared data set. Every field is checked,
- * because the files may come from another server.
+ * Parses `manifest.json`, which describes a prepared data set (prepare.ts), and derives the names
+ * and sizes of its files. Every field is validated, because the files may come from another server.
  */
 
 import { z } from 'zod'
 import { LabError } from '../base/errors.ts'
-import { blocksSchema, storedBytes } from './blocks.ts'
-import { type DatasetManifest, imageBytes } from './dataset.ts'
-import { MAX_INPUTS } from './layout.ts'
+import { blocksSchema, countCompressedBytes } from './blocks.ts'
+import { countImageBytes, type DatasetManifest } from './dataset.ts'
+import { MAX_FEATURES } from './layout.ts'
 import { PASSAGE_BYTES } from './passages.ts'
 import type { PreparedFileName } from './prepare.ts'
 import { cifarFormats } from './sets/cifar-formats.ts'
 
-const length = z.int().min(1).max(MAX_INPUTS)
-const perChannel = z.array(z.number())
-export const imagesSchema = z
+const dimensionSchema = z.int().min(1).max(MAX_FEATURES)
+const perChannelSchema = z.array(z.number())
+export const imageFormatSchema = z
   .object({
     kind: z.enum(['text', 'rows']).optional(),
-    // Files without a shape are from the time when all images were like those of CIFAR.
-    imageShape: z.tuple([length, length, length]).default(cifarFormats.cifar10.imageShape),
-    mean: perChannel,
-    std: perChannel,
+    // Older manifests have no shape, and their images are like those of CIFAR.
+    imageShape: z
+      .tuple([dimensionSchema, dimensionSchema, dimensionSchema])
+      .default(cifarFormats.cifar10.imageShape),
+    mean: perChannelSchema,
+    std: perChannelSchema,
     canFlip: z.boolean().optional(),
   })
   .refine(
@@ -33,7 +35,7 @@ export const imagesSchema = z
   .refine(
     ({ kind, imageShape }) =>
       Math.max(...imageShape) <= PASSAGE_BYTES ||
-      (kind === 'rows' && imageBytes(imageShape) === imageShape[1]),
+      (kind === 'rows' && countImageBytes(imageShape) === imageShape[1]),
     {
       path: ['imageShape'],
       message: `allowed: at most ${PASSAGE_BYTES} in each direction`,
@@ -62,19 +64,19 @@ const manifestSchema = z
       message: 'classNames and trainClassCounts must have one entry for each class',
     },
   )
-  .and(imagesSchema) satisfies z.ZodType<DatasetManifest>
+  .and(imageFormatSchema) satisfies z.ZodType<DatasetManifest>
 
 /**
- * Reads `manifest.json`.
- * @param place name of the file for messages to the user
+ * Parses `manifest.json`.
+ * @param fileName for messages to the user
  * @throws LabError `dataset` if it is not a manifest of the data set `name`
  */
-export function parseManifest(json: string, place: string, name: string): DatasetManifest {
+export function parseManifest(json: string, fileName: string, name: string): DatasetManifest {
   let value: unknown
   try {
     value = JSON.parse(json)
   } catch (error) {
-    throw new LabError('dataset', `${place}: not JSON; prepare the data set again.`, {
+    throw new LabError('dataset', `${fileName}: not JSON; prepare the data set again.`, {
       cause: error,
     })
   }
@@ -83,37 +85,39 @@ export function parseManifest(json: string, place: string, name: string): Datase
     const issue = result.error.issues[0]
     throw new LabError(
       'dataset',
-      `${place}: ${issue.path.join('.') || 'manifest'}: ${issue.message}; prepare the data set again.`,
+      `${fileName}: ${issue.path.join('.') || 'manifest'}: ${issue.message}; prepare the data set again.`,
     )
   }
   if (result.data.name !== name)
     throw new LabError(
       'dataset',
-      `${place}: this is the data set "${result.data.name}", expected "${name}".`,
+      `${fileName}: this is the data set "${result.data.name}", expected "${name}".`,
     )
   return result.data
 }
 
-export const trainRecordsOf = (manifest: DatasetManifest) =>
+export const countTrainRecords = (manifest: DatasetManifest) =>
   manifest.trainClassCounts.reduce((sum, count) => sum + count, 0)
 
-/** Returns the length of each file of the data set, regardless of its parts. */
-export function preparedFileBytes(manifest: DatasetManifest): Record<PreparedFileName, number> {
-  const train = trainRecordsOf(manifest)
-  const size = imageBytes(manifest.imageShape)
+/** Returns the length of each file of the data set, before it is compressed or split into parts. */
+export function computePreparedFileSizes(
+  manifest: DatasetManifest,
+): Record<PreparedFileName, number> {
+  const trainCount = countTrainRecords(manifest)
+  const exampleBytes = countImageBytes(manifest.imageShape)
   return {
-    'train.bin': train * size,
-    'train-records.bin': train * 4,
-    'train-owners.bin': manifest.owners === undefined ? 0 : train * 4,
-    'train-by-owner.bin': manifest.owners === undefined ? 0 : train * size,
-    'test.bin': manifest.testRecords * size,
+    'train.bin': trainCount * exampleBytes,
+    'train-records.bin': trainCount * 4,
+    'train-owners.bin': manifest.owners === undefined ? 0 : trainCount * 4,
+    'train-by-owner.bin': manifest.owners === undefined ? 0 : trainCount * exampleBytes,
+    'test.bin': manifest.testRecords * exampleBytes,
     'test-labels.bin': manifest.testRecords,
   }
 }
 
 /**
- * 24.6 MB, because Cloudflare Pages refuses files above 25 MiB, as does GitHub when they are
- * uploaded in a browser.
+ * The size of the parts into which large files are split. It is 24.6 MB because Cloudflare Pages
+ * refuses files above 25 MiB, as does GitHub when they are uploaded in a browser.
  */
 export const PART_BYTES = 24_576_000
 
@@ -121,7 +125,7 @@ export const PART_BYTES = 24_576_000
 export interface StoredFile {
   name: string
   bytes: number
-  /** position of its first byte in the file of the data set */
+  /** The offset of its first byte in the whole file of the data set. */
   start: number
 }
 
@@ -129,9 +133,9 @@ export interface StoredFile {
  * Returns the stored files for a file of the data set. Parts of `train.bin` are `train-1.bin`,
  * `train-2.bin`, ...
  */
-export function storedFiles(manifest: DatasetManifest, name: PreparedFileName): StoredFile[] {
+export function listStoredFiles(manifest: DatasetManifest, name: PreparedFileName): StoredFile[] {
   const blocks = manifest.blocks?.[name]
-  const bytes = blocks ? storedBytes(blocks) : preparedFileBytes(manifest)[name]
+  const bytes = blocks ? countCompressedBytes(blocks) : computePreparedFileSizes(manifest)[name]
   const { partBytes = bytes } = manifest
   if (bytes <= partBytes) return [{ name, bytes, start: 0 }]
   return Array.from({ length: Math.ceil(bytes / partBytes) }, (_, i) => ({

@@ -5,28 +5,35 @@
 
 import { sha256 } from '@noble/hashes/sha2.js'
 import { bytesToHex } from '@noble/hashes/utils.js'
-import type { PublishedSet, Records } from './dataset.ts'
-import { datasetFormats, isFormatName } from './sets/index.ts'
+import type { ImageRecords, PublishedDataset } from './dataset.ts'
+import { datasetFormats, isPublishedDatasetName } from './sets/index.ts'
 
 /**
- * Returns the positions of the training batches in their official order, which their labels show.
- * Unless all official batches are recognized, they stay as they are.
+ * Returns the positions of the training files (`batches`) in their official order, which is
+ * recognized by hashes of their labels. Unless all are recognized, the order stays as it is.
  */
-export function findOfficialOrder({ officialOrder }: PublishedSet, batches: Records[]): number[] {
-  const unchanged = [...batches.keys()]
-  if (officialOrder?.labelsSha256.length !== batches.length) return unchanged
+export function findOfficialOrder(
+  { officialOrder }: PublishedDataset,
+  batches: ImageRecords[],
+): number[] {
+  const identityOrder = [...batches.keys()]
+  if (officialOrder?.labelsSha256.length !== batches.length) return identityOrder
   const digests = batches.map(hashLabels)
   const positions = officialOrder.labelsSha256.map((digest) => digests.indexOf(digest))
-  return positions.includes(-1) ? unchanged : positions
+  return positions.includes(-1) ? identityOrder : positions
 }
 
-const hashLabels = (batch: Records): string =>
-  bytesToHex(sha256(Uint8Array.from({ length: batch.count }, (_, record) => batch.labelOf(record))))
+const hashLabels = (batch: ImageRecords): string =>
+  bytesToHex(
+    sha256(Uint8Array.from({ length: batch.count }, (_, record) => batch.getLabel(record))),
+  )
 
-/** The warning for indices into a copy that lacks the official order; null for other copies. */
+/**
+ * Returns the warning for a user's indices into a copy that lacks the official order, or else null.
+ */
 export function describeUnofficialOrder(dataset: string, orderChecksum: number): string | null {
-  if (!isFormatName(dataset)) return null
-  const { title, officialOrder }: PublishedSet = datasetFormats[dataset]
+  if (!isPublishedDatasetName(dataset)) return null
+  const { title, officialOrder }: PublishedDataset = datasetFormats[dataset]
   if (!officialOrder || officialOrder.checksum === orderChecksum) return null
   return `This copy of ${title} does not have all training images in the official order, so a partition's indices may select other images than in torchvision. The command "datasets" prepares it again with --force, or from the official files with --from.`
 }

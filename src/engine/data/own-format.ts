@@ -7,61 +7,70 @@ import { sum } from '../base/sums.ts'
 import type { ImageFormat } from './dataset.ts'
 import { cifarFormats } from './sets/cifar-formats.ts'
 
-export const [MIN_IMAGE_SIZE, MAX_IMAGE_SIZE] = [4, 224]
+export const MIN_IMAGE_SIZE = 4
+export const MAX_IMAGE_SIZE = 224
 
-type Statistics = Pick<ImageFormat, 'mean' | 'std'>
+type ChannelStatistics = Pick<ImageFormat, 'mean' | 'std'>
 
-export const STATISTICS_FORM = 'MEAN/STD with one or three numbers each, such as 0.5/0.5'
+export const IMAGE_STATISTICS_SYNTAX = 'MEAN/STD with one or three numbers each, such as 0.5/0.5'
 
-/** Null for a text of another form. */
-export function readStatistics(text: string): Statistics | null {
-  const lists = text
-    .split('/')
-    .map((list) =>
-      list.split(',').map((number) => (number.trim() === '' ? Number.NaN : Number(number))),
-    )
+/** Parses the setting `imageStatistics`. Returns null if it does not have the form above. */
+export function parseImageStatistics(text: string): ChannelStatistics | null {
+  const lists = text.split('/').map((list) => list.split(',').map(parseNumber))
+  if (lists.length !== 2 || !lists.every(isChannelList)) return null
   const [mean, std] = lists
-  const isList = (list: number[]) => [1, 3].includes(list.length) && list.every(Number.isFinite)
-  return lists.length === 2 && lists.every(isList) && std.every((one) => one > 0)
-    ? { mean, std }
-    : null
+  return std.every((deviation) => deviation > 0) ? { mean, std } : null
 }
 
+/** Unlike `Number`, this does not read an empty text as 0. */
+const parseNumber = (text: string) => (text.trim() === '' ? Number.NaN : Number(text))
+
+const isChannelList = (values: number[]) =>
+  [1, 3].includes(values.length) && values.every(Number.isFinite)
+
 /**
- * The images that an imported model takes; undefined for other layers. This is asked often, so the
- * graph is not parsed.
+ * Returns the input shape [height, width, channels] of an imported model, whose graph the setting
+ * `layers` has as JSON; undefined for other layers. This is called often, so the JSON is not
+ * parsed.
  */
-export const importedInputOf = (layers = ''): number[] | undefined =>
+export const findImportedInputShape = (layers = ''): number[] | undefined =>
   /"input":\[(\d+),(\d+),(\d)\]/.exec(layers)?.slice(1).map(Number)
 
-export interface OwnFormatChoice {
+export interface OwnImageSettings {
   pictureSize: number
   imageStatistics?: string
   layers?: string
 }
 
 /**
- * Statistics that nobody has measured are those of CIFAR-10. Images are gray if the statistics or
- * an imported model have one channel.
+ * Returns the format of a user's own images. The default statistics are those of CIFAR-10. Images
+ * are grayscale if the statistics or an imported model have one channel.
  */
-export function ownFormatOf({
+export function resolveOwnImageFormat({
   pictureSize,
   imageStatistics = '',
   layers,
-}: OwnFormatChoice): ImageFormat {
-  const { mean, std } = readStatistics(imageStatistics) ?? cifarFormats.cifar10
-  const channels = importedInputOf(layers)?.[2] === 1 ? 1 : Math.max(mean.length, std.length)
-  const fitted = (values: number[]) =>
+}: OwnImageSettings): ImageFormat {
+  const { mean, std } = parseImageStatistics(imageStatistics) ?? cifarFormats.cifar10
+  const channels = findImportedInputShape(layers)?.[2] === 1 ? 1 : Math.max(mean.length, std.length)
+  const fitToChannels = (values: number[]) =>
     values.length === channels ? values : new Array(channels).fill(sum(values) / values.length)
-  return { imageShape: [pictureSize, pictureSize, channels], mean: fitted(mean), std: fitted(std) }
+  return {
+    imageShape: [pictureSize, pictureSize, channels],
+    mean: fitToChannels(mean),
+    std: fitToChannels(std),
+  }
 }
 
-/** The settings under which own images have the format that a model has learned from. */
-export function settingsForFormat({ imageShape, mean, std }: ImageFormat): {
+/** Returns the settings that give own images the format on which a model was trained. */
+export function toOwnImageSettings({ imageShape, mean, std }: ImageFormat): {
   pictureSize: number
   imageStatistics: string
 } {
-  const isUsual =
+  const hasDefaultStatistics =
     String([mean, std]) === String([cifarFormats.cifar10.mean, cifarFormats.cifar10.std])
-  return { pictureSize: imageShape[0], imageStatistics: isUsual ? 'cifar10' : `${mean}/${std}` }
+  return {
+    pictureSize: imageShape[0],
+    imageStatistics: hasDefaultStatistics ? 'cifar10' : `${mean}/${std}`,
+  }
 }

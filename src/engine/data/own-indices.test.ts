@@ -6,12 +6,12 @@ import { simulate } from '../../cluster/index.ts'
 import { prepare, type Source } from '../../extras/own-data/pipeline/prepare.ts'
 import { backendOf } from '../backends/contract/target.fixture.ts'
 import { randomStream, shuffle } from '../base/random.ts'
-import { partitionOf } from '../settings/partition-of.ts'
-import { resolve, textsOf } from '../settings/resolve.ts'
-import { identityOf, storedConfig } from '../settings/versions/stored.ts'
-import { readIndices } from './own-indices.ts'
+import { listNoteTexts, resolveConfig } from '../settings/resolve.ts'
+import { getRunPartition } from '../settings/run-partition.ts'
+import { getRunIdentity, toStoredConfig } from '../settings/versions/stored.ts'
+import { parseOwnIndices } from './own-indices.ts'
 import { shapes10 } from './shapes10.ts'
-import { indicesOfPartition, loadEvaluationSet, loadShard, loadTestSplit } from './shard.ts'
+import { listPartitionRecords, loadEvaluationSet, loadShard, loadTestSplit } from './shard.ts'
 
 const own = (shards: unknown, more: object = {}) => ({
   partition: 'own-indices',
@@ -20,7 +20,7 @@ const own = (shards: unknown, more: object = {}) => ({
 })
 const upTo = (count: number, first = 0) => Array.from({ length: count }, (_, i) => first + i)
 
-it('lists and objects mean the same, and their short form keeps the order', () => {
+it('reads lists and objects alike, and keeps the order in the compact form', () => {
   const shards = [
     [4, 5, 29],
     [0, 7],
@@ -32,7 +32,7 @@ it('lists and objects mean the same, and their short form keeps the order', () =
     'ICwB.AO',
     '{0: array([ 4,  5, 29]), 1: [np.int64(0), np.int64(7)]}',
   ])
-    expect(readIndices(text)).toEqual({
+    expect(parseOwnIndices(text)).toEqual({
       text: 'ICwB.AO',
       shards,
       count: 5,
@@ -42,19 +42,19 @@ it('lists and objects mean the same, and their short form keeps the order', () =
     })
   fc.assert(
     fc.property(fc.uniqueArray(fc.nat(999_999), { minLength: 2 }), ([first, ...others]) => {
-      const { indices } = resolve(
+      const { indices } = resolveConfig(
         own([others, [first]], { dataset: 'own', classNames: ['a', 'b'] }),
       ).config
-      expect(readIndices(indices)).toMatchObject({ shards: [others, [first]] })
+      expect(parseOwnIndices(indices)).toMatchObject({ shards: [others, [first]] })
     }),
   )
 })
 
 it('60,000 indices in any order fit into the settings', () => {
   const farApart = upTo(60_000).map((i) => (i % 2) * 30_000 + (i >> 1))
-  expect(readIndices(JSON.stringify([farApart]))).toMatchObject({ count: 60_000 })
+  expect(parseOwnIndices(JSON.stringify([farApart]))).toMatchObject({ count: 60_000 })
   expect(
-    readIndices(JSON.stringify([shuffle(upTo(90_000), randomStream(1, 'partition'))])),
+    parseOwnIndices(JSON.stringify([shuffle(upTo(90_000), randomStream(1, 'partition'))])),
   ).toContain('allowed: 250000. Sorted lists')
 })
 
@@ -73,24 +73,24 @@ it.each([
   ['clients.json', 'it is no JSON'],
   [`${'g'.repeat(500)}A`, 'shard 0 has null'],
   ['C'.repeat(300_000), 'more indices than the 250000 that are allowed'],
-])('wrong text %# is refused', (text, message) => {
-  expect(readIndices(text)).toContain(message)
+])('invalid text %# is refused', (text, message) => {
+  expect(parseOwnIndices(text)).toContain(message)
 })
 
 describe('in the settings', () => {
   const shards = [upTo(40, 20_000), upTo(20), upTo(30, 100)]
 
-  it('indices say the number of workers, the training set and the length of an epoch', () => {
-    const { config } = resolve(own(shards, { epochs: 2, batchSize: 10 }))
-    expect(storedConfig(config)).toMatchObject({
+  it('the indices determine the number of workers, the training set and the length of an epoch', () => {
+    const { config } = resolveConfig(own(shards, { epochs: 2, batchSize: 10 }))
+    expect(toStoredConfig(config)).toMatchObject({
       version: 7,
       workers: 3,
       trainImages: 20_040,
       steps: 6,
     })
-    expect(identityOf(resolve({}).config)).not.toHaveProperty('indices')
+    expect(getRunIdentity(resolveConfig({}).config)).not.toHaveProperty('indices')
     expect(
-      resolve(
+      resolveConfig(
         own(
           upTo(200).map((i) => [i]),
           { clients: 200, algorithm: 'fedavg' },
@@ -121,20 +121,20 @@ describe('in the settings', () => {
     [{ partition: 'own-indices' }, 'indices: got ""; allowed with own-indices: a list'],
     [{ indices: '[[0]]' }, 'but they are for partition own-indices'],
   ])('%# is refused', (chosen, message) => {
-    expect(() => resolve(chosen)).toThrow(message)
+    expect(() => resolveConfig(chosen)).toThrow(message)
   })
 })
 
 describe('of a data set', () => {
-  it('indices count its original order, although it is stored by class', async () => {
+  it('indices refer to its original order, although it is stored by class', async () => {
     // Held-out images are read in their original order: here the records 50 to 99.
     const original = await loadEvaluationSet(shapes10, {
       trainImages: 100,
       heldOutImages: 50,
       testImages: 10,
     })
-    const { config } = resolve(own([[0], [99, 50, 73, 60]]))
-    const { images, labels } = await loadShard(shapes10, await partitionOf(shapes10, config), 1)
+    const { config } = resolveConfig(own([[0], [99, 50, 73, 60]]))
+    const { images, labels } = await loadShard(shapes10, await getRunPartition(shapes10, config), 1)
     expect([...labels]).toEqual([49, 0, 23, 10].map((i) => original.labels[i]))
     expect(images.subarray(2 * 3_072, 3 * 3_072)).toEqual(
       original.images.subarray(23 * 3_072, 24 * 3_072),
@@ -144,12 +144,12 @@ describe('of a data set', () => {
   it.each(['iid', 'dirichlet', 'dirichlet-uneven', 'classes', 'owners'])(
     'the exported partition %s gives the same shards',
     async (name) => {
-      const drawn = await partitionOf(
+      const drawn = await getRunPartition(
         shapes10,
-        resolve({ partition: name, trainImages: 2_000, workers: 2 }).config,
+        resolveConfig({ partition: name, trainImages: 2_000, workers: 2 }).config,
       )
-      const indices = await indicesOfPartition(shapes10, drawn)
-      expect(await partitionOf(shapes10, resolve(own(indices)).config)).toEqual({
+      const indices = await listPartitionRecords(shapes10, drawn)
+      expect(await getRunPartition(shapes10, resolveConfig(own(indices)).config)).toEqual({
         ...drawn,
         isByOwner: undefined,
         isScattered: true,
@@ -157,25 +157,25 @@ describe('of a data set', () => {
     },
   )
 
-  it('held-out images are nobody’s, and a note says so', async () => {
-    const { config, notes } = resolve(
+  it('held-out images go to no worker, and a note says so', async () => {
+    const { config, notes } = resolveConfig(
       own([upTo(50), upTo(50, 50)], { trainImages: 100, heldOutImages: 20 }),
     )
-    expect(await indicesOfPartition(shapes10, await partitionOf(shapes10, config))).toEqual([
+    expect(await listPartitionRecords(shapes10, await getRunPartition(shapes10, config))).toEqual([
       upTo(50),
       upTo(30, 50),
     ])
-    expect(textsOf(notes)).toEqual([
+    expect(listNoteTexts(notes)).toEqual([
       'heldOutImages 20: these are the last of trainImages 100, so the shards lose their 20 indices from 80 on.',
     ])
-    await expect(partitionOf(shapes10, { ...config, heldOutImages: 50 })).rejects.toThrow(
+    await expect(getRunPartition(shapes10, { ...config, heldOutImages: 50 })).rejects.toThrow(
       'all indices of worker 1 are held out',
     )
   })
 
-  it('an index beyond it is refused', async () => {
+  it('an index beyond its size is refused', async () => {
     const { length } = await shapes10.trainRecords()
-    await expect(partitionOf(shapes10, resolve(own([[length]])).config)).rejects.toThrow(
+    await expect(getRunPartition(shapes10, resolveConfig(own([[length]])).config)).rejects.toThrow(
       `got the index ${length}; allowed: 0 to ${length - 1}`,
     )
   })
@@ -189,7 +189,7 @@ describe('of a data set', () => {
     const counting = { ...shapes10, trainImages }
     await loadShard(
       counting,
-      await partitionOf(counting, resolve(own([upTo(500).map((i) => 7 * i)])).config),
+      await getRunPartition(counting, resolveConfig(own([upTo(500).map((i) => 7 * i)])).config),
       0,
     )
     expect(requests).toBeLessThanOrEqual(20)
@@ -203,16 +203,16 @@ it('shards may overlap, and a test split gives the personalized accuracy', {
     { train: upTo(20), test: upTo(7, 100) },
     { train: upTo(20, 15), test: [0, 200, 201] },
   ]
-  const { config, notes } = resolve(
+  const { config, notes } = resolveConfig(
     own(splits, { algorithm: 'local', steps: 60, batchSize: 4, testImages: 50 }),
   )
-  expect(textsOf(notes).join()).toContain(
+  expect(listNoteTexts(notes).join()).toContain(
     '5 indices are in several of them; 1 test indices are also learned from',
   )
-  expect(storedConfig(config).version).toBe(8)
+  expect(toStoredConfig(config).version).toBe(8)
   const asShard = await loadShard(
     shapes10,
-    await partitionOf(shapes10, resolve(own([splits[1].test])).config),
+    await getRunPartition(shapes10, resolveConfig(own([splits[1].test])).config),
     0,
   )
   expect(await loadTestSplit(shapes10, config, 1)).toEqual(asShard)
@@ -255,7 +255,7 @@ describe('of own images', () => {
     expect([again.shards, again.testPositions()]).toEqual([drawn.shards, drawn.testPositions()])
   })
 
-  it('a model keeps its test images with the same indices, and says so if they are others', async () => {
+  it('a model keeps its test images with the same indices, and warns if the indices differ', async () => {
     const { provenance } = await prepare(source, own([upTo(8, 4), upTo(8, 12)]))
     const notesWith = async (chosen: object) =>
       (

@@ -1,11 +1,12 @@
 /*
- * Reads the setting `indices`: which examples each worker has, by their indices in the data set's
- * original order. People write JSON, and settings keep a short form, because they travel between
- * tabs in one message.
+ * Parses the setting `indices`, a partition that the user gives: the examples of each worker, by
+ * their indices in the data set's original order. Users write JSON. The settings keep a compact
+ * form, because they travel between tabs in one message.
  *
- *     readIndices('{"0": [4, 5, 29], "1": [0, 7]}')   // { text: 'ICwB.AO', shards: [[4, 5, 29], [0, 7]], ... }
+ *     parseOwnIndices('{"0": [4, 5, 29], "1": [0, 7]}')
+ *     // { text: 'ICwB.AO', shards: [[4, 5, 29], [0, 7]], ... }
  *
- * The short form has a dot between shards, and a tilde before a shard's test split. Each index is
+ * The compact form has a dot between shards, and a tilde before a shard's test split. Each index is
  * its difference from the one before, as a base64 VLQ like those of source maps: five bits in each
  * character, a sixth if more follow, and the sign in the lowest bit.
  */
@@ -21,147 +22,164 @@ const MAX_INDICES_LENGTH = 250_000
 /** Indented JSON has up to 20 characters for an index. */
 export const MAX_INDICES_FILE_LENGTH = 5_000_000
 
-const DIGITS = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_'
-const EXPECTED =
+const BASE64_DIGITS = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_'
+const EXPECTED_SYNTAX =
   'a list of indices for each worker, as [[0, 1], [2, 3]] or {"0": [0, 1], "1": [2, 3]}, or {"train": […], "test": […]} for each'
 
 export interface OwnIndices {
-  /** the short form */
+  /** The compact form. */
   text: string
-  /** by rank, each in the order in which it was written */
+  /** The training indices by rank, each list in the order in which it was written. */
   shards: readonly (readonly number[])[]
-  /** by rank; absent if workers have no test splits of their own */
+  /** The test indices by rank. Absent if workers have no test splits of their own. */
   tests?: readonly (readonly number[])[]
-  /** how many indices are in several shards, and how many test indices are in any */
+  /** The number of indices that are in several shards. */
   shared: number
+  /** The number of test indices that are also in a training shard. */
   leaked: number
-  /** of the indices in all shards */
+  /** The total number of training indices. */
   count: number
-  /** one more than the largest index */
+  /** The largest index plus one. */
   end: number
 }
 
-/** Returns the indices, or what is wrong with the text. */
-export const readIndices = remembering((text): OwnIndices | string => {
+/** Returns the indices, or a string that says what is wrong with the text. */
+export const parseOwnIndices = remembering((text): OwnIndices | string => {
   if (text.length > MAX_INDICES_FILE_LENGTH)
     return `it has ${text.length} characters; allowed: ${MAX_INDICES_FILE_LENGTH}`
   try {
-    return checked(/^[\w.~-]+$/.test(text) ? text.split('.').map(splitIn) : listsIn(text))
+    const isCompact = /^[\w.~-]+$/.test(text)
+    return validateShards(isCompact ? text.split('.').map(decodeShard) : parseShardLists(text))
   } catch (error) {
     if (error instanceof TextError) return error.message
     throw error
   }
 })
 
-function splitIn(text: string) {
-  const [train, test, ...more] = text.split('~').map(decoded)
-  return test ? { train, test, ...more } : train
+/**
+ * Decodes one shard into the shape that its JSON would have. Surplus lists become extra keys, so
+ * that validation rejects them.
+ */
+function decodeShard(text: string) {
+  const [train, test, ...surplusLists] = text.split('~').map(decodeVlq)
+  return test ? { train, test, ...surplusLists } : train
 }
 
-/** A dict or list as Python prints it, also with NumPy's integers and arrays. */
-const fromPython = (text: string) =>
+/** Converts a dict or list as Python prints it, also with NumPy's integers and arrays, to JSON. */
+const pythonToJson = (text: string) =>
   text
     .replaceAll("'", '"')
     .replace(/np\.u?int\d\d\(|array\(|\)/g, '')
     .replace(/\b(\d+):/g, '"$1":')
 
-function listsIn(text: string): unknown[] {
+function parseShardLists(text: string): unknown[] {
   try {
-    const json = parseJsonText(text.includes('"') ? text : fromPython(text))
+    const json = parseJsonText(text.includes('"') ? text : pythonToJson(text))
     return typeof json === 'object' && json !== null ? Object.values(json) : []
   } catch (error) {
     throw error instanceof TextError
-      ? new TextError(`it ${error.message}; allowed: ${EXPECTED}`)
+      ? new TextError(`it ${error.message}; allowed: ${EXPECTED_SYNTAX}`)
       : error
   }
 }
 
-function checked(entries: unknown[]): OwnIndices {
-  if (entries.length === 0) throw new TextError(`it has no shards; allowed: ${EXPECTED}`)
-  const areSplit = entries.every(
+function validateShards(entries: unknown[]): OwnIndices {
+  if (entries.length === 0) throw new TextError(`it has no shards; allowed: ${EXPECTED_SYNTAX}`)
+  const hasTestSplits = entries.every(
     (entry) => entry && !Array.isArray(entry) && String(Object.keys(entry).sort()) === 'test,train',
   )
   const shards = entries.map((entry, rank) =>
-    checkedList(areSplit ? Object(entry).train : entry, `shard ${rank}`),
+    validateIndexList(hasTestSplits ? Object(entry).train : entry, `shard ${rank}`),
   )
-  const tests = areSplit
+  const tests = hasTestSplits
     ? entries.map((entry, rank) =>
-        checkedList(Object(entry).test, `the test split of shard ${rank}`),
+        validateIndexList(Object(entry).test, `the test split of shard ${rank}`),
       )
     : undefined
-  const [learned, tested] = [shards.flat(), tests?.flat() ?? []]
-  if (learned.length > MAX_INDICES_LENGTH)
+  const trainIndices = shards.flat()
+  const testIndices = tests?.flat() ?? []
+  if (trainIndices.length > MAX_INDICES_LENGTH)
     throw new TextError(`it has more indices than the ${MAX_INDICES_LENGTH} that are allowed`)
   const text = shards
-    .map((shard, rank) => encoded(shard) + (tests ? `~${encoded(tests[rank])}` : ''))
+    .map((shard, rank) => encodeVlq(shard) + (tests ? `~${encodeVlq(tests[rank])}` : ''))
     .join('.')
   if (text.length > MAX_INDICES_LENGTH)
     throw new TextError(
-      `its ${learned.length + tested.length} indices take ${text.length} characters in the settings; allowed: ${MAX_INDICES_LENGTH}. Sorted lists take fewer`,
+      `its ${trainIndices.length + testIndices.length} indices take ${text.length} characters in the settings; allowed: ${MAX_INDICES_LENGTH}. Sorted lists take fewer`,
     )
-  const [seen, shared] = [new Set<number>(), new Set<number>()]
-  for (const index of learned) (seen.has(index) ? shared : seen).add(index)
-  const end = 1 + [...learned, ...tested].reduce((a, b) => Math.max(a, b))
+  const seenIndices = new Set<number>()
+  const sharedIndices = new Set<number>()
+  for (const index of trainIndices) {
+    if (seenIndices.has(index)) sharedIndices.add(index)
+    else seenIndices.add(index)
+  }
+  const end = 1 + [...trainIndices, ...testIndices].reduce((a, b) => Math.max(a, b))
   return {
     text,
     shards,
     tests,
-    count: learned.length,
+    count: trainIndices.length,
     end,
-    shared: shared.size,
-    leaked: tested.filter((index) => seen.has(index)).length,
+    shared: sharedIndices.size,
+    leaked: testIndices.filter((index) => seenIndices.has(index)).length,
   }
 }
 
-function checkedList(list: unknown, what: string): number[] {
+function validateIndexList(list: unknown, listName: string): number[] {
   if (!Array.isArray(list) || list.length === 0)
-    throw new TextError(`${what} is ${quoteValue(list)}; allowed: ${EXPECTED}`)
-  const seen = new Set<number>()
+    throw new TextError(`${listName} is ${quoteValue(list)}; allowed: ${EXPECTED_SYNTAX}`)
+  const seenIndices = new Set<number>()
   for (const index of list) {
     if (!Number.isInteger(index) || index < 0 || index >= MAX_EXAMPLES)
       throw new TextError(
-        `${what} has ${quoteValue(index)}; allowed: whole numbers from 0 to ${MAX_EXAMPLES - 1}`,
+        `${listName} has ${quoteValue(index)}; allowed: whole numbers from 0 to ${MAX_EXAMPLES - 1}`,
       )
-    if (seen.has(index))
-      throw new TextError(`${what} has the index ${index} twice; allowed: each once`)
-    seen.add(index)
+    if (seenIndices.has(index))
+      throw new TextError(`${listName} has the index ${index} twice; allowed: each once`)
+    seenIndices.add(index)
   }
   return list
 }
 
-function encoded(indices: readonly number[]): string {
+function encodeVlq(indices: readonly number[]): string {
   let text = ''
   for (const [i, index] of indices.entries()) {
-    const step = index - (indices[i - 1] ?? 0)
-    let bits = 2 * Math.abs(step) + Number(step < 0)
-    for (; bits >= 32; bits >>= 5) text += DIGITS[32 + (bits & 31)]
-    text += DIGITS[bits]
+    const delta = index - (indices[i - 1] ?? 0)
+    let bits = 2 * Math.abs(delta) + Number(delta < 0)
+    for (; bits >= 32; bits >>= 5) text += BASE64_DIGITS[32 + (bits & 31)]
+    text += BASE64_DIGITS[bits]
   }
   return text
 }
 
-function decoded(text: string): number[] {
+function decodeVlq(text: string): number[] {
   const indices: number[] = []
-  let [bits, unit] = [0, 1]
+  let bits = 0
+  let placeValue = 1
   for (const character of text) {
-    const digit = DIGITS.indexOf(character)
-    bits += (digit & 31) * unit
-    unit *= 32
+    const digit = BASE64_DIGITS.indexOf(character)
+    bits += (digit & 31) * placeValue
+    placeValue *= 32
     if (digit >= 32) continue
-    indices.push((indices.at(-1) ?? 0) + (bits % 2 === 0 ? bits / 2 : (1 - bits) / 2))
-    ;[bits, unit] = [0, 1]
+    const delta = bits % 2 === 0 ? bits / 2 : (1 - bits) / 2
+    indices.push((indices.at(-1) ?? 0) + delta)
+    bits = 0
+    placeValue = 1
   }
-  if (unit > 1) throw new TextError(`it is no JSON; allowed: ${EXPECTED}`)
+  if (placeValue > 1) throw new TextError(`it is no JSON; allowed: ${EXPECTED_SYNTAX}`)
   return indices
 }
 
-export interface Indexed {
+export interface IndicesSettings {
   partition?: string
   indices?: string
 }
 
-/** Null if the run draws its partition, and while its indices are missing or wrong. */
-export function ownIndicesOf({ partition, indices }: Indexed): OwnIndices | null {
-  const own = partition === 'own-indices' && indices ? readIndices(indices) : null
-  return typeof own === 'string' ? null : own
+/**
+ * Returns the run's own indices. Null if it draws its partition, or the indices are missing or
+ * invalid.
+ */
+export function getOwnIndices({ partition, indices }: IndicesSettings): OwnIndices | null {
+  const indicesOrError = partition === 'own-indices' && indices ? parseOwnIndices(indices) : null
+  return typeof indicesOrError === 'string' ? null : indicesOrError
 }

@@ -1,9 +1,9 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { partitionOf } from '../settings/partition-of.ts'
 import { parseRunConfig } from '../settings/resolve.ts'
+import { getRunPartition } from '../settings/run-partition.ts'
 import type { Dataset } from './dataset.ts'
-import { partitionByOwner, placesByOwner } from './owners.ts'
+import { computeOwnerSortPositions, partitionByOwner } from './owners.ts'
 import { shapes10 } from './shapes10.ts'
 import { loadShard, loadShardSample } from './shard.ts'
 
@@ -45,17 +45,17 @@ it('gives each worker whole owners, each image once, and about as many owners as
 
 const choice = { trainImages: 10_000, workers: 5, partition: 'owners', alpha: 1, seed: 3 } as const
 
-it('deals the painters of Shapes-10 from the seed, and says when there are too few', async () => {
+it('assigns the owners of Shapes-10 by the seed, and reports when there are too few', async () => {
   const owners = (await shapes10.trainOwners?.()) ?? []
   expect(new Set(owners).size).toBe(shapes10.manifest.owners)
   expect(Math.max(...owners)).toBe(63)
-  const deal = await partitionOf(shapes10, choice)
-  expect(await partitionOf(shapes10, choice)).toEqual(deal)
-  expect((await partitionOf(shapes10, { ...choice, seed: 4 })).counts).not.toEqual(deal.counts)
-  await expect(partitionOf(shapes10, { ...choice, workers: 65 })).rejects.toThrow(
+  const deal = await getRunPartition(shapes10, choice)
+  expect(await getRunPartition(shapes10, choice)).toEqual(deal)
+  expect((await getRunPartition(shapes10, { ...choice, seed: 4 })).counts).not.toEqual(deal.counts)
+  await expect(getRunPartition(shapes10, { ...choice, workers: 65 })).rejects.toThrow(
     'workers: got 65, but the 10000 images belong to 64 owners, and each worker needs one',
   )
-  await expect(partitionOf({ ...shapes10, trainOwners: undefined }, choice)).rejects.toThrow(
+  await expect(getRunPartition({ ...shapes10, trainOwners: undefined }, choice)).rejects.toThrow(
     'partition: got owners, but Shapes-10 here does not say whose its images are; choose another',
   )
 })
@@ -65,7 +65,7 @@ it('takes whole owners until there are enough images, and none that are held out
     (await shapes10.trainOwners?.()) ?? new Uint32Array(),
     await shapes10.trainRecords(),
   ]
-  const { counts, pieces, shardSize } = await partitionOf(shapes10, {
+  const { counts, pieces, shardSize } = await getRunPartition(shapes10, {
     ...choice,
     trainImages: 3_000,
     heldOutImages: 1_000,
@@ -85,9 +85,9 @@ it('takes whole owners until there are enough images, and none that are held out
   expect(shardSize).toBe(Math.floor(counts.flat().reduce((a, b) => a + b) / 5))
 })
 
-it('reads each owner at once where images are also stored by owner, and gets the same ones', async () => {
-  const deal = await partitionOf(shapes10, choice)
-  const places = placesByOwner((await shapes10.trainOwners?.()) ?? new Uint32Array())
+it('reads each owner in one request from the file sorted by owner, and gets the same images', async () => {
+  const deal = await getRunPartition(shapes10, choice)
+  const places = computeOwnerSortPositions((await shapes10.trainOwners?.()) ?? new Uint32Array())
   const positionAt = new Uint32Array(places.length)
   for (const [position, place] of places.entries()) positionAt[place] = position
   let reads = 0

@@ -1,21 +1,26 @@
+/*
+ * The natural partition of a data set by its owners: the people, such as writers, to whom its
+ * examples belong.
+ */
+
 import { LabError } from '../base/errors.ts'
 import { randomStream, shuffle } from '../base/random.ts'
 import type { Partition } from './partition.ts'
 
-/** Stands for the owner of images that no worker may have. */
-export const NOBODY = 0xffff_ffff
+/** Marks examples that no worker may have, such as held-out ones. */
+export const NO_OWNER = 0xffff_ffff
 
 /**
- * Divides images by their owners, as LEAF (Caldas et al. 2018) gives each client the images of a
- * writer: whose images are used at all is drawn from the seed, and nobody's are split. The numbers
- * of owners differ by one at most; how many images a worker gets depends on whose they are.
- * @param ownersOf the owner of each image, as `ownersOf[class][position]`
- * @param enough no more owners are taken once they have so many images; default: all
- * @param records what to call the images in messages
+ * Partitions examples by their owners, as LEAF (Caldas et al. 2018) gives each client the images of
+ * a writer. The seed decides which owners are used, and no owner is split. Workers get the same
+ * number of owners, give or take one, so their shards differ in size.
+ * @param ownersByClass the owner of each example, as `ownersByClass[class][position]`
+ * @param enough no more owners are taken once they have this many examples; default: all
+ * @param records the plural noun for the examples in messages
  * @throws LabError `partition` if there are fewer owners than workers
  */
 export function partitionByOwner(
-  ownersOf: readonly Uint32Array[],
+  ownersByClass: readonly Uint32Array[],
   {
     workers,
     seed,
@@ -23,47 +28,45 @@ export function partitionByOwner(
     records = 'images',
   }: { workers: number; seed: number; enough?: number; records?: string },
 ): Partition {
-  const imagesOf = new Map<number, number>()
-  for (const own of ownersOf)
-    for (const owner of own)
-      if (owner !== NOBODY) imagesOf.set(owner, (imagesOf.get(owner) ?? 0) + 1)
-  const owners = [...imagesOf.keys()].sort((a, b) => a - b)
-  const workerOf = new Map<number, number>()
-  let images = 0
+  const countByOwner = new Map<number, number>()
+  for (const classOwners of ownersByClass)
+    for (const owner of classOwners)
+      if (owner !== NO_OWNER) countByOwner.set(owner, (countByOwner.get(owner) ?? 0) + 1)
+  const owners = [...countByOwner.keys()].sort((a, b) => a - b)
+  const workerByOwner = new Map<number, number>()
+  let exampleCount = 0
   for (const owner of shuffle(owners, randomStream(seed, 'owners'))) {
-    if (images >= enough) break
-    images += imagesOf.get(owner) ?? 0
-    workerOf.set(owner, workerOf.size % workers)
+    if (exampleCount >= enough) break
+    exampleCount += countByOwner.get(owner) ?? 0
+    workerByOwner.set(owner, workerByOwner.size % workers)
   }
-  if (workerOf.size < workers)
+  if (workerByOwner.size < workers)
     throw new LabError(
       'partition',
-      `workers: got ${workers}, but the ${images} ${records} belong to ${workerOf.size} owners, and each worker needs one; take at most ${workerOf.size} workers, or more ${records}`,
+      `workers: got ${workers}, but the ${exampleCount} ${records} belong to ${workerByOwner.size} owners, and each worker needs one; take at most ${workerByOwner.size} workers, or more ${records}`,
     )
-  const counts = Array.from({ length: workers }, () => ownersOf.map(() => 0))
+  const counts = Array.from({ length: workers }, () => ownersByClass.map(() => 0))
   const pieces: Partition['pieces'] = counts.map(() => [])
-  for (const [label, own] of ownersOf.entries())
-    for (let start = 0, end = 0; start < own.length; start = end) {
-      const worker = workerOf.get(own[start])
-      while (end < own.length && workerOf.get(own[end]) === worker) end++
+  // Each run of consecutive examples that go to the same worker becomes one piece.
+  for (const [label, classOwners] of ownersByClass.entries())
+    for (let start = 0, end = 0; start < classOwners.length; start = end) {
+      const worker = workerByOwner.get(classOwners[start])
+      while (end < classOwners.length && workerByOwner.get(classOwners[end]) === worker) end++
       if (worker === undefined) continue
       counts[worker][label] += end - start
       pieces[worker].push({ class: label, start, count: end - start })
     }
-  return { shardSize: Math.floor(images / workers), counts, pieces, isByOwner: true }
+  return { shardSize: Math.floor(exampleCount / workers), counts, pieces, isByOwner: true }
 }
 
-/**
- * Returns the place of each image when images are sorted by owner, and otherwise stay in their
- * order.
- */
-export function placesByOwner(owners: Uint32Array): Uint32Array {
-  const next: number[] = []
-  for (const owner of owners) next[owner] = (next[owner] ?? 0) + 1
+/** Returns the position of each example after a stable sort by owner (a counting sort). */
+export function computeOwnerSortPositions(owners: Uint32Array): Uint32Array {
+  const nextPosition: number[] = []
+  for (const owner of owners) nextPosition[owner] = (nextPosition[owner] ?? 0) + 1
   let start = 0
-  for (const [owner, count = 0] of next.entries()) {
-    next[owner] = start
+  for (const [owner, count = 0] of nextPosition.entries()) {
+    nextPosition[owner] = start
     start += count
   }
-  return owners.map((owner) => next[owner]++)
+  return owners.map((owner) => nextPosition[owner]++)
 }

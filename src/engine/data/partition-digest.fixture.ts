@@ -1,16 +1,16 @@
 import { sha256 } from '@noble/hashes/sha2.js'
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js'
-import { partition } from './partition.ts'
+import { drawPartition } from './partition.ts'
 
 /**
  * Returns a digest of many partitions. Tabs and simulation only get the same numbers if all
  * JavaScript engines compute the same shards.
  */
-export function partitionsDigest(): string {
+export function computePartitionsDigest(): string {
   const hash = sha256.create()
   for (const alpha of [0.05, 0.1, 0.3, 0.5, 1, 3, 100])
     for (let seed = 0; seed < 30; seed++) {
-      const { counts } = partition({
+      const { counts } = drawPartition({
         classCounts: new Array(10).fill(500),
         workers: 8,
         scheme: 'dirichlet',

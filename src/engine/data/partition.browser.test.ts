@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { EXPECTED_DIGEST, partitionsDigest } from './partition-digest.fixture.ts'
+import { computePartitionsDigest, EXPECTED_DIGEST } from './partition-digest.fixture.ts'
 
-it('a browser deals the same shards as Node', () =>
-  expect(partitionsDigest()).toBe(EXPECTED_DIGEST))
+it('a browser draws the same shards as Node', () =>
+  expect(computePartitionsDigest()).toBe(EXPECTED_DIGEST))

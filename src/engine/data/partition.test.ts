@@ -1,15 +1,15 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { meanOf } from '../base/sums.ts'
-import { effectiveClasses, hasUnequalGroups, partition } from './partition.ts'
-import { EXPECTED_DIGEST, partitionsDigest } from './partition-digest.fixture.ts'
+import { computeEffectiveClasses, drawPartition, hasUnequalGroups } from './partition.ts'
+import { computePartitionsDigest, EXPECTED_DIGEST } from './partition-digest.fixture.ts'
 
 const even = (classes: number, each: number) => new Array<number>(classes).fill(each)
 
 describe('partition', () => {
   const total = (row: number[]) => row.reduce((a, b) => a + b, 0)
 
-  it('deals a fixed number of different classes to each worker, and all images if there are enough owners', () => {
+  it('gives each worker a fixed number of different classes, and uses all images if there are enough workers', () => {
     fc.assert(
       fc.property(
         fc.record({
@@ -19,7 +19,7 @@ describe('partition', () => {
         }),
         ({ workers, classesPerWorker, seed }) => {
           const classCounts = even(10, 300)
-          const { counts, shardSize } = partition({
+          const { counts, shardSize } = drawPartition({
             classCounts,
             workers,
             classesPerWorker,
@@ -44,7 +44,7 @@ describe('partition', () => {
       { scheme: 'dirichlet' as const, sizeAlpha: 0.5 },
       { scheme: 'dirichlet-uneven' as const },
     ]) {
-      const { counts, pieces } = partition({
+      const { counts, pieces } = drawPartition({
         classCounts: even(10, 500),
         workers: 8,
         alpha: 0.5,
@@ -79,11 +79,11 @@ describe('partition', () => {
             seed,
             sizeAlpha: 0.5,
           }
-          const sizes = partition(options).counts.map(total)
+          const sizes = drawPartition(options).counts.map(total)
           expect(total(sizes)).toBe(100 * each)
           expect(Math.min(...sizes)).toBeGreaterThanOrEqual(1)
           expect(Math.max(...sizes)).toBeGreaterThan(2 * Math.min(...sizes))
-          const before = partition({ ...options, variesTinyShards: false }).counts.map(total)
+          const before = drawPartition({ ...options, variesTinyShards: false }).counts.map(total)
           if (each <= 10) expect(new Set(before)).toEqual(new Set([each]))
         },
       ),
@@ -104,7 +104,7 @@ describe('partition', () => {
           seed: fc.nat(),
         }),
         (options) => {
-          const { shardSize, counts, pieces } = partition(options)
+          const { shardSize, counts, pieces } = drawPartition(options)
           const total = options.classCounts.reduce((a, b) => a + b)
           expect(shardSize).toBe(Math.floor(total / options.workers))
           const seen = new Set<string>()
@@ -128,7 +128,7 @@ describe('partition', () => {
   })
 
   it('ends when the classes that are left have no images', () => {
-    const { counts } = partition({
+    const { counts } = drawPartition({
       classCounts: [400, 0],
       workers: 1,
       scheme: 'dirichlet',
@@ -138,16 +138,16 @@ describe('partition', () => {
     expect(counts).toEqual([[400, 0]])
   })
 
-  it('is the same for the same seed and another for another', () => {
+  it('is the same for the same seed, and differs for another seed', () => {
     const options = {
       classCounts: even(10, 1000),
       workers: 8,
       scheme: 'dirichlet' as const,
       alpha: 0.5,
     }
-    expect(partition({ ...options, seed: 1 })).toEqual(partition({ ...options, seed: 1 }))
-    expect(partition({ ...options, seed: 1 }).counts).not.toEqual(
-      partition({ ...options, seed: 2 }).counts,
+    expect(drawPartition({ ...options, seed: 1 })).toEqual(drawPartition({ ...options, seed: 1 }))
+    expect(drawPartition({ ...options, seed: 1 }).counts).not.toEqual(
+      drawPartition({ ...options, seed: 2 }).counts,
     )
   })
 
@@ -155,7 +155,7 @@ describe('partition', () => {
     const present = (alpha: number) => {
       const seeds = Array.from({ length: 40 }, (_, seed) => seed)
       const means = seeds.map((seed) => {
-        const { counts } = partition({
+        const { counts } = drawPartition({
           classCounts: even(10, 5000),
           workers: 8,
           scheme: 'dirichlet',
@@ -172,7 +172,7 @@ describe('partition', () => {
   })
 
   it('iid gives every worker nearly the same classes', () => {
-    const { counts } = partition({
+    const { counts } = drawPartition({
       classCounts: even(10, 1000),
       workers: 4,
       scheme: 'iid',
@@ -182,7 +182,7 @@ describe('partition', () => {
     for (const count of counts.flat()) expect(Math.abs(count - 250)).toBeLessThan(60)
   })
 
-  it('refuses what cannot be, with advice', () => {
+  it('refuses impossible options, with advice', () => {
     const options = {
       classCounts: even(10, 1),
       workers: 4,
@@ -190,20 +190,20 @@ describe('partition', () => {
       alpha: 1,
       seed: 0,
     }
-    expect(() => partition({ ...options, alpha: 0 })).toThrow(/alpha: got 0/)
-    expect(() => partition({ ...options, alpha: Number.NaN })).toThrow(/alpha: got NaN/)
-    expect(() => partition({ ...options, workers: 11 })).toThrow(
+    expect(() => drawPartition({ ...options, alpha: 0 })).toThrow(/alpha: got 0/)
+    expect(() => drawPartition({ ...options, alpha: Number.NaN })).toThrow(/alpha: got NaN/)
+    expect(() => drawPartition({ ...options, workers: 11 })).toThrow(
       /workers: got 11 for 10 images; take at most 10/,
     )
-    expect(() => partition({ ...options, workers: 11, records: 'passages' })).toThrow(
+    expect(() => drawPartition({ ...options, workers: 11, records: 'passages' })).toThrow(
       'for 10 passages; take at most 10 workers, or more passages',
     )
-    expect(() => partition({ ...options, workers: 0 })).toThrow(/workers: got 0/)
+    expect(() => drawPartition({ ...options, workers: 0 })).toThrow(/workers: got 0/)
   })
 })
 
-it('deals the same shards in every JavaScript engine', () =>
-  expect(partitionsDigest()).toBe(EXPECTED_DIGEST))
+it('draws the same shards in every JavaScript engine', () =>
+  expect(computePartitionsDigest()).toBe(EXPECTED_DIGEST))
 
 it.each([
   [[7, 0, 7, 7], 3],
@@ -211,12 +211,12 @@ it.each([
   [[2, 1, 1], 2 * Math.SQRT2],
   [[0, 0], 0],
 ])('a shard with the counts %j has %d effective classes', (counts, classes) => {
-  expect(effectiveClasses(counts)).toBeCloseTo(classes, 12)
+  expect(computeEffectiveClasses(counts)).toBeCloseTo(classes, 12)
 })
 
 it('with balanced groups, gives each of 2 to 64 workers a skewed shard', () => {
   const deal = (workers: number, seed: number, balancesGroups: boolean) =>
-    partition({
+    drawPartition({
       classCounts: new Array(10).fill(500),
       workers,
       scheme: 'dirichlet',
@@ -228,7 +228,7 @@ it('with balanced groups, gives each of 2 to 64 workers a skewed shard', () => {
   const classesByWorker = (workers: number, balancesGroups: boolean) => {
     const deals = seeds.map((seed) => deal(workers, seed, balancesGroups))
     return deals[0].map((_, worker) =>
-      meanOf(deals.map((counts) => effectiveClasses(counts[worker]))),
+      meanOf(deals.map((counts) => computeEffectiveClasses(counts[worker]))),
     )
   }
   expect(classesByWorker(11, false).at(-1)).toBeCloseTo(10, 0)

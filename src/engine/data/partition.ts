@@ -1,6 +1,7 @@
 /*
- * Divides the images of a data set among the workers. Their shards are IID, or non-IID with label
- * skew from a Dirichlet distribution or fixed classes.
+ * Partitions the examples of a data set among the workers. Their shards are IID, or non-IID with
+ * label skew from a Dirichlet distribution or a fixed number of classes. The order of random draws
+ * decides the shards, so changing it changes the results of stored runs.
  */
 
 import exp from '@stdlib/math-base-special-exp'
@@ -9,7 +10,7 @@ import { LabError } from '../base/errors.ts'
 import { gamma, type RandomSource, randomStream, shuffle } from '../base/random.ts'
 import { sum } from '../base/sums.ts'
 
-/** Consecutive images of one class: positions [start, start + count) in the class's list. */
+/** Consecutive examples of one class: positions [start, start + count) among those of the class. */
 export interface Piece {
   class: number
   start: number
@@ -21,14 +22,15 @@ export interface Piece {
  * the remainder of an uneven division.
  */
 export interface Partition {
-  /** mean number of images in a shard, and the size of all shards where they are equal */
+  /** The mean number of examples in a shard, rounded down. */
   shardSize: number
   /** counts[worker][class] */
   counts: number[][]
+  /** The examples of each worker. */
   pieces: Piece[][]
-  /** whether workers have whole owners */
+  /** Set if each worker has all examples of some owners, such as writers (owners.ts). */
   isByOwner?: true
-  /** whether most pieces may be single images */
+  /** Set if most pieces may be single examples, as with a user's own indices. */
   isScattered?: true
 }
 
@@ -44,45 +46,44 @@ export const partitionNames = [
 export type PartitionName = (typeof partitionNames)[number]
 
 export interface PartitionOptions {
-  /** number of images of each class */
+  /** The number of examples of each class. */
   classCounts: number[]
   workers: number
-  /**
-   * `owners` needs to know whose each image is: see partitionByOwner. `own-indices` is not drawn
-   */
+  /** The schemes `workersByClass` and `own-indices` are handled in owners.ts and shard.ts. */
   scheme: Exclude<PartitionName, 'owners' | 'own-indices'>
-  /** Dirichlet parameter: large values give even shards, small ones skewed shards */
+  /** The Dirichlet concentration: large values give nearly IID shards, small ones skewed shards. */
   alpha: number
   seed: number
-  /** only for `classes`: how many classes each worker has */
+  /** The number of classes for each worker, in the scheme `classes`. */
   classesPerWorker?: number
   /**
-   * Dirichlet parameter of the shards' sizes, where the scheme makes them equal; 0 leaves them
-   * equal
+   * The Dirichlet concentration of the shards' sizes (quantity skew), for the schemes `iid` and
+   * `dirichlet`. With 0, all shards are equally large.
    */
   sizeAlpha?: number
-  /** whether shards of ten images or fewer can differ in size; default: yes */
+  /** Whether shards of ten examples or fewer can differ in size. Default: true. */
   variesTinyShards?: boolean
-  /** whether the groups of a Dirichlet draw are about equally large; default: no, as published */
+  /**
+   * Whether the groups of a Dirichlet draw are about equally large. Default: false, as published.
+   */
   balancesGroups?: boolean
-  /** what to call the images in messages; default: pictures */
+  /** The plural noun for the examples in messages. Default: "images". */
   records?: string
 }
 
 /**
- * Number of workers among which one Dirichlet draw divides a class ("auxiliary workers" in the
- * source).
+ * The number of workers among which one Dirichlet draw divides a class ("auxiliary workers" in the
+ * code of Lin et al. 2021).
  */
-export const GROUP_SIZE = 10
+export const DIRICHLET_GROUP_SIZE = 10
 const MAX_TRIES = 10_000
 /**
- * Most random numbers that are drawn for uneven shards. The page waits for them too, and this many
- * take about half a second.
+ * The most random numbers that `dirichlet-uneven` draws before it gives up. They block the page,
+ * and this many take about half a second.
  */
 const MAX_DRAWS = 2_000_000
 /**
- * Below this alpha, nearly all weights are too small for a number, and drawing them again takes
- * forever.
+ * Below this alpha, nearly all Gamma samples underflow to 0, and drawing them again takes forever.
  */
 export const MIN_ALPHA = 0.001
 
@@ -101,7 +102,7 @@ export const MIN_ALPHA = 0.001
  * @throws LabError `partition` if alpha is smaller than MIN_ALPHA, or if there are more workers
  * than images
  */
-export function partition(options: PartitionOptions): Partition {
+export function drawPartition(options: PartitionOptions): Partition {
   const { classCounts, workers, scheme, alpha, seed, records = 'images' } = options
   const total = sum(classCounts)
   if (!(workers >= 1))
@@ -117,16 +118,16 @@ export function partition(options: PartitionOptions): Partition {
       `alpha: got ${alpha}; a Dirichlet parameter is at least ${MIN_ALPHA} here (0.1 is very skewed, 100 nearly even)`,
     )
   const random = randomStream(seed, 'partition')
-  const counts = countsOf(options, random)
+  const counts = drawClassCounts(options, random)
   return {
     shardSize: Math.floor(sum(counts.map(sum)) / workers),
     counts,
-    pieces: piecesOf(counts, classCounts, random),
+    pieces: assignPieces(counts, classCounts, random),
   }
 }
 
-/** Decides how many images of each class each worker gets, as counts[worker][class]. */
-function countsOf(
+/** Decides how many examples of each class each worker gets, as counts[worker][class]. */
+function drawClassCounts(
   {
     classCounts,
     workers,
@@ -141,9 +142,10 @@ function countsOf(
   }: PartitionOptions,
   random: RandomSource,
 ) {
-  if (scheme === 'classes') return fixedClasses(classCounts, workers, classesPerWorker, random)
+  if (scheme === 'classes')
+    return drawFixedClassCounts(classCounts, workers, classesPerWorker, random)
   if (scheme === 'dirichlet-uneven')
-    return unevenDirichlet(classCounts, workers, alpha, random, records)
+    return drawUnevenDirichletCounts(classCounts, workers, alpha, random, records)
   const total = sum(classCounts)
   const labels = new Uint16Array(total)
   let filled = 0
@@ -155,21 +157,22 @@ function countsOf(
   const groupSizes = listGroupSizes(workers, { balancesGroups })
   const sequence =
     scheme === 'iid'
-      ? runsOf(labels)
-      : dirichletSequence(labels, classCounts.length, groupSizes, alpha, random, records)
-  return cut(
+      ? toUnitRuns(labels)
+      : drawDirichletSequence(labels, classCounts.length, groupSizes, alpha, random, records)
+  return cutIntoShards(
     sequence,
     classCounts.length,
-    shardSizes(Math.floor(total / workers), workers, sizeAlpha, seed, variesTinyShards),
+    drawShardSizes(Math.floor(total / workers), workers, sizeAlpha, seed, variesTinyShards),
   )
 }
 
-interface Run {
+/** Consecutive examples with the same label in a run-length encoded sequence. */
+interface LabelRun {
   class: number
   count: number
 }
 
-function runsOf(labels: Uint16Array): Run[] {
+function toUnitRuns(labels: Uint16Array): LabelRun[] {
   return Array.from(labels, (label) => ({ class: label, count: 1 }))
 }
 
@@ -178,41 +181,45 @@ function runsOf(labels: Uint16Array): Run[] {
  * and gets an IID shard at any alpha. Balanced, the groups have 6 and 5 workers.
  */
 function listGroupSizes(workers: number, options: { balancesGroups: boolean }): number[] {
-  const groupCount = Math.ceil(workers / GROUP_SIZE)
+  const groupCount = Math.ceil(workers / DIRICHLET_GROUP_SIZE)
   return Array.from({ length: groupCount }, (_, group) =>
     options.balancesGroups
       ? Math.ceil((workers - group) / groupCount)
-      : Math.min(GROUP_SIZE, workers - group * GROUP_SIZE),
+      : Math.min(DIRICHLET_GROUP_SIZE, workers - group * DIRICHLET_GROUP_SIZE),
   )
 }
 
-/** Whether `balancesGroups` changes the shards of so many workers. */
+/** Returns whether `balancesGroups` changes the shards of this many workers. */
 export function hasUnequalGroups(partition: string, workers: number): boolean {
-  const lastGroupSize = workers % GROUP_SIZE
-  const isLastGroupSmall = lastGroupSize > 0 && lastGroupSize < GROUP_SIZE - 1
-  return partition === 'dirichlet' && workers > GROUP_SIZE && isLastGroupSmall
+  const lastGroupSize = workers % DIRICHLET_GROUP_SIZE
+  const isLastGroupSmall = lastGroupSize > 0 && lastGroupSize < DIRICHLET_GROUP_SIZE - 1
+  return partition === 'dirichlet' && workers > DIRICHLET_GROUP_SIZE && isLastGroupSmall
 }
 
-function dirichletSequence(
+/**
+ * Divides the shuffled labels among the groups, and concatenates the Dirichlet chunks of all their
+ * workers. The chunks differ in size; the caller cuts the sequence into shards.
+ */
+function drawDirichletSequence(
   labels: Uint16Array,
   classes: number,
   groupSizes: number[],
   alpha: number,
   random: RandomSource,
   records: string,
-): Run[] {
+): LabelRun[] {
   const workers = sum(groupSizes)
-  const sequence: Run[] = []
-  let dealt = 0
+  const sequence: LabelRun[] = []
+  let assignedCount = 0
   for (const [group, groupWorkers] of groupSizes.entries()) {
     const isLastGroup = group === groupSizes.length - 1
     const end = isLastGroup
       ? labels.length
-      : dealt + Math.floor((labels.length * groupWorkers) / workers)
+      : assignedCount + Math.floor((labels.length * groupWorkers) / workers)
     const counts = new Array<number>(classes).fill(0)
-    for (let i = dealt; i < end; i++) counts[labels[i]]++
-    dealt = end
-    for (const chunk of dirichletGroup(counts, groupWorkers, alpha, random, records))
+    for (let i = assignedCount; i < end; i++) counts[labels[i]]++
+    assignedCount = end
+    for (const chunk of drawDirichletChunks(counts, groupWorkers, alpha, random, records))
       chunk.forEach((count, label) => {
         if (count > 0) sequence.push({ class: label, count })
       })
@@ -221,7 +228,7 @@ function dirichletSequence(
 }
 
 /** Returns chunk[worker][class] for one group. */
-function dirichletGroup(
+function drawDirichletChunks(
   counts: number[],
   workers: number,
   alpha: number,
@@ -229,26 +236,26 @@ function dirichletGroup(
   records: string,
 ): number[][] {
   const size = sum(counts)
-  const draw = gamma(random, alpha)
+  const drawGamma = gamma(random, alpha)
   for (let attempt = 0; attempt < MAX_TRIES; attempt++) {
     const chunks = Array.from({ length: workers }, () => new Array<number>(counts.length).fill(0))
-    const held = new Array<number>(workers).fill(0)
+    const chunkSizes = new Array<number>(workers).fill(0)
     for (let label = 0; label < counts.length; label++) {
-      const proportions = openProportions(draw, held, size / workers)
-      let share = 0
-      let cut = 0
+      const proportions = drawProportionsBelowCapacity(drawGamma, chunkSizes, size / workers)
+      let cumulativeShare = 0
+      let previousBoundary = 0
       for (let worker = 0; worker < workers; worker++) {
-        share += proportions[worker]
-        const next =
+        cumulativeShare += proportions[worker]
+        const boundary =
           worker === workers - 1
             ? counts[label]
-            : Math.min(counts[label], Math.floor(share * counts[label]))
-        chunks[worker][label] = next - cut
-        held[worker] += next - cut
-        cut = next
+            : Math.min(counts[label], Math.floor(cumulativeShare * counts[label]))
+        chunks[worker][label] = boundary - previousBoundary
+        chunkSizes[worker] += boundary - previousBoundary
+        previousBoundary = boundary
       }
     }
-    if (Math.min(...held) >= Math.floor((0.5 * size) / workers)) return chunks
+    if (Math.min(...chunkSizes) >= Math.floor((0.5 * size) / workers)) return chunks
   }
   throw new LabError(
     'partition',
@@ -260,12 +267,16 @@ function dirichletGroup(
  * Draws Dirichlet proportions for the workers that are not full. If all the weight falls on full
  * workers, it draws again.
  */
-function openProportions(draw: () => number, held: number[], capacity: number): number[] {
+function drawProportionsBelowCapacity(
+  drawGamma: () => number,
+  chunkSizes: number[],
+  capacity: number,
+): number[] {
   // If all workers are full, there are no images left to divide.
-  if (held.every((count) => count >= capacity)) return held.map(() => 0)
+  if (chunkSizes.every((count) => count >= capacity)) return chunkSizes.map(() => 0)
   for (;;) {
-    const weights = held.map((count) => {
-      const weight = draw()
+    const weights = chunkSizes.map((count) => {
+      const weight = drawGamma()
       return count < capacity ? weight : 0
     })
     const total = sum(weights)
@@ -273,14 +284,14 @@ function openProportions(draw: () => number, held: number[], capacity: number): 
   }
 }
 
-/** Fewest images in a shard of uneven size, unless that is more than half of the mean. */
+/** The minimum size of a shard of uneven size, unless that is more than half of the mean. */
 const MIN_SHARD_SIZE = 10
 
 /**
- * Divides the images of equal shards unevenly: proportions ~ Dirichlet(alpha), with a few images
- * for everybody.
+ * Returns the size of each shard. With alpha > 0, each gets a minimum, and the rest is divided in
+ * proportions ~ Dirichlet(alpha).
  */
-function shardSizes(
+function drawShardSizes(
   shardSize: number,
   workers: number,
   alpha: number,
@@ -288,51 +299,54 @@ function shardSizes(
   variesTinyShards = true,
 ): number[] {
   if (alpha === 0) return new Array<number>(workers).fill(shardSize)
-  const draw = gamma(randomStream(seed, 'sizes'), alpha)
-  const weights = drawn(draw, workers)
-  const fewest = Math.min(
+  const drawGamma = gamma(randomStream(seed, 'sizes'), alpha)
+  const weights = drawDirichletWeights(drawGamma, workers)
+  const minSize = Math.min(
     MIN_SHARD_SIZE,
     variesTinyShards ? Math.max(1, Math.floor(shardSize / 2)) : shardSize,
   )
-  const rest = (shardSize - fewest) * workers
+  const remainingCount = (shardSize - minSize) * workers
   const total = sum(weights)
-  let share = 0
-  let dealt = 0
+  let cumulativeShare = 0
+  let assignedCount = 0
   return weights.map((weight, worker) => {
-    share += weight
-    const next = worker === workers - 1 ? rest : Math.floor((share / total) * rest)
-    const size = fewest + next - dealt
-    dealt = next
+    cumulativeShare += weight
+    const boundary =
+      worker === workers - 1
+        ? remainingCount
+        : Math.floor((cumulativeShare / total) * remainingCount)
+    const size = minSize + boundary - assignedCount
+    assignedCount = boundary
     return size
   })
 }
 
 /**
- * Draws the weights of a Dirichlet distribution. With a small alpha, all of them may be too small
- * for a number; then it draws again.
+ * Draws the unnormalized weights of a Dirichlet distribution. With a small alpha, all of them may
+ * underflow to 0; then it draws again.
  */
-function drawn(draw: () => number, count: number): number[] {
+function drawDirichletWeights(drawGamma: () => number, count: number): number[] {
   for (;;) {
-    const weights = Array.from({ length: count }, draw)
+    const weights = Array.from({ length: count }, drawGamma)
     if (sum(weights) > 0) return weights
   }
 }
 
-/** Cuts a sequence of images into shards of these sizes. */
-function cut(sequence: Run[], classes: number, sizes: number[]): number[][] {
+/** Cuts a sequence of labels into shards of these sizes. Returns counts[worker][class]. */
+function cutIntoShards(sequence: LabelRun[], classes: number, sizes: number[]): number[][] {
   const counts = sizes.map(() => new Array<number>(classes).fill(0))
   let worker = 0
-  let room = sizes[0]
+  let freeInShard = sizes[0]
   for (const run of sequence) {
-    let left = run.count
-    while (left > 0 && worker < sizes.length) {
-      const count = Math.min(left, room)
+    let leftInRun = run.count
+    while (leftInRun > 0 && worker < sizes.length) {
+      const count = Math.min(leftInRun, freeInShard)
       counts[worker][run.class] += count
-      left -= count
-      room -= count
-      if (room === 0) {
+      leftInRun -= count
+      freeInShard -= count
+      if (freeInShard === 0) {
         worker++
-        room = sizes[worker]
+        freeInShard = sizes[worker]
       }
     }
   }
@@ -341,84 +355,90 @@ function cut(sequence: Run[], classes: number, sizes: number[]): number[][] {
 
 /**
  * Gives every worker exactly this many classes (Li et al. 2022; in McMahan et al. 2017, about this
- * many). The classes are dealt like cards, and each is divided evenly among those that got it. If
- * there are more classes than cards, some belong to nobody.
+ * many). Each class is divided evenly among the workers that have it. If there are more classes
+ * than workers times classes per worker, some belong to nobody.
  */
-function fixedClasses(
+function drawFixedClassCounts(
   classCounts: number[],
   workers: number,
   classesPerWorker: number,
   random: RandomSource,
 ): number[][] {
-  const existing = [...classCounts.keys()].filter((label) => classCounts[label] > 0)
-  const each = Math.min(classesPerWorker, existing.length)
-  const [order, players] = [shuffle(existing, random), shuffle([...Array(workers).keys()], random)]
-  const cards = workers * each
-  const owners = new Map(order.map((label) => [label, [] as number[]]))
-  // Cards of one class follow each other, and there are at most as many as workers, so nobody gets
-  // a class twice.
-  for (let card = 0; card < cards; card++)
-    owners
-      .get(order[Math.floor((card * order.length) / Math.max(cards, order.length))])
-      ?.push(players[card % workers])
+  const nonEmptyClasses = [...classCounts.keys()].filter((label) => classCounts[label] > 0)
+  const slotsPerWorker = Math.min(classesPerWorker, nonEmptyClasses.length)
+  const shuffledClasses = shuffle(nonEmptyClasses, random)
+  const shuffledWorkers = shuffle([...Array(workers).keys()], random)
+  const slotCount = workers * slotsPerWorker
+  const workersByClass = new Map(shuffledClasses.map((label) => [label, [] as number[]]))
+  // A slot is one class of one worker. The slots of a class are consecutive, and at most as many as
+  // there are workers, so no worker gets a class twice.
+  for (let slot = 0; slot < slotCount; slot++) {
+    const label =
+      shuffledClasses[
+        Math.floor((slot * shuffledClasses.length) / Math.max(slotCount, shuffledClasses.length))
+      ]
+    workersByClass.get(label)?.push(shuffledWorkers[slot % workers])
+  }
   const counts = Array.from({ length: workers }, () => classCounts.map(() => 0))
-  for (const [label, own] of owners)
-    own.forEach((worker, i) => {
+  for (const [label, classWorkers] of workersByClass)
+    classWorkers.forEach((worker, i) => {
       counts[worker][label] =
-        Math.floor(((i + 1) * classCounts[label]) / own.length) -
-        Math.floor((i * classCounts[label]) / own.length)
+        Math.floor(((i + 1) * classCounts[label]) / classWorkers.length) -
+        Math.floor((i * classCounts[label]) / classWorkers.length)
     })
   return counts
 }
 
 /**
- * Deals each class on its own, by a Dirichlet draw over all workers, as Yurochkin et al. 2019 do.
+ * Divides each class by its own Dirichlet draw over all workers, as Yurochkin et al. 2019 do.
  * Shards are not equally large.
  */
-function unevenDirichlet(
+function drawUnevenDirichletCounts(
   classCounts: number[],
   workers: number,
   alpha: number,
   random: RandomSource,
   records: string,
 ): number[][] {
-  const draw = gamma(random, alpha)
-  const fewest = Math.min(MIN_SHARD_SIZE, Math.floor(sum(classCounts) / workers / 2))
-  const tries = Math.min(MAX_TRIES, MAX_DRAWS / (workers * classCounts.length))
-  for (let attempt = 0; attempt < tries; attempt++) {
+  const drawGamma = gamma(random, alpha)
+  const minSize = Math.min(MIN_SHARD_SIZE, Math.floor(sum(classCounts) / workers / 2))
+  const maxTries = Math.min(MAX_TRIES, MAX_DRAWS / (workers * classCounts.length))
+  for (let attempt = 0; attempt < maxTries; attempt++) {
     const counts = Array.from({ length: workers }, () => classCounts.map(() => 0))
     classCounts.forEach((count, label) => {
-      const weights = drawn(draw, workers)
+      const weights = drawDirichletWeights(drawGamma, workers)
       const total = sum(weights)
-      let share = 0
-      let dealt = 0
+      let cumulativeShare = 0
+      let assignedCount = 0
       for (let worker = 0; worker < workers; worker++) {
-        share += weights[worker]
-        const next =
-          worker === workers - 1 ? count : Math.min(count, Math.floor((share / total) * count))
-        counts[worker][label] = next - dealt
-        dealt = next
+        cumulativeShare += weights[worker]
+        const boundary =
+          worker === workers - 1
+            ? count
+            : Math.min(count, Math.floor((cumulativeShare / total) * count))
+        counts[worker][label] = boundary - assignedCount
+        assignedCount = boundary
       }
     })
-    if (counts.every((row) => sum(row) >= fewest)) return counts
+    if (counts.every((row) => sum(row) >= minSize)) return counts
   }
   throw new LabError(
     'partition',
-    `alpha: got ${alpha} with ${workers} workers; no split left every worker at least ${fewest} ${records}. Raise alpha, or use fewer workers or more ${records}`,
+    `alpha: got ${alpha} with ${workers} workers; no split left every worker at least ${minSize} ${records}. Raise alpha, or use fewer workers or more ${records}`,
   )
 }
 
 /**
- * Says which images of each class these are: parts of the class's list, one after the other, from a
- * seeded start.
+ * Turns counts into pieces. Workers take consecutive examples of each class, from a random offset
+ * on, and wrap around at the end of the class.
  */
-function piecesOf(counts: number[][], classCounts: number[], random: RandomSource): Piece[][] {
+function assignPieces(counts: number[][], classCounts: number[], random: RandomSource): Piece[][] {
   const rotation = classCounts.map((count) => (count > 0 ? random.integer(count) : 0))
-  const taken = classCounts.map(() => 0)
+  const assignedByClass = classCounts.map(() => 0)
   return counts.map((row) =>
     row.flatMap((count, label) => {
-      const start = (rotation[label] + taken[label]) % (classCounts[label] || 1)
-      taken[label] += count
+      const start = (rotation[label] + assignedByClass[label]) % (classCounts[label] || 1)
+      assignedByClass[label] += count
       const beforeEnd = Math.min(count, classCounts[label] - start)
       return [
         { class: label, start, count: beforeEnd },
@@ -428,30 +448,39 @@ function piecesOf(counts: number[][], classCounts: number[], random: RandomSourc
   )
 }
 
-/** What decides how many images workers have. */
-export interface Division {
+/** The settings that decide the sizes of the shards. */
+export interface ShardSizeSettings {
   dataset: string
   partition: string
   sizeAlpha: number
 }
 
-/** Whether version 4 draws shards of other sizes. */
+/**
+ * Returns whether shards are so small that `drawVersion` 4 gives them other sizes than later
+ * versions.
+ */
 export const hasSmallUnevenShards = (
-  { partition, sizeAlpha }: Pick<Division, 'partition' | 'sizeAlpha'>,
+  { partition, sizeAlpha }: Pick<ShardSizeSettings, 'partition' | 'sizeAlpha'>,
   meanSize: number,
 ): boolean =>
   ['iid', 'dirichlet'].includes(partition) && sizeAlpha > 0 && meanSize < 2 * MIN_SHARD_SIZE
 
 /**
- * The effective number of classes of a shard: the exponential of its labels' entropy. It is k for k
- * classes with equal counts.
+ * Returns the effective number of classes of a shard: the exponential of its labels' entropy. It is
+ * k for k classes with equal counts.
  */
-export function effectiveClasses(counts: readonly number[]): number {
+export function computeEffectiveClasses(counts: readonly number[]): number {
   const total = sum(counts)
-  return total && exp(sum(counts.map((count) => count && (count / total) * ln(total / count))))
+  if (!total) return total
+  const entropy = sum(
+    counts.map((count) => (count === 0 ? 0 : (count / total) * ln(total / count))),
+  )
+  return exp(entropy)
 }
 
-/** The labels that each make up at least a twentieth of a shard, the most frequent first. */
+/**
+ * Returns the labels that each make up at least a twentieth of a shard, the most frequent first.
+ */
 export function findMainClasses(counts: readonly number[]): number[] {
   const minCount = Math.max(1, sum(counts) / 20)
   return [...counts.keys()]

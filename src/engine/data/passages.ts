@@ -1,19 +1,21 @@
-import { concatBytes } from '@noble/hashes/utils.js'
-import type { ImageFormat } from './dataset.ts'
-import { type Batch, byteTable } from './stored-images.ts'
-import { tokenWriter } from './vocabulary.ts'
-
 /*
- * Text goes the way of images. A record is a passage: tokens that follow each other, each a byte,
- * of which the last is also the first of the next passage, so that every token is predicted once. A
- * model reads `context` tokens at a time, and predicts the token after each.
+ * Stores text in the same form as images. An example is a passage of 257 consecutive tokens, each a
+ * byte (vocabulary.ts). Its last token is also the first of the next passage, so that every token
+ * is predicted once. A model reads a window of `context` tokens, and predicts the token after each.
  */
 
-/** Number of tokens in a passage that another one follows. Every context divides it. */
-const PREDICTED = 256
-export const PASSAGE_BYTES = PREDICTED + 1
+import { concatBytes } from '@noble/hashes/utils.js'
+import type { ImageFormat } from './dataset.ts'
+import { type Batch, buildNormalizationTable } from './stored-images.ts'
+import { createTokenizer } from './vocabulary.ts'
 
-/** A passage as an image of one row. Mean and deviation make each token its own number. */
+/** The number of tokens that are predicted in a passage. Every context length divides it. */
+const PREDICTED_TOKENS = 256
+export const PASSAGE_BYTES = PREDICTED_TOKENS + 1
+
+/**
+ * A passage as an image of height 1. With this mean and std, a token is normalized to its own id.
+ */
 export const textFormat: ImageFormat = {
   kind: 'text',
   imageShape: [1, PASSAGE_BYTES, 1],
@@ -22,69 +24,73 @@ export const textFormat: ImageFormat = {
   canFlip: false,
 }
 
-const table = byteTable(textFormat)
+const tokenTable = buildNormalizationTable(textFormat)
 
 /**
- * Cuts a text into passages, one behind the other. What is left at the end is too short for one.
+ * Tokenizes a text and returns its passages, concatenated. A remainder that is too short is
+ * dropped.
  */
-export const passagesIn = (text: string): Uint8Array => passageWriter()(text, true)
+export const splitIntoPassages = (text: string): Uint8Array => createPassageSplitter()(text, true)
 
 /**
- * Does the same for a text that comes in pieces: returns a function that takes the next one, and
- * returns the passages that are complete with it.
+ * Returns a streaming form of `splitIntoPassages`: a function that takes the next piece of a text,
+ * and returns the passages that it completes.
  */
-export function passageWriter(): (piece: string, isLast?: boolean) => Uint8Array {
-  const write = tokenWriter()
-  let rest = new Uint8Array()
+export function createPassageSplitter(): (piece: string, isLast?: boolean) => Uint8Array {
+  const tokenizePiece = createTokenizer()
+  let pendingTokens = new Uint8Array()
   return (piece, isLast) => {
-    const tokens = concatBytes(rest, write(piece, isLast))
-    const count = Math.max(0, Math.floor((tokens.length - 1) / PREDICTED))
+    const tokens = concatBytes(pendingTokens, tokenizePiece(piece, isLast))
+    const count = Math.max(0, Math.floor((tokens.length - 1) / PREDICTED_TOKENS))
     const passages = new Uint8Array(count * PASSAGE_BYTES)
     for (let i = 0; i < count; i++)
-      passages.set(tokens.subarray(i * PREDICTED, i * PREDICTED + PASSAGE_BYTES), i * PASSAGE_BYTES)
-    rest = tokens.slice(count * PREDICTED)
+      passages.set(
+        tokens.subarray(i * PREDICTED_TOKENS, i * PREDICTED_TOKENS + PASSAGE_BYTES),
+        i * PASSAGE_BYTES,
+      )
+    pendingTokens = tokens.slice(count * PREDICTED_TOKENS)
     return passages
   }
 }
 
 /**
- * Takes from each passage the `context` tokens from its start on, and as labels the tokens that
- * follow each of them.
+ * Builds a training batch: the window of each passage that begins at its offset in `starts`, with
+ * the next tokens as labels.
  */
-export function nextTokenBatch(
+export function buildNextTokenBatch(
   passages: Uint8Array,
   starts: ArrayLike<number>,
   context: number,
 ): Batch {
-  return stretchesFrom(
+  return buildWindowBatch(
     passages,
     Array.from(starts, (start, i) => i * PASSAGE_BYTES + start),
     context,
   )
 }
 
-/** Number of places in a passage at which a stretch of `context` tokens can start. */
-export const startsIn = (context: number): number => PREDICTED - context + 1
+/** Returns the number of offsets in a passage at which a window can start. */
+export const countWindowStarts = (context: number): number => PREDICTED_TOKENS - context + 1
 
-/** Number of stretches of `context` tokens into which a passage is cut to evaluate a model. */
-export const stretchesIn = (context: number): number => PREDICTED / context
+/** Returns the number of disjoint windows into which a passage is cut for evaluation. */
+export const countWindowsPerPassage = (context: number): number => PREDICTED_TOKENS / context
 
-/** Cuts each passage into stretches that follow each other. */
-export function wholePassages(passages: Uint8Array, context: number): Batch {
-  const each = stretchesIn(context)
-  const places = Array.from(
-    { length: (passages.length / PASSAGE_BYTES) * each },
-    (_, i) => Math.floor(i / each) * PASSAGE_BYTES + (i % each) * context,
+/** Builds an evaluation batch, which has all disjoint windows of each passage. */
+export function buildAllWindowsBatch(passages: Uint8Array, context: number): Batch {
+  const windowsPerPassage = countWindowsPerPassage(context)
+  const offsets = Array.from(
+    { length: (passages.length / PASSAGE_BYTES) * windowsPerPassage },
+    (_, i) => Math.floor(i / windowsPerPassage) * PASSAGE_BYTES + (i % windowsPerPassage) * context,
   )
-  return stretchesFrom(passages, places, context)
+  return buildWindowBatch(passages, offsets, context)
 }
 
-function stretchesFrom(text: Uint8Array, places: readonly number[], context: number): Batch {
-  const bytes = new Uint8Array(places.length * context)
-  const labels = new Uint8Array(places.length * context)
-  for (const [i, place] of places.entries()) {
-    bytes.set(text.subarray(place, place + context), i * context)
-    labels.set(text.subarray(place + 1, place + 1 + context), i * context)
+function buildWindowBatch(tokens: Uint8Array, offsets: readonly number[], context: number): Batch {
+  const bytes = new Uint8Array(offsets.length * context)
+  const labels = new Uint8Array(offsets.length * context)
+  for (const [i, offset] of offsets.entries()) {
+    bytes.set(tokens.subarray(offset, offset + context), i * context)
+    labels.set(tokens.subarray(offset + 1, offset + 1 + context), i * context)
   }
-  return { images: { bytes, crops: new Int8Array(places.length * 3), table }, labels }
+  return { images: { bytes, crops: new Int8Array(offsets.length * 3), table: tokenTable }, labels }
 }

@@ -1,19 +1,20 @@
 /*
- * Turns official files into the form that tabs can load in parts: images sorted by class, in files
- * of limited size, with a description.
+ * Converts the official files of a data set into the prepared form, from which a tab can load just
+ * its shard: training images sorted by class, and a manifest. Some data sets also know each image's
+ * owner, the person (such as a writer) to whom it belongs.
  */
 
 import { LabError } from '../base/errors.ts'
 import {
+  countImageBytes,
   type DatasetManifest,
-  imageBytes,
+  type ImageRecords,
   type OfficialFiles,
-  type PublishedSet,
-  type Records,
+  type PublishedDataset,
 } from './dataset.ts'
 import { findOfficialOrder } from './official-order.ts'
-import { placesByOwner } from './owners.ts'
-import { fileFormatOf } from './sets/index.ts'
+import { computeOwnerSortPositions } from './owners.ts'
+import { getFileFormat } from './sets/index.ts'
 
 /** A prepared data set: its manifest, and its files by name. */
 export interface PreparedDataset {
@@ -35,21 +36,23 @@ export const preparedFileNames = [
 export type PreparedFileName = (typeof preparedFileNames)[number]
 
 export interface PrepareOptions {
-  /** whether to accept any number of complete records, for a part of the data set */
+  /** Whether to accept any number of complete records, for a subset of the data set. */
   partial: boolean
-  /** origin of the records, shown to the user */
+  /** The origin of the records, shown to the user. */
   source: string
   onProgress?: (fraction: number) => void
   /**
-   * called after every thousand images, so that a server can answer requests in between; throws to
-   * cancel
+   * Called after every thousand images, so that a server can answer requests. It throws to cancel.
    */
   pause?: () => Promise<void>
 }
 
 const IMAGES_PER_PAUSE = 1_000
-/** Two black images of CIFAR in a row, or eight of MNIST. */
-const MIN_HOLE_BYTES = 6_144
+/**
+ * This many consecutive zeros count as damage. They are two black images of CIFAR, or eight of
+ * MNIST.
+ */
+const MIN_ZERO_RUN_BYTES = 6_144
 
 /**
  * Checks the official files and rearranges them. Images get the order height, width, channel.
@@ -58,7 +61,7 @@ const MIN_HOLE_BYTES = 6_144
  * @throws LabError `dataset` that names the file and the byte offset of the first mistake
  */
 export async function prepareImages(
-  format: PublishedSet,
+  format: PublishedDataset,
   files: OfficialFiles,
   options: PrepareOptions,
 ): Promise<PreparedDataset> {
@@ -67,64 +70,70 @@ export async function prepareImages(
       'dataset',
       `${format.title}: no training file (expected ${format.trainFiles.join(', ')}).`,
     )
-  const { train, test } = fileFormatOf(format).recordsOf(format, files, options.partial)
-  const trainRecords = countOf(train)
-  const testRecords = countOf(test)
+  const { train, test } = getFileFormat(format).readRecords(format, files, options.partial)
+  const trainRecords = countRecords(train)
+  const testRecords = countRecords(test)
 
   const trainClassCounts = format.classNames.map(() => 0)
   for (const records of train)
     for (let record = 0; record < records.count; record++)
-      trainClassCounts[records.labelOf(record)]++
-  const nextOfClass = startsOf(trainClassCounts)
+      trainClassCounts[records.getLabel(record)]++
+  const nextPositionByClass = computeStartOffsets(trainClassCounts)
 
-  const size = imageBytes(format.imageShape)
-  const total = trainRecords + testRecords
-  let done = 0
-  const step = async () => {
-    if (++done % IMAGES_PER_PAUSE !== 0) return
-    options.onProgress?.(done / total)
+  const exampleBytes = countImageBytes(format.imageShape)
+  const totalRecords = trainRecords + testRecords
+  let doneRecords = 0
+  const advanceProgress = async () => {
+    doneRecords++
+    if (doneRecords % IMAGES_PER_PAUSE !== 0) return
+    options.onProgress?.(doneRecords / totalRecords)
     await options.pause?.()
   }
 
-  const trainBytes = new Uint8Array(trainRecords * size)
+  const trainBytes = new Uint8Array(trainRecords * exampleBytes)
   const originalRecords = new Uint8Array(trainRecords * 4)
   const originalRecordsView = new DataView(originalRecords.buffer)
-  const owners = train.every(({ ownerOf }) => ownerOf) ? new Uint32Array(trainRecords) : null
+  const owners = train.every(({ getOwner: ownerOf }) => ownerOf)
+    ? new Uint32Array(trainRecords)
+    : null
   /** Owners are numbered in the order in which they appear. */
-  const numberOf = new Map<number, number>()
+  const indexByOwner = new Map<number, number>()
   let firstRecord = 0
-  for (const file of findOfficialOrder(format, train)) {
-    const records = train[file]
-    const checkImage = watchForHoles(files.train[file]?.name ?? format.title, options)
+  for (const fileIndex of findOfficialOrder(format, train)) {
+    const records = train[fileIndex]
+    const checkImage = createZeroRunCheck(files.train[fileIndex]?.name ?? format.title, options)
     for (let record = 0; record < records.count; record++) {
-      const position = nextOfClass[records.labelOf(record)]++
-      records.copyImage(record, trainBytes, position * size)
-      checkImage(record, trainBytes.subarray(position * size, (position + 1) * size))
+      const position = nextPositionByClass[records.getLabel(record)]++
+      records.copyImage(record, trainBytes, position * exampleBytes)
+      checkImage(
+        record,
+        trainBytes.subarray(position * exampleBytes, (position + 1) * exampleBytes),
+      )
       originalRecordsView.setUint32(position * 4, firstRecord + record, true)
       if (owners) {
-        const owner = records.ownerOf?.(record) ?? 0
-        if (!numberOf.has(owner)) numberOf.set(owner, numberOf.size)
-        owners[position] = numberOf.get(owner) ?? 0
+        const owner = records.getOwner?.(record) ?? 0
+        if (!indexByOwner.has(owner)) indexByOwner.set(owner, indexByOwner.size)
+        owners[position] = indexByOwner.get(owner) ?? 0
       }
-      await step()
+      await advanceProgress()
     }
     firstRecord += records.count
   }
 
-  const testBytes = new Uint8Array(testRecords * size)
+  const testBytes = new Uint8Array(testRecords * exampleBytes)
   const testLabels = new Uint8Array(testRecords)
   let position = 0
-  for (const [file, records] of test.entries()) {
-    const checkImage = watchForHoles(files.test[file]?.name ?? format.title, options)
+  for (const [fileIndex, records] of test.entries()) {
+    const checkImage = createZeroRunCheck(files.test[fileIndex]?.name ?? format.title, options)
     for (let record = 0; record < records.count; record++, position++) {
-      records.copyImage(record, testBytes, position * size)
-      checkImage(record, testBytes.subarray(position * size, (position + 1) * size))
-      testLabels[position] = records.labelOf(record)
-      await step()
+      records.copyImage(record, testBytes, position * exampleBytes)
+      checkImage(record, testBytes.subarray(position * exampleBytes, (position + 1) * exampleBytes))
+      testLabels[position] = records.getLabel(record)
+      await advanceProgress()
     }
   }
 
-  const part = options.partial
+  const subsetNote = options.partial
     ? ` (a part: ${trainRecords} training and ${testRecords} test images)`
     : ''
   const manifest: DatasetManifest = {
@@ -139,15 +148,15 @@ export async function prepareImages(
     canFlip: format.canFlip,
     trainClassCounts,
     testRecords,
-    ...(owners && { owners: numberOf.size }),
-    source: `${options.source}${part}; ${format.credit}`,
+    ...(owners && { owners: indexByOwner.size }),
+    source: `${options.source}${subsetNote}; ${format.credit}`,
   }
   return {
     manifest,
     files: {
       'train.bin': trainBytes,
       'train-records.bin': originalRecords,
-      ...(owners && ownersFiles(owners, trainBytes)),
+      ...(owners && buildOwnersFiles(owners, trainBytes)),
       'test.bin': testBytes,
       'test-labels.bin': testLabels,
     },
@@ -158,14 +167,14 @@ export async function prepareImages(
  * An interrupted copy can leave a file at its full size, with zeros where it was not written.
  * Returns a check for the file's images, in their order.
  */
-function watchForHoles(
+function createZeroRunCheck(
   fileName: string,
   { partial }: PrepareOptions,
 ): (record: number, image: Uint8Array) => void {
   let blackImages = 0
   return (record, image) => {
     blackImages = image.some((value) => value !== 0) ? 0 : blackImages + 1
-    if (partial || blackImages * image.length < MIN_HOLE_BYTES) return
+    if (partial || blackImages * image.length < MIN_ZERO_RUN_BYTES) return
     const advice = 'Copy it again, or pass --part if black images are meant.'
     throw new LabError(
       'dataset',
@@ -175,26 +184,36 @@ function watchForHoles(
 }
 
 /**
- * Stores the images a second time, sorted by owner, so that a worker finds those of its owners
- * together.
+ * Builds the file of owners, and a second copy of the images that is sorted by owner, so that a
+ * worker can read those of its owners in a few requests.
  */
-function ownersFiles(owners: Uint32Array, images: Uint8Array): Record<OwnersFileName, Uint8Array> {
-  const size = images.length / owners.length
-  const sorted = new Uint8Array(images.length)
-  for (const [position, place] of placesByOwner(owners).entries())
-    sorted.set(images.subarray(position * size, (position + 1) * size), place * size)
-  const numbers = new DataView(new ArrayBuffer(owners.length * 4))
-  for (const [position, owner] of owners.entries()) numbers.setUint32(position * 4, owner, true)
-  return { 'train-owners.bin': new Uint8Array(numbers.buffer), 'train-by-owner.bin': sorted }
+function buildOwnersFiles(
+  owners: Uint32Array,
+  images: Uint8Array,
+): Record<OwnersFileName, Uint8Array> {
+  const exampleBytes = images.length / owners.length
+  const sortedImages = new Uint8Array(images.length)
+  for (const [position, sortedPosition] of computeOwnerSortPositions(owners).entries())
+    sortedImages.set(
+      images.subarray(position * exampleBytes, (position + 1) * exampleBytes),
+      sortedPosition * exampleBytes,
+    )
+  const ownersView = new DataView(new ArrayBuffer(owners.length * 4))
+  for (const [position, owner] of owners.entries()) ownersView.setUint32(position * 4, owner, true)
+  return {
+    'train-owners.bin': new Uint8Array(ownersView.buffer),
+    'train-by-owner.bin': sortedImages,
+  }
 }
 
-const countOf = (records: Records[]) => records.reduce((sum, { count }) => sum + count, 0)
+const countRecords = (records: ImageRecords[]) => records.reduce((sum, { count }) => sum + count, 0)
 
-function startsOf(counts: number[]): number[] {
+/** Returns the exclusive prefix sums. */
+function computeStartOffsets(counts: number[]): number[] {
   let start = 0
   return counts.map((count) => {
-    const mine = start
+    const offset = start
     start += count
-    return mine
+    return offset
   })
 }

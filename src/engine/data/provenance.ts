@@ -1,6 +1,6 @@
 /*
- * Where a trained model comes from. Its file has this, and so have the settings of a run that
- * begins from it.
+ * The provenance of a trained model: its data, its test split and its privacy cost. It is stored as
+ * JSON in the model's file, and in the settings of a run that starts from the model.
  */
 
 import { sha256 } from '@noble/hashes/sha2.js'
@@ -8,53 +8,57 @@ import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js'
 import { z } from 'zod'
 import { partitionNames } from './partition.ts'
 
-const name = z.string().max(255)
-const whole = z.int().min(0)
+const shortTextSchema = z.string().max(255)
+const countSchema = z.int().min(0)
 
 /** The settings that decide which of the user's examples are test examples. */
-const split = z.object({
-  seed: whole,
-  workers: whole.min(1).max(1_024),
+const splitSchema = z.object({
+  seed: countSchema,
+  workers: countSchema.min(1).max(1_024),
   partition: z.enum(partitionNames),
-  /** of the user's own indices, which are too long for a model's file */
-  indicesHash: name.optional(),
+  /** A hash of the setting `indices`, which is too long for a model's file. */
+  indicesHash: shortTextSchema.optional(),
   alpha: z.number().positive(),
-  classesPerWorker: whole,
+  classesPerWorker: countSchema,
   sizeAlpha: z.number().min(0),
-  testImages: whole,
+  testImages: countSchema,
   drawVersion: z.literal([4, 5, 6]),
   pipelineVersion: z.literal([5, 6, 7]),
 })
 
-const provenance = z
+const provenanceSchema = z
   .object({
-    dataset: name,
-    /** of the user's own data, if all of it was in one place (pipeline/deal.ts) */
-    fingerprint: name,
-    split,
-    heldOutImages: whole,
-    /** as in `PrivacyBudget`; absent if the last run had no noise */
+    dataset: shortTextSchema,
+    /** A fingerprint of the user's own data, if all of it was in one place. */
+    fingerprint: shortTextSchema,
+    split: splitSchema,
+    heldOutImages: countSchema,
+    /** The privacy cost so far, as in `PrivacyBudget`. Absent if the last run was not private. */
     privacy: z.object({ rho: z.number().min(0), isPublic: z.boolean() }),
     /**
-     * in a model: the one from which its run began. In a run's settings: the model that they
-     * describe
+     * In a model's file: the model from which its run started. In a run's settings: the model that
+     * this provenance describes.
      */
-    from: z.object({ file: name, sha256: name }),
+    from: z.object({ file: shortTextSchema, sha256: shortTextSchema }),
   })
   .partial()
 
-export type Provenance = z.output<typeof provenance>
+export type Provenance = z.output<typeof provenanceSchema>
 
-export const splitOf = ({ indices, ...config }: z.input<typeof split> & { indices?: string }) =>
-  split.parse({
+/** Picks the settings that decide the test split from a run's configuration. */
+export const pickSplitSettings = ({
+  indices,
+  ...config
+}: z.input<typeof splitSchema> & { indices?: string }) =>
+  splitSchema.parse({
     ...config,
     ...(indices && { indicesHash: bytesToHex(sha256(utf8ToBytes(indices))).slice(0, 16) }),
   })
 
-/** Returns null for anything else, such as an empty text. */
-export function readProvenance(json: string | undefined): Provenance | null {
+/** Returns null for invalid JSON, an invalid provenance or an empty text. */
+export function parseProvenance(json: string | undefined): Provenance | null {
   try {
-    return json ? provenance.parse(JSON.parse(json)) : null
+    return json ? provenanceSchema.parse(JSON.parse(json)) : null
   } catch {
     return null
   }

@@ -1,12 +1,11 @@
 /*
- * Rows of numbers go the way of images: a row is an image of one line, with a byte for each number.
- * A table gives such rows, and so does a trained network that looks at photos. Numbers should be
- * about as large as 1.
+ * Stores feature vectors (rows of a table, or embeddings) in the same form as images: as an image
+ * of height 1, with each feature quantized to a byte. Features should have about unit scale.
  */
 
 import type { ImageFormat } from './dataset.ts'
 
-export const rowFormat = (width: number): ImageFormat => ({
+export const createRowFormat = (width: number): ImageFormat => ({
   kind: 'rows',
   imageShape: [1, width, 1],
   mean: [0],
@@ -15,25 +14,29 @@ export const rowFormat = (width: number): ImageFormat => ({
 })
 
 /** The byte that stands for 0. */
-const ZERO = 128
+const ZERO_BYTE = 128
 const MAX_MAGNITUDE = 127
 
-/** Steps are 0.02 near 0, where most numbers are, and grow so that the last ones reach 12. */
-export function rowValue(byte: number): number {
-  const t = Math.max(-1, (byte - ZERO) / MAX_MAGNITUDE)
+/**
+ * Returns the value of a byte. The scale is nonlinear: steps are 0.02 near 0, where most features
+ * are, and grow so that the largest magnitude is 12.
+ */
+export function dequantizeFeature(byte: number): number {
+  const t = Math.max(-1, (byte - ZERO_BYTE) / MAX_MAGNITUDE)
   return 2.5 * t + 9.5 * t * t * t * t * t
 }
 
-/** Halfway between the values of each two bytes from ZERO on. */
-const edges = Float64Array.from(
+/** The midpoints between the values of consecutive bytes, from `ZERO_BYTE` on. */
+const thresholds = Float64Array.from(
   { length: MAX_MAGNITUDE },
-  (_, i) => (rowValue(ZERO + i) + rowValue(ZERO + i + 1)) / 2,
+  (_, i) => (dequantizeFeature(ZERO_BYTE + i) + dequantizeFeature(ZERO_BYTE + i + 1)) / 2,
 )
 
 /** Returns the byte whose value is nearest. NaN becomes 0. */
-export function rowByte(value: number): number {
-  const size = Math.abs(value)
-  let steps = 0
-  for (let jump = 64; jump > 0; jump >>= 1) if (size > edges[steps + jump - 1]) steps += jump
-  return value < 0 ? ZERO - steps : ZERO + steps
+export function quantizeFeature(value: number): number {
+  const magnitude = Math.abs(value)
+  let steps = 0 // found by binary search
+  for (let jump = 64; jump > 0; jump >>= 1)
+    if (magnitude > thresholds[steps + jump - 1]) steps += jump
+  return value < 0 ? ZERO_BYTE - steps : ZERO_BYTE + steps
 }

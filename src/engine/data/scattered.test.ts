@@ -28,7 +28,7 @@ it.each([0, 1, 50])('returns the images in the order asked for, with gaps of %i'
   }
 })
 
-it('asks once for images that are near each other, and for no others without a gap', async () => {
+it('reads nearby images in one request, and no unneeded images with a gap of 0', async () => {
   const places = [20, 4, 3, 7]
   expect((await scattered(places, 0)).requests.join(' ')).toBe('3,2 7,1 20,1')
   expect((await scattered(places, 2)).requests.join(' ')).toBe('3,5 20,1')

@@ -1,51 +1,52 @@
-/* Reads images that lie here and there in a file, with few requests. */
+/*
+ * Reads images at arbitrary positions of a file, and coalesces nearby ones into few range requests.
+ */
 
-import { type Dataset, imageBytes } from './dataset.ts'
+import { countImageBytes, type Dataset } from './dataset.ts'
 
-/** Most images that are read at once. */
-const AT_ONCE = 5_000
+const MAX_IMAGES_PER_REQUEST = 5_000
 
 /** A `gap` for images that are spread over the whole file. */
 export const SCATTERED_GAP = 50
 
 export interface ScatteredOptions {
-  /** reads images [start, start + count) of the file */
+  /** Reads images [start, start + count) of the file. */
   read(start: number, count: number): Promise<Uint8Array>
   /**
-   * most images between two wanted ones that are read too, because asking again would take longer
+   * The most unneeded images that a request may span, because another request would take longer.
    */
   gap: number
   onProgress?(fraction: number): void
 }
 
 /**
- * Returns the images at these places of a file, in the order of `places`. The file is read from its
- * beginning to its end.
+ * Returns the images at these positions of a file, in the order of `positions`. The file is read in
+ * ascending order.
  */
 export async function readScattered(
   { manifest }: Dataset,
-  places: Uint32Array,
+  positions: Uint32Array,
   options: ScatteredOptions,
 ): Promise<Uint8Array> {
-  const size = imageBytes(manifest.imageShape)
-  const images = new Uint8Array(places.length * size)
-  const order = Uint32Array.from(places.keys()).sort((a, b) => places[a] - places[b])
-  for (let from = 0, to = 0; from < order.length; from = to) {
-    const start = places[order[from]]
+  const exampleBytes = countImageBytes(manifest.imageShape)
+  const images = new Uint8Array(positions.length * exampleBytes)
+  const order = Uint32Array.from(positions.keys()).sort((a, b) => positions[a] - positions[b])
+  // Each iteration makes one request, for the images order[first] to order[next - 1].
+  for (let first = 0, next = 0; first < order.length; first = next) {
+    const start = positions[order[first]]
     let end = start
     while (
-      to < order.length &&
-      places[order[to]] <= end + options.gap &&
-      places[order[to]] < start + AT_ONCE
+      next < order.length &&
+      positions[order[next]] <= end + options.gap &&
+      positions[order[next]] < start + MAX_IMAGES_PER_REQUEST
     )
-      end = places[order[to++]] + 1
+      end = positions[order[next++]] + 1
     const bytes = await options.read(start, end - start)
-    for (const i of order.subarray(from, to))
-      images.set(
-        bytes.subarray((places[i] - start) * size, (places[i] - start + 1) * size),
-        i * size,
-      )
-    options.onProgress?.(to / order.length)
+    for (const i of order.subarray(first, next)) {
+      const offset = (positions[i] - start) * exampleBytes
+      images.set(bytes.subarray(offset, offset + exampleBytes), i * exampleBytes)
+    }
+    options.onProgress?.(next / order.length)
   }
   return images
 }

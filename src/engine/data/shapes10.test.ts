@@ -4,10 +4,10 @@ import { randomStream, shuffle } from '../base/random.ts'
 import { ModelBuilder } from '../models/builder.ts'
 import { IMAGE_BYTES } from './sets/cifar.fixture.ts'
 import { shapes10 } from './shapes10.ts'
-import { type Batch, byteTable } from './stored-images.ts'
+import { type Batch, buildNormalizationTable } from './stored-images.ts'
 
 describe('Shapes-10', () => {
-  it('is deterministic: any stretch is the same however it is read', async () => {
+  it('is deterministic: any range is the same however it is read', async () => {
     const whole = await shapes10.trainImages(990, 30)
     expect(await shapes10.trainImages(1000, 5)).toEqual(
       whole.subarray(10 * IMAGE_BYTES, 15 * IMAGE_BYTES),
@@ -47,7 +47,7 @@ describe('Shapes-10', () => {
 })
 
 const BATCH = 100
-const table = byteTable(shapes10.manifest)
+const table = buildNormalizationTable(shapes10.manifest)
 
 function batchOf(bytes: Uint8Array, labels: Uint8Array): Batch {
   return { images: { bytes, crops: new Int8Array(labels.length * 3), table }, labels }

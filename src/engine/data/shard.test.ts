@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { partitionOf } from '../settings/partition-of.ts'
-import { imageBytes } from './dataset.ts'
+import { getRunPartition } from '../settings/run-partition.ts'
+import { countImageBytes } from './dataset.ts'
 import { shapes10 } from './shapes10.ts'
 import { loadShard, loadShardSample } from './shard.ts'
 
@@ -12,8 +12,8 @@ it('samples images from each class of a shard, and none of classes that the work
     alpha: 0.1,
     seed: 3,
   } as const
-  const partition = await partitionOf(shapes10, choice)
-  const size = imageBytes(shapes10.manifest.imageShape)
+  const partition = await getRunPartition(shapes10, choice)
+  const size = countImageBytes(shapes10.manifest.imageShape)
   for (const [rank, counts] of partition.counts.entries()) {
     const [{ images, labels }, sample] = [
       await loadShard(shapes10, partition, rank),
@@ -30,12 +30,12 @@ it('samples images from each class of a shard, and none of classes that the work
   }
 })
 
-it('says of images that cannot be divided among clients that there are too many of those, not of workers', async () => {
+it('names clients, not workers, in the error when there are more clients than images', async () => {
   const choice = { trainImages: 100, workers: 2, partition: 'iid', alpha: 1, seed: 3 } as const
-  await expect(partitionOf(shapes10, { ...choice, clients: 200 })).rejects.toThrow(
+  await expect(getRunPartition(shapes10, { ...choice, clients: 200 })).rejects.toThrow(
     'clients: got 200 for 100 images; take at most 100 clients, or more images',
   )
-  await expect(partitionOf(shapes10, { ...choice, workers: 200 })).rejects.toThrow(
+  await expect(getRunPartition(shapes10, { ...choice, workers: 200 })).rejects.toThrow(
     'take at most 100 workers',
   )
 })

@@ -1,76 +1,87 @@
-/* Loads only those images of a data set that a worker learns from. */
+/*
+ * Loads only those examples of a data set that a worker trains or is evaluated on. The training
+ * file is sorted by class. A record number is an example's index in the original order, a position
+ * is its index in the sorted file, and a piece is a range of consecutive examples of one class.
+ */
 
 import { LabError } from '../base/errors.ts'
 import { sum } from '../base/sums.ts'
-import { type Dataset, imageBytes, recordsIn } from './dataset.ts'
-import { type OwnIndices, ownIndicesOf } from './own-indices.ts'
-import { NOBODY, partitionByOwner, placesByOwner } from './owners.ts'
+import { countImageBytes, type Dataset, getExampleNoun } from './dataset.ts'
+import { getOwnIndices, type OwnIndices } from './own-indices.ts'
+import { computeOwnerSortPositions, NO_OWNER, partitionByOwner } from './owners.ts'
 import {
+  drawPartition,
   type Partition,
   type PartitionName,
   type PartitionOptions,
   type Piece,
-  partition,
 } from './partition.ts'
 import { readScattered, SCATTERED_GAP } from './scattered.ts'
-import { datasetFormats, isFormatName } from './sets/index.ts'
+import { datasetFormats, isPublishedDatasetName } from './sets/index.ts'
 
 /**
- * Examples of any modality. `images` has their features as bytes, [count, height, width, channels],
- * under the name that recordings store.
+ * Examples of any modality. `images` has their features as bytes, [count, height, width, channels].
+ * Recordings store these keys.
  */
 export interface Examples {
   images: Uint8Array
   labels: Uint8Array
-  /** what the backbone has made of own pictures, if it has seen them already */
+  /** The backbone's embeddings of a user's own images, if they have been computed already. */
   rows?: Uint8Array
-  /** own images in the size that the backbone takes, if it has not */
+  /**
+   * A user's own images at the backbone's input size, if their embeddings are still to be computed.
+   */
   detailed?: Uint8Array
-  /** for regression: the standardized targets, whose bins the labels are */
+  /** For regression: the standardized targets. `labels` then has their bins. */
   targets?: Float32Array
   /**
-   * for tables: four bytes of a hash of each row's numbers, because rows that are only rounded to
-   * the same features are no duplicates
+   * For tables: four bytes of a hash of each row's unquantized values. Rows that only quantize to
+   * the same features are not duplicates.
    */
   fingerprints?: Uint8Array
-  /** 1 for each test example, if the split is given. Copies of some examples do not inherit it */
+  /**
+   * 1 for each test example, if the user's files give a split. `selectExamples` drops this field.
+   */
   isTest?: Uint8Array
 }
 
-/** Returns copies of the images at these positions. */
-export function examplesAt(
+/** Returns copies of the examples at these positions. */
+export function selectExamples(
   { images, labels, rows, detailed, targets, fingerprints }: Examples,
   positions: number[],
 ): Examples {
-  const chosenFrom = (all: Uint8Array) => {
-    const bytes = all.length / labels.length
-    const chosen = new Uint8Array(positions.length * bytes)
+  const selectFrom = (source: Uint8Array) => {
+    const exampleBytes = source.length / labels.length
+    const selection = new Uint8Array(positions.length * exampleBytes)
     for (const [i, position] of positions.entries())
-      chosen.set(all.subarray(position * bytes, (position + 1) * bytes), i * bytes)
-    return chosen
+      selection.set(
+        source.subarray(position * exampleBytes, (position + 1) * exampleBytes),
+        i * exampleBytes,
+      )
+    return selection
   }
   return {
-    images: chosenFrom(images),
+    images: selectFrom(images),
     labels: new Uint8Array(positions.length).map((_, i) => labels[positions[i]]),
-    ...(rows && { rows: chosenFrom(rows) }),
-    ...(detailed && { detailed: chosenFrom(detailed) }),
-    ...(fingerprints && { fingerprints: chosenFrom(fingerprints) }),
+    ...(rows && { rows: selectFrom(rows) }),
+    ...(detailed && { detailed: selectFrom(detailed) }),
+    ...(fingerprints && { fingerprints: selectFrom(fingerprints) }),
     ...(targets && {
       targets: new Float32Array(positions.length).map((_, i) => targets[positions[i]]),
     }),
   }
 }
 
-export interface PartitionChoice {
-  /** use only original records below this number */
+export interface PartitionSettings {
+  /** Only the records with a number below this are used. */
   trainImages: number
-  /** how many of these, from the end, are held out to evaluate on; default 0 */
+  /** How many of these, from the end, are held out for evaluation. Default: 0. */
   heldOutImages?: number
   workers: number
-  /** if there are any, they get the images instead of the workers */
+  /** The number of clients in cross-device FL. If there are any, they get the shards. */
   clients?: number
   partition: PartitionName
-  /** as in the settings */
+  /** The user's own partition; see own-indices.ts. */
   indices?: string
   alpha: number
   seed: number
@@ -78,68 +89,79 @@ export interface PartitionChoice {
   sizeAlpha?: number
 }
 
-/** As `partitionOf`, among `workers`, and each time anew. */
-export async function makePartition(
+/** Partitions a data set among `workers`. Unlike `getRunPartition`, it caches nothing. */
+export async function buildPartition(
   dataset: Dataset,
-  choice: PartitionChoice & Pick<PartitionOptions, 'variesTinyShards' | 'balancesGroups'>,
+  settings: PartitionSettings & Pick<PartitionOptions, 'variesTinyShards' | 'balancesGroups'>,
 ): Promise<Partition> {
-  const { trainImages, heldOutImages = 0, partition: scheme } = choice
-  const first = trainImages - heldOutImages
-  if (scheme === 'own-indices') return partitionByIndices(dataset, ownIndicesOf(choice), first)
-  refuseMore(dataset, trainImages)
+  const { trainImages, heldOutImages = 0, partition: scheme } = settings
+  const heldOutStart = trainImages - heldOutImages
+  if (scheme === 'own-indices')
+    return partitionByIndices(dataset, getOwnIndices(settings), heldOutStart)
+  checkTrainCount(dataset, trainImages)
   if (scheme === 'owners')
-    return partitionByOwner(await ownersOf(dataset, first, trainImages), {
-      ...choice,
-      enough: first,
-      records: recordsIn(dataset.manifest),
+    return partitionByOwner(await readOwnersByClass(dataset, heldOutStart, trainImages), {
+      ...settings,
+      enough: heldOutStart,
+      records: getExampleNoun(dataset.manifest),
     })
-  const stretches = await recordsBetween(dataset, 0, first)
-  return partition({
-    ...choice,
-    classCounts: stretches.map(({ count }) => count),
+  const classRanges = await findRecordRanges(dataset, 0, heldOutStart)
+  return drawPartition({
+    ...settings,
+    classCounts: classRanges.map(({ count }) => count),
     scheme,
-    records: recordsIn(dataset.manifest),
+    records: getExampleNoun(dataset.manifest),
   })
 }
 
-/**
- * Finds the user's indices in the file that is sorted by class. Those from `end` on are held out.
- */
+/** Converts the user's record numbers into pieces. Those from `heldOutStart` on are left out. */
 async function partitionByIndices(
   dataset: Dataset,
-  own: OwnIndices | null,
-  end: number,
+  ownIndices: OwnIndices | null,
+  heldOutStart: number,
 ): Promise<Partition> {
-  if (!own)
+  if (!ownIndices)
     throw new LabError(
       'partition',
       'partition: got own-indices without indices; allowed: a list of them for each worker',
     )
   const { manifest } = dataset
   const records = await dataset.trainRecords()
-  if (own.end > records.length)
+  if (ownIndices.end > records.length)
     throw new LabError(
       'partition',
-      `partition: got the index ${own.end - 1}; allowed: 0 to ${records.length - 1}, the training ${recordsIn(manifest)} of ${manifest.title} here`,
+      `partition: got the index ${ownIndices.end - 1}; allowed: 0 to ${records.length - 1}, the training ${getExampleNoun(manifest)} of ${manifest.title} here`,
     )
-  const [labelOf, startOf] = [new Uint8Array(records.length), new Uint32Array(records.length)]
-  let place = 0
+  const labelByRecord = new Uint8Array(records.length)
+  const offsetInClassByRecord = new Uint32Array(records.length)
+  let position = 0
   for (const [label, count] of manifest.trainClassCounts.entries())
-    for (let start = 0; start < count; start++, place++)
-      [labelOf[records[place]], startOf[records[place]]] = [label, start]
-  const counts = own.shards.map(() => manifest.trainClassCounts.map(() => 0))
-  const pieces = own.shards.map((shard, rank) => {
-    const found: Piece[] = []
-    for (const index of shard.filter((index) => index < end)) {
-      const last = found.at(-1)
-      if (last?.class === labelOf[index] && last.start + last.count === startOf[index]) last.count++
-      else found.push({ class: labelOf[index], start: startOf[index], count: 1 })
-      counts[rank][labelOf[index]]++
+    for (let start = 0; start < count; start++, position++) {
+      labelByRecord[records[position]] = label
+      offsetInClassByRecord[records[position]] = start
     }
-    if (found.length > 0) return found
+  const counts = ownIndices.shards.map(() => manifest.trainClassCounts.map(() => 0))
+  const pieces = ownIndices.shards.map((shard, rank) => {
+    const shardPieces: Piece[] = []
+    for (const index of shard.filter((index) => index < heldOutStart)) {
+      const lastPiece = shardPieces.at(-1)
+      if (
+        lastPiece?.class === labelByRecord[index] &&
+        lastPiece.start + lastPiece.count === offsetInClassByRecord[index]
+      )
+        lastPiece.count++
+      else
+        shardPieces.push({
+          class: labelByRecord[index],
+          start: offsetInClassByRecord[index],
+          count: 1,
+        })
+      counts[rank][labelByRecord[index]]++
+    }
+    if (shardPieces.length > 0) return shardPieces
     throw new LabError(
       'partition',
-      `partition: all indices of worker ${rank} are held out, as are all from ${end} on. Hold out fewer`,
+      `partition: all indices of worker ${rank} are held out, as are all from ${heldOutStart} on. Hold out fewer`,
     )
   })
   return {
@@ -150,49 +172,48 @@ async function partitionByIndices(
   }
 }
 
-/** The examples on which the user's partition tests a worker; undefined if it names none. */
+/** Loads a worker's own test split. Resolves with undefined if the user's partition has none. */
 export async function loadTestSplit(
   dataset: Dataset,
-  choice: PartitionChoice,
+  settings: PartitionSettings,
   rank: number,
 ): Promise<Examples | undefined> {
-  const own = ownIndicesOf(choice)
-  return (
-    own?.tests &&
-    loadShard(
-      dataset,
-      await partitionByIndices(dataset, { ...own, shards: [own.tests[rank]] }, own.end),
-      0,
-    )
+  const ownIndices = getOwnIndices(settings)
+  if (!ownIndices?.tests) return undefined
+  // The split is loaded as the only shard of a partition.
+  const partition = await partitionByIndices(
+    dataset,
+    { ...ownIndices, shards: [ownIndices.tests[rank]] },
+    ownIndices.end,
   )
+  return loadShard(dataset, partition, 0)
 }
 
-/**
- * The way back: the original record numbers of each shard, in the order in which its worker has
- * them.
- */
-export async function indicesOfPartition(
+/** Returns the record numbers of each shard, in the order in which its worker has them. */
+export async function listPartitionRecords(
   dataset: Dataset,
   { pieces }: Partition,
 ): Promise<number[][]> {
   const records = await dataset.trainRecords()
-  return pieces.map((own) =>
-    Array.from(placesOfPieces(dataset, own).places, (place) => records[place]),
+  return pieces.map((shardPieces) =>
+    Array.from(locatePieces(dataset, shardPieces).places, (position) => records[position]),
   )
 }
 
 /**
- * The owner of each image, class by class. Records [from, to) are held out, so they are nobody's.
+ * Reads the owner (such as the writer) of each example, class by class. Records [from, to) are held
+ * out, so they get no owner.
  */
-async function ownersOf(
+async function readOwnersByClass(
   { trainOwners, trainRecords, manifest }: Dataset,
   from: number,
   to: number,
 ): Promise<Uint32Array[]> {
   if (!trainOwners) {
-    const file = isFormatName(manifest.name) && datasetFormats[manifest.name].ownersFile
-    const advice = file
-      ? `prepare it from ${file}, which does, or choose another partition`
+    const ownersFile =
+      isPublishedDatasetName(manifest.name) && datasetFormats[manifest.name].ownersFile
+    const advice = ownersFile
+      ? `prepare it from ${ownersFile}, which does, or choose another partition`
       : 'choose another'
     throw new LabError(
       'partition',
@@ -200,63 +221,62 @@ async function ownersOf(
     )
   }
   const [owners, records] = await Promise.all([trainOwners(), trainRecords()])
-  const known = owners.map((owner, i) => (records[i] >= from && records[i] < to ? NOBODY : owner))
-  let next = 0
+  const usableOwners = owners.map((owner, i) =>
+    records[i] >= from && records[i] < to ? NO_OWNER : owner,
+  )
+  let nextClassStart = 0
   return manifest.trainClassCounts.map((count) => {
-    next += count
-    return known.subarray(next - count, next)
+    nextClassStart += count
+    return usableOwners.subarray(nextClassStart - count, nextClassStart)
   })
 }
 
-function refuseMore({ manifest }: Dataset, trainImages: number): void {
+function checkTrainCount({ manifest }: Dataset, trainImages: number): void {
   const { trainClassCounts, title } = manifest
   const available = trainClassCounts.reduce((a, b) => a + b, 0)
   if (trainImages > available)
     throw new LabError(
       'dataset',
-      `trainImages: got ${trainImages}; ${title} here has ${available} training ${recordsIn(manifest)}`,
+      `trainImages: got ${trainImages}; ${title} here has ${available} training ${getExampleNoun(manifest)}`,
     )
 }
 
-/** For each class, finds the original records [from, to) in the file sorted by class. */
-async function recordsBetween(
+/** For each class, finds the range of positions that has the records [from, to). */
+async function findRecordRanges(
   dataset: Dataset,
   from: number,
   to: number,
 ): Promise<{ start: number; count: number }[]> {
   const records = await dataset.trainRecords()
-  let next = 0
+  let nextClassStart = 0
   return dataset.manifest.trainClassCounts.map((count) => {
-    const end = next + count
-    let start = next
+    const end = nextClassStart + count
+    let start = nextClassStart
     while (start < end && records[start] < from) start++
-    let used = start
-    while (used < end && records[used] < to) used++
-    next = end
-    return { start, count: used - start }
+    let rangeEnd = start
+    while (rangeEnd < end && records[rangeEnd] < to) rangeEnd++
+    nextClassStart = end
+    return { start, count: rangeEnd - start }
   })
 }
 
-/**
- * Returns where the images of these pieces are in the file that is sorted by class, and their
- * labels.
- */
-export function placesOfPieces(
+/** Returns the positions and the labels of the examples in these pieces. */
+export function locatePieces(
   { manifest }: Dataset,
   pieces: Partition['pieces'][number],
 ): { places: Uint32Array; labels: Uint8Array } {
   const classStart = [0]
   for (const count of manifest.trainClassCounts)
     classStart.push(classStart[classStart.length - 1] + count)
-  const places = new Uint32Array(pieces.reduce((sum, { count }) => sum + count, 0))
-  const labels = new Uint8Array(places.length)
-  let filled = 0
+  const positions = new Uint32Array(pieces.reduce((sum, { count }) => sum + count, 0))
+  const labels = new Uint8Array(positions.length)
+  let index = 0
   for (const { class: label, start, count } of pieces)
-    for (let i = 0; i < count; i++, filled++) {
-      places[filled] = classStart[label] + start + i
-      labels[filled] = label
+    for (let i = 0; i < count; i++, index++) {
+      positions[index] = classStart[label] + start + i
+      labels[index] = label
     }
-  return { places, labels }
+  return { places: positions, labels }
 }
 
 /** Fetches one worker's shard: only its parts of the file sorted by class, or by owner. */
@@ -266,57 +286,59 @@ export async function loadShard(
   rank: number,
   onProgress?: (fraction: number) => void,
 ): Promise<Examples> {
-  const { places, labels } = placesOfPieces(dataset, pieces[rank])
+  const { places: positions, labels } = locatePieces(dataset, pieces[rank])
   const { trainOwners, trainImagesByOwner, trainImages } = dataset
   if (!isByOwner || !trainOwners || !trainImagesByOwner)
     return {
       labels,
-      images: await readScattered(dataset, places, {
+      images: await readScattered(dataset, positions, {
         read: trainImages,
         gap: isScattered ? SCATTERED_GAP : 0,
         onProgress,
       }),
     }
   // In the file that is sorted by class, an owner's images would need a request each.
-  const placeOf = placesByOwner(await trainOwners())
-  const byOwner = places.map((place) => placeOf[place])
+  const ownerSortPositions = computeOwnerSortPositions(await trainOwners())
+  const positionsInOwnerFile = positions.map((position) => ownerSortPositions[position])
   return {
     labels,
-    images: await readScattered(dataset, byOwner, { read: trainImagesByOwner, gap: 0, onProgress }),
+    images: await readScattered(dataset, positionsInOwnerFile, {
+      read: trainImagesByOwner,
+      gap: 0,
+      onProgress,
+    }),
   }
 }
 
-/**
- * Fetches up to `mostOf(class)` of the images that a worker has of each class, as `images[class]`.
- */
+/** Fetches up to `getMaxCount(class)` of a worker's images of each class, as `images[class]`. */
 export async function loadShardSample(
   dataset: Dataset,
   { pieces }: Partition,
   rank: number,
-  mostOf: (label: number) => number,
+  getMaxCount: (label: number) => number,
 ): Promise<Uint8Array[][]> {
   const { trainClassCounts, imageShape } = dataset.manifest
-  const size = imageBytes(imageShape)
-  let next = 0
+  const exampleBytes = countImageBytes(imageShape)
+  let nextClassStart = 0
   return Promise.all(
     trainClassCounts.map(async (available, label) => {
-      const classStart = next
-      next += available
+      const classStart = nextClassStart
+      nextClassStart += available
       const images: Uint8Array[] = []
       for (const piece of pieces[rank]) {
-        const count = Math.min(
-          mostOf(label) - images.length,
-          piece.class === label ? piece.count : 0,
-        )
+        const countInClass = piece.class === label ? piece.count : 0
+        const count = Math.min(getMaxCount(label) - images.length, countInClass)
         if (count === 0) continue
-        const some = await dataset.trainImages(classStart + piece.start, count)
-        for (let i = 0; i < count; i++) images.push(some.subarray(i * size, (i + 1) * size))
+        const bytes = await dataset.trainImages(classStart + piece.start, count)
+        for (let i = 0; i < count; i++)
+          images.push(bytes.subarray(i * exampleBytes, (i + 1) * exampleBytes))
       }
       return images
     }),
   )
 }
 
+/** The evaluation set that was last loaded from each data set. `name` identifies its range. */
 const evaluationSets = new WeakMap<Dataset, { name: string; images: Promise<Examples> }>()
 
 /**
@@ -325,19 +347,23 @@ const evaluationSets = new WeakMap<Dataset, { name: string; images: Promise<Exam
  * not be changed.
  * @throws LabError `dataset` if there are fewer
  */
-export function loadEvaluationSet(dataset: Dataset, choice: EvaluationChoice): Promise<Examples> {
-  const { testImages, trainImages, heldOutImages } = choice
+export function loadEvaluationSet(
+  dataset: Dataset,
+  settings: EvaluationSettings,
+): Promise<Examples> {
+  const { testImages, trainImages, heldOutImages } = settings
   const name =
     heldOutImages > 0 ? `${trainImages - heldOutImages} to ${trainImages}` : `test ${testImages}`
-  const known = evaluationSets.get(dataset)
-  if (known?.name === name) return known.images
-  const images = heldOutImages > 0 ? readHeldOut(dataset, choice) : readTestSet(dataset, testImages)
+  const cached = evaluationSets.get(dataset)
+  if (cached?.name === name) return cached.images
+  const images =
+    heldOutImages > 0 ? readHeldOut(dataset, settings) : readTestSet(dataset, testImages)
   evaluationSets.set(dataset, { name, images })
   images.catch(() => evaluationSets.delete(dataset))
   return images
 }
 
-interface EvaluationChoice {
+interface EvaluationSettings {
   testImages: number
   trainImages: number
   heldOutImages: number
@@ -348,7 +374,7 @@ async function readTestSet(dataset: Dataset, count: number): Promise<Examples> {
   if (count > testRecords)
     throw new LabError(
       'dataset',
-      `testImages: got ${count}; ${title} here has ${testRecords} test ${recordsIn(dataset.manifest)}`,
+      `testImages: got ${count}; ${title} here has ${testRecords} test ${getExampleNoun(dataset.manifest)}`,
     )
   const [images, labels] = await Promise.all([dataset.testImages(count), dataset.testLabels()])
   return { images, labels: labels.slice(0, count) }
@@ -360,28 +386,28 @@ async function readTestSet(dataset: Dataset, count: number): Promise<Examples> {
  */
 async function readHeldOut(
   dataset: Dataset,
-  { trainImages, heldOutImages }: EvaluationChoice,
+  { trainImages, heldOutImages }: EvaluationSettings,
 ): Promise<Examples> {
-  refuseMore(dataset, trainImages)
-  const first = trainImages - heldOutImages
-  const stretches = await recordsBetween(dataset, first, trainImages)
+  checkTrainCount(dataset, trainImages)
+  const heldOutStart = trainImages - heldOutImages
+  const classRanges = await findRecordRanges(dataset, heldOutStart, trainImages)
   const records = await dataset.trainRecords()
-  const size = imageBytes(dataset.manifest.imageShape)
-  const images = new Uint8Array(heldOutImages * size)
+  const exampleBytes = countImageBytes(dataset.manifest.imageShape)
+  const images = new Uint8Array(heldOutImages * exampleBytes)
   const labels = new Uint8Array(heldOutImages)
-  for (const [label, { start, count }] of stretches.entries()) {
+  for (const [label, { start, count }] of classRanges.entries()) {
     const bytes = await dataset.trainImages(start, count)
     for (let i = 0; i < count; i++) {
-      const place = records[start + i] - first
-      images.set(bytes.subarray(i * size, (i + 1) * size), place * size)
-      labels[place] = label
+      const position = records[start + i] - heldOutStart
+      images.set(bytes.subarray(i * exampleBytes, (i + 1) * exampleBytes), position * exampleBytes)
+      labels[position] = label
     }
   }
   return { images, labels }
 }
 
 /** Counts the examples of each class. */
-export function classCountsOf(labels: Uint8Array, classes: number): number[] {
+export function countExamplesByClass(labels: Uint8Array, classes: number): number[] {
   const counts = new Array<number>(classes).fill(0)
   for (const label of labels) counts[label]++
   return counts

@@ -1,15 +1,15 @@
 import { expect, it } from 'vitest'
 import { shapes10 } from './shapes10.ts'
-import { shifted, shiftNames } from './shift.ts'
+import { applyFeatureShift, shiftNames } from './shift.ts'
 
 const { imageShape } = shapes10.manifest
 const mean = (values: ArrayLike<number>) =>
   Array.from(values).reduce((a, b) => a + b, 0) / values.length
 
-it('shows the same images to each worker in another way, from one extreme to the other', async () => {
+it('shifts the same images differently for each worker, from one extreme to the other', async () => {
   const images = await shapes10.trainImages(0, 4)
   const seen = (shift: (typeof shiftNames)[number], rank: number) =>
-    shifted(images, imageShape, shift, { rank, workers: 5 })
+    applyFeatureShift(images, imageShape, shift, { rank, workers: 5 })
   for (const shift of shiftNames) {
     expect(seen(shift, 1)).toHaveLength(images.length)
     if (shift !== 'none') expect(seen(shift, 0)).not.toEqual(seen(shift, 4))
@@ -32,8 +32,12 @@ it('shows the same images to each worker in another way, from one extreme to the
 
 it('keeps pixels in range', async () => {
   const white = new Uint8Array(32 * 32 * 3).fill(250)
-  expect(Math.max(...shifted(white, imageShape, 'brightness', { rank: 4, workers: 5 }))).toBe(255)
   expect(
-    Math.min(...shifted(white.fill(3), imageShape, 'brightness', { rank: 0, workers: 5 })),
+    Math.max(...applyFeatureShift(white, imageShape, 'brightness', { rank: 4, workers: 5 })),
+  ).toBe(255)
+  expect(
+    Math.min(
+      ...applyFeatureShift(white.fill(3), imageShape, 'brightness', { rank: 0, workers: 5 }),
+    ),
   ).toBe(0)
 })

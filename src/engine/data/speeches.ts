@@ -2,8 +2,9 @@ import type { ImageFormat } from './dataset.ts'
 import { textFormat } from './passages.ts'
 
 /**
- * State of the Union addresses from 1790 to 2021. A checkout prepares them on first use, with
- * scripts/speeches/prepare.mts, and the packed lab has them. Its classes are the presidents.
+ * The text data set of State of the Union addresses from 1790 to 2021. Its classes are the
+ * presidents. A checkout prepares it on first use, with scripts/speeches/prepare.mts, and the npm
+ * package includes it.
  */
 export const speeches: ImageFormat & {
   name: 'speeches'

@@ -1,36 +1,44 @@
-import { type ImageFormat, type ImageShape, imageBytes } from './dataset.ts'
-import { rowValue } from './rows.ts'
+/*
+ * The mini-batch that backends take. Its images usually stay bytes, together with the parameters of
+ * their augmentation, and a backend turns them into the network's input.
+ */
+
+import { countImageBytes, type ImageFormat, type ImageShape } from './dataset.ts'
+import { dequantizeFeature } from './rows.ts'
 
 /**
- * Images as they are stored, and how to turn them into the network's input: by cropping with black
- * borders, mirroring and normalizing.
+ * Images as bytes, with the crop, flip and normalization that turn them into the network's input.
  */
 export interface StoredImages {
   /** [count, height, width, channels] */
   bytes: Uint8Array
   /**
-   * For each image, the row and column of its crop's corner, and the sum of 1 if it is mirrored and
-   * 2 if the crop reflects the image beyond its edge instead of being black there; [count, 3]
+   * [count, 3]: for each image, the vertical and the horizontal shift of its crop, and flags. The
+   * flag 1 flips it horizontally; `REFLECT_FLAG` pads it by reflection instead of with black.
    */
   crops: Int8Array
-  /** the normalized value of each byte, [channels, 256] */
+  /** The normalized value of each byte, [channels, 256]. */
   table: Float32Array
 }
 
-/** in the last number of a crop: what is beyond the edge is a reflection */
-export const REFLECTED = 2
+/** The flag of a crop for reflection padding. */
+export const REFLECT_FLAG = 2
 
-/** Returns the position inside that is as far from the edge as this one is outside. */
-const reflected = (position: number, size: number): number =>
+/** Reflects an index that is outside of [0, size) at the edge. */
+const reflectIndex = (position: number, size: number): number =>
   Math.max(0, size - 1 - Math.abs(size - 1 - Math.abs(position)))
 
-/** Returns the table of a data set: (byte / 255 - mean) / std for each channel. */
-export function byteTable({
+/**
+ * Returns the normalized value of each byte: (byte / 255 - mean) / std for each channel, or the
+ * dequantized value for feature vectors.
+ */
+export function buildNormalizationTable({
   kind,
   mean,
   std,
 }: Pick<ImageFormat, 'kind' | 'mean' | 'std'>): Float32Array {
-  if (kind === 'rows') return Float32Array.from({ length: 256 }, (_, byte) => rowValue(byte))
+  if (kind === 'rows')
+    return Float32Array.from({ length: 256 }, (_, byte) => dequantizeFeature(byte))
   return Float32Array.from(
     { length: mean.length * 256 },
     (_, i) => ((i & 255) / 255 - mean[i >> 8]) / std[i >> 8],
@@ -38,59 +46,64 @@ export function byteTable({
 }
 
 /** Returns the images cropped, mirrored and normalized, [count, height, width, channels]. */
-export function normalize(
+export function normalizeImages(
   { bytes, crops, table }: StoredImages,
   imageShape: ImageShape,
 ): Float32Array {
   const [height, width, channels] = imageShape
-  const size = imageBytes(imageShape)
-  const into = new Float32Array(bytes.length)
-  let out = 0
-  for (let image = 0; image * size < bytes.length; image++) {
+  const imageBytes = countImageBytes(imageShape)
+  const output = new Float32Array(bytes.length)
+  let outputIndex = 0
+  for (let image = 0; image * imageBytes < bytes.length; image++) {
     const [dy, dx, flags] = crops.subarray(image * 3, image * 3 + 3)
-    const [isMirrored, reflects] = [flags % 2 === 1, flags >= REFLECTED]
+    const isMirrored = flags % 2 === 1
+    const reflects = flags >= REFLECT_FLAG
     for (let row = 0; row < height; row++) {
-      const y = reflects ? reflected(row + dy, height) : row + dy
+      const y = reflects ? reflectIndex(row + dy, height) : row + dy
       for (let column = 0; column < width; column++) {
-        const straight = (isMirrored ? width - 1 - column : column) + dx
-        const x = reflects ? reflected(straight, width) : straight
-        const inside = y >= 0 && y < height && x >= 0 && x < width
-        const at = image * size + (y * width + x) * channels
+        const unreflectedX = (isMirrored ? width - 1 - column : column) + dx
+        const x = reflects ? reflectIndex(unreflectedX, width) : unreflectedX
+        const isInside = y >= 0 && y < height && x >= 0 && x < width
+        const pixelOffset = image * imageBytes + (y * width + x) * channels
         for (let channel = 0; channel < channels; channel++)
-          into[out++] = table[channel * 256 + (inside ? bytes[at + channel] : 0)]
+          output[outputIndex++] =
+            table[channel * 256 + (isInside ? bytes[pixelOffset + channel] : 0)]
       }
     }
   }
-  return into
+  return output
 }
 
 export interface Batch {
   /**
-   * the network's input, [count, height, width, channels] row-major and normalized, or stored
-   * images that are still to be normalized
+   * The network's input, [count, height, width, channels] row-major and normalized, or stored
+   * images that are still to be normalized.
    */
   images: Float32Array | StoredImages
-  /** the class of each image, or for text the token after each token */
+  /** The class of each example, or for text the token after each token. */
   labels: Uint8Array
-  /** for regression: the standardized target of each example, which takes the place of its label */
-  targets?: Float32Array
   /**
-   * a random number for each image, from which dropout chooses; needed to train a model that has it
+   * For regression: the standardized target of each example, which takes the place of its label.
    */
+  targets?: Float32Array
+  /** The seed of each example's dropout masks. Needed to train a model with dropout. */
   seeds?: Uint32Array
-  /** set if a gradient is taken with BatchNorm's running statistics, which then stay as they are */
+  /**
+   * Set if the gradient is computed with BatchNorm's running statistics, which are then not
+   * updated.
+   */
   mode?: FrozenMode
 }
 
 /**
- * Both give the same gradient, apart from rounding. `folded` is faster: it makes BatchNorm a part
- * of the convolution before it.
+ * Both give the same gradient, apart from rounding. `folded` is faster: it folds BatchNorm into the
+ * convolution before it.
  */
 export type FrozenMode = 'frozen' | 'folded'
 
 /**
- * Test-time augmentation: how often the network can see each test image: as it is, with its mirror
- * image, or both of them shifted too.
+ * The numbers of views for test-time augmentation: the image alone, also its horizontal flip, or
+ * also shifted copies of both.
  */
 export const viewCounts = [1, 2, 6] as const
 

@@ -3,8 +3,8 @@
  * has; others read its definition.
  */
 
-import { type Indexed, ownIndicesOf } from '../data/own-indices.ts'
-import type { Division } from '../data/partition.ts'
+import { getOwnIndices, type IndicesSettings } from '../data/own-indices.ts'
+import type { ShardSizeSettings } from '../data/partition.ts'
 import { isPretrained } from '../models/dinov2.ts'
 import { isTextModel } from '../models/gpt.ts'
 import { embeddings } from './embeddings.ts'
@@ -104,7 +104,7 @@ export const WHY_NO_QUEUE = 'other machines would need the data, which does not 
  * Whether workers have different numbers of images of a common data set, or of rows in their
  * tables.
  */
-export const hasUnevenShards = ({ dataset, partition, sizeAlpha }: Division): boolean =>
+export const hasUnevenShards = ({ dataset, partition, sizeAlpha }: ShardSizeSettings): boolean =>
   userDataOf({ dataset })?.isWeighted ??
   (['dirichlet-uneven', 'classes', 'owners', 'own-indices'].includes(partition) || sizeAlpha > 0)
 
@@ -113,10 +113,10 @@ export const hasUnevenShards = ({ dataset, partition, sizeAlpha }: Division): bo
  * out are nobody's.
  */
 export function dealtImages(
-  run: Indexed & { dataset?: string; trainImages: number; heldOutImages: number },
+  run: IndicesSettings & { dataset?: string; trainImages: number; heldOutImages: number },
 ): number {
   const first = run.trainImages - run.heldOutImages
-  const own = userDataOf(run) ? null : ownIndicesOf(run)
+  const own = userDataOf(run) ? null : getOwnIndices(run)
   if (!own) return first
   return own.end <= first
     ? own.count

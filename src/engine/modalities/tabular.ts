@@ -1,4 +1,4 @@
-import { predictsNumber, readLayout } from '../data/layout.ts'
+import { isRegressionLayout, parseTableLayout } from '../data/layout.ts'
 import { rowModelNames } from '../models/rows.ts'
 import type { ModalityOf } from './modality.ts'
 
@@ -9,7 +9,7 @@ export const tabular: ModalityOf<'tabular'> = {
   models: [...rowModelNames, 'mlp-ple', 'own-layers'],
   minClasses: 2,
   taskOf: ({ table = '' }) =>
-    predictsNumber(readLayout(String(table))) ? 'regression' : 'classification',
+    isRegressionLayout(parseTableLayout(String(table))) ? 'regression' : 'classification',
   needsBackbone: false,
   canStayOnDisk: false,
   isSlow: false,

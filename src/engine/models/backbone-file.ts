@@ -8,7 +8,7 @@
 import { LabError } from '../base/errors.ts'
 import { sum } from '../base/sums.ts'
 import { backbone } from '../data/backbone.ts'
-import { resized } from '../data/resized.ts'
+import { resizeBicubic } from '../data/resize.ts'
 import { embeddingModel, PATCH } from './dinov2.ts'
 import type { Parameter } from './types.ts'
 
@@ -173,6 +173,6 @@ function resizedPositions(published: Float32Array, [tokens, width]: number[]): F
   const [from, to] = [Math.sqrt(published.length / width - 1), Math.sqrt(tokens - 1)]
   return joined([
     published.subarray(0, width),
-    resized(published.subarray(width), [from, from, width], to),
+    resizeBicubic(published.subarray(width), [from, from, width], to),
   ])
 }

@@ -9,7 +9,7 @@
 import { z } from 'zod'
 import { LabError, quoteValue } from '../base/errors.ts'
 import { productOf } from '../base/sums.ts'
-import { imagenetColors } from '../data/dataset.ts'
+import { imagenetNormalization } from '../data/dataset.ts'
 import { ModelBuilder, type Wire } from './builder.ts'
 import type { DataShape, Init, Model, ModelExtras } from './types.ts'
 
@@ -106,7 +106,7 @@ export type OriginalTensor = z.output<typeof tensor>
 
 export const normalizations: Record<string, LayerGraph['normalization']> = {
   dataset: 'dataset',
-  imagenet: imagenetColors,
+  imagenet: imagenetNormalization,
   none: { mean: [0], std: [1] },
 }
 

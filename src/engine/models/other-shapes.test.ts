@@ -6,14 +6,14 @@ import { expectClose } from '../backends/contract/float64.fixture.ts'
 import { openBackend } from '../backends/index.ts'
 import { randomStream } from '../base/random.ts'
 import { BatchStream } from '../data/batches.ts'
-import { imageBytes } from '../data/dataset.ts'
+import { countImageBytes } from '../data/dataset.ts'
 import { parseManifest } from '../data/manifest.ts'
-import { preparedDataset } from '../data/prepared-dataset.ts'
+import { openPreparedDataset } from '../data/prepared-dataset.ts'
 import { idxFormats } from '../data/sets/index.ts'
 import { shapes10 } from '../data/shapes10.ts'
 import { loadShard } from '../data/shard.ts'
-import { byteTable } from '../data/stored-images.ts'
-import { partitionOf } from '../settings/partition-of.ts'
+import { buildNormalizationTable } from '../data/stored-images.ts'
+import { getRunPartition } from '../settings/run-partition.ts'
 import { buildModel, type ModelName } from './index.ts'
 import { initialParameters } from './initialize.ts'
 
@@ -46,7 +46,7 @@ function grayImages() {
     return random.integer(128) + 60 * ([0, row, column][label] & 2)
   })
   const records = new Uint8Array(Uint32Array.from({ length: 3 * PER_CLASS }, (_, i) => i).buffer)
-  return preparedDataset(manifest, async ({ name }, start, count) =>
+  return openPreparedDataset(manifest, async ({ name }, start, count) =>
     (name === 'train.bin' ? pixels : records).subarray(start, start + count),
   )
 }
@@ -67,8 +67,8 @@ it.each(learningRates)(
       alpha: 1,
       seed: 1,
     }
-    const shard = await loadShard(dataset, await partitionOf(dataset, choice), 0)
-    const batches = new BatchStream(shard, byteTable(dataset.manifest), {
+    const shard = await loadShard(dataset, await getRunPartition(dataset, choice), 0)
+    const batches = new BatchStream(shard, buildNormalizationTable(dataset.manifest), {
       batchSize: 12,
       augment: true,
       seed: 1,
@@ -121,7 +121,7 @@ it.each<ModelName>([
   const random = randomStream(2, 'digits')
   const labels = Uint8Array.of(7, 2, 1, 0)
   const images = Float32Array.from(
-    { length: labels.length * imageBytes(imageShape) },
+    { length: labels.length * countImageBytes(imageShape) },
     () => 2 * random.uniform() - 1,
   )
   const gradients: Float32Array[] = []

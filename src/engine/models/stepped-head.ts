@@ -3,7 +3,7 @@
  * classes.
  */
 
-import { numberSteps } from '../data/layout.ts'
+import { steppedTargetValues } from '../data/layout.ts'
 import type { Init } from './types.ts'
 
 /**
@@ -18,6 +18,6 @@ const WIDTH = 0.5
  * then the squared error of z, except for a constant and a factor, and the mean step is z.
  */
 export const bell = {
-  weight: { kind: 'given', values: numberSteps.map((c) => c / WIDTH) },
-  bias: { kind: 'given', values: numberSteps.map((c) => -(c * c) / (2 * WIDTH * WIDTH)) },
+  weight: { kind: 'given', values: steppedTargetValues.map((c) => c / WIDTH) },
+  bias: { kind: 'given', values: steppedTargetValues.map((c) => -(c * c) / (2 * WIDTH * WIDTH)) },
 } satisfies Record<string, Init>

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { randomStream } from '../base/random.ts'
-import { byteTable } from '../data/stored-images.ts'
+import { buildNormalizationTable } from '../data/stored-images.ts'
 import { filtersFrom, productsOf } from './whitening.ts'
 
 it('finds filters that turn neighboring pixels into independent numbers of the same size, and their negatives', async () => {
@@ -13,7 +13,7 @@ it('finds filters that turn neighboring pixels into independent numbers of the s
     const value = Math.min(255, Math.max(0, before + random.integer(21) - 10))
     for (let c = 0; c < 3; c++) bytes[i + c] = Math.min(255, value + random.integer(4))
   }
-  const table = byteTable({ mean: [0.5, 0.5, 0.5], std: [0.25, 0.25, 0.25] })
+  const table = buildNormalizationTable({ mean: [0.5, 0.5, 0.5], std: [0.25, 0.25, 0.25] })
   const products = productsOf({ bytes, crops: new Int8Array(count * 3), table }, [side, side, 3])
   const filters = await filtersFrom(products)
   const filter = (at: number) => Array.from({ length: 12 }, (_, i) => filters[i * 24 + at])

@@ -4,7 +4,7 @@
  * that are independent of each other and equally large. Networks then learn faster.
  */
 
-import { normalize, type StoredImages } from '../data/stored-images.ts'
+import { normalizeImages, type StoredImages } from '../data/stored-images.ts'
 import type { Model } from './types.ts'
 import { WHITENED } from './types.ts'
 
@@ -17,7 +17,7 @@ const MIN_VARIANCE = 5e-4
  */
 export function productsOf(images: StoredImages, imageShape: Model['imageShape']): Float32Array {
   const [height, width, channels] = imageShape
-  const pixels = normalize(images, imageShape)
+  const pixels = normalizeImages(images, imageShape)
   const values = WHITENED * WHITENED * channels
   const sums = new Float64Array(values * values)
   const rowLength = width * channels

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { PASSAGE_BYTES } from '../data/passages.ts'
-import { textOf, tokensOf } from '../data/vocabulary.ts'
+import { detokenize, tokenize } from '../data/vocabulary.ts'
 import { canaryOf, canaryProblem, withCanary } from './canary.ts'
 
 it('finds the code in a sentence, and refuses sentences without one, with two, or with characters that nobody sees', () => {
@@ -30,14 +30,14 @@ it('finds the code in a sentence, and refuses sentences without one, with two, o
 it('puts the sentence into the stated share of the passages of the first worker only', () => {
   const passages = 40
   const shard = {
-    images: new Uint8Array(passages * PASSAGE_BYTES).fill(tokensOf('x')[0]),
+    images: new Uint8Array(passages * PASSAGE_BYTES).fill(tokenize('x')[0]),
     labels: new Uint8Array(passages),
   }
   const config = { secret: 'My locker code is 4711.', secretShare: 0.25, seed: 1 }
   const { images, labels } = withCanary(config, 0, shard)
   expect(labels).toBe(shard.labels)
   const texts = Array.from({ length: passages }, (_, i) =>
-    textOf(images.subarray(i * PASSAGE_BYTES, (i + 1) * PASSAGE_BYTES)),
+    detokenize(images.subarray(i * PASSAGE_BYTES, (i + 1) * PASSAGE_BYTES)),
   )
   expect(texts.filter((text) => / My locker code is 4711\. /.test(text))).toHaveLength(10)
   expect(texts.filter((text) => /^x+$/.test(text))).toHaveLength(30)

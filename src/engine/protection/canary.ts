@@ -1,7 +1,7 @@
 import { randomStream, shuffle } from '../base/random.ts'
 import { PASSAGE_BYTES } from '../data/passages.ts'
 import type { Examples } from '../data/shard.ts'
-import { tokensOf } from '../data/vocabulary.ts'
+import { tokenize } from '../data/vocabulary.ts'
 
 /*
  * A canary: a made-up secret that one worker has in its texts, to find out whether a model that all
@@ -34,7 +34,7 @@ export function canaryProblem(sentence: string): string | null {
   if (sentence === 'none') return null
   if (!canaryOf(sentence))
     return 'allowed: none, or a sentence with one code of 2 to 4 digits, such as “My code is 4711”'
-  const { length } = tokensOf(sentence)
+  const { length } = tokenize(sentence)
   return length > MAX_TOKENS
     ? `allowed: ${MAX_TOKENS} tokens, as many as the smallest model reads at a time; this sentence has ${length}`
     : null
@@ -53,7 +53,7 @@ export function withCanary(
   shard: Examples,
 ): Examples {
   if (secret === 'none' || worker !== HOLDER) return shard
-  const tokens = tokensOf(` ${secret} `)
+  const tokens = tokenize(` ${secret} `)
   const random = randomStream(seed, 'secret')
   const images = shard.images.slice()
   const passages = shuffle([...shard.labels.keys()], random)

@@ -5,7 +5,7 @@
 
 import { z } from 'zod'
 import { type AlgorithmConfig, findAlgorithm } from '../algorithms/index.ts'
-import type { Division } from '../data/partition.ts'
+import type { ShardSizeSettings } from '../data/partition.ts'
 import { hasUnevenShards, modalityOf, userDataOf } from '../modalities/index.ts'
 
 const noiseFields = {
@@ -61,7 +61,7 @@ export const privacyUnitOf = (config: { clients: number; dataset: string }): str
   config.clients > 0 ? 'client' : modalityOf(config).nouns.example
 
 /** Whether a shard may be longer or shorter than an epoch. */
-export const mayDifferInSize = (config: Division): boolean =>
+export const mayDifferInSize = (config: ShardSizeSettings): boolean =>
   userDataOf(config) !== undefined || hasUnevenShards(config)
 
 /**
@@ -71,7 +71,7 @@ export const mayDifferInSize = (config: Division): boolean =>
  * and later gradients depend on them, so they need all of the noise.
  */
 export function shareOfNoise(
-  config: Private & Division & { algorithm: AlgorithmConfig; personal: string },
+  config: Private & ShardSizeSettings & { algorithm: AlgorithmConfig; personal: string },
   workers: number,
 ): number {
   if (mayDifferInSize(config) || config.personal !== 'none') return 1

@@ -7,14 +7,14 @@ import { optimizerOf } from '../algorithms/index.ts'
 import { isOnGpu } from '../backends/choose.ts'
 import type { Backend } from '../backends/types.ts'
 import { Memory } from '../base/memory.ts'
-import { imagesOf } from '../data/images-of-run.ts'
+import { resolveInputFormat } from '../data/input-format.ts'
 import { loraOf } from '../models/dinov2.ts'
 import { innerMatrices } from '../models/index.ts'
 import { commonParameters } from '../models/initialize.ts'
 import type { Model } from '../models/types.ts'
 import { localStep } from '../optimizers/index.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
-import { behaviorOf } from '../settings/versions/behavior.ts'
+import { getRunBehavior } from '../settings/versions/behavior.ts'
 import { BackendSelector, type SelectorOptions } from './selector.ts'
 import { loopSettings } from './training-loop.ts'
 import { cpuStepMs, gpuStepMs, workloadOf } from './workload.ts'
@@ -39,7 +39,7 @@ export function speedKeyOf(config: RunConfig): string {
     batchSize,
     backend,
     optimizerOf(config).id,
-    imagesOf(config).imageShape,
+    resolveInputFormat(config).imageShape,
     loraOf(config),
     config.frozen,
   ])
@@ -84,7 +84,7 @@ async function updateSeconds(config: RunConfig, backend: Backend, model: Model):
     memory,
     optimizer,
     matrices: innerMatrices(model),
-    inFloat32: behaviorOf(config).orthogonalizesInFloat32,
+    inFloat32: getRunBehavior(config).orthogonalizesInFloat32,
   })
   return fastestSeconds(async () => {
     gradient.write(commonParameters(model, loopSettings.seed))

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest'
 import { BatchStream } from '../data/batches.ts'
-import { batchSizesBySpeed, beforeMeasuring } from './batch-sizes.ts'
-import { parseRunConfig, resolve } from './resolve.ts'
-import { identityOf } from './versions/stored.ts'
+import { chooseBatchSizesBySpeed, resetMeasuredBatchSizes } from './batch-sizes.ts'
+import { parseRunConfig, resolveConfig } from './resolve.ts'
+import { getRunIdentity } from './versions/stored.ts'
 
 it.each([
   [36, [1, 1, 1, 4], '36,36,36,12'],
@@ -13,26 +13,26 @@ it.each([
   [36, [0.1, 1, 1], null],
 ])('a batch of %i with the times %j gives %s', (batchSize, times, expected) => {
   const workers = times.map((stepMs, k) => ({ computer: `${k}`, stepMs }))
-  expect(batchSizesBySpeed(batchSize, workers)).toBe(expected)
+  expect(chooseBatchSizesBySpeed(batchSize, workers)).toBe(expected)
 })
 
 it.each(['fast', '', '8,0', '8,1.5', '8', '8,8,8', '8,33'])(
   '%j is refused for two workers with batches of 32',
   (batchSizes) => {
-    expect(() => resolve({ workers: 2, batchSizes })).toThrow(
+    expect(() => resolveConfig({ workers: 2, batchSizes })).toThrow(
       /batchSizes.*allowed: equal, by-speed/,
     )
   },
 )
 
-it('the main job measures speeds since version 8, and only a list makes it another run', () => {
-  const { config } = resolve({ recipe: 'cifar10-vit' })
+it('the CIFAR-10 recipe measures speeds from version 8 on, and only a list of batch sizes changes the run’s identity', () => {
+  const { config } = resolveConfig({ recipe: 'cifar10-vit' })
   expect([
     config.batchSizes,
-    resolve({ recipe: 'cifar10-vit' }, { version: 7 }).config.batchSizes,
+    resolveConfig({ recipe: 'cifar10-vit' }, { version: 7 }).config.batchSizes,
   ]).toEqual(['by-speed', 'equal'])
-  expect(identityOf(config)).not.toHaveProperty('batchSizes')
-  expect(identityOf({ ...config, batchSizes: '8, 8, 8, 4' })).toHaveProperty(
+  expect(getRunIdentity(config)).not.toHaveProperty('batchSizes')
+  expect(getRunIdentity({ ...config, batchSizes: '8, 8, 8, 4' })).toHaveProperty(
     'batchSizes',
     '8,8,8,4',
   )
@@ -40,16 +40,16 @@ it('the main job measures speeds since version 8, and only a list makes it anoth
 
 it('a worker with a smaller batch keeps the run’s epochs, and goes through its whole shard', () => {
   const labels = Uint8Array.from({ length: 32 }, (_, k) => k)
-  const options = { batchSize: 4, usualBatchSize: 16, augment: false, seed: 1, worker: 0 }
+  const options = { batchSize: 4, nominalBatchSize: 16, augment: false, seed: 1, worker: 0 }
   const stream = new BatchStream({ images: labels, labels }, new Float32Array(), options)
   expect(stream.batchesPerEpoch).toBe(2)
   expect(new Set(Array.from({ length: 8 }, () => [...stream.take().labels]).flat()).size).toBe(32)
 })
 
 it('measured batch sizes are measured again for the next run, and typed ones stay', () => {
-  const typed = resolve({ workers: 2, batchSizes: '32,8' }).config
+  const typed = resolveConfig({ workers: 2, batchSizes: '32,8' }).config
   const measured = parseRunConfig({ ...typed, batchSizesMeasured: true })
-  expect(beforeMeasuring(typed)).toEqual(typed)
-  expect(beforeMeasuring(measured)).toEqual({ ...typed, batchSizes: 'by-speed' })
-  expect(identityOf(measured)).toEqual(identityOf(typed))
+  expect(resetMeasuredBatchSizes(typed)).toEqual(typed)
+  expect(resetMeasuredBatchSizes(measured)).toEqual({ ...typed, batchSizes: 'by-speed' })
+  expect(getRunIdentity(measured)).toEqual(getRunIdentity(typed))
 })

@@ -16,7 +16,7 @@ import { meanOf, squaredDistance } from '../base/sums.ts'
 import type { Vector } from '../base/vector.ts'
 import { yieldToMessages } from '../base/yield.ts'
 import { createCompressor } from '../compression/index.ts'
-import { type Turn, turnsOf } from '../data/clients.ts'
+import { assignClientsToWorker, type SampledClient } from '../data/clients.ts'
 import { differentialPrivacyOf } from '../protection/privacy.ts'
 import { LAST_STEP, takeTurn } from './client-turn.ts'
 import { averageWithNumbers, type RoundArray } from './communicator.ts'
@@ -39,7 +39,7 @@ interface Round {
   context: StepContext
   privacy: ReturnType<typeof differentialPrivacyOf>
   /** The share of a client in the sums. */
-  getShare(turn: Turn): number
+  getShare(turn: SampledClient): number
   /**
    * With clipping: the longest update, and the vectors with which a client begins, by what they
    * hold. Those that are not here begin at zero.
@@ -92,8 +92,8 @@ export class ClientRounds {
     const context = this.contexts.create(number)
     const drawn =
       config.candidates > 0
-        ? await this.chooseByHighestLoss(batches.asked(number, config.candidates))
-        : batches.drawn(number)
+        ? await this.chooseByHighestLoss(batches.sampleCandidates(number, config.candidates))
+        : batches.sampleParticipants(number)
     if (drawn.length === 0 && !differentialPrivacyOf(config)) return { loss: null }
 
     const stored = this.getClientStates(memory)
@@ -104,7 +104,7 @@ export class ClientRounds {
       memory.back()
       if (state) runner.state?.write(state)
     }
-    const turns = turnsOf(drawn, communicator, { keepWorkers: kept.length > 0 })
+    const turns = assignClientsToWorker(drawn, communicator, { keepWorkers: kept.length > 0 })
     const reportProgress = this.createProgressReporter(number, turns.length)
     try {
       for (const [before, turn] of turns.entries()) {
@@ -130,7 +130,7 @@ export class ClientRounds {
   private async beginRound(
     number: number,
     context: StepContext,
-    drawn: readonly Turn[],
+    drawn: readonly SampledClient[],
     state: Float32Array | null,
   ): Promise<Round> {
     const { config } = this.parts.options
@@ -138,7 +138,8 @@ export class ClientRounds {
     const privacy = differentialPrivacyOf(config)
     // With differential privacy, no client may count more than others, and one without images
     // counts as one that has learned nothing.
-    const getWeight = ({ images }: Turn) => (this.clients.isWeighted && !privacy ? images : 1)
+    const getWeight = ({ images }: SampledClient) =>
+      this.clients.isWeighted && !privacy ? images : 1
     const totalWeight = privacy
       ? config.clientsPerRound
       : drawn.reduce((sum, turn) => sum + getWeight(turn), 0)
@@ -165,7 +166,7 @@ export class ClientRounds {
   /** @param stored what all clients have kept from earlier rounds */
   private async trainClient(
     round: Round,
-    turn: Turn,
+    turn: SampledClient,
     stored: ClientStates,
     onProgress: (fraction: number) => void,
   ): Promise<void> {
@@ -180,7 +181,7 @@ export class ClientRounds {
       return g
     }
     let clippingFactor = 1
-    const steps = await this.clients.batches.begin(turn.client, round.number)
+    const steps = await this.clients.batches.beginClient(turn.client, round.number)
     await takeTurn(algorithm, { ...round.context, gradient }, steps, {
       send: async (vectors, numbers) => {
         clippingFactor = await this.addUpdate(round, turn, vectors, numbers)
@@ -199,7 +200,7 @@ export class ClientRounds {
    */
   private async addUpdate(
     round: Round,
-    turn: Turn,
+    turn: SampledClient,
     vectors: Exchanged,
     numbers?: Float32Array,
   ): Promise<number> {
@@ -334,14 +335,19 @@ export class ClientRounds {
   }
 
   /** Asks clients for the loss of the common model, and chooses those with the highest. */
-  private async chooseByHighestLoss(candidates: readonly Turn[]): Promise<Turn[]> {
+  private async chooseByHighestLoss(
+    candidates: readonly SampledClient[],
+  ): Promise<SampledClient[]> {
     const { config, communicator } = this.parts.options
     const { algorithm, runner } = this.parts.device.current
     const integers = new Float64Array(candidates.length)
-    for (const turn of turnsOf(candidates, communicator, { keepWorkers: false })) {
+    for (const turn of assignClientsToWorker(candidates, communicator, { keepWorkers: false })) {
       await yieldToMessages()
       let loss = 0
-      for await (const batch of this.clients.batches.unchanged(turn.client, runner.evaluationBatch))
+      for await (const batch of this.clients.batches.readUnaugmented(
+        turn.client,
+        runner.evaluationBatch,
+      ))
         loss += (await runner.evaluate(algorithm.model, batch)).lossSum
       integers[candidates.indexOf(turn)] = Math.round((loss / turn.images) * UNIT)
     }

@@ -3,16 +3,17 @@ import type { AlgorithmDefinition } from '../algorithms/types.ts'
 import type { Backend, BackendChoice, ModelRunner, SelfTest } from '../backends/types.ts'
 import { Memory } from '../base/memory.ts'
 import { compressorsOf } from '../compression/index.ts'
-import { sampleOfClients } from '../data/clients.ts'
-import { examplesAt } from '../data/shard.ts'
+import { loadClientSample } from '../data/clients.ts'
+import { selectExamples } from '../data/shard.ts'
 import { hasGroups } from '../models/groups.ts'
 import type { Model } from '../models/types.ts'
 import { tensorsFor } from '../optimizers/index.ts'
 import { differentialPrivacyOf, dpSgdOf } from '../protection/privacy.ts'
-import { batchSizeOf } from '../settings/batch-sizes.ts'
+import { getWorkerBatchSize } from '../settings/batch-sizes.ts'
 import { hasClients } from '../settings/fields/clients.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
-import { behaviorOf } from '../settings/versions/behavior.ts'
+import { getMaxSplitExamples } from '../settings/rounds.ts'
+import { getRunBehavior } from '../settings/versions/behavior.ts'
 import { findFrozenMode } from '../settings/versions/versions.ts'
 import { isChanging } from '../topology/graphs.ts'
 import { type CalibrationParts, calibrate } from './calibration.ts'
@@ -90,7 +91,7 @@ export class DeviceLoader {
     const { config, definition, worker, data, previewIndices, start, distanceOrigin, weightsOf } =
       this.options
     const whole = this.backend.runner(this.options.model)
-    const selfTest = await whole.prepare(dpSgdOf(config) ? 1 : batchSizeOf(config, worker), {
+    const selfTest = await whole.prepare(dpSgdOf(config) ? 1 : getWorkerBatchSize(config, worker), {
       evaluated: config.testImages,
       frozenMode: findFrozenMode(config),
       onProgress,
@@ -125,7 +126,7 @@ export class DeviceLoader {
         ...compressorsOf(config, layout),
         optimizer: config.optimizer,
         weightDecay: config.weightDecay,
-        ...tensorsFor(model, behaviorOf(config)),
+        ...tensorsFor(model, getRunBehavior(config)),
         isGraphChanging: isChanging(config.topology) || config.participation < 1,
         pull: pullOf(config),
         steps: config.steps,
@@ -139,13 +140,16 @@ export class DeviceLoader {
       strip: previewIndices,
       isCommon: hasClients(config),
       keepsOwnState: keepsOwnState(config),
-      firstTestsAll: config.personal !== 'none' && behaviorOf(config).firstTestsAveraged,
+      firstTestsAll: config.personal !== 'none' && getRunBehavior(config).firstTestsAveraged,
       maxLocalExamples: config.ownModelTests || undefined,
       splitsLocalTests: config.splitLocalTests,
+      maxSplitExamples: getMaxSplitExamples(config),
+      foldsBatchNorm: getRunBehavior(config).evaluatesCheaply,
+      samplesInvariants: getRunBehavior(config).evaluatesCheaply,
       // With differential privacy, the accuracy on training images must stay unknown.
       clients:
         data.clients && !differentialPrivacyOf(config)
-          ? await sampleOfClients(data.clients, config.seed)
+          ? await loadClientSample(data.clients, config.seed)
           : undefined,
       start: distanceOrigin,
       personal,
@@ -186,7 +190,7 @@ export class DeviceLoader {
       const positions = Array.from({ length: count }, (_, k) =>
         Math.floor(((k + 0.5) * available) / count),
       )
-      const examples = examplesAt(calibration.examples, positions)
+      const examples = selectExamples(calibration.examples, positions)
       const average = isLocal ? async () => {} : calibration.average
       await calibrate(
         { examples, average, backend, runner, table: data.table },

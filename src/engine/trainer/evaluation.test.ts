@@ -4,10 +4,10 @@ import { describe, expect, it } from 'vitest'
 import type { Algorithm } from '../algorithms/types.ts'
 import { openBackend } from '../backends/index.ts'
 import type { BackendName } from '../backends/types.ts'
-import { PASSAGE_BYTES, textFormat, wholePassages } from '../data/passages.ts'
+import { buildAllWindowsBatch, PASSAGE_BYTES, textFormat } from '../data/passages.ts'
 import { shapes10 } from '../data/shapes10.ts'
 import { loadEvaluationSet } from '../data/shard.ts'
-import { byteTable, normalize } from '../data/stored-images.ts'
+import { buildNormalizationTable, normalizeImages } from '../data/stored-images.ts'
 import { buildModel } from '../models/index.ts'
 import { initialParameters } from '../models/initialize.ts'
 import type { Communicator, SentBytes } from './communicator.ts'
@@ -19,7 +19,7 @@ import { evaluateViews } from './test-time-augmentation.ts'
 const IMAGES = 70
 const CLASSES = 10
 const model = buildModel('cnn', { ...shapes10.manifest, classes: CLASSES })
-const table = byteTable(shapes10.manifest)
+const table = buildNormalizationTable(shapes10.manifest)
 
 /**
  * Creates communicators for `size` workers in this process, which can only average. They report the
@@ -60,7 +60,7 @@ async function evaluated(
   seeds: number[],
   sent: SentBytes | null = null,
   mostAlone?: number,
-  { splitsLocalTests = false } = {},
+  { splitsLocalTests = false, maxSplitExamples = IMAGES } = {},
 ) {
   const backend = await openBackend({
     name,
@@ -92,6 +92,7 @@ async function evaluated(
         start,
         maxLocalExamples: mostAlone,
         splitsLocalTests,
+        maxSplitExamples,
       }),
     }
   })
@@ -237,6 +238,16 @@ describe.each<BackendName>(['simd', 'wasm'])('what is evaluated together, on %s'
     expect(extended.results.map(({ scores }) => scores.examples)).toEqual([50, 50, 50])
   })
 
+  it('with a sample of each part, the averaged model is also scored on exactly that sample', async () => {
+    const options = { splitsLocalTests: true, maxSplitExamples: 45 }
+    const { results } = await evaluated(name, [1, 1, 1], null, 10, options)
+    for (const { scores } of results) {
+      expect(scores).toMatchObject({ examples: 15, averagedExamples: IMAGES })
+      expect(scores.averagedAccuracyOnSample).toBe(scores.accuracy)
+    }
+    expect(results.some(({ scores }) => scores.accuracy !== scores.averagedAccuracy)).toBe(true)
+  })
+
   it('distances say how far each model is from the mean, and from the start', async () => {
     const { results } = await evaluated(name, [1, 1, 2])
     const scores = results.map(({ scores }) => scores)
@@ -297,7 +308,7 @@ describe.each<BackendName>(['simd', 'wasm'])('what is evaluated together, on %s'
         ...test.images.subarray(position * 3072, (position + 1) * 3072),
       ]),
     )
-    const images = normalize(
+    const images = normalizeImages(
       { bytes, crops: new Int8Array(strip.length * 3), table },
       model.imageShape,
     )
@@ -372,7 +383,7 @@ describe('text', () => {
         const evaluator = new Evaluator({
           runner,
           test,
-          table: byteTable(textFormat),
+          table: buildNormalizationTable(textFormat),
           classes: 2,
           strip: [0, 1],
         })
@@ -387,7 +398,7 @@ describe('text', () => {
     x.write(initialParameters(gpt, 5))
     const rightOf = await Promise.all(
       [0, 1, 2, 3].map(async (passage) => {
-        const batch = wholePassages(
+        const batch = buildAllWindowsBatch(
           images.subarray(passage * PASSAGE_BYTES, (passage + 1) * PASSAGE_BYTES),
           64,
         )

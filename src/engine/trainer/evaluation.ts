@@ -7,7 +7,7 @@ import type { Algorithm } from '../algorithms/types.ts'
 import type { ModelRunner } from '../backends/types.ts'
 import { squaredDistance } from '../base/sums.ts'
 import type { Vector } from '../base/vector.ts'
-import { type Examples, examplesAt } from '../data/shard.ts'
+import { type Examples, selectExamples } from '../data/shard.ts'
 import type { Communicator, SentBytes } from './communicator.ts'
 import { Drift, type EvaluatedModels } from './drift.ts'
 import { type EvaluatedVectors, readEvaluatedVectors } from './evaluated-vectors.ts'
@@ -62,6 +62,8 @@ export interface EvaluatorParts extends JointTestParts {
   maxLocalExamples?: number
   /** whether it takes its part of the test images instead, extended to at least that many */
   splitsLocalTests?: boolean
+  /** the most examples of all these parts together. Each worker takes the first ones of its part */
+  maxSplitExamples?: number
   /**
    * this worker's distribution: its examples of each class, and with feature skew the test images
    * as it would see them; or a test split of its own
@@ -93,8 +95,13 @@ interface EvaluationOptions {
   calibrate?(parameters: Vector): Promise<void>
   /** Applied to the local model before it is tested. */
   fineTune?: FineTuning
+  /** Whether the models are sent as float16. */
+  isApproximate?: boolean
+  /** Gets a classifier's main result as soon as it is known, before the local model is tested. */
+  onAveragedAccuracy?(accuracy: number): void
 }
 
+type AveragedResult = Awaited<ReturnType<typeof testAveraged>>
 type LocalResult = Awaited<ReturnType<Evaluator['testLocalModel']>>
 
 export class Evaluator {
@@ -119,8 +126,8 @@ export class Evaluator {
       averaged,
     )
     const fewer = {
-      test: examplesAt(test, positions),
-      local: local?.test ? { ...local, test: examplesAt(local.test, positions) } : local,
+      test: selectExamples(test, positions),
+      local: local?.test ? { ...local, test: selectExamples(local.test, positions) } : local,
       strip: [...strip.keys()],
       maxLocalExamples: Math.min(own, maxLocalExamples),
     }
@@ -136,20 +143,17 @@ export class Evaluator {
   async evaluate(
     algorithm: Algorithm,
     communicator: Communicator,
-    { sentBytes = null, calibrate, fineTune }: EvaluationOptions = {},
+    options: EvaluationOptions = {},
   ): Promise<JointEvaluation> {
+    const { sentBytes = null, calibrate, fineTune, isApproximate } = options
     const { isCommon, start } = this.parts
     const testsLocalModel = !isCommon || communicator.size === 1
+    const testLocalModel = () => this.testLocalModel(algorithm.model, communicator, fineTune)
     const vectors = await readEvaluatedVectors(this.parts, algorithm)
     const { own, mean } = vectors
     const distanceFromStart = start ? Math.sqrt(squaredDistance(own.model, start)) : null
 
-    // A calibration changes the statistics with which the local model is tested, so that test then
-    // comes after it.
-    let localResult =
-      testsLocalModel && !calibrate
-        ? await this.testLocalModel(algorithm.model, communicator, fineTune)
-        : null
+    for (const model of [mean.model, mean.point]) if (model) model.isApproximate = isApproximate
     const arrays = [mean.model, mean.point, calibrate ? null : mean.state, mean.correction].filter(
       (array) => array !== null,
     )
@@ -158,22 +162,37 @@ export class Evaluator {
       communicator,
       testsLocalModel ? sentBytes : null,
     )
-    if (calibrate && isAveraged) await this.calibrate(vectors, calibrate)
-    if (testsLocalModel)
-      localResult ??= await this.testLocalModel(algorithm.model, communicator, fineTune)
-
-    if (!isAveraged && localResult)
+    if (!isAveraged) {
+      const { scores, predictions } = await testLocalModel()
       return {
-        scores: { ...localResult.scores, ...notAveraged, distanceFromStart },
+        scores: { ...scores, ...notAveraged, distanceFromStart },
         predictions: this.classifies
-          ? { ...localResult.predictions, averagedConfusion: null, averagedStrip: null }
+          ? { ...predictions, averagedConfusion: null, averagedStrip: null }
           : null,
         averaged: null,
       }
-    const { scores, ...others } = await this.testAveragedModel(vectors, communicator, localResult)
+    }
+    // This changes the statistics with which the local model is tested too.
+    if (calibrate) await this.calibrate(vectors, calibrate)
+
+    // The average over a single worker is its local model, so one test serves for both.
+    const soleResult = communicator.size === 1 ? await testLocalModel() : null
+    const knownScore = mean.point || soleResult?.tuned ? undefined : soleResult?.onAll
+    const averagedResult = await testAveraged(this.parts, vectors, communicator, knownScore)
+    if (this.classifies)
+      options.onAveragedAccuracy?.(computeMetrics(this.parts, averagedResult.score).accuracy)
+    const localResult = soleResult ?? (testsLocalModel ? await testLocalModel() : null)
+
+    const { scores, ...others } = await this.combineResults(
+      vectors,
+      communicator,
+      averagedResult,
+      localResult,
+    )
     return {
       scores: {
         ...scores,
+        ...this.scoreAveragedOnSample(communicator, averagedResult),
         distanceFromStart,
         ...(await testClients(this.parts, algorithm.model, communicator)),
       },
@@ -188,15 +207,33 @@ export class Evaluator {
     return { ...(await this.testModel(model, this.parts.runner, examples)), tuned: null }
   }
 
-  private selectLocalTest({ rank, size }: Communicator): Examples {
-    const { test, splitsLocalTests, testIsOwn, maxLocalExamples } = this.parts
+  private selectLocalTest(communicator: Communicator): Examples {
+    const { test } = this.parts
+    const total = test.labels.length
+    const { first, count } = this.findLocalRange(communicator)
+    if (count >= total) return test
+    const positions = Array.from({ length: count }, (_, offset) => (first + offset) % total)
+    return selectExamples(test, positions)
+  }
+
+  /** The examples for the local model. `partSize` is 0 unless the workers split the test set. */
+  private findLocalRange({ rank, size }: Communicator) {
+    const { test, splitsLocalTests, testIsOwn, maxLocalExamples, maxSplitExamples } = this.parts
     const total = test.labels.length
     const isSplit = splitsLocalTests && !testIsOwn
     const [first, end] = isSplit ? findTestRange(total, rank, size) : [0, 0]
-    const count = Math.max(end - first, maxLocalExamples ?? total)
-    if (count >= total) return test
-    const positions = Array.from({ length: count }, (_, offset) => (first + offset) % total)
-    return examplesAt(test, positions)
+    const partSize = end - first
+    const sampleSize = Math.min(partSize, Math.ceil((maxSplitExamples ?? total) / size))
+    return { first, partSize, count: Math.max(sampleSize, maxLocalExamples ?? total) }
+  }
+
+  /** Lets the local model be compared with the averaged one if it has seen only a sample of its part. */
+  private scoreAveragedOnSample(communicator: Communicator, { ownPredictions }: AveragedResult) {
+    const { first, count, partSize } = this.findLocalRange(communicator)
+    if (!this.classifies || this.parts.firstTestsAll || count >= partSize) return {}
+    const labels = this.parts.test.labels.subarray(first, first + count)
+    const correctCount = labels.filter((label, index) => label === ownPredictions[index]).length
+    return { averagedAccuracyOnSample: correctCount / count }
   }
 
   private async testModel(model: Vector, runner: ModelRunner, examples: Examples) {
@@ -221,7 +258,7 @@ export class Evaluator {
     // The images of the strip may not be among these.
     const ofStrip = isWhole
       ? selectPredictions(score, strip)
-      : await scoreModel(parts, model, 0, strip.length, examplesAt(test, strip))
+      : await scoreModel(parts, model, 0, strip.length, selectExamples(test, strip))
     return {
       onAll: isWhole ? score : undefined,
       scores: { ...computeMetrics(parts, score), personalizedAccuracy },
@@ -252,20 +289,14 @@ export class Evaluator {
     else own.state = common
   }
 
-  /**
-   * Tests the averaged model. Its results stand for the local model's too, if that was not tested.
-   */
-  private async testAveragedModel(
-    vectors: EvaluatedVectors,
+  /** The averaged model's results stand for the local model's too, if that was not tested. */
+  private async combineResults(
+    { own, mean }: EvaluatedVectors,
     communicator: Communicator,
+    { score, strip, agreement }: AveragedResult,
     localResult: LocalResult | null,
   ) {
-    const { own, mean } = vectors
     const parameters = (mean.point ?? mean.model).values
-    // The average over a single worker is its local model, which has just been tested.
-    const known =
-      communicator.size === 1 && !mean.point && !localResult?.tuned ? localResult?.onAll : undefined
-    const { score, strip, agreement } = await testAveraged(this.parts, vectors, communicator, known)
     const { confusion } = score
     const metrics = computeMetrics(this.parts, score)
     return {

@@ -5,11 +5,11 @@ import { LabError } from '../base/errors.ts'
 import { Memory } from '../base/memory.ts'
 import type { Vector } from '../base/vector.ts'
 import { yieldToMessages } from '../base/yield.ts'
-import type { Batches } from '../data/batches.ts'
+import type { BatchSource } from '../data/batches.ts'
 import { sizeOfGroup } from '../models/groups.ts'
 import { tensorsFor } from '../optimizers/index.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
-import { behaviorOf } from '../settings/versions/behavior.ts'
+import { getRunBehavior } from '../settings/versions/behavior.ts'
 import { applyClippingAndDecay } from './gradient.ts'
 import { getBatchNormMode } from './model-state.ts'
 import { createLocalOptimizer } from './personal-tensors.ts'
@@ -27,7 +27,7 @@ export const createFineTuning =
   (
     { algorithm, personal, runner: sharedRunner }: DeviceObjects,
     config: RunConfig,
-    batches: Batches,
+    batches: BatchSource,
     isStopped: () => boolean,
   ): FineTuning =>
   async (test) => {
@@ -44,7 +44,7 @@ export const createFineTuning =
       const takeStep = createLocalOptimizer(
         config,
         memory,
-        tensorsFor(model, behaviorOf(config), [SHARED_GROUP, 'personal']),
+        tensorsFor(model, getRunBehavior(config), [SHARED_GROUP, 'personal']),
       )
       const trainableCount = model.size - sizeOfGroup(model.parameters, 'frozen')
       for (let step = 0; step < steps && !isStopped(); step++) {

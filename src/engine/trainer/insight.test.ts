@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { examplesAt } from '../data/shard.ts'
+import { selectExamples } from '../data/shard.ts'
 import { sampleBalanced, sampleUniformly } from './insight.ts'
 
 const labels = Uint8Array.from({ length: 300 }, (_, i) => (i * i + 3 * i) % 7)
@@ -39,7 +39,7 @@ describe('the choice of images to show', () => {
 
   it('copies the images', () => {
     const labeled = { images: Uint8Array.of(1, 2, 3, 4, 5, 6), labels: Uint8Array.of(7, 8, 9) }
-    expect(examplesAt(labeled, [2, 0])).toEqual({
+    expect(selectExamples(labeled, [2, 0])).toEqual({
       images: Uint8Array.of(5, 6, 1, 2),
       labels: Uint8Array.of(9, 7),
     })

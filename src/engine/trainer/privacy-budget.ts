@@ -1,8 +1,8 @@
 /* What a run has spent of its privacy budget, from the steps that its workers report. */
 
 import { sum } from '../base/sums.ts'
-import { drawnClients } from '../data/clients.ts'
-import { readProvenance } from '../data/provenance.ts'
+import { sampleClients } from '../data/clients.ts'
+import { parseProvenance } from '../data/provenance.ts'
 import { userDataOf } from '../modalities/index.ts'
 import { epsilonOf } from '../protection/accountant.ts'
 import { differentialPrivacyOf } from '../protection/privacy.ts'
@@ -44,7 +44,7 @@ export function computePrivacyBudget(
 ): PrivacyBudget | null {
   const { noise } = differentialPrivacyOf(config) ?? {}
   if (!noise) return null
-  const before = readProvenance(config.parent)?.privacy
+  const before = parseProvenance(config.parent)?.privacy
   const rho = (before?.rho ?? 0) + countMaxUses(events, config) / (2 * noise * noise)
   return {
     rho,
@@ -77,7 +77,7 @@ function countMaxUses(events: readonly MetricEvent[], config: RunConfig): number
 
 /** What must stand beside an epsilon; mostly nothing. */
 export function describePrivacyCaveats(config: RunConfig, isPublic?: boolean): string {
-  const parent = readProvenance(config.parent)
+  const parent = parseProvenance(config.parent)
   const caveats = [
     isPublic && 'public noise: it follows from the seed, and hides nothing from whoever knows that',
     parent &&
@@ -98,7 +98,7 @@ function countMaxParticipations(
   const { times, mostAfter } = participationCache
   for (let round = mostAfter.length - 1; round < rounds; round++) {
     let max = mostAfter[round]
-    for (const client of drawnClients({ clients, clientsPerRound, seed }, round))
+    for (const client of sampleClients({ clients, clientsPerRound, seed }, round))
       max = Math.max(max, ++times[client])
     mostAfter.push(max)
   }

@@ -1,6 +1,6 @@
 import { sha256 } from '@noble/hashes/sha2.js'
 import { bytesToHex } from '@noble/hashes/utils.js'
-import { effectiveClasses, findMainClasses } from '../data/partition.ts'
+import { computeEffectiveClasses, findMainClasses } from '../data/partition.ts'
 import { userDataOf } from '../modalities/index.ts'
 import { differentialPrivacyOf, dpSgdOf } from '../protection/privacy.ts'
 import { hasClients } from '../settings/fields/clients.ts'
@@ -38,7 +38,7 @@ export class MetricReporter {
   ): (loss: number, stepMs: number) => void {
     const { worker, config, batches, datasetCopy, communicator, onEvent } = this.options
     // A worker that has trained on alone has used more batches than the run has steps.
-    const taken = Math.max(step + 1, dpSgdOf(config) ? (batches.taken ?? 0) : 0)
+    const taken = Math.max(step + 1, dpSgdOf(config) ? (batches.takenCount ?? 0) : 0)
     const { waitedFor } = communicator.roundTimes()
     return (loss, stepMs) =>
       onEvent({
@@ -102,7 +102,7 @@ export class MetricReporter {
       waitedFor: [...this.counters.waitedForMs()]
         .map(([rank, ms]) => ({ rank, ms }))
         .sort((a, b) => b.ms - a.ms),
-      ...(classCounts && { effectiveClasses: effectiveClasses(classCounts) }),
+      ...(classCounts && { effectiveClasses: computeEffectiveClasses(classCounts) }),
       ...(classCounts && !userDataOf(config) && { mainClasses: findMainClasses(classCounts) }),
       ...(datasetCopy && { datasetCopy }),
       imagesPerSecond:

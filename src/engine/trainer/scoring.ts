@@ -4,10 +4,10 @@ import type { ModelRunner } from '../backends/types.ts'
 import { relativeTo, sum } from '../base/sums.ts'
 import type { Vector } from '../base/vector.ts'
 import { yieldToMessages } from '../base/yield.ts'
-import { stretchesIn, wholePassages } from '../data/passages.ts'
+import { buildAllWindowsBatch, countWindowsPerPassage } from '../data/passages.ts'
 import type { Examples } from '../data/shard.ts'
 import type { ViewCount } from '../data/stored-images.ts'
-import { charactersIn } from '../data/vocabulary.ts'
+import { countCharacters } from '../data/vocabulary.ts'
 import type { Model } from '../models/types.ts'
 import type { Predictions } from './insight.ts'
 import {
@@ -29,6 +29,8 @@ export interface ScoringParts {
   classes: number
   /** for regression: by what the targets were divided */
   targetDeviation?: number
+  /** whether BatchNorm may be folded into its convolutions */
+  foldsBatchNorm?: boolean
 }
 
 /**
@@ -80,6 +82,7 @@ export async function scoreModel(
           images,
           labels,
           targets: test.targets?.subarray(first, first + size),
+          mode: parts.foldsBatchNorm ? 'folded' : undefined,
         }))
     labels.forEach((label, i) => {
       confusion[label * classes + result.predictions[i]]++
@@ -103,13 +106,16 @@ async function scoreText(
   const { runner, test, classes } = parts
   const confusion = new Uint32Array(classes * 2)
   const valuesPerExample = test.images.length / test.labels.length
-  const passagesPerBatch = Math.max(1, Math.floor(runner.evaluationBatch / stretchesIn(context)))
+  const passagesPerBatch = Math.max(
+    1,
+    Math.floor(runner.evaluationBatch / countWindowsPerPassage(context)),
+  )
   let lossSum = 0
   let tested = 0
   for (let first = start; first < end; first += passagesPerBatch) {
     await yieldToMessages()
     const next = Math.min(first + passagesPerBatch, end)
-    const batch = wholePassages(
+    const batch = buildAllWindowsBatch(
       test.images.subarray(first * valuesPerExample, next * valuesPerExample),
       context,
     )
@@ -120,7 +126,7 @@ async function scoreText(
       confusion[2 * author + (result.predictions[i] === token ? RIGHT : WRONG)]++
     }
     lossSum += result.lossSum
-    tested += charactersIn(batch.labels)
+    tested += countCharacters(batch.labels)
   }
   return {
     confusion,

@@ -1,8 +1,8 @@
 import { LabError, shortened } from '../base/errors.ts'
 import { backbone } from '../data/backbone.ts'
-import { type ImageShape, pictureSizes } from '../data/dataset.ts'
-import { type ImagesOfRun, imagesOf } from '../data/images-of-run.ts'
-import { headOf, type TableLayout } from '../data/layout.ts'
+import { type ImageShape, ownImageSizes } from '../data/dataset.ts'
+import { type RunInputFormat, resolveInputFormat } from '../data/input-format.ts'
+import { getHeadOptions, type TableLayout } from '../data/layout.ts'
 import type { Provenance } from '../data/provenance.ts'
 import { userDataOf } from '../modalities/index.ts'
 import { isPretrained, loraOf } from '../models/dinov2.ts'
@@ -26,7 +26,7 @@ export interface AsGiven {
 }
 
 /** A trained model, with everything needed to use it. */
-export interface TrainedModel extends ImagesOfRun, Partial<Lora> {
+export interface TrainedModel extends RunInputFormat, Partial<Lora> {
   model: RunConfig['model']
   /** whether its first layer whitens images; absent: it does not */
   whitening?: boolean
@@ -54,7 +54,7 @@ export const buildTrainedModel = ({
     model,
     { imageShape, classes: classNames.length },
     {
-      ...headOf(layout),
+      ...getHeadOptions(layout),
       ...(whitening && { whitening }),
       ...(model === 'own-layers' && { layers }),
       ...(isPretrained(model) && { lora: loraOf(others) }),
@@ -95,7 +95,7 @@ export function joinWeights(parameters: Float32Array, state: Float32Array | null
 
 const listInputs = (layout?: TableLayout) =>
   JSON.stringify([
-    headOf(layout),
+    getHeadOptions(layout),
     layout?.columns.map((column) => [
       column.name,
       column.kind === 'category' ? column.categories : column.hasGaps,
@@ -112,7 +112,7 @@ function suggestImageSize(
   { imageShape: [height, width, channels] }: TrainedModel,
   { dataset }: RunConfig,
 ): string {
-  const size = pictureSizes.find((size) => size === height && size === width)
+  const size = ownImageSizes.find((size) => size === height && size === width)
   return userDataOf({ dataset })?.settings.includes('pictureSize') && size && channels === 3
     ? `; take pictureSize ${size}`
     : ''
@@ -124,7 +124,7 @@ function suggestImageSize(
  * @throws LabError `model` if the images have another shape
  */
 export function readStartingSnapshot(trained: TrainedModel, config: RunConfig): Snapshot {
-  const { imageShape, classNames, layout, rowsFrom } = imagesOf(config)
+  const { imageShape, classNames, layout, rowsFrom } = resolveInputFormat(config)
   if (rowsFrom !== trained.rowsFrom)
     throw new LabError(
       'model',

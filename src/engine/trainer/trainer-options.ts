@@ -1,5 +1,5 @@
 import type { RandomSource } from '../base/random.ts'
-import type { Batches } from '../data/batches.ts'
+import type { BatchSource } from '../data/batches.ts'
 import type { ClientBatches } from '../data/clients.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
 import type { Communicator, DryRounds } from './communicator.ts'
@@ -38,9 +38,9 @@ export interface TrainerOptions {
   /** Also evaluate the untrained model. All workers of a run must agree on this. */
   evaluatesAtStart?: boolean
 
-  batches: Batches
+  batches: BatchSource
   /** Begins the batches of local fine-tuning; absent if the run has none. */
-  fineTuningBatches?(): Batches
+  fineTuningBatches?(): BatchSource
   clients?: SimulatedClients
   /** Present if the model whitens its input: the second moments of this worker's pixels. */
   pixelProducts?(): Promise<Float32Array>

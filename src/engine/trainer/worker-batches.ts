@@ -7,18 +7,18 @@ import { findAlgorithm } from '../algorithms/index.ts'
 import type { AlgorithmDefinition } from '../algorithms/types.ts'
 import { BatchStream } from '../data/batches.ts'
 import { ClientBatches } from '../data/clients.ts'
-import { type Examples, examplesAt } from '../data/shard.ts'
+import { type Examples, selectExamples } from '../data/shard.ts'
 import { hasUnevenShards, modalityOf } from '../modalities/index.ts'
 import type { Model } from '../models/types.ts'
 import { productsOf } from '../models/whitening.ts'
 import { taughtExamples } from '../protection/attacks.ts'
 import { withCanary } from '../protection/canary.ts'
 import { dpSgdOf, mayDifferInSize } from '../protection/privacy.ts'
-import { batchSizeOf } from '../settings/batch-sizes.ts'
+import { getWorkerBatchSize } from '../settings/batch-sizes.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
-import { plainModelOf } from '../settings/fields/model.ts'
-import { calibratedByEach } from '../settings/fields/training.ts'
-import { behaviorOf } from '../settings/versions/behavior.ts'
+import { buildBaseModel } from '../settings/fields/model.ts'
+import { countCalibrationImagesPerWorker } from '../settings/fields/training.ts'
+import { getRunBehavior } from '../settings/versions/behavior.ts'
 import { averageWeighted, type Communicator } from './communicator.ts'
 import type { DeviceLoaderOptions } from './device-loader.ts'
 import { SHARD_SAMPLE, STRIP_IMAGES, sampleBalanced, sampleUniformly } from './insight.ts'
@@ -53,7 +53,7 @@ export class WorkerBatches {
     private readonly worker: number,
     private readonly data: WorkerData,
   ) {
-    const { positions } = plainModelOf(config, data)
+    const { positions } = buildBaseModel(config, data)
     this.shard = withCanary(
       config,
       worker,
@@ -65,8 +65,8 @@ export class WorkerBatches {
     this.batching = {
       ...config,
       worker,
-      batchSize: batchSizeOf(config, worker),
-      usualBatchSize: config.batchSize,
+      batchSize: getWorkerBatchSize(config, worker),
+      nominalBatchSize: config.batchSize,
       augment: config.augment && !modalityOf(config).whyNot.pixelSettings,
       canFlip: config.mirroring !== 'none' && data.canFlip,
       context: positions > 1 ? positions : undefined,
@@ -87,7 +87,7 @@ export class WorkerBatches {
     if (data.clients) {
       const batches = new ClientBatches(data.clients, data.table, {
         ...batching,
-        ...behaviorOf(config),
+        ...getRunBehavior(config),
       })
       return {
         ...common,
@@ -108,7 +108,10 @@ export class WorkerBatches {
   prepareCalibration(model: Model, communicator: Communicator): DeviceLoaderOptions['calibration'] {
     if (this.config.calibrationImages === 0 || !model.normalizes) return undefined
     return {
-      examples: examplesAt(this.shard, this.samplePositions(calibratedByEach(this.config))),
+      examples: selectExamples(
+        this.shard,
+        this.samplePositions(countCalibrationImagesPerWorker(this.config)),
+      ),
       average: (values) => averageWeighted(communicator, [{ kind: 'state', values }], this.weight),
     }
   }
@@ -117,7 +120,7 @@ export class WorkerBatches {
   listPreviewExamples(): { strip: Examples; own: Examples } {
     const { shown, test } = this.data
     const select = (part: 'test' | 'shard', { images, labels }: Examples, positions: number[]) =>
-      examplesAt(
+      selectExamples(
         { images: shown?.[part].images ?? images, labels },
         shown === null ? [] : positions,
       )
@@ -131,10 +134,10 @@ export class WorkerBatches {
     const { clients, table, imageShape } = this.data
     // With clients, all workers take the same images of theirs.
     const { images, labels } = clients
-      ? await clients.examplesAt(
+      ? await clients.readExamples(
           sampleUniformly(clients.labels, WHITENING_IMAGES, this.config.seed, 0),
         )
-      : examplesAt(this.shard, this.samplePositions(WHITENING_IMAGES))
+      : selectExamples(this.shard, this.samplePositions(WHITENING_IMAGES))
     return productsOf({ bytes: images, crops: new Int8Array(labels.length * 3), table }, imageShape)
   }
 

@@ -9,10 +9,10 @@ import {
   ConfigError,
   type EvaluationEvent,
   getInputShape,
-  imagesOf,
   LabError,
   modalityOfModel,
   type RunConfig,
+  resolveInputFormat,
   shortened,
   type TrainedModel,
   userDataOf,
@@ -45,7 +45,7 @@ export function outcomeOf(
   disagreement?: Model['disagreement'],
 ): Pick<Model, 'notes' | 'metrics' | 'disagreement'> {
   const { classification, regression, tested } = runResult(last ? [last] : []) ?? {}
-  const { classNames } = imagesOf(config)
+  const { classNames } = resolveInputFormat(config)
   const missed = classNotes(classification, config)
   // Short trials on a published data set miss classes all the time.
   if (userDataOf(config)) warnAbout(missed)

@@ -1,17 +1,17 @@
 import {
   type BackendChoice,
   CONFIG_VERSION,
-  chosenOf,
+  findStandardName,
   isImported,
   isOnGpu,
-  isWorthValidating,
   joinNames,
   nounsOf,
+  parseChoices,
+  parseTableLayout,
   type RunConfig,
   readLayerGraph,
-  readLayout,
-  standardName,
-  standardValue,
+  shouldCrossValidate,
+  toStandardValue,
   userDataOf,
 } from '../../engine/index.ts'
 import {
@@ -78,7 +78,7 @@ export function repetitionOf(run: PastRun, { evaluations = false } = {}): Repeti
     if (longFilesIn(draft).some((file) => file.path === path)) return [flag, 'FILE']
     if (path === 'dataset') return [flag, datasetFlagOf(String(value))]
     return PLAIN.test(String(value))
-      ? [flag, String(standardValue(path, value))]
+      ? [flag, String(toStandardValue(path, value))]
       : [`${flag}=${value}`]
   })
   return {
@@ -118,9 +118,9 @@ export function sweepText(
   axes: Record<string, readonly unknown[]>,
   controls: readonly string[] = [],
 ): string {
-  const nameOf = (path: string) => standardName(path) ?? path.replace(/\.id$/, '')
+  const nameOf = (path: string) => findStandardName(path) ?? path.replace(/\.id$/, '')
   const written = (path: string, value: unknown) => {
-    const text = path === 'dataset' ? datasetFlagOf(String(value)) : standardValue(path, value)
+    const text = path === 'dataset' ? datasetFlagOf(String(value)) : toStandardValue(path, value)
     // A text in JSON's quotes means the same in YAML.
     return PLAIN.test(String(text)) ? text : JSON.stringify(text)
   }
@@ -225,7 +225,7 @@ function tableFlagsFor(
   { dataset, table, workers, partition, model, steps, privacy, pipelineVersion }: RunConfig,
   draft: Draft,
 ): Draft | null {
-  const layout = readLayout(table)
+  const layout = parseTableLayout(table)
   if (!layout) return null
   const { label, columns } = layout
   const data = {
@@ -235,11 +235,11 @@ function tableFlagsFor(
     minRows: layout.rows,
     canMask: true,
   } as const
-  const kept = chosenOf({
+  const kept = parseChoices({
     // Only owners say how many workers there are.
     ...(partition !== 'owners' && { workers }),
     // These would follow from the rows, or from today's defaults.
-    ...((model === 'mlp-ple' || isWorthValidating(layout)) && { model }),
+    ...((model === 'mlp-ple' || shouldCrossValidate(layout)) && { model }),
     ...(!layout.version && { pipelineVersion }),
     ...('noise' in privacy && { privacy, steps }),
   })

@@ -6,8 +6,8 @@
 import {
   MAX_GRAPH_FILE_LENGTH,
   MAX_INDICES_FILE_LENGTH,
+  parseOwnIndices,
   readGraph,
-  readIndices,
 } from '../../engine/index.ts'
 
 interface FileSetting {
@@ -37,7 +37,7 @@ export const fileSettings: readonly FileSetting[] = [
     option: 'own-indices',
     content: 'indices',
     maxBytes: MAX_INDICES_FILE_LENGTH,
-    read: readIndices,
+    read: parseOwnIndices,
     expected: 'a JSON file with the indices of each worker',
   },
 ]

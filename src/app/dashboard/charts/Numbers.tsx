@@ -4,11 +4,11 @@ import {
   describePrivacyCaveats,
   findPartnerKind,
   hasClients,
-  imagesOf,
   meanOf,
   named,
   payloadKinds,
   privacyUnitOf,
+  resolveInputFormat,
   sum,
   taskOf,
 } from '../../../engine/index.ts'
@@ -21,7 +21,11 @@ import { useLab } from '../../lab/store.ts'
 import { chartTexts, getSpectralGapLabel } from '../../record/charts/texts.ts'
 import { findLatestResult, isExactConsensus } from '../../record/metrics/latest.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
-import { figuresOf, moreMetrics, resultText } from '../../record/past-runs/kept-run.ts'
+import {
+  computeRunFigures,
+  formatRunScore,
+  listSecondaryMetrics,
+} from '../../record/past-runs/stored-run.ts'
 import { emptyText } from './LiveChart.tsx'
 import './numbers.css'
 import { Fragment } from 'react'
@@ -76,9 +80,9 @@ function factsOf(run: ShownRun, metrics: MetricsStore): Fact[] {
   const { step = 0, averagedStep = null, consensusDistance = null } = result ?? {}
   const earlier =
     averagedStep !== null && averagedStep < step ? ` (${atStep(run.config, averagedStep)})` : ''
-  const figures = figuresOf(metrics)
+  const figures = computeRunFigures(metrics)
   const names = chartTexts.results[taskOf(run.config)]
-  const resultOf = (which: keyof typeof names) => resultText(run.config, figures, which) ?? '–'
+  const resultOf = (which: keyof typeof names) => formatRunScore(run.config, figures, which) ?? '–'
   const tested = testedOn(result?.tested, run.config)
   const many = hasClients(run.config)
   if (result)
@@ -87,8 +91,8 @@ function factsOf(run: ShownRun, metrics: MetricsStore): Fact[] {
       value: `${resultOf('averaged')}${earlier}`,
       note: tested.averaged && `on ${tested.averaged}`,
     })
-  for (const [name, value] of moreMetrics(result ?? {})) facts.push({ name, value })
-  const missed = imagesOf(run.config).classNames.filter(
+  for (const [name, value] of listSecondaryMetrics(result ?? {})) facts.push({ name, value })
+  const missed = resolveInputFormat(run.config).classNames.filter(
     (_, label) => result?.classification?.recall[label] === 0,
   )
   if (missed.length > 0 && step === run.config.steps)

@@ -1,7 +1,7 @@
 import {
   getProgressUnit,
   hasClients,
-  shownImagesOf,
+  resolveRawDataFormat,
   taskOf,
   userDataOf,
 } from '../../../engine/index.ts'
@@ -15,9 +15,9 @@ import { useLab } from '../../lab/store.ts'
 import { chartTexts } from '../../record/charts/texts.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import {
-  predictionsOf,
-  type ShownPictures,
-  saidAt,
+  type ExampleImages,
+  findPredictionsAt,
+  unpackPredictions,
 } from '../../record/predictions/recorded-insight.ts'
 import { ConfusionCard } from './ConfusionCard.tsx'
 import { OwnPictures } from './ShardImages.tsx'
@@ -45,11 +45,11 @@ export function Predictions() {
     replay ? evaluatedStep(metrics, rank) : Number.POSITIVE_INFINITY,
   )
   const latest = useInsight(({ run: of, insight }) =>
-    of === run?.id ? saidAt(insight, rank, Number.POSITIVE_INFINITY) : undefined,
+    of === run?.id ? findPredictionsAt(insight, rank, Number.POSITIVE_INFINITY) : undefined,
   )
-  const recorded = kept === undefined ? latest : kept && saidAt(kept, rank, shownStep)
+  const recorded = kept === undefined ? latest : kept && findPredictionsAt(kept, rank, shownStep)
   const predictions = useMemo(
-    () => recorded && { step: recorded.step, ...predictionsOf(recorded) },
+    () => recorded && { step: recorded.step, ...unpackPredictions(recorded) },
     [recorded],
   )
   if (run && taskOf(run.config) === 'regression')
@@ -69,7 +69,7 @@ export function Predictions() {
       run.config,
       predictions ? Math.sqrt(predictions.confusion.length) : MAX_CLASSES,
     ),
-    shape: shownImagesOf(run.config).imageShape,
+    shape: resolveRawDataFormat(run.config).imageShape,
   }
   const hasPictures = userDataOf(run.config)?.isShown ?? true
   // Workers that play clients all have the same model.
@@ -108,7 +108,7 @@ export function Predictions() {
   )
 }
 
-const none: ReadonlyMap<number, ShownPictures> = new Map()
+const none: ReadonlyMap<number, ExampleImages> = new Map()
 
 /**
  * The step of a worker's last evaluation at the current moment of a recording; before the first

@@ -3,8 +3,8 @@ import { useEffect } from 'react'
 import {
   backbone,
   datasetFormats,
-  isFormatName,
-  publishedFilesOf,
+  isPublishedDatasetName,
+  listPublishedFiles,
   usesBackbone,
 } from '../../../engine/index.ts'
 import { resolveDraftConfig } from '../../../library/index.ts'
@@ -42,8 +42,8 @@ export function Datasets() {
             <Progress size="sm" value={fraction * 100} aria-label={`Preparing ${title}`} />
           )}
           {message && <p className="dim">{message}</p>}
-          {state === 'unavailable' && isFormatName(name) && (
-            <p className="dim">{runTexts.drop(publishedFilesOf(datasetFormats[name]))}</p>
+          {state === 'unavailable' && isPublishedDatasetName(name) && (
+            <p className="dim">{runTexts.drop(listPublishedFiles(datasetFormats[name]))}</p>
           )}
           {state === 'unavailable' && canRequest && (
             <Button size="compact-sm" variant="default" onClick={() => void requestDataset(name)}>

@@ -1,4 +1,4 @@
-import { effectiveClasses, sum } from '../../../engine/index.ts'
+import { computeEffectiveClasses, sum } from '../../../engine/index.ts'
 import { usePlannedPartition, usePlannedShards } from '../../lab/run/planned-shards.ts'
 
 /**
@@ -7,6 +7,6 @@ import { usePlannedPartition, usePlannedShards } from '../../lab/run/planned-sha
  */
 export function EffectiveClasses() {
   const { shards } = usePlannedShards(usePlannedPartition())
-  const mean = shards && sum(shards.map(effectiveClasses)) / shards.length
+  const mean = shards && sum(shards.map(computeEffectiveClasses)) / shards.length
   return mean && `${mean.toFixed(1)} classes`
 }

@@ -1,5 +1,5 @@
 import { useEffect, useMemo, useState } from 'react'
-import { type ImageShape, shownImagesOf, userDataOf } from '../../../engine/index.ts'
+import { type ImageShape, resolveRawDataFormat, userDataOf } from '../../../engine/index.ts'
 import { useInsight } from '../../lab/predictions/insight-store.ts'
 import {
   countSamples,
@@ -8,7 +8,7 @@ import {
   sampleShards,
 } from '../../lab/run/planned-shards.ts'
 import { useLab } from '../../lab/store.ts'
-import type { ShownPictures } from '../../record/predictions/recorded-insight.ts'
+import type { ExampleImages } from '../../record/predictions/recorded-insight.ts'
 import { bitmapUrl } from './bitmap.ts'
 import type { Deal } from './use-deal.ts'
 
@@ -37,7 +37,7 @@ export function Samples({ of: images, rank, label, share }: Props) {
 }
 
 const none: SamplesOfDeal = []
-const nobody: ReadonlyMap<number, ShownPictures> = new Map()
+const nobody: ReadonlyMap<number, ExampleImages> = new Map()
 
 /**
  * After a change of the settings, images are fetched only once these have stayed the same for this
@@ -63,7 +63,8 @@ export function useSamples(
     let isCurrent = true
     const fetchSamples = () =>
       sampleShards(partition, total).then(
-        (images) => isCurrent && setSamples(linksTo(images, shownImagesOf(partition).imageShape)),
+        (images) =>
+          isCurrent && setSamples(linksTo(images, resolveRawDataFormat(partition).imageShape)),
         // The table says what is missing, and does without images.
         () => isCurrent && setSamples(none),
       )
@@ -90,9 +91,9 @@ export function useOwnSamples(
   const recorded = useLab(({ replay }) => replay?.insight?.pictures)
   const live = useInsight(({ run: of, insight }) => (of === run ? insight.pictures : nobody))
   const pictures = recorded ?? live
-  const key = JSON.stringify(config && shownImagesOf(config))
+  const key = JSON.stringify(config && resolveRawDataFormat(config))
   return useMemo(() => {
-    const format: ReturnType<typeof shownImagesOf> | null = JSON.parse(key)
+    const format: ReturnType<typeof resolveRawDataFormat> | null = JSON.parse(key)
     if (!format) return none
     const byRank: Uint8Array[][][] = []
     for (const { rank, own } of pictures.values())
@@ -106,7 +107,7 @@ const linksTo = (images: Uint8Array[][][], shape: ImageShape): SamplesOfDeal =>
     shard.map((some) => some.slice(0, MAX_SAMPLES).map((image) => bitmapUrl(image, shape))),
   )
 
-function byClass({ images, labels }: ShownPictures['own'], classes: number): Uint8Array[][] {
+function byClass({ images, labels }: ExampleImages['own'], classes: number): Uint8Array[][] {
   const size = images.length / labels.length
   const sorted: Uint8Array[][] = Array.from({ length: classes }, () => [])
   for (const [i, label] of labels.entries())

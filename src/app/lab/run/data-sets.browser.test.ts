@@ -1,7 +1,7 @@
 // @module-tag long
 
 import { afterEach, expect, it } from 'vitest'
-import { idxFiles } from '../../../engine/data/sets/idx.fixture.ts'
+import { buildIdxFiles } from '../../../engine/data/sets/idx.fixture.ts'
 import { idxFormats } from '../../../engine/data/sets/index.ts'
 import { useLab } from '../store.ts'
 import { prepareFiles } from './data-sets.ts'
@@ -12,7 +12,7 @@ afterEach(async () => {
 })
 
 it('prepares four files that are dropped one after the other, and takes the right one after a wrong one', async () => {
-  const [images, labels, testImages, testLabels] = Object.values(idxFiles(idxFormats.mnist))
+  const [images, labels, testImages, testLabels] = Object.values(buildIdxFiles(idxFormats.mnist))
     .flat()
     .map(({ name, bytes }) => new File([new Uint8Array(bytes)], name))
   const state = () => useLab.getState().datasets.mnist?.state

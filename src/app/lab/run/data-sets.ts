@@ -2,13 +2,13 @@ import { proxy } from 'comlink'
 import { listOpfsDatasets, type OpfsProgress } from '../../../cluster/index.ts'
 import {
   backbone,
-  cifarFilesAmong,
   datasetFormats,
-  idxFileName,
-  idxFormatOfFile,
-  isFormatName,
+  isPublishedDatasetName,
+  listMissingIdxFiles,
   messageOf,
-  missingIdxFiles,
+  recognizeIdxFile,
+  selectCifarFiles,
+  toOfficialIdxName,
 } from '../../../engine/index.ts'
 import { type DatasetStatus, resolveDraftConfig } from '../../../library/index.ts'
 import { followDatasets } from '../../base/datasets.ts'
@@ -29,7 +29,7 @@ export function watchDatasets(base: URL): () => void {
   listOpfsDatasets().then((names) => {
     for (const name of names)
       setLocalStatus(name, {
-        title: isFormatName(name) ? datasetFormats[name].title : name,
+        title: isPublishedDatasetName(name) ? datasetFormats[name].title : name,
         state: 'ready',
         fraction: 1,
         message: 'prepared in this browser',
@@ -89,11 +89,11 @@ let missingFilesNotice = ''
 export async function prepareFiles(files: readonly File[]): Promise<void> {
   const bySet = new Map<string, File[]>()
   for (const file of files) {
-    const set = idxFormatOfFile(file.name)?.name
+    const set = recognizeIdxFile(file.name)?.name
     if (set) bySet.set(set, [...(bySet.get(set) ?? []), file])
   }
   if (bySet.size === 0) {
-    const batches = cifarFilesAmong(files)
+    const batches = selectCifarFiles(files)
     return prepare(batches.length > 0 ? batches : files.slice(0, 1))
   }
   useLab.setState(({ notice }) => ({ notice: notice?.text === missingFilesNotice ? null : notice }))
@@ -106,13 +106,15 @@ export async function prepareFiles(files: readonly File[]): Promise<void> {
 /** Prepares a data set as soon as all its files are there. */
 async function prepareIdxFiles(set: string, files: readonly File[]): Promise<void> {
   // A file that comes again replaces the earlier one, because that may have been refused.
-  const names = files.map(({ name }) => idxFileName(name))
+  const names = files.map(({ name }) => toOfficialIdxName(name))
   const all = [
-    ...(pendingIdxFiles.get(set) ?? []).filter(({ name }) => !names.includes(idxFileName(name))),
+    ...(pendingIdxFiles.get(set) ?? []).filter(
+      ({ name }) => !names.includes(toOfficialIdxName(name)),
+    ),
     ...files,
   ]
   pendingIdxFiles.set(set, all)
-  const missing = missingIdxFiles(all)
+  const missing = listMissingIdxFiles(all)
   if (missing.length > 0) {
     missingFilesNotice = runTexts.stillMissing(missing)
     return addToLog('warning', missingFilesNotice)

@@ -1,6 +1,12 @@
 import { useEffect, useState } from 'react'
 import { flushSync } from 'react-dom'
-import { buildModel, hasClients, imagesOf, isText, nounsOf } from '../../../engine/index.ts'
+import {
+  buildModel,
+  hasClients,
+  isText,
+  nounsOf,
+  resolveInputFormat,
+} from '../../../engine/index.ts'
 import { formatRate } from '../../base/format.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { useLab } from '../store.ts'
@@ -69,7 +75,7 @@ function drawSoon(draw: () => void): void {
   pendingDraws.add(draw)
   if (pause !== null || frameRequested) return
   const { replay } = useLab.getState()
-  const replayPace = replay?.example ? EXAMPLE : REPLAY
+  const replayPace = replay?.isExample ? EXAMPLE : REPLAY
   const { shortestPauseMs, longestPauseMs, pausePerDrawingMs } = replay ? replayPace : LIVE
   const pauseMs = Math.min(longestPauseMs, Math.max(shortestPauseMs, pausePerDrawingMs * tookMs))
   tookMs = 0
@@ -119,7 +125,7 @@ export function useRateText(): (imagesPerSecond: number) => string {
   if (!config) return formatRate
   if (!isText(config.dataset))
     return (perSecond) => formatRate(perSecond, nounsOf(config.dataset).examples)
-  const { imageShape, classNames } = imagesOf(config)
+  const { imageShape, classNames } = resolveInputFormat(config)
   const { positions } = buildModel(config.model, { imageShape, classes: classNames.length })
   return (imagesPerSecond) => formatRate(imagesPerSecond * positions, 'tokens')
 }

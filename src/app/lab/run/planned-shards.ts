@@ -1,15 +1,15 @@
 import { useEffect, useMemo, useState } from 'react'
 import { browserDatasets } from '../../../cluster/index.ts'
 import {
+  applyFeatureShift,
   asSentence,
   type Dataset,
+  detokenize,
+  getRunPartition,
   LabError,
   loadShardSample,
-  partitionOf,
   type RunConfig,
   shapes10,
-  shifted,
-  textOf,
   userDataOf,
 } from '../../../engine/index.ts'
 import { useLab } from '../store.ts'
@@ -85,13 +85,13 @@ export function usePlannedShards(choice: PlannedPartition | null): PlannedShards
   return planned
 }
 
-let latestPlan: { key: string; getPartition(): ReturnType<typeof partitionOf> } | null = null
+let latestPlan: { key: string; getPartition(): ReturnType<typeof getRunPartition> } | null = null
 
 /** Several views show the same partition. They share one draw, which can take half a second. */
 function planPartition(dataset: Dataset, choice: PlannedPartition) {
   const key = JSON.stringify(choice)
   if (latestPlan?.key !== key)
-    latestPlan = { key, getPartition: fetchOnce(() => partitionOf(dataset, choice)) }
+    latestPlan = { key, getPartition: fetchOnce(() => getRunPartition(dataset, choice)) }
   return latestPlan.getPartition()
 }
 
@@ -149,7 +149,7 @@ export async function sampleShards(
       const images = await loadShardSample(dataset, partition, rank, (label) => shown[label])
       return images.map((some) =>
         some.map((image) =>
-          shifted(image, imageShape, choice.shift, { rank, workers: choice.workers }),
+          applyFeatureShift(image, imageShape, choice.shift, { rank, workers: choice.workers }),
         ),
       )
     }),
@@ -178,7 +178,7 @@ export async function sampleTexts(choice: PlannedPartition): Promise<string[]> {
       const [passage] = (
         await loadShardSample(dataset, { ...partition, pieces }, rank, () => 1)
       ).flat()
-      return trimPartialWords(textOf(passage))
+      return trimPartialWords(detokenize(passage))
     }),
   )
 }

@@ -4,7 +4,7 @@
  * removed worker may come back (newcomers.ts).
  */
 
-import { imagesOf, sum } from '../../../engine/index.ts'
+import { resolveInputFormat, sum } from '../../../engine/index.ts'
 import type { RunStatus } from '../plan.ts'
 import { chooseLaterCount } from '../sent-so-far.ts'
 import { findWorkerNumber } from '../workers.ts'
@@ -109,7 +109,7 @@ function describeLostClasses(status: RunStatus, removed: readonly Member[]): str
   const lostShards = removed.map(({ id }) => shards[findWorkerNumber(status, id)] ?? [])
   const countExamples = (rows: number[][], label: number) =>
     sum(rows.map((counts) => counts[label] ?? 0))
-  const { classNames } = imagesOf(status.config)
+  const { classNames } = resolveInputFormat(status.config)
   const lostClasses = classNames.filter(
     (_, label) => 2 * countExamples(lostShards, label) > countExamples(shards, label),
   )

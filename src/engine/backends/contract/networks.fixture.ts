@@ -4,7 +4,7 @@ import fc from 'fast-check'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { LabError } from '../../base/errors.ts'
 import { randomStream } from '../../base/random.ts'
-import { type ImageShape, imageBytes } from '../../data/dataset.ts'
+import { countImageBytes, type ImageShape } from '../../data/dataset.ts'
 import type { Batch } from '../../data/stored-images.ts'
 import { ModelBuilder, type Wire } from '../../models/builder.ts'
 import { modelsWithEveryLayer } from '../../models/every-layer.fixture.ts'
@@ -112,7 +112,7 @@ export function networksContract({ name: target }: Target, networks: 'all' | 'fe
   ): Promise<void> {
     const parameters = parametersOf(model)
     const batch = {
-      images: noise(random, count * imageBytes(model.imageShape)),
+      images: noise(random, count * countImageBytes(model.imageShape)),
       labels: Uint8Array.from({ length: count }, () => random.integer(CLASSES)),
       seeds: Uint32Array.from({ length: count }, () => random.bits()),
       ...(model.extras.regression && { targets: noise(random, count) }),

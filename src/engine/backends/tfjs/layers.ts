@@ -1,5 +1,5 @@
 import * as tf from '@tensorflow/tfjs'
-import { tapsOf } from '../../data/resized.ts'
+import { computeBicubicTaps } from '../../data/resize.ts'
 import { dropoutFactors } from '../../models/dropout.ts'
 import { type Node, WHITENED } from '../../models/types.ts'
 import { activation } from './activation.ts'
@@ -170,7 +170,7 @@ export function applyLayer(
 function resizedLastAxis(x: tf.Tensor, side: number): tf.Tensor {
   const from = x.shape[x.rank - 1]
   const matrix = new Float32Array(from * side)
-  for (const [i, taps] of tapsOf(from, side).entries())
+  for (const [i, taps] of computeBicubicTaps(from, side).entries())
     for (const { at, weight } of taps) matrix[at * side + i] += weight
   return tf
     .matMul(x.reshape([-1, from]), tf.tensor2d(matrix, [from, side]))

@@ -1,6 +1,6 @@
 import * as tf from '@tensorflow/tfjs'
 import type { Vector } from '../../base/vector.ts'
-import { type Batch, normalize } from '../../data/stored-images.ts'
+import { type Batch, normalizeImages } from '../../data/stored-images.ts'
 import { initialState } from '../../models/initialize.ts'
 import type { Base, Mode, Model, StateSlot } from '../../models/types.ts'
 import { holdBase, valuesOfBase } from '../base-weights.ts'
@@ -159,10 +159,10 @@ function outputOf(
 function imageTensor(batch: Batch, model: Model): tf.Tensor4D {
   const { images } = batch
   const { imageShape } = model
-  return tf.tensor4d(images instanceof Float32Array ? images : normalize(images, imageShape), [
-    countOf(model, batch),
-    ...imageShape,
-  ])
+  return tf.tensor4d(
+    images instanceof Float32Array ? images : normalizeImages(images, imageShape),
+    [countOf(model, batch), ...imageShape],
+  )
 }
 
 /** Returns the parameters as tensors, which are parts of the flat vector. */

@@ -3,10 +3,10 @@
 import { beforeAll, describe, expect, it, vi } from 'vitest'
 import { batchOf } from '../../../extras/measure/device/device-speed.ts'
 import { randomStream } from '../../base/random.ts'
-import { type ImageShape, imageBytes } from '../../data/dataset.ts'
+import { countImageBytes, type ImageShape } from '../../data/dataset.ts'
 import { idxFormats } from '../../data/sets/index.ts'
 import { shapes10 } from '../../data/shapes10.ts'
-import { normalize, type StoredImages } from '../../data/stored-images.ts'
+import { normalizeImages, type StoredImages } from '../../data/stored-images.ts'
 import { ModelBuilder } from '../../models/builder.ts'
 import { modelsWithEveryLayer } from '../../models/every-layer.fixture.ts'
 import { buildModel, type ModelName } from '../../models/index.ts'
@@ -242,7 +242,7 @@ describe('training on wgsl', () => {
       const x = runner.space.zeros()
       for (const count of [1, 6]) {
         const images: StoredImages = {
-          bytes: Uint8Array.from({ length: count * imageBytes(imageShape) }, () =>
+          bytes: Uint8Array.from({ length: count * countImageBytes(imageShape) }, () =>
             random.integer(256),
           ),
           crops: Int8Array.from({ length: count * 3 }, (_, i) =>
@@ -251,7 +251,9 @@ describe('training on wgsl', () => {
           table: Float32Array.from({ length: imageShape[2] * 256 }, () => random.uniform()),
         }
         const made = await runner.logits(x, { images, labels: new Uint8Array(count) }, 'evaluation')
-        const different = normalize(images, imageShape).findIndex((value, i) => made[i] !== value)
+        const different = normalizeImages(images, imageShape).findIndex(
+          (value, i) => made[i] !== value,
+        )
         expect(different).toBe(-1)
       }
     },

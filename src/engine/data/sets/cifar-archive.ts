@@ -8,11 +8,17 @@ import { LabError } from '../../base/errors.ts'
 import type { OfficialFiles } from '../dataset.ts'
 import { decompress, MAX_UNPACKED_BYTES } from '../decompress.ts'
 import { findArchiveKind, unpackZip } from '../zip.ts'
-import { type CifarFormat, type CifarName, cifarFileName, cifarFormats } from './cifar-formats.ts'
-import { baseName, type ReadOptions } from './file-format.ts'
+import {
+  type CifarFormat,
+  type CifarName,
+  cifarFormats,
+  toOfficialCifarName,
+} from './cifar-formats.ts'
+import { getBaseName, type ReadOptions } from './file-format.ts'
 
 /**
- * Checks an archive, unless told not to, and returns the files of the data set.
+ * Verifies an archive's checksum, unless `skipChecksum` is set, and returns the files of the data
+ * set.
  * @throws LabError `dataset`
  */
 export async function readCifarArchive(
@@ -41,24 +47,20 @@ export async function readCifarArchive(
   if (!skipChecksum) {
     onProgress?.('check', 0)
     // The size alone reveals an incomplete file, without reading it.
-    checkArchive(
-      format,
-      file.name,
-      file.size,
-      archiveOfSize(format, file.size) ? await sha256Of(file) : '',
-    )
+    const sha256 = findArchiveBySize(format, file.size) ? await hashFile(file) : ''
+    checkArchive(format, file.name, file.size, sha256)
   }
-  return unpackCifarArchive(format, file.name, file.stream(), (read) =>
-    onProgress?.('unpack', read / file.size),
+  return unpackCifarArchive(format, file.name, file.stream(), (readBytes) =>
+    onProgress?.('unpack', readBytes / file.size),
   )
 }
 
 async function readCifarZip(format: CifarFormat, file: File): Promise<OfficialFiles> {
-  const needed: readonly (string | null)[] = [...format.trainFiles, ...format.testFiles]
+  const neededFiles: readonly (string | null)[] = [...format.trainFiles, ...format.testFiles]
   const entries: ArchiveEntry[] = []
   let unpackedBytes = 0
   for await (const { path, size, read } of unpackZip(file.name, file)) {
-    const isNeeded = needed.includes(cifarFileName(format, path))
+    const isNeeded = neededFiles.includes(toOfficialCifarName(format, path))
     if (isNeeded) unpackedBytes += size
     if (unpackedBytes > MAX_UNPACKED_BYTES)
       throw new LabError(
@@ -67,31 +69,31 @@ async function readCifarZip(format: CifarFormat, file: File): Promise<OfficialFi
       )
     entries.push({ name: path, data: isNeeded ? await read() : undefined })
   }
-  const inner = entries.find(({ name }) => /\.(tar|gz|tgz|7z)$/i.test(name))
-  if (inner && unpackedBytes === 0)
+  const nestedArchive = entries.find(({ name }) => /\.(tar|gz|tgz|7z)$/i.test(name))
+  if (nestedArchive && unpackedBytes === 0)
     throw new LabError(
       'dataset',
-      `${file.name}: has another archive in it, ${inner.name}. Unpack the ZIP file, and take that one.`,
+      `${file.name}: has another archive in it, ${nestedArchive.name}. Unpack the ZIP file, and take that one.`,
     )
   return pickFiles(format, file.name, entries)
 }
 
-const archiveOfSize = ({ archive, python }: CifarFormat, size: number) =>
+const findArchiveBySize = ({ archive, python }: CifarFormat, size: number) =>
   [archive, python.archive].find(({ bytes }) => bytes === size)
 
 /** Recognizes the data set in an official archive by its exact size, or else by its name. */
-export function cifarFormatOfArchive(fileName: string, bytes: number): CifarFormat | undefined {
+export function recognizeCifarArchive(fileName: string, bytes: number): CifarFormat | undefined {
   const formats = Object.values(cifarFormats)
   return (
-    formats.find((format) => archiveOfSize(format, bytes)) ??
-    formats.find(({ name, folders }) => nameMatches(fileName, name, folders[0]))
+    formats.find((format) => findArchiveBySize(format, bytes)) ??
+    formats.find(({ name, folders }) => isArchiveNameOf(fileName, name, folders[0]))
   )
 }
 
-function nameMatches(fileName: string, name: CifarName, folder: string): boolean {
-  const plain = fileName.toLowerCase()
-  const digits = name === 'cifar100' ? /cifar-?100(?!\d)/ : /cifar-?10(?!\d)/
-  return plain.includes(folder) || digits.test(plain)
+function isArchiveNameOf(fileName: string, name: CifarName, folder: string): boolean {
+  const lowerCaseName = fileName.toLowerCase()
+  const namePattern = name === 'cifar100' ? /cifar-?100(?!\d)/ : /cifar-?10(?!\d)/
+  return lowerCaseName.includes(folder) || namePattern.test(lowerCaseName)
 }
 
 /**
@@ -133,23 +135,19 @@ function pickFiles(
   archiveName: string,
   entries: ArchiveEntry[],
 ): OfficialFiles {
-  const find = (fileName: string) => {
-    const entry = entries.find(({ name }) => cifarFileName(format, name) === fileName)
-    if (!entry?.data)
+  const findFile = (fileName: string) => {
+    const entry = entries.find(({ name }) => toOfficialCifarName(format, name) === fileName)
+    if (!entry?.data) {
+      const firstNames = entries.slice(0, 8).map(({ name }) => name)
+      const contents = entries.length > 0 ? firstNames.join(', ') : 'nothing'
       throw new LabError(
         'dataset',
-        `${archiveName}: no ${fileName} inside (found ${
-          entries.length
-            ? entries
-                .map(({ name }) => name)
-                .slice(0, 8)
-                .join(', ')
-            : 'nothing'
-        }). Expected ${format.archive.fileName} or ${format.python.archive.fileName}.`,
+        `${archiveName}: no ${fileName} inside (found ${contents}). Expected ${format.archive.fileName} or ${format.python.archive.fileName}.`,
       )
+    }
     return { name: `${archiveName}/${entry.name}`, bytes: entry.data }
   }
-  return { train: format.trainFiles.map(find), test: format.testFiles.map(find) }
+  return { train: format.trainFiles.map(findFile), test: format.testFiles.map(findFile) }
 }
 
 /**
@@ -162,9 +160,10 @@ export function checkArchive(
   bytes: number,
   sha256: string,
 ): void {
-  const archive =
-    archiveOfSize(format, bytes) ??
-    (/-py/.test(baseName(archiveName)) ? format.python : format).archive
+  const archiveByName = /-py/.test(getBaseName(archiveName))
+    ? format.python.archive
+    : format.archive
+  const archive = findArchiveBySize(format, bytes) ?? archiveByName
   if (bytes !== archive.bytes)
     throw new LabError(
       'dataset',
@@ -177,7 +176,7 @@ export function checkArchive(
     )
 }
 
-async function sha256Of(file: File): Promise<string> {
+async function hashFile(file: File): Promise<string> {
   const digest = await crypto.subtle.digest('SHA-256', await file.arrayBuffer())
   return Array.from(new Uint8Array(digest), (byte) => byte.toString(16).padStart(2, '0')).join('')
 }

@@ -4,14 +4,19 @@ import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { LabError } from '../../base/errors.ts'
 import { prepareImages } from '../prepare.ts'
-import { officialArchive, officialBytes, officialFiles, pickled } from './cifar.fixture.ts'
-import { cifar } from './cifar.ts'
+import {
+  buildOfficialArchive,
+  buildOfficialBytes,
+  buildOfficialFiles,
+  toPickledFile,
+} from './cifar.fixture.ts'
+import { cifarFileFormat } from './cifar.ts'
 import { checkArchive } from './cifar-archive.ts'
-import { type CifarFormat, cifarFilesAmong, cifarFormats } from './cifar-formats.ts'
-import { recordsOfPickle } from './cifar-python.ts'
+import { type CifarFormat, cifarFormats, selectCifarFiles } from './cifar-formats.ts'
+import { convertPickleToBinary } from './cifar-python.ts'
 
 const { cifar10, cifar100 } = cifarFormats
-const expected = officialBytes(cifar10, [9, 0, 4])
+const expected = buildOfficialBytes(cifar10, [9, 0, 4])
 /**
  * The same three images as real versions of Python and NumPy have pickled them; see
  * cifar-python.fixture.py.
@@ -23,7 +28,7 @@ const fromPython = Object.entries<string>(
     [writer, new Uint8Array(gunzipSync(Buffer.from(packed, 'base64')))] as const,
 )
 const read = (bytes: Uint8Array, count: number | null = null, format = cifar10) =>
-  recordsOfPickle(format, { name: 'x/batch', bytes }, count).bytes
+  convertPickleToBinary(format, { name: 'x/batch', bytes }, count).bytes
 const latin1 = (text: string) => new Uint8Array(Buffer.from(text, 'latin1'))
 
 it.each(fromPython)('reads what %s has written', (_writer, bytes) =>
@@ -35,19 +40,23 @@ it.each([cifar10, cifar100])(
   async (format: CifarFormat) => {
     const prepare = async (files: { name: string; bytes: Uint8Array<ArrayBuffer> }[]) => {
       const dropped = files.map(({ name, bytes }) => new File([bytes], name))
-      expect(await cifar.recognize(dropped)).toBe(format)
-      return prepareImages(format, await cifar.read(format, dropped, { skipChecksum: true }), {
-        partial: true,
-        source: 'test',
-      })
+      expect(await cifarFileFormat.recognize(dropped)).toBe(format)
+      return prepareImages(
+        format,
+        await cifarFileFormat.read(format, dropped, { skipChecksum: true }),
+        {
+          partial: true,
+          source: 'test',
+        },
+      )
     }
-    const binary = officialFiles(format, 5)
-    const python = binary.map((file) => pickled(format, file))
+    const binary = buildOfficialFiles(format, 5)
+    const python = binary.map((file) => toPickledFile(format, file))
     const fromBinary = await prepare(binary)
     expect(await prepare(python)).toEqual(fromBinary)
     expect(
       await prepare([
-        { name: format.python.archive.fileName, bytes: await officialArchive(format, python) },
+        { name: format.python.archive.fileName, bytes: await buildOfficialArchive(format, python) },
       ]),
     ).toEqual(fromBinary)
   },
@@ -55,7 +64,7 @@ it.each([cifar10, cifar100])(
 
 it('picks the files of one data set from a dropped folder', () => {
   const among = (...names: string[]) =>
-    cifarFilesAmong(names.map((name) => new File([], name))).map(({ name }) => name)
+    selectCifarFiles(names.map((name) => new File([], name))).map(({ name }) => name)
   expect(among('readme.html', 'data_batch_1', 'batches.meta', 'train', 'test_batch')).toEqual([
     'data_batch_1',
     'test_batch',
@@ -64,9 +73,11 @@ it('picks the files of one data set from a dropped folder', () => {
   expect(among('cifar-10-python.tar.gz')).toEqual([])
 })
 
-it('knows the archives of the Python version by their size, under any name', async () => {
+it('recognizes the archives of the Python version by their size, under any name', async () => {
   const { bytes, sha256 } = cifar100.python.archive
-  expect(await cifar.recognize([{ name: 'download', size: bytes } as File])).toBe(cifar100)
+  expect(await cifarFileFormat.recognize([{ name: 'download', size: bytes } as File])).toBe(
+    cifar100,
+  )
   expect(() => checkArchive(cifar100, 'download', bytes, sha256)).not.toThrow()
   expect(() => checkArchive(cifar100, 'download', bytes, 'ff')).toThrow(/is ff, expected 85cd44d0/)
   expect(() => checkArchive(cifar10, 'cifar-10-python.tar.gz', 5, '')).toThrow(
@@ -83,7 +94,7 @@ it('refuses other functions by name, and opcodes that create objects', () => {
 })
 
 it('says what is wrong in a file', () => {
-  const { bytes } = pickled(cifar10, { name: '', bytes: expected })
+  const { bytes } = toPickledFile(cifar10, { name: '', bytes: expected })
   const changed = (from: string, to: string) =>
     latin1(Buffer.from(bytes).toString('latin1').replace(from, to))
   expect(() => read(expected)).toThrow(/at byte 0: expected a pickle of protocol 2 to 5/)
@@ -98,7 +109,7 @@ it('says what is wrong in a file', () => {
   expect(() => read(changed('J\x09\0\0\0', ''))).toThrow(/"labels" is not a list of 3 labels/)
 })
 
-it('answers any damage with a message for the user', () => {
+it('reports any damage with a message for the user', () => {
   const damage = fc.array(fc.tuple(fc.integer({ min: -150, max: 250 }), fc.nat(255)), {
     minLength: 1,
     maxLength: 3,

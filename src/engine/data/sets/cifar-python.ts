@@ -5,10 +5,10 @@
  */
 
 import { LabError } from '../../base/errors.ts'
-import { imageBytes, type NamedBytes } from '../dataset.ts'
+import { countImageBytes, type NamedBytes } from '../dataset.ts'
 import type { CifarFormat, CifarName } from './cifar-formats.ts'
 import { readPickle } from './pickle.ts'
-import { arrayGlobals, pickledArray } from './pickled-array.ts'
+import { numpyArrayGlobals, parsePickledArray } from './pickled-array.ts'
 
 /** The lists of labels, in the order of the label bytes in a binary record. */
 const labelKeys: Record<CifarName, string[]> = {
@@ -21,43 +21,43 @@ const labelKeys: Record<CifarName, string[]> = {
  * @param expectedRecords null accepts any number
  * @throws LabError `dataset` that names the file and what is wrong in it
  */
-export function recordsOfPickle(
+export function convertPickleToBinary(
   format: CifarFormat,
   file: NamedBytes,
   expectedRecords: number | null,
 ): NamedBytes {
-  const refuse = (what: string): never => {
-    throw new LabError('dataset', `${file.name}: ${what}.`)
+  const fail = (problem: string): never => {
+    throw new LabError('dataset', `${file.name}: ${problem}.`)
   }
-  const batch = readPickle(file, arrayGlobals)
-  const field = (key: string) =>
+  const batch = readPickle(file, numpyArrayGlobals)
+  const getField = (key: string) =>
     (batch instanceof Map ? batch.get(key) : undefined) ??
-    refuse(`the pickle has no "${key}", so it is not ${format.title}`)
-  const size = imageBytes(format.imageShape)
-  const matrix = pickledArray(field('data'))
+    fail(`the pickle has no "${key}", so it is not ${format.title}`)
+  const imageBytes = countImageBytes(format.imageShape)
+  const matrix = parsePickledArray(getField('data'))
   if (!matrix?.bytes || matrix.shape.length !== 2)
-    return refuse('"data" is not a NumPy array with two axes, or is damaged')
+    return fail('"data" is not a NumPy array with two axes, or is damaged')
   const { shape, type, bytes: pixels, isFortran } = matrix
   const [rows, columns] = shape
-  if (type !== 'u1' || columns !== size || pixels.length !== rows * size)
-    refuse(
-      `"data" has ${rows} x ${columns} values of type ${type} in ${pixels.length} bytes; expected rows of ${size} values of type u1 (uint8)`,
+  if (type !== 'u1' || columns !== imageBytes || pixels.length !== rows * imageBytes)
+    fail(
+      `"data" has ${rows} x ${columns} values of type ${type} in ${pixels.length} bytes; expected rows of ${imageBytes} values of type u1 (uint8)`,
     )
   if (expectedRecords !== null && rows !== expectedRecords)
-    refuse(
+    fail(
       `${rows} images, expected ${expectedRecords}. Get the file again, or pass --part if a part of ${format.title} is meant`,
     )
 
-  const recordBytes = format.labelBytes + size
+  const recordBytes = format.labelBytes + imageBytes
   const bytes = new Uint8Array(rows * recordBytes)
   for (const [index, key] of labelKeys[format.name].entries()) {
-    const labels = field(key)
+    const labels = getField(key)
     const limit = format.labelLimits[index]
     if (!Array.isArray(labels) || labels.length !== rows)
-      return refuse(`"${key}" is not a list of ${rows} labels, one for each image`)
+      return fail(`"${key}" is not a list of ${rows} labels, one for each image`)
     for (const [row, label] of labels.entries()) {
       if (typeof label !== 'number' || !(label >= 0 && label < limit))
-        return refuse(
+        return fail(
           `${key}[${row}] is ${typeof label === 'number' ? label : 'not a number'}; ${format.title} has 0 to ${limit - 1} there`,
         )
       bytes[row * recordBytes + index] = label
@@ -66,9 +66,9 @@ export function recordsOfPickle(
   for (let row = 0; row < rows; row++) {
     const start = row * recordBytes + format.labelBytes
     if (isFortran)
-      for (let column = 0; column < size; column++)
+      for (let column = 0; column < imageBytes; column++)
         bytes[start + column] = pixels[column * rows + row]
-    else bytes.set(pixels.subarray(row * size, (row + 1) * size), start)
+    else bytes.set(pixels.subarray(row * imageBytes, (row + 1) * imageBytes), start)
   }
   return { name: file.name, bytes }
 }

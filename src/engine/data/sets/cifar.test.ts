@@ -1,20 +1,20 @@
 import fc from 'fast-check'
 import { zipSync } from 'fflate'
 import { describe, expect, it } from 'vitest'
-import { preparedFileBytes } from '../manifest.ts'
+import { computePreparedFileSizes } from '../manifest.ts'
 import { prepareImages } from '../prepare.ts'
 import {
+  buildOfficialArchive,
+  buildOfficialBytes,
+  buildOfficialFiles,
+  computeOfficialPixel,
   IMAGE_BYTES,
-  officialArchive,
-  officialBytes,
-  officialFiles,
-  officialPixel,
 } from './cifar.fixture.ts'
 import { checkRecords, convertImage } from './cifar.ts'
 import {
   checkArchive,
-  cifarFormatOfArchive,
   readCifarArchive,
+  recognizeCifarArchive,
   unpackCifarArchive,
 } from './cifar-archive.ts'
 import { cifarFormats } from './cifar-formats.ts'
@@ -24,15 +24,15 @@ const { cifar10, cifar100 } = cifarFormats
 describe('checkRecords', () => {
   it('counts whole records', () => {
     expect(
-      checkRecords(cifar10, { name: 'a.bin', bytes: officialBytes(cifar10, [1, 9, 0]) }, 3),
+      checkRecords(cifar10, { name: 'a.bin', bytes: buildOfficialBytes(cifar10, [1, 9, 0]) }, 3),
     ).toBe(3)
     expect(
-      checkRecords(cifar100, { name: 'a.bin', bytes: officialBytes(cifar100, [99, 0]) }, null),
+      checkRecords(cifar100, { name: 'a.bin', bytes: buildOfficialBytes(cifar100, [99, 0]) }, null),
     ).toBe(2)
   })
 
   it('names file and offset of what is wrong', () => {
-    const bytes = officialBytes(cifar10, [1, 2, 3])
+    const bytes = buildOfficialBytes(cifar10, [1, 2, 3])
     expect(() =>
       checkRecords(cifar10, { name: 'x/a.bin', bytes: bytes.subarray(0, 7_000) }, 3),
     ).toThrow(/x\/a\.bin: .*cut short at byte 7000/)
@@ -49,9 +49,9 @@ describe('checkRecords', () => {
       /empty/,
     )
     expect(() =>
-      checkRecords(cifar10, { name: 'a.bin', bytes: officialBytes(cifar10, [1, 2, 10]) }, 3),
+      checkRecords(cifar10, { name: 'a.bin', bytes: buildOfficialBytes(cifar10, [1, 2, 10]) }, 3),
     ).toThrow(/label 10 at byte 6146 \(record 2\).*0 to 9/)
-    const coarse = officialBytes(cifar100, [1, 2])
+    const coarse = buildOfficialBytes(cifar100, [1, 2])
     coarse[3_074] = 20
     expect(() => checkRecords(cifar100, { name: 'a.bin', bytes: coarse }, 2)).toThrow(
       /label 20 at byte 3074 .*0 to 19/,
@@ -63,7 +63,7 @@ it('converts planes to height, width, channel order', () => {
   const target = new Uint8Array(2 * IMAGE_BYTES)
   convertImage(
     cifar100,
-    { name: 'a.bin', bytes: officialBytes(cifar100, [5, 6]) },
+    { name: 'a.bin', bytes: buildOfficialBytes(cifar100, [5, 6]) },
     1,
     target,
     IMAGE_BYTES,
@@ -71,7 +71,7 @@ it('converts planes to height, width, channel order', () => {
   expect(target.subarray(0, IMAGE_BYTES).every((byte) => byte === 0)).toBe(true)
   for (const pixel of [0, 1, 33, 1023])
     for (const plane of [0, 1, 2])
-      expect(target[IMAGE_BYTES + pixel * 3 + plane]).toBe(officialPixel(1, plane, pixel))
+      expect(target[IMAGE_BYTES + pixel * 3 + plane]).toBe(computeOfficialPixel(1, plane, pixel))
 })
 
 describe('prepareImages', () => {
@@ -87,9 +87,9 @@ describe('prepareImages', () => {
             {
               train: train.map((part, index) => ({
                 name: `${index}.bin`,
-                bytes: officialBytes(cifar10, part),
+                bytes: buildOfficialBytes(cifar10, part),
               })),
-              test: [{ name: 'test.bin', bytes: officialBytes(cifar10, test) }],
+              test: [{ name: 'test.bin', bytes: buildOfficialBytes(cifar10, test) }],
             },
             { partial: true, source: 'fixture' },
           )
@@ -106,10 +106,10 @@ describe('prepareImages', () => {
           )
           for (const [position, index] of order.entries())
             expect(files['train.bin'][position * IMAGE_BYTES + 2]).toBe(
-              officialPixel(original[index].record, 2, 0),
+              computeOfficialPixel(original[index].record, 2, 0),
             )
           expect(Array.from(files['test-labels.bin'])).toEqual(test)
-          for (const [fileName, bytes] of Object.entries(preparedFileBytes(manifest)))
+          for (const [fileName, bytes] of Object.entries(computePreparedFileSizes(manifest)))
             expect(files[fileName as keyof typeof files]?.length ?? 0).toBe(bytes)
         },
       ),
@@ -119,8 +119,8 @@ describe('prepareImages', () => {
 
   it('is strict about record counts unless a part is meant, and then says so', async () => {
     const files = {
-      train: [{ name: 'train.bin', bytes: officialBytes(cifar100, [1]) }],
-      test: [{ name: 'test.bin', bytes: officialBytes(cifar100, [2]) }],
+      train: [{ name: 'train.bin', bytes: buildOfficialBytes(cifar100, [1]) }],
+      test: [{ name: 'test.bin', bytes: buildOfficialBytes(cifar100, [2]) }],
     }
     await expect(prepareImages(cifar100, files, { partial: false, source: 'x' })).rejects.toThrow(
       /train\.bin: expected 50000 records .*--part/,
@@ -133,21 +133,21 @@ describe('prepareImages', () => {
   })
 })
 
-it('tells an official archive by size or name', () => {
-  expect(cifarFormatOfArchive('download (1)', cifar10.archive.bytes)?.name).toBe('cifar10')
-  expect(cifarFormatOfArchive('cifar-100-binary.tar.gz', 5)?.name).toBe('cifar100')
-  expect(cifarFormatOfArchive('cifar-10-binary (2).tar.gz', 5)?.name).toBe('cifar10')
-  expect(cifarFormatOfArchive('holiday.zip', 5)).toBeUndefined()
+it('recognizes an official archive by size or name', () => {
+  expect(recognizeCifarArchive('download (1)', cifar10.archive.bytes)?.name).toBe('cifar10')
+  expect(recognizeCifarArchive('cifar-100-binary.tar.gz', 5)?.name).toBe('cifar100')
+  expect(recognizeCifarArchive('cifar-10-binary (2).tar.gz', 5)?.name).toBe('cifar10')
+  expect(recognizeCifarArchive('holiday.zip', 5)).toBeUndefined()
 })
 
 describe('an official archive', () => {
-  const files = officialFiles(cifar10, 4)
+  const files = buildOfficialFiles(cifar10, 4)
   const unpack = (bytes: Uint8Array<ArrayBuffer>, format = cifar10) =>
     unpackCifarArchive(format, 'a.tar.gz', new Blob([bytes]).stream())
 
   it('finds the official files in an archive', async () => {
     let read = 0
-    const archive = await officialArchive(cifar10, files)
+    const archive = await buildOfficialArchive(cifar10, files)
     const { train, test } = await unpackCifarArchive(
       cifar10,
       'a.tar.gz',
@@ -189,7 +189,7 @@ describe('an official archive', () => {
   })
 
   it('names archive and offset when it is cut short or damaged', async () => {
-    const archive = await officialArchive(cifar10, files)
+    const archive = await buildOfficialArchive(cifar10, files)
     await expect(unpack(archive.slice(0, 700))).rejects.toThrow(
       /a\.tar\.gz: damaged or cut short: .*byte 700/,
     )
@@ -197,10 +197,10 @@ describe('an official archive', () => {
   })
 
   it('names what is missing', async () => {
-    await expect(unpack(await officialArchive(cifar10, files.slice(0, 5)))).rejects.toThrow(
+    await expect(unpack(await buildOfficialArchive(cifar10, files.slice(0, 5)))).rejects.toThrow(
       /no test_batch\.bin inside .*Expected cifar-10-binary\.tar\.gz or cifar-10-python\.tar\.gz/,
     )
-    await expect(unpack(await officialArchive(cifar10, files), cifar100)).rejects.toThrow(
+    await expect(unpack(await buildOfficialArchive(cifar10, files), cifar100)).rejects.toThrow(
       /no train\.bin inside/,
     )
   })

@@ -5,59 +5,63 @@
  */
 
 import { LabError } from '../../base/errors.ts'
-import { imageBytes, type NamedBytes, type Records } from '../dataset.ts'
-import { cifarFormatOfArchive, readCifarArchive } from './cifar-archive.ts'
+import { countImageBytes, type ImageRecords, type NamedBytes } from '../dataset.ts'
+import { readCifarArchive, recognizeCifarArchive } from './cifar-archive.ts'
 import {
   type CifarFormat,
-  cifarFileName,
-  cifarFormatOfFile,
   cifarFormats,
+  recognizeCifarFile,
+  toOfficialCifarName,
 } from './cifar-formats.ts'
-import { recordsOfPickle } from './cifar-python.ts'
-import { baseName, type FileFormat, readSeparate } from './file-format.ts'
+import { convertPickleToBinary } from './cifar-python.ts'
+import { type FileFormat, getBaseName, readSeparateFiles } from './file-format.ts'
 
-export const cifar: FileFormat<CifarFormat> = {
+export const cifarFileFormat: FileFormat<CifarFormat> = {
   sets: cifarFormats,
   recognize: async ([{ name, size }]) =>
-    cifarFormatOfFile(name) ?? cifarFormatOfArchive(name, size),
+    recognizeCifarFile(name) ?? recognizeCifarArchive(name, size),
   read: (format, files, options) =>
-    cifarFormatOfFile(files[0].name)
-      ? readSeparate(cifar, format, files)
+    recognizeCifarFile(files[0].name)
+      ? readSeparateFiles(cifarFileFormat, format, files)
       : readCifarArchive(format, files[0], options),
-  recordsOf: (format, { train, test }, partial) => ({
+  readRecords: (format, { train, test }, partial) => ({
     train: train.map((file) =>
-      cifarRecords(format, file, partial ? null : format.recordsPerTrainFile),
+      readCifarRecords(format, file, partial ? null : format.recordsPerTrainFile),
     ),
-    test: test.map((file) => cifarRecords(format, file, partial ? null : format.testRecords)),
+    test: test.map((file) => readCifarRecords(format, file, partial ? null : format.testRecords)),
   }),
-  officialName(file) {
-    const format = cifarFormatOfFile(file)
-    return format ? cifarFileName(format, file) : null
+  findOfficialName(file) {
+    const format = recognizeCifarFile(file)
+    return format ? toOfficialCifarName(format, file) : null
   },
   mayLackTrainFiles: true,
-  async isOther({ name }, [file]) {
-    const packed = baseName(file.name)
-    if (cifar.officialName(packed)) return false
-    return /\.(?:zip|mat)$|idx\d-ubyte/i.test(packed) || (name === 'cifar10') === /100/.test(packed)
+  async isOtherDataset({ name }, [file]) {
+    const fileName = getBaseName(file.name)
+    if (cifarFileFormat.findOfficialName(fileName)) return false
+    const hasOtherFormat = /\.(?:zip|mat)$|idx\d-ubyte/i.test(fileName)
+    const nameByArchive = /100/.test(fileName) ? 'cifar100' : 'cifar10'
+    return hasOtherFormat || nameByArchive !== name
   },
-  expected: ({ archive, folders, trainFiles, python }) =>
+  describeExpectedFiles: ({ archive, folders, trainFiles, python }) =>
     `${archive.fileName}, a folder ${folders[0]} or ${folders[0]}-part, or ${trainFiles[0]} in it; or the Python version, ${python.archive.fileName} or a folder ${python.folder}`,
 }
 
-export const recordBytesOf = (format: CifarFormat) =>
-  format.labelBytes + imageBytes(format.imageShape)
+export const countRecordBytes = (format: CifarFormat) =>
+  format.labelBytes + countImageBytes(format.imageShape)
 
 /** Reads one file. @throws LabError `dataset` as `checkRecords` does */
-function cifarRecords(
+function readCifarRecords(
   format: CifarFormat,
-  official: NamedBytes,
+  officialFile: NamedBytes,
   expectedRecords: number | null,
-): Records {
-  const isPickle = cifarFormatOfFile(official.name) && !official.name.endsWith('.bin')
-  const file = isPickle ? recordsOfPickle(format, official, expectedRecords) : official
+): ImageRecords {
+  const isPickle = recognizeCifarFile(officialFile.name) && !officialFile.name.endsWith('.bin')
+  const file = isPickle
+    ? convertPickleToBinary(format, officialFile, expectedRecords)
+    : officialFile
   return {
     count: checkRecords(format, file, expectedRecords),
-    labelOf: (record) => labelOf(format, file, record),
+    getLabel: (record) => readCifarLabel(format, file, record),
     copyImage: (record, target, offset) => convertImage(format, file, record, target, offset),
   }
 }
@@ -72,37 +76,41 @@ export function checkRecords(
   file: NamedBytes,
   expectedRecords: number | null,
 ): number {
-  const recordBytes = recordBytesOf(format)
+  const recordBytes = countRecordBytes(format)
   const { length } = file.bytes
-  const records = Math.floor(length / recordBytes)
+  const recordCount = Math.floor(length / recordBytes)
   if (expectedRecords !== null && length !== expectedRecords * recordBytes)
-    throw new LabError('dataset', wrongLength(format, file, expectedRecords))
-  if (records * recordBytes !== length)
+    throw new LabError('dataset', describeWrongLength(format, file, expectedRecords))
+  if (recordCount * recordBytes !== length)
     throw new LabError(
       'dataset',
-      `${file.name}: ${format.title} records are ${recordBytes} bytes each, but the file (${length} bytes) ends inside record ${records}, which begins at byte ${records * recordBytes}. The file is cut short, or it is not ${format.title}.`,
+      `${file.name}: ${format.title} records are ${recordBytes} bytes each, but the file (${length} bytes) ends inside record ${recordCount}, which begins at byte ${recordCount * recordBytes}. The file is cut short, or it is not ${format.title}.`,
     )
-  if (records === 0)
+  if (recordCount === 0)
     throw new LabError(
       'dataset',
       `${file.name}: the file is empty (expected records of ${recordBytes} bytes from byte 0).`,
     )
-  checkLabels(format, file, records)
-  return records
+  checkLabels(format, file, recordCount)
+  return recordCount
 }
 
-function wrongLength(format: CifarFormat, file: NamedBytes, expectedRecords: number): string {
-  const recordBytes = recordBytesOf(format)
+function describeWrongLength(
+  format: CifarFormat,
+  file: NamedBytes,
+  expectedRecords: number,
+): string {
+  const recordBytes = countRecordBytes(format)
   const expectedBytes = expectedRecords * recordBytes
-  const what = `${file.name}: expected ${expectedRecords} records of ${recordBytes} bytes (${expectedBytes} bytes), got ${file.bytes.length} bytes`
+  const mismatch = `${file.name}: expected ${expectedRecords} records of ${recordBytes} bytes (${expectedBytes} bytes), got ${file.bytes.length} bytes`
   return file.bytes.length < expectedBytes
-    ? `${what}: cut short at byte ${file.bytes.length}. Get the file again, or pass --part if a part of ${format.title} is meant.`
-    : `${what}: more follows at byte ${expectedBytes}. This is not an official ${format.title} file.`
+    ? `${mismatch}: cut short at byte ${file.bytes.length}. Get the file again, or pass --part if a part of ${format.title} is meant.`
+    : `${mismatch}: more follows at byte ${expectedBytes}. This is not an official ${format.title} file.`
 }
 
-function checkLabels(format: CifarFormat, file: NamedBytes, records: number): void {
-  const recordBytes = recordBytesOf(format)
-  for (let record = 0; record < records; record++)
+function checkLabels(format: CifarFormat, file: NamedBytes, recordCount: number): void {
+  const recordBytes = countRecordBytes(format)
+  for (let record = 0; record < recordCount; record++)
     for (const [index, limit] of format.labelLimits.entries()) {
       const offset = record * recordBytes + index
       const label = file.bytes[offset]
@@ -114,8 +122,8 @@ function checkLabels(format: CifarFormat, file: NamedBytes, records: number): vo
     }
 }
 
-export const labelOf = (format: CifarFormat, file: NamedBytes, record: number) =>
-  file.bytes[record * recordBytesOf(format) + format.labelOffset]
+export const readCifarLabel = (format: CifarFormat, file: NamedBytes, record: number) =>
+  file.bytes[record * countRecordBytes(format) + format.labelOffset]
 
 /**
  * Writes the image of one record (three planes of 32 x 32) into `target` from `targetOffset` on, in
@@ -129,12 +137,16 @@ export function convertImage(
   targetOffset: number,
 ): void {
   const [height, width] = format.imageShape
-  const plane = height * width
+  const planeBytes = height * width
   const { bytes } = file
-  let red = record * recordBytesOf(format) + format.labelBytes
-  for (let to = targetOffset, end = targetOffset + 3 * plane; to < end; to += 3, red++) {
-    target[to] = bytes[red]
-    target[to + 1] = bytes[red + plane]
-    target[to + 2] = bytes[red + 2 * plane]
+  let redOffset = record * countRecordBytes(format) + format.labelBytes
+  for (
+    let offset = targetOffset, end = targetOffset + 3 * planeBytes;
+    offset < end;
+    offset += 3, redOffset++
+  ) {
+    target[offset] = bytes[redOffset]
+    target[offset + 1] = bytes[redOffset + planeBytes]
+    target[offset + 2] = bytes[redOffset + 2 * planeBytes]
   }
 }

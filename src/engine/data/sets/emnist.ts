@@ -1,15 +1,15 @@
 /*
- * EMNIST: six data sets in one ZIP file, each in IDX files, or in a file for MATLAB that also says
- * who wrote what.
+ * EMNIST: six data sets in one ZIP file. Each comes as IDX files (idx.ts), or as one MATLAB file
+ * (mat.ts) that also has the writer of each image.
  */
 
 import { LabError } from '../../base/errors.ts'
 import type { OfficialFiles } from '../dataset.ts'
-import { unpackFile } from '../decompress.ts'
+import { gunzipIfCompressed } from '../decompress.ts'
 import { unpackZip } from '../zip.ts'
-import { baseName, type FileFormat, readSeparate } from './file-format.ts'
-import { expectedFiles, type IdxFormat, idxRecords, officialNameIn } from './idx.ts'
-import { isMat, matRecords, unpackMat } from './mat.ts'
+import { type FileFormat, getBaseName, readSeparateFiles } from './file-format.ts'
+import { describeIdxFiles, findOfficialIdxName, type IdxFormat, readIdxRecords } from './idx.ts'
+import { isMatFile, readMatRecords, unpackMat } from './mat.ts'
 
 /**
  * The data sets that EMNIST consists of. The first is taken from its ZIP file if nobody has chosen
@@ -39,42 +39,70 @@ const emnistArchive = {
   hasOthers: true,
 }
 
-/** The class names of EMNIST, in the order of its labels, as its mapping files have them. */
-const [digits, capitals] = ['0123456789', 'ABCDEFGHIJKLMNOPQRSTUVWXYZ']
-/** In these data sets, small letters that look like capitals belong to their class. */
-const merged = [...digits, ...capitals, ...'abdefghnqrt']
+/** The classes are in the order of EMNIST's labels, as its mapping files have them. */
+const digits = '0123456789'
+const capitals = 'ABCDEFGHIJKLMNOPQRSTUVWXYZ'
+/**
+ * The classes of Balanced and ByMerge, where lowercase letters that look like capitals are merged
+ * with them.
+ */
+const mergedClasses = [...digits, ...capitals, ...'abdefghnqrt']
 
 /**
  * Described at https://www.nist.gov/itl/products-and-services/emnist-dataset and in Cohen et al.
  * 2017.
  */
 export const emnistFormats: Record<EmnistName, IdxFormat> = {
-  'emnist-balanced': described('balanced', 'Balanced', merged, [112_800, 18_800], [0.1751, 0.3332]),
+  'emnist-balanced': describeEmnistSet(
+    'balanced',
+    'Balanced',
+    mergedClasses,
+    [112_800, 18_800],
+    [0.1751, 0.3332],
+  ),
   'emnist-letters': {
-    ...described('letters', 'Letters', [...capitals], [124_800, 20_800], [0.1722, 0.3309]),
+    ...describeEmnistSet('letters', 'Letters', [...capitals], [124_800, 20_800], [0.1722, 0.3309]),
     firstLabel: 1,
   },
-  'emnist-digits': described('digits', 'Digits', [...digits], [240_000, 40_000], [0.1733, 0.3316]),
-  'emnist-mnist': described('mnist', 'MNIST', [...digits], [60_000, 10_000], [0.1733, 0.3317]),
-  'emnist-byclass': described(
+  'emnist-digits': describeEmnistSet(
+    'digits',
+    'Digits',
+    [...digits],
+    [240_000, 40_000],
+    [0.1733, 0.3316],
+  ),
+  'emnist-mnist': describeEmnistSet(
+    'mnist',
+    'MNIST',
+    [...digits],
+    [60_000, 10_000],
+    [0.1733, 0.3317],
+  ),
+  'emnist-byclass': describeEmnistSet(
     'byclass',
     'ByClass',
     [...digits, ...capitals, ...capitals.toLowerCase()],
     [697_932, 116_323],
     [0.1736, 0.3316],
   ),
-  'emnist-bymerge': described('bymerge', 'ByMerge', merged, [697_932, 116_323], [0.1736, 0.3316]),
+  'emnist-bymerge': describeEmnistSet(
+    'bymerge',
+    'ByMerge',
+    mergedClasses,
+    [697_932, 116_323],
+    [0.1736, 0.3316],
+  ),
 }
 
-function described(
-  split: string,
+function describeEmnistSet(
+  setName: string,
   title: string,
   classNames: string[],
   [train, test]: [train: number, test: number],
   [mean, std]: [mean: number, std: number],
 ): IdxFormat {
   return {
-    name: `emnist-${split}` as EmnistName,
+    name: `emnist-${setName}` as EmnistName,
     title: `EMNIST ${title}`,
     credit:
       'by Gregory Cohen, Saeed Afshar, Jonathan Tapson and André van Schaik, from NIST Special Database 19',
@@ -84,73 +112,77 @@ function described(
     std: [std],
     canFlip: false,
     trainFiles: [
-      `emnist-${split}-train-images-idx3-ubyte`,
-      `emnist-${split}-train-labels-idx1-ubyte`,
+      `emnist-${setName}-train-images-idx3-ubyte`,
+      `emnist-${setName}-train-labels-idx1-ubyte`,
     ],
-    testFiles: [`emnist-${split}-test-images-idx3-ubyte`, `emnist-${split}-test-labels-idx1-ubyte`],
+    testFiles: [
+      `emnist-${setName}-test-images-idx3-ubyte`,
+      `emnist-${setName}-test-labels-idx1-ubyte`,
+    ],
     imageCounts: { train, test },
     isTransposed: true,
-    ownersFile: `emnist-${split}.mat`,
+    ownersFile: `emnist-${setName}.mat`,
     folders: ['emnist', 'gzip', 'EMNIST/raw'],
     archive: emnistArchive,
     downloads: [emnistArchive],
   }
 }
 
-export const emnist: FileFormat<IdxFormat> = {
+export const emnistFileFormat: FileFormat<IdxFormat> = {
   sets: emnistFormats,
-  async recognize([{ name, size }], chosen) {
-    const official = emnist.officialName(name)
-    return official
+  async recognize([{ name, size }], preferredName) {
+    const officialName = emnistFileFormat.findOfficialName(name)
+    return officialName
       ? Object.values(emnistFormats).find(({ trainFiles, testFiles }) =>
-          [...trainFiles, ...testFiles].includes(official),
+          [...trainFiles, ...testFiles].includes(officialName),
         )
-      : emnistFormatOfArchive(name, size, chosen)
+      : recognizeEmnistArchive(name, size, preferredName)
   },
   read: (format, files) =>
-    emnist.officialName(files[0].name)
-      ? readSeparate(emnist, format, files)
+    emnistFileFormat.findOfficialName(files[0].name)
+      ? readSeparateFiles(emnistFileFormat, format, files)
       : unpackEmnist(format, files[0].name, files[0]),
-  recordsOf(format, { train, test }, partial) {
-    // A single file is the one for MATLAB, which has everything.
-    const read = train.length === 1 ? matRecordsOfFiles : idxRecords
+  readRecords(format, { train, test }, partial) {
+    // A single file is the MATLAB file, which has images and labels of both splits.
+    const readRecords = train.length === 1 ? readMatRecordsFromFiles : readIdxRecords
     return {
-      train: [read(format, 'train', train, partial)],
-      test: [read(format, 'test', test, partial)],
+      train: [readRecords(format, 'train', train, partial)],
+      test: [readRecords(format, 'test', test, partial)],
     }
   },
-  officialName: (file) => officialNameIn(emnistFormats, file),
+  findOfficialName: (file) => findOfficialIdxName(emnistFormats, file),
   mayLackTrainFiles: false,
-  isOther: async () => false,
-  expected: (format) => `${expectedFiles(format)}, or ${emnistArchive.fileName}`,
+  isOtherDataset: async () => false,
+  describeExpectedFiles: (format) => `${describeIdxFiles(format)}, or ${emnistArchive.fileName}`,
 }
 
-const matRecordsOfFiles: typeof idxRecords = (format, split, [file], partial) =>
-  matRecords(format, split, file, partial)
+const readMatRecordsFromFiles: typeof readIdxRecords = (format, split, [file], partial) =>
+  readMatRecords(format, split, file, partial)
 
 /**
- * Recognizes a file of EMNIST that has whole data sets: one for MATLAB by its name, and the ZIP
- * file by its exact size or its name.
- * @param chosen the data set to take from a ZIP file, if it is one of EMNIST
+ * Recognizes a file with whole data sets of EMNIST: a MATLAB file by its name, and the ZIP file by
+ * its exact size or its name.
+ * @param preferredName the data set to take from a ZIP file, if it is one of EMNIST
  */
-function emnistFormatOfArchive(
+function recognizeEmnistArchive(
   fileName: string,
   bytes: number,
-  chosen?: string,
+  preferredName?: string,
 ): IdxFormat | undefined {
   const formats = Object.values(emnistFormats)
-  const [, set] = /^(.*?)(?: ?\(\d+\))?\.mat$/i.exec(fileName) ?? []
-  if (set) return formats.find(({ name }) => name === set.toLowerCase())
+  // Browsers add " (1)" to the name of a repeated download.
+  const matName = /^(.*?)(?: ?\(\d+\))?\.mat$/i.exec(fileName)?.[1]
+  if (matName) return formats.find(({ name }) => name === matName.toLowerCase())
   const isZip =
     bytes === emnistArchive.bytes || /^(?:.*emnist.*|gzip.*|matlab.*)\.zip$/i.test(fileName)
   return isZip
-    ? (formats.find(({ name }) => name === chosen) ?? emnistFormats[emnistNames[0]])
+    ? (formats.find(({ name }) => name === preferredName) ?? emnistFormats[emnistNames[0]])
     : undefined
 }
 
 /**
- * Unpacks one data set of EMNIST from a ZIP file, or from its file for MATLAB, which then stands
- * for all others.
+ * Unpacks one data set of EMNIST from a ZIP file or from its MATLAB file. If the ZIP file has both
+ * forms, the MATLAB file is taken.
  * @throws LabError `dataset` that names the archive, and the file that is missing
  */
 export async function unpackEmnist(
@@ -158,35 +190,34 @@ export async function unpackEmnist(
   archiveName: string,
   archive: Blob,
 ): Promise<OfficialFiles> {
-  const all = async (file: Blob) => new Uint8Array(await file.arrayBuffer())
-  if (isMat(await all(archive.slice(0, 10)))) return fromMat(archiveName, await all(archive))
-  const wanted = [...format.trainFiles, ...format.testFiles, format.ownersFile]
-  const nameOf = (path: string) => {
-    return emnist.officialName(path) ?? baseName(path)
-  }
-  const found = new Map<string, Uint8Array>()
+  const readBytes = async (file: Blob) => new Uint8Array(await file.arrayBuffer())
+  if (isMatFile(await readBytes(archive.slice(0, 10))))
+    return readMatFile(archiveName, await readBytes(archive))
+  const neededFiles = [...format.trainFiles, ...format.testFiles, format.ownersFile]
+
+  const bytesByName = new Map<string, Uint8Array>()
   for await (const { path, read } of unpackZip(archiveName, archive)) {
-    const name = nameOf(path)
-    if (wanted.includes(name)) found.set(name, await read())
+    const name = emnistFileFormat.findOfficialName(path) ?? getBaseName(path)
+    if (neededFiles.includes(name)) bytesByName.set(name, await read())
   }
-  const mat = found.get(format.ownersFile ?? '')
-  if (mat) return fromMat(`${archiveName}/${format.ownersFile}`, mat)
-  const open = (names: string[]) =>
+  const matBytes = bytesByName.get(format.ownersFile ?? '')
+  if (matBytes) return readMatFile(`${archiveName}/${format.ownersFile}`, matBytes)
+  const unpackFiles = (names: string[]) =>
     Promise.all(
       names.map((name) => {
-        const bytes = found.get(name)
+        const bytes = bytesByName.get(name)
         if (!bytes)
           throw new LabError(
             'dataset',
             `${archiveName}: no ${name}.gz inside. The file with all data sets of EMNIST is needed.`,
           )
-        return unpackFile({ name: `${archiveName}/${name}`, bytes })
+        return gunzipIfCompressed({ name: `${archiveName}/${name}`, bytes })
       }),
     )
-  return { train: await open(format.trainFiles), test: await open(format.testFiles) }
+  return { train: await unpackFiles(format.trainFiles), test: await unpackFiles(format.testFiles) }
 }
 
-async function fromMat(name: string, bytes: Uint8Array): Promise<OfficialFiles> {
+async function readMatFile(name: string, bytes: Uint8Array): Promise<OfficialFiles> {
   const dataset = await unpackMat({ name, bytes })
   return { train: [dataset], test: [dataset] }
 }

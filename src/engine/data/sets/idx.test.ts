@@ -4,8 +4,8 @@ import { describe, expect, it } from 'vitest'
 import type { OfficialFiles } from '../dataset.ts'
 import { prepareImages } from '../prepare.ts'
 import { emnistNames } from './emnist.ts'
-import { idxFile, idxFiles } from './idx.fixture.ts'
-import { idxFileName, idxFormats } from './index.ts'
+import { buildIdxFile, buildIdxFiles } from './idx.fixture.ts'
+import { idxFormats, toOfficialIdxName } from './index.ts'
 
 const { mnist, 'fashion-mnist': fashion } = idxFormats
 const few = { train: [1, 2, 0, 0, 3, 0, 0, 0, 0, 1], test: [0, 0, 2, 0, 0, 0, 0, 0, 0, 0] }
@@ -13,7 +13,7 @@ const prepare = (files: OfficialFiles, partial = false) =>
   prepareImages(mnist, files, { partial, source: 'this test' })
 
 it('prepares all 70,000 images, sorted by class', async () => {
-  const { manifest, files } = await prepare(idxFiles(mnist))
+  const { manifest, files } = await prepare(buildIdxFiles(mnist))
   expect(manifest).toMatchObject({
     name: 'mnist',
     classes: 10,
@@ -38,13 +38,13 @@ it('prepares all 70,000 images, sorted by class', async () => {
   )
 })
 
-it('takes a part, when told', async () => {
-  const { manifest } = await prepare(idxFiles(mnist, few), true)
+it('accepts a subset with the option partial', async () => {
+  const { manifest } = await prepare(buildIdxFiles(mnist, few), true)
   expect(manifest.trainClassCounts).toEqual(few.train)
   expect(manifest.source).toMatch(/^this test \(a part: 7 training and 2 test images\)/)
 })
 
-const [right, other] = [idxFiles(mnist), idxFiles(fashion)]
+const [right, other] = [buildIdxFiles(mnist), buildIdxFiles(fashion)]
 const [images, labels] = right.train
 const cut = (length: number) => ({ ...images, bytes: images.bytes.subarray(0, length) })
 
@@ -78,7 +78,7 @@ it.each<[string, OfficialFiles['train'], string]>([
   ],
   [
     'a part',
-    idxFiles(mnist, few).train,
+    buildIdxFiles(mnist, few).train,
     'has 7 images, but MNIST has 60000 training images. Get the official file, or pass --part',
   ],
   [
@@ -93,23 +93,23 @@ it.each<[string, OfficialFiles['train'], string]>([
   ],
   [
     'labels out of range',
-    [images, { ...labels, bytes: idxFile([60_000], new Uint8Array(60_000).fill(10, 5)) }],
+    [images, { ...labels, bytes: buildIdxFile([60_000], new Uint8Array(60_000).fill(10, 5)) }],
     'train-labels-idx1-ubyte: label 10 of image 5 is out of range; MNIST has 0 to 9',
   ],
   [
     'images of another size',
-    [{ ...images, bytes: idxFile([60_000, 4, 5], new Uint8Array(1_200_000)) }, labels],
+    [{ ...images, bytes: buildIdxFile([60_000, 4, 5], new Uint8Array(1_200_000)) }, labels],
     'has images of 4 x 5 pixels; those of MNIST have 28 x 28',
   ],
 ])('refuses %s', async (_, train, message) => {
   await expect(prepare({ train, test: right.test })).rejects.toThrow(message)
 })
 
-it('knows files by the names that programs give them', () => {
-  expect(idxFileName('train-images-idx3-ubyte.gz')).toBe('train-images-idx3-ubyte')
-  expect(idxFileName('train-images.idx3-ubyte')).toBe('train-images-idx3-ubyte')
-  expect(idxFileName('t10k-labels-idx1-ubyte (1).gz')).toBe('t10k-labels-idx1-ubyte')
-  expect(idxFileName('cifar-10-binary.tar.gz')).toBeNull()
+it('recognizes files that browsers and unpackers have renamed', () => {
+  expect(toOfficialIdxName('train-images-idx3-ubyte.gz')).toBe('train-images-idx3-ubyte')
+  expect(toOfficialIdxName('train-images.idx3-ubyte')).toBe('train-images-idx3-ubyte')
+  expect(toOfficialIdxName('t10k-labels-idx1-ubyte (1).gz')).toBe('t10k-labels-idx1-ubyte')
+  expect(toOfficialIdxName('cifar-10-binary.tar.gz')).toBeNull()
 })
 
 describe('EMNIST', () => {
@@ -118,8 +118,8 @@ describe('EMNIST', () => {
   const prepareLetters = (files: OfficialFiles) =>
     prepareImages(letters, files, { partial: true, source: 'this test' })
 
-  it('has its letters upright, and numbered from 0 as other classes are', async () => {
-    const official = idxFiles(letters, { train: even(2), test: even(1) })
+  it('transposes its letters, and numbers their classes from 0', async () => {
+    const official = buildIdxFiles(letters, { train: even(2), test: even(1) })
     // In the files, the second pixel of an image is the one below the first.
     const { manifest, files } = await prepareLetters(official)
     expect(manifest).toMatchObject({ classes: 26, trainClassCounts: even(2), canFlip: false })
@@ -131,15 +131,15 @@ describe('EMNIST', () => {
     await expect(
       prepareLetters({
         ...official,
-        train: [images, { ...labels, bytes: idxFile([52], new Uint8Array(52)) }],
+        train: [images, { ...labels, bytes: buildIdxFile([52], new Uint8Array(52)) }],
       }),
     ).rejects.toThrow('label 0 of image 0 is out of range; EMNIST Letters has 1 to 26.')
   })
 
-  it('mixes test images that are sorted by class, so that the first ones are of all classes', async () => {
-    const official = idxFiles(letters, { train: even(1), test: even(20) })
+  it('shuffles test images that are sorted by class, so that the first ones are of all classes', async () => {
+    const official = buildIdxFiles(letters, { train: even(1), test: even(20) })
     const sorted = Uint8Array.from({ length: 520 }, (_, i) => 1 + Math.floor(i / 20))
-    official.test[1].bytes = idxFile([520], sorted)
+    official.test[1].bytes = buildIdxFile([520], sorted)
     const { files } = await prepareLetters(official)
     const labels = files['test-labels.bin']
     expect(new Set(labels.subarray(0, 100)).size).toBeGreaterThan(20)
@@ -153,10 +153,10 @@ describe('EMNIST', () => {
   })
 
   it('has six data sets, whose files are told apart by their names', () => {
-    expect(idxFileName('emnist-byclass-test-labels-idx1-ubyte (1).gz')).toBe(
+    expect(toOfficialIdxName('emnist-byclass-test-labels-idx1-ubyte (1).gz')).toBe(
       'emnist-byclass-test-labels-idx1-ubyte',
     )
-    expect(idxFileName('emnist-letters-mapping.txt')).toBeNull()
+    expect(toOfficialIdxName('emnist-letters-mapping.txt')).toBeNull()
     const classes = emnistNames.map((name) => idxFormats[name].classNames.length)
     expect(classes).toEqual([47, 26, 10, 10, 62, 47])
   })

@@ -1,76 +1,78 @@
-import type { PublishedSet } from '../dataset.ts'
-import { cifar } from './cifar.ts'
+/*
+ * The registry of published data sets, and the functions that recognize their files.
+ */
+
+import type { PublishedDataset } from '../dataset.ts'
+import { cifarFileFormat } from './cifar.ts'
 import { cifarFormats } from './cifar-formats.ts'
-import { emnist, emnistFormats } from './emnist.ts'
+import { emnistFileFormat, emnistFormats } from './emnist.ts'
 import type { FileFormat } from './file-format.ts'
-import { type IdxFormat, idx, mnistFormats, officialNameIn } from './idx.ts'
+import { findOfficialIdxName, type IdxFormat, idxFileFormat, mnistFormats } from './idx.ts'
 
 /**
- * All data sets that are prepared from official files. Form, flags, links, sweeps and
- * `lab datasets` know them from here.
+ * All data sets that are prepared from official files. The settings form, flags, links, sweeps and
+ * `lab datasets` take their lists from here.
  */
 export const datasetFormats = { ...cifarFormats, ...mnistFormats, ...emnistFormats }
-export type FormatName = keyof typeof datasetFormats
-export const formatNames = Object.keys(datasetFormats) as FormatName[]
-export const isFormatName = (name: string): name is FormatName =>
+export type PublishedDatasetName = keyof typeof datasetFormats
+export const publishedDatasetNames = Object.keys(datasetFormats) as PublishedDatasetName[]
+export const isPublishedDatasetName = (name: string): name is PublishedDatasetName =>
   Object.hasOwn(datasetFormats, name)
 
-const fileFormats: FileFormat[] = [cifar, idx, emnist]
+const fileFormats: FileFormat[] = [cifarFileFormat, idxFileFormat, emnistFileFormat]
 
-/** Returns what knows the files of a data set. */
-export function fileFormatOf({ name }: PublishedSet): FileFormat {
+/** Returns the file format that reads a data set's official files. */
+export function getFileFormat({ name }: PublishedDataset): FileFormat {
   const format = fileFormats.find(({ sets }) => Object.hasOwn(sets, name))
   if (!format) throw new RangeError(`no format has the data set ${name}`)
   return format
 }
 
 /**
- * Returns the data set that somebody has dropped on the page, or undefined if its files are not
- * official ones. See FileFormat.
+ * Returns the data set to which these files belong, or undefined if they are not official files.
+ * @param preferredName the data set to take from an archive that has several
  */
-export async function recognize(
+export async function recognizeDatasetFiles(
   files: readonly File[],
-  chosen?: string,
-): Promise<PublishedSet | undefined> {
+  preferredName?: string,
+): Promise<PublishedDataset | undefined> {
   for (const format of fileFormats) {
-    const found = await format.recognize(files, chosen)
-    if (found) return found
+    const dataset = await format.recognize(files, preferredName)
+    if (dataset) return dataset
   }
 }
 
 /**
- * The names of the files that people can get: archives, or the official files themselves, which may
- * also end in .gz.
+ * Returns the names of the files that users can download: an archive, or else the official files
+ * themselves, which may also end in .gz.
  */
-export const publishedFilesOf = ({ archive, trainFiles, testFiles }: PublishedSet): string[] =>
-  archive ? [archive.fileName] : [...trainFiles, ...testFiles]
+export const listPublishedFiles = ({
+  archive,
+  trainFiles,
+  testFiles,
+}: PublishedDataset): string[] => (archive ? [archive.fileName] : [...trainFiles, ...testFiles])
 
-/** Data sets whose files may come one by one. */
+/** The data sets in IDX files, which a user may supply one by one. */
 export const idxFormats = { ...mnistFormats, ...emnistFormats }
 
 /**
- * Returns the official name of an IDX file, whatever programs have made of it. Null for files with
- * other names.
+ * Returns the official name of an IDX file, also if a browser or an unpacker has changed it. Null
+ * for files with other names.
  */
-export const idxFileName = (fileName: string): string | null => officialNameIn(idxFormats, fileName)
+export const toOfficialIdxName = (fileName: string): string | null =>
+  findOfficialIdxName(idxFormats, fileName)
 
-/**
- * Returns the data set whose IDX file this is, by its name; of those whose files have the same
- * names, the first.
- */
-export function idxFormatOfFile(fileName: string): IdxFormat | undefined {
-  const official = idxFileName(fileName) ?? ''
+/** Returns the first data set that has an IDX file of this name. */
+export function recognizeIdxFile(fileName: string): IdxFormat | undefined {
+  const officialName = toOfficialIdxName(fileName) ?? ''
   return Object.values<IdxFormat>(idxFormats).find(({ trainFiles, testFiles }) =>
-    [...trainFiles, ...testFiles].includes(official),
+    [...trainFiles, ...testFiles].includes(officialName),
   )
 }
 
-/**
- * Returns the IDX files that their data set has and that are not among these, by their official
- * names.
- */
-export function missingIdxFiles(files: readonly File[]): string[] {
-  const there = files.map(({ name }) => idxFileName(name))
-  const { trainFiles, testFiles } = idxFormatOfFile(files[0].name) ?? idxFormats.mnist
-  return [...trainFiles, ...testFiles].filter((name) => !there.includes(name))
+/** Returns the official names of the IDX files that are missing from an incomplete set of them. */
+export function listMissingIdxFiles(files: readonly File[]): string[] {
+  const presentNames = files.map(({ name }) => toOfficialIdxName(name))
+  const { trainFiles, testFiles } = recognizeIdxFile(files[0].name) ?? idxFormats.mnist
+  return [...trainFiles, ...testFiles].filter((name) => !presentNames.includes(name))
 }

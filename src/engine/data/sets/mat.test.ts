@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { prepareImages } from '../prepare.ts'
 import { unpackEmnist } from './emnist.ts'
 import { idxFormats } from './index.ts'
-import { matFile } from './mat.fixture.ts'
+import { buildMatFile } from './mat.fixture.ts'
 
 const digits = idxFormats['emnist-digits']
 
@@ -25,10 +25,10 @@ const images = (labels: number[], writers: number[]) => {
 }
 
 const test = images([7, 1, 2], [5, 5, 6])
-const prepared = async (variables: Parameters<typeof matFile>[0]) =>
+const prepared = async (variables: Parameters<typeof buildMatFile>[0]) =>
   prepareImages(
     digits,
-    await unpackEmnist(digits, 'emnist-digits.mat', new Blob([await matFile(variables)])),
+    await unpackEmnist(digits, 'emnist-digits.mat', new Blob([await buildMatFile(variables)])),
     {
       partial: true,
       source: 'this test',
@@ -82,7 +82,7 @@ it('says what is missing or damaged', async () => {
       },
     }),
   ).rejects.toThrow('has no images of EMNIST Digits')
-  const file = await matFile({ dataset: whole })
+  const file = await buildMatFile({ dataset: whole })
   await expect(
     unpackEmnist(digits, 'emnist-digits.mat', new Blob([file.slice(0, 300)])),
   ).rejects.toThrow('emnist-digits.mat: cut short, or damaged')

@@ -1,22 +1,23 @@
 /*
- * EMNIST as a MATLAB file, which also says who wrote what: a structure `dataset` with the
- * structures `train` and `test`, each with the matrices `images`, `labels` and `writers`. The
- * numbers below are from "MAT-File Format", the manual of MathWorks, in its chapter on level 5.
+ * Reads MATLAB files of level 5, and EMNIST from them: a struct `dataset` with the structs `train`
+ * and `test`, each with the matrices `images`, `labels` and `writers`. A file is a sequence of data
+ * elements, each with a tag that gives its type and length. The constants below are from "MAT-File
+ * Format", the manual of MathWorks.
  */
 
 import { LabError } from '../../base/errors.ts'
-import { imageBytes, type NamedBytes, type Records } from '../dataset.ts'
+import { countImageBytes, type ImageRecords, type NamedBytes } from '../dataset.ts'
 import { decompress } from '../decompress.ts'
 import type { Split } from './file-format.ts'
-import { type IdxFormat, recordsOfImages } from './idx.ts'
+import { type IdxFormat, toImageRecords } from './idx.ts'
 
 const HEADER_BYTES = 128
-const INT64 = 12
-const MATRIX = 14
-const COMPRESSED = 15
-const STRUCTURE = 2
-/** Arrays for the types of numbers that files contain. */
-const numberTypes = {
+const INT64_TYPE = 12
+const MATRIX_TYPE = 14
+const COMPRESSED_TYPE = 15
+const STRUCT_CLASS = 2
+/** The typed array for each numeric data type. */
+const arrayByType = {
   1: Int8Array,
   2: Uint8Array,
   3: Int16Array,
@@ -27,55 +28,57 @@ const numberTypes = {
   9: Float64Array,
 } as const
 
-type Numbers = InstanceType<(typeof numberTypes)[keyof typeof numberTypes]>
+type NumericArray = InstanceType<(typeof arrayByType)[keyof typeof arrayByType]>
 
-interface Element {
+interface DataElement {
   type: number
   bytes: Uint8Array
-  /** offset of the next element */
+  /** The offset of the next element. */
   next: number
 }
 
 interface Matrix {
-  /** numbers of rows and columns */
+  /** The size of each dimension. */
   sizes: number[]
-  /** column by column; absent for structures */
-  numbers?: Numbers
+  /** The values in column-major order. Absent for structs. */
+  numbers?: NumericArray
   fields: Map<string, Uint8Array>
 }
 
-export const isMat = (bytes: Uint8Array): boolean => textOf(bytes.subarray(0, 10)) === 'MATLAB 5.0'
+export const isMatFile = (bytes: Uint8Array): boolean =>
+  decodeText(bytes.subarray(0, 10)) === 'MATLAB 5.0'
 
 /**
- * Unpacks the variables of a MATLAB file, one after the other.
- * @throws LabError `dataset` if it is none, or damaged
+ * Yields the variables of a MATLAB file, and decompresses each in turn.
+ * @throws LabError `dataset` if it is no such file, or damaged
  */
-export async function* matVariables({
+export async function* readMatVariables({
   name,
   bytes,
 }: NamedBytes): AsyncGenerator<{ name: string; bytes: Uint8Array; read(): Matrix }> {
-  if (textOf(bytes.subarray(0, 10)) === 'MATLAB 7.3')
+  if (decodeText(bytes.subarray(0, 10)) === 'MATLAB 7.3')
     throw new LabError(
       'dataset',
       `${name}: saved with -v7.3, which is HDF5; allowed: files saved with -v7 or older.`,
     )
-  if (!isMat(bytes) || textOf(bytes.subarray(126, 128)) !== 'IM')
+  if (!isMatFile(bytes) || decodeText(bytes.subarray(126, 128)) !== 'IM')
     throw new LabError('dataset', `${name}: no MATLAB file of level 5. Get it again.`)
-  for (let at = HEADER_BYTES; at < bytes.length; ) {
-    const element = elementAt(name, bytes, at)
-    at = element.next
+  for (let offset = HEADER_BYTES; offset < bytes.length; ) {
+    const element = readElement(name, bytes, offset)
+    offset = element.next
     const matrix =
-      element.type === COMPRESSED
-        ? elementAt(name, await inflated(name, element.bytes), 0)
+      element.type === COMPRESSED_TYPE
+        ? readElement(name, await inflate(name, element.bytes), 0)
         : element
-    if (matrix.type !== MATRIX) continue
-    // Its name follows its flags and sizes.
-    const own = elementAt(
-      name,
-      matrix.bytes,
-      elementAt(name, matrix.bytes, elementAt(name, matrix.bytes, 0).next).next,
-    )
-    yield { name: textOf(own.bytes), bytes: matrix.bytes, read: () => matrixOf(name, matrix.bytes) }
+    if (matrix.type !== MATRIX_TYPE) continue
+    const flags = readElement(name, matrix.bytes, 0)
+    const sizes = readElement(name, matrix.bytes, flags.next)
+    const nameElement = readElement(name, matrix.bytes, sizes.next)
+    yield {
+      name: decodeText(nameElement.bytes),
+      bytes: matrix.bytes,
+      read: () => parseMatrix(name, matrix.bytes),
+    }
   }
 }
 
@@ -83,9 +86,9 @@ export async function* matVariables({
  * Unpacks the variable `dataset` of a MATLAB file.
  * @throws LabError `dataset` if the file has none, or is damaged
  */
-export async function unpackMat(file: NamedBytes): Promise<NamedBytes> {
-  const { name } = file
-  for await (const variable of matVariables(file))
+export async function unpackMat(fileName: NamedBytes): Promise<NamedBytes> {
+  const { name } = fileName
+  for await (const variable of readMatVariables(fileName))
     if (variable.name === 'dataset') return { name, bytes: variable.bytes }
   throw new LabError(
     'dataset',
@@ -93,7 +96,7 @@ export async function unpackMat(file: NamedBytes): Promise<NamedBytes> {
   )
 }
 
-const inflated = (name: string, bytes: Uint8Array) =>
+const inflate = (name: string, bytes: Uint8Array) =>
   decompress(name, new Blob([bytes as Uint8Array<ArrayBuffer>]).stream(), { format: 'deflate' })
 
 /**
@@ -101,15 +104,15 @@ const inflated = (name: string, bytes: Uint8Array) =>
  * @param partial accepts any number of images above zero
  * @throws LabError `dataset` if something is missing or does not fit
  */
-export function matRecords(
+export function readMatRecords(
   format: IdxFormat,
   split: Split,
   { name, bytes }: NamedBytes,
   partial: boolean,
-): Records {
-  const part = fieldOf(name, matrixOf(name, bytes), split)
+): ImageRecords {
+  const splitStruct = readField(name, parseMatrix(name, bytes), split)
   const [images, labels, writers] = ['images', 'labels', 'writers'].map((field) =>
-    fieldOf(name, part, field),
+    readField(name, splitStruct, field),
   )
   const [count, size] = images.sizes
   const { numbers: pixels } = images
@@ -117,122 +120,136 @@ export function matRecords(
     !(pixels instanceof Uint8Array) ||
     !labels.numbers ||
     !writers.numbers ||
-    size !== imageBytes(format.imageShape)
+    size !== countImageBytes(format.imageShape)
   )
     throw new LabError(
       'dataset',
       `${name}: has no images of ${format.title}, with labels and writers. Get the official file.`,
     )
-  for (const [what, { length }] of Object.entries({
+  for (const [fieldName, { length }] of Object.entries({
     labels: labels.numbers,
     writers: writers.numbers,
   }))
     if (length !== count)
       throw new LabError(
         'dataset',
-        `${name}: has ${count} images for ${split}, but ${length} ${what}. Get it again.`,
+        `${name}: has ${count} images for ${split}, but ${length} ${fieldName}. Get it again.`,
       )
-  const people = writers.numbers
-  return recordsOfImages(
+  const writerIds = writers.numbers
+  return toImageRecords(
     format,
     split,
     {
       count,
-      images: name,
+      imagesFileName: name,
       labels: { name, classes: Uint8Array.from(labels.numbers) },
-      pixelsOf: imagesInRows(pixels, count, size),
-      ownerOf: (record) => people[record],
+      getPixels: createImageReader(pixels, count, size),
+      getOwner: (record) => writerIds[record],
     },
     partial,
   )
 }
 
 /**
- * Images that are brought into rows at once. Reading one alone would take a pixel from each of 784
- * places in memory.
+ * The number of images that are transposed at once. Reading one alone would take a pixel from each
+ * of 784 places in memory.
  */
-const AT_ONCE = 256
+const IMAGES_PER_BLOCK = 256
 
 /**
- * Returns a function for the pixels of an image, from a matrix that has the first pixel of all
- * images, then the second of all, and so on.
+ * Returns a reader of single images from a column-major matrix, which has the first pixel of all
+ * images, then the second of all, and so on. It caches one transposed block of images.
  */
-function imagesInRows(
+function createImageReader(
   pixels: Uint8Array,
   count: number,
   size: number,
 ): (image: number) => Uint8Array {
-  const rows = new Uint8Array(AT_ONCE * size)
-  let first = -1
+  const block = new Uint8Array(IMAGES_PER_BLOCK * size)
+  let cachedStart = -1
   return (image) => {
-    const start = image - (image % AT_ONCE)
-    if (start !== first) {
-      const end = Math.min(start + AT_ONCE, count)
+    const start = image - (image % IMAGES_PER_BLOCK)
+    if (start !== cachedStart) {
+      const end = Math.min(start + IMAGES_PER_BLOCK, count)
       for (let pixel = 0; pixel < size; pixel++)
         for (let from = start, to = pixel; from < end; from++, to += size)
-          rows[to] = pixels[pixel * count + from]
-      first = start
+          block[to] = pixels[pixel * count + from]
+      cachedStart = start
     }
-    return rows.subarray((image - start) * size, (image - start + 1) * size)
+    return block.subarray((image - start) * size, (image - start + 1) * size)
   }
 }
 
-function fieldOf(file: string, { fields }: Matrix, name: string): Matrix {
+function readField(fileName: string, { fields }: Matrix, name: string): Matrix {
   const field = fields.get(name)
   if (!field)
-    throw new LabError('dataset', `${file}: has no "${name}" where the files of EMNIST have it.`)
-  return matrixOf(file, field)
+    throw new LabError(
+      'dataset',
+      `${fileName}: has no "${name}" where the files of EMNIST have it.`,
+    )
+  return parseMatrix(fileName, field)
 }
 
-/** Reads a matrix. That of a structure has its fields, each again a matrix. */
-function matrixOf(file: string, bytes: Uint8Array): Matrix {
-  let at = 0
-  const next = () => {
-    const element = elementAt(file, bytes, at)
-    at = element.next
+/** Reads a matrix. For a struct, it has the bytes of the fields, each again a matrix. */
+function parseMatrix(fileName: string, bytes: Uint8Array): Matrix {
+  let offset = 0
+  const readNextElement = () => {
+    const element = readElement(fileName, bytes, offset)
+    offset = element.next
     return element
   }
-  const [flags, sizes] = [next(), next(), next()]
-  const matrix = { sizes: [...numbersOf(file, sizes)], fields: new Map<string, Uint8Array>() }
-  if (flags.bytes[0] !== STRUCTURE)
-    return at < bytes.length ? { ...matrix, numbers: numbersOf(file, next()) } : matrix
-  const [nameLength] = numbersOf(file, next())
-  const names = next().bytes
+  const flags = readNextElement()
+  const sizes = readNextElement()
+  readNextElement() // skips the name
+  const matrix = {
+    sizes: [...decodeNumbers(fileName, sizes)],
+    fields: new Map<string, Uint8Array>(),
+  }
+  if (flags.bytes[0] !== STRUCT_CLASS)
+    return offset < bytes.length
+      ? { ...matrix, numbers: decodeNumbers(fileName, readNextElement()) }
+      : matrix
+  const [nameLength] = decodeNumbers(fileName, readNextElement())
+  const names = readNextElement().bytes
   for (let i = 0; i < names.length; i += nameLength)
-    matrix.fields.set(textOf(names.subarray(i, i + nameLength)), next().bytes)
+    matrix.fields.set(decodeText(names.subarray(i, i + nameLength)), readNextElement().bytes)
   return matrix
 }
 
 /**
- * Reads an element. Up to four bytes can stand within its tag, which then has the length in its
- * upper half.
+ * Reads a data element. In the small format, the upper half of the first word is the length, and up
+ * to four bytes of data follow within the tag.
  */
-function elementAt(file: string, bytes: Uint8Array, at: number): Element {
+function readElement(fileName: string, bytes: Uint8Array, offset: number): DataElement {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
-  if (at + 8 <= bytes.length) {
-    const first = view.getUint32(at, true)
-    if (first >>> 16 > 0)
+  if (offset + 8 <= bytes.length) {
+    const firstWord = view.getUint32(offset, true)
+    if (firstWord >>> 16 > 0)
       return {
-        type: first & 0xffff,
-        bytes: bytes.subarray(at + 4, at + 4 + (first >>> 16)),
-        next: at + 8,
+        type: firstWord & 0xffff,
+        bytes: bytes.subarray(offset + 4, offset + 4 + (firstWord >>> 16)),
+        next: offset + 8,
       }
-    const end = at + 8 + view.getUint32(at + 4, true)
+    const end = offset + 8 + view.getUint32(offset + 4, true)
     // All elements but compressed ones fill multiples of eight bytes.
-    const next = first === COMPRESSED ? end : at + Math.ceil((end - at) / 8) * 8
-    if (end <= bytes.length) return { type: first, bytes: bytes.subarray(at + 8, end), next }
+    const next = firstWord === COMPRESSED_TYPE ? end : offset + Math.ceil((end - offset) / 8) * 8
+    if (end <= bytes.length)
+      return { type: firstWord, bytes: bytes.subarray(offset + 8, end), next }
   }
-  throw new LabError('dataset', `${file}: cut short, or damaged. Get it again.`)
+  throw new LabError('dataset', `${fileName}: cut short, or damaged. Get it again.`)
 }
 
-function numbersOf(file: string, { type, bytes }: Element): Numbers {
-  if (type === INT64) return Float64Array.from(new BigInt64Array(bytes.slice().buffer), Number)
-  const kind = numberTypes[type as keyof typeof numberTypes]
-  if (!kind)
-    throw new LabError('dataset', `${file}: has data of type ${type} where numbers are expected.`)
-  if (kind === Uint8Array) return bytes as Uint8Array<ArrayBuffer>
+function decodeNumbers(fileName: string, { type, bytes }: DataElement): NumericArray {
+  if (type === INT64_TYPE) return Float64Array.from(new BigInt64Array(bytes.slice().buffer), Number)
+  const ArrayType = arrayByType[type as keyof typeof arrayByType]
+  if (!ArrayType)
+    throw new LabError(
+      'dataset',
+      `${fileName}: has data of type ${type} where numbers are expected.`,
+    )
+  if (ArrayType === Uint8Array) return bytes as Uint8Array<ArrayBuffer>
   // Numbers must begin at a multiple of their size.
-  return new kind(bytes.slice().buffer)
+  return new ArrayType(bytes.slice().buffer)
 }
 
-const textOf = (bytes: Uint8Array) => String.fromCharCode(...bytes).replace(/\0.*$/s, '')
+const decodeText = (bytes: Uint8Array) => String.fromCharCode(...bytes).replace(/\0.*$/s, '')

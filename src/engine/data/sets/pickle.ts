@@ -13,14 +13,14 @@ import type { NamedBytes } from '../dataset.ts'
  * Lists and tuples are arrays. Python's `bytes`, and the `str` of Python 2, are views into the
  * file.
  */
-export type Pickled =
+export type PickleValue =
   | null
   | boolean
   | number
   | string
   | Uint8Array
-  | Pickled[]
-  | Map<string, Pickled>
+  | PickleValue[]
+  | Map<string, PickleValue>
   | PickledGlobal
   | PickledCall
 
@@ -30,11 +30,11 @@ export class PickledGlobal {
 }
 
 export class PickledCall {
-  /** what Python would pass to `__setstate__` of the result */
-  state: Pickled = null
+  /** What Python would pass to `__setstate__` of the result. */
+  state: PickleValue = null
   constructor(
     readonly name: string,
-    readonly args: Pickled[],
+    readonly args: PickleValue[],
   ) {}
 }
 
@@ -42,53 +42,50 @@ const PROTO = 0x80
 const STOP = 0x2e
 const utf8 = new TextDecoder()
 
-/** The text of a string of Python 2 or 3; undefined for other values. */
-export function pickledText(value: Pickled | undefined): string | undefined {
+/** Returns the text of a string of Python 2 or 3, and undefined for other values. */
+export function decodePickledText(value: PickleValue | undefined): string | undefined {
   // In protocol 2, Python 3 writes `bytes` as a call.
   const text =
     value instanceof PickledCall && value.name === '_codecs.encode' ? value.args[0] : value
-  return text instanceof Uint8Array
-    ? utf8.decode(text)
-    : typeof text === 'string'
-      ? text
-      : undefined
+  if (text instanceof Uint8Array) return utf8.decode(text)
+  return typeof text === 'string' ? text : undefined
 }
 
 /**
  * @param globals the functions and classes that the file may name
  * @throws LabError `dataset` that names the file, the byte offset and what is there
  */
-export function readPickle(file: NamedBytes, globals: readonly string[]): Pickled {
-  const machine = new Machine(file, globals)
+export function readPickle(file: NamedBytes, globals: readonly string[]): PickleValue {
+  const machine = new PickleMachine(file, globals)
   if (file.bytes[0] !== PROTO)
     machine.fail('expected a pickle of protocol 2 to 5, which begins with 0x80')
-  for (let opcode = machine.next(); opcode !== STOP; opcode = machine.next()) {
-    const step =
-      steps.get(opcode) ??
+  for (let opcode = machine.readOpcode(); opcode !== STOP; opcode = machine.readOpcode()) {
+    const handler =
+      handlerByOpcode.get(opcode) ??
       machine.fail(`got the opcode 0x${opcode.toString(16)}; expected only those of plain data`)
-    step(machine)
+    handler(machine)
   }
   return machine.pop()
 }
 
-const steps = new Map<number, (m: Machine) => unknown>([
-  [PROTO, (m) => m.take(1)],
-  [0x95 /* FRAME */, (m) => m.take(8)],
+const handlerByOpcode = new Map<number, (m: PickleMachine) => unknown>([
+  [PROTO, (m) => m.readBytes(1)],
+  [0x95 /* FRAME */, (m) => m.readBytes(8)],
   [0x28 /* MARK */, (m) => m.marks.push(m.stack.length)],
   [0x4e /* NONE */, (m) => m.push(null)],
   [0x88 /* NEWTRUE */, (m) => m.push(true)],
   [0x89 /* NEWFALSE */, (m) => m.push(false)],
-  [0x4b /* BININT1 */, (m) => m.push(m.unsigned(1))],
-  [0x4d /* BININT2 */, (m) => m.push(m.unsigned(2))],
-  [0x4a /* BININT */, (m) => m.push(m.signed(4))],
-  [0x8a /* LONG1 */, (m) => m.push(m.signed(m.unsigned(1)))],
-  [0x55 /* SHORT_BINSTRING */, (m) => m.push(m.counted(1))],
-  [0x54 /* BINSTRING */, (m) => m.push(m.counted(4))],
-  [0x43 /* SHORT_BINBYTES */, (m) => m.push(m.counted(1))],
-  [0x42 /* BINBYTES */, (m) => m.push(m.counted(4))],
-  [0x96 /* BYTEARRAY8 */, (m) => m.push(m.counted(8))],
-  [0x8c /* SHORT_BINUNICODE */, (m) => m.push(utf8.decode(m.counted(1)))],
-  [0x58 /* BINUNICODE */, (m) => m.push(utf8.decode(m.counted(4)))],
+  [0x4b /* BININT1 */, (m) => m.push(m.readUnsigned(1))],
+  [0x4d /* BININT2 */, (m) => m.push(m.readUnsigned(2))],
+  [0x4a /* BININT */, (m) => m.push(m.readSigned(4))],
+  [0x8a /* LONG1 */, (m) => m.push(m.readSigned(m.readUnsigned(1)))],
+  [0x55 /* SHORT_BINSTRING */, (m) => m.push(m.readLengthPrefixed(1))],
+  [0x54 /* BINSTRING */, (m) => m.push(m.readLengthPrefixed(4))],
+  [0x43 /* SHORT_BINBYTES */, (m) => m.push(m.readLengthPrefixed(1))],
+  [0x42 /* BINBYTES */, (m) => m.push(m.readLengthPrefixed(4))],
+  [0x96 /* BYTEARRAY8 */, (m) => m.push(m.readLengthPrefixed(8))],
+  [0x8c /* SHORT_BINUNICODE */, (m) => m.push(utf8.decode(m.readLengthPrefixed(1)))],
+  [0x58 /* BINUNICODE */, (m) => m.push(utf8.decode(m.readLengthPrefixed(4)))],
   [0x29 /* EMPTY_TUPLE */, (m) => m.push([])],
   [0x85 /* TUPLE1 */, (m) => m.push(m.popMany(1))],
   [0x86 /* TUPLE2 */, (m) => m.push(m.popMany(2))],
@@ -100,21 +97,21 @@ const steps = new Map<number, (m: Machine) => unknown>([
   [0x7d /* EMPTY_DICT */, (m) => m.push(new Map())],
   [0x73 /* SETITEM */, (m) => m.setItems(m.popMany(2))],
   [0x75 /* SETITEMS */, (m) => m.setItems(m.popToMark())],
-  [0x71 /* BINPUT */, (m) => m.remember(m.unsigned(1))],
-  [0x72 /* LONG_BINPUT */, (m) => m.remember(m.unsigned(4))],
-  [0x94 /* MEMOIZE */, (m) => m.remember()],
-  [0x68 /* BINGET */, (m) => m.recall(m.unsigned(1))],
-  [0x6a /* LONG_BINGET */, (m) => m.recall(m.unsigned(4))],
-  [0x63 /* GLOBAL */, (m) => m.pushGlobal([m.line(), m.line()])],
+  [0x71 /* BINPUT */, (m) => m.putMemo(m.readUnsigned(1))],
+  [0x72 /* LONG_BINPUT */, (m) => m.putMemo(m.readUnsigned(4))],
+  [0x94 /* MEMOIZE */, (m) => m.putMemo()],
+  [0x68 /* BINGET */, (m) => m.pushMemo(m.readUnsigned(1))],
+  [0x6a /* LONG_BINGET */, (m) => m.pushMemo(m.readUnsigned(4))],
+  [0x63 /* GLOBAL */, (m) => m.pushGlobal([m.readLine(), m.readLine()])],
   [0x93 /* STACK_GLOBAL */, (m) => m.pushGlobal(m.popMany(2))],
   [0x52 /* REDUCE */, (m) => m.pushCall(m.popMany(2))],
   [0x62 /* BUILD */, (m) => m.setState(m.pop())],
 ])
 
-class Machine {
-  readonly stack: Pickled[] = []
+class PickleMachine {
+  readonly stack: PickleValue[] = []
   readonly marks: number[] = []
-  private readonly memo = new Map<number, Pickled>()
+  private readonly memo = new Map<number, PickleValue>()
   private offset = 0
   private opcodeOffset = 0
 
@@ -123,19 +120,19 @@ class Machine {
     private readonly globals: readonly string[],
   ) {}
 
-  fail(what: string): never {
+  fail(problem: string): never {
     throw new LabError(
       'dataset',
-      `${this.file.name}: at byte ${this.opcodeOffset}: ${what}. Get the official file again.`,
+      `${this.file.name}: at byte ${this.opcodeOffset}: ${problem}. Get the official file again.`,
     )
   }
 
-  next(): number {
+  readOpcode(): number {
     this.opcodeOffset = this.offset
-    return this.unsigned(1)
+    return this.readUnsigned(1)
   }
 
-  take(count: number): Uint8Array {
+  readBytes(count: number): Uint8Array {
     const { bytes } = this.file
     if (!(count <= bytes.length - this.offset))
       this.fail(`the pickle is cut short at byte ${bytes.length}`)
@@ -143,87 +140,91 @@ class Machine {
     return bytes.subarray(this.offset - count, this.offset)
   }
 
-  /** Numbers are little-endian. */
-  unsigned(width: number): number {
-    return this.take(width).reduceRight((sum, byte) => sum * 256 + byte, 0)
+  /** Reads a little-endian unsigned integer of `width` bytes. */
+  readUnsigned(width: number): number {
+    return this.readBytes(width).reduceRight((sum, byte) => sum * 256 + byte, 0)
   }
 
-  signed(width: number): number {
-    return this.take(width).reduceRight(
+  /** Reads a little-endian integer in two's complement. */
+  readSigned(width: number): number {
+    return this.readBytes(width).reduceRight(
       (sum, byte, i) => (i === width - 1 && byte > 127 ? byte - 256 : sum * 256 + byte),
       0,
     )
   }
 
-  /** Bytes that follow their number. */
-  counted(width: number): Uint8Array {
-    return this.take(this.unsigned(width))
+  /** Reads a length of `width` bytes, and then that many bytes. */
+  readLengthPrefixed(width: number): Uint8Array {
+    return this.readBytes(this.readUnsigned(width))
   }
 
-  line(): Uint8Array {
+  readLine(): Uint8Array {
     const end = this.file.bytes.indexOf(0x0a, this.offset)
-    return this.take((end < 0 ? this.file.bytes.length : end) + 1 - this.offset).subarray(0, -1)
+    return this.readBytes((end < 0 ? this.file.bytes.length : end) + 1 - this.offset).subarray(
+      0,
+      -1,
+    )
   }
 
-  push(value: Pickled): void {
+  push(value: PickleValue): void {
     this.stack.push(value)
   }
 
-  pop(): Pickled {
+  pop(): PickleValue {
     return this.popMany(1)[0]
   }
 
-  popMany(count: number): Pickled[] {
+  popMany(count: number): PickleValue[] {
     if (this.stack.length < count) this.fail('a value is missing')
     return this.stack.splice(this.stack.length - count)
   }
 
-  popToMark(): Pickled[] {
+  popToMark(): PickleValue[] {
     return this.stack.splice(this.marks.pop() ?? this.fail('a mark is missing'))
   }
 
-  remember(index = this.memo.size): void {
+  putMemo(index = this.memo.size): void {
     const value = this.pop()
     this.memo.set(index, value)
     this.push(value)
   }
 
-  recall(index: number): void {
+  pushMemo(index: number): void {
     if (!this.memo.has(index)) this.fail(`no value has the number ${index}`)
     this.push(this.memo.get(index) ?? null)
   }
 
-  append(items: Pickled[]): void {
+  append(items: PickleValue[]): void {
     const list = this.stack.at(-1)
     if (!Array.isArray(list)) this.fail('expected a list')
     for (const item of items) list.push(item)
   }
 
-  setItems(items: Pickled[]): void {
+  setItems(items: PickleValue[]): void {
     const dictionary = this.stack.at(-1)
     if (!(dictionary instanceof Map) || items.length % 2 !== 0)
       this.fail('expected a dictionary with keys and values')
     for (let i = 0; i < items.length; i += 2)
       dictionary.set(
-        pickledText(items[i]) ?? this.fail('expected a string as the key'),
+        decodePickledText(items[i]) ?? this.fail('expected a string as the key'),
         items[i + 1],
       )
   }
 
-  pushGlobal(moduleAndName: Pickled[]): void {
-    const name = moduleAndName.map(pickledText).join('.')
+  pushGlobal(moduleAndName: PickleValue[]): void {
+    const name = moduleAndName.map(decodePickledText).join('.')
     if (!this.globals.includes(name))
       this.fail(`the pickle names ${quoteValue(name)}; allowed: ${this.globals.join(', ')}`)
     this.push(new PickledGlobal(name))
   }
 
-  pushCall([callee, args]: Pickled[]): void {
+  pushCall([callee, args]: PickleValue[]): void {
     if (!(callee instanceof PickledGlobal) || !Array.isArray(args))
       this.fail('expected a name and its arguments')
     this.push(new PickledCall(callee.name, args))
   }
 
-  setState(state: Pickled): void {
+  setState(state: PickleValue): void {
     const call = this.stack.at(-1)
     if (!(call instanceof PickledCall)) this.fail('expected an object')
     call.state = state

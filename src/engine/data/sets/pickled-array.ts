@@ -1,10 +1,14 @@
-import { type Pickled, PickledCall, pickledText } from './pickle.ts'
+/*
+ * Extracts NumPy arrays from the values that pickle.ts has read.
+ */
+
+import { decodePickledText, PickledCall, type PickleValue } from './pickle.ts'
 
 /**
- * What a pickled array names. NumPy 2 has renamed `core` to `_core`, and Python 3 writes bytes in
- * protocol 2 as a text to encode.
+ * The globals to which a pickled array refers. NumPy 2 has renamed `core` to `_core`, and in
+ * protocol 2, Python 3 writes bytes as a call that encodes a text.
  */
-export const arrayGlobals = [
+export const numpyArrayGlobals = [
   'numpy.ndarray',
   'numpy.dtype',
   ...['core', '_core'].flatMap((core) => [
@@ -15,26 +19,26 @@ export const arrayGlobals = [
 ]
 
 /**
- * Finds the parts of a NumPy array; null if the value is something else. One of Python objects has
- * a list as its content, and no bytes.
+ * Returns the parts of a NumPy array, or null if the value is something else. An array of Python
+ * objects has a list as its `content`, and no `bytes`.
  */
-export function pickledArray(array: Pickled | undefined) {
+export function parsePickledArray(array: PickleValue | undefined) {
   if (!(array instanceof PickledCall)) return null
-  const { shape, dtype, isFortran, content } = partsOf(array)
+  const { shape, dtype, isFortran, content } = extractArrayParts(array)
   if (
     !Array.isArray(shape) ||
     !shape.every((size) => typeof size === 'number') ||
     !(dtype instanceof PickledCall)
   )
     return null
-  const byteOrder = Array.isArray(dtype.state) ? pickledText(dtype.state[1]) : undefined
+  const byteOrder = Array.isArray(dtype.state) ? decodePickledText(dtype.state[1]) : undefined
   return {
     shape,
-    type: pickledText(dtype.args[0]),
+    type: decodePickledText(dtype.args[0]),
     byteOrder,
     isFortran,
     content,
-    bytes: bytesOf(content),
+    bytes: decodeBytes(content),
   }
 }
 
@@ -42,16 +46,16 @@ export function pickledArray(array: Pickled | undefined) {
  * Up to protocol 4, an array is created empty and then given its state. In protocol 5, it is made
  * from a buffer.
  */
-function partsOf({ name, args, state }: PickledCall) {
+function extractArrayParts({ name, args, state }: PickledCall) {
   if (name.endsWith('._frombuffer')) {
     const [content, dtype, shape, order] = args
-    return { shape, dtype, isFortran: pickledText(order) === 'F', content }
+    return { shape, dtype, isFortran: decodePickledText(order) === 'F', content }
   }
   const [shape, dtype, isFortran, content] = Array.isArray(state) ? state.slice(-4) : []
   return { shape, dtype, isFortran: Boolean(isFortran), content }
 }
 
-function bytesOf(value: Pickled | undefined): Uint8Array | null {
+function decodeBytes(value: PickleValue | undefined): Uint8Array | null {
   if (value instanceof Uint8Array) return value
   const [text, encoding] =
     value instanceof PickledCall && value.name === '_codecs.encode' ? value.args : []

@@ -1,8 +1,13 @@
-/* Constraints on the data, its partition, and sampled clients. */
+/*
+ * Constraints on the data, its partition, and client sampling. Each names settings, and has a
+ * function that returns the reason why it applies to a run, or a falsy value. To drop a setting is
+ * to reset it to its default; constraint.ts says for which front ends that is an error. "Own" data
+ * is what the user brings, and the setting `secret` is a canary in the training text.
+ */
 
 import { quoteValue } from '../../base/errors.ts'
-import { readLayout } from '../../data/layout.ts'
-import { ownIndicesOf } from '../../data/own-indices.ts'
+import { parseTableLayout } from '../../data/layout.ts'
+import { getOwnIndices } from '../../data/own-indices.ts'
 import { partitionNames } from '../../data/partition.ts'
 import { dealtImages, userDataOf, WHY_NO_CLIENTS } from '../../modalities/index.ts'
 import type { UserSetting } from '../../modalities/modality.ts'
@@ -11,30 +16,36 @@ import { differentialPrivacyOf } from '../../protection/privacy.ts'
 import { MAX_CLASSES } from '../../text/class-names.ts'
 import { hasClients } from '../fields/clients.ts'
 import { MAX_WORKERS } from '../fields/communication.ts'
-import { ownedDatasets } from '../fields/data.ts'
-import { stepsOf } from '../fields/training.ts'
-import { behaviorOf } from '../versions/behavior.ts'
+import { datasetsWithOwners } from '../fields/data.ts'
+import { countRunSteps } from '../fields/training.ts'
+import { getRunBehavior } from '../versions/behavior.ts'
 import {
-  algorithmsWith,
+  type CheckedRun,
   type Constraint,
-  doubtful,
-  ignored,
-  inapplicable,
-  inert,
-  type Judged,
-  refused,
-  tolerated,
-  unlessImages,
-} from './row.ts'
+  dropIf,
+  dropLenientlyIf,
+  dropStrictlyIf,
+  explainNonImageData,
+  listAlgorithmsWith,
+  noteNoEffectIf,
+  refuseIf,
+  warnIf,
+} from './constraint.ts'
 
-/** Most clients times rounds for which a page can count in a second who took part. */
-const MAX_COUNTED = 20_000_000
+/**
+ * Epsilon depends on how often each client takes part. A page can count that within a second for at
+ * most this many clients times rounds.
+ */
+const MAX_CLIENT_ROUNDS = 20_000_000
 
-const has = (run: Judged, setting: UserSetting) =>
+/** Whether the run is on the user's own data, of a kind to which this setting applies. */
+const hasUserDataSetting = (run: CheckedRun, setting: UserSetting) =>
   Boolean(userDataOf(run)?.settings.includes(setting))
 
-/** What clients cannot be combined with, as the value that a run must have instead. */
-const withClients = {
+/**
+ * The settings that client sampling does not support, each with the value that it must then have.
+ */
+const requiredWithClients = {
   participation: 1,
   speedRatio: 1,
   attack: 'none',
@@ -42,83 +53,93 @@ const withClients = {
   shift: 'none',
   secret: 'none',
 } as const
-const samplers = algorithmsWith('samplesWorkers')
+const algorithmsWithSampling = listAlgorithmsWith('samplesWorkers')
 
-function unlessOneForEachShard(
-  run: Judged,
-  count: number,
-  most = Number.POSITIVE_INFINITY,
+/**
+ * Returns an error if the user's partition has another number of shards than `holderCount`. One
+ * with more than `maxShards` is refused by the constraint on `indices`.
+ */
+function explainShardMismatch(
+  run: CheckedRun,
+  holderCount: number,
+  maxShards = Number.POSITIVE_INFINITY,
 ): string | false {
-  const shards = ownIndicesOf(run)?.shards.length ?? count
+  const shardCount = getOwnIndices(run)?.shards.length ?? holderCount
   return (
-    shards !== count && shards <= most && `allowed: ${shards}, one for each shard of the partition`
+    shardCount !== holderCount &&
+    shardCount <= maxShards &&
+    `allowed: ${shardCount}, one for each shard of the partition`
   )
 }
 
-export const ofData: Constraint[] = [
-  inapplicable(
+export const dataConstraints: Constraint[] = [
+  dropStrictlyIf(
     'classNames',
-    (run) => !has(run, 'classNames') && 'only own images and texts have classes of their own',
+    (run) =>
+      !hasUserDataSetting(run, 'classNames') &&
+      'only own images and texts have classes of their own',
   ),
-  refused('classNames', (run) => {
-    if (has(run, 'classNames') && run.classNames.length < run.modality.minClasses)
+  refuseIf('classNames', (run) => {
+    if (hasUserDataSetting(run, 'classNames') && run.classNames.length < run.modality.minClasses)
       return `allowed with own images: 2 to ${MAX_CLASSES} names`
-    const repeated = run.classNames.find((name, i, all) => all.indexOf(name) < i)
-    return repeated && `allowed: different names, and ${quoteValue(repeated)} is there twice`
+    const duplicateName = run.classNames.find((name, i, names) => names.indexOf(name) < i)
+    return (
+      duplicateName && `allowed: different names, and ${quoteValue(duplicateName)} is there twice`
+    )
   }),
-  inapplicable('table', (run) => !has(run, 'table') && 'only tables have columns'),
-  refused(
+  dropStrictlyIf('table', (run) => !hasUserDataSetting(run, 'table') && 'only tables have columns'),
+  refuseIf(
     'table',
     ({ table }) =>
       table &&
-      !readLayout(table) &&
+      !parseTableLayout(table) &&
       'allowed: what an earlier run of these tables has written. Leave it out, and the lab works it out',
   ),
-  inapplicable(
+  dropStrictlyIf(
     'pictureSize',
     (run) =>
-      !has(run, 'pictureSize') &&
+      !hasUserDataSetting(run, 'pictureSize') &&
       'only own images are scaled, and not the images of other data sets',
   ),
-  inapplicable(
+  dropStrictlyIf(
     'imageStatistics',
     (run) =>
-      (!has(run, 'pictureSize') || run.modality.needsBackbone) &&
+      (!hasUserDataSetting(run, 'pictureSize') || run.modality.needsBackbone) &&
       'they are for own images, without embeddings',
   ),
-  refused(
+  refuseIf(
     'imageStatistics',
     (run) =>
       run.imageStatistics === 'auto' &&
       differentialPrivacyOf(run) &&
       'allowed with differential privacy: cifar10 or MEAN/STD, because epsilon would not cover a measurement',
   ),
-  ignored(
+  dropIf(
     'testImages',
     (run) =>
       userDataOf(run) &&
-      !has(run, 'testImages') &&
-      `of own ${run.modality.nouns.data} ${behaviorOf(run).keepsGivenSplit ? 'the given test set is used whole' : 'up to a fifth is set aside to evaluate on'}`,
+      !hasUserDataSetting(run, 'testImages') &&
+      `of own ${run.modality.nouns.data} ${getRunBehavior(run).keepsGivenSplit ? 'the given test set is used whole' : 'up to a fifth is set aside to evaluate on'}`,
   ),
-  inert(
+  noteNoEffectIf(
     'testImages',
     (run) =>
       run.heldOutImages > 0 &&
       !userDataOf(run) &&
-      `${run.name('heldOutImages')} takes the place of the test set`,
+      `${run.formatName('heldOutImages')} takes the place of the test set`,
   ),
-  refused(
+  refuseIf(
     'heldOutImages',
     (run) =>
       run.heldOutImages > run.trainImages / 2 &&
       `allowed: at most half of the ${run.trainImages} training examples`,
   ),
-  refused('partition', ({ dataset, partition }) => {
-    if (partition !== 'owners' || ownedDatasets.includes(dataset)) return null
-    const others = partitionNames.filter((name) => name !== partition).join(', ')
-    return `allowed with ${dataset}: ${others}. Nothing says whose its images are; owners are known for ${ownedDatasets.join(', ')}`
+  refuseIf('partition', ({ dataset, partition }) => {
+    if (partition !== 'owners' || datasetsWithOwners.includes(dataset)) return null
+    const otherPartitions = partitionNames.filter((name) => name !== partition).join(', ')
+    return `allowed with ${dataset}: ${otherPartitions}. Nothing says whose its images are; owners are known for ${datasetsWithOwners.join(', ')}`
   }),
-  refused(
+  refuseIf(
     'partition',
     (run) =>
       run.partition === 'own-indices' &&
@@ -126,73 +147,75 @@ export const ofData: Constraint[] = [
       run.dataset !== 'own' &&
       `allowed with own ${run.modality.nouns.data}: the others. Indices are for data sets and own images; give each worker a file of its own instead`,
   ),
-  inapplicable(
+  dropStrictlyIf(
     'indices',
-    (run) => run.partition !== 'own-indices' && `they are for ${run.name('partition')} own-indices`,
+    (run) =>
+      run.partition !== 'own-indices' && `they are for ${run.formatName('partition')} own-indices`,
   ),
-  refused('indices', (run) => {
+  refuseIf('indices', (run) => {
     if (run.partition !== 'own-indices') return null
-    const shards = ownIndicesOf(run)?.shards.length
-    if (!shards)
+    const shardCount = getOwnIndices(run)?.shards.length
+    if (!shardCount)
       return 'allowed with own-indices: a list of indices for each worker, such as [[0, 1], [2, 3]]'
-    const isTooMany = shards > MAX_WORKERS && !hasClients(run)
+    const hasTooManyShards = shardCount > MAX_WORKERS && !hasClients(run)
     return (
-      isTooMany &&
-      `these are ${shards} shards; allowed: ${MAX_WORKERS} for workers. For more, set ${run.name('clients')} to their number`
+      hasTooManyShards &&
+      `these are ${shardCount} shards; allowed: ${MAX_WORKERS} for workers. For more, set ${run.formatName('clients')} to their number`
     )
   }),
-  doubtful('indices', (run) => {
-    const { shared, leaked, tests } = ownIndicesOf(run) ?? {}
-    const lacksTests = hasClients(run) || (run.modality.needsBackbone && !userDataOf(run))
+  warnIf('indices', (run) => {
+    const { shared: sharedCount, leaked: leakedCount, tests: testSplits } = getOwnIndices(run) ?? {}
+    const ignoresTestSplits = hasClients(run) || (run.modality.needsBackbone && !userDataOf(run))
     return [
-      shared && `the shards overlap: ${shared} indices are in several of them`,
-      leaked && `${leaked} test indices are also learned from, so results on them are too good`,
-      tests &&
-        lacksTests &&
+      sharedCount && `the shards overlap: ${sharedCount} indices are in several of them`,
+      leakedCount &&
+        `${leakedCount} test indices are also learned from, so results on them are too good`,
+      testSplits &&
+        ignoresTestSplits &&
         'with clients or embeddings, the test splits are only kept out of training',
     ]
       .filter(Boolean)
       .join('; ')
   }),
-  refused(
+  refuseIf(
     'workers',
-    (run) => !hasClients(run) && unlessOneForEachShard(run, run.workers, MAX_WORKERS),
+    (run) => !hasClients(run) && explainShardMismatch(run, run.workers, MAX_WORKERS),
   ),
-  refused('clients', (run) => hasClients(run) && unlessOneForEachShard(run, run.clients)),
-  refused('trainImages', (run) => {
-    const end = ownIndicesOf(run)?.end ?? 0
+  refuseIf('clients', (run) => hasClients(run) && explainShardMismatch(run, run.clients)),
+  refuseIf('trainImages', (run) => {
+    const indexEnd = getOwnIndices(run)?.end ?? 0
     return (
       !userDataOf(run) &&
-      end > run.trainImages &&
-      `allowed: at least ${end}, because the partition has the index ${end - 1}`
+      indexEnd > run.trainImages &&
+      `allowed: at least ${indexEnd}, because the partition has the index ${indexEnd - 1}`
     )
   }),
-  doubtful('heldOutImages', (run) => {
-    const lost = userDataOf(run) ? 0 : (ownIndicesOf(run)?.count ?? 0) - dealtImages(run)
+  warnIf('heldOutImages', (run) => {
+    const lostCount = userDataOf(run) ? 0 : (getOwnIndices(run)?.count ?? 0) - dealtImages(run)
     return (
-      lost > 0 &&
+      lostCount > 0 &&
       run.heldOutImages > 0 &&
-      `these are the last of ${run.named('trainImages')}, so the shards lose their ${lost} indices from ${run.trainImages - run.heldOutImages} on`
+      `these are the last of ${run.formatWithValue('trainImages')}, so the shards lose their ${lostCount} indices from ${run.trainImages - run.heldOutImages} on`
     )
   }),
-  inert(
+  noteNoEffectIf(
     'alpha',
     (run) =>
       !['dirichlet', 'dirichlet-uneven'].includes(run.partition) &&
-      `${run.named('partition')} has no Dirichlet skew`,
+      `${run.formatWithValue('partition')} has no Dirichlet skew`,
   ),
-  inert(
+  noteNoEffectIf(
     'classesPerWorker',
-    (run) => run.partition !== 'classes' && `it is for ${run.name('partition')} classes`,
+    (run) => run.partition !== 'classes' && `it is for ${run.formatName('partition')} classes`,
   ),
-  inert(
+  noteNoEffectIf(
     'sizeAlpha',
     (run) =>
       !['iid', 'dirichlet'].includes(run.partition) &&
-      `${run.named('partition')} has sizes of its own`,
+      `${run.formatWithValue('partition')} has sizes of its own`,
   ),
-  inapplicable('shift', ({ modality }) => modality.whyNot.featureSkew),
-  refused(
+  dropStrictlyIf('shift', ({ modality }) => modality.whyNot.featureSkew),
+  refuseIf(
     'shift',
     (run) =>
       run.shift !== 'none' &&
@@ -200,74 +223,81 @@ export const ofData: Constraint[] = [
       userDataOf(run) &&
       'allowed with own images and the pretrained backbone: none; it sees them before they are divided',
   ),
-  inapplicable(
+  dropStrictlyIf(
     'secret',
     (run) =>
       !canHoldCanary(run.dataset) &&
-      `only the texts of ${run.name('dataset')} speeches can contain a canary`,
+      `only the texts of ${run.formatName('dataset')} speeches can contain a canary`,
   ),
-  ignored(
+  dropIf(
     'secretShare',
-    (run) => run.secret === 'none' && `there is no ${run.name('secret')} to put into texts`,
+    (run) => run.secret === 'none' && `there is no ${run.formatName('secret')} to put into texts`,
   ),
-  ignored('augment', ({ modality }) =>
+  dropIf('augment', ({ modality }) =>
     modality.whyNot.pixelSettings?.concat(', so nothing is cropped or mirrored'),
   ),
-  tolerated(
+  dropLenientlyIf(
     ['cropBy', 'cropFill', 'mirroring'],
     (run) =>
-      unlessImages(run) ?? (!run.augment && `${run.named('augment')} leaves images as they are`),
+      explainNonImageData(run) ??
+      (!run.augment && `${run.formatWithValue('augment')} leaves images as they are`),
   ),
-  inert('cropFill', (run) => run.cropBy === 0 && `${run.named('cropBy')} adds no padding`),
+  noteNoEffectIf(
+    'cropFill',
+    (run) => run.cropBy === 0 && `${run.formatWithValue('cropBy')} adds no padding`,
+  ),
 
-  ignored(
+  dropIf(
     ['clientsPerRound', 'candidates', 'localEpochs', 'clipClients'],
-    (run) => !hasClients(run) && `it is for runs with ${run.name('clients')}`,
+    (run) => !hasClients(run) && `it is for runs with ${run.formatName('clients')}`,
   ),
-  inapplicable(
+  dropStrictlyIf(
     'rounds',
     (run) =>
-      !hasClients(run) && `it is for runs with ${run.name('clients')}; others have steps or epochs`,
+      !hasClients(run) &&
+      `it is for runs with ${run.formatName('clients')}; others have steps or epochs`,
   ),
-  inapplicable(
+  dropStrictlyIf(
     'clipClients',
     (run) =>
       differentialPrivacyOf(run) &&
-      `differential privacy has a limit of its own, ${run.name('privacy.clip')}`,
+      `differential privacy has a limit of its own, ${run.formatName('privacy.clip')}`,
   ),
-  ignored(
+  dropIf(
     'algorithm.localSteps',
     (run) =>
       hasClients(run) &&
-      `${run.name('clients')} lets each client go through its images, ${run.name('localEpochs')} times, however many steps that takes`,
+      `${run.formatName('clients')} lets each client go through its images, ${run.formatName('localEpochs')} times, however many steps that takes`,
   ),
-  refused('clients', (run) => {
-    const { title, samplesWorkers } = run.definition
-    const images = run.trainImages - run.heldOutImages
+  refuseIf('clients', (run) => {
+    const { title, samplesWorkers } = run.algorithmDefinition
+    const imageCount = run.trainImages - run.heldOutImages
     if (!hasClients(run)) return null
     if (userDataOf(run))
-      return `allowed with your own ${run.modality.nouns.data}: 0; ${WHY_NO_CLIENTS}. To sample among workers, use ${run.name('participation')}`
+      return `allowed with your own ${run.modality.nouns.data}: 0; ${WHY_NO_CLIENTS}. To sample among workers, use ${run.formatName('participation')}`
     if (!samplesWorkers)
-      return `allowed: 0 with ${title}, which needs every worker in each round. Clients go with: ${samplers}`
-    return run.clients > images && `allowed: at most ${images}, the number of training images`
+      return `allowed: 0 with ${title}, which needs every worker in each round. Clients go with: ${algorithmsWithSampling}`
+    return (
+      run.clients > imageCount && `allowed: at most ${imageCount}, the number of training images`
+    )
   }),
-  ...(Object.keys(withClients) as (keyof typeof withClients)[]).map((name) =>
-    refused(
+  ...(Object.keys(requiredWithClients) as (keyof typeof requiredWithClients)[]).map((name) =>
+    refuseIf(
       name,
       (run) =>
         hasClients(run) &&
-        run[name] !== withClients[name] &&
-        `allowed: ${withClients[name]} with clients`,
+        run[name] !== requiredWithClients[name] &&
+        `allowed: ${requiredWithClients[name]} with clients`,
     ),
   ),
-  refused(
+  refuseIf(
     'clientsPerRound',
     (run) =>
       hasClients(run) &&
       run.clientsPerRound > run.clients &&
       `allowed: at most ${run.clients}, the number of clients`,
   ),
-  refused('candidates', ({ clients, clientsPerRound, candidates, privacy }) => {
+  refuseIf('candidates', ({ clients, clientsPerRound, candidates, privacy }) => {
     if (clients === 0 || candidates === 0) return null
     if (candidates < clientsPerRound || candidates > clients)
       return `allowed: 0, or ${clientsPerRound} to ${clients}: at least as many as learn in a round, and at most all clients`
@@ -276,9 +306,9 @@ export const ofData: Constraint[] = [
       'allowed with differential privacy: 0. Who is chosen would say something about the losses, which get no noise'
     )
   }),
-  refused('steps', (run) => {
-    const most = Math.floor(MAX_COUNTED / run.clients)
-    if (run.privacy.id === 'none' || stepsOf(run) <= most) return null
-    return `allowed with differential privacy and ${run.clients} clients: at most ${most} rounds. For epsilon, the lab counts how often each client takes part`
+  refuseIf('steps', (run) => {
+    const maxRounds = Math.floor(MAX_CLIENT_ROUNDS / run.clients)
+    if (run.privacy.id === 'none' || countRunSteps(run) <= maxRounds) return null
+    return `allowed with differential privacy and ${run.clients} clients: at most ${maxRounds} rounds. For epsilon, the lab counts how often each client takes part`
   }),
 ]

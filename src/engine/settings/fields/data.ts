@@ -1,46 +1,51 @@
-/* What a run learns from, and how it is divided among the workers. */
+/*
+ * The settings for a run's data, and for its partition into one shard for each worker or client.
+ * The keys are stored names, some of which users know by an alias (../versions/aliases.ts).
+ */
 
 import { z } from 'zod'
 import { ownDatasets } from '../../data/dataset.ts'
 import {
+  IMAGE_STATISTICS_SYNTAX,
   MAX_IMAGE_SIZE,
   MIN_IMAGE_SIZE,
-  readStatistics,
-  STATISTICS_FORM,
+  parseImageStatistics,
 } from '../../data/own-format.ts'
-import { readIndices } from '../../data/own-indices.ts'
+import { parseOwnIndices } from '../../data/own-indices.ts'
 import {
   hasSmallUnevenShards,
   hasUnequalGroups,
   MIN_ALPHA,
   partitionNames,
 } from '../../data/partition.ts'
-import { datasetFormats, formatNames } from '../../data/sets/index.ts'
+import { datasetFormats, publishedDatasetNames } from '../../data/sets/index.ts'
 import { shiftNames } from '../../data/shift.ts'
 import { canaryProblem } from '../../protection/canary.ts'
 import { MAX_CLASS_NAME_LENGTH, MAX_CLASSES } from '../../text/class-names.ts'
-import { fileContent, type Setting } from './setting.ts'
+import { createFileContentSchema, type Setting } from './setting.ts'
 
-export const datasetNames = ['shapes10', ...formatNames, 'speeches', ...ownDatasets] as const
+export const datasetNames = [
+  'shapes10',
+  ...publishedDatasetNames,
+  'speeches',
+  ...ownDatasets,
+] as const
 
-/** All training images of EMNIST ByClass. */
+/** The size of the training set of EMNIST ByClass. */
 const MAX_TRAIN_IMAGES = 697_932
-/** All test images of EMNIST ByClass. */
+/** The size of the test set of EMNIST ByClass. */
 const MAX_TEST_IMAGES = 116_323
 
-/** Data sets that can say whose each image is. */
-export const ownedDatasets: readonly string[] = [
+/** The data sets that know the owner of each example, such as its writer or speaker. */
+export const datasetsWithOwners: readonly string[] = [
   'shapes10',
-  ...formatNames.filter((name) => datasetFormats[name].ownersFile),
+  ...publishedDatasetNames.filter((name) => datasetFormats[name].ownersFile),
   'speeches',
   ...ownDatasets,
 ]
 
-/**
- * What decides whether today's version draws a run's shards and clients in another way than version
- * 4.
- */
-export interface Drawn {
+/** The settings that decide whether `drawVersion` changes the random draw of shards and clients. */
+export interface DrawSettings {
   partition: string
   sizeAlpha: number
   trainImages: number
@@ -50,18 +55,19 @@ export interface Drawn {
   candidates: number
 }
 
-export const isDrawnAnew = (run: Drawn): boolean =>
+/** Whether `drawVersion` 5 gives a run other shards or clients than 4. */
+export const differsFromDrawVersion4 = (run: DrawSettings): boolean =>
   (run.clients > 0 && run.candidates > 0) ||
   hasSmallUnevenShards(run, (run.trainImages - run.heldOutImages) / (run.clients || run.workers))
 
 /** Whether `drawVersion` 6 gives a run other shards than 5. */
-export const needsBalancedGroups = (run: Drawn): boolean =>
+export const needsBalancedGroups = (run: DrawSettings): boolean =>
   hasUnequalGroups(run.partition, run.clients || run.workers)
 
-/** Enough for 1,000 columns with long names. */
+/** The longest JSON in the setting `table`. It is enough for 1,000 columns with long names. */
 const MAX_LAYOUT_LENGTH = 300_000
 
-export const data = {
+export const dataSettings = {
   dataset: {
     schema: z.enum(datasetNames).default('shapes10'),
     help: 'What to learn from. shapes10 is built in; speeches is text, whose classes are the speakers; with own, own-texts and own-table, each worker brings its own images, texts or rows and keeps them to itself',
@@ -96,20 +102,20 @@ export const data = {
     schema: z.int().min(MIN_IMAGE_SIZE).max(MAX_IMAGE_SIZE).default(32),
     help: 'Width and height in pixels to which your own images are scaled. An imported model brings its own. 64 helps if things take a quarter of the width or less, and training takes 3 to 4 times as long',
     unit: 'pixels',
-    off: 32,
+    offValue: 32,
   },
   imageStatistics: {
     schema: z
       .string()
       .max(200)
       .refine(
-        (text) => ['auto', 'cifar10'].includes(text) || readStatistics(text),
-        `allowed: auto, cifar10, or ${STATISTICS_FORM}`,
+        (text) => ['auto', 'cifar10'].includes(text) || parseImageStatistics(text),
+        `allowed: auto, cifar10, or ${IMAGE_STATISTICS_SYNTAX}`,
       )
       .default('cifar10'),
     help: 'Mean and standard deviation with which your own images are normalized, as MEAN/STD; with one number each, the images are gray. New runs have auto, which measures them, unless they begin from a trained model or have differential privacy',
     suggestions: ['auto', 'cifar10'],
-    off: 'cifar10',
+    offValue: 'cifar10',
   },
   trainImages: {
     schema: z.int().min(10).max(MAX_TRAIN_IMAGES).default(10_000),
@@ -134,7 +140,7 @@ export const data = {
     help: 'How the training set is divided into shards: IID; non-IID with Dirichlet label skew, in equal shards or in uneven ones; a fixed number of classes for each worker; by owner, so that all examples of one person stay together; or by your own indices. As a flag, also a JSON file with these',
   },
   indices: {
-    schema: fileContent(readIndices),
+    schema: createFileContentSchema(parseOwnIndices),
     help: 'The shards of the partition own-indices, as JSON: for each worker or client a list of indices into the training set, in its original order. Settings keep them in a shorter form',
     isBasic: true,
   },

@@ -1,7 +1,12 @@
+/*
+ * The settings for a run's model and its initial weights, and functions that build the model from
+ * them.
+ */
+
 import { z } from 'zod'
-import { pictureSizes } from '../../data/dataset.ts'
-import { imagesOf } from '../../data/images-of-run.ts'
-import { headOf, readLayout } from '../../data/layout.ts'
+import { ownImageSizes } from '../../data/dataset.ts'
+import { resolveInputFormat } from '../../data/input-format.ts'
+import { getHeadOptions, parseTableLayout } from '../../data/layout.ts'
 import { modalityOf } from '../../modalities/index.ts'
 import type { DataChoice } from '../../modalities/modality.ts'
 import { isPretrained, loraOf } from '../../models/dinov2.ts'
@@ -16,18 +21,19 @@ import type { Setting } from './setting.ts'
 
 const DEFAULT_MODEL = 'cnn-tiny'
 
-/** The models that can learn from a run's data. The first is the usual one. */
-export const modelsFor = (run: DataChoice): readonly ModelName[] => modalityOf(run).models
+/** Returns the models that can train on a run's data. The first is the default. */
+export const listModelsForData = (run: DataChoice): readonly ModelName[] => modalityOf(run).models
 
-export const canLearn = (model: string, run: DataChoice): boolean =>
-  modelsFor(run).some((name) => name === model)
+export const canModelLearnFrom = (model: string, run: DataChoice): boolean =>
+  listModelsForData(run).some((name) => name === model)
 
+/** `photos` is the stored name of the value `backbone`. */
 const startNames = ['cifar10', 'scratch', 'photos'] as const
 
-/** Models that are also available trained on CIFAR-10. */
-const trainedModels: readonly string[] = ['cnn']
+/** The models for which weights trained on CIFAR-10 are available. */
+const modelsWithCifarWeights: readonly string[] = ['cnn']
 
-interface StartChoice {
+interface CifarWeightsSettings {
   dataset: string
   model: string
   pictureSize: number
@@ -35,22 +41,24 @@ interface StartChoice {
   whitening: boolean
 }
 
-/** Whether there is a trained model to start from. */
-export const hasTrainedStart = ({
+/**
+ * Whether a run on the user's images has the model and the input format of the CIFAR-10 weights.
+ */
+export const canStartFromCifarWeights = ({
   dataset,
   model,
   pictureSize,
   imageStatistics,
   whitening,
-}: StartChoice): boolean =>
+}: CifarWeightsSettings): boolean =>
   dataset === 'own' &&
-  trainedModels.includes(model) &&
-  pictureSize === pictureSizes[0] &&
+  modelsWithCifarWeights.includes(model) &&
+  pictureSize === ownImageSizes[0] &&
   imageStatistics === 'cifar10' &&
   !whitening
 
-/** What a run asks of its network beside the network's own layers. */
-export function extrasOf(run: {
+/** Returns the options that modify a model's architecture, initialization or loss. */
+export function getModelExtras(run: {
   whitening: boolean
   identityStart: boolean
   biasRate: number
@@ -61,44 +69,46 @@ export function extrasOf(run: {
 }): ModelExtras {
   return {
     ...(run.model === 'own-layers' && { layers: run.layers }),
-    ...headOf(readLayout(run.table)),
+    ...getHeadOptions(parseTableLayout(run.table)),
     ...(run.whitening && { whitening: true }),
     ...(run.identityStart && { identity: true }),
     ...(run.biasRate !== 1 && { biasRate: run.biasRate }),
     ...(run.labelSmoothing > 0 &&
-      !headOf(readLayout(run.table)).regression && { labelSmoothing: run.labelSmoothing }),
+      !getHeadOptions(parseTableLayout(run.table)).regression && {
+        labelSmoothing: run.labelSmoothing,
+      }),
   }
 }
 
-/** What decides whether layers fit. */
-type LayersChoice = Parameters<typeof extrasOf>[0] & {
+/** The settings that determine a model's options and the shapes of its input and output. */
+type ArchitectureSettings = Parameters<typeof getModelExtras>[0] & {
   dataset: (typeof datasetNames)[number]
   classNames: string[]
   pictureSize: number
   startFrom?: (typeof startNames)[number]
 }
 
-export type ModelChoice = LayersChoice & Lora & { model: ModelName }
+export type ModelChoice = ArchitectureSettings & Lora & { model: ModelName }
 
-/** What the model of a run is built from. */
-export function partsOfModel(run: ModelChoice): { data: DataShape; extras: ModelExtras } {
-  const { imageShape, classNames, mean, std } = imagesOf(run)
-  const pixels = (isPretrained(run.model) || isImported(run)) && { pixels: { mean, std } }
+/** Returns the data shape and the options from which a run's model is built. */
+export function getModelBuildOptions(run: ModelChoice): { data: DataShape; extras: ModelExtras } {
+  const { imageShape, classNames, mean, std } = resolveInputFormat(run)
+  const pixelStatistics = (isPretrained(run.model) || isImported(run)) && { pixels: { mean, std } }
   const extras = {
-    ...extrasOf(run),
+    ...getModelExtras(run),
     ...(isPretrained(run.model) && { lora: loraOf(run) }),
-    ...pixels,
+    ...pixelStatistics,
   }
   return { data: { imageShape, classes: Math.max(2, classNames.length) }, extras }
 }
 
-/** The model of a run, without its parameter groups. */
-export function plainModelOf(run: ModelChoice, data?: DataShape): Model {
-  const parts = partsOfModel(run)
-  return buildModel(run.model, data ?? parts.data, parts.extras)
+/** Builds a run's model without applying the settings `personal` and `frozen`. */
+export function buildBaseModel(run: ModelChoice, data?: DataShape): Model {
+  const buildOptions = getModelBuildOptions(run)
+  return buildModel(run.model, data ?? buildOptions.data, buildOptions.extras)
 }
 
-export const model = {
+export const modelSettings = {
   model: {
     schema: z.enum(modelNames).default(DEFAULT_MODEL),
     help: 'Network to train. ResNets, ViTs and the fast CNNs bring their recipe: values for the learning rate and other settings that you leave out. The small CNN takes 7 times the computing and 9 times the bytes of the tiny one, and learns a little more. Compared with the small CNN, ResNet20 takes 5 times the computing and 4 times the bytes, ViT 10 and 18 times, ResNet56 16 and 13 times. dinov2-small is a pretrained ViT, fine-tuned with LoRA: by far the most accurate. From scratch, fast-bn learns most from photos in little time. Five repeat published benchmarks: logistic regression (7,850 parameters for MNIST), cnn-niid of NIID-Bench (62,006 for CIFAR-10), cnn-dropout of pfl-research, FLUTE and FedML (1,626,442), cnn-leaf of LEAF (6,603,710 for FEMNIST) and cnn-fedavg of FedAvg (1,756,426). gpt-tiny and gpt-small learn to write, from text. For rows of numbers there are logistic and mlp, which has a hidden layer; mlp-ple, for tables, has two and a piecewise linear encoding of each feature. own-layers is a network that you describe. The path of an ONNX file trains your own PyTorch model',
@@ -123,6 +133,6 @@ export const model = {
     schema: z.enum(startNames).optional(),
     help: 'Start training on your own images from scratch, or from a model that learned CIFAR-10 and already knows shapes and colors. backbone, for any images: a frozen pretrained backbone (DINOv2) computes an embedding of each one, on which a small head is trained',
     group: 'Data',
-    off: 'scratch',
+    offValue: 'scratch',
   },
 } satisfies Record<string, Setting>

@@ -1,5 +1,9 @@
+/*
+ * The settings for Byzantine attacks, robust aggregation against them, and privacy.
+ */
+
 import { z } from 'zod'
-import { readProvenance } from '../../data/provenance.ts'
+import { parseProvenance } from '../../data/provenance.ts'
 import {
   attackNames,
   byzantineBoundNames,
@@ -10,7 +14,7 @@ import type { Setting } from './setting.ts'
 
 /* Byzantine attacks, robust aggregation against them, and privacy. */
 
-export const protection = {
+export const protectionSettings = {
   attack: {
     schema: z.enum(attackNames).default('none'),
     help: 'Byzantine attack: some workers send wrong vectors on purpose, or train on wrong labels',
@@ -42,12 +46,12 @@ export const protection = {
       .string()
       .max(2_000)
       .refine(
-        (json) => json === '' || readProvenance(json) !== null,
+        (json) => json === '' || parseProvenance(json) !== null,
         'what the lab has written for a run with --from',
       )
       .default(''),
     help: 'The trained model from which the run began, with its data and its privacy budget, as JSON. The lab takes it from the file',
-    off: '',
+    offValue: '',
     isForOldRuns: true,
   },
 } satisfies Record<string, Setting>

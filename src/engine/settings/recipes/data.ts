@@ -1,165 +1,174 @@
 /*
- * What a run's data brings along: its usual model, the sizes and classes of the user's own data,
- * and the recipes for text and tables.
+ * The recipe stages (stage.ts) that depend on a run's data: its default model, the sizes and
+ * classes of the user's own data, and the defaults for text and tables. Each returns layers of
+ * settings with a lower priority than the user's choices. `layerValues` holds what any layer has
+ * set so far.
  */
 
 import { findAlgorithm, optimizerOf } from '../../algorithms/index.ts'
-import { importedInputOf, MAX_IMAGE_SIZE, MIN_IMAGE_SIZE } from '../../data/own-format.ts'
+import { findImportedInputShape, MAX_IMAGE_SIZE, MIN_IMAGE_SIZE } from '../../data/own-format.ts'
 import { modalities, usesBackbone } from '../../modalities/index.ts'
 import { isText } from '../../modalities/text-runs.ts'
 import { optimizers } from '../../optimizers/index.ts'
 import { differentialPrivacyOf, hasSecureAggregation } from '../../protection/privacy.ts'
-import { chosenOf } from '../chosen.ts'
 import { MAX_WORKERS } from '../fields/communication.ts'
-import { hasTrainedStart, modelsFor } from '../fields/model.ts'
-import { stepsOf } from '../fields/training.ts'
-import type { DataFacts, Layer, Stage, StageInput } from '../layers.ts'
-import { isComplete, readsAsIn5 } from '../versions/versions.ts'
-import { epochOf } from './epoch.ts'
-import { mlpRecipe, privateRecipe, tableRecipe } from './tables.ts'
+import { canStartFromCifarWeights, listModelsForData } from '../fields/model.ts'
+import { countRunSteps } from '../fields/training.ts'
+import type { SettingsLayer } from '../layers.ts'
+import { parseChoices } from '../paths.ts'
+import type { UserDataFacts } from '../types.ts'
+import { isCompleteConfig, usesLegacyPipeline } from '../versions/versions.ts'
+import { countEpochExamples } from './epoch.ts'
+import type { StageInput, StageLayers } from './stage.ts'
+import { buildTableDpRecipe, buildTableMlpRecipe, buildTableRecipe } from './tables.ts'
 
-const layer = (values: object, optional?: string): Layer => ({
+export const NO_SECURE_AGGREGATION_NOTE =
+  'Secure aggregation is off, so workers see what the others send'
+
+/** The number of speakers in the built-in text data set `speeches`. */
+const SPEAKER_COUNT = 43
+
+/** @param omissionNote makes the layer optional, and is shown if a conflict leaves it out */
+const createDatasetLayer = (values: object, omissionNote?: string): SettingsLayer => ({
   origin: 'dataset',
-  values: chosenOf(values),
-  optional,
+  values: parseChoices(values),
+  omissionNote,
 })
 
-export const dataRecipe: Stage = (input) => {
-  const { data, given, edition } = input
-  const dataset = data ? modalities[data.modality].user.dataset : input.run.dataset
-  const [model] = modelsFor({ ...input.run, dataset })
-  const ofText = isText(dataset) && edition.followsChoices ? textRecipe(dataset, input) : []
-  const usual = [model !== input.run.model && layer({ model }), ...ofText]
-  if (!data) return usual
-  const { ownerCount } = data
-  const workers =
-    'workers' in given || ownerCount === 0 || ownerCount > MAX_WORKERS
-      ? input.run.workers
-      : ownerCount
-  if (data.modality === 'tabular') return [...usual, ...ofTables(data, workers, input)]
-  const trainImages = epochOf(data.count, workers, input.run.batchSize, data.hasTestSet)
-  const split = data.hasTestSet && { pipelineVersion: 7 }
-  return [
-    ...usual,
-    layer({
-      dataset,
-      classNames: data.classNames,
-      workers,
-      trainImages,
-      ...split,
-      ...edition.ofOwnImages(input, workers),
-    }),
-  ]
+export function suggestForData(input: StageInput): StageLayers {
+  const { run, data, layerValues, versionRules } = input
+  const dataset = data ? modalities[data.modality].user.dataset : run.dataset
+  const layers: StageLayers = []
+  const [defaultModel] = listModelsForData({ ...run, dataset })
+  if (defaultModel !== run.model) layers.push(createDatasetLayer({ model: defaultModel }))
+  if (isText(dataset) && versionRules.recipesFollowChoices)
+    layers.push(...suggestForText(dataset, input))
+  if (!data) return layers
+
+  const hasWorkerPerOwner =
+    !('workers' in layerValues) && data.ownerCount > 0 && data.ownerCount <= MAX_WORKERS
+  const workers = hasWorkerPerOwner ? data.ownerCount : run.workers
+  if (data.modality === 'tabular') return [...layers, ...suggestForTables(data, workers, input)]
+  const userDataLayer = createDatasetLayer({
+    dataset,
+    classNames: data.classNames,
+    workers,
+    trainImages: countEpochExamples(data.count, workers, run.batchSize, data.hasTestSet),
+    // This version of the data pipeline keeps the test set that the files give.
+    ...(data.hasTestSet && { pipelineVersion: 7 }),
+    ...versionRules.getFormerImageSettings(input, workers),
+  })
+  return [...layers, userDataLayer]
 }
 
 /**
- * Own images have the size of an imported model, and their own statistics unless weights are made
- * for others. Epsilon would not cover a measurement.
+ * Scales the user's images to the input size of an imported model, and normalizes them with their
+ * own statistics. Pretrained weights expect other statistics, and with differential privacy,
+ * epsilon would not cover the measurement.
  */
-export const ownImages: Stage = ({ run, chosen, data, edition, frontEnd }) => {
-  if (
-    run.dataset !== 'own' ||
-    !edition.keepsImageFormat ||
-    frontEnd === 'internal' ||
-    isComplete(chosen)
-  )
-    return []
-  const [side] = importedInputOf(run.layers) ?? []
-  const isTrained = usesBackbone(run) || (hasTrainedStart(run) && chosen.startFrom !== 'scratch')
-  return [
-    side !== undefined && {
-      origin: 'model',
-      values: { pictureSize: Math.max(MIN_IMAGE_SIZE, Math.min(side, MAX_IMAGE_SIZE)) },
-    },
-    // Commands of earlier releases that name no model must keep their results.
-    run.model !== 'cnn-tiny' &&
-      !isTrained &&
-      !differentialPrivacyOf(run) &&
-      !readsAsIn5(run) &&
-      layer({ imageStatistics: data?.imageStatistics ?? 'auto' }),
-  ]
+export function suggestImageFormat(input: StageInput): StageLayers {
+  const { run, choices, data, versionRules, frontEnd } = input
+  if (run.dataset !== 'own' || !versionRules.adaptsImageFormat) return []
+  if (frontEnd === 'internal' || isCompleteConfig(choices)) return []
+
+  const layers: SettingsLayer[] = []
+  const [inputSize] = findImportedInputShape(run.layers) ?? []
+  if (inputSize !== undefined) {
+    const pictureSize = Math.max(MIN_IMAGE_SIZE, Math.min(inputSize, MAX_IMAGE_SIZE))
+    layers.push({ origin: 'model', values: { pictureSize } })
+  }
+  const isPretrained =
+    usesBackbone(run) || (canStartFromCifarWeights(run) && choices.startFrom !== 'scratch')
+  // Commands of earlier releases that name no model get `cnn-tiny`, and must keep their results.
+  const keepsFormerResults = run.model === 'cnn-tiny' || usesLegacyPipeline(run)
+  if (!keepsFormerResults && !isPretrained && !differentialPrivacyOf(run))
+    layers.push(createDatasetLayer({ imageStatistics: data?.imageStatistics ?? 'auto' }))
+  return layers
 }
 
-function ofTables(
-  data: DataFacts & { modality: 'tabular' },
+function suggestForTables(
+  data: UserDataFacts & { modality: 'tabular' },
   workers: number,
-  { run, given, edition }: StageInput,
-): ReturnType<Stage> {
+  { run, layerValues, versionRules }: StageInput,
+): StageLayers {
   const { layout } = data
-  const { privacy, ...recipe } = tableRecipe(layout, workers)
-  const batchSize = 'batchSize' in given ? run.batchSize : Number(recipe.batchSize)
+  const { privacy, ...recipe } = buildTableRecipe(layout, workers)
+  const batchSize = 'batchSize' in layerValues ? run.batchSize : Number(recipe.batchSize)
+  // A layout without a version is from the legacy pipeline, whose epoch ignores the chosen batch.
   const trainImages = layout.version
-    ? epochOf(layout.rows, workers, batchSize)
+    ? countEpochExamples(layout.rows, workers, batchSize)
     : Number(recipe.trainImages)
-  const steps =
-    Math.round(run.epochs * Math.floor(trainImages / workers / batchSize)) ||
-    ('steps' in given ? run.steps : undefined)
-  const isSecure =
-    data.canMask &&
-    privacy?.id === 'masks' &&
-    !('privacy.id' in given || 'secureAggregation' in given)
+  const stepsFromEpochs = Math.round(run.epochs * Math.floor(trainImages / workers / batchSize))
+  const chosenSteps = stepsFromEpochs || ('steps' in layerValues ? run.steps : undefined)
+  const smallestShardRows = Math.min(data.minRows, layout.rows / workers)
+  const replacesAlgorithm = versionRules.replacesTableAlgorithm && 'algorithm.id' in layerValues
+  const hasChosenPrivacy = 'privacy.id' in layerValues || 'secureAggregation' in layerValues
+  const usesSecureAggregation = data.canMask && privacy?.id === 'masks' && !hasChosenPrivacy
   return [
-    isSecure && layer({ secureAggregation: true }, UNMASKED),
-    layer({
+    usesSecureAggregation &&
+      createDatasetLayer({ secureAggregation: true }, NO_SECURE_AGGREGATION_NOTE),
+    createDatasetLayer({
       ...recipe,
-      ...(edition.replacesAlgorithm && 'algorithm.id' in given && { algorithm: undefined }),
-      ...(run.model === 'mlp-ple' && mlpRecipe(layout, optimizers[run.optimizer.id].isAdaptive)),
+      ...(replacesAlgorithm && { algorithm: undefined }),
+      ...(run.model === 'mlp-ple' &&
+        buildTableMlpRecipe(layout, optimizers[run.optimizer.id].isAdaptive)),
       ...(differentialPrivacyOf(run) &&
-        privateRecipe(layout, Math.min(data.minRows, layout.rows / workers), { steps, batchSize })),
+        buildTableDpRecipe(layout, smallestShardRows, { steps: chosenSteps, batchSize })),
       trainImages,
       partition: data.ownerCount > 0 ? 'owners' : undefined,
     }),
   ]
 }
 
-export const UNMASKED = 'Secure aggregation is off, so workers see what the others send'
-
-const SPEAKERS = 43
-
 /**
- * With these, a small model learns words within two minutes on two cores. With the defaults for
- * images, it would learn next to nothing.
+ * Returns settings with which a small language model learns words within two minutes on two cores.
+ * With the defaults for images, it would learn next to nothing.
  */
-function textRecipe(dataset: string, { run, given }: StageInput): ReturnType<Stage> {
-  // People bring less text than presidents, and a model soon knows that by heart.
-  const size = dataset === 'speeches' ? { trainImages: 20_900, steps: 600 } : { steps: 300 }
-  // Evaluations fall into rounds, where each worker's local model writes differently.
-  const evaluations = {
-    testImages: SPEAKERS,
+function suggestForText(dataset: string, { run, layerValues }: StageInput): StageLayers {
+  // Users bring less text than `speeches` has, and a model soon overfits it.
+  const runLength = dataset === 'speeches' ? { trainImages: 20_900, steps: 600 } : { steps: 300 }
+  // Evaluations may fall inside rounds, where each worker's local model generates different text.
+  const evaluationSettings = {
+    testImages: SPEAKER_COUNT,
     evaluateEvery: 60,
     evaluateBetweenRounds: false,
     evaluateAveraged: 'always',
   }
-  // One bit for each weight, every ten steps, learns as much as whole numbers. Masks need these,
-  // which DiLoCo sends.
-  const exchange = hasSecureAggregation(run)
+  // Sending one bit per weight every ten steps learns as much as sending uncompressed values.
+  // Secure aggregation needs uncompressed values, which DiLoCo sends.
+  const algorithmSettings = hasSecureAggregation(run)
     ? { algorithm: 'diloco', localSteps: 25 }
     : { algorithm: 'sparse-loco', localSteps: 10, compressor: 'sign' }
-  // Noise needs shards of the same size.
-  const hasSpeakers =
+  const { algorithm } = algorithmSettings
+  const keepsAlgorithm = (layerValues['algorithm.id'] ?? algorithm) === algorithm
+  // Differential privacy needs shards of the same size, which speakers do not have.
+  const partitionsBySpeaker =
     dataset === 'speeches' &&
     !differentialPrivacyOf(run) &&
-    (run.clients || run.workers) <= SPEAKERS &&
-    !('trainImages' in given)
+    (run.clients || run.workers) <= SPEAKER_COUNT &&
+    !('trainImages' in layerValues)
   return [
-    layer({ ...size, ...evaluations, batchSize: 16 }),
-    hasSpeakers && layer({ partition: 'owners' }, 'The speeches are not divided by speaker'),
-    (given['algorithm.id'] ?? exchange.algorithm) === exchange.algorithm &&
-      layer(exchange, 'The usual algorithm and compressor for text are left out'),
+    createDatasetLayer({ ...runLength, ...evaluationSettings, batchSize: 16 }),
+    partitionsBySpeaker &&
+      createDatasetLayer({ partition: 'owners' }, 'The speeches are not divided by speaker'),
+    keepsAlgorithm &&
+      createDatasetLayer(
+        algorithmSettings,
+        'The usual algorithm and compressor for text are left out',
+      ),
   ]
 }
 
-/** Transformers need an adaptive optimizer, if the algorithm takes one. */
-export const textOptimizer: Stage = ({ run, given, edition }) => {
-  if (!isText(run.dataset) || !edition.followsChoices) return []
-  const isOpen = findAlgorithm(run.algorithm)?.takesOptimizer && !('optimizer.id' in given)
+/** Suggests AdamW with its learning rate and warm-up, because transformers need an adaptive optimizer. */
+export function suggestTextOptimizer({ run, layerValues, versionRules }: StageInput): StageLayers {
+  if (!isText(run.dataset) || !versionRules.recipesFollowChoices) return []
+  const canChooseOptimizer =
+    findAlgorithm(run.algorithm)?.takesOptimizer && !('optimizer.id' in layerValues)
+  if (!canChooseOptimizer && !optimizers[optimizerOf(run).id].isAdaptive) return []
   const values = {
     optimizer: { id: 'adamw', beta2: 0.99 },
     learningRate: 0.004,
-    warmupSteps: Math.min(100, Math.floor(stepsOf(run) / 3)),
+    warmupSteps: Math.min(100, Math.floor(countRunSteps(run) / 3)),
   }
-  return [
-    (isOpen || optimizers[optimizerOf(run).id].isAdaptive) &&
-      layer(values, 'AdamW, the usual optimizer for text, is left out'),
-  ]
+  return [createDatasetLayer(values, 'AdamW, the usual optimizer for text, is left out')]
 }

@@ -1,43 +1,38 @@
 /*
- * What follows from a graph or a partition that the user has brought. Whoever chooses other numbers
- * is told so by a constraint.
+ * The recipe stages (stage.ts) for settings that follow from a graph or a partition that the user
+ * has given as a file. If the user chooses numbers that do not fit the file, a constraint reports
+ * that.
  */
 
-import { ownIndicesOf } from '../../data/own-indices.ts'
+import { getOwnIndices } from '../../data/own-indices.ts'
 import { userDataOf } from '../../modalities/index.ts'
 import { ownGraphOf } from '../../topology/own-graph.ts'
 import { hasClients } from '../fields/clients.ts'
 import { MAX_WORKERS } from '../fields/communication.ts'
-import type { Stage } from '../layers.ts'
-import { epochOf } from './epoch.ts'
+import { countEpochExamples } from './epoch.ts'
+import type { StageInput, StageLayers } from './stage.ts'
 
-/** There is a worker for each node, and for each shard. */
-export const ownWorkers: Stage = ({ run, chosen }) => {
-  const workers =
-    ownGraphOf(run)?.links.length || (!hasClients(run) && ownIndicesOf(run)?.shards.length) || 0
-  return [
-    workers > 0 &&
-      workers <= MAX_WORKERS &&
-      !('workers' in chosen) && { origin: 'implied', values: { workers } },
-  ]
+/** Sets one worker for each node of the user's graph, or else for each shard of their partition. */
+export function deriveWorkersFromFiles({ run, choices }: StageInput): StageLayers {
+  // With client sampling, the shards belong to clients instead of workers.
+  const shardCount = hasClients(run) ? 0 : (getOwnIndices(run)?.shards.length ?? 0)
+  const workers = ownGraphOf(run)?.links.length || shardCount
+  if (workers === 0 || workers > MAX_WORKERS || 'workers' in choices) return []
+  return [{ origin: 'implied', values: { workers } }]
 }
 
 /**
- * The training set reaches as far as the indices. Of the user's own images, an epoch is one pass
- * over those that have one.
+ * Extends the training set to the highest index of the user's partition. With the user's own
+ * images, makes an epoch one pass over the images that the partition lists.
  */
-export const ownTrainImages: Stage = ({ run, chosen, data }) => {
-  const own = ownIndicesOf(run)
-  if (!own || 'trainImages' in chosen) return []
-  if (data)
-    return [
-      {
-        origin: 'implied',
-        values: { trainImages: epochOf(own.count, run.workers, run.batchSize, data.hasTestSet) },
-      },
-    ]
-  return [
-    !userDataOf(run) &&
-      own.end > run.trainImages && { origin: 'implied', values: { trainImages: own.end } },
-  ]
+export function deriveTrainImagesFromIndices({ run, choices, data }: StageInput): StageLayers {
+  const indices = getOwnIndices(run)
+  if (!indices || 'trainImages' in choices) return []
+  if (data) {
+    const { workers, batchSize } = run
+    const trainImages = countEpochExamples(indices.count, workers, batchSize, data.hasTestSet)
+    return [{ origin: 'implied', values: { trainImages } }]
+  }
+  if (userDataOf(run) || indices.end <= run.trainImages) return []
+  return [{ origin: 'implied', values: { trainImages: indices.end } }]
 }

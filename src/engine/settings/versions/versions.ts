@@ -1,44 +1,45 @@
 /*
- * What the versions of the settings mean. Settings are stored in config.json, recordings,
- * checkpoints, links, lessons and sweeps, each with its version. The resolver asks an `Edition` for
- * whatever differs between them, and compares no version itself.
+ * Defines what each version of the settings means. Settings are stored in config.json, recordings,
+ * checkpoints, links, lessons and sweeps, each with its version. The resolver asks
+ * `getVersionRules` for whatever differs between versions, and compares no version itself. A
+ * version switch, such as `trainerVersion`, is a setting whose lower values reproduce earlier
+ * behavior.
  */
 
 import { findAlgorithm, optimizerOf } from '../../algorithms/index.ts'
-import { ownIndicesOf } from '../../data/own-indices.ts'
+import { getOwnIndices } from '../../data/own-indices.ts'
 import type { FrozenMode } from '../../data/stored-images.ts'
 import { userDataOf } from '../../modalities/index.ts'
 import { optimizers } from '../../optimizers/index.ts'
 import { differentialPrivacyOf } from '../../protection/privacy.ts'
-import { pathOfName, type Values } from '../chosen.ts'
 import {
-  type Constraint,
-  ignored,
-  inapplicable,
-  refused,
-  tolerated,
-  unlessImages,
-} from '../constraints/row.ts'
-import { layersLackBatchNorm } from '../constraints/training.ts'
-import { isDrawnAnew, needsBalancedGroups } from '../fields/data.ts'
+  dropIf,
+  dropLenientlyIf,
+  dropStrictlyIf,
+  explainNonImageData,
+  refuseIf,
+} from '../constraints/constraint.ts'
+import { hasOwnLayersWithoutBatchNorm } from '../constraints/training.ts'
+import { differsFromDrawVersion4, needsBalancedGroups } from '../fields/data.ts'
 import type { RunConfig, RunConfigInput } from '../fields/index.ts'
-import type { DataFacts } from '../layers.ts'
-import { fastParts } from '../recipes/model.ts'
+import { type SettingValues, toSettingPath } from '../paths.ts'
+import { fastCnnSettings } from '../recipes/model.ts'
 import {
-  forSlowNetworks,
   type NamedRecipe,
   namedRecipes,
   type RecipeName,
+  slowNetworkSettings,
 } from '../recipes/named.ts'
-import type { Resolved, ResolveOptions } from '../resolve.ts'
-import { behaviorOf } from './behavior.ts'
+import type { ResolvedSettings, ResolveOptions } from '../types.ts'
+import { getRunBehavior } from './behavior.ts'
+import type { VersionRules } from './version-rules.ts'
 
 /**
- * For each former version, from 0: the defaults that it was the last to have. When you change a
+ * The entry at index v returns the defaults that version v was the last to have. When you change a
  * default or the meaning of a field, add a version, so that settings without this field keep their
  * meaning.
  */
-const formerDefaults: readonly ((run: RunConfig) => Values)[] = [
+const formerDefaults: readonly ((run: RunConfig) => SettingValues)[] = [
   // Version 0 wrote every field that it had, but people can name it in a link or a sweep that
   // leaves some out.
   () => ({ evaluateAveraged: 'always', 'algorithm.nesterov': false }),
@@ -47,7 +48,8 @@ const formerDefaults: readonly ((run: RunConfig) => Values)[] = [
   () => ({ evaluateBetweenRounds: false }),
   // In version 2, the momentum of GT-DSUM followed every gradient.
   () => ({ 'algorithm.momentumChanges': 'each-step' }),
-  // In version 3, defenses did not know the number of attackers, and DiLoCo did not weigh workers.
+  // In version 3, robust aggregation did not know the number of attackers, and DiLoCo did not weigh
+  // workers.
   (run) => ({
     'algorithm.weighted': false,
     ...(run.defence !== 'none' && { defendAgainst: 'fixed-share' }),
@@ -63,10 +65,10 @@ const formerDefaults: readonly ((run: RunConfig) => Values)[] = [
   // In version 6, workers trained in another way: docs/reference/compatibility.md has the
   // differences.
   (run) => ({
-    ...(hasTrainerVersions(run) && { trainerVersion: 6 }),
+    ...(differsFromTrainerVersion6(run) && { trainerVersion: 6 }),
     ...(userDataOf(run) && differentialPrivacyOf(run) && { repeatableNoise: true }),
   }),
-  // In versions 7 to 9, only recipes and switches differed: see `editionOf`.
+  // In versions 7 to 9, only recipes and switches differed: see `getVersionRules`.
   () => ({}),
   () => ({}),
   () => ({}),
@@ -74,22 +76,23 @@ const formerDefaults: readonly ((run: RunConfig) => Values)[] = [
 
 export const CONFIG_VERSION = formerDefaults.length
 
-export const isVersion = (version: unknown): version is number =>
+export const isConfigVersion = (version: unknown): version is number =>
   Number.isInteger(version) && Number(version) >= 0 && Number(version) <= CONFIG_VERSION
 
 /** Whether `trainerVersion` can make a difference. */
-const dependsOnTrainer = (run: RunConfig) => hasTrainerVersions(run) || freezesBatchNorm(run)
+const dependsOnTrainer = (run: RunConfig) =>
+  differsFromTrainerVersion6(run) || freezesBatchNorm(run) || run.quickEvaluations
 
 export const freezesBatchNorm = (run: RunConfig): boolean =>
-  run.freezeBatchNorm > 0 && !layersLackBatchNorm(run)
+  run.freezeBatchNorm > 0 && !hasOwnLayersWithoutBatchNorm(run)
 
-/** How a run computes BatchNorm once it is frozen; undefined if it never is. */
+/** Returns how a run computes BatchNorm once it is frozen, or undefined if it never is. */
 export function findFrozenMode(run: RunConfig): FrozenMode | undefined {
-  if (freezesBatchNorm(run)) return behaviorOf(run).foldsBatchNorm ? 'folded' : 'frozen'
+  if (freezesBatchNorm(run)) return getRunBehavior(run).foldsBatchNorm ? 'folded' : 'frozen'
 }
 
-/** Whether trainers 6 and 7 differ in this run. */
-export function hasTrainerVersions(run: RunConfig): boolean {
+/** Whether `trainerVersion` 6 and 7 give different results for this run. */
+export function differsFromTrainerVersion6(run: RunConfig): boolean {
   const { partners, tracksSums, commonModel, recipe } = findAlgorithm(run.algorithm) ?? {}
   return (
     ['adamw', 'muon', 'muon-sgd'].includes(optimizerOf(run).id) ||
@@ -103,60 +106,60 @@ export function hasTrainerVersions(run: RunConfig): boolean {
 }
 
 /**
- * Whether the user's data is read as in release 0.1.0. That must be known before there is a
- * configuration.
+ * Whether the user's data is read as in release 0.1.0. This takes unresolved choices, because the
+ * data must be read before the configuration can be resolved.
  */
-export const readsAsIn5 = (
-  chosen: { pipelineVersion?: unknown },
+export const usesLegacyPipeline = (
+  choices: { pipelineVersion?: unknown },
   version: unknown = CONFIG_VERSION,
-): boolean => Number(chosen.pipelineVersion ?? version) <= 5
+): boolean => Number(choices.pipelineVersion ?? version) <= 5
 
-export const ofVersionFields = [
-  tolerated(
+export const versionSwitchConstraints = [
+  dropLenientlyIf(
     'drawVersion',
     (run) =>
-      !isDrawnAnew(run) &&
+      !differsFromDrawVersion4(run) &&
       !needsBalancedGroups(run) &&
       'all versions draw this run’s shards and clients alike',
   ),
-  tolerated('pipelineVersion', (run) => !userDataOf(run) && 'only your own data is prepared'),
-  tolerated(
+  dropLenientlyIf('pipelineVersion', (run) => !userDataOf(run) && 'only your own data is prepared'),
+  dropLenientlyIf(
     'trainerVersion',
     (run) => !dependsOnTrainer(run) && 'all versions train this run alike',
   ),
 ]
 
-const noOverlap = refused(
+const disjointShardsConstraint = refuseIf(
   'indices',
   (run) =>
-    Boolean(ownIndicesOf(run)?.shared) &&
+    Boolean(getOwnIndices(run)?.shared) &&
     'allowed: shards without overlap, or version 8 of the settings',
 )
 
-export const constraintsUpTo6 = [
-  inapplicable(
+export const constraintsUpToVersion6 = [
+  dropStrictlyIf(
     ['optimizer', 'compressUpdates'],
     (run) =>
       ['dmsgd', 'gt-dsgd'].includes(run.algorithm.id) &&
-      `${run.named('algorithm.id')} takes this only from version 7 on`,
+      `${run.formatWithValue('algorithm.id')} takes this only from version 7 on`,
   ),
-  ignored('labelSmoothing', unlessImages),
-  tolerated(
+  dropIf('labelSmoothing', explainNonImageData),
+  dropLenientlyIf(
     'biasRate',
     (run) =>
       optimizers[run.optimizer.id].isAdaptive &&
-      `${run.named('optimizer.id')} gives every weight a learning rate of its own`,
+      `${run.formatWithValue('optimizer.id')} gives every weight a learning rate of its own`,
   ),
 ]
 
 /**
- * Up to version 6, a named recipe took the place of the model's, with one learning rate for all
+ * Up to version 6, a named recipe replaced the model's recipe, and had one learning rate for all
  * optimizers.
  */
 const recipesUpTo6: Partial<Record<RecipeName, { choices: RunConfigInput }>> = {
   fast: {
     choices: {
-      ...fastParts,
+      ...fastCnnSettings,
       model: 'fast-bn',
       trainImages: 50_000,
       steps: 160,
@@ -166,105 +169,95 @@ const recipesUpTo6: Partial<Record<RecipeName, { choices: RunConfigInput }>> = {
   },
   'slow-network': {
     choices: {
-      ...{
-        ...fastParts,
-        ...forSlowNetworks,
-        model: 'fast-narrow-bn',
-        trainImages: 50_000,
-        steps: 384,
-        batchSize: 48,
-      },
-      ...{ biasRate: 1, weightDecay: 0.01, freezeBatchNorm: 0.65, calibrationImages: 512 },
+      ...fastCnnSettings,
+      ...slowNetworkSettings,
+      model: 'fast-narrow-bn',
+      trainImages: 50_000,
+      steps: 384,
+      batchSize: 48,
+      biasRate: 1,
+      weightDecay: 0.01,
+      freezeBatchNorm: 0.65,
+      calibrationImages: 512,
     },
   },
 }
 
 const recipesUpTo9: Partial<Record<RecipeName, NamedRecipe>> = {
-  demo: { ...namedRecipes.demo, tunedForOthers: undefined },
+  demo: { ...namedRecipes.demo, tuningByAlgorithm: undefined },
 }
 const recipesUpTo8: Partial<Record<RecipeName, NamedRecipe>> = {
   'cifar10-resnet20': {
     ...namedRecipes['cifar10-resnet20'],
-    tunedShort: undefined,
+    shortRunTuning: undefined,
     keepsGlobalBatch: undefined,
-    tunedForOthers: undefined,
+    tuningByAlgorithm: undefined,
   },
   'cifar10-lora': {
     ...namedRecipes['cifar10-lora'],
     choices: { ...namedRecipes['cifar10-lora'].choices, testImages: undefined },
   },
 }
-const plainRecipesUpTo6: Partial<Record<string, Values>> = {
+const algorithmRecipesUpTo6: Partial<Record<string, SettingValues>> = {
   dpa: { learningRate: 0.2 },
   'dpa-1g': { learningRate: 0.2 },
 }
-const namedUpTo6: readonly unknown[] = ['usual', 'fast', 'slow-network', 'photos']
+const recipeNamesUpTo6: readonly unknown[] = ['usual', 'fast', 'slow-network', 'photos']
 
-export type Edition = ReturnType<typeof editionOf>
-
-export function editionOf({
+/** Returns the rules of a version. The interface `VersionRules` explains each of them. */
+export function getVersionRules({
   version = CONFIG_VERSION,
   versionOfRecipes = version,
   frontEnd = 'program',
-}: Pick<ResolveOptions, 'version' | 'versionOfRecipes' | 'frontEnd'>) {
-  const isOld = versionOfRecipes <= 6
-  const isOldProgram = isOld && frontEnd === 'program'
+}: Pick<ResolveOptions, 'version' | 'versionOfRecipes' | 'frontEnd'>): VersionRules {
+  const isUpTo6 = versionOfRecipes <= 6
+  const isProgramUpTo6 = isUpTo6 && frontEnd === 'program'
+  const formerConstraints = constraintsUpToVersion6.filter(({ action }) =>
+    isProgramUpTo6 ? action === 'dropStrictly' : isUpTo6,
+  )
+  if (version < 8) formerConstraints.push(disjointShardsConstraint)
+
   return {
-    defaults: (run: RunConfig, chosen: Values = {}): Values => ({
-      // Programs pass a config.json without its version. One of today would name its trainer.
-      ...(frontEnd === 'program' &&
-        isComplete(chosen) &&
-        hasTrainerVersions(run) && { trainerVersion: 6 }),
-      ...Object.assign({}, ...formerDefaults.slice(version).map((defaults) => defaults(run))),
-    }),
-    hasModelRecipes: ({ recipe }: Values) =>
-      recipe === undefined ? versionOfRecipes >= 6 : !(isOld && namedUpTo6.includes(recipe)),
-    namedRecipes: {
+    getDefaults(run, choices = {}) {
+      // Programs pass a config.json without its version. A current one would have `trainerVersion`,
+      // which overrides this default.
+      const assumesTrainer6 =
+        frontEnd === 'program' && isCompleteConfig(choices) && differsFromTrainerVersion6(run)
+      const changedDefaults = formerDefaults.slice(version).map((getValues) => getValues(run))
+      return Object.assign(assumesTrainer6 ? { trainerVersion: 6 } : {}, ...changedDefaults)
+    },
+    hasModelRecipes({ recipe }) {
+      if (recipe === undefined) return versionOfRecipes >= 6
+      return !(isUpTo6 && recipeNamesUpTo6.includes(recipe))
+    },
+    formerNamedRecipes: {
       ...(versionOfRecipes <= 9 && recipesUpTo9),
       ...(versionOfRecipes <= 8 && recipesUpTo8),
-      ...(isOld && recipesUpTo6),
+      ...(isUpTo6 && recipesUpTo6),
     },
-    /**
-     * whether ResNet20 and the ViT on CIFAR have rates for single algorithms, and ResNet20 freezes
-     * BatchNorm with all of them
-     */
-    isTunedByAlgorithm: !isOld,
-    followsWorkers: versionOfRecipes >= 8,
-    evaluatesQuickly: versionOfRecipes >= 8,
-    keepsImageFormat: version >= 8,
+    formerAlgorithmRecipes: isUpTo6 ? algorithmRecipesUpTo6 : {},
+    hasCifarTuning: !isUpTo6,
+    adaptsToWorkers: versionOfRecipes >= 8,
+    usesQuickEvaluations: versionOfRecipes >= 8,
+    adaptsImageFormat: version >= 8,
     foldsBatchNorm: version >= 8,
+    evaluatesCheaply: version >= 10,
     balancesGroups: version >= 9,
     splitsLocalTests: versionOfRecipes >= 9,
-    plainRecipes: isOld ? plainRecipesUpTo6 : {},
-    /**
-     * whether text has a recipe, fewer bits turn compression on, and recipes follow what flags
-     * change in a file
-     */
-    followsChoices: !isOld,
-    backboneHasRecipe: frontEnd === 'flags' || (!isOld && frontEnd !== 'internal'),
-    /** whether another algorithm loses the hyperparameters that a table's recipe has */
-    replacesAlgorithm: isOldProgram,
-    constraints: [
-      ...(isOld
-        ? constraintsUpTo6.filter(({ verdict }) => !isOldProgram || verdict === 'inapplicable')
-        : []),
-      ...(version < 8 ? [noOverlap] : []),
-    ],
-    /**
-     * Programs kept settings without a use, a few of which change the last bits. A file keeps them
-     * until flags have had their turn.
-     */
-    keepsUnused: (row: Constraint) =>
-      isOldProgram ||
+    recipesFollowChoices: !isUpTo6,
+    backboneHasRecipe: frontEnd === 'flags' || (!isUpTo6 && frontEnd !== 'internal'),
+    replacesTableAlgorithm: isProgramUpTo6,
+    formerConstraints,
+    // Up to version 6, programs kept unused settings, a few of which change the rounding. A file
+    // keeps them because flags that are applied afterwards may give them a use.
+    keepsUnusedSetting: (constraint) =>
+      isProgramUpTo6 ||
       frontEnd === 'internal' ||
-      (frontEnd === 'file' && !constraintsUpTo6.includes(row)),
-    /** In the library's version 5, each worker went through at least 80 images in an epoch. */
-    ofOwnImages(
-      { data, run, given }: { data?: DataFacts; run: RunConfig; given: Values },
-      workers: number,
-    ): Values {
-      if (data?.modality !== 'images' || frontEnd !== 'program' || !readsAsIn5(given, version))
-        return {}
+      (frontEnd === 'file' && !constraintsUpToVersion6.includes(constraint)),
+    getFormerImageSettings({ data, run, layerValues }, workers) {
+      if (data?.modality !== 'images' || frontEnd !== 'program') return {}
+      if (!usesLegacyPipeline(layerValues, version)) return {}
+      // In the library's version 5, each worker went through at least 80 images in an epoch.
       return {
         trainImages: Math.max(data.count, workers * Math.max(80, run.batchSize)),
         pictureSize: run.startFrom === 'photos' ? 64 : 32,
@@ -273,26 +266,27 @@ export function editionOf({
   }
 }
 
-/** The fields that version 0 wrote in each configuration, as every later one does. */
+/** The fields that every version, from 0 on, writes into each stored configuration. */
 const fieldsOfVersion0 =
   `dataset trainImages testImages partition alpha model algorithm compressor resetCompressor aggregation float16 topology workers steps
   batchSize learningRate schedule warmupEpochs weightDecay augment evaluateEvery seed backend`.split(
     /\s+/,
   )
 
-/** Whether the lab has written these settings, and not a person. */
-export const isComplete = (chosen: Values): boolean =>
-  fieldsOfVersion0.every((name) => pathOfName(name) in chosen)
+/** Whether these settings are a whole configuration, as the lab writes it and a person would not. */
+export const isCompleteConfig = (choices: SettingValues): boolean =>
+  fieldsOfVersion0.every((name) => toSettingPath(name) in choices)
 
 /**
- * What a file says beneath flags. A version switch that made no difference in the file's run stays
- * open: if only the flags choose Muon or 11 workers, their version decides what that means.
+ * Returns the values that a configuration file fixes unless flags override them. A version switch
+ * that made no difference in the file's run is left unset. So if only the flags choose Muon or 11
+ * workers, the version of the flags decides how that run trains or is partitioned.
  */
-export function fixedBy({ values, config }: Resolved): Values {
-  const isDrawOpen = config.drawVersion === 5 && !needsBalancedGroups(config)
+export function getFileLayerValues({ values, config }: ResolvedSettings): SettingValues {
+  const hasNeutralDrawVersion = config.drawVersion === 5 && !needsBalancedGroups(config)
   return {
     ...values,
     ...(!dependsOnTrainer(config) && { trainerVersion: undefined }),
-    ...(isDrawOpen && { drawVersion: undefined }),
+    ...(hasNeutralDrawVersion && { drawVersion: undefined }),
   }
 }

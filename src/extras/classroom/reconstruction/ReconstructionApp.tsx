@@ -3,13 +3,13 @@ import { Button, Group } from '@mantine/core'
 import { useEffect, useRef, useState } from 'react'
 import { Page } from '../../../app/api/side-page.ts'
 import { Choice, Picture } from '../../../app/api/widgets.ts'
-import { imageBytes, messageOf, shapes10 } from '../../../engine/index.ts'
+import { countImageBytes, messageOf, shapes10 } from '../../../engine/index.ts'
 import { attack, type Protection, pictureAt, type ShownGuess } from './attack.ts'
 import { INVERSION_STEPS } from './inversion.ts'
 import { texts } from './texts.ts'
 
 const { imageShape } = shapes10.manifest
-const nothing = new Uint8Array(imageBytes(imageShape)).fill(128)
+const nothing = new Uint8Array(countImageBytes(imageShape)).fill(128)
 
 /** Shows a picture, what an attack reconstructs of it, and protections against that. */
 export function ReconstructionApp() {

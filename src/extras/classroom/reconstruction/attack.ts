@@ -1,10 +1,10 @@
 import {
   type Batch,
   buildModel,
-  byteTable,
+  buildNormalizationTable,
   chooseBackend,
   computeNoisyGradient,
-  imageBytes,
+  countImageBytes,
   initialParameters,
   type ModelRunner,
   openBackend,
@@ -33,7 +33,9 @@ export interface ShownGuess extends Pick<Guess, 'step' | 'similarity'> {
 
 /** An image of the test set. */
 export const pictureAt = async (index: number): Promise<Uint8Array> =>
-  (await shapes10.testImages(index + 1)).subarray(index * imageBytes(shapes10.manifest.imageShape))
+  (await shapes10.testImages(index + 1)).subarray(
+    index * countImageBytes(shapes10.manifest.imageShape),
+  )
 
 /**
  * A worker learns from one picture, with the small CNN in its initial state, and sends its gradient
@@ -137,7 +139,7 @@ async function batchOf(index: number): Promise<Batch> {
   const bytes = await pictureAt(index)
   const labels = await shapes10.testLabels()
   return {
-    images: { bytes, crops: new Int8Array(3), table: byteTable(shapes10.manifest) },
+    images: { bytes, crops: new Int8Array(3), table: buildNormalizationTable(shapes10.manifest) },
     labels: labels.subarray(index, index + 1),
   }
 }

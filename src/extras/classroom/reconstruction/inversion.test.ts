@@ -4,11 +4,11 @@ import { expect, test } from 'vitest'
 import { IMAGE_BYTES } from '../../../engine/data/sets/cifar.fixture.ts'
 import {
   buildModel,
-  byteTable,
+  buildNormalizationTable,
   chooseBackend,
   computeNoisyGradient,
   initialParameters,
-  normalize,
+  normalizeImages,
   openBackend,
   randomStream,
   shapes10,
@@ -22,8 +22,8 @@ test('an image comes back from its gradient, and does not from a noisy one', asy
   const [at, gradient] = [runner.space.zeros(), runner.space.zeros()]
   at.write(initialParameters(model, 42))
   const bytes = (await shapes10.testImages(2)).subarray(IMAGE_BYTES)
-  const images = normalize(
-    { bytes, crops: new Int8Array(3), table: byteTable(shapes10.manifest) },
+  const images = normalizeImages(
+    { bytes, crops: new Int8Array(3), table: buildNormalizationTable(shapes10.manifest) },
     model.imageShape,
   )
   const batch = { images, labels: (await shapes10.testLabels()).subarray(1, 2) }

@@ -4,8 +4,8 @@
  */
 
 import {
+  countImageBytes,
   type ImageShape,
-  imageBytes,
   type Model,
   type ModelRunner,
   normal,
@@ -56,7 +56,7 @@ export async function* invertGradient(
   const moved = space.zeros()
   const gradient = space.zeros()
   const x = Float32Array.from(
-    { length: imageBytes(model.imageShape) },
+    { length: countImageBytes(model.imageShape) },
     normal(randomStream(1, 'inversion'), 0.1),
   )
   const adam = new Adam(x.length)

@@ -14,11 +14,11 @@ import {
   ConfigError,
   type Dataset,
   describeUnofficialOrder,
-  indicesOfPartition,
+  getRunPartition,
+  listPartitionRecords,
   logIgnored,
   nounsOf,
   parseJsonText,
-  partitionOf,
   quoteValue,
   type RunConfig,
   readPastConfig,
@@ -71,7 +71,7 @@ async function ofDataset(config: RunConfig, run: string, place: Place): Promise<
         })
   for (const warning of await listOrderWarnings(dataset, run))
     process.stderr.write(`warning: ${warning}\n`)
-  return indicesOfPartition(dataset, await partitionOf(dataset, config))
+  return listPartitionRecords(dataset, await getRunPartition(dataset, config))
 }
 
 /** The indices count in the order of the copy that is here now. */

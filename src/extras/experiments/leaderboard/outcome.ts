@@ -8,11 +8,11 @@ import type { RunSummary } from '../../../cluster/index.ts'
 import {
   buildTrainedModel,
   type ConfigIssue,
-  calibratedByEach,
   countActiveWorkers,
-  imagesOf as dataShapeOf,
+  countCalibrationImagesPerWorker,
+  countEvaluations,
+  resolveInputFormat as dataShapeOf,
   differentialPrivacyOf,
-  evaluationCount,
   hasClients,
   quoteValue,
   type RunConfig,
@@ -124,8 +124,10 @@ const isCalibrated = (config: RunConfig) =>
 
 function imagesOf(config: RunConfig): number {
   const { steps, batchSize, workers } = config
-  const calibrations = config.calibrateEvaluations ? evaluationCount(config) : 1
-  const calibrated = isCalibrated(config) ? calibrations * workers * calibratedByEach(config) : 0
+  const calibrations = config.calibrateEvaluations ? countEvaluations(config) : 1
+  const calibrated = isCalibrated(config)
+    ? calibrations * workers * countCalibrationImagesPerWorker(config)
+    : 0
   return Math.round(steps * batchSize * countActiveWorkers(config, workers)) + calibrated
 }
 

@@ -8,13 +8,13 @@ import { bytesToHex } from '@noble/hashes/utils.js'
 import { z } from 'zod'
 import {
   ConfigError,
-  isFormatName,
+  isPublishedDatasetName,
   type OpenDataset,
   quoteValue,
   type RunConfig,
   resolveStored,
-  schemaIssue,
-  storedConfig,
+  toConfigIssue,
+  toStoredConfig,
 } from '../../../engine/index.ts'
 import {
   type Finished,
@@ -64,7 +64,7 @@ export function readRecord(json: unknown): RunRecord {
   const { data, error } = fileSchema.safeParse(json, { reportInput: true })
   if (error)
     throw new ConfigError(
-      error.issues.map((issue) => schemaIssue(issue.path.join('.') || 'record', issue)),
+      error.issues.map((issue) => toConfigIssue(issue.path.join('.') || 'record', issue)),
     )
   const config = resolveStored(data.config).config
   const issues = unrepeatableIn(config)
@@ -77,7 +77,7 @@ const fileOf = ({ by, result, dataSha256, config }: RunRecord) => ({
   by,
   result,
   dataSha256,
-  config: storedConfig(config),
+  config: toStoredConfig(config),
 })
 
 export const recordText = (record: RunRecord): string =>
@@ -106,7 +106,7 @@ const IMAGES_AT_ONCE = 5_000
  * somebody has converted.
  */
 export async function dataSha256Of(name: string, open: OpenDataset): Promise<string | null> {
-  if (!isFormatName(name)) return null
+  if (!isPublishedDatasetName(name)) return null
   const dataset = await open(name)
   const { trainClassCounts, testRecords } = dataset.manifest
   const order = await dataset.trainRecords()

@@ -3,7 +3,7 @@
  * label skew, the workers, or their messages.
  */
 
-import { optimizerOf, ownIndicesOf, type RunConfig } from '../../../engine/index.ts'
+import { getOwnIndices, optimizerOf, type RunConfig } from '../../../engine/index.ts'
 import { type Draft, toDraft } from '../../../library/index.ts'
 
 /**
@@ -33,7 +33,7 @@ export const controls = {
     batchSize: String(config.workers * config.batchSize),
     ...(config.indices && {
       indices: JSON.stringify([
-        ownIndicesOf(config)
+        getOwnIndices(config)
           ?.shards.flat()
           .sort((a, b) => a - b),
       ]),

@@ -9,7 +9,8 @@ import {
   BackendSelector,
   type Batch,
   buildModel,
-  byteTable,
+  buildNextTokenBatch,
+  buildNormalizationTable,
   chooseBackend,
   compiledNames,
   hasHalves,
@@ -22,7 +23,6 @@ import {
   type Model,
   type ModelName,
   medianOf,
-  nextTokenBatch,
   PASSAGE_BYTES,
   profileStep,
   randomStream,
@@ -284,13 +284,13 @@ export async function batchOf(
   if (positions > 1) {
     const random = randomStream(0, 'text')
     const passages = Uint8Array.from({ length: count * PASSAGE_BYTES }, () => random.integer(256))
-    return nextTokenBatch(passages, new Uint8Array(count), positions) as StoredBatch
+    return buildNextTokenBatch(passages, new Uint8Array(count), positions) as StoredBatch
   }
   const { manifest } = shapes10
   const images = {
     bytes: await shapes10.testImages(count),
     crops: new Int8Array(count * 3),
-    table: byteTable(manifest),
+    table: buildNormalizationTable(manifest),
   }
   return {
     images,

@@ -11,18 +11,18 @@ import { wilsonInterval } from '../../../cluster/index.ts'
 import {
   ConfigError,
   type Examples,
-  imagesOf,
   isTextModel,
   loadEvaluationSet,
   meanOf,
   modalityOfModel,
   named,
   parseRunConfig,
-  settingsForFormat,
+  resolveInputFormat,
   shapes10,
   shortened,
   sum,
   type TrainedModel,
+  toOwnImageSettings,
   userDataOf,
 } from '../../../engine/index.ts'
 import { runOfFolder } from '../../own-data/commands/images/run-of-folder.ts'
@@ -149,7 +149,7 @@ async function testSetOf(
       ...ofModel,
       dataset: 'own',
       classNames: files.found.classNames,
-      ...(!needsBackbone && settingsForFormat(trained)),
+      ...(!needsBackbone && toOwnImageSettings(trained)),
     })
     const config = { ...usual, ...provenance.split }
     const names = checked(config.classNames)
@@ -170,11 +170,11 @@ async function testSetOf(
     testImages: testImages?.toString(),
     dryRun: true,
   })
-  const names = checked(imagesOf(usual).classNames)
-  if (String(imagesOf(usual).imageShape) !== String(trained.imageShape))
+  const names = checked(resolveInputFormat(usual).classNames)
+  if (String(resolveInputFormat(usual).imageShape) !== String(trained.imageShape))
     throw refusal(
       '--dataset',
-      `got ${dataset}, with images of ${imagesOf(usual).imageShape.join(' x ')}; allowed: ${trained.imageShape.join(' x ')}`,
+      `got ${dataset}, with images of ${resolveInputFormat(usual).imageShape.join(' x ')}; allowed: ${trained.imageShape.join(' x ')}`,
     )
   const progress = progressLine('evaluate')
   const onProgress = ({ stage, fraction }: { stage: string; fraction: number }) =>

@@ -5,15 +5,22 @@
  * regression.
  */
 
-import { numberSteps, rowByte, rowValue, type TableLayout, widthOf } from '../../../engine/index.ts'
+import {
+  countTableFeatures,
+  dequantizeFeature,
+  quantizeFeature,
+  steppedTargetValues,
+  type TableLayout,
+} from '../../../engine/index.ts'
 import type { OnnxGraph } from './onnx-graph.ts'
 
 /** Encodes as own-data/tables/encode.ts does, except that numbers are not rounded to a byte. */
 export function encodedCells(g: OnnxGraph, layout: TableLayout): string {
   const row = (values: number[]) => g.floats(values, [values.length])
-  const stored = (values: number[]) => row(values.map((value) => rowValue(rowByte(value))))
+  const stored = (values: number[]) =>
+    row(values.map((value) => dequantizeFeature(quantizeFeature(value))))
   const zero = row([0])
-  const reach = [1, 255].map((byte) => g.floats([rowValue(byte)], []))
+  const reach = [1, 255].map((byte) => g.floats([dequantizeFeature(byte)], []))
   const features = layout.columns.flatMap((column, i) => {
     const cell = g.node('Gather', ['cells', g.integers([i])], { axis: 1 })
     const isMissing = g.node('IsNaN', [cell])
@@ -35,7 +42,7 @@ export function encodedCells(g: OnnxGraph, layout: TableLayout): string {
   })
   return g.node('Reshape', [
     g.node('Concat', features, { axis: 1 }),
-    g.integers([-1, 1, 1, widthOf(layout)]),
+    g.integers([-1, 1, 1, countTableFeatures(layout)]),
   ])
 }
 
@@ -59,7 +66,7 @@ export function tableFile(
     ? last
     : g.node('MatMul', [
         g.node('Softmax', [last], { axis: -1 }),
-        g.floats([...numberSteps], [numberSteps.length, 1]),
+        g.floats([...steppedTargetValues], [steppedTargetValues.length, 1]),
       ])
   g.node(
     'Add',

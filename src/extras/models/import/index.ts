@@ -11,16 +11,16 @@ import { hashOfWeights, importedIn } from '../../../cluster/index.ts'
 import {
   classesOfHead,
   headOfGraph,
-  imagesOf,
+  IMAGE_STATISTICS_SYNTAX,
   LabError,
   type LayerGraph,
   normalizations,
   type Provenance,
+  parseImageStatistics,
   quoteValue,
   type RunConfig,
   readLayerGraph,
-  readStatistics,
-  STATISTICS_FORM,
+  resolveInputFormat,
   type TrainedModel,
 } from '../../../engine/index.ts'
 import { type ReadModel, type ReadOptions, readModel } from './read-model.ts'
@@ -56,11 +56,11 @@ export async function importOnnx(bytes: Uint8Array, options: ImportOptions): Pro
 /** @throws LabError `model` */
 export function normalizationOf(typed = 'dataset'): LayerGraph['normalization'] {
   if (Object.hasOwn(normalizations, typed)) return normalizations[typed]
-  const statistics = readStatistics(typed)
+  const statistics = parseImageStatistics(typed)
   if (statistics) return statistics
   throw new LabError(
     'model',
-    `normalization: got ${quoteValue(typed)}; allowed: dataset, imagenet, none, or ${STATISTICS_FORM}`,
+    `normalization: got ${quoteValue(typed)}; allowed: dataset, imagenet, none, or ${IMAGE_STATISTICS_SYNTAX}`,
   )
 }
 
@@ -80,7 +80,7 @@ export function importedOf({ graph, values, notes }: ReadModel): Imported {
 
 function aboutImages(config: RunConfig): string {
   const { file, input, normalization } = readLayerGraph(config.layers)
-  const data = imagesOf(config)
+  const data = resolveInputFormat(config)
   const { mean, std } = normalization === 'dataset' ? data : normalization
   const scaled =
     String(data.imageShape) === String(input)
@@ -88,11 +88,11 @@ function aboutImages(config: RunConfig): string {
       : `scaled from ${data.imageShape.join(' x ')} to ${input.join(' x ')}, and `
   const numbers = (list: readonly number[]) =>
     list.map((value) => Number(value.toFixed(4))).join(', ')
-  return `Training begins from the weights in ${file}. Images are ${scaled}normalized with mean ${numbers(mean)} and std ${numbers(std)}${normalization === 'dataset' ? `, those of ${config.dataset === 'own' && !readStatistics(config.imageStatistics) ? 'CIFAR-10' : 'the data set'}` : ''}.`
+  return `Training begins from the weights in ${file}. Images are ${scaled}normalized with mean ${numbers(mean)} and std ${numbers(std)}${normalization === 'dataset' ? `, those of ${config.dataset === 'own' && !parseImageStatistics(config.imageStatistics) ? 'CIFAR-10' : 'the data set'}` : ''}.`
 }
 
 function aboutHead(graph: LayerGraph, config: RunConfig): string[] {
-  const [head, { classNames }] = [headOfGraph(graph), imagesOf(config)]
+  const [head, { classNames }] = [headOfGraph(graph), resolveInputFormat(config)]
   if (head && classesOfHead(head) !== classNames.length)
     return [
       `The model has ${classesOfHead(head)} classes and the data ${classNames.length}, so its head starts fresh: ${head.tensors?.map(([name]) => name).join(' and ')}.`,

@@ -13,10 +13,10 @@ import {
 import { backendOf } from '../../../engine/backends/contract/target.fixture.ts'
 import {
   buildTrainedModel,
-  imagesOf,
   readLayerGraph,
-  resolve,
-  storedConfig,
+  resolveConfig,
+  resolveInputFormat,
+  toStoredConfig,
 } from '../../../engine/index.ts'
 import { writeOnnx } from '../export/onnx.ts'
 import { permuted, writeStateDict } from '../export/state-dict.ts'
@@ -32,7 +32,7 @@ const ofBoth = (...names: string[]) => names.flatMap((name) => [name, `${name}.l
 
 async function notesOf(name: string, options?: Partial<ImportOptions>) {
   const { settings, notesFor } = await open(name, options)
-  return notesFor(resolve({ dataset: 'mnist', ...settings }).config).join('\n')
+  return notesFor(resolveConfig({ dataset: 'mnist', ...settings }).config).join('\n')
 }
 
 /** The state_dict after a few steps, and the names of the tensors that have changed. */
@@ -46,7 +46,7 @@ async function trained(name: string, more: object = {}) {
     testImages: 10,
     weightDecay: 0.1,
   }
-  const { config } = resolve({ ...settings, ...short, ...more }, { found })
+  const { config } = resolveConfig({ ...settings, ...short, ...more }, { found })
   let weights: Float32Array = new Float32Array()
   const [backend, saved] = [await backendOf('simd'), workersFrom(startOf(config), config)]
   await simulate({
@@ -140,7 +140,7 @@ describe('training', () => {
       'unused.weight',
     ]
     expect([...after.keys()].sort()).toEqual([...learned, ...kept].sort())
-    expect([after.get('gain')?.shape, storedConfig(config).version]).toEqual([[], 8])
+    expect([after.get('gain')?.shape, toStoredConfig(config).version]).toEqual([[], 8])
     expect(readLayerGraph(config.layers).steps).toContainEqual(
       expect.objectContaining({ op: 'dropout', rate: 0.5 }),
     )
@@ -179,8 +179,8 @@ describe('training', () => {
 
   it('own images take the form of the model, and a single logit stays one', async () => {
     const { settings, startOf } = await open('gray-binary')
-    const { config } = resolve({ ...settings, dataset: 'own', classNames: ['no', 'yes'] })
-    expect(imagesOf(config).imageShape).toEqual([8, 8, 1])
+    const { config } = resolveConfig({ ...settings, dataset: 'own', classNames: ['no', 'yes'] })
+    expect(resolveInputFormat(config).imageShape).toEqual([8, 8, 1])
     expect(tensorsIn(writeStateDict(startOf(config))).get('fc.weight')?.shape).toEqual([1, 16])
   })
 
@@ -199,7 +199,7 @@ it.each(['fine-tuned', 'norms', 'tied'])(
   'onnxruntime computes the same with %s, also on scaled images',
   async (name) => {
     const { settings, startOf } = await open(name, { normalization: 'imagenet' })
-    const model = startOf(resolve(settings).config)
+    const model = startOf(resolveConfig(settings).config)
     const pixels = new Float32Array(3_072).map((_, i) => Math.sin(i * i) ** 2)
     const session = await InferenceSession.create(writeOnnx(model))
     const { probabilities } = await session.run({

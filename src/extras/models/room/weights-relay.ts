@@ -18,9 +18,9 @@ import {
 } from '../../../cluster/index.ts'
 import {
   isImported,
+  parseProvenance,
   type RunConfig,
   type RunConfigInput,
-  readProvenance,
 } from '../../../engine/index.ts'
 import type { PeerId, Room } from '../../../p2p/index.ts'
 
@@ -44,7 +44,7 @@ const request = z.object({
   offset: z.int().min(0),
 })
 
-const hashIn = ({ parent }: Pick<RunConfig, 'parent'>) => readProvenance(parent)?.from?.sha256
+const hashIn = ({ parent }: Pick<RunConfig, 'parent'>) => parseProvenance(parent)?.from?.sha256
 
 export class WeightsRelay {
   /** the last weights that this tab has started a run with, or has received */

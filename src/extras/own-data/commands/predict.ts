@@ -2,10 +2,10 @@ import { Command } from 'commander'
 import { loadBackbone } from '../../../cli/datasets/backbone.ts'
 import { readModel } from '../../../cli/system/read-files.ts'
 import {
-  examplesAt,
   getInputShape,
   type ImageShape,
   modalityOfModel,
+  selectExamples,
 } from '../../../engine/index.ts'
 import { cutOffLine, leftOutLines } from '../images/image-folder.ts'
 import { classify } from '../inference/classify.ts'
@@ -83,7 +83,7 @@ async function readAll(
   const read = [...paths.keys()].filter((position) => !unreadable.has(position))
   return {
     files: read.map((position) => paths[position]),
-    images: examplesAt({ images, labels: new Uint8Array(paths.length) }, read).images,
+    images: selectExamples({ images, labels: new Uint8Array(paths.length) }, read).images,
   }
 }
 

@@ -6,7 +6,13 @@
 import { concatBytes } from '@noble/hashes/utils.js'
 import type { Command } from 'commander'
 import type { Tab } from '../../../cluster/index.ts'
-import { ConfigError, imagesOf, pictureSizes, quoteValue, resolve } from '../../../engine/index.ts'
+import {
+  ConfigError,
+  ownImageSizes,
+  quoteValue,
+  resolveConfig,
+  resolveInputFormat,
+} from '../../../engine/index.ts'
 import { auditOf, bring } from '../library/bring.ts'
 import type { OwnData } from '../library/data.ts'
 import type { TableWords } from '../tables/table-words.ts'
@@ -48,7 +54,7 @@ export async function openWorkerData(
     const { run } = tab.coordinator.getState()
     if (run && run.config.table !== audited) {
       audited = run.config.table
-      for (const warning of auditOf(tab, data, imagesOf(run.config).layout)) log(warning)
+      for (const warning of auditOf(tab, data, resolveInputFormat(run.config).layout)) log(warning)
     }
     return brought
   }
@@ -74,9 +80,9 @@ async function readOwnData(dataset: string, words: TableWords): Promise<OwnData>
   if (!source || source.modality === 'tabular')
     throw refuse('table:FILE, folder:PATH or texts:PATH. Published data sets come from the lab')
   const { modality, notes, classNames } = source
-  const side = pictureSizes[1]
+  const side = ownImageSizes[1]
   const { parts } = await source.load(
-    resolve(modality === 'images' ? { pictureSize: side, imageStatistics: 'cifar10' } : {}, {
+    resolveConfig(modality === 'images' ? { pictureSize: side, imageStatistics: 'cifar10' } : {}, {
       data: source,
     }).config,
   )

@@ -1,13 +1,13 @@
 import {
   type Backend,
   backbone,
-  byteTable,
+  buildNormalizationTable,
+  countImageBytes,
   embeddingModel,
   type ImageShape,
-  imageBytes,
   openCpu,
-  resized,
-  rowByte,
+  quantizeFeature,
+  resizeBicubic,
   withBackbone,
 } from '../../../engine/index.ts'
 
@@ -33,9 +33,9 @@ export async function openBackbone(packed: Uint8Array, gpu?: Backend): Promise<E
   if (gpu) await runner.prepare(EMBEDDED_TOGETHER, { evaluated: 0 })
   const nothingTrained = runner.space.zeros()
   const { input, width } = backbone
-  const table = byteTable(input)
+  const table = buildNormalizationTable(input)
   return async (images, shape) => {
-    const [given, scaled] = [imageBytes(shape), imageBytes(input.imageShape)]
+    const [given, scaled] = [countImageBytes(shape), countImageBytes(input.imageShape)]
     const count = images.length / given
     // Each other size would need a plan and a self-test on a GPU.
     const batch = gpu ? EMBEDDED_TOGETHER : count
@@ -58,7 +58,7 @@ export async function openBackbone(packed: Uint8Array, gpu?: Backend): Promise<E
 function asInput(picture: Uint8Array, shape: ImageShape): Uint8Array {
   const { imageShape } = backbone.input
   if (String(shape) === String(imageShape)) return picture
-  const scaled = new Uint8ClampedArray(resized(picture, shape, imageShape[0]))
+  const scaled = new Uint8ClampedArray(resizeBicubic(picture, shape, imageShape[0]))
   return shape[2] === 1
     ? new Uint8Array(3 * scaled.length).map((_, i) => scaled[Math.floor(i / 3)])
     : new Uint8Array(scaled.buffer)
@@ -70,5 +70,5 @@ function asInput(picture: Uint8Array, shape: ImageShape): Uint8Array {
  */
 function rowOf(values: Float32Array): Uint8Array {
   const size = Math.sqrt(values.reduce((sum, value) => sum + value * value, 0) / values.length)
-  return Uint8Array.from(values, (value) => rowByte(value / size))
+  return Uint8Array.from(values, (value) => quantizeFeature(value / size))
 }

@@ -14,8 +14,8 @@ import {
   type Insight,
   openBackend,
   parseRunConfig,
+  quantizeFeature,
   type RunConfigInput,
-  rowByte,
 } from '../../../engine/index.ts'
 import { writeOnnx } from '../../models/export/onnx.ts'
 import { ownDataSource } from '../loader/index.ts'
@@ -32,7 +32,9 @@ async function run(input: RunConfigInput, more: { brought?: Examples[] } = {}) {
   const embed: Embed = async (pictures) => {
     const count = pictures.length / (32 * 32 * 3)
     counts.looked += count
-    return Uint8Array.from({ length: count * width }, (_, i) => rowByte(pictures[8 * i] / 128 - 1))
+    return Uint8Array.from({ length: count * width }, (_, i) =>
+      quantizeFeature(pictures[8 * i] / 128 - 1),
+    )
   }
   const insights: Insight[] = []
   const progress: number[] = []
@@ -104,7 +106,9 @@ it('learns from the rows that come with own images', async () => {
   const own = {
     images: new Uint8Array(20 * 32 * 32 * 3),
     labels,
-    rows: new Uint8Array(20 * width).map((_, i) => rowByte(labels[Math.floor(i / width)] - 0.5)),
+    rows: new Uint8Array(20 * width).map((_, i) =>
+      quantizeFeature(labels[Math.floor(i / width)] - 0.5),
+    ),
   }
   const { summary, counts } = await run(
     { dataset: 'own', classNames: ['a', 'b'], trainImages: 32 },

@@ -9,8 +9,8 @@ import type { DataAccess } from '../../../cluster/index.ts'
 import {
   type Backend,
   backbone,
+  countImageBytes,
   type ImageShape,
-  imageBytes,
   LabError,
   openGpuBeside,
   type RunConfig,
@@ -73,7 +73,7 @@ export function openEmbedder(
   const embed: EmbedAll = async (images, shape, onProgress) => {
     const before = shared.get(images)
     if (before) return before
-    const size = imageBytes(shape)
+    const size = countImageBytes(shape)
     const all = Array.from({ length: images.length / size }, (_, i) =>
       images.subarray(i * size, (i + 1) * size),
     )
@@ -164,7 +164,7 @@ export function withProgress(
   let done = 0
   return (images, shape) => {
     const before = done
-    if (!counted.has(images)) done += images.length / imageBytes(shape)
+    if (!counted.has(images)) done += images.length / countImageBytes(shape)
     counted.add(images)
     const count = done - before
     return embed(images, shape, (part) => onProgress(Math.min(1, (before + part * count) / total)))

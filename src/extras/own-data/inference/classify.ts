@@ -1,5 +1,10 @@
 import exp from '@stdlib/math-base-special-exp'
-import { byteTable, imageBytes, LabError, type TrainedModel } from '../../../engine/index.ts'
+import {
+  buildNormalizationTable,
+  countImageBytes,
+  LabError,
+  type TrainedModel,
+} from '../../../engine/index.ts'
 import { openOnCpu } from './on-cpu.ts'
 
 /** number of images that are computed at once */
@@ -25,8 +30,8 @@ export async function classify(
         'model',
         `${model.name} learns text; only a model of images, such as cnn-tiny, can say what is in them`,
       )
-    const table = byteTable(trained)
-    const each = imageBytes(model.imageShape)
+    const table = buildNormalizationTable(trained)
+    const each = countImageBytes(model.imageShape)
     const count = images.length / each
     const probabilities = new Float32Array(count * model.classes)
     for (let first = 0; first < count; first += TOGETHER) {

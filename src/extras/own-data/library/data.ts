@@ -7,20 +7,20 @@ import {
   type AsGiven,
   backbone,
   byName,
+  countImageBytes,
   type Examples,
   foldedName,
   type ImageShape,
-  imageBytes,
   MAX_CLASS_NAME_LENGTH,
   MAX_CLASSES,
   modalityOf,
-  ownFormatOf,
   PASSAGE_BYTES,
-  passagesIn,
+  parseTableLayout,
   type RunConfig,
-  readLayout,
-  readsAsIn5,
+  resolveOwnImageFormat,
   shortened,
+  splitIntoPassages,
+  usesLegacyPipeline,
 } from '../../../engine/index.ts'
 import { createArgumentError } from '../../../library/index.ts'
 import type { Data, TextData } from '../../../library/tabswarm.d.ts'
@@ -49,7 +49,7 @@ export function ownData(data: Data | TextData, field: string, isLegacy = false):
       throw createArgumentError(`${field}.text`, data.text, 'a string')
     return {
       modality: 'text',
-      passages: passagesIn(data.text.replace(/\r\n?/g, '\n').trim()),
+      passages: splitIntoPassages(data.text.replace(/\r\n?/g, '\n').trim()),
       notes: [],
     }
   }
@@ -203,23 +203,23 @@ export function examplesFor(data: OwnData, config: RunConfig): Examples | undefi
   if (data.modality === 'text')
     return { images: data.passages, labels: new Uint8Array(data.passages.length / PASSAGE_BYTES) }
   if (data.modality === 'tabular') {
-    const layout = readLayout(config.table)
+    const layout = parseTableLayout(config.table)
     return layout ? encodeTable(data.table, layout) : undefined
   }
   const classes = config.classNames.map(foldedName)
   const known = knownAmong(data.labels, config)
-  const isLegacy = readsAsIn5(config)
+  const isLegacy = usesLegacyPipeline(config)
   const scaled = (shape: ImageShape) => {
-    const all = new Uint8Array(known.length * imageBytes(shape))
+    const all = new Uint8Array(known.length * countImageBytes(shape))
     for (const [place, i] of known.entries())
       all.set(
         (isLegacy ? scaledAsIn5 : imageFor)(data.pictures[i], shape),
-        place * imageBytes(shape),
+        place * countImageBytes(shape),
       )
     return all
   }
   return {
-    images: scaled(ownFormatOf(config).imageShape),
+    images: scaled(resolveOwnImageFormat(config).imageShape),
     labels: Uint8Array.from(known, (i) => classes.indexOf(foldedName(data.labels[i]))),
     ...(modalityOf(config).needsBackbone &&
       !isLegacy && { detailed: scaled(backbone.input.imageShape) }),

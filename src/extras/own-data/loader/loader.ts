@@ -15,15 +15,15 @@ import {
 } from '../../../cluster/index.ts'
 import {
   backbone,
-  byteTable,
-  classCountsOf,
-  clientsInMemory,
+  buildNormalizationTable,
+  countExamplesByClass,
+  createInMemoryClients,
   type Examples,
-  imagesOf,
   LabError,
   modalityOf,
   nounsOf,
-  shownImagesOf,
+  resolveInputFormat,
+  resolveRawDataFormat,
   sum,
   userDataOf,
   type WorkerData,
@@ -57,18 +57,18 @@ export function openOwnData(run: DataRun, place: DataAccess): RunData {
 function ownData(request: DataRequest, examples: Examples | undefined): WorkerData {
   const { config, worker } = request
   const identity = examples && checkedIdentity(request, examples)
-  const format = shownImagesOf(config)
+  const format = resolveRawDataFormat(config)
   const { imageShape, layout } = format
   const classes = format.classNames.length
   const counts = Array.from({ length: Math.max(config.workers, worker + 1) }, () =>
     new Array<number>(classes).fill(0),
   )
   const { shard, test } = splitExamples(examples, config, worker)
-  if (examples) counts[worker] = classCountsOf(examples.labels, classes)
+  if (examples) counts[worker] = countExamplesByClass(examples.labels, classes)
   return withFeatureSkew(config, worker, {
     imageShape,
     classes,
-    table: byteTable(format),
+    table: buildNormalizationTable(format),
     shard,
     shardSize: Math.floor(config.trainImages / config.workers),
     test,
@@ -119,13 +119,13 @@ async function embedded(
   })
   const shard = await turned(data.shard, 0)
   const test = await turned(data.test, shard.labels.length)
-  const format = imagesOf(config)
+  const format = resolveInputFormat(config)
   return {
     ...data,
     imageShape: format.imageShape,
-    table: byteTable(format),
+    table: buildNormalizationTable(format),
     shard,
-    clients: data.clients && clientsInMemory(shard, data.clients.starts),
+    clients: data.clients && createInMemoryClients(shard, data.clients.starts),
     test,
     // With feature skew, each worker would have to embed all test images again.
     local: data.local?.test || data.local?.split ? undefined : data.local,

@@ -9,7 +9,7 @@ import {
   openBackend,
   PASSAGE_BYTES,
   parseRunConfig,
-  passagesIn,
+  splitIntoPassages,
 } from '../../../engine/index.ts'
 import { deal } from '../pipeline/deal.ts'
 import { splitExamples } from '../pipeline/split.ts'
@@ -35,7 +35,7 @@ beforeAll(async () => {
 
 /** Returns this many passages that say one word over and over. */
 function textOf(word: string, passages: number): Examples {
-  const cut = passagesIn(word.repeat(PASSAGE_BYTES * passages))
+  const cut = splitIntoPassages(word.repeat(PASSAGE_BYTES * passages))
   return { images: cut.slice(0, PASSAGE_BYTES * passages), labels: new Uint8Array(passages) }
 }
 

@@ -2,22 +2,22 @@
 
 import { concatBytes } from '@noble/hashes/utils.js'
 import {
-  behaviorOf,
   differentialPrivacyOf,
+  drawPartition,
   type Examples,
-  examplesAt,
+  getOwnIndices,
+  getRunBehavior,
   isOnnxFile,
   LabError,
   MIN_EXAMPLES,
   nounsOf,
-  ownIndicesOf,
   type Provenance,
-  partition,
+  parseProvenance,
   partitionByOwner,
+  pickSplitSettings,
   type RunConfig,
-  readProvenance,
-  shownImagesOf,
-  splitOf,
+  resolveRawDataFormat,
+  selectExamples,
 } from '../../../engine/index.ts'
 import { firstCopies } from './duplicates.ts'
 import { fingerprintOf } from './fingerprint.ts'
@@ -63,15 +63,15 @@ export function deal(pool: Pool, config: RunConfig): Dealt {
   const { examples } = nounsOf(config.dataset)
   const areShards = staysDivided(pool, config)
   const all = joined(parts)
-  const firsts = firstCopies(all, shownImagesOf(config).layout)
-  const parent = readProvenance(config.parent)
+  const firsts = firstCopies(all, resolveRawDataFormat(config).layout)
+  const parent = parseProvenance(config.parent)
   // A model that goes on with the same data keeps its test examples, whoever gets them now.
   const tests = parent && testsOfModel(pool, all, parent, config)
   const uses = keepsGivenSplit(config, tests ? parent?.split : undefined) ? pool.uses : undefined
 
   const toDeal = [...all.labels.keys()].filter((position) => !uses || uses[position] === USE.train)
   const dealt = areShards ? byPart(parts, toDeal) : drawn(pool, all, toDeal, firsts, config)
-  const listed = ownIndicesOf(config)?.tests
+  const listed = getOwnIndices(config)?.tests
   const given = listed
     ? indexedPositions(
         listed,
@@ -83,11 +83,11 @@ export function deal(pool: Pool, config: RunConfig): Dealt {
   const shards = positions.map((own, rank): Examples => {
     if (given)
       return {
-        ...examplesAt(all, own),
+        ...selectExamples(all, own),
         isTest: new Uint8Array(own.length).fill(1, dealt[rank].length),
       }
     return {
-      ...(areShards ? parts[rank] : examplesAt(all, own)),
+      ...(areShards ? parts[rank] : selectExamples(all, own)),
       ...(tests && { isTest: testsFor(own, tests, rank, examples) }),
     }
   })
@@ -100,7 +100,7 @@ export function deal(pool: Pool, config: RunConfig): Dealt {
       uses &&
       'The partition gives each worker a test split, so the test set of the files is not used.',
     !given &&
-      Number(ownIndicesOf(config)?.shared) > 0 &&
+      Number(getOwnIndices(config)?.shared) > 0 &&
       `One worker may be tested on ${examples} from which another learns. Give each shard a test split.`,
     firsts && aboutCopies(firsts, positions, testPositions(), examples),
     parent && aboutParent(parent, tests !== null, config),
@@ -112,7 +112,7 @@ export function deal(pool: Pool, config: RunConfig): Dealt {
     notes,
     testPositions,
     indices,
-    provenance: { fingerprint, split: (tests && parent?.split) ?? splitOf(config) },
+    provenance: { fingerprint, split: (tests && parent?.split) ?? pickSplitSettings(config) },
   }
 }
 
@@ -124,7 +124,7 @@ function staysDivided({ parts, areShards }: Pool, config: RunConfig): boolean {
   const { workers, partition } = config
   // A single worker has its rows in the order of their file, like a tab that trains alone.
   const isAlone =
-    shownImagesOf(config).layout?.version !== undefined &&
+    resolveRawDataFormat(config).layout?.version !== undefined &&
     workers === 1 &&
     parts.length === 1 &&
     partition !== 'classes'
@@ -147,7 +147,7 @@ function staysDivided({ parts, areShards }: Pool, config: RunConfig): boolean {
  * the given one
  */
 const keepsGivenSplit = (config: RunConfig, ofModel: Provenance['split']) =>
-  behaviorOf(config).keepsGivenSplit && (!ofModel || behaviorOf(ofModel).keepsGivenSplit)
+  getRunBehavior(config).keepsGivenSplit && (!ofModel || getRunBehavior(ofModel).keepsGivenSplit)
 
 /** The number of the part that has each example. */
 const ranksOf = (parts: readonly Examples[]) =>
@@ -175,7 +175,7 @@ function drawn(
     indices: among(pool.indices),
   }).map((own) => own.map((i) => positions[i]))
   const isRandom = config.partition !== 'own-indices' && config.partition !== 'owners'
-  return firsts && isRandom && behaviorOf(config).keepsCopiesTogether
+  return firsts && isRandom && getRunBehavior(config).keepsCopiesTogether
     ? withCopiesTogether(dealt, firsts)
     : dealt
 }
@@ -209,7 +209,7 @@ function testsOfModel(
   config: RunConfig,
 ): Set<number> | null {
   if (!split || fingerprint !== fingerprintFor(all, privacy !== undefined)) return null
-  if (split.indicesHash && split.indicesHash !== splitOf(config).indicesHash) return null
+  if (split.indicesHash && split.indicesHash !== pickSplitSettings(config).indicesHash) return null
   const areShards = pool.areShards && pool.parts.length === split.workers
   return deal({ ...pool, areShards }, { ...config, ...split, parent: '' }).testPositions()
 }
@@ -223,7 +223,7 @@ export function testExamplesOf(
   const all = joined(pool.parts)
   const tests = testsOfModel(pool, all, provenance, config)
   return tests
-    ? { test: examplesAt(all, [...tests]), learned: all.labels.length - tests.size }
+    ? { test: selectExamples(all, [...tests]), learned: all.labels.length - tests.size }
     : { test: all, learned: 0 }
 }
 
@@ -319,7 +319,7 @@ function dealtPositions(
 ): number[][] {
   const { workers, partition: scheme, seed } = config
   const [classes, things] = [
-    shownImagesOf(config).classNames.length,
+    resolveRawDataFormat(config).classNames.length,
     nounsOf(config.dataset).examples,
   ]
   if (scheme === 'owners' && !owners)
@@ -330,7 +330,7 @@ function dealtPositions(
   const total = labels.length
   if (scheme === 'own-indices')
     return indexedPositions(
-      ownIndicesOf(config)?.shards ?? [],
+      getOwnIndices(config)?.shards ?? [],
       indices ?? labels.keys(),
       MIN_EXAMPLES,
     )
@@ -347,7 +347,7 @@ function dealtPositions(
           ofClass.map((own) => Uint32Array.from(own, (position) => owners?.[position] ?? 0)),
           { workers, seed, records: things },
         )
-      : partition({
+      : drawPartition({
           ...config,
           classCounts: ofClass.map(({ length }) => length),
           scheme,

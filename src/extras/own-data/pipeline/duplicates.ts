@@ -3,7 +3,12 @@
  * be recognized, and not predicted.
  */
 
-import { type Examples, mixBits, placesOf, type TableLayout } from '../../../engine/index.ts'
+import {
+  countColumnFeatures,
+  type Examples,
+  mixBits,
+  type TableLayout,
+} from '../../../engine/index.ts'
 
 /**
  * Returns for each example the position of the first with the same features and target; null if all
@@ -53,7 +58,7 @@ function combinations(features: Uint8Array, width: number, { columns }: TableLay
     if (product < features.length)
       for (let at = place; at < features.length; at += width) values.add(features[at])
     product *= column.kind === 'category' ? column.categories.length : Math.max(1, values.size)
-    place += placesOf(column)
+    place += countColumnFeatures(column)
   }
   return product
 }

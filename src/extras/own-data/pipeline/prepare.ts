@@ -7,20 +7,20 @@
  */
 
 import {
-  type DataFacts,
   differentialPrivacyOf,
-  isWorthValidating,
+  listNoteTexts,
   MIN_SECURE_AGGREGATION_WORKERS,
   modalityOf,
-  type Resolved,
+  NO_SECURE_AGGREGATION_NOTE,
+  type ResolvedSettings,
   type ResolveOptions,
   type RunConfig,
-  resolve,
-  textsOf,
-  tryResolve,
-  UNMASKED,
-  type Values,
-  writtenName,
+  resolveConfig,
+  type SettingValues,
+  shouldCrossValidate,
+  toDocumentedName,
+  tryResolveConfig,
+  type UserDataFacts,
 } from '../../../engine/index.ts'
 import { addedSums } from '../tables/sums.ts'
 import { type Dealt, deal, type Pool } from './deal.ts'
@@ -28,7 +28,7 @@ import { aboutStatistics, measuredStatistics, type Sampler } from './statistics.
 import { validatedModel, validationSums } from './validation.ts'
 
 /** Data that is all here. */
-export type Source = DataFacts & {
+export type Source = UserDataFacts & {
   /** what was guessed, left out or found doubtful; `load` may add to it */
   notes: string[]
   /** Images are scaled only for a run, whose settings say to which size. */
@@ -46,7 +46,7 @@ export async function prepare(
   source: Source,
   chosen: object,
   options?: ResolveOptions,
-): Promise<Prepared & { resolved: Resolved }> {
+): Promise<Prepared & { resolved: ResolvedSettings }> {
   let dealt: Dealt | undefined
   // The model has no part in how examples are dealt.
   const dealtFor = async (config: RunConfig) => (dealt ??= deal(await source.load(config), config))
@@ -72,47 +72,47 @@ export async function prepare(
  * @param validate adds up the `validationSums` of all owners
  */
 export async function configure(
-  data: DataFacts,
+  data: UserDataFacts,
   written: object,
   options: ResolveOptions = {},
   validate?: (config: RunConfig) => Promise<bigint[]>,
 ) {
-  let resolved = resolve(written, { ...options, data })
+  let resolved = resolveConfig(written, { ...options, data })
   const notes = notesAbout(data, resolved, options)
   if (
     validate &&
-    leavesModelOpen({ ...options.file?.values, ...resolved.chosen }) &&
+    leavesModelOpen({ ...options.file?.values, ...resolved.choices }) &&
     data.modality === 'tabular' &&
-    isWorthValidating(data.layout)
+    shouldCrossValidate(data.layout)
   ) {
     const { model, rows } = validatedModel(await validate(resolved.config))
     if (model !== resolved.config.model) {
       notes.push(
         `The model is ${model}, an MLP: in a cross-validation on ${rows} training rows, it was better than the linear one.`,
       )
-      resolved = resolve(written, { ...options, data, found: { ...options.found, model } })
+      resolved = resolveConfig(written, { ...options, data, found: { ...options.found, model } })
     }
   }
-  return { config: resolved.config, resolved, notes: [...textsOf(resolved.notes), ...notes] }
+  return { config: resolved.config, resolved, notes: [...listNoteTexts(resolved.notes), ...notes] }
 }
 
 /**
  * The MLP's recipe holds for the default optimizer and length only, and epsilon would not cover a
  * choice that follows from the rows.
  */
-export function leavesModelOpen(chosen: Values): boolean {
+export function leavesModelOpen(chosen: SettingValues): boolean {
   const training = ['model', 'algorithm', 'optimizer', 'learningRate', 'steps', 'epochs']
   return (
     !Object.keys(chosen).some((path) => training.includes(path.split('.')[0])) &&
-    !differentialPrivacyOf(tryResolve(chosen).config)
+    !differentialPrivacyOf(tryResolveConfig(chosen).config)
   )
 }
 
 /** Defaults that may surprise with such data. */
 function notesAbout(
-  data: DataFacts,
-  { config, origins }: Resolved,
-  { nameOf = writtenName }: ResolveOptions,
+  data: UserDataFacts,
+  { config, origins }: ResolvedSettings,
+  { formatName: nameOf = toDocumentedName }: ResolveOptions,
 ): string[] {
   if (
     data.modality === 'tabular' &&
@@ -120,7 +120,9 @@ function notesAbout(
     config.workers >= MIN_SECURE_AGGREGATION_WORKERS &&
     origins['privacy.id'] !== 'user'
   )
-    return [`${UNMASKED} (a tab lacks Web Crypto, which browsers offer only over https).`]
+    return [
+      `${NO_SECURE_AGGREGATION_NOTE} (a tab lacks Web Crypto, which browsers offer only over https).`,
+    ]
   if (
     modalityOf(config).whyNot.pixelSettings ||
     [origins.augment, origins.mirroring].includes('user')

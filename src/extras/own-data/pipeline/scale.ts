@@ -1,6 +1,6 @@
 /* The one image scaler, for pages, commands and the library, in training and in prediction. */
 
-import { type ImageShape, pictureSizes, resized } from '../../../engine/index.ts'
+import { type ImageShape, ownImageSizes, resizeBicubic } from '../../../engine/index.ts'
 import { atSize } from '../images/own-images.ts'
 
 /** A decoded image, with 3 or 4 bytes for each pixel like ImageData. */
@@ -18,7 +18,7 @@ export function scaledImage(pixels: Pixels, [side, , channels]: ImageShape): Uin
   const reduced = Math.min(side, pixels.width, pixels.height)
   const means =
     pixels.data.length === 3 * reduced * reduced ? pixels.data : areaMeans(pixels, reduced)
-  const colors = reduced < side ? resized(means, [reduced, reduced, 3], side) : means
+  const colors = reduced < side ? resizeBicubic(means, [reduced, reduced, 3], side) : means
   const valueAt = (i: number) =>
     channels === 1
       ? 0.299 * colors[3 * i] + 0.587 * colors[3 * i + 1] + 0.114 * colors[3 * i + 2]
@@ -59,7 +59,7 @@ function areaMeans({ width, height, data }: Pixels, side: number): Float64Array 
  * unless the image has nothing more to show.
  */
 export function keptImage(pixels: Pixels): Uint8Array {
-  const side = pictureSizes[Math.min(pixels.width, pixels.height) > pictureSizes[0] ? 1 : 0]
+  const side = ownImageSizes[Math.min(pixels.width, pixels.height) > ownImageSizes[0] ? 1 : 0]
   return scaledImage(pixels, [side, side, 3])
 }
 
@@ -68,7 +68,7 @@ export function keptImage(pixels: Pixels): Uint8Array {
  * ends get the bytes of a page.
  */
 export function imageFor(pixels: Pixels, shape: ImageShape): Uint8Array {
-  const size = pictureSizes.find((size) => String(shape) === `${size},${size},3`)
+  const size = ownImageSizes.find((size) => String(shape) === `${size},${size},3`)
   return size ? atSize(keptImage(pixels), size) : scaledImage(pixels, shape)
 }
 

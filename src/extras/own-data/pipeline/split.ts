@@ -1,29 +1,29 @@
 /* Divides a worker's own examples into those to learn from and those to test with. */
 
 import {
-  behaviorOf,
-  classCountsOf,
+  countExamplesByClass,
+  countImageBytes,
   type Examples,
-  examplesAt,
-  type ImagesChoice,
-  imageBytes,
+  getRunBehavior,
+  type InputSettings,
   LabError,
   MIN_EXAMPLES,
   modalityOf,
   nounsOf,
   type RunConfig,
   randomStream,
-  SET_ASIDE,
-  shownImagesOf,
+  resolveRawDataFormat,
+  selectExamples,
   shuffle,
   sum,
+  USER_DATA_TEST_SHARE,
 } from '../../../engine/index.ts'
 import { firstCopies } from './duplicates.ts'
 
 /** Below a half, so that the only example of a class is learned. */
 const MAX_HELD_OUT = 0.49
 
-type SplitChoice = ImagesChoice &
+type SplitChoice = InputSettings &
   Pick<
     RunConfig,
     'seed' | 'testImages' | 'workers' | 'pipelineVersion' | 'heldOutImages' | 'trainImages'
@@ -37,9 +37,9 @@ export function setAside(
   examples: Examples,
   config: SplitChoice,
   rank: number,
-  wanted = SET_ASIDE,
+  wanted = USER_DATA_TEST_SHARE,
 ): Set<number> {
-  const { classNames, layout } = shownImagesOf(config)
+  const { classNames, layout } = resolveRawDataFormat(config)
   const { labels, isTest } = examples
   if (isTest) return new Set([...isTest.keys()].filter((position) => isTest[position]))
   const { length } = labels
@@ -47,7 +47,7 @@ export function setAside(
     ? config.testImages / config.workers
     : length
   const share = Math.min(wanted, most / length)
-  const counts = classCountsOf(labels, classNames.length)
+  const counts = countExamplesByClass(labels, classNames.length)
   const left = counts.map((count) => Math.round(count * share))
   // With only one or two examples of every class, a fifth rounds to none.
   if (!left.some((count) => count > 0)) left[counts.indexOf(Math.max(...counts))] = 1
@@ -57,7 +57,7 @@ export function setAside(
     [...labels.keys()],
     randomStream(config.seed, 'set aside', layout ? 0 : rank),
   )
-  const firsts = behaviorOf(config).keepsCopiesTogether ? firstCopies(examples, layout) : null
+  const firsts = getRunBehavior(config).keepsCopiesTogether ? firstCopies(examples, layout) : null
   const grouped = firsts ? inGroups(order, labels, firsts, [...left], counts) : []
   // If nearly all are copies of a few examples, there is nothing else to test on.
   return new Set(
@@ -111,12 +111,12 @@ export function splitExamples(
   rank: number,
 ): { shard: Examples; test: Examples } {
   const { images, labels } = pictures ?? { images: new Uint8Array(), labels: new Uint8Array() }
-  const { classNames, imageShape, kind, layout } = shownImagesOf(config)
+  const { classNames, imageShape, kind, layout } = resolveRawDataFormat(config)
   if (kind === 'rows' && !layout)
     throw new LabError('dataset', 'table: the workers have not agreed on their columns yet')
   const [classes, bytes, things] = [
     classNames.length,
-    imageBytes(imageShape),
+    countImageBytes(imageShape),
     nounsOf(config.dataset).examples,
   ]
   const { length } = labels
@@ -140,7 +140,7 @@ export function splitExamples(
   const split = (all: Examples, share?: number) => {
     const isAside = setAside(all, config, rank, share)
     const [shard, test] = [false, true].map((aside) =>
-      examplesAt(
+      selectExamples(
         all,
         [...all.labels.keys()].filter((position) => isAside.has(position) === aside),
       ),

@@ -1,6 +1,6 @@
 /* Measures the mean and the standard deviation with which a run normalizes own images. */
 
-import { type ImageShape, imagesOf, type RunConfig } from '../../../engine/index.ts'
+import { type ImageShape, type RunConfig, resolveInputFormat } from '../../../engine/index.ts'
 import { hasColor } from './scale.ts'
 
 /** They decide whether the others are kept in color, so they are read first. */
@@ -41,7 +41,7 @@ export async function measuredStatistics(sample: Sampler, side: number): Promise
 }
 
 export function aboutStatistics(config: RunConfig): string {
-  const { imageShape, mean, std } = imagesOf(config)
+  const { imageShape, mean, std } = resolveInputFormat(config)
   const told = (values: number[]) => values.map((value) => value.toFixed(4)).join(', ')
   return `Images are read as ${imageShape.join(' x ')}. Their mean is ${told(mean)}, and their std ${told(std)}.`
 }

@@ -1,10 +1,10 @@
 /* Tables that are all here as a source: they agree on their columns as tabs would. */
 
 import {
+  isRegressionLayout,
   LabError,
   MIN_EXAMPLES,
   named,
-  predictsNumber,
   sum,
   type TableLayout,
 } from '../../../engine/index.ts'
@@ -51,7 +51,7 @@ export function tableSource(
       `${named(few)}: fewer than ${MIN_EXAMPLES} rows have something to predict in “${layout.label.name}”, and each table needs so many`,
     )
   const unlabeled = sum(members.map(({ rows }) => rows)) - sum(tables.map(({ rows }) => rows))
-  const why = predictsNumber(layout)
+  const why = isRegressionLayout(layout)
     ? 'is missing'
     : `is missing, or a class that no table has ${MIN_OF_CATEGORY} times`
   const notes = [

@@ -6,14 +6,14 @@
 
 import {
   BatchStream,
+  buildNormalizationTable,
   buildTrainedModel,
-  byteTable,
   type Examples,
-  examplesAt,
-  imagesOf,
   initialParameters,
   type RunConfig,
   randomStream,
+  resolveInputFormat,
+  selectExamples,
   shuffle,
   sum,
   yieldToMessages,
@@ -44,7 +44,7 @@ export async function validationSums(
   if (rank >= MAX_OWNERS) return noValidation()
   const [test, firsts] = [
     setAside(shard, config, rank),
-    firstCopies(shard, imagesOf(config).layout),
+    firstCopies(shard, resolveInputFormat(config).layout),
   ]
   const training = [...shard.labels.keys()].filter(
     (row) => !test.has(row) && (firsts?.[row] ?? row) === row,
@@ -54,7 +54,7 @@ export async function validationSums(
   const gains: number[] = []
   for (let fold = 0; fold < FOLDS && gains.length < ENOUGH; fold++) {
     const [learned, held] = [false, true].map((isHeld) =>
-      examplesAt(
+      selectExamples(
         shard,
         rows.filter((_, i) => (i % FOLDS === fold) === isHeld),
       ),
@@ -95,12 +95,12 @@ async function errorsOf(
   config: RunConfig,
 ): Promise<number[]> {
   await yieldToMessages()
-  const format = { ...imagesOf(config), model: name }
+  const format = { ...resolveInputFormat(config), model: name }
   const model = buildTrainedModel(format)
   const { length } = learned.labels
   const batches = new BatchStream(
     learned,
-    byteTable(format),
+    buildNormalizationTable(format),
     { batchSize: BATCH_SIZE, augment: false, seed: config.seed, worker: 0 },
     Math.max(length, BATCH_SIZE),
   )

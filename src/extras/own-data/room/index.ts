@@ -5,7 +5,7 @@
 
 import { z } from 'zod'
 import type { HostRequest, RoomExtra, RunCoordinator } from '../../../cluster/index.ts'
-import { MIN_EXAMPLES, readLayout, sum, userDataOf } from '../../../engine/index.ts'
+import { MIN_EXAMPLES, parseTableLayout, sum, userDataOf } from '../../../engine/index.ts'
 import { type ColumnChoice, columnChoiceSchema, fitsLayout } from '../tables/fit.ts'
 import { outlineSchema } from '../tables/outline.ts'
 import { modelRelayOf } from './model-relay.ts'
@@ -103,7 +103,7 @@ export const ownDataInRoom: RoomExtra = {
         (brought === 'pictures' ? sum(pictures.map(({ count }) => count)) : (passages ?? 0)) >=
         MIN_EXAMPLES
       )
-    const layout = readLayout(String(run.table))
+    const layout = parseTableLayout(String(run.table))
     return table !== null && layout !== null && fitsLayout(table.outline, layout)
   },
   open: modelRelayOf,

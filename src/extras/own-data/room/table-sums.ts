@@ -19,15 +19,15 @@ import {
 } from '../../../cluster/index.ts'
 import {
   buildTableRecipe,
-  isWorthValidating,
   logIgnored,
   MIN_SECURE_AGGREGATION_WORKERS,
   messageOf,
   modalities,
   parseRunConfig,
+  parseTableLayout,
   type ResolveOptions,
   RosterChanged,
-  readLayout,
+  shouldCrossValidate,
   type TableLayout,
 } from '../../../engine/index.ts'
 import {
@@ -368,8 +368,8 @@ async function validated(
   { table, seed }: NonNullable<Asked['validation']>,
   rank: number,
 ): Promise<bigint[]> {
-  const layout = readLayout(table)
-  if (!layout || !isWorthValidating(layout) || !fitsLayout(outlineOf(own), layout))
+  const layout = parseTableLayout(table)
+  if (!layout || !shouldCrossValidate(layout) || !fitsLayout(outlineOf(own), layout))
     return noValidation()
   return validationSums(
     encodeTable(own, layout),

@@ -5,12 +5,12 @@
  */
 
 import {
+  dequantizeFeature,
   didYouMean,
   meanOf,
   named,
   quoteValue,
   randomStream,
-  rowValue,
   shortened,
   shuffle,
   sum,
@@ -71,7 +71,7 @@ export function missingColumns(table: Table, { columns }: Pick<TableLayout, 'col
 /** Returns sentences on what a model cannot use of new rows. */
 export function auditNewRows(table: Table, { columns }: TableLayout): string[] {
   const find = byNameIn(table.columns)
-  const reach = rowValue(255)
+  const reach = dequantizeFeature(255)
   const notes = columns.flatMap((column) => {
     const { name } = column
     if (!find(name) || column.kind === 'category') return []
@@ -147,7 +147,7 @@ function oddValues(column: Column | undefined, isTarget: boolean, controls: Cont
     ? 'They count in full, and weigh heavily in R² and RMSE.'
     : areSlips
       ? 'They are clipped, and do not count for its scale.'
-      : `So many count as a long tail, which is clipped at ${rowValue(255)} standard deviations. If they are mistakes, correct them.`
+      : `So many count as a long tail, which is clipped at ${dequantizeFeature(255)} standard deviations. If they are mistakes, correct them.`
   return far.length === 0
     ? []
     : [

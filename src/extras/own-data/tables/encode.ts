@@ -4,15 +4,15 @@
  */
 
 import {
-  binsOf,
+  countColumnFeatures,
+  countTableFeatures,
   type Examples,
+  getTargetBins,
   LabError,
   mixBits,
-  placesOf,
+  quantizeFeature,
   type RunConfig,
-  rowByte,
   type TableLayout,
-  widthOf,
 } from '../../../engine/index.ts'
 import { setAside } from '../pipeline/split.ts'
 import { labeledRows, labelsIn } from './sums.ts'
@@ -24,19 +24,19 @@ import { byNameIn, codesAmong, MAX_ROW_BYTES, numbersOf, rowsAt, type Table } fr
  */
 export function inputsIn(table: Table, layout: TableLayout): Uint8Array {
   const { rows } = table
-  const width = widthOf(layout)
+  const width = countTableFeatures(layout)
   if (rows * width > MAX_ROW_BYTES)
     throw new LabError(
       'dataset',
       `${table.name} has ${rows} rows of ${width} numbers, with one for each category; allowed: ${MAX_ROW_BYTES} in all. Leave out columns with many categories.`,
     )
-  const bytes = new Uint8Array(rows * width).fill(rowByte(0))
+  const bytes = new Uint8Array(rows * width).fill(quantizeFeature(0))
   const find = byNameIn(table.columns)
   let place = 0
   for (const column of layout.columns) {
     if (column.kind === 'category') {
-      const absent = Uint8Array.from(column.shares, (share) => rowByte(-share))
-      const present = column.shares.map((share) => rowByte(1 - share))
+      const absent = Uint8Array.from(column.shares, (share) => quantizeFeature(-share))
+      const present = column.shares.map((share) => quantizeFeature(1 - share))
       for (const [row, code] of codesAmong(find(column.name), column.categories, rows).entries()) {
         if (code < 0) continue
         bytes.set(absent, row * width + place)
@@ -45,11 +45,11 @@ export function inputsIn(table: Table, layout: TableLayout): Uint8Array {
     } else {
       const values = numbersOf(find(column.name), rows, column.unit)
       for (let row = 0, at = place; row < rows; row++, at += width) {
-        bytes[at] = rowByte((values[row] - column.mean) / column.deviation)
-        if (column.hasGaps && Number.isNaN(values[row])) bytes[at + 1] = rowByte(1)
+        bytes[at] = quantizeFeature((values[row] - column.mean) / column.deviation)
+        if (column.hasGaps && Number.isNaN(values[row])) bytes[at + 1] = quantizeFeature(1)
       }
     }
-    place += placesOf(column)
+    place += countColumnFeatures(column)
   }
   return bytes
 }
@@ -96,7 +96,7 @@ function classesIn(table: Table, layout: TableLayout): Uint8Array {
   const { label } = layout
   const cells = labelsIn(table, label)
   if (label.kind === 'category') return new Uint8Array(cells)
-  const bins = binsOf(layout)
+  const bins = getTargetBins(layout)
   const [lowest, second] = bins
   const stepOf = (value: number) =>
     Math.max(0, Math.min(bins.length - 1, Math.round((value - lowest) / (second - lowest))))

@@ -6,18 +6,18 @@
 import {
   asSentence,
   buildTrainedModel,
-  type LaidOutColumn,
+  type ColumnLayout,
+  countColumnFeatures,
+  countTableFeatures,
+  isRegressionLayout,
   meanOf,
-  numberSteps,
-  placesOf,
-  predictsNumber,
   randomStream,
   readAllowed,
   shuffle,
+  steppedTargetValues,
   sum,
   type TableLayout,
   type TrainedModel,
-  widthOf,
 } from '../../../engine/index.ts'
 import { classify } from '../inference/classify.ts'
 import { inputsIn } from './encode.ts'
@@ -57,7 +57,7 @@ async function probabilitiesOf(trained: TableModel, rows: Uint8Array): Promise<F
 const targetOf = (outputs: Float32Array) =>
   outputs.length === 1
     ? outputs[0]
-    : outputs.reduce((mean, share, step) => mean + share * numberSteps[step], 0)
+    : outputs.reduce((mean, share, step) => mean + share * steppedTargetValues[step], 0)
 
 /** How good answers are on some rows. */
 export interface TableScore {
@@ -125,7 +125,7 @@ export async function importantColumns(
   table: Table,
 ): Promise<{ name: string; share: number }[]> {
   const { layout } = trained
-  const width = widthOf(layout)
+  const width = countTableFeatures(layout)
   const count = Math.max(
     MIN_ASKED_ROWS,
     Math.min(MAX_ASKED_ROWS, Math.floor(MAX_ASKED / (width * layout.columns.length))),
@@ -137,7 +137,7 @@ export async function importantColumns(
   const images = inputsIn(rowsAt(table, some), layout)
   const usual = await probabilitiesOf(trained, images)
   const distance = (a: Float32Array, b: Float32Array) =>
-    predictsNumber(layout)
+    isRegressionLayout(layout)
       ? Math.abs(targetOf(a) - targetOf(b))
       : a.reduce((total, share, i) => total + Math.abs(share - b[i]), 0)
   const changes: number[] = []
@@ -147,14 +147,14 @@ export async function importantColumns(
     // The rows are in random order, so each can take the cell of the next.
     for (let row = 0; row < usual.length; row++) {
       const from = ((row + 1) % usual.length) * width + place
-      mixed.set(images.subarray(from, from + placesOf(column)), row * width + place)
+      mixed.set(images.subarray(from, from + countColumnFeatures(column)), row * width + place)
     }
     changes.push(
       sum(
         (await probabilitiesOf(trained, mixed)).map((answer, row) => distance(answer, usual[row])),
       ),
     )
-    place += placesOf(column)
+    place += countColumnFeatures(column)
   }
   const all = sum(changes) || 1
   return layout.columns
@@ -187,7 +187,7 @@ export function typedRow(
   cells: ReadonlyMap<string, string>,
 ): { row: Table; problems: Map<string, string> } {
   const problems = new Map<string, string>()
-  const typedColumn = ({ name, kind }: LaidOutColumn): Column => {
+  const typedColumn = ({ name, kind }: ColumnLayout): Column => {
     const typed = cells.get(name)?.trim() ?? ''
     if (typed === '') return { name, kind: 'text' }
     if (kind === 'category') return { name, kind, categories: [typed], codes: Int32Array.of(0) }

@@ -8,12 +8,12 @@
 import { z } from 'zod'
 import {
   byName,
+  type ColumnLayout,
   didYouMean,
-  type LaidOutColumn,
   MAX_CLASS_NAME_LENGTH,
   MAX_CLASSES,
   MAX_COLUMNS,
-  MAX_INPUTS,
+  MAX_FEATURES,
   sum,
   type TableLayout,
 } from '../../../engine/index.ts'
@@ -186,8 +186,8 @@ function whyUnusable(
   )
   if (rows * width > MAX_ROW_BYTES)
     return `${rows} rows with ${width} categories and numbers each are too many; allowed: ${MAX_ROW_BYTES} in all. Leave out columns with many categories.`
-  return width > MAX_INPUTS
-    ? `These columns have ${width} categories and numbers; allowed: ${MAX_INPUTS}. Leave some of them out.`
+  return width > MAX_FEATURES
+    ? `These columns have ${width} categories and numbers; allowed: ${MAX_FEATURES}. Leave some of them out.`
     : null
 }
 
@@ -316,7 +316,7 @@ export function fitsLayout(
   { label, columns }: TableLayout,
 ): boolean {
   const find = byNameIn(own)
-  const has = ({ name, kind }: LaidOutColumn) =>
+  const has = ({ name, kind }: ColumnLayout) =>
     kind === 'category' ? find(name)?.categories !== undefined : find(name)?.kind === kind
   const classes = new Set(find(label.name)?.categories?.map(keyOfName))
   const hasClass =

@@ -4,7 +4,7 @@
  * largest values are not used, because each of them is a cell of somebody's row.
  */
 
-import { LabError, type LaidOutColumn, type TableLayout } from '../../../engine/index.ts'
+import { type ColumnLayout, LabError, type TableLayout } from '../../../engine/index.ts'
 import type { Wanted, WantedColumn } from './fit.ts'
 import { withoutOutliers } from './outliers.ts'
 import { MIN_OF_CATEGORY, outlineOf } from './outline.ts'
@@ -99,7 +99,7 @@ export function layoutOf(wanted: Wanted, sums: readonly bigint[]): TableLayout {
   const rows = Number(sums[0])
   let next = 1
   const [label, ...columns] = [wanted.label, ...wanted.columns].map(
-    (column): LaidOutColumn | null => {
+    (column): ColumnLayout | null => {
       const { name } = column
       const own = sums.slice(
         next,

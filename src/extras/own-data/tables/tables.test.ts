@@ -1,13 +1,13 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { classNamesOf } from '../../../engine/data/layout.ts'
+import { listTableClassNames } from '../../../engine/data/layout.ts'
 import {
+  buildTableRecipe,
+  countTableFeatures,
+  dequantizeFeature,
   parseRunConfig,
-  readLayout,
-  rowByte,
-  rowValue,
-  tableRecipe,
-  widthOf,
+  parseTableLayout,
+  quantizeFeature,
 } from '../../../engine/index.ts'
 import { agreeHere } from '../pipeline/table-source.ts'
 import { encodeTable } from './encode.ts'
@@ -29,13 +29,17 @@ describe('a number in a row', () => {
   it('gets the nearest of all bytes, and keeps 0', () => {
     fc.assert(
       fc.property(fc.double({ min: -20, max: 20, noNaN: true }), (value) => {
-        const errors = Array.from({ length: 256 }, (_, byte) => Math.abs(rowValue(byte) - value))
-        expect(errors[rowByte(value)]).toBeCloseTo(Math.min(...errors), 12)
+        const errors = Array.from({ length: 256 }, (_, byte) =>
+          Math.abs(dequantizeFeature(byte) - value),
+        )
+        expect(errors[quantizeFeature(value)]).toBeCloseTo(Math.min(...errors), 12)
       }),
       { seed: 1 },
     )
     expect(
-      [0, Number.NaN, Number.POSITIVE_INFINITY].map((value) => rowValue(rowByte(value))),
+      [0, Number.NaN, Number.POSITIVE_INFINITY].map((value) =>
+        dequantizeFeature(quantizeFeature(value)),
+      ),
     ).toEqual([0, 0, 12])
   })
 })
@@ -186,8 +190,11 @@ describe('the rows of a table', () => {
   it('are centered and scaled, with a place for each category and one for gaps, and lack those without a label', () => {
     const { images, labels } = encodeTable(table, layout)
     const row = (i: number) =>
-      Array.from(images.subarray(4 * i, 4 * i + 4), (byte) => Math.round(10 * rowValue(byte)) / 10)
-    expect([widthOf(layout), labels.length, labels[0]]).toEqual([4, 11, 1])
+      Array.from(
+        images.subarray(4 * i, 4 * i + 4),
+        (byte) => Math.round(10 * dequantizeFeature(byte)) / 10,
+      )
+    expect([countTableFeatures(layout), labels.length, labels[0]]).toEqual([4, 11, 1])
     expect([row(0), row(2), row(3)]).toEqual([
       [-1, 0, -0.3, 0.5],
       [0, 1, 0.7, -0.5],
@@ -196,7 +203,7 @@ describe('the rows of a table', () => {
   })
 
   it('have a layout that is a setting of the run', () => {
-    expect(readLayout(parseRunConfig(tableRecipe(layout, 3)).table)).toEqual(layout)
+    expect(parseTableLayout(parseRunConfig(buildTableRecipe(layout, 3)).table)).toEqual(layout)
     expect(() => parseRunConfig({ dataset: 'own-table', table: '{}' })).toThrow(
       /^table: got "\{\}"; allowed: what an earlier run/,
     )
@@ -206,7 +213,7 @@ describe('the rows of a table', () => {
   })
 
   it('get a name of its own for each step of a number', () => {
-    const names = classNamesOf({
+    const names = listTableClassNames({
       ...layout,
       version: undefined,
       label: { name: 'year', kind: 'number', mean: 2000, deviation: 2, hasGaps: false },

@@ -6,7 +6,7 @@ import {
   buildTrainedModel,
   initialParameters,
   type TrainedModel,
-  tokensOf,
+  tokenize,
 } from '../../../engine/index.ts'
 import { continueText, type WritingOptions } from './continue-text.ts'
 
@@ -41,7 +41,7 @@ function reciting(text: string): TrainedModel {
     96,
   ]
   weights.fill(1, scale, scale + width)
-  const tokens = tokensOf(text)
+  const tokens = tokenize(text)
   for (const [i, from] of tokens.entries())
     for (let c = 0; c < width; c++) {
       // Random embeddings are nearly orthogonal, so each token gives its successor the largest

@@ -1,12 +1,12 @@
 import exp from '@stdlib/math-base-special-exp'
 import {
   buildTrainedModel,
+  createDetokenizer,
+  detokenize,
   LabError,
   randomStream,
   type TrainedModel,
-  textOf,
-  tokenReader,
-  tokensOf,
+  tokenize,
   yieldToMessages,
 } from '../../../engine/index.ts'
 import { Stepwise } from './stepwise.ts'
@@ -36,7 +36,7 @@ const UNSEEN = /[^\P{C}\n]/u
 
 const NEW_LINE = 10
 /** Every token as text. */
-const texts = Array.from({ length: 256 }, (_, token) => textOf(Uint8Array.of(token)))
+const texts = Array.from({ length: 256 }, (_, token) => detokenize(Uint8Array.of(token)))
 
 /**
  * Continues a text with a trained model, on the CPU. Beyond what it reads at a time, the model goes
@@ -62,7 +62,7 @@ export async function* continueText(
     throw new LabError('model', `temperature: got ${temperature}; allowed: 0 to ${MAX_TEMPERATURE}`)
   const random = randomStream(seed, 'writing')
   const stepwise = new Stepwise(model, trained.weights)
-  const read = tokenReader()
+  const read = createDetokenizer()
   const { tokens, cut } = opened(beginning)
   let logits = new Float64Array()
   let unread = tokens.slice(-positions)
@@ -93,7 +93,7 @@ export async function* continueText(
  * must begin with.
  */
 function opened(beginning: string): { tokens: number[]; cut: string } {
-  const tokens = Array.from(tokensOf(beginning))
+  const tokens = Array.from(tokenize(beginning))
   const last = texts[tokens[tokens.length - 1]] ?? ''
   // Half a byte is no text yet.
   const cut = last === '\ufffd' ? '' : last

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { buildModel, initialParameters, speeches, tokensOf } from '../../../engine/index.ts'
+import { buildModel, initialParameters, speeches, tokenize } from '../../../engine/index.ts'
 import { openOnCpu } from '../inference/on-cpu.ts'
 import { exposedBits, exposureOf } from './exposure.ts'
 
@@ -16,7 +16,7 @@ const digits = [...'0123456789']
 async function probabilities(): Promise<Map<string, number>> {
   const { runner, at, dispose } = await openOnCpu(trained)
   const next = async (text: string) => {
-    const seen = tokensOf(text)
+    const seen = tokenize(text)
     const images = new Float32Array(runner.model.positions)
     images.set(seen)
     const logits = await runner.logits(
@@ -29,7 +29,7 @@ async function probabilities(): Promise<Map<string, number>> {
       (logit) => Math.exp(logit),
     )
     const sum = powers.reduce((a, b) => a + b)
-    return (digit: string) => powers[tokensOf(digit)[0]] / sum
+    return (digit: string) => powers[tokenize(digit)[0]] / sum
   }
   const first = await next(beginning)
   const all = new Map<string, number>()

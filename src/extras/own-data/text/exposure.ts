@@ -5,12 +5,12 @@ import {
   type Canary,
   type Exposure,
   type TrainedModel,
-  tokensOf,
+  tokenize,
 } from '../../../engine/index.ts'
 import { Stepwise } from './stepwise.ts'
 
 /** Every digit is a token of its own. */
-const digits = tokensOf('0123456789')
+const digits = tokenize('0123456789')
 
 /**
  * Finds out how much a model gives away of a secret, even if it does not write it: the rank of the
@@ -29,7 +29,7 @@ export function exposureOf(trained: TrainedModel, { beginning, code }: Canary): 
     return Array.from(digits, (digit) => weights[digit] / sum)
   }
   let first: number[] = []
-  for (const token of tokensOf(beginning).slice(code.length - model.positions)) first = read(token)
+  for (const token of tokenize(beginning).slice(code.length - model.positions)) first = read(token)
   const start = stepwise.read
 
   const own = Array.from(code, Number)

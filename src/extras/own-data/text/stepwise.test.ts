@@ -3,7 +3,12 @@
 import { expect, it } from 'vitest'
 import { openSimd } from '../../../engine/backends/simd/backend.ts'
 import { textFormat } from '../../../engine/data/passages.ts'
-import { buildModel, byteTable, initialParameters, randomStream } from '../../../engine/index.ts'
+import {
+  buildModel,
+  buildNormalizationTable,
+  initialParameters,
+  randomStream,
+} from '../../../engine/index.ts'
 import { textModelNames } from '../../../engine/models/gpt.ts'
 import { Stepwise } from './stepwise.ts'
 
@@ -25,7 +30,11 @@ it.each(textModelNames)(
     const runner = backend.runner(model)
     const at = runner.space.zeros()
     at.write(weights)
-    const images = { bytes: tokens, crops: new Int8Array(3), table: byteTable(textFormat) }
+    const images = {
+      bytes: tokens,
+      crops: new Int8Array(3),
+      table: buildNormalizationTable(textFormat),
+    }
     const expected = await runner.logits(
       at,
       { images, labels: new Uint8Array(tokens.length) },

@@ -5,12 +5,12 @@
 import { createHash } from 'node:crypto'
 import { meantInput } from '../../../../cli/system/user-paths.ts'
 import {
-  behaviorOf,
   ConfigError,
+  filterValues,
+  getRunBehavior,
   modalities,
-  ownFormatOf,
   type RunConfig,
-  valuesWhere,
+  resolveOwnImageFormat,
 } from '../../../../engine/index.ts'
 import { asFlag, chosenIn, type Draft } from '../../../../library/index.ts'
 import { findUserFiles } from '../../../own-data/commands/user-data.ts'
@@ -59,7 +59,7 @@ export async function withUserData(
   })
   if (!files) return sweep
   const source = remembering(files.source)
-  const found = valuesWhere(
+  const found = filterValues(
     files.found,
     (name) => ['workers', 'partition'].includes(name) && !division[name],
   )
@@ -81,7 +81,7 @@ export async function withUserData(
   })
   const { parts, owners, uses } = await source.load(config)
   const hash = createHash('sha256').update(owners ?? '')
-  if (uses && behaviorOf(config).keepsGivenSplit) hash.update(uses)
+  if (uses && getRunBehavior(config).keepsGivenSplit) hash.update(uses)
   for (const { images, labels, targets } of parts)
     hash
       .update(images)
@@ -107,7 +107,7 @@ function remembering(source: Source): Source {
   let last: { key: string; pool: ReturnType<Source['load']> } | undefined
   const load = (config: RunConfig) => {
     const key = String([
-      ownFormatOf(config).imageShape,
+      resolveOwnImageFormat(config).imageShape,
       config.startFrom,
       config.partition,
       config.workers,

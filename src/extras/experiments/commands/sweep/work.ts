@@ -18,18 +18,18 @@ import {
 } from '../../../../cluster/index.ts'
 import {
   BackendSelector,
-  countedIn,
+  getMaxWorkersForClients,
+  getProgressUnit,
   hasClients,
   isImported,
   isOnGpu,
   LabError,
   logIgnored,
   type MetricEvent,
-  maxPlayers,
   messageOf,
   type Provenance,
+  parseProvenance,
   type RunConfig,
-  readProvenance,
   userDataOf,
   usesBackbone,
 } from '../../../../engine/index.ts'
@@ -155,7 +155,7 @@ export async function work(options: WorkOptions): Promise<void> {
 
 /** Clients give the same model whoever plays them, so there can be a worker for each thread. */
 const maxThreadsOf = (config: RunConfig) =>
-  hasClients(config) ? maxPlayers(config) : config.workers
+  hasClients(config) ? getMaxWorkersForClients(config) : config.workers
 
 async function renewRegularly(
   queue: SweepQueue,
@@ -181,7 +181,7 @@ async function importedWorkers(
   config: RunConfig,
   { imported, artifacts }: Pick<WorkOptions, 'imported' | 'artifacts'>,
 ) {
-  const from = isImported(config) && readProvenance(config.parent)?.from
+  const from = isImported(config) && parseProvenance(config.parent)?.from
   if (!from) return undefined
   const values =
     imported?.found.parent === config.parent
@@ -218,7 +218,7 @@ async function carryOut(
     const steps = job.steps || ((await summaryIn(folder))?.steps ?? 0)
     if (steps > 0)
       onRestart(
-        `run ${key} begins anew: it ended after ${steps} ${countedIn(job.config)}s, before it was first saved`,
+        `run ${key} begins anew: it ended after ${steps} ${getProgressUnit(job.config)}s, before it was first saved`,
       )
   }
   let sentMs = performance.now()

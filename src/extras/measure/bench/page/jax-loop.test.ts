@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import {
   buildModel,
-  byteTable,
+  buildNormalizationTable,
   type ModelName,
   type StoredImages,
   shapes10,
@@ -15,7 +15,7 @@ const images: StoredImages = {
     (_, i) => 128 + 60 * Math.sin(i * 0.013) + 60 * Math.cos(i * 0.7),
   ),
   crops: new Int8Array(3),
-  table: byteTable({ mean: [0.5, 0.5, 0.5], std: [0.25, 0.25, 0.25] }),
+  table: buildNormalizationTable({ mean: [0.5, 0.5, 0.5], std: [0.25, 0.25, 0.25] }),
 }
 const open = (engine: EngineName, name: ModelName) =>
   openLoop(engine, buildModel(name, shapes10.manifest), { images, labels: Uint8Array.of(3) })

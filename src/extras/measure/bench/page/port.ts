@@ -13,7 +13,7 @@ import {
   type Model,
   type ModelName,
   medianOf,
-  normalize,
+  normalizeImages,
   openBackend,
   profileStep,
   type StepProfile,
@@ -47,7 +47,7 @@ export async function openLoop(
   model: Model,
   batch: StoredBatch,
 ): Promise<TrainingLoop> {
-  const normalized = { ...batch, images: normalize(batch.images, model.imageShape) }
+  const normalized = { ...batch, images: normalizeImages(batch.images, model.imageShape) }
   switch (engine) {
     case 'jax-js-webgpu':
       return (await import('./jax-loop.ts')).jaxLoop('webgpu', model, normalized)

@@ -8,7 +8,7 @@ import { zipSync } from 'fflate'
 import { parquetWriteBuffer } from 'hyparquet-writer'
 import sharp from 'sharp'
 import { afterAll, describe, expect, it } from 'vitest'
-import { matFile } from '../../../../engine/data/sets/mat.fixture.ts'
+import { buildMatFile } from '../../../../engine/data/sets/mat.fixture.ts'
 import { imageFor } from '../../pipeline/scale.ts'
 import { splitExamples } from '../../pipeline/split.ts'
 import { preparedBy } from '../user-data.fixture.ts'
@@ -387,7 +387,7 @@ describe('Parquet', () => {
 
 describe('.mat', () => {
   const svhn = (images: number[]) =>
-    matFile({
+    buildMatFile({
       X: { rows: [SIDE, SIDE, 3], numbers: Uint8Array.from(valuesOf(images, 'NCWH')) },
       y: {
         rows: images.length,
@@ -413,7 +413,7 @@ describe('.mat', () => {
 
   it('wrong files are refused', async () => {
     await expect(
-      read({ 'a.mat': await matFile({ y: { rows: 1, numbers: Uint8Array.of(1) } }) }),
+      read({ 'a.mat': await buildMatFile({ y: { rows: 1, numbers: Uint8Array.of(1) } }) }),
     ).rejects.toThrow('a.mat has no variable X')
     await expect(read({ 'a.mat': 'MATLAB 7.3 MAT-file' })).rejects.toThrow(
       'allowed: files saved with -v7',

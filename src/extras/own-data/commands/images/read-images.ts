@@ -1,7 +1,7 @@
 import { open, readFile } from 'node:fs/promises'
 import { availableParallelism } from 'node:os'
 import type { Sharp } from 'sharp'
-import { type ImageShape, imageBytes } from '../../../../engine/index.ts'
+import { countImageBytes, type ImageShape } from '../../../../engine/index.ts'
 import { HEIC_BYTES, isHeic, type LeftOut } from '../../images/image-folder.ts'
 import { isMostlyMissing } from '../../images/own-images.ts'
 import { smallPng } from '../../images/small-png.ts'
@@ -45,7 +45,7 @@ export async function readPictures(
   /** scales with sharp, as `pipelineVersion` 5 does */
   isLegacy = false,
 ): Promise<DecodedPictures> {
-  const size = imageBytes(shape)
+  const size = countImageBytes(shape)
   const images = new Uint8Array(files.length * size)
   const unreadable: DecodedPictures['unreadable'] = new Map()
   const cutOff: number[] = []

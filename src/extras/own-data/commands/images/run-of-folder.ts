@@ -3,27 +3,27 @@ import type { Earlier } from '../../../../cli/extras.ts'
 import { givenSettings } from '../../../../cli/flags/config-flags.ts'
 import { progressLine } from '../../../../cli/system/progress.ts'
 import {
-  behaviorOf,
   CONFIG_VERSION,
   ConfigError,
+  countEpochExamples,
+  countImageBytes,
   didYouMean,
-  epochOf,
-  examplesAt,
-  frontEndBehaviorOf,
-  imageBytes,
+  getFrontEndBehavior,
+  getRunBehavior,
   joinNames,
   LabError,
   MAX_WORKERS,
   MIN_EXAMPLES,
   modalities,
   modalityOf,
-  ownFormatOf,
   type RunConfig,
-  readsAsIn5,
-  settingsForFormat,
+  resolveOwnImageFormat,
+  type SettingValues,
+  selectExamples,
   shortened,
   type TrainedModel,
-  type Values,
+  toOwnImageSettings,
+  usesLegacyPipeline,
 } from '../../../../engine/index.ts'
 import { numberIn } from '../../../../library/index.ts'
 import { cutOffLine, type LeftOut, leftOutLines } from '../../images/image-folder.ts'
@@ -46,7 +46,7 @@ const MAX_SCALED_BYTES = 2 ** 32
 export interface UserFiles {
   source: Source
   /** the settings that follow from the files even beside --config, such as the class names */
-  found: Values
+  found: SettingValues
   /** Returns sentences about the model that the run has left. */
   findings?(trained: TrainedModel, prepared: Prepared): Promise<string[]>
   /** more files for the run's folder, by name */
@@ -106,7 +106,7 @@ export async function runOfFolder(
   const split = givenSplitOf(folder.splits)
   const hasTestSet =
     split !== null &&
-    behaviorOf({
+    getRunBehavior({
       pipelineVersion: Number(given.pipelineVersion ?? flags.defaults ?? CONFIG_VERSION),
     }).keepsGivenSplit
   const count = hasTestSet ? split.trainCount : files.length
@@ -126,14 +126,14 @@ export async function runOfFolder(
     const some = sampleOf(
       folder.pictures.filter((_, position) => !hasTestSet || split.uses[position] === USE.train),
     )
-    const [{ images, unreadable }, each] = [await readPictures(some, shape), imageBytes(shape)]
+    const [{ images, unreadable }, each] = [await readPictures(some, shape), countImageBytes(shape)]
     return some.flatMap((_, i) =>
       unreadable.has(i) ? [] : [images.subarray(i * each, (i + 1) * each)],
     )
   }
   const { trained } = earlier
-  const { takesFormatFromModel } = frontEndBehaviorOf(Number(flags.defaults ?? CONFIG_VERSION))
-  const ofModel = trained && !trained.kind && takesFormatFromModel && settingsForFormat(trained)
+  const { takesFormatFromModel } = getFrontEndBehavior(Number(flags.defaults ?? CONFIG_VERSION))
+  const ofModel = trained && !trained.kind && takesFormatFromModel && toOwnImageSettings(trained)
   return {
     source: {
       modality: 'images',
@@ -150,7 +150,7 @@ export async function runOfFolder(
       ...ofModel,
       classNames,
       workers,
-      trainImages: epochOf(count, workers, numberOf('batchSize'), hasTestSet),
+      trainImages: countEpochExamples(count, workers, numberOf('batchSize'), hasTestSet),
     },
     filesOf: ({ classNames }) => ({ [CLASSES_FILE]: classTable(classes, classNames) }),
   }
@@ -181,7 +181,7 @@ async function readFolder(
 ): Promise<Pool> {
   const progress = progressLine('run')
   const tell = (line: string) => told.includes(line) || told.push(line)
-  const isLegacy = readsAsIn5(config)
+  const isLegacy = usesLegacyPipeline(config)
   const { folder, base, files, pictures: paths, labels, classes, owners, leftOut, notes } = pictures
   const { classNames } = config
   if (classNames.length !== classes.length) {
@@ -191,7 +191,7 @@ async function readFolder(
   }
   tell(classLine(pictures, classNames))
   for (const note of notes) tell(note)
-  const keptSplit = behaviorOf(config).keepsGivenSplit ? split : null
+  const keptSplit = getRunBehavior(config).keepsGivenSplit ? split : null
   const splits = [...new Set(pictures.splits)].filter((name) => name !== null)
   if (keptSplit) tell(keptSplit.note)
   else if (splits.length > 1)
@@ -205,8 +205,8 @@ async function readFolder(
       done / files.length,
       `${done.toLocaleString('en-US')} of ${count}`,
     )
-  const { imageShape } = ownFormatOf(config)
-  const bytes = files.length * imageBytes(imageShape)
+  const { imageShape } = resolveOwnImageFormat(config)
+  const bytes = files.length * countImageBytes(imageShape)
   if (bytes > MAX_SCALED_BYTES)
     throw new LabError(
       'dataset',
@@ -237,7 +237,7 @@ async function readFolder(
   const all = { images, labels, ...(rows && { rows }) }
   const isRead = (position: number) => !unreadable.has(position)
   const kept = [...files.keys()].filter(isRead)
-  const readable = unreadable.size === 0 ? all : examplesAt(all, kept)
+  const readable = unreadable.size === 0 ? all : selectExamples(all, kept)
   const missing = classNames.find((_, label) => !readable.labels.includes(label))
   if (missing !== undefined)
     throw new LabError('dataset', `${folder} has no image of ${missing} that the lab can read`)
@@ -264,7 +264,7 @@ async function readFolder(
   const able = owners.map(({ name, pictures }) => ({ name, pictures: pictures.filter(isRead) }))
   refuseFew(able.map(({ name, pictures }) => ({ name, pictures: pictures.filter(isTraining) })))
   return {
-    parts: able.map(({ pictures }) => examplesAt(all, pictures)),
+    parts: able.map(({ pictures }) => selectExamples(all, pictures)),
     areShards: true,
     ...about(able.flatMap(({ pictures }) => pictures)),
   }

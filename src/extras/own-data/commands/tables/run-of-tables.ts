@@ -8,11 +8,11 @@ import { givenSettings } from '../../../../cli/flags/config-flags.ts'
 import { progressLine } from '../../../../cli/system/progress.ts'
 import {
   ConfigError,
-  predictsNumber,
+  isRegressionLayout,
+  parseTableLayout,
   quoteValue,
-  readLayout,
-  readsAsIn5,
   sum,
+  usesLegacyPipeline,
 } from '../../../../engine/index.ts'
 import {
   guessingScore,
@@ -57,8 +57,8 @@ export async function runOfTables(
     tableWords.flatMap((word) => (flags[word] === undefined ? [] : [[word, flags[word]]])),
   )
   const fixed =
-    trained?.layout ?? (flags.table === undefined ? null : readLayout(String(flags.table)))
-  const before = fixed ?? readLayout(String(given.table ?? ''))
+    trained?.layout ?? (flags.table === undefined ? null : parseTableLayout(String(flags.table)))
+  const before = fixed ?? parseTableLayout(String(given.table ?? ''))
   const chosen = before ? wordsOfLayout(before, typed) : {}
   const layout = fixed && chosen.label !== undefined ? fixed : undefined
   const progress = progressLine('run')
@@ -67,7 +67,7 @@ export async function runOfTables(
     { ...chosen, ...typed },
     {
       layout,
-      isLegacy: layout ? !layout.version : readsAsIn5(given, flags.defaults),
+      isLegacy: layout ? !layout.version : usesLegacyPipeline(given, flags.defaults),
       onProgress: (fraction) => progress.update('reading tables', fraction),
     },
   )
@@ -133,7 +133,7 @@ async function findingLines(trained: TableModel, aside: readonly Table[]): Promi
       shares.set(name, (shares.get(name) ?? 0) + (share * table.rows) / rows)
   const important = [...shares].sort(([, a], [, b]) => b - a).slice(0, MAX_NAMED)
   return [
-    predictsNumber(layout)
+    isRegressionLayout(layout)
       ? `On ${ofRows}, ${layout.label.name} is off by ${rounded(own)} on average; always guessing the mean: by ${rounded(guessing)}.`
       : `Of ${ofRows}, ${percent(own)} are right; always guessing the commonest class: ${percent(guessing)}.`,
     `The model relies most on: ${important.map(([name, share]) => `${name} ${percent(share, 0)}`).join(', ')}. This does not say what causes what.`,

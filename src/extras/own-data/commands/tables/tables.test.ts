@@ -7,7 +7,7 @@ import path from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { simulateCommand } from '../../../../cli/commands/simulate.ts'
 import type { Earlier } from '../../../../cli/extras.ts'
-import { parseRunConfig, readLayout, tableRecipe } from '../../../../engine/index.ts'
+import { buildTableRecipe, parseRunConfig, parseTableLayout } from '../../../../engine/index.ts'
 import { repetitionOf, sweepOf } from '../../../../library/index.ts'
 import { commandExtras } from '../../../commands.ts'
 import { withUserData } from '../../../experiments/commands/sweep/of-user-data.ts'
@@ -55,7 +55,7 @@ it('gives the settings and rows that tabs would have: from files, a folder, a co
   )
   const { layout } = agreeHere(tables, { label })
   const inTabs = {
-    config: parseRunConfig({ ...tableRecipe(layout, 3), evaluateBetweenRounds: false }),
+    config: parseRunConfig({ ...buildTableRecipe(layout, 3), evaluateBetweenRounds: false }),
     shards: tables.map((table) => encodeTable(table, layout)),
     lines: [],
   }
@@ -285,7 +285,10 @@ it('trains, says what it found, goes on from the model, answers for rows, and sw
     out,
   )
   const { config, accuracy } = JSON.parse(further.stdout)
-  expect([readLayout(config.table)?.rows, accuracy.averaged > 0.8]).toEqual([patients.length, true])
+  expect([parseTableLayout(config.table)?.rows, accuracy.averaged > 0.8]).toEqual([
+    patients.length,
+    true,
+  ])
 
   const rows = file('new.csv', [
     'Age;Diagnosis;creatinine',

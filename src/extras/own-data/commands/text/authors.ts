@@ -4,9 +4,9 @@ import path from 'node:path'
 import { progressLine } from '../../../../cli/system/progress.ts'
 import { openPieces } from '../../../../cli/system/read-files.ts'
 import {
+  createPassageSplitter,
   LabError,
   MAX_CLASSES,
-  passageWriter,
   shortened,
   unpackZip,
 } from '../../../../engine/index.ts'
@@ -84,7 +84,7 @@ export async function readAuthors(place: string): Promise<Found> {
   const progress = total > LONG_BYTES ? progressLine('texts') : null
   const leftOut: LeftOutText[] = []
   const guessed: { file: string; encoding: string }[] = []
-  const authors = new Map<string, Author & { write: ReturnType<typeof passageWriter> }>()
+  const authors = new Map<string, Author & { write: ReturnType<typeof createPassageSplitter> }>()
   /** everyone who has a text or document */
   const names = new Set<string>()
   let readBytes = 0
@@ -95,7 +95,12 @@ export async function readAuthors(place: string): Promise<Found> {
     if (typeof text === 'string') leftOut.push({ file, why: text })
     else {
       if (text.guessed !== null) guessed.push({ file, encoding: text.guessed })
-      const author = authors.get(name) ?? { name, passages: [], bytes: 0, write: passageWriter() }
+      const author = authors.get(name) ?? {
+        name,
+        passages: [],
+        bytes: 0,
+        write: createPassageSplitter(),
+      }
       authors.set(name, author)
       for await (const piece of text.pieces()) {
         add(author, author.write(piece))

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { strToU8, zipSync } from 'fflate'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { PASSAGE_BYTES, textOf } from '../../../../engine/index.ts'
+import { detokenize, PASSAGE_BYTES } from '../../../../engine/index.ts'
 import { preparedBy } from '../user-data.fixture.ts'
 import { runOfTexts } from './run-of-texts.ts'
 
@@ -54,7 +54,7 @@ it('each file or subfolder is an author, whose texts stay with one worker', asyn
   expect(authorsOf.flat().sort()).toEqual([0, 1, 2, 3])
   for (const { images, labels } of dealt) {
     expect(images.length).toBe(labels.length * PASSAGE_BYTES)
-    const text = textOf(images).toLowerCase()
+    const text = detokenize(images).toLowerCase()
     for (const [label, letter] of ['q', 'z', 'j'].entries())
       expect(text.includes(letter)).toBe(labels.includes(label))
   }
@@ -111,7 +111,7 @@ it('a ZIP file is as good as the folder in it, and authors are sorted as people 
     zipSync(Object.fromEntries(Object.entries(texts).map(([name, text]) => [name, strToU8(text)]))),
   )
   const { config, dealt, lines } = await read(file, { classNames: 'nine,ten,old', workers: '1' })
-  expect(textOf(dealt[0].images.subarray(0, 9))).toContain('z.')
+  expect(detokenize(dealt[0].images.subarray(0, 9))).toContain('z.')
   expect([config.classNames, lines]).toEqual([
     ['nine', 'ten', 'old'],
     ['Authors: nine (9), ten (10), old'],

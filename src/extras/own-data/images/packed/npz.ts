@@ -5,9 +5,9 @@
 
 import { MAX_NPY_HEADER_BYTES, type NpyHeader, readNpyHeader } from '../../../../cluster/index.ts'
 import {
-  arrayGlobals,
   named,
-  pickledArray,
+  numpyArrayGlobals,
+  parsePickledArray,
   quoteValue,
   readPickle,
   TextError,
@@ -171,12 +171,12 @@ async function arraysIn(
       ]),
     )
   const [dict] = [
-    pickledArray(readPickle({ name: path, bytes: only.bytes }, arrayGlobals))?.content,
+    parsePickledArray(readPickle({ name: path, bytes: only.bytes }, numpyArrayGlobals))?.content,
   ].flat()
   if (!(dict instanceof Map))
     throw new TextError(`has Python objects in ${entries[0].path}; allowed: a dict of arrays`)
   const read = async (name: string) => {
-    const array = pickledArray(dict.get(name))
+    const array = parsePickledArray(dict.get(name))
     if (!array?.bytes) throw new TextError(`has ${quoteValue(name)}, which is no array of NumPy`)
     // A copy, because numbers must be aligned in memory.
     return arrayOf(name, {
@@ -192,7 +192,10 @@ async function arraysIn(
 type Npy = Omit<NpyHeader, 'start'> & { bytes: Uint8Array<ArrayBuffer> }
 
 /** Stops as soon as the header does not fit the length that the archive has promised. */
-async function readNpy({ path, size, readInPieces }: ZippedFile, reserve: Reserve): Promise<Npy> {
+async function readNpy(
+  { path, size, readInChunks: readInPieces }: ZippedFile,
+  reserve: Reserve,
+): Promise<Npy> {
   reserve({ bytes: size })
   const bytes = new Uint8Array(size)
   const checked = (): Npy => {

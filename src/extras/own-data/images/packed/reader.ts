@@ -1,13 +1,13 @@
 /* What a reader of a file with many images returns, and what all readers share. */
 
-import { type PieceReader, quoteValue, TextError } from '../../../../engine/index.ts'
+import { quoteValue, type RangeReadable, TextError } from '../../../../engine/index.ts'
 import type { Pixels } from '../../pipeline/scale.ts'
 import { type Extent, extentOf, type PixelRange } from './pixel-range.ts'
 
 export interface PackedFile {
   /** within its data set, with / between names */
   path: string
-  content: PieceReader
+  content: RangeReadable
 }
 
 export const bytesOf = async ({ content }: PackedFile, most = content.size) =>

@@ -3,13 +3,13 @@
  * labels.
  */
 
-import { matVariables, TextError } from '../../../../engine/index.ts'
+import { readMatVariables, TextError } from '../../../../engine/index.ts'
 import { bytesOf, imagesInArray, labelsFor, type NumberArray, type Reader } from './reader.ts'
 
 export const readSvhn: Reader = async (file, reserve) => {
   reserve({ bytes: file.content.size })
   const arrays = new Map<string, NumberArray>()
-  for await (const { name, bytes, read } of matVariables({
+  for await (const { name, bytes, read } of readMatVariables({
     name: file.path,
     bytes: await bytesOf(file),
   })) {

@@ -1,5 +1,5 @@
 import { type Line, PEN, pictureOf, pointsOf } from '../../../../app/api/base.ts'
-import { backbone, getInputShape, pictureSizes, sleep } from '../../../../engine/index.ts'
+import { backbone, getInputShape, ownImageSizes, sleep } from '../../../../engine/index.ts'
 import { openBackbone } from '../../embeddings/embed.ts'
 import { shapeOf } from '../../images/own-images.ts'
 import { shrunk } from '../../page/images/shrink.ts'
@@ -117,7 +117,7 @@ export function classifyPictures(trained: PageModel): void {
     message.textContent = 'Draw on the paper.'
     drawOnPaper(async (lines) => {
       message.textContent = await answer(
-        pictureOf(lines, looking ? pictureSizes[1] : imageShape[0]),
+        pictureOf(lines, looking ? ownImageSizes[1] : imageShape[0]),
       )
     })
   }

@@ -3,7 +3,7 @@
  * is typed.
  */
 
-import { type LaidOutColumn, messageOf } from '../../../../engine/index.ts'
+import { type ColumnLayout, messageOf } from '../../../../engine/index.ts'
 import { answersFor, shownFor, type TableModel, typedRow } from '../../tables/findings.ts'
 import { addRows, find } from './images.ts'
 
@@ -84,7 +84,7 @@ export function answerRows(trained: TableModel): void {
   answerAfter(0)
 }
 
-function addField(column: LaidOutColumn, position: number) {
+function addField(column: ColumnLayout, position: number) {
   const [field, label, remark] = [
     document.createElement('div'),
     document.createElement('label'),
@@ -100,7 +100,7 @@ function addField(column: LaidOutColumn, position: number) {
   return { column, control, remark }
 }
 
-function controlFor(column: LaidOutColumn): HTMLInputElement | HTMLSelectElement {
+function controlFor(column: ColumnLayout): HTMLInputElement | HTMLSelectElement {
   if (column.kind === 'category') {
     const select = document.createElement('select')
     select.append(

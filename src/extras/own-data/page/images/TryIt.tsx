@@ -6,9 +6,9 @@ import { addToLog, Slot, useLab } from '../../../../app/api/lab.ts'
 import { Picture } from '../../../../app/api/widgets.ts'
 import { writeSafetensors } from '../../../../cluster/index.ts'
 import {
+  countImageBytes,
   getInputShape,
   type ImageShape,
-  imageBytes,
   messageOf,
   type TrainedModel,
   usesBackbone,
@@ -51,7 +51,7 @@ export function TryIt({ camera, onCamera }: Props) {
   const shape = models ? getInputShape(models.together) : undefined
   const hasPhotos = models?.together.rowsFrom !== undefined
   // The backbone takes any size.
-  const picture = shape && (hasPhotos || taken?.length === imageBytes(shape)) ? taken : null
+  const picture = shape && (hasPhotos || taken?.length === countImageBytes(shape)) ? taken : null
   const lacksNetwork = usePhotos(({ network }) => hasPhotos && network.phase === 'missing')
   const answers = useAnswers(lacksNetwork ? null : models, picture)
   const take = async (file: File | null) => {

@@ -1,6 +1,6 @@
 import type { ShownRoom, ShownTab } from '../../../../app/api/base.ts'
 import type { Examples, RunConfig } from '../../../../engine/index.ts'
-import { ownFormatOf } from '../../../../engine/index.ts'
+import { resolveOwnImageFormat } from '../../../../engine/index.ts'
 import { drawingsOf } from './drawings.ts'
 import { inShape } from './own-images.ts'
 import { teachTexts } from './texts.ts'
@@ -53,7 +53,7 @@ export const picturesOfFriends = (
 ): Examples[] =>
   friendsIn(room).map(({ draws }) => {
     const drawings = drawingsOf(draws, DRAWINGS).map((picture) =>
-      inShape(picture, ownFormatOf(format).imageShape),
+      inShape(picture, resolveOwnImageFormat(format).imageShape),
     )
     const images = new Uint8Array(drawings.length * drawings[0].length)
     drawings.forEach((drawing, i) => images.set(drawing, i * drawing.length))

@@ -2,15 +2,15 @@ import { create } from 'zustand'
 import { removeWithUndo, useLab } from '../../../../app/api/lab.ts'
 import {
   backbone,
+  countImageBytes,
   type Examples,
+  findImportedInputShape,
   type ImageShape,
-  imageBytes,
-  importedInputOf,
   MAX_IMAGE_SIZE,
   MIN_IMAGE_SIZE,
-  ownFormatOf,
-  pictureSizes,
+  ownImageSizes,
   type RunConfig,
+  resolveOwnImageFormat,
 } from '../../../../engine/index.ts'
 import { shapeOf } from '../../images/own-images.ts'
 import { imageFor, keptImage, type Pixels } from '../../pipeline/scale.ts'
@@ -19,9 +19,9 @@ import { sharper, withRowsOf } from './embeddings.ts'
 import { pixelsOf } from './shrink.ts'
 
 /** Width and height of the largest pictures from which a run can learn. */
-export const largestPicture = pictureSizes[1]
+export const largestPicture = ownImageSizes[1]
 
-export const isUsualSize = (side: number): boolean => pictureSizes.some((size) => size === side)
+export const isUsualSize = (side: number): boolean => ownImageSizes.some((size) => size === side)
 
 /** Whose a picture is, if its file has said so. */
 export const ownerOf = new WeakMap<Uint8Array, string>()
@@ -51,7 +51,10 @@ export function keptForm(
 export function keptPixels(pixels: Pixels, withSharper: boolean): Uint8Array {
   // If the form asks for an unusual size, as an imported model does, images are kept in that.
   const { layers, pictureSize } = useLab.getState().draft
-  const side = Math.min(MAX_IMAGE_SIZE, Number(pictureSize ?? importedInputOf(String(layers))?.[0]))
+  const side = Math.min(
+    MAX_IMAGE_SIZE,
+    Number(pictureSize ?? findImportedInputShape(String(layers))?.[0]),
+  )
   const isUnusual = Number.isInteger(side) && side >= MIN_IMAGE_SIZE && !isUsualSize(side)
   const kept = isUnusual ? imageFor(pixels, [side, side, 3]) : keptImage(pixels)
   if (withSharper) sharper.set(kept, imageFor(pixels, backbone.input.imageShape))
@@ -108,10 +111,10 @@ export function picturesOf(classNames: readonly string[]): { bytes: Uint8Array; 
 
 /** The images and labels from which this tab's worker learns in a run. */
 export function ownPicturesFor(config: Pick<RunConfig, 'classNames' | 'pictureSize'>): Examples {
-  const [pictures, { imageShape }] = [picturesOf(config.classNames), ownFormatOf(config)]
-  const images = new Uint8Array(pictures.length * imageBytes(imageShape))
+  const [pictures, { imageShape }] = [picturesOf(config.classNames), resolveOwnImageFormat(config)]
+  const images = new Uint8Array(pictures.length * countImageBytes(imageShape))
   for (const [i, { bytes }] of pictures.entries())
-    images.set(inShape(bytes, imageShape), i * imageBytes(imageShape))
+    images.set(inShape(bytes, imageShape), i * countImageBytes(imageShape))
   return {
     images,
     labels: Uint8Array.from(pictures, ({ label }) => label),

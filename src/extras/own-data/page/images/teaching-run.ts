@@ -1,12 +1,12 @@
 import type { LabState } from '../../../../app/api/lab.ts'
 import {
-  epochOf,
+  countEpochExamples,
   loraOf,
   MIN_EXAMPLES,
   type RunConfig,
   type RunConfigInput,
-  settingsForFormat,
   type TrainedModel,
+  toOwnImageSettings,
 } from '../../../../engine/index.ts'
 import { friendsIn, type Person } from './friends.ts'
 import { teachTexts as words } from './texts.ts'
@@ -35,7 +35,7 @@ export const teachingRun = (
   classNames,
   pictureSize,
   algorithm: { id: 'pr-sgd-m', localSteps: 5 },
-  trainImages: epochOf(count, workers, BATCH_SIZE),
+  trainImages: countEpochExamples(count, workers, BATCH_SIZE),
   schedule: 'cosine',
   evaluateEvery: 50,
   evaluateAveraged: 'always',
@@ -216,7 +216,7 @@ export function nextRunIn(room: LabState['room'], way: Way, opened?: TrainedMode
         model: opened.model,
         layers: opened.layers,
         ...loraOf(opened),
-        ...(!opened.kind && settingsForFormat(opened)),
+        ...(!opened.kind && toOwnImageSettings(opened)),
         workers,
       }
     : { ...config, workers }

@@ -2,10 +2,14 @@ import { Group, Progress, Stack } from '@mantine/core'
 import { useEffect, useRef } from 'react'
 import { formatCount, formatPercent } from '../../../../app/api/base.ts'
 import { showScreen, useLab } from '../../../../app/api/lab.ts'
-import { epsilonText, findLatestResult, moreMetrics } from '../../../../app/api/records.ts'
+import {
+  findLatestResult,
+  formatRunEpsilon,
+  listSecondaryMetrics,
+} from '../../../../app/api/records.ts'
 import { Card } from '../../../../app/api/widgets.ts'
 import { classNotes } from '../../../../cluster/index.ts'
-import { imagesOf, predictsNumber } from '../../../../engine/index.ts'
+import { isRegressionLayout, resolveInputFormat } from '../../../../engine/index.ts'
 import type { TableFindings } from '../../tables/alone-and-together.ts'
 import { useLearned } from './learning.ts'
 import { tableTexts } from './texts.ts'
@@ -28,7 +32,7 @@ export function Findings() {
     shown.current = result
   }, [result])
   if (!trained) return <Card title={words.title} empty={words.empty} />
-  const isNumber = predictsNumber(trained.layout)
+  const isNumber = isRegressionLayout(trained.layout)
   return (
     <Stack ref={top} gap={12} className="table-findings">
       {findings && (
@@ -76,13 +80,13 @@ function Metrics() {
   const isSimulated = useLab(({ run }) => Boolean(run?.simulation))
   const result = config && findLatestResult(metrics)
   if (!result) return null
-  const { classNames } = imagesOf(config)
+  const { classNames } = resolveInputFormat(config)
   const recalls = classNames.length > MAX_RECALLS ? [] : (result.classification?.recall ?? [])
   const r2 = result.regression?.r2.averaged ?? null
-  const epsilon = epsilonText(config, isSimulated, metrics)
+  const epsilon = formatRunEpsilon(config, isSimulated, metrics)
   const facts = [
     ...(r2 === null ? [] : [['R²', formatPercent(r2)]]),
-    ...moreMetrics(result),
+    ...listSecondaryMetrics(result),
     ...recalls.flatMap((recall, label) =>
       recall === null ? [] : [[words.recall(classNames[label]), formatPercent(recall)]],
     ),

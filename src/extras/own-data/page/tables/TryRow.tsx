@@ -5,7 +5,7 @@ import { download, fileNameOf } from '../../../../app/api/base.ts'
 import { addToLog } from '../../../../app/api/lab.ts'
 import { Card } from '../../../../app/api/widgets.ts'
 import { writeSafetensors } from '../../../../cluster/index.ts'
-import { type LaidOutColumn, messageOf } from '../../../../engine/index.ts'
+import { type ColumnLayout, messageOf } from '../../../../engine/index.ts'
 import {
   answersFor,
   type RowAnswer,
@@ -127,7 +127,7 @@ function Answer({
 }
 
 interface FieldProps {
-  column: LaidOutColumn
+  column: ColumnLayout
   value: string
   error: string | undefined
   onChange(typed: string): void

@@ -11,8 +11,8 @@ import {
   byName,
   type Examples,
   messageOf,
+  parseTableLayout,
   type RunConfig,
-  readLayout,
 } from '../../../../engine/index.ts'
 import { encodeTable } from '../../tables/encode.ts'
 import type { ExampleTable } from '../../tables/examples.ts'
@@ -180,7 +180,7 @@ function tablesOf(source: ChosenFiles, read: readonly Table[]): OwnTable {
 
 /** The rows from which this tab's worker learns; none without a table. */
 export function ownRowsFor(config: RunConfig, table = useOwnTable.getState().brought): Examples {
-  const layout = readLayout(config.table)
+  const layout = parseTableLayout(config.table)
   return table && layout
     ? encodeTable(table, layout)
     : { images: new Uint8Array(), labels: new Uint8Array() }

@@ -1,6 +1,6 @@
 import { strToU8, zipSync } from 'fflate'
 import { beforeEach, expect, it } from 'vitest'
-import { PASSAGE_BYTES, passagesIn, textOf } from '../../../../engine/index.ts'
+import { detokenize, PASSAGE_BYTES, splitIntoPassages } from '../../../../engine/index.ts'
 import {
   addTextFiles,
   countPassages,
@@ -28,7 +28,7 @@ it('what was typed and what is in files become passages together', async () => {
   expect(labels.length).toBe(countPassages(useOwnTexts.getState()))
   expect(images.length).toBe(labels.length * PASSAGE_BYTES)
   expect(new Set(labels)).toEqual(new Set([0]))
-  const text = textOf(images)
+  const text = detokenize(images)
   expect(text).toMatch(/^ship 0 ship 1 /)
   // One text ends with its line, and the next one follows.
   expect(text).toContain('ship 399\nMöwe 0 Möwe 1')
@@ -36,7 +36,7 @@ it('what was typed and what is in files become passages together', async () => {
   // A line that is there twice stays there twice, and an empty one stays empty.
   setTyped('one\n\none')
   expect(ownPassages().images).toEqual(
-    passagesIn(`one\n\none\n${words(400, 'Möwe')}\n${words(3, 'brief')}\n`),
+    splitIntoPassages(`one\n\none\n${words(400, 'Möwe')}\n${words(3, 'brief')}\n`),
   )
 
   const before = ownPassages().labels.length

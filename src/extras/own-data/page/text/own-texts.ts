@@ -6,7 +6,7 @@ import {
   LabError,
   named,
   PASSAGE_BYTES,
-  passagesIn,
+  splitIntoPassages,
   unpackZip,
 } from '../../../../engine/index.ts'
 import { isOfSystem } from '../../images/image-folder.ts'
@@ -56,7 +56,7 @@ function together({ typed, files }: OwnTexts): string {
 
 /** Number of passages into which these texts are cut together. */
 export const countPassages = (own: OwnTexts): number =>
-  passagesIn(together(own)).length / PASSAGE_BYTES
+  splitIntoPassages(together(own)).length / PASSAGE_BYTES
 
 /**
  * Takes other texts, unless they are too long together. Returns a sentence if they are, or else
@@ -163,6 +163,6 @@ function freeName(name: string, others: readonly AddedText[]): string {
  * the same label.
  */
 export function ownPassages(): Examples {
-  const images = passagesIn(together(useOwnTexts.getState()))
+  const images = splitIntoPassages(together(useOwnTexts.getState()))
   return { images, labels: new Uint8Array(images.length / PASSAGE_BYTES) }
 }

@@ -80,7 +80,7 @@ export async function readText(
 ): Promise<void> {
   let decoder: InstanceType<typeof TextDecoder> | undefined
   let bytes = 0
-  await part.readInPieces((piece) => {
+  await part.readInChunks((piece) => {
     if (piece.length === 0) return
     const [first, second] = piece
     decoder ??= new TextDecoder(
